@@ -1,6 +1,7 @@
 # JSON values, for the broker, the torture tool and the commands.
 find_package(nlohmann_json REQUIRED)
 
+string(REPLACE "-O2" "-O1" CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_CXX_FLAGS_RELWITHDEBINFO}")
 add_library(oncelog_json STATIC
   json.cc)
 target_include_directories(oncelog_json PUBLIC ${PROJECT_SOURCE_DIR})

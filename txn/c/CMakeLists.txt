@@ -1,5 +1,8 @@
 # The C API: a shared library that contains liboncelog.a and exports only the names in symbols.map.
 # It is not named liboncelog.so, because -loncelog must keep selecting the C++ archive.
+#
+# These wrappers gain nothing from -O2.
+string(REPLACE "-O2" "-O1" CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_CXX_FLAGS_RELWITHDEBINFO}")
 add_library(oncelog_c SHARED
   arguments.cc
   batch.cc

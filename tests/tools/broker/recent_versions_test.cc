@@ -131,7 +131,12 @@ TEST_F(RecentVersions, FetchReportsDivergenceAndTheCurrentLeader) {
   wanted.last_fetched_epoch = 3;
   const auto diverged = fetch(request);
   wanted.current_leader_epoch = 3;
-  const auto fenced = fetch(request);
+  // The epochs of a single node change only while Kafka has its directory.
+  sim_.restart();
+  const auto fenced = SimClient(sim_)
+                          .call<FetchPartitionsResponse>(kFetch, 17, request)
+                          .topics.at(0)
+                          .partitions.at(0);
 
   EXPECT_EQ(diverged.diverging_epoch, 3);
   EXPECT_EQ(diverged.diverging_end, 1);

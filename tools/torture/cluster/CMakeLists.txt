@@ -1,5 +1,5 @@
-# Brokers and a model of the controller in the simulator. The broker's tests link this too.
-add_library(oncelog_sim_cluster STATIC
+# Brokers and a model of the controller in the simulator. The broker's tests use them too.
+target_sources(oncelog_torture PRIVATE
   controller/broker_sessions.cc
   controller/controller_model.cc
   controller/election.cc
@@ -11,7 +11,6 @@ add_library(oncelog_sim_cluster STATIC
   machines/sim_cluster.cc
   machines/sim_network.cc
   machines/timed_io.cc)
-target_link_libraries(oncelog_sim_cluster PUBLIC oncelog_broker oncelog_sim)
 
 # `oncelog torture cluster`.
 set(sources
@@ -28,4 +27,4 @@ set(sources
   scenario.cc
   transactional_client.cc)
 target_sources(oncelog_torture PRIVATE ${sources})
-target_link_libraries(oncelog_torture PUBLIC oncelog_sim_cluster)
+target_link_libraries(oncelog_torture PUBLIC oncelog_broker)

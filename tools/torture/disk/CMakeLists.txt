@@ -1,7 +1,7 @@
 # `oncelog torture disk`: real file systems on recorded disks. Without libfuse3 it only says so.
-pkg_check_modules(oncelog_fuse IMPORTED_TARGET fuse3>=3.12)
+pkg_check_modules(oncelog_fuse IMPORTED_TARGET GLOBAL fuse3>=3.12)
 
-add_library(oncelog_torture_disk STATIC
+target_sources(oncelog_torture PRIVATE
   block_log.cc
   cut.cc
   disks.cc
@@ -29,10 +29,8 @@ add_library(oncelog_torture_disk STATIC
   world.cc
   writer.cc)
 if(oncelog_fuse_FOUND)
-  target_sources(oncelog_torture_disk PRIVATE fuse_server.cc)
-  target_link_libraries(oncelog_torture_disk PRIVATE PkgConfig::oncelog_fuse)
+  target_sources(oncelog_torture PRIVATE fuse_server.cc)
+  target_link_libraries(oncelog_torture PRIVATE PkgConfig::oncelog_fuse)
 else()
-  target_sources(oncelog_torture_disk PRIVATE fuse_server_missing.cc)
+  target_sources(oncelog_torture PRIVATE fuse_server_missing.cc)
 endif()
-target_include_directories(oncelog_torture_disk PUBLIC ${PROJECT_SOURCE_DIR})
-target_link_libraries(oncelog_torture_disk PUBLIC oncelog_torture PRIVATE oncelog_build_flags)

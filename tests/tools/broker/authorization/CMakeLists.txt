@@ -8,5 +8,5 @@ if(ONCELOG_BUILD_TOOLS)
     member_rules_test.cc
     sample_requests.cc
     topic_rules_test.cc)
-  target_link_libraries(oncelog_authorization_tests PRIVATE oncelog_sim_cluster)
+  target_link_libraries(oncelog_authorization_tests PRIVATE oncelog_torture)
 endif()

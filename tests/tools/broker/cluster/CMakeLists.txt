@@ -6,5 +6,5 @@ if(ONCELOG_BUILD_TOOLS)
     dynamic_settings_test.cc
     member_test.cc
     replica_config_test.cc)
-  target_link_libraries(oncelog_member_tests PRIVATE oncelog_sim_cluster oncelog_test_support)
+  target_link_libraries(oncelog_member_tests PRIVATE oncelog_torture oncelog_test_support)
 endif()

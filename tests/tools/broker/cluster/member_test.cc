@@ -10,6 +10,7 @@
 
 #include "tests/support/assert_ok.h"
 #include "tools/broker/handlers/admin/cluster_handlers.h"
+#include "tools/broker/handlers/admin/handlers.h"
 #include "tools/metadata/member_marker.h"
 #include "tools/torture/cluster/machines/sim_cluster.h"
 
@@ -164,7 +165,7 @@ TEST_F(Member, GivesTheAddressesOfTheListenerThatWasAsked) {
   context.version = 12;
   context.listener = "OUTSIDE";
   std::vector<std::int32_t> ports;
-  cluster_metadata(*cluster_.machine(1).broker(), context, {},
+  broker::metadata(*cluster_.machine(1).broker(), context, {},
                    [&](const MetadataResponse& response) {
                      for (const BrokerNode& node : response.brokers)
                        ports.push_back(node.port);

@@ -6,5 +6,5 @@ if(ONCELOG_BUILD_TOOLS)
     replication_test.cc
     throttle_test.cc)
   target_link_libraries(oncelog_replication_tests PRIVATE
-    oncelog_sim_cluster oncelog_test_support)
+    oncelog_torture oncelog_test_support)
 endif()

@@ -8,5 +8,5 @@ if(ONCELOG_BUILD_TOOLS)
     mechanisms_test.cc
     sasl_network_test.cc
     unauthenticated_test.cc)
-  target_link_libraries(oncelog_sasl_tests PRIVATE oncelog_sim_cluster oncelog_test_support)
+  target_link_libraries(oncelog_sasl_tests PRIVATE oncelog_torture oncelog_test_support)
 endif()

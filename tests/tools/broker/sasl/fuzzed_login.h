@@ -204,7 +204,7 @@ class FuzzedSaslServer final : public Network {
     describe(in, header);
     std::vector<std::byte> body = std::move(responses_.front());
     responses_.pop_front();
-    Wire out = begin_answer(*find_api(header.api), header);
+    Wire out = begin_response(*find_api(header.api), header);
     Wire given(body, {header.version, false});
     std::int32_t correlation = 0;
     given.int32(correlation);

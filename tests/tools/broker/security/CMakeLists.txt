@@ -6,5 +6,5 @@ if(ONCELOG_BUILD_TOOLS)
     member_security_test.cc
     security_apis_test.cc
     security_storage_test.cc)
-  target_link_libraries(oncelog_security_tests PRIVATE oncelog_sim_cluster oncelog_test_support)
+  target_link_libraries(oncelog_security_tests PRIVATE oncelog_torture oncelog_test_support)
 endif()

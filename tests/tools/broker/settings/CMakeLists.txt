@@ -6,5 +6,5 @@ if(ONCELOG_BUILD_TOOLS)
     listener_settings_test.cc
     security_settings_test.cc)
   target_link_libraries(oncelog_security_settings_tests
-    PRIVATE oncelog_sim_cluster oncelog_test_support GTest::gmock)
+    PRIVATE oncelog_torture oncelog_test_support GTest::gmock)
 endif()

@@ -9,7 +9,7 @@ if(ONCELOG_BUILD_TOOLS)
     disk_txn_test.cc
     full_run_test.cc)
   target_link_libraries(oncelog_torture_disk_tests PRIVATE
-    oncelog_tools oncelog_torture_disk oncelog_test_support)
+    oncelog_tools oncelog_torture oncelog_test_support)
   target_compile_definitions(oncelog_torture_disk_tests PRIVATE
     ONCELOG_PROGRAM="$<TARGET_FILE:oncelog_program>")
   add_dependencies(oncelog_torture_disk_tests oncelog_program)
