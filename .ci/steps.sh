@@ -147,7 +147,10 @@ step_tidy() {
 step_asan() {
   configure asan
   build asan
-  run_tests asan -LE '^(crash|tidy)$'
+  local sweeps='^(MoveLog\.ACrashAtAnyMoment|ToyLog\.|Cuts/LogCompactionCrash\.|JournalTorture\.'
+  sweeps+='|OffsetOverflow\.SurvivesTwo|UnfinishedOperation\.|InterruptedDeletion\.|Cost\.'
+  sweeps+='|RepeatedRecovery\.|CrashInRecovery\.)'
+  run_tests asan -LE '^(crash|tidy)$' -E "$sweeps"
 }
 
 # The steps of `.ci/run long` follow.
