@@ -8,6 +8,7 @@
 #include "storage/base/assert.h"
 #include "storage/base/mutant.h"
 #include "storage/io/shortage.h"
+#include "storage/journal/journal_writer.h"
 #include "storage/writer/segment_writer.h"
 
 namespace oncelog {
