@@ -112,6 +112,14 @@ std::vector<std::string> watched_names_in(const std::vector<DirEntry>& entries) 
   return names;
 }
 
+/// Whether the directory has only segments that are newer than `name`.
+bool has_expired(FileSystem& files, const std::string& directory, const std::string& name) {
+  const Result<std::vector<DirEntry>> entries = files.list(directory);
+  if (!entries.ok()) return false;
+  const std::vector<std::string> names = watched_names_in(*entries);
+  return !names.empty() && name < names.front();
+}
+
 }  // namespace
 
 Error segment_changed(const std::string& path) {
@@ -150,9 +158,10 @@ Status SegmentWatch::confirm(bool allows_retention) {
     if (changed != listed.end()) return segment_changed(directory_ + '/' + *changed);
   }
   for (auto segment = segments_.lower_bound(first); segment != segments_.end(); ++segment) {
-    ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
-                       base().open(directory_ + '/' + segment->first, OpenMode::kRead));
-    ONCELOG_TRY(segment->second->check(*file));
+    const auto file = base().open(directory_ + '/' + segment->first, OpenMode::kRead);
+    if (allows_retention && !file.ok() && has_expired(base(), directory_, segment->first)) continue;
+    ONCELOG_TRY(file.status());
+    ONCELOG_TRY(segment->second->check(**file));
   }
   return {};
 }

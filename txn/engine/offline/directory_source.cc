@@ -79,6 +79,17 @@ void check_against_checkpoints(const PartitionCheckpoints& checkpoints, SourceLo
       make_error(ErrorCode::kDamaged, what).at(log.files.directory).with_offset(first);
 }
 
+/// Retention can delete the oldest segment during a load, which is cheaper to repeat than a pass.
+Result<LoadedLog> load_despite_retention(const PartitionView& view,
+                                         const PartitionDirectory& partition) {
+  constexpr int kLoadsMax = 20;
+  for (int attempt = 1;; ++attempt) {
+    Result<LoadedLog> loaded =
+        load_read_only(view.files(), partition.path, view.checkpointed_state(partition), {});
+    if (loaded.ok() || loaded.error().sys_errno != ENOENT || attempt == kLoadsMax) return loaded;
+  }
+}
+
 }  // namespace
 
 Result<SourceLog> DirectorySource::describe() {
@@ -136,8 +147,7 @@ Status DirectorySource::check_against_sidecar(const PartitionDirectory& partitio
   const auto stat = files_.stat(directory_ + '/' + std::string(kSidecarFile));
   if (!stat.ok() && stat.error().code != ErrorCode::kNotFound) return stat.status();
   if (!stat.ok() && !view_.journal().durable_end) return {};
-  const Result<LoadedLog> loaded =
-      load_read_only(view_.files(), directory_, view_.checkpointed_state(partition), {});
+  const Result<LoadedLog> loaded = load_despite_retention(view_, partition);
   if (!loaded.ok() && loaded.error().code == ErrorCode::kNotFound) return loaded.status();
   // Checking the copy reports segments that overlap or must be split.
   if (!loaded.ok()) return loaded.error().sys_errno != 0 ? loaded.status() : Status{};
