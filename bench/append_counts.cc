@@ -28,9 +28,9 @@ void evict_cache() {
 }
 
 Buffer batch_of_round(int round) {
-  static const std::string kValue(950, 'v');
+  static const std::string value(950, 'v');
   RecordBatchBuilder builder({.producer = {.id = 1, .epoch = 0}, .base_sequence = round});
-  builder.add({.timestamp_ms = 1000 + round, .value = kValue});
+  builder.add({.timestamp_ms = 1000 + round, .value = value});
   return std::move(builder).finish();
 }
 

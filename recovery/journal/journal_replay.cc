@@ -197,7 +197,7 @@ Status JournalReplayer::apply(JournalReader& reader) {
       if (thread == 1 && has_chunk) reader.read_ahead();
       for (std::size_t index = next++; index < staged.size(); index = next++) {
         for (JournalTarget* const target : staged[index])
-          ONCELOG_TRY(target->write_staged());
+          if (Status written = target->write_staged(); !written.ok()) return written;
       }
       return {};
     };

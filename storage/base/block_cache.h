@@ -20,7 +20,7 @@ class BlockCache {
   static void release(void* block) noexcept {
     Blocks& own = blocks();
     if (own.count == own.free.size() || own.has_ended) return ::operator delete(block);
-    thread_local const Cleanup kCleanup;
+    thread_local const Cleanup cleanup;
     own.free[own.count++] = block;
   }
 

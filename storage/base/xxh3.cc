@@ -3,9 +3,9 @@
 
 #include <xxhash.h>
 
-namespace oncelog {
+#include "storage/base/xxh3_avx2.h"
 
-std::uint64_t xxh3_64_avx2(const void* bytes, std::size_t size) noexcept;
+namespace oncelog {
 
 std::uint32_t xxh32(std::span<const std::byte> bytes) noexcept {
   return XXH32(bytes.data(), bytes.size(), 0);

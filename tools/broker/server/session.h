@@ -46,6 +46,8 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
   /// `principal` is that of the client's certificate; a SASL listener ignores it.
   Session(Broker& broker, Transport& transport, std::string client_host, std::string listener = {},
           std::string principal = kAnonymous);
+  Session(const Session&) = delete;
+  Session& operator=(const Session&) = delete;
   ~Session() override;
 
   /// Whether the client has logged in once, or its listener does not use SASL.

@@ -34,9 +34,8 @@ Arrivals::Ticket Arrivals::wait(Isolation isolation, Offset seen, std::function<
     here.is_polling = true;
     log_->when(end, isolation, [&loop = loop_, notify_later](const Status& status) {
       if (status.ok() || status.error().code == ErrorCode::kNotOpen) return notify_later(true);
-      loop.post([&loop, notify_later] {
-        loop.after(kFailedLogPauseMs, [notify_later] { notify_later(true); });
-      });
+      const Loop::Task resume = [notify_later] { notify_later(true); };
+      loop.post([&loop, resume] { loop.after(kFailedLogPauseMs, resume); });
     });
   }
   return last_;

@@ -67,20 +67,19 @@ Status place_stage(FileSystem& files, const StagedUpdate& update, std::size_t st
   return {};
 }
 
+Status apply_change(FileSystem& files, const std::string& directory, const FileChange& change) {
+  const std::string path = directory + '/' + change.name;
+  if (change.truncation) return truncate_segment(files, path, *change.truncation);
+  return change.bytes ? replace_file(files, directory, change.name, *change.bytes, false)
+                      : remove_if_exists(files, path);
+}
+
 }  // namespace
 
 Status apply_update(FileSystem& files, const FileUpdate& update) {
   for (const std::vector<FileChange>& stage : update.stages) {
-    for (const FileChange& change : stage) {
-      if (change.truncation) {
-        ONCELOG_TRY(
-            truncate_segment(files, update.directory + '/' + change.name, *change.truncation));
-        continue;
-      }
-      ONCELOG_TRY(change.bytes
-                      ? replace_file(files, update.directory, change.name, *change.bytes, false)
-                      : remove_if_exists(files, update.directory + '/' + change.name));
-    }
+    for (const FileChange& change : stage)
+      ONCELOG_TRY(apply_change(files, update.directory, change));
     ONCELOG_TRY(files.sync_directory(update.directory));
   }
   return {};

@@ -120,10 +120,8 @@ Status open_internal_logs(StoreCore& store, std::string_view topic, std::int32_t
       const std::shared_ptr<LogCore> log = store.find(name).open;
       if (log == nullptr) return make_error(ErrorCode::kNotOpen, "the store was closed");
       // A coordinator that was closed may have left records that readers cannot see yet.
-      if (store.uses_journal()) {
-        ONCELOG_TRY(
-            wait_for_status(log->route(), [&log](const Done& done) { log->make_durable(done); }));
-      }
+      const auto make_durable = [&log](const Done& done) { log->make_durable(done); };
+      if (store.uses_journal()) ONCELOG_TRY(wait_for_status(log->route(), make_durable));
       ONCELOG_TRY(load(log));
       loaded.push_back(log);
     }

@@ -161,6 +161,12 @@ void write_txn_markers(CoordinatorServices& broker, const RequestContext&,
   const auto finish_one = [pending, reply] {
     if (--pending->left == 0) reply(std::move(pending->response));
   };
+  const auto outcome_into = [&finish_one](WriteTxnMarkersResponse::Partition& partition) {
+    return [&partition, finish_one](KafkaError error) {
+      partition.error = error;
+      finish_one();
+    };
+  };
   pending->response.markers.reserve(request.markers.size());
   for (const WriteTxnMarkersRequest::Marker& marker : request.markers) {
     WriteTxnMarkersResponse::Marker& out = pending->response.markers.emplace_back();
@@ -173,11 +179,7 @@ void write_txn_markers(CoordinatorServices& broker, const RequestContext&,
     for (ByTopic<WriteTxnMarkersResponse::Partition>& topic : out.topics) {
       for (WriteTxnMarkersResponse::Partition& partition : topic.partitions) {
         ++pending->left;
-        append_marker(broker, {topic.topic, partition.partition}, end,
-                      [&partition, finish_one](KafkaError error) {
-                        partition.error = error;
-                        finish_one();
-                      });
+        append_marker(broker, {topic.topic, partition.partition}, end, outcome_into(partition));
       }
     }
   }
