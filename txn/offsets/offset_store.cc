@@ -60,6 +60,7 @@ GroupOffset to_group_offset(const TopicPartition& partition, const OffsetTable::
   out.leader_epoch = entry.committed->leader_epoch;
   out.metadata = entry.committed->metadata;
   out.commit_ms = entry.committed->commit_ms;
+  if (!entry.committed->topic_id.is_zero()) out.topic_id = to_string(entry.committed->topic_id);
   out.expire_ms = entry.committed->expire_ms;
   return out;
 }
@@ -223,10 +224,15 @@ Result<std::shared_ptr<OffsetLog>> OffsetStoreCore::log_of(const std::string& gr
   return led_->find<OffsetLog>(partition);
 }
 
-/// Uses version 3, as Kafka does, or version 1 if the offset has an expiry time.
+/// Uses version 1 if the offset has an expiry time, version 4 for a topic id, and otherwise 3.
 OffsetLogValue OffsetStoreCore::value_of(const GroupOffset& offset, TimestampMs now_ms) const {
   OffsetLogValue value;
-  if (offset.expire_ms != kNoTimestamp) value.version = 1;
+  if (offset.expire_ms != kNoTimestamp) {
+    value.version = 1;
+  } else if (!offset.topic_id.empty()) {
+    value.version = 4;
+    value.topic_id = parse_uuid(offset.topic_id).value();
+  }
   value.offset = offset.offset;
   value.leader_epoch = offset.leader_epoch;
   value.metadata = offset.metadata;
@@ -248,6 +254,8 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare(const std::string& gr
   const TimestampMs now = now_ms();
   for (const GroupOffset& offset : offsets) {
     ONCELOG_TRY(check_topic_name(offset.partition.topic));
+    if (!offset.topic_id.empty() && !parse_uuid(offset.topic_id).ok())
+      return make_error(ErrorCode::kInvalidArgument, "invalid topic id " + offset.topic_id);
     if ((offset.offset < 0 && !how.allow_negative) || offset.partition.partition < 0) {
       return make_error(ErrorCode::kInvalidArgument, "negative offset or partition: offset " +
                                                          std::to_string(offset.offset) + " for " +

@@ -49,6 +49,9 @@ struct GroupOffset {
   TimestampMs commit_ms = kNoTimestamp;       ///< -1 in a commit: now
   TimestampMs expire_ms = kNoTimestamp;       ///< -1: `retention_ms` after the commit
   bool pending = false;                       ///< output: an open transaction has a commit
+  /// Distinguishes the topic from a later one of that name: 22 characters of URL-safe base64, or
+  /// empty. Kafka's format has no room for it if `expire_ms` is set.
+  std::string topic_id = {};
 };
 
 struct OffsetCommit {
@@ -103,7 +106,8 @@ class OffsetStore {
 
   /// Commits offsets atomically. Completes when they are durable.
   /// Errors:
-  /// - kInvalidArgument: `offsets` is empty, a topic name is invalid, or an offset or partition is
+  /// - kInvalidArgument: `offsets` is empty, a topic name or id is invalid, or an offset or
+  /// partition is
   ///   negative.
   /// - kOffsetMetadataTooLarge: metadata exceeds `metadata_bytes_max`.
   /// - kInvalidProducerEpoch: the producer is fenced.

@@ -192,6 +192,19 @@ TEST_F(ClusterGroups, LoseTheOffsetsOfADeletedTopicButNotOfItsSuccessor) {
   EXPECT_EQ(fetch_at(2).offset, 1);
 }
 
+TEST_F(ClusterGroups, LoseTheOffsetsOfATopicThatWasDeletedWithoutACoordinator) {
+  ASSERT_EQ(commit_at(2, 5), KafkaError::kNone);
+  cluster().machine(2).crash(simulation::Crash::kKill);
+  cluster().controller().delete_topic(kOrders.topic);
+  cluster().controller().create_topic(kOrders.topic, {{1, 2, 3}});
+  cluster().machine(2).start();
+  settle();
+
+  const auto found = fetch_at(cluster().controller().leader_of(kOffsetsLog));
+  EXPECT_EQ(found.error, KafkaError::kNone);
+  EXPECT_EQ(found.offset, kNoOffset);
+}
+
 TEST_F(ClusterGroups, DoNotReplaceAShareGroup) {
   // The key of Kafka's ShareGroupMetadata record, and a value with version 0 and epoch 1.
   using namespace std::string_view_literals;

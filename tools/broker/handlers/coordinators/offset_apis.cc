@@ -25,6 +25,24 @@ struct Sorted {
   std::set<std::shared_ptr<const void>> pins;  ///< Topic::commit_pin of each topic
 };
 
+/// A cluster can delete a topic while a group has no coordinator that could delete its offsets.
+std::string id_for_offsets(CoordinatorServices& broker, const std::string& topic) {
+  const Topic* const found = broker.is_member() ? broker.topics().find(topic) : nullptr;
+  return found == nullptr ? std::string() : format_topic_id(found->id);
+}
+
+void drop_offsets_of_deleted_topics(CoordinatorServices& broker,
+                                    std::vector<GroupOffset>& offsets) {
+  if (!broker.is_member()) return;
+  const auto is_stale = [&](const GroupOffset& one) {
+    return !one.topic_id.empty() && one.topic_id != id_for_offsets(broker, one.partition.topic);
+  };
+  for (GroupOffset& one : offsets) {
+    if (one.pending && is_stale(one)) one = {.partition = one.partition, .pending = true};
+  }
+  std::erase_if(offsets, is_stale);
+}
+
 Sorted sort_out(CoordinatorServices& broker, const std::vector<CommittedOffsets>& topics,
                 std::int64_t expire_ms) {
   Sorted out;
@@ -45,7 +63,8 @@ Sorted sort_out(CoordinatorServices& broker, const std::vector<CommittedOffsets>
                                .offset = one.offset,
                                .leader_epoch = one.leader_epoch,
                                .metadata = one.metadata.value_or(""),
-                               .expire_ms = expire_ms});
+                               .expire_ms = expire_ms,
+                               .topic_id = id_for_offsets(broker, name.topic)});
       }
       if (error != KafkaError::kUnknownTopicOrPartition)
         out.pins.insert(broker.topics().all().at(name.topic).commit_pin);
@@ -261,8 +280,8 @@ void offset_fetch(CoordinatorServices& broker, const RequestContext&, OffsetFetc
         // An invalid group id has no offsets.
         if (!found.ok() && found.error().code != ErrorCode::kInvalidArgument)
           response.error = coordinator_error(broker, found.status());
-        const std::vector<GroupOffset> none;
-        const std::vector<GroupOffset>& offsets = found.ok() ? *found : none;
+        std::vector<GroupOffset> offsets = found.ok() ? *found : std::vector<GroupOffset>();
+        drop_offsets_of_deleted_topics(broker, offsets);
         response.topics = request.topics ? those_asked_for(*request.topics, offsets, request.stable,
                                                            response.error)
                                          : all_of(offsets, request.stable);
