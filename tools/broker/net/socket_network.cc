@@ -98,10 +98,14 @@ class SocketLink final : public Link {
     Descriptor socket(
         ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     const int yes = 1;
+    // After a normal close the kernel would keep retransmitting an abandoned request, such as a
+    // transaction marker, which could then end the producer's next transaction.
+    const linger reset{.l_onoff = 1, .l_linger = 0};
     const auto* const target = reinterpret_cast<const sockaddr*>(&address.storage);
     const bool is_begun =
         socket.is_open() &&
         ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes)) == 0 &&
+        ::setsockopt(socket.get(), SOL_SOCKET, SO_LINGER, &reset, sizeof(reset)) == 0 &&
         (::connect(socket.get(), target, address.size) == 0 || errno == EINPROGRESS);
     if (!is_begun) return system_error("cannot connect");
     ONCELOG_TRY(loop_.watch(socket.get(), EPOLLIN | EPOLLOUT | EPOLLRDHUP,

@@ -10,6 +10,7 @@
 
 #include <gtest/gtest.h>
 #include <netinet/in.h>
+#include <poll.h>
 
 #include "tools/broker/server/apis.h"
 
@@ -79,11 +80,11 @@ class SocketLinks : public testing::Test {
   /// Runs when no exchange is pending.
   std::function<void()> then_ = [this] { loop_->stop(); };
 
- private:
   Descriptor accept() const {
     return Descriptor(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
   }
 
+ private:
   const Descriptor listener_{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   std::thread server_;
   int pending_ = 0;
@@ -96,6 +97,17 @@ TEST_F(SocketLinks, ResolvesANameAndKeepsTheOrderOfLargeAndEmptyFrames) {
     send(size);
   loop_->run();
   EXPECT_EQ(outcomes_, (Outcomes{"echoed 8388608", "echoed 0", "echoed 5"}));
+}
+
+TEST_F(SocketLinks, ResetsTheConnectionOfAnAbandonedRequest) {
+  listen();
+  send(1, 200);
+  loop_->run();
+
+  const Descriptor peer = accept();
+  pollfd state{peer.get(), POLLRDHUP, 0};
+  ASSERT_EQ(::poll(&state, 1, kPatientMs), 1);
+  EXPECT_NE(state.revents & POLLERR, 0);
 }
 
 TEST_F(SocketLinks, ConnectsAgainAfterARefusal) {
