@@ -109,7 +109,8 @@ void read_sidecar(std::span<std::byte> bytes) {
   store_be<std::uint64_t>(bytes, kHashAt, xxh3_64(bytes.subspan(kHashBegin)));
   const auto sidecar = decode_sidecar(bytes);
   if (!sidecar.ok()) return;
-  require(encode_sidecar(*sidecar) == std::vector(bytes.begin(), bytes.end()));
+  const auto again = decode_sidecar(encode_sidecar(*sidecar));  // an older version is upgraded
+  require(again.ok() && *again == *sidecar);
   use_producers(sidecar->producers);
 }
 

@@ -12,7 +12,8 @@ namespace oncelog {
 namespace {
 
 constexpr std::array<char, 8> kSidecarMagic{'O', 'N', 'C', 'E', 'L', 'O', 'G', '1'};
-constexpr std::int32_t kSidecarVersion = 3;
+constexpr std::int32_t kSidecarVersion = 4;
+constexpr std::int32_t kSidecarVersionMin = 3;  // ends after the snapshots
 constexpr std::size_t kSidecarVersionAt = 8;
 constexpr std::size_t kHashAt = 12;  // covers the bytes from kBodyAt to the end of the file
 constexpr std::size_t kBodyAt = 20;
@@ -207,7 +208,60 @@ Status get_snapshots(MessageReader& in, Sidecar& into) {
   return {};
 }
 
+/// Visits the segments in the order of the file.
+template <class AnySidecar, class Visit>
+void for_each_summary(AnySidecar& sidecar, const Visit& visit) {
+  std::ranges::for_each(sidecar.sealed, visit);
+  std::ranges::for_each(sidecar.replaced, visit);
+  visit(sidecar.active.segment);
+}
+
+Status get_epochs(MessageReader& in, Sidecar& into) {
+  const std::size_t count = get_count(in, sizeof(LeaderEpoch) + sizeof(Offset));
+  for (std::size_t i = 0; i < count; ++i) {
+    const std::size_t at = in.position();
+    const auto epoch = in.integer<LeaderEpoch>();
+    const auto start = in.integer<Offset>();
+    const EpochEntry previous =
+        into.epochs.latest().value_or(EpochEntry{kNoLeaderEpoch, kNoOffset});
+    if (epoch <= previous.epoch || start <= previous.start_offset)
+      return damaged_at(at, "leader epochs are not increasing");
+    into.epochs.assign(epoch, start);
+  }
+  return {};
+}
+
 }  // namespace
+
+void add_aborted(SidecarSegment& segment, const AbortedTxn& txn) {
+  const bool is_first = segment.aborted_count++ == 0;
+  segment.aborted_from =
+      is_first ? txn.first_offset : std::min(segment.aborted_from, txn.first_offset);
+  if (!is_first && segment.aborted_hash == 0) return;
+  // Without the last stable offset, which no read uses and which Kafka may derive differently.
+  std::array<std::byte, 32> bytes{};
+  store_be(std::span(bytes), 0, segment.aborted_hash);
+  store_be(std::span(bytes), 8, txn.producer_id);
+  store_be(std::span(bytes), 16, txn.first_offset);
+  store_be(std::span(bytes), 24, txn.last_offset);
+  segment.aborted_hash = xxh3_64(bytes);
+}
+
+void set_aborted(SidecarSegment& segment, const TxnIndex& index) {
+  segment.aborted_count = 0;
+  segment.aborted_from = kNoOffset;
+  segment.aborted_hash = 0;
+  for (std::size_t i = 0; i < index.size(); ++i)
+    add_aborted(segment, index.entry(i));
+}
+
+bool matches_aborted(const SidecarSegment& segment, const TxnIndex& index) {
+  SidecarSegment found;
+  set_aborted(found, index);
+  return found.aborted_count == segment.aborted_count &&
+         found.aborted_from == segment.aborted_from &&
+         (segment.aborted_hash == 0 || found.aborted_hash == segment.aborted_hash);
+}
 
 std::vector<std::byte> encode_sidecar(const Sidecar& sidecar) {
   Writer out(kBodyAt + (sidecar.sealed.size() + sidecar.replaced.size() + 2) * kSegmentBytes +
@@ -233,6 +287,14 @@ std::vector<std::byte> encode_sidecar(const Sidecar& sidecar) {
   out.put_count(sidecar.snapshots.size());
   for (const Offset offset : sidecar.snapshots)
     out.put(offset);
+  for_each_summary(sidecar, [&](const SidecarSegment& segment) {
+    if (segment.aborted_count > 0) out.put(segment.aborted_hash);
+  });
+  out.put_count(sidecar.epochs.entries().size());
+  for (const EpochEntry& entry : sidecar.epochs.entries()) {
+    out.put(entry.epoch);
+    out.put(entry.start_offset);
+  }
   store_be(out.written(), kHashAt, xxh3_64(out.written().subspan(kBodyAt)));
   return std::move(out).take();
 }
@@ -243,7 +305,8 @@ Result<Sidecar> decode_sidecar(std::span<const std::byte> bytes) {
   if (!std::equal(magic.begin(), magic.end(), bytes.begin())) {
     return damaged_at(0, "not a sidecar");
   }
-  if (load_be<std::int32_t>(bytes, kSidecarVersionAt) != kSidecarVersion) {
+  const auto version = load_be<std::int32_t>(bytes, kSidecarVersionAt);
+  if (version < kSidecarVersionMin || version > kSidecarVersion) {
     return damaged_at(kSidecarVersionAt, "sidecar has an unknown version");
   }
   if (load_be<std::uint64_t>(bytes, kHashAt) != xxh3_64(bytes.subspan(kBodyAt))) {
@@ -259,6 +322,12 @@ Result<Sidecar> decode_sidecar(std::span<const std::byte> bytes) {
   ONCELOG_TRY(get_active(in, sidecar));
   ONCELOG_TRY(get_producers(in, sidecar));
   if (!in.failed()) ONCELOG_TRY(get_snapshots(in, sidecar));
+  if (version > kSidecarVersionMin) {
+    for_each_summary(sidecar, [&](SidecarSegment& segment) {
+      if (segment.aborted_count > 0) segment.aborted_hash = in.integer<std::uint64_t>();
+    });
+    ONCELOG_TRY(get_epochs(in, sidecar));
+  }
   if (in.failed()) return damaged_at(in.position(), "sidecar entry count exceeds its size");
   if (in.remaining() != 0) return damaged_at(in.position(), "sidecar has trailing bytes");
   return sidecar;

@@ -16,7 +16,9 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/result.h"
 
+#include "index/leader_epoch_cache.h"
 #include "index/producer_snapshot.h"
+#include "index/txn_index.h"
 #include "storage/base/xxh3.h"
 
 namespace oncelog {
@@ -39,8 +41,16 @@ struct SidecarSegment {
   Hash128 headers_hash;             ///< XXH3-128 chained over all batch headers in order
   std::uint32_t aborted_count = 0;  ///< entries of its .txnindex
   Offset aborted_from = kNoOffset;  ///< lowest first offset of those entries; -1 if there are none
+  std::uint64_t aborted_hash = 0;   ///< of those entries; 0 if there are none, or if it is unknown
   friend bool operator==(const SidecarSegment&, const SidecarSegment&) = default;
 };
+
+/// Adds the next entry of the segment's .txnindex to its summary.
+void add_aborted(SidecarSegment& segment, const AbortedTxn& txn);
+/// Makes the summary describe all entries of `index`.
+void set_aborted(SidecarSegment& segment, const TxnIndex& index);
+/// Whether `index` has exactly the entries that the summary describes.
+bool matches_aborted(const SidecarSegment& segment, const TxnIndex& index);
 
 /// The checkpoint in the active segment.
 struct SidecarCheckpoint {
@@ -61,6 +71,7 @@ struct Sidecar {
   SidecarCheckpoint active;
   ProducerList producers;         ///< at active.offset, with all cached batches
   std::vector<Offset> snapshots;  ///< snapshot files that oncelog wrote, ascending
+  LeaderEpochCache epochs;        ///< those that start below active.offset; empty if unknown
   friend bool operator==(const Sidecar&, const Sidecar&) = default;
 };
 

@@ -41,7 +41,8 @@ Analysis::Analysis(FileSystem& files, const std::string& directory,
       tail_(*plan_, mode),
       indexes_(files, *plan_, mode),
       epochs_(*plan_),
-      producers_(files, *plan_) {
+      producers_(files, *plan_),
+      sole_writer_(*plan_) {
   if (options.clock != nullptr) phase_begin_ns_ = options.clock->monotonic_ns();
 }
 
@@ -65,6 +66,7 @@ Result<RecoveryPlanPtr> Analysis::run() {
                                       plan_->checkpointed.recovery_point,
                                       plan_->checkpointed.log_start.value_or(0)},
                                      std::move(plan_->sidecar)));
+  epochs_.compare_with_sidecar();
   ONCELOG_TRY(tail_.set_floor());
   end_phase("list", static_cast<std::int64_t>(plan_->names.segments.size()), 0);
   ONCELOG_TRY(scan());
@@ -74,6 +76,7 @@ Result<RecoveryPlanPtr> Analysis::run() {
   end_phase("scan", static_cast<std::int64_t>(plan_->segments_kept), plan_->report.bytes_scanned);
   ONCELOG_TRY(producers_.finish());
   epochs_.finish();
+  sole_writer_.finish();
   end_phase("producers", static_cast<std::int64_t>(plan_->snapshots.size()), 0);
   finish_report();
   return std::move(plan_);
@@ -240,8 +243,10 @@ Status Analysis::read_batches(std::size_t i, SegmentScanner& scanner, SegmentPas
     ONCELOG_TRY(producers_.adopt_snapshots_up_to(batch->header.base_offset));
     if (hooks_ != nullptr) ONCELOG_TRY(hooks_->on_batch(plan_->segments[i], *batch));
     ++plan_->report.batches_scanned;
-    tail_.add(batch->header, pass.build.next_offset());
+    const Offset expected = pass.build.next_offset();
+    tail_.add(batch->header, expected);
     pass.add(*batch);
+    sole_writer_.add(*batch, expected, pass.build.summary());
     epochs_.add(batch->header);
     producers_.add(*batch, pass.aborted);
   }

@@ -16,6 +16,7 @@
 #include "recovery/analysis/epoch_recovery.h"
 #include "recovery/analysis/index_recovery.h"
 #include "recovery/analysis/producer_recovery.h"
+#include "recovery/analysis/sole_writer_check.h"
 #include "recovery/analysis/tail_classifier.h"
 #include "recovery/plan/plan.h"
 #include "storage/segment/segment_scanner.h"
@@ -69,6 +70,7 @@ class Analysis {
   IndexRecovery indexes_;
   EpochRecovery epochs_;
   ProducerRecovery producers_;
+  SoleWriterCheck sole_writer_;
   std::int64_t phase_begin_ns_ = 0;
 };
 

@@ -41,6 +41,25 @@ Status EpochRecovery::load(FileSystem& files) {
   return {};
 }
 
+void EpochRecovery::compare_with_sidecar() {
+  const SidecarFindings& findings = plan_.sidecar;
+  if (!trusted_ || !findings.sidecar || findings.checkpoint != SidecarMatch::kEqual ||
+      findings.foreign_writer)
+    return;
+  const Sidecar& sidecar = *findings.sidecar;
+  if (sidecar.epochs.entries().empty()) return;
+  const Offset start = std::max({sidecar.log_start, plan_.checkpointed.log_start.value_or(0),
+                                 plan_.segments.front().open.base_offset});
+  const auto covered = [&](LeaderEpochCache epochs) {
+    epochs.truncate_from_start(start);
+    epochs.truncate_from_end(sidecar.active.offset);
+    return epochs;
+  };
+  if (covered(on_disk_) == covered(sidecar.epochs)) return;
+  trusted_ = false;
+  plan_.epochs = sidecar.epochs;
+}
+
 /// The file is saved independently of the sidecar, so it can be the older of the two.
 bool EpochRecovery::confirm_up_to(const Sidecar& sidecar) {
   LeaderEpoch last = last_epoch_of(sidecar.active.segment);

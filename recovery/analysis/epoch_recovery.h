@@ -17,6 +17,8 @@ class EpochRecovery {
   /// Treats the file as corrupt even if it decodes. Call before `load`.
   void distrust() { corrupt_ = true; }
   Status load(FileSystem& files);
+  /// Takes the sidecar's history, which has a checksum, if the file contradicts it.
+  void compare_with_sidecar();
   /// Whether the file can replace a scan of the batches below the sidecar's checkpoint. If not, it
   /// is no longer trusted.
   bool confirm_up_to(const Sidecar& sidecar);

@@ -196,8 +196,7 @@ Status IndexRecovery::finish_pass(std::size_t i, SegmentPass& pass, bool sealed)
   segment.offset_index = pass.build.take_offset_index();
   segment.time_index = pass.build.take_time_index();
   ONCELOG_TRY(finish_txn_index(i, pass));
-  segment.summary.aborted_count = static_cast<std::uint32_t>(segment.txn_index->size());
-  segment.summary.aborted_from = segment.txn_index->smallest_first_offset();
+  set_aborted(segment.summary, *segment.txn_index);
   if (!segment.split_from.empty()) {  // the split deletes the original's indexes
     segment.write_offset_index = true;
     segment.write_time_index = true;
@@ -357,18 +356,21 @@ Result<bool> IndexRecovery::check_aborted_at_checkpoint(std::size_t i) {
   const SidecarCheckpoint& checkpoint = plan_.sidecar.sidecar->active;
   const SegmentPlan& segment = plan_.segments[i];
   ONCELOG_ASSERT(holds_checkpoint(segment.open.base_offset));
-  std::uint32_t found = 0;
+  return check_aborted(segment, checkpoint.segment, checkpoint.offset);
+}
+
+/// Whether the entries of the file whose markers are below `end` are those of `listed`.
+Result<bool> IndexRecovery::check_aborted(const SegmentPlan& segment, const SidecarSegment& listed,
+                                          Offset end) {
+  auto found = std::make_unique<TxnIndex>(listed.base_offset);
   if (!segment.files.txn_index.empty()) {
-    const Result<std::unique_ptr<TxnIndex>> file =
-        read_txn_index(segment.files.txn_index, segment.open.base_offset);
+    const auto file = read_txn_index(segment.files.txn_index, listed.base_offset);
     if (!file.ok() && file.error().code != ErrorCode::kDamaged) return file.error();
-    for (std::size_t k = 0; file.ok() && k < (*file)->size(); ++k) {
-      if ((*file)->entry(k).last_offset < checkpoint.offset) ++found;
-    }
+    if (file.ok()) found = (*file)->copy_below(end);
   }
-  if (found == checkpoint.segment.aborted_count) return true;
-  plan_.report.notes.push_back(file_name(FileKind::kTxnIndex, segment.open.base_offset) +
-                               ": entry count does not match the sidecar; scanning the whole log");
+  if (matches_aborted(listed, *found)) return true;
+  plan_.report.notes.push_back(file_name(FileKind::kTxnIndex, listed.base_offset) +
+                               ": entries do not match the sidecar; scanning the whole log");
   return false;
 }
 
@@ -405,6 +407,10 @@ Result<bool> IndexRecovery::check_covered_indexes(std::size_t i) {
     plan_.report.notes.push_back(file_name(FileKind::kTxnIndex, segment.open.base_offset) +
                                  ": size does not match the sidecar; scanning the whole log");
     return false;
+  }
+  if (txn_bytes > 0) {
+    ONCELOG_TRY_ASSIGN(const bool matches, check_aborted(segment, segment.summary, INT64_MAX));
+    if (!matches) return false;
   }
   ONCELOG_TRY_ASSIGN(const std::int64_t offset_bytes, size_of(segment.files.offset_index));
   ONCELOG_TRY_ASSIGN(const std::int64_t time_bytes, size_of(segment.files.time_index));

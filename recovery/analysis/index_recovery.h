@@ -63,6 +63,7 @@ class IndexRecovery {
   void release_indexes_below(std::size_t i);
 
  private:
+  Result<bool> check_aborted(const SegmentPlan& segment, const SidecarSegment& listed, Offset end);
   Result<std::vector<std::byte>> read_derived(const std::string& name) const;
   template <class Check>
   Status start_check(const std::string& name, Offset base, std::optional<Check>& check) const;

@@ -246,8 +246,9 @@ RewoundLog Rewinder::finish() {
   state.sealed.assign(segments_.begin(), segments_.end() - 1);
   state.active = source_.state.active;
   state.active.segment = build_->summary();
-  state.active.segment.aborted_count = static_cast<std::uint32_t>(aborted_.size());
-  state.active.segment.aborted_from = out.txn_index->smallest_first_offset();
+  set_aborted(state.active.segment, *out.txn_index);
+  state.epochs = source_.state.epochs;
+  state.epochs.truncate_from_end(end);
   state.active.offset = end;
   state.active.last_stable_offset =
       std::min(end, producers.txns().first_unstable(state.log_start).value_or(end));

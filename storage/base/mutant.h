@@ -46,6 +46,9 @@ enum class Mutant : std::uint8_t {
   kDeposedLeaderAcks,     ///< a deposed leader acknowledges its pending appends
   kWatermarkUnderMinIsr,  ///< the high watermark advances below the minimum ISR
   kWatermarkSkipsJoiner,  ///< the high watermark ignores a proposed ISR member
+  kLogStartTrusted,       ///< a replica accepts a log start that nothing has set
+  kSurveySkipped,         ///< an elected replica leads although another has more records
+  kDamagedLeaderStays,    ///< a damaged replica keeps its leadership
 };
 
 /// The fault that is switched on. THREADS  set once, before anything runs.

@@ -38,6 +38,9 @@ SidecarSegment segment(Offset base, std::int64_t size, Offset last) {
 /// Where the checkpoint stands in the bytes of `example`.
 constexpr std::size_t kActiveAt = 32 + 3 * 145 + 4 + 145;
 
+/// Five hashes and one leader epoch.
+constexpr std::size_t kVersion4Bytes = 5 * 8 + 4 + 12;
+
 Sidecar example() {
   Sidecar sidecar;
   sidecar.log_start = 2;
@@ -55,6 +58,8 @@ Sidecar example() {
   state.replay(marker_batch({.producer_id = 8, .epoch = 2, .offset = 40}));
   sidecar.producers = list_producers(state);
   sidecar.snapshots = {21, 41};
+  sidecar.sealed[2].aborted_hash = 77;
+  sidecar.epochs.assign(3, 2);
   return sidecar;
 }
 
@@ -82,6 +87,19 @@ TEST(Sidecar, RoundTripsAllFields) {
   EXPECT_EQ(decoded->producers[0].second.cached().size(), 5U);
 }
 
+TEST(Sidecar, ReadsVersion3WithoutHashesAndEpochs) {
+  Sidecar expected = example();
+  auto bytes = encode_sidecar(expected);
+  bytes.resize(bytes.size() - kVersion4Bytes);
+  store_be(std::span(bytes), 8, std::int32_t{3});
+  expected.sealed[2].aborted_hash = 0;
+  expected.epochs.clear();
+
+  EXPECT_EQ(decode_sidecar(sealed_sidecar(bytes)).value(), expected);
+  add_aborted(expected.active.segment, {7, 30, 41, 42});
+  EXPECT_EQ(expected.active.segment.aborted_hash, 0U) << "an unknown hash stays unknown";
+}
+
 TEST(Sidecar, RoundTripsAnEmptyLog) {
   EXPECT_EQ(*decode_sidecar(encode_sidecar({})), Sidecar{});
 }
@@ -93,7 +111,7 @@ TEST(Sidecar, HasTheBytesOfItsTable) {
 
   EXPECT_EQ(bytes[0], std::byte{'O'});
   EXPECT_EQ(bytes[7], std::byte{'1'});
-  EXPECT_EQ(load_be<std::int32_t>(bytes, 8), 3);
+  EXPECT_EQ(load_be<std::int32_t>(bytes, 8), 4);
   EXPECT_EQ(load_be<std::uint64_t>(bytes, 12), xxh3_64(std::span(bytes).subspan(20)));
   EXPECT_EQ(load_be<Offset>(bytes, 20), 2);
   EXPECT_EQ(load_be<std::uint32_t>(bytes, 28), 3U);
@@ -112,7 +130,7 @@ TEST(Sidecar, HasTheBytesOfItsTable) {
   EXPECT_EQ(load_be<std::uint32_t>(bytes, active + 177), 3U);
   EXPECT_EQ(load_be<ProducerId>(bytes, active + 181), 7);
   EXPECT_EQ(bytes[active + 181 + 30], std::byte{5});
-  EXPECT_EQ(bytes.size(), active + 181 + 3 * 31 + 6 * 24 + 4 + 2 * 8);
+  EXPECT_EQ(bytes.size(), active + 181 + 3 * 31 + 6 * 24 + 4 + 2 * 8 + kVersion4Bytes);
 }
 
 TEST(Sidecar, RefusesEveryCutAndEveryFlippedBit) {
@@ -130,7 +148,7 @@ TEST(Sidecar, RefusesEveryCutAndEveryFlippedBit) {
 TEST(Sidecar, NeverTrustsItsCounts) {
   const auto bytes = encode_sidecar(example());
   const std::size_t producers_at = kActiveAt + 177;
-  const std::size_t snapshots_at = bytes.size() - 20;
+  const std::size_t snapshots_at = bytes.size() - kVersion4Bytes - 20;
   for (const std::size_t at : {std::size_t{28}, producers_at, snapshots_at}) {
     for (const std::uint32_t count : {0xffffffffU, 0x7fffffffU, 1U, 0U}) {
       auto changed = bytes;

@@ -23,6 +23,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   datadir/full_disk_support.cc
   datadir/full_disk_test.cc
   datadir/left_journal_test.cc
+  log/damaged_replica_test.cc
   log/log_epoch_file_test.cc
   log/log_failures_test.cc
   log/log_insight_test.cc

@@ -145,6 +145,7 @@ Status read_unstored_options(Settings& settings, Options& options) {
   settings.choice("on.holed.tail", options.on_holed_tail,
                   {{"cut", OnHoledTail::kCut}, {"fail", OnHoledTail::kFail}});
   settings.flag("transaction.partition.verification.enable", options.txn_verification);
+  settings.flag("sole.writer", options.sole_writer);
   ONCELOG_TRY(settings.status());
   // `apply_config` would ignore these, although they do take effect in the right place.
   for (const char* const name :
@@ -185,6 +186,7 @@ Result<StoreOptions> store_options(const oncelog_config* config) {
   settings.number("reserve.bytes", options.reserve_bytes, 0);
   settings.flag("must.exist", options.must_exist);
   settings.flag("verify.identity", options.verify_identity);
+  settings.flag("set.aside.corrupt.journal", options.sets_aside_corrupt_journal);
   ONCELOG_TRY(settings.finish("a store"));
   ONCELOG_TRY_ASSIGN(options.data_dirs, split_log_dirs(directories));
   return options;

@@ -35,13 +35,14 @@ Result<Isolation> import_isolation(std::int32_t isolation) {
 Result<FetchRequest> import_fetch_request(const oncelog_fetch_request* request) {
   ONCELOG_REQUIRE(request);
   ONCELOG_TRY_ASSIGN(const auto given, import_struct("request", request));
-  ONCELOG_TRY(check_flags(
-      given.flags, ONCELOG_FETCH_STRICT_SIZE | ONCELOG_FETCH_SKIP_CRC | ONCELOG_FETCH_VERDICTS));
+  ONCELOG_TRY(check_flags(given.flags, ONCELOG_FETCH_STRICT_SIZE | ONCELOG_FETCH_SKIP_CRC |
+                                           ONCELOG_FETCH_VERDICTS | ONCELOG_FETCH_VERIFY_EPOCHS));
   ONCELOG_TRY(check_range("bytes_max", given.bytes_max, 0));
   FetchRequest result{.offset = given.offset,
                       .at_least_one = (given.flags & ONCELOG_FETCH_STRICT_SIZE) == 0,
                       .verdicts = (given.flags & ONCELOG_FETCH_VERDICTS) != 0,
-                      .verify_crc = (given.flags & ONCELOG_FETCH_SKIP_CRC) == 0};
+                      .verify_crc = (given.flags & ONCELOG_FETCH_SKIP_CRC) == 0,
+                      .verify_epochs = (given.flags & ONCELOG_FETCH_VERIFY_EPOCHS) != 0};
   ONCELOG_TRY_ASSIGN(result.isolation, import_isolation(given.isolation));
   if (given.bytes_max != 0) result.bytes_max = given.bytes_max;
   return result;

@@ -40,6 +40,13 @@ oncelog_error* oncelog_log_assign_leader_epoch_async(oncelog_log* log, int32_t e
   });
 }
 
+oncelog_error* oncelog_log_integrity(oncelog_log* log) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    return log->log->integrity();
+  });
+}
+
 oncelog_error* oncelog_log_resign_leadership(oncelog_log* log) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(log);

@@ -43,6 +43,7 @@ static void on_error(void* context, const oncelog_error* error, int64_t value) {
 
 static void follow(oncelog_store* store, oncelog_log* log) {
   CHECK_OK(oncelog_log_wait_replicated_async(log, 2, 3, -1, on_error, NULL, NULL));
+  CHECK_OK(oncelog_log_integrity(log));
   CHECK_OK(oncelog_log_resign_leadership(log));
   CHECK(wait_for_callback(store) == ONCELOG_ERR_NOT_LEADER);
   CHECK_OK(oncelog_log_resign_leadership_async(log, on_status, NULL));

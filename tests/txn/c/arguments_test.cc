@@ -170,6 +170,7 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(log_configure_async, log_, config(), Completions::on_status, nullptr);
   ONCELOG_BREAK_EACH(log_delete_records_async, log_, 0, Completions::on_value, nullptr);
   ONCELOG_BREAK_EACH(log_assign_leader_epoch_async, log_, 0, Completions::on_status, nullptr);
+  ONCELOG_BREAK_EACH(log_integrity, log_);
   ONCELOG_BREAK_EACH(log_resign_leadership, log_);
   ONCELOG_BREAK_EACH(log_resign_leadership_async, log_, Completions::on_status, nullptr);
   ONCELOG_BREAK_EACH(log_leader_epoch_start, log_, &int64);
@@ -467,7 +468,7 @@ TEST_F(CApi, LogFunctionsRejectValuesOutOfRange) {
     EXPECT_EQ(append(batch_of({"a"}), options), ONCELOG_ERR_INVALID_ARGUMENT);
   }
   for (const auto& request :
-       std::vector<oncelog_fetch_request>{{.bytes_max = -1}, {.isolation = 257}, {.flags = 8}}) {
+       std::vector<oncelog_fetch_request>{{.bytes_max = -1}, {.isolation = 257}, {.flags = 16}}) {
     EXPECT_EQ(fetch(request), ONCELOG_ERR_INVALID_ARGUMENT);
   }
   oncelog_log* log = nullptr;

@@ -27,7 +27,7 @@ std::vector<Omission> omissions() {
       {{"file_overlay.h", "file_system.h", "forwarding_io.h", "io.h", "io_queue.h",
         "journal_view.h", "StoreOptions::io", "ReadOnlyOptions::io", "CopyOptions::source_files"},
        "custom I/O is a set of classes to derive from; ONCELOG_IO selects the system's backend"},
-      {{"FetchRequest::file_ranges_only", "Log::file_end"},
+      {{"FetchRequest::file_ranges_only", "FetchRequest::range_check", "Log::file_end"},
        "sendfile ranges are objects of the I/O interface"},
       {{"inspect.h", "internal_topics.h", "partition_files.h", "transaction_log.h",
         "find_partition", "verify_meta_properties", "VerifyOptions::on_progress", "relabel_batch"},

@@ -82,12 +82,8 @@ void add_written(const AppendOp& op, const std::shared_ptr<SegmentIndexes>& inde
     summary.last_offset = header.last_offset();
     summary.size += header.size_bytes();
   }
-  for (std::uint32_t i = 0; i < op.aborted; ++i) {
-    const Offset first = indexes->txn->entry(summary.aborted_count).first_offset;
-    summary.aborted_from =
-        summary.aborted_count == 0 ? first : std::min(summary.aborted_from, first);
-    ++summary.aborted_count;
-  }
+  for (std::uint32_t i = 0; i < op.aborted; ++i)
+    add_aborted(summary, indexes->txn->entry(summary.aborted_count));
 }
 
 }  // namespace

@@ -32,6 +32,8 @@ Sidecar SidecarBuilder::build() const {
   sidecar.active.recovery_point = env_.data_dir->saved_recovery_point(metadata_.name())
                                       .value_or(derived_files_.recovery_point());
   sidecar.snapshots = derived_files_.snapshots();
+  sidecar.epochs = metadata_.epochs();
+  sidecar.epochs.truncate_from_end(sidecar.active.offset);
   list_replaced(sidecar);
   return sidecar;
 }

@@ -188,8 +188,7 @@ Status GroupWriter::finish() {
   build_.close_time_index();
   out_.file = std::move(file_);
   out_.summary = build_.summary();
-  out_.summary.aborted_count = static_cast<std::uint32_t>(aborted_->size());
-  out_.summary.aborted_from = aborted_->smallest_first_offset();
+  set_aborted(out_.summary, *aborted_);
   out_.indexes = std::make_shared<SegmentIndexes>();
   out_.indexes->offset = build_.take_offset_index();
   out_.indexes->time = build_.take_time_index();

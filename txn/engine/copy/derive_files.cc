@@ -109,6 +109,8 @@ Sidecar sidecar_of_copy(const LoadedLog& log) {
   sidecar.active.unsynced_bytes_max = LogOptions().unsynced_bytes_max;
   sidecar.producers = list_producers(log.producers);
   sidecar.snapshots = log.snapshots;
+  sidecar.epochs = log.epochs;
+  sidecar.epochs.truncate_from_end(log.log_end);
   return sidecar;
 }
 

@@ -138,6 +138,7 @@ Status DataDir::read(std::vector<std::string>& notes) {
   ONCELOG_TRY(read_checkpoint(log_starts_, notes));
   ONCELOG_TRY(read_checkpoint(high_watermarks_, notes));
   ONCELOG_TRY(read_checkpoint(cleaned_to_, notes));
+  ONCELOG_TRY(read_copies(notes));
   found_ends_ = recovery_points_.offsets;
   for (const auto& [name, offset] : high_watermarks_.offsets)
     found_ends_[name] = std::max(found_ends_[name], offset);
@@ -157,9 +158,24 @@ Status DataDir::read_checkpoint(Checkpoint& checkpoint, std::vector<std::string>
   if (offsets.ok()) {
     checkpoint.offsets = std::move(offsets).value();
     checkpoint.saved = checkpoint.offsets;
+    checkpoint.was_read = true;
   } else {
     notes.push_back(to_string(Error(offsets.error()).at(path)) + ": treated as missing");
     if (options_.maintenance) checkpoint.invalid = *bytes;
+  }
+  return {};
+}
+
+/// A missing or invalid copy starts as its original.
+Status DataDir::read_copies(std::vector<std::string>& notes) {
+  writes_copies_ = options_.copies_checkpoints;
+  for (const auto& [copy, original] : {std::pair(&log_starts_copy_, &log_starts_),
+                                       std::pair(&high_watermarks_copy_, &high_watermarks_),
+                                       std::pair(&cleaned_to_copy_, &cleaned_to_)}) {
+    copy->offsets = original->offsets;
+    ONCELOG_TRY(read_checkpoint(*copy, notes));
+    writes_copies_ = writes_copies_ || copy->was_read;
+    if (!copy->was_read) ++copy->version;  // an empty one is evidence too
   }
   return {};
 }
@@ -279,6 +295,7 @@ CheckpointedState DataDir::checkpointed_state_of(const TopicPartition& name) con
   checkpointed.clean = was_clean();
   checkpointed.recovery_point = find(recovery_points_);
   checkpointed.log_start = find(log_starts_);
+  checkpointed.log_start_max = offset_in(log_starts_copy_.offsets, name);
   checkpointed.high_watermark = find(high_watermarks_);
   checkpointed.protects_high_watermark = options_.maintenance;
   if (const auto replayed = replayed_.find(name); replayed != replayed_.end()) {
@@ -313,11 +330,34 @@ void DataDir::set_recovery_point(const TopicPartition& name, Offset offset) {
 }
 
 void DataDir::set_log_start(const TopicPartition& name, Offset offset) {
+  raise_log_start_max(name, offset);
   set(log_starts_, name, offset);
+}
+
+void DataDir::raise_log_start_max(const TopicPartition& name, Offset offset) {
+  if (offset >= checkpointed_state_of(name).log_start_max) set(log_starts_copy_, name, offset);
+}
+
+void DataDir::limit_to_copies(const TopicPartition& name) {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [copy, original] : {std::pair(&high_watermarks_copy_, &high_watermarks_),
+                                       std::pair(&cleaned_to_copy_, &cleaned_to_)}) {
+    const Offset limit = offset_in(copy->offsets, name);
+    if (offset_in(original->offsets, name) <= limit) continue;
+    original->offsets[name] = limit;
+    ++original->version;
+  }
+}
+
+void DataDir::update_copies(const TopicPartition& name, Offset log_start) {
+  if (log_start > 0) raise_log_start_max(name, log_start);
+  set(high_watermarks_copy_, name, checkpointed_state_of(name).high_watermark.value_or(kNoOffset));
+  set(cleaned_to_copy_, name, cleaned_to(name).value_or(kNoOffset));
 }
 
 void DataDir::set_high_watermark(const TopicPartition& name, Offset offset) {
   if (offset == kNoOffset && options_.maintenance) return;
+  set(high_watermarks_copy_, name, offset);
   set(high_watermarks_, name, offset);
 }
 
@@ -346,6 +386,7 @@ std::optional<Offset> DataDir::cleaned_to(const TopicPartition& name) const {
 }
 
 void DataDir::set_cleaned_to(const TopicPartition& name, Offset offset) {
+  set(cleaned_to_copy_, name, offset);
   set(cleaned_to_, name, offset);
 }
 
@@ -356,7 +397,9 @@ void DataDir::lower_cleaned_to(const TopicPartition& name, Offset offset) {
 void DataDir::erase(const TopicPartition& name) {
   set_recovery_point(name, kNoOffset);
   set_log_start(name, kNoOffset);
-  set(high_watermarks_, name, kNoOffset);
+  for (Checkpoint* const checkpoint :
+       {&high_watermarks_, &high_watermarks_copy_, &log_starts_copy_})
+    set(*checkpoint, name, kNoOffset);
   forget_replay(name);
   set_cleaned_to(name, kNoOffset);
 }
@@ -417,21 +460,25 @@ Status DataDir::failure() const {
 }
 
 Status DataDir::write_files() {
-  ONCELOG_TRY(write(recovery_points_));
-  ONCELOG_TRY(write(log_starts_));
-  ONCELOG_TRY(write(high_watermarks_));
-  return write(cleaned_to_);
+  ONCELOG_TRY(write(recovery_points_, nullptr));
+  ONCELOG_TRY(write(log_starts_, &log_starts_copy_));
+  ONCELOG_TRY(write(high_watermarks_, &high_watermarks_copy_));
+  return write(cleaned_to_, &cleaned_to_copy_);
 }
 
-Status DataDir::write(Checkpoint& checkpoint) {
+/// The copy is captured last and written first, so that it is never behind the original.
+Status DataDir::write(Checkpoint& checkpoint, Checkpoint* first) {
   OffsetCheckpoint offsets;
   std::uint64_t version = 0;
   {
     const std::lock_guard lock(mutex_);
-    if (checkpoint.version == checkpoint.saved_version) return {};
-    version = checkpoint.version;
-    offsets = checkpoint.offsets;
+    if (checkpoint.version != checkpoint.saved_version) {
+      version = checkpoint.version;
+      offsets = checkpoint.offsets;
+    }
   }
+  if (first != nullptr && writes_copies_) ONCELOG_TRY(write(*first, nullptr));
+  if (version == 0) return {};
   if (!checkpoint.invalid.empty()) {
     const std::string copy = std::string("oncelog-damaged-").append(checkpoint.file);
     ONCELOG_TRY(replace_file(files_, options_.path, copy, checkpoint.invalid));

@@ -37,6 +37,9 @@ class DataDir {
     std::string path;
     std::int64_t broker_epoch = -1;
     bool maintenance = false;  ///< see StoreOptions::maintenance
+    /// Write a copy before each checkpoint file in which a raised offset would do harm. A directory
+    /// that has such copies always keeps them current.
+    bool copies_checkpoints = false;
   };
   /// Creates the directory if it is missing, locks it and reads its files without changing them.
   /// Errors: kLocked if it is already locked, kDamaged for an invalid meta.properties.
@@ -102,6 +105,10 @@ class DataDir {
   void set_cleaned_to(const TopicPartition& name, Offset offset);
   /// Call after a truncation, because new records that are not compacted reuse the offsets.
   void lower_cleaned_to(const TopicPartition& name, Offset offset);
+  /// Lowers the log's high watermark and cleaner offset to those in the copies.
+  void limit_to_copies(const TopicPartition& name);
+  /// Takes the offsets of a log that was recovered into the copies.
+  void update_copies(const TopicPartition& name, Offset log_start);
   /// Removes a log from the checkpoints in memory; `write` makes that durable.
   void erase(const TopicPartition& name);
   /// Removes a log from the checkpoints and writes the files that have changed.
@@ -150,14 +157,17 @@ class DataDir {
     std::vector<std::byte> invalid = {};  // unparsable contents, to save before the next write
     /// The highest offsets of the failed writes since `saved`, which may have reached the file.
     OffsetCheckpoint attempted = {};
+    bool was_read = false;
   };
   void set(Checkpoint& checkpoint, const TopicPartition& name, Offset offset);
   Status read(std::vector<std::string>& notes);
   Status read_checkpoint(Checkpoint& checkpoint, std::vector<std::string>& notes);
+  Status read_copies(std::vector<std::string>& notes);
+  void raise_log_start_max(const TopicPartition& name, Offset offset);
   Status remove_clean_marker();
   void note_log_end(const TopicPartition& name, Offset end);
   Status read_meta_properties();
-  Status write(Checkpoint& checkpoint);
+  Status write(Checkpoint& checkpoint, Checkpoint* first);
   Status write_files();
 
   FileSystem& files_;
@@ -184,6 +194,10 @@ class DataDir {
   Checkpoint log_starts_{kLogStartFile, {}, {}, 0, 0};
   Checkpoint high_watermarks_{kHighWatermarkFile, {}, {}, 0, 0};
   Checkpoint cleaned_to_{kCleanerFile, {}, {}, 0, 0};
+  bool writes_copies_ = false;
+  Checkpoint log_starts_copy_{"oncelog.log-starts", {}, {}, 0, 0};  // the highest so far
+  Checkpoint high_watermarks_copy_{"oncelog.high-watermarks", {}, {}, 0, 0};
+  Checkpoint cleaned_to_copy_{"oncelog.cleaner-offsets", {}, {}, 0, 0};
 };
 
 }  // namespace oncelog

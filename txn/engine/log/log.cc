@@ -86,7 +86,7 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
 
 Result<ScrubReport> scrub_on_this_thread(LogCore& core, const ScrubOptions& options) {
   const LogOptions log = core.options();
-  const ScrubbedLog scrubbed{
+  ScrubbedLog scrubbed{
       core.shard().io().files(),
       core.directory(),
       {log.index_interval_bytes, log.segment_index_bytes},
@@ -94,13 +94,20 @@ Result<ScrubReport> scrub_on_this_thread(LogCore& core, const ScrubOptions& opti
       [&](const SealedSegment& sealed, const std::shared_ptr<SegmentIndexes>& indexes) {
         return wait_for_status(
             core.route(), [&](Done done) { core.save_indexes(sealed, indexes, std::move(done)); });
-      }};
+      },
+      [&](const SealedSegment& sealed) {
+        const Result<bool> settled =
+            run_and_wait<bool>(core.route(), [&] { return core.is_settled(sealed); });
+        return settled.ok() && *settled;
+      },
+      [&](const Error& error) { core.damage().on_read_error("scrub", error); }};
   ScrubReport report;
   report.next_offset = options.from;
   for (;;) {
     ONCELOG_TRY_ASSIGN(const std::vector<SealedSegment> segments,
                        run_and_wait<std::vector<SealedSegment>>(
                            core.route(), [&] { return core.sealed_segments(); }));
+    scrubbed.directory = core.directory();  // the log may have moved
     ONCELOG_TRY_ASSIGN(const bool done, scrub_segments(scrubbed, segments, options, report));
     if (done) return report;
   }
@@ -398,16 +405,7 @@ Result<Offset> Log::checkpoint_to(const std::string& data_dir) {
 
 Result<ScrubReport> Log::scrub(const ScrubOptions& options) {
   const bool may_wait = core_->shard().io().has_threads() && !Shard::in_callback();
-  ONCELOG_TRY_ASSIGN(ScrubReport report, may_wait ? scrub_in_background(*core_, options)
-                                                  : scrub_on_this_thread(*core_, options));
-  for (const ScrubFinding& finding : report.findings) {
-    if (finding.repaired) continue;
-    const Error corruption = make_error(ErrorCode::kDamaged, finding.what)
-                                 .at(core_->directory() + '/' + finding.file, finding.position)
-                                 .with_offset(finding.offset);
-    core_->damage().on_read_error("scrub", corruption);
-  }
-  return report;
+  return may_wait ? scrub_in_background(*core_, options) : scrub_on_this_thread(*core_, options);
 }
 
 Result<CompactionResult> Log::compact(const CompactionOptions& options) {
@@ -444,6 +442,10 @@ std::string Log::topic_id() const {
 
 const RecoveryReport& Log::recovery_report() const {
   return core_->report();
+}
+
+Status Log::integrity() const {
+  return core_->damage().integrity();
 }
 
 LogOptions Log::options() const {

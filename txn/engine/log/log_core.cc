@@ -171,17 +171,22 @@ std::vector<SealedSegment> LogCore::sealed_segments() const {
   return out;
 }
 
+bool LogCore::is_settled(const SealedSegment& sealed) const {
+  const Offset base = sealed.summary.base_offset;
+  const std::size_t index = segments_.list()->floor(base);
+  return lifecycle_.is_open() && index + 1 < segments_.all().size() &&
+         segments_.all()[index] == sealed.segment &&
+         !claims_.blocker(SegmentUse::kIndexRepair, {base, base});
+}
+
 void LogCore::save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentIndexes> indexes,
                            Done done) {
   if (const Status open = lifecycle_.check_open(); !open.ok()) {
     done(open);
     return;
   }
-  const auto end = segments_.all().end() - 1;  // the active segment
-  const bool is_present = std::find(segments_.all().begin(), end, sealed.segment) != end;
-  const bool is_open = lifecycle_.is_open() && !lifecycle_.read_only();
   const Offset base = sealed.summary.base_offset;
-  if (!is_present || !is_open || claims_.blocker(SegmentUse::kIndexRepair, {base, base})) {
+  if (!is_settled(sealed) || lifecycle_.read_only()) {
     done(make_error(ErrorCode::kBusy,
                     "cannot rewrite indexes during a truncation, deletion, compaction or other "
                     "repair; retry")

@@ -175,6 +175,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   double compaction_wanted() const { return compactor_.compaction_wanted(); }
   bool has_outgrown_live_state() const { return compactor_.has_outgrown_live_state(); }
   std::vector<SealedSegment> sealed_segments() const;
+  /// Whether the segment is still sealed, and no truncation, deletion or compaction is changing it.
+  bool is_settled(const SealedSegment& sealed) const;
   /// Rewrites a sealed segment's indexes. kBusy if the segment was removed or the log is being
   /// changed.
   void save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentIndexes> indexes,

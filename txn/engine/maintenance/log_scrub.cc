@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "index/derived_file.h"
@@ -144,8 +145,7 @@ bool SegmentScrub::is_wrong(const std::optional<Check>& check, FileKind kind) {
   return true;
 }
 
-/// Checks the entry count and smallest first offset, which the summary records. See also
-/// `has_wrong_txn_entry`.
+/// Compares the file with the summary. If that has no hash, `has_wrong_txn_entry` finds more.
 Result<bool> SegmentScrub::is_txn_index_wrong() {
   const auto bytes = read_whole_file(
       files_, directory_ + '/' + file_name(FileKind::kTxnIndex, base_), kSegmentBytesMax);
@@ -162,8 +162,7 @@ Result<bool> SegmentScrub::is_txn_index_wrong() {
     add(FileKind::kTxnIndex, index.error().position, kNoOffset, index.error().message);
     return true;
   }
-  const bool same = (*index)->size() == sealed_.summary.aborted_count &&
-                    (*index)->smallest_first_offset() == sealed_.summary.aborted_from;
+  const bool same = matches_aborted(sealed_.summary, **index);
   txns_ = std::move(index).value();
   if (!same) add(FileKind::kTxnIndex, -1, kNoOffset, "entries changed after they were written");
   return !same;
@@ -192,15 +191,14 @@ Result<std::unique_ptr<TxnIndex>> SegmentScrub::derive_txn_index(File& log) cons
   auto index = std::make_unique<TxnIndex>(base_);
   for (const AbortedTxn& txn : aborted)
     index->append(txn);
-  const bool same = index->size() == sealed_.summary.aborted_count &&
-                    index->smallest_first_offset() == sealed_.summary.aborted_from;
+  const bool same = matches_aborted(sealed_.summary, *index);
   return same ? std::move(index) : nullptr;
 }
 
 /// Whether an entry of the file differs from the rebuilt index. False if that cannot be rebuilt.
 Result<bool> SegmentScrub::has_wrong_txn_entry(File& log) {
   ONCELOG_ASSERT(txns_ != nullptr);
-  if (sealed_.summary.aborted_count == 0) return false;
+  if (sealed_.summary.aborted_count == 0 || sealed_.summary.aborted_hash != 0) return false;
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<TxnIndex> derived, derive_txn_index(log));
   for (std::size_t i = 0; derived != nullptr && i < derived->size(); ++i) {
     const AbortedTxn right = derived->entry(i);
@@ -250,6 +248,16 @@ Result<bool> SegmentScrub::run() {
   return true;
 }
 
+void report_damage(const ScrubbedLog& log, const Status& read,
+                   std::span<const ScrubFinding> findings) {
+  if (!read.ok()) log.on_damage(read.error());
+  for (const ScrubFinding& finding : findings) {
+    log.on_damage(make_error(ErrorCode::kDamaged, finding.what)
+                      .at(log.directory + '/' + finding.file, finding.position)
+                      .with_offset(finding.offset));
+  }
+}
+
 }  // namespace
 
 std::string to_string(const ScrubFinding& finding) {
@@ -266,6 +274,7 @@ Result<bool> scrub_segments(const ScrubbedLog& log, const std::vector<SealedSegm
     const Offset end = std::max(sealed.summary.last_offset + 1, sealed.summary.base_offset);
     if (end <= report.next_offset) continue;
     const ScrubReport before = report;
+    const bool was_settled = log.is_settled(sealed);
     SegmentScrub scrub(log, sealed, options, report);
     Result<bool> wants_more = scrub.run();
     const bool suspicious = !wants_more.ok() || report.findings.size() > before.findings.size();
@@ -273,13 +282,17 @@ Result<bool> scrub_segments(const ScrubbedLog& log, const std::vector<SealedSegm
       report = before;
       return false;
     }
+    const std::shared_ptr<SegmentIndexes> indexes = scrub.take_indexes();
+    if (suspicious && indexes == nullptr && was_settled && log.is_settled(sealed))
+      report_damage(log, wants_more.status(),
+                    std::span(report.findings).subspan(before.findings.size()));
     if (!wants_more.ok()) return wants_more;
     if (!*wants_more) {
       report.next_offset = std::max(report.next_offset, sealed.summary.base_offset);
       report.finished = false;
       return true;
     }
-    if (const std::shared_ptr<SegmentIndexes> indexes = scrub.take_indexes()) {
+    if (indexes != nullptr) {
       const Status saved = log.save_indexes(sealed, indexes);
       for (std::size_t i = before.findings.size(); i < report.findings.size(); ++i)
         report.findings[i].repaired = saved.ok();

@@ -33,6 +33,10 @@ struct ScrubbedLog {
   std::function<std::uint64_t()> generation;
   /// Writes a segment's indexes, unless the segment was removed.
   std::function<Status(const SealedSegment&, std::shared_ptr<SegmentIndexes>)> save_indexes;
+  /// Whether the log still has the segment, and nothing is changing its files.
+  std::function<bool(const SealedSegment&)> is_settled;
+  /// Receives the findings and read errors that no concurrent change can explain.
+  std::function<void(const Error&)> on_damage;
 };
 
 /// Scrubs the segments that end after `report.next_offset`, adds the findings to `report`, and

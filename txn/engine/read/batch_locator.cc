@@ -26,7 +26,7 @@ constexpr std::int64_t kBatchEndSearchBytesMax = 1 << 20;
 Result<BatchLocator::Location> BatchLocator::find(const OffsetIndex& index, Offset offset) const {
   OffsetIndexEntry hint = index.lookup(offset);
   // A base offset can only be verified against the preceding batch.
-  if (verify_) hint = index.lookup(hint.offset - 1);
+  if (checks_offsets_) hint = index.lookup(hint.offset - 1);
   for (int i = 0; i < kLocatorHintsMax && hint.position > 0; ++i) {
     ONCELOG_TRY_ASSIGN(Found found, scan(hint.position, offset));
     const Location at = found.location;
@@ -115,7 +115,7 @@ Result<BatchLocator::Step> BatchLocator::next(SegmentScanner& scanner) const {
   const Offset expected = scanner.next_offset();
   ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
   if (!batch) return Step{{}, scanner.invalid_batch()};
-  if (!verify_ || batch->header.base_offset == expected) return Step{batch, {}};
+  if (!checks_offsets_ || batch->header.base_offset == expected) return Step{batch, {}};
   ONCELOG_TRY_ASSIGN(const Offset successor, offset_at(batch->end()));
   if (!is_displaced(batch->header, expected, successor)) return Step{batch, {}};
   return Step{{},

@@ -29,9 +29,14 @@ class BatchLocator {
     Offset base_offset = 0;
   };
 
-  /// Considers the first `size` bytes. Without `verify`, reads and trusts the headers only.
-  BatchLocator(const LogSegment& segment, File& file, std::int64_t size, bool verify)
-      : segment_(segment), file_(file), size_(size), verify_(verify) {}
+  /// Considers the first `size` bytes. Without `verify`, reads only the headers.
+  BatchLocator(const LogSegment& segment, File& file, std::int64_t size, bool verify,
+               bool checks_offsets = false)
+      : segment_(segment),
+        file_(file),
+        size_(size),
+        verify_(verify),
+        checks_offsets_(verify || checks_offsets) {}
 
   /// The first batch that reaches `offset`. kDamaged if the offset may be in a corrupt batch.
   Result<Location> find(const OffsetIndex& index, Offset offset) const;
@@ -43,7 +48,7 @@ class BatchLocator {
     std::optional<ScannedBatch> batch;
     std::optional<InvalidBatch> corruption;
   };
-  /// Advances a scanner of this segment. With `verify`, a displaced batch counts as corruption.
+  /// Advances a scanner of this segment. With either check, a displaced batch counts as corruption.
   Result<Step> next(SegmentScanner& scanner) const;
   Error error_of(const InvalidBatch& corruption) const;
 
@@ -61,6 +66,7 @@ class BatchLocator {
   File& file_;
   const std::int64_t size_;
   const bool verify_;
+  const bool checks_offsets_;
 };
 
 }  // namespace oncelog

@@ -81,7 +81,7 @@ Status FetchPageBuilder::add(const ScannedBatch& batch, const std::shared_ptr<Fi
     } else {
       ranges_.push_back({file, batch.position, size});
     }
-    if (request_.verdicts) headers_.push_back(batch.header);
+    if (request_.verdicts || request_.verify_epochs) headers_.push_back(batch.header);
   } else {
     Buffer copy;
     if (batch.header.magic < 2) {

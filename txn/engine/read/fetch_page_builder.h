@@ -35,7 +35,7 @@ class FetchPageBuilder {
     ONCELOG_ASSERT(count_ > 0);
     return next_offset_;
   }
-  /// REQUIRES: i < count(), and the request asks for verdicts when it wants file ranges only.
+  /// REQUIRES: i < count(), and a request for file ranges has `verdicts` or `verify_epochs`.
   const BatchHeader& header(std::size_t i) const;
 
   /// Returns at least `bytes` of the buffer's memory, aligned to kMemoryAlignment. If the buffer
@@ -72,7 +72,7 @@ class FetchPageBuilder {
   std::size_t count_ = 0;
   std::int64_t stored_bytes_ = 0;
   Offset next_offset_ = kNoOffset;
-  std::vector<BatchHeader> headers_;  // with file ranges, for verdicts
+  std::vector<BatchHeader> headers_;  // with file ranges, for `header`
   std::vector<FileRange> ranges_;
 };
 

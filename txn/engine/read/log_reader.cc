@@ -152,6 +152,21 @@ void assign_verdicts(const std::vector<OngoingTxn>& undecided, FetchPageBuilder&
   }
 }
 
+Status verify_epochs(const LeaderEpochCache& epochs, const SegmentList& list,
+                     const FetchPageBuilder& page) {
+  for (std::size_t i = 0; i < page.count(); ++i) {
+    const BatchHeader& header = page.header(i);
+    const LeaderEpoch listed = epochs.epoch_at(header.base_offset).value_or(header.leader_epoch);
+    if (header.leader_epoch == listed || header.leader_epoch == kNoLeaderEpoch) continue;
+    return make_error(ErrorCode::kDamaged,
+                      "the batch has leader epoch " + std::to_string(header.leader_epoch) +
+                          ", but was appended in epoch " + std::to_string(listed))
+        .at(list.segments.at(list.floor(header.base_offset))->path(".log"))
+        .with_offset(header.base_offset);
+  }
+  return {};
+}
+
 }  // namespace
 
 Error LogReader::report_failure(const char* operation, const OffsetSnapshot& offsets,
@@ -194,7 +209,11 @@ Result<FetchPage> LogReader::fetch_once(const FetchRequest& request, FetchBuffer
     if (first == list.segments.size()) return out_of_range(offsets, request.offset, directory());
     const Offset stop = barrier ? std::min(barrier->first, limit) : limit;
     const FetchPageBuilder::Place place{view_.id(), offsets.generation, request.offset, 0, 0};
-    ONCELOG_TRY_ASSIGN(gathered, gather(list, first, request, stop, place, builder));
+    FetchRequest checked = request;
+    if (request.range_check == RangeCheck::kWhenInDoubt && damage_.is_read_repeated(request.offset))
+      checked.range_check = RangeCheck::kAlways;
+    ONCELOG_TRY_ASSIGN(gathered, gather(list, first, checked, stop, place, builder));
+    if (request.verify_epochs) ONCELOG_TRY(verify_epochs(metadata_.copy_epochs(), list, builder));
   }
   if (builder.count() > 0 && request.verdicts) {
     ONCELOG_TRY(add_verdicts(offsets, request.offset, builder));

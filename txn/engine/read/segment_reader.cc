@@ -48,6 +48,32 @@ Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
     return result_;
   }
   ONCELOG_TRY_ASSIGN(open_, segment_.open(!begin));
+  verifies_ = request_.file_ranges_only ? is_in_doubt(begin) : request_.verify_crc;
+  Result<SegmentRead> read = read_batches(begin);
+  if (read.ok() && request_.file_ranges_only && verifies_ && first_position_ >= 0)
+    segment_.unverified().remove(first_position_, read->position);
+  return read;
+}
+
+/// Whether the file ranges of the page need a CRC check. Call it before a read fills the cache.
+bool SegmentReader::is_in_doubt(std::optional<std::int64_t> begin) const {
+  if (request_.range_check != RangeCheck::kWhenInDoubt)
+    return request_.range_check == RangeCheck::kAlways;
+  const std::int64_t first =
+      begin ? *begin : open_->indexes->offset->range_of(request_.offset).begin;
+  const std::int64_t stored =
+      open_->tail == nullptr ? size_ : std::min(size_, open_->tail->stored_end());
+  if (first >= stored) return false;
+  const std::int64_t end = first + std::clamp<std::int64_t>(room(), 1, stored - first);
+  File& file = open_->tail == nullptr ? *open_->file : *open_->tail->file();
+  for (const std::int64_t position : {first, end - 1}) {
+    const Result<bool> is_cached = file.is_cached(position, 1);
+    if (!is_cached.ok() || !*is_cached) segment_.unverified().reset(stored);
+  }
+  return segment_.unverified().overlaps(first, end);
+}
+
+Result<SegmentRead> SegmentReader::read_batches(std::optional<std::int64_t> begin) {
   const bool in_place = !request_.file_ranges_only;
   if (!begin && in_place) {
     const OffsetIndex::Range range = open_->indexes->offset->range_of(request_.offset);
@@ -248,10 +274,10 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
   options.segment_base = segment_.base_offset();
   options.expected_offset = expected_;
   options.check_crc = verifies();
-  options.headers_only = request_.file_ranges_only;
+  options.headers_only = request_.file_ranges_only && !verifies();
   options.chunk_bytes = static_cast<std::size_t>(
       std::clamp<std::int64_t>(std::min(room(), size_ - begin), 1024, 1 << 20));
-  if (request_.file_ranges_only) options.chunk_bytes = std::size_t{kHeaderChunkBytes};
+  if (options.headers_only) options.chunk_bytes = std::size_t{kHeaderChunkBytes};
   SegmentScanner scanner(*open_->file, options);
   while (true) {
     ONCELOG_TRY_ASSIGN(const BatchLocator::Step step, locator().next(scanner));
@@ -277,6 +303,7 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
     }
     if (request_.file_ranges_only) ONCELOG_TRY(choose_range_file(*batch));
     ONCELOG_TRY(page_.add(*batch, range_file_));
+    if (first_position_ < 0) first_position_ = batch->position;
     result_.position = batch->end();
     if (!fits) {
       result_.full = true;

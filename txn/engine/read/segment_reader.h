@@ -46,9 +46,14 @@ class SegmentReader {
   Result<std::span<const std::byte>> next_bytes();
   Result<bool> fill(std::int64_t bytes);
   Action classify(const BatchHeader& header) const;
-  bool verifies() const { return request_.verify_crc && !request_.file_ranges_only; }
+  bool verifies() const { return verifies_; }
+  bool is_in_doubt(std::optional<std::int64_t> begin) const;
+  Result<SegmentRead> read_batches(std::optional<std::int64_t> begin);
   bool is_intact(const RecordBatchView& batch) const;
-  BatchLocator locator() const { return {segment_, *open_->file, size_, verifies()}; }
+  BatchLocator locator() const {
+    return {segment_, *open_->file, size_, verifies(),
+            verifies() || request_.range_check != RangeCheck::kNever};
+  }
   void advance_past(const BatchHeader& header);
   void restart_buffer();
   std::int64_t room() const { return request_.bytes_max - page_.stored_bytes(); }
@@ -62,6 +67,8 @@ class SegmentReader {
   FetchPageBuilder& page_;
   const std::int64_t size_;
   ReadableSegmentPtr open_;
+  bool verifies_ = false;
+  std::int64_t first_position_ = -1;  // of the first batch that `scan` added
   std::shared_ptr<File> range_file_;  // has the batches that end at or before the next field
   std::int64_t range_file_end_ = 0;
   SegmentRead result_;

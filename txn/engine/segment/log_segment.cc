@@ -88,6 +88,11 @@ Result<std::shared_ptr<const SegmentIndexes>> load_indexes(FileSystem& files,
                           "; reopen the log")
         .at(segment.path(".txnindex"));
   }
+  if (!matches_aborted(segment.summary(), *indexes->txn)) {
+    return make_error(ErrorCode::kDamaged,
+                      "transaction index changed after it was written; reopen the log")
+        .at(segment.path(".txnindex"));
+  }
   return std::shared_ptr<const SegmentIndexes>(indexes);
 }
 
@@ -164,7 +169,8 @@ LogSegment::LogSegment(SegmentCache& cache, std::string stem, const SidecarSegme
       size_(summary.size),
       largest_timestamp_(summary.largest_timestamp),
       next_offset_(next_offset_of(summary)),
-      aborted_count_(summary.aborted_count) {}
+      aborted_count_(summary.aborted_count),
+      unverified_(summary.size) {}
 
 LogSegment::~LogSegment() {
   cache_.forget(*this);

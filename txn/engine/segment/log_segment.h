@@ -29,6 +29,7 @@
 #include "storage/base/thread_annotations.h"
 #include "storage/writer/tail_file.h"
 #include "txn/engine/segment/shared_slot.h"
+#include "txn/engine/segment/unverified_bytes.h"
 
 namespace oncelog {
 
@@ -110,9 +111,11 @@ class LogSegment {
     add(summary_);
     publish_summary();
   }
-  /// Driver only.
+  /// Driver only, until the segment is sealed.
   const SidecarSegment& summary() const { return summary_; }
   [[gnu::always_inline]] void prefetch() const { prefetch_lines<3>(&summary_); }
+
+  UnverifiedBytes& unverified() const { return unverified_; }
 
   /// Returns the file and, with `with_indexes`, the indexes. Does not wait for other readers if
   /// they are already open. Errors: I/O errors; kDamaged if the transaction index does not match
@@ -172,6 +175,7 @@ class LogSegment {
   std::shared_ptr<SegmentIndexes> pinned_indexes_;  // guarded by mutex_; the driver reads freely
   mutable ReadableSegment cached_;                  // guarded by mutex_
   mutable SharedSlot<const ReadableSegment> open_;  // set with mutex_ held
+  mutable UnverifiedBytes unverified_;
 };
 
 }  // namespace oncelog

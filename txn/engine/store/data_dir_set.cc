@@ -13,6 +13,7 @@
 #include "storage/base/assert.h"
 #include "storage/base/message_text.h"
 #include "storage/io/shortage.h"
+#include "storage/journal/journal_file.h"
 #include "txn/engine/datadir/node_identity.h"
 #include "txn/engine/datadir/obsolete_copies.h"
 #include "txn/engine/store/parallel_for.h"
@@ -44,6 +45,13 @@ Error unformatted_error(const std::string& path) {
                     "the data directory has no meta.properties; set cluster.id, or run "
                     "`kafka-storage format`")
       .at(path);
+}
+
+bool is_corrupt_journal(const Status& replayed, const std::string& data_dir) {
+  if (replayed.ok() || replayed.error().code != ErrorCode::kDamaged) return false;
+  const std::string& path = replayed.error().path;
+  return path.starts_with(data_dir + '/' + std::string(kJournalFile)) &&
+         path.rfind('/') == data_dir.size();
 }
 
 void keep_first_error(Status& first, Status next) {
@@ -141,8 +149,9 @@ Status DataDirSet::lock_and_scan(const std::string& path, StartupScan& scan,
   const auto leave_out = [&](const Error& error) {
     return is_disk_failure(error) ? mark_unavailable(path, error) : Status(error);
   };
-  Result<std::unique_ptr<DataDir>> data_dir =
-      DataDir::open(io_.files(), {path, options_.broker_epoch, options_.maintenance}, notes_);
+  Result<std::unique_ptr<DataDir>> data_dir = DataDir::open(
+      io_.files(), {path, options_.broker_epoch, options_.maintenance, options_.verify_identity},
+      notes_);
   if (!data_dir.ok()) return leave_out(data_dir.error());
   const Result<std::vector<DirEntry>> entries = io_.files().list(path);
   if (!entries.ok()) return leave_out(entries.error());
@@ -229,7 +238,17 @@ Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties
   // An earlier process may have created, renamed or deleted a log and died before syncing that. The
   // replay discards the entries of a deleted log, so a power loss must not bring the log back.
   ONCELOG_TRY(io_.files().sync_directory(data_dir.path()));
-  ONCELOG_TRY(data_dir.replay_journal(replay, notes_));
+  Status replayed = data_dir.replay_journal(replay, notes_);
+  while (options_.sets_aside_corrupt_journal && is_corrupt_journal(replayed, data_dir.path())) {
+    const std::string kept =
+        data_dir.path() + "/oncelog-damaged-journal-" +
+        hex_of(make_uuid(data_dir.path(), io_.clock().wall_ms(), io_.clock().monotonic_ns()));
+    ONCELOG_TRY(io_.files().rename(replayed.error().path, kept));
+    ONCELOG_TRY(io_.files().sync_directory(data_dir.path()));
+    notes_.push_back(replayed.error().path + ": the journal is corrupt, and is kept as " + kept);
+    replayed = data_dir.replay_journal(replay, notes_);  // the remaining guard shows the loss
+  }
+  ONCELOG_TRY(replayed);
   ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
                      list_recorded_losses(io_.files(), data_dir.path()));
   for (const RecordedLoss& loss : losses) {

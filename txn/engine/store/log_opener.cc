@@ -62,8 +62,18 @@ Result<LogOptions> changed_options(LogOptions options, const OpenLogOptions& cha
   options.on_damage = changes.on_damage;
   options.on_holed_tail = changes.on_holed_tail;
   options.txn_verification = changes.txn_verification;
+  options.sole_writer = changes.sole_writer;
   ONCELOG_TRY(apply_config(options, changes.config));
   return options;
+}
+
+Error damage_at_open(const LogCore& core, std::int64_t lost_offsets) {
+  const std::vector<DamageFinding>& damage = core.report().damage;
+  return make_error(ErrorCode::kDamaged,
+                    damage.empty()
+                        ? std::to_string(lost_offsets) + " committed offsets are recorded as lost"
+                        : to_string(damage.front()))
+      .at(core.directory());
 }
 
 }  // namespace
@@ -346,7 +356,10 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   RecoverOptions options = recover_options_of(opening.options);
   options.now_ms = environment_.clock->wall_ms();
   options.clock = environment_.clock;
+  options.sole_writer = opening.options.sole_writer;
+  options.is_compacted = opening.options.cleanup_compact;
   ONCELOG_TRY(data_dir.reconcile(name));
+  if (options.sole_writer) data_dir.limit_to_copies(name);
   CheckpointedState checkpointed = data_dir.checkpointed_state_of(name);
   checkpointed.clean = checkpointed.clean && !log.is_modified;
   opening.was_clean = checkpointed.clean;
@@ -385,6 +398,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
     log.is_unclean = was_unclean;
   } else {
     if (loaded.report.verdict != Verdict::kNone) data_dir.note_data_loss();
+    data_dir.update_copies(name, loaded.log_start);
     data_dir.lower_cleaned_to(name, loaded.log_end);
     // A stale high watermark would expose the records that reuse the truncated offsets.
     if (data_dir.lower_high_watermark(name, loaded.log_end)) ONCELOG_TRY(data_dir.write());
@@ -424,6 +438,8 @@ Status LogOpener::load(Opening& opening) const {
   LogCore& core = *opening.log.core;
   ONCELOG_TRY(core.install(std::move(loaded)));
   core.damage().set_lost_offsets(opening.lost_offsets);
+  if (is_read_only || opening.lost_offsets > 0)
+    core.damage().remember(damage_at_open(core, opening.lost_offsets));
   if (is_read_only) return {};
   core.set_recorded_unsynced_bytes(keeps_sidecar ? recorded : wanted);
   if (keeps_sidecar && opening.was_clean && core.report().verdict == Verdict::kNone)

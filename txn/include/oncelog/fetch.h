@@ -14,6 +14,15 @@
 
 namespace oncelog {
 
+/// When a fetch of file ranges reads them to check their CRCs.
+enum class RangeCheck : std::uint8_t {
+  kNever,
+  /// When they come from the disk, and now and then while readers keep asking for the same offset.
+  /// Base offsets, which no CRC covers, are always checked.
+  kWhenInDoubt,
+  kAlways,
+};
+
 struct FetchRequest {
   Offset offset = 0;                 ///< first offset wanted
   std::int64_t bytes_max = 1 << 20;  ///< whole batches up to this many bytes
@@ -23,7 +32,11 @@ struct FetchRequest {
   /// Verify each batch's CRC. A page ends before a corrupt batch, and a fetch that starts at it
   /// fails with kDamaged. Other batches stay readable.
   bool verify_crc = true;
-  bool file_ranges_only = false;  ///< return file ranges for sendfile; CRCs are not checked
+  bool file_ranges_only = false;  ///< return file ranges for sendfile; ignores `verify_crc`
+  RangeCheck range_check = RangeCheck::kNever;
+  /// Fail with kDamaged if a batch's leader epoch, which no CRC covers, contradicts the log's epoch
+  /// history. Followers derive their own history from it.
+  bool verify_epochs = false;
 };
 
 /// The outcome of a batch's transaction at the time of the fetch.

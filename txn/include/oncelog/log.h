@@ -250,6 +250,14 @@ class Log {
   /// 16 bytes as 22 characters of URL-safe base64; empty when the log has none.
   std::string topic_id() const;
   const RecoveryReport& recovery_report() const;
+  /// Success, unless the log is known to be damaged. A kDamaged event reports each change. Does no
+  /// I/O and is allowed in a callback.
+  ///
+  /// Errors:
+  /// - kDamaged: the log is read-only or has a recorded loss, or a read or scrub has found a
+  /// corrupt,
+  ///   missing or unreadable file since it was opened. The message gives the first finding.
+  Status integrity() const;
   LogOptions options() const;
   /// Stores the settings durably and reconfigures the log. Lowering durability first records that
   /// durably. Raising it starts a sync without waiting for it.

@@ -64,6 +64,11 @@ struct LogOptions {
   std::int64_t queue_bytes_max = 64 << 20;
   /// Maximum decompressed size of one batch in append validation.
   std::int64_t decompressed_bytes_max = 128LL << 20;
+  /// Declares that only this store has changed the log since it was last open. Opening then reports
+  /// as corruption what Kafka could otherwise have done, such as a missing first segment.
+  /// OnDamage::kCut cannot repair that, and fails. For replicas; see
+  /// docs/library.md#damaged-replicas.
+  bool sole_writer = false;
 
   Visibility effective_visibility() const {
     if (visibility) return *visibility;
@@ -85,8 +90,8 @@ Status validate(const LogOptions& options);
 Status apply_config(LogOptions& options, const std::map<std::string, std::string>& config);
 
 /// The settings that are stored with a log, by the names of `apply_config`. These options belong to
-/// one opening and are not stored: durability, visibility, on_damage, on_holed_tail and
-/// txn_verification.
+/// one opening and are not stored: durability, visibility, on_damage, on_holed_tail,
+/// txn_verification and sole_writer.
 std::map<std::string, std::string> stored_config(const LogOptions& options);
 
 }  // namespace oncelog

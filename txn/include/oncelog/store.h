@@ -121,8 +121,12 @@ struct StoreOptions {
   /// Fail with kNotFound, and create nothing, unless one of `data_dirs` already holds a store.
   bool must_exist = false;
   /// For a member of a cluster. Every meta.properties must have `node_id`, and `cluster_id` unless
-  /// that is empty; one without a directory.id gets one. No cluster id is generated.
+  /// that is empty; one without a directory.id gets one. No cluster id is generated. The offset
+  /// checkpoints, which have no checksum, are written twice, for `LogOptions::sole_writer`.
   bool verify_identity = false;
+  /// For replicated logs: a journal whose header is corrupt is renamed to `oncelog-damaged-*` and
+  /// recorded as lost. Otherwise its data directory is offline.
+  bool sets_aside_corrupt_journal = false;
 };
 
 /// What opening a log does if the log does not exist.
@@ -138,6 +142,7 @@ struct OpenLogOptions {
   bool txn_verification = false;
   /// The settings to change and store, by the names of `apply_config`.
   std::map<std::string, std::string> config = {};
+  bool sole_writer = false;
 };
 
 struct LogSummary {

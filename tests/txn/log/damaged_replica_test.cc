@@ -1,0 +1,188 @@
+// The checks with which a replica finds damage that no CRC shows, or that a file range would hide.
+#include <string>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "oncelog/recorded_loss.h"
+
+#include "tests/support/sim_machine.h"
+#include "tests/txn/log_support.h"
+
+namespace oncelog::testing {
+
+namespace {
+
+constexpr const char* kFirstSegment = "data/t-0/00000000000000000000.log";
+
+/// Offsets 0 to 4 are in epoch 1 and a sealed segment; 3 is aborted. Offset 5 is in epoch 4.
+class DamagedReplica : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    machine_.options().cluster_id = "b25jZWxvZy10ZXN0LWlkMQ";
+    machine_.options().verify_identity = true;
+    ASSERT_OK(open());
+    ASSERT_OK(log_->assign_leader_epoch(1));
+    for (int i = 0; i < 3; ++i)
+      must_append(*log_, make_batch({}));
+    must_append(*log_,
+                make_batch({.producer_id = 6, .epoch = 0, .sequence = 0, .transactional = true}));
+    must_append(*log_, make_marker(6, 0, ControlType::kAbort), as_coordinator());
+    ASSERT_OK(log_->roll());
+    ASSERT_OK(log_->assign_leader_epoch(4));
+    must_append(*log_, make_batch({}));
+    ASSERT_OK(log_->set_high_watermark(5));
+    ASSERT_OK(machine_.store().close());
+  }
+
+  Status open(bool sole_writer = true) {
+    log_ = nullptr;
+    ONCELOG_TRY(machine_.start({"data"}));
+    ONCELOG_TRY_ASSIGN(
+        log_, machine_.store().open_log_with({"t", 0}, {.visibility = Visibility::kEmbedder,
+                                                        .on_damage = OnDamage::kReadOnly,
+                                                        .sole_writer = sole_writer}));
+    return log_->integrity();
+  }
+  void flip(const std::string& path, std::int64_t position, std::uint8_t mask) {
+    std::vector<std::byte> bytes = machine_.disk().read_file(path).value();
+    bytes.at(static_cast<std::size_t>(position)) ^= std::byte{mask};
+    ASSERT_OK(machine_.disk().write_file(path, bytes));
+  }
+  void write(const std::string& path, const std::string& text) {
+    ASSERT_OK(machine_.disk().write_file(path, std::as_bytes(std::span(text))));
+  }
+  Result<FetchPage> ranges(Offset offset, RangeCheck check) {
+    return log_->fetch({.offset = offset, .file_ranges_only = true, .range_check = check}, buffer_);
+  }
+
+  SimMachine machine_;
+  std::shared_ptr<Log> log_;
+  FetchBuffer buffer_;
+};
+
+TEST_F(DamagedReplica, AMissingFirstSegmentIsRetentionOnlyIfAnotherProgramMayHaveRun) {
+  ASSERT_OK(machine_.disk().remove_file(kFirstSegment));
+
+  EXPECT_FALSE(open().ok());
+  EXPECT_FALSE(open().ok()) << "the first open has erased the evidence";
+  ASSERT_OK(open(false));
+  ASSERT_OK(machine_.store().checkpoint());
+  ASSERT_OK(open());
+}
+
+TEST_F(DamagedReplica, ALogStartIsFoundWhereNoneWasEverSet) {
+  write("data/log-start-offset-checkpoint", "0\n1\nt 0 3\n");
+
+  EXPECT_FALSE(open().ok());
+}
+
+TEST_F(DamagedReplica, ARaisedLogStartIsFoundAfterACrash) {
+  ASSERT_OK(open());
+  ASSERT_OK(log_->delete_records(1));
+  machine_.lose_power();
+  write("data/log-start-offset-checkpoint", "0\n1\nt 0 3\n");
+
+  EXPECT_NE(open().error().message.find("offsets 1 to 2"), std::string::npos);
+}
+
+TEST_F(DamagedReplica, NoCrashInADeletionOrTruncationLooksLikeDamage) {
+  ASSERT_OK(open());
+  machine_.for_each_crash_state(
+      [&] {
+        ASSERT_OK(log_->delete_records(5));
+        ASSERT_OK(log_->apply_retention());
+        ASSERT_OK(log_->truncate_fully(20));
+        ASSERT_OK(log_->truncate_fully(2));
+      },
+      [&](SimMachine& crashed) {
+        crashed.options() = machine_.options();
+        ASSERT_OK(crashed.start({"data"}));
+        ASSERT_OK(crashed.store().open_log_with({"t", 0}, {.sole_writer = true}));
+      });
+}
+
+TEST_F(DamagedReplica, ARaisedHighWatermarkExposesNothing) {
+  write("data/replication-offset-checkpoint", "0\n1\nt 0 6\n");
+
+  ASSERT_OK(open());
+  EXPECT_EQ(log_->offsets().high_watermark, 5);
+}
+
+TEST_F(DamagedReplica, WrongDerivedFilesAreRebuiltAtOpen) {
+  flip("data/t-0/00000000000000000000.txnindex", 9, 1);
+  ASSERT_OK(open());
+  EXPECT_EQ(read_offsets(*log_, Isolation::kReadCommitted), (Offsets{0, 1, 2}));
+
+  ASSERT_OK(machine_.store().close());
+  write("data/t-0/leader-epoch-checkpoint", "0\n2\n1 0\n4 1\n");
+  ASSERT_OK(open());
+  EXPECT_EQ(log_->end_offset_for_epoch(1)->end_offset, 5);
+}
+
+TEST_F(DamagedReplica, ATransactionIndexThatChangesLaterFailsTheFetch) {
+  ASSERT_OK(open());
+  flip("data/t-0/00000000000000000000.txnindex", 9, 1);
+
+  EXPECT_FALSE(log_->fetch({.isolation = Isolation::kReadCommitted}, buffer_).ok());
+  EXPECT_FALSE(log_->integrity().ok());
+}
+
+TEST_F(DamagedReplica, CheckedRangesEndBeforeACorruptPayloadOrOffset) {
+  for (const std::int64_t position : {batch_bytes() + 7, 2 * batch_bytes() - 2}) {
+    flip(kFirstSegment, position, 2);
+    ASSERT_OK(open());
+
+    EXPECT_GT(ranges(0, RangeCheck::kNever)->bytes, batch_bytes());
+    EXPECT_EQ(ranges(0, RangeCheck::kWhenInDoubt)->bytes, batch_bytes());
+    EXPECT_FALSE(ranges(1, RangeCheck::kWhenInDoubt).ok());
+    EXPECT_FALSE(log_->integrity().ok());
+    flip(kFirstSegment, position, 2);
+  }
+}
+
+TEST_F(DamagedReplica, AChangedEpochIsFoundByAFetchAndByAFullScan) {
+  flip(kFirstSegment, batch_bytes() + 15, 2);
+  ASSERT_OK(open());
+  EXPECT_FALSE(log_->fetch({.verify_epochs = true}, buffer_).ok());
+
+  ASSERT_OK(machine_.disk().remove_file("data/t-0/leader-epoch-checkpoint"));
+  EXPECT_FALSE(open().ok());
+}
+
+TEST_F(DamagedReplica, ACorruptJournalIsKeptAndRecordedAsLostOnRequest) {
+  machine_.options().commit = CommitStrategy::kSharedJournal;
+  ASSERT_OK(open());
+  machine_.run_until_idle();
+  must_append(*log_, make_batch({}));
+  machine_.run_until_idle();
+  machine_.lose_power();
+  write("data/oncelog.journal", std::string(1 << 16, 'x'));
+  EXPECT_FALSE(open().ok());
+
+  machine_.options().sets_aside_corrupt_journal = true;
+  ASSERT_OK(open());
+  EXPECT_EQ(machine_.paths_with("oncelog-damaged-journal").size(), 1U);
+  EXPECT_EQ(list_recorded_losses(machine_.io().files(), "data")->size(), 1U);
+}
+
+TEST_F(DamagedReplica, AScrubTakesAMissingSegmentForDamageButNotATruncationUnderWay) {
+  for (int polls = 0; polls < 40; ++polls) {
+    SimMachine copy(machine_.disk().clone());
+    ASSERT_OK(copy.start({"data"}));
+    const std::shared_ptr<Log> log = copy.store().open_log({"t", 0}).value();
+    log->truncate(1, nullptr);
+    for (int i = 0; i < polls; ++i)
+      copy.store().poll();
+    static_cast<void>(log->scrub());
+    EXPECT_TRUE(log->integrity().ok()) << polls;
+  }
+  ASSERT_OK(open());
+  ASSERT_OK(machine_.disk().remove_file(kFirstSegment));
+  EXPECT_FALSE(log_->scrub().ok());
+  EXPECT_FALSE(log_->integrity().ok());
+}
+
+}  // namespace
+
+}  // namespace oncelog::testing
