@@ -32,9 +32,13 @@ add_library(oncelog_broker STATIC
   authorization/transaction_rules.cc
   broker.cc
   cluster/cluster_topics.cc
+  cluster/damaged_copies.cc
+  cluster/health_table.cc
   cluster/member.cc
   cluster/member_directories.cc
+  cluster/member_health.cc
   cluster/replica_logs.cc
+  cluster/startup_health.cc
   controller_client/controller_channel.cc
   controller_client/controller_quorum.cc
   controller_client/directory_assigner.cc
@@ -94,14 +98,18 @@ add_library(oncelog_broker STATIC
   replication/fetcher.cc
   replication/follower_role.cc
   replication/isr_updater.cc
+  replication/kept_records.cc
   replication/leader_role.cc
   replication/leadership.cc
   replication/offset_waiters.cc
   replication/replica.cc
+  replication/replica_condition.cc
   replication/replica_manager.cc
   replication/rules/follower_rules.cc
+  replication/rules/health_rules.cc
   replication/rules/leader_state.cc
   replication/rules/throttle.cc
+  replication/survey_role.cc
   requests/frame.cc
   requests/peer.cc
   requests/rejection_log.cc
@@ -157,6 +165,7 @@ add_library(oncelog_broker STATIC
   topics/arrivals.cc
   topics/data_directories.cc
   topics/local_image.cc
+  topics/scrubber.cc
   topics/stray_partitions.cc
   topics/topic_changes.cc
   topics/topic_config.cc

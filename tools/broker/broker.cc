@@ -61,6 +61,7 @@ StoreOptions store_options(const BrokerOptions& options,
   store.node_id = options.node_id;
   if (options.cluster) {
     store.verify_identity = true;
+    store.sets_aside_corrupt_journal = true;
     store.cluster_id = options.cluster->cluster_id;
   }
   store.reserve_bytes = options.reserve_bytes;
@@ -77,7 +78,11 @@ StoreOptions store_options(const BrokerOptions& options,
     store.shards_per_directory = 1;
   }
   store.listener = [failed = std::move(on_failure)](const StoreEvent& event) {
-    if (event.kind == StoreEvent::Kind::kDirectoryFailed || event.kind == StoreEvent::Kind::kFailed)
+    const bool changes_space =
+        event.log.topic.empty() && (event.kind == StoreEvent::Kind::kDiskFull ||
+                                    event.kind == StoreEvent::Kind::kSpaceReturned);
+    if (changes_space || event.kind == StoreEvent::Kind::kDirectoryFailed ||
+        event.kind == StoreEvent::Kind::kFailed)
       failed(event.kind);
     const bool routine =
         event.kind == StoreEvent::Kind::kRecovered || event.kind == StoreEvent::Kind::kRolled;
@@ -158,6 +163,8 @@ Result<std::unique_ptr<Broker>> Broker::open(Loop& loop, BrokerOptions options) 
   auto broker = std::make_unique<Broker>(loop, std::move(options));
   const std::optional<ClusterOptions>& cluster = broker->options_.cluster;
   const Status started = cluster ? broker->start_member(*cluster) : broker->start_single_node();
+  if (started.ok() && broker->options_.scrub_bytes_per_second > 0)
+    broker->scrub_ = std::make_unique<PeriodicScrub>(loop, broker->options_, broker->topics_);
   if (started.ok()) return broker;
   // A refused directory gets its clean-shutdown marker back.
   if (broker->store_) static_cast<void>(broker->store_->close());
@@ -232,7 +239,7 @@ Status Broker::start_single_node() {
 
 void Broker::on_failure(StoreEvent::Kind kind) {
   if (kind == StoreEvent::Kind::kDirectoryFailed) return check_directories();
-  if (cluster_) cluster_->log_failed();
+  if (cluster_) cluster_->check_storage();
 }
 
 /// Asks on a worker, because the store also reads the free space of the failed disk.
@@ -254,8 +261,9 @@ void Broker::check_directories() {
 }
 
 Status Broker::close() {
+  scrub_ = nullptr;
   const Status decided = coordination_ ? coordination_->close() : Status();
-  const Status closed = store_->close(cluster_ ? cluster_->broker_epoch() : -1);
+  const Status closed = store_->close(cluster_ ? cluster_->epoch_for_marker() : -1);
   return decided.ok() ? closed : decided;
 }
 

@@ -17,6 +17,7 @@
 #include "tools/broker/sasl/authentication_log.h"
 #include "tools/broker/security/denial_log.h"
 #include "tools/broker/topics/local_image.h"
+#include "tools/broker/topics/scrubber.h"
 
 namespace oncelog::tools::broker {
 
@@ -84,6 +85,7 @@ class Broker final : public RecordServices,
   std::unique_ptr<TopicChanges> topic_changes_;
   std::unique_ptr<ClusterMember> cluster_;
   std::unique_ptr<Coordination> coordination_;  // refers to `cluster_`
+  std::unique_ptr<PeriodicScrub> scrub_;
   DenialLog denials_;
   RejectionLog rejections_;
   AuthenticationLog authentication_log_;

@@ -1,12 +1,15 @@
-// The empty file `oncelog.member`, which marks a data directory that a cluster member has served.
+// The file `oncelog.member`, which marks a data directory that a cluster member has served.
 // Its logs are replicas, so a change that bypasses their leader would make them diverge unnoticed.
 #pragma once
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
+
+#include "tools/metadata/topic_id.h"
 
 namespace oncelog::tools {
 
@@ -15,13 +18,19 @@ bool is_member_directory(FileSystem& files, const std::string& data_dir);
 /// Creates the file durably, unless it exists. Errors: those of the file system.
 Status mark_member_directory(FileSystem& files, const std::string& data_dir);
 
+/// Lists the processes, by incarnation id, whose registration the directory is known to have
+/// followed. Errors: those of the file system.
+Status save_incarnations(FileSystem& files, const std::string& data_dir,
+                         const std::vector<TopicId>& incarnations);
+bool has_incarnation(FileSystem& files, const std::string& data_dir, const TopicId& incarnation);
+
 /// `alternative` tells the operator what to do instead. Errors:
 /// - kPolicyViolation: the directory is a member's.
 Status refuse_member_directory(FileSystem& files, const std::string& data_dir,
                                std::string_view alternative);
 
-/// Removes the clean-shutdown marker of a member's directory, so that the controller no longer
-/// assumes that its replicas are complete. Does nothing to another directory.
+/// Removes the clean-shutdown marker and the incarnations of a member's directory, so that the
+/// controller no longer assumes that its replicas are complete. Does nothing to another directory.
 /// Errors: those of the file system.
 Status revoke_clean_shutdown(FileSystem& files, const std::string& data_dir);
 

@@ -179,15 +179,19 @@ Result<TopicFile> load_topics(FileSystem& files, const std::string& data_dir) {
 }
 
 Status save_topics(FileSystem& files, const std::string& data_dir, const TopicFile& contents) {
-  const std::string json = encode_topics(contents);
-  const std::string unfinished = text("{}/oncelog.tmp.{}", data_dir, kTopicFileName);
+  return replace_text(files, data_dir, kTopicFileName, encode_topics(contents));
+}
+
+Status replace_text(FileSystem& files, const std::string& directory, std::string_view name,
+                    std::string_view contents) {
+  const std::string unfinished = text("{}/oncelog.tmp.{}", directory, name);
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(unfinished, OpenMode::kCreate));
   ONCELOG_TRY(file->truncate(0));
-  ONCELOG_TRY(file->write_at(0, std::as_bytes(std::span(json))));
+  ONCELOG_TRY(file->write_at(0, std::as_bytes(std::span(contents))));
   ONCELOG_TRY(file->sync());
   ONCELOG_TRY(file->close());
-  ONCELOG_TRY(files.rename(unfinished, text("{}/{}", data_dir, kTopicFileName)));
-  return files.sync_directory(data_dir);
+  ONCELOG_TRY(files.rename(unfinished, text("{}/{}", directory, name)));
+  return files.sync_directory(directory);
 }
 
 }  // namespace oncelog::tools

@@ -77,6 +77,9 @@ Result<TopicFile> decode_topics(std::string_view json);
 
 /// Reads a whole file. Errors: kDamaged above 256 MiB, and those of the file system.
 Result<std::string> read_text(FileSystem& files, const std::string& path);
+/// Replaces a file atomically and durably. Errors: those of the file system.
+Status replace_text(FileSystem& files, const std::string& directory, std::string_view name,
+                    std::string_view contents);
 /// The value of a key in the data directory's meta.properties; empty if it cannot be read.
 std::string read_meta_property(FileSystem& files, const std::string& data_dir,
                                std::string_view key);

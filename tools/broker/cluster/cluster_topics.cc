@@ -33,15 +33,8 @@ typename Queue::value_type take_first(Queue& queue) {
   return first;
 }
 
-/// The topic ids of the logs that reject writes. Blocks.
-std::map<TopicPartition, std::string> find_failed_logs(Store& store) {
-  std::map<TopicPartition, std::string> failed;
-  for (const LogSummary& summary : store.logs()) {
-    if (!summary.failed) continue;
-    if (const auto log = store.find_log(summary.name); log.ok())
-      failed.emplace(summary.name, (*log)->topic_id());
-  }
-  return failed;
+bool has_new_cause(const LocalLog& before, const LocalLog& now) {
+  return before.trouble && now.trouble && before.trouble->code != now.trouble->code;
 }
 
 }  // namespace
@@ -56,6 +49,11 @@ ClusterTopics::ClusterTopics(Loop& loop, const BrokerOptions& options,
       image_(image),
       logs_(std::make_shared<ReplicaLogs>(store, options.io)),
       config_(options),
+      health_(loop, options, store, image,
+              [this] {
+                creations_.merge(std::exchange(unsaved_, {}));
+                start_batch();
+              }),
       retry_(loop) {}
 
 template <class Work, class Done>
@@ -63,40 +61,45 @@ void ClusterTopics::run(Work work, Done done) {
   ask(loop_, std::move(work), guard(lifetime_, std::move(done)));
 }
 
-void ClusterTopics::open_existing(CoordinationMode mode, std::function<void()> done) {
-  mode_ = mode;
-  config_.update(image_);
-  std::map<std::string, TopicSpec> specs;
-  for (const auto& [name, topic] : image_.topics)
-    specs[name] = {topic.id, config_.log_options(name, topic)};
-  run([logs = logs_, specs = std::move(specs)] { return logs->open_existing(specs); },
-      [this, done = std::move(done)](LocalLogs found) {
-        held_ = std::move(found);
-        for (const auto& [name, local] : held_) {
-          if (!local.trouble) continue;
-          const bool needs_space = local.trouble->code == ErrorCode::kDiskFull;
-          if (needs_space) uncreated_.insert(name);  // its creation opens what exists
-          const std::string_view advice =
-              needs_space
-                  ? "it is opened when space is available"
-                  : "to copy it from the leader, stop the broker and move its directory away";
-          log_event(Level::kError, "not_served", to_string(name),
-                    text("{}; {}", to_string(*local.trouble), advice));
-        }
-        done();
+TopicSpec ClusterTopics::spec_of(const std::string& name) const {
+  const ClusterTopic& topic = image_.topics.at(name);
+  TopicSpec spec{topic.id, config_.log_options(name, topic)};
+  // Without another replica, nothing could be done about a finding.
+  spec.options.sole_writer =
+      health_.is_sole_writer() && std::ranges::all_of(topic.partitions, [](const auto& partition) {
+        return partition.second.replicas.size() > 1;
       });
+  return spec;
 }
 
-bool ClusterTopics::lacks_records() const {
-  const std::int32_t node = options_.node_id;
-  for (const auto& [name, topic] : image_.topics) {
-    for (const auto& [number, state] : topic.partitions) {
-      if (!has_node(state.isr, node) && !has_node(state.eligible_leaders, node)) continue;
-      const auto local = held_.find({name, number});
-      if (local == held_.end() || local->second.id != topic.id || !local->second.log) return true;
-    }
+void ClusterTopics::open_existing(CoordinationMode mode, const TopicId& incarnation,
+                                  std::function<void()> done) {
+  mode_ = mode;
+  health_.load([this, incarnation, done = std::move(done)] {
+    config_.update(image_);
+    std::map<std::string, TopicSpec> specs;
+    for (const auto& [name, topic] : image_.topics)
+      specs[name] = spec_of(name);
+    run([logs = logs_, specs = std::move(specs)] { return logs->open_existing(specs); },
+        [this, incarnation, done](LocalLogs found) {
+          on_opened(std::move(found));
+          health_.assess(held_, incarnation, done);
+        });
+  });
+}
+
+void ClusterTopics::on_opened(LocalLogs found) {
+  held_ = std::move(found);
+  for (const auto& [name, local] : held_) {
+    if (!local.trouble || shows_damage(*local.trouble)) continue;
+    const bool needs_space = local.trouble->code == ErrorCode::kDiskFull;
+    if (needs_space) uncreated_.insert(name);  // its creation opens what exists
+    const std::string_view advice =
+        needs_space ? "it is opened when space is available"
+                    : "to copy it from the leader, stop the broker and move its directory away";
+    log_event(Level::kError, "not_served", to_string(name),
+              text("{}; {}", to_string(*local.trouble), advice));
   }
-  return false;
 }
 
 void ClusterTopics::activate(ReplicaManager& replicas, DirectoryAssigner& directories,
@@ -115,7 +118,8 @@ void ClusterTopics::activate(ReplicaManager& replicas, DirectoryAssigner& direct
   for (const TopicPartition& name : found) {
     if (image_.find_partition(name.topic, name.partition) == nullptr) refresh(name);
   }
-  check_failed_logs();
+  replicas.set_health_listener(guard(lifetime_, [this](const auto& names) { review(names); }));
+  check_storage();
   schedule_retry();
   start_batch();
 }
@@ -176,6 +180,7 @@ void ClusterTopics::unpublish(const DeletedTopic& deleted) {
     const TopicPartition name{deleted.name, i};
     withdraw(name, std::nullopt);
     if (held_.contains(name)) discard(name);
+    health_.set(name, {});
   }
   topics_.unpublish(deleted.name);
 }
@@ -202,15 +207,46 @@ void ClusterTopics::refresh(const TopicPartition& name) {
     if (is_ours && !local->second.log && !local->second.trouble) held_.erase(local);
     local = held_.find(name);
   }
-  if (topic == nullptr) return withdraw(name, std::nullopt);
+  if (topic == nullptr) {
+    health_.set(name, {});
+    return withdraw(name, std::nullopt);
+  }
   if (std::optional<Error> refusal = refusal_of(name.topic, *topic)) {
     if (!topics_.find(name.topic, name.partition)->trouble)
       log_event(Level::kWarn, "not_served", to_string(name), refusal->message);
     return serve(name, *topic, {topic->id, nullptr, std::move(refusal)});
   }
-  if (local != held_.end()) return serve(name, *topic, local->second);
-  withdraw(name, std::nullopt);
+  if (local == held_.end()) {
+    withdraw(name, std::nullopt);
+  } else {
+    serve(name, *topic, local->second);
+    if (uncreated_.contains(name) || !is_repair_due(name, *topic)) return;
+    health_.set(name, {Completeness::kIncomplete, true});
+    local->second = {topic->id, nullptr,
+                     make_error(ErrorCode::kDamaged, "the replica is being replaced")};
+    uncreated_.insert(name);
+    withdraw(name, local->second.trouble);
+  }
   creations_.insert(name);
+}
+
+PartitionState ClusterTopics::state_of(const ClusterTopic& topic, std::int32_t partition) const {
+  const ClusterPartition& it = topic.partitions.at(partition);
+  PartitionState state{it.leader, it.leader_epoch,  it.partition_epoch,     it.replicas,
+                       it.isr,    it.is_recovering, config_.min_isr(topic), it.eligible_leaders};
+  for (std::size_t i = 0; i < std::min(it.directories.size(), it.replicas.size()); ++i) {
+    if (it.directories[i] == kLostDirectory) state.withdrawn.push_back(it.replicas[i]);
+  }
+  state.allows_unclean_election = config_.allows_unclean_election(topic);
+  state.may_have_gaps = config_.may_have_gaps(topic);
+  return state;
+}
+
+bool ClusterTopics::is_repair_due(const TopicPartition& name, const ClusterTopic& topic) const {
+  if (!health_.of(name).is_damaged) return false;
+  const auto local = held_.find(name);
+  const bool is_readable = local != held_.end() && local->second.log != nullptr;
+  return may_replace_files(options_.node_id, state_of(topic, name.partition), is_readable);
 }
 
 /// A replica without a log is reported as lost, so that the controller does not elect it.
@@ -221,16 +257,22 @@ void ClusterTopics::serve(const TopicPartition& name, const ClusterTopic& topic,
     withdraw(name, local.trouble);
     return directories_->reconcile(topic.id, name.partition, state, kLostDirectory);
   }
-  std::shared_ptr<Replica> replica =
-      replicas_->apply(local.log, topic.id, state, config_.min_isr(topic));
+  const std::shared_ptr<Replica> replica =
+      replicas_->apply(local.log, topic.id, state_of(topic, name.partition), health_.of(name));
+  health_.set(name, replica->health());
+  if (replica->health().is_sound() && has_node(state.isr, options_.node_id))
+    health_.damaged_copies().verify(local.log);
   if (topics_.find(name.topic, name.partition)->replica != replica) {
     topics_.replace({.name = name,
                      .log = local.log,
                      .arrivals = std::make_shared<Arrivals>(loop_, local.log),
-                     .replica = std::move(replica)});
+                     .replica = replica});
   }
-  if (const std::optional<TopicId> directory = parse_topic_id(store_->directory_id(name)))
-    directories_->reconcile(topic.id, name.partition, state, *directory);
+  const std::string id = store_->directory_id(name);
+  const bool withdraws = replica->update_withdrawal(full_directories_.contains(id));
+  if (const std::optional<TopicId> directory = withdraws ? kLostDirectory : parse_topic_id(id))
+    directories_->reconcile(topic.id, name.partition, state, *directory,
+                            replica->must_repeat_directory());
 }
 
 void ClusterTopics::withdraw(const TopicPartition& name, const std::optional<Error>& trouble) {
@@ -266,7 +308,7 @@ LogChanges ClusterTopics::next_batch() {
   LogChanges batch;
   std::map<std::string, LogOptions> options;
   const auto options_of = [&](const std::string& name) {
-    if (!options.contains(name)) options[name] = config_.log_options(name, image_.topics.at(name));
+    if (!options.contains(name)) options[name] = spec_of(name).options;
     return options.at(name);
   };
   for (; !removals_.empty() && batch.size() < kBatchLogsMax; removals_.pop_front())
@@ -275,8 +317,11 @@ LogChanges ClusterTopics::next_batch() {
     const TopicPartition name = take_first(creations_);
     const ClusterTopic* const topic = assigned_topic(name);
     if (topic == nullptr || refusal_of(name.topic, *topic)) continue;
-    if (!held_.contains(name) || uncreated_.contains(name))
-      batch.creations[name] = {topic->id, options_of(name.topic)};
+    if (!health_.is_saved(name)) {
+      unsaved_.insert(name);
+    } else if (!held_.contains(name) || uncreated_.contains(name)) {
+      batch.creations[name] = {topic->id, options_of(name.topic), is_repair_due(name, *topic)};
+    }
   }
   while (!reconfigurations_.empty() && batch.size() < kBatchLogsMax) {
     const auto local = held_.find(take_first(reconfigurations_));
@@ -317,11 +362,12 @@ void ClusterTopics::add_created(const LocalLogs& created, std::uint64_t config_v
     if (!local.trouble) {
       uncreated_.erase(name);
       if (config_version != config_version_) reconfigurations_.insert(name);
-    } else if (uncreated_.insert(name).second) {
+    } else if (uncreated_.insert(name).second || has_new_cause(held_[name], local)) {
       log_event(Level::kError, "not_served", to_string(name),
                 text("cannot create the log, retrying: {}", to_string(*local.trouble)));
     }
     held_[name] = local;
+    health_.on_created(name, local);
     refresh(name);
   }
   schedule_retry();
@@ -351,21 +397,42 @@ void ClusterTopics::take_offline(const std::string& data_dir) {
     fail_log(name, make_error(ErrorCode::kIo, text("the data directory {} is offline", data_dir)));
 }
 
-void ClusterTopics::check_failed_logs() {
+void ClusterTopics::check_storage() {
   must_check_again_ = is_checking_;
   if (is_checking_ || !is_active()) return;
   is_checking_ = true;
-  run([store = store_] { return find_failed_logs(*store); },
-      [this](const std::map<TopicPartition, std::string>& failed) {
+  run([store = store_] { return find_storage_faults(*store); },
+      [this](const StorageFaults& faults) {
         is_checking_ = false;
-        for (const auto& [name, id] : failed) {
-          const auto local = held_.find(name);
-          if (local != held_.end() && local->second.log && format_topic_id(local->second.id) == id)
-            fail_log(name,
-                     make_error(ErrorCode::kIo, "the log failed, and is offline until restart"));
-        }
-        if (must_check_again_) check_failed_logs();
+        if (is_active()) on_storage_checked(faults);
+        if (must_check_again_) check_storage();
       });
+}
+
+void ClusterTopics::on_storage_checked(const StorageFaults& faults) {
+  for (const auto& [name, failed] : faults.failed_logs) {
+    const auto local = held_.find(name);
+    if (local == held_.end() || !local->second.log ||
+        format_topic_id(local->second.id) != failed.topic_id)
+      continue;
+    if (!failed.cause.ok())
+      health_.set(name,
+                  health_after_open(name, {.trouble = failed.cause.error()}, health_.of(name)));
+    fail_log(name, make_error(ErrorCode::kIo, "the log failed, and is offline until restart"));
+  }
+  std::vector<TopicPartition> names;
+  if (std::exchange(full_directories_, faults.full_directories) != faults.full_directories) {
+    for (const auto& [name, local] : held_)
+      names.push_back(name);
+  }
+  review(names);
+}
+
+void ClusterTopics::review(const std::vector<TopicPartition>& names) {
+  for (const TopicPartition& name : names) {
+    if (is_active() && held_.contains(name)) refresh(name);
+  }
+  start_batch();
 }
 
 void ClusterTopics::move(const TopicPartition& name, const std::string& data_dir) {
@@ -392,6 +459,7 @@ void ClusterTopics::stop() {
   directories_ = nullptr;
   settled_ = nullptr;
   retry_.cancel();
+  health_.stop();
 }
 
 }  // namespace oncelog::tools::broker

@@ -18,12 +18,15 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
+#include "tools/broker/cluster/member_health.h"
 #include "tools/broker/cluster/replica_logs.h"
 #include "tools/broker/coordination/mode.h"
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/options/broker_options.h"
+#include "tools/broker/replication/rules/partition_state.h"
 #include "tools/broker/settings/replica_config.h"
 #include "tools/broker/topics/topics.h"
 #include "tools/metadata/cluster_metadata.h"
@@ -40,9 +43,8 @@ class ClusterTopics {
                 Topics& topics, const ClusterMetadata& image);
 
   /// Opens and recovers the logs of the topics in the image.
-  void open_existing(CoordinationMode mode, std::function<void()> done);
-  /// Whether a replica that the image takes for complete has no usable log.
-  bool lacks_records() const;
+  void open_existing(CoordinationMode mode, const TopicId& incarnation, std::function<void()> done);
+  const MemberHealth& health() const { return health_; }
   /// Starts to serve and to change logs. Calls `settled` when all assigned logs exist or have
   /// failed. REQUIRES: `open_existing` is done, and the image has this process's registration.
   void activate(ReplicaManager& replicas, DirectoryAssigner& directories,
@@ -51,8 +53,8 @@ class ClusterTopics {
   void apply(const MetadataDelta& delta);
 
   void take_offline(const std::string& data_dir);
-  /// Takes the logs offline that have failed with an I/O error, so that other replicas lead them.
-  void check_failed_logs();
+  /// Finds the logs that have failed and the disks that are full, so that other replicas lead.
+  void check_storage();
   /// Moves run one at a time, apart from the batches. A later call for a queued log replaces its
   /// move.
   void move(const TopicPartition& name, const std::string& data_dir);
@@ -65,6 +67,12 @@ class ClusterTopics {
   const ClusterTopic* assigned_topic(const TopicPartition& name) const;
   /// Why this broker cannot replicate a topic.
   std::optional<Error> refusal_of(const std::string& name, const ClusterTopic& topic) const;
+  TopicSpec spec_of(const std::string& name) const;
+  PartitionState state_of(const ClusterTopic& topic, std::int32_t partition) const;
+  bool is_repair_due(const TopicPartition& name, const ClusterTopic& topic) const;
+  void on_opened(LocalLogs found);
+  void on_storage_checked(const StorageFaults& faults);
+  void review(const std::vector<TopicPartition>& names);
   void publish(const std::string& name);
   void unpublish(const DeletedTopic& deleted);
   void reconfigure(const std::string& name);
@@ -94,6 +102,9 @@ class ClusterTopics {
   DirectoryAssigner* directories_ = nullptr;
   std::function<void()> settled_;
 
+  MemberHealth health_;
+  std::set<std::string> full_directories_;  // their ids
+  std::set<TopicPartition> unsaved_;        // creations that wait for `health_`
   LocalLogs held_;
   std::set<TopicPartition> uncreated_;  // in `held_` with the error of a creation that is retried
   std::set<TopicId> deleted_ids_;  // until the next batch; the running one may create their logs

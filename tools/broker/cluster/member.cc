@@ -140,7 +140,7 @@ Status ClusterMember::open_logs() {
   ONCELOG_TRY(check_features(image(), supported_features(mode_ == CoordinationMode::kFull),
                              quorum_.active().value_or(quorum_.candidate())));
   state_ = State::kOpeningLogs;
-  topics_->open_existing(mode_, [this] { register_broker(); });
+  topics_->open_existing(mode_, incarnation_of(options_.seed), [this] { register_broker(); });
   return {};
 }
 
@@ -160,8 +160,7 @@ void ClusterMember::register_broker() {
   online_directories_ = identity.directory_ids;
   for (const std::string& id : online_directories_)
     registration.directories.push_back(parse_topic_id(id).value_or(kNoTopicId));
-  if (!topics_->lacks_records())
-    registration.previous_broker_epoch = identity.previous_broker_epoch;
+  registration.previous_broker_epoch = topics_->health().previous_broker_epoch();
   state_ = State::kRegistering;
   lifecycle_.start(std::move(registration));
 }
@@ -173,7 +172,7 @@ void ClusterMember::start_replication() {
   replicas_ = std::make_unique<ReplicaManager>(
       broker_.loop(), options.io->clock(), *options_.network, isr_channel_,
       ReplicaManagerOptions{options.node_id, broker_epoch(), options_.inter_broker_listener,
-                            options_.replication});
+                            options_.replication, options.io});
   replicas_->set_leadership_listener(
       [this](const TopicPartition& name, const std::shared_ptr<Log>&, LeaderEpoch epoch,
              bool is_leader) { coordination_->leadership_changed(name, epoch, is_leader); });
@@ -222,8 +221,12 @@ void ClusterMember::directory_failed(const std::string& data_dir) {
   topics_->take_offline(data_dir);
 }
 
-void ClusterMember::log_failed() {
-  topics_->check_failed_logs();
+void ClusterMember::check_storage() {
+  topics_->check_storage();
+}
+
+std::int64_t ClusterMember::epoch_for_marker() const {
+  return topics_->health().are_all_complete() ? broker_epoch() : kNoBrokerEpoch;
 }
 
 void ClusterMember::move_log(const TopicPartition& name, const std::string& data_dir) {

@@ -84,6 +84,8 @@ class ClusterMember {
   }
   /// -1 until it has registered.
   std::int64_t broker_epoch() const { return lifecycle_.broker_epoch(); }
+  /// For the clean-shutdown marker, which tells the next process that no record is missing.
+  std::int64_t epoch_for_marker() const;
   /// Chosen when the metadata has been read.
   CoordinationMode mode() const { return mode_; }
   const ControllerQuorum& quorum() const { return quorum_; }
@@ -100,7 +102,7 @@ class ClusterMember {
 
   // Events of the store.
   void directory_failed(const std::string& data_dir);
-  void log_failed();
+  void check_storage();
 
  private:
   bool has_ended() const { return state_ == State::kStopped || state_ == State::kFailed; }

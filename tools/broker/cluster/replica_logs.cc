@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "tools/broker/cluster/damaged_copies.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/replication/kept_records.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/common/text.h"
 #include "tools/metadata/topic_file.h"
@@ -21,17 +23,6 @@ bool is_not_found(const Status& status) {
   return !status.ok() && status.error().code == ErrorCode::kNotFound;
 }
 
-/// An unused path with the 32 hexadecimal digits that Kafka expects.
-std::string free_stray_path(Io& io, const LogSummary& log) {
-  constexpr std::size_t kNameBytesMax = 255;
-  for (std::int64_t unique = io.clock().wall_ms();; ++unique) {
-    const std::string suffix = text("-{}.{:032x}-stray", log.name.partition, unique);
-    std::string path = text("{}/{}{}", data_dir_of(log.directory),
-                            log.name.topic.substr(0, kNameBytesMax - suffix.size()), suffix);
-    if (!io.files().stat(path).ok()) return path;
-  }
-}
-
 void configure_log(Log& log, LogOptions options) {
   const LogOptions current = log.options();
   // An open log would refuse all the options if this one differed. It applies at the next start.
@@ -44,6 +35,20 @@ void configure_log(Log& log, LogOptions options) {
 }
 
 }  // namespace
+
+StorageFaults find_storage_faults(Store& store) {
+  StorageFaults faults;
+  for (const LogSummary& summary : store.logs()) {
+    if (!summary.failed) continue;
+    if (const auto log = store.find_log(summary.name); log.ok())
+      faults.failed_logs[summary.name] = {(*log)->topic_id(), (*log)->flush()};
+  }
+  for (const DataDirSummary& directory : store.data_dirs()) {
+    if (directory.state == DataDirSummary::State::kFull)
+      faults.full_directories.insert(directory.id);
+  }
+  return faults;
+}
 
 std::map<TopicPartition, LogSummary> ReplicaLogs::list() const {
   std::map<TopicPartition, LogSummary> logs;
@@ -116,17 +121,24 @@ void ReplicaLogs::remove(const std::vector<LogRemoval>& removals) {
 }
 
 /// Leaves an empty directory, because the store forgets a log's checkpoints only by deleting it.
-/// The caller does that after it has synced the data directory.
+/// The caller does that after it has synced the data directory. A repair has no `reason`.
 Status ReplicaLogs::set_aside(const LogSummary& log, const std::string& reason) {
   // The store could not finish the deletion there, and its journal may hold records of the log.
   const std::string data_dir = data_dir_of(log.directory);
   if (std::ranges::count(data_directories_of(*store_).offline, data_dir) > 0)
     return make_error(ErrorCode::kIo, text("the data directory {} is offline", data_dir));
   if (const auto open = store_->find_log(log.name); open.ok()) static_cast<void>((*open)->close());
-  const std::string path = free_stray_path(*io_, log);
+  const std::string path = free_stray_path(*io_, log.name, log.directory);
   ONCELOG_TRY(io_->files().rename(log.directory, path));
-  log_event(Level::kWarn, "partition_stray", to_string(log.name),
-            text("{}; it is not served, and is kept as {} until you remove it", reason, path));
+  if (reason.empty()) {
+    log_event(Level::kWarn, "repair_started", to_string(log.name),
+              text("copying the replica from the leader; the damaged files are kept as {} until "
+                   "the copy is verified",
+                   path));
+  } else {
+    log_event(Level::kWarn, "partition_stray", to_string(log.name),
+              text("{}; it is not served, and is kept as {} until you remove it", reason, path));
+  }
   return io_->files().make_directory(log.directory);
 }
 
@@ -144,24 +156,32 @@ LocalLogs ReplicaLogs::create(const std::map<TopicPartition, TopicSpec>& creatio
     const bool is_taken = !outcome.log.ok() && logs.contains(outcome.name);
     created[outcome.name] =
         local_log_of(topic.id, is_taken ? replace(logs.at(outcome.name), topic) : outcome.log);
+    created[outcome.name].has_replaced_damaged = topic.replaces_damaged;
   }
   return created;
 }
 
-/// Handles a name that is taken by a failed creation or deletion, or by a disk that is gone.
+/// Handles a name that is taken by a damaged log, a failed creation or deletion, or a disk that is
+/// gone.
 Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
                                                   const TopicSpec& topic) {
   const Status present = io_->files().stat(existing.directory).status();
   if (!is_not_found(present)) {
     ONCELOG_TRY(present);
     ONCELOG_TRY_ASSIGN(const TopicId id, read_partition_topic_id(io_->files(), existing.directory));
-    if (id == topic.id) {
-      if (const auto open = store_->find_log(existing.name); open.ok())
-        static_cast<void>((*open)->close());
+    const auto open = store_->find_log(existing.name);
+    if (id == topic.id && !topic.replaces_damaged) {
+      if (open.ok()) static_cast<void>((*open)->close());
       return store_->open_log(existing.name, topic.options, IfMissing::kFail);
     }
-    ONCELOG_TRY(set_aside(existing, text("the directory has the topic id {}, and not {}",
-                                         format_topic_id(id), format_topic_id(topic.id))));
+    if (id == topic.id) {
+      ONCELOG_TRY(
+          prepare_damaged_copy(io_->files(), existing, id, open.ok() ? open->get() : nullptr));
+      ONCELOG_TRY(set_aside(existing, ""));
+    } else {
+      ONCELOG_TRY(set_aside(existing, text("the directory has the topic id {}, and not {}",
+                                           format_topic_id(id), format_topic_id(topic.id))));
+    }
     ONCELOG_TRY(io_->files().sync_directory(data_dir_of(existing.directory)));
   }
   // For a missing directory, the store refuses this while its disk is listed and may come back.

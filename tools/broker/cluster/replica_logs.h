@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,6 +25,7 @@ namespace oncelog::tools::broker {
 struct TopicSpec {
   TopicId id = {};
   LogOptions options = {};
+  bool replaces_damaged = false;  ///< a creation sets the existing log aside
 };
 
 /// A partition directory of this broker.
@@ -31,6 +33,7 @@ struct LocalLog {
   TopicId id = {};                     ///< of its topic
   std::shared_ptr<Log> log = nullptr;  ///< null without `trouble`: the metadata lacks its topic
   std::optional<Error> trouble = {};
+  bool has_replaced_damaged = false;
 };
 using LocalLogs = std::map<TopicPartition, LocalLog>;
 
@@ -48,6 +51,17 @@ struct LogChanges {
 
   std::size_t size() const { return removals.size() + creations.size() + options.size(); }
 };
+
+struct StorageFaults {
+  struct FailedLog {
+    std::string topic_id;
+    Status cause;
+  };
+  std::map<TopicPartition, FailedLog> failed_logs;
+  std::set<std::string> full_directories;  // their ids
+};
+
+StorageFaults find_storage_faults(Store& store);
 
 class ReplicaLogs {
  public:

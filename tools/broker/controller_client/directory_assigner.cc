@@ -33,11 +33,12 @@ DirectoryAssigner::DirectoryAssigner(ControllerQuorum& quorum, BrokerEpochSource
       next_request_(quorum.loop()) {}
 
 void DirectoryAssigner::reconcile(const TopicId& topic, std::int32_t partition,
-                                  const ClusterPartition& state, const TopicId& directory) {
+                                  const ClusterPartition& state, const TopicId& directory,
+                                  bool repeats) {
   const auto index =
       static_cast<std::size_t>(std::ranges::find(state.replicas, node_) - state.replicas.begin());
   if (index == state.replicas.size() ||
-      (index < state.directories.size() && state.directories[index] == directory)) {
+      (!repeats && index < state.directories.size() && state.directories[index] == directory)) {
     wanted_.erase({topic, partition});
     return;
   }

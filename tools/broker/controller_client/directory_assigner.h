@@ -19,9 +19,9 @@ class DirectoryAssigner {
   DirectoryAssigner(ControllerQuorum& quorum, BrokerEpochSource broker_epoch);
 
   /// Call whenever a local replica is opened or its metadata changes. Sends nothing if `state`
-  /// already records `directory` for this broker.
+  /// already records `directory` for this broker, unless it `repeats`.
   void reconcile(const TopicId& topic, std::int32_t partition, const ClusterPartition& state,
-                 const TopicId& directory);
+                 const TopicId& directory, bool repeats = false);
   /// Whether the controller has acknowledged every assignment.
   bool is_idle() const { return wanted_.empty(); }
 

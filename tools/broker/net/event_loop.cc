@@ -11,7 +11,7 @@
 namespace oncelog::tools::broker {
 namespace {
 
-constexpr std::uint32_t kBlockingThreads = 4;
+constexpr std::uint32_t kBlockingThreads = 6;  // scrubs can occupy two
 constexpr std::int64_t kNsPerMs = 1'000'000;
 
 }  // namespace

@@ -47,6 +47,8 @@ struct BrokerOptions {
   bool compaction = true;
   std::int64_t compaction_interval_ms = 15'000;
   std::int64_t retention_interval_ms = 300'000;
+  std::int64_t scrub_bytes_per_second = 8 << 20;  ///< 0: no scrub
+  std::int64_t scrub_interval_ms = 86'400'000;
   std::int32_t producer_expiry_interval_ms = 600'000;
   std::int32_t offset_metadata_bytes_max = 4096;
   std::int32_t offset_retention_minutes = 7 * 24 * 60;

@@ -17,6 +17,10 @@ struct ReplicationOptions {
   std::int32_t fetch_sessions_max = 1'000;  ///< max.incremental.fetch.session.cache.slots
   /// A leader holds a new high watermark back this long, in case it can send records with it.
   std::int32_t watermark_delay_ms = 10;
+  // oncelog's own; see docs/repair.md.
+  std::int64_t repair_bytes_per_second = 128 << 20;  ///< replica.repair.bytes.per.second
+  std::int64_t survey_timeout_ms = 9'000;            ///< replica.survey.timeout.ms
+  bool is_eligible_after_crash = true;               ///< broker.eligible.after.crash
 };
 
 }  // namespace oncelog::tools::broker

@@ -36,6 +36,7 @@ struct ReplicationContext {
   BrokerStates brokers = {};
   Throttle leader_throttle = {};
   Throttle follower_throttle = {};
+  Throttle repair_throttle = {};  ///< applies to all incomplete replicas
   ReplicationCounters counters = {};
   LeadershipListener leadership_changed = nullptr;
   Fetchers* fetchers = nullptr;

@@ -155,6 +155,7 @@ void Fetcher::on_fetched(const Result<Received<FetchPartitionsResponse>>& receiv
   if (response.error != KafkaError::kNone)
     return fail(text("Fetch returns {}", error_name(response.error)));
   failures_ = 0;
+  ++rounds_;
   for (const ByTopic<FetchPartitionsResponse::Partition>& topic : response.topics) {
     for (const FetchPartitionsResponse::Partition& partition : topic.partitions)
       deliver({topic.id, partition.partition}, partition, received->frame);

@@ -35,6 +35,8 @@ class Fetcher {
   void on_changed(const FollowerRole& role);
   /// Logs that a partition keeps failing, unless another one was reported just before.
   void report_stall(const TopicPartition& name, const std::string& reason);
+  /// Counts the successful responses.
+  std::uint64_t rounds() const { return rounds_; }
 
  private:
   using Key = std::pair<TopicId, std::int32_t>;
@@ -80,6 +82,7 @@ class Fetcher {
   std::int32_t session_epoch_ = 0;  // 0: the next request is a full one
   bool is_requesting_ = false;
   int failures_ = 0;
+  std::uint64_t rounds_ = 0;
   std::optional<std::int64_t> stall_reported_ms_;
   std::int64_t unreported_stalls_ = 0;
 };

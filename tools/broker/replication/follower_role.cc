@@ -6,22 +6,27 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "tools/broker/net/ask.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/fetcher.h"
+#include "tools/broker/replication/kept_records.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 
 FollowerRole::FollowerRole(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log,
-                           TopicId topic_id, LeaderEpoch epoch)
+                           std::shared_ptr<ReplicaCondition> condition, TopicId topic_id,
+                           const PartitionState& partition)
     : context_(std::move(context)),
       log_(std::move(log)),
+      condition_(std::move(condition)),
       topic_id_(topic_id),
-      epoch_(epoch),
-      segment_bytes_(log_->options().segment_bytes) {}
+      epoch_(partition.leader_epoch) {
+  reconfigure(partition);
+}
 
 void FollowerRole::start(std::int32_t leader) {
   if (leader >= 0) {
@@ -31,7 +36,8 @@ void FollowerRole::start(std::int32_t leader) {
   settle();
 }
 
-void FollowerRole::reconfigure() {
+void FollowerRole::reconfigure(const PartitionState& partition) {
+  may_have_gaps_ = partition.may_have_gaps;
   segment_bytes_ = log_->options().segment_bytes;
 }
 
@@ -45,6 +51,20 @@ bool FollowerRole::retire(std::function<void()> idle) {
 
 Offset FollowerRole::lag() const {
   return std::max<Offset>(leader_.high_watermark - log_->offsets().acknowledged_end, 0);
+}
+
+/// A new leader's high watermark can lag. The log is past the previous one's if it has a batch of
+/// this epoch, or if a whole round brought no batch.
+bool FollowerRole::is_caught_up() const {
+  if (fetcher_ == nullptr || leader_.high_watermark == kNoOffset || lag() > 0 || is_failing())
+    return false;
+  return log_->leader_epoch() == epoch_ ||
+         (phase_ == Phase::kReady && fetcher_->rounds() >= ready_round_ + 2);
+}
+
+bool FollowerRole::take_contact() {
+  return fetcher_ != nullptr &&
+         std::exchange(contact_round_, fetcher_->rounds()) != fetcher_->rounds();
 }
 
 std::optional<FetchPosition> FollowerRole::position() const {
@@ -63,7 +83,9 @@ bool FollowerRole::is_at(const FetchPosition& sent) const {
 
 void FollowerRole::become(Phase phase) {
   phase_ = phase;
-  if (fetcher_ != nullptr) fetcher_->on_changed(*this);
+  if (fetcher_ == nullptr) return;
+  ready_round_ = fetcher_->rounds();
+  fetcher_->on_changed(*this);
 }
 
 void FollowerRole::settle() {
@@ -77,6 +99,8 @@ void FollowerRole::settle() {
 /// Returns whether the role continues with its next step.
 bool FollowerRole::end_operation(const Status& status) {
   ONCELOG_ASSERT(phase_ == Phase::kBusy);
+  if (!status.ok() && shows_damage(status.error()))
+    condition_->set_damaged(to_string(status.error()));
   if (is_retired_) {
     phase_ = Phase::kPausing;
     if (idle_) std::exchange(idle_, nullptr)();
@@ -113,10 +137,10 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
       back_off(to_string(own.error()));
       return false;
     }
-    repair(repair_divergence(response.diverging_end, *own, offsets.acknowledged_end),
-           text("epoch {} ends at offset {} on the leader", response.diverging_epoch,
-                response.diverging_end),
-           nullptr);
+    keep_and_repair(repair_divergence(response.diverging_end, *own, offsets.acknowledged_end),
+                    text("epoch {} ends at offset {} on the leader", response.diverging_epoch,
+                         response.diverging_end),
+                    nullptr);
     return false;
   }
   const LogRepair unverified =
@@ -133,10 +157,12 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
                   to_string(plan.error())));
     return false;
   }
+  if (!accepts(*plan)) return false;
   leader_ = {response.log_start, response.high_watermark};
   if (plan->first.kind != LogRepair::Kind::kNone) {
-    repair(plan->first, "the leader's next batch begins there",
-           [batches = plan->batches, frame](FollowerRole& role) { role.append(batches, frame); });
+    keep_and_repair(
+        plan->first, "the leader's next batch begins there",
+        [batches = plan->batches, frame](FollowerRole& role) { role.append(batches, frame); });
     return false;
   }
   adopt_leader_offsets();  // also before an append, so that DeleteRecords can free a full disk
@@ -148,12 +174,57 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
   return true;
 }
 
+/// Backs off if it returns false.
+bool FollowerRole::accepts(const AppendPlan& plan) {
+  if (plan.gap != kNoOffset && !may_have_gaps_) {
+    back_off(
+        text("the leader skips offset {} of a topic that is not compacted; move the leadership, "
+             "or, if the "
+             "topic was compacted before, set cleanup.policy=delete on it",
+             plan.gap));
+    return false;
+  }
+  const std::int64_t now_ms = context_->loop.now_ms();
+  if (plan.is_compacted && condition_->may_have_missed_deletions(
+                               now_ms, context_->options.replication.lag_time_max_ms)) {
+    condition_->set_damaged(
+        "the replica was behind for longer than delete.retention.ms, so the leader may have "
+        "removed tombstones and transaction markers that it lacks");
+    back_off("the replica is outdated");
+    return false;
+  }
+  condition_->on_contact(false, now_ms);
+  return true;
+}
+
+void FollowerRole::keep_and_repair(LogRepair repair, const std::string& cause, Step next) {
+  const LogOffsets offsets = log_->offsets();
+  const Offset first = std::max(repair.offset, offsets.log_start);
+  if (repair.kind == LogRepair::Kind::kRestart || first >= offsets.high_watermark)
+    return this->repair(repair, cause, std::move(next));
+  const auto kept = [=, this, next = std::move(next)](const Result<std::string>& directory) {
+    if (!end_operation(directory.status())) return;
+    ++context_->counters.committed_truncations;
+    log_event(Level::kError, "committed_records_truncated", to_string(name()),
+              text("the leader lacks the committed offsets {} to {}: {}; they are kept in {}",
+                   first, offsets.high_watermark - 1, cause, *directory));
+    this->repair(repair, cause, next);
+  };
+  become(Phase::kBusy);
+  ask(
+      context_->loop,
+      [io = context_->options.io, log = log_, first] {
+        return keep_records_from(*io, *log, first);
+      },
+      guard(weak_from_this(), kept));
+}
+
 void FollowerRole::on_leader_range(LogRange leader) {
   ONCELOG_ASSERT(phase_ == Phase::kReady);
   const std::string cause = text("the leader has offsets {} to {}", leader.start, leader.end);
   const LogRepair needed = repair_range(log_->offsets().acknowledged_end, leader);
   if (needed.kind == LogRepair::Kind::kNone) return back_off("offset out of range, but " + cause);
-  repair(needed, cause, nullptr);
+  keep_and_repair(needed, cause, nullptr);
 }
 
 /// Continues with `next`, or with fetching.
@@ -198,6 +269,10 @@ void FollowerRole::append(std::span<std::byte> batches, const ResponseFrame& fra
     adopt_leader_offsets();
     Throttle& throttle = context_->follower_throttle;
     if (throttle.applies_to(name())) throttle.record(bytes, lag() == 0, context_->now_ms());
+    if (condition_->health().is_incomplete()) {
+      context_->counters.repaired_bytes += bytes;
+      context_->repair_throttle.record(bytes, lag() == 0, context_->now_ms());
+    }
     resume_unless_throttled();
   };
   log_->append(Buffer(batches, [frame] {}), options,
@@ -207,9 +282,12 @@ void FollowerRole::append(std::span<std::byte> batches, const ResponseFrame& fra
 void FollowerRole::resume_unless_throttled() {
   if (is_retired_) return;
   const Throttle& throttle = context_->follower_throttle;
-  const std::int64_t delay_ms =
-      throttle.applies_to(name()) && lag() > 0 ? throttle.delay_ms(context_->now_ms()) : 0;
-  if (delay_ms == 0) return become(Phase::kReady);
+  const std::int64_t now_ms = context_->now_ms();
+  const std::int64_t delay_ms = std::max(
+      throttle.applies_to(name()) ? throttle.delay_ms(now_ms) : 0,
+      condition_->health().is_incomplete() ? context_->repair_throttle.delay_ms(now_ms) : 0);
+  if (delay_ms == 0 || lag() == 0) return become(Phase::kReady);
+  condition_->on_contact(false, context_->loop.now_ms());
   become(Phase::kPausing);
   // In steps, because the operator may raise the rate.
   context_->loop.after(

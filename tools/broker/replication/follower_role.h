@@ -11,6 +11,7 @@
 
 #include "tools/broker/net/network.h"
 #include "tools/broker/protocol/messages/fetch.h"
+#include "tools/broker/replication/replica_condition.h"
 #include "tools/broker/replication/rules/follower_rules.h"
 #include "tools/broker/replication/rules/partition_state.h"
 
@@ -35,12 +36,13 @@ struct FetchPosition {
 class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
  public:
   FollowerRole(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log,
-               TopicId topic_id, LeaderEpoch epoch);
+               std::shared_ptr<ReplicaCondition> condition, TopicId topic_id,
+               const PartitionState& partition);
 
   /// Makes the log resign, and then fetches from `leader`, unless that is -1.
   void start(std::int32_t leader);
-  /// Call after the log's options have changed.
-  void reconfigure();
+  /// Call after the partition or the log's options have changed.
+  void reconfigure(const PartitionState& partition);
   /// Ends the role. Returns false if the log is idle, and otherwise calls `idle` when it is.
   bool retire(std::function<void()> idle);
 
@@ -48,6 +50,11 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   const TopicPartition& name() const { return log_->name(); }
   /// Offsets that the log lacks below the leader's last known high watermark.
   Offset lag() const;
+  /// Whether the log has all that earlier leaders committed, and this one as of its last response.
+  bool is_caught_up() const;
+  /// Whether the leader has responded since the previous call.
+  bool take_contact();
+  bool is_failing() const { return failures_ > 0; }
   /// Nothing while the partition must be left out of fetches.
   std::optional<FetchPosition> position() const;
   /// Whether a response to `sent` still applies to the log.
@@ -68,6 +75,8 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
 
   void settle();
   void repair(LogRepair repair, const std::string& cause, Step next);
+  void keep_and_repair(LogRepair repair, const std::string& cause, Step next);
+  bool accepts(const AppendPlan& plan);
   void append(std::span<std::byte> batches, const ResponseFrame& frame);
   void resume_unless_throttled();
   bool end_operation(const Status& status);
@@ -77,6 +86,7 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
 
   const std::shared_ptr<ReplicationContext> context_;
   const std::shared_ptr<Log> log_;
+  const std::shared_ptr<ReplicaCondition> condition_;
   const TopicId topic_id_;
   const LeaderEpoch epoch_;
   Fetcher* fetcher_ = nullptr;  // null without a leader, and once retired
@@ -88,6 +98,9 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   AdoptedOffsets leader_;  // as of its last good response
   Offset requested_watermark_ = kNoOffset;
   int failures_ = 0;
+  bool may_have_gaps_ = true;
+  std::uint64_t ready_round_ = 0;    // of the fetcher, when the phase last changed
+  std::uint64_t contact_round_ = 0;  // at the last `take_contact`
 };
 
 }  // namespace oncelog::tools::broker

@@ -24,7 +24,7 @@ AlterPartitionRequest::Partition encode_proposal(std::int32_t partition,
 
 }  // namespace
 
-void IsrUpdater::submit(std::weak_ptr<LeaderRole> role) {
+void IsrUpdater::submit(std::weak_ptr<IsrProposer> role) {
   queued_.push_back(std::move(role));
   schedule(0);
 }
@@ -36,10 +36,10 @@ void IsrUpdater::schedule(std::int64_t delay_ms) {
 
 void IsrUpdater::send() {
   std::map<TopicId, std::vector<AlterPartitionRequest::Partition>> topics;
-  for (std::weak_ptr<LeaderRole>& queued : std::exchange(queued_, {})) {
-    const std::shared_ptr<LeaderRole> role = queued.lock();
+  for (std::weak_ptr<IsrProposer>& queued : std::exchange(queued_, {})) {
+    const std::shared_ptr<IsrProposer> role = queued.lock();
     if (!role) continue;
-    const std::optional<IsrProposal>& proposal = role->rules().proposal();
+    const std::optional<IsrProposal>& proposal = role->proposal();
     if (!proposal) continue;
     if (sent_.size() >= kProposalsPerRequestMax) {
       queued_.push_back(std::move(queued));
@@ -75,7 +75,7 @@ void IsrUpdater::on_response(const Result<Received<AlterPartitionResponse>>& rec
   }
   bool retries = false;
   for (const auto& [key, sent] : sent_) {
-    const std::shared_ptr<LeaderRole> role = sent.role.lock();
+    const std::shared_ptr<IsrProposer> role = sent.role.lock();
     if (role && role->on_isr_response(sent.partition_epoch, sent.response) == IsrOutcome::kRetry) {
       queued_.push_back(role);
       retries = true;

@@ -11,7 +11,7 @@
 #include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/protocol/messages/controller.h"
 #include "tools/broker/replication/context.h"
-#include "tools/broker/replication/leader_role.h"
+#include "tools/broker/replication/isr_proposer.h"
 
 namespace oncelog::tools::broker {
 
@@ -22,11 +22,11 @@ class IsrUpdater : public std::enable_shared_from_this<IsrUpdater> {
       : context_(context), controller_(controller), timer_(context.loop) {}
 
   /// Sends the proposal that `role` has when its turn comes, until the controller has decided it.
-  void submit(std::weak_ptr<LeaderRole> role);
+  void submit(std::weak_ptr<IsrProposer> role);
 
  private:
   struct Sent {
-    std::weak_ptr<LeaderRole> role;
+    std::weak_ptr<IsrProposer> role;
     std::int32_t partition_epoch = -1;
     IsrResponse response = {KafkaError::kNetworkException};
   };
@@ -38,7 +38,7 @@ class IsrUpdater : public std::enable_shared_from_this<IsrUpdater> {
   ReplicationContext& context_;
   ControllerChannel& controller_;
   ScopedTimer timer_;
-  std::vector<std::weak_ptr<LeaderRole>> queued_;
+  std::vector<std::weak_ptr<IsrProposer>> queued_;
   std::map<std::pair<TopicId, std::int32_t>, Sent> sent_;  // empty unless a request is in flight
   int failures_ = 0;
 };

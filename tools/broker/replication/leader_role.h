@@ -9,6 +9,7 @@
 #include "oncelog/log.h"
 
 #include "tools/broker/protocol/wire.h"
+#include "tools/broker/replication/isr_proposer.h"
 #include "tools/broker/replication/replica_status.h"
 #include "tools/broker/replication/rules/leader_state.h"
 
@@ -17,15 +18,15 @@ namespace oncelog::tools::broker {
 struct ReplicationContext;
 
 /// THREADS  the loop's. LIFETIME  destroying it ends the role.
-class LeaderRole : public std::enable_shared_from_this<LeaderRole> {
+class LeaderRole final : public IsrProposer, public std::enable_shared_from_this<LeaderRole> {
  public:
   /// `changed` runs when an offset or the ISR may have changed, never inside a call of this class.
-  /// REQUIRES: the log has started the leader epoch of `state`.
+  /// REQUIRES: the log has started the leader epoch of `state`, or is read-only.
   LeaderRole(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log,
              TopicId topic_id, PartitionState state, std::function<void()> changed);
   LeaderRole(const LeaderRole&) = delete;
   LeaderRole& operator=(const LeaderRole&) = delete;
-  ~LeaderRole();
+  ~LeaderRole() override;
 
   void apply(const PartitionState& state);
   /// Applies the rules that depend on time or on the brokers, and retries failed calls to the log.
@@ -33,11 +34,12 @@ class LeaderRole : public std::enable_shared_from_this<LeaderRole> {
   void tick();
   /// REQUIRES: as for LeaderState::on_fetch, with the log's acknowledged end.
   void record_fetch(const FollowerPosition& position);
-  IsrOutcome on_isr_response(std::int32_t partition_epoch, const IsrResponse& response);
+  IsrOutcome on_isr_response(std::int32_t partition_epoch, const IsrResponse& response) override;
+  const std::optional<IsrProposal>& proposal() const override { return rules_.proposal(); }
 
   const LeaderState& rules() const { return rules_; }
-  const TopicId& topic_id() const { return topic_id_; }
-  const TopicPartition& name() const { return log_->name(); }
+  const TopicId& topic_id() const override { return topic_id_; }
+  const TopicPartition& name() const override { return log_->name(); }
   /// The high watermark that the log has confirmed, so that readers see it.
   Offset committed_end() const { return committed_end_; }
   Offset low_watermark() const { return rules_.low_watermark(log_->offsets().log_start); }

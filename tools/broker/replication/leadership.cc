@@ -13,7 +13,9 @@ KafkaError check_replica(const Partition* partition, LeaderEpoch client_epoch) {
   if (partition == nullptr) return KafkaError::kUnknownTopicOrPartition;
   if (!partition->log)
     return partition->trouble ? KafkaError::kKafkaStorageError : KafkaError::kNotLeaderOrFollower;
-  if (partition->replica) return partition->replica->check_epoch(client_epoch);
+  if (const Replica* const replica = partition->replica.get())
+    return replica->is_readable() ? replica->check_epoch(client_epoch)
+                                  : replica->check_leader(client_epoch);
   return client_epoch == kNoLeaderEpoch ? KafkaError::kNone
                                         : check_epoch(*partition->log, client_epoch);
 }

@@ -11,13 +11,17 @@
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/follower_role.h"
 #include "tools/broker/replication/leader_role.h"
+#include "tools/broker/replication/survey_role.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 
 Replica::Replica(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log,
-                 TopicId topic_id)
-    : context_(std::move(context)), log_(std::move(log)), topic_id_(topic_id) {}
+                 TopicId topic_id, ReplicaHealth health)
+    : context_(std::move(context)),
+      log_(std::move(log)),
+      topic_id_(topic_id),
+      condition_(std::make_shared<ReplicaCondition>(log_, health, context_->loop.now_ms())) {}
 
 bool Replica::is_elected() const {
   return !is_stopped_ && state_.leader == context_->options.node_id;
@@ -27,16 +31,18 @@ void Replica::apply(PartitionState state) {
   if (is_stopped_ || state.leader_epoch < state_.leader_epoch) return;
   const bool is_new_epoch = state.leader_epoch != state_.leader_epoch;
   state_ = std::move(state);
+  update_health();
   if (!is_new_epoch) {
     if (leader_) leader_->apply(state_);
-    if (follower_) follower_->reconfigure();
-    return;
+    if (follower_) follower_->reconfigure(state_);
+    return continue_survey();
   }
   failures_ = 0;
   if (!is_elected()) {
     abandon_waiters();
   } else if (elected_since_ == kNoLeaderEpoch) {
     elected_since_ = state_.leader_epoch;
+    elected_ms_ = context_->now_ms();
   }
   end_role();
   start_role();
@@ -51,12 +57,54 @@ void Replica::stop() {
   if (may_lead) log_->resign_leadership(nullptr);
 }
 
-void Replica::tick() {
-  if (!leader_) return;
-  leader_->tick();
+bool Replica::tick() {
+  if (is_stopped_) return false;
+  update_health();
+  continue_survey();
+  look_for_successor();
+  if (leader_) leader_->tick();
   // A follower that has been fenced no longer holds the low watermark back.
-  if (!deletion_waiters_.empty())
+  if (leader_ && !deletion_waiters_.empty())
     context_->loop.post(guard(weak_from_this(), [this] { on_leader_changed(); }));
+  return !health().is_sound() || health() != reported_health_ || is_full_ ||
+         must_repeat_directory();
+}
+
+void Replica::update_health() {
+  condition_->check_log(state_.leader_epoch);
+  const bool is_caught_up = follower_ && follower_->is_caught_up();
+  const bool is_in_isr = has_node(state_.isr, context_->options.node_id);
+  if (is_caught_up && follower_->take_contact())
+    condition_->on_contact(true, context_->loop.now_ms());
+  if (!is_in_isr || is_elected() || state_.leader < 0 || health().is_damaged) return;
+  // The leader can add an incomplete replica for a fetch of the files that it has since given up.
+  if (is_caught_up || !health().is_incomplete()) condition_->set_complete();
+}
+
+bool Replica::update_withdrawal(bool is_full) {
+  is_full_ = is_full;
+  reported_health_ = health();
+  const bool is_just_elected =
+      context_->now_ms() - elected_ms_ < context_->options.replication.fetch_backoff_ms;
+  const bool withdraws = should_withdraw(
+      {context_->options.node_id, health(), is_full, survey_ != nullptr, is_just_elected}, state_,
+      context_->brokers);
+  if (!std::exchange(is_withdrawn_, withdraws) && withdraws && is_leader()) {
+    log_event(Level::kWarn, "replica_withdrawn", to_string(name()),
+              text("giving up the leadership, because {}",
+                   health().is_damaged ? "the replica is damaged" : "the disk is full"));
+  }
+  return withdraws;
+}
+
+bool Replica::must_repeat_directory() const {
+  const std::int32_t node = context_->options.node_id;
+  if (is_withdrawn_)
+    return has_node(state_.isr, node) && follower_ && follower_->is_failing() && is_full_;
+  const bool has_no_candidates = state_.isr.empty() && state_.eligible_leaders.empty();
+  return state_.leader < 0 && is_live(context_->brokers, node) &&
+         (has_no_candidates || has_node(state_.isr, node) ||
+          has_node(state_.eligible_leaders, node));
 }
 
 /// They fail in a later task, because the caller is in the middle of applying metadata.
@@ -74,7 +122,9 @@ void Replica::abandon_waiters() {
 }
 
 void Replica::end_role() {
+  survey_ = nullptr;
   if (leader_) {
+    condition_->forget_contact();
     leader_ = nullptr;
     if (context_->leadership_changed)
       context_->leadership_changed(name(), log_, state_.leader_epoch, false);
@@ -93,13 +143,62 @@ void Replica::on_log_idle() {
 }
 
 void Replica::start_role() {
-  if (is_stopped_ || is_log_busy_ || leader_ || follower_) return;
-  const LeaderEpoch epoch = state_.leader_epoch;
+  if (is_stopped_ || is_log_busy_ || leader_ || follower_ || survey_) return;
   if (!is_elected()) {
-    follower_ = std::make_shared<FollowerRole>(context_, log_, topic_id_, epoch);
-    return follower_->start(state_.leader);
+    follower_ = std::make_shared<FollowerRole>(context_, log_, condition_, topic_id_, state_);
+    return follower_->start(condition_->is_read_only() ? -1 : state_.leader);
   }
+  if (health().completeness == Completeness::kComplete) return start_leading();
+  start_survey(condition_->is_read_only());
+}
+
+/// Followers that need a corrupt batch never join the ISR, so the leader could never withdraw.
+void Replica::look_for_successor() {
+  const bool is_stranded =
+      is_elected() && health().is_damaged && !survey_ && !(leader_ && leader_->proposal()) &&
+      can_followers_take_over(leader_ ? leader_->rules().partition() : state_, context_->brokers);
+  if (!is_stranded) return stranded_ms_.reset();
+  if (!stranded_ms_) stranded_ms_ = context_->now_ms();
+  if (is_log_busy_ ||
+      context_->now_ms() - *stranded_ms_ < context_->options.replication.lag_time_max_ms)
+    return;
+  stranded_ms_.reset();
+  end_role();
+  start_survey(true);
+}
+
+void Replica::start_survey(bool is_unusable) {
+  const LogOffsets offsets = log_->offsets();
+  survey_ = std::make_shared<SurveyRole>(context_, name(), topic_id_,
+                                         Survey{health().completeness,
+                                                {log_->leader_epoch(), offsets.acknowledged_end},
+                                                offsets.high_watermark,
+                                                is_unusable});
+  continue_survey();
+}
+
+void Replica::continue_survey() {
+  if (!survey_ || !survey_->decide(state_)) return;
+  survey_ = nullptr;
+  if (!condition_->is_read_only()) condition_->set_complete();
+  start_leading();
+}
+
+/// A read-only log may start or end at a wrong offset, which followers would adopt.
+bool Replica::admit_follower(std::int32_t node, const Survey::Report& report) {
+  if (survey_ && has_node(state_.replicas, node)) {
+    survey_->record_fetch(node, report);
+    continue_survey();
+  }
+  return is_leader() && !condition_->is_read_only();
+}
+
+void Replica::start_leading() {
+  const LeaderEpoch epoch = state_.leader_epoch;
   is_log_busy_ = true;
+  if (condition_->is_read_only())
+    return context_->loop.post(
+        guard(weak_from_this(), [this, epoch] { on_epoch_assigned(epoch, {}); }));
   log_->assign_leader_epoch(
       epoch,
       on_loop<Status>(context_->loop, guard(weak_from_this(), [this, epoch](const Status& status) {
@@ -172,6 +271,7 @@ ReplicaStatus Replica::status() const {
                        state.replicas, state.isr,    effective_min_isr(state)};
   if (leader_) status.followers = leader_->followers();
   if (follower_) status.lag = follower_->lag();
+  status.health = health();
   return status;
 }
 

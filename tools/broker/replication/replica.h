@@ -13,13 +13,16 @@
 #include "tools/broker/net/loop.h"
 #include "tools/broker/protocol/wire.h"
 #include "tools/broker/replication/offset_waiters.h"
+#include "tools/broker/replication/replica_condition.h"
 #include "tools/broker/replication/replica_status.h"
+#include "tools/broker/replication/rules/health_rules.h"
 #include "tools/broker/replication/rules/partition_state.h"
 
 namespace oncelog::tools::broker {
 
 class FollowerRole;
 class LeaderRole;
+class SurveyRole;
 struct ReplicationContext;
 
 /// Is notified when a follower's fetch could have a new result. It must not call the replica.
@@ -35,7 +38,8 @@ class ReplicaWatcher {
 
 /// Each leader epoch gets a new `LeaderRole` or `FollowerRole`. The old role stops at once, and the
 /// new one starts when the old one's last operation on the log has ended. So a truncation never
-/// overlaps the appends of a later epoch.
+/// overlaps the appends of a later epoch. A `SurveyRole` precedes the first leadership of a replica
+/// that may lack records.
 ///
 /// THREADS  the loop's. It may be destroyed on any thread after `stop`.
 class Replica : public std::enable_shared_from_this<Replica> {
@@ -43,7 +47,8 @@ class Replica : public std::enable_shared_from_this<Replica> {
   using Done = std::function<void(KafkaError)>;
   using Ticket = std::uint64_t;  ///< > 0
 
-  Replica(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log, TopicId topic_id);
+  Replica(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log, TopicId topic_id,
+          ReplicaHealth health);
 
   const TopicPartition& name() const { return log_->name(); }
   const TopicId& topic_id() const { return topic_id_; }
@@ -59,7 +64,19 @@ class Replica : public std::enable_shared_from_this<Replica> {
   KafkaError check_leader(LeaderEpoch client_epoch) const;
   /// False if this is the leader and its ISR is too small for `acks=all`.
   bool has_min_isr() const;
+  bool is_replicated() const { return state_.replicas.size() > 1; }
   ReplicaStatus status() const;
+
+  const ReplicaHealth& health() const { return condition_->health(); }
+  /// Whether consumers may read. Its offsets could otherwise make them reset their position.
+  bool is_readable() const { return is_leader() || health().is_sound(); }
+  /// Call with each fetch of a follower in the current epoch. Returns whether to serve it.
+  bool admit_follower(std::int32_t node, const Survey::Report& report);
+  /// Applies rule 1 of docs/repair.md, and returns whether the replica must not be elected.
+  bool update_withdrawal(bool is_full);
+  /// Whether to report the directory although the controller has it. Only a report makes it remove
+  /// a withdrawn replica that has rejoined the ISR, or elect one that has ended its withdrawal.
+  bool must_repeat_directory() const;
 
   /// The `acks=all` rule for an append in leader epoch `epoch` whose last offset is `end` - 1.
   /// Returns nothing while the high watermark is below `end`. Errors:
@@ -85,7 +102,8 @@ class Replica : public std::enable_shared_from_this<Replica> {
 
   // For ReplicaManager.
   void apply(PartitionState state);
-  void tick();
+  /// Returns whether the health or the withdrawal may have changed.
+  bool tick();
   /// Fails the waiting requests. Every later request gets NOT_LEADER_OR_FOLLOWER.
   void stop();
   bool is_stopped() const { return is_stopped_; }
@@ -96,13 +114,25 @@ class Replica : public std::enable_shared_from_this<Replica> {
   void abandon_waiters();
   void on_log_idle();
   void start_role();
+  void start_leading();
+  void start_survey(bool is_unusable);
+  void continue_survey();
+  void look_for_successor();
+  void update_health();
   void on_epoch_assigned(LeaderEpoch epoch, const Status& status);
   void on_leader_changed();
 
   const std::shared_ptr<ReplicationContext> context_;
   const std::shared_ptr<Log> log_;
   const TopicId topic_id_;
+  const std::shared_ptr<ReplicaCondition> condition_;
   PartitionState state_;
+  std::shared_ptr<SurveyRole> survey_;
+  std::int64_t elected_ms_ = 0;
+  std::optional<std::int64_t> stranded_ms_;  // since when it is a damaged leader without followers
+  ReplicaHealth reported_health_;            // at the last `update_withdrawal`
+  bool is_full_ = false;
+  bool is_withdrawn_ = false;
   LeaderEpoch elected_since_ = kNoLeaderEpoch;  // -1 unless the metadata names this broker
   std::shared_ptr<LeaderRole> leader_;
   std::shared_ptr<FollowerRole> follower_;

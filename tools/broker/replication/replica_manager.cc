@@ -41,6 +41,7 @@ ReplicaManager::ReplicaManager(Loop& loop, Clock& clock, Network& network,
       fetchers_(std::make_unique<Fetchers>(*context_, network)),
       isr_updater_(std::make_shared<IsrUpdater>(*context_, controller)),
       tick_(loop) {
+  context_->repair_throttle.configure(std::to_string(this->options().repair_bytes_per_second));
   context_->fetchers = fetchers_.get();
   context_->isr_updater = isr_updater_.get();
   tick();
@@ -83,15 +84,13 @@ void ReplicaManager::configs_changed(const ClusterMetadata& image) {
 }
 
 std::shared_ptr<Replica> ReplicaManager::apply(const std::shared_ptr<Log>& log,
-                                               const TopicId& topic_id,
-                                               const ClusterPartition& partition,
-                                               std::int32_t min_isr) {
+                                               const TopicId& topic_id, PartitionState partition,
+                                               ReplicaHealth health) {
   std::shared_ptr<Replica>& replica = replicas_[log->name()];
   if (replica && replica->log() != log) std::exchange(replica, nullptr)->stop();
-  if (!replica) replica = std::make_shared<Replica>(context_, log, topic_id);
+  if (!replica) replica = std::make_shared<Replica>(context_, log, topic_id, health);
   if (!fetchers_) replica->stop();
-  replica->apply({partition.leader, partition.leader_epoch, partition.partition_epoch,
-                  partition.replicas, partition.isr, partition.is_recovering, min_isr});
+  replica->apply(std::move(partition));
   return replica;
 }
 
@@ -110,8 +109,11 @@ void ReplicaManager::stop() {
 }
 
 void ReplicaManager::tick() {
-  for (const auto& [name, replica] : replicas_)
-    replica->tick();
+  std::vector<TopicPartition> changed;
+  for (const auto& [name, replica] : replicas_) {
+    if (replica->tick()) changed.push_back(name);
+  }
+  if (health_changed_ && !changed.empty()) health_changed_(changed);
   sessions_->expire();
   const std::int64_t interval_ms =
       std::min<std::int64_t>(options().lag_time_max_ms / 4, options().fetch_backoff_ms);

@@ -6,6 +6,8 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "oncelog/io.h"
 #include "oncelog/log.h"
@@ -30,6 +32,7 @@ struct ReplicaManagerOptions {
   std::int64_t broker_epoch = kUnknownBrokerEpoch;  ///< from this process's registration
   std::string listener = {};                        ///< inter.broker.listener.name
   ReplicationOptions replication = {};
+  std::shared_ptr<Io> io = nullptr;  ///< for the records that a follower keeps aside
 };
 
 /// Called with true when a log has started an epoch as the leader, and with false as soon as that
@@ -38,6 +41,8 @@ using LeadershipListener =
     std::function<void(const TopicPartition& partition, const std::shared_ptr<Log>& log,
                        LeaderEpoch epoch, bool is_leader)>;
 
+using HealthListener = std::function<void(const std::vector<TopicPartition>&)>;
+
 /// Counts since the start.
 struct ReplicationCounters {
   std::int64_t isr_expansions = 0;
@@ -45,6 +50,8 @@ struct ReplicationCounters {
   std::int64_t failed_isr_updates = 0;
   std::int64_t truncations = 0;
   std::int64_t replicated_bytes = 0;  ///< appended as a follower
+  std::int64_t repaired_bytes = 0;    ///< the part that incomplete replicas appended
+  std::int64_t committed_truncations = 0;
 };
 
 /// Create it once the metadata has this process's registration. Older metadata can name the broker
@@ -62,17 +69,19 @@ class ReplicaManager {
   ~ReplicaManager();
 
   void set_leadership_listener(LeadershipListener listener);
+  /// `listener` periodically gets the replicas whose health or withdrawal may have changed.
+  void set_health_listener(HealthListener listener) { health_changed_ = std::move(listener); }
   /// Call before the first `apply`, and whenever a broker's record changes, before the partition
   /// changes of the same metadata.
   void brokers_changed(const ClusterMetadata& image);
   /// Reads the replication throttles. Call at the start, and whenever a setting of a broker or a
   /// topic changes.
   void configs_changed(const ClusterMetadata& image);
-  /// Call when a log has been opened, and when its partition, its options or `min_isr` have
+  /// Call when a log has been opened, and when its partition or its options have
   /// changed. Returns the same replica for the same log. The log has Visibility::kEmbedder and
-  /// Durability::kDurable.
+  /// Durability::kDurable. `health` applies to a new replica.
   std::shared_ptr<Replica> apply(const std::shared_ptr<Log>& log, const TopicId& topic_id,
-                                 const ClusterPartition& partition, std::int32_t min_isr);
+                                 PartitionState partition, ReplicaHealth health);
   /// Call before a log is deleted or closed, and when it goes offline. Ignores an unknown name.
   void remove(const TopicPartition& name);
   /// Removes all replicas, and ends all requests to other nodes. Later replicas start stopped.
@@ -92,6 +101,7 @@ class ReplicaManager {
   std::unique_ptr<Fetchers> fetchers_;
   std::shared_ptr<IsrUpdater> isr_updater_;
   std::map<TopicPartition, std::shared_ptr<Replica>> replicas_;
+  HealthListener health_changed_;
   ScopedTimer tick_;
 };
 

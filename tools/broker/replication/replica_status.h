@@ -6,6 +6,8 @@
 
 #include "oncelog/types.h"
 
+#include "tools/broker/replication/rules/replica_health.h"
+
 namespace oncelog::tools::broker {
 
 struct FollowerStatus {
@@ -25,6 +27,7 @@ struct ReplicaStatus {
   std::int32_t min_isr = 1;                    ///< capped by the number of replicas
   std::vector<FollowerStatus> followers = {};  ///< on the leader
   Offset lag = 0;  ///< on a follower: offsets that it lacks below the leader's high watermark
+  ReplicaHealth health = {};
 };
 
 }  // namespace oncelog::tools::broker

@@ -45,6 +45,8 @@ std::vector<BoundSetting> bind_settings(BrokerOptions& options) {
       {"log.cleaner.enable", &options.compaction},
       {"log.cleaner.io.max.bytes.per.second", &log.cleaner_bytes_per_second_max, {}, {1024}, true},
       {"log.retention.check.interval.ms", &options.retention_interval_ms, {1}},
+      {"log.scrub.bytes.per.second", &options.scrub_bytes_per_second, {0}},
+      {"log.scrub.interval.ms", &options.scrub_interval_ms, {1}},
       {"node.id", &options.node_id},
       {"num.partitions", &options.partitions, {1, options.partitions_max}},
       {"offset.metadata.max.bytes", &options.offset_metadata_bytes_max, {}, {0, INT16_MAX}},

@@ -76,6 +76,7 @@ std::vector<BoundSetting> bind_cluster_settings(ClusterOptions& options) {
   constexpr ValueRange kSegmentBytes{1 << 20};
   ReplicationOptions& replication = options.replication;
   return {
+      {"broker.eligible.after.crash", &replication.is_eligible_after_crash},
       {"broker.heartbeat.interval.ms", &options.heartbeat_interval_ms, {1}},
       {"broker.session.timeout.ms", &options.session_timeout_ms, {1}},
       {"controlled.shutdown.enable", &options.controlled_shutdown},
@@ -96,7 +97,9 @@ std::vector<BoundSetting> bind_cluster_settings(ClusterOptions& options) {
        {1, kFetchBytesMax}},
       {"replica.fetch.wait.max.ms", &replication.fetch_wait_max_ms},
       {"replica.lag.time.max.ms", &replication.lag_time_max_ms, {1}, {1, INT32_MAX}},
+      {"replica.repair.bytes.per.second", &replication.repair_bytes_per_second, {1024}},
       {"replica.socket.timeout.ms", &replication.socket_timeout_ms, {1}},
+      {"replica.survey.timeout.ms", &replication.survey_timeout_ms, {0}},
       {"request.timeout.ms", &options.request_timeout_ms, {1}},
       {"transaction.state.log.min.isr", &options.transaction_min_isr, {1}},
       {"transaction.state.log.replication.factor", &options.transaction_replication_factor,

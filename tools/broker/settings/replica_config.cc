@@ -53,6 +53,7 @@ LogOptions ReplicaConfig::log_options(const std::string& name, const ClusterTopi
   options.durability = Durability::kDurable;
   options.visibility = Visibility::kEmbedder;
   options.txn_verification = true;
+  options.on_damage = OnDamage::kReadOnly;
   return topic_log_options(name, options, topic.config, defaults_);
 }
 
@@ -64,6 +65,21 @@ std::int32_t ReplicaConfig::min_isr(const ClusterTopic& topic) const {
       return static_cast<std::int32_t>(std::clamp<std::int64_t>(*count, 1, INT32_MAX));
   }
   return 1;
+}
+
+bool ReplicaConfig::allows_unclean_election(const ClusterTopic& topic) const {
+  for (const TopicConfig* const config : {&topic.config, &defaults_.values}) {
+    const auto found = config->find("unclean.leader.election.enable");
+    if (found != config->end())
+      return canonical_value(ConfigType::kBoolean, found->second) == "true";
+  }
+  return false;
+}
+
+bool ReplicaConfig::may_have_gaps(const ClusterTopic& topic) const {
+  const auto policy = defaults_.values.find("cleanup.policy");
+  return topic.config.contains("cleanup.policy") ||
+         (policy != defaults_.values.end() && policy->second.find("compact") != std::string::npos);
 }
 
 bool ReplicaConfig::has_remote_storage(const ClusterTopic& topic) {

@@ -27,6 +27,9 @@ class ReplicaConfig {
   /// See `topic_log_options`.
   LogOptions log_options(const std::string& name, const ClusterTopic& topic) const;
   std::int32_t min_isr(const ClusterTopic& topic) const;
+  bool allows_unclean_election(const ClusterTopic& topic) const;
+  /// The metadata has no history, so any topic that sets its own policy may have been compacted.
+  bool may_have_gaps(const ClusterTopic& topic) const;
   static bool has_remote_storage(const ClusterTopic& topic);
 
  private:

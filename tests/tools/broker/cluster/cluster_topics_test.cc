@@ -70,7 +70,7 @@ class ClusterLogs : public ::testing::Test {
     ASSERT_OK(machine_.start({"/data"}));
     options_.io = borrow_io(machine_);
     parts_ = std::make_unique<MemberParts>(machine_, options_, image_);
-    parts_->topics.open_existing(mode, [] {});
+    parts_->topics.open_existing(mode, TopicId{1}, [] {});
     settle();
   }
   void activate() {
@@ -236,10 +236,10 @@ TEST_F(ClusterLogs, ThatAreMissingCountAsLostRecords) {
   put("t", 1, 1);
   start();
   open();
-  EXPECT_FALSE(parts_->topics.lacks_records());
+  EXPECT_FALSE(parts_->topics.health().of({"t", 0}).is_incomplete());
   machine_.rename("/data/t-0", "/elsewhere");
   open();
-  EXPECT_TRUE(parts_->topics.lacks_records());
+  EXPECT_TRUE(parts_->topics.health().of({"t", 0}).is_incomplete());
   activate();
   EXPECT_TRUE(partition("t")->log);
 }

@@ -89,7 +89,14 @@ FetchSource FollowerFetch::find(const std::shared_ptr<SessionPartition>& entry) 
       context_.version >= kFetchByTopicIdFrom ? topics.name_of(entry->topic_id) : &entry->topic;
   if (topic == nullptr) return {nullptr, KafkaError::kUnknownTopicId};
   std::shared_ptr<Partition> partition = topics.find(*topic, entry->asked.partition);
-  const KafkaError error = check_leader(partition.get(), entry->asked.current_leader_epoch);
+  const WantedPartition& asked = entry->asked;
+  if (Replica* const replica = partition ? partition->replica.get() : nullptr;
+      replica != nullptr && replica->check_epoch(asked.current_leader_epoch) == KafkaError::kNone &&
+      !replica->admit_follower(follower_,
+                               {{asked.last_fetched_epoch, asked.offset}, broker_epoch_})) {
+    return {std::move(partition), KafkaError::kNotLeaderOrFollower};
+  }
+  const KafkaError error = check_leader(partition.get(), asked.current_leader_epoch);
   if (error == KafkaError::kNone && entry->watched.lock() != partition->replica) {
     entry->watched = partition->replica;
     partition->replica->watch(entry);
@@ -123,6 +130,7 @@ KafkaError FollowerFetch::examine(Item& item) const {
   item.out.log_start = offsets.log_start;
   item.leader_epoch = leader.rules().partition().leader_epoch;
   item.is_in_isr = leader.rules().is_in_isr(follower_);
+  if (!item.is_in_isr) item.source.range_check = RangeCheck::kAlways;
   if (std::max(offset, entry.empty_until) < offsets.acknowledged_end &&
       !leader.is_throttled(follower_)) {
     item.end = offsets.acknowledged_end;

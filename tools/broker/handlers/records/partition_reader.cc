@@ -28,6 +28,7 @@ FetchBuffer& thread_buffer() {
 std::int64_t estimate_bytes(const Log& log, FetchRequest wanted, Offset end) {
   const std::int64_t limit = std::exchange(wanted.bytes_max, 0);
   wanted.at_least_one = true;
+  wanted.range_check = RangeCheck::kNever;
   const Result<FetchPage> first = log.fetch(wanted, thread_buffer());
   if (!first.ok() || first->next_offset <= wanted.offset) return limit;
   const double batches = static_cast<double>(end - wanted.offset) /
@@ -83,7 +84,8 @@ FetchRequest PartitionReader::choose_form(const Log& log, FetchRequest wanted) c
     }
   }
   wanted.file_ranges_only = false;
-  wanted.verify_crc = false;  // the consumer checks it
+  wanted.range_check = RangeCheck::kNever;
+  wanted.verify_crc = wanted.offset < file_end;
   wanted.bytes_max = std::min(wanted.bytes_max, copy_bytes_left_);
   return wanted;
 }
@@ -110,7 +112,8 @@ void PartitionReader::take_records(const Log& log, const FetchPage& page, Record
   sealed_files_ += sealed;
 }
 
-Result<FetchPage> PartitionReader::fetch(const Log& log, const WantedPartition& asked) {
+Result<FetchPage> PartitionReader::fetch(const FetchSource& source, const WantedPartition& asked) {
+  const Log& log = *source.partition->log;
   FetchRequest wanted;
   wanted.offset = asked.offset;
   const std::int64_t left = is_full() ? 0 : bytes_max_ - bytes_;
@@ -118,6 +121,8 @@ Result<FetchPage> PartitionReader::fetch(const Log& log, const WantedPartition& 
   wanted.at_least_one = bytes_ == 0;  // else a batch larger than both limits could never be read
   wanted.isolation = isolation_;
   wanted.file_ranges_only = true;
+  wanted.verify_epochs = source.partition->replica != nullptr && asked.offset < log.file_end();
+  if (wanted.bytes_max > 0 || wanted.at_least_one) wanted.range_check = source.range_check;
   Result<FetchPage> page = log.fetch(choose_form(log, wanted), thread_buffer());
   if (!page.ok() && page.error().code == ErrorCode::kOffsetGap) {
     wanted.offset = page.error().offset;  // clients do not expect gaps, so skip it
@@ -138,7 +143,7 @@ FetchedPartition PartitionReader::read(const FetchSource& source, const WantedPa
   out.error = check(source, asked, out);
   const bool diverges = out.diverging_end != kNoOffset;
   if (out.error == KafkaError::kNone && !diverges) {
-    Result<FetchPage> page = fetch(*source.partition->log, asked);
+    Result<FetchPage> page = fetch(source, asked);
     if (page.ok()) {
       out.high_watermark = page->high_watermark;
       out.last_stable = page->last_stable_offset;

@@ -21,6 +21,7 @@ using FetchedPartition = FetchPartitionsResponse::Partition;
 struct FetchSource {
   std::shared_ptr<Partition> partition;
   KafkaError error = KafkaError::kNone;
+  RangeCheck range_check = RangeCheck::kWhenInDoubt;
 };
 
 /// Compares the epoch of the client's last batch with the log's history, and reports in `out` where
@@ -52,7 +53,7 @@ class PartitionReader {
  private:
   KafkaError check(const FetchSource& source, const WantedPartition& asked,
                    FetchedPartition& out) const;
-  Result<FetchPage> fetch(const Log& log, const WantedPartition& asked);
+  Result<FetchPage> fetch(const FetchSource& source, const WantedPartition& asked);
   FetchRequest choose_form(const Log& log, FetchRequest wanted) const;
   void take_records(const Log& log, const FetchPage& page, RecordSet& out);
 

@@ -1,7 +1,8 @@
 // Produce: appends each batch to its log, and responds once all have the requested durability.
 //
 // The connection's next request starts as soon as every batch is queued, so that pipelined requests
-// share a commit. A transactional batch is first verified by the coordinator.
+// share a commit; see `must_run_alone` for the exception. A transactional batch is first verified
+// by the coordinator.
 //
 // In a cluster, acks=all then waits until each high watermark has passed its batch.
 //
@@ -105,6 +106,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   KafkaError check_partition(const Partition& partition) const;
   void verify_all();
   void append_all();
+  bool must_run_alone() const;
   Result<Buffer> batch_of(std::span<std::byte> bytes) const;
   void reject(const std::string& topic, Outcome& outcome, KafkaError error,
               const std::string& reason);
@@ -237,7 +239,19 @@ void ProduceCall::append_all() {
     slot.partition->log->append(std::move(batch).value(), options, appended);
   }
   stage->complete_one();
-  context_.caller->allow_next_request(context_.number);
+  if (!must_run_alone()) context_.caller->allow_next_request(context_.number);
+}
+
+/// A client limits its requests per connection. If a successor had all that it sent to a failed
+/// leader, it would accept the client's next batches, forget the older ones, and reject their
+/// retries. Like Kafka, the leader therefore appends one request at a time, which leaves a gap in
+/// the sequence.
+bool ProduceCall::must_run_alone() const {
+  return std::ranges::any_of(slots_, [](const Slot& slot) {
+    const Replica* const replica = slot.partition->replica.get();
+    return replica != nullptr && replica->is_replicated() && slot.header &&
+           slot.header->has_producer();
+  });
 }
 
 /// The log writes a batch straight from the request's memory. Only legacy messages are copied.

@@ -44,6 +44,8 @@ Result<AppendPlan> plan_append(std::span<std::byte> records, LogRange log, Offse
                                std::int64_t segment_bytes) {
   std::size_t size = 0;
   Offset first = kNoOffset;
+  Offset expected = log.end;
+  AppendPlan plan;
   while (!is_partial_batch(records.subspan(size))) {
     const Result<RecordBatchView> batch = RecordBatchView::parse(records.subspan(size));
     if (!batch.ok() && size == 0) return batch.error();
@@ -59,8 +61,12 @@ Result<AppendPlan> plan_append(std::span<std::byte> records, LogRange log, Offse
                       header.last_offset() - first <= kRelativeOffsetMax;
     if (size > 0 && !fits) break;
     size += bytes;
+    if (header.base_offset > expected && plan.gap == kNoOffset) plan.gap = expected;
+    if (plan.gap != kNoOffset || header.record_count <= header.last_offset_delta)
+      plan.is_compacted = true;
+    expected = header.next_offset();
   }
-  AppendPlan plan{{}, records.first(size)};
+  plan.batches = records.first(size);
   if (size > 0 && first < log.end) {
     // The leader's log can start inside a batch, and this log then ends inside it.
     const bool keeps_nothing = log.end <= std::max(log.start, leader_start);

@@ -41,6 +41,8 @@ LogRepair repair_unverified(const LogOffsets& own, bool ends_in_leader_epoch, Of
 struct AppendPlan {
   LogRepair first = {};               ///< needed if the first batch begins below the log end
   std::span<std::byte> batches = {};  ///< can be empty
+  Offset gap = kNoOffset;             ///< the first offset past the log end that the batches skip
+  bool is_compacted = false;          ///< there is a gap, or a batch lacks records
 };
 /// Selects the batches of a response that one append can take; the rest is fetched again. A Java
 /// leader ends a response in the middle of a batch.

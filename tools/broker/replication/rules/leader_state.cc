@@ -17,6 +17,8 @@ std::int32_t node_of(const LeaderState::Follower& follower) {
   return follower.position.node;
 }
 
+}  // namespace
+
 IsrOutcome outcome_of_rejection(KafkaError error) {
   if (error == KafkaError::kIneligibleReplica || error == KafkaError::kOperationNotAttempted)
     return IsrOutcome::kRolledBack;
@@ -28,8 +30,6 @@ IsrOutcome outcome_of_rejection(KafkaError error) {
   return std::ranges::count(kOutdated, error) > 0 ? IsrOutcome::kAwaitsMetadata
                                                   : IsrOutcome::kRetry;
 }
-
-}  // namespace
 
 std::int32_t effective_min_isr(const PartitionState& partition) {
   return std::min(partition.min_isr, static_cast<std::int32_t>(partition.replicas.size()));
@@ -69,6 +69,7 @@ void LeaderState::on_metadata(const PartitionState& partition) {
   ONCELOG_ASSERT(partition.leader_epoch == partition_.leader_epoch);
   partition_.replicas = partition.replicas;
   partition_.min_isr = partition.min_isr;
+  partition_.withdrawn = partition.withdrawn;
   if (partition.partition_epoch > partition_.partition_epoch) {
     // The controller removes a replica whose broker or directory has failed. It must fetch again
     // before it can return.

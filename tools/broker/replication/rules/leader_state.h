@@ -49,6 +49,8 @@ enum class IsrOutcome : std::uint8_t {
   kSuperseded,      ///< newer metadata arrived first
 };
 
+IsrOutcome outcome_of_rejection(KafkaError error);
+
 /// After any `on_` call, and periodically, call `advance_high_watermark` and then `propose`.
 class LeaderState {
  public:

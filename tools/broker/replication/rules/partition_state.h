@@ -24,6 +24,11 @@ struct PartitionState {
   std::vector<std::int32_t> isr = {};
   bool is_recovering = false;  ///< the leader was elected uncleanly, and has not yet confirmed
   std::int32_t min_isr = 1;    ///< min.insync.replicas, which may exceed the number of replicas
+  std::vector<std::int32_t> eligible_leaders = {};  ///< electable once the ISR is empty
+  std::vector<std::int32_t> withdrawn =
+      {};  ///< not electable, because their directory counts as lost
+  bool allows_unclean_election = false;
+  bool may_have_gaps = true;  ///< the topic is compacted, or may have been
 };
 
 struct BrokerState {
@@ -33,5 +38,11 @@ struct BrokerState {
 };
 /// The registered brokers, by node id.
 using BrokerStates = std::map<std::int32_t, BrokerState>;
+
+/// Whether the controller could elect the broker, or add it to an ISR.
+inline bool is_live(const BrokerStates& brokers, std::int32_t node) {
+  const auto found = brokers.find(node);
+  return found != brokers.end() && !found->second.is_fenced && !found->second.is_stopping;
+}
 
 }  // namespace oncelog::tools::broker

@@ -1,0 +1,75 @@
+// Changes of a replica's health, and their events.
+#include "tools/broker/replication/replica_condition.h"
+
+#include <algorithm>
+
+#include "tools/broker/net/event_log.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+
+namespace {
+
+bool has_no_records(const Log& log) {
+  const LogOffsets offsets = log.offsets();
+  return offsets.acknowledged_end <= offsets.log_start;
+}
+
+/// The earliest time at which the leader can have appended the log's last batch; 0 if unknown.
+std::int64_t earliest_last_append_ms(const Log& log) {
+  FetchBuffer buffer;
+  const Result<FetchPage> page = log.fetch({.offset = log.offsets().acknowledged_end - 1,
+                                            .bytes_max = 0,
+                                            .isolation = Isolation::kAcknowledged},
+                                           buffer);
+  if (!page.ok() || page->batches().empty()) return 0;
+  const std::int64_t ahead_ms = log.options().timestamp_after_max_ms;
+  return std::max(page->batches().front().header().max_timestamp, ahead_ms) - ahead_ms;
+}
+
+}  // namespace
+
+ReplicaCondition::ReplicaCondition(std::shared_ptr<Log> log, ReplicaHealth health,
+                                   std::int64_t now_ms)
+    : log_(std::move(log)), health_(health), is_first_copy_(has_no_records(*log_)) {
+  on_contact(false, now_ms);
+}
+
+void ReplicaCondition::check_log(LeaderEpoch epoch) {
+  if (health_.is_damaged) return;
+  if (const Status integrity = log_->integrity(); !integrity.ok())
+    return set_damaged(to_string(integrity.error()));
+  if (health_.completeness == Completeness::kUnconfirmed && log_->leader_epoch() > epoch)
+    set_damaged(text("the log has leader epoch {}, but the partition is only at {}",
+                     log_->leader_epoch(), epoch));
+}
+
+void ReplicaCondition::set_damaged(const std::string& reason) {
+  if (!std::exchange(health_.is_damaged, true))
+    log_event(Level::kError, "replica_damaged", to_string(log_->name()), reason);
+}
+
+void ReplicaCondition::set_complete() {
+  if (health_.is_incomplete()) {
+    log_event(Level::kInfo, "replica_complete", to_string(log_->name()),
+              text("the replica has caught up at offset {}", log_->offsets().acknowledged_end));
+  }
+  health_.completeness = Completeness::kComplete;
+}
+
+void ReplicaCondition::on_contact(bool is_caught_up, std::int64_t now_ms) {
+  if (is_caught_up || is_first_copy_) current_ms_ = now_ms;
+  if (is_caught_up) is_first_copy_ = false;
+}
+
+bool ReplicaCondition::may_have_missed_deletions(std::int64_t now_ms, std::int64_t pause_ms_max) {
+  if (has_no_records(*log_)) {
+    is_first_copy_ = true;
+    return false;
+  }
+  if (!current_ms_) current_ms_ = earliest_last_append_ms(*log_);
+  return now_ms - *current_ms_ >=
+         std::max(log_->options().delete_retention_ms, is_first_copy_ ? pause_ms_max : 0);
+}
+
+}  // namespace oncelog::tools::broker
