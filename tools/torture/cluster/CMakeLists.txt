@@ -18,6 +18,7 @@ set(sources
   cluster_faults.cc
   cluster_run.cc
   commit_steps.cc
+  file_damage.cc
   ledger.cc
   offset_committer.cc
   partition_reader.cc

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "tools/torture/cluster/file_damage.h"
+
 namespace oncelog::tools::broker::simulation {
 
 ClusterFaults::ClusterFaults(RunContext& run, bool has_version_1)
@@ -20,7 +22,7 @@ std::vector<ClusterFaults::Kind> ClusterFaults::machine_kinds() {
   };
   const auto wipe = [this] {
     const NodeId node = run_.any_of(run_.cluster().nodes());
-    hosts_[node].wants_wipe = true;
+    hosts_[node].wants_wipe = run_.victim() == kNoNode;
     return crash(node, Crash::kPowerLoss);
   };
   return {{"kill", 2, [this] { return crash(choose_broker(), Crash::kKill); }},
@@ -94,6 +96,7 @@ void ClusterFaults::begin(std::vector<Kind> others, std::int64_t interval_ms_max
   for (const std::string_view name : {"wiped_disk", "crash_during_startup",
                                       "reassignment_cancelled", "lost_alter_partition_response"})
     run_.findings().faults.emplace(name, 0);
+  declare_damage_kinds(run_);
   lost_isr_response_percent_ = run_.random().percent(40) ? 35 : 0;
   run_.after(50, 400, [this, interval_ms_max] { inject_next(interval_ms_max); });
   supervise();
@@ -107,6 +110,26 @@ void ClusterFaults::inject_next(std::int64_t interval_ms_max) {
   // Some faults follow so closely that they hit the reaction to the previous one.
   run_.after(0, run_.random().percent(25) ? 20 : interval_ms_max,
              [this, interval_ms_max] { inject_next(interval_ms_max); });
+}
+
+void ClusterFaults::plan_damage(std::int64_t ms) {
+  run_.set_victim(choose_broker());
+  run_.after(ms / 3, ms - 1, [this] { start_damage(); });
+}
+
+void ClusterFaults::start_damage() {
+  BrokerMachine& machine = run_.cluster().machine(run_.victim());
+  const std::int64_t way = run_.between(0, 5);
+  if (way == 0 && machine.is_running()) return damage_victim();
+  (way == 5 && run_.random().percent(50) ? hosts_[machine.id()].wants_wipe
+                                         : hosts_[machine.id()].wants_damage) = true;
+  if (way <= 2) return way == 1 ? machine.stop() : machine.crash(Crash::kPowerLoss);
+  run_.note("outages_with_damage");
+  crash_all();
+}
+
+void ClusterFaults::damage_victim() {
+  if (const auto kind = damage_files(run_, run_.cluster().machine(run_.victim()))) count(*kind);
 }
 
 void ClusterFaults::end() {
@@ -189,6 +212,7 @@ bool ClusterFaults::pause(NodeId node) {
 }
 
 bool ClusterFaults::fill_disk(NodeId node) {
+  if (node == run_.victim()) return false;
   BrokerMachine& machine = run_.cluster().machine(node);
   run_.trace().line("broker {}: its disk is full", node);
   machine.disk().set_capacity(machine.disk().used_bytes() + run_.between(0, 1) * 4096);
@@ -212,7 +236,7 @@ void ClusterFaults::free_disk(NodeId node) {
 /// An operator later repairs the disk and restarts the broker.
 bool ClusterFaults::fail_directory(NodeId node) {
   BrokerMachine& machine = run_.cluster().machine(node);
-  if (!machine.is_running()) return false;
+  if (!machine.is_running() || node == run_.victim()) return false;
   machine.fail_directory(run_.any_of(machine.options().data_dirs));
   hosts_[node].start_with_disk_fault = machine.starts();
   undo_later([&machine, start = machine.starts()] {
@@ -297,12 +321,13 @@ void ClusterFaults::restart(NodeId node) {
   BrokerMachine& machine = run_.cluster().machine(node);
   if (host.wants_wipe && !run_.controller().state().brokers.at(node).is_fenced)
     return run_.after(0, 50, [this, node] { restart(node); });
-  if (std::exchange(host.wants_wipe, false) && is_wipe_safe(node)) {
+  if (std::exchange(host.wants_wipe, false) && (node == run_.victim() || is_wipe_safe(node))) {
     run_.trace().line("broker {}: its disk is wiped", node);
     count("wiped_disk");
     host.was_wiped = true;
     machine.wipe();
   }
+  if (std::exchange(host.wants_damage, false)) damage_victim();
   host.is_restart_planned = false;
   host.has_started_full = host.is_full;
   review_problems();

@@ -30,6 +30,9 @@ class ClusterFaults {
 
   /// Selects some of its own kinds and of `others`, and injects them until the run is calm.
   void begin(std::vector<Kind> others, std::int64_t interval_ms_max);
+  /// Damages the files of one broker within `ms`: while it runs, while it is down, or during a
+  /// crash of all brokers. Its disk has no other fault, and no other disk is wiped.
+  void plan_damage(std::int64_t ms);
   /// Ends all faults at once. REQUIRES: the run is calm.
   void end();
   /// Has another member of the ISR elected, in a random way. False if there is none.
@@ -42,6 +45,7 @@ class ClusterFaults {
     bool is_restart_planned = false;
     bool wants_wipe = false;
     bool was_wiped = false;
+    bool wants_damage = false;
     bool is_full = false;
     std::uint64_t start_with_disk_fault = 0;  // the latest one
     bool has_started_full = false;
@@ -67,6 +71,8 @@ class ClusterFaults {
   bool block(const NodeIds& senders, const NodeIds& receivers, bool both_ways);
   bool degrade_network(const NetworkConditions& conditions);
   bool reassign();
+  void start_damage();
+  void damage_victim();
 
   void supervise();
   void restart(NodeId node);

@@ -44,6 +44,7 @@ class ClusterRun {
     SimCluster& cluster = run_.cluster();
     if (await(Invariant::kClusterStuck, [&] { return cluster.instability(); })) {
       start_clients();
+      if (scenario_.damages_files) faults_.plan_damage(scenario_.fault_phase_ms);
       faults_.begin(workload_faults(), scenario_.fault_interval_ms_max);
       cluster.run_for(scenario_.fault_phase_ms);
       run_.trace().line("the faults end");
@@ -202,6 +203,7 @@ class ClusterRun {
 
   void recover_and_verify() {
     if (await(Invariant::kClusterStuck, [&] { return run_.cluster().instability(); })) {
+      if (scenario_.damages_files) run_.cluster().run_for(kScrubIntervalMs * 3 / 2);
       await(Invariant::kClusterStuck, [&] { return unfinished_work(); });
       if (!scenario_.transaction_versions.empty())
         await(Invariant::kTransactionHangs, [&] { return watch_.open_transaction(); });

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "tools/broker/cluster/member.h"
+#include "tools/broker/replication/replica.h"
 
 namespace oncelog::tools::broker::simulation {
 
@@ -21,9 +22,22 @@ void ReplicaWatch::inspect(NodeId node) {
     const auto current = topics.find(name);
     if (current == topics.end() || current->second.id != topic.id) continue;
     for (const std::shared_ptr<Partition>& partition : topic.partitions) {
-      if (partition->log) advance(node, partition->log);
+      if (partition->log) inspect_replica(node, *partition->replica);
     }
   }
+}
+
+/// Reading the victim's old batches would find the damage in the broker's place.
+void ReplicaWatch::inspect_replica(NodeId node, const Replica& replica) {
+  if (node == run_.victim()) {
+    if (replica.is_leader()) advance(node, replica.log(), ledger_.of(replica.name()).end);
+    return;
+  }
+  run_.check(Invariant::kUnexpectedError, !replica.health().is_damaged, [&] {
+    return text("broker {} takes its intact replica of {} for damaged", node,
+                to_string(replica.name()));
+  });
+  advance(node, replica.log(), 0);
 }
 
 Invariant ReplicaWatch::guarantee_for(NodeId node, const TopicPartition& name) {
@@ -31,14 +45,15 @@ Invariant ReplicaWatch::guarantee_for(NodeId node, const TopicPartition& name) {
                                                    : Invariant::kReplicasDiffer;
 }
 
-void ReplicaWatch::advance(NodeId node, const std::shared_ptr<Log>& log) {
+void ReplicaWatch::advance(NodeId node, const std::shared_ptr<Log>& log, Offset first) {
   Cursor& cursor = cursors_[{node, log.get()}];
   if (cursor.log.expired()) cursor = {log, 0};
   const LogOffsets offsets = log->offsets();
   if (offsets.high_watermark == cursor.next) return;
   const TopicPartition& name = log->name();
   const Offset known_end = ledger_.of(name).end;
-  const Offset from = std::max(std::min(cursor.next, offsets.high_watermark), offsets.log_start);
+  const Offset from =
+      std::max({std::min(cursor.next, offsets.high_watermark), offsets.log_start, first});
   cursor.next = read(*log, from, Isolation::kReadUncommitted, [&](const RecordBatchView& batch) {
     ledger_.observe(name, batch, node, guarantee_for(node, name));
   });
@@ -52,8 +67,9 @@ Offset ReplicaWatch::read(const Log& log, Offset from, Isolation isolation, cons
   const LogOffsets offsets = log.offsets();
   const Offset end = isolation == Isolation::kLogEnd ? offsets.log_end : offsets.high_watermark;
   while (from < end) {
-    const auto page =
-        log.fetch({.offset = from, .bytes_max = 16 << 10, .isolation = isolation}, buffer_);
+    const auto page = log.fetch(
+        {.offset = from, .bytes_max = 16 << 10, .isolation = isolation, .verify_epochs = true},
+        buffer_);
     if (!page.ok() || page->next_offset <= from) break;
     for (const RecordBatchView& batch : page->batches())
       visit(batch);
@@ -72,6 +88,10 @@ void ReplicaWatch::check_isr(const TopicPartition& name) {
     const std::shared_ptr<Log> log = run_.cluster().log(node, name);
     // Until a new process has registered, the membership is that of the previous one.
     if (!log || !run_.cluster().machine(node).is_serving()) continue;
+    // It would survey the others before it leads.
+    if (node == run_.victim() &&
+        run_.cluster().health(node, name).completeness != Completeness::kComplete)
+      continue;
     const Offset flushed = log->offsets().durable_end;
     run_.check(Invariant::kIsrIncomplete, flushed >= committed, [&] {
       return text("broker {} has flushed {} up to {}, but a high watermark has reached {}; {}",
@@ -125,14 +145,17 @@ void ReplicaWatch::verify_replica(NodeId node, const Log& log) {
   const LogOffsets offsets = log.offsets();
   const Invariant guarantee = guarantee_for(node, name);
   Offset expected = offsets.log_start;
-  read(log, expected, Isolation::kReadUncommitted, [&](const RecordBatchView& batch) {
-    ledger_.observe(name, batch, node, guarantee);
-    if (is_internal(name.topic)) return;  // compaction leaves gaps
-    run_.check(Invariant::kHole, batch.header().base_offset <= expected, [&] {
-      return text("broker {} has no batch at {} of {}", node, expected, to_string(name));
-    });
-    expected = batch.header().next_offset();
-  });
+  const Offset end =
+      read(log, expected, Isolation::kReadUncommitted, [&](const RecordBatchView& batch) {
+        ledger_.observe(name, batch, node, guarantee);
+        if (is_internal(name.topic)) return;  // compaction leaves gaps
+        run_.check(Invariant::kHole, batch.header().base_offset <= expected, [&] {
+          return text("broker {} has no batch at {} of {}", node, expected, to_string(name));
+        });
+        expected = batch.header().next_offset();
+      });
+  run_.check(guarantee, end >= offsets.high_watermark,
+             [&] { return text("broker {} cannot read {} at {}", node, to_string(name), end); });
   const Ledger::PartitionLedger& known = ledger_.of(name);
   const bool is_whole = offsets.log_start <= known.deletion_bound && offsets.log_end >= known.end;
   run_.check(guarantee, is_whole, [&] {

@@ -34,7 +34,8 @@ class ReplicaWatch {
   using Visit = std::function<void(const RecordBatchView&)>;
 
   void inspect(NodeId node);
-  void advance(NodeId node, const std::shared_ptr<Log>& log);
+  void advance(NodeId node, const std::shared_ptr<Log>& log, Offset first);
+  void inspect_replica(NodeId node, const Replica& replica);
   Offset read(const Log& log, Offset from, Isolation isolation, const Visit& visit);
   Invariant guarantee_for(NodeId node, const TopicPartition& name);
   void check_isr(const TopicPartition& name);

@@ -48,6 +48,10 @@ class RunContext {
   bool is_calm() const { return is_calm_; }
   void set_calm() { is_calm_ = true; }
 
+  /// The one broker whose files are damaged in this run, or kNoNode.
+  NodeId victim() const { return victim_; }
+  void set_victim(NodeId node) { victim_ = node; }
+
   void note(std::string_view event, std::uint64_t count = 1) { findings_.events[event] += count; }
   /// Counts a check. If it fails, records the violation that `describe` returns.
   template <class Describe>
@@ -65,6 +69,7 @@ class RunContext {
   sim::Random random_;
   Findings findings_;
   bool is_calm_ = false;
+  NodeId victim_ = kNoNode;
 };
 
 }  // namespace oncelog::tools::broker::simulation

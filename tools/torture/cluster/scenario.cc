@@ -19,13 +19,16 @@ void draw_broker_options(sim::Random& random, Scenario& scenario) {
   const std::int32_t fetch_bytes = one_of(random, {600, 1 << 20, 1 << 20});
   const std::int32_t sessions = one_of(random, {0, 1, 1000, 1000, 1000});
   const std::int32_t reserve_bytes = one_of(random, {32 << 10, 256 << 10});
-  scenario.cluster.adjust = [=](BrokerOptions& options) {
+  scenario.cluster.adjust = [=, damages_files = scenario.damages_files](BrokerOptions& options) {
+    options.scrub_interval_ms = kScrubIntervalMs;
     options.reserve_bytes = reserve_bytes;
     if (has_two_directories) options.data_dirs = {"/data", "/more"};
     options.commit = uses_journal ? CommitStrategy::kSharedJournal : CommitStrategy::kPerLog;
     options.offsets_partitions = options.transaction_partitions = internal_partitions;
     options.retention_interval_ms = options.compaction_interval_ms = 1000;
     if (!options.cluster) return;
+    // Longer than any outage, because only the survey finds a last write that was corrupted.
+    if (damages_files) options.cluster->replication.survey_timeout_ms = 20'000;
     options.cluster->offsets_segment_bytes = internal_segment_bytes;
     options.cluster->transaction_segment_bytes = internal_segment_bytes;
     options.cluster->replication.lag_time_max_ms = lag_ms;
@@ -52,10 +55,17 @@ Scenario draw_scenario(sim::Random& random) {
   controller.transaction_version = random.percent(85) ? 2 : 0;
   controller.producer_id_block = one_of(random, {1, 1000});
   scenario.replicas = one_of(random, {2, 3, 3, 3});
+  scenario.damages_files = random.percent(50);
+  if (scenario.damages_files) {
+    scenario.replicas = 3;
+    controller.has_elr = true;
+    controller.min_isr = 2;
+  }
   scenario.event_partitions = one_of(random, {1, 1, 2});
   scenario.order_partitions = one_of(random, {1, 2, 2});
   const std::int32_t segment_bytes = one_of(random, {3000, 10'000, 1 << 20});
-  scenario.topic_config = {{"segment.bytes", std::to_string(segment_bytes)}};
+  scenario.topic_config = {{"segment.bytes", std::to_string(segment_bytes)},
+                           {"index.interval.bytes", "500"}};
   for (std::int32_t left = one_of(random, {0, 1, 1, 2}); left > 0; --left) {
     const bool uses_version_2 = controller.transaction_version == 2 && random.percent(60);
     scenario.transaction_versions.push_back(uses_version_2 ? 2 : 1);

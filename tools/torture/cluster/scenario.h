@@ -10,6 +10,8 @@
 
 namespace oncelog::tools::broker::simulation {
 
+inline constexpr std::int64_t kScrubIntervalMs = 1500;
+
 struct Scenario {
   SimClusterOptions cluster;
   std::int32_t replicas = 3;
@@ -20,6 +22,7 @@ struct Scenario {
   std::int64_t pause_ms_max = 100;        ///< between a client's operations
   std::int64_t fault_phase_ms = 0;
   std::int64_t fault_interval_ms_max = 0;
+  bool damages_files = false;  ///< the cluster then meets the conditions of docs/repair.md
   std::string description;
 };
 

@@ -49,6 +49,9 @@ constexpr Named kMutants[] = {
     {"deposed-leader-acks", Mutant::kDeposedLeaderAcks},
     {"watermark-under-min", Mutant::kWatermarkUnderMinIsr},
     {"watermark-skips-joiner", Mutant::kWatermarkSkipsJoiner},
+    {"log-start-trusted", Mutant::kLogStartTrusted},
+    {"survey-skipped", Mutant::kSurveySkipped},
+    {"damaged-leader-stays", Mutant::kDamagedLeaderStays},
 };
 
 bool turn_on(std::string_view fault) {

@@ -88,6 +88,21 @@ constexpr std::array kFaults{
                  true,
                  {},
                  TortureMode::kCluster},
+    PlantedFault{"log-start-trusted",
+                 "a replica accepts a log start that nothing has set",
+                 true,
+                 {},
+                 TortureMode::kCluster},
+    PlantedFault{"survey-skipped",
+                 "an elected replica leads although another has more records",
+                 true,
+                 {},
+                 TortureMode::kCluster},
+    PlantedFault{"damaged-leader-stays",
+                 "a damaged replica keeps its leadership",
+                 true,
+                 {},
+                 TortureMode::kCluster},
 };
 
 EngineSwitch& the_switch() {

@@ -12,7 +12,7 @@ namespace {
 TEST(ClusterTorture, InjectsEveryFaultAndFindsNoViolation) {
   Findings all;
 
-  for (std::uint64_t seed = 1; seed <= 40; ++seed)
+  for (std::uint64_t seed = 1; seed <= 250; ++seed)
     all.add(run_cluster_seed({seed}));
 
   for (const Findings::Violation& violation : all.violations)

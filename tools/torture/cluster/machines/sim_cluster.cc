@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "tools/broker/cluster/member.h"
+#include "tools/broker/replication/replica.h"
 
 namespace oncelog::tools::broker::simulation {
 namespace {
@@ -40,6 +41,7 @@ BrokerOptions simulated_broker_options(NodeId node, const SimClusterOptions& clu
   cluster.replication.lag_time_max_ms = 1000;
   cluster.replication.fetch_wait_max_ms = 300;
   cluster.replication.fetch_backoff_ms = 200;
+  cluster.replication.survey_timeout_ms = 900;
   cluster.replication.socket_timeout_ms = 800;
   if (cluster_options.adjust) cluster_options.adjust(options);
   return options;
@@ -101,6 +103,10 @@ std::shared_ptr<Log> SimCluster::log(NodeId node, const TopicPartition& name) {
   if (topic == nullptr || controller_.topic_name(topic->id).empty()) return nullptr;
   const auto partition = broker->topics().find(name.topic, name.partition);
   return partition ? partition->log : nullptr;
+}
+
+ReplicaHealth SimCluster::health(NodeId node, const TopicPartition& name) {
+  return machine(node).broker()->topics().find(name.topic, name.partition)->replica->health();
 }
 
 /// Runs the earliest task, and chooses at random among those that are due together. Returns false
@@ -166,6 +172,8 @@ std::string SimCluster::partition_instability(const TopicPartition& name) {
   for (std::size_t i = 0; i < partition.replicas.size(); ++i) {
     const NodeId node = partition.replicas[i];
     if (!log(node, name)) return text("broker {} has no log of {}", node, to_string(name));
+    if (!health(node, name).is_sound())
+      return text("broker {} has not repaired {}", node, to_string(name));
     const std::vector<TopicId>& online = controller_.state().brokers.at(node).directories;
     if (std::ranges::count(online, partition.directories[i]) == 0)
       return text("broker {} has not reported the directory of {}", node, to_string(name));

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/replication/rules/replica_health.h"
 #include "tools/torture/cluster/machines/broker_machine.h"
 #include "tools/torture/cluster/machines/controller_nodes.h"
 #include "tools/torture/cluster/machines/wire_client.h"
@@ -60,6 +61,8 @@ class SimCluster {
   const NodeIds& nodes() const { return nodes_; }
   /// The open log of a broker's replica. Null if it has none, or if the topic was deleted.
   std::shared_ptr<Log> log(NodeId node, const TopicPartition& name);
+  /// REQUIRES: the replica has a `log`.
+  ReplicaHealth health(NodeId node, const TopicPartition& name);
   std::int64_t elapsed_ms() const { return clock_->monotonic_ns() / 1'000'000; }
   std::uint64_t steps() const { return steps_; }
   const std::vector<Problem>& problems() const { return problems_; }

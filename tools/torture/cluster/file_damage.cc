@@ -1,0 +1,147 @@
+// Draws the kind of file first, so that a rare file is hit as often as a segment.
+#include "tools/torture/cluster/file_damage.h"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <string>
+#include <vector>
+
+#include "oncelog/record_batch.h"
+
+#include "storage/base/assert.h"
+
+namespace oncelog::tools::broker::simulation {
+
+namespace {
+
+using FileBytes = std::vector<std::byte>;
+
+enum class Aim : std::uint8_t {
+  kAnywhere,
+  kBatchHeader,  ///< the fields that no CRC covers
+  kDigit,        ///< so that a text file still parses
+  kUsed,         ///< not the zero-fill
+  kDirectory,    ///< removes all files next to this one
+};
+
+struct DamageKind {
+  std::string_view name;
+  std::string_view suffix;
+  Aim aim = Aim::kAnywhere;
+  bool may_be_live = false;
+};
+
+constexpr auto kDamageKinds = std::to_array<DamageKind>({
+    {"damaged_segment", ".log", Aim::kAnywhere, true},
+    {"damaged_segment", ".log"},
+    {"damaged_batch_header", ".log", Aim::kBatchHeader, true},
+    {"damaged_batch_header", ".log", Aim::kBatchHeader},
+    {"damaged_offset_index", ".index", Aim::kAnywhere, true},
+    {"damaged_time_index", ".timeindex", Aim::kAnywhere, true},
+    {"damaged_txn_index", ".txnindex", Aim::kAnywhere, true},
+    {"damaged_snapshot", ".snapshot"},
+    {"damaged_sidecar", "oncelog.sidecar"},
+    {"damaged_settings", "oncelog.settings"},
+    {"damaged_topic_id", "partition.metadata"},
+    {"damaged_epochs", "leader-epoch-checkpoint", Aim::kDigit},
+    {"damaged_log_starts", "log-start-offset-checkpoint", Aim::kDigit},
+    {"damaged_checkpoint", "-offset-checkpoint", Aim::kDigit},
+    {"damaged_checkpoint_copy", "oncelog.log-starts", Aim::kDigit},
+    {"damaged_checkpoint_copy", "oncelog.high-watermarks", Aim::kDigit},
+    {"damaged_member_file", "oncelog.member"},
+    {"damaged_member_file", ".kafka_cleanshutdown"},
+    {"damaged_journal", "oncelog.journal", Aim::kUsed},
+    {"lost_partition", "partition.metadata", Aim::kDirectory},
+});
+
+constexpr std::size_t kUncheckedHeaderBytes = 17;
+
+/// Whether `at` is near the start of a journal's header or frame. Their checksums differ between
+/// runs of one seed, so no single byte may decide.
+bool is_in_used_block(const FileBytes& bytes, std::size_t at) {
+  constexpr std::size_t kBlockBytes = 4096;
+  constexpr std::size_t kAimedBytes = 256;
+  const auto block = std::span(bytes).subspan(at - at % kBlockBytes);
+  return at % kBlockBytes < kAimedBytes &&
+         std::ranges::any_of(block.first(std::min(block.size(), kAimedBytes)),
+                             [](std::byte byte) { return byte != std::byte{0}; });
+}
+
+std::vector<std::size_t> positions_for(Aim aim, const FileBytes& bytes) {
+  std::vector<std::size_t> positions;
+  for (std::size_t at = 0; aim == Aim::kBatchHeader;) {
+    const Result<RecordBatchView> batch = RecordBatchView::parse(std::span(bytes).subspan(at));
+    if (!batch.ok()) return positions;
+    for (std::size_t i = 0; i < kUncheckedHeaderBytes; ++i)
+      positions.push_back(at + i);
+    // The lowest bytes of the base offset and of the epoch give plausible values.
+    positions.insert(positions.end(), 8, at + 7);
+    positions.insert(positions.end(), 8, at + 15);
+    at += batch->bytes().size();
+  }
+  constexpr std::size_t kTextHeaderBytes = 4;
+  for (std::size_t at = 0; at < bytes.size(); ++at) {
+    const int byte = std::to_integer<int>(bytes[at]);
+    if (aim == Aim::kDigit && (at < kTextHeaderBytes || std::isdigit(byte) == 0)) continue;
+    if (aim != Aim::kUsed || is_in_used_block(bytes, at)) positions.push_back(at);
+  }
+  return positions;
+}
+
+void remove_files_next_to(SimDisk& disk, const std::string& path) {
+  for (const std::string& other : disk.paths()) {
+    if (other.ends_with('/') || !other.starts_with(path.substr(0, path.rfind('/') + 1))) continue;
+    const Status removed = disk.remove_file(other);
+    ONCELOG_ASSERT(removed.ok());
+  }
+}
+
+/// Returns a description; empty if the file has nothing to aim at.
+std::string damage_file(RunContext& run, BrokerMachine& machine, const std::string& path, Aim aim) {
+  SimDisk& disk = machine.disk();
+  if (aim == Aim::kDirectory) {
+    remove_files_next_to(disk, path);
+    return "removed with all files next to it";
+  }
+  FileBytes bytes = disk.read_file(path).value();
+  const std::vector<std::size_t> positions = positions_for(aim, bytes);
+  if (positions.empty()) return {};
+  const std::size_t at = run.any_of(positions);
+  const std::int64_t way = machine.is_running() || aim == Aim::kBatchHeader
+                               ? 0
+                               : run.between(0, aim == Aim::kDigit ? 7 : 3);
+  if (way == 1) return disk.remove_file(path).ok() ? "removed" : "";
+  const std::int64_t bit = run.between(0, aim == Aim::kDigit ? 2 : 7);
+  bytes[at] ^= std::byte{1} << bit;
+  if (way == 2) bytes.resize(at);
+  const Status written = disk.write_file(path, bytes);
+  ONCELOG_ASSERT(written.ok());
+  return way == 2 ? text("truncated to {} bytes", at) : text("bit {} of byte {} flipped", bit, at);
+}
+
+}  // namespace
+
+void declare_damage_kinds(RunContext& run) {
+  for (const DamageKind& kind : kDamageKinds)
+    run.findings().faults.emplace(kind.name, 0);
+}
+
+std::optional<std::string_view> damage_files(RunContext& run, BrokerMachine& machine) {
+  std::vector<DamageKind> kinds(kDamageKinds.begin(), kDamageKinds.end());
+  run.random().shuffle(kinds);
+  for (const DamageKind& kind : kinds) {
+    if (machine.is_running() && !kind.may_be_live) continue;
+    std::vector<std::string> paths = machine.disk().paths();
+    std::erase_if(paths, [&](const std::string& path) { return !path.ends_with(kind.suffix); });
+    if (paths.empty()) continue;
+    const std::string path = run.any_of(paths);
+    const std::string what = damage_file(run, machine, path, kind.aim);
+    if (what.empty()) continue;
+    run.trace().line("broker {}: damage: {}: {}", machine.id(), path, what);
+    return kind.name;
+  }
+  return std::nullopt;
+}
+
+}  // namespace oncelog::tools::broker::simulation
