@@ -176,7 +176,7 @@ bool LogCore::is_settled(const SealedSegment& sealed) const {
   const std::size_t index = segments_.list()->floor(base);
   return lifecycle_.is_open() && index + 1 < segments_.all().size() &&
          segments_.all()[index] == sealed.segment &&
-         !claims_.blocker(SegmentUse::kIndexRepair, {base, base});
+         !claims_.blocker(SegmentUse::kIndexWrite, {base, base});
 }
 
 void LogCore::save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentIndexes> indexes,
@@ -186,7 +186,8 @@ void LogCore::save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentI
     return;
   }
   const Offset base = sealed.summary.base_offset;
-  if (!is_settled(sealed) || lifecycle_.read_only()) {
+  if (!is_settled(sealed) || lifecycle_.read_only() ||
+      claims_.blocker(SegmentUse::kIndexRepair, {base, base})) {
     done(make_error(ErrorCode::kBusy,
                     "cannot rewrite indexes during a truncation, deletion, compaction or other "
                     "repair; retry")
