@@ -183,6 +183,27 @@ TEST_F(DamagedReplica, AScrubTakesAMissingSegmentForDamageButNotATruncationUnder
   EXPECT_FALSE(log_->integrity().ok());
 }
 
+TEST_F(DamagedReplica, NoFetchSkipsTheLostEndOfAnOpenSegment) {
+  ASSERT_OK(open());
+  const std::vector<std::byte> bytes = machine_.disk().read_file(kFirstSegment).value();
+  for (std::int64_t size = 0; size < 2 * batch_bytes(); ++size) {
+    ASSERT_OK(machine_.disk().write_file(kFirstSegment,
+                                         std::span(bytes).first(static_cast<std::size_t>(size))));
+    for (const Offset offset : {1, 2}) {
+      EXPECT_FALSE(log_->fetch({.offset = offset}, buffer_).ok()) << size;
+      EXPECT_FALSE(ranges(offset, RangeCheck::kWhenInDoubt).ok()) << size;
+    }
+  }
+}
+
+TEST_F(DamagedReplica, AScrubFindsThatTheActiveSegmentWasDeleted) {
+  ASSERT_OK(open());
+  ASSERT_OK(machine_.disk().remove_file("data/t-0/00000000000000000005.log"));
+
+  ASSERT_OK(log_->scrub());
+  EXPECT_FALSE(log_->integrity().ok());
+}
+
 }  // namespace
 
 }  // namespace oncelog::testing

@@ -18,6 +18,7 @@ class HealthTable {
  public:
   ReplicaHealth of(const TopicPartition& name) const;
   void set(const TopicPartition& name, ReplicaHealth health);
+  const std::map<TopicPartition, ReplicaHealth>& entries() const { return entries_; }
   bool are_all_complete() const;
 
   /// Whether the table has changed since the last call, in a way that `save` stores.

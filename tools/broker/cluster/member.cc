@@ -225,8 +225,12 @@ void ClusterMember::check_storage() {
   topics_->check_storage();
 }
 
+const HealthTable& ClusterMember::health() const {
+  return topics_->health().table();
+}
+
 std::int64_t ClusterMember::epoch_for_marker() const {
-  return topics_->health().are_all_complete() ? broker_epoch() : kNoBrokerEpoch;
+  return health().are_all_complete() ? broker_epoch() : kNoBrokerEpoch;
 }
 
 void ClusterMember::move_log(const TopicPartition& name, const std::string& data_dir) {

@@ -35,6 +35,7 @@ namespace oncelog::tools::broker {
 class ClusterCoordination;
 class ClusterTopics;
 class Coordination;
+class HealthTable;
 class ReplicaManager;
 
 /// Nothing happens before the loop runs. To stop: `shut_down`, close the connections, and then call
@@ -94,6 +95,8 @@ class ClusterMember {
   /// Whether `replicas` may be called: from kUnfencing on, if the broker got that far.
   bool has_replicas() const { return replicas_ != nullptr; }
   ReplicaManager& replicas() { return *replicas_; }
+  /// Also of the replicas that are offline.
+  const HealthTable& health() const;
   Forwarder& forwarder() { return forwarder_; }
   /// Asks the controller, as `client`, for a topic with the default partition and replica counts.
   void auto_create(const std::string& topic, const ForwardedClient& client);

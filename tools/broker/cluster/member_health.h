@@ -33,7 +33,7 @@ class MemberHealth {
 
   ReplicaHealth of(const TopicPartition& name) const { return table_.of(name); }
   void set(const TopicPartition& name, ReplicaHealth health);
-  bool are_all_complete() const { return table_.are_all_complete(); }
+  const HealthTable& table() const { return table_; }
   /// Whether a restart would know that the replica is incomplete, if it is. Only then may it get an
   /// empty log.
   bool is_saved(const TopicPartition& name) const;

@@ -9,6 +9,7 @@
 #include "tools/broker/replication/kept_records.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/common/text.h"
+#include "tools/metadata/member_marker.h"
 #include "tools/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
@@ -183,6 +184,10 @@ Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
                                            format_topic_id(id), format_topic_id(topic.id))));
     }
     ONCELOG_TRY(io_->files().sync_directory(data_dir_of(existing.directory)));
+  } else if (topic.replaces_damaged &&
+             is_member_directory(io_->files(), data_dir_of(existing.directory))) {
+    // Only the partition's directory is gone, and the store needs one to delete.
+    ONCELOG_TRY(io_->files().make_directory(existing.directory));
   }
   // For a missing directory, the store refuses this while its disk is listed and may come back.
   ONCELOG_TRY(store_->delete_log(existing.name));

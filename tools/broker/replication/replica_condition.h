@@ -1,6 +1,7 @@
 // The health of an open replica, which its roles share and which outlasts them.
 #pragma once
 
+#include <cerrno>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -15,7 +16,8 @@ namespace oncelog::tools::broker {
 
 /// Whether an error of a log that is open means that its files are corrupt or missing.
 inline bool shows_damage(const Error& error) {
-  return error.code == ErrorCode::kDamaged || error.code == ErrorCode::kNotFound;
+  return error.code == ErrorCode::kDamaged || error.code == ErrorCode::kNotFound ||
+         error.sys_errno == ENOENT;
 }
 
 /// THREADS  the loop's. Times are those of the wall clock.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "tools/broker/broker.h"
+#include "tools/broker/cluster/health_table.h"
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/groups/groups.h"
 #include "tools/broker/net/ask.h"
@@ -34,6 +35,10 @@ MemberStatus member_status(ClusterMember& member, std::int32_t node_id) {
     if (id == node_id && broker.epoch == status.broker_epoch) status.is_fenced = broker.is_fenced;
   }
   if (member.has_replicas()) status.counters = member.replicas().counters();
+  for (const auto& [name, health] : member.health().entries()) {
+    if (health.is_damaged) ++status.damaged_replicas;
+    if (health.is_incomplete()) ++status.incomplete_replicas;
+  }
   return status;
 }
 

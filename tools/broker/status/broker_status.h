@@ -50,6 +50,8 @@ struct MemberStatus {
   Offset metadata_end = 0;
   std::vector<std::int32_t> live_brokers = {};
   ReplicationCounters counters = {};
+  std::int64_t damaged_replicas = 0;
+  std::int64_t incomplete_replicas = 0;
 };
 
 struct GroupStatus {

@@ -15,8 +15,6 @@ std::string partition_labels(const TopicPartition& name) {
 
 std::string replica_metrics(const std::vector<PartitionStatus>& partitions) {
   std::int64_t leaders = 0;
-  std::int64_t damaged = 0;
-  std::int64_t incomplete = 0;
   std::int64_t under_replicated = 0;
   std::int64_t under_min_isr = 0;
   std::string roles = metric_header("replica_is_leader", "1 for a leader, and 0 for a follower.");
@@ -30,8 +28,6 @@ std::string replica_metrics(const std::vector<PartitionStatus>& partitions) {
     const ReplicaStatus& replica = *partition.replica;
     const std::string labels = partition_labels(partition.name);
     roles += text("oncelog_replica_is_leader{{{}}} {}\n", labels, replica.is_leader ? 1 : 0);
-    if (replica.health.is_damaged) ++damaged;
-    if (replica.health.is_incomplete()) ++incomplete;
     if (!replica.is_leader) {
       own += text("oncelog_replica_lag_records{{{}}} {}\n", labels, replica.lag);
       continue;
@@ -51,9 +47,6 @@ std::string replica_metrics(const std::vector<PartitionStatus>& partitions) {
                        "Partitions led here whose ISR lacks a replica.", under_replicated) +
          scalar_metric("under_min_isr_partitions", "Partitions led here that refuse acks=all.",
                        under_min_isr) +
-         scalar_metric("damaged_replicas", "Replicas whose files must be replaced.", damaged) +
-         scalar_metric("incomplete_replicas", "Replicas that may lack committed records.",
-                       incomplete) +
          roles + isr + followers + own;
 }
 
@@ -111,6 +104,10 @@ std::string member_metrics_text(const BrokerStatus& status, const MemberStatus& 
                        counters.truncations) +
          scalar_metric("replicated_bytes_total", "Bytes appended as a follower.",
                        counters.replicated_bytes) +
+         scalar_metric("damaged_replicas", "Replicas whose files must be replaced.",
+                       member.damaged_replicas) +
+         scalar_metric("incomplete_replicas", "Replicas that may lack committed records.",
+                       member.incomplete_replicas) +
          scalar_metric("repaired_bytes_total", "Bytes that incomplete replicas have copied.",
                        counters.repaired_bytes) +
          scalar_metric("committed_truncations_total",

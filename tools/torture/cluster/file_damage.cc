@@ -108,9 +108,8 @@ std::string damage_file(RunContext& run, BrokerMachine& machine, const std::stri
   const std::vector<std::size_t> positions = positions_for(aim, bytes);
   if (positions.empty()) return {};
   const std::size_t at = run.any_of(positions);
-  const std::int64_t way = machine.is_running() || aim == Aim::kBatchHeader
-                               ? 0
-                               : run.between(0, aim == Aim::kDigit ? 7 : 3);
+  const std::int64_t way =
+      aim == Aim::kBatchHeader ? 0 : run.between(0, aim == Aim::kDigit ? 7 : 3);
   if (way == 1) return disk.remove_file(path).ok() ? "removed" : "";
   const std::int64_t bit = run.between(0, aim == Aim::kDigit ? 2 : 7);
   bytes[at] ^= std::byte{1} << bit;

@@ -11,8 +11,8 @@ namespace oncelog::tools::broker::simulation {
 /// Adds the kinds of damage to the run's faults, so that the report also lists those never drawn.
 void declare_damage_kinds(RunContext& run);
 
-/// Returns the kind, or nothing if the disk has no suitable file. While the broker runs, only bits
-/// of segments and indexes flip.
+/// Returns the kind, or nothing if the disk has no suitable file. While the broker runs, only
+/// segments and indexes are damaged.
 std::optional<std::string_view> damage_files(RunContext& run, BrokerMachine& machine);
 
 }  // namespace oncelog::tools::broker::simulation

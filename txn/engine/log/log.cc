@@ -84,7 +84,21 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
   Failure failure_;
 };
 
+/// Reads and appends would continue in a deleted file, which the log holds open.
+void check_active_segment_exists(LogCore& core) {
+  const OffsetSnapshot offsets = core.view().offsets();
+  const std::shared_ptr<LogSegment> active = core.view().segments()->segments.back();
+  if (!offsets.open || offsets.reloading || offsets.file_end <= active->base_offset() ||
+      active->size() == 0)
+    return;
+  const Result<FileStat> found = core.shard().io().files().stat(active->path(".log"));
+  const OffsetSnapshot now = core.view().offsets();
+  if (!found.ok() && now.generation == offsets.generation && now.open && !now.reloading)
+    core.damage().on_read_error("scrub", found.error());
+}
+
 Result<ScrubReport> scrub_on_this_thread(LogCore& core, const ScrubOptions& options) {
+  check_active_segment_exists(core);
   const LogOptions log = core.options();
   ScrubbedLog scrubbed{
       core.shard().io().files(),

@@ -114,6 +114,12 @@ Result<Offset> BatchLocator::offset_at(std::int64_t position) const {
 Result<BatchLocator::Step> BatchLocator::next(SegmentScanner& scanner) const {
   const Offset expected = scanner.next_offset();
   ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
+  if (!batch && !scanner.invalid_batch() && scanner.position() < size_) {
+    return Step{
+        {},
+        InvalidBatch{InvalidReason::kTruncated, scanner.position(), expected,
+                     "the file has lost its end; it had " + std::to_string(size_) + " bytes"}};
+  }
   if (!batch) return Step{{}, scanner.invalid_batch()};
   if (!checks_offsets_ || batch->header.base_offset == expected) return Step{batch, {}};
   ONCELOG_TRY_ASSIGN(const Offset successor, offset_at(batch->end()));

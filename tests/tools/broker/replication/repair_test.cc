@@ -105,6 +105,17 @@ TEST_F(ReplicaRepair, TheScrubFindsWhatNobodyReads) {
   expect_everywhere({"first"});
 }
 
+TEST_F(ReplicaRepair, ADirectoryThatVanishesIsCopiedWithoutARestart) {
+  cluster_.run_for(2'500);
+  ASSERT_TRUE(
+      cluster_.machine(1).broker()->options().io->files().rename("/data/t-0", "/gone").ok());
+  EXPECT_FALSE(cluster_.log(1, name_)->roll().ok());
+  cluster_.run_for(1'000);
+
+  expect_everywhere({"first"});
+  EXPECT_EQ(state().leader, 2);
+}
+
 TEST_F(ReplicaRepair, AFullLeaderWithdrawsUntilItHasSpace) {
   SimDisk& disk = cluster_.machine(1).disk();
   cluster_.run_for(3'000);
