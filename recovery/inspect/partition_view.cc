@@ -170,6 +170,9 @@ Result<bool> PartitionView::has_only_grown(const PartitionDirectory& partition, 
   const CheckpointedState now =
       read_checkpointed_state(watch_->base(), partition.data_dir, *partition.name, notes);
   const PartitionCheckpoints& before = partition.checkpoints;
+  // The earlier read may have missed the entries because the log was in another data directory.
+  if ((now.log_start && !before.log_start) || (now.high_watermark && !before.high_watermark))
+    return false;
   return now.log_start >= before.log_start && now.high_watermark >= before.high_watermark &&
          now.recovery_point >= before.recovery_point && (now.clean || !before.clean_shutdown);
 }

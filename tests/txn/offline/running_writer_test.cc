@@ -116,6 +116,21 @@ TEST_P(RunningWriter, AnAbortedRecordInPlaceOfATruncatedOneIsNotRead) {
   EXPECT_EQ(results, (Results{"ab", "a"}));
 }
 
+TEST_P(RunningWriter, ALogThatMovesAwayAndBackKeepsItsStartOffset) {
+  WriterAndReader pair(GetParam(), "ab");
+  ASSERT_OK(pair.log->delete_records(1));
+  int moves = 0;
+  pair.reader->on_operation([&](const SimOperation& operation) {
+    const bool is_due = moves == 0 ? operation.path == "/a/log-start-offset-checkpoint"
+                                   : moves == 1 && operation.path.starts_with("/a/t-0");
+    if (!is_due) return;
+    ASSERT_OK(pair.machine.store().move_log({"t", 0}, ++moves == 1 ? "/b" : "/a"));
+  });
+
+  EXPECT_EQ(read_view(pair), "b");
+  EXPECT_EQ(moves, 2);
+}
+
 TEST_P(RunningWriter, ACompactionLosesNoKey) {
   const Results results = race("ab", [](WriterAndReader& pair) {
     pair.write("a|");

@@ -63,6 +63,17 @@ TEST_F(StoredSettings, ACompactedLogThatIsOpenedWithoutThemKeepsItsRecords) {
   }
 }
 
+TEST_F(StoredSettings, ThoseOfAPartitionOnAnotherFileSystemSurviveAPowerLoss) {
+  ASSERT_OK(create()->close());
+  ASSERT_OK(machine_.disk().split_file_system("/data/table-0"));
+  restart();
+
+  ASSERT_OK(machine_.store().open_logs_with({.config = {{"segment.bytes", "999"}}}).at(0).log);
+  restart();
+
+  EXPECT_EQ(stored_segment_bytes(), 999);
+}
+
 TEST_F(StoredSettings, EveryStoredOptionComesBack) {
   LogOptions options;
   options.cleanup_compact = true;

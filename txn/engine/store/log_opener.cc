@@ -335,11 +335,17 @@ Status LogOpener::save_settings(Opening& opening) const {
   const std::string file(kSettingsFile);
   const std::vector<std::byte> bytes = encode_settings(opening.options);
   opening.log.has_unsynced_settings = true;
-  Status saved = opening.log.location.data_dir->reserve().run(Reserve::Use::kLog, [&] {
-    return opening.defers_syncs ? prepare_file(files, directory, file, bytes)
-                                : replace_file(files, directory, file, bytes);
+  DataDir& data_dir = *opening.log.location.data_dir;
+  bool is_deferred = opening.defers_syncs;
+  if (is_deferred) {  // the shared sync does not cover a link to another file system
+    ONCELOG_TRY_ASSIGN(const FileStat found, files.stat(directory));
+    is_deferred = found.device == data_dir.device();
+  }
+  Status saved = data_dir.reserve().run(Reserve::Use::kLog, [&] {
+    return is_deferred ? prepare_file(files, directory, file, bytes)
+                       : replace_file(files, directory, file, bytes);
   });
-  if (saved.ok() && opening.defers_syncs) {
+  if (saved.ok() && is_deferred) {
     opening.temporary_files.push_back(kSettingsFile);
     opening.is_unsynced = true;
   }
