@@ -61,10 +61,20 @@ void fail_through_close(StoreWorld& world, std::size_t log, sim::Random& random)
     close_store(world);
     return world.machine.clear_faults();
   }
-  close_log(world, log);
+  // A failed failover leaves the truncation of every log undecided.
+  std::vector<std::size_t> affected{log};
+  for (std::size_t other = world.swarm.transactional_logs; other < world.swarm.logs; ++other) {
+    if (world.session.needs_restart && other != log && world.session.logs[other] != nullptr)
+      affected.push_back(other);
+  }
+  for (const std::size_t one : affected) {
+    if (world.is_running()) close_log(world, one);
+  }
   world.machine.clear_faults();
-  if (world.is_running()) open_or_create(world, log);
-  if (world.session.logs[log] == nullptr || !world.is_running()) return;
+  for (const std::size_t one : affected) {
+    if (world.is_running()) open_or_create(world, one);
+    if (world.session.logs[one] == nullptr || !world.is_running()) return;
+  }
   world.session.needs_restart = false;  // reopening has settled what the failed call left
   one_of(random, {append_to, append_to, delete_records})(world, log, random);
 }
