@@ -51,6 +51,7 @@ void PartitionCoordinator::complete_decided(const std::shared_ptr<Pass>& pass) {
     if (!is_prepared(txn.record.state)) continue;
     TransactionTable::begin_change(txn);
     txn.change->unmarked = partitions_of(txn.record);
+    txn.change->is_inherited = log()->epoch() && txn.record.client_transaction_version < 2;
     pass->begin();
     txn.change->waiters.emplace_back([pass](const Status& completed) { pass->end(completed); });
     ender_.complete(txn);

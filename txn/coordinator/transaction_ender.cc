@@ -231,6 +231,7 @@ void TransactionEnder::complete(TxnMetadata& txn) {
     change.blocked = {};
     std::erase(blocked_, &txn);
   }
+  if (change.is_inherited) return repeat_decision(txn);
   const MarkerRequest marker = marker_of(txn.record);
   change.writes_in_flight = change.unmarked.size() + 1;  // one for this loop
   for (const TopicPartition& partition : std::exchange(change.unmarked, {})) {
@@ -245,6 +246,19 @@ void TransactionEnder::complete(TxnMetadata& txn) {
                                     table_.keep_alive_for(std::move(marked)));
   }
   if (--change.writes_in_flight == 0) on_markers_done(txn);
+}
+
+/// An earlier leader may hold an uncommitted completion. If it led again, it would send no marker
+/// that fences ours, and a late one would end the next transaction of a version 1 producer.
+/// A record that is committed in this epoch rules that completion out.
+void TransactionEnder::repeat_decision(TxnMetadata& txn) {
+  ++txn.change->writes_in_flight;
+  writer_.store(txn, txn.record, [this, &txn](const Status& stored) {
+    --txn.change->writes_in_flight;
+    if (!stored.ok()) return block(txn);
+    txn.change->is_inherited = false;
+    complete(txn);
+  });
 }
 
 void TransactionEnder::on_markers_done(TxnMetadata& txn) {
@@ -272,7 +286,7 @@ Error TransactionEnder::blocked_error(const TxnMetadata& txn) const {
   std::string cause = "the transaction log is unavailable";
   if (change.is_fenced) {
     cause = to_string(change.unmarked.front()) + " has a marker of a newer coordinator";
-  } else if (!change.unmarked.empty()) {
+  } else if (!change.is_inherited && !change.unmarked.empty()) {
     const bool is_open = context_.partitions.sole_log(change.unmarked.front()) != nullptr;
     cause = to_string(change.unmarked.front());
     cause += is_open ? " is unavailable or rejects its marker" : " is not open";

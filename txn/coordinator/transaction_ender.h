@@ -40,6 +40,7 @@ class TransactionEnder {
   void decide(TxnMetadata& txn, const Decision& decision, const Then& decided);
   LogCores logs_on_one_shard(const TxnMetadata& txn) const;
   MarkerRequest marker_of(const TxnLogValue& record) const;
+  void repeat_decision(TxnMetadata& txn);
   void on_markers_done(TxnMetadata& txn);
   Error blocked_error(const TxnMetadata& txn) const;
   void block(TxnMetadata& txn);

@@ -34,6 +34,7 @@ struct Change {
   std::vector<TopicPartition> unmarked;  ///< partitions with no marker written or in flight
   std::size_t writes_in_flight = 0;      ///< markers, or the completion record
   Status blocked;                        ///< why `TransactionEnder::complete` must run again
+  bool is_inherited = false;             ///< the decision is not yet committed in this leader epoch
   bool is_fenced = false;                ///< a partition has seen a newer coordinator
 };
 

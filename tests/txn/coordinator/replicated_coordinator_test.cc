@@ -253,6 +253,34 @@ TEST_F(ReplicatedCoordinator, AStaleCoordinatorsMarkerCannotEndTheNextTransactio
             ErrorCode::kNotCoordinator);
 }
 
+TEST_F(ReplicatedCoordinator, ALeaderThatCommitsNothingCannotEndTheNextTransaction) {
+  ClusterProducer producer(cluster_, 1);
+  ASSERT_EQ(outcome_of(producer.init()), "ok");
+  ASSERT_EQ(outcome_of(producer.send(kOnBroker2, "first")), "ok");
+  cluster_.is_delivering = false;
+  ASSERT_EQ(outcome_of(producer.end(true)), "ok");
+  cluster_.run(kSettleSteps);
+  // Only broker 0 gets the completion, and keeps it while broker 1 leads.
+  cluster_.is_replicating = false;
+  cluster_.is_delivering = true;
+  cluster_.run(32);
+  cluster_.is_delivering = false;
+  cluster_.broker(0).is_isolated = true;
+  cluster_.elect(1);
+  cluster_.run(kSettleSteps);
+  ASSERT_EQ(state(), TransactionState::kPrepareCommit);
+  const auto delayed = std::exchange(cluster_.markers, {});
+  cluster_.broker(0).is_isolated = false;
+  cluster_.elect(0);
+  cluster_.is_replicating = cluster_.is_delivering = true;
+  ASSERT_EQ(outcome_of(producer.send(kOnBroker2, "second")), "ok");
+
+  cluster_.markers = delayed;
+  cluster_.run(kSettleSteps);
+
+  EXPECT_EQ(cluster_.committed_values(kOnBroker2), Values{"first"});
+}
+
 TEST_F(ReplicatedCoordinator, AMarkerCarriesTheLeaderEpochAndTheTransactionVersion) {
   cluster_.elect(1);
   cluster_.run(kSettleSteps);
