@@ -30,7 +30,7 @@ bool must_wait(Use wanted, Use held, bool same_segment) {
   if (held == Use::kCompaction) return wanted == Use::kCompaction || wanted == Use::kIndexRepair;
   if (wanted == Use::kIndexWrite && held == Use::kIndexWrite) return false;
   if (wanted == Use::kCompaction && held == Use::kDeletion) return false;
-  return same_segment;
+  return same_segment || (wanted == Use::kDeletion && held == Use::kDeletion);
 }
 
 void check_pair(Use wanted, Use held) {

@@ -34,6 +34,7 @@ enum class UseConflict : std::uint8_t {
 
 /// Whether a `held` claim keeps a `wanted` one from starting. Index writes run in the order of
 /// their rolls. A pass notices at its next swap that retention has deleted its sources.
+/// Deletions run one at a time, so that a reader in another process finds no gap between segments.
 constexpr UseConflict conflict_of(SegmentUse wanted, SegmentUse held) {
   constexpr UseConflict kNone = UseConflict::kNone;
   constexpr UseConflict kSegment = UseConflict::kSegment;
@@ -46,7 +47,7 @@ constexpr UseConflict conflict_of(SegmentUse wanted, SegmentUse held) {
       {kSegment, kLog,     kLog,       kLog,     kSegment},   // index repair
       {kSegment, kLog,     kLog,       kLog,     kNone},      // compaction
       {kSegment, kLog,     kNone,      kLog,     kSegment},   // swap
-      {kSegment, kLog,     kNone,      kLog,     kSegment},   // deletion
+      {kSegment, kLog,     kNone,      kLog,     kLog},       // deletion
   }};
   // clang-format on
   return kTable.at(static_cast<std::size_t>(wanted)).at(static_cast<std::size_t>(held));
