@@ -129,9 +129,6 @@ void declare_damage_kinds(RunContext& run) {
 std::optional<std::string_view> damage_files(RunContext& run, BrokerMachine& machine) {
   std::vector<DamageKind> kinds(kDamageKinds.begin(), kDamageKinds.end());
   run.random().shuffle(kinds);
-  // Few disks have a transaction index, so it is tried first in half of the draws.
-  const auto rare = std::ranges::find(kinds, ".txnindex", &DamageKind::suffix);
-  if (rare - kinds.begin() < std::ssize(kinds) / 2) std::rotate(kinds.begin(), rare, rare + 1);
   for (const DamageKind& kind : kinds) {
     if (machine.is_running() && !kind.may_be_live) continue;
     std::vector<std::string> paths = machine.disk().paths();

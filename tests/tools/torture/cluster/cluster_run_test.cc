@@ -11,8 +11,12 @@ namespace {
 
 TEST(ClusterTorture, InjectsEveryFaultAndFindsNoViolation) {
   Findings all;
+  // Some kinds of damage occur in only one seed of a hundred.
+  const auto lacks_a_fault = [&all] {
+    return std::ranges::any_of(all.faults, [](const auto& fault) { return fault.second == 0; });
+  };
 
-  for (std::uint64_t seed = 1; seed <= 250; ++seed)
+  for (std::uint64_t seed = 1; seed <= 250 || (seed <= 1000 && lacks_a_fault()); ++seed)
     all.add(run_cluster_seed({seed}));
 
   for (const Findings::Violation& violation : all.violations)
