@@ -49,16 +49,15 @@ void SoleWriterCheck::check_headers(const SidecarSegment& scanned) {
         "a batch's offset or leader epoch changed after it was written");
 }
 
-/// The epoch file can lack the newest epochs, because appends do not wait for it.
+/// An epoch is saved before its first batch is written, and never starts inside a batch.
 void SoleWriterCheck::check_epoch(const ScannedBatch& batch, Offset segment_base) {
   const BatchHeader& header = batch.header;
   if (header.magic != 2 || header.leader_epoch == kNoLeaderEpoch) return;
-  const std::optional<LeaderEpoch> listed = plan_.epochs.epoch_at(header.base_offset);
-  const LeaderEpoch newest = plan_.epochs.latest().value_or(EpochEntry()).epoch;
-  const bool is_listed = !listed || *listed == header.leader_epoch;
-  const bool is_newer = listed == newest && header.leader_epoch > newest;
+  const auto is_listed = [&](Offset offset) {
+    return plan_.epochs.epoch_at(offset).value_or(header.leader_epoch) == header.leader_epoch;
+  };
   if (std::exchange(last_epoch_, header.leader_epoch) <= header.leader_epoch &&
-      (is_listed || is_newer))
+      is_listed(header.base_offset) && is_listed(header.last_offset()))
     return;
   found(file_name(FileKind::kLog, segment_base), batch.position, header.base_offset,
         "leader epoch " + std::to_string(header.leader_epoch) +

@@ -230,4 +230,12 @@ Status validate_append(Buffer& bytes, const ValidationRules& rules, ValidatedApp
   return {};
 }
 
+bool is_costly_to_validate(std::span<const std::byte> bytes, const ValidationRules& rules) {
+  constexpr std::size_t kReplicaBytesMax = 256 << 10;
+  if (rules.origin == AppendOrigin::kReplica) return bytes.size() > kReplicaBytesMax;
+  const Result<RecordBatchView> batch = RecordBatchView::parse(bytes);
+  return batch.ok() && (batch->header().codec_bits() != 0 ||
+                        rules.target_codec.value_or(Codec::kNone) != Codec::kNone);
+}
+
 }  // namespace oncelog

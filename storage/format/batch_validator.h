@@ -71,4 +71,7 @@ struct ValidatedAppend {
 /// THREADS  Any. The bytes are modified in place, so the buffer must not be shared.
 Status validate_append(Buffer& bytes, const ValidationRules& rules, ValidatedAppend& out);
 
+/// Whether `validate_append` may take much longer than a handoff to another thread.
+bool is_costly_to_validate(std::span<const std::byte> bytes, const ValidationRules& rules);
+
 }  // namespace oncelog

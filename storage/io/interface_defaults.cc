@@ -57,4 +57,8 @@ void Clock::sleep_ns(std::int64_t duration_ns) {
   std::this_thread::sleep_for(std::chrono::nanoseconds(duration_ns));
 }
 
+bool File::is_resident(std::int64_t /*position*/, std::int64_t /*bytes*/) {
+  return false;
+}
+
 }  // namespace oncelog

@@ -2,6 +2,7 @@
 #include "storage/io/posix_file.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <sys/vfs.h>
@@ -245,6 +246,27 @@ Result<bool> PosixFile::is_cached(std::int64_t position, std::int64_t bytes) {
            mount.f_type == OVERLAYFS_SUPER_MAGIC;
   }
   return closed_ ? Result<bool>(not_open()) : Result<bool>(true);
+}
+
+/// Unlike cachestat, mincore does not count pages whose read is still in flight, and works on
+/// overlayfs. RWF_NOWAIT would start read-ahead on this thread.
+bool PosixFile::is_resident(std::int64_t position, std::int64_t bytes) {
+  static const std::int64_t kPageBytes = ::sysconf(_SC_PAGESIZE);
+  std::array<unsigned char, 1024> pages{};
+  const std::int64_t step = std::ssize(pages) * kPageBytes;
+  for (std::int64_t at = position - position % kPageBytes; at < position + bytes; at += step) {
+    const std::int64_t length = std::min(step, position + bytes - at);
+    const auto size = static_cast<std::size_t>(length);
+    void* const mapping = ::mmap(nullptr, size, PROT_NONE, MAP_SHARED, fd_.get(), at);
+    if (mapping == MAP_FAILED) return false;
+    const bool is_known = ::mincore(mapping, size, pages.data()) == 0;
+    ::munmap(mapping, size);
+    if (!is_known ||
+        std::any_of(pages.begin(), pages.begin() + (length + kPageBytes - 1) / kPageBytes,
+                    [](unsigned char page) { return (page & 1) == 0; }))
+      return false;
+  }
+  return true;
 }
 
 Status PosixFile::lock() {

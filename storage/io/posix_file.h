@@ -42,6 +42,7 @@ class PosixFile final : public File {
   Result<FileStat> stat() override;
   Status set_modified_ms(std::int64_t modified_ms) override;
   Result<bool> is_cached(std::int64_t position, std::int64_t bytes) override;
+  bool is_resident(std::int64_t position, std::int64_t bytes) override;
   Status lock() override;
   Result<bool> is_locked() override;
   Status close() override;

@@ -46,6 +46,10 @@ class Process {
 
   std::uint64_t operation_count() const { return next_index_; }
   std::uint64_t trace_hash() const { return trace_hash_; }
+  std::uint64_t cache_generation() const { return cache_generation_; }
+  void drop_caches() { ++cache_generation_; }
+  std::uint64_t cold_reads() const { return cold_reads_; }
+  void count_cold_read() { ++cold_reads_; }
   void set_hook(std::function<void(const SimOperation&)> hook) { hook_ = std::move(hook); }
   void crash_at(std::uint64_t index) { crash_at_ = index; }
   void fail_at(std::uint64_t index, int sys_errno) { failures_[index] = sys_errno; }
@@ -59,6 +63,8 @@ class Process {
   bool dead_ = false;
   std::uint64_t next_index_ = 0;
   std::uint64_t trace_hash_ = 0;
+  std::uint64_t cache_generation_ = 1;
+  std::uint64_t cold_reads_ = 0;
   std::uint64_t crash_at_ = kNeverCrash;
   std::map<std::uint64_t, int> failures_;  // operation index -> errno
   std::function<void(const SimOperation&)> hook_;

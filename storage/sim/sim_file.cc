@@ -48,10 +48,12 @@ Status SimFile::status_of(int sys_errno, std::int64_t position) const {
 
 Result<std::size_t> SimFile::read_at(std::int64_t position, std::span<std::byte> into) {
   ONCELOG_TRY(begin(SimOperationKind::kRead, position, static_cast<std::int64_t>(into.size())));
+  if (!is_resident(position, std::ssize(into))) process_->count_cold_read();
   return apply_read(position, into);
 }
 
 Result<std::size_t> SimFile::apply_read(std::int64_t position, std::span<std::byte> into) {
+  cache_generation_ = process_->cache_generation();
   return process_->disk().file(inode_).read(position, into);
 }
 
@@ -62,6 +64,7 @@ Status SimFile::write_at(std::int64_t position, std::span<const std::byte> bytes
 
 Status SimFile::apply_write(std::int64_t position, std::span<const std::byte> bytes) {
   if (!writable_) return status_of(EBADF, position);
+  if (position == 0) cache_generation_ = process_->cache_generation();
   return status_of(process_->disk().write(inode_, position, bytes, process_->now_ms()), position);
 }
 
@@ -142,6 +145,10 @@ Status SimFile::set_modified_ms(std::int64_t modified_ms) {
 Result<bool> SimFile::is_cached(std::int64_t position, std::int64_t bytes) {
   ONCELOG_TRY(begin(SimOperationKind::kStat, position, bytes));
   return process_->disk().file(inode_).differs_from_disk(position, bytes);
+}
+
+bool SimFile::is_resident(std::int64_t /*position*/, std::int64_t /*bytes*/) {
+  return cache_generation_ == process_->cache_generation();
 }
 
 Status SimFile::lock() {

@@ -30,6 +30,7 @@ class SimFile final : public File, public DamageableFile {
   Result<FileStat> stat() override;
   Status set_modified_ms(std::int64_t modified_ms) override;
   Result<bool> is_cached(std::int64_t position, std::int64_t bytes) override;
+  bool is_resident(std::int64_t position, std::int64_t bytes) override;
   Status lock() override;
   Result<bool> is_locked() override;
   Status close() override;
@@ -59,6 +60,7 @@ class SimFile final : public File, public DamageableFile {
   InodeId inode_;
   std::string path_;
   bool writable_;
+  std::uint64_t cache_generation_ = 0;  // of the process, when this handle was last used
   bool open_ = true;
   std::uint64_t handle_;
   std::uint64_t losses_reported_;  // each handle reports the failed syncs since it was opened

@@ -96,6 +96,14 @@ void SimIo::on_operation(std::function<void(const SimOperation&)> hook) {
   process_->set_hook(std::move(hook));
 }
 
+void SimIo::drop_caches() noexcept {
+  process_->drop_caches();
+}
+
+std::uint64_t SimIo::cold_reads() const noexcept {
+  return process_->cold_reads();
+}
+
 std::uint64_t SimIo::operation_count() const noexcept {
   return process_->operation_count();
 }

@@ -139,8 +139,4 @@ Result<FileStat> TailFile::stat() {
   return stat;
 }
 
-Error TailFile::refusal() const {
-  return make_error(ErrorCode::kUnsupported, "the segment is open only for reading").at(path_);
-}
-
 }  // namespace oncelog

@@ -20,12 +20,13 @@
 #include "oncelog/result.h"
 
 #include "storage/base/cache_line.h"
+#include "storage/io/read_only_file.h"
 #include "storage/journal/frame_arena.h"
 
 namespace oncelog {
 
 /// Read-only, and has no descriptor.
-class alignas(kCacheLineBytes) TailFile final : public File {
+class alignas(kCacheLineBytes) TailFile final : public ReadOnlyFile {
  public:
   static constexpr std::int64_t kBlockBytes = 4096;
   static constexpr std::int64_t kAllStored = std::numeric_limits<std::int64_t>::max();
@@ -58,25 +59,8 @@ class alignas(kCacheLineBytes) TailFile final : public File {
 
   Result<std::size_t> read_at(std::int64_t position, std::span<std::byte> into) override;
   Result<FileStat> stat() override;
-  int native_handle() const noexcept override { return -1; }
-  const std::string& path() const noexcept override { return path_; }
 
-  Status write_at(std::int64_t /*position*/, std::span<const std::byte> /*bytes*/) override {
-    return refusal();
-  }
-  Status truncate(std::int64_t /*size*/) override { return refusal(); }
-  Status allocate(std::int64_t /*position*/, std::int64_t /*bytes*/) override { return refusal(); }
-  Status start_writeback(std::int64_t /*position*/, std::int64_t /*bytes*/) override {
-    return refusal();
-  }
-  Status sync() override { return refusal(); }
-  Status set_modified_ms(std::int64_t /*modified_ms*/) override { return refusal(); }
-  Result<bool> is_cached(std::int64_t /*position*/, std::int64_t /*bytes*/) override {
-    return refusal();
-  }
-  Status lock() override { return refusal(); }
-  Result<bool> is_locked() override { return refusal(); }
-  Status close() override { return refusal(); }
+  const std::string& path() const noexcept override { return path_; }
 
  private:
   /// Starts where the previous one ends, or at `begin_`.
@@ -93,7 +77,6 @@ class alignas(kCacheLineBytes) TailFile final : public File {
     std::int64_t begin = 0;  // the position of the first extent in it
   };
 
-  Error refusal() const;
   std::size_t count() const { return count_.load(std::memory_order_acquire); }
   std::size_t read_memory(std::int64_t position, std::span<std::byte> into) const;
 

@@ -20,6 +20,7 @@ add_library(oncelog_c SHARED
   maintenance.cc
   offsets.cc
   producer.cc
+  queue.cc
   read_only.cc
   records.cc
   repair.cc
@@ -43,6 +44,7 @@ target_sources(oncelog_c PUBLIC FILE_SET HEADERS BASE_DIRS ../include FILES
   ../include/oncelog/c/offline.h
   ../include/oncelog/c/offsets.h
   ../include/oncelog/c/producer.h
+  ../include/oncelog/c/queue.h
   ../include/oncelog/c/read_only.h
   ../include/oncelog/c/replication.h
   ../include/oncelog/c/state.h

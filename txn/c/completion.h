@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "oncelog/c.h"
+#include "oncelog/completion_queue.h"
 #include "oncelog/result.h"
 
 #include "txn/c/arguments.h"
@@ -60,6 +61,28 @@ class Completion {
   const char* if_dropped_;
 };
 
+/// Converts to the callback of any C++ call. That runs on `queue`, unless it is null.
+template <class Function>
+struct RoutedCallback {
+  std::shared_ptr<CompletionQueue> queue;
+  Function function;
+
+  template <class Outcome>
+  operator std::function<void(Outcome)>() const {  // NOLINT(google-explicit-constructor)
+    if (!queue) return function;
+    return on_queue<Outcome>(*queue, [*this](Outcome outcome) { function(std::move(outcome)); });
+  }
+};
+
+template <class Handle, class Function>
+auto route_callback([[maybe_unused]] const Handle& handle, Function function) {
+  if constexpr (requires { handle.queue; }) {
+    return RoutedCallback<Function>{handle.queue, std::move(function)};
+  } else {
+    return function;
+  }
+}
+
 /// Calls `start` with a C++ callback that completes `done`. For a callback that takes a struct,
 /// `convert` makes it from the result's value. If `start` throws, `done` never runs. `handle` is
 /// copied for the duration of `start`, because `done` may free it on another thread meanwhile.
@@ -71,7 +94,7 @@ Status start_async(const Handle& handle, void (*done)(void*, const oncelog_error
   [[maybe_unused]] const Handle held = handle;
   const auto completion = std::make_shared<Completion<Value...>>(done, context);
   try {
-    start([=](const auto& result) {
+    start(route_callback(held, [=](const auto& result) {
       if (!result.ok()) {
         completion->fail(result.error());
         // NOLINTNEXTLINE(bugprone-branch-clone): clang-tidy 14 compares the discarded branches.
@@ -83,7 +106,7 @@ Status start_async(const Handle& handle, void (*done)(void*, const oncelog_error
         const auto value = convert(*result);
         completion->succeed(&value);
       }
-    });
+    }));
   } catch (...) {
     completion->cancel();
     throw;

@@ -36,7 +36,8 @@ Result<FetchRequest> import_fetch_request(const oncelog_fetch_request* request) 
   ONCELOG_REQUIRE(request);
   ONCELOG_TRY_ASSIGN(const auto given, import_struct("request", request));
   ONCELOG_TRY(check_flags(given.flags, ONCELOG_FETCH_STRICT_SIZE | ONCELOG_FETCH_SKIP_CRC |
-                                           ONCELOG_FETCH_VERDICTS | ONCELOG_FETCH_VERIFY_EPOCHS));
+                                           ONCELOG_FETCH_VERDICTS | ONCELOG_FETCH_VERIFY_EPOCHS |
+                                           ONCELOG_FETCH_FILE_RANGES));
   ONCELOG_TRY(check_range("bytes_max", given.bytes_max, 0));
   FetchRequest result{.offset = given.offset,
                       .at_least_one = (given.flags & ONCELOG_FETCH_STRICT_SIZE) == 0,
@@ -44,6 +45,8 @@ Result<FetchRequest> import_fetch_request(const oncelog_fetch_request* request) 
                       .verify_crc = (given.flags & ONCELOG_FETCH_SKIP_CRC) == 0,
                       .verify_epochs = (given.flags & ONCELOG_FETCH_VERIFY_EPOCHS) != 0};
   ONCELOG_TRY_ASSIGN(result.isolation, import_isolation(given.isolation));
+  result.file_ranges_only = (given.flags & ONCELOG_FETCH_FILE_RANGES) != 0;
+  if (result.file_ranges_only && result.verify_crc) result.range_check = RangeCheck::kWhenInDoubt;
   if (given.bytes_max != 0) result.bytes_max = given.bytes_max;
   return result;
 }
@@ -84,6 +87,44 @@ oncelog_error* oncelog_log_fetch(oncelog_log* log, const oncelog_fetch_request* 
     page->content.from = checked.offset;
     page->content.limits = decode_limits_for(*log->log, page->content.page);
     export_struct(export_fetch(page->content.page), result);
+    return {};
+  });
+}
+
+oncelog_error* oncelog_log_fetch_async(oncelog_log* log, const oncelog_fetch_request* request,
+                                       oncelog_page* page, oncelog_fetch_callback done,
+                                       void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(page);
+    page->content = oncelog_page::Content();
+    ONCELOG_REQUIRE(log);
+    ONCELOG_TRY_ASSIGN(const FetchRequest checked, import_fetch_request(request));
+    page->content.from = checked.offset;
+    const auto keep = [page, source = log->log](const FetchPage& fetched) {
+      page->content.page = fetched;
+      page->content.limits = decode_limits_for(*source, fetched);
+      return export_fetch(fetched);
+    };
+    const auto start = [&](const auto& callback) {
+      if (const auto ready = log->log->fetch_async(checked, page->buffer, callback))
+        callback.function(*ready);
+    };
+    return start_async(*log, done, context, start, keep);
+  });
+}
+
+oncelog_error* oncelog_page_range(const oncelog_page* page, size_t index, int* fd,
+                                  int64_t* position, int64_t* bytes) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(page);
+    ONCELOG_REQUIRE(fd);
+    ONCELOG_REQUIRE(position);
+    ONCELOG_REQUIRE(bytes);
+    const auto ranges = page->content.page.file_ranges();
+    const FileRange range = index < ranges.size() ? ranges[index] : FileRange();
+    *fd = range.file ? range.file->native_handle() : -1;
+    *position = range.position;
+    *bytes = range.bytes;
     return {};
   });
 }

@@ -70,11 +70,13 @@ struct oncelog_buffer {
 
 struct oncelog_store {
   std::shared_ptr<oncelog::c::SharedStore> owner;
+  std::shared_ptr<oncelog::CompletionQueue> queue = nullptr;
 };
 
 struct oncelog_log {
   std::shared_ptr<oncelog::c::SharedStore> owner;
   std::shared_ptr<oncelog::Log> log;
+  std::shared_ptr<oncelog::CompletionQueue> queue = nullptr;
 };
 
 struct oncelog_coordinator {

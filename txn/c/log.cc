@@ -18,7 +18,8 @@ Result<AppendOptions> import_append_options(const oncelog_append_options* option
   result.transaction_version = buffer.transaction_version;
   if (options == nullptr) return result;
   ONCELOG_TRY_ASSIGN(const auto given, import_struct("options", options));
-  ONCELOG_TRY(check_flags(given.flags, ONCELOG_APPEND_DURABLE | ONCELOG_APPEND_CHECK_LEADER_EPOCH));
+  ONCELOG_TRY(check_flags(given.flags, ONCELOG_APPEND_DURABLE | ONCELOG_APPEND_CHECK_LEADER_EPOCH |
+                                           ONCELOG_APPEND_VALIDATE_IN_BACKGROUND));
   ONCELOG_TRY(check_range("leader_epoch", given.leader_epoch, 0));
   ONCELOG_TRY(check_range("transaction_version", given.transaction_version, 0, 2));
   ONCELOG_TRY(check_range("guard", given.guard, 0));
@@ -31,6 +32,7 @@ Result<AppendOptions> import_append_options(const oncelog_append_options* option
   }
   if (given.transaction_version != 0) result.transaction_version = given.transaction_version;
   result.guard = given.guard;
+  result.validate_in_background = (given.flags & ONCELOG_APPEND_VALIDATE_IN_BACKGROUND) != 0;
   return result;
 }
 

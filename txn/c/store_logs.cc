@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "txn/c/arguments.h"
+#include "txn/c/completion.h"
 #include "txn/c/config.h"
 #include "txn/c/error.h"
 #include "txn/c/handles.h"
@@ -31,7 +32,11 @@ class Outcomes {
     return first_failure_;
   }
 
-  Status first_failure() const { return first_failure_; }
+  Status add_all(const std::vector<TopicPartition>& names, const std::vector<Status>& statuses) {
+    for (std::size_t i = 0; i < statuses.size(); ++i)
+      add(names[i], statuses[i]);
+    return first_failure_;
+  }
 
  private:
   oncelog_outcome_visitor visit_;
@@ -57,6 +62,16 @@ Result<NewLog> import_new_log(const oncelog_new_log& given) {
   ONCELOG_TRY_ASSIGN(log.options, log_options(given.config, {}));
   if (given.topic_id != nullptr) log.topic_id = given.topic_id;
   return log;
+}
+
+Result<std::vector<NewLog>> import_new_logs(const oncelog_new_log* logs, std::size_t count) {
+  ONCELOG_TRY_ASSIGN(const auto given, import_array("logs", logs, count));
+  std::vector<NewLog> new_logs;
+  for (const oncelog_new_log& each : given) {
+    ONCELOG_TRY_ASSIGN(NewLog log, import_new_log(each));
+    new_logs.push_back(std::move(log));
+  }
+  return new_logs;
 }
 
 }  // namespace
@@ -133,12 +148,7 @@ oncelog_error* oncelog_store_create_logs(oncelog_store* store, const oncelog_new
                                          void* context) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(store);
-    ONCELOG_TRY_ASSIGN(const auto given, import_array("logs", logs, count));
-    std::vector<NewLog> new_logs;
-    for (const oncelog_new_log& each : given) {
-      ONCELOG_TRY_ASSIGN(NewLog log, import_new_log(each));
-      new_logs.push_back(std::move(log));
-    }
+    ONCELOG_TRY_ASSIGN(const std::vector<NewLog> new_logs, import_new_logs(logs, count));
     return Outcomes(visit, context).add_all(store->owner->store->create_logs(new_logs));
   });
 }
@@ -151,10 +161,37 @@ oncelog_error* oncelog_store_delete_logs(oncelog_store* store, const oncelog_par
     ONCELOG_TRY_ASSIGN(const auto partitions, import_names(names, count));
     const oncelog_store held = *store;  // a callback may free the handle
     const std::vector<Status> statuses = held.owner->store->delete_logs(partitions);
-    Outcomes outcomes(visit, context);
-    for (std::size_t i = 0; i < statuses.size(); ++i)
-      outcomes.add(partitions[i], statuses[i]);
-    return outcomes.first_failure();
+    return Outcomes(visit, context).add_all(partitions, statuses);
+  });
+}
+
+oncelog_error* oncelog_store_create_logs_async(oncelog_store* store, const oncelog_new_log* logs,
+                                               size_t count, oncelog_outcome_visitor visit,
+                                               oncelog_status_callback done, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(store);
+    ONCELOG_TRY_ASSIGN(const std::vector<NewLog> new_logs, import_new_logs(logs, count));
+    return start_async(*store, done, context, [&](const auto& callback) {
+      const auto report = [=](const std::vector<OpenOutcome>& outcomes) {
+        callback.function(Outcomes(visit, context).add_all(outcomes));
+      };
+      store->owner->store->create_logs_async(new_logs, route_callback(*store, report));
+    });
+  });
+}
+
+oncelog_error* oncelog_store_delete_logs_async(oncelog_store* store, const oncelog_partition* names,
+                                               size_t count, oncelog_outcome_visitor visit,
+                                               oncelog_status_callback done, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(store);
+    ONCELOG_TRY_ASSIGN(const auto partitions, import_names(names, count));
+    return start_async(*store, done, context, [&](const auto& callback) {
+      const auto report = [=](const std::vector<Status>& statuses) {
+        callback.function(Outcomes(visit, context).add_all(partitions, statuses));
+      };
+      store->owner->store->delete_logs_async(partitions, route_callback(*store, report));
+    });
   });
 }
 

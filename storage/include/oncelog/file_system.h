@@ -99,6 +99,9 @@ class File {
   /// Switches to O_DIRECT if the file system supports it, and returns whether it did. Reads and
   /// writes must then be aligned as for `OpenMode::kReadDirect`. The default returns false.
   virtual bool use_direct_io();
+  /// Whether a read of the whole range would not wait for the disk. Never waits itself, and starts
+  /// no read. The default returns false.
+  virtual bool is_resident(std::int64_t position, std::int64_t bytes);
 };
 
 /// Syncs a whole file system; see `FileSystem::prepare_file_system_sync`.

@@ -35,6 +35,7 @@ class AppendOp : public QueuedWrite {
   bool may_wait = false;  ///< the caller blocks: wait for room instead of kBusy
   /// Acknowledge once written or staged, even on a durable log. The caller makes it durable later.
   bool defer_sync = false;
+  bool needs_validation = false;  ///< `input` is not set yet
 
   // Set by the log when it accepts the append.
   bool durable = false;              ///< acknowledged after the sync instead of the write

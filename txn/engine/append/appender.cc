@@ -132,13 +132,20 @@ SegmentWriter::Options Appender::writer_options() const {
   return options;
 }
 
-Status Appender::validate(AppendOp& op) const {
+ValidationRules Appender::rules_for(const AppendOp& op) const {
   ValidationRules rules = metadata_.validation_rules();
   rules.origin = op.options.origin;
   // The leader may have accepted a batch before segment.bytes was lowered.
   if (rules.origin == AppendOrigin::kReplica) rules.segment_bytes_max = kSegmentBytesMax;
   rules.now_ms = env_.clock->wall_ms();
-  return validate_append(op.bytes, rules, op.input);
+  return rules;
+}
+
+Status Appender::validate(AppendOp& op) const {
+  const ValidationRules rules = rules_for(op);
+  op.needs_validation =
+      op.options.validate_in_background && is_costly_to_validate(op.bytes.bytes(), rules);
+  return op.needs_validation ? Status() : validate_append(op.bytes, rules, op.input);
 }
 
 void Appender::append(AppendOp& op) {
@@ -181,13 +188,18 @@ void Appender::admit(AppendOp& op) {
   }
 }
 
-bool Appender::refuse_on_full_disk(AppendOp& op) const {
+Status Appender::check_space(const AppendOp& op) const {
   const bool is_coordinator = op.options.origin == AppendOrigin::kCoordinator;
-  if (is_coordinator || !env_.data_dir->reserve().is_full()) return false;
-  op.complete(
-      make_error(ErrorCode::kDiskFull, "the disk is full: appends resume when space is available")
-          .at(env_.data_dir->path()));
-  return true;
+  if (is_coordinator || !env_.data_dir->reserve().is_full()) return {};
+  return make_error(ErrorCode::kDiskFull,
+                    "the disk is full: appends resume when space is available")
+      .at(env_.data_dir->path());
+}
+
+bool Appender::refuse_on_full_disk(AppendOp& op) const {
+  const Status space = check_space(op);
+  if (!space.ok()) op.complete(space.error());
+  return !space.ok();
 }
 
 /// Assigns offsets and leader epochs to the batches. Returns the number of bytes to store.
@@ -315,7 +327,7 @@ void Appender::add_epochs(const AppendOp& op) {
     epochs.assign(batch.header.leader_epoch, batch.header.base_offset);
   }
   metadata_.set_epochs(epochs);
-  derived_files_.save_epochs(epochs);
+  if (!derived_files_.has_saved(epochs)) derived_files_.save_epochs(epochs);
 }
 
 void Appender::assign_leader_epoch(LeaderEpoch epoch, Done done) {

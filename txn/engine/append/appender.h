@@ -46,6 +46,8 @@ class Appender final : public SegmentWriter::Owner {
 
   /// Checks the `bytes` of `op` under its `options`, and sets its `input`.
   Status validate(AppendOp& op) const;
+  ValidationRules rules_for(const AppendOp& op) const;
+  Status check_space(const AppendOp& op) const;
   /// Keeps a pointer to `op` until it completes.
   void append(AppendOp& op);
   void assign_leader_epoch(LeaderEpoch epoch, Done done);

@@ -65,6 +65,7 @@ void DerivedFileWriter::load(const LoadedLog& loaded) {
   loaded_end_ = loaded.log_end;
   last_error_.reset();
   epochs_.last = {};
+  epochs_text_ = loaded.epochs.encode();
 }
 
 void DerivedFileWriter::add_seal(Seal seal) {

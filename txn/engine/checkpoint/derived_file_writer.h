@@ -88,6 +88,9 @@ class DerivedFileWriter {
   /// Writes the epoch file again if its last write failed or is in progress; otherwise succeeds at
   /// once.
   void ensure_epochs_saved(Done done);
+  bool has_saved(const LeaderEpochCache& epochs) const {
+    return epochs_.last.ok() && !epochs_.running && epochs_text_ == epochs.encode();
+  }
   /// The result of the last write of the epoch file.
   const Status& epochs_status() const { return epochs_.last; }
   /// Writes a rolled segment's derived files again if that failed, whatever the cause.

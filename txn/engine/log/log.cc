@@ -16,6 +16,7 @@
 #include "txn/engine/log/log_core.h"
 #include "txn/engine/log/open_log_source.h"
 #include "txn/engine/maintenance/log_scrub.h"
+#include "txn/engine/read/resident_file.h"
 #include "txn/engine/shard/maintenance_throttle.h"
 #include "txn/engine/shard/shard_calls.h"
 
@@ -69,6 +70,8 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
     if (outcome.ok()) result = *outcome;
     failure_ = std::move(outcome).failure();
     if (!bytes.empty()) bytes = Buffer();  // released before the callback
+    if (has_own_queue(done_))
+      return Shard::forward([this] { std::unique_ptr<Shard::Callback>(this)->run(); });
     shard_.call_back(std::unique_ptr<Shard::Callback>(this));
   }
   void run() override {
@@ -227,6 +230,7 @@ Result<AppendResult> Log::append(Buffer bytes, const AppendOptions& options) {
   BlockingAppend append;
   append.timer.start(core_->shard().metrics());
   append.options = options;
+  append.options.validate_in_background = false;
   ONCELOG_TRY(core_->validate(std::move(bytes), append));
   append.timer.end(core_->shard().metrics().validate);
   append.may_wait = true;
@@ -235,6 +239,14 @@ Result<AppendResult> Log::append(Buffer bytes, const AppendOptions& options) {
 
 Result<FetchPage> Log::fetch(const FetchRequest& request, FetchBuffer& buffer) const {
   return core_->fetch(request, buffer);
+}
+
+std::optional<Result<FetchPage>> Log::try_fetch(const FetchRequest& request,
+                                                FetchBuffer& buffer) const {
+  NoWait no_wait;
+  Result<FetchPage> page = core_->fetch(request, buffer, &no_wait);
+  if (no_wait.missing) return std::nullopt;
+  return page;
 }
 
 Result<TimestampOffset> Log::offset_for_timestamp(TimestampMs timestamp,

@@ -35,6 +35,7 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
       tail_(context()),
       roller_(context(), derived_files_, sidecar_, tail_),
       appender_(context(), derived_files_, sidecar_, tail_, roller_),
+      preparer_(context(), derived_files_, tail_, appender_),
       checkpoint_scheduler_(context(), derived_files_, sidecar_, tail_),
       reaper_(context()),
       retention_(context(), derived_files_, sidecar_, tail_, roller_, reaper_),
@@ -134,9 +135,35 @@ void LogCore::move_to(const LogDestination& move, const Done& done) {
       move, [this] { return final_files(); }, done);
 }
 
+void LogCore::flush(Done done, FlushKind kind) {
+  preparer_.in_order([this, kind, done = std::move(done)] { tail_.flush(done, kind); });
+}
+
+void LogCore::roll(std::function<void(Result<Offset>)> done) {
+  preparer_.in_order([this, done = std::move(done)] { roller_.roll(done); });
+}
+
+void LogCore::assign_leader_epoch(LeaderEpoch epoch, Done done) {
+  preparer_.in_order(
+      [this, epoch, done = std::move(done)] { appender_.assign_leader_epoch(epoch, done); });
+}
+
+void LogCore::resign_leadership(const Done& done) {
+  preparer_.in_order([this, done] { appender_.resign_leadership(done); });
+}
+
+void LogCore::when_replicated(LongPoll poll, LeaderEpoch epoch) {
+  appender_.when_replicated(std::move(poll), epoch);
+}
+
+void LogCore::truncate(Offset offset, bool fully, Done done) {
+  preparer_.in_order(
+      [this, offset, fully, done = std::move(done)] { reloader_.truncate(offset, fully, done); });
+}
+
 SegmentWriter* LogCore::stage_appends() {
-  const bool is_staged =
-      lifecycle_.is_open() && !appender_.has_waiting() && tail_.writer().stage_queued();
+  const bool is_staged = lifecycle_.is_open() && preparer_.is_idle() && !appender_.has_waiting() &&
+                         tail_.writer().stage_queued();
   return is_staged ? &tail_.writer() : nullptr;
 }
 
@@ -306,6 +333,10 @@ Status LogCore::close_and_wait() {
 }
 
 void LogCore::close(Done done, const std::shared_ptr<CloseGroup>& group) {
+  preparer_.in_order([this, group, done = std::move(done)] { start_close(done, group); });
+}
+
+void LogCore::start_close(Done done, const std::shared_ptr<CloseGroup>& group) {
   if (lifecycle_.is_closing()) {
     lifecycle_.begin_close(std::move(done));
     return;

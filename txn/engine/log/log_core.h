@@ -27,6 +27,7 @@
 #include "recovery/plan/recover.h"
 #include "storage/base/cache_line.h"
 #include "txn/engine/append/append_op.h"
+#include "txn/engine/append/append_preparer.h"
 #include "txn/engine/append/appender.h"
 #include "txn/engine/append/log_tail.h"
 #include "txn/engine/append/segment_roller.h"
@@ -92,8 +93,9 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
     op.bytes = std::move(bytes);
     return appender_.validate(op);
   }
-  Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer) const {
-    return reader_.fetch(request, buffer);
+  Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer,
+                          NoWait* no_wait = nullptr) const {
+    return reader_.fetch(request, buffer, no_wait);
   }
   Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const {
     return reader_.offset_for_timestamp(timestamp, isolation);
@@ -121,32 +123,26 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
     prefetch_lines<2>(&segments_);
     prefetch_lines<5>(&tail_);
     prefetch_lines<2>(&roller_);
-    appender_.append(op);
+    preparer_.wants(op) ? preparer_.add(op) : appender_.append(op);
   }
-  void flush(Done done) { tail_.flush(std::move(done), FlushKind::kSegments); }
+  void flush(Done done) { flush(std::move(done), FlushKind::kSegments); }
   /// As `flush`, but the journal suffices.
-  void make_durable(Done done) { tail_.flush(std::move(done), FlushKind::kDurable); }
+  void make_durable(Done done) { flush(std::move(done), FlushKind::kDurable); }
   /// Returns the writer if the log is open and `SegmentWriter::stage_queued` succeeds, or else
   /// null.
   SegmentWriter* stage_appends();
   void follow_journal() { tail_.writer().follow_journal(); }
-  void roll(std::function<void(Result<Offset>)> done) { roller_.roll(std::move(done)); }
+  void roll(std::function<void(Result<Offset>)> done);
   void when(LongPoll poll) { tail_.when(std::move(poll)); }
   void cancel_waits(WaitId first, WaitId last) { tail_.polls().cancel(first, last); }
   Result<Offset> set_high_watermark(Offset offset) {
     timer_.wake();
     return tail_.set_high_watermark(offset);
   }
-  void assign_leader_epoch(LeaderEpoch epoch, Done done) {
-    appender_.assign_leader_epoch(epoch, std::move(done));
-  }
-  void resign_leadership(const Done& done) { appender_.resign_leadership(done); }
-  void when_replicated(LongPoll poll, LeaderEpoch epoch) {
-    appender_.when_replicated(std::move(poll), epoch);
-  }
-  void truncate(Offset offset, bool fully, Done done) {
-    reloader_.truncate(offset, fully, std::move(done));
-  }
+  void assign_leader_epoch(LeaderEpoch epoch, Done done);
+  void resign_leadership(const Done& done);
+  void when_replicated(LongPoll poll, LeaderEpoch epoch);
+  void truncate(Offset offset, bool fully, Done done);
 
   // ---- producers
   const ProducerState& producers() const { return tail_.producers(); }
@@ -210,6 +206,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   std::int64_t tick();
   void reconfigure(const LogOptions& options, Done done);
   void apply_options(const LogOptions& options);
+  void flush(Done done, FlushKind kind);
+  void start_close(Done done, const std::shared_ptr<CloseGroup>& group);
   void write_final_files();
   void finish_close(const Status& status);
 
@@ -232,6 +230,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   alignas(kCacheLineBytes) LogTail tail_;
   alignas(kCacheLineBytes) SegmentRoller roller_;
   Appender appender_;
+  AppendPreparer preparer_;
   CheckpointScheduler checkpoint_scheduler_;
   FileReaper reaper_;
   Retention retention_;

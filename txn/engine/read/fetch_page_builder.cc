@@ -24,12 +24,20 @@ std::span<std::byte> aligned_part(std::vector<std::byte>& bytes) {
 
 }  // namespace
 
-FetchPageBuilder::FetchPageBuilder(FetchBuffer& buffer, const FetchRequest& request)
-    : buffer_(buffer), request_(request) {
+FetchPageBuilder::FetchPageBuilder(FetchBuffer& buffer, const FetchRequest& request,
+                                   NoWait* no_wait)
+    : buffer_(buffer), request_(request), no_wait_(no_wait) {
   buffer_.rebuilt_.clear();
   buffer_.batches_.clear();
   buffer_.verdicts_.clear();
   buffer_.aborted_.clear();
+}
+
+Result<ReadableSegmentPtr> FetchPageBuilder::open(const LogSegment& segment,
+                                                  bool with_indexes) const {
+  if (no_wait_ == nullptr) return segment.open(with_indexes);
+  if (ReadableSegmentPtr open = segment.if_open(with_indexes)) return open;
+  return no_wait_->miss();
 }
 
 const BatchHeader& FetchPageBuilder::header(std::size_t i) const {

@@ -15,6 +15,7 @@
 
 #include "storage/base/assert.h"
 #include "storage/segment/segment_scanner.h"
+#include "txn/engine/read/resident_file.h"
 
 namespace oncelog {
 
@@ -25,7 +26,12 @@ class FetchPageBuilder {
   static constexpr std::size_t kFileRangesMax = 8;
 
   /// Invalidates the buffer's previous page.
-  FetchPageBuilder(FetchBuffer& buffer, const FetchRequest& request);
+  FetchPageBuilder(FetchBuffer& buffer, const FetchRequest& request, NoWait* no_wait = nullptr);
+
+  /// Null if the fetch may wait.
+  NoWait* no_wait() const { return no_wait_; }
+  /// `LogSegment::open`, unless that would wait and must not.
+  Result<ReadableSegmentPtr> open(const LogSegment& segment, bool with_indexes) const;
 
   std::size_t count() const { return count_; }
   std::int64_t stored_bytes() const { return stored_bytes_; }
@@ -68,6 +74,7 @@ class FetchPageBuilder {
 
   FetchBuffer& buffer_;
   const FetchRequest& request_;
+  NoWait* const no_wait_;
   std::size_t memory_used_ = 0;
   std::size_t count_ = 0;
   std::int64_t stored_bytes_ = 0;

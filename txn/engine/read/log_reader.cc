@@ -110,7 +110,7 @@ Status collect_aborted(const SegmentList& list, std::size_t first_segment, Offse
   std::vector<AbortedRange>& aborted = page.aborted();
   for (std::size_t i = list.next_with_aborted(first_segment, to); i < list.segments.size();
        i = list.next_with_aborted(i + 1, to)) {
-    ONCELOG_TRY_ASSIGN(const ReadableSegmentPtr open, list.segments[i]->open(true));
+    ONCELOG_TRY_ASSIGN(const ReadableSegmentPtr open, page.open(*list.segments[i], true));
     open->indexes->txn->for_each_overlap(from, to, [&](const AbortedTxn& txn) {
       aborted.push_back({txn.producer_id, txn.first_offset, txn.last_offset});
     });
@@ -176,14 +176,16 @@ Error LogReader::report_failure(const char* operation, const OffsetSnapshot& off
   return failure;
 }
 
-Result<FetchPage> LogReader::fetch(const FetchRequest& request, FetchBuffer& buffer) const {
+Result<FetchPage> LogReader::fetch(const FetchRequest& request, FetchBuffer& buffer,
+                                   NoWait* no_wait) const {
   for (int i = 0;; ++i) {
     const OffsetSnapshot offsets = view_.offsets();
     const std::shared_ptr<const SegmentList> list = view_.segments();
     if (!offsets.open || !list) {
       return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
     }
-    Result<FetchPage> page = fetch_once(request, buffer, offsets, *list);
+    Result<FetchPage> page = fetch_once(request, buffer, offsets, *list, no_wait);
+    if (no_wait != nullptr && no_wait->missing) return no_wait->miss(*no_wait->missing);
     if (view_.generation() != offsets.generation && i < kTriesMax) continue;
     if (page.ok()) return page;
     return report_failure("fetch", offsets, std::move(page).error());
@@ -191,13 +193,13 @@ Result<FetchPage> LogReader::fetch(const FetchRequest& request, FetchBuffer& buf
 }
 
 Result<FetchPage> LogReader::fetch_once(const FetchRequest& request, FetchBuffer& buffer,
-                                        const OffsetSnapshot& offsets,
-                                        const SegmentList& list) const {
+                                        const OffsetSnapshot& offsets, const SegmentList& list,
+                                        NoWait* no_wait) const {
   if (request.offset < offsets.log_start || request.offset > offsets.written_end) {
     return out_of_range(offsets, request.offset, directory());
   }
   const Offset limit = limit_of(request.isolation, offsets);
-  FetchPageBuilder builder(buffer, request);
+  FetchPageBuilder builder(buffer, request, no_wait);
   Gathered gathered{request.offset, 0};
   std::size_t first = 0;
   if (request.offset < limit) {
@@ -210,8 +212,12 @@ Result<FetchPage> LogReader::fetch_once(const FetchRequest& request, FetchBuffer
     const Offset stop = barrier ? std::min(barrier->first, limit) : limit;
     const FetchPageBuilder::Place place{view_.id(), offsets.generation, request.offset, 0, 0};
     FetchRequest checked = request;
-    if (request.range_check == RangeCheck::kWhenInDoubt && damage_.is_read_repeated(request.offset))
+    if (request.range_check == RangeCheck::kWhenInDoubt &&
+        damage_.is_read_repeated(request.offset)) {
       checked.range_check = RangeCheck::kAlways;
+      // A later attempt would not count as repeated.
+      if (no_wait != nullptr) no_wait->may_verify_ranges = true;
+    }
     ONCELOG_TRY_ASSIGN(gathered, gather(list, first, checked, stop, place, builder));
     if (request.verify_epochs) ONCELOG_TRY(verify_epochs(metadata_.copy_epochs(), list, builder));
   }
@@ -237,6 +243,7 @@ Status LogReader::add_verdicts(const OffsetSnapshot& offsets, Offset from,
   // in the second. Its marker may be in a segment that was created after the page was read.
   std::vector<OngoingTxn> undecided;
   if (page.next_offset() > offsets.last_stable) {
+    if (page.no_wait() != nullptr) return page.no_wait()->miss();
     ONCELOG_TRY_ASSIGN(undecided, undecided_txns_());
   }
   const std::shared_ptr<const SegmentList> list = view_.segments();

@@ -20,6 +20,7 @@
 namespace oncelog {
 
 class FetchPageBuilder;
+struct NoWait;
 
 class LogReader {
  public:
@@ -34,13 +35,14 @@ class LogReader {
         damage_(damage),
         undecided_txns_(std::move(undecided_txns)) {}
 
-  Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer) const;
+  Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer, NoWait* no_wait) const;
   Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const;
 
  private:
   const std::string& directory() const { return metadata_.directory(); }
   Result<FetchPage> fetch_once(const FetchRequest& request, FetchBuffer& buffer,
-                               const OffsetSnapshot& offsets, const SegmentList& list) const;
+                               const OffsetSnapshot& offsets, const SegmentList& list,
+                               NoWait* no_wait) const;
   Error report_failure(const char* operation, const OffsetSnapshot& offsets, Error error) const;
   Status add_verdicts(const OffsetSnapshot& offsets, Offset from, FetchPageBuilder& page) const;
 

@@ -7,8 +7,6 @@
 #include "storage/base/assert.h"
 #include "storage/base/endian.h"
 #include "storage/format/batch_header.h"
-#include "storage/io/memory_file.h"
-#include "storage/segment/copy_bytes.h"
 
 namespace oncelog {
 namespace {
@@ -47,8 +45,14 @@ Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
     result_.full = true;
     return result_;
   }
-  ONCELOG_TRY_ASSIGN(open_, segment_.open(!begin));
+  ONCELOG_TRY_ASSIGN(open_, page_.open(segment_, !begin));
+  NoWait* const no_wait = page_.no_wait();
+  const std::int64_t ahead = std::clamp<std::int64_t>(room(), 0, size_) + kLeadBytesMax;
+  file_ =
+      no_wait == nullptr ? open_->file.get() : &resident_.emplace(*open_, size_, ahead, *no_wait);
   verifies_ = request_.file_ranges_only ? is_in_doubt(begin) : request_.verify_crc;
+  if (no_wait != nullptr && !no_wait->may_verify_ranges && request_.file_ranges_only && verifies_)
+    return no_wait->miss();
   Result<SegmentRead> read = read_batches(begin);
   if (read.ok() && request_.file_ranges_only && verifies_ && first_position_ >= 0)
     segment_.unverified().remove(first_position_, read->position);
@@ -215,7 +219,7 @@ Result<bool> SegmentReader::fill(std::int64_t bytes) {
     memory_ = page_.memory(end, memory_at_ + static_cast<std::size_t>(goal));
     ONCELOG_TRY_ASSIGN(
         const std::size_t got,
-        open_->file->read_at(position_ + have(), memory_.subspan(memory_end_, end - memory_end_)));
+        file_->read_at(position_ + have(), memory_.subspan(memory_end_, end - memory_end_)));
     if (got == 0) return false;
     memory_end_ += got;
   }
@@ -249,9 +253,9 @@ void SegmentReader::restart_buffer() {
   memory_end_ = memory_at_;
 }
 
-/// Makes `range_file_` a file that has `batch`. Batches that are only in memory are copied to a
-/// file of their own, at the same positions, because a range must be usable with sendfile.
+/// Makes `range_file_` a file that has `batch`.
 Status SegmentReader::choose_range_file(const ScannedBatch& batch) {
+  if (resident_) ONCELOG_TRY(resident_->require(batch.position, batch.header.size_bytes()));
   if (batch.end() <= range_file_end_) return {};
   const std::int64_t stored_end =
       open_->tail == nullptr ? TailFile::kAllStored : open_->tail->stored_end();
@@ -262,8 +266,8 @@ Status SegmentReader::choose_range_file(const ScannedBatch& batch) {
   }
   range_file_end_ =
       std::max(batch.end(), batch.position + std::min(room(), size_ - batch.position));
-  ONCELOG_TRY_ASSIGN(range_file_, make_memory_file(open_->file->path()));
-  return copy_bytes(*open_->file, batch.position, range_file_end_, *range_file_, batch.position);
+  ONCELOG_TRY_ASSIGN(range_file_, segment_.mirror().cover(*file_, batch.position, range_file_end_));
+  return {};
 }
 
 /// The slow path: adds batches through the scanner, starting at the batch boundary `begin`.
@@ -278,7 +282,7 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
   options.chunk_bytes = static_cast<std::size_t>(
       std::clamp<std::int64_t>(std::min(room(), size_ - begin), 1024, 1 << 20));
   if (options.headers_only) options.chunk_bytes = std::size_t{kHeaderChunkBytes};
-  SegmentScanner scanner(*open_->file, options);
+  SegmentScanner scanner(*file_, options);
   while (true) {
     ONCELOG_TRY_ASSIGN(const BatchLocator::Step step, locator().next(scanner));
     const std::optional<ScannedBatch>& batch = step.batch;

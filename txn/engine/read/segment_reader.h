@@ -51,7 +51,7 @@ class SegmentReader {
   Result<SegmentRead> read_batches(std::optional<std::int64_t> begin);
   bool is_intact(const RecordBatchView& batch) const;
   BatchLocator locator() const {
-    return {segment_, *open_->file, size_, verifies(),
+    return {segment_, *file_, size_, verifies(),
             verifies() || request_.range_check != RangeCheck::kNever};
   }
   void advance_past(const BatchHeader& header);
@@ -67,6 +67,8 @@ class SegmentReader {
   FetchPageBuilder& page_;
   const std::int64_t size_;
   ReadableSegmentPtr open_;
+  std::optional<ResidentFile> resident_;
+  File* file_ = nullptr;  // `resident_`, or else that of `open_`
   bool verifies_ = false;
   std::int64_t first_position_ = -1;  // of the first batch that `scan` added
   std::shared_ptr<File> range_file_;  // has the batches that end at or before the next field

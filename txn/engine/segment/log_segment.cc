@@ -194,11 +194,16 @@ void LogSegment::publish_summary() {
   size_.store(summary.size, std::memory_order_release);
 }
 
-Result<ReadableSegmentPtr> LogSegment::open(bool with_indexes) const {
+ReadableSegmentPtr LogSegment::if_open(bool with_indexes) const {
   if (!recently_read_.load(std::memory_order_relaxed))
     recently_read_.store(true, std::memory_order_relaxed);
   ReadableSegmentPtr open = open_.get();
   if (open && open->file && (open->indexes || !with_indexes)) return open;
+  return nullptr;
+}
+
+Result<ReadableSegmentPtr> LogSegment::open(bool with_indexes) const {
+  if (ReadableSegmentPtr open = if_open(with_indexes)) return open;
   return cache_.open(*this, with_indexes);
 }
 

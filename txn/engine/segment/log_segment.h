@@ -29,6 +29,7 @@
 #include "storage/base/thread_annotations.h"
 #include "storage/writer/tail_file.h"
 #include "txn/engine/segment/shared_slot.h"
+#include "txn/engine/segment/tail_mirror.h"
 #include "txn/engine/segment/unverified_bytes.h"
 
 namespace oncelog {
@@ -116,11 +117,14 @@ class LogSegment {
   [[gnu::always_inline]] void prefetch() const { prefetch_lines<3>(&summary_); }
 
   UnverifiedBytes& unverified() const { return unverified_; }
+  TailMirror& mirror() const { return mirror_; }
 
   /// Returns the file and, with `with_indexes`, the indexes. Does not wait for other readers if
   /// they are already open. Errors: I/O errors; kDamaged if the transaction index does not match
   /// the log.
   Result<ReadableSegmentPtr> open(bool with_indexes) const;
+  /// As `open`, but null if that would do I/O.
+  ReadableSegmentPtr if_open(bool with_indexes) const;
   Result<std::shared_ptr<File>> file() const;
   Result<std::shared_ptr<const SegmentIndexes>> indexes() const;
   /// Returns the file for a fetch page of file ranges, which may be long-lived and holds only
@@ -176,6 +180,7 @@ class LogSegment {
   mutable ReadableSegment cached_;                  // guarded by mutex_
   mutable SharedSlot<const ReadableSegment> open_;  // set with mutex_ held
   mutable UnverifiedBytes unverified_;
+  mutable TailMirror mirror_;
 };
 
 }  // namespace oncelog

@@ -363,6 +363,9 @@ void Shard::end_round(DriverKind driver) {
 }
 
 void Shard::publish_round() {
+  for (const Message& callback : forwarded_)
+    callback();
+  forwarded_.clear();
   if (!staged_.empty()) {
     control_.callbacks_.push_all(staged_);
     if (!is_control()) control_.notify_callback_runner();
@@ -412,6 +415,11 @@ void Shard::call_back(std::unique_ptr<Callback> callback) {
 
 void Shard::call_back(Message callback) {
   call_back(std::make_unique<MessageCallback>(std::move(callback)));
+}
+
+void Shard::forward(Message callback) {
+  if (driven == nullptr) return callback();
+  driven->forwarded_.push_back(std::move(callback));
 }
 
 void Shard::notify_callback_runner() {

@@ -147,6 +147,9 @@ class Shard {
   /// Queues a user callback. Any thread.
   void call_back(std::unique_ptr<Callback> callback);
   void call_back(Message callback);
+  /// For a callback that only posts to a CompletionQueue: runs it on this thread, at the end of the
+  /// round if there is one.
+  static void forward(Message callback);
 
   Io& io() { return *io_; }
   MetricsRecorder& metrics() { return metrics_; }
@@ -212,6 +215,7 @@ class Shard {
   std::vector<Message> running_;
   std::vector<AtRoundEnd> at_round_end_;
   std::vector<Message> after_round_;
+  std::vector<Message> forwarded_;
   CallbackQueue::Callbacks staged_;  // so that a round locks the callback queue only once
   std::vector<Waiter*> finished_;    // blocking calls that ended in this round
   bool io_went_first_ = false;       // the last round skipped the messages

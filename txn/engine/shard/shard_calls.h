@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "oncelog/completion_queue.h"
 #include "oncelog/result.h"
 
 #include "storage/base/assert.h"
@@ -53,11 +54,23 @@ Result<T> run_and_wait(Target& shard, Read read) {
   return wait_for<T>(shard, [&](const std::function<void(Result<T>)>& done) { done(read()); });
 }
 
+/// Whether `callback` comes from `on_queue`.
+template <class Outcome>
+bool has_own_queue(const std::function<void(Outcome)>& callback) {
+  return callback.template target<QueuedCallback<Outcome>>() != nullptr;
+}
+
 /// Returns a function, to be called once, that queues `callback(outcome)`. It moves the callback
 /// into the queue, because the callback may own the last reference to the store, which must not be
 /// destroyed inside a round.
 template <class Outcome>
 std::function<void(Outcome)> make_reply(Shard& shard, std::function<void(Outcome)> callback) {
+  if (has_own_queue(callback)) {
+    return [callback = std::move(callback)](Outcome outcome) {
+      Shard::forward(
+          [callback, outcome = std::move(outcome)]() mutable { callback(std::move(outcome)); });
+    };
+  }
   const auto held = std::make_shared<std::function<void(Outcome)>>(std::move(callback));
   return [&shard, held](Outcome outcome) {
     shard.call_back([callback = std::exchange(*held, nullptr), outcome = std::move(outcome)] {

@@ -19,6 +19,8 @@
 
 namespace oncelog {
 
+class CodecWorkers;
+
 /// A log's data directory and shard. They change together when the log is moved.
 struct LogPlacement {
   DataDir* data_dir = nullptr;
@@ -37,6 +39,8 @@ struct LogEnvironment : LogPlacement {
   SegmentCache* cache = nullptr;
   SharedSync* shared_sync = nullptr;
   FileSystem* files = nullptr;
+  CodecWorkers* codecs = nullptr;
+  bool saves_epochs_first = false;  ///< see AppendPreparer
   std::function<void(StoreEvent::Kind, const TopicPartition&, std::string)> notify;
   /// Called with the options of a log that was opened or reconfigured.
   std::function<void(const TopicPartition&, const LogOptions&)> check_settings;

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/store/store_core.h"
 
 namespace oncelog {
@@ -55,11 +56,43 @@ std::vector<OpenOutcome> Store::open_logs_with(const OpenLogOptions& options) {
 }
 
 std::vector<OpenOutcome> Store::create_logs(const std::vector<NewLog>& new_logs) {
-  std::vector<LogOpener::Request> wanted;
-  wanted.reserve(new_logs.size());
-  for (const NewLog& log : new_logs)
-    wanted.push_back({log.name, log.options, log.topic_id});
-  return core_->open_batch(wanted, LogOpener::Mode::kCreate);
+  return core_->create_logs(new_logs);
+}
+
+void Store::create_logs_async(std::vector<NewLog> new_logs,
+                              std::function<void(std::vector<OpenOutcome>)> done) {
+  const std::shared_ptr<StoreCore> core = core_;  // the callback may drop this store
+  const auto reply = make_reply(core->shard(), std::move(done));
+  const Status started = core->async().run_in_order(
+      [&store = *core, new_logs, reply] { reply(store.create_logs(new_logs)); });
+  if (started.ok()) return;
+  std::vector<OpenOutcome> refused;
+  refused.reserve(new_logs.size());
+  for (NewLog& log : new_logs)
+    refused.push_back({std::move(log.name), started.error()});
+  reply(std::move(refused));
+}
+
+void Store::delete_logs_async(std::vector<TopicPartition> names,
+                              std::function<void(std::vector<Status>)> done) {
+  const std::shared_ptr<StoreCore> core = core_;  // the callback may drop this store
+  const auto reply = make_reply(core->shard(), std::move(done));
+  const std::size_t count = names.size();
+  const Status started = core->async().run_in_order(
+      [&store = *core, names = std::move(names), reply] { reply(store.delete_logs(names)); });
+  if (!started.ok()) reply(std::vector<Status>(count, started));
+}
+
+/// Defined here because the readers belong to the store.
+std::optional<Result<FetchPage>> Log::fetch_async(
+    const FetchRequest& request, FetchBuffer& buffer,
+    std::function<void(Result<FetchPage>)> done) const {
+  if (std::optional<Result<FetchPage>> page = try_fetch(request, buffer)) return page;
+  const std::shared_ptr<StoreCore> store = store_;  // the callback may drop this handle
+  const Status started =
+      store->async().fetch({core_, request, &buffer, make_reply(store->shard(), std::move(done))});
+  if (!started.ok()) return Result<FetchPage>(started.error());
+  return std::nullopt;
 }
 
 Result<std::shared_ptr<Log>> Store::find_log(const TopicPartition& name) {

@@ -142,6 +142,8 @@ LogEnvironment StoreCore::log_environment() {
   environment.cache = cache_.get();
   environment.shared_sync = &shared_sync_;
   environment.files = &io_->files();
+  environment.codecs = &codecs_;
+  environment.saves_epochs_first = options_.verify_identity;
   environment.clock = &io_->clock();
   environment.notify = std::bind_front(&EventSink::emit, &events_);
   environment.check_settings = std::bind_front(&SettingsWarnings::check, &warnings_);
@@ -324,6 +326,14 @@ Status StoreCore::retire_data_dir(const std::string& path) {
   return retire_directory(*io_, directories_, registry_, path);
 }
 
+std::vector<OpenOutcome> StoreCore::create_logs(const std::vector<NewLog>& new_logs) {
+  std::vector<LogOpener::Request> wanted;
+  wanted.reserve(new_logs.size());
+  for (const NewLog& log : new_logs)
+    wanted.push_back({log.name, log.options, log.topic_id});
+  return open_batch(wanted, LogOpener::Mode::kCreate);
+}
+
 std::vector<Status> StoreCore::delete_logs(const std::vector<TopicPartition>& names) {
   const CallGate::Call call(calls_);
   Status allowed = check_not_in_callback();
@@ -386,7 +396,7 @@ Result<std::string> StoreCore::metrics_text(const MetricsTextOptions& options) {
 /// Returns the first error in the order of the logs' names.
 Status StoreCore::close_logs() {
   const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
-  if (cores.empty()) return {};
+  if (cores.empty()) return shards_->drain_callbacks();
   std::vector<Status> results(cores.size());
   std::size_t closing = cores.size() + directories_.shards().size();
   Shard::Waiter* caller = nullptr;
@@ -420,6 +430,7 @@ Status StoreCore::close_logs() {
 Status StoreCore::close(std::int64_t broker_epoch) {
   ONCELOG_TRY(check_not_in_callback());
   const MutexLock lock(close_mutex_);
+  async_.stop();
   if (!calls_.close()) return {};
   // A deletion that fails again only keeps its data directory from getting the clean-shutdown
   // marker.
@@ -433,6 +444,7 @@ Status StoreCore::close(std::int64_t broker_epoch) {
 
 void StoreCore::shut_down() {
   const MutexLock lock(close_mutex_);
+  async_.stop();
   const bool was_open = calls_.close();
   directories_.abandon_replays();
   for (const std::shared_ptr<LogCore>& core : registry_.cores())

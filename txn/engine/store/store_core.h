@@ -23,7 +23,9 @@
 #include "txn/engine/segment/log_segment.h"
 #include "txn/engine/shard/shard.h"
 #include "txn/engine/shard/shard_group.h"
+#include "txn/engine/state/codec_workers.h"
 #include "txn/engine/state/log_environment.h"
+#include "txn/engine/store/async_calls.h"
 #include "txn/engine/store/data_dir_set.h"
 #include "txn/engine/store/event_sink.h"
 #include "txn/engine/store/log_opener.h"
@@ -60,9 +62,14 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   }
   Status move_log(const TopicPartition& name, const std::string& data_dir);
   Status retire_data_dir(const std::string& path);
+  std::vector<OpenOutcome> create_logs(const std::vector<NewLog>& new_logs);
   std::vector<Status> delete_logs(const std::vector<TopicPartition>& names);
   Result<std::shared_ptr<Log>> find_log(const TopicPartition& name);
-  std::size_t poll(std::int64_t timeout_ns) { return shard().poll(timeout_ns); }
+  std::size_t poll(std::int64_t timeout_ns) {
+    const std::size_t handled = shard().poll(timeout_ns);
+    return handled + async_.poll();
+  }
+  AsyncCalls& async() { return async_; }
   bool uses_journal() const { return options_.commit == CommitStrategy::kSharedJournal; }
   int native_handle() { return shard().native_handle(); }
   Status checkpoint();
@@ -114,6 +121,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   DataDirSet directories_;
   const std::shared_ptr<SegmentCache> cache_;  // io_ outlives it and holds a weak reference
   SharedSync shared_sync_;
+  CodecWorkers codecs_{*io_};
+  AsyncCalls async_{io_, control_};
   LogRegistry registry_;
   const LogOpener opener_;
   CallGate calls_;                          // the calls that use the directories

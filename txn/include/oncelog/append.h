@@ -20,6 +20,9 @@ struct AppendOptions {
   std::optional<LeaderEpoch> leader_epoch = {};
   VerificationToken guard = 0;  ///< from `start_verification`; 0: none
   int transaction_version = 1;  ///< for markers: version 2 requires a bumped producer epoch
+  /// For the form with a callback: a worker validates a batch that needs a codec, or a replica's
+  /// append of over 256 KiB. Later appends, flushes, truncations and epoch changes of the log wait.
+  bool validate_in_background = false;
 };
 
 struct AppendResult {

@@ -4,11 +4,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "oncelog/append.h"
 #include "oncelog/buffer.h"
 #include "oncelog/compaction.h"
+#include "oncelog/completion_queue.h"
 #include "oncelog/fetch.h"
 #include "oncelog/log_options.h"
 #include "oncelog/log_state.h"
@@ -106,6 +108,14 @@ class Log {
   /// - kOffsetGap: a segment is missing; `Error::offset` is the next available offset.
   /// - kBusy: a concurrent truncation interfered; retry.
   Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer) const;
+  /// As `fetch`, but returns nothing where that might wait for the disk or the log's shard.
+  std::optional<Result<FetchPage>> try_fetch(const FetchRequest& request,
+                                             FetchBuffer& buffer) const;
+  /// Never blocks. Returns the result of `try_fetch` if there is one, and drops `done`. Otherwise
+  /// the data directory's reader fetches into `buffer`, which must stay valid and unused until
+  /// `done` runs. `Store::close` waits for that; `Log::close` does not. Errors: those of `fetch`.
+  std::optional<Result<FetchPage>> fetch_async(const FetchRequest& request, FetchBuffer& buffer,
+                                               std::function<void(Result<FetchPage>)> done) const;
   /// Finds the first record at or after `timestamp`, which can also be kLatestTimestamp,
   /// kEarliestTimestamp or kMaxTimestamp.
   ///

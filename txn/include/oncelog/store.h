@@ -122,7 +122,8 @@ struct StoreOptions {
   bool must_exist = false;
   /// For a member of a cluster. Every meta.properties must have `node_id`, and `cluster_id` unless
   /// that is empty; one without a directory.id gets one. No cluster id is generated. The offset
-  /// checkpoints, which have no checksum, are written twice, for `LogOptions::sole_writer`.
+  /// checkpoints, which have no checksum, are written twice, and a replica saves a leader epoch
+  /// before its first batch. `LogOptions::sole_writer` needs both.
   bool verify_identity = false;
   /// For replicated logs: a journal whose header is corrupt is renamed to `oncelog-damaged-*` and
   /// recorded as lost. Otherwise its data directory is offline.
@@ -289,6 +290,10 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kInvalidArgument: the topic id is malformed.
   /// - kAlreadyExists: the log exists, open or not.
   std::vector<OpenOutcome> create_logs(const std::vector<NewLog>& new_logs);
+  /// As `create_logs`, but does not block and is allowed in a callback. These calls and those of
+  /// `delete_logs_async` run one at a time, in order. `close` waits for them.
+  void create_logs_async(std::vector<NewLog> new_logs,
+                         std::function<void(std::vector<OpenOutcome>)> done);
 
   /// Returns another handle to a log that is open. Does no I/O and is allowed in a callback.
   ///
@@ -348,6 +353,9 @@ class Store : public std::enable_shared_from_this<Store> {
   ///
   /// Errors, for each log: those of `delete_log`.
   std::vector<Status> delete_logs(const std::vector<TopicPartition>& names);
+  /// The form with a callback; see `create_logs_async`.
+  void delete_logs_async(std::vector<TopicPartition> names,
+                         std::function<void(std::vector<Status>)> done);
 
   /// For Driver::kCaller: processes ready work and runs callbacks. Returns the number of
   /// completions and messages handled. `timeout_ns` is as for `IoQueue::poll`.

@@ -130,6 +130,11 @@ class SimIo final : public Io {
   void on_operation(std::function<void(const SimOperation&)> hook);
   /// The number of operations so far, including failed ones but not those after the process ended.
   std::uint64_t operation_count() const noexcept;
+  /// Makes `File::is_resident` false for every open file, as it is for a newly opened one, until
+  /// the file is read, or written from its start. No content changes.
+  void drop_caches() noexcept;
+  /// The number of blocking reads of files that were not resident. An event loop must not raise it.
+  std::uint64_t cold_reads() const noexcept;
   /// A hash of all operations so far: equal for equal runs.
   std::uint64_t trace_hash() const noexcept;
   /// Ends the process before operation `index` takes effect, so that it and all later ones fail.

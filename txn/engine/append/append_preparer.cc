@@ -1,0 +1,125 @@
+// A log has one preparation in flight, so logs share the workers fairly.
+#include "txn/engine/append/append_preparer.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "oncelog/verify.h"
+
+#include "txn/engine/state/codec_workers.h"
+
+namespace oncelog {
+
+void AppendPreparer::add(AppendOp& op) {
+  const auto bytes = static_cast<std::int64_t>(op.bytes.size());
+  const std::int64_t limit = log_.metadata.options().queue_bytes_max;
+  if (queued_bytes_ > 0 && queued_bytes_ + bytes > limit && !op.may_wait) {
+    return op.complete(
+        make_error(ErrorCode::kBusy, "the append queue is full: " + std::to_string(queued_bytes_) +
+                                         " bytes wait for validation, queue.bytes.max is " +
+                                         std::to_string(limit))
+            .at(log_.metadata.directory()));
+  }
+  queued_bytes_ += bytes;
+  steps_.push_back({&op, bytes});
+  if (!std::exchange(is_busy_, true)) advance();
+}
+
+void AppendPreparer::advance() {
+  while (!steps_.empty()) {
+    if (steps_.front().op != nullptr && start_preparing(steps_.front())) return;
+    const Step step = std::move(steps_.front());
+    steps_.pop_front();
+    queued_bytes_ -= step.bytes;
+    if (step.op == nullptr) {
+      step.call();
+    } else if (step.outcome.ok()) {
+      appender_.append(*step.op);
+    } else {
+      step.op->complete(step.outcome.error());
+    }
+  }
+  is_busy_ = false;
+}
+
+/// Returns false if the append is ready or has failed. Otherwise `advance` is called later.
+bool AppendPreparer::start_preparing(Step& step) {
+  if (step.outcome.ok()) step.outcome = log_.lifecycle.check_writable();
+  if (step.outcome.ok()) step.outcome = appender_.check_space(*step.op);
+  if (!step.outcome.ok()) return false;
+  if (!log_.lifecycle.is_open()) {  // no task may start while the log reloads or moves
+    step.has_saved_epochs = false;
+    log_.lifecycle.defer([this] { advance(); });
+    return true;
+  }
+  if (!step.op->needs_validation) return start_saving_epochs(step);
+  start_validation();
+  return true;
+}
+
+void AppendPreparer::start_validation() {
+  constexpr std::size_t kTaskStepsMax = 8;
+  constexpr std::int64_t kTaskBytesMax = 256 << 10;
+  const bool is_large = steps_.front().is_large;
+  std::vector<Step*> taken;
+  std::int64_t bytes = 0;
+  for (Step& step : steps_) {
+    if (step.op == nullptr || !step.op->needs_validation || step.is_large != is_large) break;
+    taken.push_back(&step);
+    bytes += step.bytes;
+    if (is_large || bytes >= kTaskBytesMax || taken.size() == kTaskStepsMax) break;
+  }
+  const auto work = [this, taken] {
+    for (Step* const step : taken)
+      validate(*step);
+    return Status();
+  };
+  log_.tasks.run(
+      work, [this](const Status&) { advance(); }, log_.env.codecs->get(is_large));
+}
+
+/// On a worker.
+void AppendPreparer::validate(Step& step) const {
+  ValidationRules rules = appender_.rules_for(*step.op);
+  const bool is_capped =
+      !step.is_large && rules.limits.batch_bytes_max > CodecWorkers::kOrdinaryBytesMax;
+  if (is_capped) rules.limits.batch_bytes_max = CodecWorkers::kOrdinaryBytesMax;
+  step.op->input = {};
+  const Status outcome = validate_append(step.op->bytes, rules, step.op->input);
+  step.is_large = is_capped && !outcome.ok() && outcome.error().code == ErrorCode::kCorruptBatch &&
+                  exceeds_decode_limit(outcome.error());
+  if (step.is_large) return;
+  step.op->needs_validation = false;
+  step.outcome = outcome;
+}
+
+bool AppendPreparer::start_saving_epochs(Step& step) {
+  const AppendOp& op = *step.op;
+  if (!may_add_epochs(op) || step.has_saved_epochs) return false;
+  const auto is_current = [latest = log_.metadata.latest_epoch()](const ValidatedBatch& batch) {
+    return batch.header.leader_epoch < 0 || batch.header.leader_epoch == latest;
+  };
+  if (!is_file_ahead_ && std::all_of(op.input.batches.begin(), op.input.batches.end(), is_current))
+    return false;
+  LeaderEpochCache epochs = log_.metadata.epochs();
+  const Offset end = tail_.ends().accepted_end();
+  const LeaderEpoch stored = epochs.epoch_at(end - 1).value_or(0);
+  for (const ValidatedBatch& batch : op.input.batches) {
+    if (batch.header.leader_epoch >= stored && batch.header.base_offset >= end)
+      epochs.assign(batch.header.leader_epoch, batch.header.base_offset);
+  }
+  if (derived_files_.has_saved(epochs)) {
+    is_file_ahead_ = epochs != log_.metadata.epochs();
+    return false;
+  }
+  is_file_ahead_ = step.has_saved_epochs = true;
+  derived_files_.save_epochs(epochs, [this, &step](const Status& saved) {
+    step.outcome = saved;
+    advance();
+  });
+  log_.tasks.expedite_saves();
+  return true;
+}
+
+}  // namespace oncelog

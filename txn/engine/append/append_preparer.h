@@ -1,0 +1,72 @@
+// Does the slow work that some appends need before the Appender sees them, and keeps later calls of
+// the log in order meanwhile:
+//
+// * validation with AppendOptions::validate_in_background;
+// * in a cluster, saving a leader epoch before a replica writes its first batch. No CRC covers a
+//   batch's epoch, so recovery could otherwise not distinguish a new epoch from a corrupt one.
+//
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <list>
+
+#include "txn/engine/append/appender.h"
+
+namespace oncelog {
+
+class AppendPreparer {
+ public:
+  AppendPreparer(const LogContext& log, DerivedFileWriter& derived_files, LogTail& tail,
+                 Appender& appender)
+      : saves_epochs_(log.env.saves_epochs_first),
+        log_(log),
+        derived_files_(derived_files),
+        tail_(tail),
+        appender_(appender) {}
+
+  bool is_idle() const { return !is_busy_; }
+  /// Whether `op` must be passed to `add`, and not to the Appender.
+  bool wants(const AppendOp& op) const {
+    return is_busy_ || op.needs_validation || may_add_epochs(op);
+  }
+  void add(AppendOp& op);
+  /// Runs `call` once the Appender has all earlier appends.
+  template <class Call>
+  void in_order(Call call) {
+    if (!is_busy_) return call();
+    steps_.push_back({.call = std::move(call)});
+  }
+
+ private:
+  struct Step {
+    AppendOp* op = nullptr;
+    std::int64_t bytes = 0;
+    std::function<void()> call = nullptr;
+    Status outcome = {};
+    bool is_large = false;  // see CodecWorkers
+    bool has_saved_epochs = false;
+  };
+
+  bool may_add_epochs(const AppendOp& op) const {
+    return saves_epochs_ && op.options.origin == AppendOrigin::kReplica;
+  }
+  void advance();
+  bool start_preparing(Step& step);
+  void start_validation();
+  void validate(Step& step) const;
+  bool start_saving_epochs(Step& step);
+
+  bool is_busy_ = false;
+  const bool saves_epochs_;
+  bool is_file_ahead_ = false;  // the epoch file may list the epochs of a rejected append
+  const LogContext log_;
+  DerivedFileWriter& derived_files_;
+  LogTail& tail_;
+  Appender& appender_;
+  std::list<Step> steps_;
+  std::int64_t queued_bytes_ = 0;
+};
+
+}  // namespace oncelog
