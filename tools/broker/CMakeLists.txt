@@ -75,7 +75,8 @@ add_library(oncelog_broker STATIC
   handlers/coordinators/transactions.cc
   handlers/records/delete_records.cc
   handlers/records/fetch.cc
-  handlers/records/follower_fetch.cc
+  handlers/records/fetch_examiner.cc
+  handlers/records/fetch_session.cc
   handlers/records/list_offsets.cc
   handlers/records/partition_reader.cc
   handlers/records/produce.cc
@@ -85,7 +86,9 @@ add_library(oncelog_broker STATIC
   handlers/security/scram_apis.cc
   net/event_log.cc
   net/event_loop.cc
+  net/line_writer.cc
   net/log_rate_limit.cc
+  net/network_threads.cc
   net/output.cc
   net/resolver.cc
   net/socket_network.cc
@@ -94,7 +97,6 @@ add_library(oncelog_broker STATIC
   protocol/error_names.cc
   protocol/messages/quorum.cc
   protocol/wire.cc
-  replication/fetch_session.cc
   replication/fetcher.cc
   replication/follower_role.cc
   replication/isr_updater.cc
@@ -110,6 +112,7 @@ add_library(oncelog_broker STATIC
   replication/rules/leader_state.cc
   replication/rules/throttle.cc
   replication/survey_role.cc
+  requests/disk_backlog.cc
   requests/frame.cc
   requests/peer.cc
   requests/rejection_log.cc
@@ -164,6 +167,7 @@ add_library(oncelog_broker STATIC
   tls/unicode.cc
   topics/arrivals.cc
   topics/data_directories.cc
+  topics/descriptor_budget.cc
   topics/local_image.cc
   topics/scrubber.cc
   topics/stray_partitions.cc

@@ -136,11 +136,6 @@ const ClusterMetadata& Broker::image() const {
   return cluster_ ? cluster_->image() : local_image_.get();
 }
 
-ReplicaManager& Broker::replicas() {
-  ONCELOG_ASSERT(cluster_ != nullptr && cluster_->has_replicas());
-  return cluster_->replicas();
-}
-
 TopicChanges& Broker::topic_changes() {
   ONCELOG_ASSERT(topic_changes_ != nullptr);
   return *topic_changes_;

@@ -23,7 +23,7 @@ namespace oncelog::tools::broker {
 
 /// Owns the parts of the broker, and gives each group of handlers its interface to them.
 ///
-/// THREADS  the loop's, except for `open` and `close`, which block.
+/// THREADS  the main loop's, except for RecordServices and for `open` and `close`, which block.
 class Broker final : public RecordServices,
                      public CoordinatorServices,
                      public AdminServices,
@@ -47,7 +47,8 @@ class Broker final : public RecordServices,
   Store& store() override { return *store_; }
   Coordination& coordination() override { return *coordination_; }
   ClusterMember* cluster() const override { return cluster_.get(); }
-  ReplicaManager& replicas() override;
+  DiskBacklog& backlog() override { return backlog_; }
+  FetchSessions& fetch_sessions() override { return fetch_sessions_; }
   TopicChanges& topic_changes() override;
   SecurityState& security() override { return security_; }
   SecurityChanges& security_changes() override;
@@ -56,7 +57,9 @@ class Broker final : public RecordServices,
   RejectionLog& rejections() override { return rejections_; }
 
   bool has_coordinators() const { return coordination_->has_coordinators(); }
-  Access access(const RequestContext& context) { return {*this, security_, denials_, context}; }
+  Access access(const RequestContext& context) override {
+    return {*this, security_, denials_, context};
+  }
   DenialLog& denials() { return denials_; }
   AuthenticationLog& authentication_log() { return authentication_log_; }
 
@@ -74,6 +77,8 @@ class Broker final : public RecordServices,
   const BrokerOptions options_;
   const HeldFiles held_files_;
   const CopiedRecords copied_records_;
+  DiskBacklog backlog_{options_.data_dirs};
+  FetchSessions fetch_sessions_{options_.fetch_sessions_max};
   Lifetime lifetime_;
   std::vector<std::string> offline_directories_;
   std::string cluster_id_;

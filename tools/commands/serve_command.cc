@@ -20,6 +20,8 @@
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/net/event_loop.h"
+#include "tools/broker/net/line_writer.h"
+#include "tools/broker/net/network_threads.h"
 #include "tools/broker/server/server.h"
 #include "tools/broker/status/status_page.h"
 #include "tools/commands/commands.h"
@@ -156,8 +158,9 @@ Result<std::unique_ptr<broker::HttpServer>> serve_status(broker::EventLoop& loop
 broker::Server::Limits server_limits(const ServeArguments& arguments,
                                      const broker::BrokerOptions& options, std::int32_t files_max) {
   broker::Server::Limits limits;
-  limits.connections_max =
-      static_cast<std::size_t>(std::min<std::int64_t>(arguments.connections_max, files_max / 3));
+  limits.connections_max = static_cast<std::size_t>(
+      std::min<std::int64_t>({arguments.connections_max, options.connections_max, files_max / 3}));
+  limits.broker_connections_min = static_cast<std::size_t>(std::clamp(files_max / 48, 8, 1'000));
   // By default, requests and journals have 64 MiB together.
   const std::int64_t mib = arguments.request_memory_mib.value_or(
       options.commit == CommitStrategy::kSharedJournal ? 32 : 64);
@@ -190,14 +193,15 @@ void log_start(broker::Broker& node, const ServeArguments& arguments) {
 }
 
 /// Serves until a signal arrives or the cluster refuses the broker, and then closes it.
-Status run_broker(broker::EventLoop& loop, broker::Broker& node, broker::Server& server,
-                  const broker::Descriptor& signals, const std::function<void()>& announce) {
+Status run_broker(broker::EventLoop& loop, broker::NetworkThreads& threads, broker::Broker& node,
+                  broker::Server& server, const broker::Descriptor& signals,
+                  const std::function<void()>& announce) {
   Status outcome;
   broker::ClusterMember* const member = node.cluster();
   const auto close_server = [&] { server.close(kPatienceMs, [&loop] { loop.stop(); }); };
   const auto stop = [&] { member != nullptr ? member->shut_down(close_server) : close_server(); };
   const auto start = [&] {
-    outcome = server.start();
+    outcome = server.start(threads.loops());
     outcome.ok() ? announce() : stop();
   };
   ONCELOG_TRY(loop.watch(signals.get(), EPOLLIN, [&](std::uint32_t) {
@@ -213,15 +217,36 @@ Status run_broker(broker::EventLoop& loop, broker::Broker& node, broker::Server&
   } else {
     start();
   }
+  ONCELOG_TRY(threads.start());
   loop.run();
+  threads.stop();
   limit_closing(member != nullptr ? node.topics().log_count() / kLogsPerExtraSecond : 0);
   const Status closed = node.close();
   if (closed.ok() && outcome.ok()) log_event(Level::kInfo, "stopped", "broker", "");
   return outcome.ok() ? closed : outcome;
 }
 
+void connect_loops(broker::EventLoop& main, const std::vector<broker::EventLoop*>& loops,
+                   const broker::TlsContexts& tls, broker::BrokerOptions& options) {
+  options.network_loops.assign(loops.begin(), loops.end());
+  // A single loop also drives the store, which saves two handoffs for each request.
+  options.driver = loops.empty() ? Driver::kCaller : Driver::kOwnThread;
+  if (!options.cluster) return;
+  std::random_device random;
+  broker::ClusterOptions& cluster = *options.cluster;
+  cluster.seed = std::uint64_t{random()} << 32 | random();
+  cluster.network = network_for(main, cluster.inter_broker_listener, options.security, tls);
+  cluster.controller_network =
+      network_for(main, cluster.controller_listener, options.security, tls);
+  for (broker::EventLoop* const loop : loops)
+    cluster.loop_networks.push_back(
+        network_for(*loop, cluster.inter_broker_listener, options.security, tls));
+}
+
 Status serve(const ServeArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const broker::Descriptor signals, catch_signals());
+  const auto lines = std::make_shared<broker::LineWriter>(STDERR_FILENO);
+  broker::set_line_writer(lines);
   ONCELOG_TRY_ASSIGN(const GivenSettings settings,
                      GivenSettings::load(arguments.config_file, arguments.overrides));
   ONCELOG_TRY_ASSIGN(broker::BrokerOptions options, broker_options(arguments, settings));
@@ -237,21 +262,18 @@ Status serve(const ServeArguments& arguments) {
         broker::listen_on("127.0.0.1", static_cast<std::int32_t>(*arguments.status_port)));
   }
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<broker::EventLoop> loop, broker::EventLoop::make());
+  if (options.network_threads == 0)
+    options.network_threads =
+        std::clamp(files_max / 256, 1, broker::NetworkThreads::default_count());
+  ONCELOG_TRY_ASSIGN(const auto threads,
+                     broker::NetworkThreads::make(*loop, options.network_threads));
   options.logs_max = files_max / 2;
-  if (options.cluster) {
-    std::random_device random;
-    broker::ClusterOptions& cluster = *options.cluster;
-    cluster.seed = std::uint64_t{random()} << 32 | random();
-    cluster.network = network_for(*loop, cluster.inter_broker_listener, options.security, tls);
-    cluster.controller_network =
-        network_for(*loop, cluster.controller_listener, options.security, tls);
-  }
+  connect_loops(*loop, threads->loops(), tls, options);
   ONCELOG_TRY(try_start(options));
-  // The store then sees all appends of a loop iteration at once, and commits them together.
-  options.driver = Driver::kCaller;
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<broker::Broker> node,
                      broker::Broker::open(*loop, std::move(options)));
-  ONCELOG_TRY(loop->drive(node->store().native_handle(), [&node] { node->store().poll(); }));
+  if (node->options().driver == Driver::kCaller)
+    ONCELOG_TRY(loop->drive(node->store().native_handle(), [&node] { node->store().poll(); }));
 
   broker::Server server(*loop, *node, std::move(sockets),
                         server_limits(arguments, node->options(), files_max));
@@ -260,7 +282,7 @@ Status serve(const ServeArguments& arguments) {
     ONCELOG_TRY_ASSIGN(status, serve_status(*loop, *node, std::move(status_socket), tls));
   }
   report_listeners(node->options());
-  return run_broker(*loop, *node, server, signals, [&] { log_start(*node, arguments); });
+  return run_broker(*loop, *threads, *node, server, signals, [&] { log_start(*node, arguments); });
 }
 
 }  // namespace

@@ -55,4 +55,8 @@ std::int32_t Access::operations(ResourceType type, const std::string& name) cons
   return allowed;
 }
 
+std::uint64_t Access::acl_version() const {
+  return security_->version();
+}
+
 }  // namespace oncelog::tools::broker

@@ -15,7 +15,7 @@ class SecurityState;
 
 /// Decides with the ACLs that are current at each call. Without an authorizer it allows everything.
 ///
-/// THREADS  the loop's. LIFETIME  borrows only the broker, so a reply may keep a copy.
+/// THREADS  any loop. LIFETIME  borrows only the broker, so a reply may keep a copy.
 class Access {
  public:
   Access(Node& broker, const SecurityState& security, DenialLog& denials,
@@ -33,6 +33,8 @@ class Access {
   /// The authorized operations (KIP-430) on a topic, a group or the cluster.
   std::int32_t operations(ResourceType type, const std::string& name) const;
 
+  /// Changes with the ACLs.
+  std::uint64_t acl_version() const;
   Node& broker() const { return *broker_; }
   /// Of the request.
   std::int16_t version() const { return version_; }

@@ -51,7 +51,7 @@ bool may_write_transactionally(const Access& access, const ProduceRequest& reque
                        *request.transactional_id);
 }
 
-/// Consumers have no fetch sessions, and a follower's is reachable only with ClusterAction. After
+/// A follower's session is reachable only with ClusterAction. After
 /// this error, the client repeats all its partitions in a full request.
 bool continues_session(const FetchPartitionsRequest& request) {
   return request.session != 0 && request.session_epoch > 0;
@@ -83,26 +83,16 @@ void authorize_produce(const Access& access, ProduceRequest request,
 void authorize_fetch(const Access& access, FetchPartitionsRequest request,
                      Reply<FetchPartitionsResponse> reply,
                      Next<FetchPartitionsRequest, FetchPartitionsResponse> next) {
-  const bool is_follower = request.replica >= 0;
-  if (is_follower && access.allows_cluster(AclOperation::kClusterAction))
+  // The handler checks the topics of a consumer, because its session has more than the request.
+  if (request.replica < 0 || access.allows_cluster(AclOperation::kClusterAction))
     return next(std::move(request), std::move(reply));
   FetchPartitionsResponse denial;
   if (continues_session(request)) {
     denial.error = KafkaError::kFetchSessionIdNotFound;
     return reply(std::move(denial));
   }
-  const auto refused = take_refused(request.topics, [&](const auto& topic) {
-    if (is_follower) return false;
-    const std::string* const name = access.version() >= kFetchByTopicIdFrom
-                                        ? access.broker().topics().name_of(topic.id)
-                                        : &topic.topic;
-    // The handler reports an unknown id at once, without waiting for the topic.
-    return name == nullptr || access.allows_topic(AclOperation::kRead, *name);
-  });
-  denial.topics = deny_partitions<FetchPartitionsResponse>(refused);
-  if (is_follower) return reply(std::move(denial));
-  next(std::move(request),
-       with_appended(std::move(reply), &FetchPartitionsResponse::topics, std::move(denial.topics)));
+  denial.topics = deny_partitions<FetchPartitionsResponse>(request.topics);
+  reply(std::move(denial));
 }
 
 /// A follower or a debugging tool needs the same permission as a consumer.

@@ -14,6 +14,7 @@
 #include "tools/broker/replication/replica_manager.h"
 #include "tools/broker/replication/rules/partition_state.h"
 #include "tools/broker/topics/data_directories.h"
+#include "tools/broker/topics/descriptor_budget.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -80,7 +81,8 @@ void ClusterTopics::open_existing(CoordinationMode mode, const TopicId& incarnat
     std::map<std::string, TopicSpec> specs;
     for (const auto& [name, topic] : image_.topics)
       specs[name] = spec_of(name);
-    run([logs = logs_, specs = std::move(specs)] { return logs->open_existing(specs); },
+    run([logs = logs_, specs = std::move(specs),
+         limit = options_.logs_max] { return logs->open_existing(specs, limit); },
         [this, incarnation, done](LocalLogs found) {
           on_opened(std::move(found));
           health_.assess(held_, incarnation, done);
@@ -92,10 +94,11 @@ void ClusterTopics::on_opened(LocalLogs found) {
   held_ = std::move(found);
   for (const auto& [name, local] : held_) {
     if (!local.trouble || shows_damage(*local.trouble)) continue;
-    const bool needs_space = local.trouble->code == ErrorCode::kDiskFull;
+    const bool needs_space =
+        local.trouble->code == ErrorCode::kDiskFull || local.trouble->code == ErrorCode::kBusy;
     if (needs_space) uncreated_.insert(name);  // its creation opens what exists
     const std::string_view advice =
-        needs_space ? "it is opened when space is available"
+        needs_space ? "it is opened when that is resolved"
                     : "to copy it from the leader, stop the broker and move its directory away";
     log_event(Level::kError, "not_served", to_string(name),
               text("{}; {}", to_string(*local.trouble), advice));
@@ -263,10 +266,8 @@ void ClusterTopics::serve(const TopicPartition& name, const ClusterTopic& topic,
   if (replica->health().is_sound() && has_node(state.isr, options_.node_id))
     health_.damaged_copies().verify(local.log);
   if (topics_.find(name.topic, name.partition)->replica != replica) {
-    topics_.replace({.name = name,
-                     .log = local.log,
-                     .arrivals = std::make_shared<Arrivals>(loop_, local.log),
-                     .replica = replica});
+    topics_.replace(
+        {.name = name, .log = local.log, .arrivals = replica->arrivals(), .replica = replica});
   }
   const std::string id = store_->directory_id(name);
   const bool withdraws = replica->update_withdrawal(full_directories_.contains(id));
@@ -313,6 +314,7 @@ LogChanges ClusterTopics::next_batch() {
   };
   for (; !removals_.empty() && batch.size() < kBatchLogsMax; removals_.pop_front())
     batch.removals.push_back(std::move(removals_.front()));
+  LocalLogs refused;
   while (!creations_.empty() && batch.size() < kBatchLogsMax) {
     const TopicPartition name = take_first(creations_);
     const ClusterTopic* const topic = assigned_topic(name);
@@ -320,9 +322,18 @@ LogChanges ClusterTopics::next_batch() {
     if (!health_.is_saved(name)) {
       unsaved_.insert(name);
     } else if (!held_.contains(name) || uncreated_.contains(name)) {
-      batch.creations[name] = {topic->id, options_of(name.topic), is_repair_due(name, *topic)};
+      const bool is_repair = is_repair_due(name, *topic);
+      const std::int64_t limit = is_repair || is_internal(name.topic)
+                                     ? existing_logs_max(options_.logs_max)
+                                     : options_.logs_max;
+      if (topics_.log_count() + std::ssize(batch.creations) < limit) {
+        batch.creations[name] = {topic->id, options_of(name.topic), is_repair};
+      } else {
+        refused[name] = {topic->id, nullptr, descriptor_limit_error(options_.logs_max)};
+      }
     }
   }
+  if (!refused.empty()) add_created(refused, config_version_);
   while (!reconfigurations_.empty() && batch.size() < kBatchLogsMax) {
     const auto local = held_.find(take_first(reconfigurations_));
     if (local != held_.end() && local->second.log)
@@ -444,14 +455,16 @@ void ClusterTopics::start_move() {
   if (is_moving_ || moves_.empty() || !is_active()) return;
   is_moving_ = true;
   const auto next = take_first(moves_);
-  run([store = store_, name = next.first, to = next.second] { return store->move_log(name, to); },
-      [this, name = next.first](const Status& moved) {
+  ask_on(
+      loop_, kMovePool,
+      [store = store_, name = next.first, to = next.second] { return store->move_log(name, to); },
+      guard(lifetime_, [this, name = next.first](const Status& moved) {
         is_moving_ = false;
         if (!moved.ok())
           log_event(Level::kWarn, "move_failed", to_string(name), to_string(moved.error()));
         if (is_active() && held_.contains(name)) refresh(name);
         start_move();
-      });
+      }));
 }
 
 void ClusterTopics::stop() {

@@ -1,6 +1,7 @@
 // A broker's membership of a KRaft cluster: its start, its view of the metadata, and its shutdown.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -66,7 +67,7 @@ class ClusterMember {
   Result<std::unique_ptr<Coordination>> open_coordination();
 
   State state() const { return state_; }
-  /// Otherwise a request ends its connection.
+  /// Otherwise a request ends its connection. Any thread.
   bool is_serving() const { return state_ == State::kServing || state_ == State::kStopping; }
   /// Sets the function that is called once, when `is_serving` becomes true.
   void when_serving(std::function<void()> serving) { serving_ = std::move(serving); }
@@ -123,7 +124,7 @@ class ClusterMember {
   Store& store_;
   SecurityState& security_;
   const ClusterOptions& options_;
-  State state_ = State::kCatchingUp;
+  std::atomic<State> state_ = State::kCatchingUp;
   CoordinationMode mode_ = CoordinationMode::kFull;
   std::function<void()> serving_;
   std::function<void(const Error&)> failed_;

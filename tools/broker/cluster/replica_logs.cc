@@ -8,6 +8,7 @@
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/replication/kept_records.h"
 #include "tools/broker/topics/data_directories.h"
+#include "tools/broker/topics/descriptor_budget.h"
 #include "tools/common/text.h"
 #include "tools/metadata/member_marker.h"
 #include "tools/metadata/topic_file.h"
@@ -58,7 +59,8 @@ std::map<TopicPartition, LogSummary> ReplicaLogs::list() const {
   return logs;
 }
 
-LocalLogs ReplicaLogs::open_existing(const std::map<std::string, TopicSpec>& topics) {
+LocalLogs ReplicaLogs::open_existing(const std::map<std::string, TopicSpec>& topics,
+                                     std::int64_t logs_max) {
   LocalLogs found;
   for (const LogSummary& log : store_->logs()) {
     if (!io_->files().stat(log.directory).ok()) continue;
@@ -69,14 +71,22 @@ LocalLogs ReplicaLogs::open_existing(const std::map<std::string, TopicSpec>& top
     return found.contains(name) && topics.contains(name.topic) &&
            topics.at(name.topic).id == found.at(name).id;
   };
+  std::vector<TopicPartition> names;
+  for (const auto& [name, local] : found) {
+    if (is_known(name)) names.push_back(name);
+  }
+  const std::set<TopicPartition> excess = logs_beyond_limit(names, logs_max);
   const std::vector<OpenOutcome> outcomes = store_->open_logs([&](const TopicPartition& name) {
     // The store rejects invalid options before it touches a directory.
-    return is_known(name) ? topics.at(name.topic).options : LogOptions{.segment_bytes = 0};
+    return is_known(name) && !excess.contains(name) ? topics.at(name.topic).options
+                                                    : LogOptions{.segment_bytes = 0};
   });
   for (const OpenOutcome& opened : outcomes) {
     if (is_known(opened.name))
       found[opened.name] = local_log_of(topics.at(opened.name.topic).id, opened.log);
   }
+  for (const TopicPartition& name : excess)
+    found[name].trouble = descriptor_limit_error(logs_max);
   return found;
 }
 

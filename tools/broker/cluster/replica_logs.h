@@ -69,7 +69,8 @@ class ReplicaLogs {
       : store_(std::move(store)), io_(std::move(io)) {}
 
   /// Lists the readable partition directories, and opens those of `topics`. Removes nothing.
-  LocalLogs open_existing(const std::map<std::string, TopicSpec>& topics);
+  LocalLogs open_existing(const std::map<std::string, TopicSpec>& topics,
+                          std::int64_t logs_max = INT32_MAX);
   /// Returns the outcome of each creation. Other failures are only logged: the next start, or the
   /// next creation of that name, finds what they left.
   LocalLogs apply(const LogChanges& changes);

@@ -55,10 +55,15 @@ class Coordinators final : public ClusterCoordination {
   }
   void init_idempotent_producer(const InitProducer& request,
                                 std::function<void(Result<ProducerIdentity>)> done) override;
-  void begin_writes(const std::string& transactional_id, int transaction_version,
+  void begin_writes(Loop& loop, const std::string& transactional_id, int transaction_version,
                     std::vector<TransactionalWrite> writes,
                     std::function<void(Guards)> done) override {
-    verifier_.verify(transactional_id, transaction_version, std::move(writes), std::move(done));
+    if (&loop != &broker_.loop()) done = on_loop(loop, std::move(done));
+    run_on(broker_.loop(), loop,
+           [=, this, writes = std::move(writes), done = std::move(done)]() mutable {
+             verifier_.verify(transactional_id, transaction_version, std::move(writes),
+                              std::move(done));
+           });
   }
   TransactionCoordinator* transactions() const override { return transactions_.get(); }
   Groups* groups() const override { return groups_.get(); }

@@ -14,6 +14,7 @@
 #include "oncelog/transaction_coordinator.h"
 #include "oncelog/types.h"
 
+#include "tools/broker/net/loop.h"
 #include "tools/broker/protocol/errors.h"
 
 namespace oncelog::tools::broker {
@@ -60,11 +61,12 @@ class Coordination {
                                         std::function<void(Result<ProducerIdentity>)> done) = 0;
 
   /// Verifies `writes` with the coordinator of `transactional_id`; transaction version 2 also adds
-  /// their partitions. `done` gets one AppendOptions::guard per write, in a later task of the loop.
+  /// their partitions. `done` gets one AppendOptions::guard per write, in a later task of `loop`,
+  /// which is the caller's and may be any.
   /// Errors: those of TransactionCoordinator::begin_write. An unreachable coordinator gives
   /// kCoordinatorNotAvailable.
-  virtual void begin_writes(const std::string& transactional_id, int transaction_version,
-                            std::vector<TransactionalWrite> writes,
+  virtual void begin_writes(Loop& loop, const std::string& transactional_id,
+                            int transaction_version, std::vector<TransactionalWrite> writes,
                             std::function<void(Guards)> done) = 0;
 
   /// The coordinators. Each can be null, except while `check` returns kNone for a key of its type.

@@ -58,7 +58,7 @@ class LocalCoordination final : public Coordination {
   }
   void init_idempotent_producer(const InitProducer& request,
                                 std::function<void(Result<ProducerIdentity>)> done) override;
-  void begin_writes(const std::string& transactional_id, int transaction_version,
+  void begin_writes(Loop& loop, const std::string& transactional_id, int transaction_version,
                     std::vector<TransactionalWrite> writes,
                     std::function<void(Guards)> done) override;
   TransactionCoordinator* transactions() const override { return transactions_.get(); }
@@ -139,11 +139,11 @@ void LocalCoordination::add_all(TransactionalProducer producer,
   if (names.size() > 1) transactions_->add_partitions(producer, names, [](const Status&) {});
 }
 
-void LocalCoordination::begin_writes(const std::string& transactional_id, int transaction_version,
+void LocalCoordination::begin_writes(Loop& loop, const std::string& transactional_id,
+                                     int transaction_version,
                                      std::vector<TransactionalWrite> writes,
                                      std::function<void(Guards)> done) {
-  const auto guards =
-      std::make_shared<GuardCollector>(broker_.loop(), writes.size(), std::move(done));
+  const auto guards = std::make_shared<GuardCollector>(loop, writes.size(), std::move(done));
   TransactionalProducer producer{transactional_id, {}, transaction_version};
   if (transactions_ && transaction_version == 2 &&
       (!shares_journal() || writes.size() > kAddedSinglyMax)) {

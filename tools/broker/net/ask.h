@@ -19,6 +19,21 @@ void ask(Loop& loop, Read read, Done done) {
              [found, done = std::move(done)] { done(*std::move(*found)); });
 }
 
+/// The pools for work that is not of one data directory; see `Loop::block_on`.
+inline constexpr const char* kCodecPool = "<codec>";
+inline constexpr const char* kReportPool = "<report>";  ///< reads the state of all directories
+inline constexpr const char* kMovePool = "<move>";
+inline constexpr const char* kScrubPool = "<scrub>";
+
+/// As `ask`, on the named pool.
+template <class Read, class Done>
+void ask_on(Loop& loop, const std::string& pool, Read read, Done done) {
+  const auto found = std::make_shared<std::optional<decltype(read())>>();
+  loop.block_on(
+      pool, [found, read = std::move(read)] { found->emplace(read()); },
+      [found, done = std::move(done)] { done(*std::move(*found)); });
+}
+
 /// Runs `start`, which may wait, on the loop's pool, and passes it a callback for any thread. That
 /// callback runs `done` on the loop.
 template <class Answer, class Start>

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "tools/broker/net/line_writer.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
 
@@ -24,6 +25,11 @@ CapturedEventLog::Sink& thread_sink() {
   return sink;
 }
 
+std::weak_ptr<LineWriter>& line_writer() {
+  static std::weak_ptr<LineWriter> writer;
+  return writer;
+}
+
 std::string time_now() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
@@ -37,13 +43,22 @@ std::string time_now() {
 
 }  // namespace
 
-void log_event(Level level, std::string_view event, std::string_view about,
-               std::string_view message) {
+std::string format_event(Level level, std::string_view event, std::string_view about,
+                         std::string_view message) {
   constexpr std::array<std::string_view, 3> kLevels{"info", "warn", "error"};
   std::string line = text("time={} level={} event={} about={} message=", time_now(),
                           kLevels.at(static_cast<std::size_t>(level)), event, about);
   append_quoted(message, line);
-  log_line(std::move(line));
+  return line;
+}
+
+void log_event(Level level, std::string_view event, std::string_view about,
+               std::string_view message) {
+  log_line(format_event(level, event, about, message));
+}
+
+void set_line_writer(std::weak_ptr<LineWriter> writer) {
+  line_writer() = std::move(writer);
 }
 
 MutedEventLog::MutedEventLog() {
@@ -65,6 +80,7 @@ void log_line(std::string line) {
   if (mute_depth() > 0) return;
   if (thread_sink()) return thread_sink()(line);
   line += '\n';
+  if (const std::shared_ptr<LineWriter> writer = line_writer().lock()) return writer->write(line);
   std::fputs(line.c_str(), stderr);
 }
 

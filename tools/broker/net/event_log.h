@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -15,8 +16,16 @@ enum class Level : std::uint8_t { kInfo, kWarn, kError };
 void log_event(Level level, std::string_view event, std::string_view about,
                std::string_view message);
 
+/// The line that `log_event` prints, without the newline.
+std::string format_event(Level level, std::string_view event, std::string_view about,
+                         std::string_view message);
 /// A line that has this form already.
 void log_line(std::string line);
+
+class LineWriter;
+/// Passes the lines of all threads to `writer`, for as long as that exists. Call it before threads
+/// start.
+void set_line_writer(std::weak_ptr<LineWriter> writer);
 
 /// While it exists, the lines of the thread that created it are dropped.
 class MutedEventLog {

@@ -11,16 +11,17 @@
 namespace oncelog::tools::broker {
 namespace {
 
-constexpr std::uint32_t kBlockingThreads = 6;  // scrubs can occupy two
+constexpr std::uint32_t kNamedPoolThreads = 2;
 constexpr std::int64_t kNsPerMs = 1'000'000;
+
+Result<std::shared_ptr<Io>> make_pool(std::uint32_t threads) {
+  return make_system_io({.backend = IoBackend::kPosix, .executor_threads = threads});
+}
 
 }  // namespace
 
-Result<std::unique_ptr<EventLoop>> EventLoop::make() {
-  SystemIoOptions options;
-  options.backend = IoBackend::kPosix;
-  options.executor_threads = kBlockingThreads;
-  ONCELOG_TRY_ASSIGN(std::shared_ptr<Io> io, make_system_io(options));
+Result<std::unique_ptr<EventLoop>> EventLoop::make(std::uint32_t workers) {
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<Io> io, make_pool(workers));
   Descriptor epoll(::epoll_create1(EPOLL_CLOEXEC));
   Descriptor wake(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   if (!epoll.is_open() || !wake.is_open()) return system_error("cannot create the event loop");
@@ -35,12 +36,19 @@ EventLoop::EventLoop(std::shared_ptr<Io> io, Descriptor epoll, Descriptor wake)
     : epoll_(std::move(epoll)), wake_(std::move(wake)), io_(std::move(io)) {}
 
 EventLoop::~EventLoop() {
+  clear();
+}
+
+bool EventLoop::clear() {
+  pools_.clear();
   io_ = nullptr;  // its threads end, and what they run posts
   timers_ = {};
   watched_.clear();
+  const bool had_tasks = !tasks_.empty();
   // What a task holds may post once more when it is let go.
   while (!tasks_.empty())
     std::exchange(tasks_, {}).clear();
+  return had_tasks;
 }
 
 std::int64_t EventLoop::now_ms() {
@@ -67,7 +75,19 @@ void EventLoop::cancel(Timer timer) {
 }
 
 void EventLoop::block(Task work, Task done) {
-  io_->executor().run([this, work = std::move(work), done = std::move(done)]() mutable {
+  run_work(*io_, std::move(work), std::move(done));
+}
+
+void EventLoop::block_on(const std::string& pool, Task work, Task done) {
+  std::shared_ptr<Io>& threads = pools_[pool];
+  if (!threads) {
+    if (auto started = make_pool(kNamedPoolThreads); started.ok()) threads = *started;
+  }
+  run_work(threads ? *threads : *io_, std::move(work), std::move(done));
+}
+
+void EventLoop::run_work(Io& pool, Task work, Task done) {
+  pool.executor().run([this, work = std::move(work), done = std::move(done)]() mutable {
     work();
     // What the work owned is let go here: closing a file may take a while.
     work = nullptr;
@@ -132,6 +152,10 @@ void EventLoop::run_events(int timeout_ms) {
   std::array<epoll_event, 128> events;  // NOLINT(cppcoreguidelines-pro-type-member-init): output
   const int count =
       ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()), timeout_ms);
+  if (timeout_ms != 0) {
+    const std::lock_guard lock(mutex_);
+    sleeping_ = false;
+  }
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events.at(static_cast<std::size_t>(i));
     const auto found = watched_.find(static_cast<int>(event.data.u64 & UINT32_MAX));
@@ -152,7 +176,7 @@ void EventLoop::run_tasks() {
   std::vector<Task> tasks;
   {
     const std::lock_guard lock(mutex_);
-    sleeping_ = false;
+
     tasks.swap(tasks_);
   }
   for (Task& task : tasks)

@@ -3,8 +3,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
+#include <string>
 #include <unordered_map>
 #include <vector>
 
@@ -20,7 +22,7 @@ namespace oncelog::tools::broker {
 /// Destroy it after everything that posts to it.
 class EventLoop final : public Loop {
  public:
-  static Result<std::unique_ptr<EventLoop>> make();
+  static Result<std::unique_ptr<EventLoop>> make(std::uint32_t workers = 6);
   EventLoop(std::shared_ptr<Io> io, Descriptor epoll, Descriptor wake);
   EventLoop(const EventLoop&) = delete;
   EventLoop& operator=(const EventLoop&) = delete;
@@ -32,6 +34,7 @@ class EventLoop final : public Loop {
   Timer after(std::int64_t ms, Task task) override;
   void cancel(Timer timer) override;
   void block(Task work, Task done) override;
+  void block_on(const std::string& pool, Task work, Task done) override;
 
   using Ready = std::function<void(std::uint32_t events)>;
   /// Calls `ready` each time a descriptor comes to have one of the epoll events, not as long as it
@@ -46,6 +49,9 @@ class EventLoop final : public Loop {
   /// Runs on this thread until `stop`. May be called again.
   void run();
   void stop() { stopped_ = true; }
+  /// Waits for the workers, and destroys all tasks. Returns whether there were any. The loop cannot
+  /// run again.
+  bool clear();
 
  private:
   struct Watch {
@@ -53,6 +59,7 @@ class EventLoop final : public Loop {
     std::shared_ptr<Ready> ready;
   };
 
+  void run_work(Io& pool, Task work, Task done);
   int timeout_ms();
   void run_events(int timeout_ms);
   void run_timers();
@@ -69,6 +76,7 @@ class EventLoop final : public Loop {
   std::vector<Task> tasks_;  // guarded by mutex_
   bool sleeping_ = false;    // guarded by mutex_
   std::shared_ptr<Io> io_;
+  std::map<std::string, std::shared_ptr<Io>> pools_;
 };
 
 }  // namespace oncelog::tools::broker

@@ -14,6 +14,8 @@
 namespace oncelog::tools::broker {
 namespace {
 
+constexpr std::size_t kCallBytesMax = 256 << 10;  // bounds the time of one sendfile
+
 Error unexpected_end(const File& file) {
   return make_error(ErrorCode::kIo, "unexpected end of file").at(file.path());
 }
@@ -67,20 +69,23 @@ void Output::advance_range(std::size_t bytes) {
   copies_range_ = false;
 }
 
-Status Output::send_to(Stream& stream) {
-  if (stream.is_encrypted()) return send_pieces(stream);
-  while (has_message()) {
+Result<bool> Output::send_up_to(Stream& stream, std::size_t bytes_max) {
+  if (stream.is_encrypted()) return send_pieces(stream, bytes_max);
+  for (std::size_t total = 0; has_message();) {
+    if (total >= bytes_max) return true;
     ONCELOG_TRY_ASSIGN(const std::size_t sent, send_some(stream));
-    if (sent == 0) return {};
+    if (sent == 0) break;
+    total += sent;
   }
-  return {};
+  return false;
 }
 
-Status Output::send_pieces(Stream& stream) {
+Result<bool> Output::send_pieces(Stream& stream, std::size_t bytes_max) {
   thread_local std::vector<std::byte> piece(Stream::kPieceBytes);
-  while (true) {
+  for (std::size_t total = 0;; total += piece.size()) {
     ONCELOG_TRY_ASSIGN(is_flushed_, stream.flush());
-    if (!is_flushed_ || !has_message()) return {};
+    if (!is_flushed_ || !has_message()) return false;
+    if (total >= bytes_max) return true;
     ONCELOG_TRY_ASSIGN(const std::size_t size, gather(piece));
     // A flushed stream takes the whole piece.
     ONCELOG_TRY(stream.write(std::span(piece).first(size), has_message()));
@@ -125,7 +130,7 @@ Result<std::size_t> Output::send_some(Stream& stream) {
 }
 
 Result<std::size_t> Output::send_range(Stream& stream, const FileRange& range) {
-  const auto bytes = static_cast<std::size_t>(range.bytes - file_sent_);
+  const auto bytes = std::min(static_cast<std::size_t>(range.bytes - file_sent_), kCallBytesMax);
   while (!copies_range_) {
     off_t position = range.position + file_sent_;
     const ssize_t sent =

@@ -24,7 +24,9 @@ class Output {
   bool is_empty() const { return messages_.empty() && is_flushed_; }
   /// Sends what the socket takes now. Fails if the other end is gone, or with a path if a file
   /// cannot be read.
-  Status send_to(Stream& stream);
+  Status send_to(Stream& stream) { return send_up_to(stream, SIZE_MAX).status(); }
+  /// Also stops after about `bytes_max`, and then returns true: no event will ask for the rest.
+  Result<bool> send_up_to(Stream& stream, std::size_t bytes_max);
   /// Set if sendfile was unsupported for a file.
   const std::optional<Error>& sendfile_error() const { return sendfile_error_; }
 
@@ -32,7 +34,7 @@ class Output {
   /// What the socket took; 0: nothing now.
   Result<std::size_t> send_some(Stream& stream);
   Result<std::size_t> send_range(Stream& stream, const FileRange& range);
-  Status send_pieces(Stream& stream);
+  Result<bool> send_pieces(Stream& stream, std::size_t bytes_max);
   /// Moves the next bytes of the messages to `piece`, and returns their number.
   Result<std::size_t> gather(std::span<std::byte> piece);
   /// Drops the messages that are sent, and returns whether another one follows.

@@ -18,7 +18,6 @@
 #include "tools/broker/net/descriptor.h"
 
 namespace oncelog::tools::broker {
-namespace {
 
 Result<SocketAddresses> look_up(const Endpoint& endpoint, int flags) {
   addrinfo wanted{};
@@ -38,8 +37,6 @@ Result<SocketAddresses> look_up(const Endpoint& endpoint, int flags) {
   }
   return addresses;
 }
-
-}  // namespace
 
 struct Resolver::Lookup {
   Descriptor finished{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};

@@ -20,6 +20,9 @@ struct SocketAddress {
 };
 using SocketAddresses = std::vector<SocketAddress>;
 
+/// Blocks. `flags` are those of getaddrinfo.
+Result<SocketAddresses> look_up(const Endpoint& endpoint, int flags);
+
 /// Each lookup has a thread of its own. In the loop's pool it could wait for disk work and delay a
 /// heartbeat, and a name server that hangs would delay the shutdown.
 ///

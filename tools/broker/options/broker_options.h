@@ -13,6 +13,7 @@
 #include "oncelog/store.h"
 #include "oncelog/transaction_coordinator.h"
 
+#include "tools/broker/net/loop.h"
 #include "tools/broker/options/cluster_options.h"
 #include "tools/broker/options/group_options.h"
 #include "tools/broker/options/listener.h"
@@ -72,6 +73,14 @@ struct BrokerOptions {
   std::vector<Listener> listeners = {};
   /// The security settings that were given, for DescribeConfigs. Secrets have empty values.
   BrokerSettings security_settings = {};
+  std::int32_t network_threads = 0;  ///< num.network.threads; 0: not set
+  /// The loops that run Produce, Fetch and replication, and outlive the broker. Empty: the main
+  /// loop.
+  std::vector<Loop*> network_loops = {};
+  std::int32_t fetch_sessions_max = 1'000;  ///< of consumers; with 0, followers get none either
+  std::int32_t connections_max = INT32_MAX;
+  std::int32_t connections_per_ip_max = INT32_MAX;
+  std::map<std::string, std::int32_t> connections_by_host = {};  ///< exceptions to that limit
 };
 
 }  // namespace oncelog::tools::broker

@@ -50,6 +50,8 @@ struct ClusterOptions {
 
   std::shared_ptr<Network> network = nullptr;             ///< required
   std::shared_ptr<Network> controller_network = nullptr;  ///< null: `network`
+  /// Like `network`, for each of `BrokerOptions::network_loops`.
+  std::vector<std::shared_ptr<Network>> loop_networks = {};
   /// Determines the incarnation id. It must differ at each start.
   std::uint64_t seed = 0;
 };

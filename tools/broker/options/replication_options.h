@@ -14,7 +14,7 @@ struct ReplicationOptions {
   /// replica.fetch.backoff.ms: the longest pause before any retry. The first pause is 1/64 of it.
   std::int32_t fetch_backoff_ms = 1'000;
   std::int32_t socket_timeout_ms = 30'000;  ///< replica.socket.timeout.ms; also for AlterPartition
-  std::int32_t fetch_sessions_max = 1'000;  ///< max.incremental.fetch.session.cache.slots
+  std::int32_t fetchers = 1;                ///< num.replica.fetchers: connections to each leader
   /// A leader holds a new high watermark back this long, in case it can send records with it.
   std::int32_t watermark_delay_ms = 10;
   // oncelog's own; see docs/repair.md.

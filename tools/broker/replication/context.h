@@ -1,14 +1,21 @@
 // What the replicas of a broker share.
+//
+// THREADS  One lock guards the context and all replicas, roles and fetchers, because the main loop
+// applies metadata to them while the network loops report progress. It is held only for decisions
+// in memory, never for a wait. Every public function of Replica and ReplicaManager takes it, and so
+// does every callback, through `guard`.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <utility>
 
 #include "oncelog/io.h"
 
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/replication/replica_manager.h"
 #include "tools/broker/replication/rules/partition_state.h"
@@ -28,6 +35,24 @@ struct ReplicationContext {
     const int halvings = std::clamp(kFailuresToLongestBackoff - failures, 0, 6);
     return std::max(options.replication.fetch_backoff_ms >> halvings, 1);
   }
+  std::unique_lock<std::recursive_mutex> lock() const { return std::unique_lock(*mutex); }
+  /// As `broker::guard`, and holds the lock for the call.
+  template <class Owner, class Function>
+  auto guard(std::weak_ptr<Owner> owner, Function function) const {
+    return [shared = mutex,
+            call = broker::guard(std::move(owner), std::move(function))](auto&&... arguments) {
+      const std::lock_guard held(*shared);
+      call(std::forward<decltype(arguments)>(arguments)...);
+    };
+  }
+  /// Spreads partitions over loops and fetchers.
+  static std::size_t slot_of(const TopicId& id, std::int32_t partition) {
+    return id.back() + static_cast<std::size_t>(partition);
+  }
+  Loop& network_loop(std::size_t slot) const {
+    return options.loops.empty() ? loop : *options.loops[slot % options.loops.size()];
+  }
+
   static constexpr int kFailuresToLongestBackoff = 7;
 
   Loop& loop;
@@ -41,6 +66,7 @@ struct ReplicationContext {
   LeadershipListener leadership_changed = nullptr;
   Fetchers* fetchers = nullptr;
   IsrUpdater* isr_updater = nullptr;
+  std::shared_ptr<std::recursive_mutex> mutex = std::make_shared<std::recursive_mutex>();
 };
 
 }  // namespace oncelog::tools::broker

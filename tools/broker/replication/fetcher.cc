@@ -29,16 +29,31 @@ void add_by_id(std::vector<ByTopic<Partition>>& topics, const TopicId& id, Parti
 
 }  // namespace
 
-Fetcher::Fetcher(ReplicationContext& context, Network& network, std::int32_t leader)
-    : context_(context), network_(network), leader_(leader), timer_(context.loop) {}
+Fetcher::Fetcher(std::shared_ptr<ReplicationContext> context, Loop& loop, Network& network,
+                 std::int32_t leader)
+    : context_(std::move(context)), loop_(loop), network_(network), leader_(leader), timer_(loop) {}
 
 void Fetcher::set_endpoint(std::optional<Endpoint> endpoint) {
   if (endpoint == endpoint_) return;
   endpoint_ = std::move(endpoint);
-  peer_ = nullptr;
-  is_requesting_ = false;
-  reset_session();
-  schedule(0);
+  has_new_endpoint_ = true;
+  wake();
+}
+
+void Fetcher::wake() {
+  if (!std::exchange(is_waking_, true))
+    loop_.post(context_->guard(weak_from_this(), [this] { on_woken(); }));
+}
+
+void Fetcher::on_woken() {
+  is_waking_ = false;
+  if (std::exchange(has_new_endpoint_, false)) {
+    peer_ = nullptr;
+    is_requesting_ = false;
+    reset_session();
+  }
+  if (waits_for_appends_ && appending_ == 0) timer_.cancel();
+  if (!is_requesting_ && !timer_.is_pending()) start_round();
 }
 
 void Fetcher::add(std::shared_ptr<FollowerRole> role) {
@@ -60,7 +75,7 @@ void Fetcher::on_changed(const FollowerRole& role) {
 
 void Fetcher::report_stall(const TopicPartition& name, const std::string& reason) {
   constexpr std::int64_t kReportIntervalMs = 10'000;
-  const std::int64_t now_ms = context_.now_ms();
+  const std::int64_t now_ms = context_->now_ms();
   if (stall_reported_ms_ && now_ms - *stall_reported_ms_ < kReportIntervalMs) {
     ++unreported_stalls_;
     return;
@@ -74,12 +89,13 @@ void Fetcher::report_stall(const TopicPartition& name, const std::string& reason
 
 void Fetcher::mark_changed(const Key& key, Entry& entry) {
   if (!std::exchange(entry.is_changed, true)) changed_.push_back(key);
-  if (std::exchange(entry.is_appending, false) && --appending_ == 0) timer_.cancel();
-  schedule(0);
+  if (std::exchange(entry.is_appending, false)) --appending_;
+  wake();
 }
 
 void Fetcher::schedule(std::int64_t delay_ms) {
-  if (!is_requesting_ && !timer_.is_pending()) timer_.start(delay_ms, [this] { start_round(); });
+  if (!is_requesting_ && !timer_.is_pending())
+    timer_.start(delay_ms, context_->guard(weak_from_this(), [this] { start_round(); }));
 }
 
 void Fetcher::reset_session() {
@@ -93,13 +109,14 @@ void Fetcher::reset_session() {
 }
 
 void Fetcher::start_round() {
+  waits_for_appends_ = false;
   if (appending_ > 0) {  // these took too long
     appending_ = 0;
     for (auto& [key, entry] : entries_)
       entry.is_appending = false;
   }
   if (!range_queries_.empty()) return query_ranges(kEarliestTimestamp);
-  const ReplicationOptions& options = context_.options.replication;
+  const ReplicationOptions& options = context_->options.replication;
   FetchPartitionsRequest request;
   list_changes(request);
   if (entries_.empty()) peer_ = nullptr;
@@ -107,10 +124,10 @@ void Fetcher::start_round() {
     session_epoch_ = 0;
     return;
   }
-  if (!endpoint_) return fail(text("it has no listener {}", context_.options.listener));
-  if (!peer_) peer_ = std::make_unique<Peer>(context_.loop, network_, *endpoint_);
-  request.replica = context_.options.node_id;
-  request.replica_epoch = context_.options.broker_epoch;
+  if (!endpoint_) return fail(text("it has no listener {}", context_->options.listener));
+  if (!peer_) peer_ = std::make_unique<Peer>(loop_, network_, *endpoint_);
+  request.replica = context_->options.node_id;
+  request.replica_epoch = context_->options.broker_epoch;
   request.wait_ms_max = options.fetch_wait_max_ms;
   if (sent_count_ < entries_.size())
     request.wait_ms_max = std::max(options.fetch_wait_max_ms / kShortPollDivisor, 1);
@@ -122,12 +139,17 @@ void Fetcher::start_round() {
   peer_->call<FetchPartitionsResponse>(
       kReplicaFetchApi, std::move(request),
       std::int64_t{options.socket_timeout_ms} + options.fetch_wait_max_ms,
-      [this](const Result<Received<FetchPartitionsResponse>>& received) { on_fetched(received); });
+      [this](const Result<Received<FetchPartitionsResponse>>& received) {
+        const auto lock = context_->lock();
+        on_fetched(received);
+      });
 }
 
 /// Lists the differences between the roles and the leader's session.
 void Fetcher::list_changes(FetchPartitionsRequest& request) {
   std::ranges::sort(changed_);
+  if (session_epoch_ == 0)
+    std::ranges::rotate(changed_, std::ranges::upper_bound(changed_, last_served_));
   for (const Key& key : changed_) {
     const auto found = entries_.find(key);
     Entry& entry = found->second;
@@ -156,9 +178,13 @@ void Fetcher::on_fetched(const Result<Received<FetchPartitionsResponse>>& receiv
     return fail(text("Fetch returns {}", error_name(response.error)));
   failures_ = 0;
   ++rounds_;
+  bool is_first = true;  // only the first batch of a response may exceed the limits
   for (const ByTopic<FetchPartitionsResponse::Partition>& topic : response.topics) {
-    for (const FetchPartitionsResponse::Partition& partition : topic.partitions)
-      deliver({topic.id, partition.partition}, partition, received->frame);
+    for (const FetchPartitionsResponse::Partition& partition : topic.partitions) {
+      const Key key{topic.id, partition.partition};
+      if (partition.records.size() > 0 && std::exchange(is_first, false)) last_served_ = key;
+      deliver(key, partition, received->frame);
+    }
   }
   session_ = response.session;
   if (session_ == 0) {  // the leader keeps none
@@ -170,7 +196,8 @@ void Fetcher::on_fetched(const Result<Received<FetchPartitionsResponse>>& receiv
     session_epoch_ = wraps ? 1 : session_epoch_ + 1;
   }
   is_requesting_ = false;
-  schedule(appending_ > 0 ? context_.options.replication.fetch_wait_max_ms + 1 : 0);
+  waits_for_appends_ = appending_ > 0;
+  schedule(waits_for_appends_ ? context_->options.replication.fetch_wait_max_ms + 1 : 0);
 }
 
 void Fetcher::deliver(const Key& key, const FetchPartitionsResponse::Partition& response,
@@ -192,7 +219,7 @@ void Fetcher::deliver(const Key& key, const FetchPartitionsResponse::Partition& 
 /// A Java leader does not say in its response on which side the offset is out of range.
 void Fetcher::query_ranges(TimestampMs which) {
   ListOffsetsRequest request;
-  request.replica = context_.options.node_id;
+  request.replica = context_->options.node_id;
   std::ranges::sort(range_queries_, {},
                     [](const RangeQuery& it) { return std::tie(it.topic, it.key.second); });
   for (const RangeQuery& query : range_queries_) {
@@ -202,8 +229,9 @@ void Fetcher::query_ranges(TimestampMs which) {
   }
   is_requesting_ = true;
   peer_->call<ListOffsetsResponse>(
-      kReplicaListOffsetsApi, std::move(request), context_.options.replication.socket_timeout_ms,
+      kReplicaListOffsetsApi, std::move(request), context_->options.replication.socket_timeout_ms,
       [this, which](const Result<Received<ListOffsetsResponse>>& received) {
+        const auto lock = context_->lock();
         on_ranges(which, received);
       });
 }
@@ -252,19 +280,33 @@ void Fetcher::fail(const std::string& reason) {
   }
   reset_session();
   is_requesting_ = false;
-  schedule(context_.backoff_ms(failures_));
+  schedule(context_->backoff_ms(failures_));
 }
 
-Fetcher& Fetchers::of(std::int32_t leader) {
-  const auto [found, is_new] = fetchers_.try_emplace(leader, context_, network_, leader);
-  if (is_new) found->second.set_endpoint(endpoint_of(leader));
-  return found->second;
+Fetchers::~Fetchers() {
+  for (auto& [key, fetcher] : fetchers_) {
+    Loop& loop = fetcher->loop();
+    if (&loop != &context_->loop) loop.post([destroyed = std::move(fetcher)] {});
+  }
+}
+
+Fetcher& Fetchers::of(std::int32_t leader, std::size_t slot) {
+  const ReplicaManagerOptions& options = context_->options;
+  std::shared_ptr<Fetcher>& fetcher =
+      fetchers_[{leader, slot % static_cast<std::size_t>(options.replication.fetchers)}];
+  if (fetcher) return *fetcher;
+  const std::size_t number = fetchers_.size();
+  Network& network =
+      options.loops.empty() ? network_ : *options.networks.at(number % options.loops.size());
+  fetcher = std::make_shared<Fetcher>(context_, context_->network_loop(number), network, leader);
+  fetcher->set_endpoint(endpoint_of(leader));
+  return *fetcher;
 }
 
 void Fetchers::set_endpoints(std::map<std::int32_t, Endpoint> endpoints) {
   endpoints_ = std::move(endpoints);
-  for (auto& [leader, fetcher] : fetchers_)
-    fetcher.set_endpoint(endpoint_of(leader));
+  for (auto& [key, fetcher] : fetchers_)
+    fetcher->set_endpoint(endpoint_of(key.first));
 }
 
 std::optional<Endpoint> Fetchers::endpoint_of(std::int32_t leader) const {

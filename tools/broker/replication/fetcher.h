@@ -1,4 +1,4 @@
-// Fetches all partitions that this broker follows from one leader, over one connection.
+// Fetches partitions that this broker follows from one leader, over one connection.
 #pragma once
 
 #include <cstdint>
@@ -22,10 +22,14 @@ namespace oncelog::tools::broker {
 /// A round is one Fetch and the appends of its response, which share a journal flush. With a fetch
 /// session, a round visits only the partitions that have changed.
 ///
-/// THREADS  the loop's. LIFETIME  borrows its arguments.
-class Fetcher {
+/// THREADS  under the lock in context.h. Only its own loop uses the connection and the timer, and
+/// destroys it.
+class Fetcher : public std::enable_shared_from_this<Fetcher> {
  public:
-  Fetcher(ReplicationContext& context, Network& network, std::int32_t leader);
+  Fetcher(std::shared_ptr<ReplicationContext> context, Loop& loop, Network& network,
+          std::int32_t leader);
+
+  Loop& loop() const { return loop_; }
 
   /// Nothing: the leader has no inter-broker listener in the metadata.
   void set_endpoint(std::optional<Endpoint> endpoint);
@@ -56,6 +60,8 @@ class Fetcher {
   };
 
   void mark_changed(const Key& key, Entry& entry);
+  void wake();
+  void on_woken();
   void schedule(std::int64_t delay_ms);
   void start_round();
   void list_changes(FetchPartitionsRequest& request);
@@ -67,7 +73,8 @@ class Fetcher {
   void reset_session();
   void fail(const std::string& reason);
 
-  ReplicationContext& context_;
+  const std::shared_ptr<ReplicationContext> context_;
+  Loop& loop_;
   Network& network_;
   const std::int32_t leader_;
   std::optional<Endpoint> endpoint_;
@@ -81,28 +88,37 @@ class Fetcher {
   std::int32_t session_ = 0;
   std::int32_t session_epoch_ = 0;  // 0: the next request is a full one
   bool is_requesting_ = false;
+  bool is_waking_ = false;
+  bool has_new_endpoint_ = false;
+  bool waits_for_appends_ = false;  // the timer only limits that wait
+  Key last_served_;                 // a full request starts after it (KIP-74)
   int failures_ = 0;
   std::uint64_t rounds_ = 0;
   std::optional<std::int64_t> stall_reported_ms_;
   std::int64_t unreported_stalls_ = 0;
 };
 
-/// The fetchers by leader. One that has no partitions holds no connection.
+/// The num.replica.fetchers fetchers of each leader. One that has no partitions holds no
+/// connection.
 class Fetchers {
  public:
-  Fetchers(ReplicationContext& context, Network& network) : context_(context), network_(network) {}
+  Fetchers(std::shared_ptr<ReplicationContext> context, Network& network)
+      : context_(std::move(context)), network_(network) {}
+  Fetchers(const Fetchers&) = delete;
+  Fetchers& operator=(const Fetchers&) = delete;
+  ~Fetchers();
 
   /// The result is valid as long as this.
-  Fetcher& of(std::int32_t leader);
+  Fetcher& of(std::int32_t leader, std::size_t slot);
   void set_endpoints(std::map<std::int32_t, Endpoint> endpoints);
 
  private:
   std::optional<Endpoint> endpoint_of(std::int32_t leader) const;
 
-  ReplicationContext& context_;
+  const std::shared_ptr<ReplicationContext> context_;
   Network& network_;
   std::map<std::int32_t, Endpoint> endpoints_;
-  std::map<std::int32_t, Fetcher> fetchers_;
+  std::map<std::pair<std::int32_t, std::size_t>, std::shared_ptr<Fetcher>> fetchers_;
 };
 
 }  // namespace oncelog::tools::broker

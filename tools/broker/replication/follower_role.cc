@@ -13,6 +13,7 @@
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/fetcher.h"
 #include "tools/broker/replication/kept_records.h"
+#include "tools/broker/topics/data_directories.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -24,13 +25,16 @@ FollowerRole::FollowerRole(std::shared_ptr<ReplicationContext> context, std::sha
       log_(std::move(log)),
       condition_(std::move(condition)),
       topic_id_(topic_id),
-      epoch_(partition.leader_epoch) {
+      epoch_(partition.leader_epoch),
+      loop_(&context_->loop) {
   reconfigure(partition);
 }
 
 void FollowerRole::start(std::int32_t leader) {
   if (leader >= 0) {
-    fetcher_ = &context_->fetchers->of(leader);
+    fetcher_ =
+        &context_->fetchers->of(leader, ReplicationContext::slot_of(topic_id_, name().partition));
+    loop_ = &fetcher_->loop();
     fetcher_->add(shared_from_this());
   }
   settle();
@@ -91,9 +95,9 @@ void FollowerRole::become(Phase phase) {
 void FollowerRole::settle() {
   become(Phase::kBusy);
   log_->resign_leadership(
-      on_loop<Status>(context_->loop, guard(weak_from_this(), [this](const Status& status) {
-                        if (end_operation(status)) become(Phase::kReady);
-                      })));
+      on_loop<Status>(*loop_, context_->guard(weak_from_this(), [this](const Status& status) {
+        if (end_operation(status)) become(Phase::kReady);
+      })));
 }
 
 /// Returns whether the role continues with its next step.
@@ -115,9 +119,9 @@ void FollowerRole::back_off(const std::string& reason) {
   failures_ = std::min(failures_ + 1, kLongest);
   if (failures_ == kLongest && fetcher_ != nullptr) fetcher_->report_stall(name(), reason);
   become(Phase::kPausing);
-  context_->loop.after(context_->backoff_ms(failures_), guard(weak_from_this(), [this] {
-                         if (!is_retired_) settle();
-                       }));
+  loop_->after(context_->backoff_ms(failures_), context_->guard(weak_from_this(), [this] {
+    if (!is_retired_) settle();
+  }));
 }
 
 bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& response,
@@ -174,7 +178,20 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
   return true;
 }
 
-/// Backs off if it returns false.
+/// Finds the age of the log, and then fetches again.
+void FollowerRole::read_last_batch() {
+  become(Phase::kBusy);
+  ask_on(
+      *loop_, data_dir_of(log_->directory()),
+      [log = log_] { return earliest_last_append_ms(*log); },
+      context_->guard(weak_from_this(), [this](std::int64_t appended_ms) {
+        if (!end_operation({})) return;
+        condition_->set_last_append(appended_ms);
+        become(Phase::kReady);
+      }));
+}
+
+/// If it returns false, the role fetches again later.
 bool FollowerRole::accepts(const AppendPlan& plan) {
   if (plan.gap != kNoOffset && !may_have_gaps_) {
     back_off(
@@ -184,7 +201,11 @@ bool FollowerRole::accepts(const AppendPlan& plan) {
              plan.gap));
     return false;
   }
-  const std::int64_t now_ms = context_->loop.now_ms();
+  if (plan.is_compacted && !condition_->knows_age()) {
+    read_last_batch();
+    return false;
+  }
+  const std::int64_t now_ms = loop_->now_ms();
   if (plan.is_compacted && condition_->may_have_missed_deletions(
                                now_ms, context_->options.replication.lag_time_max_ms)) {
     condition_->set_damaged(
@@ -211,12 +232,12 @@ void FollowerRole::keep_and_repair(LogRepair repair, const std::string& cause, S
     this->repair(repair, cause, next);
   };
   become(Phase::kBusy);
-  ask(
-      context_->loop,
+  ask_on(
+      *loop_, data_dir_of(log_->directory()),
       [io = context_->options.io, log = log_, first] {
         return keep_records_from(*io, *log, first);
       },
-      guard(weak_from_this(), kept));
+      context_->guard(weak_from_this(), kept));
 }
 
 void FollowerRole::on_leader_range(LogRange leader) {
@@ -248,7 +269,7 @@ void FollowerRole::repair(LogRepair repair, const std::string& cause, Step next)
     if (position() == before) back_off("a truncation for the leader changed nothing");
   };
   become(Phase::kBusy);
-  auto done = on_loop<Status>(context_->loop, guard(weak_from_this(), repaired));
+  auto done = on_loop<Status>(*loop_, context_->guard(weak_from_this(), repaired));
   if (restarts) return log_->truncate_fully(repair.offset, std::move(done));
   log_->truncate(repair.offset, std::move(done));
 }
@@ -260,6 +281,7 @@ void FollowerRole::append(std::span<std::byte> batches, const ResponseFrame& fra
   options.origin = AppendOrigin::kReplica;
   options.durability = Durability::kDurable;
   options.leader_epoch = epoch_;
+  options.validate_in_background = true;
   const auto appended = [this, bytes = std::ssize(batches)](const Result<AppendResult>& result) {
     if (!end_operation(result.status())) return;
     if (result->last_offset == kNoOffset)
@@ -276,7 +298,7 @@ void FollowerRole::append(std::span<std::byte> batches, const ResponseFrame& fra
     resume_unless_throttled();
   };
   log_->append(Buffer(batches, [frame] {}), options,
-               on_loop<Result<AppendResult>>(context_->loop, guard(weak_from_this(), appended)));
+               on_loop<Result<AppendResult>>(*loop_, context_->guard(weak_from_this(), appended)));
 }
 
 void FollowerRole::resume_unless_throttled() {
@@ -287,12 +309,12 @@ void FollowerRole::resume_unless_throttled() {
       throttle.applies_to(name()) ? throttle.delay_ms(now_ms) : 0,
       condition_->health().is_incomplete() ? context_->repair_throttle.delay_ms(now_ms) : 0);
   if (delay_ms == 0 || lag() == 0) return become(Phase::kReady);
-  condition_->on_contact(false, context_->loop.now_ms());
+  condition_->on_contact(false, loop_->now_ms());
   become(Phase::kPausing);
   // In steps, because the operator may raise the rate.
-  context_->loop.after(
+  loop_->after(
       std::min(delay_ms, context_->backoff_ms(ReplicationContext::kFailuresToLongestBackoff)),
-      guard(weak_from_this(), [this] { resume_unless_throttled(); }));
+      context_->guard(weak_from_this(), [this] { resume_unless_throttled(); }));
 }
 
 void FollowerRole::adopt_leader_offsets() {
@@ -308,10 +330,10 @@ void FollowerRole::adopt_leader_offsets() {
   if (adopted.log_start > own.log_start && !std::exchange(is_deleting_, true)) {
     log_->delete_records(
         adopted.log_start,
-        on_loop<Result<Offset>>(context_->loop,
-                                guard(weak_from_this(), [this](const Result<Offset>& result) {
-                                  on_records_deleted(result);
-                                })));
+        on_loop<Result<Offset>>(
+            *loop_, context_->guard(weak_from_this(), [this](const Result<Offset>& result) {
+              on_records_deleted(result);
+            })));
   }
 }
 

@@ -9,6 +9,7 @@
 
 #include "oncelog/log.h"
 
+#include "tools/broker/net/loop.h"
 #include "tools/broker/net/network.h"
 #include "tools/broker/protocol/messages/fetch.h"
 #include "tools/broker/replication/replica_condition.h"
@@ -32,7 +33,7 @@ struct FetchPosition {
 
 /// It has at most one append, truncation or resignation in flight, and no position meanwhile.
 ///
-/// THREADS  the loop's.
+/// THREADS  under the lock in context.h.
 class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
  public:
   FollowerRole(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log,
@@ -76,6 +77,7 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   void settle();
   void repair(LogRepair repair, const std::string& cause, Step next);
   void keep_and_repair(LogRepair repair, const std::string& cause, Step next);
+  void read_last_batch();
   bool accepts(const AppendPlan& plan);
   void append(std::span<std::byte> batches, const ResponseFrame& frame);
   void resume_unless_throttled();
@@ -89,6 +91,7 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   const std::shared_ptr<ReplicaCondition> condition_;
   const TopicId topic_id_;
   const LeaderEpoch epoch_;
+  Loop* loop_;                  // runs its callbacks and timers: the fetcher's, if it ever had one
   Fetcher* fetcher_ = nullptr;  // null without a leader, and once retired
   Phase phase_ = Phase::kBusy;
   bool is_retired_ = false;

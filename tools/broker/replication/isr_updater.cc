@@ -26,12 +26,12 @@ AlterPartitionRequest::Partition encode_proposal(std::int32_t partition,
 
 void IsrUpdater::submit(std::weak_ptr<IsrProposer> role) {
   queued_.push_back(std::move(role));
-  schedule(0);
+  context_.loop.post(context_.guard(weak_from_this(), [this] { schedule(0); }));
 }
 
 void IsrUpdater::schedule(std::int64_t delay_ms) {
   if (sent_.empty() && !queued_.empty() && !timer_.is_pending())
-    timer_.start(delay_ms, [this] { send(); });
+    timer_.start(delay_ms, context_.guard(weak_from_this(), [this] { send(); }));
 }
 
 void IsrUpdater::send() {
@@ -56,9 +56,10 @@ void IsrUpdater::send() {
     request.topics.push_back({id, std::move(partitions)});
   controller_.call<AlterPartitionResponse>(
       kAlterPartitionApi, std::move(request), context_.options.replication.socket_timeout_ms,
-      guard(weak_from_this(), [this](const Result<Received<AlterPartitionResponse>>& received) {
-        on_response(received);
-      }));
+      context_.guard(weak_from_this(),
+                     [this](const Result<Received<AlterPartitionResponse>>& received) {
+                       on_response(received);
+                     }));
 }
 
 void IsrUpdater::on_response(const Result<Received<AlterPartitionResponse>>& received) {

@@ -37,6 +37,7 @@ LeaderRole::LeaderRole(std::shared_ptr<ReplicationContext> context, std::shared_
     : context_(std::move(context)),
       log_(std::move(log)),
       topic_id_(topic_id),
+      loop_(context_->network_loop(ReplicationContext::slot_of(topic_id, log_->name().partition))),
       changed_(std::move(changed)),
       rules_(initial_rules(*context_, *log_, std::move(state))),
       segment_bytes_(log_->options().segment_bytes),
@@ -69,7 +70,7 @@ void LeaderRole::watch_log() {
   poll_ = log_->when(
       rules_.log_end(), Isolation::kAcknowledged, -1,
       on_loop<Result<WaitOutcome>>(
-          context_->loop, guard(weak_from_this(), [this](const Result<WaitOutcome>& result) {
+          loop_, context_->guard(weak_from_this(), [this](const Result<WaitOutcome>& result) {
             on_log_grew(result);
           })));
 }
@@ -121,10 +122,10 @@ void LeaderRole::decide(std::int64_t now_ms) {
     requested_end_ = rules_.high_watermark();
     log_->set_high_watermark(
         requested_end_,
-        on_loop<Result<Offset>>(context_->loop,
-                                guard(weak_from_this(), [this](const Result<Offset>& result) {
-                                  on_watermark_set(result);
-                                })));
+        on_loop<Result<Offset>>(
+            loop_, context_->guard(weak_from_this(), [this](const Result<Offset>& result) {
+              on_watermark_set(result);
+            })));
   }
   if (rules_.propose(now_ms)) context_->isr_updater->submit(weak_from_this());
 }
@@ -140,7 +141,7 @@ void LeaderRole::on_watermark_set(const Result<Offset>& watermark) {
 
 void LeaderRole::notify_later() {
   if (std::exchange(is_notifying_, true)) return;
-  context_->loop.post(guard(weak_from_this(), [this] {
+  loop_.post(context_->guard(weak_from_this(), [this] {
     is_notifying_ = false;
     changed_();
   }));

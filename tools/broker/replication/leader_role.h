@@ -8,6 +8,7 @@
 
 #include "oncelog/log.h"
 
+#include "tools/broker/net/loop.h"
 #include "tools/broker/protocol/wire.h"
 #include "tools/broker/replication/isr_proposer.h"
 #include "tools/broker/replication/replica_status.h"
@@ -17,7 +18,7 @@ namespace oncelog::tools::broker {
 
 struct ReplicationContext;
 
-/// THREADS  the loop's. LIFETIME  destroying it ends the role.
+/// THREADS  under the lock in context.h. LIFETIME  destroying it ends the role.
 class LeaderRole final : public IsrProposer, public std::enable_shared_from_this<LeaderRole> {
  public:
   /// `changed` runs when an offset or the ISR may have changed, never inside a call of this class.
@@ -62,6 +63,7 @@ class LeaderRole final : public IsrProposer, public std::enable_shared_from_this
   const std::shared_ptr<ReplicationContext> context_;
   const std::shared_ptr<Log> log_;
   const TopicId topic_id_;
+  Loop& loop_;  // receives the log's callbacks
   const std::function<void()> changed_;
   LeaderState rules_;
   std::int64_t segment_bytes_;

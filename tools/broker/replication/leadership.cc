@@ -13,9 +13,11 @@ KafkaError check_replica(const Partition* partition, LeaderEpoch client_epoch) {
   if (partition == nullptr) return KafkaError::kUnknownTopicOrPartition;
   if (!partition->log)
     return partition->trouble ? KafkaError::kKafkaStorageError : KafkaError::kNotLeaderOrFollower;
-  if (const Replica* const replica = partition->replica.get())
+  if (const Replica* const replica = partition->replica.get()) {
+    const auto lock = replica->lock();
     return replica->is_readable() ? replica->check_epoch(client_epoch)
                                   : replica->check_leader(client_epoch);
+  }
   return client_epoch == kNoLeaderEpoch ? KafkaError::kNone
                                         : check_epoch(*partition->log, client_epoch);
 }
@@ -40,8 +42,7 @@ KafkaError log_error(const Partition& partition, const Error& error) {
 
 LeaderHint hint_leader(Node& broker, const std::string& listener, const Partition& partition,
                        KafkaError error, std::vector<BrokerNode>& endpoints) {
-  if (error != KafkaError::kNotLeaderOrFollower && error != KafkaError::kFencedLeaderEpoch)
-    return {};
+  if (!needs_leader_hint(error)) return {};
   const ClusterPartition* const recorded =
       broker.image().find_partition(partition.name.topic, partition.name.partition);
   // While this broker starts its epoch, a hint would make the client retry without a pause.

@@ -31,8 +31,13 @@ struct LeaderHint {
   std::int32_t leader = -1;
   LeaderEpoch epoch = kNoLeaderEpoch;
 };
-/// The current leader, for a response with `error` (KIP-951). Adds its endpoint on `listener` to
-/// `endpoints`. The leader is -1 if there is none, or if `error` does not call for a hint.
+inline bool needs_leader_hint(KafkaError error) {
+  return error == KafkaError::kNotLeaderOrFollower || error == KafkaError::kFencedLeaderEpoch;
+}
+
+/// Main loop only. The current leader, for a response with `error` (KIP-951). Adds its endpoint on
+/// `listener` to `endpoints`. The leader is -1 if there is none, or if `error` does not call for a
+/// hint.
 LeaderHint hint_leader(Node& broker, const std::string& listener, const Partition& partition,
                        KafkaError error, std::vector<BrokerNode>& endpoints);
 

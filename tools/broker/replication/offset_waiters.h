@@ -12,7 +12,7 @@
 
 namespace oncelog::tools::broker {
 
-/// THREADS  the loop's. A callback may add and cancel waiters.
+/// THREADS  under the lock in context.h. A callback may add and cancel waiters.
 class OffsetWaiters {
  public:
   using Done = std::function<void(KafkaError)>;

@@ -28,6 +28,7 @@ bool Replica::is_elected() const {
 }
 
 void Replica::apply(PartitionState state) {
+  const auto lock = context_->lock();
   if (is_stopped_ || state.leader_epoch < state_.leader_epoch) return;
   const bool is_new_epoch = state.leader_epoch != state_.leader_epoch;
   state_ = std::move(state);
@@ -49,6 +50,7 @@ void Replica::apply(PartitionState state) {
 }
 
 void Replica::stop() {
+  const auto lock = context_->lock();
   if (std::exchange(is_stopped_, true)) return;
   const bool may_lead = elected_since_ != kNoLeaderEpoch;
   abandon_waiters();
@@ -58,6 +60,7 @@ void Replica::stop() {
 }
 
 bool Replica::tick() {
+  const auto lock = context_->lock();
   if (is_stopped_) return false;
   update_health();
   continue_survey();
@@ -65,7 +68,7 @@ bool Replica::tick() {
   if (leader_) leader_->tick();
   // A follower that has been fenced no longer holds the low watermark back.
   if (leader_ && !deletion_waiters_.empty())
-    context_->loop.post(guard(weak_from_this(), [this] { on_leader_changed(); }));
+    context_->loop.post(context_->guard(weak_from_this(), [this] { on_leader_changed(); }));
   return !health().is_sound() || health() != reported_health_ || is_full_ ||
          must_repeat_directory();
 }
@@ -82,6 +85,7 @@ void Replica::update_health() {
 }
 
 bool Replica::update_withdrawal(bool is_full) {
+  const auto lock = context_->lock();
   is_full_ = is_full;
   reported_health_ = health();
   const bool is_just_elected =
@@ -98,6 +102,7 @@ bool Replica::update_withdrawal(bool is_full) {
 }
 
 bool Replica::must_repeat_directory() const {
+  const auto lock = context_->lock();
   const std::int32_t node = context_->options.node_id;
   if (is_withdrawn_)
     return has_node(state_.isr, node) && follower_ && follower_->is_failing() && is_full_;
@@ -116,6 +121,7 @@ void Replica::abandon_waiters() {
   commit_waiters_.abandon();
   deletion_waiters_.abandon();
   context_->loop.post([self = shared_from_this()] {
+    const auto lock = self->lock();
     self->commit_waiters_.fail_abandoned();
     self->deletion_waiters_.fail_abandoned();
   });
@@ -130,10 +136,10 @@ void Replica::end_role() {
       context_->leadership_changed(name(), log_, state_.leader_epoch, false);
   }
   if (follower_) {
-    is_log_busy_ = follower_->retire(guard(weak_from_this(), [this] { on_log_idle(); }));
+    is_log_busy_ = follower_->retire(context_->guard(weak_from_this(), [this] { on_log_idle(); }));
     if (!is_log_busy_) follower_ = nullptr;
   }
-  notify_watchers();
+  arrivals_->notify();
 }
 
 void Replica::on_log_idle() {
@@ -186,6 +192,7 @@ void Replica::continue_survey() {
 
 /// A read-only log may start or end at a wrong offset, which followers would adopt.
 bool Replica::admit_follower(std::int32_t node, const Survey::Report& report) {
+  const auto lock = context_->lock();
   if (survey_ && has_node(state_.replicas, node)) {
     survey_->record_fetch(node, report);
     continue_survey();
@@ -198,12 +205,12 @@ void Replica::start_leading() {
   is_log_busy_ = true;
   if (condition_->is_read_only())
     return context_->loop.post(
-        guard(weak_from_this(), [this, epoch] { on_epoch_assigned(epoch, {}); }));
+        context_->guard(weak_from_this(), [this, epoch] { on_epoch_assigned(epoch, {}); }));
   log_->assign_leader_epoch(
-      epoch,
-      on_loop<Status>(context_->loop, guard(weak_from_this(), [this, epoch](const Status& status) {
-                        on_epoch_assigned(epoch, status);
-                      })));
+      epoch, on_loop<Status>(context_->loop,
+                             context_->guard(weak_from_this(), [this, epoch](const Status& status) {
+                               on_epoch_assigned(epoch, status);
+                             })));
 }
 
 void Replica::on_epoch_assigned(LeaderEpoch epoch, const Status& status) {
@@ -217,11 +224,12 @@ void Replica::on_epoch_assigned(LeaderEpoch epoch, const Status& status) {
     }
     failures_ = std::min(failures_ + 1, ReplicationContext::kFailuresToLongestBackoff);
     context_->loop.after(context_->backoff_ms(failures_),
-                         guard(weak_from_this(), [this] { start_role(); }));
+                         context_->guard(weak_from_this(), [this] { start_role(); }));
     return;
   }
-  leader_ = std::make_shared<LeaderRole>(context_, log_, topic_id_, state_,
-                                         guard(weak_from_this(), [this] { on_leader_changed(); }));
+  leader_ = std::make_shared<LeaderRole>(
+      context_, log_, topic_id_, state_,
+      context_->guard(weak_from_this(), [this] { on_leader_changed(); }));
   leader_->tick();
   if (context_->leadership_changed) context_->leadership_changed(name(), log_, epoch, true);
   on_leader_changed();
@@ -230,7 +238,7 @@ void Replica::on_epoch_assigned(LeaderEpoch epoch, const Status& status) {
 void Replica::on_leader_changed() {
   const std::shared_ptr<LeaderRole> leader = leader_;
   if (!leader) return;
-  notify_watchers();
+  arrivals_->notify();
   commit_waiters_.complete(
       leader->committed_end(),
       has_min_isr() ? KafkaError::kNone : KafkaError::kNotEnoughReplicasAfterAppend);
@@ -238,18 +246,32 @@ void Replica::on_leader_changed() {
     deletion_waiters_.complete(leader->low_watermark(), KafkaError::kNone);
 }
 
-void Replica::watch(std::weak_ptr<ReplicaWatcher> watcher) {
-  std::erase_if(watchers_, [](const std::weak_ptr<ReplicaWatcher>& it) { return it.expired(); });
-  watchers_.push_back(std::move(watcher));
+std::unique_lock<std::recursive_mutex> Replica::lock() const {
+  return context_->lock();
 }
 
-void Replica::notify_watchers() {
-  for (const std::weak_ptr<ReplicaWatcher>& watcher : watchers_) {
-    if (const std::shared_ptr<ReplicaWatcher> alive = watcher.lock()) alive->on_replica_changed();
-  }
+bool Replica::is_leader() const {
+  const auto lock = context_->lock();
+  return leader_ != nullptr;
+}
+
+LeaderEpoch Replica::leader_epoch() const {
+  const auto lock = context_->lock();
+  return state_.leader_epoch;
+}
+
+bool Replica::is_replicated() const {
+  const auto lock = context_->lock();
+  return state_.replicas.size() > 1;
+}
+
+ReplicaHealth Replica::health() const {
+  const auto lock = context_->lock();
+  return condition_->health();
 }
 
 KafkaError Replica::check_epoch(LeaderEpoch client_epoch) const {
+  const auto lock = context_->lock();
   if (is_stopped_) return KafkaError::kNotLeaderOrFollower;
   if (client_epoch == kNoLeaderEpoch || client_epoch == leader_epoch()) return KafkaError::kNone;
   return client_epoch < leader_epoch() ? KafkaError::kFencedLeaderEpoch
@@ -257,15 +279,18 @@ KafkaError Replica::check_epoch(LeaderEpoch client_epoch) const {
 }
 
 KafkaError Replica::check_leader(LeaderEpoch client_epoch) const {
+  const auto lock = context_->lock();
   const KafkaError error = check_epoch(client_epoch);
   return error == KafkaError::kNone && !is_leader() ? KafkaError::kNotLeaderOrFollower : error;
 }
 
 bool Replica::has_min_isr() const {
+  const auto lock = context_->lock();
   return !leader_ || leader_->rules().has_min_isr();
 }
 
 ReplicaStatus Replica::status() const {
+  const auto lock = context_->lock();
   const PartitionState& state = leader_ ? leader_->rules().partition() : state_;
   ReplicaStatus status{is_leader(),    state.leader, state.leader_epoch,
                        state.replicas, state.isr,    effective_min_isr(state)};
@@ -276,6 +301,7 @@ ReplicaStatus Replica::status() const {
 }
 
 std::optional<KafkaError> Replica::commit_outcome(Offset end, LeaderEpoch epoch) const {
+  const auto lock = context_->lock();
   // Only a follower truncates. So the append is still in the log, also in a later epoch.
   if (elected_since_ == kNoLeaderEpoch || epoch < elected_since_)
     return KafkaError::kNotLeaderOrFollower;
@@ -284,33 +310,40 @@ std::optional<KafkaError> Replica::commit_outcome(Offset end, LeaderEpoch epoch)
 }
 
 void Replica::await_committed(Offset end, LeaderEpoch epoch, std::int64_t timeout_ms, Done done) {
+  const auto lock = context_->lock();
   Loop& loop = context_->loop;
   if (const std::optional<KafkaError> outcome = commit_outcome(end, epoch))
     return loop.post([done = std::move(done), error = *outcome] { done(error); });
   const auto timer = std::make_shared<Loop::Timer>(0);
-  const Ticket ticket = await_committed(end, [&loop, timer, done](KafkaError outcome) {
+  const Ticket ticket = await_committed(end, loop, [&loop, timer, done](KafkaError outcome) {
+    if (*timer == 0) return;
     loop.cancel(*timer);
     done(outcome);
   });
-  *timer = loop.after(timeout_ms, [self = shared_from_this(), ticket, done = std::move(done)] {
-    self->cancel(ticket);
-    done(KafkaError::kRequestTimedOut);
-  });
+  *timer =
+      loop.after(timeout_ms, [self = shared_from_this(), ticket, timer, done = std::move(done)] {
+        *timer = 0;
+        self->cancel(ticket);
+        done(KafkaError::kRequestTimedOut);
+      });
 }
 
-Replica::Ticket Replica::await_committed(Offset end, Done done) {
+Replica::Ticket Replica::await_committed(Offset end, Loop& loop, Done done) {
+  const auto lock = context_->lock();
   ONCELOG_ASSERT(is_elected() && (!leader_ || leader_->committed_end() < end));
-  commit_waiters_.add(++last_ticket_, end, std::move(done));
+  commit_waiters_.add(++last_ticket_, end, on_loop(loop, std::move(done)));
   return last_ticket_;
 }
 
-Replica::Ticket Replica::await_low_watermark(Offset start, Done done) {
+Replica::Ticket Replica::await_low_watermark(Offset start, Loop& loop, Done done) {
+  const auto lock = context_->lock();
   ONCELOG_ASSERT(leader_ && leader_->low_watermark() < start);
-  deletion_waiters_.add(++last_ticket_, start, std::move(done));
+  deletion_waiters_.add(++last_ticket_, start, on_loop(loop, std::move(done)));
   return last_ticket_;
 }
 
 void Replica::cancel(Ticket ticket) {
+  const auto lock = context_->lock();
   deletion_waiters_.cancel(ticket);
   commit_waiters_.cancel(ticket);
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "tools/broker/replication/replica_status.h"
 #include "tools/broker/replication/rules/health_rules.h"
 #include "tools/broker/replication/rules/partition_state.h"
+#include "tools/broker/topics/arrivals.h"
 
 namespace oncelog::tools::broker {
 
@@ -25,23 +27,13 @@ class LeaderRole;
 class SurveyRole;
 struct ReplicationContext;
 
-/// Is notified when a follower's fetch could have a new result. It must not call the replica.
-class ReplicaWatcher {
- public:
-  ReplicaWatcher() = default;
-  ReplicaWatcher(const ReplicaWatcher&) = delete;
-  ReplicaWatcher& operator=(const ReplicaWatcher&) = delete;
-  virtual ~ReplicaWatcher() = default;
-
-  virtual void on_replica_changed() = 0;
-};
-
 /// Each leader epoch gets a new `LeaderRole` or `FollowerRole`. The old role stops at once, and the
 /// new one starts when the old one's last operation on the log has ended. So a truncation never
 /// overlaps the appends of a later epoch. A `SurveyRole` precedes the first leadership of a replica
 /// that may lack records.
 ///
-/// THREADS  the loop's. It may be destroyed on any thread after `stop`.
+/// THREADS  any loop; the functions for ReplicaManager from the main one. It may be destroyed on
+/// any thread after `stop`.
 class Replica : public std::enable_shared_from_this<Replica> {
  public:
   using Done = std::function<void(KafkaError)>;
@@ -50,24 +42,26 @@ class Replica : public std::enable_shared_from_this<Replica> {
   Replica(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log, TopicId topic_id,
           ReplicaHealth health);
 
+  /// Hold it to combine several calls; see context.h.
+  std::unique_lock<std::recursive_mutex> lock() const;
   const TopicPartition& name() const { return log_->name(); }
   const TopicId& topic_id() const { return topic_id_; }
   const std::shared_ptr<Log>& log() const { return log_; }
 
   /// True once the metadata names this broker and the log has started the epoch.
-  bool is_leader() const { return leader_ != nullptr; }
+  bool is_leader() const;
   /// The epoch in the metadata. Pass it to the log with every append.
-  LeaderEpoch leader_epoch() const { return state_.leader_epoch; }
+  LeaderEpoch leader_epoch() const;
   /// Compares a request's epoch, unless that is -1: FENCED_LEADER_EPOCH or UNKNOWN_LEADER_EPOCH.
   KafkaError check_epoch(LeaderEpoch client_epoch) const;
   /// As `check_epoch`, and then NOT_LEADER_OR_FOLLOWER unless `is_leader`.
   KafkaError check_leader(LeaderEpoch client_epoch) const;
   /// False if this is the leader and its ISR is too small for `acks=all`.
   bool has_min_isr() const;
-  bool is_replicated() const { return state_.replicas.size() > 1; }
+  bool is_replicated() const;
   ReplicaStatus status() const;
 
-  const ReplicaHealth& health() const { return condition_->health(); }
+  ReplicaHealth health() const;
   /// Whether consumers may read. Its offsets could otherwise make them reset their position.
   bool is_readable() const { return is_leader() || health().is_sound(); }
   /// Call with each fetch of a follower in the current epoch. Returns whether to serve it.
@@ -83,22 +77,22 @@ class Replica : public std::enable_shared_from_this<Replica> {
   /// - NOT_LEADER_OR_FOLLOWER: this broker has not led without interruption since `epoch`.
   /// - NOT_ENOUGH_REPLICAS_AFTER_APPEND: the append is committed, but the ISR is now too small.
   std::optional<KafkaError> commit_outcome(Offset end, LeaderEpoch epoch) const;
-  /// Calls `done` once, and not inside this call: with that outcome or with REQUEST_TIMED_OUT.
+  /// Main loop only. Calls `done` once, in a later task: with that outcome or with
+  /// REQUEST_TIMED_OUT.
   void await_committed(Offset end, LeaderEpoch epoch, std::int64_t timeout_ms, Done done);
   /// The form without a timer, for a request with many partitions.
-  /// REQUIRES: `commit_outcome` has just returned nothing.
-  Ticket await_committed(Offset end, Done done);
+  /// REQUIRES: `commit_outcome` has returned nothing under the same `lock`.
+  Ticket await_committed(Offset end, Loop& loop, Done done);
   /// For DeleteRecords: calls `done` when all live replicas start at `start` or later, or with
   /// NOT_LEADER_OR_FOLLOWER. REQUIRES: `is_leader`, and the low watermark is below `start`.
-  Ticket await_low_watermark(Offset start, Done done);
-  /// Drops the `done` of a wait, unless it has been called.
+  Ticket await_low_watermark(Offset start, Loop& loop, Done done);
+  /// Drops the `done` of a wait, unless it has been posted to its loop.
   void cancel(Ticket ticket);
 
-  /// Null unless `is_leader`. Valid until the loop's next task.
+  /// Null unless `is_leader`. Use it only under `lock`.
   LeaderRole* leader() const { return leader_.get(); }
-  void watch(std::weak_ptr<ReplicaWatcher> watcher);
-  /// Also call this after changing the log start.
-  void notify_watchers();
+  /// Notified when the role, the ISR or an offset of the leader changes.
+  const std::shared_ptr<Arrivals>& arrivals() const { return arrivals_; }
 
   // For ReplicaManager.
   void apply(PartitionState state);
@@ -142,7 +136,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   Ticket last_ticket_ = 0;
   OffsetWaiters commit_waiters_;
   OffsetWaiters deletion_waiters_;
-  std::vector<std::weak_ptr<ReplicaWatcher>> watchers_;
+  const std::shared_ptr<Arrivals> arrivals_ = std::make_shared<Arrivals>(log_);
 };
 
 }  // namespace oncelog::tools::broker

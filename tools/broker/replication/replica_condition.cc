@@ -15,18 +15,6 @@ bool has_no_records(const Log& log) {
   return offsets.acknowledged_end <= offsets.log_start;
 }
 
-/// The earliest time at which the leader can have appended the log's last batch; 0 if unknown.
-std::int64_t earliest_last_append_ms(const Log& log) {
-  FetchBuffer buffer;
-  const Result<FetchPage> page = log.fetch({.offset = log.offsets().acknowledged_end - 1,
-                                            .bytes_max = 0,
-                                            .isolation = Isolation::kAcknowledged},
-                                           buffer);
-  if (!page.ok() || page->batches().empty()) return 0;
-  const std::int64_t ahead_ms = log.options().timestamp_after_max_ms;
-  return std::max(page->batches().front().header().max_timestamp, ahead_ms) - ahead_ms;
-}
-
 }  // namespace
 
 ReplicaCondition::ReplicaCondition(std::shared_ptr<Log> log, ReplicaHealth health,
@@ -67,9 +55,24 @@ bool ReplicaCondition::may_have_missed_deletions(std::int64_t now_ms, std::int64
     is_first_copy_ = true;
     return false;
   }
-  if (!current_ms_) current_ms_ = earliest_last_append_ms(*log_);
-  return now_ms - *current_ms_ >=
+
+  return now_ms - current_ms_.value_or(0) >=
          std::max(log_->options().delete_retention_ms, is_first_copy_ ? pause_ms_max : 0);
+}
+
+std::int64_t earliest_last_append_ms(const Log& log) {
+  FetchBuffer buffer;
+  const Result<FetchPage> page = log.fetch({.offset = log.offsets().acknowledged_end - 1,
+                                            .bytes_max = 0,
+                                            .isolation = Isolation::kAcknowledged},
+                                           buffer);
+  if (!page.ok() || page->batches().empty()) return 0;
+  const std::int64_t ahead_ms = log.options().timestamp_after_max_ms;
+  return std::max(page->batches().front().header().max_timestamp, ahead_ms) - ahead_ms;
+}
+
+bool ReplicaCondition::knows_age() const {
+  return current_ms_ || has_no_records(*log_);
 }
 
 }  // namespace oncelog::tools::broker

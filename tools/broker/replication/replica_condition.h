@@ -20,7 +20,11 @@ inline bool shows_damage(const Error& error) {
          error.sys_errno == ENOENT;
 }
 
-/// THREADS  the loop's. Times are those of the wall clock.
+/// The earliest time at which the leader can have appended the log's last batch; 0 if unknown.
+/// May read from the disk.
+std::int64_t earliest_last_append_ms(const Log& log);
+
+/// THREADS  under the lock in context.h. Times are those of the wall clock.
 class ReplicaCondition {
  public:
   ReplicaCondition(std::shared_ptr<Log> log, ReplicaHealth health, std::int64_t now_ms);
@@ -38,6 +42,11 @@ class ReplicaCondition {
   void forget_contact() {
     is_first_copy_ = false;
     current_ms_.reset();
+  }
+  /// If not, call `set_last_append` before `may_have_missed_deletions`.
+  bool knows_age() const;
+  void set_last_append(std::int64_t earliest_ms) {
+    current_ms_ = current_ms_.value_or(earliest_ms);
   }
   /// Rule 6, for a follower that gets compacted batches. Its first copy of the log counts as
   /// current unless it pauses for `pause_ms_max`, or it could start over for ever.

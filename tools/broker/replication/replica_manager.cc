@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "tools/broker/replication/context.h"
-#include "tools/broker/replication/fetch_session.h"
 #include "tools/broker/replication/fetcher.h"
 #include "tools/broker/replication/isr_updater.h"
 
@@ -37,8 +36,8 @@ ReplicaManager::ReplicaManager(Loop& loop, Clock& clock, Network& network,
                                ControllerChannel& controller, ReplicaManagerOptions options)
     : context_(std::make_shared<ReplicationContext>(
           ReplicationContext{loop, clock, std::move(options)})),
-      sessions_(std::make_unique<FetchSessions>(*context_)),
-      fetchers_(std::make_unique<Fetchers>(*context_, network)),
+
+      fetchers_(std::make_unique<Fetchers>(context_, network)),
       isr_updater_(std::make_shared<IsrUpdater>(*context_, controller)),
       tick_(loop) {
   context_->repair_throttle.configure(std::to_string(this->options().repair_bytes_per_second));
@@ -56,7 +55,8 @@ void ReplicaManager::set_leadership_listener(LeadershipListener listener) {
   context_->leadership_changed = std::move(listener);
 }
 
-const ReplicationCounters& ReplicaManager::counters() const {
+ReplicationCounters ReplicaManager::counters() const {
+  const auto lock = context_->lock();
   return context_->counters;
 }
 
@@ -65,6 +65,7 @@ const ReplicationOptions& ReplicaManager::options() const {
 }
 
 void ReplicaManager::brokers_changed(const ClusterMetadata& image) {
+  const auto lock = context_->lock();
   if (!fetchers_) return;
   context_->brokers.clear();
   std::map<std::int32_t, Endpoint> endpoints;
@@ -79,6 +80,7 @@ void ReplicaManager::brokers_changed(const ClusterMetadata& image) {
 }
 
 void ReplicaManager::configs_changed(const ClusterMetadata& image) {
+  const auto lock = context_->lock();
   configure_throttle(context_->leader_throttle, "leader", image, context_->options.node_id);
   configure_throttle(context_->follower_throttle, "follower", image, context_->options.node_id);
 }
@@ -86,6 +88,7 @@ void ReplicaManager::configs_changed(const ClusterMetadata& image) {
 std::shared_ptr<Replica> ReplicaManager::apply(const std::shared_ptr<Log>& log,
                                                const TopicId& topic_id, PartitionState partition,
                                                ReplicaHealth health) {
+  const auto lock = context_->lock();
   std::shared_ptr<Replica>& replica = replicas_[log->name()];
   if (replica && replica->log() != log) std::exchange(replica, nullptr)->stop();
   if (!replica) replica = std::make_shared<Replica>(context_, log, topic_id, health);
@@ -99,6 +102,7 @@ void ReplicaManager::remove(const TopicPartition& name) {
 }
 
 void ReplicaManager::stop() {
+  const auto lock = context_->lock();
   tick_.cancel();
   for (const auto& [name, replica] : std::exchange(replicas_, {}))
     replica->stop();
@@ -114,7 +118,7 @@ void ReplicaManager::tick() {
     if (replica->tick()) changed.push_back(name);
   }
   if (health_changed_ && !changed.empty()) health_changed_(changed);
-  sessions_->expire();
+
   const std::int64_t interval_ms =
       std::min<std::int64_t>(options().lag_time_max_ms / 4, options().fetch_backoff_ms);
   constexpr std::int64_t kIntervalMinMs = 10;

@@ -22,7 +22,7 @@
 namespace oncelog::tools::broker {
 
 class ControllerChannel;
-class FetchSessions;
+
 class Fetchers;
 class IsrUpdater;
 class Network;
@@ -33,6 +33,8 @@ struct ReplicaManagerOptions {
   std::string listener = {};                        ///< inter.broker.listener.name
   ReplicationOptions replication = {};
   std::shared_ptr<Io> io = nullptr;  ///< for the records that a follower keeps aside
+  std::vector<Loop*> loops = {};     ///< the network loops; empty: only the main loop
+  std::vector<std::shared_ptr<Network>> networks = {};  ///< one for each of them
 };
 
 /// Called with true when a log has started an epoch as the leader, and with false as soon as that
@@ -88,16 +90,14 @@ class ReplicaManager {
   void stop();
 
   const std::map<TopicPartition, std::shared_ptr<Replica>>& replicas() const { return replicas_; }
-  const ReplicationCounters& counters() const;
+  ReplicationCounters counters() const;
   const ReplicationOptions& options() const;
-  /// The fetch sessions of followers.
-  FetchSessions& sessions() { return *sessions_; }
 
  private:
   void tick();
 
   const std::shared_ptr<ReplicationContext> context_;
-  const std::unique_ptr<FetchSessions> sessions_;
+
   std::unique_ptr<Fetchers> fetchers_;
   std::shared_ptr<IsrUpdater> isr_updater_;
   std::map<TopicPartition, std::shared_ptr<Replica>> replicas_;

@@ -15,7 +15,7 @@ namespace oncelog::tools::broker {
 
 struct ReplicationContext;
 
-/// THREADS  the loop's. LIFETIME  destroying it ends the role.
+/// THREADS  under the lock in context.h. LIFETIME  destroying it ends the role.
 class SurveyRole final : public IsrProposer, public std::enable_shared_from_this<SurveyRole> {
  public:
   SurveyRole(std::shared_ptr<ReplicationContext> context, TopicPartition name, TopicId topic_id,

@@ -17,6 +17,7 @@ void RejectionLog::report(std::int64_t now_ms, const RequestContext& client,
   const std::string name(error_name(error));
   const std::string where =
       text("{}-{}", partition.topic.substr(0, kNameBytesMax), partition.partition);
+  const std::lock_guard lock(mutex_);
   if (!limit_.admit(now_ms, text("{} {}", where, name))) return;
   const std::string message = text(
       "{}: {} ({}client '{}'){}", where, reason, reason.ends_with(" " + name) ? "" : name + ", ",

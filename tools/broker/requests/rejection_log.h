@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <mutex>
 #include <string_view>
 
 #include "oncelog/types.h"
@@ -16,7 +17,7 @@ namespace oncelog::tools::broker {
 /// Logs each error of a partition once per window, so that one retrying client cannot hide the
 /// errors of others. Each line counts the rejections that were suppressed before it.
 ///
-/// THREADS  the loop's.
+/// THREADS  any.
 class RejectionLog {
  public:
   static constexpr std::int64_t kWindowMs = 10'000;
@@ -26,6 +27,7 @@ class RejectionLog {
               KafkaError error, std::string_view reason);
 
  private:
+  std::mutex mutex_;  // guards limit_
   LogRateLimit limit_{
       {.window_ms = kWindowMs, .lines_per_window = kLinesPerWindow, .lines_per_source = 1}};
 };

@@ -8,10 +8,13 @@
 
 namespace oncelog::tools::broker {
 
+class FetchSession;
+class Loop;
+
 /// The principal of a client that its listener does not authenticate.
 inline constexpr const char* kAnonymous = "User:ANONYMOUS";
 
-/// The connection of a request, as handlers see it. THREADS  the loop's.
+/// The connection of a request, as handlers see it. THREADS  the handler's loop.
 class Caller {
  public:
   Caller() = default;
@@ -38,6 +41,8 @@ struct RequestContext {
   /// `listeners`.
   std::string listener = {};
   std::string principal = kAnonymous;  ///< authenticated by SASL or by a client certificate
+  Loop* loop = nullptr;  ///< runs the handler: that of the connection for Produce and Fetch
+  std::shared_ptr<FetchSession>* fetch_session = nullptr;  ///< of the connection; only on its loop
 };
 
 /// Sends the response. Call it once, on the loop. The connection may be closed by then.

@@ -30,6 +30,7 @@ void AuthenticationLog::expired(std::int64_t now_ms, const std::string& host,
 
 void AuthenticationLog::write(std::int64_t now_ms, const std::string& host,
                               std::string_view reason) {
+  const std::lock_guard lock(mutex_);
   if (!limit_.admit(now_ms, host)) return;
   constexpr std::size_t kReasonBytesMax = 1024;
   log_event(

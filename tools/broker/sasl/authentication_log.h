@@ -1,8 +1,10 @@
 // Counters and rate-limited log lines for TLS and SASL authentication.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <mutex>
 #include <string>
 #include <string_view>
 
@@ -16,7 +18,7 @@ std::string quote_peer_text(std::string_view name);
 /// Limits the lines for each host, so that one retrying client cannot hide the failures of others.
 /// Each line counts the failures that were suppressed before it.
 ///
-/// THREADS  the loop's.
+/// THREADS  any.
 class AuthenticationLog {
  public:
   static constexpr std::int64_t kWindowMs = 10'000;
@@ -24,10 +26,11 @@ class AuthenticationLog {
   static constexpr std::size_t kLinesPerHost = 5;  ///< in one window
 
   struct Counts {
-    std::int64_t successes = 0;  ///< including re-authentications
-    std::int64_t failures = 0;   ///< including re-authentications and timeouts
-    std::int64_t reauthentications = 0;
-    std::int64_t expired_sessions = 0;  ///< closed because of connections.max.reauth.ms
+    std::atomic<std::int64_t> successes = 0;  ///< including re-authentications
+    std::atomic<std::int64_t> failures = 0;   ///< including re-authentications and timeouts
+    std::atomic<std::int64_t> reauthentications = 0;
+    std::atomic<std::int64_t> expired_sessions =
+        0;  ///< closed because of connections.max.reauth.ms
   };
 
   /// `event` names the log lines, and outlives this.
@@ -45,6 +48,7 @@ class AuthenticationLog {
 
   std::string_view event_;
   Counts counts_;
+  std::mutex mutex_;  // guards limit_
   LogRateLimit limit_{{kWindowMs, kLinesPerWindow, kLinesPerHost}};
 };
 

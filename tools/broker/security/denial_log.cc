@@ -42,6 +42,7 @@ void DenialLog::report(std::int64_t now_ms, const Denial& denial) {
   ++count_;
   // Names come from the client, so they appear only in the message, which is escaped.
   const std::string message = describe_denial(denial);
+  const std::lock_guard lock(mutex_);
   if (!limit_.admit(now_ms, denial.principal, message)) return;
   log_event(Level::kWarn, "access_denied", denial.host,
             message + limit_.take_suppressed_text("denial"));

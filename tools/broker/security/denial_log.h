@@ -1,8 +1,10 @@
 // Rate-limited logging of denied operations.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <mutex>
 #include <string_view>
 
 #include "tools/broker/net/log_rate_limit.h"
@@ -21,7 +23,7 @@ struct Denial {
 /// Logs each distinct denial once per window, and limits the lines of each principal, so that one
 /// client cannot hide the denials of others. Each line counts those suppressed before it.
 ///
-/// THREADS  the loop's.
+/// THREADS  any.
 class DenialLog {
  public:
   static constexpr std::int64_t kWindowMs = 10'000;
@@ -33,8 +35,9 @@ class DenialLog {
   std::int64_t count() const { return count_; }
 
  private:
+  std::mutex mutex_;  // guards limit_
   LogRateLimit limit_{{kWindowMs, kLinesPerWindow, kLinesPerPrincipal}};
-  std::int64_t count_ = 0;
+  std::atomic<std::int64_t> count_ = 0;
 };
 
 }  // namespace oncelog::tools::broker

@@ -1,11 +1,14 @@
 // Adds super users and the default decision to those of the ACLs.
 #include "tools/broker/security/security_state.h"
 
+#include <mutex>
+
 namespace oncelog::tools::broker {
 
 bool SecurityState::allows(const std::string& principal, std::string_view host,
                            AclOperation operation, ResourceType type, std::string_view name) const {
   if (!options_.enabled || options_.super_users.contains(principal)) return true;
+  const std::shared_lock lock(mutex_);
   const AclDecision decision = acls_.decide({principal, host, operation, type}, name);
   return decision == AclDecision::kAllowed ||
          (decision == AclDecision::kNoAcls && options_.allow_without_acls);
@@ -14,8 +17,9 @@ bool SecurityState::allows(const std::string& principal, std::string_view host,
 bool SecurityState::allows_any(const std::string& principal, std::string_view host,
                                AclOperation operation, ResourceType type) const {
   // Kafka tries this name to cover super users and allow.everyone.if.no.acl.found.
-  return allows(principal, host, operation, type, "hardcode") ||
-         acls_.grants_any({principal, host, operation, type});
+  if (allows(principal, host, operation, type, "hardcode")) return true;
+  const std::shared_lock lock(mutex_);
+  return acls_.grants_any({principal, host, operation, type});
 }
 
 const ScramCredential* SecurityState::scram_credential(const std::string& user,
@@ -25,7 +29,16 @@ const ScramCredential* SecurityState::scram_credential(const std::string& user,
   return found == credentials_.end() ? nullptr : &found->second;
 }
 
+std::optional<ScramCredential> SecurityState::copy_scram_credential(const std::string& user,
+                                                                    SaslMechanism mechanism) const {
+  const std::shared_lock lock(mutex_);
+  const ScramCredential* const found = scram_credential(user, mechanism);
+  return found == nullptr ? std::nullopt : std::optional(*found);
+}
+
 void SecurityState::apply(const SecurityChange& change) {
+  const std::lock_guard lock(mutex_);
+  if (!change.acls.empty()) ++version_;
   for (const AclChange& one : change.acls) {
     if (one.is_added) {
       acls_.add(one.acl);

@@ -1,6 +1,9 @@
 // The ACLs and SCRAM credentials that are in effect, on a single node or a member of a cluster.
 #pragma once
 
+#include <atomic>
+#include <optional>
+#include <shared_mutex>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -19,7 +22,7 @@ inline constexpr const char* kAuthorizerSetting =
 
 /// `principal` is such as "User:alice", and `host` is the client's numeric address.
 ///
-/// THREADS  the loop's.
+/// THREADS  the loop's; functions that return no reference or pointer, except `apply`, from any.
 class SecurityState {
  public:
   explicit SecurityState(AuthorizerOptions options) : options_(std::move(options)) {}
@@ -34,6 +37,10 @@ class SecurityState {
   /// Null if there is none. Valid until the loop's next task.
   const ScramCredential* scram_credential(const std::string& user, SaslMechanism mechanism) const;
 
+  std::optional<ScramCredential> copy_scram_credential(const std::string& user,
+                                                       SaslMechanism mechanism) const;
+  /// Changes with the ACLs.
+  std::uint64_t version() const { return version_; }
   const AclSet& acls() const { return acls_; }
   const ScramCredentials& scram_credentials() const { return credentials_; }
   /// Changes only the memory. The change must be durable already.
@@ -41,6 +48,8 @@ class SecurityState {
 
  private:
   const AuthorizerOptions options_;
+  mutable std::shared_mutex mutex_;  // the main loop reads without it
+  std::atomic<std::uint64_t> version_ = 0;
   AclSet acls_;
   ScramCredentials credentials_;
 };

@@ -64,8 +64,10 @@ Encoded illegal_state_response(const RequestHeader& header) {
 }
 
 ScramServer start_scram(Broker& broker, SaslMechanism mechanism) {
-  const auto find_user = [&broker, mechanism](const std::string& name) {
-    return broker.security().scram_credential(name, mechanism);
+  const auto find_user = [&broker, mechanism, copy = std::optional<ScramCredential>()](
+                             const std::string& name) mutable {
+    copy = broker.security().copy_scram_credential(name, mechanism);
+    return copy ? &*copy : nullptr;
   };
   // The cluster id is the same on every broker and after a restart, as real salts are, and a SASL
   // listener reveals it only after a login.
@@ -74,15 +76,15 @@ ScramServer start_scram(Broker& broker, SaslMechanism mechanism) {
 
 }  // namespace
 
-Authenticator::Authenticator(Broker& broker, const SaslOptions& options, std::string client_host,
-                             std::string listener)
+Authenticator::Authenticator(Broker& broker, Loop& loop, const SaslOptions& options,
+                             std::string client_host, std::string listener)
     : broker_(broker),
       options_(options),
       client_host_(std::move(client_host)),
       listener_(std::move(listener)),
-      session_(broker.loop()),
-      pause_(broker.loop()),
-      refusal_(broker.loop()) {}
+      session_(loop),
+      pause_(loop),
+      refusal_(loop) {}
 
 Authenticator::Verdict Authenticator::inspect(std::span<std::byte> frame) {
   if (state_ == State::kRefused) return {};

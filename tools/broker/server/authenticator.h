@@ -21,7 +21,7 @@ namespace oncelog::tools::broker {
 /// admitted only between a successful login and the end of its session, and are not even parsed
 /// otherwise. With connections.max.reauth.ms, a client can log in again (KIP-368).
 ///
-/// THREADS  the loop's.
+/// THREADS  the connection's loop.
 class Authenticator {
  public:
   enum class Action : std::uint8_t {
@@ -35,7 +35,7 @@ class Authenticator {
   };
 
   /// `options` belongs to `broker`. Only the destructor may run after `stop`.
-  Authenticator(Broker& broker, const SaslOptions& options, std::string client_host,
+  Authenticator(Broker& broker, Loop& loop, const SaslOptions& options, std::string client_host,
                 std::string listener);
 
   /// Empty until the first successful login, and constant from then on.

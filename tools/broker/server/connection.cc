@@ -18,6 +18,7 @@ namespace {
 
 /// Then others have their turn.
 constexpr int kStepsMax = 32;
+constexpr std::size_t kTurnBytesMax = 256 << 10;
 constexpr std::int64_t kShrinkAfterMs = 1'000;
 
 void warn_once_of_copying(const Error& error) {
@@ -46,7 +47,8 @@ Status Connection::start(Callbacks callbacks) {
   ONCELOG_TRY(loop_.watch(stream_->descriptor(), EPOLLIN | EPOLLOUT | EPOLLRDHUP,
                           [this](std::uint32_t events) { on_events(events); }));
   callbacks_ = std::move(callbacks);
-  if (!peer_.tls) session_ = std::make_shared<Session>(broker_, *this, peer_.host, peer_.listener);
+  if (!peer_.tls)
+    session_ = std::make_shared<Session>(broker_, loop_, *this, peer_.host, peer_.listener);
   check_authenticated();
   if (is_authenticated_) return {};
   const SecurityOptions& security = broker_.options().security;
@@ -88,8 +90,8 @@ bool Connection::establish() {
     }
     broker_.authentication_log().succeeded();
   }
-  session_ =
-      std::make_shared<Session>(broker_, *this, peer_.host, peer_.listener, std::move(principal));
+  session_ = std::make_shared<Session>(broker_, loop_, *this, peer_.host, peer_.listener,
+                                       std::move(principal));
   check_authenticated();
   return true;
 }
@@ -113,11 +115,12 @@ void Connection::run() {
   if (running_) return;
   const std::shared_ptr<Connection> self = shared_from_this();
   running_ = true;
-  int steps = 0;
-  while (steps < kStepsMax && step())
-    ++steps;
+  turn_bytes_ = 0;
+  bool has_more = true;
+  for (int steps = 0; has_more && steps < kStepsMax && turn_bytes_ < kTurnBytesMax; ++steps)
+    has_more = step();
   running_ = false;
-  if (steps == kStepsMax) loop_.post([self] { self->run(); });
+  if (has_more) loop_.post([self] { self->run(); });
 }
 
 /// One request, or one read. False: something has to happen first.
@@ -159,10 +162,12 @@ void Connection::refuse_length() {
 
 void Connection::wait_for_memory() {
   waits_for_memory_ = true;
-  memory_.when_freed(guard(weak_from_this(), [this] {
-    waits_for_memory_ = false;
-    run();
-  }));
+  reader_.wait_for_memory(loop_, guard(weak_from_this(), [this, since_ms = loop_.now_ms()] {
+                            active_ms_ = loop_.now_ms();
+                            begun_ms_ += active_ms_ - since_ms;  // the client was not the cause
+                            waits_for_memory_ = false;
+                            run();
+                          }));
 }
 
 bool Connection::receive() {
@@ -175,6 +180,7 @@ bool Connection::receive() {
   if (*count == 0) return true;
   if (reader_.held() == 0) begun_ms_ = loop_.now_ms();
   reader_.received(*count);
+  turn_bytes_ += *count;
   active_ms_ = loop_.now_ms();
   return true;
 }
@@ -185,6 +191,10 @@ void Connection::send(Encoded response) {
   if (session_->is_idle()) return flush();
   // One commit completes several pipelined requests. Sending their responses together saves system
   // calls, and the client's next requests then arrive together and share a commit again.
+  flush_later();
+}
+
+void Connection::flush_later() {
   if (std::exchange(flush_posted_, true)) return;
   loop_.post([self = shared_from_this()] {
     self->flush_posted_ = false;
@@ -194,18 +204,21 @@ void Connection::send(Encoded response) {
 
 void Connection::flush() {
   if (!stream_ || output_.is_empty()) return;
-  if (const Status sent = output_.send_to(*stream_); !sent.ok()) {
+  const Result<bool> has_more = output_.send_up_to(*stream_, kTurnBytesMax);
+  if (!has_more.ok()) {
     flush_posted_ = false;  // `close` must not continue after a gap
-    return fail(sent.error());
+    return fail(has_more.error());
   }
   if (const auto& error = output_.sendfile_error()) warn_once_of_copying(*error);
   active_ms_ = loop_.now_ms();
+  if (*has_more) flush_later();
   if (output_.is_empty()) run();
 }
 
 /// Whether a slowly arriving request holds memory that other connections wait for.
 bool Connection::is_in_the_way() const {
-  if (!memory_.is_short() || reader_.held() <= RequestMemory::kSmallBytes) return false;
+  if (reader_.held() <= RequestMemory::kSmallBytes || !memory_.is_short(reader_.held()))
+    return false;
   const std::int64_t now_ms = loop_.now_ms();
   const auto allowed_ms =
       static_cast<std::int64_t>(reader_.received_bytes()) / limits_.hurry_bytes_per_ms;

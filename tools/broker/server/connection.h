@@ -22,7 +22,7 @@ class TlsContext;
 /// responses: then the client's sends wait in the kernel. Until the client has completed the TLS
 /// handshake and the SASL exchange of its listener, it has one deadline and only small requests.
 ///
-/// THREADS  the loop's.
+/// THREADS  its network loop's.
 class Connection final : public Transport, public std::enable_shared_from_this<Connection> {
  public:
   struct Limits {
@@ -75,6 +75,7 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
   bool receive();
   void wait_for_memory();
   void flush();
+  void flush_later();
   bool is_abandoned();
   bool is_in_the_way() const;
 
@@ -88,9 +89,10 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
   Output output_;
   std::shared_ptr<Session> session_;  // null during the TLS handshake
   Callbacks callbacks_;
-  ScopedTimer deadline_;       // for authentication
-  std::int64_t active_ms_;     // of the last transfer
-  std::int64_t begun_ms_ = 0;  // of the first byte of the incomplete request
+  ScopedTimer deadline_;        // for authentication
+  std::int64_t active_ms_;      // of the last transfer
+  std::int64_t begun_ms_ = 0;   // of the first byte of the incomplete request
+  std::size_t turn_bytes_ = 0;  // received in this `run`
   bool is_authenticated_ = false;
   bool running_ = false;  // in `run`
   bool finishing_ = false;

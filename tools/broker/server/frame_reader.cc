@@ -2,6 +2,7 @@
 #include "tools/broker/server/frame_reader.h"
 
 #include <algorithm>
+#include <new>
 #include <utility>
 
 #include "tools/broker/requests/frame.h"
@@ -21,9 +22,11 @@ std::size_t length_of(std::span<const std::byte> bytes) {
   return length;
 }
 
-Frame allocate_frame(std::size_t size) {
-  return {std::make_shared<std::byte[]>(size), size};  // NOLINT(modernize-avoid-c-arrays)
-}
+/// The kernel backs the pages of a large allocation only when they are written.
+struct ChargedBytes {
+  std::optional<RequestMemory::Charge> charge;
+  std::unique_ptr<std::byte[]> bytes;  // NOLINT(modernize-avoid-c-arrays): a vector would zero them
+};
 
 }  // namespace
 
@@ -41,36 +44,45 @@ void FrameReader::shrink() {
   begin_ = end_ = 0;
 }
 
+bool FrameReader::begin_frame(std::size_t size) {
+  const auto owner = std::make_shared<ChargedBytes>();
+  owner->bytes.reset(new (std::nothrow)
+                         std::byte[size]);  // NOLINT(cppcoreguidelines-owning-memory)
+  if (!owner->bytes) return false;
+  charge_ = restricted_size_max_ ? nullptr : &owner->charge.emplace(memory_, account_, size);
+  allowed_ = restricted_size_max_ ? size : 0;
+  frame_ = {{owner, owner->bytes.get()}, size};
+  return true;
+}
+
 FrameReader::Next FrameReader::next(Frame& frame) {
   if (!frame_.memory) {
     if (waiting() < kLengthBytes) return Next::kBytes;
     const std::size_t size = claimed_size();
     // A raw SASL token has no header.
     if (size < (restricted_size_max_ ? 1 : kSizeMin) || size > size_max()) return Next::kBad;
-    frame_ = restricted_size_max_ ? allocate_frame(size) : memory_.take(size);
-    if (!frame_.memory) return Next::kMemory;
+    if (!begin_frame(size)) return Next::kBad;
     begin_ += kLengthBytes;
     filled_ = 0;
   }
-  const std::size_t moved = std::min(waiting(), frame_.size - filled_);
-  std::copy_n(input_.begin() + static_cast<std::ptrdiff_t>(begin_), moved,
-              frame_.bytes().begin() + static_cast<std::ptrdiff_t>(filled_));
-  begin_ += moved;
-  filled_ += moved;
-  if (begin_ == end_) {
-    input_.clear();
-    begin_ = end_ = 0;
+  while (filled_ < frame_.size) {
+    if (filled_ == allowed_) allowed_ = charge_->extend(filled_);
+    if (filled_ == allowed_) return Next::kMemory;
+    if (waiting() == 0) return Next::kBytes;
+    const std::size_t moved = std::min(waiting(), allowed_ - filled_);
+    std::ranges::copy(std::span(input_).subspan(begin_, moved),
+                      frame_.bytes().subspan(filled_).begin());
+    begin_ += moved;
+    filled_ += moved;
   }
-  if (filled_ < frame_.size) return Next::kBytes;
   frame = std::exchange(frame_, {});
   return Next::kFrame;
 }
 
 std::span<std::byte> FrameReader::room() {
-  if (frame_.memory && frame_.size - filled_ >= input_bytes())
-    return frame_.bytes().subspan(filled_);
+  if (is_in_place()) return frame_.bytes().first(allowed_).subspan(filled_);
   if (begin_ > 0) {
-    input_.erase(input_.begin(), input_.begin() + static_cast<std::ptrdiff_t>(begin_));
+    std::ranges::copy(std::span(input_).first(end_).subspan(begin_), input_.begin());
     end_ -= std::exchange(begin_, 0);
   }
   input_.resize(end_ + input_bytes());
@@ -78,8 +90,7 @@ std::span<std::byte> FrameReader::room() {
 }
 
 void FrameReader::received(std::size_t bytes) {
-  const bool in_place = frame_.memory && frame_.size - filled_ >= input_bytes();
-  (in_place ? filled_ : end_) += bytes;
+  (is_in_place() ? filled_ : end_) += bytes;
 }
 
 }  // namespace oncelog::tools::broker

@@ -33,6 +33,8 @@ class FrameReader {
   std::size_t size_max() const { return restricted_size_max_.value_or(size_max_); }
 
   Next next(Frame& frame);
+  /// Posts `granted` when `next` can continue. REQUIRES: it has returned kMemory.
+  void wait_for_memory(Loop& loop, Loop::Task granted) { charge_->wait(loop, std::move(granted)); }
   /// The length that the next request claims. REQUIRES: `next` has returned kBad.
   std::size_t claimed_size() const;
   /// Frees the read buffer if it is empty.
@@ -43,13 +45,15 @@ class FrameReader {
   void received(std::size_t bytes);
   /// Whether no part of another request has been received.
   bool is_empty() const { return waiting() == 0 && !frame_.memory; }
-  /// The memory of the incomplete request, and the bytes of it that have been received.
+  /// The length of the incomplete request, and the bytes of it that have been received.
   std::size_t held() const { return frame_.size; }
   std::size_t received_bytes() const { return filled_; }
 
  private:
   std::size_t waiting() const { return end_ - begin_; }
   std::size_t input_bytes() const;
+  bool begin_frame(std::size_t size);
+  bool is_in_place() const { return frame_.memory && allowed_ - filled_ >= input_bytes(); }
 
   RequestMemory& memory_;
   const std::size_t size_max_;
@@ -59,6 +63,9 @@ class FrameReader {
   std::size_t end_ = 0;
   Frame frame_;  // under way when it has memory
   std::size_t filled_ = 0;
+  std::size_t allowed_ = 0;                  // of the frame's bytes
+  RequestMemory::Charge* charge_ = nullptr;  // owned by the frame; null if it is restricted
+  const RequestMemory::Account account_ = std::make_shared<std::size_t>(0);
 };
 
 }  // namespace oncelog::tools::broker

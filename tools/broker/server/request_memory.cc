@@ -1,49 +1,81 @@
-// Giving memory to requests, and to those that wait for it.
+// Grants memory to requests, and to the waiting ones in their order.
 #include "tools/broker/server/request_memory.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 namespace oncelog::tools::broker {
 
-Frame RequestMemory::take(std::size_t size) {
-  const std::size_t used = used_;
-  const bool others_wait = is_short() && !is_notifying_;
-  if (size > kSmallBytes && used > 0 && (others_wait || used + size > bytes_max_)) return {};
-  used_ += size;
-  const auto release = [self = shared_from_this(), size](const std::byte* bytes) {
-    delete[] bytes;  // NOLINT(cppcoreguidelines-owning-memory): this is the owner
-    self->release(size);
-  };
-  // A vector would zero the bytes first.
-  return {{new std::byte[size], release}, size};  // NOLINT(cppcoreguidelines-owning-memory)
+std::size_t RequestMemory::Charge::extend(std::size_t received) {
+  const std::lock_guard lock(memory_->mutex_);
+  if (granted_ <= received) memory_->grant(*this);
+  return granted_;
 }
 
-void RequestMemory::when_freed(std::function<void()> freed) {
-  waiting_.push_back(std::move(freed));
-  wanted_ = true;
-  // While anything is used, somebody gives it back later and sees `wanted_`.
-  if (used_ == 0 && wanted_.exchange(false)) notify_waiters();
+void RequestMemory::Charge::wait(Loop& loop, Loop::Task granted) {
+  const std::lock_guard lock(memory_->mutex_);
+  if (memory_->grant(*this)) return loop.post(std::move(granted));
+  memory_->waiting_.push_back({this, &loop, std::move(granted)});
 }
 
-void RequestMemory::release(std::size_t size) {
-  used_ -= size;
-  if (wanted_.exchange(false)) notify_waiters();
+bool RequestMemory::grant(Charge& charge) {
+  constexpr std::size_t kStepBytesMax = 1 << 20;
+  const std::size_t step =
+      std::min(charge.size_ - charge.granted_,
+               std::clamp(3 * charge.granted_, kFirstStepBytes, kStepBytesMax));
+  Pool& pool = pool_of(charge);
+  if (charge.size_ > (*charge.account_ == 0 ? kFirstStepBytes : kSmallBytes)) {
+    if (exceeds_own_share(charge)) return false;
+    const std::size_t half = bytes_max_ / 2;
+    const bool fits =
+        ordinary_.used + std::min(large_.used, half) + step <= bytes_max_ + excused_ &&
+        (&pool == &ordinary_ || large_.used + step <= half + excused_);
+    if (!fits && pool.overdraft == nullptr) pool.overdraft = &charge;
+    if (!fits && pool.overdraft != &charge) return false;
+  }
+  pool.used += step;
+  *charge.account_ += step;
+  charge.granted_ += step;
+  return true;
 }
 
-void RequestMemory::notify_waiters() {
-  loop_.post([self = shared_from_this()] {
-    std::deque<std::function<void()>> waiting = std::exchange(self->waiting_, {});
-    self->is_notifying_ = true;
-    while (!waiting.empty() && self->waiting_.empty()) {  // else the first one waits again
-      const std::function<void()> freed = std::move(waiting.front());
-      waiting.pop_front();
-      freed();
-    }
-    self->is_notifying_ = false;
-    std::move(waiting.begin(), waiting.end(), std::back_inserter(self->waiting_));
+void RequestMemory::grant_waiting() {
+  waiting_.remove_if([this](const Waiter& waiter) {
+    if (!grant(*waiter.charge)) return false;
+    waiter.loop->post(waiter.granted);
+    return true;
   });
+}
+
+void RequestMemory::release(Charge& charge) {
+  const std::lock_guard lock(mutex_);
+  Pool& pool = pool_of(charge);
+  pool.used -= charge.granted_;
+  *charge.account_ -= charge.granted_;
+  if (pool.overdraft == &charge) pool.overdraft = nullptr;
+  if (charge.granted_ < charge.size_)
+    waiting_.remove_if([&](const Waiter& waiter) { return waiter.charge == &charge; });
+  grant_waiting();
+}
+
+void RequestMemory::excuse(std::size_t bytes) {
+  const std::lock_guard lock(mutex_);
+  if (std::exchange(excused_, bytes) >= bytes) return;
+  ordinary_.overdraft = large_.overdraft = nullptr;  // they may be among the stalled requests
+  grant_waiting();
+}
+
+bool RequestMemory::is_short(std::size_t size) const {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(waiting_, [&](const Waiter& waiter) {
+    return !exceeds_own_share(*waiter.charge) &&
+           (waiter.charge->size_ > kOrdinaryBytesMax) == (size > kOrdinaryBytesMax);
+  });
+}
+
+std::size_t RequestMemory::used() const {
+  const std::lock_guard lock(mutex_);
+  return ordinary_.used + large_.used;
 }
 
 }  // namespace oncelog::tools::broker

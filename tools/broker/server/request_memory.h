@@ -2,13 +2,18 @@
 //
 // A Produce request is appended without a copy, so it holds its memory until it is written. At the
 // limit, connections are not read, which passes a slow disk's backpressure to the clients.
+//
+// * A request is charged in steps as its bytes arrive, not for the length that it claims.
+// * A connection starts no further request while it holds a quarter of the limit.
+// * Large requests share half of the limit, so slow uploads cannot stop ordinary producers.
+// * One large and one ordinary request may exceed the limit, or partial requests could deadlock.
 #pragma once
 
-#include <atomic>
+#include <array>
 #include <cstddef>
-#include <deque>
-#include <functional>
+#include <list>
 #include <memory>
+#include <mutex>
 #include <span>
 
 #include "tools/broker/net/loop.h"
@@ -19,38 +24,78 @@ namespace oncelog::tools::broker {
 struct Frame {
   std::shared_ptr<std::byte[]> memory;  // NOLINT(modernize-avoid-c-arrays)
   std::size_t size = 0;
-
   std::span<std::byte> bytes() const { return {memory.get(), size}; }
 };
 
-/// THREADS  the loop's; frames are let go on any. LIFETIME  as long as a frame of it.
+/// THREADS  any. LIFETIME  its charges keep it alive.
 class RequestMemory : public std::enable_shared_from_this<RequestMemory> {
  public:
   /// Requests up to this size never wait, so heartbeats continue while producers are blocked.
   static constexpr std::size_t kSmallBytes = 4096;
+  /// The first step. A request within it does not wait if its connection holds no other memory.
+  static constexpr std::size_t kFirstStepBytes = 64 << 10;
+  static constexpr std::size_t kOrdinaryBytesMax = 2 << 20;
 
-  RequestMemory(Loop& loop, std::size_t bytes_max) : loop_(loop), bytes_max_(bytes_max) {}
+  /// The memory of one connection.
+  using Account = std::shared_ptr<std::size_t>;
 
-  /// Empty when there is no room now. A request larger than the limit gets its memory when it is
-  /// alone.
-  Frame take(std::size_t size);
-  /// Calls `freed` once, after memory has been released. Waiters have priority over new requests,
-  /// so that a large request does not starve.
-  void when_freed(std::function<void()> freed);
-  /// Whether a request waits for memory.
-  bool is_short() const { return !waiting_.empty(); }
-  std::size_t used() const { return used_; }
+  /// The memory of one request, until this is destroyed.
+  class Charge {
+   public:
+    Charge(RequestMemory& memory, Account account, std::size_t size)
+        : memory_(memory.shared_from_this()), account_(std::move(account)), size_(size) {}
+    Charge(const Charge&) = delete;
+    Charge& operator=(const Charge&) = delete;
+    ~Charge() { memory_->release(*this); }
+
+    /// Returns the bytes that the request may have, after trying to make them more than `received`.
+    std::size_t extend(std::size_t received);
+    /// Posts `granted` to `loop` when `extend` has more.
+    void wait(Loop& loop, Loop::Task granted);
+
+   private:
+    friend class RequestMemory;
+    const std::shared_ptr<RequestMemory> memory_;
+    const Account account_;
+    const std::size_t size_;
+    std::size_t granted_ = 0;
+  };
+
+  explicit RequestMemory(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+
+  /// Sets the memory that stalled disks hold, which does not count.
+  void excuse(std::size_t bytes);
+  /// Whether a request waits for memory that one of `size` bytes would free.
+  bool is_short(std::size_t size) const;
+  std::size_t used() const;
 
  private:
-  void release(std::size_t size);
-  void notify_waiters();
+  struct Pool {
+    std::size_t used = 0;
+    const Charge* overdraft = nullptr;
+  };
+  struct Waiter {
+    Charge* charge;
+    Loop* loop;
+    Loop::Task granted;
+  };
 
-  Loop& loop_;
+  Pool& pool_of(const Charge& charge) {
+    return charge.size_ > kOrdinaryBytesMax ? large_ : ordinary_;
+  }
+  bool exceeds_own_share(const Charge& charge) const {
+    return charge.granted_ == 0 && *charge.account_ > bytes_max_ / 4;
+  }
+  bool grant(Charge& charge);
+  void grant_waiting();
+  void release(Charge& charge);
+
   const std::size_t bytes_max_;
-  std::atomic<std::size_t> used_{0};
-  std::atomic<bool> wanted_{false};
-  std::deque<std::function<void()>> waiting_;
-  bool is_notifying_ = false;  // the caller of `take` is a waiter
+  mutable std::mutex mutex_;  // also guards the accounts and charges
+  Pool ordinary_;
+  Pool large_;
+  std::size_t excused_ = 0;
+  std::list<Waiter> waiting_;
 };
 
 }  // namespace oncelog::tools::broker

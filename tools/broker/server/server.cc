@@ -4,6 +4,7 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <charconv>
@@ -16,6 +17,7 @@
 #include <netinet/tcp.h>
 
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/net/resolver.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -104,9 +106,30 @@ Server::Server(EventLoop& loop, Broker& broker, std::vector<Socket> sockets, con
       broker_(broker),
       sockets_(std::move(sockets)),
       limits_(limits),
-      memory_(std::make_shared<RequestMemory>(loop, limits.memory_bytes_max)) {}
+      memory_(std::make_shared<RequestMemory>(limits.memory_bytes_max)),
+      resolved_(resolve_host_limits()) {}
 
-Status Server::start() {
+Status Server::resolve_host_limits() {
+  for (const auto& [host, limit] : broker_.options().connections_by_host) {
+    const Result<SocketAddresses> found = look_up({host, 0}, 0);
+    if (!found.ok())
+      return make_error(
+          ErrorCode::kInvalidArgument,
+          text("max.connections.per.ip.overrides: {}: {}", host, found.error().message));
+    for (const SocketAddress& each : *found) {
+      Address address{each.storage, each.size};
+      limit_by_host_[peer_of(address).host] = limit;
+    }
+  }
+  return {};
+}
+
+Status Server::start(const std::vector<EventLoop*>& network_loops) {
+  ONCELOG_TRY(resolved_);
+  for (EventLoop* const loop : network_loops)
+    loops_.emplace_back(*loop);
+  if (loops_.empty()) loops_.emplace_back(loop_);
+  count_by_loop_.resize(loops_.size());
   std::signal(SIGPIPE, SIG_IGN);  // sendfile has no MSG_NOSIGNAL
   for (Socket& socket : sockets_) {
     const std::optional<ClusterOptions>& cluster = broker_.options().cluster;
@@ -149,9 +172,10 @@ bool Server::accept_from(const Socket& listening) {
       admit(std::move(socket), std::move(peer));
       continue;
     }
-    if (errno == EAGAIN) return true;
-    if (errno == EMFILE && evict_unauthenticated()) continue;
-    if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
+    const int error = errno;
+    if (error == EAGAIN) return true;
+    if (error == EMFILE) evict_unauthenticated();
+    if (error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM) {
       loop_.cancel(accept_again_);
       accept_again_ = loop_.after(kAcceptAgainMs, [this] { accept_waiting(); });
       return true;
@@ -160,32 +184,65 @@ bool Server::accept_from(const Socket& listening) {
   return false;
 }
 
+/// Null if the connection is admitted, possibly in place of an unauthenticated one.
+const char* Server::refusal_of(const Admitted& wanted) {
+  const auto own_limit = limit_by_host_.find(wanted.host);
+  const auto count = count_by_host_.find(wanted.host);
+  if ((count == count_by_host_.end() ? 0 : count->second) >=
+      (own_limit == limit_by_host_.end() ? broker_.options().connections_per_ip_max
+                                         : own_limit->second))
+    return "connection limit of this address reached (see max.connections.per.ip)";
+  const bool has_room = connections_.size() < limits_.connections_max ||
+                        (wanted.is_broker && broker_connections_ < limits_.broker_connections_min);
+  return has_room || evict_unauthenticated() ? nullptr
+                                             : "connection limit reached (see --connections)";
+}
+
 void Server::admit(Descriptor socket, Connection::Peer peer) {
-  if (connections_.size() >= limits_.connections_max && !evict_unauthenticated()) {
-    log_event(Level::kWarn, "refused", text("{}:{}", peer.host, peer.port),
-              "connection limit reached (see --connections)");
+  const std::optional<ClusterOptions>& cluster = broker_.options().cluster;
+  const auto least_used = std::ranges::min_element(count_by_loop_) - count_by_loop_.begin();
+  const Admitted admitted{
+      peer.host, static_cast<std::size_t>(least_used),
+      cluster && cluster->listeners.size() > 1 && peer.listener == cluster->inter_broker_listener};
+  if (const char* const why = refusal_of(admitted)) {
+    if (refusals_.admit(loop_.now_ms(), peer.host))
+      log_event(Level::kWarn, "refused", text("{}:{}", peer.host, peer.port),
+                why + refusals_.take_suppressed_text("refusal"));
     return;
   }
   const int yes = 1;
   ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes));
   const std::uint64_t id = ++last_id_;
-  const auto connection = std::make_shared<Connection>(
-      loop_, broker_, std::move(socket), std::move(peer), limits_.connection, *memory_);
-  const std::string& host = connection->peer().host;
-  connections_.emplace(id, connection);
-  unauthenticated_.add(host, id);
-  const Status started =
-      connection->start({.authenticated = [this, id, host] { unauthenticated_.remove(host, id); },
-                         .closed = [this, id] { remove(id); }});
-  if (!started.ok()) remove(id);
+  connections_.emplace(id, admitted);
+  ++count_by_loop_[admitted.loop];
+  ++count_by_host_[admitted.host];
+  if (admitted.is_broker) ++broker_connections_;
+  if (peer.tls || uses_sasl(broker_.options().security.of(peer.listener).protocol))
+    unauthenticated_.add(peer.host, id);
+  LoopConnections& owner = loops_[admitted.loop];
+  const auto on_main = [this, &owner](const Loop::Task& task) {
+    return [this, &owner, task] { run_on(loop_, owner.loop(), task); };
+  };
+  const Connection::Callbacks callbacks{
+      on_main([this, id, host = peer.host] { unauthenticated_.remove(host, id); }),
+      on_main([this, id] { remove(id); })};
+  run_on(owner.loop(), loop_,
+         [&owner, id, callbacks,
+          connection = std::make_shared<Connection>(
+              owner.loop(), broker_, std::move(socket), std::move(peer), limits_.connection,
+              *memory_)] { owner.add(id, connection, callbacks); });
 }
 
 /// Returns false if every connection is authenticated.
 bool Server::evict_unauthenticated() {
   const std::optional<std::uint64_t> id = unauthenticated_.next_to_close();
   if (!id) return false;
-  connections_.at(*id)->close(
-      "closed before authentication, because the connection limit was reached (see --connections)");
+  LoopConnections& owner = loops_[connections_.at(*id).loop];
+  run_on(owner.loop(), loop_, [&owner, evicted = *id] {
+    owner.close(evicted,
+                "closed before authentication, because the connection limit was reached (see "
+                "--connections)");
+  });
   remove(*id);
   return true;
 }
@@ -193,21 +250,18 @@ bool Server::evict_unauthenticated() {
 void Server::remove(std::uint64_t id) {
   const auto found = connections_.find(id);
   if (found == connections_.end()) return;
-  unauthenticated_.remove(found->second->peer().host, id);
+  const Admitted& admitted = found->second;
+  unauthenticated_.remove(admitted.host, id);
+  --count_by_loop_[admitted.loop];
+  if (--count_by_host_.at(admitted.host) == 0) count_by_host_.erase(admitted.host);
+  if (admitted.is_broker) --broker_connections_;
   connections_.erase(found);
 }
 
-std::vector<std::shared_ptr<Connection>> Server::all_connections() const {
-  std::vector<std::shared_ptr<Connection>> all;
-  all.reserve(connections_.size());
-  for (const auto& [id, connection] : connections_)
-    all.push_back(connection);
-  return all;
-}
-
 void Server::check_times() {
-  for (const std::shared_ptr<Connection>& connection : all_connections())
-    connection->check_time();
+  memory_->excuse(static_cast<std::size_t>(broker_.backlog().stalled_bytes(loop_.now_ms())));
+  for (LoopConnections& owner : loops_)
+    run_on(owner.loop(), loop_, [&owner] { owner.check_times(); });
   loop_.after(kCheckMs, [this] { check_times(); });
 }
 
@@ -216,18 +270,15 @@ void Server::close(std::int64_t patience_ms, const std::function<void()>& closed
     loop_.forget(socket.descriptor.get());
   sockets_.clear();
   reloaders_.clear();
-  for (const std::shared_ptr<Connection>& connection : all_connections())
-    connection->finish();
+
   end_idle(loop_.now_ms() + patience_ms, closed);
 }
 
 void Server::end_idle(std::int64_t deadline_ms, const std::function<void()>& closed) {
   const bool late = loop_.now_ms() >= deadline_ms;
-  const std::vector<std::shared_ptr<Connection>> all = all_connections();
-  for (const std::shared_ptr<Connection>& connection : all) {
-    if (late || connection->is_idle()) connection->close("");
-  }
-  if (all.empty()) return closed();
+  for (LoopConnections& owner : loops_)
+    run_on(owner.loop(), loop_, [&owner, late] { owner.finish(late); });
+  if (connections_.empty()) return closed();
   loop_.after(kEndAgainMs, [this, deadline_ms, closed] { end_idle(deadline_ms, closed); });
 }
 

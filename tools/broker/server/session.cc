@@ -11,13 +11,41 @@
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/server/apis.h"
 #include "tools/broker/server/authenticator.h"
+#include "tools/broker/server/remote_caller.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 
-Session::Session(Broker& broker, Transport& transport, std::string client_host,
+namespace {
+
+/// A request whose header has been read.
+struct Invocation {
+  void run(Broker& broker) {
+    const ClusterMember* const member = broker.cluster();
+    if (member != nullptr && !member->is_serving()) return context.caller->disconnect("");
+    if (api->serve == kForwarded) {
+      return forward_request(broker, broker.access(context), context,
+                             {api->key, api->name, api->format(context.version)}, frame.bytes(),
+                             std::move(reply));
+    }
+    if (!api->serve(broker, context, in, std::move(out), std::move(reply)))
+      context.caller->disconnect(text("{} version {}: {}", api->name, context.version, in.fault()));
+  }
+
+  const Api* api;
+  Frame frame;
+  Wire in;
+  Wire out;
+  RequestContext context;
+  std::function<void(Encoded)> reply;
+};
+
+}  // namespace
+
+Session::Session(Broker& broker, Loop& loop, Transport& transport, std::string client_host,
                  std::string listener, std::string principal)
     : broker_(broker),
+      loop_(loop),
       transport_(&transport),
       client_host_(std::move(client_host)),
       listener_(std::move(listener)) {
@@ -26,7 +54,7 @@ Session::Session(Broker& broker, Transport& transport, std::string client_host,
   const ListenerSecurity& security = broker.options().security.of(listener_);
   if (uses_sasl(security.protocol)) {
     authenticator_ =
-        std::make_unique<Authenticator>(broker, security.sasl, client_host_, listener_);
+        std::make_unique<Authenticator>(broker, loop, security.sasl, client_host_, listener_);
   } else {
     principal_ = principal.empty() ? kAnonymous : std::move(principal);
   }
@@ -64,22 +92,35 @@ void Session::begin(const Frame& frame) {
   in.become(api->format(header.version));
   in.tags();
 
-  const std::shared_ptr<Session> self = shared_from_this();
-  // Batches stay in the request's memory until they are written. Other fields were copied.
-  const std::shared_ptr<void> memory = api->key == kProduceKey ? frame.memory : nullptr;
-  const RequestContext context{
-      header.version, header.client_id.value_or(""), client_host_, memory, self, number, listener_,
-      principal_};
-  auto reply = guard(weak_from_this(),
-                     [this, number](Encoded response) { respond(number, std::move(response)); });
-  if (api->serve == kForwarded) {
-    return forward_request(broker_, broker_.access(context), context,
-                           {api->key, api->name, api->format(header.version)}, frame.bytes(),
-                           std::move(reply));
-  }
-  const bool read =
-      api->serve(broker_, context, in, begin_response(*api, header), std::move(reply));
-  if (!read) disconnect(text("{} version {}: {}", api->name, header.version, in.fault()));
+  dispatch(*api, header, frame, std::move(in), number);
+}
+
+void Session::dispatch(const Api& api, const RequestHeader& header, const Frame& frame, Wire in,
+                       std::uint64_t number) {
+  // Batches stay in the request's memory until they are written. Other fields are copied.
+  const std::shared_ptr<void> memory = api.key == kProduceKey ? frame.memory : nullptr;
+  Invocation call{&api,
+                  frame,
+                  std::move(in),
+                  begin_response(api, header),
+                  {header.version, header.client_id.value_or(""), client_host_, memory,
+                   shared_from_this(), number, listener_, principal_, &loop_, &fetch_session_},
+                  guard(weak_from_this(), [this, number](Encoded response) {
+                    respond(number, std::move(response));
+                  })};
+  Loop& main = broker_.loop();
+  if (&main == &loop_ || api.key == kProduceKey || api.key == kFetchKey) return call.run(broker_);
+  const auto caller = std::make_shared<RemoteCaller>(loop_, weak_from_this());
+  when_closed(number, [&main, caller] { main.post([caller] { caller->end(true); }); });
+  call.context.caller = caller;
+  call.context.loop = &main;
+  call.context.fetch_session = nullptr;
+  call.reply = [weak = std::weak_ptr(caller),
+                send = on_loop(loop_, std::move(call.reply))](Encoded response) {
+    if (const std::shared_ptr<RemoteCaller> waiting = weak.lock()) waiting->end(false);
+    send(std::move(response));
+  };
+  main.post([&broker = broker_, remote = std::move(call)]() mutable { remote.run(broker); });
 }
 
 /// Whether the request goes to its handler. Otherwise this function takes care of the response.
@@ -140,6 +181,7 @@ void Session::allow_next_request(std::uint64_t request) {
 }
 
 void Session::when_closed(std::uint64_t request, std::function<void()> on_close) {
+  if (transport_ == nullptr) return loop_.post(std::move(on_close));
   Request* const waiting = find(request);
   if (waiting != nullptr && !waiting->has_response) waiting->on_close = std::move(on_close);
 }
@@ -149,6 +191,7 @@ void Session::disconnect(const std::string& why) {
 }
 
 void Session::end() {
+  fetch_session_ = nullptr;
   transport_ = nullptr;
   if (authenticator_) authenticator_->stop();
   // A callback may respond and so change `requests_`.

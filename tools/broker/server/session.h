@@ -17,6 +17,7 @@
 
 namespace oncelog::tools::broker {
 
+struct Api;
 class Authenticator;
 
 /// The session's interface to its connection.
@@ -36,6 +37,9 @@ class Transport {
 
 /// A request starts when its predecessor has a response or calls `allow_next_request`. One client's
 /// Produce requests thus share a commit, and its other requests see their batches.
+///
+/// THREADS  the connection's loop, which also runs Produce and Fetch. Other handlers run on the
+/// main one.
 class Session final : public Caller, public std::enable_shared_from_this<Session> {
  public:
   /// Started requests without a response.
@@ -44,8 +48,8 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
   /// `transport` outlives this, or `end` is called before it goes.
   /// In a cluster, an empty `listener` stands for the inter-broker listener.
   /// `principal` is that of the client's certificate; a SASL listener ignores it.
-  Session(Broker& broker, Transport& transport, std::string client_host, std::string listener = {},
-          std::string principal = kAnonymous);
+  Session(Broker& broker, Loop& loop, Transport& transport, std::string client_host,
+          std::string listener = {}, std::string principal = kAnonymous);
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
   ~Session() override;
@@ -76,6 +80,8 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
     bool writes = false;
   };
   bool admit(const Frame& frame, std::uint64_t number);
+  void dispatch(const Api& api, const RequestHeader& header, const Frame& frame, Wire in,
+                std::uint64_t number);
   bool must_wait(const RequestHeader& header) const;
   bool has_room() const { return requests_.size() < kRequestsMax; }
   Request* find(std::uint64_t number);
@@ -83,6 +89,7 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
   void send_responses();
 
   Broker& broker_;
+  Loop& loop_;
   Transport* transport_;  // null: closed
   const std::string client_host_;
   std::string listener_;
@@ -94,6 +101,7 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
   bool is_closing_ = false;  // the connection is closed after the last response
   // A request that waits for earlier Produce requests. No later request begins before it.
   std::optional<Frame> held_;
+  std::shared_ptr<FetchSession> fetch_session_;
 };
 
 }  // namespace oncelog::tools::broker

@@ -22,6 +22,7 @@ using DescribedConfig = DescribeConfigsResponse::Config;
 
 constexpr const char* kMetadataLogDir = "metadata.log.dir";
 constexpr const char* kMinIsr = "min.insync.replicas";
+constexpr const char* kHostLimits = "max.connections.per.ip.overrides";
 constexpr const char* kLogDirs = "log.dirs";
 constexpr const char* kLogDir = "log.dir";  // applies if log.dirs is not set
 
@@ -47,7 +48,11 @@ std::vector<BoundSetting> bind_settings(BrokerOptions& options) {
       {"log.retention.check.interval.ms", &options.retention_interval_ms, {1}},
       {"log.scrub.bytes.per.second", &options.scrub_bytes_per_second, {0}},
       {"log.scrub.interval.ms", &options.scrub_interval_ms, {1}},
+      {"max.connections", &options.connections_max, {0}},
+      {"max.connections.per.ip", &options.connections_per_ip_max, {0}},
+      {"max.incremental.fetch.session.cache.slots", &options.fetch_sessions_max},
       {"node.id", &options.node_id},
+      {"num.network.threads", &options.network_threads, {1}, {1, 256}},
       {"num.partitions", &options.partitions, {1, options.partitions_max}},
       {"offset.metadata.max.bytes", &options.offset_metadata_bytes_max, {}, {0, INT16_MAX}},
       {"offsets.retention.check.interval.ms",
@@ -127,6 +132,22 @@ Result<std::vector<std::string>> split_directories(const char* name, const std::
   }
   if (!paths.empty()) return paths;
   return setting_error(name, text("{} must list at least one directory, got \"{}\"", name, list));
+}
+
+Status apply_host_limits(BrokerOptions& options, const BrokerSettings& settings) {
+  const std::string given = settings.contains(kHostLimits) ? settings.at(kHostLimits) : "";
+  for (const std::string_view entry : split_list(given)) {
+    const std::size_t colon = entry.rfind(':');
+    const std::int64_t count = parse_integer(trim_blanks(entry.substr(colon + 1))).value_or(-1);
+    if (colon == std::string_view::npos || colon == 0 || count < 0 || count > INT32_MAX)
+      return setting_error(kHostLimits,
+                           text("{} must list HOST:COUNT, got \"{}\"", kHostLimits, entry));
+    options.connections_by_host[std::string(trim_blanks(entry.substr(0, colon)))] =
+        static_cast<std::int32_t>(count);
+  }
+  if (options.connections_per_ip_max > 0 || !options.connections_by_host.empty()) return {};
+  return setting_error("max.connections.per.ip",
+                       text("max.connections.per.ip=0 needs {}", kHostLimits));
 }
 
 Status apply_topic_defaults(TopicConfig& defaults, const BrokerSettings& settings) {
@@ -224,7 +245,8 @@ bool selects_cluster(const BrokerSettings& given) {
 bool is_broker_setting(std::string_view name, bool in_cluster) {
   if (in_cluster && is_cluster_setting(name)) return true;
   BrokerOptions options;
-  return name == kProcessRoles || name == kMetadataLogDir || name == kLogDirs || name == kLogDir ||
+  return name == kProcessRoles || name == kHostLimits || name == kMetadataLogDir ||
+         name == kLogDirs || name == kLogDir ||
          std::ranges::count(kBrokerSynonyms, name, &BrokerSynonym::broker_name) > 0 ||
          std::ranges::count(bind_settings(options), name, &BoundSetting::name) > 0;
 }
@@ -257,6 +279,7 @@ Result<std::vector<SettingWarning>> apply_settings(BrokerOptions& options,
         text("group.min.session.timeout.ms ({}) exceeds group.max.session.timeout.ms ({})",
              options.group.session_timeout_min_ms, options.group.session_timeout_max_ms));
   }
+  ONCELOG_TRY(apply_host_limits(options, settings));
   ONCELOG_TRY(apply_topic_defaults(options.topic_defaults, settings));
   if (in_cluster) {
     ONCELOG_TRY_ASSIGN(ClusterOptions cluster, cluster_options_of(settings));

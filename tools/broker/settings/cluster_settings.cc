@@ -83,7 +83,7 @@ std::vector<BoundSetting> bind_cluster_settings(ClusterOptions& options) {
       {"controller.quorum.request.timeout.ms", &options.quorum_request_timeout_ms, {1}},
       {"default.replication.factor", &options.replication_factor, kReplicas},
       {"initial.broker.registration.timeout.ms", &options.registration_timeout_ms, {1}},
-      {"max.incremental.fetch.session.cache.slots", &replication.fetch_sessions_max},
+      {"num.replica.fetchers", &replication.fetchers, {1}, {1, 64}},
       {"min.insync.replicas", &options.min_isr, {1}},
       {"offsets.commit.timeout.ms", &options.coordination.commit_timeout_ms, {1}},
       {"offsets.topic.replication.factor", &options.offsets_replication_factor, kReplicas},

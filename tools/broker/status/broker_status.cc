@@ -140,7 +140,8 @@ void collect_status(Broker& broker, std::function<void(const BrokerStatus&)> don
   const auto look_further = [&loop = broker.loop(), known,
                              done = std::move(done)](const auto& transactions) {
     if (transactions.ok()) known->status.transactions = *transactions;
-    loop.block(
+    loop.block_on(
+        kReportPool,
         [known] {
           look_at_logs(*known);
           if (known->offsets) look_at_offsets(*known);

@@ -11,14 +11,15 @@ std::string security_metrics_text(Broker& broker, const TlsContexts& tls) {
   const AuthenticationLog::Counts& counts = broker.authentication_log().counts();
   std::string out =
       scalar_metric("authentications_total", "Successful TLS or SASL authentications.",
-                    counts.successes) +
+                    counts.successes.load()) +
       scalar_metric("authentication_failures_total",
-                    "Failed or timed-out TLS handshakes and SASL exchanges.", counts.failures) +
+                    "Failed or timed-out TLS handshakes and SASL exchanges.",
+                    counts.failures.load()) +
       scalar_metric("reauthentications_total", "Successful SASL re-authentications.",
-                    counts.reauthentications) +
+                    counts.reauthentications.load()) +
       scalar_metric("expired_sessions_total",
                     "Connections closed because of connections.max.reauth.ms.",
-                    counts.expired_sessions) +
+                    counts.expired_sessions.load()) +
       scalar_metric("authorization_denials_total", "Operations that the authorizer denied.",
                     broker.denials().count());
   out += metric_header("certificate_expiry_timestamp_seconds",

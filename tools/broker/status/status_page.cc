@@ -39,7 +39,7 @@ void answer_metrics(Broker& broker, const TlsContexts& tls, const BrokerStatus& 
     ONCELOG_TRY_ASSIGN(const std::string logs, store->metrics_text());
     return with_valid_labels(logs + own);
   };
-  ask(broker.loop(), make_page, [reply](const Result<std::string>& page) {
+  ask_on(broker.loop(), kReportPool, make_page, [reply](const Result<std::string>& page) {
     if (!page.ok()) return reply({503, "text/plain", to_string(page.error()) + '\n'});
     reply({200, "text/plain; version=0.0.4; charset=utf-8", *page});
   });

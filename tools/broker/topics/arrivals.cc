@@ -1,4 +1,4 @@
-// Shares one long poll on the log among all waiting fetches.
+// Each watch is notified once, so a partition that nobody reads costs nothing.
 #include "tools/broker/topics/arrivals.h"
 
 #include <utility>
@@ -6,48 +6,49 @@
 #include "tools/broker/net/lifetime.h"
 
 namespace oncelog::tools::broker {
-namespace {
 
-/// A failed log rejects each wait at once but can still be read, so readers would spin.
-constexpr std::int64_t kFailedLogPauseMs = 100;
-
-}  // namespace
-
-Arrivals::Readers& Arrivals::readers(Isolation isolation) {
-  return readers_[isolation == Isolation::kReadCommitted ? 1 : 0];
-}
-
-Arrivals::Ticket Arrivals::wait(Isolation isolation, Offset seen, std::function<void()> arrived) {
-  Readers& here = readers(isolation);
-  here.waiting.emplace(++last_, std::move(arrived));
-  const Offset end = visible_end(log_->offsets(), isolation);
-  const auto wake = guard(weak_from_this(), [this, isolation](bool has_poll_ended) {
-    if (has_poll_ended) readers(isolation).is_polling = false;
-    notify(isolation);
-  });
-  const auto notify_later = [&loop = loop_, wake](bool has_poll_ended) {
-    loop.post([wake, has_poll_ended] { wake(has_poll_ended); });
-  };
-  if (end > seen) {
-    notify_later(false);
-  } else if (!here.is_polling) {
-    here.is_polling = true;
-    log_->when(end, isolation, [&loop = loop_, notify_later](const Status& status) {
-      if (status.ok() || status.error().code == ErrorCode::kNotOpen) return notify_later(true);
-      const Loop::Task resume = [notify_later] { notify_later(true); };
-      loop.post([&loop, resume] { loop.after(kFailedLogPauseMs, resume); });
-    });
+Arrivals::Watch Arrivals::watch(Loop& loop, std::uint64_t seen, Loop::Task changed) {
+  const std::lock_guard lock(mutex_);
+  if (seen != version_) {
+    loop.post(std::move(changed));
+    return nullptr;
   }
-  return last_;
+  watchers_.try_emplace(++last_ticket_, &loop, std::move(changed));
+  return {this, guard(weak_from_this(), [this, ticket = last_ticket_](const void*) {
+            const std::lock_guard ending(mutex_);
+            watchers_.erase(ticket);
+          })};
 }
 
-void Arrivals::cancel(Isolation isolation, Ticket ticket) {
-  readers(isolation).waiting.erase(ticket);
+void Arrivals::poll(Loop& loop, Isolation isolation, Offset seen) {
+  {
+    const std::lock_guard lock(mutex_);
+    std::optional<Offset>& current = polled(isolation);
+    if (current && *current <= seen) return;
+    current = seen;
+  }
+  const auto ended = guard(weak_from_this(), [this, isolation] {
+    {
+      const std::lock_guard lock(mutex_);
+      polled(isolation).reset();
+    }
+    notify();
+  });
+  log_->when(seen, isolation, on_loop<Status>(loop, [&loop, ended](const Status& status) {
+               // A failed log rejects each poll at once but can still be read, so readers would
+               // spin.
+               constexpr std::int64_t kFailedLogPauseMs = 100;
+               if (status.ok()) return ended();
+               loop.after(kFailedLogPauseMs, ended);
+             }));
 }
 
-void Arrivals::notify(Isolation isolation) {
-  for (const auto& [ticket, arrived] : std::exchange(readers(isolation).waiting, {}))
-    arrived();
+void Arrivals::notify() {
+  const std::lock_guard lock(mutex_);
+  ++version_;
+  for (auto& [ticket, watcher] : watchers_)
+    watcher.first->post(std::move(watcher.second));
+  watchers_.clear();
 }
 
 }  // namespace oncelog::tools::broker

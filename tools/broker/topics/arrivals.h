@@ -1,46 +1,49 @@
-// Notifies the fetches that wait for a partition's new records.
+// Notifies the fetches that watch a partition, on whichever loop they run.
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
+#include <optional>
 
 #include "oncelog/log.h"
-#include "oncelog/types.h"
 
 #include "tools/broker/net/loop.h"
 
 namespace oncelog::tools::broker {
 
-/// Keeps at most one long poll per isolation level, however many fetches wait or time out.
-///
-/// THREADS  the loop's.
+/// A watcher reads `version`, examines the partition, and then calls `watch` with that version, so
+/// that it misses no change. THREADS  any.
 class Arrivals : public std::enable_shared_from_this<Arrivals> {
  public:
-  using Ticket = std::uint64_t;
+  /// Destroying it ends the watch. A notification that was already posted still runs.
+  using Watch = std::shared_ptr<void>;
 
-  Arrivals(Loop& loop, std::shared_ptr<Log> log) : loop_(loop), log_(std::move(log)) {}
+  explicit Arrivals(std::shared_ptr<Log> log) : log_(std::move(log)) {}
 
-  /// Calls `arrived` once, in a later task, when the visible end passes `seen` or the log closes.
-  /// The call can be spurious.
-  Ticket wait(Isolation isolation, Offset seen, std::function<void()> arrived);
-  /// Cancels a wait. Does nothing if `arrived` was called.
-  void cancel(Isolation isolation, Ticket ticket);
+  std::uint64_t version() const { return version_; }
+  /// Posts `changed` to `loop` once, when the version differs from `seen`.
+  Watch watch(Loop& loop, std::uint64_t seen, Loop::Task changed);
+  /// Causes a `notify` when the visible end passes `seen` or the log closes. All consumers of an
+  /// isolation level share one long poll. `loop` is the caller's.
+  void poll(Loop& loop, Isolation isolation, Offset seen);
+  /// Call when a fetch could have a new result.
+  void notify();
 
  private:
-  struct Readers {
-    std::map<Ticket, std::function<void()>> waiting;
-    bool is_polling = false;  // the log will call
-  };
-  Readers& readers(Isolation isolation);
-  void notify(Isolation isolation);
+  std::optional<Offset>& polled(Isolation isolation) {
+    return polled_.at(isolation == Isolation::kReadCommitted ? 1 : 0);
+  }
 
-  Loop& loop_;
   const std::shared_ptr<Log> log_;
-  std::array<Readers, 2> readers_;  // of uncommitted, of committed records
-  Ticket last_ = 0;
+  std::atomic<std::uint64_t> version_ = 0;  // changes under the lock
+  std::mutex mutex_;
+  std::map<std::uint64_t, std::pair<Loop*, Loop::Task>> watchers_;
+  std::uint64_t last_ticket_ = 0;
+  std::array<std::optional<Offset>, 2> polled_;
 };
 
 /// The end of the records that a reader may see.

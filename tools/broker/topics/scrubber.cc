@@ -65,8 +65,8 @@ void Scrubber::start() {
                      is_stopped = is_stopped_](std::int64_t bytes) {
     return wait_for_rate(may_sleep ? bytes : 0, rate, *is_stopped);
   };
-  ask(
-      loop_, [log = jobs_.front().log, pace] { return scrub_whole_log(*log, pace); },
+  ask_on(
+      loop_, kScrubPool, [log = jobs_.front().log, pace] { return scrub_whole_log(*log, pace); },
       guard(lifetime_, [this](const Status& outcome) {
         const Done done = std::move(jobs_.front().done);
         jobs_.pop_front();

@@ -67,7 +67,7 @@ void TopicChanges::unpublish(const std::string& name) {
 void TopicChanges::serve(const std::vector<OpenOutcome>& logs) {
   for (const auto& [name, log] : logs) {
     if (log.ok()) {
-      topics_.replace({name, *log, std::make_shared<Arrivals>(loop_, *log)});
+      topics_.replace({name, *log, std::make_shared<Arrivals>(*log)});
     } else {
       topics_.replace({.name = name, .trouble = log.error()});
       log_event(Level::kError, "not_served", to_string(name), to_string(log.error()));

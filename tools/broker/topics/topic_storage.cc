@@ -8,6 +8,7 @@
 
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/topics/data_directories.h"
+#include "tools/broker/topics/descriptor_budget.h"
 #include "tools/broker/topics/topic_log_options.h"
 #include "tools/broker/topics/topic_startup.h"
 #include "tools/common/text.h"
@@ -100,12 +101,19 @@ std::vector<OpenOutcome> TopicStorage::open_logs() {
     if (options_.is_trial && !options_.internal.contains(name.topic)) return false;
     return options.contains(name.topic) && name.partition < file_.topics.at(name.topic).partitions;
   };
+  std::vector<TopicPartition> names;
+  for (const LogSummary& log : store_->logs()) {
+    if (is_partition(log.name)) names.push_back(log.name);
+  }
+  const std::set<TopicPartition> excess = logs_beyond_limit(names, options_.logs_max);
   std::vector<OpenOutcome> logs = store_->open_logs([&](const TopicPartition& name) {
     // The store rejects invalid options before it touches a directory.
-    return is_partition(name) ? options.at(name.topic) : LogOptions{.segment_bytes = 0};
+    return is_partition(name) && !excess.contains(name) ? options.at(name.topic)
+                                                        : LogOptions{.segment_bytes = 0};
   });
   std::erase_if(logs, [&](const OpenOutcome& opened) { return !is_partition(opened.name); });
-  for (const OpenOutcome& opened : logs) {
+  for (OpenOutcome& opened : logs) {
+    if (excess.contains(opened.name)) opened.log = descriptor_limit_error(options_.logs_max);
     if (!opened.log.ok() || options_.internal.contains(opened.name.topic)) continue;
     if (const Status led = begin_leading(**opened.log); !led.ok())
       log_event(Level::kWarn, "no_leader_epoch", to_string(opened.name), to_string(led.error()));

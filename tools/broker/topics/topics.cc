@@ -2,6 +2,7 @@
 #include "tools/broker/topics/topics.h"
 
 #include <algorithm>
+#include <mutex>
 #include <utility>
 
 #include "storage/base/assert.h"
@@ -43,6 +44,20 @@ const std::string* Topics::name_of(const TopicId& id) const {
 }
 
 std::shared_ptr<Partition> Topics::find(const std::string& topic, std::int32_t partition) const {
+  const std::shared_lock lock(mutex_);
+  return find_unlocked(topic, partition);
+}
+
+std::shared_ptr<Partition> Topics::find(const TopicId& id, std::int32_t partition,
+                                        std::string& topic) const {
+  const std::shared_lock lock(mutex_);
+  const std::string* const name = name_of(id);
+  topic = name == nullptr ? std::string_view() : std::string_view(*name);
+  return find_unlocked(topic, partition);
+}
+
+std::shared_ptr<Partition> Topics::find_unlocked(const std::string& topic,
+                                                 std::int32_t partition) const {
   const Topic* const found = find(topic);
   const auto index = static_cast<std::size_t>(partition);
   return found != nullptr && index < found->partitions.size() ? found->partitions[index] : nullptr;
@@ -50,6 +65,7 @@ std::shared_ptr<Partition> Topics::find(const std::string& topic, std::int32_t p
 
 void Topics::publish(const std::string& name, const TopicEntry& entry,
                      const std::optional<Error>& trouble) {
+  const std::lock_guard lock(mutex_);
   Topic& topic = topics_[name];
   topic.config = entry.config;
   topic.id = entry.id;
@@ -63,7 +79,11 @@ void Topics::publish(const std::string& name, const TopicEntry& entry,
 
 void Topics::unpublish(const std::string& name) {
   ONCELOG_ASSERT(topics_.contains(name));
+  const std::lock_guard lock(mutex_);
   const Topic& topic = topics_.at(name);
+  for (const std::shared_ptr<Partition>& partition : topic.partitions) {
+    if (partition->arrivals) partition->arrivals->notify();
+  }
   log_count_ -=
       std::ranges::count_if(topic.partitions, [](const auto& one) { return one->log != nullptr; });
   names_.erase(topic.id);
@@ -74,10 +94,12 @@ void Topics::unpublish(const std::string& name) {
 void Topics::replace(Partition partition) {
   ONCELOG_ASSERT(find(partition.name.topic, partition.name.partition) != nullptr);
   ONCELOG_ASSERT(partition.log || !partition.replica);
+  const std::lock_guard lock(mutex_);
   std::shared_ptr<Partition>& slot =
       topics_.at(partition.name.topic)
           .partitions.at(static_cast<std::size_t>(partition.name.partition));
   log_count_ += (partition.log ? 1 : 0) - (slot->log ? 1 : 0);
+  if (slot->arrivals) slot->arrivals->notify();
   slot = std::make_shared<Partition>(std::move(partition));
   ++generation_;
 }

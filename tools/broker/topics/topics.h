@@ -2,10 +2,12 @@
 // single node, and `ClusterTopics` in a cluster.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
+#include <shared_mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -54,7 +56,9 @@ bool is_internal(std::string_view topic);
 /// Errors: kInvalidArgument if Kafka would not accept the topic name.
 Status check_name(std::string_view topic);
 
-/// In a cluster it has every partition of every topic. THREADS  the loop's.
+/// In a cluster it has every partition of every topic.
+///
+/// THREADS  the loop's. The lookups of one partition, and `log_count`, from any.
 class Topics {
  public:
   const std::map<std::string, Topic>& all() const { return topics_; }
@@ -62,6 +66,9 @@ class Topics {
   const Topic* find(const std::string& name) const;
   const std::string* name_of(const TopicId& id) const;
   std::shared_ptr<Partition> find(const std::string& topic, std::int32_t partition) const;
+  /// Sets `topic` to the name for `id`, or clears it.
+  std::shared_ptr<Partition> find(const TopicId& id, std::int32_t partition,
+                                  std::string& topic) const;
   /// The number of partitions that have a log.
   std::int64_t log_count() const { return log_count_; }
   /// Changes whenever a partition is replaced or removed, so that lookups can be cached.
@@ -78,9 +85,12 @@ class Topics {
   void take_offline(const std::string& data_dir);
 
  private:
+  std::shared_ptr<Partition> find_unlocked(const std::string& topic, std::int32_t partition) const;
+
+  mutable std::shared_mutex mutex_;  // the main loop reads without it
   std::map<std::string, Topic> topics_;
   std::map<TopicId, std::string> names_;
-  std::int64_t log_count_ = 0;
+  std::atomic<std::int64_t> log_count_ = 0;
   std::uint64_t generation_ = 0;
 };
 

@@ -19,6 +19,8 @@ void draw_broker_options(sim::Random& random, Scenario& scenario) {
   const std::int32_t fetch_bytes = one_of(random, {600, 1 << 20, 1 << 20});
   const std::int32_t sessions = one_of(random, {0, 1, 1000, 1000, 1000});
   const std::int32_t reserve_bytes = one_of(random, {32 << 10, 256 << 10});
+  const std::int32_t loops = one_of(random, {1, 2, 4});
+  const std::int32_t fetchers = one_of(random, {1, 1, 3});
   scenario.cluster.adjust = [=, damages_files = scenario.damages_files](BrokerOptions& options) {
     options.scrub_interval_ms = kScrubIntervalMs;
     options.reserve_bytes = reserve_bytes;
@@ -33,13 +35,16 @@ void draw_broker_options(sim::Random& random, Scenario& scenario) {
     options.cluster->transaction_segment_bytes = internal_segment_bytes;
     options.cluster->replication.lag_time_max_ms = lag_ms;
     options.cluster->replication.fetch_bytes_max = fetch_bytes;
-    options.cluster->replication.fetch_sessions_max = sessions;
+    options.cluster->replication.fetchers = fetchers;
+    options.fetch_sessions_max = sessions;
+    options.network_threads = loops;
   };
   scenario.description += text(
       "; {} data directories, {}, {} internal partitions with segments of {} bytes, lag limit {} "
-      "ms, fetches of {} bytes, {} fetch sessions, reserve of {} bytes",
+      "ms, fetches of {} bytes, {} fetch sessions, reserve of {} bytes, {} network loops, {} "
+      "fetchers",
       has_two_directories ? 2 : 1, uses_journal ? "journal" : "no journal", internal_partitions,
-      internal_segment_bytes, lag_ms, fetch_bytes, sessions, reserve_bytes);
+      internal_segment_bytes, lag_ms, fetch_bytes, sessions, reserve_bytes, loops, fetchers);
 }
 
 }  // namespace

@@ -71,7 +71,10 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
     failure_ = std::move(outcome).failure();
     if (!bytes.empty()) bytes = Buffer();  // released before the callback
     if (has_own_queue(done_))
-      return Shard::forward([this] { std::unique_ptr<Shard::Callback>(this)->run(); });
+      return Shard::forward([this] {
+        const std::unique_ptr<CallbackAppend> owner(this);
+        run();
+      });
     shard_.call_back(std::unique_ptr<Shard::Callback>(this));
   }
   void run() override {

@@ -78,7 +78,7 @@ void describe_log_dirs(AdminServices& broker, const RequestContext&, DescribeLog
       response.directories.push_back(measure_log_dir(directory, logs));
     return response;
   };
-  ask(broker.loop(), measure, std::move(reply));
+  ask_on(broker.loop(), kReportPool, measure, std::move(reply));
 }
 
 void list_reassignments(AdminServices&, const RequestContext&, ListReassignmentsRequest,

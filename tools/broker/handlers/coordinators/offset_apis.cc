@@ -259,7 +259,8 @@ void txn_offset_commit(CoordinatorServices& broker, const RequestContext& contex
   if (!partition || !partition->log)
     return answer(reply, early.answers, KafkaError::kNotCoordinator);
   // From version 5 the commit itself adds the offsets partition to the transaction.
-  broker.coordination().begin_writes(request.transactional_id, context.version >= 5 ? 2 : 1,
+  broker.coordination().begin_writes(broker.loop(), request.transactional_id,
+                                     context.version >= 5 ? 2 : 1,
                                      {{*log, partition->log, producer, 0}}, verified);
 }
 

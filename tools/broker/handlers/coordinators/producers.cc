@@ -11,6 +11,7 @@
 #include "tools/broker/handlers/coordinators/transaction_apis.h"
 #include "tools/broker/replication/leadership.h"
 #include "tools/broker/requests/repeated.h"
+#include "tools/broker/topics/disk_work.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -69,34 +70,24 @@ void describe_producers(CoordinatorServices& broker, const RequestContext&,
     });
   }
   const auto response = std::make_shared<DescribeProducersResponse>();
-  struct Source {
-    std::shared_ptr<Log> log;
-    KafkaError error = KafkaError::kNone;
-  };
-  const auto sources = std::make_shared<std::vector<Source>>();
-  for (const ByTopic<std::int32_t>& topic : request.topics) {
+  response->topics = answer_each(request.topics, [](const std::string&, std::int32_t partition) {
+    DescribeProducersResponse::Partition out;
+    out.partition = partition;
+    return out;
+  });
+  DiskWork work;
+  for (auto& topic : response->topics) {
     const bool is_valid = check_name(topic.topic).ok();
-    for (const std::int32_t partition : topic.partitions) {
-      const std::shared_ptr<Partition> found = broker.topics().find(topic.topic, partition);
+    for (DescribeProducersResponse::Partition& out : topic.partitions) {
+      const std::shared_ptr<Partition> found = broker.topics().find(topic.topic, out.partition);
       // find-hanging asks followers too.
-      const KafkaError error = is_valid ? check_replica(found.get()) : KafkaError::kInvalidTopic;
-      sources->push_back({error == KafkaError::kNone ? found->log : nullptr, error});
+      out.error = is_valid ? check_replica(found.get()) : KafkaError::kInvalidTopic;
+      if (out.error == KafkaError::kNone)
+        work.add(*found->log,
+                 [response, &out, log = found->log] { out = describe_log(*log, out.partition); });
     }
   }
-  broker.loop().block(
-      [response, sources, request = std::move(request)] {
-        std::size_t next = 0;
-        response->topics =
-            answer_each(request.topics, [&](const std::string&, std::int32_t partition) {
-              const Source& source = (*sources)[next++];
-              if (source.log) return describe_log(*source.log, partition);
-              DescribeProducersResponse::Partition out;
-              out.partition = partition;
-              out.error = source.error;
-              return out;
-            });
-      },
-      [response, reply] { reply(std::move(*response)); });
+  std::move(work).run(broker.loop(), [response, reply] { reply(std::move(*response)); });
 }
 
 void describe_transactions(CoordinatorServices& broker, const RequestContext&,

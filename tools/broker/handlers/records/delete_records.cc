@@ -7,6 +7,7 @@
 #include "tools/broker/handlers/records/handlers.h"
 #include "tools/broker/handlers/records/services.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/replication/leader_role.h"
 #include "tools/broker/replication/leadership.h"
 #include "tools/broker/replication/replica.h"
@@ -84,18 +85,22 @@ void DeleteRecordsCall::on_deleted(Slot& slot, const Result<Offset>& start) {
               text("DeleteRecords moved the log start offset from {} to {}", slot.previous_start,
                    *start));
   }
+  partition.arrivals->notify();
   if (!partition.replica) {
     slot.out->log_start = *start;
     return end_one();
   }
   Replica& replica = *partition.replica;
+  const auto lock = replica.lock();
   if (!replica.is_leader()) return on_replicated(slot, KafkaError::kNotLeaderOrFollower);
-  replica.notify_watchers();
+
   const Offset wanted = slot.offset >= 0 ? slot.offset : *start;
   if (replica.leader()->low_watermark() >= wanted) return on_replicated(slot, KafkaError::kNone);
   const std::shared_ptr<DeleteRecordsCall> self = shared_from_this();
   slot.ticket = replica.await_low_watermark(
-      wanted, [this, &slot](KafkaError error) { on_replicated(slot, error); });
+      wanted, broker_.loop(), guard(weak_from_this(), [this, &slot](KafkaError error) {
+        if (slot.ticket != 0) on_replicated(slot, error);
+      }));
   // The timers own this call while it waits.
   timers_.push_back(broker_.loop().after(timeout_ms_, [self, &slot] {
     if (slot.ticket == 0) return;
@@ -108,8 +113,10 @@ void DeleteRecordsCall::on_replicated(Slot& slot, KafkaError error) {
   slot.ticket = 0;
   slot.out->error = error;
   const Replica* const replica = slot.partition->replica.get();
-  if (error == KafkaError::kNone && replica != nullptr && replica->is_leader())
-    slot.out->log_start = replica->leader()->low_watermark();
+  if (error == KafkaError::kNone && replica != nullptr) {
+    const auto lock = replica->lock();
+    if (replica->is_leader()) slot.out->log_start = replica->leader()->low_watermark();
+  }
   end_one();
 }
 

@@ -1,220 +1,256 @@
-// Fetch for consumers: the batches of partitions, now or as soon as there are enough of them.
+// Fetch for consumers and followers: the batches of partitions, now or as soon as there are enough.
 //
-// Finding batches in segment files may read from the disk, so the first attempt runs on a worker.
-#include "oncelog/fetch.h"
-
+// Only the partitions that the session lists as changed are examined. A partition stays listed
+// while it has an error or records to send, or while a follower is outside its ISR. The others are
+// watched. THREADS  the connection's loop.
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
-#include "tools/broker/handlers/records/follower_fetch.h"
+#include "tools/broker/handlers/records/fetch_examiner.h"
 #include "tools/broker/handlers/records/handlers.h"
-#include "tools/broker/handlers/records/partition_reader.h"
-#include "tools/broker/handlers/records/services.h"
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/replication/leadership.h"
 
 namespace oncelog::tools::broker {
+
 namespace {
 
-/// The pause between attempts of a fetch that waits for more than one byte.
+/// The pause between attempts of a fetch that has some records, but waits for more.
 constexpr std::int64_t kRetryPauseMs = 5;
+constexpr std::int16_t kLeaderHintFrom = 16;
 
 class FetchCall : public std::enable_shared_from_this<FetchCall> {
  public:
-  FetchCall(RecordServices& broker, RequestContext context, FetchPartitionsRequest request,
-            Reply<FetchPartitionsResponse> reply)
+  FetchCall(RecordServices& broker, RequestContext context, const FetchPartitionsRequest& request,
+            FetchSessions::Opened opened, Reply<FetchPartitionsResponse> reply)
       : broker_(broker),
-        held_(broker.held_files()),
-        copied_(broker.copied_records()),
         context_(std::move(context)),
-        request_(std::move(request)),
-        reply_(std::move(reply)) {}
+        loop_(*context_.loop),
+        session_(std::move(opened.session)),
+        examiner_(broker, context_, request, *session_),
+        bytes_max_(std::min(request.bytes_max, broker.options().fetch_bytes_max)),
+        bytes_min_(std::min(request.bytes_min, bytes_max_)),
+        wait_ms_(request.wait_ms_max),
+        is_consumer_(request.replica < 0),
+        is_full_(opened.is_full),
+        reply_(std::move(reply)),
+        is_due_(wait_ms_ <= 0 || (bytes_min_ <= 0 && !examiner_.is_follower())) {}
 
-  /// Reads all partitions, and responds or waits. With `may_block`, files are read on a worker.
-  void try_fetch(bool may_block);
+  /// Responds, or waits for a change and tries again.
+  void try_fetch();
 
  private:
-  /// The result of reading all partitions once.
-  struct Attempt {
-    std::vector<FetchSource> partitions;
-    FetchPartitionsResponse response;
-    bool is_enough = false;
-  };
-  FetchSource find(const std::string* topic, const WantedPartition& asked) const;
-  void read(Attempt& attempt) const;
-  void add_leader_hints(Attempt& attempt);
-  void respond_or_wait(const std::shared_ptr<Attempt>& attempt);
-  void start_deadline();
-  void wait(const Attempt& attempt);
-  void cancel_waits();
-  void finish(FetchPartitionsResponse response);
-
-  struct Wait {
-    std::shared_ptr<Arrivals> arrivals;
-    Arrivals::Ticket ticket = 0;
-  };
-  Isolation isolation() const {
-    return request_.isolation == 1 ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
-  }
+  void read_from(std::size_t first);
+  void on_read(FetchItem& item);
+  void watch(const FetchItem& item);
+  void wait(std::int64_t pause_ms);
+  Loop::Timer expire_after(std::int64_t ms);
+  void add_leader_hints();
+  void respond();
+  void add_to_response(FetchItem& item);
+  void finish();
 
   RecordServices& broker_;
-  const HeldFiles held_;
-  const CopiedRecords copied_;
   const RequestContext context_;
-  const FetchPartitionsRequest request_;
+  Loop& loop_;
+  const std::shared_ptr<FetchSession> session_;
+  FetchExaminer examiner_;
+  const std::int32_t bytes_max_;
+  const std::int32_t bytes_min_;
+  const std::int32_t wait_ms_;
+  const bool is_consumer_;
+  const bool is_full_;
   const Reply<FetchPartitionsResponse> reply_;
-  std::vector<Wait> waits_;
+  bool is_due_;
+  std::vector<FetchItem> items_;
+  std::vector<std::size_t> unwatched_;       // indexes of items
+  std::unique_ptr<PartitionReader> reader_;  // while it reads or responds
+  FetchPartitionsResponse response_;
   Loop::Timer deadline_ = 0;  // its task owns this while it waits
-  bool has_expired_ = false;
-  bool done_ = false;
+  Loop::Timer offsets_deadline_ = 0;
+  bool is_finished_ = false;
 };
 
-FetchSource FetchCall::find(const std::string* topic, const WantedPartition& asked) const {
-  if (topic == nullptr) return {nullptr, KafkaError::kUnknownTopicId};
-  std::shared_ptr<Partition> partition = broker_.topics().find(*topic, asked.partition);
-  // A Java leader can send a consumer to a follower in its rack (KIP-392).
-  constexpr std::int16_t kFromFollowerFrom = 11;
-  const bool needs_leader =
-      context_.version < kFromFollowerFrom && request_.replica != kDebuggingReplica;
-  const KafkaError error = needs_leader
-                               ? check_leader(partition.get(), asked.current_leader_epoch)
-                               : check_replica(partition.get(), asked.current_leader_epoch);
-  // Only a single node gets here with a follower's request, for which no topic needs Read.
-  if (error == KafkaError::kNone && request_.replica >= 0)
-    return {std::move(partition), KafkaError::kNotLeaderOrFollower};
-  return {std::move(partition), error};
+void FetchCall::try_fetch() {
+  if (reader_ || is_finished_) return;
+  bool has_records = false;
+  bool has_new_offsets = false;
+  std::size_t denied = 0;
+  std::vector<FetchSession::Entry> changed = session_->take_changed();
+  if (items_.empty()) items_.reserve(changed.size());
+  for (FetchSession::Entry& entry : changed) {
+    if (entry->item >= items_.size() || items_[entry->item].entry != entry) {
+      entry->item = items_.size();
+      items_.emplace_back();
+    }
+    unwatched_.push_back(entry->item);
+    FetchItem& item = items_[entry->item];
+    item = examiner_.examine(std::move(entry), deadline_ == 0);
+    if (item.is_denied()) ++denied;  // as in Kafka, the other partitions still wait
+    is_due_ = is_due_ || (item.has_failed() && !item.is_denied());
+    has_records = has_records || item.has_records();
+    has_new_offsets = has_new_offsets || item.has_new_offsets();
+  }
+  // A follower gets any batch at once, whatever it asks for, because producers wait for it.
+  is_due_ = is_due_ || denied == session_->size() || (has_records && examiner_.is_follower());
+  if (is_due_ || has_records) {
+    reader_ = std::make_unique<PartitionReader>(
+        loop_, examiner_.isolation(), bytes_max_, broker_.held_files(),
+        examiner_.is_follower() ? session_->copied_records() : broker_.copied_records());
+    return read_from(0);
+  }
+  const std::optional<ClusterOptions>& cluster = broker_.options().cluster;
+  if (cluster && examiner_.is_follower() && has_new_offsets && offsets_deadline_ == 0)
+    offsets_deadline_ = expire_after(cluster->replication.watermark_delay_ms);
+  wait(0);
 }
 
-void FetchCall::try_fetch(bool may_block) {
-  const auto attempt = std::make_shared<Attempt>();
-  bool reads_files = false;
-  for (const ByTopic<WantedPartition>& topic : request_.topics) {
-    // Resolved on every attempt: the topic can be deleted and recreated while the request waits.
-    const std::string* const name =
-        context_.version >= kFetchByTopicIdFrom ? broker_.topics().name_of(topic.id) : &topic.topic;
-    for (const WantedPartition& asked : topic.partitions) {
-      const FetchSource& source = attempt->partitions.emplace_back(find(name, asked));
-      if (may_block && !reads_files && source.error == KafkaError::kNone) {
-        const Log& log = *source.partition->log;
-        reads_files =
-            asked.offset < std::min(visible_end(log.offsets(), isolation()), log.file_end());
+void FetchCall::read_from(std::size_t first) {
+  if (is_finished_) return;
+  for (std::size_t i = first; i < items_.size(); ++i) {
+    FetchItem& item = items_[i];
+    if (!item.has_records()) continue;
+    const auto resume = [self = shared_from_this(), i] {
+      self->on_read(self->items_[i]);
+      self->read_from(i + 1);
+    };
+    if (!reader_->read(item.source, item.asked, item.out, resume)) return;
+    on_read(item);
+  }
+  if (is_due_ || reader_->failed() || reader_->is_full() ||
+      reader_->available_bytes() >= bytes_min_)
+    return add_leader_hints();
+  reader_ = nullptr;
+  for (FetchItem& item : items_)
+    item.out.records = {};
+  wait(bytes_min_ > 1 ? kRetryPauseMs : 0);
+}
+
+void FetchCall::on_read(FetchItem& item) {
+  if (!examiner_.is_follower()) return;
+  FetchExaminer::confirm(item);
+  // The first batch of a response has no byte limit, so there is none.
+  if (reader_->bytes() == 0 && !item.has_failed()) item.entry->empty_until = item.end;
+}
+
+void FetchCall::watch(const FetchItem& item) {
+  if (item.has_failed()) return;
+  Arrivals& arrivals = *item.source.partition->arrivals;
+  session_->watch(item.entry, arrivals, item.seen_version);
+  if (examiner_.is_follower()) return;  // the leader's role reports its offsets
+  arrivals.poll(loop_, Isolation::kReadUncommitted, item.out.high_watermark);
+  if (examiner_.isolation() == Isolation::kReadCommitted &&
+      item.out.last_stable < item.out.high_watermark)
+    arrivals.poll(loop_, Isolation::kReadCommitted, item.out.last_stable);
+}
+
+Loop::Timer FetchCall::expire_after(std::int64_t ms) {
+  return loop_.after(ms, [self = shared_from_this()] {
+    self->is_due_ = true;
+    self->try_fetch();
+  });
+}
+
+void FetchCall::wait(std::int64_t pause_ms) {
+  for (const std::size_t index : std::exchange(unwatched_, {}))
+    watch(items_[index]);
+  const auto retry = guard(weak_from_this(), [this] { try_fetch(); });
+  session_->when_changed([&loop = loop_, pause_ms, retry] {
+    if (pause_ms == 0) return retry();
+    loop.after(pause_ms, retry);
+  });
+  if (deadline_ != 0) return;
+  deadline_ = expire_after(wait_ms_);
+  context_.caller->when_closed(context_.number, guard(weak_from_this(), [this] { finish(); }));
+}
+
+/// Only the main loop has the cluster's metadata. This loop does not use the items meanwhile.
+void FetchCall::add_leader_hints() {
+  const auto needs_hint = [](const FetchItem& item) { return needs_leader_hint(item.out.error); };
+  if (context_.version < kLeaderHintFrom || examiner_.is_follower() ||
+      std::ranges::none_of(items_, needs_hint))
+    return respond();
+  broker_.loop().post([this, self = shared_from_this(), needs_hint]() mutable {
+    for (FetchItem& item : items_) {
+      if (!needs_hint(item)) continue;
+      const LeaderHint hint = hint_leader(broker_, context_.listener, *item.source.partition,
+                                          item.out.error, response_.leaders);
+      item.out.leader = hint.leader;
+      item.out.leader_epoch = hint.epoch;
+    }
+    if (!is_consumer_) response_.leaders.clear();
+    loop_.post([call = std::move(self)] { call->respond(); });
+  });
+}
+
+void FetchCall::add_to_response(FetchItem& item) {
+  SessionPartition& entry = *item.entry;
+  if (!is_full_ && item.out.records.size() == 0 && !item.has_failed() && !item.has_new_offsets())
+    return;
+  entry.high_watermark = item.has_failed() ? kNoOffset : item.out.high_watermark;
+  entry.last_stable = item.out.last_stable;
+  entry.log_start = item.out.log_start;
+  std::vector<ByTopic<FetchedPartition>>& topics = response_.topics;
+  if (topics.empty() || topics.back().id != entry.topic_id || topics.back().topic != entry.topic)
+    topics.push_back({entry.topic, {}, entry.topic_id});
+  topics.back().partitions.push_back(std::move(item.out));
+}
+
+void FetchCall::respond() {
+  if (is_finished_) return;
+  response_.session = session_->id();
+  if (session_->id() != 0) {
+    const auto stays_listed = [](const FetchItem& item) {
+      return item.has_failed() || item.has_records() || item.is_outside_isr;
+    };
+    for (const std::size_t index : unwatched_) {
+      if (!stays_listed(items_[index])) watch(items_[index]);
+    }
+    // Those that got records go last, so that the byte limit starves no partition.
+    const std::vector<FetchSession::Entry> changed_meanwhile = session_->take_changed();
+    for (const bool was_served : {false, true}) {
+      for (const FetchItem& item : items_) {
+        if (stays_listed(item) && (item.out.records.size() > 0) == was_served)
+          session_->list(item.entry);
       }
     }
+    for (const FetchSession::Entry& entry : changed_meanwhile)
+      session_->list(entry);
   }
-  const auto respond_or_wait = [self = shared_from_this(), attempt] {
-    self->respond_or_wait(attempt);
-  };
-  if (!reads_files) {
-    read(*attempt);
-    return respond_or_wait();
-  }
-  broker_.loop().block([self = shared_from_this(), attempt] { self->read(*attempt); },
-                       respond_or_wait);
+  if (std::ranges::any_of(items_, &FetchItem::is_denied))
+    std::stable_partition(items_.begin(), items_.end(),
+                          [](const FetchItem& item) { return !item.is_denied(); });
+  for (FetchItem& item : items_)
+    add_to_response(item);
+  const std::shared_ptr<FetchCall> self = shared_from_this();  // a timer may be the last owner
+  finish();
+  reply_(std::move(response_));
 }
 
-/// Any thread.
-void FetchCall::read(Attempt& attempt) const {
-  PartitionReader reader(context_.version, isolation(), request_.bytes_max, held_, copied_);
-  std::size_t next = 0;
-  attempt.response.topics =
-      answer_each(request_.topics, [&](const std::string&, const WantedPartition& asked) {
-        return reader.read(attempt.partitions[next++], asked);
-      });
-  attempt.is_enough = reader.failed() || reader.is_full() || attempt.partitions.empty() ||
-                      reader.available_bytes() >= request_.bytes_min;
-}
-
-void FetchCall::add_leader_hints(Attempt& attempt) {
-  constexpr std::int16_t kLeaderHintFrom = 16;
-  if (context_.version < kLeaderHintFrom) return;
-  std::size_t next = 0;
-  for (ByTopic<FetchedPartition>& topic : attempt.response.topics) {
-    for (FetchedPartition& out : topic.partitions) {
-      const std::shared_ptr<Partition>& partition = attempt.partitions[next++].partition;
-      if (!partition || out.error == KafkaError::kNone) continue;
-      const LeaderHint hint =
-          hint_leader(broker_, context_.listener, *partition, out.error, attempt.response.leaders);
-      out.leader = hint.leader;
-      out.leader_epoch = hint.epoch;
-    }
-  }
-  if (request_.replica >= 0) attempt.response.leaders.clear();  // only consumers get endpoints
-}
-
-void FetchCall::respond_or_wait(const std::shared_ptr<Attempt>& attempt) {
-  if (done_) return;
-  if (attempt->is_enough || has_expired_ || request_.wait_ms_max <= 0) {
-    add_leader_hints(*attempt);
-    return finish(std::move(attempt->response));
-  }
-  if (deadline_ == 0) start_deadline();
-  wait(*attempt);
-}
-
-void FetchCall::start_deadline() {
-  deadline_ = broker_.loop().after(request_.wait_ms_max, [self = shared_from_this()] {
-    self->has_expired_ = true;
-    self->cancel_waits();
-    self->try_fetch(false);
-  });
-  context_.caller->when_closed(context_.number, guard(weak_from_this(), [this] { finish({}); }));
-}
-
-void FetchCall::wait(const Attempt& attempt) {
-  std::size_t next = 0;
-  const auto arrived = guard(weak_from_this(), [this] {
-    if (waits_.empty()) return;
-    cancel_waits();
-    if (request_.bytes_min <= 1) return try_fetch(false);
-    broker_.loop().after(kRetryPauseMs, guard(weak_from_this(), [this] {
-                           if (!done_ && !has_expired_) try_fetch(false);
-                         }));
-  });
-  for (const ByTopic<FetchedPartition>& topic : attempt.response.topics) {
-    for (const FetchedPartition& partition : topic.partitions) {
-      const std::shared_ptr<Arrivals>& arrivals = attempt.partitions[next++].partition->arrivals;
-      const Offset seen = isolation() == Isolation::kReadCommitted ? partition.last_stable
-                                                                   : partition.high_watermark;
-      waits_.push_back({arrivals, arrivals->wait(isolation(), seen, arrived)});
-    }
-  }
-}
-
-void FetchCall::cancel_waits() {
-  for (const Wait& waiting : std::exchange(waits_, {}))
-    waiting.arrivals->cancel(isolation(), waiting.ticket);
-}
-
-void FetchCall::finish(FetchPartitionsResponse response) {
-  if (std::exchange(done_, true)) return;
-  cancel_waits();
-  const std::shared_ptr<FetchCall> self = shared_from_this();  // the timer may be the last owner
-  broker_.loop().cancel(deadline_);
-  reply_(std::move(response));
+void FetchCall::finish() {
+  is_finished_ = true;
+  if (deadline_ != 0) loop_.cancel(deadline_);
+  if (offsets_deadline_ != 0) loop_.cancel(offsets_deadline_);
 }
 
 }  // namespace
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
-
 void fetch(RecordServices& broker, const RequestContext& context, FetchPartitionsRequest request,
            Reply<FetchPartitionsResponse> reply) {
-  request.bytes_max = std::min(request.bytes_max, broker.options().fetch_bytes_max);
-  if (request.replica >= 0 && broker.is_member())
-    return fetch_for_follower(broker, context, request, std::move(reply));
-  if (request.session != 0 && request.session_epoch > 0) {
-    // Consumers get no fetch sessions, so the broker cannot serve an incremental fetch.
+  FetchSessions::Opened opened =
+      broker.fetch_sessions().open(context, request, broker.topics().log_count());
+  if (opened.error != KafkaError::kNone) {
     FetchPartitionsResponse refused;
-    refused.error = KafkaError::kFetchSessionIdNotFound;
+    refused.error = opened.error;
     return reply(std::move(refused));
   }
-  request.bytes_min = std::min(request.bytes_min, request.bytes_max);
-  std::make_shared<FetchCall>(broker, context, std::move(request), std::move(reply))
-      ->try_fetch(true);
+  std::make_shared<FetchCall>(broker, context, request, std::move(opened), std::move(reply))
+      ->try_fetch();
 }
-
 // NOLINTEND(performance-unnecessary-value-param)
 
 }  // namespace oncelog::tools::broker

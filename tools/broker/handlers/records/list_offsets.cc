@@ -8,6 +8,7 @@
 #include "tools/broker/replication/leader_role.h"
 #include "tools/broker/replication/leadership.h"
 #include "tools/broker/replication/replica.h"
+#include "tools/broker/topics/disk_work.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -41,7 +42,7 @@ struct OffsetSearches {
   KafkaError not_available = KafkaError::kOffsetNotAvailable;
 };
 
-/// May read from the disk.
+/// May read from the disk, except for the earliest and the latest offset.
 void run_search(const OffsetSearch& search, const OffsetSearches& all) {
   ListOffsetsResponse::Partition& out = *search.out;
   const Result<TimestampOffset> found =
@@ -66,6 +67,7 @@ OffsetSearch plan_search(std::shared_ptr<Partition> partition, TimestampMs times
   OffsetSearch search{std::move(partition),
                       timestamp == kEarliestLocalTimestamp ? kEarliestTimestamp : timestamp};
   if (const Replica* const replica = search.partition->replica.get()) {
+    const auto lock = replica->lock();
     const LeaderRole* const leader = replica->leader();
     search.leader_epoch = replica->leader_epoch();
     search.is_watermark_behind = replica_id == -1 && leader != nullptr &&
@@ -111,16 +113,19 @@ void list_offsets(RecordServices& broker, const RequestContext& context, ListOff
       all->searches.back().out = &out;
     }
   }
-  broker.loop().block(
-      [all] {
-        for (const OffsetSearch& search : all->searches)
-          run_search(search, *all);
-      },
-      [all, reply = std::move(reply)] {
-        for (const OffsetSearch& search : all->searches)
-          discard_outdated(search);
-        reply(std::move(all->response));
-      });
+  DiskWork work;
+  for (const OffsetSearch& search : all->searches) {
+    if (search.timestamp == kLatestTimestamp || search.timestamp == kEarliestTimestamp) {
+      run_search(search, *all);
+    } else {
+      work.add(*search.partition->log, [all, &search] { run_search(search, *all); });
+    }
+  }
+  std::move(work).run(broker.loop(), [all, reply = std::move(reply)] {
+    for (const OffsetSearch& search : all->searches)
+      discard_outdated(search);
+    reply(std::move(all->response));
+  });
 }
 
 void offset_for_leader_epoch(RecordServices& broker, const RequestContext&,

@@ -29,7 +29,9 @@ std::int64_t estimate_bytes(const Log& log, FetchRequest wanted, Offset end) {
   const std::int64_t limit = std::exchange(wanted.bytes_max, 0);
   wanted.at_least_one = true;
   wanted.range_check = RangeCheck::kNever;
-  const Result<FetchPage> first = log.fetch(wanted, thread_buffer());
+  const std::optional<Result<FetchPage>> found = log.try_fetch(wanted, thread_buffer());
+  if (!found) return limit;
+  const Result<FetchPage>& first = *found;
   if (!first.ok() || first->next_offset <= wanted.offset) return limit;
   const double batches = static_cast<double>(end - wanted.offset) /
                          static_cast<double>(first->next_offset - wanted.offset);
@@ -39,35 +41,8 @@ std::int64_t estimate_bytes(const Log& log, FetchRequest wanted, Offset end) {
 
 }  // namespace
 
-KafkaError check_divergence(const Log& log, const WantedPartition& asked, FetchedPartition& out) {
-  if (asked.last_fetched_epoch < 0) return KafkaError::kNone;
-  const Result<LeaderEpochEnd> end = log.end_offset_for_epoch(asked.last_fetched_epoch);
-  if (!end.ok()) return error_of(end.error());
-  const LogOffsets offsets = log.offsets();
-  if (end->end_offset == kNoOffset || asked.offset < offsets.log_start)
-    return KafkaError::kOffsetOutOfRange;
-  if (end->epoch < asked.last_fetched_epoch || end->end_offset < asked.offset) {
-    out.diverging_epoch = end->epoch;
-    out.diverging_end = end->end_offset;
-    out.high_watermark = offsets.high_watermark;
-    out.last_stable = offsets.last_stable;
-    out.log_start = offsets.log_start;
-  }
-  return KafkaError::kNone;
-}
-
 bool PartitionReader::is_full() const {
   return sealed_files_ >= (held_.is_exhausted() ? 1 : kSealedFilesMax);
-}
-
-KafkaError PartitionReader::check(const FetchSource& source, const WantedPartition& asked,
-                                  FetchedPartition& out) const {
-  if (source.error != KafkaError::kNone) return source.error;
-  const Log& log = *source.partition->log;
-  constexpr std::int16_t kZstdFrom = 10;
-  if (version_ < kZstdFrom && log.options().compression == Codec::kZstd)
-    return KafkaError::kUnsupportedCompressionType;
-  return check_divergence(log, asked, out);
 }
 
 /// Chooses between file ranges and bytes, and lowers the byte limit to match. The log serves either
@@ -112,52 +87,72 @@ void PartitionReader::take_records(const Log& log, const FetchPage& page, Record
   sealed_files_ += sealed;
 }
 
-Result<FetchPage> PartitionReader::fetch(const FetchSource& source, const WantedPartition& asked) {
+std::int64_t PartitionReader::limit_for(const WantedPartition& asked) const {
+  const std::int64_t left = is_full() ? 0 : bytes_max_ - bytes_;
+  return std::max<std::int64_t>(0, std::min<std::int64_t>(asked.bytes_max, left));
+}
+
+FetchRequest PartitionReader::request_for(const FetchSource& source,
+                                          const WantedPartition& asked) const {
   const Log& log = *source.partition->log;
   FetchRequest wanted;
   wanted.offset = asked.offset;
-  const std::int64_t left = is_full() ? 0 : bytes_max_ - bytes_;
-  wanted.bytes_max = std::max<std::int64_t>(0, std::min<std::int64_t>(asked.bytes_max, left));
+  wanted.bytes_max = limit_for(asked);
   wanted.at_least_one = bytes_ == 0;  // else a batch larger than both limits could never be read
   wanted.isolation = isolation_;
   wanted.file_ranges_only = true;
   wanted.verify_epochs = source.partition->replica != nullptr && asked.offset < log.file_end();
-  if (wanted.bytes_max > 0 || wanted.at_least_one) wanted.range_check = source.range_check;
-  Result<FetchPage> page = log.fetch(choose_form(log, wanted), thread_buffer());
-  if (!page.ok() && page.error().code == ErrorCode::kOffsetGap) {
-    wanted.offset = page.error().offset;  // clients do not expect gaps, so skip it
-    page = log.fetch(choose_form(log, wanted), thread_buffer());
-  }
-  if (page.ok()) {
-    const Offset end =
-        isolation_ == Isolation::kReadCommitted ? page->last_stable_offset : page->high_watermark;
-    available_bytes_ +=
-        page->next_offset < end ? std::max(page->bytes, wanted.bytes_max) : page->bytes;
-  }
-  return page;
+  wanted.range_check = source.range_check;
+  return choose_form(log, wanted);
 }
 
-FetchedPartition PartitionReader::read(const FetchSource& source, const WantedPartition& asked) {
-  FetchedPartition out;
-  out.partition = asked.partition;
-  out.error = check(source, asked, out);
-  const bool diverges = out.diverging_end != kNoOffset;
-  if (out.error == KafkaError::kNone && !diverges) {
-    Result<FetchPage> page = fetch(source, asked);
-    if (page.ok()) {
-      out.high_watermark = page->high_watermark;
-      out.last_stable = page->last_stable_offset;
-      out.log_start = page->log_start;
-      if (isolation_ == Isolation::kReadCommitted) out.aborted.emplace();
-      for (const AbortedRange& range : page->aborted())
-        out.aborted->push_back({range.producer_id, range.first_offset});
-      take_records(*source.partition->log, *page, out.records);
-    } else {
-      out.error = log_error(*source.partition, page.error());
-    }
+/// Returns false if the read must be repeated with the changed `asked`.
+bool PartitionReader::accept(const Result<FetchPage>& page, const FetchSource& source,
+                             WantedPartition& asked, FetchedPartition& out) {
+  if (!page.ok() && page.error().code == ErrorCode::kOffsetGap) {
+    asked.offset = page.error().offset;  // clients do not expect gaps, so skip it
+    return false;
   }
-  failed_ = failed_ || diverges || out.error != KafkaError::kNone;
-  return out;
+  out = {};
+  out.partition = asked.partition;
+  if (!page.ok()) {
+    out.error = log_error(*source.partition, page.error());
+    failed_ = true;
+    return true;
+  }
+  const Offset end =
+      isolation_ == Isolation::kReadCommitted ? page->last_stable_offset : page->high_watermark;
+  available_bytes_ +=
+      page->next_offset < end ? std::max(page->bytes, limit_for(asked)) : page->bytes;
+  out.high_watermark = page->high_watermark;
+  out.last_stable = page->last_stable_offset;
+  out.log_start = page->log_start;
+  if (isolation_ == Isolation::kReadCommitted) out.aborted.emplace();
+  for (const AbortedRange& range : page->aborted())
+    out.aborted->push_back({range.producer_id, range.first_offset});
+  take_records(*source.partition->log, *page, out.records);
+  return true;
+}
+
+bool PartitionReader::read(const FetchSource& source, WantedPartition asked, FetchedPartition& out,
+                           const Loop::Task& resume) {
+  if (bytes_ > 0 && limit_for(asked) == 0) return true;
+  const Log& log = *source.partition->log;
+  while (true) {
+    const FetchRequest request = request_for(source, asked);
+    std::optional<Result<FetchPage>> page;
+    if (!request.file_ranges_only) page = log.try_fetch(request, thread_buffer());
+    if (!page) {
+      page = log.fetch_async(
+          request, cold_buffer_,
+          on_loop<Result<FetchPage>>(
+              loop_, [this, &source, asked, &out, resume](const Result<FetchPage>& cold) mutable {
+                if (accept(cold, source, asked, out) || read(source, asked, out, resume)) resume();
+              }));
+    }
+    if (!page) return false;
+    if (accept(*page, source, asked, out)) return true;
+  }
 }
 
 }  // namespace oncelog::tools::broker

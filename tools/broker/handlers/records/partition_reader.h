@@ -17,32 +17,31 @@ namespace oncelog::tools::broker {
 using WantedPartition = FetchPartitionsRequest::Partition;
 using FetchedPartition = FetchPartitionsResponse::Partition;
 
-/// A requested partition. It has a log unless there is an error.
+/// A requested partition.
 struct FetchSource {
   std::shared_ptr<Partition> partition;
-  KafkaError error = KafkaError::kNone;
+
   RangeCheck range_check = RangeCheck::kWhenInDoubt;
 };
 
-/// Compares the epoch of the client's last batch with the log's history, and reports in `out` where
-/// they diverge (KIP-595).
-KafkaError check_divergence(const Log& log, const WantedPartition& asked, FetchedPartition& out);
-
 /// Reads partitions in the order of the calls, until it has `bytes_max`.
 ///
-/// THREADS  any one. LIFETIME  borrows `held` and `copied`.
+/// THREADS  `loop`, which it never blocks. LIFETIME  borrows `held` and `copied`.
 class PartitionReader {
  public:
-  PartitionReader(std::int16_t version, Isolation isolation, std::int64_t bytes_max,
-                  const HeldFiles& held, const CopiedRecords& copied)
+  PartitionReader(Loop& loop, Isolation isolation, std::int64_t bytes_max, const HeldFiles& held,
+                  const CopiedRecords& copied)
       : held_(held),
         copied_(copied),
         copy_bytes_left_(copied.allowance()),
-        version_(version),
+        loop_(loop),
         isolation_(isolation),
         bytes_max_(bytes_max) {}
 
-  FetchedPartition read(const FetchSource& source, const WantedPartition& asked);
+  /// Replaces `out`. Returns false if that needs the disk: it then calls `resume` when it is done.
+  /// `resume` keeps this reader, `source` and `out` alive.
+  bool read(const FetchSource& source, WantedPartition asked, FetchedPartition& out,
+            const Loop::Task& resume);
   std::int64_t bytes() const { return bytes_; }
   /// The bytes that count towards fetch.min.bytes. Responses hold whole batches and so rarely reach
   /// a limit exactly; a partition with a backlog counts as having reached its limit.
@@ -51,22 +50,24 @@ class PartitionReader {
   bool is_full() const;
 
  private:
-  KafkaError check(const FetchSource& source, const WantedPartition& asked,
-                   FetchedPartition& out) const;
-  Result<FetchPage> fetch(const FetchSource& source, const WantedPartition& asked);
+  FetchRequest request_for(const FetchSource& source, const WantedPartition& asked) const;
+  std::int64_t limit_for(const WantedPartition& asked) const;
+  bool accept(const Result<FetchPage>& page, const FetchSource& source, WantedPartition& asked,
+              FetchedPartition& out);
   FetchRequest choose_form(const Log& log, FetchRequest wanted) const;
   void take_records(const Log& log, const FetchPage& page, RecordSet& out);
 
   const HeldFiles& held_;
   const CopiedRecords& copied_;
   std::int64_t copy_bytes_left_;
-  const std::int16_t version_;
+  Loop& loop_;
   const Isolation isolation_;
   const std::int64_t bytes_max_;
   std::int64_t bytes_ = 0;
   std::int64_t available_bytes_ = 0;
   std::size_t sealed_files_ = 0;
   bool failed_ = false;
+  FetchBuffer cold_buffer_;
 };
 
 }  // namespace oncelog::tools::broker

@@ -6,11 +6,10 @@
 //
 // In a cluster, acks=all then waits until each high watermark has passed its batch.
 //
-// THREADS  Each stage (verification, append) collects its results on the store's thread, one per
-// slot, and wakes the loop once, however many partitions the request has.
+// THREADS  the connection's loop. Codecs run on workers.
 #include <algorithm>
 #include <array>
-#include <atomic>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,6 +22,8 @@
 #include "tools/broker/handlers/records/handlers.h"
 #include "tools/broker/handlers/records/record_errors.h"
 #include "tools/broker/handlers/records/services.h"
+#include "tools/broker/net/ask.h"
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/protocol/error_names.h"
 #include "tools/broker/replication/leadership.h"
 #include "tools/broker/replication/replica.h"
@@ -70,6 +71,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
               Reply<std::optional<ProduceResponse>> reply)
       : broker_(broker),
         context_(std::move(context)),
+        loop_(*context_.loop),
         request_(std::move(request)),
         reply_(std::move(reply)) {}
 
@@ -88,41 +90,38 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     std::optional<LeaderEpoch> leader_epoch = {};  // when it was admitted, in a cluster
     Offset end = kNoOffset;                        // once it is appended
     Replica::Ticket ticket = 0;                    // while it waits for the followers
-  };
-  /// Counts the operations of a stage. Until the last completes, `next` keeps the call alive.
-  struct Stage {
-    Stage(Loop& event_loop, Loop::Task task) : loop(event_loop), next(std::move(task)) {}
-    void complete_one() {
-      if (--pending == 0) loop.post(std::exchange(next, nullptr));
-    }
-
-    Loop& loop;
-    Loop::Task next;
-    std::atomic<std::size_t> pending{1};  // one more until all have been started
+    std::optional<Buffer> converted = {};          // of legacy messages
   };
 
-  void admit(const std::string& topic, const Topic* known, std::span<std::byte> bytes,
-             Outcome& outcome);
+  void admit(const std::string& topic, std::span<std::byte> bytes, Outcome& outcome);
   KafkaError check_partition(const Partition& partition) const;
   void verify_all();
+  void convert_all();
   void append_all();
+  void append(Slot& slot);
   bool must_run_alone() const;
-  Result<Buffer> batch_of(std::span<std::byte> bytes) const;
+
   void reject(const std::string& topic, Outcome& outcome, KafkaError error,
               const std::string& reason);
-  void report_failure(const Slot& slot, const Error& error);
+  bool report_failure(const Slot& slot, const Error& error);
+  void list_record_errors(const std::vector<Slot*>& slots);
   void on_appended();
   void await_followers();
   void on_replicated(Slot& slot, KafkaError error);
+  void add_leader_hints();
   void respond();
 
   RecordServices& broker_;
   RequestContext context_;
+  Loop& loop_;
   const ProduceRequest request_;
   const Reply<std::optional<ProduceResponse>> reply_;
   ProduceResponse response_;
   std::vector<Slot> slots_;
-  std::size_t record_errors_left_ = kRecordErrorsMax;
+  std::vector<std::pair<std::shared_ptr<Partition>, Outcome*>> misdirected_;
+  std::size_t appending_ = 0;
+  std::map<DiskBacklog::Disk*, std::size_t> appending_on_;
+  std::int64_t request_bytes_ = 0;
   std::size_t unreplicated_ = 0;
   Loop::Timer deadline_ = 0;  // its task owns this while slots wait for the followers
 };
@@ -134,26 +133,26 @@ void ProduceCall::run() {
       });
   for (std::size_t i = 0; i < request_.topics.size(); ++i) {
     const ByTopic<ProduceRequest::Partition>& topic = request_.topics[i];
-    const Topic* const known = broker_.topics().find(topic.topic);
+
     if (i == 0) slots_.reserve(topic.partitions.size());
     for (std::size_t j = 0; j < topic.partitions.size(); ++j)
-      admit(topic.topic, known, topic.partitions[j].records.bytes,
-            response_.topics[i].partitions[j]);
+      admit(topic.topic, topic.partitions[j].records.bytes, response_.topics[i].partitions[j]);
   }
   if (slots_.empty()) return respond();
   if (request_.transactional_id) return verify_all();
+  if (context_.version < kProduceBatchesFrom) return convert_all();
   append_all();
 }
 
-void ProduceCall::admit(const std::string& topic, const Topic* known, std::span<std::byte> bytes,
-                        Outcome& outcome) {
+void ProduceCall::admit(const std::string& topic, std::span<std::byte> bytes, Outcome& outcome) {
+  request_bytes_ += std::ssize(bytes);
   const auto refuse = [&](KafkaError error, const std::string& reason) {
     reject(topic, outcome, error, reason);
   };
-  const auto index = static_cast<std::size_t>(outcome.partition);
-  if (known == nullptr || index >= known->partitions.size())
+  Slot slot{broker_.topics().find(topic, outcome.partition), bytes, &outcome};
+  if (!slot.partition)
     return refuse(KafkaError::kUnknownTopicOrPartition, "the partition does not exist");
-  Slot slot{known->partitions[index], bytes, &outcome};
+
   if (request_.acks < -1 || request_.acks > 1)
     return refuse(KafkaError::kInvalidRequiredAcks,
                   text("acks is {}, must be -1, 0 or 1", request_.acks));
@@ -162,6 +161,8 @@ void ProduceCall::admit(const std::string& topic, const Topic* known, std::span<
   if (const KafkaError error = check_partition(*slot.partition); error != KafkaError::kNone)
     return refuse(error, explain_refusal(error));
   slot.leader_epoch = append_epoch(*slot.partition);
+  if (broker_.backlog().of(slot.partition->log->directory()).stalled_bytes(loop_.now_ms()) > 0)
+    return refuse(KafkaError::kKafkaStorageError, "the partition's disk completes no writes");
   if (const Result<RecordBatchView> batch = RecordBatchView::parse(bytes); batch.ok())
     slot.header = batch->header();
   if (slot.header && slot.header->codec_bits() == static_cast<int>(Codec::kZstd) &&
@@ -200,45 +201,66 @@ void ProduceCall::verify_all() {
     }
     self->append_all();
   };
-  broker_.coordination().begin_writes(request_.transactional_id.value_or(""),
+  broker_.coordination().begin_writes(loop_, request_.transactional_id.value_or(""),
                                       context_.version >= kProduceTransactionsV2From ? 2 : 1,
                                       std::move(writes), std::move(done));
 }
 
-void ProduceCall::append_all() {
-  const auto stage =
-      std::make_shared<Stage>(broker_.loop(), [self = shared_from_this()] { self->on_appended(); });
-  AppendOptions options;
+/// Legacy messages are copied into a batch, and may be compressed.
+void ProduceCall::convert_all() {
+  const auto convert = [this] {
+    constexpr std::size_t kMagicAt = 16;  // in messages and in batches
+    for (Slot& slot : slots_) {
+      if (slot.bytes.size() <= kMagicAt || slot.bytes[kMagicAt] >= std::byte{2}) continue;
+      if (Result<Buffer> batch = convert_message_set(slot.bytes); batch.ok()) {
+        slot.converted = std::move(batch).value();
+      } else {
+        slot.error = batch.error();
+      }
+    }
+  };
+  loop_.block_on(kCodecPool, convert, [self = shared_from_this()] { self->append_all(); });
+}
+
+/// The log writes a batch straight from the request's memory.
+void ProduceCall::append(Slot& slot) {
+  Log& log = *slot.partition->log;
+  DiskBacklog::Disk& disk = broker_.backlog().of(log.directory());
+  // Each disk holds the whole request until its last batch is done.
+  if (++appending_on_[&disk] == 1) disk.add(request_bytes_, loop_.now_ms());
+  AppendOptions options{
+      .leader_epoch = slot.leader_epoch, .guard = slot.guard, .validate_in_background = true};
   if (request_.acks == -1) options.durability = Durability::kDurable;
+  auto appended = [this, self = shared_from_this(), &slot,
+                   &disk](const Result<AppendResult>& result) {
+    if (result.ok()) {
+      slot.end = result->last_offset + 1;
+      slot.outcome->base_offset = result->first_offset;
+      slot.outcome->log_append_time = result->log_append_time;
+      slot.outcome->log_start = result->log_start;
+    } else {
+      slot.error = result.error();
+    }
+    disk.remove(--appending_on_[&disk] == 0 ? request_bytes_ : 0, loop_.now_ms());
+    if (--appending_ == 0) on_appended();
+  };
+  ++appending_;
+  log.append(slot.converted ? *std::move(slot.converted)
+                            : Buffer(slot.bytes, [memory = context_.memory] {}),
+             options, on_loop<Result<AppendResult>>(loop_, std::move(appended)));
+}
+
+void ProduceCall::append_all() {
   for (Slot& slot : slots_) {
     if (slot.error) continue;
     // The leadership or the ISR can change while the coordinator verifies the batch.
     if (const KafkaError error = check_partition(*slot.partition); error != KafkaError::kNone) {
       reject(slot.partition->name.topic, *slot.outcome, error, explain_refusal(error));
-      continue;
+    } else {
+      append(slot);
     }
-    Result<Buffer> batch = batch_of(slot.bytes);
-    if (!batch.ok()) {
-      slot.error = batch.error();
-      continue;
-    }
-    const auto appended = [stage, &slot](const Result<AppendResult>& result) {
-      if (result.ok()) {
-        slot.end = result->last_offset + 1;
-        slot.outcome->base_offset = result->first_offset;
-        slot.outcome->log_append_time = result->log_append_time;
-        slot.outcome->log_start = result->log_start;
-      } else {
-        slot.error = result.error();
-      }
-      stage->complete_one();
-    };
-    options.guard = slot.guard;
-    options.leader_epoch = slot.leader_epoch;
-    ++stage->pending;
-    slot.partition->log->append(std::move(batch).value(), options, appended);
   }
-  stage->complete_one();
+  if (appending_ == 0) return on_appended();
   if (!must_run_alone()) context_.caller->allow_next_request(context_.number);
 }
 
@@ -254,33 +276,21 @@ bool ProduceCall::must_run_alone() const {
   });
 }
 
-/// The log writes a batch straight from the request's memory. Only legacy messages are copied.
-Result<Buffer> ProduceCall::batch_of(std::span<std::byte> bytes) const {
-  constexpr std::size_t kMagicAt = 16;  // in messages and in batches
-  const bool has_messages = context_.version < kProduceBatchesFrom && bytes.size() > kMagicAt &&
-                            bytes[kMagicAt] < std::byte{2};
-  if (has_messages) return convert_message_set(bytes);
-  return Buffer(bytes, [memory = context_.memory] {});
-}
-
 void ProduceCall::reject(const std::string& topic, Outcome& outcome, KafkaError error,
                          const std::string& reason) {
   outcome.error = error;
   outcome.message = reason;
   if (error == KafkaError::kNotLeaderOrFollower) {  // routine after each election
     const std::shared_ptr<Partition> partition = broker_.topics().find(topic, outcome.partition);
-    if (!partition) return;
-    const LeaderHint hint =
-        hint_leader(broker_, context_.listener, *partition, error, response_.leaders);
-    outcome.leader = hint.leader;
-    outcome.leader_epoch = hint.epoch;
+    if (partition) misdirected_.emplace_back(partition, &outcome);
     return;
   }
   broker_.rejections().report(broker_.loop().now_ms(), context_, {topic, outcome.partition}, error,
                               reason);
 }
 
-void ProduceCall::report_failure(const Slot& slot, const Error& error) {
+/// Returns whether the response lists the invalid records.
+bool ProduceCall::report_failure(const Slot& slot, const Error& error) {
   Outcome& outcome = *slot.outcome;
   const Log& log = *slot.partition->log;
   reject(slot.partition->name.topic, outcome,
@@ -291,56 +301,81 @@ void ProduceCall::report_failure(const Slot& slot, const Error& error) {
       error.code == ErrorCode::kInvalidProducerEpoch) {
     outcome.log_start = log.offsets().log_start;
   }
-  if (!blames_records || context_.version < kProduceRecordErrorsFrom) return;
-  outcome.record_errors =
-      find_record_errors(slot.bytes, log.options(), broker_.loop().now_ms(), record_errors_left_);
-  record_errors_left_ -= outcome.record_errors.size();
+  return blames_records && context_.version >= kProduceRecordErrorsFrom;
+}
+
+void ProduceCall::list_record_errors(const std::vector<Slot*>& slots) {
+  const auto find = [slots, now_ms = loop_.now_ms()] {
+    std::size_t left = kRecordErrorsMax;
+    for (const Slot* const slot : slots) {
+      slot->outcome->record_errors =
+          find_record_errors(slot->bytes, slot->partition->log->options(), now_ms, left);
+      left -= slot->outcome->record_errors.size();
+    }
+  };
+  loop_.block_on(kCodecPool, find, [self = shared_from_this()] { self->await_followers(); });
 }
 
 void ProduceCall::on_appended() {
-  for (const Slot& slot : slots_) {
-    if (slot.error) report_failure(slot, *slot.error);
+  std::vector<Slot*> invalid;
+  for (Slot& slot : slots_) {
+    if (slot.error && report_failure(slot, *slot.error)) invalid.push_back(&slot);
   }
+  invalid.empty() ? await_followers() : list_record_errors(invalid);
+}
+
+/// A duplicate waits too: its original may not have been replicated yet.
+void ProduceCall::await_followers() {
   // The fetches that this request now waits for draw on the same budget of request memory.
   context_.memory = nullptr;
-  if (request_.acks == -1) await_followers();
+  for (Slot& slot : slots_) {
+    if (request_.acks != -1 || !slot.leader_epoch || slot.end == kNoOffset) continue;
+    Replica& replica = *slot.partition->replica;
+    const auto lock = replica.lock();
+    const std::optional<KafkaError> outcome = replica.commit_outcome(slot.end, *slot.leader_epoch);
+    if (!outcome) {
+      ++unreplicated_;
+      slot.ticket = replica.await_committed(
+          slot.end, loop_,
+          guard(weak_from_this(), [this, &slot](KafkaError error) { on_replicated(slot, error); }));
+    } else if (*outcome != KafkaError::kNone) {
+      reject(slot.partition->name.topic, *slot.outcome, *outcome, explain_refusal(*outcome));
+    }
+  }
   if (unreplicated_ == 0) return respond();
-  deadline_ = broker_.loop().after(request_.timeout_ms, [self = shared_from_this()] {
+  deadline_ = loop_.after(request_.timeout_ms, [self = shared_from_this()] {
     for (Slot& slot : self->slots_) {
-      if (slot.ticket == 0) continue;
-      slot.partition->replica->cancel(slot.ticket);
+      if (slot.ticket != 0) slot.partition->replica->cancel(slot.ticket);
       self->on_replicated(slot, KafkaError::kRequestTimedOut);
     }
   });
 }
 
-/// A duplicate waits too: its original may not have been replicated yet.
-void ProduceCall::await_followers() {
-  for (Slot& slot : slots_) {
-    if (!slot.leader_epoch || slot.end == kNoOffset) continue;
-    Replica& replica = *slot.partition->replica;
-    const std::optional<KafkaError> outcome = replica.commit_outcome(slot.end, *slot.leader_epoch);
-    if (!outcome) {
-      ++unreplicated_;
-      slot.ticket = replica.await_committed(
-          slot.end, [this, &slot](KafkaError error) { on_replicated(slot, error); });
-    } else if (*outcome != KafkaError::kNone) {
-      reject(slot.partition->name.topic, *slot.outcome, *outcome, explain_refusal(*outcome));
-    }
-  }
-}
-
 void ProduceCall::on_replicated(Slot& slot, KafkaError error) {
-  slot.ticket = 0;
+  if (std::exchange(slot.ticket, 0) == 0) return;
   if (error != KafkaError::kNone)
     reject(slot.partition->name.topic, *slot.outcome, error, explain_refusal(error));
   if (--unreplicated_ > 0) return;
   const std::shared_ptr<ProduceCall> self = shared_from_this();  // the timer may be the last owner
-  broker_.loop().cancel(deadline_);
+  loop_.cancel(deadline_);
   respond();
 }
 
+/// Only the main loop has the cluster's metadata.
+void ProduceCall::add_leader_hints() {
+  broker_.loop().post([this, self = shared_from_this()]() mutable {
+    for (const auto& [partition, outcome] : std::exchange(misdirected_, {})) {
+      const LeaderHint hint =
+          hint_leader(broker_, context_.listener, *partition, outcome->error, response_.leaders);
+      outcome->leader = hint.leader;
+      outcome->leader_epoch = hint.epoch;
+    }
+    loop_.post([call = std::move(self)] { call->respond(); });
+  });
+}
+
 void ProduceCall::respond() {
+  if (!misdirected_.empty()) return add_leader_hints();
   if (request_.acks != 0) return reply_(std::move(response_));
   // Without a response, closing the connection is the only way to make the client refresh metadata.
   for (const ByTopic<Outcome>& topic : response_.topics) {

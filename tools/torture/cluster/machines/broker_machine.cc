@@ -14,7 +14,7 @@ namespace oncelog::tools::broker::simulation {
 class BrokerMachine::End final : public ServerEnd, private MemoryConnection {
  public:
   End(BrokerMachine& machine, SimNetwork::Respond respond)
-      : MemoryConnection(*machine.broker_, "10.0.0.1", "PLAINTEXT"),
+      : MemoryConnection(*machine.broker_, machine.choose_network_loop(), "10.0.0.1", "PLAINTEXT"),
         machine_(machine),
         respond_(std::move(respond)) {}
   End(const End&) = delete;
@@ -29,7 +29,10 @@ class BrokerMachine::End final : public ServerEnd, private MemoryConnection {
   /// As with `sendfile`, a range of a file that was truncated meanwhile breaks the connection.
   void on_response(const Encoded& response) override {
     if (machine_.io_->dead()) return;
+    // A range can leave the page cache between its fetch and its sendfile.
+    const std::uint64_t cold_reads = machine_.io_->cold_reads();
     Result<std::vector<std::byte>> frame = flatten_frame(response);
+    machine_.allowed_cold_reads_ += machine_.io_->cold_reads() - cold_reads;
     respond_(frame.ok() ? std::move(frame).value() : std::vector<std::byte>());
   }
   void on_closed(const std::string& why) override {
@@ -49,7 +52,7 @@ BrokerMachine::BrokerMachine(const MachineContext& context, BrokerOptions option
 }
 
 BrokerMachine::~BrokerMachine() {
-  if (loop_) end_process(Crash::kKill);
+  if (loop_ != nullptr) end_process(Crash::kKill);
 }
 
 bool BrokerMachine::is_serving() const {
@@ -62,14 +65,29 @@ void BrokerMachine::wipe() {
                                                         : MetadataMode::kJournalled);
 }
 
+void BrokerMachine::start_loops(BrokerOptions& options) {
+  const auto work_delay_ns = [this] {
+    const std::uint64_t range_ns = random_.percent(3) ? 40'000'000 : 1'000'000;
+    return static_cast<std::int64_t>(random_.below(range_ns));
+  };
+  loop_ = &loops_.emplace_back(*context_.clock, work_delay_ns);
+  if (!options.cluster) return;
+  options.cluster->network = context_.network.attach(id(), *loop_);
+  options.cluster->seed = random_.next();
+  for (std::int32_t i = 0; options.network_threads > 1 && i < options.network_threads; ++i) {
+    options.network_loops.push_back(&loops_.emplace_back(*context_.clock, work_delay_ns));
+    options.cluster->loop_networks.push_back(context_.network.attach(id(), loops_.back()));
+  }
+}
+
+SimLoop& BrokerMachine::choose_network_loop() {
+  return loops_.size() == 1 ? *loop_ : loops_[1 + random_.below(loops_.size() - 1)];
+}
+
 void BrokerMachine::start(std::optional<std::uint64_t> crash_after, Crash how) {
   if (is_running()) return;
   ++starts_;
   context_.trace.line("broker {}: starts", id());
-  loop_ = std::make_unique<SimLoop>(*context_.clock, [this] {
-    const std::uint64_t range_ns = random_.percent(3) ? 40'000'000 : 1'000'000;
-    return static_cast<std::int64_t>(random_.below(range_ns));
-  });
   io_ = std::make_shared<SimIo>(disk_, SimOptions{random_.next(), context_.clock});
   if (crash_after) crash_soon(*crash_after, how);
   io_faults_ = std::make_shared<FaultPlan>();
@@ -81,16 +99,14 @@ void BrokerMachine::start(std::optional<std::uint64_t> crash_after, Crash how) {
   });
   BrokerOptions options = options_;
   options.io = timed_io_;
-  if (options.cluster) {
-    options.cluster->network = context_.network.attach(id(), *loop_);
-    options.cluster->seed = random_.next();
-  }
+  start_loops(options);
   Result<std::unique_ptr<Broker>> opened = Broker::open(*loop_, std::move(options));
   if (!opened.ok()) {
     exit_ = opened.status();
     return finish_process();
   }
   broker_ = std::move(opened).value();
+  allowed_cold_reads_ = io_->cold_reads();
   broker_->cluster()->when_serving([this] { listen(); });
   broker_->cluster()->when_failed([this](const Error& error) { exit_ = Status(error); });
 }
@@ -112,7 +128,7 @@ void BrokerMachine::stop() {
 
 void BrokerMachine::crash(Crash how) {
   context_.trace.line("broker {}: {}", id(), how == Crash::kKill ? "killed" : "loses power");
-  if (loop_) end_process(how);
+  if (loop_ != nullptr) end_process(how);
   if (how == Crash::kKill) return;
   constexpr std::array kModes{PowerCut::kNoneKept, PowerCut::kNoneKept, PowerCut::kPrefix,
                               PowerCut::kSubset, PowerCut::kTorn};
@@ -164,11 +180,13 @@ void BrokerMachine::end_process(Crash how) {
   broker_.reset();
   // Tasks may own parts of the store, whose destruction posts further tasks.
   do {
-    loop_->clear();
-  } while (io_->executor().run_pending() > 0);
+    for (SimLoop& loop : loops_)
+      loop.clear();
+  } while (io_->executor().run_pending() > 0 || loops_due_ns() != SimLoop::kNever);
   timed_io_.reset();
   io_.reset();
-  loop_.reset();
+  loop_ = nullptr;
+  loops_.clear();
   exit_.reset();
   is_stopping_ = false;
   set_paused(false);
@@ -177,16 +195,38 @@ void BrokerMachine::end_process(Crash how) {
 std::int64_t BrokerMachine::next_due_ns() const {
   if (!is_running() || is_paused_) return SimLoop::kNever;
   if (io_->dead()) return 0;
-  return std::min(loop_->next_due_ns(), timed_io_->next_due_ns());
+  return std::min(loops_due_ns(), timed_io_->next_due_ns());
+}
+
+std::int64_t BrokerMachine::loops_due_ns() const {
+  std::int64_t due_ns = SimLoop::kNever;
+  for (const SimLoop& loop : loops_)
+    due_ns = std::min(due_ns, loop.next_due_ns());
+  return due_ns;
+}
+
+/// The seed chooses among the loops. Returns whether the task belongs to a worker.
+bool BrokerMachine::run_task() {
+  const std::size_t first = random_.below(loops_.size());
+  for (std::size_t i = 0; i < loops_.size(); ++i) {
+    SimLoop& loop = loops_[(first + i) % loops_.size()];
+    if (loop.run_one()) return loop.ran_work();
+  }
+  return false;
+}
+
+bool BrokerMachine::take_cold_reads() {
+  return is_running() && std::exchange(allowed_cold_reads_, io_->cold_reads()) != io_->cold_reads();
 }
 
 bool BrokerMachine::step() {
+  if (random_.below(200) == 0) io_->drop_caches();
   const std::int64_t now_ns = context_.clock->monotonic_ns();
   const bool store_is_due = timed_io_->next_due_ns() <= now_ns;
-  const bool polls = store_is_due && (loop_->next_due_ns() > now_ns || random_.percent(30));
+  const bool polls = store_is_due && (loops_due_ns() > now_ns || random_.percent(30));
   // The process may have crashed while it received a request.
   const bool changed = polls && !io_->dead() && timed_io_->poll(broker_->store());
-  if (!polls && !io_->dead()) loop_->run_one();
+  if (polls || (!io_->dead() && run_task())) allowed_cold_reads_ = io_->cold_reads();
   if (!exit_ && !io_->dead()) return changed;
   finish_process();
   return false;

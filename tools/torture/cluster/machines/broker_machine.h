@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -78,11 +79,17 @@ class BrokerMachine {
   std::int64_t next_due_ns() const;
   /// Runs one task or polls the store once. Returns whether a log may have changed.
   bool step();
+  /// Whether anything but the store and the workers has read an uncached file since the last call.
+  bool take_cold_reads();
 
  private:
   class End;
 
   void listen();
+  void start_loops(BrokerOptions& options);
+  SimLoop& choose_network_loop();
+  std::int64_t loops_due_ns() const;
+  bool run_task();
   void finish_process();
   void end_process(Crash how);
 
@@ -93,7 +100,9 @@ class BrokerMachine {
   std::int64_t disk_latency_us_ = kDiskLatencyUs;
   std::uint64_t starts_ = 0;
   // Of the running process:
-  std::unique_ptr<SimLoop> loop_;
+  std::deque<SimLoop> loops_;  // the main loop is first
+  SimLoop* loop_ = nullptr;
+  std::uint64_t allowed_cold_reads_ = 0;
   std::shared_ptr<SimIo> io_;
   std::shared_ptr<FaultPlan> io_faults_;
   std::shared_ptr<TimedIo> timed_io_;

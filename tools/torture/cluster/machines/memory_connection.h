@@ -37,9 +37,9 @@ inline Result<std::vector<std::byte>> flatten_frame(const Encoded& frame) {
 /// Queues requests until its `Session` takes them, as `Connection` does.
 class MemoryConnection : public Transport {
  public:
-  MemoryConnection(Broker& broker, std::string client_host, std::string listener = {},
+  MemoryConnection(Broker& broker, Loop& loop, std::string client_host, std::string listener = {},
                    std::string principal = kAnonymous)
-      : session_(std::make_shared<Session>(broker, *this, std::move(client_host),
+      : session_(std::make_shared<Session>(broker, loop, *this, std::move(client_host),
                                            std::move(listener), std::move(principal))) {}
   MemoryConnection(const MemoryConnection&) = delete;
   MemoryConnection& operator=(const MemoryConnection&) = delete;

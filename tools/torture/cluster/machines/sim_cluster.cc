@@ -126,9 +126,15 @@ bool SimCluster::step(std::int64_t deadline_ns) {
   clock_->sleep_ns(std::min(earliest_ns, deadline_ns) - now_ns);
   if (earliest_ns > deadline_ns) return false;
   ++steps_;
-  if (chosen == nullptr) return loop_.run_one();
-  running_ = chosen->id();
-  if (chosen->step() && on_logs_) on_logs_(running_);
+  for (const std::unique_ptr<BrokerMachine>& machine : machines_)
+    machine->take_cold_reads();  // of the checks between steps
+  running_ = chosen == nullptr ? kNoNode : chosen->id();
+  if (chosen == nullptr && !loop_.run_one()) return false;
+  const bool has_changed_logs = chosen != nullptr && chosen->step();
+  for (const std::unique_ptr<BrokerMachine>& machine : machines_) {
+    if (machine->take_cold_reads()) report(machine->id(), "read an uncached file on an event loop");
+  }
+  if (has_changed_logs && on_logs_) on_logs_(running_);
   running_ = kNoNode;
   return true;
 }

@@ -31,6 +31,7 @@ class SimLoop final : public Loop {
   void cancel(Timer timer) override { timers_.cancel(timer); }
   void block(Task work, Task done) override {
     Task job = [this, work = std::move(work), done = std::move(done)] {
+      is_working_ = true;
       work();
       post(done);
     };
@@ -44,6 +45,7 @@ class SimLoop final : public Loop {
   }
   /// Runs one task or timer that is due; false when there is none.
   bool run_one() {
+    is_working_ = false;
     Task task = timers_.take_due(clock_.monotonic_ns());
     if (!task && tasks_.empty()) return false;
     if (!task) {
@@ -57,6 +59,8 @@ class SimLoop final : public Loop {
   std::int64_t next_due_ns() const {
     return tasks_.empty() ? timers_.next_due().value_or(kNever) : 0;
   }
+  /// Whether the last task was a job of `block`, which may wait.
+  bool ran_work() const { return is_working_; }
   bool has_timers() const { return timers_.next_due().has_value(); }
   /// Destroys all tasks without running them. Their destructors may use the loop.
   void clear() {
@@ -69,6 +73,7 @@ class SimLoop final : public Loop {
   std::function<std::int64_t()> work_delay_ns_;
   std::deque<Task> tasks_;
   TimerQueue timers_;
+  bool is_working_ = false;
 };
 
 }  // namespace oncelog::tools::broker

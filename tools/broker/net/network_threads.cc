@@ -1,0 +1,70 @@
+// Starts and stops one thread for each loop.
+#include "tools/broker/net/network_threads.h"
+
+#include <algorithm>
+#include <system_error>
+
+#include <pthread.h>
+#include <sched.h>
+
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+
+Result<std::unique_ptr<NetworkThreads>> NetworkThreads::make(EventLoop& main, std::int32_t count) {
+  auto threads = std::make_unique<NetworkThreads>(main);
+  for (std::int32_t i = 0; count > 1 && i < count; ++i) {
+    ONCELOG_TRY_ASSIGN(std::unique_ptr<EventLoop> loop, EventLoop::make(1));
+    threads->loops_.push_back(std::move(loop));
+  }
+  return threads;
+}
+
+std::int32_t NetworkThreads::default_count() {
+  constexpr std::int32_t kCountMax = 32;
+  cpu_set_t allowed{};
+  if (::sched_getaffinity(0, sizeof(allowed), &allowed) != 0) return kCountMax;  // over 1,024 CPUs
+  return std::clamp(CPU_COUNT(&allowed) - 1, 1, kCountMax);  // one is left for the shard
+}
+
+NetworkThreads::~NetworkThreads() {
+  stop();
+  for (bool had_tasks = true; had_tasks;) {
+    had_tasks = main_.clear();
+    for (const std::unique_ptr<EventLoop>& loop : loops_)
+      had_tasks = loop->clear() || had_tasks;
+  }
+}
+
+std::vector<EventLoop*> NetworkThreads::loops() const {
+  std::vector<EventLoop*> all;
+  all.reserve(loops_.size());
+  for (const std::unique_ptr<EventLoop>& loop : loops_)
+    all.push_back(loop.get());
+  return all;
+}
+
+Status NetworkThreads::start() {
+  try {
+    for (EventLoop* const loop : loops()) {
+      threads_.emplace_back([loop] { loop->run(); });
+      ::pthread_setname_np(threads_.back().native_handle(), "oncelog-net");
+    }
+  } catch (const std::system_error& error) {
+    stop();
+    return make_error(ErrorCode::kIo,
+                      text("cannot start {} network threads (num.network.threads): {}",
+                           loops_.size(), error.what()));
+  }
+  return {};
+}
+
+void NetworkThreads::stop() {
+  for (std::size_t i = 0; i < threads_.size(); ++i) {
+    loops_[i]->post([&loop = *loops_[i]] { loop.stop(); });
+    threads_[i].join();
+  }
+  threads_.clear();
+}
+
+}  // namespace oncelog::tools::broker
