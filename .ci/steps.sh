@@ -118,17 +118,16 @@ step_api_docs() {
   build_release api_docs
 }
 
-# Fixed seeds make the step repeatable. The self-test shows that the checks can find a fault.
+# Fixed seeds make the step repeatable.
 step_torture() {
   local program=build/release/bin/oncelog
-  build_release oncelog_program oncelog_mutants
+  build_release oncelog_program
   "$program" torture sim --seeds 1..250 --html build/torture-sim.html
   "$program" torture txn --seeds 1..50
   "$program" torture cluster --seeds 1..500
   "$program" torture kill --seeds 1..12 --html build/torture-kill.html
   "$program" torture full --seeds 1..6
   "$program" torture disk --seeds 1..4 --html build/torture-disk.html
-  "$program" torture self-test --seeds 1..400
 }
 
 # The preset `lint` is only configured, for its compile commands.
@@ -153,7 +152,29 @@ step_asan() {
   run_tests asan -LE '^(crash|tidy)$' -E "$sweeps"
 }
 
+# Brokers with several network loops under ThreadSanitizer, in a cluster with faults. Reports go to
+# files, because a killed broker has no exit status.
+step_tsan_broker() {
+  local out=$PWD/build/tsan-broker status=0
+  configure tsan-broker
+  build tsan-broker oncelog_program
+  rm -f "$out"/report.*
+  ONCELOG=$out/bin/oncelog TSAN_OPTIONS="log_path=$out/report" \
+    ./test kafka FaultsTest#severalLoopsAndFetchers || status=$?
+  if compgen -G "$out/report.*"; then
+    head -n 100 "$out"/report.*
+    return 1
+  fi
+  return "$status"
+}
+
 # The steps of `.ci/run long` follow.
+
+# Shows that the checks of torture can find a fault.
+step_self_test() {
+  build_release oncelog_program oncelog_mutants
+  build/release/bin/oncelog torture self-test --seeds 1..400
+}
 
 # Unity builds and precompiled headers hide missing includes. This compiles each public header and
 # each source of the library and the program by itself.

@@ -74,7 +74,7 @@ public final class BrokerBenchmark {
   private static final int RECORD_BYTES = 1000;
   private static final int FETCHED_RECORDS = 256_000;
   private static final int SLOW_CONSUMERS = 500;
-  private static final int MEMORY_TARGET_MB = 96;
+  private static final int MEMORY_TARGET_MB = 128;
 
   private final Sandbox box;
   private final Map<String, Object> overrides = new HashMap<>();

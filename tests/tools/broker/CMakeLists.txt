@@ -5,6 +5,7 @@ if(ONCELOG_BUILD_TOOLS)
     captured_test.cc
     data_directories_test.cc
     excess_test.cc
+    fetch_session_test.cc
     journal_test.cc
     log_rate_limit_test.cc
     pipelining_test.cc
@@ -13,6 +14,7 @@ if(ONCELOG_BUILD_TOOLS)
     rejection_log_test.cc
     server_test.cc
     session_test.cc
+    shares_test.cc
     sim_broker.cc
     stream_test.cc
     topics_test.cc

@@ -190,7 +190,8 @@ TEST(Excess, AFetchThatWaitsHoldsNoMemoryOfItsRequest) {
   std::copy(bytes.begin() + kLengthBytes, bytes.end(), frame.bytes().begin());
   const std::weak_ptr<std::byte[]> memory = frame.memory;
   SimClient transport(sim);
-  const auto session = std::make_shared<Session>(sim.broker(), transport, "10.0.0.1");
+  const auto session =
+      std::make_shared<Session>(sim.broker(), sim.broker().loop(), transport, "10.0.0.1");
 
   session->begin(std::exchange(frame, {}));
   sim.run_for(10);

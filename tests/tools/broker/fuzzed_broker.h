@@ -139,7 +139,7 @@ class FuzzedBroker {
   /// Passes each frame, without its length, until `take` returns false.
   template <class Take>
   void for_each_frame(std::span<const std::byte> bytes, const Take& take) {
-    const auto memory = std::make_shared<RequestMemory>(memory_loop_, kRequestBytesMax);
+    const auto memory = std::make_shared<RequestMemory>(kRequestBytesMax);
     FrameReader reader(*memory, kRequestBytesMax);
     while (!bytes.empty()) {
       const std::span<std::byte> room = reader.room();
@@ -200,7 +200,6 @@ class FuzzedBroker {
   std::shared_ptr<SimDisk> disk_;
   std::unique_ptr<SimBroker> sim_;
   std::set<std::pair<std::int16_t, std::int16_t>> reached_;
-  ManualLoop memory_loop_;  // never runs, because nothing waits for memory
   FuzzedSaslServer peer_;
   std::string principal_;  // of this input's connections
   bool has_logged_in_ = false;

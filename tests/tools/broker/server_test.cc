@@ -17,6 +17,7 @@
 #include "tests/support/waiting.h"
 #include "tests/tools/broker/captured_requests.h"
 #include "tests/tools/broker/requests.h"
+#include "tools/broker/net/network_threads.h"
 #include "tools/common/io_files.h"
 
 namespace oncelog::tools::broker {
@@ -25,7 +26,8 @@ namespace {
 /// A broker on a thread of its own, in a directory that goes with it.
 class RunningBroker {
  public:
-  explicit RunningBroker(const Server::Limits& limits = {}) {
+  explicit RunningBroker(const Server::Limits& limits = {}, BrokerOptions options = {})
+      : options_(std::move(options)) {
     std::promise<std::int32_t> port;
     std::future<std::int32_t> ready = port.get_future();
     thread_ = std::thread([this, limits, &port] { run(limits, port); });
@@ -57,25 +59,30 @@ class RunningBroker {
     Descriptor socket = listen_on("127.0.0.1", 0).value();
     const std::int32_t number = port_of(socket);
     loop_ = EventLoop::make().value();
-    BrokerOptions options;
+    const auto threads = NetworkThreads::make(*loop_, 3).value();
+    const std::vector<EventLoop*> loops = threads->loops();
+    BrokerOptions& options = options_;
+    options.network_loops.assign(loops.begin(), loops.end());
     options.data_dirs = {directory_.path()};
     options.port = number;
     options.internal_partitions = 1;
     options.logs_max = 500;
     options.journal_bytes_max = 8 << 20;
-    options.driver = Driver::kCaller;
+
     const std::unique_ptr<Broker> broker = Broker::open(*loop_, options).value();
-    Store& store = broker->store();
-    EXPECT_TRUE(loop_->drive(store.native_handle(), [&store] { store.poll(); }).ok());
+
     Server server(*loop_, *broker, std::move(socket), limits);
     server_ = &server;
-    EXPECT_TRUE(server.start().ok());
+    EXPECT_TRUE(server.start(loops).ok());
+    EXPECT_TRUE(threads->start().ok());
     port.set_value(number);
     loop_->run();
+    threads->stop();
     closed_ = broker->close();
   }
 
   TemporaryDirectory directory_ = TemporaryDirectory::make("oncelog-server").value();
+  BrokerOptions options_;
   std::unique_ptr<EventLoop> loop_;
   Server* server_ = nullptr;
   std::int32_t port_ = 0;
@@ -195,6 +202,24 @@ TEST(Server, TakesAsManyConnectionsAsAllowed) {
 
   EXPECT_FALSE(third.call<MetadataResponse>(kMetadata, 8, MetadataRequest{}).ok());
   EXPECT_EQ(produce(first, "a", "1"), KafkaError::kNone);
+}
+
+TEST(Server, LimitsTheConnectionsOfEachAddress) {
+  for (const std::int32_t limit : {1, 2}) {
+    BrokerOptions options;
+    options.connections_per_ip_max = 1;
+    if (limit > 1) options.connections_by_host["127.0.0.1"] = limit;
+    const RunningBroker broker({}, options);
+    std::vector<Client> clients;
+    for (std::int32_t i = 0; i < 3; ++i) {
+      clients.push_back(broker.client());
+      EXPECT_EQ(clients.back().call<MetadataResponse>(kMetadata, 8, MetadataRequest{}).ok(),
+                i < limit);
+    }
+    const Descriptor of_other_address = send_bytes(broker.port(), "");
+    EXPECT_TRUE(
+        test::eventually([&] { return std::cmp_equal(broker.connection_count(), limit + 1); }));
+  }
 }
 
 std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {

@@ -67,25 +67,5 @@ TEST(Session, ForgetsAFetchWhoseReaderIsGone) {
   EXPECT_EQ(produced.topics[0].partitions[0].error, KafkaError::kNone);
 }
 
-TEST(RequestMemory, GivesMemoryToOthersWhenARequestIsDone) {
-  SimBroker sim;
-  const auto memory = std::make_shared<RequestMemory>(sim.broker().loop(), 100'000);
-  const Frame small = memory->take(100);
-  Frame large = memory->take(90'000);
-  int freed = 0;
-  EXPECT_EQ(memory->take(50'000).memory, nullptr);
-  EXPECT_NE(memory->take(RequestMemory::kSmallBytes).memory, nullptr);
-
-  memory->when_freed([&] { ++freed; });
-  sim.run_for(5);
-  EXPECT_EQ(freed, 0);
-  large = {};
-  sim.run_for(5);
-
-  EXPECT_EQ(freed, 1);
-  EXPECT_EQ(memory->used(), 100U);
-  EXPECT_NE(memory->take(50'000).memory, nullptr);
-}
-
 }  // namespace
 }  // namespace oncelog::tools::broker

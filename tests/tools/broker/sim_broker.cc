@@ -72,7 +72,8 @@ void SimBroker::run_for(std::int64_t ms) {
 }
 
 SimClient::SimClient(SimBroker& broker, std::string principal, std::string listener)
-    : MemoryConnection(broker.broker(), "10.0.0.1", std::move(listener), std::move(principal)),
+    : MemoryConnection(broker.broker(), broker.broker().loop(), "10.0.0.1", std::move(listener),
+                       std::move(principal)),
       sim_(broker) {}
 
 void SimClient::on_response(const Encoded& response) {

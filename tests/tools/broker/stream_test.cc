@@ -28,9 +28,7 @@ std::vector<std::byte> framed(std::size_t size, char fill) {
 }
 
 TEST(FrameReader, FindsRequestsHoweverTheyAreCut) {
-  SimClock clock;
-  SimLoop loop(clock);
-  const auto memory = std::make_shared<RequestMemory>(loop, std::size_t{1} << 30);
+  const auto memory = std::make_shared<RequestMemory>(std::size_t{1} << 30);
   std::vector<std::byte> stream;
   const std::vector<std::size_t> sizes{10, 70'000, 11, 200'000, 16'384, 12};
   for (std::size_t i = 0; i < sizes.size(); ++i) {
@@ -60,9 +58,7 @@ TEST(FrameReader, FindsRequestsHoweverTheyAreCut) {
 }
 
 TEST(FrameReader, RefusesLengthsThatNoRequestHas) {
-  SimClock clock;
-  SimLoop loop(clock);
-  const auto memory = std::make_shared<RequestMemory>(loop, 1 << 20);
+  const auto memory = std::make_shared<RequestMemory>(1 << 20);
   for (const char* length : {"00000000", "00000009", "00010001", "ffffffff", "47455420"}) {
     FrameReader reader(*memory, 1 << 16);
     const std::vector<std::byte> bytes = from_hex(length);

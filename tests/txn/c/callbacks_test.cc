@@ -35,6 +35,61 @@ TEST_F(CApi, AnEventLoopCompletesAppendsInOrder) {
   EXPECT_EQ(done_.values, (std::vector<std::int64_t>{0, 1, 2}));
 }
 
+TEST_F(CApi, CallbacksRunOnTheQueueOfTheirHandle) {
+  reopen({{"driver", "thread"}});
+  oncelog_queue* queue = nullptr;
+  oncelog_log* log = nullptr;
+  oncelog_store* store = nullptr;
+  ONCELOG_EXPECT_OK(oncelog_queue_new(&queue));
+  ONCELOG_EXPECT_OK(oncelog_log_on_queue(log_, queue, &log));
+  ONCELOG_EXPECT_OK(oncelog_store_on_queue(store_, queue, &store));
+  const oncelog_append_options options{sizeof(options), ONCELOG_APPEND_VALIDATE_IN_BACKGROUND};
+  const oncelog_new_log wanted{sizeof(wanted), {"u", 0}};
+  ONCELOG_EXPECT_OK(
+      oncelog_log_append_async(log, batch_of({"a"}), &options, Completions::on_append, &done_));
+  ONCELOG_EXPECT_OK(
+      oncelog_store_create_logs_async(store, &wanted, 1, nullptr, Completions::on_status, &done_));
+  for (int i = 0; i < 2; ++i)
+    ONCELOG_EXPECT_OK(oncelog_store_delete_logs_async(store, &wanted.name, 1, nullptr,
+                                                      Completions::on_status, &done_));
+  ONCELOG_EXPECT_OK(oncelog_store_close(store_));
+  EXPECT_TRUE(done_.codes.empty());
+
+  pollfd watched{.events = POLLIN};
+  ONCELOG_EXPECT_OK(oncelog_queue_fd(queue, &watched.fd));
+  EXPECT_EQ(::poll(&watched, 1, 0), 1);
+  ONCELOG_EXPECT_OK(oncelog_queue_poll(queue, 0, nullptr));
+  EXPECT_EQ(::poll(&watched, 1, 0), 0);
+  EXPECT_EQ(std::ranges::count(done_.codes, 0), 3);
+  EXPECT_EQ(std::ranges::count(done_.codes, ONCELOG_ERR_NOT_FOUND), 1);
+  oncelog_log_free(log);
+  oncelog_store_free(store);
+  oncelog_queue_free(queue);
+}
+
+TEST_F(CApi, AnAsynchronousFetchReturnsFileRanges) {
+  ONCELOG_EXPECT_OK(oncelog_log_append(log_, batch_of({"a"}), nullptr, nullptr));
+  oncelog_page* page = nullptr;
+  ONCELOG_EXPECT_OK(oncelog_page_new(&page));
+  const oncelog_fetch_request request{.struct_size = sizeof(request),
+                                      .flags = ONCELOG_FETCH_FILE_RANGES};
+  const auto fetched = [](void* done, const oncelog_error* error,
+                          const oncelog_fetch_result* result) {
+    Completions::on_value(done, error, result == nullptr ? -1 : result->next_offset);
+  };
+  ONCELOG_EXPECT_OK(oncelog_log_fetch_async(log_, &request, page, fetched, &done_));
+  poll_for_completions(1);
+  EXPECT_EQ(done_.values.at(0), 1);
+  int fd = -1;
+  std::int64_t position = 0;
+  std::int64_t bytes = 0;
+  ONCELOG_EXPECT_OK(oncelog_page_range(page, 0, &fd, &position, &bytes));
+  char value = 0;
+  EXPECT_EQ(::pread(fd, &value, 1, position + bytes - 2), 1);
+  EXPECT_EQ(value, 'a');
+  oncelog_page_free(page);
+}
+
 TEST_F(CApi, ARejectedBatchIsReportedToTheCallback) {
   oncelog_buffer* buffer = nullptr;
   ONCELOG_EXPECT_OK(oncelog_buffer_copy("junk", 4, &buffer));

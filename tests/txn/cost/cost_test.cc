@@ -279,6 +279,22 @@ constexpr std::array kCallsOnAllLogs{
                 logs.push_back({{"new", name.partition}});
               ASSERT_OK(w.store().create_logs(logs).back().log);
             }},
+    CostRow{"CreateAndDeleteLogsAsync",
+            {20, 20, 20, 200},
+            {32, 32, 32, 310},
+            {18, 18, 18, 18},
+            [](CostWorld& w) {
+              std::vector<NewLog> logs;
+              for (const TopicPartition& name : w.names())
+                logs.push_back({{"new", name.partition}});
+              std::vector<Status> deleted;
+              w.store().create_logs_async(logs, nullptr);
+              w.store().delete_logs_async(w.names(),
+                                          [&](const auto& outcomes) { deleted = outcomes; });
+              while (deleted.empty())
+                w.store().poll(1'000);
+              ASSERT_OK(w.store().find_log(logs.back().name));
+            }},
     CostRow{"DeleteLogs",
             {0, 0, 0, 0},
             {2, 2, 2, 10},

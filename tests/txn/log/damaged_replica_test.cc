@@ -204,6 +204,44 @@ TEST_F(DamagedReplica, AScrubFindsThatTheActiveSegmentWasDeleted) {
   EXPECT_FALSE(log_->integrity().ok());
 }
 
+TEST_F(DamagedReplica, ARaisedEpochOfTheLastBatchIsNotANewEpoch) {
+  ASSERT_OK(open());
+  must_append(*log_, make_batch({}));
+  machine_.lose_power();
+  flip("data/t-0/00000000000000000005.log", batch_bytes() + 15, 1);
+  EXPECT_FALSE(open().ok());
+}
+
+TEST_F(DamagedReplica, NoEpochStartsInsideABatch) {
+  ASSERT_OK(open());
+  must_append(*log_, make_batch({.count = 3}));
+  machine_.lose_power();
+  write("data/t-0/leader-epoch-checkpoint", "0\n3\n1 0\n4 5\n5 8\n");
+  EXPECT_FALSE(open().ok());
+}
+
+TEST_F(DamagedReplica, NoCrashWhileAFollowerChangesEpochsLooksLikeDamage) {
+  ASSERT_OK(open());
+  machine_.for_each_crash_state(
+      [&] {
+        ASSERT_OK(log_->assign_leader_epoch(6));
+        ASSERT_OK(log_->resign_leadership());
+        must_append(*log_,
+                    joined(numbered(make_batch({}), 6, 5), numbered(make_batch({}), 7, 7),
+                           numbered(make_batch({}), 8, 9)),
+                    as_replica(8));
+        must_append(*log_, numbered(make_batch({}), 8, 7), as_replica(8));
+        ASSERT_OK(log_->truncate(7));
+        must_append(*log_, numbered(make_batch({}), 7, 10), as_replica(10));
+        ASSERT_OK(log_->truncate(2));
+      },
+      [&](SimMachine& crashed) {
+        crashed.options() = machine_.options();
+        ASSERT_OK(crashed.start({"data"}));
+        ASSERT_OK(crashed.store().open_log_with({"t", 0}, {.sole_writer = true}));
+      });
+}
+
 }  // namespace
 
 }  // namespace oncelog::testing

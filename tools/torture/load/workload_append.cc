@@ -186,8 +186,10 @@ void Workload::send(InFlight what, Buffer bytes, AppendOptions options, bool kee
   }
   events_.record(event);
   in_flight_.emplace(event.batch, what);
+  AppendOptions chosen = options;
+  chosen.validate_in_background = event.batch % 3 == 0;
   logs_[what.log]->append(
-      std::move(bytes), options,
+      std::move(bytes), chosen,
       [this, inbox = inbox_, batch = event.batch](const Result<AppendResult>& result) {
         if (inbox != nullptr) {
           inbox->put({batch, result});

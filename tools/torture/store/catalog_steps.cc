@@ -23,6 +23,22 @@ void allow_creation(StoreWorld& world, std::size_t log, const std::string& topic
   if (!topic_id.empty()) name.candidates.back().topic_id = topic_id;
 }
 
+/// Calls `start` with a callback, and polls until that has run.
+template <class Outcome, class Start>
+Outcome await_call(Store& store, const Start& start) {
+  std::optional<Outcome> outcome;
+  start([&outcome](Outcome result) { outcome = std::move(result); });
+  while (!outcome)
+    store.poll(1'000);
+  return *std::move(outcome);
+}
+
+std::vector<Status> delete_in_bulk(Store& store, const std::vector<TopicPartition>& names) {
+  if (names.size() != 2) return store.delete_logs(names);
+  return await_call<std::vector<Status>>(
+      store, [&](const auto& done) { store.delete_logs_async(names, done); });
+}
+
 void create_in_bulk(StoreWorld& world, const std::vector<std::size_t>& logs, sim::Random& random) {
   std::vector<NewLog> wanted;
   for (const std::size_t log : logs) {
@@ -30,7 +46,11 @@ void create_in_bulk(StoreWorld& world, const std::vector<std::size_t>& logs, sim
                       random.percent(60) ? draw_topic_id(random) : ""});
     allow_creation(world, log, wanted.back().topic_id);
   }
-  const std::vector<OpenOutcome> outcomes = world.session.backend.store->create_logs(wanted);
+  Store& store = *world.session.backend.store;
+  const auto start = [&](const auto& done) { store.create_logs_async(wanted, done); };
+  const std::vector<OpenOutcome> outcomes = wanted.size() == 2
+                                                ? await_call<std::vector<OpenOutcome>>(store, start)
+                                                : store.create_logs(wanted);
   for (std::size_t i = 0; i < logs.size(); ++i) {
     if (world.succeeded("Store::create_logs", outcomes[i].log.status(),
                         {ErrorCode::kAlreadyExists}))
@@ -119,7 +139,7 @@ void delete_logs(StoreWorld& world, std::size_t log, sim::Random& random) {
   }
   Store& store = *world.session.backend.store;
   const std::vector<Status> results =
-      in_bulk ? store.delete_logs(names) : std::vector{store.delete_log(names[0])};
+      in_bulk ? delete_in_bulk(store, names) : std::vector{store.delete_log(names[0])};
   for (std::size_t i = 0; i < logs.size(); ++i) {
     const bool deleted = world.succeeded(in_bulk ? "Store::delete_logs" : "Store::delete_log",
                                          results[i], {ErrorCode::kNotFound});

@@ -13,7 +13,7 @@ namespace {
 class OneExchange final : public MemoryConnection {
  public:
   OneExchange(Broker& broker, const std::string& principal)
-      : MemoryConnection(broker, "10.0.0.1", "", principal) {}
+      : MemoryConnection(broker, broker.loop(), "10.0.0.1", "", principal) {}
 
   bool is_done() const { return response_ || is_closed_; }
   const std::optional<Bytes>& response() const { return response_; }

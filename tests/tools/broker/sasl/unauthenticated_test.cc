@@ -32,7 +32,7 @@ void add_guarded_listener(BrokerOptions& options) {
 class CountingConnection final : public MemoryConnection {
  public:
   explicit CountingConnection(Broker& broker)
-      : MemoryConnection(broker, "10.0.0.1", kSaslListener) {}
+      : MemoryConnection(broker, broker.loop(), "10.0.0.1", kSaslListener) {}
 
   template <class Request>
   void request(std::int16_t key, std::int16_t version, Request body) {

@@ -57,6 +57,23 @@ class FaultsTest {
     run(new Cluster(box, Mode.FULL, 3, ONCELOG, ONCELOG, ONCELOG), 20);
   }
 
+  /** The CI step tsan_broker runs this with ThreadSanitizer. */
+  @Test
+  @Tag("long")
+  void severalLoopsAndFetchers() throws Exception {
+    Cluster cluster = new Cluster(box, Mode.FULL, ONCELOG, ONCELOG, ONCELOG);
+    for (int id = 1; id <= 3; id++) {
+      cluster.broker(id).set("num.replica.fetchers=2");
+    }
+    Random random = new Random(Env.seed(1));
+    Load load = new Load(cluster.start(), random);
+    Faults faults = new Faults(cluster, random, load::progress);
+    faults.inject(Fault.KILL, cluster.broker(2));
+    faults.inject(Fault.PAUSE, cluster.broker(1));
+    load.finish();
+    Audit.all(cluster);
+  }
+
   /** The control: a failure here is a fault of the test or of Kafka. */
   @Test
   @Tag("long")

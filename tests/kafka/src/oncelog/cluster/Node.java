@@ -36,7 +36,8 @@ public final class Node implements Broker {
     this.id = id;
     this.kind = kind;
     peerPort = box.port();
-    kafka = new Kafka(box, box.path("node-%d-%d".formatted(id, peerPort)), "node.id=" + id);
+    kafka = new Kafka(box, box.path("node-%d-%d".formatted(id, peerPort)), "node.id=" + id,
+        "num.network.threads=" + (kind == Kind.ONCELOG ? 3 : 1));
   }
 
   public int id() {
