@@ -7,19 +7,19 @@ namespace oncelog {
 
 void OngoingTxns::start(const OngoingTxn& txn) {
   is_empty_ = false;
-  open_.insert_or_assign(txn.first_offset, txn.producer_id);
+  open_.insert_or_assign(txn.first_offset, txn);
 }
 
 Offset OngoingTxns::stable_offset_at(const CompletedTxn& txn) const {
-  for (const auto& [first_offset, producer_id] : open_) {
-    if (producer_id != txn.producer_id) return first_offset;
+  for (const auto& [first_offset, other] : open_) {
+    if (other.producer_id != txn.producer_id) return first_offset;
   }
   return txn.last_offset + 1;
 }
 
 void OngoingTxns::complete(const CompletedTxn& txn) {
   const auto open = open_.find(txn.first_offset);
-  if (open == open_.end() || open->second != txn.producer_id) return;
+  if (open == open_.end() || open->second.producer_id != txn.producer_id) return;
   open_.erase(open);
   unreplicated_.emplace(txn.first_offset, txn.producer_id);
   unreplicated_by_end_.emplace(txn.last_offset, txn.first_offset);
@@ -73,8 +73,8 @@ Offset OngoingTxns::last_stable(Offset log_start, Offset high_watermark) const {
 std::vector<OngoingTxn> OngoingTxns::open() const {
   std::vector<OngoingTxn> out;
   out.reserve(open_.size());
-  for (const auto& [first_offset, producer_id] : open_)
-    out.push_back({producer_id, first_offset});
+  for (const auto& [first_offset, txn] : open_)
+    out.push_back(txn);
   return out;
 }
 
@@ -87,12 +87,13 @@ std::vector<OngoingTxn> OngoingTxns::undecided(Offset seen_end) const {
 
 std::optional<OngoingTxn> OngoingTxns::first_open() const {
   if (open_.empty()) return std::nullopt;
-  return OngoingTxn{open_.begin()->second, open_.begin()->first};
+  return open_.begin()->second;
 }
 
 bool OngoingTxns::is_open(ProducerId producer_id) const {
-  return std::any_of(open_.begin(), open_.end(),
-                     [producer_id](const auto& entry) { return entry.second == producer_id; });
+  return std::any_of(open_.begin(), open_.end(), [producer_id](const auto& entry) {
+    return entry.second.producer_id == producer_id;
+  });
 }
 
 void OngoingTxns::clear() {

@@ -17,6 +17,8 @@ namespace oncelog {
 struct OngoingTxn {
   ProducerId producer_id = kNoProducerId;
   Offset first_offset = 0;
+  TimestampMs since_ms =
+      kNoTimestamp;  ///< when it began; after recovery, a timestamp of its batches
 };
 
 /// A transaction whose marker was applied.
@@ -65,7 +67,7 @@ class OngoingTxns {
   void remove_completed_below(Offset end);
 
   bool is_empty_ = true;  // of all three maps, so that plain appends need not read them
-  std::map<Offset, ProducerId> open_;  ///< by first offset
+  std::map<Offset, OngoingTxn> open_;  ///< by first offset
   // Completed transactions whose marker is not yet below the high watermark, keyed by first offset.
   // The second map, from marker offset to first offset, lets an advancing high watermark visit only
   // the entries that it removes.

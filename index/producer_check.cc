@@ -174,7 +174,7 @@ Status AppendCheck::check_data(const BatchHeader& header) {
   }
   if (!entry.has_open_txn() && header.is_transactional()) {
     entry.txn_first_offset = header.base_offset;
-    update_.started.push_back({header.producer_id, header.base_offset});
+    update_.started.push_back({header.producer_id, header.base_offset, header.max_timestamp});
   }
   return {};
 }

@@ -182,7 +182,8 @@ void ProducerState::enforce_producers_max(const ProducerUpdate& update) {
 
 void ProducerState::restore(ProducerId producer_id, const ProducerEntry& entry) {
   producers_.insert(producer_id).set(entry);
-  if (entry.has_open_txn()) txns_.start({producer_id, entry.txn_first_offset});
+  if (entry.has_open_txn())
+    txns_.start({producer_id, entry.txn_first_offset, entry.last_timestamp});
 }
 
 void ProducerState::replace_batches(ProducerId producer_id, const ProducerEntry& entry) {

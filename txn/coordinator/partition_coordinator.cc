@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "storage/base/message_text.h"
+
 namespace oncelog {
 namespace {
 
@@ -59,9 +61,15 @@ void PartitionCoordinator::complete_decided(const std::shared_ptr<Pass>& pass) {
 }
 
 void PartitionCoordinator::abort_timed_out(const std::shared_ptr<Pass>& pass) {
+  constexpr std::size_t kNamedMax = 5;
+  constexpr std::size_t kIdBytesMax = 255;
+  std::size_t count = 0;
+  std::string named;
   const TimestampMs now = context_.now_ms();
   for (auto& [id, txn] : table_.all()) {
     if (txn.change || !is_timed_out(txn.record, now)) continue;
+    if (++count <= kNamedMax)
+      named += (count == 1 ? "" : ", ") + escape_controls(id.substr(0, kIdBytesMax));
     pass->begin();
     Decision decision;
     decision.transaction_version = txn.record.client_transaction_version;
@@ -72,6 +80,11 @@ void PartitionCoordinator::abort_timed_out(const std::shared_ptr<Pass>& pass) {
       table_.wait(aborted, [pass](const Status&) { pass->end({}, 1); });
     });
   }
+  if (count == 0) return;
+  if (count > kNamedMax) named += " and " + std::to_string(count - kNamedMax) + " more";
+  context_.store.events().emit(
+      StoreEvent::Kind::kWarning, {},
+      "aborting transactions that exceeded transaction.timeout.ms: " + named);
 }
 
 void PartitionCoordinator::expire_idle(const std::shared_ptr<Pass>& pass) {

@@ -28,6 +28,7 @@ void AckQueue::acknowledge(AppendOp& append, const Watermarks& watermarks, Offse
   acked_end_ = std::max(acked_end_, append.end);
   append.result.durable = append.end <= watermarks.durable_end() || ONCELOG_MUTANT(kAckBeforeSync);
   append.result.log_start = log_start;
+  append.timer.end_frame_wait();
   append.complete(append.result);
 }
 

@@ -290,7 +290,9 @@ void Appender::check_and_store(AppendOp& op, std::int64_t bytes) {
   }
   tail_.producers().consume_guards(op.input.batches);
   store_accepted(op, bytes);
-  const auto& update = std::get<ProducerUpdate>(*decision);
+  auto& update = std::get<ProducerUpdate>(*decision);
+  for (OngoingTxn& started : update.started)
+    started.since_ms = env_.clock->wall_ms();  // a producer's timestamps may be event times
   for (const ProducerState::Applied::Aborted& aborted : tail_.producers().apply(update).aborted) {
     // Added before the last stable offset advances, because readers load that offset first.
     roller_.add_aborted({aborted.txn.producer_id, aborted.txn.first_offset, aborted.txn.last_offset,
@@ -474,7 +476,7 @@ void Appender::on_writes_done(std::size_t count, bool staged) {
     for (std::size_t i = 0; i < count; ++i) {
       AppendOp& op = unwritten_.pop_front();
       if (op.options.origin != AppendOrigin::kCoordinator) --unwritten_data_;
-      staged ? op.timer.end(metrics.queue) : op.timer.end(metrics.queue, metrics.io_begun_ns());
+      staged ? op.timer.await_frame(metrics) : op.timer.end(metrics.queue, metrics.io_begun_ns());
       add_written(op, segment.pinned_indexes(), summary);
       op.bytes = Buffer();
       tail_.acks().add_append(op);

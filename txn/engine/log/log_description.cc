@@ -78,10 +78,8 @@ LogGauges measure_log(const LogMetadata& metadata, const LogLifecycle& lifecycle
   out.producers_evicted = tail.producers().evicted_count();
   const OngoingTxns& txns = tail.producers().txns();
   out.open_txns = static_cast<std::int64_t>(txns.open_count());
-  if (const std::optional<OngoingTxn> oldest = txns.first_open()) {
-    if (const auto producer = tail.producers().find(oldest->producer_id))
-      out.oldest_txn_ms = producer->last_timestamp;
-  }
+  if (const std::optional<OngoingTxn> oldest = txns.first_open())
+    out.oldest_txn_ms = oldest->since_ms;
   if (metadata.options().cleanup_compact)
     out.compaction_debt_bytes = compactor.cleanable().dirty_bytes;
   out.is_damaged = lifecycle.read_only();

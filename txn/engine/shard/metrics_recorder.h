@@ -108,6 +108,16 @@ class StepTimer {
     step.record(now_ns - begun_ns_);
     begun_ns_ = now_ns;
   }
+  /// The batch is in a journal frame, which may have to wait for earlier frames.
+  void await_frame(MetricsRecorder& metrics) {
+    if (metrics_ == nullptr) return;
+    metrics_ = &metrics;
+    awaits_frame_ = true;
+  }
+  /// The driver only, at the acknowledgement: ends the queue step where the frame's write began.
+  void end_frame_wait() {
+    if (awaits_frame_) end(metrics_->queue, metrics_->io_begun_ns());
+  }
   /// Begins the next step without recording the time since the previous one.
   void skip() {
     if (metrics_ != nullptr) begun_ns_ = metrics_->now_ns();
@@ -116,6 +126,7 @@ class StepTimer {
  private:
   MetricsRecorder* metrics_ = nullptr;  // null if this append is not sampled
   std::int64_t begun_ns_ = 0;
+  bool awaits_frame_ = false;
 };
 
 }  // namespace oncelog

@@ -327,16 +327,24 @@ Result<DataDir*> DataDirSet::find_online(const std::string& path) const {
   return make_error(ErrorCode::kInvalidArgument, "not a data directory of this store").at(path);
 }
 
-Result<DataDir*> DataDirSet::choose_for_new_log(
-    std::map<const DataDir*, std::size_t> log_counts) const {
+Result<DataDir*> DataDirSet::choose_for_new_log(std::map<const DataDir*, std::size_t> log_counts,
+                                                std::span<const std::string> allowed) const {
   ONCELOG_TRY(unavailable_.check_may_create_logs());
   ONCELOG_ASSERT(!started_.empty());
+  for (const std::string& path : allowed) {
+    if (std::ranges::count(options_.data_dirs, path) == 0) return find_online(path);
+  }
+  const auto is_excluded = [&](const DataDir* data_dir) {
+    return !allowed.empty() && std::ranges::count(allowed, data_dir->path()) == 0;
+  };
   const auto rank = [&](const DataDir* data_dir) {
-    return std::tuple(data_dir->has_failed(), data_dir->reserve().is_full(), log_counts[data_dir]);
+    return std::tuple(is_excluded(data_dir), data_dir->has_failed(), data_dir->reserve().is_full(),
+                      log_counts[data_dir]);
   };
   DataDir* const best = *std::min_element(
       started_.begin(), started_.end(),
       [&](const DataDir* left, const DataDir* right) { return rank(left) < rank(right); });
+  if (is_excluded(best)) return find_online(allowed.front());  // it failed at startup
   ONCELOG_TRY(best->failure());
   if (!best->reserve().is_full()) return best;
   return make_error(ErrorCode::kDiskFull, "cannot create a log: the disk is full").at(best->path());

@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -45,8 +46,10 @@ class DataDirSet {
   const std::vector<std::unique_ptr<DataDir>>& data_dirs() const { return data_dirs_; }
   /// kInvalidArgument for an unknown path; the cause if the directory has failed.
   Result<DataDir*> find_online(const std::string& path) const;
-  /// The usable directory with the fewest logs. kIo if a listed directory is unavailable.
-  Result<DataDir*> choose_for_new_log(std::map<const DataDir*, std::size_t> log_counts) const;
+  /// The usable directory with the fewest logs, among `allowed` unless that is empty. kIo if a
+  /// listed directory is unavailable.
+  Result<DataDir*> choose_for_new_log(std::map<const DataDir*, std::size_t> log_counts,
+                                      std::span<const std::string> allowed = {}) const;
   /// REQUIRES: `data_dir` did not fail during `open`.
   DataShard& shard_of(const DataDir& data_dir, const TopicPartition& name) {
     const auto found = assignments_.find(&data_dir);

@@ -85,7 +85,8 @@ struct LogOpener::Opening {
   RegisteredLog log;
   std::optional<Uuid> topic_id;
   const OpenLogOptions* changes = nullptr;  // to the stored settings; null: `options` replace them
-  bool has_new_settings = false;            // they differ from the stored ones, and replace them
+  std::span<const std::string> allowed_dirs = {};
+  bool has_new_settings = false;  // they differ from the stored ones, and replace them
   DataDir* create_in = nullptr;
   bool defers_syncs = false;
   bool was_clean = false;                              // the clean-shutdown marker covers it
@@ -181,8 +182,12 @@ Result<LogOpener::Opening> LogOpener::begin(const Request& wanted, Mode mode) co
   }
   ONCELOG_TRY_ASSIGN(RegisteredLog log, registry_.begin_open(wanted.name, mode == Mode::kCreate));
   log.is_damaged = false;
-  return Opening{wanted.name, options, std::move(log), topic_id,
-                 wanted.options ? nullptr : &wanted.changes};
+  return Opening{wanted.name,
+                 options,
+                 std::move(log),
+                 topic_id,
+                 wanted.options ? nullptr : &wanted.changes,
+                 wanted.data_dirs};
 }
 
 /// Completes or cleans up a failed deletion, creation or move of this name.
@@ -232,7 +237,8 @@ Status LogOpener::choose_directory(Opening& opening, Mode mode,
     return make_error(ErrorCode::kNotFound, "the log was deleted concurrently")
         .at(to_string(opening.name));
   }
-  ONCELOG_TRY_ASSIGN(DataDir* const data_dir, directories_.choose_for_new_log(log_counts));
+  ONCELOG_TRY_ASSIGN(DataDir* const data_dir,
+                     directories_.choose_for_new_log(log_counts, opening.allowed_dirs));
   const std::string path = data_dir->path() + '/' + to_string(opening.name);
   const Result<FileStat> found = environment_.files->stat(path);
   if (found.ok()) return appeared_after_startup(path);

@@ -40,6 +40,7 @@ class LogOpener {
     std::optional<LogOptions> options = {};  ///< empty: the stored settings, with `changes`
     std::string topic_id = {};
     OpenLogOptions changes = {};
+    std::vector<std::string> data_dirs = {};  ///< see NewLog
   };
 
   /// Borrows the references. Each log gets a copy of `environment` with its own placement.

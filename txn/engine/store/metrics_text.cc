@@ -186,7 +186,7 @@ void add_logs(Page& page, const MetricsPage& metrics) {
   for (std::size_t i = 0; i < labels.size(); ++i)
     page.sample(labels[i], metrics.logs[i].corrupt_reads);
   page.metric("log_oldest_open_transaction_seconds", "gauge",
-              "Age of the last write in the transaction that holds the last stable offset.");
+              "Age of the transaction that holds the last stable offset.");
   for (std::size_t i = 0; i < labels.size(); ++i) {
     const TimestampMs last = metrics.logs[i].oldest_txn_ms;
     if (last == kNoTimestamp) continue;

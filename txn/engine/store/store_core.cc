@@ -330,7 +330,7 @@ std::vector<OpenOutcome> StoreCore::create_logs(const std::vector<NewLog>& new_l
   std::vector<LogOpener::Request> wanted;
   wanted.reserve(new_logs.size());
   for (const NewLog& log : new_logs)
-    wanted.push_back({log.name, log.options, log.topic_id});
+    wanted.push_back({log.name, log.options, log.topic_id, {}, log.data_dirs});
   return open_batch(wanted, LogOpener::Mode::kCreate);
 }
 

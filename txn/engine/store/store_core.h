@@ -63,6 +63,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   Status move_log(const TopicPartition& name, const std::string& data_dir);
   Status retire_data_dir(const std::string& path);
   std::vector<OpenOutcome> create_logs(const std::vector<NewLog>& new_logs);
+  const EventSink& events() const { return events_; }
   std::vector<Status> delete_logs(const std::vector<TopicPartition>& names);
   Result<std::shared_ptr<Log>> find_log(const TopicPartition& name);
   std::size_t poll(std::int64_t timeout_ns) {

@@ -58,7 +58,9 @@ struct StoreEvent {
     /// syncs its own segment instead.
     kJournalFailed,
     kCompacted,  ///< compaction removed records; the message gives their number and offset range
-    kWarning,    ///< a setting has no effect, could not be stored, or shortens retention
+    /// A setting has no effect, could not be stored, or shortens retention; or transactions timed
+    /// out.
+    kWarning,
   };
   Kind kind = Kind::kRecovered;
   TopicPartition log;  ///< the topic is empty for a data directory, which the message names
@@ -192,6 +194,8 @@ struct NewLog {
   TopicPartition name;
   LogOptions options = {};
   std::string topic_id = {};  ///< 22 characters of URL-safe base64; empty: generated
+  /// The entries of `StoreOptions::data_dirs` that may hold the log; empty: all.
+  std::vector<std::string> data_dirs = {};
 };
 
 /// The result of `Store::open_logs` or `Store::create_logs` for one log.
@@ -287,7 +291,7 @@ class Store : public std::enable_shared_from_this<Store> {
   ///
   /// Errors, for each log:
   /// - those of `open_log`. After kIo or kDiskFull the log may exist, empty and closed.
-  /// - kInvalidArgument: the topic id is malformed.
+  /// - kInvalidArgument: the topic id is malformed, or a directory is not one of the store.
   /// - kAlreadyExists: the log exists, open or not.
   std::vector<OpenOutcome> create_logs(const std::vector<NewLog>& new_logs);
   /// As `create_logs`, but does not block and is allowed in a callback. These calls and those of
