@@ -49,6 +49,7 @@ enum class Mutant : std::uint8_t {
   kLogStartTrusted,       ///< a replica accepts a log start that nothing has set
   kSurveySkipped,         ///< an elected replica leads although another has more records
   kDamagedLeaderStays,    ///< a damaged replica keeps its leadership
+  kPreparedTimesOut,      ///< a prepared transaction is aborted after 2^31 ms
 };
 
 /// The fault that is switched on. THREADS  set once, before anything runs.

@@ -80,14 +80,23 @@ void print_diagnosis(const OpenTxnDetails& txn, const TxnDiagnosis& diagnosis) {
   if (entry) {
     print_line("  transactional id {}: {} at epoch {}, updated {}, timeout {}",
                entry->transactional_id, to_string(entry->state), entry->producer_epoch,
-               utc_text(entry->last_update_ms), span_text(entry->timeout_ms));
+               utc_text(entry->last_update_ms),
+               entry->timeout_ms == INT32_MAX ? "none" : span_text(entry->timeout_ms));
   }
   switch (diagnosis.status) {
     case OpenTxnStatus::kUnknown:
       print_line(
           "  status unknown: no current record of this producer in the local __transaction_state");
       break;
+    case OpenTxnStatus::kPrepared:
+      print_line("  prepared with token {}:{}: it waits for its application to complete it",
+                 txn.producer_id, txn.producer_epoch);
+      break;
     case OpenTxnStatus::kRunning:
+      if (entry && entry->timeout_ms == INT32_MAX) {
+        print_line("  running: the producer, its successor or `abort-txn --two-phase` will end it");
+        break;
+      }
       print_line(
           "  running: the producer will end it, or the coordinator will abort it at the timeout");
       break;
@@ -169,6 +178,12 @@ std::string abort_command(const PartitionDirectory& partition, Offset first_offs
 
 void print_release(const PartitionDirectory& partition, const LsoExplanation& lso,
                    OpenTxnStatus status, const std::vector<std::string>& data_dirs) {
+  if (status == OpenTxnStatus::kPrepared) {
+    print_line("restart the application; if that is impossible, end it in all its partitions:");
+    print_line("  {} --two-phase",
+               abort_command(partition, lso.open.front().first_offset, data_dirs));
+    print_line("add --commit if the application's database holds the token");
+  }
   if (status != OpenTxnStatus::kHanging && status != OpenTxnStatus::kUnknown) return;
   if (status == OpenTxnStatus::kUnknown)
     print_line(

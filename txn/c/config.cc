@@ -277,6 +277,8 @@ Result<ProducerOptions> producer_options(const oncelog_config* config) {
                    {"lz4", Codec::kLz4},
                    {"zstd", Codec::kZstd}});
   settings.flag("defer.sync", options.defer_sync);
+  settings.flag("transaction.two.phase.commit.enable", options.two_phase);
+  settings.flag("keep.prepared", options.keep_prepared);
   ONCELOG_TRY(settings.finish("a producer"));
   return options;
 }
@@ -293,6 +295,7 @@ Result<ConsumerOptions> consumer_options(const oncelog_config* config) {
   settings.choice("auto.offset.reset", options.reset,
                   {{"earliest", OffsetReset::kEarliest}, {"latest", OffsetReset::kLatest}});
   settings.number("max.partition.fetch.bytes", options.bytes_max, 0, INT32_MAX);
+  settings.flag("fail.on.data.loss", options.fail_on_data_loss);
   ONCELOG_TRY(settings.finish("a consumer"));
   return options;
 }

@@ -26,7 +26,8 @@ struct TransactionVisitor {
                                           .start_ms = info->start_ms,
                                           .last_update_ms = info->last_update_ms,
                                           .partitions = partitions.data(),
-                                          .partition_count = partitions.size()};
+                                          .partition_count = partitions.size(),
+                                          .prepared = info->prepared ? 1 : 0};
     visit(context, &transaction);
     return {};
   }

@@ -154,6 +154,31 @@ oncelog_error* oncelog_producer_abort(oncelog_producer* producer) {
   });
 }
 
+oncelog_error* oncelog_producer_prepare(oncelog_producer* producer, int64_t* token_id,
+                                        int32_t* token_epoch) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(producer);
+    ONCELOG_REQUIRE(token_id);
+    ONCELOG_REQUIRE(token_epoch);
+    ONCELOG_TRY_ASSIGN(const PreparedToken token, producer->producer->prepare());
+    *token_id = token.id;
+    *token_epoch = token.epoch;
+    return {};
+  });
+}
+
+oncelog_error* oncelog_producer_complete(oncelog_producer* producer, int64_t token_id,
+                                         int32_t token_epoch) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(producer);
+    PreparedToken token;
+    if (token_id != token.id || token_epoch != token.epoch) {
+      ONCELOG_TRY_ASSIGN(token, import_producer(token_id, token_epoch));
+    }
+    return producer->producer->complete(token);
+  });
+}
+
 oncelog_error* oncelog_producer_identity(oncelog_producer* producer, oncelog_identity* identity) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(producer);

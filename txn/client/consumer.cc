@@ -39,6 +39,13 @@ class ConsumerCore {
     WaitId last_wait = 0;
     FetchBuffer buffer;
     std::vector<Records> storage;
+    std::shared_ptr<ReloadWatchers::Watcher> reloads;  // with `fail_on_data_loss`
+    Status loss;                                       // until `seek`
+
+    Offset take_lowest_end() const {
+      return reloads ? reloads->lowest_end.exchange(kUnlimited) : kUnlimited;
+    }
+    Status report_loss(ErrorCode code, Offset resume_at);
   };
   /// Wakes a waiting `poll`. Shared with the logs' callbacks, which may outlive the consumer.
   struct Wakeup {
@@ -92,6 +99,13 @@ Status ConsumerCore::add(const std::vector<TopicPartition>& partitions) {
     auto partition = std::make_unique<Partition>();
     partition->name = name;
     partition->log = std::make_unique<Log>(log, store);
+    if (options_.fail_on_data_loss) {
+      partition->reloads = log->reload_watchers().add([wakeup = wakeup_] {
+        const std::lock_guard lock(wakeup->mutex);
+        wakeup->signalled = true;
+        wakeup->changed.notify_all();
+      });
+    }
     partition->position = start_of(*partition, options_.reset);
     partitions_.push_back(std::move(partition));
   }
@@ -101,10 +115,16 @@ Status ConsumerCore::add(const std::vector<TopicPartition>& partitions) {
 
 Status ConsumerCore::begin_at_committed() {
   ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> committed,
-                     backend_.offsets->stable_offsets(options_.group));
+                     backend_.offsets->offsets(options_.group));
   for (const GroupOffset& offset : committed) {
     const Result<Partition*> partition = find(offset.partition);
-    if (partition.ok()) (*partition)->position = offset.offset;
+    if (!partition.ok()) continue;
+    if (offset.pending) {
+      return make_error(ErrorCode::kUnstableOffsetCommit,
+                        "an open transaction has a pending offset commit on " +
+                            to_string(offset.partition) + " for group \"" + options_.group + '"');
+    }
+    (*partition)->position = offset.offset;
   }
   return {};
 }
@@ -132,21 +152,43 @@ Offset ConsumerCore::start_of(const Partition& partition, OffsetReset where) con
   return offsets.log_end;
 }
 
+Status ConsumerCore::Partition::report_loss(ErrorCode code, Offset resume_at) {
+  const std::string message =
+      resume_at > position
+          ? "offsets " + std::to_string(position) + " to " + std::to_string(resume_at - 1) +
+                " were deleted before the consumer read them"
+          : "the log was truncated to offset " + std::to_string(resume_at) +
+                ", and the consumer's position is " + std::to_string(position);
+  loss = make_error(code, message).at(to_string(name)).with_offset(resume_at);
+  return loss;
+}
+
 /// Adds one page of the partition to `records_`, and advances the position past it.
 Status ConsumerCore::fetch(Partition& partition, std::int64_t bytes_max) {
+  ONCELOG_TRY(partition.loss);
   const FetchRequest request{.offset = partition.position,
                              .bytes_max = bytes_max,
                              .isolation = options_.isolation,
                              .verify_crc = true};
   const Result<FetchPage> page = partition.log->fetch(request, partition.buffer);
+  if (const Offset end = partition.take_lowest_end(); end != kUnlimited) {
+    if (end < partition.position) return partition.report_loss(ErrorCode::kOffsetOutOfRange, end);
+    return fetch(partition, bytes_max);  // the page may have been read before the truncation
+  }
   if (!page.ok()) {
     const Error& error = page.error();
     if (error.code == ErrorCode::kBusy) return {};  // being truncated; the next poll retries
     if (error.code == ErrorCode::kOffsetGap && error.offset > partition.position) {
+      if (options_.fail_on_data_loss) return partition.report_loss(error.code, error.offset);
       partition.position = error.offset;
       return fetch(partition, bytes_max);
     }
     if (error.code == ErrorCode::kOffsetOutOfRange) {
+      if (options_.fail_on_data_loss) {
+        const LogOffsets now = partition.log->offsets();
+        return partition.report_loss(
+            error.code, std::max(now.log_start, std::min(partition.position, now.log_end)));
+      }
       partition.position = start_of(partition, options_.reset);
       return {};
     }
@@ -250,15 +292,15 @@ std::vector<GroupOffset> ConsumerCore::positions() const {
 Status ConsumerCore::seek(const TopicPartition& name, Offset offset) {
   ONCELOG_TRY_ASSIGN(Partition* const partition, find(name));
   failure_ = {};  // the seek may skip the data that could not be read
+  partition->loss = {};
+  partition->take_lowest_end();
   partition->position = offset;
   return {};
 }
 
 Status ConsumerCore::seek(const TopicPartition& name, OffsetReset where) {
   ONCELOG_TRY_ASSIGN(Partition* const partition, find(name));
-  failure_ = {};
-  partition->position = start_of(*partition, where);
-  return {};
+  return seek(name, start_of(*partition, where));
 }
 
 Status ConsumerCore::commit() {

@@ -24,6 +24,8 @@ Result<std::unique_ptr<Producer>> Producer::open(Backend backend, ProducerOption
     return make_error(ErrorCode::kInvalidArgument,
                       "retry_ms must be at least 1, got " + std::to_string(options.retry_ms));
   }
+  if (options.two_phase && options.transactional_id.empty())
+    return make_error(ErrorCode::kInvalidArgument, "two-phase commit requires a transactional id");
   auto core = std::make_unique<ProducerCore>(std::move(backend), std::move(options));
   ONCELOG_TRY(core->init());
   return std::make_unique<Producer>(std::move(core));
@@ -50,6 +52,12 @@ Status Producer::commit() {
 }
 Status Producer::abort() {
   return core_->abort();
+}
+Result<PreparedToken> Producer::prepare() {
+  return core_->prepare();
+}
+Status Producer::complete(const PreparedToken& token) {
+  return core_->complete(token);
 }
 ProducerIdentity Producer::identity() const {
   return core_->identity();

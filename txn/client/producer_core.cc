@@ -50,6 +50,21 @@ Error no_transaction() {
   return make_error(ErrorCode::kInvalidTxnState, "no transaction is open");
 }
 
+Error not_two_phase() {
+  return make_error(ErrorCode::kInvalidArgument,
+                    "prepare and complete require ProducerOptions::two_phase "
+                    "(transaction.two.phase.commit.enable)");
+}
+
+Error awaits_completion() {
+  return make_error(ErrorCode::kInvalidTxnState, "a transaction is prepared; complete it first");
+}
+
+std::string token_text(const PreparedToken& token) {
+  if (token == PreparedToken()) return "none";
+  return std::to_string(token.id) + ':' + std::to_string(token.epoch);
+}
+
 /// The sequence that the log expects next. The shard's driver only.
 Result<Sequence> expected_sequence(const LogCore& log, const ProducerIdentity& producer) {
   const KnownProducer* const known = log.producers().producers().find(producer.id);
@@ -95,13 +110,28 @@ Result<ProducerIdentity> ProducerCore::new_identity() {
   ProducerIdentity identity;
   const auto attempt = [&]() -> Status {
     const auto start = [&](const auto& done) {
-      coordinator().init_producer(request, done, sync_mode());
+      const auto on_identity = [this, done](const Result<ProducerIdentity>& next) {
+        const Status taken = next.ok() && options_.two_phase ? take_over() : Status();
+        done(taken.ok() ? next : taken.error());
+      };
+      coordinator().init_producer(
+          request, on_identity,
+          {sync_mode() == AppendSync::kDeferred, options_.two_phase, options_.keep_prepared});
     };
     ONCELOG_TRY_ASSIGN(identity, wait_for<ProducerIdentity>(store().shard(), start));
     return {};
   };
   ONCELOG_TRY(with_retries([&] { return retry_with_closed_logs(attempt(), attempt); }));
   return identity;
+}
+
+/// Reads the tokens from the record that assigned the identity. The control shard's driver only.
+Status ProducerCore::take_over() {
+  ONCELOG_TRY_ASSIGN(const TxnMetadata* const txn, coordinator().find(options_.transactional_id));
+  committed_ = txn->record.committed_token;
+  in_transaction_ = needs_end_ = txn->record.is_in_doubt();
+  if (in_transaction_) prepared_ = txn->record.prepared_token;
+  return {};
 }
 
 /// If `failed` is due to markers for logs that are not open, repeats `attempt` while they are.
@@ -169,6 +199,7 @@ Result<ProducerCore::Partition*> ProducerCore::partition_of(const TopicPartition
 }
 
 Status ProducerCore::check_transaction() const {
+  if (prepared_) return awaits_completion();
   ONCELOG_TRY(failure_);
   if (is_transactional() == in_transaction_) return {};
   return no_transaction();
@@ -439,6 +470,7 @@ void ProducerCore::fail_batch(Partition& partition, const Error& why) {
 }
 
 Status ProducerCore::begin() {
+  if (prepared_) return awaits_completion();
   if (!is_transactional() || in_transaction_) {
     return make_error(ErrorCode::kInvalidTxnState, is_transactional()
                                                        ? "a transaction is already open"
@@ -451,7 +483,7 @@ Status ProducerCore::begin() {
 Status ProducerCore::send_offsets(const std::string& group,
                                   const std::vector<GroupOffset>& offsets) {
   if (!in_transaction_) return no_transaction();
-  ONCELOG_TRY(failure_);
+  ONCELOG_TRY(check_transaction());
   if (backend_.offsets == nullptr) return no_offset_store();
   ONCELOG_TRY(check_not_in_callback());
   // Earlier offsets that are not durable would be resent after these, and overwrite them.
@@ -539,6 +571,33 @@ Status ProducerCore::abort() {
   return end(false);
 }
 
+Result<PreparedToken> ProducerCore::prepare() {
+  if (!options_.two_phase) return not_two_phase();
+  if (!in_transaction_) return no_transaction();
+  ONCELOG_TRY(check_not_in_callback());
+  ONCELOG_TRY(flush());
+  const PreparedToken token = prepared_.value_or(identity_);
+  prepared_ = token;
+  needs_end_ = true;  // also for an empty transaction, so that the next one has another token
+  const auto start = [this](const Done& done) {
+    coordinator().prepare(transactional_producer(), done);
+  };
+  ONCELOG_TRY(with_retries([&] { return wait_for_status(store().shard(), start); }));
+  return token;
+}
+
+Status ProducerCore::complete(const PreparedToken& token) {
+  if (!options_.two_phase) return not_two_phase();
+  if (in_transaction_) ONCELOG_TRY(prepared_ == token ? commit() : abort());
+  if (token == PreparedToken() || token == committed_) return {};
+  return make_error(ErrorCode::kInvalidTxnState,
+                    "prepared transaction " + token_text(token) + " of \"" +
+                        options_.transactional_id +
+                        "\" was aborted, or the database or the store is out of date; the last "
+                        "committed token is " +
+                        token_text(committed_));
+}
+
 Status ProducerCore::try_end(bool commit, const std::shared_ptr<UnsyncedCommit>& unsynced) {
   const auto start = [&](const auto& done) {
     coordinator().end(transactional_producer(), {.commit = commit, .until_complete = true}, done,
@@ -559,10 +618,13 @@ Status ProducerCore::end(bool commit) {
     ONCELOG_TRY(with_retries([&] {
       Status status = attempt();
       // A send to a closed log adds it to the transaction, which must remain abortable.
-      if (!commit && retry_with_closed_logs(status, attempt).ok()) status = {};
+      // A prepared transaction may be completed before the application has opened its logs.
+      if ((!commit || prepared_) && retry_with_closed_logs(status, attempt).ok()) status = {};
       return status;
     }));
   }
+  if (commit && prepared_) committed_ = *prepared_;
+  prepared_.reset();
   partitions_.clear();
   unsynced_logs_.clear();
   unsynced_offsets_.clear();

@@ -40,6 +40,8 @@ class ProducerCore {
   Status send_offsets(const std::string& group, const std::vector<GroupOffset>& offsets);
   Status commit();
   Status abort();
+  Result<PreparedToken> prepare();
+  Status complete(const PreparedToken& token);
   const ProducerIdentity& identity() const { return identity_; }
 
  private:
@@ -89,6 +91,7 @@ class ProducerCore {
 
   Result<Partition*> partition_of(const TopicPartition& name);
   Result<ProducerIdentity> new_identity();
+  Status take_over();
   Result<Partition*> make_room(const TopicPartition& name, const RecordInput& record);
   void add_record(Partition& partition, const RecordInput& record, Callback done);
   Status send_due(bool all);
@@ -127,9 +130,11 @@ class ProducerCore {
   bool may_be_decided_ = false;  // a commit without a sync was attempted
   std::uint64_t recoveries_before_attempt_ = 0;
   bool in_transaction_ = false;
-  bool needs_end_ = false;  // the coordinator may have begun the transaction
-  Status failure_;          // fails the transaction until `abort`
-  Status send_error_;       // the first batch failure that no call has returned yet
+  bool needs_end_ = false;                 // the coordinator may have begun the transaction
+  std::optional<PreparedToken> prepared_;  // the coordinator may have stored this token
+  PreparedToken committed_;
+  Status failure_;     // fails the transaction until `abort`
+  Status send_error_;  // the first batch failure that no call has returned yet
 };
 
 }  // namespace oncelog

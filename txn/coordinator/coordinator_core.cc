@@ -36,6 +36,7 @@ TransactionInfo info_of(const TxnMetadata& txn) {
   info.timeout_ms = record.timeout_ms;
   info.start_ms = record.start_ms;
   info.last_update_ms = record.last_update_ms;
+  info.prepared = record.is_in_doubt();
   info.partitions = partitions_of(record);
   std::sort(info.partitions.begin(), info.partitions.end());
   return info;
@@ -190,7 +191,7 @@ void CoordinatorCore::save_producer_ids(ProducerId end, const Then& then) {
 
 void CoordinatorCore::init_producer(const InitProducer& request,
                                     const ResultCallback<ProducerIdentity>& done,
-                                    AppendSync additions) {
+                                    const ProducerMode& mode) {
   if (!running_) return done(check_running().error());
   if (!request.transactional_id) {
     return next_producer_id([reply = deadlines_->bound(done, ErrorCode::kCoordinatorLoading)](
@@ -198,7 +199,7 @@ void CoordinatorCore::init_producer(const InitProducer& request,
       reply(id.ok() ? Result<ProducerIdentity>(ProducerIdentity{*id, 0}) : id.error());
     });
   }
-  if (request.timeout_ms < 1 || request.timeout_ms > options_.timeout_max_ms) {
+  if (!mode.two_phase && (request.timeout_ms < 1 || request.timeout_ms > options_.timeout_max_ms)) {
     done(make_error(ErrorCode::kInvalidTransactionTimeout,
                     "transaction timeout " + std::to_string(request.timeout_ms) + " is not in 1.." +
                         std::to_string(options_.timeout_max_ms) + " ms"));
@@ -208,9 +209,8 @@ void CoordinatorCore::init_producer(const InitProducer& request,
   if (!partition.ok()) return done(partition.error());
   (*partition)
       ->requests()
-      .init({*request.transactional_id, request.timeout_ms, request.expected,
-             request.expected ? request.expected->epoch : kNoProducerEpoch,
-             additions == AppendSync::kDeferred},
+      .init({*request.transactional_id, mode.two_phase ? kTwoPhaseTimeoutMs : request.timeout_ms,
+             request.expected, request.expected ? request.expected->epoch : kNoProducerEpoch, mode},
             done);
 }
 
@@ -273,6 +273,12 @@ Status CoordinatorCore::verify(const TransactionalProducer& producer,
                                const std::vector<TopicPartition>& partitions) {
   ONCELOG_TRY_ASSIGN(const Partition partition, coordinator_of(producer.transactional_id));
   return partition->requests().verify(producer, partitions);
+}
+
+void CoordinatorCore::prepare(const TransactionalProducer& producer, const Done& done) {
+  const Result<Partition> partition = coordinator_of(producer.transactional_id);
+  if (!partition.ok()) return done(partition.status());
+  (*partition)->requests().prepare(producer, done);
 }
 
 void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransaction& how,

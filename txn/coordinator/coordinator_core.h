@@ -63,9 +63,8 @@ class CoordinatorCore final : public StoreWatcher,
   void set_under_min_isr(std::int32_t partition, bool is_under);
 
   // Each calls `done` once, perhaps before it returns.
-  /// With kDeferred, the new producer may pass kDeferred to `add_partitions`.
   void init_producer(const InitProducer& request, const ResultCallback<ProducerIdentity>& done,
-                     AppendSync additions = AppendSync::kNow);
+                     const ProducerMode& mode = {});
   /// After kDeferred, the producer must add all its partitions with kNow before it commits.
   void add_partitions(const TransactionalProducer& producer,
                       const std::vector<TopicPartition>& partitions, const Done& done,
@@ -76,10 +75,12 @@ class CoordinatorCore final : public StoreWatcher,
                    Sequence first_sequence, const ResultCallback<VerificationToken>& done);
   Status verify(const TransactionalProducer& producer,
                 const std::vector<TopicPartition>& partitions);
+  void prepare(const TransactionalProducer& producer, const Done& done);
   void end(const TransactionalProducer& producer, const EndTransaction& how,
            const ResultCallback<TransactionEnd>& done,
            const std::shared_ptr<UnsyncedCommit>& unsynced = nullptr);
   void force_abort(const std::string& transactional_id, const Done& done);
+  Result<TxnMetadata*> find(const std::string& transactional_id) const;
   Result<TransactionInfo> describe(const std::string& transactional_id);
   Result<std::vector<TransactionInfo>> list() const;
   /// The partitions whose markers the id's decided transaction still needs, and that are not open.
@@ -100,7 +101,6 @@ class CoordinatorCore final : public StoreWatcher,
   Status check_running() const;
   std::vector<Partition> loaded() const { return led_->loaded<PartitionCoordinator>(); }
   Result<Partition> coordinator_of(const std::string& transactional_id) const;
-  Result<TxnMetadata*> find(const std::string& transactional_id) const;
   void next_producer_id(ResultCallback<ProducerId> done);
   void save_producer_ids(ProducerId end, const Then& then);
   Result<std::int32_t> offsets_partition_count();

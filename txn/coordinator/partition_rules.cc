@@ -36,6 +36,7 @@ bool may_defer_sync(const TxnLogValue& record) {
 }
 
 void note_interruption(TxnLogValue& record) {
+  if (record.is_in_doubt()) return;
   // An older release keeps the flag for a version 1 producer, whose transactions share an epoch.
   if (record.state != TransactionState::kEmpty && record.client_transaction_version < 2) return;
   if (!may_defer_sync(record) || is_interrupted(record, writing_identity(record))) return;

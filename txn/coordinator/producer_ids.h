@@ -16,12 +16,14 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
+#include "txn/records/txn_log_records.h"
+
 namespace oncelog {
 
 class ProducerIds {
  public:
   static constexpr ProducerId kBlockIds = 1000;
-  static constexpr ProducerId kFirstId = ProducerId{1} << 40;
+  static constexpr ProducerId kFirstId = kFirstLocalProducerId;
   using Callback = std::function<void(Result<ProducerId>)>;
   /// Durably records that ids below `end` may be issued, and then calls `saved`.
   using Save = std::function<void(ProducerId end, std::function<void(const Status&)> saved)>;

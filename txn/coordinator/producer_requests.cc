@@ -65,6 +65,13 @@ void ProducerRequests::init(const InitRequest& request, const IdentityDone& done
         txn, [this, request, done] { init(request, done); }, done);
     return;
   }
+  if (request.mode.keeps_prepared && txn.record.is_in_doubt()) {
+    if (request.mode.two_phase) return init_new_id(txn, request, done);
+    return done(
+        make_error(ErrorCode::kInvalidTxnState,
+                   "transactional id \"" + txn.transactional_id +
+                       "\" has a prepared transaction; enable two-phase commit to complete it"));
+  }
   InitStep step = InitStep::kNewProducerId;
   if (txn.record.producer_id != kNoProducerId) {
     const Result<InitStep> decided = decide_init(txn.record, txn.replaced, request.expected);
@@ -92,6 +99,9 @@ void ProducerRequests::init(const InitRequest& request, const IdentityDone& done
 
 void ProducerRequests::init_next_epoch(TxnMetadata& txn, const InitRequest& request,
                                        const IdentityDone& done) {
+  // Retention waits only for the transactions of local producer ids.
+  if (request.mode.two_phase && txn.record.producer_id < kFirstLocalProducerId)
+    return init_new_id(txn, request, done);
   check_collisions(txn, context_.partitions.sole_logs(),
                    [this, &txn, request, done](const Status& status) {
                      if (!table_.running().ok()) return done(table_.running().error());
@@ -135,8 +145,14 @@ void ProducerRequests::init_after_abort(TxnMetadata& txn, const InitRequest& req
 
 void ProducerRequests::store_identity(TxnMetadata& txn, const ProducerIdentity& next,
                                       const InitRequest& request, const IdentityDone& done) {
-  TxnLogValue value = initialised(txn.record, next, request.timeout_ms, context_.now_ms());
-  value.defers_sync = request.defers_sync;
+  TxnLogValue value = txn.record;
+  if (value.is_in_doubt()) {
+    value.next_producer_id = next.id;
+    value.next_producer_epoch = next.epoch;
+  } else {
+    value = initialised(txn.record, next, request.timeout_ms, context_.now_ms());
+  }
+  value.defers_sync = request.mode.defers_sync;
   writer_.store(txn, value,
                 [this, &txn, next, replaces = request.replaces, done](const Status& stored) {
                   if (stored.ok()) {
@@ -168,7 +184,7 @@ void ProducerRequests::add_partitions(const TransactionalProducer& producer,
         done);
     return;
   }
-  if (const Status current = check_producer(txn.record, producer); !current.ok())
+  if (const Status current = check_writer(txn.record, producer); !current.ok())
     return done(current);
   LogCores joining;
   for (const TopicPartition& partition : partitions) {
@@ -188,6 +204,21 @@ void ProducerRequests::add_partitions(const TransactionalProducer& producer,
                   sync);
   };
   check_collisions(txn, joining, add);
+}
+
+void ProducerRequests::prepare(const TransactionalProducer& producer, const Done& done) {
+  const Result<TxnMetadata*> found =
+      table_.find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
+  if (!found.ok()) return done(found.status());
+  TxnMetadata& txn = **found;
+  if (txn.change) {
+    return table_.retry_later(
+        txn, [this, producer, done] { prepare(producer, done); }, done);
+  }
+  if (const Status current = check_producer(txn.record, producer); !current.ok())
+    return done(current);
+  const Then stored = begin_addition(txn, done);
+  writer_.store(txn, in_doubt(txn.record, context_.now_ms()), stored);
 }
 
 Then ProducerRequests::begin_addition(TxnMetadata& txn, const Done& done) {
@@ -251,7 +282,7 @@ void ProducerRequests::begin_write(const TransactionalProducer& producer,
 void ProducerRequests::confirm_write(TxnMetadata& txn, const TransactionalProducer& producer,
                                      const std::shared_ptr<LogCore>& log, const Done& done) {
   if (producer.transaction_version == 1) return done(verify(producer, {log->name()}));
-  const Status current = check_producer(txn.record, producer);
+  const Status current = check_writer(txn.record, producer);
   if (!current.ok()) return done(current);
   if (has_added(txn, {log->name()}, AppendSync::kNow)) return done({});
   const Then stored = begin_addition(txn, done);
@@ -268,7 +299,7 @@ Status ProducerRequests::verify(const TransactionalProducer& producer,
   ONCELOG_TRY_ASSIGN(const TxnMetadata* const txn,
                      table_.find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping));
   const TxnLogValue& record = txn->record;
-  ONCELOG_TRY(check_producer(record, producer));
+  ONCELOG_TRY(check_writer(record, producer));
   if (is_prepared(record.state)) {
     return make_error(ErrorCode::kConcurrentTransactions, "the transaction is still completing");
   }

@@ -20,12 +20,19 @@
 
 namespace oncelog {
 
+/// The options of `Producer` that Kafka's InitProducerId request lacks.
+struct ProducerMode {
+  bool defers_sync = false;  ///< the new producer may pass kDeferred to `add_partitions`
+  bool two_phase = false;
+  bool keeps_prepared = false;
+};
+
 struct InitRequest {
   std::string transactional_id;
   std::int32_t timeout_ms = 0;
   std::optional<ProducerIdentity> expected = {};
   ProducerEpoch replaces = kNoProducerEpoch;  ///< the epoch that the caller first expected, if any
-  bool defers_sync = false;  ///< the new producer may pass kDeferred to `add_partitions`
+  ProducerMode mode = {};
 };
 
 class ProducerRequests {
@@ -42,6 +49,8 @@ class ProducerRequests {
                       AppendSync sync);
   void begin_write(const TransactionalProducer& producer, const TopicPartition& partition,
                    Sequence first_sequence, const ResultCallback<VerificationToken>& done);
+  /// REQUIRES: the transaction's batches are durable, and all its partitions were added.
+  void prepare(const TransactionalProducer& producer, const Done& done);
   Status verify(const TransactionalProducer& producer,
                 const std::vector<TopicPartition>& partitions);
   /// Runs `visit` on the shards of `logs`, and `then` on the control shard. Other requests for the

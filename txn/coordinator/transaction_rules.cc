@@ -20,6 +20,14 @@ Error fenced(const TxnLogValue& record, const ProducerIdentity& caller) {
                                                     std::to_string(record.producer_epoch));
 }
 
+bool is_taken_over(const TxnLogValue& record) {
+  return record.is_in_doubt() && record.next_producer_id != kNoProducerId;
+}
+
+ProducerIdentity successor_of(const TxnLogValue& record) {
+  return {record.next_producer_id, std::max<ProducerEpoch>(record.next_producer_epoch, 0)};
+}
+
 Error nothing_to_end(const TxnLogValue& record) {
   return make_error(ErrorCode::kInvalidTxnState,
                     "the transaction's state is " + std::string(to_string(record.state)));
@@ -84,6 +92,7 @@ std::vector<TopicPartition> partitions_of(const TxnLogValue& record) {
 Result<InitStep> decide_init(const TxnLogValue& record, ProducerEpoch replaced,
                              const std::optional<ProducerIdentity>& expected) {
   ONCELOG_ASSERT(!is_prepared(record.state));
+  if (expected && is_taken_over(record)) return fenced(record, *expected);
   if (!expected || *expected == identity_of(record)) {
     if (record.state == TransactionState::kOngoing) return InitStep::kAbortFirst;
     const bool exhausted = record.producer_epoch >= kProducerEpochMax;
@@ -112,12 +121,21 @@ TxnLogValue initialised(const TxnLogValue& record, const ProducerIdentity& next,
   value.client_transaction_version = record.client_transaction_version;
   value.unknown_fields = record.unknown_fields;
   value.interrupted = record.interrupted;
+  value.prepared_token = record.prepared_token;
+  value.committed_token = record.committed_token;
   return value;
 }
 
 Status check_producer(const TxnLogValue& record, const TransactionalProducer& producer) {
   if (producer.transaction_version != 1 && producer.transaction_version != 2) {
     return make_error(ErrorCode::kInvalidArgument, "transaction_version must be 1 or 2");
+  }
+  if (is_taken_over(record) && producer.identity == successor_of(record)) return {};
+  const bool has_prepared = record.prepared_token.id != kNoProducerId;
+  if (is_taken_over(record) || (has_prepared && producer.identity.id != record.producer_id)) {
+    return make_error(ErrorCode::kProducerFenced, "producer " +
+                                                      std::to_string(producer.identity.id) +
+                                                      " no longer holds the transactional id");
   }
   if (producer.identity.id != record.producer_id) {
     return make_error(
@@ -127,6 +145,12 @@ Status check_producer(const TxnLogValue& record, const TransactionalProducer& pr
   if (producer.identity.epoch != record.producer_epoch && !ONCELOG_MUTANT(kOldEpochAccepted))
     return fenced(record, producer.identity);
   return {};
+}
+
+Status check_writer(const TxnLogValue& record, const TransactionalProducer& producer) {
+  ONCELOG_TRY(check_producer(record, producer));
+  if (!record.is_in_doubt()) return {};
+  return make_error(ErrorCode::kInvalidTxnState, "a prepared transaction accepts no more writes");
 }
 
 bool has_partitions(const TxnLogValue& record, const std::vector<TopicPartition>& partitions) {
@@ -154,6 +178,13 @@ TxnLogValue with_partitions(const TxnLogValue& record,
   return value;
 }
 
+TxnLogValue in_doubt(const TxnLogValue& record, TimestampMs now_ms) {
+  TxnLogValue value = with_partitions(record, {}, 2, now_ms);
+  value.prepared_token = identity_of(record);
+  std::erase(value.interrupted, identity_of(record));  // its partition list is complete
+  return value;
+}
+
 Result<EndStep> decide_end(const TxnLogValue& record, const TransactionalProducer& producer,
                            bool commit) {
   ONCELOG_ASSERT(!is_prepared(record.state));
@@ -172,7 +203,7 @@ Result<EndStep> decide_end(const TxnLogValue& record, const TransactionalProduce
 }
 
 bool needs_producer_id(const TxnLogValue& record, const Decision& decision) {
-  return decision.transaction_version >= 2 && !decision.fences &&
+  return decision.transaction_version >= 2 && !decision.fences && !is_taken_over(record) &&
          record.producer_epoch >= kProducerEpochMax;
 }
 
@@ -191,6 +222,12 @@ TxnLogValue prepared(const TxnLogValue& record, const Decision& decision, Timest
   value.producer_epoch =
       static_cast<ProducerEpoch>(std::min<int>(record.producer_epoch + raise, kLastEpoch));
   value.next_producer_id = decision.next_producer_id;
+  value.next_producer_epoch = kNoProducerEpoch;
+  if (is_taken_over(record) && !decision.fences) {
+    value.next_producer_id = record.next_producer_id;
+    value.next_producer_epoch = static_cast<ProducerEpoch>(successor_of(record).epoch + 1);
+  }
+  if (decision.commit && record.is_in_doubt()) value.committed_token = record.prepared_token;
   value.last_update_ms = now_ms;
   value.client_transaction_version = static_cast<std::int16_t>(decision.transaction_version);
   return value;
@@ -206,7 +243,8 @@ TxnLogValue completed(const TxnLogValue& record, TimestampMs now_ms) {
   if (record.next_producer_id != kNoProducerId) {
     value.previous_producer_id = record.producer_id;
     value.producer_id = record.next_producer_id;
-    value.producer_epoch = 0;
+    value.producer_epoch = successor_of(record).epoch;
+    value.next_producer_epoch = kNoProducerEpoch;
     value.next_producer_id = kNoProducerId;
   }
   return value;
@@ -214,15 +252,17 @@ TxnLogValue completed(const TxnLogValue& record, TimestampMs now_ms) {
 
 ProducerIdentity next_identity(const TxnLogValue& record) {
   ONCELOG_ASSERT(is_prepared(record.state));
-  if (record.next_producer_id != kNoProducerId) return {record.next_producer_id, 0};
+  if (record.next_producer_id != kNoProducerId) return successor_of(record);
   return identity_of(record);
 }
 
 bool is_timed_out(const TxnLogValue& record, TimestampMs now_ms) {
+  if (record.timeout_ms == kTwoPhaseTimeoutMs && !ONCELOG_MUTANT(kPreparedTimesOut)) return false;
   return record.state == TransactionState::kOngoing && record.start_ms < now_ms - record.timeout_ms;
 }
 
 bool is_idle(const TxnLogValue& record, std::int64_t expiration_ms, TimestampMs now_ms) {
+  if (record.committed_token.id != kNoProducerId) return false;
   const bool nothing_open = record.state == TransactionState::kEmpty || is_complete(record.state);
   return nothing_open && record.last_update_ms <= now_ms - expiration_ms;
 }

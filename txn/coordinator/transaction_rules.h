@@ -16,6 +16,10 @@
 //   fence           +1 in addition, so that the fenced producer's request cannot pass as a retry
 //   Producers get epochs 0 to 32766, and then a new producer id. 32767 is reserved for the markers
 //   and fences that end the last epoch.
+//
+// TWO-PHASE COMMIT  Here "prepared" is Kafka's word for decided. After `Producer::prepare` a
+// transaction is "in doubt": Ongoing, but closed to writes. A producer that takes it over gets a
+// new producer id, which waits in `next_producer_id` because the markers need the old one.
 #pragma once
 
 #include <cstdint>
@@ -59,12 +63,17 @@ TxnLogValue initialised(const TxnLogValue& record, const ProducerIdentity& next,
 /// Fails with kInvalidProducerIdMapping, kProducerFenced, or kInvalidArgument for an unknown
 /// transaction version.
 Status check_producer(const TxnLogValue& record, const TransactionalProducer& producer);
+/// As `check_producer`, and fails with kInvalidTxnState if the transaction is in doubt.
+Status check_writer(const TxnLogValue& record, const TransactionalProducer& producer);
 bool has_partition(const TxnLogValue& record, const TopicPartition& partition);
 bool has_partitions(const TxnLogValue& record, const std::vector<TopicPartition>& partitions);
 /// REQUIRES: `record` is not prepared.
 TxnLogValue with_partitions(const TxnLogValue& record,
                             const std::vector<TopicPartition>& partitions, int transaction_version,
                             TimestampMs now_ms);
+
+/// Returns the record of `Producer::prepare`. REQUIRES: `record` is not prepared.
+TxnLogValue in_doubt(const TxnLogValue& record, TimestampMs now_ms);
 
 // ---- end
 enum class EndStep : std::uint8_t {
@@ -94,7 +103,8 @@ ProducerIdentity next_identity(const TxnLogValue& record);
 
 // ---- time
 bool is_timed_out(const TxnLogValue& record, TimestampMs now_ms);
-/// Whether the id has no open transaction and was not updated for `expiration_ms`.
+/// Whether the id has no open transaction and was not updated for `expiration_ms`. An id with a
+/// committed token is never idle, because its application will ask for that outcome.
 bool is_idle(const TxnLogValue& record, std::int64_t expiration_ms, TimestampMs now_ms);
 
 }  // namespace oncelog

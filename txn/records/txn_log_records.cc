@@ -15,9 +15,11 @@ constexpr std::int16_t kLastVersion = 1;
 constexpr std::uint32_t kPreviousProducerIdTag = 0;
 constexpr std::uint32_t kNextProducerIdTag = 1;
 constexpr std::uint32_t kClientVersionTag = 2;
+constexpr std::uint32_t kNextProducerEpochTag = 3;
 // Kafka numbers its tags from 0 and skips those it does not know.
 constexpr std::uint32_t kDefersSyncTag = 16'000;
 constexpr std::uint32_t kInterruptedTag = 16'001;
+constexpr std::uint32_t kTokensTag = 16'002;
 
 MessageForm form_of(std::int16_t version) {
   return version >= kFirstFlexible ? MessageForm::kFlexible : MessageForm::kPlain;
@@ -62,6 +64,15 @@ void write_topics(const std::optional<std::vector<TxnLogValue::Topic>>& topics,
   }
 }
 
+TaggedField identities_field(std::uint32_t tag, const std::vector<ProducerIdentity>& identities) {
+  MessageWriter out(MessageForm::kPlain);
+  for (const ProducerIdentity& identity : identities) {
+    out.integer(identity.id);
+    out.integer(identity.epoch);
+  }
+  return {tag, std::move(out).take()};
+}
+
 /// Omits fields that have their default value.
 std::vector<TaggedField> tagged_fields_of(const TxnLogValue& value) {
   std::vector<TaggedField> fields = value.unknown_fields;
@@ -74,20 +85,19 @@ std::vector<TaggedField> tagged_fields_of(const TxnLogValue& value) {
         {kClientVersionTag, MessageWriter::bytes_of(value.client_transaction_version)});
   if (value.defers_sync)
     fields.push_back({kDefersSyncTag, MessageWriter::bytes_of(std::int8_t{1})});
-  if (!value.interrupted.empty()) {
-    MessageWriter out(MessageForm::kPlain);
-    for (const ProducerIdentity& identity : value.interrupted) {
-      out.integer(identity.id);
-      out.integer(identity.epoch);
-    }
-    fields.push_back({kInterruptedTag, std::move(out).take()});
-  }
+  if (value.next_producer_epoch != kNoProducerEpoch)
+    fields.push_back({kNextProducerEpochTag, MessageWriter::bytes_of(value.next_producer_epoch)});
+  if (!value.interrupted.empty())
+    fields.push_back(identities_field(kInterruptedTag, value.interrupted));
+  if (value.prepared_token != ProducerIdentity() || value.committed_token != ProducerIdentity())
+    fields.push_back(identities_field(kTokensTag, {value.prepared_token, value.committed_token}));
   return fields;
 }
 
-Result<std::vector<ProducerIdentity>> take_interrupted(std::vector<TaggedField>& fields) {
+Result<std::vector<ProducerIdentity>> take_identities(std::vector<TaggedField>& fields,
+                                                      std::uint32_t tag) {
   std::vector<ProducerIdentity> identities;
-  const auto field = std::ranges::find(fields, kInterruptedTag, &TaggedField::tag);
+  const auto field = std::ranges::find(fields, tag, &TaggedField::tag);
   if (field == fields.end()) return identities;
   MessageReader in(std::as_bytes(std::span(field->data)), MessageForm::kPlain);
   identities.resize(field->data.size() / (sizeof(ProducerId) + sizeof(ProducerEpoch)));
@@ -95,7 +105,7 @@ Result<std::vector<ProducerIdentity>> take_interrupted(std::vector<TaggedField>&
     identity.id = in.integer<ProducerId>();
     identity.epoch = in.integer<ProducerEpoch>();
   }
-  ONCELOG_TRY(in.finish("__transaction_state list of interrupted transactions"));
+  ONCELOG_TRY(in.finish("__transaction_state list of transactions"));
   fields.erase(field);
   return identities;
 }
@@ -181,7 +191,15 @@ Result<TxnLogValue> decode_txn_log_value(std::span<const std::byte> bytes) {
   value.next_producer_id = in.integer_of(fields, kNextProducerIdTag, kNoProducerId);
   value.client_transaction_version = in.integer_of<std::int16_t>(fields, kClientVersionTag, 0);
   value.defers_sync = in.integer_of<std::int8_t>(fields, kDefersSyncTag, 0) != 0;
-  ONCELOG_TRY_ASSIGN(value.interrupted, take_interrupted(fields));
+  ONCELOG_TRY_ASSIGN(value.interrupted, take_identities(fields, kInterruptedTag));
+  value.next_producer_epoch = in.integer_of(fields, kNextProducerEpochTag, kNoProducerEpoch);
+  ONCELOG_TRY_ASSIGN(const auto tokens, take_identities(fields, kTokensTag));
+  if (tokens.size() == 2) {
+    value.prepared_token = tokens[0];
+    value.committed_token = tokens[1];
+  } else if (!tokens.empty()) {
+    in.fail("expected 2 two-phase tokens, found " + std::to_string(tokens.size()));
+  }
   value.unknown_fields = std::move(fields);
   ONCELOG_TRY(in.finish("__transaction_state value"));
   return value;

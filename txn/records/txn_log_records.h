@@ -1,7 +1,7 @@
 // The records of __transaction_state. The key is a transactional id, and the value is its state.
 //
-// FORMAT  Values of version 0 are plain. Those of version 1 are flexible, with three tagged fields
-// of Kafka's and two of oncelog's (docs/transactions.md). A tombstone deletes the id.
+// FORMAT  Values of version 0 are plain. Those of version 1 are flexible, with four tagged fields
+// of Kafka's and three of oncelog's (docs/file-formats.md). A tombstone deletes the id.
 #pragma once
 
 #include <cstddef>
@@ -22,6 +22,10 @@
 namespace oncelog {
 
 inline constexpr std::string_view kTransactionLogTopic = "__transaction_state";
+/// The timeout of a two-phase producer, as in Kafka. It never expires.
+inline constexpr std::int32_t kTwoPhaseTimeoutMs = INT32_MAX;
+/// A coordinator without replication issues ids from here on. Kafka counts from 0.
+inline constexpr ProducerId kFirstLocalProducerId = ProducerId{1} << 40;
 
 /// REQUIRES: at most 32,767 bytes.
 std::string encode_txn_log_key(std::string_view transactional_id);
@@ -52,6 +56,16 @@ struct TxnLogValue {
   bool defers_sync = false;
   /// Uncommitted transactions whose partition list a power loss may have shortened, oldest first.
   std::vector<ProducerIdentity> interrupted = {};
+  ProducerEpoch next_producer_epoch = kNoProducerEpoch;  ///< of `next_producer_id`; none means 0
+  /// The last transaction that `Producer::prepare` stored, and the last of those that committed.
+  ProducerIdentity prepared_token = {};
+  ProducerIdentity committed_token = {};
+
+  /// Whether the open transaction is prepared in the sense of two-phase commit: not yet decided.
+  bool is_in_doubt() const {
+    return state == TransactionState::kOngoing &&
+           prepared_token == ProducerIdentity{producer_id, producer_epoch};
+  }
   friend bool operator==(const TxnLogValue&, const TxnLogValue&) = default;
 };
 

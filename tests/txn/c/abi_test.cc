@@ -103,11 +103,12 @@ TEST(CAbi, StructsKeepTheirLayout) {
 TEST(CAbi, StructsOfTheSecondVersionNodeKeepTheirLayout) {
   {
     using S = oncelog_transaction;
-    EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, transactional_id),
-                       offsetof(S, producer_id), offsetof(S, producer_epoch), offsetof(S, state),
-                       offsetof(S, timeout_ms), offsetof(S, start_ms), offsetof(S, last_update_ms),
-                       offsetof(S, partitions), offsetof(S, partition_count), sizeof(S)}),
-              (Numbers{0, 8, 16, 24, 28, 32, 40, 48, 56, 64, 72}));
+    EXPECT_EQ(
+        (Numbers{offsetof(S, struct_size), offsetof(S, transactional_id), offsetof(S, producer_id),
+                 offsetof(S, producer_epoch), offsetof(S, state), offsetof(S, timeout_ms),
+                 offsetof(S, start_ms), offsetof(S, last_update_ms), offsetof(S, partitions),
+                 offsetof(S, partition_count), offsetof(S, prepared), sizeof(S)}),
+        (Numbers{0, 8, 16, 24, 28, 32, 40, 48, 56, 64, 72, 80}));
   }
   {
     using S = oncelog_compaction_result;

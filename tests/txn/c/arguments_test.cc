@@ -208,6 +208,8 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(producer_flush, producer_);
   ONCELOG_BREAK_EACH(producer_commit, producer_);
   ONCELOG_BREAK_EACH(producer_abort, producer_);
+  ONCELOG_BREAK_EACH(producer_prepare, producer_, &int64, &int32);
+  ONCELOG_BREAK_EACH(producer_complete, producer_, -1, -1);
   ONCELOG_BREAK_EACH(verify, "t", nullptr, nullptr, nullptr, &verified);
   ONCELOG_BREAK_EACH(buffer_from_message_set, memory.data(), memory.size(), &out.buffer);
   ONCELOG_BREAK_EACH(store_open_logs, store_, nullptr, nullptr, nullptr);

@@ -45,6 +45,30 @@ TEST_F(CClients, BufferedRecordsReportTheirOffsetsWhenTheyAreSent) {
   EXPECT_EQ(offset, 2);
 }
 
+TEST_F(CClients, TheNextProducerCompletesAPreparedTransaction) {
+  open_producer();
+  open_consumer({{"fail.on.data.loss", "true"}});
+  const auto replace_producer = [&] {
+    oncelog_producer_free(producer_);
+    const Settings settings{{"transactional.id", "p"},
+                            {"transaction.two.phase.commit.enable", "true"}};
+    ONCELOG_EXPECT_OK(oncelog_producer_open(coordinator_, offsets_, config(settings), &producer_));
+  };
+  replace_producer();
+  ONCELOG_EXPECT_OK(oncelog_producer_complete(producer_, -1, -1));
+  ONCELOG_EXPECT_OK(oncelog_producer_begin(producer_));
+  EXPECT_EQ(send(), ONCELOG_OK);
+  std::int64_t id = -1;
+  std::int32_t epoch = -1;
+  ONCELOG_EXPECT_OK(oncelog_producer_prepare(producer_, &id, &epoch));
+  replace_producer();
+
+  EXPECT_NE(code_of(oncelog_producer_complete(producer_, id, epoch + 65536)), ONCELOG_OK);
+  EXPECT_EQ(poll(), 0U);
+  ONCELOG_EXPECT_OK(oncelog_producer_complete(producer_, id, epoch));
+  EXPECT_EQ(poll(), 1U);
+}
+
 TEST_F(CClients, TheCallbackOfARecordRunsOnceHoweverItFails) {
   open_lingering_producer();
 

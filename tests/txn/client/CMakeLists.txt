@@ -7,6 +7,7 @@ oncelog_add_tests(oncelog_clients_tests unit
   consumer_test.cc
   deferred_sync_test.cc
   exactly_once_test.cc
+  prepared_transaction_test.cc
   producer_test.cc
   producer_timeout_test.cc)
 target_link_libraries(oncelog_clients_tests PRIVATE oncelog_test_support)

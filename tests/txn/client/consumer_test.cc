@@ -8,6 +8,9 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/producer.h"
+
+#include "tests/support/assert_ok.h"
 #include "tests/support/golden.h"
 #include "tests/support/waiting.h"
 #include "tests/txn/client/clients_support.h"
@@ -33,6 +36,64 @@ std::unique_ptr<Consumer> consumer_of(ClientMachine& clients,
   auto consumer = Consumer::open(clients.backend(), partitions, options);
   EXPECT_TRUE(consumer.ok()) << to_string(consumer.error());
   return std::move(consumer).value();
+}
+
+void expect_loss(Consumer& consumer, Offset resume_at) {
+  const auto records = consumer.poll();
+  ASSERT_FALSE(records.ok());
+  EXPECT_EQ(records.error().code, ErrorCode::kOffsetOutOfRange);
+  EXPECT_EQ(records.error().path, "a-0");
+  EXPECT_EQ(records.error().offset, resume_at);
+}
+
+TEST(Consumer, ReportsDeletedRecordsUntilItSeeks) {
+  ClientMachine clients;
+  const auto consumer = consumer_of(clients, {kA}, {.fail_on_data_loss = true});
+  must_append(clients.machine().log("a"), make_batch({.count = 3}));
+  ASSERT_OK(clients.machine().log("a").delete_records(2));
+
+  expect_loss(*consumer, 2);
+  expect_loss(*consumer, 2);
+  ASSERT_OK(consumer->seek(kA, 2));
+  EXPECT_EQ(read_all(*consumer), Values{"a:v2"});
+}
+
+TEST(Consumer, ReportsATruncationBelowItsPositionAfterTheLogHasGrownAgain) {
+  ClientMachine clients;
+  Log& log = clients.machine().log("a");
+  const auto ahead = consumer_of(clients, {kA}, {.fail_on_data_loss = true});
+  const auto unaffected = consumer_of(clients, {kA}, {.fail_on_data_loss = true});
+  must_append(log, make_batch({}));
+  read_all(*unaffected);
+  must_append(log, make_batch({}));
+  read_all(*ahead);
+
+  ASSERT_OK(log.truncate(1));
+  must_append(log, make_batch({.count = 2, .value = "new"}));
+
+  EXPECT_EQ(read_all(*unaffected), (Values{"a:new0", "a:new1"}));
+  expect_loss(*ahead, 1);
+  ASSERT_OK(ahead->seek(kA, 1));
+  EXPECT_EQ(read_all(*ahead), (Values{"a:new0", "a:new1"}));
+}
+
+TEST(Consumer, ReportsACommittedOffsetPastTheLogEnd) {
+  ClientMachine clients;
+  ASSERT_OK(clients.offsets().commit("g", {{kA, 7}}));
+
+  expect_loss(*consumer_of(clients, {kA}, {.group = "g", .fail_on_data_loss = true}), 0);
+}
+
+TEST(Consumer, IsBlockedOnlyByPendingOffsetsOfItsOwnPartitions) {
+  ClientMachine clients;
+  const auto producer = Producer::open(clients.backend(), {.transactional_id = "p"}).value();
+  ASSERT_OK(producer->begin());
+  ASSERT_OK(producer->send_offsets("g", {{kA, 0}}));
+  ASSERT_OK(producer->flush());
+
+  EXPECT_OK(Consumer::open(clients.backend(), {kB}, {.group = "g"}));
+  EXPECT_EQ(code_of(Consumer::open(clients.backend(), {kA, kB}, {.group = "g"}).status()),
+            ErrorCode::kUnstableOffsetCommit);
 }
 
 TEST(Consumer, ReadsSeveralPartitionsOn) {

@@ -95,6 +95,7 @@ Status LogCore::install(LoadedLog loaded) {
   derived_files_.load(loaded);
   metadata_.set_epochs(loaded.epochs);
   lifecycle_.set_read_only(loaded.read_only);
+  reload_watchers_.notify(loaded.log_end);
   segments_.load(list, loaded.log_start,
                  std::clamp(high_watermark, loaded.log_start, loaded.log_end));
   appender_.load({file, active.summary.size, loaded.log_end}, std::move(journal), std::move(tail),

@@ -39,6 +39,7 @@
 #include "txn/engine/log/log_destination.h"
 #include "txn/engine/log/log_gauges.h"
 #include "txn/engine/log/log_reloader.h"
+#include "txn/engine/log/reload_watchers.h"
 #include "txn/engine/maintenance/checkpoint_scheduler.h"
 #include "txn/engine/maintenance/compactor.h"
 #include "txn/engine/maintenance/file_reaper.h"
@@ -78,6 +79,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// Counts the reloads, in which appends that were not durable can be lost.
   std::uint64_t loads() const { return loads_; }
   std::uint64_t recoveries() const { return reloader_.recoveries(); }
+  ReloadWatchers& reload_watchers() { return reload_watchers_; }
   WaitId next_wait_id() { return ++last_wait_id_; }
   /// Makes the store compact this log whenever it has grown, whatever its compaction interval.
   void keep_small() { is_kept_small_ = true; }
@@ -237,6 +239,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   SegmentSwapper swapper_;
   Compactor compactor_;
   LogReloader reloader_;
+  ReloadWatchers reload_watchers_;
   std::atomic<std::uint64_t> loads_{0};
   std::atomic<WaitId> last_wait_id_{0};
   std::atomic<bool> is_kept_small_{false};

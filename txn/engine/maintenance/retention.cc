@@ -12,6 +12,7 @@
 #include "storage/segment/file_names.h"
 #include "txn/engine/maintenance/retention_rules.h"
 #include "txn/engine/segment/segment_files.h"
+#include "txn/records/txn_log_records.h"
 
 namespace oncelog {
 namespace {
@@ -35,6 +36,16 @@ std::string describe_deletion(const std::vector<std::shared_ptr<LogSegment>>& de
          std::to_string(bytes) + " bytes); log start offset is " + std::to_string(log_start) +
          ", retention.ms=" + std::to_string(options.retention_ms) +
          ", retention.bytes=" + std::to_string(options.retention_bytes);
+}
+
+/// An open transaction of the store's own coordinator may be prepared, so its records are kept. The
+/// producer id decides, because retention also runs before the coordinator is opened.
+Offset expirable_end(const SegmentSet& segments, const LogTail& tail) {
+  for (const OngoingTxn& txn : tail.producers().txns().open()) {
+    if (txn.producer_id >= kFirstLocalProducerId)
+      return std::min(segments.high_watermark(), std::max(txn.first_offset, segments.log_start()));
+  }
+  return segments.high_watermark();
 }
 
 Status mark_segments_deleted(FileSystem& files, const std::string& directory,
@@ -96,7 +107,7 @@ std::size_t Retention::deletable_segments() const {
     sealed.push_back({segments[i + 1]->base_offset(), segments[i]->size()});
   RetentionLimits limits;
   limits.log_start = segments_.log_start();
-  limits.safe_end = std::min(segments_.high_watermark(), deletable_end());
+  limits.safe_end = std::min(expirable_end(segments_, tail_), deletable_end());
   if (metadata_.options().cleanup_delete) limits.bytes_max = metadata_.options().retention_bytes;
   return count_deletable(sealed, segments.back()->size(), limits,
                          [&](std::size_t index) { return is_expired(*segments[index], now_ms); });
@@ -134,7 +145,7 @@ void Retention::apply_retention(SegmentsDone done) {
   const LogSegment& active = *segments_.active();
   const bool all_old =
       deletable + 1 == segments_.all().size() && active.size() > 0 && tail_.writer().idle() &&
-      active.next_offset() <= segments_.high_watermark() && is_expired(active, now_ms);
+      active.next_offset() <= expirable_end(segments_, tail_) && is_expired(active, now_ms);
   if (!all_old) {
     drop_segments(deletable, std::move(done));
     return;

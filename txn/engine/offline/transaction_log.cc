@@ -40,7 +40,8 @@ Status apply_coordinator_record(const RecordView& record, EntriesById& entries) 
            value.last_update_ms,
            {},
            0,
-           value.client_transaction_version};
+           value.client_transaction_version,
+           value.is_in_doubt()};
   if (!value.topics) return {};
   for (const TxnLogValue::Topic& topic : *value.topics) {
     for (const std::int32_t partition : topic.partitions)
@@ -116,6 +117,8 @@ std::string_view to_string(OpenTxnStatus status) noexcept {
       return "aborting";
     case OpenTxnStatus::kHanging:
       return "hanging";
+    case OpenTxnStatus::kPrepared:
+      return "prepared";
   }
   return "unknown";
 }
@@ -136,6 +139,7 @@ OpenTxnStatus TransactionLogContents::status_of(const TopicPartition& partition,
   // The coordinator stores an epoch before a producer can use it, so this replica is lagging.
   if (entry->producer_epoch < epoch) return OpenTxnStatus::kUnknown;
   if (std::ranges::count(entry->partitions, partition) == 0) return OpenTxnStatus::kHanging;
+  if (entry->prepared) return OpenTxnStatus::kPrepared;
   if (entry->state == TransactionState::kOngoing) return OpenTxnStatus::kRunning;
   const bool commits = entry->state == TransactionState::kPrepareCommit;
   if (!commits && entry->state != TransactionState::kPrepareAbort) return OpenTxnStatus::kHanging;

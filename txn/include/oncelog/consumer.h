@@ -30,6 +30,9 @@ struct ConsumerOptions {
   std::string group = {};  ///< start at this group's committed offsets; empty: use `reset`
   OffsetReset reset = OffsetReset::kEarliest;
   std::int64_t bytes_max = 1 << 20;  ///< per partition and poll; one batch may exceed it
+  /// Makes `poll` fail if records were deleted before they were read, or truncated afterwards.
+  /// `reset` then only selects the first position. Compaction is not reported.
+  bool fail_on_data_loss = false;
 };
 
 /// Borrows the consumer's memory: valid until its next call that is not const.
@@ -45,8 +48,8 @@ class Consumer {
   /// Errors:
   /// - kInvalidArgument: `backend.store` is null, or `group` is set and `backend.offsets` is null.
   /// - kNotOpen: a partition's log is not open.
-  /// - kUnstableOffsetCommit: an open transaction has offsets of the group. Opening a producer with
-  ///   its transactional id ends it.
+  /// - kUnstableOffsetCommit: an open transaction has an offset of the group for one of
+  ///   `partitions`. Opening a producer with its transactional id ends it, unless it is prepared.
   /// - Those of OffsetStore::offsets.
   static Result<std::unique_ptr<Consumer>> open(const Backend& backend,
                                                 const std::vector<TopicPartition>& partitions,
@@ -61,6 +64,8 @@ class Consumer {
   /// that is negative; pass kUnlimited for no limit. With Driver::kCaller, another thread must call
   /// `Store::poll` during the wait.
   /// Errors:
+  /// - kOffsetOutOfRange, kOffsetGap: with `fail_on_data_loss`, until `seek` is called for the
+  ///   partition. `Error::path` is "topic-partition", and `Error::offset` is where to resume.
   /// - Those of Log::fetch, Log::when and `read_records`. If other partitions have records, the
   ///   error is deferred to the next call.
   Result<std::span<const ConsumedRecord>> poll(std::int64_t timeout_ms = 0);

@@ -26,7 +26,7 @@ class ProducerCore;
 
 struct ProducerOptions {
   /// transactional.id. Opening another producer with the same id fences this one and aborts its
-  /// open transaction. Empty: idempotent only.
+  /// open transaction, unless that is prepared. Empty: idempotent only.
   std::string transactional_id = {};
   std::int32_t transaction_timeout_ms = 60'000;  ///< an open transaction is aborted after this
   std::size_t batch_bytes = 16'384;              ///< batch.size
@@ -45,7 +45,15 @@ struct ProducerOptions {
   /// `flush` and `commit` sync all partitions concurrently. After a power loss, open the logs and
   /// the coordinator with oncelog before Kafka uses the directory; see docs/transactions.md.
   bool defer_sync = true;
+  /// transaction.two.phase.commit.enable: allows `prepare`. The producer's transactions never time
+  /// out, so `transaction_timeout_ms` is ignored. Requires `transactional_id`.
+  bool two_phase = false;
+  /// `open` takes over a prepared transaction of the id, for `complete`. If false, it aborts it.
+  bool keep_prepared = true;
 };
+
+/// Names a prepared transaction by its producer id and epoch. The default value names none.
+using PreparedToken = ProducerIdentity;
 
 /// Retriable errors are retried until `delivery_timeout_ms`. After a failed send inside a
 /// transaction, further sends and `commit` return that error until `abort`.
@@ -61,10 +69,12 @@ class Producer {
  public:
   /// With a transactional id, returns once the previous producer's transaction has ended. Logs
   /// of that transaction that are not open are opened with their stored settings, and closed again.
+  /// A prepared transaction instead becomes this producer's open transaction; see `complete`.
   /// Errors:
+  /// - kInvalidTxnState: there is a prepared transaction to keep, but `two_phase` is not set.
   /// - kNotOpen: such a log has no stored settings or cannot be opened. The message names it.
-  /// - kInvalidArgument: `backend.store` or `backend.coordinator` is null, or `retry_ms` is below
-  ///   1.
+  /// - kInvalidArgument: `backend.store` or `backend.coordinator` is null, `retry_ms` is below 1,
+  ///   or `two_phase` is set without a transactional id.
   /// - Those of TransactionCoordinator::init_producer.
   static Result<std::unique_ptr<Producer>> open(Backend backend, ProducerOptions options = {});
   explicit Producer(std::unique_ptr<ProducerCore> core);
@@ -77,7 +87,8 @@ class Producer {
   /// a partition are stored in call order. `done` receives the offset or the error during this or a
   /// later call, which also returns that error.
   /// Errors:
-  /// - kInvalidTxnState: the producer is transactional and no transaction is open.
+  /// - kInvalidTxnState: the producer is transactional and no transaction is open, or it is
+  /// prepared.
   Status send(const TopicPartition& partition, const RecordInput& record,
               std::function<void(Result<Offset>)> done = nullptr);
   /// Sends all buffered records and waits for their acknowledgement. Inside a transaction, also
@@ -90,7 +101,7 @@ class Producer {
   Status begin();
   /// Commits a group's offsets as part of the transaction.
   /// Errors:
-  /// - kInvalidTxnState: no transaction is open.
+  /// - kInvalidTxnState: no transaction is open, or it is prepared.
   /// - kInvalidArgument: `Backend::offsets` is null.
   /// - Those of TransactionCoordinator::add_offsets and OffsetStore::commit.
   Status send_offsets(const std::string& group, const std::vector<GroupOffset>& offsets);
@@ -102,6 +113,24 @@ class Producer {
   Status commit();
   /// Discards unsent records and aborts the transaction. Errors: as for `commit`.
   Status abort();
+
+  /// The first phase of a commit together with a database. Makes the transaction durable without
+  /// deciding it, and refuses further sends. It then survives restarts until `complete`, `commit`
+  /// or `abort`. Store the token in the database's transaction. After an error, repeat or abort.
+  /// See docs/transactions.md#prepared-transactions.
+  /// Errors:
+  /// - kInvalidArgument: `two_phase` is not set.
+  /// - kInvalidTxnState: no transaction is open.
+  Result<PreparedToken> prepare();
+  /// The second phase. Pass the token that the database holds, after its commit and after every
+  /// `open`. Commits the open transaction if `token` names it, and otherwise aborts it. Success
+  /// means that the token's transaction, if it names one, is committed. Safe to call again.
+  /// Errors:
+  /// - kInvalidArgument: `two_phase` is not set.
+  /// - kInvalidTxnState: the token is not that of the last prepared transaction that committed. It
+  ///   was aborted, or the database or the store was restored. The producer remains usable.
+  /// - kConcurrentTransactions: as for `commit`.
+  Status complete(const PreparedToken& token);
 
   /// The current producer id and epoch. The epoch changes with each transaction.
   ProducerIdentity identity() const;

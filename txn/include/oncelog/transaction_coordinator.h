@@ -91,6 +91,7 @@ struct TransactionInfo {
   TimestampMs start_ms = kNoTimestamp;  ///< of the last transaction, -1 when there was none
   TimestampMs last_update_ms = kNoTimestamp;
   std::vector<TopicPartition> partitions;  ///< of the open or decided transaction, sorted
+  bool prepared = false;                   ///< kOngoing, and waiting for Producer::complete
 };
 
 /// Stores its state in the __transaction_state topic, in Kafka's format. Opening it enables
@@ -208,8 +209,8 @@ class TransactionCoordinator {
            std::function<void(Result<TransactionEnd>)> done);
   Result<TransactionEnd> end(const TransactionalProducer& producer, const EndTransaction& how = {});
 
-  /// Aborts the id's open transaction, if any, and fences its producer. Completes when the decision
-  /// is durable.
+  /// Aborts the id's open transaction, even a prepared one, and fences its producer. Completes when
+  /// the decision is durable.
   /// Errors:
   /// - kTransactionalIdNotFound: the id is unknown.
   void force_abort(const std::string& transactional_id, std::function<void(Status)> done);

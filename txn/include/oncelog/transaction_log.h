@@ -31,6 +31,7 @@ struct TransactionLogEntry {
   std::vector<TopicPartition> partitions;  ///< of the current transaction
   std::int32_t log_partition = 0;          ///< the __transaction_state partition with the record
   std::int16_t transaction_version = 0;    ///< 2 if ending a transaction bumps the epoch
+  bool prepared = false;                   ///< kOngoing, and waiting for Producer::complete
 };
 
 /// The coordinator's view of a transaction that is open in a partition.
@@ -40,8 +41,9 @@ enum class OpenTxnStatus : std::uint8_t {
   kCommitting,  ///< the coordinator will write a COMMIT marker
   kAborting,    ///< the coordinator will write an ABORT marker
   kHanging,     ///< the coordinator has no open transaction that includes the partition
+  kPrepared,    ///< only its application or an operator will end it
 };
-/// "unknown", "running", "committing", "aborting" or "hanging".
+/// "unknown", "running", "committing", "aborting", "hanging" or "prepared".
 std::string_view to_string(OpenTxnStatus status) noexcept;
 
 struct TransactionLogContents {
