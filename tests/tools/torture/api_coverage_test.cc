@@ -50,7 +50,7 @@ Names changing_functions() {
     OffsetStore::forget_group
 
     Producer::open Producer::send Producer::flush Producer::begin Producer::send_offsets
-    Producer::commit Producer::abort Consumer::commit
+    Producer::commit Producer::abort Producer::prepare Producer::complete Consumer::commit
 
     copy_partition_directory copy_data_directory back_up_data_directory
     apply_repair repair_partitions accept_recorded_losses)");

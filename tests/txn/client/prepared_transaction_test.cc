@@ -176,7 +176,7 @@ TEST_F(PreparedTransaction, HoldsBackRetentionUntilItEnds) {
   expect_committed({"x"});
 
   ASSERT_OK(log.apply_retention());
-  EXPECT_EQ(machine_.values("a"), Values{});
+  EXPECT_EQ(log.offsets().log_start, 1);
 }
 
 TEST_F(PreparedTransaction, NeedsTheOptionAndAnOpenTransaction) {

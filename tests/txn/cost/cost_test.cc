@@ -413,6 +413,19 @@ constexpr std::array kClientCalls{
             {2, 2, 2, 2},
             {6, 6, 6, 6},
             [](CostWorld& w) { run_transaction(w, true); }},
+    CostRow{"PrepareAndComplete",
+            {0, 0, 0, 0},
+            {2, 2, 2, 2},
+            {5, 5, 5, 5},
+            [](CostWorld& w) {
+              const auto producer =
+                  Producer::open(w.open_backend(), {.transactional_id = "p", .two_phase = true})
+                      .value();
+              w.restart_count();
+              ASSERT_OK(producer->begin());
+              ASSERT_OK(producer->send({"t", 0}, {.key = "k", .value = "v"}));
+              ASSERT_OK(producer->complete(producer->prepare().value()));
+            }},
     CostRow{"AbortTransaction",
             {0, 0, 0, 0},
             {2, 2, 2, 2},

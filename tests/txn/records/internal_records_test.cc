@@ -143,11 +143,11 @@ TEST(TxnLogRecords, TellNullPartitionsFromNone) {
 }
 
 TEST(TxnLogRecords, KeepFieldsThatANewerVersionAdded) {
-  // Tag 3 of the value and tag 9 of its partitions are known to nobody here.
+  // Tag 8 of the value and tag 9 of its partitions are known to nobody here.
   const std::string bytes = plain(
       "00 01 | 00 00 00 00 00 00 0f a0 | 00 03 | 00 00 ea 60 | 01 | 02"
       "02 74 | 02 00 00 00 07 | 01 09 02 ab cd"
-      "00 00 01 8b cf e5 68 32 | 00 00 01 8b cf e5 68 00 | 02 02 02 00 02 | 03 01 ff");
+      "00 00 01 8b cf e5 68 32 | 00 00 01 8b cf e5 68 00 | 02 02 02 00 02 | 08 01 ff");
 
   const auto value = decode_txn_log_value(from_hex(bytes));
 

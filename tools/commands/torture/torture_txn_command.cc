@@ -74,6 +74,7 @@ int run(const TortureTxnArguments& arguments) {
                                            {"first_seed", range->first},
                                            {"transactions", all.transactions},
                                            {"commits", all.commits},
+                                           {"prepared", all.prepared},
                                            {"crashes", all.crashes},
                                            {"refused", all.refused},
                                            {"shared_journal", shared_journal_json(all)},
@@ -85,6 +86,7 @@ int run(const TortureTxnArguments& arguments) {
         "{} seeds: {} transactions, {} committed; {} crashes; {} late or fenced calls; {} "
         "violations",
         runs, all.transactions, all.commits, all.crashes, all.refused, all.violations.size());
+    print_line("{} transactions were prepared for a two-phase commit", all.prepared);
     print_line("{} seeds with the shared journal", all.journal_seeds);
     print_journal_use("coordinator", all.by_coordinator);
     print_journal_use("Producer", all.by_producer);

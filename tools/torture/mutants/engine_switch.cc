@@ -46,6 +46,7 @@ constexpr Named kMutants[] = {
     {"old-epoch-accepted", Mutant::kOldEpochAccepted},
     {"marker-before-decision", Mutant::kMarkerBeforeDecision},
     {"marker-skipped", Mutant::kMarkerSkipped},
+    {"prepared-times-out", Mutant::kPreparedTimesOut},
     {"deposed-leader-acks", Mutant::kDeposedLeaderAcks},
     {"watermark-under-min", Mutant::kWatermarkUnderMinIsr},
     {"watermark-skips-joiner", Mutant::kWatermarkSkipsJoiner},

@@ -85,6 +85,7 @@ struct Client {
   std::optional<TransactionalProducer> identity = {};
   std::map<std::size_t, Sequence> sequences = {};
   TransactionId transaction = kNoTransaction;
+  bool two_phase = false;
   bool must_abort = false;
 };
 

@@ -23,11 +23,14 @@ bool transactional_call(StoreWorld& world, std::string_view call, const Status& 
 bool init_client(StoreWorld& world, std::size_t number, sim::Random& random) {
   Client& client = world.session.clients[number] = {};
   if (number == 0) {
+    client.two_phase = world.known.outcomes.size() % 3 == 2;
     auto opened = oncelog::Producer::open(world.session.backend,
                                           {.transactional_id = transactional_id(number),
                                            .transaction_timeout_ms = kTimeoutMs,
                                            .delivery_timeout_ms = 300,
-                                           .defer_sync = random.percent(80)});
+                                           .defer_sync = random.percent(80),
+                                           .two_phase = client.two_phase,
+                                           .keep_prepared = false});
     if (!transactional_call(world, "Producer::open", opened.status())) return false;
     client.producer = std::move(opened).value();
     return true;
@@ -144,6 +147,14 @@ bool end_by_coordinator(StoreWorld& world, Client& client, const EndTransaction&
   return true;
 }
 
+bool commit_by_producer(StoreWorld& world, Client& client) {
+  if (!client.two_phase)
+    return transactional_call(world, "Producer::commit", client.producer->commit());
+  const Result<PreparedToken> token = client.producer->prepare();
+  return transactional_call(world, "Producer::prepare", token.status()) &&
+         transactional_call(world, "Producer::complete", client.producer->complete(*token));
+}
+
 void end_transaction(StoreWorld& world, Client& client, sim::Random& random) {
   const bool commit = !client.must_abort && random.percent(75);
   const TransactionId transaction = std::exchange(client.transaction, kNoTransaction);
@@ -151,7 +162,7 @@ void end_transaction(StoreWorld& world, Client& client, sim::Random& random) {
   if (commit) world.known.outcomes[transaction] = Outcome::kInDoubt;
   bool ended = false;
   if (client.producer) {
-    ended = commit ? transactional_call(world, "Producer::commit", client.producer->commit())
+    ended = commit ? commit_by_producer(world, client)
                    : transactional_call(world, "Producer::abort", client.producer->abort());
     client.sequences.clear();
     settle_sends(world);

@@ -54,6 +54,7 @@ class ProducerRun {
   }
 
  private:
+  bool is_two_phase() const { return options_.seed % 3 == 0; }
   void note(const std::string& line) const {
     if (options_.trace) options_.trace("producer: " + line);
   }
@@ -130,6 +131,7 @@ class ProducerRun {
     txn_.reset();
     ONCELOG_TRY(restart());
     ProducerOptions producer{.transactional_id = "p", .retry_ms = 1, .delivery_timeout_ms = 0};
+    producer.two_phase = is_two_phase();
     // Ends the open transaction without the closed logs, unless they hold up its markers.
     const Status early = Producer::open(backend_, producer).status();
     if (!early.ok() && early.error().code != ErrorCode::kConcurrentTransactions)
@@ -142,6 +144,7 @@ class ProducerRun {
       producer.reopen = [this](const Error& why) { return reopen(why); };
     }
     ONCELOG_TRY_ASSIGN(producer_, Producer::open(backend_, producer));
+    if (is_two_phase()) ONCELOG_TRY(producer_->complete(stored_token_));
     for (const std::shared_ptr<Log>& log : logs_)
       ONCELOG_TRY(log->flush());
     return check();
@@ -190,6 +193,7 @@ class ProducerRun {
   Status end(bool commit) {
     note(commit ? "commit" : "abort");
     const std::size_t txn = *std::exchange(txn_, std::nullopt);
+    if (is_two_phase() && random_.percent(80)) return end_in_two_phases(txn, commit);
     history_.set_outcome(txn, commit ? TxnOutcome::kUnknown : TxnOutcome::kAborted);
     maybe_fail_journal(15);
     if (!commit) return producer_->abort();
@@ -200,6 +204,31 @@ class ProducerRun {
       result_.by_producer.count_commit(syncs_ - syncs);
     history_.set_outcome(txn, TxnOutcome::kCommitted);
     ++result_.commits;
+    return random_.percent(20) ? check() : Status();
+  }
+
+  /// The outcome is never unknown: storing the token decides it.
+  Status end_in_two_phases(std::size_t txn, bool commit) {
+    note("prepare");
+    maybe_fail_journal(15);
+    ONCELOG_TRY_ASSIGN(const PreparedToken token, producer_->prepare());
+    ++result_.prepared;
+    history_.set_outcome(txn, commit ? TxnOutcome::kCommitted : TxnOutcome::kAborted);
+    if (commit) {
+      stored_token_ = token;
+      ++result_.commits;
+    }
+    if (random_.percent(20)) {
+      note("the longest timeout passes");
+      const TimestampMs now_ms = clock_->wall_ms();
+      clock_->set_wall_ms(now_ms + 2 * std::int64_t{INT32_MAX});
+      const Status swept = backend_.coordinator->abort_timed_out().status();
+      clock_->set_wall_ms(now_ms);  // or records and group offsets would expire
+      ONCELOG_TRY(swept);
+    }
+    if (random_.percent(25)) return replace_producer();
+    note("complete");
+    ONCELOG_TRY(producer_->complete(stored_token_));
     return random_.percent(20) ? check() : Status();
   }
 
@@ -248,6 +277,7 @@ class ProducerRun {
   Backend backend_;
   std::array<std::shared_ptr<Log>, kTxnLogs> logs_;
   std::unique_ptr<Producer> producer_;
+  PreparedToken stored_token_;  // the application's database
   TxnHistory history_;
   std::optional<std::size_t> txn_;
   std::vector<std::size_t> with_offsets_;  // transactions that sent their number as an offset

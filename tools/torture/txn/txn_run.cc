@@ -375,6 +375,7 @@ class TxnRun {
 
 void TxnRunResult::add(const TxnRunResult& other) {
   transactions += other.transactions;
+  prepared += other.prepared;
   commits += other.commits;
   crashes += other.crashes;
   refused += other.refused;

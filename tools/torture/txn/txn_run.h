@@ -32,6 +32,7 @@ struct TxnRunResult {
   CheckCounts checks;
   // Only in the simulator:
   std::uint64_t journal_seeds = 0;  ///< seeds whose usual commit strategy is the shared journal
+  std::uint64_t prepared = 0;
   JournalUse by_coordinator;
   JournalUse by_producer;
 
