@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "oncelog/control_record.h"
+#include "oncelog/producer.h"
 #include "oncelog/transaction_log.h"
 
 #include "tools/commands/commands.h"
@@ -24,6 +25,7 @@ struct AbortArguments : WriteFlags {
   std::string log_dirs;
   bool commit = false;
   bool force = false;
+  bool two_phase = false;
 };
 
 /// The producer whose open transaction begins at the offset.
@@ -49,9 +51,7 @@ struct Ended {
   LogOffsets offsets;
 };
 
-/// Fails if the coordinator would end the transaction itself, possibly with the other outcome.
-Result<OpenTxnStatus> check_coordinator(const EditedLog& edited, const ProducerInfo& producer,
-                                        const std::string& log_dirs) {
+std::vector<std::string> data_dirs_of(const EditedLog& edited, const std::string& log_dirs) {
   std::vector<std::string> data_dirs{edited.place.root};
   std::vector<std::string> others;
   std::istringstream listed(log_dirs);
@@ -66,8 +66,15 @@ Result<OpenTxnStatus> check_coordinator(const EditedLog& edited, const ProducerI
     if (!other.empty() && !std::filesystem::equivalent(other, edited.place.root, ignored))
       data_dirs.push_back(absolute_path(other));
   }
+  return data_dirs;
+}
+
+/// Fails if the coordinator would end the transaction itself, possibly with the other outcome.
+Result<OpenTxnStatus> check_coordinator(const EditedLog& edited, const ProducerInfo& producer,
+                                        const std::string& log_dirs) {
   const Progress progress("reading __transaction_state");
-  Result<TransactionLogContents> read = read_transaction_log(edited.io.files(), data_dirs);
+  Result<TransactionLogContents> read =
+      read_transaction_log(edited.io.files(), data_dirs_of(edited, log_dirs));
   if (!read.ok()) {
     Error error = std::move(read).error();
     error.message += "; name the other data directories with --log-dirs, or use --force";
@@ -78,7 +85,13 @@ Result<OpenTxnStatus> check_coordinator(const EditedLog& edited, const ProducerI
   const TransactionLogEntry* const entry = state.find(producer.producer_id);
   if (status == OpenTxnStatus::kHanging) return status;
   std::string reason;
-  if (entry != nullptr && status != OpenTxnStatus::kUnknown) {
+  if (status == OpenTxnStatus::kPrepared ||
+      (status == OpenTxnStatus::kRunning && entry->timeout_ms == INT32_MAX)) {
+    reason = text(
+        "the transaction of transactional id {} is {} and waits for its application; restart that, "
+        "or end it in all its partitions with --two-phase",
+        entry->transactional_id, to_string(status));
+  } else if (entry != nullptr && status != OpenTxnStatus::kUnknown) {
     reason = text(
         "the coordinator holds the transaction of transactional id {} open ({}, {}), and "
         "ending it in one partition could split it; start the broker, which completes it or "
@@ -149,8 +162,92 @@ void print(const AbortArguments& options, const Ended& ended) {
   }
 }
 
+struct TwoPhaseTarget {
+  std::vector<std::string> data_dirs;
+  TransactionLogEntry entry;
+  CoordinatorOptions coordinator;
+};
+
+Result<TwoPhaseTarget> find_two_phase(const EditedLog& edited, const AbortArguments& options) {
+  ONCELOG_TRY_ASSIGN(const LogState log, edited.log.state());
+  ONCELOG_TRY_ASSIGN(const ProducerInfo producer, producer_of(log, options.first_offset));
+  TwoPhaseTarget target;
+  target.data_dirs = data_dirs_of(edited, options.log_dirs);
+  ONCELOG_TRY_ASSIGN(const auto state, read_transaction_log(edited.io.files(), target.data_dirs));
+  if (!state.errors.empty()) return state.errors.front();
+  const auto status = state.status_of(edited.place.name, producer.producer_id, producer.epoch);
+  const TransactionLogEntry* const entry = state.find(producer.producer_id);
+  const bool may_end =
+      status == OpenTxnStatus::kPrepared || (status == OpenTxnStatus::kRunning && !options.commit);
+  if (!may_end || entry->timeout_ms != INT32_MAX || entry->producer_epoch != producer.epoch) {
+    return make_error(ErrorCode::kPolicyViolation,
+                      text("the transaction of producer {}, epoch {} is not prepared (status: {})",
+                           producer.producer_id, producer.epoch, to_string(status)));
+  }
+  target.entry = *entry;
+  // The coordinator also completes other transactions, and must not skip a missing log of theirs.
+  std::vector<TopicPartition>& kept = target.coordinator.absent_partitions;
+  for (const TransactionLogEntry& other : state.entries) {
+    if (&other != entry) kept.insert(kept.end(), other.partitions.begin(), other.partitions.end());
+  }
+  return target;
+}
+
+Status end_two_phase(const std::shared_ptr<Store>& store, const TwoPhaseTarget& target,
+                     bool commit) {
+  const std::string& id = target.entry.transactional_id;
+  const PreparedToken token{target.entry.producer_id, target.entry.producer_epoch};
+  ONCELOG_TRY_ASSIGN(const auto coordinator,
+                     TransactionCoordinator::open(store, target.coordinator));
+  ONCELOG_TRY_ASSIGN(const TransactionInfo info, coordinator->describe(id));
+  if (info.identity != token)
+    return make_error(ErrorCode::kBusy, text("the transaction of {} has ended meanwhile", id));
+  ONCELOG_TRY_ASSIGN(
+      const auto producer,
+      Producer::open({store, coordinator},
+                     {.transactional_id = id, .delivery_timeout_ms = 0, .two_phase = true}));
+  ONCELOG_TRY(producer->complete(commit ? token : PreparedToken()));
+  return coordinator->close();
+}
+
+/// Ends the transaction through its coordinator, as its application would.
+Status run_two_phase(const AbortArguments& options) {
+  if (options.force) return make_error(ErrorCode::kInvalidArgument, "--two-phase excludes --force");
+  TwoPhaseTarget target;
+  ONCELOG_TRY(edit_log({.directory = options.directory, .dry_run = true},
+                       [&](const EditedLog& edited) -> Status {
+                         ONCELOG_TRY_ASSIGN(target, find_two_phase(edited, options));
+                         return {};
+                       }));
+  ONCELOG_TRY_ASSIGN(const auto io, writer_io(options.dry_run));
+  ONCELOG_TRY_ASSIGN(const auto store, open_store(target.data_dirs, io, false));
+  const Status ended = end_two_phase(store, target, options.commit);
+  const Status closed = store->close();
+  ONCELOG_TRY(ended);
+  ONCELOG_TRY(closed);
+  const TransactionLogEntry& entry = target.entry;
+  const char* const marker = options.commit ? "COMMIT" : "ABORT";
+  if (options.json) {
+    options.print_json(Json::object({{"ok", true},
+                                     {"transactionalId", entry.transactional_id},
+                                     {"producerId", entry.producer_id},
+                                     {"producerEpoch", entry.producer_epoch},
+                                     {"marker", marker},
+                                     {"partitions", entry.partitions.size()}}));
+  } else {
+    print_line("{} in {}: transactional id {}, token {}:{}", marker,
+               count_text(entry.partitions.size(), "partition"), entry.transactional_id,
+               entry.producer_id, entry.producer_epoch);
+  }
+  return {};
+}
+
 int run(const AbortArguments& options) {
   options.announce();
+  if (options.two_phase) {
+    const Status status = run_two_phase(options);
+    return status.ok() ? kExitFine : fail(status.error());
+  }
   Ended ended;
   const Status status = edit_log({.directory = options.directory,
                                   .dry_run = options.dry_run,
@@ -174,20 +271,23 @@ int run(const AbortArguments& options) {
 
 void add_abort_txn(Cli& cli) {
   const auto options = std::make_shared<AbortArguments>();
-  Command command =
-      cli.add("abort-txn",
-              "Abort a hanging transaction.\n"
-              "Appends an ABORT marker for the transaction that `explain-lso` reports, so that\n"
-              "read_committed consumers can continue. This modifies only the local replica. For\n"
-              "a replicated partition, use kafka-transactions.sh, or abort on the replica that\n"
-              "will become leader. Locks the data directory, so the broker must be stopped.\n"
-              "Refuses a transaction that __transaction_state still holds open.",
-              "oncelog abort-txn /var/lib/kafka/data/orders-0 1042");
+  Command command = cli.add(
+      "abort-txn",
+      "Abort a hanging transaction.\n"
+      "Appends an ABORT marker for the transaction that `explain-lso` reports, so that\n"
+      "read_committed consumers can continue. This modifies only the local replica. For\n"
+      "a replicated partition, use kafka-transactions.sh, or abort on the replica that\n"
+      "will become leader. Locks the data directory, so the broker must be stopped.\n"
+      "Refuses a transaction that __transaction_state still holds open, unless --two-phase.",
+      "oncelog abort-txn /var/lib/kafka/data/orders-0 1042");
   command.path("DIR", options->directory, "partition directory")
       .required_number("FIRST-OFFSET", options->first_offset,
                        "first offset of the transaction, from `explain-lso`", 0)
       .flag("--commit", options->commit,
             "append a COMMIT marker instead, to replace one that `repair --cut` removed")
+      .flag("--two-phase", options->two_phase,
+            "end a prepared transaction in all its partitions; add --commit if the application's "
+            "database holds its token")
       .text("--log-dirs", options->log_dirs,
             "other data directories with __transaction_state, separated by commas")
       .flag("--force", options->force, "do not check __transaction_state");

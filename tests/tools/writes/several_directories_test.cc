@@ -66,5 +66,72 @@ TEST_F(TwoDataDirectories, AbortTxnFindsTheCoordinatorThroughTheCatalog) {
   EXPECT_TRUE(mentions(unknown.errors, "--log-dirs"));
 }
 
+class PreparedOffline : public TwoDataDirectories {
+ protected:
+  static Status with_producer(const std::function<Status(Producer&)>& work) {
+    const auto store = Store::open({.data_dirs = {"one", "two"}, .background = false}).value();
+    const auto coordinator = TransactionCoordinator::open(store).value();
+    for (const std::int32_t partition : {0, 1})
+      ONCELOG_TRY(store->open_log({"t", partition}).status());
+    const Backend backend{store, coordinator, OffsetStore::open(store).value()};
+    Status worked =
+        work(*Producer::open(backend, {.transactional_id = "p", .two_phase = true}).value());
+    ONCELOG_TRY(coordinator->close());
+    ONCELOG_TRY(store->close());
+    return worked;
+  }
+  Status leave_open(bool prepares) {
+    return with_producer([&](Producer& producer) -> Status {
+      ONCELOG_TRY(producer.begin());
+      for (const std::int32_t partition : {0, 1})
+        ONCELOG_TRY(producer.send({"t", partition}, {.value = "v"}));
+      ONCELOG_TRY(producer.send_offsets("g", {{{"t", 0}, 1}}));
+      if (!prepares) return producer.flush();
+      ONCELOG_TRY_ASSIGN(token_, producer.prepare());
+      return {};
+    });
+  }
+  Status complete() const {
+    return with_producer([&](Producer& producer) { return producer.complete(token_); });
+  }
+  static void expect_ended(const std::string& values) {
+    EXPECT_TRUE(mentions(run_program("explain-lso one two").out, "open transactions: none"));
+    EXPECT_EQ(run_program("consume one/t-1 --read-committed").out, values);
+  }
+
+  PreparedToken token_;
+};
+
+TEST_F(PreparedOffline, IsNamedAndCommittedInAllPartitions) {
+  ASSERT_TRUE(leave_open(true).ok());
+  EXPECT_TRUE(mentions(run_program("abort-txn two/t-0 0").errors, "--two-phase"));
+  run("abort-txn two/t-0 0 --two-phase --dry-run");
+  EXPECT_TRUE(mentions(run_program("explain-lso one two").out,
+                       text("prepared with token {}:{}", token_.id, token_.epoch)));
+
+  run("abort-txn two/t-0 0 --two-phase --commit");
+
+  expect_ended("v\n");
+  EXPECT_TRUE(complete().ok());
+}
+
+TEST_F(PreparedOffline, AnAbortIsReportedToTheApplication) {
+  ASSERT_TRUE(leave_open(true).ok());
+
+  run("abort-txn two/t-0 0 --two-phase");
+
+  expect_ended("");
+  EXPECT_EQ(complete().error().code, ErrorCode::kInvalidTxnState);
+}
+
+TEST_F(PreparedOffline, AnUnpreparedTransactionCanOnlyBeAborted) {
+  ASSERT_TRUE(leave_open(false).ok());
+
+  EXPECT_EQ(run_program("abort-txn two/t-0 0 --two-phase --commit").exit_code, 2);
+  run("abort-txn two/t-0 0 --two-phase");
+
+  expect_ended("");
+}
+
 }  // namespace
 }  // namespace oncelog::tools
