@@ -1,6 +1,5 @@
 // `oncelog explain-lso`: what holds back read-committed readers, and the marker that frees them.
 #include <algorithm>
-#include <cctype>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -17,6 +16,7 @@
 #include "tools/commands/commands.h"
 #include "tools/common/document.h"
 #include "tools/common/json.h"
+#include "tools/common/shell_word.h"
 #include "tools/common/text.h"
 #include "tools/common/times.h"
 #include "tools/partition/each_partition.h"
@@ -149,19 +149,6 @@ std::vector<std::string> distinct_directories(const std::vector<std::string>& pa
     if (std::ranges::none_of(distinct, is_same)) distinct.push_back(absolute);
   }
   return distinct;
-}
-
-/// Quotes a word for the shell if it needs that.
-std::string shell_word(const std::string& word) {
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 ||
-           std::string_view("/._-,:+=@").find(static_cast<char>(c)) != std::string_view::npos;
-  };
-  if (std::ranges::all_of(word, is_plain)) return word;
-  std::string quoted = "'";
-  for (const char c : word)
-    quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + '\'';
 }
 
 /// `abort-txn` repeats the lookup in __transaction_state, so it needs the same data directories.

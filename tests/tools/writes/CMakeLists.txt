@@ -6,7 +6,8 @@ oncelog_add_tests(oncelog_writes_tests unit
   produce_input_test.cc
   refused_start_test.cc
   safeguards_test.cc
-  several_directories_test.cc)
+  several_directories_test.cc
+  torture_run_test.cc)
 target_link_libraries(oncelog_writes_tests PRIVATE oncelog_tools oncelog_test_support)
 target_compile_definitions(oncelog_writes_tests
   PRIVATE ONCELOG_PROGRAM="$<TARGET_FILE:oncelog_program>")

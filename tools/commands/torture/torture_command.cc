@@ -174,6 +174,7 @@ void add_torture(Cli& cli) {
       .required_number("SEED", seed->seed, "a seed of `torture sim`", 0)
       .text("--history", seed->history, "write the minimized history to this file as JSON lines")
       .action([seed] { return run_shrink(*seed); });
+  add_torture_run(command);
   add_torture_txn(command);
   add_torture_cluster(command);
   add_torture_self_test(command);

@@ -10,6 +10,7 @@ void add_torture_disk(Command& torture);
 void add_torture_full(Command& torture);
 void add_torture_kill(Command& torture);
 void add_torture_power(Command& torture);
+void add_torture_run(Command& torture);
 void add_torture_self_test(Command& torture);
 void add_torture_txn(Command& torture);
 

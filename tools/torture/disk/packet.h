@@ -21,6 +21,7 @@ namespace oncelog::torture::disk {
 enum class Request : std::uint32_t {
   kStartAnew,
   kRecord,
+  kRecordWithOutput,  ///< a descriptor follows
   kStop,
   kMark,
   kCrash,

@@ -36,6 +36,7 @@ class DiskClient {
 
   Status start_anew(std::uint64_t size_bytes, std::size_t sector_bytes);
   Status record();
+  Status record_with_output(int file);
   Status stop();
   Status mark(Which which, std::span<const std::byte> bytes);
   Status crash(const Cut& cut);

@@ -75,6 +75,13 @@ Status DiskClient::record() {
   return command({{{Request::kRecord, 0, 0, 0, 0}, {}}});
 }
 
+Status DiskClient::record_with_output(int file) {
+  const Message request{{Request::kRecordWithOutput, 0, 0, 0, 0}, {}};
+  if (!send_message(channel_.get(), request) || !send_descriptor(channel_.get(), file))
+    return gone();
+  return receive().status();
+}
+
 Status DiskClient::stop() {
   return command({{{Request::kStop, 0, 0, 0, 0}, {}}});
 }

@@ -49,6 +49,9 @@ class Server {
       case Request::kRecord:
         recorder_.record();
         break;
+      case Request::kRecordWithOutput:
+        recorder_.record(receive_descriptor(channel));
+        break;
       case Request::kStop:
         recorder_.stop();
         break;

@@ -1,6 +1,7 @@
 // Recording two disks and making crash states of them.
 #include "tools/torture/disk/recorder.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -26,17 +27,30 @@ void Recorder::start_anew(std::uint64_t size_bytes, std::size_t sector_bytes) {
   state_ = SparseDisk::over(cut_);
 }
 
-void Recorder::record() {
+void Recorder::record(UniqueFd output) {
   const std::lock_guard lock(mutex_);
   base_ = live_.clone();
   rolled_ = live_.clone();
   rolled_end_ = 0;
   log_.clear();
   recording_ = true;
+  output_ = std::move(output);
+  output_bytes_ = recorded_bytes_ = 0;
+}
+
+void Recorder::mark_output() {
+  constexpr std::size_t kRecordedBytesMax = std::size_t{1} << 30U;
+  struct stat file {};
+  if (!recording_ || !output_.valid() || ::fstat(output_.get(), &file) != 0) return;
+  const auto bytes = static_cast<std::size_t>(file.st_size);
+  if (std::exchange(output_bytes_, bytes) != bytes)
+    log_.add_mark(std::as_bytes(std::span(&bytes, 1)));
+  recording_ = recorded_bytes_ < kRecordedBytesMax;
 }
 
 void Recorder::stop() {
   const std::lock_guard lock(mutex_);
+  mark_output();
   recording_ = false;
 }
 
@@ -56,12 +70,15 @@ std::size_t Recorder::write(Which which, std::uint64_t offset, std::span<const s
     state_log_.add_write(offset, from);
     return state_.write(offset, from);
   }
+  mark_output();
+  recorded_bytes_ += from.size();
   if (recording_) log_.add_write(offset, from);
   return live_.write(offset, from);
 }
 
 void Recorder::flush(Which which) {
   const std::lock_guard lock(mutex_);
+  mark_output();
   if (which == Which::kState) {
     state_log_.add_flush();
   } else if (recording_) {

@@ -16,6 +16,7 @@
 
 #include "oncelog/result.h"
 
+#include "storage/io/unique_fd.h"
 #include "tools/torture/disk/block_log.h"
 #include "tools/torture/disk/cut.h"
 #include "tools/torture/disk/served_disks.h"
@@ -39,7 +40,9 @@ class Recorder final : public ServedDisks {
   /// nothing is recorded yet.
   void start_anew(std::uint64_t size_bytes, std::size_t sector_bytes);
   /// From now on the live disk is recorded, over what it holds now.
-  void record();
+  /// If `output` has grown, its size is marked before the next write or flush, and at `stop`.
+  /// Such a recording ends by itself after 1 GiB.
+  void record(UniqueFd output = {});
   /// What is written to the live disk from now on is in no crash state.
   void stop();
 
@@ -70,12 +73,16 @@ class Recorder final : public ServedDisks {
 
  private:
   void apply(const BlockLog& log, const CutPlan::Piece& piece, SparseDisk& disk) const;
+  void mark_output();
   void roll_to(std::size_t durable);
   void cut_state(const Cut& cut);
   const BlockLog& log_of(Which which) const { return which == Which::kLive ? log_ : state_log_; }
 
   mutable std::mutex mutex_;
   bool recording_ = false;
+  UniqueFd output_;
+  std::size_t output_bytes_ = 0;
+  std::size_t recorded_bytes_ = 0;
   std::size_t sector_bytes_ = kSectorBytesMin;
   SparseDisk live_;
   SparseDisk base_;    // the live disk as the recording began

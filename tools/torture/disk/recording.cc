@@ -53,14 +53,19 @@ CutMode draw_mode(sim::Random& random) {
 }
 
 Cut Recording::draw_cut(sim::Random& random, bool lie) const {
+  return disk::draw_cut(entries_, flushes_, random, lie);
+}
+
+Cut draw_cut(std::size_t entries, const std::vector<std::size_t>& flushes, sim::Random& random,
+             bool lie) {
   Cut cut;
   cut.mode = lie ? CutMode::kLie : draw_mode(random);
   cut.seed = random.below(1'000'000);
-  cut.at = random.below(entries_ + 1);
-  if (!flushes_.empty() && random.percent(40)) {
+  cut.at = random.below(entries + 1);
+  if (!flushes.empty() && random.percent(40)) {
     // Just before a flush everything since the last one is at stake, just behind it nothing.
-    const std::size_t flush = flushes_[random.below(flushes_.size())];
-    cut.at = std::min(entries_, flush + random.below(3));
+    const std::size_t flush = flushes[random.below(flushes.size())];
+    cut.at = std::min(entries, flush + random.below(3));
   }
   return cut;
 }

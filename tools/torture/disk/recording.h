@@ -71,5 +71,8 @@ class Recording {
 
 /// One of those that real disks do.
 CutMode draw_mode(sim::Random& random);
+/// As `Recording::draw_cut`, for a block log with flushes at these positions.
+Cut draw_cut(std::size_t entries, const std::vector<std::size_t>& flushes, sim::Random& random,
+             bool lie);
 
 }  // namespace oncelog::torture::disk

@@ -33,9 +33,14 @@ Result<Mounted> Rig::mount(FileSystemKind kind, const std::string& disk,
 }
 
 Result<Mounted> Rig::mount_new(FileSystemKind kind) {
-  ONCELOG_TRY(control().start_anew(disk_bytes(kind), kSectorBytesMin));
+  return mount_new(kind, live_, disk_bytes(kind));
+}
+
+Result<Mounted> Rig::mount_new(FileSystemKind kind, const std::string& directory,
+                               std::uint64_t bytes) {
+  ONCELOG_TRY(control().start_anew(bytes, kSectorBytesMin));
   ONCELOG_TRY(make_file_system(kind, disks_->live_path()));
-  return mount(kind, disks_->live_path(), live_, LoopCache::kNone);
+  return mount(kind, disks_->live_path(), directory, LoopCache::kNone);
 }
 
 Result<Mounted> Rig::mount_crashed(FileSystemKind kind, const Cut& cut) {

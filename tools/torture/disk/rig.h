@@ -42,6 +42,7 @@ class Rig {
 
   /// An empty disk with a new file system; mounted, not recorded yet.
   Result<Mounted> mount_new(FileSystemKind kind);
+  Result<Mounted> mount_new(FileSystemKind kind, const std::string& directory, std::uint64_t bytes);
   /// The live disk after the cut; and this state after a cut of what was written to it.
   Result<Mounted> mount_crashed(FileSystemKind kind, const Cut& cut);
   /// The same state, in a file in memory: faster, and what is written to it cannot be cut.

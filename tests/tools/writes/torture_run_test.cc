@@ -1,0 +1,84 @@
+// `torture run` with kills. tests/install/crash_guide.sh covers power loss.
+#include <filesystem>
+#include <fstream>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "tests/support/golden.h"
+#include "tests/tools/run_program.h"
+#include "tools/common/json.h"
+#include "tools/common/shell_word.h"
+
+namespace oncelog::tools {
+namespace {
+
+class TortureRun : public ::testing::Test {
+ protected:
+  ProgramRun kill(const std::string& workload, const std::string& check,
+                  const std::string& flags = "--workload-seconds 600") const {
+    return run_program("torture run --crash kill --states 4 --json --keep " +
+                       root_.path().string() + " --workload " + shell_word(workload) + " --check " +
+                       shell_word(check) + ' ' + flags);
+  }
+  static std::string first_line(const std::string& path) {
+    std::string line;
+    std::getline(std::ifstream(path), line);
+    return line;
+  }
+
+  test::TempDirectory root_;
+};
+
+TEST_F(TortureRun, KillsAnEndlessWorkloadAndLeavesNoFiles) {
+  const ProgramRun run =
+      kill("while :; do echo >>file; echo; done", "touch file; [ $(wc -l) -le $(wc -l <file) ]",
+           "--workload-seconds 0.05");
+
+  EXPECT_EQ(run.exit_code, 0) << run.out << run.errors;
+  EXPECT_EQ(parse_json(run.out).value()["states"].as_integer(), 4);
+  EXPECT_TRUE(std::filesystem::is_empty(root_.path()));
+}
+
+TEST_F(TortureRun, KeepsTheStateFromBeforeTheCheckWithItsCompleteLines) {
+  const ProgramRun run = kill("echo old >file; echo a; printf b", "cat; echo new >file; false");
+
+  ASSERT_EQ(run.exit_code, 1) << run.errors;
+  const Json failure = parse_json(run.out).value()["failure"];
+  const std::string kept(failure["kept"].as_string());
+  EXPECT_EQ(failure["output"].as_string(), "a\n");
+  EXPECT_EQ(run_program("torture run --check 'grep a && rm file' --replay " + kept).exit_code, 0);
+  EXPECT_EQ(first_line(kept + "/state/file"), "old");
+}
+
+TEST_F(TortureRun, EndsDaemonsBeforeTheCheck) {
+  const ProgramRun run =
+      kill("setsid sh -c 'echo $$ >pid; exec sleep 600' & until [ -s pid ]; do :; done",
+           "! [ -s pid ] || ! [ -e /proc/$(cat pid) ]");
+
+  EXPECT_EQ(run.exit_code, 0) << run.out << run.errors;
+}
+
+TEST_F(TortureRun, ReportsAHangingCheckInItsPage) {
+  const std::string page = root_.path() / "page.html";
+
+  EXPECT_EQ(kill("echo", "sleep 600", "--check-seconds 0.05 --html " + page).exit_code, 1);
+
+  std::string html;
+  std::getline(std::ifstream(page), html, '\0');
+  EXPECT_NE(html.find("the check exceeded 50 ms"), std::string::npos);
+}
+
+TEST_F(TortureRun, WarnsOfAWorkloadWithoutOutput) {
+  EXPECT_NE(kill("true", "true").errors.find("printed no line"), std::string::npos);
+}
+
+TEST_F(TortureRun, DistinguishesBrokenCommandsFromViolations) {
+  EXPECT_EQ(kill("false", "true").exit_code, 2);
+  EXPECT_EQ(kill("echo", "./missing").exit_code, 2);
+  EXPECT_EQ(run_program("torture run --workload true").exit_code, 2);
+  EXPECT_EQ(run_program("torture run --check true --replay " + root_.path().string()).exit_code, 2);
+}
+
+}  // namespace
+}  // namespace oncelog::tools
