@@ -45,6 +45,11 @@ configure_file(cmake/oncelog-c.pc.in ${PROJECT_BINARY_DIR}/oncelog-c.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/oncelog.pc ${PROJECT_BINARY_DIR}/oncelog-c.pc
   DESTINATION ${pkgconfig_dir} COMPONENT dev)
 
+if(TARGET oncelog_sim)
+  configure_file(cmake/oncelog-sim.pc.in ${PROJECT_BINARY_DIR}/oncelog-sim.pc @ONLY)
+  install(FILES ${PROJECT_BINARY_DIR}/oncelog-sim.pc DESTINATION ${pkgconfig_dir} COMPONENT sim)
+endif()
+
 set(doc_dir ${CMAKE_INSTALL_DATAROOTDIR}/doc/liboncelog-dev)
 install(FILES LICENSE RENAME copyright DESTINATION ${doc_dir} COMPONENT dev)
 install(DIRECTORY docs/ DESTINATION ${doc_dir} COMPONENT dev PATTERN target EXCLUDE)
