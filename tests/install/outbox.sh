@@ -50,6 +50,7 @@ expect_sequence() {
     kill_after $((round % 4 == 0 ? 0 : RANDOM % 25 + 1))
   done
 } 2> >(grep -v ' Killed ' >&2)
+head -c 100 /dev/zero >>delivered # as a power loss can leave it
 # The last run takes a backup that is not interrupted.
 total=$((((acknowledged + 1) / 100 + 1) * 100))
 "$program" run "$total" >/dev/null
@@ -63,6 +64,6 @@ for copy in backup-*/orders-0; do
   backup=${copy%/*}
   "$program" list "$backup" | expect_sequence order "${backup#backup-}"
 done
-# The events took more than 30 kB. At most the active segment of 4 kB remains.
+# The events took more than 30 kB. At most the 4 kB segment with the last marker remains.
 bytes=$(cat data/outbox-0/*.log* | wc -c)
 ((bytes <= 4096)) || fail "the outbox still has $bytes bytes"

@@ -1,4 +1,4 @@
-// A transactional outbox that stays exact however often it is killed.
+// A transactional outbox that stays exact through kills and power losses.
 //
 // The main thread stores each order and its event in one transaction. A relay thread tails the
 // committed events, appends them to the file `delivered`, and deletes them from the outbox. Every
@@ -71,7 +71,9 @@ static oncelog_log* open_log(oncelog_store* store, const char* topic, const char
 static oncelog_consumer* open_consumer(oncelog_store* store, const char* topic) {
   const oncelog_partition name = {topic, 0};
   oncelog_consumer* consumer = NULL;
-  check(oncelog_consumer_open(store, NULL, &name, 1, NULL, &consumer));
+  oncelog_config* config = new_config((const char*[]){"fail.on.data.loss", "true", NULL});
+  check(oncelog_consumer_open(store, NULL, &name, 1, config, &consumer));
+  oncelog_config_free(config);
   return consumer;
 }
 
@@ -94,16 +96,20 @@ static long long read_orders(oncelog_store* store, FILE* out) {
 }
 
 // Each line holds an event and its offset, so one write stores both the output and the position.
-// Returns the number of complete lines, and moves the consumer past the last one.
+// Returns the number of intact lines, and moves the consumer past the last one. A power loss can
+// leave zeros in place of any bytes that were not synced.
 static long long resume_delivery(int file, oncelog_consumer* consumer) {
-  const off_t size = lseek(file, 0, SEEK_END);
-  check_file(size >= 0);
-  const off_t lines = size / LINE_BYTES;
+  char line[LINE_BYTES + 1] = {0};
+  off_t lines = 0;
+  int64_t position = 0;
+  for (;; ++lines) {
+    const ssize_t size = pread(file, line, LINE_BYTES, lines * LINE_BYTES);
+    check_file(size >= 0);
+    if (size < LINE_BYTES || strlen(line) < LINE_BYTES) break;
+    position = strtoll(line, NULL, 10) + 1;
+  }
   check_file(ftruncate(file, lines * LINE_BYTES) == 0);
-  if (lines == 0) return 0;
-  char last[LINE_BYTES + 1] = {0};
-  check_file(pread(file, last, LINE_BYTES, (lines - 1) * LINE_BYTES) == LINE_BYTES);
-  check(oncelog_consumer_seek(consumer, "outbox", 0, strtoll(last, NULL, 10) + 1));
+  check(oncelog_consumer_seek(consumer, "outbox", 0, position));
   return lines;
 }
 
@@ -114,11 +120,9 @@ static void deliver(int file, const oncelog_record* event) {
   check_file(size == LINE_BYTES && write(file, line, LINE_BYTES) == LINE_BYTES);
 }
 
-// Events are deleted only once their delivery is durable.
-static void trim_outbox(int file, const struct relay* relay) {
-  int64_t position = 0;
+// Events are deleted only once their delivery is durable. The next run resumes at `position`.
+static void trim_outbox(int file, const struct relay* relay, int64_t position) {
   check_file(fdatasync(file) == 0);
-  check(oncelog_consumer_position(relay->consumer, "outbox", 0, &position));
   check(oncelog_log_delete_records(relay->outbox, position, NULL));
   check(oncelog_log_apply_retention(relay->outbox, NULL));
 }
@@ -130,6 +134,8 @@ static void* run_relay(void* argument) {
   check_file(file >= 0 && directory >= 0 && fsync(directory) == 0 && close(directory) == 0);
   long long delivered = resume_delivery(file, relay->consumer);
   long long trimmed = delivered;
+  int64_t position = 0;
+  check(oncelog_consumer_position(relay->consumer, "outbox", 0, &position));
   while (delivered < relay->total) {
     size_t count = 0;
     check(oncelog_consumer_poll(relay->consumer, -1, &count));
@@ -137,12 +143,13 @@ static void* run_relay(void* argument) {
       oncelog_record event = {.struct_size = sizeof event};
       check(oncelog_consumer_record(relay->consumer, i, &event, NULL));
       deliver(file, &event);
+      position = event.offset + 1;
     }
     if (delivered - trimmed < EVENTS_PER_TRIM) continue;
-    trim_outbox(file, relay);
+    trim_outbox(file, relay, position);
     trimmed = delivered;
   }
-  trim_outbox(file, relay);
+  trim_outbox(file, relay, position);
   check_file(close(file) == 0);
   return NULL;
 }
