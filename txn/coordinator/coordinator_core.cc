@@ -295,7 +295,7 @@ void CoordinatorCore::force_abort(const std::string& transactional_id, const Don
   (*partition)->ender().force_abort(transactional_id, done);
 }
 
-Result<TransactionInfo> CoordinatorCore::describe(const std::string& transactional_id) {
+Result<TransactionInfo> CoordinatorCore::describe(const std::string& transactional_id) const {
   ONCELOG_TRY_ASSIGN(const TxnMetadata* const txn, find(transactional_id));
   if (txn->record.producer_id != kNoProducerId) return info_of(*txn);
   return make_error(ErrorCode::kTransactionalIdNotFound,
@@ -379,6 +379,15 @@ void CoordinatorCore::on_log_deleted(const TopicPartition& name) {
   if (cluster_) return;  // only this replica is gone
   local_.on_log_deleted(name);
   retry_blocked(&name);
+}
+
+std::int64_t CoordinatorCore::count_prepared() const {
+  if (!running_ || cluster_) return 0;
+  const auto is_in_doubt = [](const auto& entry) { return entry.second.record.is_in_doubt(); };
+  std::int64_t count = 0;
+  for (const Partition& partition : loaded())
+    count += std::ranges::count_if(partition->table().all(), is_in_doubt);
+  return count;
 }
 
 /// Checks one partition per call, so that no append waits for a scan of all ids.

@@ -81,7 +81,7 @@ class CoordinatorCore final : public StoreWatcher,
            const std::shared_ptr<UnsyncedCommit>& unsynced = nullptr);
   void force_abort(const std::string& transactional_id, const Done& done);
   Result<TxnMetadata*> find(const std::string& transactional_id) const;
-  Result<TransactionInfo> describe(const std::string& transactional_id);
+  Result<TransactionInfo> describe(const std::string& transactional_id) const;
   Result<std::vector<TransactionInfo>> list() const;
   /// The partitions whose markers the id's decided transaction still needs, and that are not open.
   std::vector<TopicPartition> closed_partitions(const std::string& transactional_id);
@@ -93,6 +93,7 @@ class CoordinatorCore final : public StoreWatcher,
   void on_log_opened(WatchedLog opened) override;
   void on_log_deleted(const TopicPartition& name) override;
   void on_tick() override;
+  std::int64_t count_prepared() const override;
   void wait_for_end(Done done) override;
 
  private:

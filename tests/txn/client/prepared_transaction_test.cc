@@ -88,6 +88,20 @@ TEST_F(PreparedTransaction, CanBeEndedOnlyByTheNewestProducer) {
   expect_committed({"x", "y"});
 }
 
+TEST_F(PreparedTransaction, IsCountedInTheMetricsUntilItEnds) {
+  const auto count = [&] {
+    const std::string name = "\noncelog_prepared_transactions ";
+    const std::string page = clients_.store()->metrics_text().value();
+    return std::stoi(page.substr(page.find(name) + name.size()));
+  };
+  const PreparedToken token = prepare(*open(), "x");
+  EXPECT_EQ(count(), 1);
+
+  ASSERT_OK(open()->complete(token));
+
+  EXPECT_EQ(count(), 0);
+}
+
 TEST_F(PreparedTransaction, RefusesWrites) {
   const auto producer = open();
   const PreparedToken token = prepare(*producer, "x");

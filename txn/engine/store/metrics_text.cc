@@ -265,6 +265,9 @@ std::string encode_metrics(const MetricsPage& page) {
   Page out;
   add_counters(out, page);
   add_logs(out, page);
+  out.metric("prepared_transactions", "gauge",
+             "Transactions that wait for their application to complete them.");
+  out.sample({}, page.prepared_transactions);
   add_directories(out, page);
   return out.take();
 }

@@ -388,6 +388,10 @@ Result<std::string> StoreCore::metrics_text(const MetricsTextOptions& options) {
     ONCELOG_TRY(read_gauges(control_, {next, end}, page.logs));
     next = end;
   }
+  if (const std::shared_ptr<StoreWatcher> coordinator = watcher()) {
+    const auto count = [&] { return coordinator->count_prepared(); };
+    ONCELOG_TRY_ASSIGN(page.prepared_transactions, run_and_wait<std::int64_t>(control_, count));
+  }
   page.now_ms = io_->clock().wall_ms();
   if (options.sum_internal_topics) sum_internal_logs(page.logs);
   return encode_metrics(page);

@@ -3,6 +3,7 @@
 // THREADS  the control shard's driver.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <vector>
 
@@ -31,6 +32,7 @@ class StoreWatcher {
   virtual void on_log_opened(WatchedLog opened) = 0;
   virtual void on_log_deleted(const TopicPartition& name) = 0;
   virtual void on_tick() = 0;
+  virtual std::int64_t count_prepared() const = 0;
   /// If the watcher is stopping, calls `done` once it has stopped. Otherwise calls it at once.
   virtual void wait_for_end(Done done) = 0;
 };
