@@ -58,6 +58,7 @@ add_library(oncelog_bench_commands OBJECT
   workloads/append_loop.cc
   workloads/append_work.cc
   workloads/compare_reads.cc
+  workloads/fetch_caller.cc
   workloads/fetch_load.cc
   workloads/journal_laps.cc
   workloads/journal_load.cc

@@ -1,9 +1,9 @@
 // `oncelog bench fetch`: reads a log in order or anywhere, from one or several threads.
 #include <algorithm>
+#include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <optional>
-#include <random>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +15,7 @@
 #include "tools/bench/measure/load.h"
 #include "tools/bench/report/load_arguments.h"
 #include "tools/bench/report/report.h"
+#include "tools/bench/workloads/fetch_caller.h"
 #include "tools/bench/workloads/fetch_load.h"
 #include "tools/common/cli.h"
 #include "tools/common/io_files.h"
@@ -34,8 +35,12 @@ struct FetchArguments {
   std::int64_t threads = 1;
   bool verify_crc = false;
   bool no_verify_crc = false;
+  bool cold = false;
+  bool file_ranges = false;
   std::string commit;
   bench::LoadArguments load;
+
+  bool checks_crc() const { return file_ranges ? verify_crc : !no_verify_crc; }
 };
 
 /// The log that is read. One of our own goes with its directory.
@@ -75,84 +80,64 @@ Result<LogToRead> open_log_to_read(const FetchArguments& arguments) {
   return opened;
 }
 
-/// One thread that reads.
-class FetchCaller {
- public:
-  FetchCaller(const Log& log, const FetchArguments& arguments, std::uint64_t seed)
-      : log_(log), random_(seed), anywhere_(arguments.order == "random") {
-    request_.bytes_max = arguments.page_bytes;
-    request_.verify_crc = !arguments.no_verify_crc;
-    const bool committed = arguments.isolation == "committed";
-    request_.isolation = committed ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
-    const LogOffsets offsets = log.offsets();
-    begin_ = offsets.log_start;
-    end_ = committed ? offsets.last_stable : offsets.high_watermark;
-    request_.offset = drawn();  // in order, too: readers would otherwise follow one another
-  }
-
-  void prepare() {
-    if (anywhere_ || request_.offset >= end_) request_.offset = anywhere_ ? drawn() : begin_;
-  }
-  Status run() {
-    ONCELOG_TRY_ASSIGN(const FetchPage page, log_.fetch(request_, buffer_));
-    request_.offset = page.next_offset;
-    bytes_ += page.bytes;
-    ++fetches_;
-    return {};
-  }
-  std::int64_t bytes() const { return bytes_; }
-  std::int64_t fetches() const { return fetches_; }
-
- private:
-  Offset drawn() { return std::uniform_int_distribution<Offset>(begin_, end_ - 1)(random_); }
-
-  const Log& log_;
-  std::mt19937_64 random_;
-  const bool anywhere_;
-  Offset begin_ = 0;
-  Offset end_ = 0;
-  FetchRequest request_;
-  FetchBuffer buffer_;
-  std::int64_t bytes_ = 0;
-  std::int64_t fetches_ = 0;
-};
-
 struct FetchRun {
   bench::LoadResult result;
   double page_bytes = 0;  ///< mean
+  double disk_bytes = 0;  ///< read from the device, mean per fetch
 
   double mb_per_second() const { return result.per_second() * page_bytes / 1e6; }
 };
 
-Result<FetchRun> measure_fetches(const FetchArguments& arguments) {
-  ONCELOG_TRY_ASSIGN(const LogToRead opened, open_log_to_read(arguments));
-  const LogOffsets offsets = opened.log->offsets();
+Result<bench::FetchPlan> plan_fetches(const FetchArguments& arguments, const Log& log) {
+  const LogOffsets offsets = log.offsets();
   const bool committed = arguments.isolation == "committed";
-  if ((committed ? offsets.last_stable : offsets.high_watermark) <= offsets.log_start) {
+  bench::FetchPlan plan;
+  plan.begin = offsets.log_start;
+  plan.end = committed ? offsets.last_stable : offsets.high_watermark;
+  if (plan.end <= plan.begin) {
     return make_error(ErrorCode::kInvalidArgument,
                       "the log has no records visible at this isolation level")
-        .at(opened.log->directory());
+        .at(log.directory());
   }
-  std::vector<std::unique_ptr<FetchCaller>> readers;
+  plan.random = arguments.order == "random";
+  plan.request.bytes_max = arguments.page_bytes;
+  plan.request.isolation = committed ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
+  plan.request.verify_crc = arguments.checks_crc();
+  plan.request.file_ranges_only = arguments.file_ranges;
+  if (arguments.file_ranges && arguments.verify_crc) plan.request.range_check = RangeCheck::kAlways;
+  if (arguments.cold) {
+    ONCELOG_TRY_ASSIGN(plan.evicted, bench::evict_partition(log.directory()));
+  }
+  return plan;
+}
+
+Result<FetchRun> measure_fetches(const FetchArguments& arguments, const Log& log) {
+  ONCELOG_TRY_ASSIGN(bench::FetchPlan plan, plan_fetches(arguments, log));
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> sink(std::fopen("/dev/null", "r+e"),
+                                                             &std::fclose);
+  if (!sink) return make_error(ErrorCode::kIo, "cannot open for writing").at("/dev/null");
+  plan.sink = ::fileno(sink.get());
+  std::vector<std::unique_ptr<bench::FetchCaller>> readers;
   std::vector<bench::BlockingOperation> callers;
   for (std::int64_t i = 0; i < arguments.threads; ++i) {
-    readers.push_back(
-        std::make_unique<FetchCaller>(*opened.log, arguments, static_cast<std::uint64_t>(i)));
-    FetchCaller* const reader = readers.back().get();
+    readers.push_back(std::make_unique<bench::FetchCaller>(log, plan, i, arguments.threads));
+    bench::FetchCaller* const reader = readers.back().get();
     callers.push_back({[reader] { reader->prepare(); }, [reader] { return reader->run(); }});
   }
+  const std::int64_t read_before = bench::device_bytes_read();
   bench::Load load(bench::real_clock(), arguments.load.times);
   FetchRun run;
   run.result = run_blocking(load, callers);
   ONCELOG_TRY(run.result.status);
   std::int64_t bytes = 0;
   std::int64_t fetches = 0;
-  for (const std::unique_ptr<FetchCaller>& reader : readers) {
+  for (const std::unique_ptr<bench::FetchCaller>& reader : readers) {
     bytes += reader->bytes();
     fetches += reader->fetches();
   }
-  run.page_bytes = static_cast<double>(bytes) / static_cast<double>(std::max(fetches, {1}));
-  ONCELOG_TRY(opened.store->close());
+  const auto count = static_cast<double>(std::max(fetches, {1}));
+  run.page_bytes = static_cast<double>(bytes) / count;
+  run.disk_bytes = static_cast<double>(bench::device_bytes_read() - read_before) / count;
   return run;
 }
 
@@ -167,13 +152,22 @@ bench::Report report_of(const FetchArguments& arguments, const FetchRun& run) {
       {"fetches", text("{}, read-{}, up to {} bytes, {} on average{}",
                        arguments.order == "random" ? "random" : "sequential", arguments.isolation,
                        arguments.page_bytes, static_cast<std::int64_t>(run.page_bytes),
-                       arguments.no_verify_crc ? "" : ", CRCs checked")},
+                       arguments.checks_crc() ? ", CRCs checked" : "")},
+      {"delivery", arguments.file_ranges ? "file ranges, with sendfile to /dev/null" : "copied"},
+      {"page cache", text("{}; {:.0f} bytes per fetch came from the disk",
+                          arguments.cold ? "evicted" : "kept", run.disk_bytes)},
       {"threads", text("{}", arguments.threads)},
-      {"read", text("{:.1f} MB/s", run.mb_per_second())},
       {"time", times_text(arguments.load.times)}};
+  if (arguments.load.sweep.empty())
+    report.options.emplace_back("read", text("{:.1f} MB/s", run.mb_per_second()));
   if (arguments.log.empty()) report.options.emplace_back("commit", arguments.commit);
   report.environment = bench::Environment::of_directory(
       arguments.log.empty() ? arguments.load.directory : arguments.log);
+  if (arguments.cold && run.disk_bytes < run.page_bytes / 2) {
+    report.environment.warnings.push_back(text(
+        "the cache may not be cold: a fetch returned {:.0f} bytes and read {:.0f} from the disk",
+        run.page_bytes, run.disk_bytes));
+  }
   report.series = {bench::summarize("fetches", run.result)};
   return report;
 }
@@ -184,7 +178,12 @@ Json json_of(const FetchArguments& arguments, const FetchRun& run) {
                        {"isolation", arguments.isolation},
                        {"page_bytes_max", arguments.page_bytes},
                        {"page_bytes", run.page_bytes},
-                       {"verify_crc", !arguments.no_verify_crc},
+                       {"verify_crc", arguments.checks_crc()},
+                       {"cold", arguments.cold},
+                       {"file_ranges", arguments.file_ranges},
+                       {"disk_bytes_per_fetch", run.disk_bytes},
+                       {"rate", arguments.load.times.rate},
+                       {"unbegun", run.result.unbegun},
                        {"threads", arguments.threads},
                        {"commit", arguments.log.empty() ? Json(arguments.commit) : Json()},
                        {"run_ms", arguments.load.times.run_ms},
@@ -193,27 +192,32 @@ Json json_of(const FetchArguments& arguments, const FetchRun& run) {
                        {"latency_us", latency_json(run.result.latency)}});
 }
 
-int run_fetch(const FetchArguments& arguments) {
+int run_fetch(FetchArguments& arguments) {
   if (arguments.verify_crc && arguments.no_verify_crc) {
     return fail(make_error(ErrorCode::kInvalidArgument,
                            "--verify-crc and --no-verify-crc are mutually exclusive"));
   }
-  const Result<FetchRun> run = measure_fetches(arguments);
-  if (!run.ok()) return fail(run.error());
-  return give_report({report_of(arguments, *run), json_of(arguments, *run), run->result.latency},
-                     arguments.load);
+  if (const auto rates = rates_of(arguments.load); !rates.ok()) return fail(rates.error());
+  const Result<LogToRead> opened = open_log_to_read(arguments);
+  if (!opened.ok()) return fail(opened.error());
+  const int code = sweep_and_report(arguments.load, "fetches", [&]() -> Result<bench::LoadOutput> {
+    ONCELOG_TRY_ASSIGN(const FetchRun run, measure_fetches(arguments, *opened->log));
+    return bench::LoadOutput{report_of(arguments, run), json_of(arguments, run),
+                             run.result.latency};
+  });
+  const Status closed = opened->store->close();
+  return closed.ok() ? code : fail(closed.error());
 }
 
 }  // namespace
 
 void add_bench_fetch(Command& bench) {
   const auto arguments = std::make_shared<FetchArguments>();
-  Command command =
-      bench.add("fetch",
-                "Measure fetch throughput and latency.\n"
-                "Reads a generated log from the page cache, or an existing log given with --log.\n"
-                "An existing log is opened for writing, so recovery may modify it.",
-                "oncelog bench fetch --order random --page-bytes 4096 --threads 2");
+  Command command = bench.add("fetch",
+                              "Measure fetch throughput and latency.\n"
+                              "Reads a generated log, or an existing log given with --log.\n"
+                              "An existing log is opened for writing, so recovery may modify it.",
+                              "oncelog bench fetch --order random --page-bytes 4096 --threads 2");
   command.text("--log", arguments->log, "partition directory to read (default: generate a log)")
       .number("--log-mib", arguments->log_mib, "size of the generated log", 1, 1 << 20)
       .number("--records", arguments->shape.records, "records per generated batch", 1, 100'000)
@@ -223,10 +227,18 @@ void add_bench_fetch(Command& bench) {
               "read sequentially from a random start, or at random offsets")
       .choice("--isolation", arguments->isolation, {"committed", "uncommitted"}, "isolation level")
       .number("--page-bytes", arguments->page_bytes, "maximum bytes per fetch", 1, 1 << 30)
-      .flag("--verify-crc", arguments->verify_crc, "verify batch CRCs (the default)")
+      .flag("--verify-crc", arguments->verify_crc,
+            "verify batch CRCs (the default without --file-ranges)")
       .flag("--no-verify-crc", arguments->no_verify_crc, "skip CRC verification")
+      .flag("--cold", arguments->cold,
+            "evict the log from the page cache before each random fetch or sequential pass")
+      .flag("--file-ranges", arguments->file_ranges,
+            "fetch file ranges and pass them to sendfile, as a broker does")
+      .number("--rate", arguments->load.times.rate, "fetches per second; 0 for a closed loop", 0,
+              10'000'000)
       .number("--threads", arguments->threads, "reader threads", 1, 4096);
   bench::add_commit_option(command, arguments->commit);
+  add_sweep_option(command, arguments->load);
   add_load_options(command, arguments->load, "directory for the generated log");
   command.action([arguments] { return run_fetch(*arguments); });
 }

@@ -1,6 +1,7 @@
 // `oncelog bench`: every command runs for a moment, and says in one line what it cannot do. No test
 // asserts a time.
 #include <sys/stat.h>
+#include <sys/vfs.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -10,6 +11,7 @@
 #include <string>
 
 #include <gtest/gtest.h>
+#include <linux/magic.h>
 
 #include "tests/support/waiting.h"
 #include "tests/tools/run_program.h"
@@ -149,6 +151,37 @@ TEST_F(BenchCommands, FetchReadsALogThatItMakesInOrderAndAnywhere) {
     EXPECT_GT(number_at(summary["latency_us"]["p50"]), 0) << options;
     EXPECT_TRUE(left_nothing());
   }
+}
+
+TEST_F(BenchCommands, ColdFetchesReadTheDiskUnlessTheLogIsInMemory) {
+  struct statfs mounted {};
+  ASSERT_EQ(::statfs(at(".").c_str(), &mounted), 0);
+  for (const std::string options : {"", "--order random", "--file-ranges"}) {
+    const Json summary = measure_load("fetch --log-mib 1 --page-bytes 262144 --cold " + options);
+
+    const bool from_disk =
+        number_at(summary["disk_bytes_per_fetch"]) >= number_at(summary["page_bytes"]) / 2;
+    EXPECT_EQ(from_disk, mounted.f_type != TMPFS_MAGIC) << options;
+    EXPECT_EQ(from_disk, to_text(summary["warnings"]).find("not be cold") == std::string::npos);
+  }
+}
+
+TEST_F(BenchCommands, FetchOfFileRangesChecksCrcsOnlyOnRequest) {
+  const std::string command = "fetch --log-mib 1 --file-ranges";
+
+  EXPECT_EQ(to_text(measure_load(command)["verify_crc"]), "false");
+  EXPECT_EQ(to_text(measure_load(command + " --verify-crc")["verify_crc"]), "true");
+}
+
+TEST_F(BenchCommands, FetchKeepsToEachRateOfASweep) {
+  const Json summary =
+      measure("fetch --log-mib 1 --page-bytes 100 --sweep 50,100 --seconds 0.1 --warm-up 0");
+
+  ASSERT_EQ(summary["runs"].items().size(), 2U);
+  for (const Json& run : summary["runs"].items())
+    EXPECT_LE(number_at(run["fetches_per_second"]), number_at(run["rate"]));
+  EXPECT_EQ(run_program("bench fetch --rate 1 --sweep 2 --dir " + at(".")).exit_code, 2);
+  EXPECT_TRUE(left_nothing());
 }
 
 TEST_F(BenchCommands, FetchReadsALogThatIsThere) {
