@@ -27,7 +27,8 @@ set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_LIST_DIR}/per-generator.cmake)
 set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/compress-man-pages.cmake
   ${CMAKE_CURRENT_LIST_DIR}/split-runtime.cmake)
 
-set(CPACK_COMPONENTS_ALL tools runtime dev sim)
+set(CPACK_COMPONENTS_ALL tools runtime dev sim bindings)
+set(CPACK_COMPONENT_BINDINGS_GROUP library)
 set(CPACK_COMPONENT_DEV_GROUP library)
 set(CPACK_COMPONENT_SIM_GROUP library)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
@@ -55,10 +56,10 @@ set(CPACK_DEBIAN_RUNTIME_PACKAGE_REPLACES "liboncelog-dev (<< 0.1.2)")
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME liboncelog-dev)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_LIBRARY_DESCRIPTION
-  "The static C++ library, the simulator, the C and C++ headers, and examples.")
+  "The static C and C++ libraries and their headers, the simulator, the Rust crate,\nthe Go module, and examples.")
 string(JOIN ", " CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS "liboncelog-c1 (= ${PROJECT_VERSION})"
   "liburing-dev (>= 2.3)" libxxhash-dev liblz4-dev libzstd-dev zlib1g-dev libisal-dev libsnappy-dev)
-set(CPACK_DEBIAN_LIBRARY_PACKAGE_RECOMMENDS pkg-config)
+set(CPACK_DEBIAN_LIBRARY_PACKAGE_RECOMMENDS "pkg-config, g++")
 include(CPack)
 
 add_custom_target(packages
@@ -66,6 +67,7 @@ add_custom_target(packages
   COMMAND ${CMAKE_CPACK_COMMAND} --config ${PROJECT_BINARY_DIR}/CPackConfig.cmake
   COMMAND ${CMAKE_COMMAND} -E rm -rf ${CPACK_PACKAGE_DIRECTORY}/_CPack_Packages
   VERBATIM)
+add_dependencies(packages oncelog_c_static)
 foreach(program IN ITEMS oncelog_program ${ONCELOG_HELPER_PROGRAMS})
   add_dependencies(packages ${program}_standalone)
 endforeach()

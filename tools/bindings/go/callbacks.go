@@ -1,0 +1,48 @@
+package oncelog
+
+// #include <oncelog/c.h>
+import "C"
+
+import (
+	"runtime/cgo"
+	"sync"
+	"sync/atomic"
+)
+
+// C calls these functions with an integer as the context. Go forbids converting an integer to a
+// pointer, so the C wrappers next to each caller do that.
+
+// Listeners have ids and not a cgo.Handle, because an event can arrive after the removal.
+var (
+	listeners      sync.Map
+	lastListenerID atomic.Uintptr
+)
+
+//export oncelogGoEvent
+func oncelogGoEvent(id C.uintptr_t, line *C.char) {
+	if listener, found := listeners.Load(uintptr(id)); found {
+		listener.(func(string))(C.GoString(line))
+	}
+}
+
+//export oncelogGoLog
+func oncelogGoLog(context C.uintptr_t, topic *C.char, partition C.int32_t) {
+	names := cgo.Handle(context).Value().(*[]TopicPartition)
+	*names = append(*names, TopicPartition{C.GoString(topic), int32(partition)})
+}
+
+//export oncelogGoAppended
+func oncelogGoAppended(context C.uintptr_t, err *C.oncelog_error, result *C.oncelog_append_result) {
+	outcome := AppendOutcome{Err: copyError(err)}
+	if result != nil {
+		outcome.Appended = appendedFrom(result)
+	}
+	finishAppend(cgo.Handle(context), outcome)
+}
+
+//export oncelogGoWaited
+func oncelogGoWaited(context C.uintptr_t, err *C.oncelog_error) {
+	done := cgo.Handle(context)
+	done.Value().(chan error) <- copyError(err)
+	done.Delete()
+}

@@ -1,0 +1,3 @@
+module oncelog
+
+go 1.19

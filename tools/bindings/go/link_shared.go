@@ -1,0 +1,6 @@
+//go:build oncelog_shared
+
+package oncelog
+
+// #cgo pkg-config: oncelog-c
+import "C"

@@ -1,0 +1,144 @@
+package oncelog
+
+/*
+#include <oncelog/c.h>
+
+void oncelogGoAppended(uintptr_t, oncelog_error*, oncelog_append_result*);
+
+static void on_append(void* context, const oncelog_error* error, const oncelog_append_result* result) {
+  oncelogGoAppended((uintptr_t)context, (oncelog_error*)error, (oncelog_append_result*)result);
+}
+static oncelog_error* append_async(oncelog_log* log, oncelog_buffer* batch, uintptr_t context) {
+  return oncelog_log_append_async(log, batch, NULL, on_append, (void*)context);
+}
+*/
+import "C"
+
+import (
+	"runtime/cgo"
+	"unsafe"
+)
+
+// Log is the log of one partition. Concurrent appends share their syncs.
+type Log struct {
+	handle *handle[*C.oncelog_log]
+	store  *Store // keeps its listener from being finalized
+}
+
+// Appended is the acknowledgement of an append.
+type Appended struct {
+	FirstOffset int64
+	LastOffset  int64
+	Duplicate   bool // a retry: the offsets are those of the original
+	Durable     bool // synced before the acknowledgement
+}
+
+func appendedFrom(raw *C.oncelog_append_result) Appended {
+	return Appended{int64(raw.first_offset), int64(raw.last_offset), raw.duplicate != 0, raw.durable != 0}
+}
+
+// Append appends a batch and waits until it has the log's durability. It occupies an operating
+// system thread meanwhile, so use AppendAsync for thousands of concurrent appends.
+func (l *Log) Append(batch Appendable) (Appended, error) {
+	result := C.oncelog_append_result{struct_size: C.sizeof_oncelog_append_result}
+	err := l.handle.use(func(log *C.oncelog_log) error {
+		var buffer *C.oncelog_buffer
+		if err := batch.encode(&buffer); err != nil {
+			return err
+		}
+		return check(C.oncelog_log_append(log, buffer, nil, &result))
+	})
+	return appendedFrom(&result), err
+}
+
+// AppendOutcome is the result of AppendAsync.
+type AppendOutcome struct {
+	Appended
+	Err error
+}
+
+type pendingAppend struct {
+	done chan AppendOutcome
+	log  *Log // keeps the store from being finalized
+}
+
+func finishAppend(context cgo.Handle, outcome AppendOutcome) {
+	context.Value().(pendingAppend).done <- outcome
+	context.Delete()
+}
+
+// AppendAsync starts an append and returns a buffered channel that receives one outcome. Appends
+// are stored in call order. A full queue fails with ErrBusy.
+func (l *Log) AppendAsync(batch Appendable) <-chan AppendOutcome {
+	done := make(chan AppendOutcome, 1)
+	context := cgo.NewHandle(pendingAppend{done, l})
+	err := l.handle.use(func(log *C.oncelog_log) error {
+		var buffer *C.oncelog_buffer
+		if err := batch.encode(&buffer); err != nil {
+			return err
+		}
+		return check(C.append_async(log, buffer, C.uintptr_t(context)))
+	})
+	if err != nil {
+		finishAppend(context, AppendOutcome{Err: err})
+	}
+	return done
+}
+
+// Flush makes all accepted appends durable.
+func (l *Log) Flush() error {
+	return l.handle.use(func(log *C.oncelog_log) error { return check(C.oncelog_log_flush(log)) })
+}
+
+// Watermarks is a consistent snapshot of a log's offsets.
+type Watermarks struct {
+	LogStart      int64
+	LastStable    int64 // the end for ReadCommitted
+	HighWatermark int64 // the end for ReadUncommitted
+	DurableEnd    int64
+	LogEnd        int64
+}
+
+// Watermarks returns the current offsets.
+func (l *Log) Watermarks() (Watermarks, error) {
+	raw := C.oncelog_watermarks{struct_size: C.sizeof_oncelog_watermarks}
+	err := l.handle.use(func(log *C.oncelog_log) error {
+		return check(C.oncelog_log_watermarks(log, &raw))
+	})
+	return Watermarks{
+		int64(raw.log_start), int64(raw.last_stable), int64(raw.high_watermark),
+		int64(raw.durable_end), int64(raw.log_end),
+	}, err
+}
+
+// Configure durably changes the given settings and keeps the others.
+func (l *Log) Configure(settings Settings) error {
+	return useWithSettings(l.handle, settings, func(log *C.oncelog_log, config *C.oncelog_config) error {
+		return check(C.oncelog_log_configure(log, config))
+	})
+}
+
+// DeleteRecords durably deletes the records below offset, or below the high watermark if it is -1.
+func (l *Log) DeleteRecords(offset int64) error {
+	return l.handle.use(func(log *C.oncelog_log) error {
+		return check(C.oncelog_log_delete_records(log, C.int64_t(offset), nil))
+	})
+}
+
+// Truncate durably removes the batch that contains offset and all later ones.
+func (l *Log) Truncate(offset int64) error {
+	return l.handle.use(func(log *C.oncelog_log) error {
+		return check(C.oncelog_log_truncate(log, C.int64_t(offset)))
+	})
+}
+
+// Raw lends the oncelog_log* to call, for C functions that this package does not wrap.
+func (l *Log) Raw(call func(log unsafe.Pointer) error) error {
+	return l.handle.use(func(log *C.oncelog_log) error { return call(unsafe.Pointer(log)) })
+}
+
+// Close closes the log for all its users, so that it can be reopened, as after an I/O error.
+// Closing the store also closes it.
+func (l *Log) Close() error {
+	return l.handle.close(func(log *C.oncelog_log) error { return check(C.oncelog_log_close(log)) })
+}

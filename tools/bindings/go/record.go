@@ -1,0 +1,141 @@
+package oncelog
+
+// #include <oncelog/c.h>
+// #include <stdlib.h>
+import "C"
+
+import "unsafe"
+
+// Header is a record header. A nil value differs from an empty one.
+type Header struct {
+	Key   string
+	Value []byte
+}
+
+// Record is a record to write, or one that was read. A nil key or value differs from an empty one.
+type Record struct {
+	Offset      int64 // ignored when writing
+	TimestampMs int64 // since the Unix epoch, or -1; when writing, 0 selects the current time
+	Key         []byte
+	Value       []byte
+	Headers     []Header
+}
+
+// use copies the record into one C allocation, because cgo forbids Go pointers inside a struct and
+// Go 1.19 cannot pin them.
+func (r *Record) use(call func(*C.oncelog_record) error) error {
+	arrayBytes := len(r.Headers) * C.sizeof_oncelog_header
+	size := arrayBytes + len(r.Key) + len(r.Value) + 1 // an empty last field needs an address
+	for _, header := range r.Headers {
+		size += len(header.Key) + len(header.Value)
+	}
+	memory := C.calloc(1, C.size_t(size)) // zeroed, as Go's write barrier requires
+	if memory == nil {
+		return newError(ErrNoMemory, "cannot allocate %d bytes for a record", size)
+	}
+	defer C.free(memory)
+	rest := unsafe.Slice((*byte)(memory), size)[arrayBytes:]
+	put := func(field []byte) (stored C.oncelog_bytes) {
+		if field != nil {
+			stored = C.oncelog_bytes{data: unsafe.Pointer(&rest[0]), size: C.size_t(len(field))}
+			rest = rest[copy(rest, field):]
+		}
+		return stored
+	}
+	raw := C.oncelog_record{
+		struct_size:  C.sizeof_oncelog_record,
+		timestamp_ms: C.int64_t(r.TimestampMs),
+		key:          put(r.Key),
+		value:        put(r.Value),
+		headers:      (*C.oncelog_header)(memory),
+		header_count: C.size_t(len(r.Headers)),
+	}
+	headers := unsafe.Slice(raw.headers, len(r.Headers))
+	for i, header := range r.Headers {
+		headers[i] = C.oncelog_header{key: put([]byte(header.Key)), value: put(header.Value)}
+	}
+	return call(&raw)
+}
+
+func copyBytes(bytes C.oncelog_bytes) []byte {
+	if bytes.data == nil {
+		return nil
+	}
+	return C.GoBytes(bytes.data, C.int(bytes.size))
+}
+
+func copyRecord(raw *C.oncelog_record) Record {
+	record := Record{
+		Offset:      int64(raw.offset),
+		TimestampMs: int64(raw.timestamp_ms),
+		Key:         copyBytes(raw.key),
+		Value:       copyBytes(raw.value),
+	}
+	for _, header := range unsafe.Slice(raw.headers, raw.header_count) {
+		record.Headers = append(record.Headers, Header{string(copyBytes(header.key)), copyBytes(header.value)})
+	}
+	return record
+}
+
+// Codec is the compression of a batch.
+type Codec int32
+
+// The codecs of Kafka.
+const (
+	Uncompressed Codec = C.ONCELOG_CODEC_NONE
+	Gzip         Codec = C.ONCELOG_CODEC_GZIP
+	Snappy       Codec = C.ONCELOG_CODEC_SNAPPY
+	LZ4          Codec = C.ONCELOG_CODEC_LZ4
+	Zstd         Codec = C.ONCELOG_CODEC_ZSTD
+)
+
+// Sequence makes an append idempotent: a retry gets the original offsets, also after a crash.
+type Sequence struct {
+	ProducerID    int64
+	ProducerEpoch int16
+	Base          int32 // the number of records that the producer has appended to this log in this epoch
+}
+
+// Batch is one or more records that are appended atomically.
+type Batch struct {
+	Records  []Record
+	Codec    Codec
+	Sequence *Sequence // nil: retries are not detected
+}
+
+// EncodedBatch is a batch in Kafka's format, as in a Produce request. The append validates it.
+type EncodedBatch []byte
+
+// Appendable is a [Batch] or an [EncodedBatch].
+type Appendable interface {
+	encode(buffer **C.oncelog_buffer) error
+}
+
+func (b Batch) encode(buffer **C.oncelog_buffer) error {
+	options := C.oncelog_batch_options{struct_size: C.sizeof_oncelog_batch_options, codec: C.int32_t(b.Codec)}
+	if b.Sequence != nil {
+		options.flags = C.ONCELOG_BATCH_IDEMPOTENT
+		options.producer_id = C.int64_t(b.Sequence.ProducerID)
+		options.producer_epoch = C.int32_t(b.Sequence.ProducerEpoch)
+		options.base_sequence = C.int32_t(b.Sequence.Base)
+	}
+	var builder *C.oncelog_builder
+	if err := check(C.oncelog_builder_new(&options, &builder)); err != nil {
+		return err
+	}
+	defer C.oncelog_builder_free(builder)
+	add := func(raw *C.oncelog_record) error { return check(C.oncelog_builder_add(builder, raw)) }
+	for i := range b.Records {
+		if err := b.Records[i].use(add); err != nil {
+			return err
+		}
+	}
+	return check(C.oncelog_builder_finish(builder, buffer))
+}
+
+func (b EncodedBatch) encode(buffer **C.oncelog_buffer) error {
+	if len(b) == 0 {
+		return check(C.oncelog_buffer_copy(nil, 0, buffer))
+	}
+	return check(C.oncelog_buffer_copy(unsafe.Pointer(&b[0]), C.size_t(len(b)), buffer))
+}

@@ -1,0 +1,93 @@
+//! Reading a log.
+
+use crate::handle::{timeout_ms, Handle};
+use crate::{error::check, ffi, Log, Record, Result};
+use std::time::Duration;
+
+/// The records that a fetch can see.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Isolation {
+    /// All records below the high watermark.
+    ReadUncommitted = 0,
+    /// No records of open or aborted transactions.
+    #[default]
+    ReadCommitted = 1,
+}
+
+/// The arguments of [`Log::fetch`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct FetchRequest {
+    /// The first offset wanted.
+    pub offset: i64,
+    /// The first batch may exceed it. 0 selects 1 MiB.
+    pub bytes_max: u32,
+    /// The default is `read_committed`.
+    pub isolation: Isolation,
+}
+
+/// Memory that fetches reuse.
+#[derive(Debug)]
+pub struct FetchBuffer(Handle<ffi::Page>);
+
+impl FetchBuffer {
+    /// An empty buffer.
+    pub fn new() -> Result<Self> {
+        unsafe { Handle::open(ffi::oncelog_page_free, |out| ffi::oncelog_page_new(out)) }.map(Self)
+    }
+}
+
+/// The result of a fetch. It borrows the buffer, so the next fetch cannot overwrite it:
+///
+/// ```compile_fail,E0499
+/// # fn read(log: oncelog::Log, mut buffer: oncelog::FetchBuffer) -> oncelog::Result<()> {
+/// let first = log.fetch(Default::default(), &mut buffer)?;
+/// log.fetch(Default::default(), &mut buffer)?;
+/// println!("{:?}", first.records);
+/// # Ok(()) }
+/// ```
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Page<'a> {
+    /// The visible records from the requested offset, without transaction markers.
+    pub records: Vec<Record<'a>>,
+    /// The next offset to fetch. It can advance on an empty page.
+    pub next_offset: i64,
+}
+
+impl Log {
+    /// Reads on the calling thread and verifies CRCs. It does not wait for new records.
+    pub fn fetch<'a>(
+        &self,
+        request: FetchRequest,
+        buffer: &'a mut FetchBuffer,
+    ) -> Result<Page<'a>> {
+        let request = ffi::FetchRequest {
+            offset: request.offset,
+            bytes_max: request.bytes_max.into(),
+            isolation: request.isolation as i32,
+            ..Default::default()
+        };
+        let (page, mut result) = (buffer.0.get(), ffi::FetchResult::default());
+        unsafe { check(ffi::oncelog_log_fetch(self.handle.get(), &request, page, &mut result)) }?;
+        let mut records = Vec::new();
+        loop {
+            let (mut raw, mut found) = (ffi::Record::default(), 0);
+            unsafe { check(ffi::oncelog_page_next_record(page, &mut raw, &mut found)) }?;
+            if found == 0 {
+                return Ok(Page { records, next_offset: result.next_offset });
+            }
+            // SAFETY: the bytes are valid until the next fetch, which the borrow prevents.
+            records.push(unsafe { Record::from_raw(&raw) });
+        }
+    }
+
+    /// Waits up to `timeout` until `offset` is readable, and returns whether it is.
+    pub fn wait(&self, offset: i64, isolation: Isolation, timeout: Duration) -> Result<bool> {
+        let (log, timeout, mut outcome) = (self.handle.get(), timeout_ms(timeout), 0);
+        unsafe {
+            check(ffi::oncelog_log_timed_wait(log, offset, isolation as i32, timeout, &mut outcome))
+        }?;
+        Ok(outcome == ffi::WAIT_READY)
+    }
+}

@@ -1,0 +1,326 @@
+//! The declarations of oncelog/c.h that the crate uses.
+
+use std::os::raw::{c_char, c_void};
+use std::{mem, ptr, slice};
+
+pub const BATCH_IDEMPOTENT: u32 = 1;
+pub const WAIT_READY: i32 = 0;
+pub const SEEK_LATEST: i64 = -1;
+pub const SEEK_EARLIEST: i64 = -2;
+
+macro_rules! opaque {
+    ($($name:ident)*) => {$(
+        #[repr(C)]
+        #[derive(Debug)]
+        pub struct $name([u8; 0]);
+    )*};
+}
+opaque!(AppendOptions Buffer Builder Config Consumer Coordinator Error Log Offsets Page Producer Store);
+
+macro_rules! sized {
+    ($($name:ident)*) => {$(
+        impl Default for $name {
+            fn default() -> Self {
+                // SAFETY: the fields are integers and raw pointers.
+                Self { struct_size: mem::size_of::<Self>(), ..unsafe { mem::zeroed() } }
+            }
+        }
+    )*};
+}
+sized!(AppendResult BatchOptions FetchRequest FetchResult Record Watermarks);
+
+#[repr(C)]
+pub struct AppendResult {
+    pub struct_size: usize,
+    pub first_offset: i64,
+    pub last_offset: i64,
+    pub log_append_time_ms: i64,
+    pub log_start: i64,
+    pub duplicate: i32,
+    pub durable: i32,
+}
+
+#[repr(C)]
+pub struct BatchOptions {
+    pub struct_size: usize,
+    pub flags: u32,
+    pub codec: i32,
+    pub producer_id: i64,
+    pub producer_epoch: i32,
+    pub base_sequence: i32,
+    pub compression_level: i64,
+}
+
+#[repr(C)]
+pub struct FetchRequest {
+    pub struct_size: usize,
+    pub offset: i64,
+    pub bytes_max: i64,
+    pub isolation: i32,
+    pub flags: u32,
+}
+
+#[repr(C)]
+pub struct FetchResult {
+    pub struct_size: usize,
+    pub batch_count: usize,
+    pub aborted_count: usize,
+    pub next_offset: i64,
+    pub log_start: i64,
+    pub last_stable: i64,
+    pub high_watermark: i64,
+    pub log_end: i64,
+    pub bytes_needed: i64,
+}
+
+#[repr(C)]
+pub struct Record {
+    pub struct_size: usize,
+    pub offset: i64,
+    pub timestamp_ms: i64,
+    pub key: Bytes,
+    pub value: Bytes,
+    pub headers: *const Header,
+    pub header_count: usize,
+}
+
+#[repr(C)]
+pub struct Watermarks {
+    pub struct_size: usize,
+    pub log_start: i64,
+    pub last_stable: i64,
+    pub high_watermark: i64,
+    pub durable_end: i64,
+    pub log_end: i64,
+    pub acknowledged_end: i64,
+}
+
+#[repr(C)]
+pub struct Partition {
+    pub topic: *const c_char,
+    pub partition: i64,
+}
+
+#[repr(C)]
+pub struct Header {
+    pub key: Bytes,
+    pub value: Bytes,
+}
+
+#[repr(C)]
+pub struct Bytes {
+    pub data: *const c_void,
+    pub size: usize,
+}
+
+impl From<Option<&[u8]>> for Bytes {
+    fn from(bytes: Option<&[u8]>) -> Self {
+        match bytes {
+            Some(bytes) => Self { data: bytes.as_ptr().cast(), size: bytes.len() },
+            None => Self { data: ptr::null(), size: 0 },
+        }
+    }
+}
+
+impl Bytes {
+    /// # Safety
+    /// The bytes are valid and unchanged for `'a`.
+    pub unsafe fn borrow<'a>(&self) -> Option<&'a [u8]> {
+        (!self.data.is_null())
+            .then(|| unsafe { slice::from_raw_parts(self.data.cast(), self.size) })
+    }
+}
+
+type Listener = unsafe extern "C" fn(*mut c_void, i32, *const c_char, i32, *const c_char);
+type LogVisitor = unsafe extern "C" fn(*mut c_void, *const c_char, i32);
+type AppendCallback = unsafe extern "C" fn(*mut c_void, *const Error, *const AppendResult);
+
+extern "C" {
+    pub fn oncelog_buffer_bytes(buffer: *const Buffer, bytes: *mut Bytes) -> *mut Error;
+    pub fn oncelog_buffer_copy(
+        data: *const c_void,
+        size: usize,
+        buffer: *mut *mut Buffer,
+    ) -> *mut Error;
+    pub fn oncelog_buffer_free(buffer: *mut Buffer);
+    pub fn oncelog_builder_add(builder: *mut Builder, record: *const Record) -> *mut Error;
+    pub fn oncelog_builder_finish(builder: *mut Builder, buffer: *mut *mut Buffer) -> *mut Error;
+    pub fn oncelog_builder_free(builder: *mut Builder);
+    pub fn oncelog_builder_new(
+        options: *const BatchOptions,
+        builder: *mut *mut Builder,
+    ) -> *mut Error;
+    pub fn oncelog_config_free(config: *mut Config);
+    pub fn oncelog_config_new(config: *mut *mut Config) -> *mut Error;
+    pub fn oncelog_config_set(
+        config: *mut Config,
+        name: *const c_char,
+        value: *const c_char,
+    ) -> *mut Error;
+    pub fn oncelog_consumer_commit(consumer: *mut Consumer) -> *mut Error;
+    pub fn oncelog_consumer_free(consumer: *mut Consumer);
+    pub fn oncelog_consumer_open(
+        store: *mut Store,
+        offsets: *mut Offsets,
+        names: *const Partition,
+        count: usize,
+        config: *const Config,
+        consumer: *mut *mut Consumer,
+    ) -> *mut Error;
+    pub fn oncelog_consumer_poll(
+        consumer: *mut Consumer,
+        timeout_ms: i64,
+        count: *mut usize,
+    ) -> *mut Error;
+    pub fn oncelog_consumer_position(
+        consumer: *mut Consumer,
+        topic: *const c_char,
+        partition: i32,
+        offset: *mut i64,
+    ) -> *mut Error;
+    pub fn oncelog_consumer_record(
+        consumer: *mut Consumer,
+        index: usize,
+        record: *mut Record,
+        name: *mut Partition,
+    ) -> *mut Error;
+    pub fn oncelog_consumer_seek(
+        consumer: *mut Consumer,
+        topic: *const c_char,
+        partition: i32,
+        offset: i64,
+    ) -> *mut Error;
+    pub fn oncelog_consumer_wake_up(consumer: *mut Consumer) -> *mut Error;
+    pub fn oncelog_coordinator_close(coordinator: *mut Coordinator) -> *mut Error;
+    pub fn oncelog_coordinator_free(coordinator: *mut Coordinator);
+    pub fn oncelog_coordinator_open(
+        store: *mut Store,
+        config: *const Config,
+        coordinator: *mut *mut Coordinator,
+    ) -> *mut Error;
+    pub fn oncelog_error_code(error: *const Error) -> i32;
+    pub fn oncelog_error_errno(error: *const Error) -> i32;
+    pub fn oncelog_error_free(error: *mut Error);
+    pub fn oncelog_error_message(error: *const Error) -> *const c_char;
+    pub fn oncelog_error_offset(error: *const Error) -> i64;
+    pub fn oncelog_error_path(error: *const Error) -> *const c_char;
+    pub fn oncelog_error_position(error: *const Error) -> i64;
+    pub fn oncelog_log_append(
+        log: *mut Log,
+        buffer: *mut Buffer,
+        options: *const AppendOptions,
+        result: *mut AppendResult,
+    ) -> *mut Error;
+    pub fn oncelog_log_append_async(
+        log: *mut Log,
+        buffer: *mut Buffer,
+        options: *const AppendOptions,
+        done: AppendCallback,
+        context: *mut c_void,
+    ) -> *mut Error;
+    pub fn oncelog_log_close(log: *mut Log) -> *mut Error;
+    pub fn oncelog_log_configure(log: *mut Log, config: *const Config) -> *mut Error;
+    pub fn oncelog_log_delete_records(
+        log: *mut Log,
+        offset: i64,
+        log_start: *mut i64,
+    ) -> *mut Error;
+    pub fn oncelog_log_fetch(
+        log: *mut Log,
+        request: *const FetchRequest,
+        page: *mut Page,
+        result: *mut FetchResult,
+    ) -> *mut Error;
+    pub fn oncelog_log_flush(log: *mut Log) -> *mut Error;
+    pub fn oncelog_log_free(log: *mut Log);
+    pub fn oncelog_log_timed_wait(
+        log: *mut Log,
+        offset: i64,
+        isolation: i32,
+        timeout_ms: i64,
+        outcome: *mut i32,
+    ) -> *mut Error;
+    pub fn oncelog_log_truncate(log: *mut Log, offset: i64) -> *mut Error;
+    pub fn oncelog_log_watermarks(log: *mut Log, watermarks: *mut Watermarks) -> *mut Error;
+    pub fn oncelog_offsets_free(offsets: *mut Offsets);
+    pub fn oncelog_offsets_open(
+        store: *mut Store,
+        config: *const Config,
+        offsets: *mut *mut Offsets,
+    ) -> *mut Error;
+    pub fn oncelog_page_free(page: *mut Page);
+    pub fn oncelog_page_new(page: *mut *mut Page) -> *mut Error;
+    pub fn oncelog_page_next_record(
+        page: *mut Page,
+        record: *mut Record,
+        found: *mut i32,
+    ) -> *mut Error;
+    pub fn oncelog_producer_abort(producer: *mut Producer) -> *mut Error;
+    pub fn oncelog_producer_begin(producer: *mut Producer) -> *mut Error;
+    pub fn oncelog_producer_commit(producer: *mut Producer) -> *mut Error;
+    pub fn oncelog_producer_complete(
+        producer: *mut Producer,
+        token_id: i64,
+        token_epoch: i32,
+    ) -> *mut Error;
+    pub fn oncelog_producer_flush(producer: *mut Producer) -> *mut Error;
+    pub fn oncelog_producer_free(producer: *mut Producer);
+    pub fn oncelog_producer_open(
+        coordinator: *mut Coordinator,
+        offsets: *mut Offsets,
+        config: *const Config,
+        producer: *mut *mut Producer,
+    ) -> *mut Error;
+    pub fn oncelog_producer_prepare(
+        producer: *mut Producer,
+        token_id: *mut i64,
+        token_epoch: *mut i32,
+    ) -> *mut Error;
+    pub fn oncelog_producer_send(
+        producer: *mut Producer,
+        log: *mut Log,
+        record: *const Record,
+    ) -> *mut Error;
+    pub fn oncelog_producer_send_and_wait(
+        producer: *mut Producer,
+        log: *mut Log,
+        record: *const Record,
+        offset: *mut i64,
+    ) -> *mut Error;
+    pub fn oncelog_producer_send_positions(
+        producer: *mut Producer,
+        consumer: *mut Consumer,
+    ) -> *mut Error;
+    pub fn oncelog_store_close(store: *mut Store) -> *mut Error;
+    pub fn oncelog_store_delete_log(
+        store: *mut Store,
+        topic: *const c_char,
+        partition: i32,
+    ) -> *mut Error;
+    pub fn oncelog_store_find_log(
+        store: *mut Store,
+        topic: *const c_char,
+        partition: i32,
+        log: *mut *mut Log,
+    ) -> *mut Error;
+    pub fn oncelog_store_free(store: *mut Store);
+    pub fn oncelog_store_list_logs(
+        store: *mut Store,
+        visit: LogVisitor,
+        context: *mut c_void,
+    ) -> *mut Error;
+    pub fn oncelog_store_metrics(store: *mut Store, text: *mut *mut Buffer) -> *mut Error;
+    pub fn oncelog_store_open(
+        config: *const Config,
+        listener: Listener,
+        context: *mut c_void,
+        store: *mut *mut Store,
+    ) -> *mut Error;
+    pub fn oncelog_store_open_log(
+        store: *mut Store,
+        topic: *const c_char,
+        partition: i32,
+        config: *const Config,
+        log: *mut *mut Log,
+    ) -> *mut Error;
+}

@@ -1,0 +1,72 @@
+//! Ownership of C handles, and conversion of arguments.
+//!
+//! Every `unsafe` call in this crate relies on the rules of oncelog/c.h: handles are live while
+//! their owner is borrowed, inputs are used only during the call, and handles that are not
+//! thread-safe are modified only through `&mut self`.
+
+use crate::{error::check, ffi, Error, Result, Settings};
+use std::ffi::{CStr, CString};
+use std::{mem, os::raw::c_char, ptr, time::Duration};
+
+/// Frees a C handle when it is dropped.
+#[derive(Debug)]
+pub(crate) struct Handle<T> {
+    raw: *mut T,
+    free: unsafe extern "C" fn(*mut T),
+}
+
+// SAFETY: no handle has thread affinity, and see the last rule above.
+unsafe impl<T> Send for Handle<T> {}
+unsafe impl<T> Sync for Handle<T> {}
+
+impl<T> Handle<T> {
+    /// # Safety
+    /// `open` returns an owned error, or stores a handle that `free` accepts.
+    pub unsafe fn open(
+        free: unsafe extern "C" fn(*mut T),
+        open: impl FnOnce(*mut *mut T) -> *mut ffi::Error,
+    ) -> Result<Self> {
+        let mut raw = ptr::null_mut();
+        unsafe { check(open(&mut raw)) }?;
+        Ok(Self { raw, free })
+    }
+
+    pub fn get(&self) -> *mut T {
+        self.raw
+    }
+
+    pub fn into_raw(self) -> *mut T {
+        mem::ManuallyDrop::new(self).raw
+    }
+}
+
+impl<T> Drop for Handle<T> {
+    fn drop(&mut self) {
+        unsafe { (self.free)(self.raw) }
+    }
+}
+
+pub(crate) fn c_string(text: &str) -> Result<CString> {
+    CString::new(text).map_err(|_| Error::invalid(format!("{text:?} contains a NUL byte")))
+}
+
+/// # Safety
+/// `text` is a C string.
+pub(crate) unsafe fn owned_string(text: *const c_char) -> String {
+    unsafe { CStr::from_ptr(text) }.to_string_lossy().into_owned()
+}
+
+pub(crate) fn config(settings: Settings) -> Result<Handle<ffi::Config>> {
+    let config =
+        unsafe { Handle::open(ffi::oncelog_config_free, |out| ffi::oncelog_config_new(out)) }?;
+    for (name, value) in settings {
+        let (name, value) = (c_string(name)?, c_string(value)?);
+        unsafe { check(ffi::oncelog_config_set(config.get(), name.as_ptr(), value.as_ptr())) }?;
+    }
+    Ok(config)
+}
+
+/// Rounds up. A duration that is too long becomes -1, which means no limit.
+pub(crate) fn timeout_ms(timeout: Duration) -> i64 {
+    i64::try_from((timeout.as_nanos() + 999_999) / 1_000_000).unwrap_or(-1)
+}

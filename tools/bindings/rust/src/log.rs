@@ -1,0 +1,104 @@
+//! Changing a log.
+
+use crate::handle::{config, Handle};
+use crate::{error::check, ffi, Batch, Result, Settings};
+use std::{os::raw::c_void, ptr};
+
+/// The acknowledgement of an append.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Appended {
+    /// Of the batch's first record.
+    pub first_offset: i64,
+    /// Of its last record.
+    pub last_offset: i64,
+    /// The append was a retry, and the offsets are those of the original.
+    pub duplicate: bool,
+    /// The batch was synced before the acknowledgement.
+    pub durable: bool,
+}
+
+impl Appended {
+    pub(crate) fn from_raw(raw: &ffi::AppendResult) -> Self {
+        Self {
+            first_offset: raw.first_offset,
+            last_offset: raw.last_offset,
+            duplicate: raw.duplicate != 0,
+            durable: raw.durable != 0,
+        }
+    }
+}
+
+/// A consistent snapshot of a log's offsets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Watermarks {
+    /// The first offset that can be read.
+    pub log_start: i64,
+    /// The end for `read_committed`.
+    pub last_stable: i64,
+    /// The end for `read_uncommitted`.
+    pub high_watermark: i64,
+    /// The end of the synced records.
+    pub durable_end: i64,
+    /// The end of the written records.
+    pub log_end: i64,
+}
+
+/// The log of one partition. Threads can share it, and their appends share syncs.
+#[derive(Debug)]
+pub struct Log {
+    pub(crate) handle: Handle<ffi::Log>,
+}
+
+impl Log {
+    /// Appends a batch and waits until it has the log's durability.
+    pub fn append(&self, batch: Batch) -> Result<Appended> {
+        let (log, mut raw) = (self.handle.get(), ffi::AppendResult::default());
+        unsafe { check(ffi::oncelog_log_append(log, batch.0.into_raw(), ptr::null(), &mut raw)) }?;
+        Ok(Appended::from_raw(&raw))
+    }
+
+    /// Makes all accepted appends durable.
+    pub fn flush(&self) -> Result<()> {
+        unsafe { check(ffi::oncelog_log_flush(self.handle.get())) }
+    }
+
+    /// The current offsets. It does not block.
+    pub fn watermarks(&self) -> Result<Watermarks> {
+        let mut raw = ffi::Watermarks::default();
+        unsafe { check(ffi::oncelog_log_watermarks(self.handle.get(), &mut raw)) }?;
+        let ffi::Watermarks {
+            log_start, last_stable, high_watermark, durable_end, log_end, ..
+        } = raw;
+        Ok(Watermarks { log_start, last_stable, high_watermark, durable_end, log_end })
+    }
+
+    /// Durably changes the given settings and keeps the others.
+    pub fn configure(&self, settings: Settings) -> Result<()> {
+        let config = config(settings)?;
+        unsafe { check(ffi::oncelog_log_configure(self.handle.get(), config.get())) }
+    }
+
+    /// Durably deletes the records below `offset`, or below the high watermark if it is -1.
+    pub fn delete_records(&self, offset: i64) -> Result<()> {
+        unsafe {
+            check(ffi::oncelog_log_delete_records(self.handle.get(), offset, ptr::null_mut()))
+        }
+    }
+
+    /// Durably removes the batch that contains `offset` and all later ones.
+    pub fn truncate(&self, offset: i64) -> Result<()> {
+        unsafe { check(ffi::oncelog_log_truncate(self.handle.get(), offset)) }
+    }
+
+    /// Closes the log for all its handles, so that it can be reopened, as after an I/O error.
+    pub fn close(self) -> Result<()> {
+        unsafe { check(ffi::oncelog_log_close(self.handle.get())) }
+    }
+
+    /// The `oncelog_log*`, for C functions that this crate does not wrap. Do not free it.
+    pub fn as_raw(&self) -> *mut c_void {
+        self.handle.get().cast()
+    }
+}

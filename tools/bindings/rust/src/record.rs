@@ -1,0 +1,136 @@
+//! Records and encoded batches.
+
+use crate::{error::check, ffi, handle::Handle, Result};
+
+/// A record header.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Header<'a> {
+    /// Normally UTF-8.
+    pub key: &'a [u8],
+    /// `None` differs from an empty value.
+    pub value: Option<&'a [u8]>,
+}
+
+/// A record to write, or one that was read.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Record<'a> {
+    /// Ignored when writing.
+    pub offset: i64,
+    /// Since the Unix epoch; -1 if there is none. When writing, 0 selects the current time.
+    pub timestamp_ms: i64,
+    /// `None` differs from an empty key.
+    pub key: Option<&'a [u8]>,
+    /// `None` is a tombstone.
+    pub value: Option<&'a [u8]>,
+    /// In order; keys may repeat.
+    pub headers: Vec<Header<'a>>,
+}
+
+impl<'a> Record<'a> {
+    /// A record that has only a value.
+    pub fn new(value: &'a (impl AsRef<[u8]> + ?Sized)) -> Self {
+        Self { value: Some(value.as_ref()), ..Self::default() }
+    }
+
+    pub(crate) fn with_raw<T>(&self, call: impl FnOnce(&ffi::Record) -> T) -> T {
+        let lend = |h: &Header| ffi::Header { key: Some(h.key).into(), value: h.value.into() };
+        let headers: Vec<_> = self.headers.iter().map(lend).collect();
+        call(&ffi::Record {
+            timestamp_ms: self.timestamp_ms,
+            key: self.key.into(),
+            value: self.value.into(),
+            headers: headers.as_ptr(),
+            header_count: headers.len(),
+            ..Default::default()
+        })
+    }
+
+    /// # Safety
+    /// The header array is valid now, and all keys and values for `'a`.
+    pub(crate) unsafe fn from_raw(raw: &ffi::Record) -> Self {
+        unsafe {
+            let header = |index| {
+                let ffi::Header { key, value } = &*raw.headers.add(index);
+                Header { key: key.borrow().unwrap_or_default(), value: value.borrow() }
+            };
+            Self {
+                offset: raw.offset,
+                timestamp_ms: raw.timestamp_ms,
+                key: raw.key.borrow(),
+                value: raw.value.borrow(),
+                headers: (0..raw.header_count).map(header).collect(),
+            }
+        }
+    }
+}
+
+/// The compression of a batch.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[allow(missing_docs)]
+pub enum Codec {
+    #[default]
+    None = 0,
+    Gzip = 1,
+    Snappy = 2,
+    Lz4 = 3,
+    Zstd = 4,
+}
+
+/// Makes an append idempotent: a retry gets the original offsets, also after a crash.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Sequence {
+    /// Identifies the writer.
+    pub producer_id: i64,
+    /// A higher epoch fences the lower ones.
+    pub producer_epoch: i16,
+    /// The number of records that the writer has appended to this log in this epoch.
+    pub base: i32,
+}
+
+/// Options of [`Batch::with_options`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct BatchOptions {
+    /// The compression.
+    pub codec: Codec,
+    /// `None`: retries are not detected.
+    pub sequence: Option<Sequence>,
+}
+
+/// Encoded records, which are appended atomically.
+#[derive(Debug)]
+pub struct Batch(pub(crate) Handle<ffi::Buffer>);
+
+impl Batch {
+    /// Encodes one or more records.
+    pub fn new(records: &[Record]) -> Result<Self> {
+        Self::with_options(records, BatchOptions::default())
+    }
+
+    /// The same with compression or a sequence.
+    pub fn with_options(records: &[Record], options: BatchOptions) -> Result<Self> {
+        let mut raw = ffi::BatchOptions { codec: options.codec as i32, ..Default::default() };
+        if let Some(sequence) = options.sequence {
+            raw.flags = ffi::BATCH_IDEMPOTENT;
+            raw.producer_id = sequence.producer_id;
+            raw.producer_epoch = sequence.producer_epoch.into();
+            raw.base_sequence = sequence.base;
+        }
+        unsafe {
+            let builder =
+                Handle::open(ffi::oncelog_builder_free, |out| ffi::oncelog_builder_new(&raw, out))?;
+            for record in records {
+                record.with_raw(|record| check(ffi::oncelog_builder_add(builder.get(), record)))?;
+            }
+            let finish = |out| ffi::oncelog_builder_finish(builder.get(), out);
+            Handle::open(ffi::oncelog_buffer_free, finish).map(Self)
+        }
+    }
+
+    /// Copies a batch in Kafka's format, as in a Produce request. The append validates it.
+    pub fn from_bytes(bytes: &[u8]) -> Result<Self> {
+        unsafe {
+            let copy = |out| ffi::oncelog_buffer_copy(bytes.as_ptr().cast(), bytes.len(), out);
+            Handle::open(ffi::oncelog_buffer_free, copy).map(Self)
+        }
+    }
+}
