@@ -62,7 +62,7 @@ step_client_lint() {
   tests/kafka/clients/run lint
 }
 
-# The C, Rust and Go examples. Toolchains from another source are accepted.
+# The C examples and the bindings. Toolchains from another source are accepted.
 step_example_lint() {
   clang-tidy --quiet --checks=-concurrency-mt-unsafe,-readability-identifier-naming \
     docs/examples/c/*.c -- -std=c99 -Itxn/include
@@ -70,14 +70,15 @@ step_example_lint() {
   cargo fmt --version &>/dev/null || install_packages rustfmt
   command -v go >/dev/null || install_packages golang-go ca-certificates
   local root=$PWD
-  cd "$root/docs/examples/rust" || return
+  cd "$root/tools/bindings/rust" || return
   cargo fmt --check
   rustfmt --check --edition 2021 "$root/bench/raft-engine/src/main.rs"
-  cargo clippy --quiet --locked --offline --target-dir "$root/build/cargo" -- -D warnings
-  cd "$root/docs/examples/go" || return
+  # The linters need only the headers, not an installed library.
+  export PKG_CONFIG=true
+  cargo clippy --quiet --locked --offline --all-targets --target-dir "$root/build/cargo" -- -D warnings
+  cd "$root/tools/bindings/go" || return
   diff /dev/null <(gofmt -l . 2>&1)
-  # go vet needs only the header, not an installed library.
-  PKG_CONFIG=true CGO_CFLAGS="-I$root/txn/include" go vet ./...
+  CGO_CFLAGS="-I$root/txn/include" go vet ./...
 }
 
 step_checkstyle() {
@@ -108,6 +109,7 @@ step_bench() {
 step_dist() {
   install_packages mandoc openssl
   command -v go >/dev/null || install_packages golang-go ca-certificates
+  command -v cargo >/dev/null || install_packages cargo
   ./package
   tests/install/packages.sh build/release/packages
 }

@@ -60,13 +60,14 @@ TEST_F(Manual, TransactionExampleReadsEachRecordOnce) {
 
 TEST_F(Manual, ReplicationExampleDivergesAndReconciles) {
   EXPECT_EQ(run(ONCELOG_README_REPLICAS),
-            "one: a b c d e, readers see up to 3\n"
-            "two: a b c x y z, readers see up to 3\n"
-            "one comes back\n"
-            "  cut at 3\n"
-            "one: a b c x y z, readers see up to 6\n"
-            "two goes on alone, and deletes what one has not seen\n"
-            "one: 3 4, readers see up to 10\n");
+            between(text_of("docs/building-a-broker.md"), "```text\n", "```"));
+}
+
+TEST_F(Manual, QuotesTheReplicationExample) {
+  const std::string quoted = between(text_of("docs/building-a-broker.md"), "```cpp\n", "```");
+
+  ASSERT_FALSE(quoted.empty());
+  EXPECT_NE(text_of("docs/examples/replication.cc").find(quoted), std::string::npos);
 }
 
 TEST_F(Manual, ListsEveryLogAndStoreOption) {

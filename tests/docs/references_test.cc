@@ -90,12 +90,13 @@ Names dead_references(const fs::path& file, const std::string& text) {
   for (const std::string& link :
        file.extension() == ".md" ? all_between(text, "](", ")") : Names{}) {
     if (link.find("://") != std::string::npos) continue;
+    if (link.starts_with("const ")) continue;  // the parameters of a lambda
     const std::string target = link.starts_with('#') ? file.filename().string() + link : link;
     if (!resolves(folder, target)) dead.push_back(link);
   }
   for (const std::string& word : words_of(text)) {
     if (!names_a_file(word) || resolves(folder, word) || resolves({}, word)) continue;
-    if (!names_a_public_header(word)) dead.push_back(word);
+    if (!names_a_public_header(word) && !resolves("docs/examples", word)) dead.push_back(word);
   }
   return dead;
 }

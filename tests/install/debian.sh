@@ -63,12 +63,14 @@ apt_get purge oncelog
 echo "== the packages liboncelog-c1 and liboncelog-dev"
 install_package liboncelog-c1
 install_package liboncelog-dev g++ pkg-config cmake ninja-build cargo golang-go
-as_user /opt/tests/examples.sh /usr c outbox epoll rust go go_callbacks
+as_user /opt/tests/examples.sh /usr c c_static outbox epoll
+install_package oncelog librdkafka1
+as_user /opt/tests/guides.sh /usr broker latency rust rust_shared go go_shared
 as_user /opt/tests/calls/check.sh /usr
 as_user sh -ec 'cd; cmake -S /opt/tests/consumer -B build -G Ninja >/dev/null
   cmake --build build -- --quiet; build/consumer data; build/simulated'
 
 echo "== a C program with only the package liboncelog-c1"
 as_user sh -ec 'cd; cc /usr/share/doc/liboncelog-dev/examples/c/recovery.c -loncelog_c -o recovery'
-apt_get purge liboncelog-dev
+apt_get purge liboncelog-dev oncelog
 as_user sh -ec 'cd; ./recovery recovered'

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds and runs installed examples against the installed library: examples.sh PREFIX EXAMPLE...
-# The examples are c, outbox, epoll, rust, go and go_callbacks.
+# The examples are c, c_static, outbox and epoll.
 set -euo pipefail
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 prefix=$1
@@ -39,18 +39,17 @@ example_epoll() {
   printf unterminated | ./epoll lines | diff - <(echo '3000: unterminated')
 }
 
-example_rust() {
-  expect_recovery cargo run --quiet --offline --manifest-path rust/Cargo.toml --
-}
-
-example_go() {
-  (cd go && expect_recovery go run .)
-}
-
-# -race also enables Go's checks of pointer conversions.
-example_go_callbacks() {
-  (cd go && go run -race ./callbacks "$scratch/callbacks") |
-    diff - <(seq -f 'offset %.0f' 0 99; echo 'logs recovered: 1')
+example_c_static() {
+  read -ra flags < <(pkg-config --cflags --libs oncelog-c-static)
+  cc c/recovery.c "${flags[@]}" -o recovery_static
+  sed 's/oncelog::c\b/&_static/; s/0.1 REQUIRED/& COMPONENTS bindings/' -i.shared c/CMakeLists.txt
+  cmake -S c -B build_static -G Ninja >/dev/null
+  cmake --build build_static --target recovery -- --quiet
+  mv c/CMakeLists.txt{.shared,}
+  for program in ./recovery_static build_static/recovery; do
+    expect_recovery "$program"
+    expect_self_contained "$program"
+  done
 }
 
 for example in "${@:2}"; do

@@ -29,9 +29,10 @@ dpkg-deb --info liboncelog-c1_*.deb shlibs | grep '^liboncelog_c 1 liboncelog-c1
 for package in ./*.deb; do dpkg-deb --fsys-tarfile "$package" | tar -t; done | sort | uniq -d |
   expect_none "a file is in two packages" -v '/$'
 
-# The two library packages work together.
-for package in liboncelog-*.deb; do dpkg-deb --extract "$package" "$scratch/libraries"; done
-"$here/examples.sh" "$scratch/libraries/usr" go_callbacks
+# The packages work together.
+for package in ./*.deb; do dpkg-deb --extract "$package" "$scratch/packages"; done
+"$here/examples.sh" "$scratch/packages/usr" c_static
+"$here/guides.sh" "$scratch/packages/usr" broker latency_briefly rust go
 
 tar -xzf oncelog-*.tar.gz -C "$scratch" --strip-components=1
 readelf --dynamic "$scratch"/bin/* "$scratch"/libexec/oncelog/* | grep -E 'NEEDED|PATH' |

@@ -7,3 +7,10 @@ if [[ ${prefix:?} != /usr ]]; then
   export CMAKE_PREFIX_PATH=$prefix PKG_CONFIG_PATH=$libdir/pkgconfig
   export LIBRARY_PATH=$libdir LD_LIBRARY_PATH=$libdir
 fi
+
+# expect_self_contained PROGRAM: fails if it needs more than the C and C++ runtimes.
+expect_self_contained() {
+  local needed
+  needed=$(readelf --dynamic "$1" | grep NEEDED)
+  ! grep -vE '\[(lib(c|m|resolv|stdc\+\+|gcc_s)\.so|ld-linux)' <<<"$needed"
+}

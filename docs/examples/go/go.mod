@@ -1,3 +1,0 @@
-module recovery
-
-go 1.19

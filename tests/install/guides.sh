@@ -1,0 +1,94 @@
+#!/usr/bin/env bash
+# Follows installed guides outside the checkout, and runs the bindings' tests in the resulting
+# projects: guides.sh PREFIX GUIDE...
+# The guides are the functions below. rust_shared and go_shared must follow rust and go.
+set -euo pipefail
+here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
+prefix=$1
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+# shellcheck source=tests/install/use_prefix.sh
+source "$here/use_prefix.sh"
+export PATH=$prefix/bin:$PATH CARGO_NET_OFFLINE=true CARGO_TERM_QUIET=true GOPROXY=off
+unset CARGO_TARGET_DIR
+bindings=$prefix/share/oncelog
+# Go caches the output of pkg-config unless the flags change.
+export CGO_CPPFLAGS=-I$prefix/include
+
+# commands PAGE [SECTION]: prints its `sh` blocks.
+commands() {
+  awk -v wanted="${2:-}" '
+    /^## / { section = substr($0, 4) }
+    /^```/ { inside = $0 == "```sh"; next }
+    inside && (wanted == "" || wanted == section)
+  ' "$prefix/share/doc/liboncelog-dev/$1" | sed "s|/usr/share|$prefix/share|g"
+}
+
+follow() {
+  timeout 1200 bash -eo pipefail -c "$(cat)"
+}
+
+# The error codes of the C API, as in DISKFULL=2.
+error_codes() {
+  sed -n 's/^ *ONCELOG_ERR_\([^,]*\),.*/\1/p' "$prefix/include/oncelog/c/error.h" | tr -d '_ '
+}
+
+guide_broker() {
+  commands building-a-broker.md | follow | tail -n 1 | diff - <(echo paid)
+}
+
+# guide_latency [SED-SCRIPT]
+guide_latency() {
+  commands measuring-latency.md | sed -E "${1:-}" | follow >/dev/null
+  [[ -s append.html && -s compared.html && -s e2e.html ]]
+}
+
+guide_latency_briefly() {
+  guide_latency 's/-mib 256/-mib 2/; s/--rounds 3//; s/bench disk/& --ms 10/
+    s/bench (append|fetch|e2e)/& --seconds 0.05 --warm-up 0/'
+}
+
+guide_rust() {
+  commands bindings.md Rust | follow | diff - <(echo 'invoice for order 0')
+  cd billing
+  target/debug/billing | diff - <(echo 'invoice for order 1')
+  expect_self_contained target/debug/billing
+  cp -r "$bindings/rust/tests" .
+  timeout 1200 cargo test --test api
+  cargo test --doc -p oncelog
+  sed -nE 's/^ *(\w+) = (-?[0-9]+),$/\U\1=\2/p' "$bindings/rust/src/error.rs" | diff - <(error_codes)
+}
+
+guide_rust_shared() {
+  cd ../rust/billing
+  cargo run --features oncelog/shared | diff - <(echo 'invoice for order 2')
+  readelf --dynamic target/debug/billing | grep liboncelog_c.so >/dev/null
+}
+
+# -race also enables Go's checks of pointer conversions.
+guide_go() {
+  export GOFLAGS=-race
+  commands bindings.md Go | follow | diff - <(echo 'invoice for order 0')
+  cd billing
+  go build
+  ./billing | diff - <(echo 'invoice for order 1')
+  expect_self_contained billing
+  mkdir api
+  cp "$bindings"/go/*_test.go api
+  go test -vet=off ./api
+  sed -n 's/.*= C.ONCELOG_ERR_//p' "$bindings/go/error.go" | tr -d _ | diff - <(error_codes | cut -d= -f1)
+}
+
+guide_go_shared() {
+  cd ../go/billing
+  go build -tags oncelog_shared
+  ./billing | diff - <(echo 'invoice for order 2')
+  readelf --dynamic billing | grep liboncelog_c.so >/dev/null
+}
+
+for guide in "${@:2}"; do
+  mkdir "$scratch/$guide"
+  cd "$scratch/$guide"
+  "guide_$guide"
+  echo "ok  guide $guide"
+done
