@@ -56,7 +56,7 @@ struct AbortedRange {
   Offset last_offset = 0;  ///< of the abort marker
 };
 
-/// Consecutive bytes of one segment file.
+/// Consecutive bytes of one segment file, or of a temporary copy of batches past `Log::file_end`.
 struct FileRange {
   std::shared_ptr<File> file;  ///< keeps the file open
   std::int64_t position = 0;

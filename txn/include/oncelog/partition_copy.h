@@ -55,8 +55,7 @@ struct CopyOptions {
 /// Errors:
 /// - those of `find_partition` (oncelog/partition_directory.h).
 /// - kInvalidArgument: the source is not named <topic>-<partition>, or is the obsolete copy of a
-/// log
-///   that was moved or deleted.
+///   log that was moved or deleted.
 /// - kNotFound: it has no segment.
 /// - kDamaged: the active segment has an invalid batch that is not an unfinished write, or the
 ///   source's catalog is corrupt.
