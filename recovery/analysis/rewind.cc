@@ -194,6 +194,11 @@ Result<bool> Rewinder::scan_batches(const SidecarSegment& segment) {
     ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
     if (!batch) return corrupt(scanner.invalid_batch() ? scanner.invalid_batch()->what : "missing");
     if (batch->header.last_offset() < offset_) {
+      // The CRC does not cover the epoch, and the new header chain would hide a change of it.
+      const LeaderEpoch epoch = batch->header.leader_epoch;
+      if (epoch != kNoLeaderEpoch &&
+          source_.state.epochs.epoch_at(batch->header.base_offset).value_or(epoch) != epoch)
+        return corrupt("it was not appended in leader epoch " + std::to_string(epoch));
       ONCELOG_TRY(add(*batch));
       continue;
     }

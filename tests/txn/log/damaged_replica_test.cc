@@ -242,6 +242,14 @@ TEST_F(DamagedReplica, NoCrashWhileAFollowerChangesEpochsLooksLikeDamage) {
       });
 }
 
+TEST_F(DamagedReplica, ATruncationDoesNotHideAChangedEpoch) {
+  ASSERT_OK(open());
+  flip(kFirstSegment, batch_bytes() + 15, 2);
+  const auto truncated = log_->truncate(3);
+  ASSERT_FALSE(truncated.ok());
+  EXPECT_EQ(truncated.error().code, ErrorCode::kDamaged);
+}
+
 }  // namespace
 
 }  // namespace oncelog::testing
