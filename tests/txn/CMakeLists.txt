@@ -41,7 +41,9 @@ oncelog_add_tests(oncelog_txn_tests unit
   read/fetch_corruption_test.cc
   read/log_fetch_pages_test.cc
   read/log_fetch_test.cc
+  store/append_steps_test.cc
   store/event_loop_calls_test.cc
+  store/log_placement_test.cc
   records/internal_records_test.cc
   shard/maintenance_throttle_test.cc
   shard/metrics_test.cc

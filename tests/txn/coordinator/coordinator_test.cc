@@ -257,6 +257,8 @@ TEST(Coordinator, AbortsAndFencesWhatTimedOutAlsoWhileItWasAway) {
       machine.kill_and_reopen();
     } else {
       EXPECT_EQ(machine.coordinator().abort_timed_out().value(), 1U);
+      EXPECT_NE(machine.sim().store().metrics_text().value().find("{event=\"warning\"} 1\n"),
+                std::string::npos);
     }
 
     EXPECT_EQ(state_of(machine), State::kCompleteAbort);

@@ -199,7 +199,10 @@ TEST_F(Insight, MetricsTellOfAnOpenTransaction) {
   open.epoch = 0;
   open.sequence = 0;
   open.transactional = true;
-  open.timestamp = kNow - 60'000;
+  open.timestamp = kNow - 86'400'000;
+  must_append(*log, make_batch(open));
+  store_.io().clock().advance_ms(60'000);
+  open.sequence = 1;
   must_append(*log, make_batch(open));
 
   const auto text = store_.store().metrics_text();
@@ -208,11 +211,11 @@ TEST_F(Insight, MetricsTellOfAnOpenTransaction) {
   const auto has = [&](const std::string& line) {
     return text->find('\n' + line + '\n') != std::string::npos;
   };
-  EXPECT_TRUE(has("oncelog_appends_total 3")) << *text;
-  EXPECT_TRUE(has(R"(oncelog_log_last_stable_offset_lag{topic="t",partition="0"} 1)")) << *text;
+  EXPECT_TRUE(has("oncelog_appends_total 4")) << *text;
+  EXPECT_TRUE(has(R"(oncelog_log_last_stable_offset_lag{topic="t",partition="0"} 2)")) << *text;
   EXPECT_TRUE(has(R"(oncelog_log_open_transactions{topic="t",partition="0"} 1)"));
   EXPECT_TRUE(has(R"(oncelog_log_producers{topic="t",partition="0"} 1)"));
-  EXPECT_TRUE(has(R"(oncelog_append_step_seconds_count{step="write"} 3)")) << *text;
+  EXPECT_TRUE(has(R"(oncelog_append_step_seconds_count{step="write"} 4)")) << *text;
   EXPECT_NE(
       text->find("oncelog_log_oldest_open_transaction_seconds{topic=\"t\",partition=\"0\"} 60"),
       std::string::npos)

@@ -45,6 +45,8 @@ void create_in_bulk(StoreWorld& world, const std::vector<std::size_t>& logs, sim
     wanted.push_back({name_of_log(log), world.known.options[log],
                       random.percent(60) ? draw_topic_id(random) : ""});
     allow_creation(world, log, wanted.back().topic_id);
+    if (log % 2 == 1 && !world.has_outage())
+      wanted.back().data_dirs = {world.known.directories.paths.back()};
   }
   Store& store = *world.session.backend.store;
   const auto start = [&](const auto& done) { store.create_logs_async(wanted, done); };

@@ -329,8 +329,10 @@ Status StoreCore::retire_data_dir(const std::string& path) {
 std::vector<OpenOutcome> StoreCore::create_logs(const std::vector<NewLog>& new_logs) {
   std::vector<LogOpener::Request> wanted;
   wanted.reserve(new_logs.size());
-  for (const NewLog& log : new_logs)
-    wanted.push_back({log.name, log.options, log.topic_id, {}, log.data_dirs});
+  for (const NewLog& log : new_logs) {
+    wanted.push_back({log.name, log.options, log.topic_id});
+    wanted.back().data_dirs = log.data_dirs;
+  }
   return open_batch(wanted, LogOpener::Mode::kCreate);
 }
 

@@ -265,8 +265,7 @@ class Log {
   ///
   /// Errors:
   /// - kDamaged: the log is read-only or has a recorded loss, or a read or scrub has found a
-  /// corrupt,
-  ///   missing or unreadable file since it was opened. The message gives the first finding.
+  ///   corrupt, missing or unreadable file since it was opened. The message gives the first one.
   Status integrity() const;
   LogOptions options() const;
   /// Stores the settings durably and reconfigures the log. Lowering durability first records that

@@ -58,8 +58,7 @@ struct StoreEvent {
     /// syncs its own segment instead.
     kJournalFailed,
     kCompacted,  ///< compaction removed records; the message gives their number and offset range
-    /// A setting has no effect, could not be stored, or shortens retention; or transactions timed
-    /// out.
+    /// A transaction timed out, or a setting has no effect, was not stored, or shortens retention.
     kWarning,
   };
   Kind kind = Kind::kRecovered;
@@ -233,7 +232,7 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kLocked: another store or process has locked a directory.
   /// - kAlreadyExists: two data directories contain the same partition.
   /// - kDamaged: a meta.properties or catalog is invalid, or a corrupt journal leaves no usable
-  /// directory.
+  ///   directory.
   /// - kIo, kDiskFull: a directory cannot be created or accessed, or all of them have failed.
   static Result<std::shared_ptr<Store>> open(const StoreOptions& options);
   explicit Store(std::shared_ptr<StoreCore> core);
