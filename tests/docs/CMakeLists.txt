@@ -1,5 +1,5 @@
 # Compiles and runs the manual's examples, and checks its references.
-oncelog_add_tests(oncelog_readme_tests unit readme_test.cc references_test.cc)
+oncelog_add_tests(oncelog_readme_tests unit monitoring_test.cc readme_test.cc references_test.cc)
 add_executable(oncelog_readme_example ${PROJECT_SOURCE_DIR}/docs/examples/append_and_fetch.cc)
 add_executable(oncelog_readme_transaction ${PROJECT_SOURCE_DIR}/docs/examples/transaction.cc)
 add_executable(oncelog_readme_replicas ${PROJECT_SOURCE_DIR}/docs/examples/replication.cc)

@@ -167,6 +167,15 @@ TEST(References, InPagesExist) {
   }
 }
 
+TEST(References, OfAlertsLeadToRunbooks) {
+  const std::string rules = text_of("docs/examples/alerts.yml");
+  const Names runbooks = all_between(rules, "runbook: ", "\n");
+  EXPECT_EQ(runbooks.size(), all_between(rules, "- alert: ", "\n").size());
+  ASSERT_FALSE(runbooks.empty());
+  for (const std::string& runbook : runbooks)
+    EXPECT_TRUE(resolves({}, runbook)) << runbook;
+}
+
 TEST(References, InPublicHeadersExist) {
   for (const char* folder : kIncludeFolders) {
     for (const fs::path& header : files_in(fs::path(folder) / "oncelog", ".h"))

@@ -37,7 +37,9 @@ add_library(oncelog_broker STATIC
   cluster/member.cc
   cluster/member_directories.cc
   cluster/member_health.cc
+  cluster/moves_file.cc
   cluster/replica_logs.cc
+  cluster/replica_placement.cc
   cluster/startup_health.cc
   controller_client/controller_channel.cc
   controller_client/controller_quorum.cc
@@ -84,6 +86,7 @@ add_library(oncelog_broker STATIC
   handlers/security/acl_apis.cc
   handlers/security/quota_apis.cc
   handlers/security/scram_apis.cc
+  net/address_book.cc
   net/event_log.cc
   net/event_loop.cc
   net/line_writer.cc
@@ -140,8 +143,10 @@ add_library(oncelog_broker STATIC
   settings/broker_settings.cc
   settings/cluster_settings.cc
   settings/config_changes.cc
+  settings/directory_settings.cc
   settings/dynamic_setting_names.cc
   settings/dynamic_settings.cc
+  settings/dynamic_trust.cc
   settings/jaas.cc
   settings/listener_security.cc
   settings/listener_settings.cc

@@ -14,6 +14,7 @@
 #include "tools/broker/handlers/records/services.h"
 #include "tools/broker/handlers/security/services.h"
 #include "tools/broker/net/lifetime.h"
+#include "tools/broker/requests/request_metrics.h"
 #include "tools/broker/sasl/authentication_log.h"
 #include "tools/broker/security/denial_log.h"
 #include "tools/broker/topics/local_image.h"
@@ -60,6 +61,7 @@ class Broker final : public RecordServices,
   Access access(const RequestContext& context) override {
     return {*this, security_, denials_, context};
   }
+  RequestMetrics& request_metrics() { return request_metrics_; }
   DenialLog& denials() { return denials_; }
   AuthenticationLog& authentication_log() { return authentication_log_; }
 
@@ -91,6 +93,7 @@ class Broker final : public RecordServices,
   std::unique_ptr<ClusterMember> cluster_;
   std::unique_ptr<Coordination> coordination_;  // refers to `cluster_`
   std::unique_ptr<PeriodicScrub> scrub_;
+  RequestMetrics request_metrics_;
   DenialLog denials_;
   RejectionLog rejections_;
   AuthenticationLog authentication_log_;

@@ -62,9 +62,22 @@ Json losses_json(const std::vector<RecordedLoss>& losses, bool accepted) {
   return list;
 }
 
+/// The partitions that need attention, for the end of a long report.
+struct RecoverSummary {
+  void print(std::size_t partitions) const {
+    print_line("summary: {} partitions, {} with a truncated tail, problems: {}", partitions,
+               truncated, problems.size());
+    for (const std::string& problem : problems)
+      print_line("  {}", problem);
+  }
+
+  std::size_t truncated = 0;
+  std::vector<std::string> problems;
+};
+
 /// Opens one log and describes it.
 Result<Json> recover_one(Store& store, FileSystem& files, const std::string& directory,
-                         const RecoverArguments& options) {
+                         const RecoverArguments& options, RecoverSummary& summary) {
   ONCELOG_TRY_ASSIGN(const PartitionPlace place, partition_place(directory));
   ONCELOG_TRY_ASSIGN(const auto log,
                      open_for_maintenance(store, files, place,
@@ -87,6 +100,13 @@ Result<Json> recover_one(Store& store, FileSystem& files, const std::string& dir
       print_line("next: {}", step);
   }
   ONCELOG_TRY(log->close());
+  if (report.verdict == Verdict::kDamage) {
+    summary.problems.push_back(directory + ": corrupt");
+  } else if (!losses.empty() && !options.accept_loss) {
+    summary.problems.push_back(directory + ": lost records");
+  } else if (report.verdict != Verdict::kNone) {
+    ++summary.truncated;
+  }
   return Json::object({{"directory", directory},
                        {"logStartOffset", offsets.log_start},
                        {"logEndOffset", offsets.log_end},
@@ -199,13 +219,15 @@ Result<int> recover_all(const RecoverArguments& options) {
   if (listing.partitions.empty() && !options.json) print_line("{}: no partitions", options.path);
   int code = report_unreadable(listing);
   Json::Array logs;
+  RecoverSummary summary;
   for (const std::string& directory : listing.partitions) {
-    auto recovered = recover_one(*store, io->files(), directory, options);
+    auto recovered = recover_one(*store, io->files(), directory, options, summary);
     if (recovered.ok()) {
       logs.push_back(std::move(recovered).value());
       continue;
     }
     code = std::max(code, fail(recovered.error()));
+    summary.problems.push_back(text("{}: not recovered: {}", directory, recovered.error().message));
     logs.push_back(Json::object({{"directory", directory},
                                  {"error", to_string(recovered.error().code)},
                                  {"message", to_string(recovered.error())}}));
@@ -219,6 +241,13 @@ Result<int> recover_all(const RecoverArguments& options) {
                      recover_journal_losses(io->files(), listing, accepts, options.json));
   if (options.accept_loss) ONCELOG_TRY(revoke_clean_shutdown(io->files(), listing.data_dir));
   if (!losses.empty() && !accepts) code = std::max<int>(code, kExitDamaged);
+  if (!losses.empty() && !accepts)
+    summary.problems.push_back(listing.data_dir + ": lost journal records");
+  if (!missing.empty() && !accepts)
+    summary.problems.push_back(listing.data_dir + ": missing partitions");
+  if (code != kExitFine && summary.problems.empty())
+    summary.problems.push_back(listing.data_dir + ": see the errors above");
+  if (!options.json && listing.partitions.size() > 1) summary.print(listing.partitions.size());
   Json::Array journal_losses;
   for (const RecordedLoss& loss : losses)
     journal_losses.push_back(Json::object({{"file", loss.file}, {"accepted", accepts}}));

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdint>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -23,6 +24,8 @@
 #include "tools/broker/net/line_writer.h"
 #include "tools/broker/net/network_threads.h"
 #include "tools/broker/server/server.h"
+#include "tools/broker/settings/directory_settings.h"
+#include "tools/broker/settings/settings_reader.h"
 #include "tools/broker/status/status_page.h"
 #include "tools/commands/commands.h"
 #include "tools/commands/serve/given_settings.h"
@@ -33,6 +36,7 @@
 #include "tools/common/text.h"
 #include "tools/partition/partition.h"
 #include "tools/partition/partition_writer.h"
+#include "tools/version.h"
 
 namespace oncelog::tools {
 namespace {
@@ -54,6 +58,9 @@ Result<broker::Descriptor> catch_signals() {
   ::sigemptyset(&signals);
   ::sigaddset(&signals, SIGTERM);
   ::sigaddset(&signals, SIGINT);
+  struct sigaction inherited {};
+  ::sigaction(SIGHUP, nullptr, &inherited);
+  if (inherited.sa_handler != SIG_IGN) ::sigaddset(&signals, SIGHUP);  // nohup ignores it
   ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   broker::Descriptor caught(::signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK));
   if (!caught.is_open()) return broker::system_error("cannot watch for signals");
@@ -84,6 +91,24 @@ Result<std::int32_t> raise_file_limit() {
   return static_cast<std::int32_t>(std::min<rlim_t>(limit.rlim_cur, INT32_MAX));
 }
 
+/// Such a mistake would start an empty broker beside the real data.
+Status check_new_directories(const std::vector<std::string>& paths) {
+  for (const std::string& path : paths) {
+    std::error_code error;
+    for (std::filesystem::path part = path;
+         part.has_relative_path() && !std::filesystem::exists(part, error);
+         part = part.parent_path()) {
+      const std::string name = part.filename().string();
+      if (name.find(',') == std::string::npos && name.find("${") == std::string::npos) continue;
+      return make_error(ErrorCode::kInvalidArgument,
+                        "this looks like a list or a variable; give each directory as its own "
+                        "argument, or create this one first")
+          .at(path);
+    }
+  }
+  return {};
+}
+
 Result<broker::BrokerOptions> broker_options(const ServeArguments& arguments,
                                              const GivenSettings& settings) {
   broker::BrokerOptions options;
@@ -106,6 +131,11 @@ Result<broker::BrokerOptions> broker_options(const ServeArguments& arguments,
     return make_error(ErrorCode::kInvalidArgument,
                       "DIR is required unless log.dirs is set with --config or --override");
   }
+  ONCELOG_TRY(check_new_directories(options.data_dirs));
+  if (const Status valid =
+          broker::check_cordoned_directories(options.data_dirs, options.cordoned_dirs);
+      !valid.ok())
+    return settings.locate(broker::setting_error(broker::kCordonedLogDirs, valid.error().message));
   if (arguments.commit == "journal") options.commit = CommitStrategy::kSharedJournal;
   if (arguments.commit == "per-log") options.commit = CommitStrategy::kPerLog;
   if (arguments.shards) options.shards = static_cast<std::int32_t>(*arguments.shards);
@@ -141,18 +171,6 @@ Status try_start(broker::BrokerOptions options) {
         return error.path.starts_with(path);
       });
   return is_unrelated ? Status() : started;
-}
-
-Result<std::unique_ptr<broker::HttpServer>> serve_status(broker::EventLoop& loop,
-                                                         broker::Broker& node,
-                                                         broker::Descriptor socket,
-                                                         const broker::TlsContexts& tls) {
-  const std::string address = text("127.0.0.1:{}", broker::port_of(socket));
-  auto server = std::make_unique<broker::HttpServer>(loop, std::move(socket),
-                                                     broker::status_pages(node, tls));
-  ONCELOG_TRY(server->start());
-  log_event(Level::kInfo, "status_page", address, text("http://{}/", address));
-  return server;
 }
 
 broker::Server::Limits server_limits(const ServeArguments& arguments,
@@ -192,7 +210,7 @@ void log_start(broker::Broker& node, const ServeArguments& arguments) {
                  node.store().io_description()));
 }
 
-/// Serves until a signal arrives or the cluster refuses the broker, and then closes it.
+/// Serves until a signal arrives or the cluster refuses the broker.
 Status run_broker(broker::EventLoop& loop, broker::NetworkThreads& threads, broker::Broker& node,
                   broker::Server& server, const broker::Descriptor& signals,
                   const std::function<void()>& announce) {
@@ -220,10 +238,7 @@ Status run_broker(broker::EventLoop& loop, broker::NetworkThreads& threads, brok
   ONCELOG_TRY(threads.start());
   loop.run();
   threads.stop();
-  limit_closing(member != nullptr ? node.topics().log_count() / kLogsPerExtraSecond : 0);
-  const Status closed = node.close();
-  if (closed.ok() && outcome.ok()) log_event(Level::kInfo, "stopped", "broker", "");
-  return outcome.ok() ? closed : outcome;
+  return outcome;
 }
 
 void connect_loops(broker::EventLoop& main, const std::vector<broker::EventLoop*>& loops,
@@ -254,13 +269,11 @@ Status serve(const ServeArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const broker::TlsContexts tls, load_tls_contexts(options, settings));
   ONCELOG_TRY_ASSIGN(std::vector<broker::Server::Socket> sockets, bind_listeners(options, tls));
   warn_of_weak_security(options, sockets);
-  broker::Descriptor status_socket;
-  if (arguments.status_port) {
-    // The page has no authentication, so it is served only to this machine.
-    ONCELOG_TRY_ASSIGN(
-        status_socket,
-        broker::listen_on("127.0.0.1", static_cast<std::int32_t>(*arguments.status_port)));
-  }
+  log_event(Level::kInfo, "starting", "broker", text("oncelog {}", kVersion));
+  broker::StatusService status;
+  ONCELOG_TRY_ASSIGN(const StatusAddresses http, start_status_service(arguments, status));
+  if (!http.monitoring.empty())
+    log_event(Level::kInfo, "monitoring", http.monitoring, "/metrics, /livez and /readyz");
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<broker::EventLoop> loop, broker::EventLoop::make());
   if (options.network_threads == 0)
     options.network_threads =
@@ -277,12 +290,32 @@ Status serve(const ServeArguments& arguments) {
 
   broker::Server server(*loop, *node, std::move(sockets),
                         server_limits(arguments, node->options(), files_max));
-  std::unique_ptr<broker::HttpServer> status;
-  if (arguments.status_port) {
-    ONCELOG_TRY_ASSIGN(status, serve_status(*loop, *node, std::move(status_socket), tls));
-  }
+  status.forward_to(loop.get(), broker::status_pages(*node, tls));
+  if (!http.page.empty())
+    log_event(Level::kInfo, "status_page", http.page, text("http://{}/", http.page));
   report_listeners(node->options());
-  return run_broker(*loop, *threads, *node, server, signals, [&] { log_start(*node, arguments); });
+  const Status outcome =
+      run_broker(*loop, *threads, *node, server, signals, [&] { log_start(*node, arguments); });
+  status.forward_to(nullptr);
+  limit_closing(node->is_member() ? node->topics().log_count() / kLogsPerExtraSecond : 0);
+  const Status closed = node->close();
+  if (closed.ok() && outcome.ok()) log_event(Level::kInfo, "stopped", "broker", "");
+  return outcome.ok() ? closed : outcome;
+}
+
+int check_serve_config(const ServeArguments& arguments) {
+  ConfigCheck check;
+  const bool is_valid = check.run([&]() -> Status {
+    ONCELOG_TRY_ASSIGN(const GivenSettings settings,
+                       GivenSettings::load(arguments.config_file, arguments.overrides, &check));
+    ServeArguments completed = arguments;
+    if (completed.data_dirs.empty() && check.refused().contains("log.dirs"))
+      completed.data_dirs = {"."};
+    ONCELOG_TRY_ASSIGN(const broker::BrokerOptions options, broker_options(completed, settings));
+    ONCELOG_TRY(load_tls_contexts(options, settings));
+    return monitoring_address(arguments).status();
+  });
+  return is_valid ? kExitFine : kExitTrouble;
 }
 
 }  // namespace
@@ -309,6 +342,10 @@ void add_serve(Cli& cli) {
              "NAME=VALUE of a broker setting, such as log.retention.hours=24; repeatable")
       .number("--status-port", arguments->status_port,
               "port of a status page on 127.0.0.1, with /metrics for Prometheus; 0: any", 0, 65535)
+      .text("--monitoring", arguments->monitoring_address,
+            "HOST:PORT for /metrics, /livez and /readyz only, without authentication")
+      .flag("--check-config", arguments->check_config,
+            "list all problems of the settings, and start nothing")
       .number("--partitions", arguments->partitions, "partition count of new topics (default 1)", 1,
               10'000)
       .flag("--no-auto-create", arguments->no_auto_create, "disable automatic topic creation")
@@ -325,6 +362,7 @@ void add_serve(Cli& cli) {
               "memory for in-flight requests, in MiB (default 32; 64 with per-log syncs)", 1,
               1 << 20)
       .action([arguments] {
+        if (arguments->check_config) return check_serve_config(*arguments);
         const Status served = serve(*arguments);
         return served.ok() ? kExitFine : fail(served.error());
       });

@@ -34,6 +34,11 @@ typename Queue::value_type take_first(Queue& queue) {
   return first;
 }
 
+bool has_several_replicas(const ClusterTopic& topic) {
+  return std::ranges::all_of(
+      topic.partitions, [](const auto& partition) { return partition.second.replicas.size() > 1; });
+}
+
 bool has_new_cause(const LocalLog& before, const LocalLog& now) {
   return before.trouble && now.trouble && before.trouble->code != now.trouble->code;
 }
@@ -48,13 +53,15 @@ ClusterTopics::ClusterTopics(Loop& loop, const BrokerOptions& options,
       store_(store),
       topics_(topics),
       image_(image),
-      logs_(std::make_shared<ReplicaLogs>(store, options.io)),
+      logs_(std::make_shared<ReplicaLogs>(store, options.io, options.data_dirs)),
       config_(options),
       health_(loop, options, store, image,
               [this] {
                 creations_.merge(std::exchange(unsaved_, {}));
                 start_batch();
               }),
+      placement_(loop, options, store, image,
+                 [this](const TopicPartition& name) { review({name}); }),
       retry_(loop) {}
 
 template <class Work, class Done>
@@ -66,10 +73,8 @@ TopicSpec ClusterTopics::spec_of(const std::string& name) const {
   const ClusterTopic& topic = image_.topics.at(name);
   TopicSpec spec{topic.id, config_.log_options(name, topic)};
   // Without another replica, nothing could be done about a finding.
-  spec.options.sole_writer =
-      health_.is_sole_writer() && std::ranges::all_of(topic.partitions, [](const auto& partition) {
-        return partition.second.replicas.size() > 1;
-      });
+  spec.is_replicated = has_several_replicas(topic);
+  spec.options.sole_writer = health_.is_sole_writer() && spec.is_replicated;
   return spec;
 }
 
@@ -85,7 +90,7 @@ void ClusterTopics::open_existing(CoordinationMode mode, const TopicId& incarnat
          limit = options_.logs_max] { return logs->open_existing(specs, limit); },
         [this, incarnation, done](LocalLogs found) {
           on_opened(std::move(found));
-          health_.assess(held_, incarnation, done);
+          placement_.load([this, incarnation, done] { health_.assess(held_, incarnation, done); });
         });
   });
 }
@@ -173,6 +178,7 @@ void ClusterTopics::publish(const std::string& name) {
   const Topic* const known = topics_.find(name);
   if (known != nullptr && std::ssize(known->partitions) == count && known->config == topic.config)
     return;
+  if (!settled_) activity_.will_have(name, count, topic.config);  // not those found at startup
   topics_.publish(name, {.partitions = count, .config = topic.config, .id = topic.id});
 }
 
@@ -183,9 +189,11 @@ void ClusterTopics::unpublish(const DeletedTopic& deleted) {
     const TopicPartition name{deleted.name, i};
     withdraw(name, std::nullopt);
     if (held_.contains(name)) discard(name);
+    placement_.forget(name);
     health_.set(name, {});
   }
   topics_.unpublish(deleted.name);
+  activity_.deleted(deleted.name);
 }
 
 void ClusterTopics::reconfigure(const std::string& name) {
@@ -269,6 +277,7 @@ void ClusterTopics::serve(const TopicPartition& name, const ClusterTopic& topic,
     topics_.replace(
         {.name = name, .log = local.log, .arrivals = replica->arrivals(), .replica = replica});
   }
+  placement_.enforce(name);
   const std::string id = store_->directory_id(name);
   const bool withdraws = replica->update_withdrawal(full_directories_.contains(id));
   if (const std::optional<TopicId> directory = withdraws ? kLostDirectory : parse_topic_id(id))
@@ -327,7 +336,9 @@ LogChanges ClusterTopics::next_batch() {
                                      ? existing_logs_max(options_.logs_max)
                                      : options_.logs_max;
       if (topics_.log_count() + std::ssize(batch.creations) < limit) {
-        batch.creations[name] = {topic->id, options_of(name.topic), is_repair};
+        batch.creations[name] = {topic->id, options_of(name.topic), is_repair,
+                                 directories_for(name),
+                                 topic->partitions.at(name.partition).replicas.size() > 1};
       } else {
         refused[name] = {topic->id, nullptr, descriptor_limit_error(options_.logs_max)};
       }
@@ -446,25 +457,12 @@ void ClusterTopics::review(const std::vector<TopicPartition>& names) {
   start_batch();
 }
 
-void ClusterTopics::move(const TopicPartition& name, const std::string& data_dir) {
-  moves_[name] = data_dir;
-  start_move();
-}
-
-void ClusterTopics::start_move() {
-  if (is_moving_ || moves_.empty() || !is_active()) return;
-  is_moving_ = true;
-  const auto next = take_first(moves_);
-  ask_on(
-      loop_, kMovePool,
-      [store = store_, name = next.first, to = next.second] { return store->move_log(name, to); },
-      guard(lifetime_, [this, name = next.first](const Status& moved) {
-        is_moving_ = false;
-        if (!moved.ok())
-          log_event(Level::kWarn, "move_failed", to_string(name), to_string(moved.error()));
-        if (is_active() && held_.contains(name)) refresh(name);
-        start_move();
-      }));
+/// A creation that has failed is repeated in any open directory.
+std::vector<std::string> ClusterTopics::directories_for(const TopicPartition& name) const {
+  std::vector<std::string> open = placement_.open_directories();
+  const auto chosen = placement_.choices().find(name);
+  if (chosen == placement_.choices().end() || uncreated_.contains(name)) return open;
+  return {chosen->second};
 }
 
 void ClusterTopics::stop() {
@@ -473,6 +471,7 @@ void ClusterTopics::stop() {
   settled_ = nullptr;
   retry_.cancel();
   health_.stop();
+  placement_.stop();
 }
 
 }  // namespace oncelog::tools::broker

@@ -22,12 +22,14 @@
 
 #include "tools/broker/cluster/member_health.h"
 #include "tools/broker/cluster/replica_logs.h"
+#include "tools/broker/cluster/replica_placement.h"
 #include "tools/broker/coordination/mode.h"
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/options/broker_options.h"
 #include "tools/broker/replication/rules/partition_state.h"
 #include "tools/broker/settings/replica_config.h"
+#include "tools/broker/topics/topic_activity.h"
 #include "tools/broker/topics/topics.h"
 #include "tools/metadata/cluster_metadata.h"
 
@@ -55,9 +57,7 @@ class ClusterTopics {
   void take_offline(const std::string& data_dir);
   /// Finds the logs that have failed and the disks that are full, so that other replicas lead.
   void check_storage();
-  /// Moves run one at a time, apart from the batches. A later call for a queued log replaces its
-  /// move.
-  void move(const TopicPartition& name, const std::string& data_dir);
+  ReplicaPlacement& placement() { return placement_; }
   /// Ignores all later changes. A running batch of disk work still completes.
   void stop();
 
@@ -85,7 +85,7 @@ class ClusterTopics {
   void start_batch();
   void add_created(const LocalLogs& created, std::uint64_t config_version);
   void schedule_retry();
-  void start_move();
+  std::vector<std::string> directories_for(const TopicPartition& name) const;
   /// Runs `work` on a worker, and then `done` with its result unless this has been destroyed.
   template <class Work, class Done>
   void run(Work work, Done done);
@@ -94,6 +94,7 @@ class ClusterTopics {
   const BrokerOptions& options_;
   const std::shared_ptr<Store> store_;
   Topics& topics_;
+  TopicActivity activity_{loop_, topics_};
   const ClusterMetadata& image_;
   const std::shared_ptr<ReplicaLogs> logs_;
   ReplicaConfig config_;
@@ -103,6 +104,7 @@ class ClusterTopics {
   std::function<void()> settled_;
 
   MemberHealth health_;
+  ReplicaPlacement placement_;
   std::set<std::string> full_directories_;  // their ids
   std::set<TopicPartition> unsaved_;        // creations that wait for `health_`
   LocalLogs held_;
@@ -111,10 +113,8 @@ class ClusterTopics {
   std::deque<LogRemoval> removals_;
   std::set<TopicPartition> creations_;
   std::set<TopicPartition> reconfigurations_;
-  std::map<TopicPartition, std::string> moves_;  // with the destination
   std::uint64_t config_version_ = 0;
   bool is_working_ = false;
-  bool is_moving_ = false;
   bool is_checking_ = false;
   bool must_check_again_ = false;
   ScopedTimer retry_;

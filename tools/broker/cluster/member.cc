@@ -13,6 +13,7 @@
 #include "tools/broker/protocol/error_names.h"
 #include "tools/broker/replication/replica_manager.h"
 #include "tools/broker/requests/request.h"
+#include "tools/broker/settings/dynamic_trust.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -136,6 +137,7 @@ Status ClusterMember::apply_security(const SecurityChange& change) {
 }
 
 Status ClusterMember::open_logs() {
+  ONCELOG_TRY(check_stored_trust(broker_.options().security, image(), broker_.options().node_id));
   ONCELOG_TRY_ASSIGN(mode_, choose_mode(image()));
   ONCELOG_TRY(check_features(image(), supported_features(mode_ == CoordinationMode::kFull),
                              quorum_.active().value_or(quorum_.candidate())));
@@ -234,8 +236,8 @@ std::int64_t ClusterMember::epoch_for_marker() const {
   return health().are_all_complete() ? broker_epoch() : kNoBrokerEpoch;
 }
 
-void ClusterMember::move_log(const TopicPartition& name, const std::string& data_dir) {
-  topics_->move(name, data_dir);
+ReplicaPlacement& ClusterMember::placement() {
+  return topics_->placement();
 }
 
 void ClusterMember::stop_work(State state) {

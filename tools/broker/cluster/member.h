@@ -38,6 +38,7 @@ class ClusterTopics;
 class Coordination;
 class HealthTable;
 class ReplicaManager;
+class ReplicaPlacement;
 
 /// Nothing happens before the loop runs. To stop: `shut_down`, close the connections, and then call
 /// `Broker::close`. Destroying the broker instead is a crash.
@@ -101,8 +102,7 @@ class ClusterMember {
   Forwarder& forwarder() { return forwarder_; }
   /// Asks the controller, as `client`, for a topic with the default partition and replica counts.
   void auto_create(const std::string& topic, const ForwardedClient& client);
-  /// Queues a move of a local log to another data directory. A failure is logged.
-  void move_log(const TopicPartition& name, const std::string& data_dir);
+  ReplicaPlacement& placement();
 
   // Events of the store.
   void directory_failed(const std::string& data_dir);

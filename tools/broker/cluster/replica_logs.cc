@@ -59,11 +59,23 @@ std::map<TopicPartition, LogSummary> ReplicaLogs::list() const {
   return logs;
 }
 
+/// Those that hold logs but are no longer in log.dirs. Their files are never modified.
+std::vector<std::string> ReplicaLogs::dropped_directories() const {
+  std::vector<std::string> dropped = data_directories_of(*store_).offline;
+  for (const std::string& data_dir : data_dirs_)
+    std::erase(dropped, data_dir);
+  return dropped;
+}
+
 LocalLogs ReplicaLogs::open_existing(const std::map<std::string, TopicSpec>& topics,
                                      std::int64_t logs_max) {
   LocalLogs found;
+  const std::vector<std::string> dropped = dropped_directories();
   for (const LogSummary& log : store_->logs()) {
     if (!io_->files().stat(log.directory).ok()) continue;
+    const bool is_replicated =
+        topics.contains(log.name.topic) && topics.at(log.name.topic).is_replicated;
+    if (is_replicated && std::ranges::count(dropped, data_dir_of(log.directory)) > 0) continue;
     const Result<TopicId> id = read_partition_topic_id(io_->files(), log.directory);
     if (id.ok()) found[log.name].id = *id;
   }
@@ -159,7 +171,7 @@ LocalLogs ReplicaLogs::create(const std::map<TopicPartition, TopicSpec>& creatio
   std::vector<NewLog> wanted;
   wanted.reserve(creations.size());
   for (const auto& [name, topic] : creations)
-    wanted.push_back({name, topic.options, format_topic_id(topic.id)});
+    wanted.push_back({name, topic.options, format_topic_id(topic.id), topic.data_dirs});
   std::map<TopicPartition, LogSummary> logs;
   for (const OpenOutcome& outcome : store_->create_logs(wanted)) {
     const TopicSpec& topic = creations.at(outcome.name);
@@ -177,7 +189,10 @@ LocalLogs ReplicaLogs::create(const std::map<TopicPartition, TopicSpec>& creatio
 Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
                                                   const TopicSpec& topic) {
   const Status present = io_->files().stat(existing.directory).status();
-  if (!is_not_found(present)) {
+  const bool is_dropped =
+      topic.is_replicated &&
+      std::ranges::count(dropped_directories(), data_dir_of(existing.directory)) > 0;
+  if (!is_dropped && !is_not_found(present)) {
     ONCELOG_TRY(present);
     ONCELOG_TRY_ASSIGN(const TopicId id, read_partition_topic_id(io_->files(), existing.directory));
     const auto open = store_->find_log(existing.name);
@@ -194,14 +209,15 @@ Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
                                            format_topic_id(id), format_topic_id(topic.id))));
     }
     ONCELOG_TRY(io_->files().sync_directory(data_dir_of(existing.directory)));
-  } else if (topic.replaces_damaged &&
+  } else if (!is_dropped && topic.replaces_damaged &&
              is_member_directory(io_->files(), data_dir_of(existing.directory))) {
     // Only the partition's directory is gone, and the store needs one to delete.
     ONCELOG_TRY(io_->files().make_directory(existing.directory));
   }
   // For a missing directory, the store refuses this while its disk is listed and may come back.
   ONCELOG_TRY(store_->delete_log(existing.name));
-  return store_->create_logs({{existing.name, topic.options, format_topic_id(topic.id)}})
+  return store_
+      ->create_logs({{existing.name, topic.options, format_topic_id(topic.id), topic.data_dirs}})
       .front()
       .log;
 }

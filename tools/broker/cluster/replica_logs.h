@@ -25,7 +25,9 @@ namespace oncelog::tools::broker {
 struct TopicSpec {
   TopicId id = {};
   LogOptions options = {};
-  bool replaces_damaged = false;  ///< a creation sets the existing log aside
+  bool replaces_damaged = false;            ///< a creation sets the existing log aside
+  std::vector<std::string> data_dirs = {};  ///< for a creation; empty: all
+  bool is_replicated = false;               ///< another broker can replace a log that is given up
 };
 
 /// A partition directory of this broker.
@@ -65,8 +67,9 @@ StorageFaults find_storage_faults(Store& store);
 
 class ReplicaLogs {
  public:
-  ReplicaLogs(std::shared_ptr<Store> store, std::shared_ptr<Io> io)
-      : store_(std::move(store)), io_(std::move(io)) {}
+  ReplicaLogs(std::shared_ptr<Store> store, std::shared_ptr<Io> io,
+              std::vector<std::string> data_dirs = {})
+      : store_(std::move(store)), io_(std::move(io)), data_dirs_(std::move(data_dirs)) {}
 
   /// Lists the readable partition directories, and opens those of `topics`. Removes nothing.
   LocalLogs open_existing(const std::map<std::string, TopicSpec>& topics,
@@ -81,9 +84,11 @@ class ReplicaLogs {
   Result<std::shared_ptr<Log>> replace(const LogSummary& existing, const TopicSpec& topic);
   Status set_aside(const LogSummary& log, const std::string& reason);
   std::map<TopicPartition, LogSummary> list() const;
+  std::vector<std::string> dropped_directories() const;
 
   const std::shared_ptr<Store> store_;
   const std::shared_ptr<Io> io_;
+  const std::vector<std::string> data_dirs_;
 };
 
 }  // namespace oncelog::tools::broker

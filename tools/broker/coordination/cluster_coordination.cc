@@ -1,6 +1,7 @@
 // Connects the library's coordinators to a cluster member's metadata, replicas and peers.
 #include "tools/broker/coordination/cluster_coordination.h"
 
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -50,6 +51,7 @@ class Coordinators final : public ClusterCoordination {
 
   FoundCoordinator find(KeyType type, const std::string& key) override;
   KafkaError check(KeyType type, const std::string& key) override;
+  std::int32_t partition_count(KeyType type) override;
   KafkaError check_listing(KeyType type) const override {
     return (type == KeyType::kGroup ? group_partitions_ : transaction_partitions_).check_all();
   }
@@ -96,6 +98,7 @@ class Coordinators final : public ClusterCoordination {
   DeletedTopicOffsets deleted_topics_;
   WriteVerifier verifier_;
   BrokerChannel<OutgoingMarker> markers_;
+  std::map<TopicId, std::int32_t> partition_counts_;
   ScopedTimer refresh_timer_;
   bool is_stopped_ = false;
   Lifetime lifetime_;
@@ -192,8 +195,16 @@ void Coordinators::load_groups(const LedPartition& led, const Loaded& done) {
   offsets_->load(led, on_loop<Status>(broker_.loop(), guard(lifetime_, loaded)));
 }
 
+std::int32_t Coordinators::partition_count(KeyType type) {
+  const auto topic = broker_.image().topics.find(internal_topic(type));
+  if (topic == broker_.image().topics.end()) return 0;
+  std::int32_t& count = partition_counts_[topic->second.id];
+  if (count == 0) count = static_cast<std::int32_t>(topic->second.partitions.size());
+  return count;
+}
+
 FoundCoordinator Coordinators::find(KeyType type, const std::string& key) {
-  const Result<KeyPlace> place = place_of(broker_.image(), type, key);
+  const Result<KeyPlace> place = place_of(broker_.image(), *this, type, key);
   if (!place.ok() && place.error().code == ErrorCode::kNotFound)
     return {KafkaError::kCoordinatorNotAvailable, -1, creator_.create(type)};
   if (!place.ok()) return {error_of(place.error()), -1, place.error().message};
@@ -203,7 +214,7 @@ FoundCoordinator Coordinators::find(KeyType type, const std::string& key) {
 }
 
 KafkaError Coordinators::check(KeyType type, const std::string& key) {
-  const Result<KeyPlace> place = place_of(broker_.image(), type, key);
+  const Result<KeyPlace> place = place_of(broker_.image(), *this, type, key);
   if (place.ok()) return partitions_of(type).check(place->partition);
   if (place.error().code == ErrorCode::kNotFound) return KafkaError::kNotCoordinator;
   return type == KeyType::kGroup ? KafkaError::kInvalidGroupId : KafkaError::kInvalidRequest;
@@ -227,19 +238,18 @@ void Coordinators::allocate_producer_id(const std::function<void(Result<Producer
 void Coordinators::leadership_changed(const TopicPartition& name, LeaderEpoch epoch,
                                       bool is_leader) {
   if (!is_internal(name.topic) || is_stopped_) return;
-  CoordinatedPartitions& partitions =
-      partitions_of(name.topic == kOffsetsTopic ? KeyType::kGroup : KeyType::kTransaction);
+  const KeyType type = name.topic == kOffsetsTopic ? KeyType::kGroup : KeyType::kTransaction;
+  CoordinatedPartitions& partitions = partitions_of(type);
   if (!is_leader) return partitions.resign(name.partition);
-  const ClusterMetadata& image = broker_.image();
-  const auto topic = image.topics.find(name.topic);
-  if (topic == image.topics.end()) return;
-  partitions.lead(
-      {name.partition, static_cast<std::int32_t>(topic->second.partitions.size()), epoch});
+  if (name.partition >= partition_count(type)) return;
+  partitions.lead({name.partition, partition_count(type), epoch});
   refresh_later();
 }
 
 void Coordinators::metadata_changed(const MetadataDelta& delta) {
   if (is_stopped_) return;
+  for (const KeyType type : {KeyType::kGroup, KeyType::kTransaction})
+    partition_count(type);  // every broker must keep the first count, whether or not it is asked
   if (delta.brokers_changed) {
     markers_.brokers_changed();
     verifier_.channel().brokers_changed();

@@ -56,6 +56,11 @@ class Coordination {
   /// Like `check`, for a request that lists the keys of this broker.
   virtual KafkaError check_listing(KeyType type) const = 0;
 
+  /// The number of internal partitions over which keys are spread; 0 while the topic is missing. As
+  /// in
+  /// Kafka, partitions that are added while the broker runs do not count.
+  virtual std::int32_t partition_count(KeyType type) = 0;
+
   /// Allocates the id of an idempotent producer, which needs no coordinator.
   virtual void init_idempotent_producer(const InitProducer& request,
                                         std::function<void(Result<ProducerIdentity>)> done) = 0;

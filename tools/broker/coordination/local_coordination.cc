@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "tools/broker/coordination/guard_collector.h"
+#include "tools/broker/coordination/routing.h"
 #include "tools/broker/groups/groups.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/node/node.h"
@@ -53,6 +54,10 @@ class LocalCoordination final : public Coordination {
             "an internal topic is in an offline data directory"};
   }
   KafkaError check(KeyType type, const std::string&) override { return check_listing(type); }
+  std::int32_t partition_count(KeyType type) override {
+    const Topic* const topic = broker_.topics().find(internal_topic(type));
+    return topic == nullptr ? 0 : static_cast<std::int32_t>(topic->partitions.size());
+  }
   KafkaError check_listing(KeyType) const override {
     return transactions_ ? KafkaError::kNone : KafkaError::kCoordinatorNotAvailable;
   }

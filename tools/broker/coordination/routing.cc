@@ -25,12 +25,11 @@ std::string internal_topic(KeyType type) {
   return std::string(type == KeyType::kGroup ? kOffsetsTopic : kTransactionsTopic);
 }
 
-Result<KeyPlace> place_of(const ClusterMetadata& image, KeyType type, const std::string& key) {
+Result<KeyPlace> place_of(const ClusterMetadata& image, Coordination& coordination, KeyType type,
+                          const std::string& key) {
   const std::string name = internal_topic(type);
-  const auto topic = image.topics.find(name);
-  if (topic == image.topics.end() || topic->second.partitions.empty())
-    return make_error(ErrorCode::kNotFound, name + " does not exist yet");
-  const auto count = static_cast<std::int32_t>(topic->second.partitions.size());
+  const std::int32_t count = coordination.partition_count(type);
+  if (count == 0) return make_error(ErrorCode::kNotFound, name + " does not exist yet");
   ONCELOG_TRY_ASSIGN(const std::int32_t partition, coordinator_partition(key, count));
   const ClusterPartition* const state = image.find_partition(name, partition);
   return KeyPlace{partition, state == nullptr ? -1 : state->leader};

@@ -29,7 +29,8 @@ struct KeyPlace {
 /// Errors:
 /// - kNotFound: the internal topic does not exist.
 /// - kInvalidArgument: `key` is not UTF-8.
-Result<KeyPlace> place_of(const ClusterMetadata& image, KeyType type, const std::string& key);
+Result<KeyPlace> place_of(const ClusterMetadata& image, Coordination& coordination, KeyType type,
+                          const std::string& key);
 
 /// The error for a failed call to a coordinator. In a cluster, another broker takes over from a
 /// failed log, so its errors become ones that make the client look for the coordinator again.

@@ -158,8 +158,8 @@ void WriteVerifier::ask(const std::shared_ptr<Call>& call, const Indexes& indexe
 }
 
 void WriteVerifier::send(OutgoingVerification item) {
-  const Result<KeyPlace> place =
-      place_of(broker_.image(), KeyType::kTransaction, item.request.transactional_id);
+  const Result<KeyPlace> place = place_of(broker_.image(), coordination_, KeyType::kTransaction,
+                                          item.request.transactional_id);
   if (!place.ok()) {
     Error error = place.error();
     if (error.code == ErrorCode::kNotFound) error.code = ErrorCode::kCoordinatorNotAvailable;

@@ -149,6 +149,9 @@ void Group::assigned(std::int32_t generation, const Status& stored) {
   // Else somebody came or left meanwhile, and all were told to join again.
   if (generation != generation_ || state_ != GroupState::kCompleting) return;
   if (stored.ok()) {
+    world_.activity.log(
+        Level::kInfo, "group_rebalanced", name_,
+        text("group {}: generation {}, members: {}", name_, generation_, members_.size()));
     state_ = GroupState::kStable;
     answer_syncs(KafkaError::kNone);
     return;
@@ -167,8 +170,12 @@ void Group::assigned(std::int32_t generation, const Status& stored) {
 void Group::drop_unsynced() {
   const std::set<std::string> late = std::exchange(unsynced_, {});
   if (late.empty()) return;
-  for (const std::string& id : late)
+  for (const std::string& id : late) {
+    world_.activity.log(
+        Level::kWarn, "member_expired", name_,
+        text("group {}: member {} did not ask for its assignment in time", name_, id));
     forget(id);
+  }
   rebalance();
 }
 
@@ -237,6 +244,9 @@ void Group::resign() {
 void Group::silent(const std::string& id) {
   const auto found = members_.find(id);
   if (found == members_.end() || found->second.joining || found->second.syncing) return;
+  world_.activity.log(Level::kWarn, "member_expired", name_,
+                      text("group {}: member {} sent no heartbeat for {} ms", name_, id,
+                           found->second.session_timeout_ms));
   remove(id);
 }
 

@@ -29,6 +29,7 @@
 #include "oncelog/group_metadata.h"
 #include "oncelog/result.h"
 
+#include "tools/broker/net/activity_log.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/options/group_options.h"
 #include "tools/broker/protocol/messages/group_admin.h"
@@ -46,6 +47,7 @@ struct GroupWorld {
   std::function<void(const GroupMetadata&, std::function<void(Status)>)> store;
   /// The source of member ids. Unset: the operating system.
   std::optional<std::mt19937_64> random = {};
+  ActivityLog activity{loop};
 };
 
 enum class GroupState : std::uint8_t { kEmpty, kPreparing, kCompleting, kStable };

@@ -5,6 +5,7 @@
 
 #include "tools/broker/groups/group.h"
 #include "tools/broker/net/lifetime.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -225,8 +226,11 @@ void Group::complete_join() {
     // Static members keep their place until their session ends.
     if (!member.joining && !member.instance) absent.push_back(id);
   }
-  for (const std::string& id : absent)
+  for (const std::string& id : absent) {
+    world_.activity.log(Level::kWarn, "member_expired", name_,
+                        text("group {}: member {} did not rejoin in time", name_, id));
     forget(id);
+  }
   if (members_.empty()) return become_empty();
   if (!anybody) {
     return start_phase(std::max(rebalance_timeout_ms(), kAbsentWaitMsMin),

@@ -35,7 +35,7 @@ class SocketLink final : public Link {
         network_(network),
         endpoint_(std::move(endpoint)),
         response_bytes_max_(response_bytes_max),
-        resolver_(loop),
+
         deferred_(loop) {}
   SocketLink(const SocketLink&) = delete;
   SocketLink& operator=(const SocketLink&) = delete;
@@ -59,7 +59,7 @@ class SocketLink final : public Link {
     if (is_established_) {
       if (Status sent = output_.send_to(*stream_); !sent.ok())
         deferred_.start(0, [this, sent] { fail(sent.error()); });
-    } else if (!stream_ && !resolver_.is_busy()) {
+    } else if (!stream_ && !is_resolving_) {
       deferred_.start(0, [this] { resolve(); });
     }
   }
@@ -72,15 +72,14 @@ class SocketLink final : public Link {
   };
 
   void resolve() {
-    resolver_.resolve(endpoint_, [this](Result<SocketAddresses> found) {
-      if (pending_.empty()) return;
-      if (!found.ok()) return fail(found.error());
-      addresses_ = std::move(found).value();
-      // An address that timed out is not the first one again.
-      const auto first = static_cast<std::ptrdiff_t>(failures_ % addresses_.size());
-      std::rotate(addresses_.begin(), addresses_.begin() + first, addresses_.end());
-      connect_next({});
-    });
+    is_resolving_ = true;
+    network_.addresses().resolve(endpoint_, guard(lifetime_, [this](Result<SocketAddresses> found) {
+                                   is_resolving_ = false;
+                                   if (pending_.empty()) return;
+                                   if (!found.ok()) return fail(found.error());
+                                   addresses_ = std::move(found).value();
+                                   connect_next({});
+                                 }));
   }
 
   /// Tries the remaining addresses. `outcome` is that of the previous one.
@@ -201,7 +200,7 @@ class SocketLink final : public Link {
     error.path = format_endpoint(endpoint_);
     network_.report_failure(error);
     error.code = ErrorCode::kIo;
-    if (!is_established_) ++failures_;
+    if (stream_ && !is_established_) network_.addresses().report_failure(endpoint_);
     close_socket();
     deferred_.cancel();
     output_ = {};
@@ -220,9 +219,8 @@ class SocketLink final : public Link {
   SocketNetwork& network_;
   const Endpoint endpoint_;
   const std::size_t response_bytes_max_;
-  Resolver resolver_;
   SocketAddresses addresses_;  // not tried yet for this connection
-  std::size_t failures_ = 0;   // to connect
+  bool is_resolving_ = false;
   std::unique_ptr<Stream> stream_;
   bool is_connected_ = false;
   bool is_established_ = false;  // the handshake is complete too

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <memory>
 
+#include "tools/broker/net/address_book.h"
 #include "tools/broker/net/event_loop.h"
 #include "tools/broker/net/log_rate_limit.h"
 #include "tools/broker/net/network.h"
@@ -11,7 +12,7 @@
 
 namespace oncelog::tools::broker {
 
-/// Host names are resolved off the loop, for each new connection, and every address is tried.
+/// Host names are resolved off the loop, and every address is tried.
 class SocketNetwork : public Network {
  public:
   static constexpr std::size_t kResponseBytesMax = std::size_t{256} << 20;
@@ -27,9 +28,11 @@ class SocketNetwork : public Network {
   /// Links call this for each failed connection. Logs TLS failures, because most callers retry
   /// without a message. The path of the error is the endpoint, and the code is that of `Stream`.
   void report_failure(const Error& error);
+  AddressBook& addresses() { return addresses_; }
 
  private:
   EventLoop& loop_;
+  AddressBook addresses_{loop_};
   const std::size_t response_bytes_max_;
   LogRateLimit failure_lines_{{.window_ms = 30'000, .lines_per_window = 20, .lines_per_source = 1}};
 };

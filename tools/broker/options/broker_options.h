@@ -81,6 +81,7 @@ struct BrokerOptions {
   std::int32_t connections_max = INT32_MAX;
   std::int32_t connections_per_ip_max = INT32_MAX;
   std::map<std::string, std::int32_t> connections_by_host = {};  ///< exceptions to that limit
+  std::string cordoned_dirs = {};  ///< the static cordoned.log.dirs of a member
 };
 
 }  // namespace oncelog::tools::broker

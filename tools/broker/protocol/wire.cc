@@ -122,6 +122,7 @@ void Wire::error(KafkaError& value) {
   auto number = static_cast<std::int16_t>(value);
   int16(number);
   value = static_cast<KafkaError>(number);
+  if (out_.first_error == KafkaError::kNone) out_.first_error = value;
 }
 
 void Wire::text(std::string& value, std::optional<std::size_t> size) {

@@ -54,6 +54,7 @@ struct Encoded {
   std::vector<std::byte> bytes;
   std::vector<Insert> files;                        ///< by `at`
   std::vector<std::shared_ptr<void>> charges = {};  ///< of its record sets
+  KafkaError first_error = KafkaError::kNone;       ///< among its error codes
 
   std::size_t size() const;
 };

@@ -10,6 +10,7 @@
 #include "tools/broker/options/broker_options.h"
 #include "tools/broker/sasl/scram.h"
 #include "tools/broker/security/unenforced_warnings.h"
+#include "tools/broker/settings/dynamic_trust.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/common/text.h"
 
@@ -58,6 +59,8 @@ Status SecurityChanges::load(const BrokerOptions& options) {
   const DataDirectories directories = data_directories_of(*disk_->store);
   ONCELOG_TRY_ASSIGN(const std::optional<ClusterMetadata> kafka,
                      read_kafka_security(options, directories));
+  if (kafka)
+    ONCELOG_TRY(check_stored_trust(options.security, *kafka, disk_->store->identity().node_id));
   const bool is_enforced = state_.has_authorizer() || has_scram_listener(options.security);
   SecurityStorage& storage = disk_->storage;
   ONCELOG_TRY_ASSIGN(const std::vector<CatalogNote> notes,

@@ -148,7 +148,7 @@ Status Server::start(const std::vector<EventLoop*>& network_loops) {
     ONCELOG_TRY(
         loop_.watch(socket.descriptor.get(), EPOLLIN, [this](std::uint32_t) { accept_waiting(); }));
   }
-  loop_.after(kCheckMs, [this] { check_times(); });
+  check_times_later();
   return {};
 }
 
@@ -205,6 +205,7 @@ void Server::admit(Descriptor socket, Connection::Peer peer) {
       peer.host, static_cast<std::size_t>(least_used),
       cluster && cluster->listeners.size() > 1 && peer.listener == cluster->inter_broker_listener};
   if (const char* const why = refusal_of(admitted)) {
+    ++broker_.request_metrics().refused_connections;
     if (refusals_.admit(loop_.now_ms(), peer.host))
       log_event(Level::kWarn, "refused", text("{}:{}", peer.host, peer.port),
                 why + refusals_.take_suppressed_text("refusal"));
@@ -214,6 +215,7 @@ void Server::admit(Descriptor socket, Connection::Peer peer) {
   ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes));
   const std::uint64_t id = ++last_id_;
   connections_.emplace(id, admitted);
+  ++broker_.request_metrics().connections;
   ++count_by_loop_[admitted.loop];
   ++count_by_host_[admitted.host];
   if (admitted.is_broker) ++broker_connections_;
@@ -256,13 +258,23 @@ void Server::remove(std::uint64_t id) {
   if (--count_by_host_.at(admitted.host) == 0) count_by_host_.erase(admitted.host);
   if (admitted.is_broker) --broker_connections_;
   connections_.erase(found);
+  --broker_.request_metrics().connections;
 }
 
-void Server::check_times() {
+void Server::check_times_later() {
+  const std::int64_t due_ns = broker_.options().io->clock().monotonic_ns() + kCheckMs * 1'000'000;
+  loop_.after(kCheckMs, [this, due_ns] { check_times(due_ns); });
+}
+
+void Server::check_times(std::int64_t due_ns) {
   memory_->excuse(static_cast<std::size_t>(broker_.backlog().stalled_bytes(loop_.now_ms())));
-  for (LoopConnections& owner : loops_)
-    run_on(owner.loop(), loop_, [&owner] { owner.check_times(); });
-  loop_.after(kCheckMs, [this] { check_times(); });
+  for (LoopConnections& owner : loops_) {
+    run_on(owner.loop(), loop_, [this, &owner, due_ns] {
+      broker_.request_metrics().loop_lag.add(broker_.options().io->clock().monotonic_ns() - due_ns);
+      owner.check_times();
+    });
+  }
+  check_times_later();
 }
 
 void Server::close(std::int64_t patience_ms, const std::function<void()>& closed) {

@@ -74,7 +74,8 @@ class Server {
   bool evict_unauthenticated();
   void remove(std::uint64_t id);
 
-  void check_times();
+  void check_times_later();
+  void check_times(std::int64_t due_ns);
   void end_idle(std::int64_t deadline_ms, const std::function<void()>& closed);
 
   EventLoop& loop_;

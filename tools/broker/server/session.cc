@@ -97,6 +97,9 @@ void Session::begin(const Frame& frame) {
 
 void Session::dispatch(const Api& api, const RequestHeader& header, const Frame& frame, Wire in,
                        std::uint64_t number) {
+  requests_.back().api = api.key;
+  requests_.back().begun_ns = broker_.options().io->clock().monotonic_ns();
+  broker_.request_metrics().of(api.key).request_bytes += std::ssize(frame.bytes());
   // Batches stay in the request's memory until they are written. Other fields are copied.
   const std::shared_ptr<void> memory = api.key == kProduceKey ? frame.memory : nullptr;
   Invocation call{&api,
@@ -158,11 +161,21 @@ void Session::respond(std::uint64_t number, Encoded response) {
   request->has_response = true;
   request->response = std::move(response);
   request->on_close = nullptr;
+  if (request->api >= 0) measure(*request);
   if (number + 1 == first_ + requests_.size()) next_may_begin_ = true;
   send_responses();
   if (is_closing_ && requests_.empty()) return disconnect("");
   if (held_ && transport_ != nullptr) return begin(*std::exchange(held_, std::nullopt));
   if (!was_ready && is_ready()) transport_->ready();
+}
+
+void Session::measure(const Request& request) {
+  RequestMetrics& metrics = broker_.request_metrics();
+  metrics.of(request.api)
+      .latency.add(broker_.options().io->clock().monotonic_ns() - request.begun_ns);
+  metrics.of(request.api).response_bytes += static_cast<std::int64_t>(request.response.size());
+  if (request.response.first_error != KafkaError::kNone)
+    metrics.count_error(request.api, request.response.first_error);
 }
 
 void Session::send_responses() {

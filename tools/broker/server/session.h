@@ -78,6 +78,8 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
     Encoded response;
     bool has_response = false;
     bool writes = false;
+    std::int16_t api = -1;  // -1 until it has a handler
+    std::int64_t begun_ns = 0;
   };
   bool admit(const Frame& frame, std::uint64_t number);
   void dispatch(const Api& api, const RequestHeader& header, const Frame& frame, Wire in,
@@ -87,6 +89,7 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
   Request* find(std::uint64_t number);
   void respond(std::uint64_t number, Encoded response);
   void send_responses();
+  void measure(const Request& request);
 
   Broker& broker_;
   Loop& loop_;

@@ -8,6 +8,7 @@
 
 #include "tools/broker/settings/bound_setting.h"
 #include "tools/broker/settings/cluster_settings.h"
+#include "tools/broker/settings/directory_settings.h"
 #include "tools/broker/settings/listener_settings.h"
 #include "tools/broker/settings/security_setting_names.h"
 #include "tools/broker/settings/security_settings.h"
@@ -227,7 +228,7 @@ BrokerSettings from_printed_form(const BrokerSettings& printed) {
     if (value == "null" || (name == "broker.id" && value == "-1")) continue;
     const std::optional<SecuritySettingName> security = parse_security_name(name);
     const bool is_list = name == kLogDirs || name == kLogDir || name == "log.cleanup.policy" ||
-                         is_cluster_list(name) ||
+                         name == kCordonedLogDirs || is_cluster_list(name) ||
                          (security && security->setting->type == ConfigType::kList);
     if (is_list && value.starts_with('[') && value.ends_with(']'))
       value = value.substr(1, value.size() - 2);
@@ -243,7 +244,7 @@ bool selects_cluster(const BrokerSettings& given) {
 }
 
 bool is_broker_setting(std::string_view name, bool in_cluster) {
-  if (in_cluster && is_cluster_setting(name)) return true;
+  if (in_cluster && (is_cluster_setting(name) || name == kCordonedLogDirs)) return true;
   BrokerOptions options;
   return name == kProcessRoles || name == kHostLimits || name == kMetadataLogDir ||
          name == kLogDirs || name == kLogDir ||
@@ -258,11 +259,10 @@ Result<std::vector<SettingWarning>> apply_settings(BrokerOptions& options,
   for (const auto& [name, value] : given) {
     if (is_broker_setting(name, in_cluster) || is_security_name(name)) continue;
     const std::string shown = printable_setting_name(name);
-    return make_error(
-        ErrorCode::kInvalidArgument,
-        shown.empty()
-            ? "unsupported broker setting; its name is not shown, because it may be a secret"
-            : "unsupported broker setting " + shown);
+    return setting_error(
+        name, shown.empty()
+                  ? "unsupported broker setting; its name is not shown, because it may be a secret"
+                  : "unsupported broker setting " + shown);
   }
   SettingsReader reader(from_printed_form(given), from_file);
   ONCELOG_TRY(check_security_names(reader, in_cluster));
@@ -285,6 +285,7 @@ Result<std::vector<SettingWarning>> apply_settings(BrokerOptions& options,
     ONCELOG_TRY_ASSIGN(ClusterOptions cluster, cluster_options_of(settings));
     if (settings.contains("num.partitions")) cluster.partitions = options.partitions;
     options.cluster = std::move(cluster);
+    if (settings.contains(kCordonedLogDirs)) options.cordoned_dirs = settings.at(kCordonedLogDirs);
   } else {
     ONCELOG_TRY(check_single_node_roles(settings));
   }

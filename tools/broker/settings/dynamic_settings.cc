@@ -3,14 +3,15 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <filesystem>
 #include <optional>
 #include <string_view>
 #include <system_error>
 #include <utility>
 
 #include "tools/broker/settings/broker_settings.h"
+#include "tools/broker/settings/directory_settings.h"
 #include "tools/broker/settings/dynamic_setting_names.h"
+#include "tools/broker/settings/dynamic_trust.h"
 #include "tools/broker/topics/topic_config.h"
 #include "tools/common/text.h"
 
@@ -44,19 +45,6 @@ Status check_dynamic_name(const std::string& name, bool is_per_broker) {
   return invalid_change(text("{} cannot be a cluster default; give a broker id", name));
 }
 
-Status check_cordoned_directories(const BrokerOptions& options, const std::string& list) {
-  if (list == "*") return {};
-  for (const std::string& path : split_list(list)) {
-    const auto is_named = [&path](const std::string& data_dir) {
-      std::error_code error;
-      return data_dir == path || std::filesystem::absolute(data_dir, error) == path;
-    };
-    if (std::ranges::none_of(options.data_dirs, is_named))
-      return invalid_change(text("cordoned.log.dirs has \"{}\", which is not in log.dirs", path));
-  }
-  return {};
-}
-
 bool ends_with_number(const std::string& pair) {
   const std::size_t colon = pair.rfind(':');
   return colon != std::string::npos && canonical_value(ConfigType::kInt, pair.substr(colon + 1));
@@ -87,7 +75,7 @@ Status check_dynamic_value(const BrokerOptions& options, const std::string& name
     if (is_valid) return {};
     return invalid_change(text("invalid value \"{}\" for {}: expected {}", given, name, expected));
   };
-  if (name == "cordoned.log.dirs") return check_cordoned_directories(options, value);
+  if (name == "cordoned.log.dirs") return check_cordoned_directories(options.data_dirs, value);
   if (name == "ssl.client.auth")
     return expect(value == "required" || value == "requested" || value == "none",
                   "required, requested or none");
@@ -171,6 +159,7 @@ Refusal check_broker_changes(const BrokerOptions& options,
     Status valid = check_dynamic_name(change.name, !resource.name.empty());
     if (valid.ok() && operation != Operation::kSubtract)
       valid = check_dynamic_value(options, without_listener_prefix(change.name), value);
+    if (valid.ok()) valid = check_dynamic_trust(options.security, change.name, value);
     if (!valid.ok()) return refusal_of(valid, KafkaError::kInvalidRequest);
   }
   if (!was_consistent) return {};

@@ -60,15 +60,6 @@ Result<Secret> read_secret(SettingsReader& settings, const std::string& name) {
     return setting_error(
         name, text("{} is {}, as in Kafka's log; set its real value", name, kHiddenValue));
   }
-  const std::size_t variable = value.find("${");
-  const std::size_t end = value.find('}', variable);
-  if (end != std::string::npos && value.find(':', variable) < end) {
-    return setting_error(
-        name,
-        text("{} has a ${{PROVIDER:...}} variable, but oncelog does not support config providers",
-             name),
-        ErrorCode::kUnsupported);
-  }
   return Secret(std::move(value));
 }
 

@@ -16,6 +16,8 @@ namespace {
 
 constexpr std::string_view kListenerPrefix = "listener.name.";
 constexpr std::size_t kTyposMax = 2;
+constexpr std::string_view kImageVariables = "the variables of a container image's start script";
+constexpr std::string_view kListenerLimits = "limits for single listeners";
 
 constexpr SecuritySetting applied_setting(std::string_view name, SettingScope scope,
                                           ConfigType type,
@@ -96,7 +98,6 @@ constexpr auto kSecuritySettings = std::to_array<SecuritySetting>({
     refused_setting("client.quota.callback.class", "quotas"),
     refused_setting("quota.consumer.default", "quotas", "9223372036854775807"),
     refused_setting("quota.producer.default", "quotas", "9223372036854775807"),
-    refused_setting("config.providers", "config providers", "", ConfigType::kList),
     refused_setting("delegation.token.master.key", "delegation tokens"),
     refused_setting("delegation.token.secret.key", "delegation tokens"),
     refused_setting("principal.builder.class", "custom principal builders",
@@ -109,23 +110,29 @@ constexpr auto kSecuritySettings = std::to_array<SecuritySetting>({
     refused_setting("ssl.provider", "Java security providers"),
     refused_setting("ssl.engine.factory.class", "custom SSL engine factories",
                     "org.apache.kafka.common.security.ssl.DefaultSslEngineFactory"),
-    ignored_setting("config.providers.", "config providers"),
+    ignored_setting("ssl.key.credentials", kImageVariables),
+    ignored_setting("ssl.keystore.credentials", kImageVariables),
+    ignored_setting("ssl.keystore.filename", kImageVariables),
+    ignored_setting("ssl.truststore.credentials", kImageVariables),
+    ignored_setting("ssl.truststore.filename", kImageVariables),
     ignored_setting("delegation.token.", "delegation tokens"),
     ignored_setting("sasl.kerberos.", "Kerberos"),
     ignored_setting("sasl.login.", "OAuth"),
     ignored_setting("sasl.oauthbearer.", "OAuth"),
     ignored_setting("sasl.mechanism", "client settings in a broker's configuration"),
     ignored_setting("security.protocol", "client settings in a broker's configuration"),
-    ignored_setting("max.connections", "connection quotas, apart from --connections"),
+    ignored_setting("max.connections", kListenerLimits),
     ignored_setting("max.connection.creation.rate", "connection quotas, apart from --connections"),
-    ignored_setting("num.network.threads", "more than one network thread"),
+    ignored_setting("num.network.threads", kListenerLimits),
 });
 
 const SecuritySetting* find_security_setting(std::string_view name, SettingScope prefix) {
   const auto* const found = std::ranges::find_if(kSecuritySettings, [&](const auto& setting) {
     return setting.name.ends_with('.') ? name.starts_with(setting.name) : name == setting.name;
   });
-  return found != kSecuritySettings.end() && found->scope >= prefix ? found : nullptr;
+  if (found == kSecuritySettings.end() || found->scope < prefix) return nullptr;
+  // Without a prefix, these limits are ordinary settings.
+  return prefix == SettingScope::kBroker && found->feature == kListenerLimits ? nullptr : found;
 }
 
 /// `rest` follows the name of the listener.

@@ -20,6 +20,7 @@ struct Known {
   BrokerStatus status;
   std::map<TopicPartition, std::shared_ptr<Log>> logs;
   std::shared_ptr<OffsetStore> offsets;
+  std::shared_ptr<Store> store;
 };
 
 MemberStatus member_status(ClusterMember& member, std::int32_t node_id) {
@@ -45,6 +46,7 @@ MemberStatus member_status(ClusterMember& member, std::int32_t node_id) {
 std::shared_ptr<Known> look_around(Broker& broker) {
   auto known = std::make_shared<Known>();
   known->status.now_ms = broker.loop().now_ms();
+  known->store = broker.store().shared_from_this();
   known->status.cluster_id = broker.cluster_id();
   known->status.store = broker.store().metrics();
   known->status.offline_directories = broker.offline_directories();
@@ -103,6 +105,8 @@ void look_at_logs(Known& known) {
     const auto log = known.logs.find(partition.name);
     if (log == known.logs.end()) continue;
     partition.offsets = log->second->offsets();
+    if (const Status intact = log->second->integrity(); !intact.ok())
+      partition.damage = to_string(intact.error());
     if (partition.offsets.last_stable < partition.offsets.high_watermark)
       partition.holder = find_holder(*log->second, transactions);
   }
@@ -144,6 +148,7 @@ void collect_status(Broker& broker, std::function<void(const BrokerStatus&)> don
         kReportPool,
         [known] {
           look_at_logs(*known);
+          known->status.directories = known->store->data_dirs();
           if (known->offsets) look_at_offsets(*known);
         },
         [known, done] { done(known->status); });

@@ -12,6 +12,7 @@
 
 #include "oncelog/log.h"
 #include "oncelog/metrics.h"
+#include "oncelog/store.h"
 #include "oncelog/transaction_coordinator.h"
 #include "oncelog/types.h"
 
@@ -37,6 +38,7 @@ struct PartitionStatus {
   std::string trouble = {};  ///< why it is not served
   std::optional<LsoHolder> holder = {};
   std::optional<ReplicaStatus> replica = {};  ///< in a cluster, unless it is offline
+  std::string damage = {};                    ///< known corruption of a log that is served
 };
 
 struct MemberStatus {
@@ -82,6 +84,7 @@ struct BrokerStatus {
   std::vector<std::string> offline_directories = {};
   bool has_coordinators = true;
   std::optional<MemberStatus> member = {};
+  std::vector<DataDirSummary> directories = {};
 };
 
 /// Looks at everything; what waits does so apart from the loop. Nothing of it is one instant.

@@ -3,6 +3,8 @@
 const find = id => document.getElementById(id);
 const count = n => Math.round(n).toLocaleString('en-US');
 const windowMs = 10000;
+const rowsMax = 25;
+const slowTransactionMs = 60000;
 const answers = [];          // of the last seconds, the newest at the end
 const opened = new Set();    // groups whose partitions are shown
 
@@ -36,11 +38,14 @@ function table(label, head, rows) {
   };
   const out = element('table', {'aria-label': label});
   out.append(element('thead', {}, element('tr', {}, ...head.map(name => cell('th', name)))));
-  out.append(element('tbody', {}, ...rows.map(
+  out.append(element('tbody', {}, ...rows.slice(0, rowsMax).map(
       row => element('tr', {}, ...row.map(value => cell('td', value))))));
+  if (rows.length > rowsMax) out.append(element('caption', {}, moreText(rows.length)));
   return out;
 }
 
+const moreText = all => count(all - rowsMax) + ' more; use the filter to find them.';
+const matches = name => name.toLowerCase().includes(find('filter').value.trim().toLowerCase());
 const nameOf = place => place.topic + '-' + place.partition;
 const isInternal = place => place.topic === '__consumer_offsets' ||
     place.topic === '__transaction_state';
@@ -88,10 +93,7 @@ function memberText(member) {
 }
 
 function topicTable(status, partitions, label) {
-  const ends = place => answer => {
-    const found = answer.partitions.find(one => nameOf(one) === nameOf(place));
-    return found ? found.end : place.end;
-  };
+  const ends = place => answer => answer.ends.get(nameOf(place)) ?? place.end;
   return table(label, ['partition', ['first', 'number'], ['end', 'number'],
                        ['records/s', 'number'], ...(status.member ? ['role', 'ISR', 'lag'] : []),
                        'read-committed readers see'],
@@ -100,24 +102,56 @@ function topicTable(status, partitions, label) {
                                       heldText(one, status.nowMs)]));
 }
 
+// [severity, text], or null for a healthy partition.
+function problemOf(partition, nowMs) {
+  const {trouble, damage, replica, holder} = partition;
+  if (trouble) return [0, 'offline: ' + trouble];
+  if (damage) return [0, 'corrupt: ' + damage];
+  if (replica && replica.leader < 0) return [1, 'no leader'];
+  if (replica && (replica.damaged || replica.incomplete)) return [1, 'being repaired'];
+  if (holder && nowMs - holder.sinceMs > slowTransactionMs)
+    return [2, 'read-committed consumers ' + heldText(partition, nowMs)[0]];
+  if (replica && replica.isr.length < replica.replicas.length) return [3, 'under-replicated'];
+  return null;
+}
+
 function drawTroubles(status) {
   const lines = status.offlineDirectories.map(path => 'Data directory ' + path + ' is offline.');
+  for (const directory of status.directories.filter(one => one.full))
+    lines.push('Data directory ' + directory.path + ' is full.');
   if (!status.coordinatorsOnline) lines.push('Consumer groups and transactions are unavailable.');
   if (status.member && status.member.fenced) lines.push('The broker is fenced, and leads nothing.');
-  find('troubles').replaceChildren(...lines.map(line => element('p', {class: 'trouble'}, line)));
+  const parts = lines.map(line => element('p', {class: 'trouble'}, line));
+  // The filter only reorders problems, so that it cannot hide them.
+  const rows = status.partitions.map(one => [nameOf(one), problemOf(one, status.nowMs)])
+      .filter(([, problem]) => problem)
+      .sort((a, b) => matches(b[0]) - matches(a[0]) || a[1][0] - b[1][0])
+      .map(([name, problem]) => [name, [problem[1], 'held']]);
+  if (rows.length) parts.push(table('problems', ['partition', 'problem'], rows));
+  find('troubles').replaceChildren(...(parts.length ? parts : [element('p', {}, 'None.')]));
 }
 
 function drawTopics(status) {
-  const own = status.partitions.filter(one => !isInternal(one));
-  const internal = status.partitions.filter(isInternal);
-  const details = element('details', opened.has(' internal') ? {open: ''} : {},
-                          element('summary', {}, count(internal.length) + ' internal partitions'),
-                          topicTable(status, internal, 'internal topics'));
-  details.addEventListener('toggle', () => remember(' internal', details.open));
-  const noTopics = status.member ? 'This broker has no replicas.' : 'There are no topics yet.';
+  const shown = status.partitions.filter(one => matches(nameOf(one)))
+      .sort((a, b) => isInternal(a) - isInternal(b));
+  const totals = new Map();
+  for (const one of shown) {
+    const [partitions, records, perSecond] = totals.get(one.topic) || [0, 0, 0];
+    totals.set(one.topic, [
+      partitions + 1, records + one.end - one.start,
+      perSecond + rate(status, answer => answer.ends.get(nameOf(one)) ?? one.end)]);
+  }
+  const head = ['topic', ['partitions', 'number'], ['offsets', 'number'], ['records/s', 'number']];
+  const rows = [...totals].map(([topic, sums]) => [topic, ...sums]);
   find('topics').replaceChildren(
-      own.length ? topicTable(status, own, 'topics') : element('p', {}, noTopics),
-      details);
+      rows.length ? table('topics', head, rows) : element('p', {}, 'No topics.'));
+  find('partitions').replaceChildren(topicTable(status, shown, 'partitions'));
+}
+
+function drawDisks(status) {
+  find('disks').replaceChildren(table('disks', ['data directory', ['free MiB', 'number']],
+      status.directories.map(
+          one => [one.path, one.freeBytes < 0 ? ['unknown', 'number'] : one.freeBytes / 2 ** 20])));
 }
 
 function remember(name, open) {
@@ -125,7 +159,7 @@ function remember(name, open) {
 }
 
 function drawGroups(status) {
-  const parts = status.groups.map(group => {
+  const parts = status.groups.filter(group => matches(group.name)).map(group => {
     const lag = group.places.reduce((sum, place) => sum + place.lag, 0);
     const details = element('details', opened.has(group.name) ? {open: ''} : {},
         element('summary', {}, element('b', {}, group.name), ' · ' + group.state + ' · ' +
@@ -142,7 +176,7 @@ function drawGroups(status) {
     return details;
   });
   find('groups').replaceChildren(
-      ...(parts.length ? parts : [element('p', {}, 'There are no groups yet.')]));
+      ...(parts.length ? parts : [element('p', {}, 'No groups.')]));
 }
 
 function drawTransactions(status) {
@@ -150,10 +184,11 @@ function drawTransactions(status) {
       one => one.state === 'Ongoing' || one.state.startsWith('Prepare'));
   open.sort((a, b) => a.startMs - b.startMs);
   const others = status.transactions.length - open.length;
+  const shown = open.filter(one => matches(one.id));
   find('transactions').replaceChildren(
       ...(open.length ? [table('open transactions',
           ['id', 'state', 'since', 'producer', 'partitions'],
-          open.map(one => [one.id, one.state, spanText(status.nowMs - one.startMs),
+          shown.map(one => [one.id, one.state, spanText(status.nowMs - one.startMs),
                            one.producerId + ', epoch ' + one.epoch,
                            one.partitions.join(', ')]))] : []),
       element('p', {class: 'quiet'}, count(others) + ' transactional ' +
@@ -209,7 +244,8 @@ function drawSteps(status) {
 }
 
 function draw(status) {
-  answers.push(status);
+  status.ends = new Map(status.partitions.map(one => [nameOf(one), one.end]));
+  if (!answers.includes(status)) answers.push(status);
   while (answers.length > 2 && status.nowMs - answers[0].nowMs > windowMs) answers.shift();
   const facts = find('facts');
   facts.classList.remove('lost');
@@ -220,6 +256,7 @@ function draw(status) {
       new Date(status.nowMs).toISOString().slice(11, 19) + ' UTC');
   drawTroubles(status);
   drawTopics(status);
+  drawDisks(status);
   drawGroups(status);
   drawTransactions(status);
   drawSteps(status);
@@ -237,4 +274,5 @@ async function refresh() {
   }
   setTimeout(refresh, 1000);
 }
+find('filter').addEventListener('input', () => answers.length && draw(answers.at(-1)));
 refresh();

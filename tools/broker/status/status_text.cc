@@ -23,8 +23,15 @@ Json partition_json(const PartitionStatus& partition) {
                        {"stable", partition.offsets.last_stable},
                        {"end", partition.offsets.high_watermark},
                        {"trouble", partition.trouble},
+                       {"damage", partition.damage},
                        {"holder", holder_json(partition.holder)},
                        {"replica", partition.replica ? to_json(*partition.replica) : Json()}});
+}
+
+Json directory_json(const DataDirSummary& directory) {
+  return Json::object({{"path", directory.path},
+                       {"freeBytes", directory.free_bytes},
+                       {"full", directory.state == DataDirSummary::State::kFull}});
 }
 
 Json group_json(const GroupStatus& group) {
@@ -110,6 +117,7 @@ Json to_json(const BrokerStatus& status) {
                        {"clusterId", status.cluster_id},
                        {"member", status.member ? to_json(*status.member) : Json()},
                        {"offlineDirectories", Json::array_of(status.offline_directories)},
+                       {"directories", array_json(status.directories, directory_json)},
                        {"coordinatorsOnline", status.has_coordinators},
                        {"appends", store.appends},
                        {"appendedBytes", store.appended_bytes},

@@ -87,6 +87,47 @@ void trust_system_authorities(SSL_CTX* context) {
   }
 }
 
+bool has_signed(const X509* authority, X509* certificate) {
+  return X509_NAME_cmp(X509_get_subject_name(authority), X509_get_issuer_name(certificate)) == 0 &&
+         X509_verify(certificate, X509_get0_pubkey(authority)) == 1;
+}
+
+/// Without key identifiers, OpenSSL tries only the first trusted certificate with the issuer's
+/// name. This puts the right one first, and leaves the verification to OpenSSL.
+int verify_with_signers_first(X509_STORE_CTX* verification, void* /*unused*/) {
+  constexpr int kPresentedMax = 10;
+  STACK_OF(X509)* const trusted =
+      X509_STORE_get1_all_certs(X509_STORE_CTX_get0_store(verification));
+  if (trusted == nullptr) return X509_verify_cert(verification);
+  const STACK_OF(X509)* const presented = X509_STORE_CTX_get0_untrusted(verification);
+  ERR_set_mark();
+  int signers = 0;
+  for (int i = 0; i < sk_X509_num(trusted); ++i) {
+    X509* const authority = sk_X509_value(trusted, i);
+    for (int k = 0; k < std::min(sk_X509_num(presented), kPresentedMax); ++k) {
+      if (!has_signed(authority, sk_X509_value(presented, k))) continue;
+      (void)sk_X509_set(trusted, i, sk_X509_value(trusted, signers));
+      (void)sk_X509_set(trusted, signers++, authority);
+      break;
+    }
+  }
+  ERR_pop_to_mark();
+  X509_STORE_CTX_set0_trusted_stack(verification, trusted);
+  const int result = X509_verify_cert(verification);
+  X509_STORE_CTX_set0_trusted_stack(verification, nullptr);
+  sk_X509_pop_free(trusted, X509_free);
+  return result;
+}
+
+bool has_repeated_subject(Certificates trusted) {
+  std::ranges::sort(trusted, [](const Certificate& left, const Certificate& right) {
+    return X509_subject_name_cmp(left.get(), right.get()) < 0;
+  });
+  return std::ranges::adjacent_find(trusted, [](const Certificate& left, const Certificate& right) {
+           return X509_subject_name_cmp(left.get(), right.get()) == 0;
+         }) != trusted.end();
+}
+
 Status trust_certificates(SSL_CTX* context, const Certificates& trusted) {
   // Java clients choose their certificate by these names, and refuse a message above 32 KiB.
   constexpr int kAnnouncedBytesMax = 16 << 10;
@@ -101,6 +142,8 @@ Status trust_certificates(SSL_CTX* context, const Certificates& trusted) {
                                       quoted_subject(certificate.get()), take_openssl_error()));
     }
   }
+  if (has_repeated_subject(trusted))
+    SSL_CTX_set_cert_verify_callback(context, verify_with_signers_first, nullptr);
   // As in Java, every certificate of the trust store is an anchor, whether or not it is a root.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
   return {};

@@ -11,7 +11,7 @@ namespace oncelog::tools::broker {
 namespace {
 
 /// The predicate of a sentence about the certificate.
-std::string certificate_problem(int error, const X509* certificate, const std::string& host) {
+std::string certificate_problem(int error, X509* certificate, const std::string& host) {
   switch (error) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
     case X509_V_ERR_CERT_NOT_YET_VALID:
@@ -21,6 +21,11 @@ std::string certificate_problem(int error, const X509* certificate, const std::s
       return wrong_name_problem(certificate, host);
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+      if (X509_self_signed(certificate, 1) != 1) {
+        return "has the subject of its issuer and lacks key identifiers, so OpenSSL takes it for "
+               "self-signed; reissue it with another subject, or with subjectKeyIdentifier=hash "
+               "and authorityKeyIdentifier=keyid";
+      }
       return "is not trusted: it is self-signed and not in the trust store";
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
@@ -67,8 +72,8 @@ std::string explain_alert(const SSL* connection, int alert) {
 }  // namespace
 
 std::string explain_rejected_certificate(X509_STORE_CTX* verification, const std::string& host) {
-  const X509* const presented = X509_STORE_CTX_get0_cert(verification);
-  const X509* failed = X509_STORE_CTX_get_current_cert(verification);
+  X509* const presented = X509_STORE_CTX_get0_cert(verification);
+  X509* failed = X509_STORE_CTX_get_current_cert(verification);
   if (failed == nullptr) failed = presented;
   const std::string problem =
       certificate_problem(X509_STORE_CTX_get_error(verification), failed, host);

@@ -56,7 +56,14 @@ void TopicChanges::publish(const std::string& name) {
   by_collision_key_[collision_key(name)].insert(name);
 }
 
+void TopicChanges::publish_change(const std::string& name) {
+  const TopicEntry& entry = storage_->entries().at(name);
+  activity_.will_have(name, entry.partitions, entry.config);
+  publish(name);
+}
+
 void TopicChanges::unpublish(const std::string& name) {
+  activity_.deleted(name);
   const std::string key = collision_key(name);
   by_collision_key_.at(key).erase(name);
   if (by_collision_key_.at(key).empty()) by_collision_key_.erase(key);
@@ -158,7 +165,7 @@ void TopicChanges::add_partitions(const std::string& name, const TopicEntry& ent
       loop_, [storage = storage_, name, entry] { return storage->add_partitions(name, entry); },
       [this, name](const Result<std::vector<OpenOutcome>>& logs) {
         if (logs.ok()) {
-          publish(name);
+          publish_change(name);
           serve(*logs);
           image_.update(topics_, name);
         }
@@ -192,7 +199,7 @@ void TopicChanges::configure(const std::string& name, const ConfigChange& change
     ask(
         loop_, [storage = storage_, name, config] { return storage->configure(name, config); },
         [this, name](const Status& configured) {
-          publish(name);
+          publish_change(name);
           image_.update(topics_, name);
           finish_change(configured);
         });

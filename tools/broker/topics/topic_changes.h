@@ -17,6 +17,7 @@
 
 #include "tools/broker/net/loop.h"
 #include "tools/broker/topics/local_image.h"
+#include "tools/broker/topics/topic_activity.h"
 #include "tools/broker/topics/topic_storage.h"
 #include "tools/broker/topics/topics.h"
 
@@ -76,11 +77,13 @@ class TopicChanges {
   void clean_up(const std::string& name, const std::weak_ptr<const void>& commits,
                 const Status& outcome);
   void publish(const std::string& name);
+  void publish_change(const std::string& name);
   void unpublish(const std::string& name);
   void serve(const std::vector<OpenOutcome>& logs);
 
   Loop& loop_;
   Topics& topics_;
+  TopicActivity activity_{loop_, topics_};
   LocalImage& image_;
   const TopicOptions options_;
   const std::shared_ptr<TopicStorage> storage_;  // used only by the running change

@@ -15,6 +15,7 @@
 #include "tools/broker/settings/security_setting_names.h"
 #include "tools/broker/settings/settings_reader.h"
 #include "tools/broker/topics/topic_config.h"
+#include "tools/commands/serve/config_providers.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 #include "tools/metadata/topic_file.h"
@@ -56,13 +57,19 @@ bool holds_secret(const std::string& name, const std::string& value) {
 }  // namespace
 
 Result<GivenSettings> GivenSettings::load(const std::string& path,
-                                          const std::vector<std::string>& overrides) {
+                                          const std::vector<std::string>& overrides,
+                                          ConfigCheck* check) {
   GivenSettings given;
+  given.check_ = check;
   given.path_ = path;
   if (!path.empty()) ONCELOG_TRY(given.read_file());
   for (const std::string& argument : overrides)
     ONCELOG_TRY(given.add_override(argument));
+  if (check != nullptr)
+    std::erase_if(given.values_,
+                  [check](const auto& entry) { return check->refused().contains(entry.first); });
   ONCELOG_TRY(given.check_entries());
+  ONCELOG_TRY(given.resolve_providers());
   given.warn_of_missing_roles();
   ONCELOG_TRY(given.check_voters());
   given.skip_unsupported();
@@ -79,8 +86,13 @@ Status GivenSettings::read_file() {
   if (!file.ok()) return std::move(file).error().at(path_);
   file_ = std::move(*file);
   values_ = file_.values;
-  for (const std::string& warning : file_.warnings)
-    broker::log_event(broker::Level::kWarn, "config_syntax", path_, warning);
+  for (const std::string& warning : file_.warnings) {
+    if (check_ != nullptr) {
+      check_->warn("config_syntax", "", text("{}: {}", path_, warning));
+    } else {
+      broker::log_event(broker::Level::kWarn, "config_syntax", path_, warning);
+    }
+  }
   return {};
 }
 
@@ -111,6 +123,27 @@ Status GivenSettings::check_entries() const {
         name, text("the value of {} contains the setting {}; give each setting its own entry, and "
                    "check for a backslash at the end of a line",
                    shown.empty() ? "an entry" : shown, swallowed)));
+  }
+  return {};
+}
+
+Status GivenSettings::resolve_providers() {
+  const Properties given = values_;
+  for (const auto& [name, value] : given) {
+    if (is_provider_setting(name)) {
+      values_.erase(name);
+      file_.values.erase(name);
+    }
+    if (!broker::is_broker_setting(name, true) && !broker::parse_security_name(name)) continue;
+    // Passwords, and the replacements of principal rules, can have braces of their own.
+    const Result<std::string> resolved =
+        resolve_variables(value, given, holds_secret(name, value) || name.ends_with(".rules"));
+    if (!resolved.ok())
+      return locate(broker::setting_error(
+          name, text("{}: {}", broker::printable_setting_name(name), resolved.error().message)));
+    if (*resolved == value) continue;
+    values_[name] = resolved->substr(0, resolved->find_last_not_of(" \t\r\n") + 1);
+    provided_.insert(name);
   }
   return {};
 }
@@ -150,7 +183,7 @@ void GivenSettings::warn_of_exposed_secrets() const {
   struct stat file {};
   bool is_public = ::stat(path_.c_str(), &file) == 0 && (file.st_mode & S_IROTH) != 0;
   for (const auto& [name, value] : values_) {
-    if (!holds_secret(name, value)) continue;
+    if (!holds_secret(name, value) || provided_.contains(name)) continue;
     if (!file_.values.contains(name)) {
       warn("unsafe_setting", name,
            text("{} is on the command line, which other users can read; use --config", name));
@@ -179,6 +212,7 @@ Status GivenSettings::apply(broker::BrokerOptions& options) const {
 
 Error GivenSettings::locate(Error error) const {
   const std::string name = std::exchange(error.path, "");
+  if (check_ != nullptr && values_.contains(name)) check_->refuse(name);
   if (!file_.values.contains(name)) return error;
   error.message = text("line {}: {}", file_.lines.at(name), error.message);
   return std::move(error).at(path_);
@@ -187,9 +221,10 @@ Error GivenSettings::locate(Error error) const {
 void GivenSettings::warn(const char* event, const std::string& name,
                          const std::string& message) const {
   const bool has_line = !name.empty() && file_.values.contains(name);
-  broker::log_event(
-      broker::Level::kWarn, event, "broker",
-      has_line ? text("{}: line {}: {}", path_, file_.lines.at(name), message) : message);
+  const std::string line =
+      has_line ? text("{}: line {}: {}", path_, file_.lines.at(name), message) : message;
+  if (check_ != nullptr) return check_->warn(event, name, line);
+  broker::log_event(broker::Level::kWarn, event, "broker", line);
 }
 
 }  // namespace oncelog::tools

@@ -7,6 +7,7 @@
 #include "oncelog/result.h"
 
 #include "tools/broker/broker.h"
+#include "tools/commands/serve/config_check.h"
 #include "tools/common/properties.h"
 
 namespace oncelog::tools {
@@ -15,9 +16,10 @@ namespace oncelog::tools {
 class GivenSettings {
  public:
   /// `path` may be empty. Skips the file's unsupported names, so that Kafka's own file can be used,
-  /// unless they concern security.
+  /// unless they concern security. `check`, if set, outlives this and receives the findings.
   static Result<GivenSettings> load(const std::string& path,
-                                    const std::vector<std::string>& overrides);
+                                    const std::vector<std::string>& overrides,
+                                    ConfigCheck* check = nullptr);
 
   Status apply(broker::BrokerOptions& options) const;
   /// Replaces the setting's name in an error from `setting_error` by its file and line.
@@ -27,6 +29,7 @@ class GivenSettings {
   Status read_file();
   Status add_override(const std::string& argument);
   Status check_entries() const;
+  Status resolve_providers();
   Status check_voters() const;
   void skip_unsupported();
   void warn_of_missing_roles() const;
@@ -36,6 +39,8 @@ class GivenSettings {
   std::string path_;
   PropertiesFile file_;  // without the overridden values
   Properties values_;
+  std::set<std::string> provided_;  // the names whose values had variables
+  ConfigCheck* check_ = nullptr;
 };
 
 }  // namespace oncelog::tools

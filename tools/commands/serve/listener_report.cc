@@ -121,11 +121,13 @@ const std::vector<broker::Listener>& served_listeners(const broker::BrokerOption
 
 void warn_of_weak_security(const broker::BrokerOptions& options,
                            const std::vector<broker::Server::Socket>& sockets) {
-  const std::vector<broker::Listener>& listeners = served_listeners(options);
-  for (std::size_t i = 0; i < listeners.size(); ++i) {
-    const broker::Listener& listener = listeners[i];
-    const broker::Server::Socket& socket = sockets.at(i);
-    if (!is_bound_to_loopback(socket.descriptor)) warn_of_exposure(listener, options.security);
+  for (const broker::Listener& listener : served_listeners(options)) {
+    const auto is_exposed = [&](const broker::Server::Socket& one) {
+      return one.listener == listener.name && !is_bound_to_loopback(one.descriptor);
+    };
+    const broker::Server::Socket& socket =
+        *std::ranges::find(sockets, listener.name, &broker::Server::Socket::listener);
+    if (std::ranges::any_of(sockets, is_exposed)) warn_of_exposure(listener, options.security);
     if (!socket.tls) continue;
     for (const auto& notice : socket.tls->check_key_store(listener.advertised.host))
       broker::log_event(notice.level, notice.event, listener.name, notice.message);

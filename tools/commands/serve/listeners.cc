@@ -1,9 +1,6 @@
 // Turns the listeners of the settings and the flags into sockets.
 #include "tools/commands/serve/listeners.h"
 
-#include <unistd.h>
-
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -16,6 +13,7 @@
 #include "tools/broker/settings/settings_reader.h"
 #include "tools/broker/tls/tls_network.h"
 #include "tools/broker/topics/topic_config.h"
+#include "tools/commands/serve/local_addresses.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
@@ -136,23 +134,56 @@ Result<broker::TlsContexts> load_tls_contexts(const broker::BrokerOptions& optio
 
 Result<std::vector<broker::Server::Socket>> bind_listeners(broker::BrokerOptions& options,
                                                            const broker::TlsContexts& tls) {
-  std::array<char, 256> machine{};
-  if (::gethostname(machine.data(), machine.size() - 1) != 0)
-    return broker::system_error("cannot read the host name");
   // A single node lets clients wait in the socket's queue while it opens its logs. A member refuses
   // them until it serves, so that they turn to other brokers.
   const auto open_socket = options.cluster ? &broker::bind_to : &broker::listen_on;
   std::vector<broker::Server::Socket> sockets;
   for (broker::Listener& listener :
        options.cluster ? options.cluster->listeners : options.listeners) {
-    ONCELOG_TRY_ASSIGN(broker::Descriptor socket,
-                       open_socket(listener.bound.host, listener.bound.port));
-    listener.bound.port = broker::port_of(socket);
+    ONCELOG_TRY_ASSIGN(std::vector<broker::Descriptor> opened,
+                       open_sockets(listener.bound, open_socket));
+    listener.bound.port = broker::port_of(opened.front());
     if (listener.advertised.port == 0) listener.advertised.port = listener.bound.port;
-    if (listener.advertised.host.empty()) listener.advertised.host = machine.data();
-    sockets.push_back({std::move(socket), listener.name, tls_of(tls, listener.name)});
+    if (listener.advertised.host.empty()) {
+      ONCELOG_TRY_ASSIGN(listener.advertised.host, full_host_name());
+    }
+    for (broker::Descriptor& socket : opened)
+      sockets.push_back({std::move(socket), listener.name, tls_of(tls, listener.name)});
   }
   return sockets;
+}
+
+Result<std::optional<broker::Endpoint>> monitoring_address(const ServeArguments& arguments) {
+  if (arguments.monitoring_address.empty()) return std::optional<broker::Endpoint>();
+  ONCELOG_TRY_ASSIGN(const HostAndPort given,
+                     parse_address("--monitoring", arguments.monitoring_address, 0));
+  if (!given.port) return make_error(ErrorCode::kInvalidArgument, "--monitoring must be HOST:PORT");
+  return std::optional(broker::Endpoint{given.host, *given.port});
+}
+
+Result<StatusAddresses> start_status_service(const ServeArguments& arguments,
+                                             broker::StatusService& service) {
+  std::vector<broker::StatusService::Port> ports;
+  const auto add = [&](broker::Endpoint endpoint, bool has_page) -> Result<std::string> {
+    ONCELOG_TRY_ASSIGN(std::vector<broker::Descriptor> sockets,
+                       open_sockets(endpoint, broker::listen_on));
+    endpoint.port = broker::port_of(sockets.front());
+    for (broker::Descriptor& socket : sockets)
+      ports.push_back({std::move(socket), has_page});
+    return format_endpoint(endpoint);
+  };
+  StatusAddresses addresses;
+  if (arguments.status_port) {
+    // The page has no authentication, so it is served only to this machine.
+    ONCELOG_TRY_ASSIGN(addresses.page,
+                       add({"127.0.0.1", static_cast<std::int32_t>(*arguments.status_port)}, true));
+  }
+  ONCELOG_TRY_ASSIGN(const auto monitoring, monitoring_address(arguments));
+  if (monitoring) {
+    ONCELOG_TRY_ASSIGN(addresses.monitoring, add(*monitoring, false));
+  }
+  ONCELOG_TRY(service.start(std::move(ports)));
+  return addresses;
 }
 
 std::shared_ptr<broker::Network> network_for(broker::EventLoop& loop, const std::string& listener,

@@ -11,6 +11,7 @@
 #include "tools/broker/net/event_loop.h"
 #include "tools/broker/server/server.h"
 #include "tools/broker/status/security_metrics.h"
+#include "tools/broker/status/status_service.h"
 #include "tools/commands/serve/given_settings.h"
 #include "tools/commands/serve/serve_arguments.h"
 
@@ -24,9 +25,22 @@ Status apply_listener_flags(const ServeArguments& arguments, broker::BrokerOptio
 Result<broker::TlsContexts> load_tls_contexts(const broker::BrokerOptions& options,
                                               const GivenSettings& settings);
 
-/// Returns the sockets in the order of the listeners, and completes their addresses in `options`.
+/// Returns the sockets of all addresses of the listeners, and completes their addresses in
+/// `options`.
 Result<std::vector<broker::Server::Socket>> bind_listeners(broker::BrokerOptions& options,
                                                            const broker::TlsContexts& tls);
+
+/// The address of --monitoring, if it is given. Errors: kInvalidArgument.
+Result<std::optional<broker::Endpoint>> monitoring_address(const ServeArguments& arguments);
+
+/// HOST:PORT, or empty.
+struct StatusAddresses {
+  std::string page;
+  std::string monitoring;
+};
+/// Opens the ports of --status-port and --monitoring.
+Result<StatusAddresses> start_status_service(const ServeArguments& arguments,
+                                             broker::StatusService& service);
 
 /// The network for connections to that listener of other nodes.
 std::shared_ptr<broker::Network> network_for(broker::EventLoop& loop, const std::string& listener,

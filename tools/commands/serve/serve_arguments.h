@@ -23,6 +23,8 @@ struct ServeArguments {
   std::optional<std::int64_t> shards;
   std::string durability;
   bool no_auto_create = false;
+  std::string monitoring_address;
+  bool check_config = false;
 };
 
 }  // namespace oncelog::tools

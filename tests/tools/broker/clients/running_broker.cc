@@ -95,9 +95,9 @@ void RunningBroker::kill() {
   wait();
 }
 
-int RunningBroker::stop() {
+int RunningBroker::stop(int signal) {
   if (process_ <= 0) return -1;
-  ::kill(process_, SIGTERM);
+  ::kill(process_, signal);
   return wait();
 }
 

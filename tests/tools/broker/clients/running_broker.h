@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include <csignal>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -27,7 +28,7 @@ class RunningBroker {
   void kill();
   void start();
   /// Asks it to end; gives its exit code, -1 when a signal ended it.
-  int stop();
+  int stop(int signal = SIGTERM);
   /// What it has said since its last start.
   std::string log();
 

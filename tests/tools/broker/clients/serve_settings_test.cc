@@ -118,5 +118,59 @@ TEST_F(ServeSettings, CheckCertificatesBeforeTheDirectoryIsCreated) {
   EXPECT_FALSE(std::filesystem::exists(directory_.path("new")));
 }
 
+constexpr const char* kProviders =
+    "config.providers=e,f,d\n"
+    "config.providers.e.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n"
+    "config.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider\n"
+    "config.providers.d.class=org.apache.kafka.common.config.provider.DirectoryConfigProvider\n";
+
+TEST_F(ServeSettings, ResolveTheVariablesOfKafkasProviders) {
+  std::ofstream(directory_.path("values")) << "key=one\n";
+  std::ofstream(directory_.path("key")) << "two\n";
+  const std::string file =
+      kProviders + std::string("num.partitions=${f:values:key}${e:PWD}${d:.:key}\n");
+  EXPECT_THAT(attempt(file), HasSubstr("\"one" + directory_.string() + "two\""));
+  EXPECT_THAT(attempt(file + "config.providers.e.param.allowlist.pattern=P"),
+              HasSubstr("allowlist.pattern excludes it"));
+  EXPECT_THAT(attempt(file + "config.providers.f.param.allowed.paths=other"),
+              HasSubstr("allowed.paths excludes it"));
+  for (const std::string entry :
+       {"log.dirs=${DATA}", "log.dirs=${e:NOT_SET}", "log.dirs=${f:values:other}",
+        "log.dirs=${d:.:none}", "ssl.key.password=${a:hunter2}"})
+    EXPECT_THAT(attempt(kProviders + entry),
+                HasSubstr("line 5: " + entry.substr(0, entry.find('=')) + ": cannot resolve"));
+}
+
+TEST_F(ServeSettings, NeverTurnAListIntoADirectory) {
+  EXPECT_THAT(attempt("", "", "a,/b"), HasSubstr("looks like a list"));
+  EXPECT_FALSE(std::filesystem::exists(directory_.path("a,")));
+}
+
+TEST_F(ServeSettings, AreCheckedAllAtOnceAndInOrderOfImportance) {
+  const std::string ignored = "num.io.threads=8\nremote.log.storage.system.enable=true\n";
+  const std::string report =
+      attempt(ignored + "num.partitions=x\nlog.retention.ms=7d\n", "--check-config", "new");
+  EXPECT_LT(std::max(report.find("line 3"), report.find("line 4")), report.find("line 2"));
+  EXPECT_LT(report.find("line 2"), report.find("Ignored tuning"));
+  EXPECT_THAT(report, HasSubstr("Java broker:\n  file: line 1"));
+  EXPECT_EQ(
+      attempt("max.connections=5\n", "--check-config --override num.network.threads=4", "new", 0),
+      "The settings are valid.\n");
+  EXPECT_FALSE(std::filesystem::exists(directory_.path("new")));
+}
+
+TEST(ServeProcess, ListensOnEveryAddressOfItsNameAndStopsOnHangup) {
+  std::signal(SIGHUP, SIG_DFL);
+  RunningBroker broker("--listen localhost");
+  const std::string port = broker.address().substr(broker.address().rfind(':') + 1);
+  EXPECT_EQ(run_shell("set -e; for host in 127.0.0.1 $(getent ahosts localhost | cut -d' ' -f1); "
+                      "do : </dev/tcp/$host/" +
+                      port + "; done")
+                .exit_code,
+            0);
+  EXPECT_EQ(broker.stop(SIGHUP), 0);
+  EXPECT_THAT(broker.log(), HasSubstr("event=stopped"));
+}
+
 }  // namespace
 }  // namespace oncelog::tools

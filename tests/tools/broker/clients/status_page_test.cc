@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 
+#include "tests/docs/pages.h"
 #include "tests/support/waiting.h"
 #include "tests/tools/broker/clients/rdkafka_client.h"
 #include "tests/tools/broker/clients/running_broker.h"
@@ -102,6 +103,34 @@ TEST_F(StatusPage, RefusesWhatItDoesNotHave) {
       0U);
   EXPECT_EQ(ask_http(broker_.status_address(), std::string(20'000, 'x')).rfind("HTTP/1.1 400 ", 0),
             0U);
+}
+
+TEST_F(StatusPage, CountsRequestsAndLogsActivity) {
+  const std::string metrics = get(broker_, "/metrics");
+  for (const char* const sample :
+       {"request_seconds_count{api=\"SyncGroup\"} 1\n",
+        "request_errors_total{api=\"JoinGroup\",error=\"MEMBER_ID_REQUIRED\"} 1\n",
+        "response_bytes_total{api=\"Fetch\"}"})
+    EXPECT_NE(metrics.find(sample), std::string::npos) << sample;
+  EXPECT_EQ(metrics.find("\noncelog_connections 0"), std::string::npos);
+  const std::string manual = test::docs::text_of("docs/monitoring.md");
+  for (const std::string& name : test::docs::all_between(metrics, "# TYPE oncelog_", " "))
+    EXPECT_NE(manual.find('`' + name + '`'), std::string::npos) << name;
+  ASSERT_EQ(broker_.stop(), 0);
+  for (const char* const event :
+       {"event=starting", "event=topic_created", "event=group_rebalanced"})
+    EXPECT_NE(broker_.log().find(event), std::string::npos) << event;
+}
+
+TEST(StatusMetrics, AndProbesHaveAnAddressWithoutThePage) {
+  RunningBroker broker("--monitoring 127.0.0.1:0");
+  const std::string address = test::docs::between(broker.log(), "event=monitoring about=", " ");
+  const auto code_of = [&](const std::string& path) {
+    return test::docs::between(ask_http(address, "GET " + path + " HTTP/1.1\r\n\r\n"), " ", " ");
+  };
+  for (const char* const path : {"/livez", "/readyz", "/metrics"})
+    EXPECT_EQ(code_of(path), "200") << path;
+  EXPECT_EQ(code_of("/status.json"), "404");
 }
 
 }  // namespace

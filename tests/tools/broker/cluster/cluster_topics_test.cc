@@ -63,11 +63,12 @@ class ClusterLogs : public ::testing::Test {
     machine_.options().node_id = kSelf;
     options_.node_id = kSelf;
     options_.cluster.emplace();
+    options_.data_dirs = {"/data"};
   }
 
   void open(CoordinationMode mode = CoordinationMode::kFull) {
     parts_.reset();
-    ASSERT_OK(machine_.start({"/data"}));
+    ASSERT_OK(machine_.start(options_.data_dirs));
     options_.io = borrow_io(machine_);
     parts_ = std::make_unique<MemberParts>(machine_, options_, image_);
     parts_->topics.open_existing(mode, TopicId{1}, [] {});
@@ -290,6 +291,73 @@ TEST_F(ClusterLogs, OfAFailedDirectoryStopReplicating) {
   apply(put("t", 1, 1));
   EXPECT_TRUE(partition("t")->trouble);
   EXPECT_TRUE(parts_->replicas.replicas().empty());
+}
+
+class ClusterDirectories : public ClusterLogs {
+ protected:
+  void SetUp() override {
+    options_.data_dirs = {"/data", "/more"};
+    put("t", 1, 4);
+    start();
+  }
+  void choose(const TopicPartition& name, const std::string& data_dir) {
+    parts_->topics.placement().choose(
+        {{name, data_dir}},
+        [this](const std::set<TopicPartition>& refused) { is_accepted_ = refused.empty(); });
+  }
+
+  bool is_accepted_ = false;
+};
+
+TEST_F(ClusterDirectories, AnAcceptedMoveSurvivesAPowerLoss) {
+  choose({"t", 0}, "/more");
+  while (!is_accepted_)
+    ASSERT_TRUE(parts_->loop.run_one());
+  ASSERT_EQ(partition("t")->log->directory(), "/data/t-0");
+  parts_.reset();
+  machine_.lose_power();
+  start();
+  EXPECT_EQ(partition("t")->log->directory(), "/more/t-0");
+  EXPECT_TRUE(machine_.paths_with("oncelog.moves").empty());
+}
+
+TEST_F(ClusterDirectories, AMoveThatCannotBeStoredIsRefused) {
+  ASSERT_OK(machine_.faults().add({.on = FaultPoint::kRename}));
+  choose({"t", 0}, "/more");
+  settle();
+  EXPECT_FALSE(is_accepted_);
+  EXPECT_EQ(partition("t")->log->directory(), "/data/t-0");
+}
+
+TEST_F(ClusterDirectories, NewReplicasFollowChoicesAndCordons) {
+  choose({"chosen", 0}, "/more");
+  settle();
+  apply(put("chosen", 2, 1));
+  EXPECT_EQ(partition("chosen")->log->directory(), "/more/chosen-0");
+  image_.broker_configs["1"]["cordoned.log.dirs"] = "/data";
+  apply(put("later", 3, 1));
+  EXPECT_EQ(partition("later")->log->directory(), "/more/later-0");
+}
+
+TEST_F(ClusterDirectories, AJavaBrokersMoveIsFinishedAndItsCopySetAside) {
+  ASSERT_OK(machine_.io().files().make_directory("/more/t-0." + std::string(32, 'a') + "-future"));
+  start();
+  EXPECT_EQ(partition("t")->log->directory(), "/more/t-0");
+  EXPECT_TRUE(machine_.paths_with("-future").empty());
+  EXPECT_EQ(machine_.paths_with("-stray").size(), 1U);
+}
+
+TEST_F(ClusterDirectories, ADroppedDirectoryIsGivenUpOnlyIfAnotherReplicaExists) {
+  options_.data_dirs = {"/data"};
+  start();
+  EXPECT_TRUE(partition("t", 1)->trouble);
+  for (auto& [number, state] : image_.topics["t"].partitions)
+    state = {{kSelf, kOther}, {kOther}, kOther, ++epoch_};
+  start();
+  ASSERT_TRUE(partition("t", 1)->log);
+  EXPECT_EQ(partition("t", 1)->log->directory(), "/data/t-1");
+  EXPECT_TRUE(parts_->topics.health().of({"t", 1}).is_incomplete());
+  EXPECT_FALSE(machine_.paths_with("/more/t-1/").empty());
 }
 
 }  // namespace

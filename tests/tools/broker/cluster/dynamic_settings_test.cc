@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "tools/broker/protocol/messages/envelope.h"
+#include "tools/broker/settings/dynamic_trust.h"
 #include "tools/torture/cluster/machines/sim_cluster.h"
 
 namespace oncelog::tools::broker::simulation {
@@ -17,7 +18,7 @@ KafkaError outcome_of(const std::string& resource, const ChangeConfigsRequest::C
                       const TopicConfig& stored = {}) {
   BrokerOptions options;
   options.node_id = 1;
-  options.data_dirs = {"/data"};
+  options.data_dirs = {"/data", "/more"};
   return check_broker_changes(options, {{"", stored}}, {4, resource, {change}}).error;
 }
 
@@ -40,6 +41,8 @@ TEST(DynamicSettings, NeedAValidValueAndANameThatCanChange) {
                                     {"max.connections", "0"},
                                     {"listeners", "a:1"},
                                     {"listener.security.protocol.map", "A:TLS"},
+                                    {"cordoned.log.dirs", "*"},
+                                    {"cordoned.log.dirs", "/data,/more"},
                                     {"cordoned.log.dirs", "/other"}}) {
     EXPECT_EQ(outcome_of("1", {name, 0, value}), KafkaError::kInvalidRequest) << name;
     EXPECT_EQ(outcome_of("", {name, 1, {}}, {{name, value}}), KafkaError::kNone) << name;
@@ -128,6 +131,21 @@ TEST(ConfigChanges, ReachTheControllerWithoutTheInvalidResources) {
   EXPECT_EQ(errors_through_member(33, 2, replacements), expected);
   changes.resources.resize(1);
   EXPECT_EQ(errors_through_member(44, 1, changes), std::vector{KafkaError::kInvalidRequest});
+}
+
+TEST(DynamicSettings, NeverLeaveAWithdrawnTrustStoreInUse) {
+  const std::string name = "listener.name.a.ssl.truststore.location";
+  BrokerOptions options;
+  options.security.listeners["A"].protocol = SecurityProtocol::kSsl;
+  options.security.listeners["A"].tls.truststore.location = "old.pem";
+  EXPECT_EQ(check_broker_changes(options, {}, {4, "0", {{name, 0, "old.pem"}}}).error,
+            KafkaError::kNone);
+  EXPECT_NE(check_broker_changes(options, {}, {4, "0", {{name, 0, "new.pem"}}}).error,
+            KafkaError::kNone);
+  ClusterMetadata image;
+  image.broker_configs["1"][name] = "new.pem";
+  EXPECT_TRUE(check_stored_trust(options.security, image, 2).ok());
+  EXPECT_FALSE(check_stored_trust(options.security, image, 1).ok());
 }
 
 }  // namespace

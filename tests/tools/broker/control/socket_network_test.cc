@@ -12,6 +12,7 @@
 #include <netinet/in.h>
 #include <poll.h>
 
+#include "tools/broker/net/address_book.h"
 #include "tools/broker/server/apis.h"
 
 namespace oncelog::tools::broker {
@@ -157,6 +158,22 @@ TEST_F(SocketLinks, ACallbackMayDestroyItsLink) {
   send(1);
   loop_->run();
   EXPECT_TRUE(outcomes_.empty());
+}
+
+TEST(AddressBook, KeepsALookupForTheNextLink) {
+  const std::unique_ptr<EventLoop> loop = EventLoop::make(1).value();
+  AddressBook book(*loop);
+  int found = 0;
+  const auto count = [&](const Result<SocketAddresses>& addresses) {
+    found += addresses.ok() ? 1 : 0;
+    loop->stop();
+  };
+  book.resolve({"localhost", 1}, count);
+  book.resolve({"localhost", 1}, count);
+  EXPECT_EQ(found, 0);
+  loop->run();
+  book.resolve({"localhost", 1}, count);
+  EXPECT_EQ(found, 3);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // Groups and their offsets as the leadership of __consumer_offsets moves.
 #include "tests/tools/broker/coordination/coordinated_cluster.h"
+#include "tools/broker/protocol/messages/topics.h"
 
 namespace oncelog::tools::broker::simulation {
 namespace {
@@ -222,6 +223,13 @@ TEST_F(ClusterGroups, DoNotReplaceAShareGroup) {
             KafkaError::kInconsistentGroupProtocol);
   EXPECT_EQ(commit_at(3, 5), KafkaError::kGroupIdNotFound);
   EXPECT_EQ(list_at(3).at(0).type, "share");
+}
+
+TEST_F(ClusterGroups, KeepThePartitionCountOfTheirTopic) {
+  const CreatePartitionsRequest request{{{kOffsetsLog.topic, 5, {}}}};
+  EXPECT_EQ(call<CreatePartitionsResponse>({1, 37, 2}, request).topics.at(0).error,
+            KafkaError::kPolicyViolation);
+  EXPECT_EQ(commit_at(2, 7), KafkaError::kNone);
 }
 
 }  // namespace

@@ -129,7 +129,6 @@ TEST(SecuritySettings, GiveAMemberItsLogins) {
 
 TEST(SecuritySettings, AcceptTheDefaultsThatKafkaPrints) {
   const BrokerSettings printed{
-      {"config.providers", "[]"},
       {"delegation.token.secret.key", "[hidden]"},
       {"delegation.token.max.lifetime.ms", "604800000"},
       {"principal.builder.class",
@@ -174,8 +173,6 @@ TEST(SecuritySettings, RefuseUnsupportedFeaturesByName) {
        {{{"client.quota.callback.class", "a.B"}}, "quotas"},
        {{{"principal.builder.class", "a.B"}}, "custom principal builders"},
        {{{"listener.name.outside.plain.sasl.server.callback.handler.class", "a.B"}}, "callback"},
-       {{{"config.providers", "file"}}, "config providers"},
-       {{{"ssl.keystore.password", "${file:/hunter2:key}"}}, "config providers"},
        {{{"ssl.engine.factory.class", "a.B"}}, "SSL engine"},
        {{{"authorizer.class.name", "kafka.security.authorizer.AclAuthorizer"}}, "supports only"}},
       secure_file);
@@ -208,8 +205,8 @@ TEST(SecuritySettings, OnlyWarnOfAFilesEntriesOnASingleNodeWithoutSecurity) {
                               {"node.id", "2"},
                               {"controller.listener.names", "CONTROLLER"},
                               {"controller.quorum.bootstrap.servers", "quorum:9093"}};
-  for (const std::string name : {"ssl.unknown", "ssl.client.auht", "listener.name.a.unknown",
-                                 "config.providers", "principal.builder.class"}) {
+  for (const std::string name :
+       {"ssl.unknown", "ssl.client.auht", "listener.name.a.unknown", "principal.builder.class"}) {
     const Applied applied = apply_file({{name, "a.B"}});
     EXPECT_EQ(applied.error, "");
     EXPECT_THAT(applied.warnings, HasSubstr(name));
@@ -299,6 +296,15 @@ TEST(SecuritySettings, AreDescribedWithoutSecrets) {
   EXPECT_EQ(shown["ssl.client.auth"], "none default");
   EXPECT_EQ(shown["sasl.enabled.mechanisms"], "PLAIN,SCRAM-SHA-512");
   EXPECT_EQ(shown["listeners"], "OUTSIDE://:1,INSIDE://:2");
+}
+
+TEST(SecuritySettings, AcceptTheLeftoversOfContainerImages) {
+  const Applied applied = apply_file({{"listeners", "SSL://:1"},
+                                      {"ssl.keystore.location", "k"},
+                                      {"ssl.keystore.filename", "k"},
+                                      {"ssl.key.credentials", "c"}});
+  EXPECT_EQ(applied.error, "");
+  EXPECT_THAT(applied.warnings, HasSubstr("ssl.keystore.filename has no effect"));
 }
 
 }  // namespace

@@ -419,5 +419,28 @@ TEST(ClientHelloLimit, FindsTheLengthHoweverTheRecordsAreCut) {
   }
 }
 
+TEST_P(TlsVersions, AuthoritiesMayShareASubject) {
+  const TestIdentity renewed = TestIdentity::authority("root");
+  server_options_.truststore.certificates += renewed.certificate_pem();
+  for (const TestIdentity* const authority : {&root_, &renewed}) {
+    present(client_options_, authority->issue({"client"}));
+    connect();
+    EXPECT_EQ(errors(), "");
+    present(client_options_,
+            authority->issue({.common_name = "client", .extended_key_usage = "serverAuth"}));
+    connect();
+    EXPECT_TRUE(has_text(server_error_, "does not allow clientAuth"));
+  }
+  present(client_options_, TestIdentity::authority("root").issue({"client"}));
+  connect();
+  EXPECT_TRUE(has_text(server_error_, "is not trusted"));
+}
+
+TEST_P(TlsVersions, ACertificateWithItsIssuersSubjectIsExplained) {
+  present(client_options_, root_.issue({"root"}));
+  connect();
+  EXPECT_TRUE(has_text(server_error_, "reissue it with another subject"));
+}
+
 }  // namespace
 }  // namespace oncelog::tools::broker

@@ -1,15 +1,17 @@
 // Features, dynamic broker settings and moves between data directories.
 #include <algorithm>
-#include <filesystem>
 #include <memory>
 #include <system_error>
 #include <utility>
 
 #include "tools/broker/cluster/member.h"
+#include "tools/broker/cluster/replica_placement.h"
 #include "tools/broker/controller_client/features.h"
 #include "tools/broker/handlers/admin/cluster_handlers.h"
 #include "tools/broker/handlers/admin/services.h"
 #include "tools/broker/settings/broker_settings.h"
+#include "tools/broker/settings/directory_settings.h"
+#include "tools/broker/topics/data_directories.h"
 #include "tools/broker/topics/topic_config.h"
 
 namespace oncelog::tools::broker {
@@ -41,26 +43,23 @@ void add_dynamic_source(std::vector<DescribeConfigsResponse::Config>& configs,
   }
 }
 
-/// The data directory as the store knows it; clients have its absolute path from DescribeLogDirs.
-const std::string* find_data_dir(const BrokerOptions& options, const std::string& path) {
-  for (const std::string& data_dir : options.data_dirs) {
-    std::error_code error;
-    if (data_dir == path || std::filesystem::absolute(data_dir, error) == path) return &data_dir;
-  }
-  return nullptr;
-}
-
-KafkaError start_move(AdminServices& broker, const TopicPartition& name, const std::string& path) {
-  const std::string* const data_dir = find_data_dir(broker.options(), path);
+/// As in Kafka, the choice for a replica that is not here yet is kept despite its error.
+KafkaError add_choice(AdminServices& broker, const TopicPartition& name, const std::string& path,
+                      ReplicaPlacement::Choices& choices) {
+  const std::string* const data_dir = find_data_dir(broker.options().data_dirs, path);
   if (data_dir == nullptr) return KafkaError::kLogDirNotFound;
   const std::shared_ptr<Partition> partition = broker.topics().find(name.topic, name.partition);
   if (std::ranges::count(broker.offline_directories(), *data_dir) > 0 ||
       (partition && partition->trouble)) {
     return KafkaError::kKafkaStorageError;
   }
-  if (!partition || !partition->log) return KafkaError::kReplicaNotAvailable;
-  broker.cluster()->move_log(name, *data_dir);
-  return KafkaError::kNone;
+  if (!partition) return KafkaError::kReplicaNotAvailable;
+  const bool stays = partition->log && data_dir_of(partition->log->directory()) == *data_dir;
+  if (!stays &&
+      std::ranges::count(broker.cluster()->placement().open_directories(), *data_dir) == 0)
+    return KafkaError::kInvalidReplicaAssignment;
+  choices[name] = *data_dir;
+  return partition->log ? KafkaError::kNone : KafkaError::kReplicaNotAvailable;
 }
 
 }  // namespace
@@ -94,14 +93,25 @@ void alter_replica_log_dirs(AdminServices& broker, const RequestContext&,
                             Reply<AlterReplicaLogDirsResponse> reply) {
   using Moved = AlterReplicaLogDirsResponse::Partition;
   AlterReplicaLogDirsResponse response;
+  ReplicaPlacement::Choices choices;
   for (const AlterReplicaLogDirsRequest::Directory& directory : request.directories) {
     const std::vector<ByTopic<Moved>> topics =
         answer_each(directory.topics, [&](const std::string& topic, std::int32_t partition) {
-          return Moved{partition, start_move(broker, {topic, partition}, directory.path)};
+          return Moved{partition, add_choice(broker, {topic, partition}, directory.path, choices)};
         });
     response.topics.insert(response.topics.end(), topics.begin(), topics.end());
   }
-  reply(std::move(response));
+  const auto respond = [response, reply](const std::set<TopicPartition>& refused) {
+    AlterReplicaLogDirsResponse outcome = response;
+    for (ByTopic<Moved>& topic : outcome.topics) {
+      for (Moved& moved : topic.partitions) {
+        if (refused.contains({topic.topic, moved.partition}))
+          moved.error = KafkaError::kKafkaStorageError;
+      }
+    }
+    reply(std::move(outcome));
+  };
+  broker.cluster()->placement().choose(std::move(choices), respond);
 }
 
 // NOLINTEND(performance-unnecessary-value-param)

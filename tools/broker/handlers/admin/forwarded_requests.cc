@@ -1,4 +1,5 @@
-// Passes requests to the controller, without the configuration changes that a broker must refuse.
+// Passes requests to the controller, without the changes that a broker must refuse.
+#include <algorithm>
 #include <map>
 #include <type_traits>
 #include <utility>
@@ -7,6 +8,7 @@
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/handlers/admin/cluster_handlers.h"
 #include "tools/broker/handlers/admin/services.h"
+#include "tools/broker/protocol/messages/topics.h"
 #include "tools/broker/requests/frame.h"
 #include "tools/broker/settings/config_changes.h"
 #include "tools/broker/settings/dynamic_settings.h"
@@ -16,6 +18,7 @@ namespace oncelog::tools::broker {
 namespace {
 
 constexpr std::int16_t kAlterConfigsKey = 33;
+constexpr std::int16_t kCreatePartitionsKey = 37;
 constexpr std::int16_t kIncrementalAlterConfigsKey = 44;
 
 void send_to_controller(AdminServices& broker, const RequestContext& context,
@@ -67,8 +70,8 @@ void merge_controller_results(AlterConfigsResponse& response, Wire in) {
   }
 }
 
-Encoded encode_results(const ForwardedApi& api, const RequestHeader& header,
-                       AlterConfigsResponse response) {
+template <class Response>
+Encoded encode_results(const ForwardedApi& api, const RequestHeader& header, Response response) {
   Wire out = begin_response(api.format, header.correlation);
   out.tags();
   describe(out, response);
@@ -117,11 +120,39 @@ void forward_config_changes(AdminServices& broker, const Access& access,
   send_to_controller(broker, context, std::move(out).take().bytes, std::move(respond));
 }
 
+/// With more partitions, a restarted broker would look for each group and transaction in the wrong
+/// one.
+std::optional<Encoded> refuse_internal_partitions(const ForwardedApi& api,
+                                                  std::span<std::byte> frame) {
+  RequestHeader header;
+  CreatePartitionsRequest request;
+  Wire in(frame, {});
+  describe(in, header);
+  in.become(api.format);
+  in.tags();
+  describe(in, request);
+  const auto internal = std::ranges::find_if(
+      request.topics, [](const auto& topic) { return is_internal(topic.name); });
+  if (!in.ok() || internal == request.topics.end()) return std::nullopt;
+  CreatePartitionsResponse response;
+  for (const CreatePartitionsRequest::Topic& topic : request.topics) {
+    response.topics.push_back({topic.name, KafkaError::kPolicyViolation,
+                               text("nothing was changed: more partitions of {} would hide its "
+                                    "records from their coordinators",
+                                    internal->name)});
+  }
+  return encode_results(api, header, std::move(response));
+}
+
 }  // namespace
 
 void forward_request(AdminServices& broker, const Access& access, const RequestContext& context,
                      const ForwardedApi& api, std::span<std::byte> request,
                      std::function<void(Encoded)> reply) {
+  if (api.key == kCreatePartitionsKey) {
+    if (std::optional<Encoded> refusal = refuse_internal_partitions(api, request))
+      return reply(*std::move(refusal));
+  }
   if (api.key == kAlterConfigsKey) {
     forward_config_changes<AlterConfigsRequest>(broker, access, context, api, request,
                                                 std::move(reply));

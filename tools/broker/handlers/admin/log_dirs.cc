@@ -6,6 +6,8 @@
 #include <system_error>
 #include <utility>
 
+#include "tools/broker/cluster/member.h"
+#include "tools/broker/cluster/replica_placement.h"
 #include "tools/broker/handlers/admin/handlers.h"
 #include "tools/broker/handlers/admin/services.h"
 #include "tools/broker/net/ask.h"
@@ -38,7 +40,8 @@ LogsByName requested_logs(const Topics& topics, const DescribeLogDirsRequest& re
 
 /// Blocks.
 DescribeLogDirsResponse::Directory measure_log_dir(const DataDirSummary& directory,
-                                                   const LogsByName& logs) {
+                                                   const LogsByName& logs,
+                                                   const ReplicaPlacement::Choices& moves) {
   DescribeLogDirsResponse::Directory out;
   std::error_code error;
   const std::string& path = directory.path;
@@ -52,7 +55,8 @@ DescribeLogDirsResponse::Directory measure_log_dir(const DataDirSummary& directo
   const std::filesystem::space_info space = std::filesystem::space(path, error);
   if (!error) out.total_bytes = static_cast<std::int64_t>(space.capacity);
   for (const auto& [name, log] : logs) {
-    if (data_dir_of(log->directory()) != path) continue;
+    const bool is_future = data_dir_of(log->directory()) != path;
+    if (is_future && (!moves.contains(name) || moves.at(name) != path)) continue;
     const Result<LogState> state = log->state();
     if (!state.ok()) continue;  // deleted or taken offline since the request began
     std::int64_t bytes = 0;
@@ -60,7 +64,9 @@ DescribeLogDirsResponse::Directory measure_log_dir(const DataDirSummary& directo
       bytes += segment.size;
     if (out.topics.empty() || out.topics.back().topic != name.topic)
       out.topics.push_back({name.topic, {}});
-    out.topics.back().partitions.push_back({name.partition, bytes});
+    out.topics.back().partitions.push_back({name.partition, is_future ? 0 : bytes,
+                                            is_future ? state->log_end - state->log_start : 0,
+                                            is_future});
   }
   return out;
 }
@@ -72,10 +78,12 @@ DescribeLogDirsResponse::Directory measure_log_dir(const DataDirSummary& directo
 void describe_log_dirs(AdminServices& broker, const RequestContext&, DescribeLogDirsRequest request,
                        Reply<DescribeLogDirsResponse> reply) {
   const auto measure = [store = broker.store().shared_from_this(),
-                        logs = requested_logs(broker.topics(), request)] {
+                        logs = requested_logs(broker.topics(), request),
+                        moves = broker.is_member() ? broker.cluster()->placement().choices()
+                                                   : ReplicaPlacement::Choices()] {
     DescribeLogDirsResponse response;
     for (const DataDirSummary& directory : store->data_dirs())
-      response.directories.push_back(measure_log_dir(directory, logs));
+      response.directories.push_back(measure_log_dir(directory, logs, moves));
     return response;
   };
   ask_on(broker.loop(), kReportPool, measure, std::move(reply));

@@ -83,14 +83,13 @@ void add_offsets_to_txn(CoordinatorServices& broker, const RequestContext& conte
                         AddOffsetsToTxnRequest request, Reply<AddOffsetsToTxnResponse> reply) {
   constexpr std::int16_t kFencedFrom = 2;
   const std::string name(kOffsetsTopic);
-  const Topic* const topic = broker.topics().find(name);
-  if (topic == nullptr || topic->partitions.empty()) {
+  const std::int32_t count = broker.coordination().partition_count(KeyType::kGroup);
+  if (count == 0) {
     // A producer looks for the group's coordinator only after this request.
     static_cast<void>(broker.coordination().find(KeyType::kGroup, request.group));
     return reply({KafkaError::kCoordinatorLoadInProgress});
   }
-  const Result<std::int32_t> partition =
-      coordinator_partition(request.group, static_cast<std::int32_t>(topic->partitions.size()));
+  const Result<std::int32_t> partition = coordinator_partition(request.group, count);
   if (!partition.ok()) return reply({error_of(partition.error())});
   const auto added = [&broker, context, reply](const Status& status) {
     reply({for_version(coordinator_error(broker, status), context, kFencedFrom)});

@@ -1,0 +1,74 @@
+// Sorts findings by the name of their setting.
+#include "tools/commands/serve/config_check.h"
+
+#include <algorithm>
+#include <array>
+
+#include "tools/broker/settings/security_setting_names.h"
+#include "tools/common/cli.h"
+#include "tools/common/terminal.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools {
+
+namespace {
+
+enum CheckSection : std::uint8_t {
+  kRefusedSettings,
+  kVitalSettings,
+  kOtherSettings,
+  kTuningSettings
+};
+constexpr auto kCheckTitles =
+    std::to_array<std::string_view>({"Errors", "Warnings about durability, retention or access",
+                                     "Other warnings", "Ignored tuning of the Java broker"});
+
+CheckSection section_of(std::string_view event, const std::string& name) {
+  const auto mentions = [&](std::initializer_list<std::string_view> words) {
+    return std::ranges::any_of(
+        words, [&](std::string_view word) { return name.find(word) != std::string::npos; });
+  };
+  if (event != "setting_ignored") return event == "config_syntax" ? kOtherSettings : kVitalSettings;
+  if (mentions({"thread", "buffer", "purgatory", "queued.", "backlog", "metric", "jmx", "heap",
+                "jvm", ".opts", "log4j"}))
+    return kTuningSettings;
+  if (name.ends_with(".filename") || name.ends_with(".credentials")) return kOtherSettings;
+  return broker::is_security_name(name) ||
+                 mentions({"log.", "replica", ".isr", "unclean", "flush", "retention", "expir",
+                           "delete", "policy", "quota", "acl", "roles", "quorum", "zookeeper",
+                           "verification"})
+             ? kVitalSettings
+             : kOtherSettings;
+}
+
+}  // namespace
+
+void ConfigCheck::warn(std::string_view event, const std::string& name,
+                       const std::string& message) {
+  findings_[section_of(event, name)].push_back(message);
+}
+
+bool ConfigCheck::run(const std::function<Status()>& attempt) {
+  std::vector<std::string> errors;
+  for (bool has_progress = true; has_progress;) {
+    findings_.clear();
+    const std::size_t before = refused_.size();
+    const Status outcome = attempt();
+    if (!outcome.ok() && std::ranges::count(errors, to_string(outcome.error())) == 0)
+      errors.push_back(to_string(outcome.error()));
+    has_progress = refused_.size() > before;
+  }
+  if (!errors.empty()) findings_[kRefusedSettings] = errors;
+  for (const auto& [section, messages] : findings_) {
+    print_line("{}:", kCheckTitles.at(section));
+    for (const std::string& message : messages)
+      print_line("  {}", message);
+  }
+  print_line("{}",
+             errors.empty()
+                 ? "The settings are valid."
+                 : "The broker would not start. An error can be the cause of later findings.");
+  return errors.empty();
+}
+
+}  // namespace oncelog::tools

@@ -1,0 +1,29 @@
+// `serve --check-config`: all problems of the settings, the most serious first.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "oncelog/result.h"
+
+namespace oncelog::tools {
+
+class ConfigCheck {
+ public:
+  /// Repeats `attempt` without the settings that it has refused, and prints the findings. Returns
+  /// whether there is no error.
+  bool run(const std::function<Status()>& attempt);
+
+  void refuse(const std::string& name) { refused_.insert(name); }
+  const std::set<std::string>& refused() const { return refused_; }
+  void warn(std::string_view event, const std::string& name, const std::string& message);
+
+ private:
+  std::set<std::string> refused_;
+  std::map<std::size_t, std::vector<std::string>> findings_;  // by section
+};
+
+}  // namespace oncelog::tools
