@@ -221,6 +221,12 @@ step_posix() {
   ONCELOG_IO=posix run_tests release -L '^(io|txn|store|tools)$'
 }
 
+step_alerts() {
+  install_packages prometheus kcat curl iproute2
+  build_release oncelog_program
+  tests/tools/alerts.sh build/release/bin/oncelog
+}
+
 step_kafka_long() {
   ./test kafka long
 }

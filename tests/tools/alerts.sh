@@ -1,0 +1,62 @@
+#!/usr/bin/env bash
+# alerts.sh PROGRAM: a real Prometheus fires the shipped rules for a hanging transaction, a corrupt
+# log and a full disk. Only their waiting times are shortened. Needs prometheus, kcat and curl.
+set -euo pipefail
+[[ $$ -eq 1 ]] || exec unshare --map-root-user --mount --net --pid --fork "$0" "$@"
+ip link set lo up
+program=$(readlink -f "$1")
+rules=$(dirname "$(readlink -f "$0")")/../../docs/examples/alerts.yml
+work=$(mktemp -d)
+trap 'cd /; umount -l "$work/data"; rm -rf "$work"' EXIT
+cd "$work"
+mkdir data
+mount -t tmpfs -o size=96m none data
+
+promtool check rules "$rules"
+sed -E 's/for: .*/for: 1s/; s/> 900/> 3/' "$rules" >rules.yml
+cat >prometheus.yml <<EOF
+global: {scrape_interval: 1s, evaluation_interval: 1s}
+rule_files: [rules.yml]
+scrape_configs: [{job_name: oncelog, static_configs: [{targets: ["127.0.0.1:9404"]}]}]
+EOF
+
+holds() {
+  [[ $(curl -s --noproxy '*' 127.0.0.1:9090/api/v1/query --data-urlencode "query=$1") == *'"value"'* ]]
+}
+await() {
+  for _ in {1..90}; do
+    if holds "$1"; then return; fi
+    sleep 1
+  done
+  echo "timed out: $1" >&2
+  tail serve.log prometheus.log >&2
+  return 1
+}
+# expect_alert NAME COMMAND: the alert fires after the command, and not before it.
+expect_alert() {
+  local query="ALERTS{alertname=\"$1\",alertstate=\"firing\"}"
+  holds "absent($query)"
+  "$2"
+  await "$query"
+  echo "$1 fired"
+}
+open_transaction() {
+  (seq 5000 && sleep 300) |
+    kcat -b 127.0.0.1 -P -t slow -X transactional.id=slow -X transaction.timeout.ms=600000 &>/dev/null &
+}
+corrupt_log() {
+  printf corrupt | dd of=data/orders-0/00000000000000000000.log bs=1 seek=70 conv=notrunc status=none
+}
+fill_disk() {
+  cat /dev/zero >data/filler 2>/dev/null || true
+  seq 500000 | kcat -b 127.0.0.1 -P -t slow &>/dev/null &
+}
+
+seq 100 | "$program" produce data/orders-0 >/dev/null
+"$program" serve data --monitoring 127.0.0.1:9404 --override log.scrub.interval.ms=1000 2>serve.log &
+prometheus --config.file=prometheus.yml --storage.tsdb.path=tsdb \
+  --web.listen-address=127.0.0.1:9090 2>prometheus.log &
+await 'oncelog_damaged_logs == 0'
+expect_alert OncelogHangingTransaction open_transaction
+expect_alert OncelogCorruptLog corrupt_log
+expect_alert OncelogDiskFull fill_disk
