@@ -36,7 +36,7 @@ TEST(MonitoringReference, HasEveryEventAndMetric) {
                                      {"txn/engine/store", "{\"info\","},
                                      {"txn/engine/store", "{\"warn\","},
                                      {"txn/engine/store", "{\"error\","},
-                                     {"txn/engine/store", "page.metric("},
+                                     {"txn/engine/store", "\n  page.metric("},
                                      {"tools/broker/status", "_header("},
                                      {"tools/broker/status", "scalar_metric("}}) {
     const std::set<std::string> names = names_after(folder, call);

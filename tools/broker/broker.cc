@@ -15,6 +15,7 @@
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/security/security_changes.h"
+#include "tools/broker/settings/dynamic_trust.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/broker/topics/stray_partitions.h"
 #include "tools/broker/topics/topic_changes.h"
@@ -220,7 +221,10 @@ Status Broker::start_single_node() {
       std::make_unique<TopicChanges>(loop_, topics_, local_image_, store_, topic_options(options_));
   ONCELOG_TRY(topic_changes_->load());
   security_changes_ = std::make_shared<SecurityChanges>(loop_, security_, options_.io, store_);
-  ONCELOG_TRY(security_changes_->load(options_));
+  const auto check_trust = [this](const ClusterMetadata& kafka) {
+    return check_stored_trust(options_.security, kafka, store_->identity().node_id);
+  };
+  ONCELOG_TRY(security_changes_->load(options_, check_trust));
   // The store may remember a stray's name, which would prevent extending the topic. It finds no
   // directory to delete. A partition of the topic stays known, because it may be on another disk.
   for (const TopicPartition& name : strays) {

@@ -269,7 +269,6 @@ Status serve(const ServeArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const broker::TlsContexts tls, load_tls_contexts(options, settings));
   ONCELOG_TRY_ASSIGN(std::vector<broker::Server::Socket> sockets, bind_listeners(options, tls));
   warn_of_weak_security(options, sockets);
-  log_event(Level::kInfo, "starting", "broker", text("oncelog {}", kVersion));
   broker::StatusService status;
   ONCELOG_TRY_ASSIGN(const StatusAddresses http, start_status_service(arguments, status));
   if (!http.monitoring.empty())
@@ -283,6 +282,7 @@ Status serve(const ServeArguments& arguments) {
   options.logs_max = files_max / 2;
   connect_loops(*loop, threads->loops(), tls, options);
   ONCELOG_TRY(try_start(options));
+  log_event(Level::kInfo, "starting", "broker", text("oncelog {}", kVersion));
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<broker::Broker> node,
                      broker::Broker::open(*loop, std::move(options)));
   if (node->options().driver == Driver::kCaller)

@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "oncelog/c.h"
-#include "oncelog/c/store.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
@@ -71,9 +70,6 @@ inline constexpr std::size_t kFirstSize = sizeof(Struct);
 template <>
 inline constexpr std::size_t kFirstSize<oncelog_watermarks> = offsetof(oncelog_watermarks,
                                                                        acknowledged_end);
-
-template <>
-inline constexpr std::size_t kFirstSize<oncelog_new_log> = offsetof(oncelog_new_log, data_dirs);
 
 Status check_struct_size(std::string_view name, std::size_t size, std::size_t first_size);
 /// Rejects a struct from a newer header that sets a field after the first `known` bytes.

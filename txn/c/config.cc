@@ -210,6 +210,17 @@ Result<LogOptions> log_options(const oncelog_config* config, LogOptions options)
   return options;
 }
 
+Status configure_new_log(const oncelog_config* config, NewLog& log) {
+  std::string directories;
+  Settings settings(config);
+  settings.text("log.dirs", directories);
+  if (!directories.empty()) {
+    ONCELOG_TRY_ASSIGN(log.data_dirs, split_log_dirs(directories));
+  }
+  ONCELOG_TRY(read_unstored_options(settings, log.options));
+  return apply_config(log.options, settings.unused());
+}
+
 Status visit_settings(const Result<LogOptions>& options, oncelog_setting_visitor visit,
                       void* context) {
   if (!options.ok()) return options.error();

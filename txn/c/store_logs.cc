@@ -59,13 +59,8 @@ std::vector<OpenOutcome> open_all(Store& store, const OpenRequest& request) {
 Result<NewLog> import_new_log(const oncelog_new_log& given) {
   NewLog log;
   ONCELOG_TRY_ASSIGN(log.name, import_name(given.name.topic, given.name.partition));
-  ONCELOG_TRY_ASSIGN(log.options, log_options(given.config, {}));
+  ONCELOG_TRY(configure_new_log(given.config, log));
   if (given.topic_id != nullptr) log.topic_id = given.topic_id;
-  for (std::size_t i = 0; i < given.data_dir_count; ++i) {
-    if (given.data_dirs == nullptr || given.data_dirs[i] == nullptr)
-      return make_error(ErrorCode::kInvalidArgument, "data_dirs has a null pointer");
-    log.data_dirs.emplace_back(given.data_dirs[i]);
-  }
   return log;
 }
 

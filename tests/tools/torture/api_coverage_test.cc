@@ -32,6 +32,7 @@ Names changing_functions() {
     Store::open Store::open_log Store::open_logs Store::create_logs Store::move_log
     Store::delete_log Store::delete_logs Store::poll Store::checkpoint Store::close
     Store::retire_data_dir Store::open_log_with Store::open_logs_with
+    Store::create_logs_async Store::delete_logs_async
 
     Log::append Log::set_high_watermark Log::assign_leader_epoch Log::delete_records Log::truncate
     Log::truncate_fully Log::roll Log::flush Log::expire_producers Log::apply_retention
@@ -68,7 +69,7 @@ Names cluster_functions() {
 Names read_only_functions() {
   return names_in(R"(
     Store::find_log Store::stored_options Log::when Log::wait Log::cancel_wait Log::cancel_waits
-    Log::when_replicated
+    Log::when_replicated CompletionQueue::post PolledQueue::create PolledQueue::poll on_queue
     Log::start_verification Consumer::wake_up read_stored_options stored_config
     ReadOnlyStore::open ReadOnlyLog::refresh ReadOnlyLog::read ReadOnlyLog::offset_for_time
     ReadOnlyLog::state ReadOnlyLog::options ReadOnlyLog::refreshing

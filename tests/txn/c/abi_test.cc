@@ -218,9 +218,8 @@ TEST(CAbi, StructsOfTheSecondVersionNodeKeepTheirLayout) {
   {
     using S = oncelog_new_log;
     EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, name), offsetof(S, config),
-                       offsetof(S, topic_id), offsetof(S, data_dirs), offsetof(S, data_dir_count),
-                       sizeof(S)}),
-              (Numbers{0, 8, 24, 32, 40, 48, 56}));
+                       offsetof(S, topic_id), sizeof(S)}),
+              (Numbers{0, 8, 24, 32, 40}));
   }
   {
     using S = oncelog_log_summary;

@@ -324,6 +324,18 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(copy_data_dir, "t", "t", 0U, nullptr, nullptr);
   ONCELOG_BREAK_EACH(list_losses, "t", ignore, nullptr);
   ONCELOG_BREAK_EACH(accept_losses, "t", nullptr, nullptr);
+  oncelog_queue* queue = nullptr;
+  ONCELOG_BREAK_EACH(queue_new, &queue);
+  ONCELOG_EXPECT_OK(oncelog_queue_new(&queue));
+  ONCELOG_BREAK_EACH(queue_fd, queue, &int32);
+  ONCELOG_BREAK_EACH(queue_poll, queue, 0, nullptr);
+  ONCELOG_BREAK_EACH(log_on_queue, log_, queue, &out.log);
+  ONCELOG_BREAK_EACH(store_on_queue, store_, queue, &out.store);
+  oncelog_queue_free(queue);
+  ONCELOG_BREAK_EACH(log_fetch_async, log_, &request, page_, ignore, nullptr);
+  ONCELOG_BREAK_EACH(page_range, page_, 0U, &int32, &int64, &int64);
+  ONCELOG_BREAK_EACH(store_create_logs_async, store_, &new_log, 1U, nullptr, ignore, nullptr);
+  ONCELOG_BREAK_EACH(store_delete_logs_async, store_, &name, 1U, nullptr, ignore, nullptr);
 
   const auto declared = docs::all_between(c_headers(), "\noncelog_error* oncelog_", "(");
   EXPECT_EQ(covered, std::set(declared.begin(), declared.end()));
@@ -462,15 +474,15 @@ TEST(CBuilder, RejectsInvalidOptionsAndRecords) {
 }
 
 TEST_F(CApi, LogFunctionsRejectValuesOutOfRange) {
-  for (const auto& options : std::vector<oncelog_append_options>{{.flags = 4},
+  for (const auto& options : std::vector<oncelog_append_options>{{.flags = 1U << 30},
                                                                  {.origin = 3},
                                                                  {.leader_epoch = 1},
                                                                  {.transaction_version = 3},
                                                                  {.guard = -1}}) {
     EXPECT_EQ(append(batch_of({"a"}), options), ONCELOG_ERR_INVALID_ARGUMENT);
   }
-  for (const auto& request :
-       std::vector<oncelog_fetch_request>{{.bytes_max = -1}, {.isolation = 257}, {.flags = 16}}) {
+  for (const auto& request : std::vector<oncelog_fetch_request>{
+           {.bytes_max = -1}, {.isolation = 257}, {.flags = 1U << 30}}) {
     EXPECT_EQ(fetch(request), ONCELOG_ERR_INVALID_ARGUMENT);
   }
   oncelog_log* log = nullptr;

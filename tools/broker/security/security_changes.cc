@@ -10,7 +10,6 @@
 #include "tools/broker/options/broker_options.h"
 #include "tools/broker/sasl/scram.h"
 #include "tools/broker/security/unenforced_warnings.h"
-#include "tools/broker/settings/dynamic_trust.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/common/text.h"
 
@@ -55,12 +54,12 @@ SecurityChanges::SecurityChanges(Loop& loop, SecurityState& state, std::shared_p
             Disk{std::move(io), std::move(store), {files, random_scram_text()}});
       }()) {}
 
-Status SecurityChanges::load(const BrokerOptions& options) {
+Status SecurityChanges::load(const BrokerOptions& options,
+                             const std::function<Status(const ClusterMetadata&)>& check_kafka) {
   const DataDirectories directories = data_directories_of(*disk_->store);
   ONCELOG_TRY_ASSIGN(const std::optional<ClusterMetadata> kafka,
                      read_kafka_security(options, directories));
-  if (kafka)
-    ONCELOG_TRY(check_stored_trust(options.security, *kafka, disk_->store->identity().node_id));
+  if (kafka) ONCELOG_TRY(check_kafka(*kafka));
   const bool is_enforced = state_.has_authorizer() || has_scram_listener(options.security);
   SecurityStorage& storage = disk_->storage;
   ONCELOG_TRY_ASSIGN(const std::vector<CatalogNote> notes,

@@ -30,7 +30,9 @@ class SecurityChanges : public std::enable_shared_from_this<SecurityChanges> {
 
   /// Fills the state, and logs warnings. Errors: those of `SecurityStorage::load` and
   /// `read_cluster_metadata`.
-  Status load(const BrokerOptions& options);
+  /// `check_kafka` can refuse Kafka's metadata log, if there is one.
+  Status load(const BrokerOptions& options,
+              const std::function<Status(const ClusterMetadata&)>& check_kafka);
   /// Calls `plan` after all earlier changes, stores its result, applies it to the state and calls
   /// `done`. Errors: those of `SecurityStorage::commit`.
   void submit(Plan plan, Done done);

@@ -10,13 +10,20 @@
 namespace oncelog::tools::broker::samples {
 namespace {
 
-class OneExchange final : public MemoryConnection {
+template <class Response>
+void expect_partition_ok(const Response& response) {
+  EXPECT_EQ(response.topics.at(0).partitions.at(0).error, KafkaError::kNone);
+}
+
+}  // namespace
+
+class ExchangeConnection final : public MemoryConnection {
  public:
-  OneExchange(Broker& broker, const std::string& principal)
+  ExchangeConnection(Broker& broker, const std::string& principal)
       : MemoryConnection(broker, broker.loop(), "10.0.0.1", "", principal) {}
 
   bool is_done() const { return response_ || is_closed_; }
-  const std::optional<Bytes>& response() const { return response_; }
+  std::optional<Bytes> take_response() { return std::exchange(response_, std::nullopt); }
 
  private:
   void on_response(const Encoded& response) override {
@@ -27,13 +34,6 @@ class OneExchange final : public MemoryConnection {
   std::optional<Bytes> response_;
   bool is_closed_ = false;
 };
-
-template <class Response>
-void expect_partition_ok(const Response& response) {
-  EXPECT_EQ(response.topics.at(0).partitions.at(0).error, KafkaError::kNone);
-}
-
-}  // namespace
 
 AuthorizedNode::AuthorizedNode(NodeKind kind, const std::function<void(BrokerOptions&)>& adjust) {
   const auto configure = [adjust](BrokerOptions& options) {
@@ -165,10 +165,16 @@ void AuthorizedNode::prepare_transaction(Ids& ids) {
 }
 
 std::optional<Bytes> AuthorizedNode::exchange(const std::string& principal, const Bytes& request) {
-  OneExchange connection(broker(), principal);
-  connection.receive(request);
-  EXPECT_TRUE(run_until([&] { return connection.is_done(); })) << "no response";
-  return connection.response();
+  const auto connection = kept_.contains(principal)
+                              ? kept_.at(principal)
+                              : std::make_shared<ExchangeConnection>(broker(), principal);
+  connection->receive(request);
+  EXPECT_TRUE(run_until([&] { return connection->is_done(); })) << "no response";
+  return connection->take_response();
+}
+
+void AuthorizedNode::keep_connection(const std::string& principal) {
+  kept_[principal] = std::make_shared<ExchangeConnection>(broker(), principal);
 }
 
 }  // namespace oncelog::tools::broker::samples

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,6 +17,8 @@
 #include "tools/torture/cluster/machines/sim_cluster.h"
 
 namespace oncelog::tools::broker::samples {
+
+class ExchangeConnection;
 
 using Bytes = std::vector<std::byte>;
 
@@ -50,6 +53,8 @@ class AuthorizedNode {
   /// Sends a request without its length on a new connection. Returns the response with its length,
   /// or nothing if the broker closes the connection.
   std::optional<Bytes> exchange(const std::string& principal, const Bytes& request);
+  /// Sends the later requests of this principal on one connection.
+  void keep_connection(const std::string& principal);
   /// Records in the response are valid until the next call. Throws if there is no valid response.
   template <class Response, class Request>
   Response call(const std::string& principal, std::int16_t key, std::int16_t version,
@@ -77,6 +82,7 @@ class AuthorizedNode {
   std::unique_ptr<SimBroker> single_;
   std::unique_ptr<simulation::SimCluster> cluster_;
   Bytes response_;
+  std::map<std::string, std::shared_ptr<ExchangeConnection>> kept_;  // by principal
 };
 
 }  // namespace oncelog::tools::broker::samples

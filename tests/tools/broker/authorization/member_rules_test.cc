@@ -32,6 +32,7 @@ TEST(MemberRules, AFetchSessionServesOnlyPrincipalsThatHaveClusterActionNow) {
   const auto fetch_as = [&](const std::string& principal) {
     return node.call<FetchPartitionsResponse>(principal, kFetch, 17, request);
   };
+  node.keep_connection(kPeer);
   request.session = fetch_as(kPeer).session;
   ASSERT_NE(request.session, 0);
   EXPECT_EQ(fetch_as("User:reader").session, 0);  // a full request would close the session

@@ -1,6 +1,7 @@
 // The logs of a member under metadata that the test writes, without any peer.
 #include "tools/broker/cluster/cluster_topics.h"
 
+#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -38,14 +39,16 @@ std::shared_ptr<Io> borrow_io(testing::SimMachine& machine) {
 
 /// One process of the broker.
 struct MemberParts {
-  MemberParts(testing::SimMachine& machine, BrokerOptions given, const ClusterMetadata& image)
+  MemberParts(testing::SimMachine& machine, SimLoop& its_loop, BrokerOptions given,
+              const ClusterMetadata& image)
       : options(std::move(given)),
+        loop(its_loop),
         replicas(loop, clock, network, channel, {kSelf, 1, "PLAINTEXT"}),
         topics(loop, options, machine.shared_store(), catalog, image) {}
 
   const BrokerOptions options;
   SimClock clock;
-  SimLoop loop{clock};
+  SimLoop& loop;
   SilentNetwork network;
   ControllerQuorum quorum{loop, network, {"cluster", kSelf, {{9, {"controller", 1}}}}};
   ControllerChannel channel{quorum};
@@ -70,7 +73,7 @@ class ClusterLogs : public ::testing::Test {
     parts_.reset();
     ASSERT_OK(machine_.start(options_.data_dirs));
     options_.io = borrow_io(machine_);
-    parts_ = std::make_unique<MemberParts>(machine_, options_, image_);
+    parts_ = std::make_unique<MemberParts>(machine_, loops_.emplace_back(clock_), options_, image_);
     parts_->topics.open_existing(mode, TopicId{1}, [] {});
     settle();
   }
@@ -127,6 +130,8 @@ class ClusterLogs : public ::testing::Test {
   std::size_t log_count() { return machine_.store().logs().size(); }
 
   const MutedEventLog muted_;
+  SimClock clock_;
+  std::deque<SimLoop> loops_;  // a store posts to its loop until it is destroyed
   testing::SimMachine machine_;
   BrokerOptions options_;
   ClusterMetadata image_;
@@ -322,7 +327,7 @@ TEST_F(ClusterDirectories, AnAcceptedMoveSurvivesAPowerLoss) {
 }
 
 TEST_F(ClusterDirectories, AMoveThatCannotBeStoredIsRefused) {
-  ASSERT_OK(machine_.faults().add({.on = FaultPoint::kRename}));
+  ASSERT_OK(machine_.io().files().make_directory("/more/oncelog.moves"));
   choose({"t", 0}, "/more");
   settle();
   EXPECT_FALSE(is_accepted_);
