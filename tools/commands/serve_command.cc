@@ -91,9 +91,11 @@ Result<std::int32_t> raise_file_limit() {
   return static_cast<std::int32_t>(std::min<rlim_t>(limit.rlim_cur, INT32_MAX));
 }
 
-/// Such a mistake would start an empty broker beside the real data.
+/// A list or a variable would start an empty broker beside the real data.
 Status check_new_directories(const std::vector<std::string>& paths) {
   for (const std::string& path : paths) {
+    if (std::ranges::count(paths, path) > 1)
+      return make_error(ErrorCode::kInvalidArgument, "the data directory is listed twice").at(path);
     std::error_code error;
     for (std::filesystem::path part = path;
          part.has_relative_path() && !std::filesystem::exists(part, error);

@@ -62,14 +62,14 @@ void PartitionCoordinator::complete_decided(const std::shared_ptr<Pass>& pass) {
 
 void PartitionCoordinator::abort_timed_out(const std::shared_ptr<Pass>& pass) {
   constexpr std::size_t kNamedMax = 5;
-  constexpr std::size_t kIdBytesMax = 255;
+  constexpr std::size_t kShownBytes = 255;
   std::size_t count = 0;
   std::string named;
   const TimestampMs now = context_.now_ms();
   for (auto& [id, txn] : table_.all()) {
     if (txn.change || !is_timed_out(txn.record, now)) continue;
     if (++count <= kNamedMax)
-      named += (count == 1 ? "" : ", ") + escape_controls(id.substr(0, kIdBytesMax));
+      named += (count == 1 ? "" : ", ") + escape_controls(id.substr(0, kShownBytes));
     pass->begin();
     Decision decision;
     decision.transaction_version = txn.record.client_transaction_version;

@@ -149,7 +149,7 @@ void Fetcher::start_round() {
 void Fetcher::list_changes(FetchPartitionsRequest& request) {
   std::ranges::sort(changed_);
   if (session_epoch_ == 0)
-    std::ranges::rotate(changed_, std::ranges::upper_bound(changed_, last_served_));
+    std::rotate(changed_.begin(), std::ranges::upper_bound(changed_, last_served_), changed_.end());
   for (const Key& key : changed_) {
     const auto found = entries_.find(key);
     Entry& entry = found->second;

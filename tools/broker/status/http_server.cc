@@ -63,8 +63,10 @@ class HttpServer::Client : public std::enable_shared_from_this<Client> {
       const bool whole = request_.find("\r\n\r\n") != std::string::npos;
       if (!whole && request_.size() < kRequestBytesMax) continue;
       answering_ = true;
+      is_head_ = request_.starts_with("HEAD ");
+      if (is_head_) request_ = "GET" + request_.substr(request_.find(' '));
       const std::string path = whole ? path_of(request_) : std::string();
-      if (path.empty()) return answer({400, "text/plain", "only GET is supported\n"});
+      if (path.empty()) return answer({400, "text/plain", "only GET and HEAD are supported\n"});
       server_.handler_(
           path, guard(weak_from_this(), [this](const HttpAnswer& response) { answer(response); }));
       return;
@@ -78,7 +80,7 @@ class HttpServer::Client : public std::enable_shared_from_this<Client> {
         "Content-Security-Policy: default-src 'self'; script-src 'unsafe-inline'; style-src "
         "'unsafe-inline'\r\nX-Content-Type-Options: nosniff\r\nConnection: close\r\n\r\n",
         answer.status, reason_of(answer.status), answer.type, answer.body.size());
-    output_ += answer.body;
+    if (!is_head_) output_ += answer.body;
     flush();
   }
 
@@ -108,6 +110,7 @@ class HttpServer::Client : public std::enable_shared_from_this<Client> {
   Loop::Timer timer_ = 0;
   std::string request_;
   bool answering_ = false;
+  bool is_head_ = false;
   std::string output_;
   std::size_t sent_ = 0;
 };

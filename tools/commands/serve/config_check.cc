@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "tools/broker/settings/dynamic_setting_names.h"
 #include "tools/broker/settings/security_setting_names.h"
 #include "tools/common/cli.h"
 #include "tools/common/terminal.h"
@@ -29,13 +30,14 @@ CheckSection section_of(std::string_view event, const std::string& name) {
         words, [&](std::string_view word) { return name.find(word) != std::string::npos; });
   };
   if (event != "setting_ignored") return event == "config_syntax" ? kOtherSettings : kVitalSettings;
-  if (mentions({"thread", "buffer", "purgatory", "queued.", "backlog", "metric", "jmx", "heap",
-                "jvm", ".opts", "log4j"}))
+  if (mentions({"jmx", "heap", "jvm", ".opts", "log4j"}) ||
+      (is_kafka_setting(name) &&
+       mentions({"thread", "buffer", "purgatory", "queued.", "backlog", "metric"})))
     return kTuningSettings;
   if (name.ends_with(".filename") || name.ends_with(".credentials")) return kOtherSettings;
   return broker::is_security_name(name) ||
                  mentions({"log.", "replica", ".isr", "unclean", "flush", "retention", "expir",
-                           "delete", "policy", "quota", "acl", "roles", "quorum", "zookeeper",
+                           "delete", "policy", "quota", "acl", "role", "quorum", "zookeeper",
                            "verification"})
              ? kVitalSettings
              : kOtherSettings;
@@ -43,8 +45,14 @@ CheckSection section_of(std::string_view event, const std::string& name) {
 
 }  // namespace
 
+bool is_kafka_setting(const std::string& name) {
+  return broker::is_read_only_setting(name) || broker::find_dynamic_setting(name);
+}
+
 void ConfigCheck::warn(std::string_view event, const std::string& name,
                        const std::string& message) {
+  // Without its listeners, every security setting would seem unused.
+  if (refused_.contains("listeners") && broker::parse_security_name(name)) return;
   findings_[section_of(event, name)].push_back(message);
 }
 
@@ -64,10 +72,9 @@ bool ConfigCheck::run(const std::function<Status()>& attempt) {
     for (const std::string& message : messages)
       print_line("  {}", message);
   }
-  print_line("{}",
-             errors.empty()
-                 ? "The settings are valid."
-                 : "The broker would not start. An error can be the cause of later findings.");
+  print_line("{}", errors.empty() ? "The settings are valid."
+                                  : "The broker would not start. An error can cause or hide "
+                                    "others, so check again after correcting them.");
   return errors.empty();
 }
 

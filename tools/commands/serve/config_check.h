@@ -11,6 +11,9 @@
 
 namespace oncelog::tools {
 
+/// Whether Kafka has a broker setting of this name.
+bool is_kafka_setting(const std::string& name);
+
 class ConfigCheck {
  public:
   /// Repeats `attempt` without the settings that it has refused, and prints the findings. Returns

@@ -54,6 +54,14 @@ Result<std::string> provided_value(const std::string& provider, const std::strin
   const auto is_class = [given = parameter("class")](const char* kind) {
     return given == text("org.apache.kafka.common.config.provider.{}ConfigProvider", kind);
   };
+  const std::string prefix = text("config.providers.{}.", provider);
+  const std::string limit = parameter("class").ends_with("EnvVarConfigProvider")
+                                ? "param.allowlist.pattern"
+                                : "param.allowed.paths";
+  for (const auto& [name, value] : settings) {
+    if (name.starts_with(prefix) && name != prefix + "class" && name != prefix + limit)
+      return unresolved(text("{} is unknown; the provider takes only class and {}", name, limit));
+  }
   const std::size_t colon = reference.find(':');
   const std::string path = reference.substr(0, colon == std::string::npos ? 0 : colon);
   const std::string key = reference.substr(colon + 1);

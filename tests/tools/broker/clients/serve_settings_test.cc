@@ -134,6 +134,8 @@ TEST_F(ServeSettings, ResolveTheVariablesOfKafkasProviders) {
               HasSubstr("allowlist.pattern excludes it"));
   EXPECT_THAT(attempt(file + "config.providers.f.param.allowed.paths=other"),
               HasSubstr("allowed.paths excludes it"));
+  EXPECT_THAT(attempt(file + "config.providers.f.param.allowed.path=other"),
+              HasSubstr("allowed.path is unknown"));
   for (const std::string entry :
        {"log.dirs=${DATA}", "log.dirs=${e:NOT_SET}", "log.dirs=${f:values:other}",
         "log.dirs=${d:.:none}", "ssl.key.password=${a:hunter2}"})
@@ -156,6 +158,9 @@ TEST_F(ServeSettings, AreCheckedAllAtOnceAndInOrderOfImportance) {
   EXPECT_EQ(
       attempt("max.connections=5\n", "--check-config --override num.network.threads=4", "new", 0),
       "The settings are valid.\n");
+  EXPECT_THAT(attempt("num.network.thread=4\n", "--check-config", "new", 0),
+              HasSubstr("check its spelling"));
+  EXPECT_THAT(attempt("log.dirs=a,a\n", "--check-config", ""), HasSubstr("listed twice"));
   EXPECT_FALSE(std::filesystem::exists(directory_.path("new")));
 }
 

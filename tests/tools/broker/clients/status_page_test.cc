@@ -131,6 +131,7 @@ TEST(StatusMetrics, AndProbesHaveAnAddressWithoutThePage) {
   for (const char* const path : {"/livez", "/readyz", "/metrics"})
     EXPECT_EQ(code_of(path), "200") << path;
   EXPECT_EQ(code_of("/status.json"), "404");
+  EXPECT_TRUE(ask_http(address, "HEAD /readyz HTTP/1.1\r\n\r\n").ends_with("close\r\n\r\n"));
 }
 
 }  // namespace
