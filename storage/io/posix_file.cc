@@ -251,10 +251,10 @@ Result<bool> PosixFile::is_cached(std::int64_t position, std::int64_t bytes) {
 /// Unlike cachestat, mincore does not count pages whose read is still in flight, and works on
 /// overlayfs. RWF_NOWAIT would start read-ahead on this thread.
 bool PosixFile::is_resident(std::int64_t position, std::int64_t bytes) {
-  static const std::int64_t kPageBytes = ::sysconf(_SC_PAGESIZE);
+  static const std::int64_t page_bytes = ::sysconf(_SC_PAGESIZE);
   std::array<unsigned char, 1024> pages{};
-  const std::int64_t step = std::ssize(pages) * kPageBytes;
-  for (std::int64_t at = position - position % kPageBytes; at < position + bytes; at += step) {
+  const std::int64_t step = std::ssize(pages) * page_bytes;
+  for (std::int64_t at = position - position % page_bytes; at < position + bytes; at += step) {
     const std::int64_t length = std::min(step, position + bytes - at);
     const auto size = static_cast<std::size_t>(length);
     void* const mapping = ::mmap(nullptr, size, PROT_NONE, MAP_SHARED, fd_.get(), at);
@@ -262,7 +262,7 @@ bool PosixFile::is_resident(std::int64_t position, std::int64_t bytes) {
     const bool is_known = ::mincore(mapping, size, pages.data()) == 0;
     ::munmap(mapping, size);
     if (!is_known ||
-        std::any_of(pages.begin(), pages.begin() + (length + kPageBytes - 1) / kPageBytes,
+        std::any_of(pages.begin(), pages.begin() + (length + page_bytes - 1) / page_bytes,
                     [](unsigned char page) { return (page & 1) == 0; }))
       return false;
   }

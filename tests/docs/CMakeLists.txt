@@ -12,6 +12,10 @@ target_compile_definitions(oncelog_readme_tests PRIVATE
   ONCELOG_README_REPLICAS="$<TARGET_FILE:oncelog_readme_replicas>")
 add_dependencies(oncelog_readme_tests
   oncelog_readme_example oncelog_readme_transaction oncelog_readme_replicas)
+# The installation tests build this example. The target gives the linter its flags.
+add_executable(oncelog_simulator_example EXCLUDE_FROM_ALL
+  ${PROJECT_SOURCE_DIR}/docs/examples/simulator.cc)
+target_link_libraries(oncelog_simulator_example PRIVATE oncelog_sim oncelog oncelog_build_flags)
 if(ONCELOG_BUILD_TOOLS)
   target_compile_definitions(oncelog_readme_tests PRIVATE
     ONCELOG_PROGRAM="$<TARGET_FILE:oncelog_program>")

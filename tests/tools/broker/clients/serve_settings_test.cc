@@ -177,5 +177,30 @@ TEST(ServeProcess, ListensOnEveryAddressOfItsNameAndStopsOnHangup) {
   EXPECT_THAT(broker.log(), HasSubstr("event=stopped"));
 }
 
+TEST(ServeProcess, IsLiveButNotReadyWithoutAController) {
+  const Output probes = run_shell("cd $(dirname $0); " ONCELOG_PROGRAM R"sh( serve data \
+    --monitoring 127.0.0.1:0 --override process.roles=broker --override node.id=1 \
+    --override cluster.id=b25jZWxvZy10ZXN0LWlkMQ --override controller.listener.names=C \
+    --override controller.quorum.voters=9@127.0.0.1:1 \
+    --override listeners=PLAINTEXT://127.0.0.1:0 &>log &
+    until port=$(grep -soP 'event=monitoring about=\S+:\K\d+' log); do sleep 0.1; done
+    for route in livez readyz; do
+      exec 3<>/dev/tcp/127.0.0.1/$port
+      printf 'GET /%s HTTP/1.1\r\n\r\n' $route >&3
+      head -n 1 <&3
+    done
+    kill $!; wait)sh");
+  EXPECT_EQ(probes.text, "HTTP/1.1 200 OK\r\nHTTP/1.1 503 Service Unavailable\r\n");
+}
+
+TEST(RecoverCommand, EndsWithTheProblems) {
+  const Output report = run_shell("cd $(dirname $0); oncelog=" ONCELOG_PROGRAM R"(
+    for name in a-0 b-0; do seq 3 | $oncelog produce data/$name; done >/dev/null
+    truncate -s -5 data/a-0/*.log
+    $oncelog recover data 2>/dev/null | tail -n 2)");
+  EXPECT_THAT(report.text, HasSubstr("2 partitions, 0 with a truncated tail, problems: 1\n"));
+  EXPECT_THAT(report.text, HasSubstr("a-0: "));
+}
+
 }  // namespace
 }  // namespace oncelog::tools
