@@ -51,6 +51,7 @@ void use_cluster(void);
 void use_coordinator(void);
 void use_logs(void);
 void use_offline_calls(void);
+void use_queues(void);
 void use_replication(void);
 void use_stores(void);
 // NOLINTEND(modernize-*,readability-identifier-naming)

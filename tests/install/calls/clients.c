@@ -128,7 +128,27 @@ static void use_groups(struct engine engine) {
   CHECK_TEXT(take_notes(), "");
 }
 
+static void use_two_phases(void) {
+  const struct engine engine = open_engine("prepared");
+  const oncelog_record record = record_of("k", "v");
+  oncelog_producer* producer = NULL;
+  int64_t id = -1;
+  int32_t epoch = -1;
+  CHECK_OK(oncelog_producer_open(
+      engine.coordinator, NULL,
+      CONFIG("transactional.id", "two", "transaction.two.phase.commit.enable", "true"), &producer));
+  CHECK_OK(oncelog_producer_complete(producer, id, epoch));
+  CHECK_OK(oncelog_producer_begin(producer));
+  CHECK_OK(oncelog_producer_send(producer, engine.log, &record));
+  CHECK_OK(oncelog_producer_prepare(producer, &id, &epoch));
+  CHECK(id >= 0 && epoch >= 0);
+  CHECK_OK(oncelog_producer_complete(producer, id, epoch));
+  oncelog_producer_free(producer);
+  close_engine(engine);
+}
+
 void use_clients(void) {
+  use_two_phases();
   use_producer_and_consumer();
   const struct engine engine = open_engine("groups");
   use_offsets(engine);
