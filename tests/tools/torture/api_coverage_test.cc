@@ -69,7 +69,7 @@ Names cluster_functions() {
 Names read_only_functions() {
   return names_in(R"(
     Store::find_log Store::stored_options Log::when Log::wait Log::cancel_wait Log::cancel_waits
-    Log::when_replicated CompletionQueue::post PolledQueue::create PolledQueue::poll on_queue
+    Log::when_replicated
     Log::start_verification Consumer::wake_up read_stored_options stored_config
     ReadOnlyStore::open ReadOnlyLog::refresh ReadOnlyLog::read ReadOnlyLog::offset_for_time
     ReadOnlyLog::state ReadOnlyLog::options ReadOnlyLog::refreshing

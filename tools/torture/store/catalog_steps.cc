@@ -54,8 +54,8 @@ void create_in_bulk(StoreWorld& world, const std::vector<std::size_t>& logs, sim
                                                 ? await_call<std::vector<OpenOutcome>>(store, start)
                                                 : store.create_logs(wanted);
   for (std::size_t i = 0; i < logs.size(); ++i) {
-    if (world.succeeded("Store::create_logs", outcomes[i].log.status(),
-                        {ErrorCode::kAlreadyExists}))
+    if (world.succeeded(wanted.size() == 2 ? "Store::create_logs_async" : "Store::create_logs",
+                        outcomes[i].log.status(), {ErrorCode::kAlreadyExists}))
       adopt_log(world, logs[i], *outcomes[i].log);
   }
 }
@@ -142,9 +142,11 @@ void delete_logs(StoreWorld& world, std::size_t log, sim::Random& random) {
   Store& store = *world.session.backend.store;
   const std::vector<Status> results =
       in_bulk ? delete_in_bulk(store, names) : std::vector{store.delete_log(names[0])};
+  const char* const bulk_call =
+      names.size() == 2 ? "Store::delete_logs_async" : "Store::delete_logs";
   for (std::size_t i = 0; i < logs.size(); ++i) {
-    const bool deleted = world.succeeded(in_bulk ? "Store::delete_logs" : "Store::delete_log",
-                                         results[i], {ErrorCode::kNotFound});
+    const bool deleted = world.succeeded(in_bulk ? bulk_call : "Store::delete_log", results[i],
+                                         {ErrorCode::kNotFound});
     if (!deleted && world.is_disturbed()) continue;
     if (!deleted) world.accept(logs[i], reconcile_absent(before[i]));
     world.known.names[logs[i]] = {};

@@ -362,7 +362,7 @@ TEST_F(ClusterDirectories, ADroppedDirectoryIsGivenUpOnlyIfAnotherReplicaExists)
   ASSERT_TRUE(partition("t", 1)->log);
   EXPECT_EQ(partition("t", 1)->log->directory(), "/data/t-1");
   EXPECT_TRUE(parts_->topics.health().of({"t", 1}).is_incomplete());
-  EXPECT_FALSE(machine_.paths_with("/more/t-1/").empty());
+  EXPECT_TRUE(machine_.io().files().stat("/more/t-1/00000000000000000000.log").ok());
 }
 
 }  // namespace
