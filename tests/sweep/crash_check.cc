@@ -246,8 +246,11 @@ void check_indexes(const DirectoryImage& image, const History& history, Violatio
   for (const auto& [name, bytes] : rebuilt.files) {
     if (!name.ends_with(".index") && !name.ends_with(".timeindex")) continue;
     const auto ours = image.files.find(name);
-    if (ours != image.files.end() && ours->second != bytes)
-      out.push_back(name + " differs from Kafka's");
+    if (ours == image.files.end()) continue;
+    // Kafka preallocates the indexes of its active segment with zeros.
+    auto padded = ours->second;
+    padded.resize(std::max(padded.size(), bytes.size()));
+    if (padded != bytes) out.push_back(name + " differs from Kafka's");
   }
 }
 
