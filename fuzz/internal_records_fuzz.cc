@@ -6,6 +6,7 @@
 #include <string>
 
 #include "fuzz/require.h"
+#include "txn/records/consumer_group_records.h"
 #include "txn/records/group_records.h"
 #include "txn/records/offset_records.h"
 #include "txn/records/txn_log_records.h"
@@ -36,5 +37,10 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   check(
       bytes, [](Bytes value) { return oncelog::decode_group_value("g", value); },
       oncelog::encode_group_value);
+  if (const auto key = oncelog::decode_group_record_key(bytes))
+    oncelog::require(oncelog::encode_group_record_key(*key).size() == size);
+  if (size > 0)
+    static_cast<void>(oncelog::decode_group_record_value(
+        static_cast<oncelog::GroupRecordType>(data[0]), bytes.subspan(1)));
   return 0;
 }

@@ -57,7 +57,8 @@ target_link_libraries(oncelog_txn_tests PRIVATE oncelog_test_support oncelog_sim
 # The bytes and syncs that each public call costs.
 oncelog_add_tests(oncelog_cost_tests unit
   cost/cost_test.cc
-  cost/cost_world.cc)
+  cost/cost_world.cc
+  cost/transaction_rows.cc)
 target_link_libraries(oncelog_cost_tests PRIVATE oncelog_test_support oncelog_sim)
 
 # The calls of a broker that replicates.

@@ -78,7 +78,7 @@ void add_group_record_type(std::span<const std::byte> key, Json& out) {
   const std::size_t type = uint16_at(0);
   if (type >= kGroupRecordTypes.size() || kGroupRecordTypes.at(type).empty()) return;
   out.set("recordType", kGroupRecordTypes.at(type));
-  if (type <= 2 || uint16_at(2) > key.size() - 4) return;
+  if (!out["keyFields"].is_null() || type <= 2 || uint16_at(2) > key.size() - 4) return;
   const std::string_view group(reinterpret_cast<const char*>(key.data()) + 4, uint16_at(2));
   out.set("keyFields", Json::object({{"version", type}, {"group", group}}));
   out.set("undecoded", "only the record type and group are decoded");

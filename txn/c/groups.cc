@@ -91,6 +91,37 @@ Status visit_groups(const Result<std::vector<GroupMetadata>>& groups, oncelog_gr
   return {};
 }
 
+Result<ConsumerGroupRecords> import_consumer_group(const oncelog_consumer_group* group) {
+  ONCELOG_REQUIRE(group);
+  ONCELOG_TRY_ASSIGN(const auto given, import_struct("group", group));
+  if (given.id == nullptr) return invalid("group id", "is null");
+  ONCELOG_TRY(check_range("flags", given.flags, 0, ONCELOG_GROUP_COMPLETE));
+  ONCELOG_TRY(check_array("records", given.records, given.record_count));
+  ConsumerGroupRecords change{given.id, {}, given.flags == ONCELOG_GROUP_COMPLETE};
+  for (const oncelog_group_record& each : std::span(given.records, given.record_count)) {
+    ONCELOG_TRY(check_range("record type", each.type, 0, UINT8_MAX));
+    ONCELOG_TRY_ASSIGN(std::string value, import_string("value", each.value));
+    change.records.push_back(
+        {static_cast<GroupRecordType>(each.type), import_optional(each.name).value_or("")});
+    if (!value.empty()) change.records.back().value = std::move(value);
+  }
+  return change;
+}
+
+void visit_consumer_group(const ConsumerGroupRecords& group, oncelog_consumer_group_visitor visit,
+                          void* context) {
+  std::vector<oncelog_group_record> records;
+  for (const GroupRecord& record : group.records) {
+    if (record.value)
+      records.push_back({static_cast<std::int64_t>(record.type),
+                         record.name.c_str(),
+                         {record.value->data(), record.value->size()}});
+  }
+  const oncelog_consumer_group exported{sizeof(oncelog_consumer_group), group.group.c_str(),
+                                        records.data(), records.size(), ONCELOG_GROUP_COMPLETE};
+  visit(context, &exported);
+}
+
 static_assert(static_cast<int>(GroupType::kStreams) == ONCELOG_GROUP_STREAMS);
 
 }  // namespace
@@ -151,6 +182,41 @@ oncelog_error* oncelog_offsets_list_partition_groups(oncelog_offsets* offsets, i
     ONCELOG_REQUIRE(offsets);
     ONCELOG_REQUIRE(visit);
     return visit_groups(offsets->offsets->stored_groups(partition), visit, context);
+  });
+}
+
+oncelog_error* oncelog_offsets_store_consumer_group(oncelog_offsets* offsets,
+                                                    const oncelog_consumer_group* group) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(offsets);
+    ONCELOG_TRY_ASSIGN(const ConsumerGroupRecords change, import_consumer_group(group));
+    return offsets->offsets->store_consumer_group(change);
+  });
+}
+
+oncelog_error* oncelog_offsets_store_consumer_group_async(oncelog_offsets* offsets,
+                                                          const oncelog_consumer_group* group,
+                                                          oncelog_status_callback done,
+                                                          void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(offsets);
+    ONCELOG_TRY_ASSIGN(const ConsumerGroupRecords change, import_consumer_group(group));
+    return start_async(*offsets, done, context, [&](auto callback) {
+      offsets->offsets->store_consumer_group(change, std::move(callback));
+    });
+  });
+}
+
+oncelog_error* oncelog_offsets_list_consumer_groups(oncelog_offsets* offsets, int32_t partition,
+                                                    oncelog_consumer_group_visitor visit,
+                                                    void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(offsets);
+    ONCELOG_REQUIRE(visit);
+    ONCELOG_TRY_ASSIGN(const auto groups, offsets->offsets->consumer_groups(partition));
+    for (const ConsumerGroupRecords& group : groups)
+      visit_consumer_group(group, visit, context);
+    return {};
   });
 }
 

@@ -37,27 +37,12 @@ Result<bool> OffsetLog::read_more(Offset) {
                           "\" is stored in partition " + std::to_string(partition))
         .at(core_->directory());
   };
-  {
-    const std::lock_guard keys_lock(other_keys_mutex_);
-    other_keys_ = table_.other_keys();
-  }
+  group_appender_->reset(table_.group_keys());
   for (const auto& [group, entries] : table_.groups())
     ONCELOG_TRY(check(group));
   for (const auto& [group, record] : table_.group_records())
     ONCELOG_TRY(check(group));
   return true;
-}
-
-std::vector<std::string> OffsetLog::begin_group_write(const std::string& group) {
-  const std::lock_guard lock(other_keys_mutex_);
-  std::vector<std::string> tombstones = other_keys_.tombstones_of(group);
-  other_keys_.on_classic(group);
-  return tombstones;
-}
-
-void OffsetLog::end_group_write(const std::string& group) {
-  const std::lock_guard lock(other_keys_mutex_);
-  other_keys_.erase(group);
 }
 
 Status OffsetLog::with_table(const std::function<void(const OffsetTable&)>& visit) {

@@ -23,6 +23,7 @@
 
 #include "txn/engine/log/leader_log.h"
 #include "txn/engine/store/led_partitions.h"
+#include "txn/offsets/group_appender.h"
 #include "txn/offsets/offset_table.h"
 #include "txn/offsets/removal.h"
 
@@ -40,10 +41,7 @@ class OffsetLog final : public LedState {
   /// Catches up with the log and calls `visit` with the table, which is locked during the call.
   Status with_table(const std::function<void(const OffsetTable&)>& visit);
 
-  /// The tombstones that must precede a classic record of `group` in its batch. Reads nothing.
-  std::vector<std::string> begin_group_write(const std::string& group);
-  /// That batch is stored.
-  void end_group_write(const std::string& group);
+  GroupAppender& group_appender() { return *group_appender_; }
 
   using Keys = std::vector<std::pair<std::string, TopicPartition>>;
   using IsCommitting = std::function<bool(const std::string& group)>;
@@ -86,9 +84,9 @@ class OffsetLog final : public LedState {
 
   const std::shared_ptr<LogCore> core_;
   const std::int32_t partition_count_;
+  const std::shared_ptr<GroupAppender> group_appender_ = std::make_shared<GroupAppender>();
   std::mutex mutex_;
-  std::mutex other_keys_mutex_;   // never held during a read
-  OtherGroupKeys other_keys_;     // as loaded: only Kafka writes them
+
   OffsetTable table_;             // guarded by mutex_
   Offset next_ = 0;               // guarded by mutex_: the next offset to read
   std::uint64_t generation_ = 0;  // guarded by mutex_: log generation the table was read from

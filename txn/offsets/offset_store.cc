@@ -41,16 +41,6 @@ Status check_options(const OffsetStoreOptions& options) {
   return {};
 }
 
-bool strings_fit(const GroupMetadata& group) {
-  const auto fits = [](const std::string& text) { return text.size() <= kNameBytesMax; };
-  return fits(group.protocol_type) && fits(group.protocol.value_or("")) &&
-         fits(group.leader.value_or("")) &&
-         std::all_of(group.members.begin(), group.members.end(), [&](const GroupMember& member) {
-           return fits(member.id) && fits(member.instance_id.value_or("")) &&
-                  fits(member.client_id) && fits(member.client_host);
-         });
-}
-
 GroupOffset to_group_offset(const TopicPartition& partition, const OffsetTable::Entry& entry) {
   GroupOffset out;
   out.partition = partition;
@@ -168,23 +158,29 @@ class OffsetStoreCore {
     std::shared_ptr<OffsetLog> log;
     Buffer batch;
     VerificationToken guard = 0;
-    std::string replaced_group = {};  ///< set if the batch deletes a group of another type
 
     void append(Done done) {
-      if (!replaced_group.empty()) {
-        done = [weak = std::weak_ptr(log), group = replaced_group,
-                then = std::move(done)](const Status& stored) {
-          if (const auto alive = weak.lock(); alive && stored.ok()) alive->end_group_write(group);
-          then(stored);
-        };
-      }
       log->log()->append(std::move(batch), guard, AppendSync::kNow, std::move(done));
     }
   };
   Result<Prepared> prepare(const std::string& group, const std::vector<GroupOffset>& offsets,
                            const OffsetCommit& how);
-  /// Builds a group metadata record, or its tombstone if `group` is null.
-  Result<Prepared> prepare_group(const std::string& name, const GroupMetadata* group);
+  /// `change` is an argument of `make_group_batch`.
+  template <class Change>
+  void write_group(const std::string& group, const Change& change, const Done& done) {
+    const Result<std::shared_ptr<OffsetLog>> log = log_of(group);
+    const Result<GroupBatch> batch = log.ok() ? make_group_batch(change) : log.error();
+    if (!batch.ok()) return done(batch.error());
+    (*log)->group_appender().append(*(*log)->log(), *batch, now_ms(), done);
+  }
+  template <class Change>
+  Status write_group_and_wait(const std::string& group, const Change& change) {
+    ONCELOG_TRY_ASSIGN(const std::shared_ptr<OffsetLog> log, log_of(group));
+    ONCELOG_TRY_ASSIGN(const GroupBatch batch, make_group_batch(change));
+    return wait_for_status(log->core()->route(), [&](Done done) {
+      log->group_appender().append(*log->log(), batch, now_ms(), std::move(done));
+    });
+  }
   void write(Result<Prepared> prepared, std::function<void(Status)> done);
   static Status write_and_wait(Result<Prepared> prepared);
 
@@ -272,30 +268,6 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare(const std::string& gr
   }
   out.batch = std::move(batch).finish();
   out.guard = how.guard;
-  return out;
-}
-
-Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare_group(const std::string& name,
-                                                                 const GroupMetadata* group) {
-  Prepared out;
-  ONCELOG_TRY_ASSIGN(out.log, log_of(name));
-  std::optional<std::string> value;
-  if (group != nullptr) {
-    if (!strings_fit(*group)) {
-      return make_error(ErrorCode::kInvalidArgument,
-                        "a string of group \"" + name + "\" is longer than 32767 bytes");
-    }
-    value = encode_group_value(*group);
-  }
-  const std::string key =
-      encode_offset_log_key({.version = OffsetLogKey::kGroupVersion, .group = name});
-  RecordBatchBuilder batch;
-  for (const std::string& other : out.log->begin_group_write(name)) {
-    batch.add({.timestamp_ms = now_ms(), .key = other});
-    out.replaced_group = name;
-  }
-  batch.add({.timestamp_ms = now_ms(), .key = key, .value = value});
-  out.batch = std::move(batch).finish();
   return out;
 }
 
@@ -523,19 +495,35 @@ void OffsetStore::expire_by_topic(const TopicInUse& in_use,
 }
 
 void OffsetStore::store_group(const GroupMetadata& group, std::function<void(Status)> done) {
-  core_->write(core_->prepare_group(group.group, &group), std::move(done));
+  core_->write_group(group.group, group, make_reply<Status>(core_->shard(), std::move(done)));
 }
 
 Status OffsetStore::store_group(const GroupMetadata& group) {
-  return OffsetStoreCore::write_and_wait(core_->prepare_group(group.group, &group));
+  return core_->write_group_and_wait(group.group, group);
+}
+
+void OffsetStore::store_consumer_group(const ConsumerGroupRecords& change,
+                                       std::function<void(Status)> done) {
+  core_->write_group(change.group, change, make_reply<Status>(core_->shard(), std::move(done)));
+}
+
+Status OffsetStore::store_consumer_group(const ConsumerGroupRecords& change) {
+  return core_->write_group_and_wait(change.group, change);
+}
+
+Result<std::vector<ConsumerGroupRecords>> OffsetStore::consumer_groups(std::int32_t partition) {
+  ONCELOG_TRY_ASSIGN(const auto log, core_->led().find<OffsetLog>(partition));
+  std::vector<ConsumerGroupRecords> out;
+  ONCELOG_TRY(log->with_table([&](const OffsetTable& table) { out = table.consumer_groups(); }));
+  return out;
 }
 
 void OffsetStore::forget_group(const std::string& group, std::function<void(Status)> done) {
-  core_->write(core_->prepare_group(group, nullptr), std::move(done));
+  core_->write_group(group, group, make_reply<Status>(core_->shard(), std::move(done)));
 }
 
 Status OffsetStore::forget_group(const std::string& group) {
-  return OffsetStoreCore::write_and_wait(core_->prepare_group(group, nullptr));
+  return core_->write_group_and_wait(group, group);
 }
 
 Result<std::vector<GroupMetadata>> OffsetStore::stored_groups() {

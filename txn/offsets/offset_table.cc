@@ -6,6 +6,7 @@
 #include "oncelog/control_record.h"
 
 #include "storage/base/assert.h"
+#include "txn/records/consumer_group_records.h"
 
 namespace oncelog {
 namespace {
@@ -43,7 +44,7 @@ Status OffsetTable::apply_record(const BatchHeader& header, const RecordView& re
   Result<OffsetLogKey> key = decode_offset_log_key(*record.key);
   if (!key.ok()) {
     if (key.error().code != ErrorCode::kUnsupportedFormat) return std::move(key).error();
-    apply_other_group(*record.key, record.value.has_value());
+    apply_other_group(*record.key, record.value);
     return {};
   }
   if (!key->is_offset()) {
@@ -77,26 +78,55 @@ void OffsetTable::apply_group(const std::string& group, const OptionalBytes& val
   if (value) {
     group_records_[group].assign(reinterpret_cast<const char*>(value->data()), value->size());
     other_groups_.erase(group);
-    other_keys_.on_classic(group);
+    consumer_records_.erase(group);
+    group_keys_.add(classic_group_key(group), 0);
   } else {
+    group_keys_.remove(classic_group_key(group), 0);
     group_records_.erase(group);
   }
 }
 
 /// As in Kafka, records of unknown types are skipped.
-void OffsetTable::apply_other_group(std::span<const std::byte> key, bool exists) {
-  other_keys_.apply(key, exists);
+void OffsetTable::apply_other_group(std::span<const std::byte> key, const OptionalBytes& value) {
+  const std::string stored(reinterpret_cast<const char*>(key.data()), key.size());
+  if (value) {
+    group_keys_.add(stored, 0);
+  } else {
+    group_keys_.remove(stored, 0);
+  }
+  if (const std::optional<GroupRecordKey> known = decode_group_record_key(key)) {
+    auto& records = consumer_records_[known->group];
+    if (value) {
+      records[{known->type, known->name}].assign(reinterpret_cast<const char*>(value->data()),
+                                                 value->size());
+    } else {
+      records.erase({known->type, known->name});
+    }
+    if (records.empty()) consumer_records_.erase(known->group);
+  }
   MessageReader in(key, MessageForm::kPlain);
   const GroupType type = group_type_of_key(in.integer<std::int16_t>());
   if (type == GroupType::kNone) return;
   const std::string group = in.string();
-  if (exists) {
+  if (value) {
     other_groups_[group] = type;
     group_records_.erase(group);
   } else if (const auto found = other_groups_.find(group);
              found != other_groups_.end() && found->second == type) {
     other_groups_.erase(found);
   }
+}
+
+std::vector<ConsumerGroupRecords> OffsetTable::consumer_groups() const {
+  std::vector<ConsumerGroupRecords> out;
+  for (const auto& [group, records] : consumer_records_) {
+    const auto type = other_groups_.find(group);
+    if (type == other_groups_.end() || type->second != GroupType::kConsumer) continue;
+    out.push_back({group, {}, true});
+    for (const auto& [key, value] : records)
+      out.back().records.push_back({key.first, key.second, value});
+  }
+  return out;
 }
 
 Status OffsetTable::apply_control(const BatchHeader& header, const RecordView& record) {

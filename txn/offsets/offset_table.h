@@ -21,7 +21,7 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/result.h"
 
-#include "txn/offsets/other_group_keys.h"
+#include "txn/offsets/group_keys.h"
 #include "txn/records/offset_records.h"
 
 namespace oncelog {
@@ -50,7 +50,8 @@ class OffsetTable {
   const std::map<std::string, std::string>& group_records() const { return group_records_; }
   /// The ids whose latest group record is not a classic one.
   const std::map<std::string, GroupType>& other_groups() const { return other_groups_; }
-  const OtherGroupKeys& other_keys() const { return other_keys_; }
+  const GroupKeys& group_keys() const { return group_keys_; }
+  std::vector<ConsumerGroupRecords> consumer_groups() const;
 
  private:
   struct Pending {
@@ -62,7 +63,7 @@ class OffsetTable {
   Status apply_record(const BatchHeader& header, const RecordView& record);
   Status apply_control(const BatchHeader& header, const RecordView& record);
   void apply_group(const std::string& group, const OptionalBytes& value);
-  void apply_other_group(std::span<const std::byte> key, bool exists);
+  void apply_other_group(std::span<const std::byte> key, const OptionalBytes& value);
   void resolve(const Pending& pending, bool committed);
   static void set(Entry& entry, Offset record, std::optional<OffsetLogValue> value);
   Entry* find_entry(const std::string& group, const TopicPartition& partition);
@@ -72,7 +73,10 @@ class OffsetTable {
   std::map<std::string, std::set<std::string>> groups_by_topic_;
   std::map<std::string, std::string> group_records_;
   std::map<std::string, GroupType> other_groups_;
-  OtherGroupKeys other_keys_;
+  GroupKeys group_keys_;
+  // The values of KIP-848 records, by group, type and name.
+  std::map<std::string, std::map<std::pair<GroupRecordType, std::string>, std::string>>
+      consumer_records_;
   std::map<ProducerId, std::vector<Pending>> open_;  // open transactions; records in log order
 };
 

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "txn/records/consumer_group_records.h"
 #include "txn/records/group_records.h"
 #include "txn/records/offset_records.h"
 #include "txn/records/txn_log_records.h"
@@ -109,6 +110,16 @@ DecodedField fields_of(const GroupMetadata& group) {
        array_field("members", std::move(members))});
 }
 
+DecodedRecord decode_group_record(const GroupRecordKey& key, const OptionalBytes& value) {
+  FieldList fields{integer_field("version", static_cast<int>(key.type)),
+                   string_field("group", key.group)};
+  if (!key.name.empty())
+    fields.push_back(string_field(
+        key.type == GroupRecordType::kPattern ? "regularExpression" : "memberId", key.name));
+  return {struct_field(std::move(fields)),
+          value ? decode_group_record_value(key.type, *value) : DecodedField{}};
+}
+
 template <class Decode>
 Result<DecodedField> decode_fields(const OptionalBytes& bytes, const Decode& decode) {
   if (!bytes) return DecodedField{};
@@ -132,6 +143,8 @@ std::optional<DecodedRecord> decode_internal_record(std::string_view topic,
                          decode_fields(record.value, decode_txn_log_value)};
   }
   if (topic != kOffsetsLogTopic) return std::nullopt;
+  if (const auto of_group = record.key ? decode_group_record_key(*record.key) : std::nullopt)
+    return decode_group_record(*of_group, record.value);
   const auto key = record.key ? decode_offset_log_key(*record.key) : OffsetLogKey{};
   if (!key.ok()) return DecodedRecord{key.error(), std::nullopt};
   const auto decode_group = [&](auto bytes) { return decode_group_value(key->group, bytes); };

@@ -95,6 +95,23 @@ static void delete_offsets(oncelog_store* store, oncelog_offsets* offsets) {
   CHECK(wait_for_callback(store) == ONCELOG_OK);
 }
 
+static void note_records(void* context, const oncelog_consumer_group* group) {
+  (void)context;
+  note("%s %zu %zu", group->id, group->record_count, group->records[0].value.size);
+}
+
+static void convert_the_group(oncelog_store* store, oncelog_offsets* offsets) {
+  const oncelog_group_record epoch = {.type = 3, .value = {"\0\0\0\0\0\2\0", 7}};
+  oncelog_consumer_group group = {sizeof group, "g", &epoch, 1, ONCELOG_GROUP_COMPLETE};
+  CHECK_OK(oncelog_offsets_store_consumer_group(offsets, &group));
+  group.flags = 0;
+  CHECK_OK(oncelog_offsets_store_consumer_group_async(offsets, &group, on_status, NULL));
+  CHECK(wait_for_callback(store) == ONCELOG_OK);
+  CHECK_OK(oncelog_offsets_list_partition_groups(offsets, 0, note_group, NULL));
+  CHECK_OK(oncelog_offsets_list_consumer_groups(offsets, 0, note_records, NULL));
+  CHECK_TEXT(take_notes(), "g 1 7");
+}
+
 static void coordinate_a_group(oncelog_store* store) {
   oncelog_offsets* offsets = NULL;
   CHECK_OK(oncelog_offsets_open_replicated(store, NULL, 600000, &offsets));
@@ -111,6 +128,7 @@ static void coordinate_a_group(oncelog_store* store) {
   CHECK_OK(oncelog_offsets_list_partition_groups(offsets, 0, note_group, NULL));
   CHECK_OK(oncelog_offsets_list_other_groups(offsets, 0, note_type, NULL));
   CHECK_TEXT(take_notes(), "g;");
+  convert_the_group(store, offsets);
 
   CHECK_OK(oncelog_offsets_set_under_min_isr(offsets, 0, 1));
   CHECK_FAILS(oncelog_offsets_commit(offsets, "g", "t", 0, 6),

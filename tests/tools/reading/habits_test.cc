@@ -60,7 +60,7 @@ TEST_F(OperatorHabits, DumpPrintsTextAndDecodesInternalTopics) {
   const std::string groups = output("dump --records", "kafka/__consumer_offsets-0") +
                              output("dump --records", "kafka/__consumer_offsets-1");
   EXPECT_TRUE(has(groups, "recordType=ConsumerGroupMemberMetadata"));
-  EXPECT_TRUE(has(groups, R"({"version":5,"group":"consumer-group"})"));
+  EXPECT_TRUE(has(groups, R"({"version":5,"group":"consumer-group","memberId":)"));
 }
 
 TEST_F(OperatorHabits, CommandsTakeADataDirectory) {

@@ -48,7 +48,7 @@ Names changing_functions() {
 
     OffsetStore::open OffsetStore::commit OffsetStore::remove OffsetStore::remove_topic
     OffsetStore::expire OffsetStore::expire_by_topic OffsetStore::store_group
-    OffsetStore::forget_group
+    OffsetStore::forget_group OffsetStore::store_consumer_group
 
     Producer::open Producer::send Producer::flush Producer::begin Producer::send_offsets
     Producer::commit Producer::abort Producer::prepare Producer::complete Consumer::commit
@@ -76,7 +76,8 @@ Names read_only_functions() {
     TransactionCoordinator::verify TransactionCoordinator::describe TransactionCoordinator::list
     OffsetStore::start_verification OffsetStore::offsets OffsetStore::stable_offsets
     OffsetStore::groups OffsetStore::stored_groups Consumer::open Consumer::poll Consumer::seek
-    OffsetStore::group_type OffsetStore::other_groups coordinator_partition
+    OffsetStore::group_type OffsetStore::other_groups OffsetStore::consumer_groups
+    coordinator_partition
 
     PartitionInspector::open BatchScanner::open BatchScanner::next BatchScanner::skip_invalid
     find_partition list_partitions list_partition_files identify_file find_absent_partitions

@@ -379,5 +379,15 @@ TEST_F(CApi, AnOutputFromANewerHeaderHasItsNewFieldsZeroed) {
   EXPECT_EQ(result.outside, 7);
 }
 
+TEST(CAbi, KeepsTheLayoutOfConsumerGroups) {
+  using R = oncelog_group_record;
+  EXPECT_EQ((Numbers{offsetof(R, type), offsetof(R, name), offsetof(R, value), sizeof(R)}),
+            (Numbers{0, 8, 16, 32}));
+  using S = oncelog_consumer_group;
+  EXPECT_EQ((Numbers{offsetof(S, id), offsetof(S, records), offsetof(S, record_count),
+                     offsetof(S, flags), sizeof(S)}),
+            (Numbers{8, 16, 24, 32, 40}));
+}
+
 }  // namespace
 }  // namespace oncelog::test::c

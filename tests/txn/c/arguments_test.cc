@@ -277,6 +277,10 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(offsets_list_partition_groups, offsets_, 0, ignore, nullptr);
   ONCELOG_BREAK_EACH(offsets_list_other_groups, offsets_, 0, ignore, nullptr);
   ONCELOG_BREAK_EACH(offsets_group_type, offsets_, "t", &int32);
+  auto records = sized<oncelog_consumer_group>();
+  ONCELOG_BREAK_EACH(offsets_store_consumer_group, offsets_, &records);
+  ONCELOG_BREAK_EACH(offsets_store_consumer_group_async, offsets_, &records, on_status, nullptr);
+  ONCELOG_BREAK_EACH(offsets_list_consumer_groups, offsets_, 0, ignore, nullptr);
   ONCELOG_BREAK_EACH(offsets_remove_async, offsets_, "t", &name, 1U, on_status, nullptr);
   ONCELOG_BREAK_EACH(offsets_remove_topic_async, offsets_, "t", on_value, nullptr);
   ONCELOG_BREAK_EACH(offsets_expire_async, offsets_, nullptr, nullptr, on_value, nullptr);

@@ -188,5 +188,52 @@ TEST_F(LeftGroups, RecordsThatAClassicGroupAlreadyHidesAreDeletedToo) {
   EXPECT_EQ(write_group(true), (std::vector{-2, -6, -5, -3, 2}));
 }
 
+ConsumerGroupRecords group_with_member(const std::string& member) {
+  return {"c",
+          {{GroupRecordType::kGroup, "", std::string(7, 0)},
+           {GroupRecordType::kMemberTarget, member, std::string{0, 0, 1, 0}}},
+          true};
+}
+
+TEST_F(LeftGroups, ACompleteGroupReplacesEveryEarlierRecord) {
+  leave_records({23, 17});
+  // The tombstones of the first two writes complete after the third has used their keys again.
+  cluster_.offsets().store_consumer_group(group_with_member("a"), nullptr);
+  cluster_.offsets().store_group({"c"}, nullptr);
+  ASSERT_OK(cluster_.call<Status>(
+      [&](auto done) { cluster_.offsets().store_consumer_group(group_with_member("b"), done); }));
+
+  EXPECT_EQ(*cluster_.offsets().consumer_groups(0), std::vector{group_with_member("b")});
+  EXPECT_TRUE(cluster_.offsets().stored_groups(0)->empty());
+  EXPECT_EQ(write_group(true), (std::vector{-7, -6, -3, 2}));
+}
+
+TEST_F(LeftGroups, TheRecordsOfAWriteThatTimedOutAreDeletedToo) {
+  cluster_.is_replicating = false;
+  EXPECT_EQ(code_of(cluster_.call<Status>([&](auto done) {
+              cluster_.offsets().store_consumer_group(group_with_member("a"), done);
+            })),
+            ErrorCode::kCoordinatorNotAvailable);
+  cluster_.is_replicating = true;
+  cluster_.run(32);
+
+  EXPECT_EQ(write_group(false), (std::vector{-2, -7, -6, -3, -2}));
+  EXPECT_TRUE(cluster_.offsets().consumer_groups(0)->empty());
+}
+
+TEST_F(LeftGroups, RecordsThatKafkaCouldNotReadAreRefused) {
+  std::vector<ConsumerGroupRecords> invalid(6, group_with_member("a"));
+  invalid[0].records.clear();
+  invalid[1].records[0].value.reset();
+  invalid[2].records[0].name = "a";
+  invalid[3].records[1].name = "\xff";
+  invalid[4].records[1].value = std::string{0, 0, 2, 0};
+  invalid[5].records[1].type = GroupRecordType{2};
+  for (const ConsumerGroupRecords& change : invalid)
+    EXPECT_EQ(code_of(cluster_.offsets().store_consumer_group(change)),
+              ErrorCode::kInvalidArgument);
+  EXPECT_EQ(write_group(true), std::vector{2});
+}
+
 }  // namespace
 }  // namespace oncelog::testing

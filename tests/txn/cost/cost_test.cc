@@ -9,49 +9,19 @@
 
 #include <gtest/gtest.h>
 
-#include "oncelog/consumer.h"
 #include "oncelog/partition_copy.h"
-#include "oncelog/producer.h"
 #include "oncelog/read_only_store.h"
 #include "oncelog/repair.h"
 
-#include "tests/txn/cost/cost_world.h"
+#include "tests/txn/cost/cost_row.h"
 
 namespace oncelog::testing {
 namespace {
-
-/// For the base size, and for ten times the bytes per segment, the segments and the logs.
-using Limits = std::array<std::int64_t, 4>;
-
-struct CostRow {
-  const char* name = "";
-  Limits read_kb{};
-  Limits written_kb{};
-  Limits syncs{};
-  void (*call)(CostWorld&) = nullptr;
-};
-
-Buffer small_batch() {
-  RecordBatchBuilder builder(RecordBatchOptions{});
-  builder.add({.timestamp_ms = SimClock::kStartMs, .key = "k", .value = "v"});
-  return std::move(builder).finish();
-}
 
 LogOptions other_options(const Log& log) {
   LogOptions options = log.options();
   ++options.retention_ms;
   return options;
-}
-
-void run_transaction(CostWorld& w, bool commits) {
-  const Backend backend = w.open_backend();
-  const auto producer = Producer::open(backend, {.transactional_id = "p"}).value();
-  w.restart_count();
-  ASSERT_OK(producer->begin());
-  ASSERT_OK(producer->send({"t", 0}, {.key = "k", .value = "v"}));
-  ASSERT_OK(producer->send_offsets("g", {{{"t", 0}, 1}}));
-  ASSERT_OK(producer->flush());
-  ASSERT_OK(commits ? producer->commit() : producer->abort());
 }
 
 constexpr std::array kLogReads{
@@ -389,152 +359,6 @@ constexpr std::array kStoreCalls{
             }},
 };
 
-constexpr std::array kClientCalls{
-    CostRow{"OpenBackend",
-            {3, 3, 3, 3},
-            {10, 10, 10, 50},
-            {20, 20, 20, 20},
-            [](CostWorld& w) { w.open_backend(); }},
-    CostRow{"InitProducer",
-            {0, 0, 0, 0},
-            {1, 1, 1, 1},
-            {2, 2, 2, 2},
-            [](CostWorld& w) {
-              const Backend backend = w.open_backend();
-              w.restart_count();
-              ASSERT_OK(backend.coordinator->init_producer({.transactional_id = "p"}));
-              ASSERT_OK(backend.coordinator->describe("p"));
-              ASSERT_OK(backend.coordinator->list());
-              ASSERT_OK(backend.coordinator->abort_timed_out());
-              ASSERT_OK(backend.coordinator->expire_idle());
-            }},
-    CostRow{"CommitTransaction",
-            {0, 0, 0, 0},
-            {2, 2, 2, 2},
-            {6, 6, 6, 6},
-            [](CostWorld& w) { run_transaction(w, true); }},
-    CostRow{"PrepareAndComplete",
-            {0, 0, 0, 0},
-            {2, 2, 2, 2},
-            {5, 5, 5, 5},
-            [](CostWorld& w) {
-              const auto producer =
-                  Producer::open(w.open_backend(), {.transactional_id = "p", .two_phase = true})
-                      .value();
-              w.restart_count();
-              ASSERT_OK(producer->begin());
-              ASSERT_OK(producer->send({"t", 0}, {.key = "k", .value = "v"}));
-              ASSERT_OK(producer->complete(producer->prepare().value()));
-            }},
-    CostRow{"AbortTransaction",
-            {0, 0, 0, 0},
-            {2, 2, 2, 2},
-            {6, 6, 6, 6},
-            [](CostWorld& w) { run_transaction(w, false); }},
-    CostRow{"CommitAndRemoveOffsets",
-            {1, 1, 1, 1},
-            {1, 1, 1, 1},
-            {2, 2, 2, 2},
-            [](CostWorld& w) {
-              const Backend backend = w.open_backend();
-              w.restart_count();
-              ASSERT_OK(backend.offsets->commit("g", {{{"t", 0}, 1}}));
-              ASSERT_OK(backend.offsets->offsets("g"));
-              ASSERT_OK(backend.offsets->groups());
-              ASSERT_OK(backend.offsets->expire());
-              ASSERT_OK(backend.offsets->remove("g"));
-            }},
-    CostRow{"ConsumerPoll",
-            {100, 100, 100, 100},
-            {0, 0, 0, 0},
-            {0, 0, 0, 0},
-            [](CostWorld& w) {
-              const auto consumer =
-                  Consumer::open({w.machine().shared_store()}, {{"t", 0}}, {.bytes_max = 70'000})
-                      .value();
-              ASSERT_OK(consumer->seek({"t", 0}, w.end() / 2));
-              EXPECT_FALSE(consumer->poll().value().empty());
-            }},
-    CostRow{"OpenReadOnly",
-            {100, 100, 100, 150},
-            {0, 0, 0, 0},
-            {0, 0, 0, 0},
-            [](CostWorld& w) {
-              const std::shared_ptr<Io> io(&w.machine().io(), [](Io*) {});
-              const auto store = ReadOnlyStore::open({.data_dirs = {"/a", "/b"}, .io = io}).value();
-              ASSERT_OK(store->open_log({"t", 0}));
-            }},
-    CostRow{"ReadOnlyTail",
-            {300, 300, 300, 300},
-            {0, 0, 0, 0},
-            {0, 0, 0, 0},
-            [](CostWorld& w) {
-              const std::shared_ptr<Io> io(&w.machine().io(), [](Io*) {});
-              const auto store = ReadOnlyStore::open({.data_dirs = {"/a", "/b"}, .io = io}).value();
-              const auto log = store->open_log({"t", 0}).value();
-              w.restart_count();
-              ASSERT_OK(log->refresh());
-              ASSERT_OK(log->read({.from = w.end() - 1}, [](const RecordView&) { return true; }));
-            }},
-};
-
-constexpr std::array kCoordinatorCalls{
-    CostRow{"BeginWriteAndEnd",
-            {0, 0, 0, 0},
-            {2, 2, 2, 2},
-            {4, 4, 4, 4},
-            [](CostWorld& w) {
-              const Backend backend = w.open_backend();
-              const TransactionalProducer producer{
-                  "p", backend.coordinator->init_producer({"p"}).value()};
-              w.restart_count();
-              ASSERT_OK(backend.coordinator->begin_write(producer, {"t", 0}, 0));
-              ASSERT_OK(backend.coordinator->verify(producer, {{"t", 0}}));
-              ASSERT_OK(backend.coordinator->end(producer, {.until_complete = true}));
-            }},
-    CostRow{"AddForceAbortAndClose",
-            {1, 1, 1, 1},
-            {2, 2, 2, 2},
-            {13, 13, 13, 13},
-            [](CostWorld& w) {
-              const Backend backend = w.open_backend();
-              const TransactionalProducer producer{
-                  "p", backend.coordinator->init_producer({"p"}).value()};
-              w.restart_count();
-              ASSERT_OK(backend.coordinator->add_partitions(producer, {{"t", 0}}));
-              ASSERT_OK(backend.coordinator->add_offsets(producer, "g"));
-              ASSERT_OK(backend.coordinator->force_abort("p"));
-              backend.coordinator->forget_absent("t");
-              ASSERT_OK(backend.coordinator->close());
-            }},
-    CostRow{"StoreAndForgetGroup",
-            {1, 1, 1, 1},
-            {1, 1, 1, 1},
-            {2, 2, 2, 2},
-            [](CostWorld& w) {
-              const Backend backend = w.open_backend();
-              w.restart_count();
-              ASSERT_OK(backend.offsets->store_group({"g"}));
-              ASSERT_OK(backend.offsets->stored_groups());
-              ASSERT_OK(backend.offsets->group_type("g"));
-              ASSERT_OK(backend.offsets->other_groups(0));
-              ASSERT_OK(backend.offsets->forget_group("g"));
-            }},
-    CostRow{"ConsumerCommitAndRemoveTopic",
-            {1, 1, 1, 1},
-            {1, 1, 1, 1},
-            {2, 2, 2, 2},
-            [](CostWorld& w) {
-              const Backend backend = w.open_backend();
-              w.restart_count();
-              const auto consumer = Consumer::open(backend, {{"t", 0}}, {.group = "g"}).value();
-              ASSERT_OK(consumer->seek({"t", 0}, 1));
-              ASSERT_OK(consumer->commit());
-              ASSERT_OK(backend.offsets->stable_offsets("g"));
-              EXPECT_EQ(backend.offsets->remove_topic("t").value(), 1U);
-            }},
-};
-
 constexpr std::array kOperatorCalls{
     CostRow{"OpenLogWith",
             {100, 100, 100, 100},
@@ -609,8 +433,8 @@ std::vector<CostRow> all_rows() {
   const auto add = [&rows](const auto&... tables) {
     (rows.insert(rows.end(), tables.begin(), tables.end()), ...);
   };
-  add(kLogReads, kLogChanges, kTruncations, kCallsOnAllLogs, kStoreCalls, kClientCalls,
-      kCoordinatorCalls, kOperatorCalls);
+  add(kLogReads, kLogChanges, kTruncations, kCallsOnAllLogs, kStoreCalls, transaction_rows(),
+      kOperatorCalls);
   return rows;
 }
 

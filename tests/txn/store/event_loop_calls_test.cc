@@ -1,6 +1,7 @@
 // The calls for event loops: fetches that never block, background validation and completion queues.
 #include <fcntl.h>
 
+#include <algorithm>
 #include <set>
 #include <thread>
 

@@ -3,6 +3,7 @@
 
 #include "oncelog/consumer.h"
 
+#include "storage/format/message.h"
 #include "tools/torture/store/steps.h"
 
 namespace oncelog::torture::store_level {
@@ -48,6 +49,23 @@ void remove_offsets(StoreWorld& world, sim::Random& random) {
     writes.back().acknowledged = removed_all && !world.is_disturbed();
 }
 
+/// A KIP-848 group whose epoch is also the name of its only member.
+ConsumerGroupRecords consumer_group_in(std::int32_t epoch) {
+  const std::string version(2, '\0');
+  return {kGroup,
+          {{GroupRecordType::kGroup, {}, version + MessageWriter::bytes_of(epoch) + '\0'},
+           {GroupRecordType::kMemberTarget, std::to_string(epoch), version + '\1' + '\0'}},
+          true};
+}
+
+/// -1 without a group. 0, which is never written, if the records belong to several writes.
+std::int64_t epoch_of_group(const std::vector<GroupMetadata>& classic,
+                            const std::vector<ConsumerGroupRecords>& consumer) {
+  if (consumer.empty()) return classic.empty() ? -1 : classic.front().generation;
+  const std::int32_t epoch = std::stoi('0' + consumer.front().records.back().name);
+  return classic.empty() && consumer.front() == consumer_group_in(epoch) ? epoch : 0;
+}
+
 void change_metadata(StoreWorld& world, sim::Random& random) {
   OffsetStore& offsets = *world.session.backend.offsets;
   RegisterWrite& write = world.known.group_generation.emplace_back();
@@ -58,6 +76,12 @@ void change_metadata(StoreWorld& world, sim::Random& random) {
     return;
   }
   write.value = ++world.known.last_id;
+  if (random.percent(50)) {
+    write.acknowledged = world.succeeded(
+        "OffsetStore::store_consumer_group",
+        offsets.store_consumer_group(consumer_group_in(static_cast<std::int32_t>(write.value))));
+    return;
+  }
   const GroupMetadata group{kGroup, "consumer", static_cast<std::int32_t>(write.value)};
   write.acknowledged = world.succeeded("OffsetStore::store_group", offsets.store_group(group));
 }
@@ -94,7 +118,10 @@ void check_group(StoreWorld& world) {
     world.count_check(Invariant::kAcknowledgedLost);
     world.accept(index, reconcile(known.group_offsets[index], observed, known.outcomes));
   }
-  const std::int64_t generation = groups->empty() ? -1 : groups->front().generation;
+  OffsetStore& store = *world.session.backend.offsets;
+  const auto consumer = store.consumer_groups(store.log_of(kGroup).value().partition);
+  if (!world.succeeded("OffsetStore::consumer_groups", consumer.status())) return;
+  const std::int64_t generation = epoch_of_group(*groups, *consumer);
   world.accept(0, reconcile(known.group_generation, generation, known.outcomes));
 }
 

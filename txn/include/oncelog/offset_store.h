@@ -164,7 +164,18 @@ class OffsetStore {
   /// - kMessageTooLarge: the record does not fit in one batch.
   void store_group(const GroupMetadata& group, std::function<void(Status)> done);
   Status store_group(const GroupMetadata& group);
-  /// Deletes the group's metadata record, if any. Its offsets are kept.
+  /// Durably and atomically appends records of a KIP-848 group. Writes take effect in the order of
+  /// the calls, which must not be concurrent for one group.
+  /// Errors, after which nothing was written:
+  /// - kInvalidArgument: there is no record, a type, name or value is invalid, or a complete group
+  /// lacks its kGroup record.
+  /// - kMessageTooLarge: the records do not fit in one batch.
+  void store_consumer_group(const ConsumerGroupRecords& change, std::function<void(Status)> done);
+  Status store_consumer_group(const ConsumerGroupRecords& change);
+  /// Returns the complete KIP-848 groups of one partition of __consumer_offsets, sorted by group
+  /// id, with their records sorted by type and name.
+  Result<std::vector<ConsumerGroupRecords>> consumer_groups(std::int32_t partition);
+  /// Deletes the records of a classic, consumer or streams group, if any. Its offsets are kept.
   void forget_group(const std::string& group, std::function<void(Status)> done);
   Status forget_group(const std::string& group);
   /// Returns the latest metadata of each classic group, sorted by group id. Errors: as `groups`.
