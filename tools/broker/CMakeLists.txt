@@ -4,6 +4,9 @@ find_package(fmt REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(oncelog_pcre2 REQUIRED IMPORTED_TARGET GLOBAL libpcre2-32)
+pkg_check_modules(oncelog_re2 REQUIRED IMPORTED_TARGET GLOBAL re2)
+# Its -pthread would keep the precompiled header from being used.
+set_property(TARGET PkgConfig::oncelog_re2 PROPERTY INTERFACE_COMPILE_OPTIONS)
 
 add_subdirectory(${PROJECT_SOURCE_DIR}/tools/common common)
 
@@ -55,20 +58,33 @@ add_library(oncelog_broker STATIC
   coordination/coordinated_partitions.cc
   coordination/deleted_topic_offsets.cc
   coordination/internal_topics.cc
+  coordination/java_topics.cc
   coordination/local_coordination.cc
   coordination/markers.cc
   coordination/mode.cc
   coordination/routing.cc
   coordination/write_verifier.cc
+  groups/change_queue.cc
+  groups/consumer_group.cc
   groups/group.cc
   groups/group_join.cc
   groups/groups.cc
+  groups/topic_pattern.cc
+  groups/rules/assignors.cc
+  groups/rules/classic_members.cc
+  groups/rules/consumer_queries.cc
+  groups/rules/consumer_records.cc
+  groups/rules/consumer_state.cc
+  groups/rules/heartbeats.cc
+  groups/rules/rebalance.cc
+  groups/rules/topic_hashes.cc
   handlers/admin/cluster_admin_apis.cc
   handlers/admin/configs.cc
   handlers/admin/forwarded_requests.cc
   handlers/admin/log_dirs.cc
   handlers/admin/metadata.cc
   handlers/admin/topic_admin.cc
+  handlers/coordinators/consumer_apis.cc
   handlers/coordinators/group_apis.cc
   handlers/coordinators/multi_key_requests.cc
   handlers/coordinators/no_coordinator.cc
@@ -83,6 +99,7 @@ add_library(oncelog_broker STATIC
   handlers/records/partition_reader.cc
   handlers/records/produce.cc
   handlers/records/record_errors.cc
+  handlers/records/share_refusal.cc
   handlers/security/acl_apis.cc
   handlers/security/quota_apis.cc
   handlers/security/scram_apis.cc
@@ -147,6 +164,7 @@ add_library(oncelog_broker STATIC
   settings/dynamic_setting_names.cc
   settings/dynamic_settings.cc
   settings/dynamic_trust.cc
+  settings/group_settings.cc
   settings/jaas.cc
   settings/listener_security.cc
   settings/listener_settings.cc
@@ -184,5 +202,5 @@ add_library(oncelog_broker STATIC
   topics/topics.cc)
 target_include_directories(oncelog_broker PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(oncelog_broker PUBLIC oncelog oncelog_json oncelog_build_flags fmt::fmt
-  OpenSSL::SSL OpenSSL::Crypto PRIVATE PkgConfig::oncelog_pcre2)
+  OpenSSL::SSL OpenSSL::Crypto PRIVATE PkgConfig::oncelog_pcre2 PkgConfig::oncelog_re2 oncelog::dependencies)
 target_compile_definitions(oncelog_broker PRIVATE PCRE2_CODE_UNIT_WIDTH=32)

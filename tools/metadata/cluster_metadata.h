@@ -22,6 +22,8 @@ namespace oncelog::tools {
 
 /// Values by Kafka's names, such as "retention.ms".
 using TopicConfig = std::map<std::string, std::string>;
+/// The overrides of the groups that have any, by group id.
+using GroupConfigs = std::map<std::string, TopicConfig>;
 
 /// The directory id of a replica whose directory is unknown because it has failed.
 inline constexpr TopicId kLostDirectory{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2};
@@ -92,10 +94,15 @@ struct ClusterMetadata {
   std::set<std::string> delegation_tokens = {};  ///< their ids
   /// The name of a record about ACLs or credentials that was skipped for its unknown version.
   std::string skipped_security_record = {};
+  GroupConfigs group_configs = {};
 
   std::int16_t feature_level(const std::string& name) const {
     const auto found = features.find(name);
     return found == features.end() ? std::int16_t{0} : found->second;
+  }
+  TopicConfig group_config(const std::string& group) const {
+    const auto found = group_configs.find(group);
+    return found == group_configs.end() ? TopicConfig() : found->second;
   }
   /// Null if there is no such partition.
   const ClusterPartition* find_partition(const std::string& topic, std::int32_t partition) const {

@@ -318,12 +318,15 @@ void MetadataReplayer::clear_eligible_leaders(const Json& fields) {
 void MetadataReplayer::configure(const Json& fields) {
   constexpr std::int64_t kOfTopic = 2;
   constexpr std::int64_t kOfBroker = 4;
+  constexpr std::int64_t kOfGroup = 32;
   const std::int64_t type = fields["resourceType"].as_integer();
   const std::string resource(fields["resourceName"].as_string());
   TopicConfig* config = nullptr;
   if (type == kOfBroker) {
     config = &image_.broker_configs[resource];
     delta_.broker_configs_changed = true;
+  } else if (type == kOfGroup) {
+    config = &image_.group_configs[resource];
   } else if (type != kOfTopic) {
     return;
   } else if (const auto topic = image_.topics.find(resource); topic != image_.topics.end()) {
@@ -338,6 +341,7 @@ void MetadataReplayer::configure(const Json& fields) {
   } else {
     (*config)[key] = fields["value"].as_string();
   }
+  if (type == kOfGroup && config->empty()) image_.group_configs.erase(resource);
 }
 
 void MetadataReplayer::change_broker(const MetadataRecord& record) {

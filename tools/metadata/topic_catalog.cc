@@ -190,6 +190,7 @@ class CatalogBuilder {
   /// Kafka has run since the topics file was written.
   Status merge(const ClusterMetadata& cluster) {
     catalog_.metadata_end = cluster.log_end;
+    merge_groups(cluster.group_configs);
     std::erase_if(catalog_.topics, [&](const auto& stored) {
       const std::string& name = stored.first;
       if (cluster.topics.contains(name) || !present_[name].empty()) return false;
@@ -226,6 +227,17 @@ class CatalogBuilder {
       merge_config(name, entry, config);
     }
     return {};
+  }
+
+  /// A group whose overrides changed in Kafka takes those.
+  void merge_groups(const GroupConfigs& current) {
+    const GroupConfigs previous = std::exchange(catalog_.kafka_groups, current);
+    for (const auto& [name, config] : previous) {
+      if (!current.contains(name)) catalog_.groups.erase(name);
+    }
+    for (const auto& [name, config] : current) {
+      if (!previous.contains(name) || previous.at(name) != config) catalog_.groups[name] = config;
+    }
   }
 
   /// Applies the settings that changed in Kafka, and keeps those that changed only in oncelog.

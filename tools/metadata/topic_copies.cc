@@ -64,6 +64,7 @@ void merge_diverged(TopicFile& merged, const TopicFile& other, std::vector<Catal
     if (!is_new) merge_entry(name, found->second, entry, notes);
   }
   merged.creating.clear();
+  merged.groups.insert(other.groups.begin(), other.groups.end());
   merged.metadata_end = std::max(merged.metadata_end, other.metadata_end);
   for (const DeletedTopic& topic : other.deleted)
     remember_deleted(merged, topic);

@@ -36,6 +36,23 @@ Result<TopicConfig> decode_config(std::string_view topic, const Json& object) {
   return config;
 }
 
+void encode_groups(Json& document, const char* key, const GroupConfigs& groups) {
+  Json::Object entries;
+  for (const auto& [name, config] : groups)
+    entries.emplace_back(name, object_of(config));
+  if (!groups.empty()) document.set(key, std::move(entries));
+}
+
+Result<GroupConfigs> decode_groups(const Json& object) {
+  GroupConfigs groups;
+  for (const auto& [name, config] : object.members()) {
+    if (!config.is_object())
+      return invalid_file(text("the configuration of group {} is not an object", name));
+    ONCELOG_TRY_ASSIGN(groups[name], decode_config(name, config));
+  }
+  return groups;
+}
+
 Result<std::int32_t> decode_count(std::string_view topic, const Json& number) {
   const std::int64_t count = number.as_integer();
   if (count >= 1 && count <= kStoredPartitionsMax) return static_cast<std::int32_t>(count);
@@ -96,6 +113,8 @@ std::string encode_topics(const TopicFile& contents) {
   for (const TopicWrites& writes : contents.history)
     history.push(Json::object({{"run", writes.run}, {"count", writes.count}}));
   if (!contents.history.empty()) document.set("history", std::move(history));
+  encode_groups(document, "groups", contents.groups);
+  encode_groups(document, "kafka_groups", contents.kafka_groups);
   return to_text(document) + '\n';
 }
 
@@ -127,6 +146,8 @@ Result<TopicFile> decode_topics(std::string_view json) {
       return invalid_file(text("invalid history entry {}", to_text(item)));
     contents.history.push_back(writes);
   }
+  ONCELOG_TRY_ASSIGN(contents.groups, decode_groups(document["groups"]));
+  ONCELOG_TRY_ASSIGN(contents.kafka_groups, decode_groups(document["kafka_groups"]));
   contents.metadata_end = document["metadata_end"].as_integer(kNoOffset);
   return contents;
 }

@@ -60,6 +60,8 @@ struct TopicFile {
   std::vector<DeletedTopic> deleted = {};
   /// Orders the copies in several data directories. Empty if the broker has only ever had one.
   TopicHistory history = {};
+  GroupConfigs groups = {};
+  GroupConfigs kafka_groups = {};  ///< those in Kafka's metadata log when it was last read
   friend bool operator==(const TopicFile&, const TopicFile&) = default;
 };
 

@@ -24,6 +24,7 @@ if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_topics_tests unit
     ../metadata/cluster_metadata_test.cc
     ../metadata/topic_copies_test.cc
+    consumer_protocol_test.cc
     group_offsets_test.cc
     scale_test.cc
     settings_test.cc

@@ -79,6 +79,8 @@ const std::map<std::int16_t, Again> kRequests{
     {61, &written_again<DescribeProducersRequest>},
     {65, &written_again<DescribeTransactionsRequest>},
     {66, &written_again<ListTransactionsRequest>},
+    {68, &written_again<ConsumerHeartbeatRequest>},
+    {69, &written_again<ConsumerDescribeRequest>},
 };
 
 TEST(CapturedRequests, AreReadAndWrittenToTheSameBytes) {

@@ -16,7 +16,7 @@
 namespace oncelog::tools::broker {
 namespace {
 
-enum class TopicChange { kCreate, kExtend, kDelete, kDeleteOnFullDisk };
+enum class TopicChange { kCreate, kExtend, kConfigureGroup, kDelete, kDeleteOnFullDisk };
 
 /// The log end of each partition; -1 if it is offline or has a wrong topic id.
 std::string served_state(SimBroker& sim) {
@@ -29,7 +29,7 @@ std::string served_state(SimBroker& sim) {
       state += text("{}:{} ", name, is_whole ? partition->log->offsets().high_watermark : -1);
     }
   }
-  return state;
+  return sim.broker().image().group_configs.empty() ? state : state + "configured";
 }
 
 bool has_deletion_marker(const SimDisk& disk) {
@@ -53,6 +53,7 @@ class TopicAtomicity : public ::testing::TestWithParam<TopicChange> {
   static constexpr const char* kBefore = "old:1 old:0 ";
 
   static std::string after() {
+    if (GetParam() == TopicChange::kConfigureGroup) return text("{}configured", kBefore);
     if (GetParam() == TopicChange::kCreate) return "new:0 new:0 old:1 old:0 ";
     return GetParam() == TopicChange::kExtend ? "old:1 old:0 old:0 old:0 " : "";
   }
@@ -76,6 +77,13 @@ class TopicAtomicity : public ::testing::TestWithParam<TopicChange> {
     if (GetParam() == TopicChange::kDeleteOnFullDisk) disk.set_capacity(disk.used_bytes());
     if (GetParam() == TopicChange::kCreate) topics.create("new", {2}, done);
     if (GetParam() == TopicChange::kExtend) topics.extend("old", 4, done);
+    if (GetParam() == TopicChange::kConfigureGroup)
+      topics.configure_group(
+          "g",
+          [](const TopicConfig&) {
+            return TopicConfig{{"k", "v"}};
+          },
+          done);
     if (GetParam() >= TopicChange::kDelete) topics.remove("old", done);
     sim.run_until([&] { return outcome.has_value(); });
     disk.set_capacity(-1);
@@ -140,12 +148,13 @@ TEST_P(TopicAtomicity, HoldsAcrossAnErrorAtEveryOperation) {
     check_failure(*disk, step, ENOSPC, false);
     check_failure(*disk, step, EIO, true);
   }
-  EXPECT_GT(step, 20U);
+  EXPECT_GT(step, GetParam() == TopicChange::kConfigureGroup ? 4U : 20U);
 }
 
 INSTANTIATE_TEST_SUITE_P(Changes, TopicAtomicity,
                          ::testing::Values(TopicChange::kCreate, TopicChange::kExtend,
-                                           TopicChange::kDelete, TopicChange::kDeleteOnFullDisk));
+                                           TopicChange::kConfigureGroup, TopicChange::kDelete,
+                                           TopicChange::kDeleteOnFullDisk));
 
 TEST(TopicConfiguration, AppliesAlthoughOneSettingHasToWaitForARestart) {
   SimBroker sim;

@@ -9,6 +9,7 @@
 #include "tests/support/golden.h"
 #include "tests/tools/metadata/metadata_log.h"
 #include "tools/common/system_files.h"
+#include "tools/metadata/topic_catalog.h"
 
 namespace oncelog::tools {
 namespace {
@@ -112,6 +113,23 @@ TEST(MetadataRecord, RejectsTruncatedValuesAndUnknownVersions) {
   EXPECT_EQ(decode_metadata_record(bytes).error().code, ErrorCode::kUnsupportedFormat);
   value[1] = 100;
   EXPECT_EQ(decode_metadata_record(bytes)->name, "UNKNOWN");
+}
+
+TEST(ClusterMetadata, GivesASingleNodeTheGroupOverridesThatChangedInKafka) {
+  MetadataLog log;
+  for (const char* const group : {"same", "changed", "removed"})
+    log.configure(group, "k", "1", 32);
+  log.save();
+  SimIo io(log.disk);
+  TopicFile stored = read_topic_catalog(io.files(), "/data").value();
+  stored.groups.at("same")["k"] = "own";
+  ASSERT_TRUE(save_topics(io.files(), "/data", stored).ok());
+  log.configure("changed", "k", "2", 32);
+  log.configure("removed", "k", std::nullopt, 32);
+  log.save();
+
+  EXPECT_EQ(read_topic_catalog(io.files(), "/data").value().groups,
+            (GroupConfigs{{"same", {{"k", "own"}}}, {"changed", {{"k", "2"}}}}));
 }
 
 }  // namespace

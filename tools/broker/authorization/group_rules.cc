@@ -27,7 +27,7 @@ KafkaError check_coordinator_key(const Access& access, std::int8_t type, const s
       !access.allows_cluster(AclOperation::kClusterAction)) {
     return KafkaError::kClusterAuthorizationFailed;
   }
-  return KafkaError::kNone;  // the handler rejects all types but the first two
+  return KafkaError::kNone;  // the handler rejects unknown types
 }
 
 /// Removes the groups on which `operation` is denied, and returns their responses.
@@ -106,6 +106,16 @@ OffsetFetchResponse refuse_offset_fetch(const OffsetFetchRequest& request, std::
   if (version < kGroupErrorFrom && request.topics)
     add_offset_fetch_errors(*request.topics, response.error, response);
   return response;
+}
+
+bool may_describe_topics(const Access& access, const ConsumerDescribeResponse::Group& group) {
+  const auto is_allowed = [&](const ByTopic<std::int32_t>& topic) {
+    return access.allows_topic(AclOperation::kDescribe, topic.topic);
+  };
+  return std::ranges::all_of(group.members, [&](const ConsumerDescribeResponse::Member& member) {
+    return std::ranges::all_of(member.assignment, is_allowed) &&
+           std::ranges::all_of(member.target, is_allowed);
+  });
 }
 
 }  // namespace
@@ -232,6 +242,36 @@ void authorize_offset_delete(const Access& access, OffsetDeleteRequest request,
       out.topics.insert(out.topics.end(), refused.begin(), refused.end());
   };
   next(std::move(request), amended(std::move(reply), std::move(amend)));
+}
+
+void authorize_consumer_heartbeat(const Access& access, ConsumerHeartbeatRequest request,
+                                  Reply<ConsumerHeartbeatResponse> reply,
+                                  Next<ConsumerHeartbeatRequest, ConsumerHeartbeatResponse> next) {
+  if (!access.allows(AclOperation::kRead, ResourceType::kGroup, request.group))
+    return reply({KafkaError::kGroupAuthorizationFailed});
+  const auto is_allowed = [&](const std::string& topic) {
+    return access.allows_topic(AclOperation::kDescribe, topic);
+  };
+  if (request.topics && !std::ranges::all_of(*request.topics, is_allowed))
+    return reply({KafkaError::kTopicAuthorizationFailed});
+  next(std::move(request), std::move(reply));
+}
+
+void authorize_consumer_describe(const Access& access, ConsumerDescribeRequest request,
+                                 Reply<ConsumerDescribeResponse> reply,
+                                 Next<ConsumerDescribeRequest, ConsumerDescribeResponse> next) {
+  auto refused = refuse_groups<ConsumerDescribeResponse::Group>(access, AclOperation::kDescribe,
+                                                                request.groups);
+  reply = with_appended(std::move(reply), &ConsumerDescribeResponse::groups, std::move(refused));
+  next(std::move(request), amended(std::move(reply), [access](ConsumerDescribeResponse& response) {
+         for (ConsumerDescribeResponse::Group& group : response.groups) {
+           if (!may_describe_topics(access, group))
+             group = {KafkaError::kTopicAuthorizationFailed,
+                      "the client may not describe a topic of the group", group.name};
+           if (group.operations != kOperationsOmitted)
+             group.operations = access.operations(ResourceType::kGroup, group.name);
+         }
+       }));
 }
 
 }  // namespace oncelog::tools::broker

@@ -4,13 +4,14 @@
 #include <utility>
 
 #include "tools/broker/authorization/rule.h"
+#include "tools/broker/protocol/messages/consumer_group.h"
 #include "tools/broker/protocol/messages/group_admin.h"
 #include "tools/broker/protocol/messages/group_membership.h"
 #include "tools/broker/protocol/messages/group_offsets.h"
 
 namespace oncelog::tools::broker {
 
-/// JoinGroup, Heartbeat and LeaveGroup need Read on the group.
+/// JoinGroup, Heartbeat, LeaveGroup, ShareFetch and ShareAcknowledge need Read on the group.
 template <class Request, class Response>
 void authorize_member(const Access& access, Request request, Reply<Response> reply,
                       Next<Request, Response> next) {
@@ -52,5 +53,14 @@ void authorize_offset_fetch(const Access&, OffsetFetchBatchRequest, Reply<Offset
 /// Delete on the group, then Read on each topic.
 void authorize_offset_delete(const Access&, OffsetDeleteRequest, Reply<OffsetDeleteResponse>,
                              Next<OffsetDeleteRequest, OffsetDeleteResponse>);
+
+/// Read on the group, then Describe on each subscribed topic.
+void authorize_consumer_heartbeat(const Access& access, ConsumerHeartbeatRequest request,
+                                  Reply<ConsumerHeartbeatResponse> reply,
+                                  Next<ConsumerHeartbeatRequest, ConsumerHeartbeatResponse> next);
+/// Describe on each group, then Describe on each of its assigned topics.
+void authorize_consumer_describe(const Access& access, ConsumerDescribeRequest request,
+                                 Reply<ConsumerDescribeResponse> reply,
+                                 Next<ConsumerDescribeRequest, ConsumerDescribeResponse> next);
 
 }  // namespace oncelog::tools::broker

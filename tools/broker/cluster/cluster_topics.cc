@@ -164,8 +164,8 @@ std::optional<Error> ClusterTopics::refusal_of(const std::string& name,
                                                const ClusterTopic& topic) const {
   const char* why = nullptr;
   if (ReplicaConfig::has_remote_storage(topic)) why = "oncelog supports no remote storage";
-  if (mode_ == CoordinationMode::kDataOnly && is_internal(name))
-    why = "a broker in data-only mode replicates no internal topic";
+  if (!may_replicate(mode_, name))
+    why = "a broker in data-only mode does not replicate the internal topics of groups";
   if (why == nullptr) return std::nullopt;
   return make_error(
       ErrorCode::kUnsupported,

@@ -118,7 +118,7 @@ void ClusterMember::on_metadata(const MetadataDelta& delta) {
   topics_->apply(delta);
   if (replicas_) coordination_->metadata_changed(delta);
   if (state_ == State::kCatchingUp) {
-    if (const Status opening = open_logs(); !opening.ok()) return fail(opening.error());
+    if (const Status opening = prepare_to_join(); !opening.ok()) return fail(opening.error());
   }
   check_unfenced();
 }
@@ -136,14 +136,23 @@ Status ClusterMember::apply_security(const SecurityChange& change) {
   return {};
 }
 
-Status ClusterMember::open_logs() {
+Status ClusterMember::prepare_to_join() {
   ONCELOG_TRY(check_stored_trust(broker_.options().security, image(), broker_.options().node_id));
-  ONCELOG_TRY_ASSIGN(mode_, choose_mode(image()));
-  ONCELOG_TRY(check_features(image(), supported_features(mode_ == CoordinationMode::kFull),
-                             quorum_.active().value_or(quorum_.candidate())));
+  const Endpoint controller = quorum_.active().value_or(quorum_.candidate());
+  ONCELOG_TRY(
+      check_features(image(), supported_features({.streams = true, .share = true}), controller));
   state_ = State::kOpeningLogs;
-  topics_->open_existing(mode_, incarnation_of(options_.seed), [this] { register_broker(); });
+  java_topics_.await(format_endpoint(controller),
+                     [this](const Status& outcome) { open_logs(outcome); });
   return {};
+}
+
+void ClusterMember::open_logs(const Status& prepared) {
+  if (has_ended()) return;
+  if (!prepared.ok()) return fail(prepared.error());
+  mode_ = choose_mode(image(), options_.coordination);
+  features_ = features_of(mode_, image());
+  topics_->open_existing(mode_, incarnation_of(options_.seed), [this] { register_broker(); });
 }
 
 void ClusterMember::register_broker() {
@@ -157,7 +166,7 @@ void ClusterMember::register_broker() {
                                       static_cast<std::uint16_t>(listener.advertised.port),
                                       static_cast<std::int16_t>(protocol)});
   }
-  registration.features = supported_features(mode_ == CoordinationMode::kFull);
+  registration.features = features_;
   registration.rack = options_.rack;
   online_directories_ = identity.directory_ids;
   for (const std::string& id : online_directories_)

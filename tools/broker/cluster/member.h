@@ -22,6 +22,7 @@
 #include "tools/broker/controller_client/lifecycle.h"
 #include "tools/broker/controller_client/metadata_follower.h"
 #include "tools/broker/controller_client/producer_id_blocks.h"
+#include "tools/broker/coordination/java_topics.h"
 #include "tools/broker/coordination/mode.h"
 #include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/node/node.h"
@@ -91,6 +92,7 @@ class ClusterMember {
   std::int64_t epoch_for_marker() const;
   /// Chosen when the metadata has been read.
   CoordinationMode mode() const { return mode_; }
+  const std::vector<FeatureRange>& features() const { return features_; }
   const ControllerQuorum& quorum() const { return quorum_; }
   std::int64_t controller_contact_age_ms() const { return follower_.contact_age_ms(); }
 
@@ -112,7 +114,8 @@ class ClusterMember {
   bool has_ended() const { return state_ == State::kStopped || state_ == State::kFailed; }
   void on_metadata(const MetadataDelta& delta);
   Status apply_security(const SecurityChange& change);
-  Status open_logs();
+  Status prepare_to_join();
+  void open_logs(const Status& prepared);
   void register_broker();
   void start_replication();
   void check_unfenced();
@@ -126,6 +129,8 @@ class ClusterMember {
   const ClusterOptions& options_;
   std::atomic<State> state_ = State::kCatchingUp;
   CoordinationMode mode_ = CoordinationMode::kFull;
+  std::vector<FeatureRange> features_;
+  JavaTopics java_topics_{broker_};
   std::function<void()> serving_;
   std::function<void(const Error&)> failed_;
   std::function<void()> stopped_;

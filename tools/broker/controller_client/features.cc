@@ -11,6 +11,9 @@ namespace oncelog::tools::broker {
 namespace {
 
 constexpr const char* kMetadataVersion = "metadata.version";
+/// 3.7-IV2 added directory ids. Every controller that the broker can read from supports it, so the
+/// advice to upgrade is always valid.
+constexpr std::int16_t kMetadataVersionMin = 17;
 constexpr std::int16_t kMetadataVersionOfKafka44 = 33;
 
 std::string levels_of(const FeatureRange& range) {
@@ -24,16 +27,15 @@ void append(std::string& list, const char* separator, const std::string& item) {
 
 }  // namespace
 
-std::vector<FeatureRange> supported_features(bool coordinates) {
+std::vector<FeatureRange> supported_features(const JavaGroups& allowed) {
   std::vector<FeatureRange> features{
-      {kMetadataVersion, kMetadataVersionOfKafka44, kMetadataVersionOfKafka44},
+      {kMetadataVersion, kMetadataVersionMin, kMetadataVersionOfKafka44},
       {"kraft.version", 0, 1},
       {"transaction.version", 0, 2},
-      {"eligible.leader.replicas.version", 0, 1}};
-  if (!coordinates) {
-    features.push_back({"group.version", 0, 1});
-    features.push_back({"streams.version", 0, 1});
-  }
+      {"eligible.leader.replicas.version", 0, 1},
+      {"group.version", 0, 1}};
+  if (allowed.streams) features.push_back({"streams.version", 0, 1});
+  if (allowed.share) features.push_back({"share.version", 0, 2});
   return features;
 }
 

@@ -11,10 +11,15 @@
 
 namespace oncelog::tools::broker {
 
+/// The kinds of groups that the broker does not prevent.
+struct JavaGroups {
+  bool streams = false;
+  bool share = false;
+};
+
 /// The ranges to register and to announce in ApiVersions. An absent feature is supported only at
-/// level 0. A broker that `coordinates` nothing also supports group.version and streams.version 1,
-/// because only group coordinators implement them.
-std::vector<FeatureRange> supported_features(bool coordinates);
+/// level 0. Streams and share groups are supported only in that they work on Java brokers.
+std::vector<FeatureRange> supported_features(const JavaGroups& allowed);
 
 /// Fails with kUnsupported if a finalized level is outside `supported`. The message names each such
 /// feature, and the kafka-features.sh command for `controller` that resolves it.

@@ -34,14 +34,6 @@ ChannelContext channel_context(Node& broker) {
           cluster.request_timeout_ms};
 }
 
-/// Blocks.
-Result<StoredGroups> read_groups(OffsetStore& offsets, std::int32_t partition) {
-  StoredGroups stored;
-  ONCELOG_TRY_ASSIGN(stored.classic, offsets.stored_groups(partition));
-  ONCELOG_TRY_ASSIGN(stored.others, offsets.other_groups(partition));
-  return stored;
-}
-
 class Coordinators final : public ClusterCoordination {
  public:
   Coordinators(Node& broker, ProducerIdBlocks& producer_ids, Forwarder& forwarder,
@@ -106,8 +98,12 @@ class Coordinators final : public ClusterCoordination {
 
 GroupsOptions groups_options(const Node& broker) {
   const BrokerOptions& options = broker.options();
-  return {options.group, std::int64_t{options.offset_retention_minutes} * 60'000,
-          options.offset_expiry_interval_ms, cluster_options(broker).seed};
+  return {options.group,
+          std::int64_t{options.offset_retention_minutes} * 60'000,
+          options.offset_expiry_interval_ms,
+          cluster_options(broker).seed,
+          0,
+          std::bind_front(&Node::image, &broker)};
 }
 
 Coordinators::Coordinators(Node& broker, ProducerIdBlocks& producer_ids, Forwarder& forwarder,
@@ -237,7 +233,7 @@ void Coordinators::allocate_producer_id(const std::function<void(Result<Producer
 
 void Coordinators::leadership_changed(const TopicPartition& name, LeaderEpoch epoch,
                                       bool is_leader) {
-  if (!is_internal(name.topic) || is_stopped_) return;
+  if ((name.topic != kOffsetsTopic && name.topic != kTransactionsTopic) || is_stopped_) return;
   const KeyType type = name.topic == kOffsetsTopic ? KeyType::kGroup : KeyType::kTransaction;
   CoordinatedPartitions& partitions = partitions_of(type);
   if (!is_leader) return partitions.resign(name.partition);
@@ -251,11 +247,16 @@ void Coordinators::metadata_changed(const MetadataDelta& delta) {
   for (const KeyType type : {KeyType::kGroup, KeyType::kTransaction})
     partition_count(type);  // every broker must keep the first count, whether or not it is asked
   if (delta.brokers_changed) {
+    groups_->topic_hashes().invalidate_all();  // they cover the racks
     markers_.brokers_changed();
     verifier_.channel().brokers_changed();
   }
-  for (const DeletedTopic& topic : delta.deleted_topics)
+  for (const DeletedTopic& topic : delta.deleted_topics) {
     deleted_topics_.add(topic.name);
+    groups_->topic_hashes().invalidate(topic.name);
+  }
+  for (const auto& [topic, partitions] : delta.changed_partitions)
+    groups_->topic_hashes().invalidate(topic);
   if (delta.changed_partitions.contains(internal_topic(KeyType::kTransaction)))
     transaction_partitions_.refresh();
   refresh_later();

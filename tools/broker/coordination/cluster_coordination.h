@@ -17,7 +17,7 @@ class Forwarder;
 class ProducerIdBlocks;
 
 /// Coordinates the keys of the internal partitions whose leadership is reported to it. In data-only
-/// mode there are none, and it only verifies writes at other brokers.
+/// mode those are only partitions of __transaction_state.
 ///
 /// THREADS  the loop's. Destroying it drops all its timers and callbacks.
 class ClusterCoordination : public Coordination {

@@ -21,8 +21,9 @@ namespace oncelog::tools::broker {
 
 class Groups;
 
-/// A group id or a transactional id, numbered as in FindCoordinator.
-enum class KeyType : std::uint8_t { kGroup = 0, kTransaction = 1 };
+/// Numbered as in FindCoordinator. Only Java brokers coordinate share partitions; a member can
+/// `find` them.
+enum class KeyType : std::uint8_t { kGroup = 0, kTransaction = 1, kSharePartition = 2 };
 
 struct FoundCoordinator {
   KafkaError error = KafkaError::kNone;

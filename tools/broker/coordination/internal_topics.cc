@@ -54,6 +54,8 @@ std::string reason_for(KeyType type, const CreateTopicsResponse::Topic& refused)
 
 std::string InternalTopicCreator::create(KeyType type) {
   const std::string name = internal_topic(type);
+  if (type == KeyType::kSharePartition)
+    return name + " does not exist, and only Java brokers create it";
   const auto created = [this, type, name](const CreateTopicsResponse::Topic& outcome) {
     if (outcome.error == KafkaError::kNone || outcome.error == KafkaError::kTopicAlreadyExists) {
       refusals_.erase(name);

@@ -100,9 +100,12 @@ Status LocalCoordination::open(const std::shared_ptr<Store>& store, TopicChanges
 
   ONCELOG_TRY_ASSIGN(offsets_, OffsetStore::open(store, offsets));
   changes.attach(offsets_);
-  const GroupsOptions groups{options.group, offsets.retention_ms, options.offset_expiry_interval_ms,
-                             std::nullopt, offsets.partitions};
+  const GroupsOptions groups{
+      options.group, offsets.retention_ms, options.offset_expiry_interval_ms,
+      std::nullopt,  offsets.partitions,   std::bind_front(&Node::image, &broker_)};
   ONCELOG_TRY_ASSIGN(groups_, Groups::open(broker_.loop(), offsets_, groups));
+  changes.image().watch(
+      [this](const std::string& topic) { groups_->topic_hashes().invalidate(topic); });
   for (const auto& [name, topic] : topics.all()) {
     for (const std::shared_ptr<Partition>& partition : topic.partitions) {
       if (!partition->log) coordinator.absent_partitions.push_back(partition->name);

@@ -1,29 +1,39 @@
-// Whether a cluster member runs coordinators, which depends on the cluster's features.
+// Whether a cluster member coordinates groups, which depends on the cluster's features.
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
+#include <vector>
 
-#include "oncelog/result.h"
-
+#include "tools/broker/controller_client/features.h"
+#include "tools/broker/coordination/coordination.h"
+#include "tools/broker/options/coordination_options.h"
 #include "tools/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 
+/// Both modes coordinate transactions.
 enum class CoordinationMode : std::uint8_t {
-  /// Replicates the internal topics, and coordinates the partitions of them that it leads.
+  /// Coordinates the groups of the partitions of __consumer_offsets that it leads.
   kFull,
-  /// The cluster has group protocols that oncelog lacks. The broker never fetches or leads an
-  /// internal topic, and may therefore declare group.version and streams.version 1.
+  /// Java brokers coordinate all groups, because any partition of that topic can get a streams or
+  /// share group.
   kDataOnly,
 };
+
 /// "full" or "data-only".
 std::string_view to_string(CoordinationMode mode) noexcept;
 
 /// Chooses the mode for this run of the broker, and logs it. Call it before registering.
-/// Errors, with the commands that resolve them:
-/// - kUnsupported: the mode would be data-only, but an internal topic does not exist yet. The
-///   controller could place it on this broker, where nobody would coordinate it.
-Result<CoordinationMode> choose_mode(const ClusterMetadata& image);
+CoordinationMode choose_mode(const ClusterMetadata& image, const CoordinationOptions& options);
+bool may_replicate(CoordinationMode mode, std::string_view topic);
+/// The internal topics that must be created before the broker registers. Afterwards the controller
+/// could place them on it, where they would have no coordinator.
+std::vector<KeyType> missing_java_topics(const ClusterMetadata& image,
+                                         const CoordinationOptions& options);
+std::vector<FeatureRange> features_of(CoordinationMode mode, const ClusterMetadata& image);
+/// The step that leads to full mode. `controller` is HOST:PORT.
+std::string advice_for_full_mode(const ClusterMetadata& image, const std::string& controller);
 
 }  // namespace oncelog::tools::broker

@@ -22,6 +22,7 @@ std::optional<Endpoint> peer_endpoint(const Node& broker, std::int32_t node) {
 }
 
 std::string internal_topic(KeyType type) {
+  if (type == KeyType::kSharePartition) return std::string(kShareStateTopic);
   return std::string(type == KeyType::kGroup ? kOffsetsTopic : kTransactionsTopic);
 }
 

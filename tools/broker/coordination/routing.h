@@ -19,7 +19,7 @@ const ClusterOptions& cluster_options(const Node& broker);
 /// The inter-broker endpoint of `node`. Nothing if that broker is fenced or unknown.
 std::optional<Endpoint> peer_endpoint(const Node& broker, std::int32_t node);
 
-/// __consumer_offsets or __transaction_state.
+/// The topic that stores the keys of this type.
 std::string internal_topic(KeyType type);
 
 struct KeyPlace {

@@ -231,14 +231,14 @@ KafkaError Group::check_transactional_commit(const Committer& who) const {
   return check_member(who.member, who.instance, who.generation);
 }
 
-void Group::resign() {
+void Group::fail_waiting(KafkaError error) {
   for (auto& [id, member] : members_) {
     JoinGroupResponse moved;
-    moved.error = KafkaError::kNotCoordinator;
-    if (member.knows_its_id) moved.member = id;
+    moved.error = error;
+    if (member.knows_its_id || error == KafkaError::kRebalanceInProgress) moved.member = id;
     answer_join(member, moved);
   }
-  answer_syncs(KafkaError::kNotCoordinator);
+  answer_syncs(error);
 }
 
 void Group::silent(const std::string& id) {
@@ -329,6 +329,23 @@ std::optional<std::set<std::string>> Group::subscribed_topics() const {
     }
   }
   return subscribed;
+}
+
+GroupSummary Group::summary() const {
+  return {GroupType::kClassic,
+          to_string(state_),
+          protocol_type_,
+          generation_,
+          members_.size(),
+          state_ms_,
+          state_ == GroupState::kStable};
+}
+
+std::map<std::string, std::vector<GroupProtocol>> Group::protocols() const {
+  std::map<std::string, std::vector<GroupProtocol>> out;
+  for (const auto& [id, member] : members_)
+    out.emplace(id, member.protocols);
+  return out;
 }
 
 GroupMetadata Group::metadata() const {

@@ -29,6 +29,7 @@
 #include "oncelog/group_metadata.h"
 #include "oncelog/result.h"
 
+#include "tools/broker/groups/coordinated_group.h"
 #include "tools/broker/net/activity_log.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/options/group_options.h"
@@ -54,38 +55,42 @@ enum class GroupState : std::uint8_t { kEmpty, kPreparing, kCompleting, kStable 
 /// As Kafka's tools print it.
 std::string_view to_string(GroupState state) noexcept;
 
-class Group : public std::enable_shared_from_this<Group> {
+class Group final : public CoordinatedGroup, public std::enable_shared_from_this<Group> {
  public:
   Group(GroupWorld& world, std::string name);
   /// After a restart: the members go on where they were, and their sessions begin anew.
   Group(GroupWorld& world, const GroupMetadata& stored);
   Group(const Group&) = delete;
   Group& operator=(const Group&) = delete;
-  ~Group();
+  ~Group() override;
 
   /// Answers when the members of the next generation are known, at once to who has missed nothing.
   void join(const RequestContext& context, const JoinGroupRequest& request,
-            const Reply<JoinGroupResponse>& reply);
+            const Reply<JoinGroupResponse>& reply) override;
   /// Answers when the leader has said who reads what, and that is stored.
-  void sync(const SyncGroupRequest& request, const Reply<SyncGroupResponse>& reply);
-  KafkaError heartbeat(const HeartbeatRequest& request);
-  KafkaError leave(const LeaveGroupRequest::Member& who);
+  void sync(const SyncGroupRequest& request, const Reply<SyncGroupResponse>& reply) override;
+  KafkaError heartbeat(const HeartbeatRequest& request) override;
+  KafkaError leave(const LeaveGroupRequest::Member& who) override;
   /// Whether these offsets may be committed; counts as a heartbeat.
   KafkaError check_commit(const Committer& who);
   /// The same in a transaction, for which producers of the older protocol do not say who they are.
   KafkaError check_transactional_commit(const Committer& who) const;
-  /// Fails the waiting joins and syncs with NOT_COORDINATOR. Destroy the group afterwards.
-  void resign();
+  void resign() override { fail_waiting(KafkaError::kNotCoordinator); }
+  /// Responds to the waiting joins and syncs.
+  void fail_waiting(KafkaError error);
+  /// Asks all members to join again.
+  void rebalance();
 
   const std::string& name() const { return name_; }
   GroupState state() const { return state_; }
   /// Nobody is in it, nor about to come.
-  bool is_unused() const { return state_ == GroupState::kEmpty && promised_.empty(); }
+  bool is_unused() const override { return state_ == GroupState::kEmpty && promised_.empty(); }
   GroupMetadata metadata() const;
   bool is_consumer_group() const { return protocol_type_ == "consumer"; }
-  /// The topics that any member subscribes to. Nothing if that is unknown, because the members are
-  /// not consumers or a subscription is malformed.
-  std::optional<std::set<std::string>> subscribed_topics() const;
+  std::optional<std::set<std::string>> subscribed_topics() const override;
+  GroupSummary summary() const override;
+  /// By member id.
+  std::map<std::string, std::vector<GroupProtocol>> protocols() const;
   DescribeGroupsResponse::Group description() const;
 
  private:
@@ -118,7 +123,6 @@ class Group : public std::enable_shared_from_this<Group> {
   void wait_for_join(Member& member, const RequestContext& context, const JoinGroupRequest& request,
                      const Reply<JoinGroupResponse>& reply);
   void caller_gone(const std::string& id, std::uint64_t join);
-  void rebalance();
   void gather(std::int64_t left_ms);
   void complete_if_all_joined();
   void complete_join();

@@ -10,9 +10,6 @@
 namespace oncelog::tools::broker {
 namespace {
 
-/// From this version of JoinGroup on a new member gets its id first and joins with it: when the
-/// answer is lost, no member stays behind that nobody is.
-constexpr std::int16_t kIdFirstVersion = 4;
 constexpr std::int16_t kSkipAssignmentVersion = 9;
 /// Members say how long others wait for them, and may say 0. While nobody is there, nobody waits.
 constexpr std::int32_t kAbsentWaitMsMin = 1'000;

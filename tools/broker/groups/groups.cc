@@ -6,8 +6,10 @@
 #include <set>
 #include <utility>
 
+#include "tools/broker/groups/rules/consumer_records.h"
 #include "tools/broker/net/ask.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -30,8 +32,8 @@ std::int32_t partition_of(const std::string& group, std::int32_t partition_count
   return partition.ok() ? *partition : -1;
 }
 
-/// Kafka lets a classic group replace a KIP-848 consumer group or a streams group without members.
-/// Their members cannot reach this broker, so they count as expired.
+/// Kafka lets a classic group replace a streams group without members.
+/// Its members cannot reach this broker, so they count as expired.
 bool excludes_classic(GroupType type) {
   return type == GroupType::kShare;
 }
@@ -42,6 +44,25 @@ bool is_listed_by_type(GroupType type) {
 
 }  // namespace
 
+Result<StoredGroups> read_groups(OffsetStore& offsets, std::int32_t partition) {
+  StoredGroups stored;
+  ONCELOG_TRY_ASSIGN(stored.classic, offsets.stored_groups(partition));
+  ONCELOG_TRY_ASSIGN(stored.others, offsets.other_groups(partition));
+  ONCELOG_TRY_ASSIGN(const std::vector<ConsumerGroupRecords> groups,
+                     offsets.consumer_groups(partition));
+  for (const ConsumerGroupRecords& group : groups) {
+    Result<ConsumerState> state = load_consumer_state(group.records);
+    if (state.ok()) {
+      stored.consumer.emplace(group.group, std::move(*state));
+      stored.others.erase(group.group);
+    } else {
+      log_event(Level::kWarn, "group_unreadable", text("__consumer_offsets-{}", partition),
+                text("group {}: {}", group.group, state.error().message));
+    }
+  }
+  return stored;
+}
+
 Groups::Groups(Loop& loop, std::shared_ptr<OffsetStore> offsets, const GroupsOptions& options)
     : loop_(loop),
       offsets_(std::move(offsets)),
@@ -49,7 +70,12 @@ Groups::Groups(Loop& loop, std::shared_ptr<OffsetStore> offsets, const GroupsOpt
       world_{loop, options.group,
              [this](const GroupMetadata& group, std::function<void(Status)> done) {
                offsets_->store_group(group, on_loop(loop_, std::move(done)));
-             }} {
+             }},
+      consumer_world_{world_, options.image,
+                      [this](const ConsumerGroupRecords& change, std::function<void(Status)> done) {
+                        offsets_->store_consumer_group(change, on_loop(loop_, std::move(done)));
+                      },
+                      [this](const GroupMetadata& group) { make_classic_group(group); }} {
   if (options.seed) world_.random.emplace(*options.seed);
   expire_later();
 }
@@ -61,12 +87,10 @@ Groups::~Groups() {
 Result<std::unique_ptr<Groups>> Groups::open(Loop& loop, std::shared_ptr<OffsetStore> offsets,
                                              const GroupsOptions& options) {
   auto out = std::make_unique<Groups>(loop, std::move(offsets), options);
-  ONCELOG_TRY_ASSIGN(const std::vector<GroupMetadata> stored, out->offsets_->stored_groups());
-  for (const GroupMetadata& group : stored)
-    out->groups_.emplace(group.group, std::make_shared<Group>(out->world_, group));
+
   for (std::int32_t partition = 0; partition < options.partitions; ++partition) {
-    ONCELOG_TRY_ASSIGN(auto others, out->offsets_->other_groups(partition));
-    out->others_.merge(others);
+    ONCELOG_TRY_ASSIGN(const StoredGroups stored, read_groups(*out->offsets_, partition));
+    out->add(stored);
   }
   out->has_all_partitions_ = true;
   return out;
@@ -76,6 +100,12 @@ void Groups::adopt(const LedPartition& led, const StoredGroups& stored) {
   ++handovers_;
   partition_count_ = led.partition_count;
   adopted_.insert(led.partition);
+  add(stored);
+}
+
+void Groups::add(const StoredGroups& stored) {
+  for (const auto& [name, state] : stored.consumer)
+    groups_[name] = std::make_shared<ConsumerGroup>(consumer_world_, name, state, true);
   for (const GroupMetadata& group : stored.classic)
     groups_[group.group] = std::make_shared<Group>(world_, group);
   others_.insert(stored.others.begin(), stored.others.end());
@@ -99,13 +129,63 @@ GroupType Groups::other_type(const std::string& name) const {
   return found == others_.end() ? GroupType::kNone : found->second;
 }
 
-Group* Groups::find(const std::string& name) const {
-  const auto found = groups_.find(name);
-  return found == groups_.end() ? nullptr : found->second.get();
+const ConsumerState* Groups::find_consumers(const std::string& name) const {
+  const auto* const group = find<ConsumerGroup>(name);
+  return group == nullptr ? nullptr : &group->state();
+}
+
+void Groups::make_classic_group(const GroupMetadata& metadata) {
+  if (CoordinatedGroup* const former = find(metadata.group)) former->resign();
+  const auto group = std::make_shared<Group>(world_, metadata);
+  groups_[metadata.group] = group;
+  if (metadata.members.empty()) return;
+  world_.activity.log(Level::kInfo, "group_converted", metadata.group,
+                      text("group {} now uses the classic protocol", metadata.group));
+  group->rebalance();
+}
+
+Refusal Groups::make_consumer_group(const ConsumerHeartbeatRequest& request) {
+  const std::string& name = request.group;
+  if (other_type(name) != GroupType::kNone)
+    return {
+        KafkaError::kGroupIdNotFound,
+        text("only Kafka can coordinate the stored group {}; delete it, or use another id", name)};
+  if (request.epoch != kJoinEpoch)
+    return {KafkaError::kGroupIdNotFound, text("{} is not a consumer group", name)};
+  auto* const classic = find<Group>(name);
+  const RuleInput input = rule_input(name);
+  Result<ConsumerState> state =
+      classic == nullptr ? ConsumerState()
+                         : upgrade_group(classic->metadata(), classic->protocols(), input);
+  if (!state.ok()) return {KafkaError::kGroupIdNotFound, state.error().message};
+  if (Refusal refusal = check_heartbeat(*state, input, {request});
+      refusal.error != KafkaError::kNone)
+    return refusal;
+  if (classic != nullptr && !state->members().empty()) {
+    classic->fail_waiting(KafkaError::kRebalanceInProgress);
+    world_.activity.log(Level::kInfo, "group_converted", name,
+                        text("group {} now uses the consumer protocol", name));
+  }
+  groups_[name] = std::make_shared<ConsumerGroup>(consumer_world_, name, std::move(*state), false);
+  return {};
+}
+
+void Groups::consumer_heartbeat(ConsumerHeartbeat beat,
+                                const Reply<ConsumerHeartbeatResponse>& reply) {
+  const std::string name = beat.request.group;
+  if (beat.request.member.empty()) beat.request.member = make_member_id(world_, "consumer");
+  const Refusal refusal =
+      find<ConsumerGroup>(name) == nullptr ? make_consumer_group(beat.request) : Refusal();
+  if (auto* const group = find<ConsumerGroup>(name))
+    return group->consumer_heartbeat(std::move(beat), reply);
+  loop_.post([reply, refusal] { reply({refusal.error, refusal.message}); });
 }
 
 void Groups::join(const RequestContext& context, const JoinGroupRequest& request,
                   const Reply<JoinGroupResponse>& reply) {
+  const ConsumerState* const consumers = find_consumers(request.group);
+  const bool is_new =
+      consumers != nullptr ? consumers->members().empty() : find(request.group) == nullptr;
   KafkaError error = KafkaError::kNone;
   if (!offsets_->log_of(request.group).ok()) {
     error = KafkaError::kInvalidGroupId;
@@ -114,7 +194,7 @@ void Groups::join(const RequestContext& context, const JoinGroupRequest& request
     error = KafkaError::kInvalidSessionTimeout;
   } else if (excludes_classic(other_type(request.group))) {
     error = KafkaError::kInconsistentGroupProtocol;
-  } else if (find(request.group) == nullptr && !request.member.empty()) {
+  } else if (is_new && !request.member.empty()) {
     error = KafkaError::kUnknownMemberId;
   }
   if (error != KafkaError::kNone) {
@@ -124,14 +204,15 @@ void Groups::join(const RequestContext& context, const JoinGroupRequest& request
     loop_.post([reply, response] { reply(response); });
     return;
   }
-  std::shared_ptr<Group>& group = groups_[request.group];
-  if (group == nullptr) group = std::make_shared<Group>(world_, request.group);
+  if (is_new)
+    make_classic_group(
+        {.group = request.group, .state_ms = consumers != nullptr ? loop_.now_ms() : kNoTimestamp});
   others_.erase(request.group);
-  group->join(context, request, reply);
+  groups_.at(request.group)->join(context, request, reply);
 }
 
 void Groups::sync(const SyncGroupRequest& request, const Reply<SyncGroupResponse>& reply) {
-  if (Group* const group = find(request.group); group != nullptr) {
+  if (CoordinatedGroup* const group = find(request.group); group != nullptr) {
     group->sync(request, reply);
     return;
   }
@@ -139,15 +220,15 @@ void Groups::sync(const SyncGroupRequest& request, const Reply<SyncGroupResponse
 }
 
 KafkaError Groups::heartbeat(const HeartbeatRequest& request) {
-  Group* const group = find(request.group);
+  CoordinatedGroup* const group = find(request.group);
   return group == nullptr ? KafkaError::kUnknownMemberId : group->heartbeat(request);
 }
 
 LeaveGroupResponse Groups::leave(const LeaveGroupRequest& request) {
   LeaveGroupResponse response;
-  Group* const group = find(request.group);
   response.members.reserve(request.members.size());
   for (const LeaveGroupRequest::Member& member : request.members) {
+    CoordinatedGroup* const group = find(request.group);
     const KafkaError error = group == nullptr ? KafkaError::kUnknownMemberId : group->leave(member);
     response.members.push_back({member.id, member.instance, error});
   }
@@ -159,17 +240,14 @@ void Groups::ensure_exists(const std::string& name) {
     groups_.emplace(name, std::make_shared<Group>(world_, name));
 }
 
-KafkaError Groups::check_commit(const std::string& group, const Committer& who) {
+KafkaError Groups::check_commit(const std::string& group, const Committer& who,
+                                const CommitScope& scope) {
   if (other_type(group) == GroupType::kShare) return KafkaError::kGroupIdNotFound;
-  if (Group* const found = find(group); found != nullptr) return found->check_commit(who);
-  return who.generation < 0 ? KafkaError::kNone : KafkaError::kIllegalGeneration;
-}
-
-KafkaError Groups::check_transactional_commit(const std::string& group,
-                                              const Committer& who) const {
-  if (other_type(group) == GroupType::kShare) return KafkaError::kGroupIdNotFound;
-  if (const Group* const found = find(group); found != nullptr)
-    return found->check_transactional_commit(who);
+  if (const ConsumerState* const state = find_consumers(group))
+    return check_offset_commit(*state, options_.image(), who, scope);
+  if (auto* const classic = find<Group>(group))
+    return scope.is_transactional ? classic->check_transactional_commit(who)
+                                  : classic->check_commit(who);
   return who.generation < 0 ? KafkaError::kNone : KafkaError::kIllegalGeneration;
 }
 
@@ -179,11 +257,12 @@ void Groups::describe(const std::vector<std::string>& names,
   response->groups.reserve(names.size());
   std::vector<std::size_t> unknown;
   for (const std::string& name : names) {
-    const Group* const group = find(name);
-    if (group == nullptr) unknown.push_back(response->groups.size());
+    const auto* const group = find<Group>(name);
+    if (find(name) == nullptr) unknown.push_back(response->groups.size());
     response->groups.push_back(group == nullptr ? DescribeGroupsResponse::Group()
                                                 : group->description());
     response->groups.back().name = name;
+    if (find_consumers(name) != nullptr) response->groups.back().state = kDead;
   }
   loop_.block(
       [offsets = offsets_, response, unknown = std::move(unknown)] {
@@ -198,24 +277,27 @@ void Groups::list(const std::vector<std::string>& states, const Reply<ListGroups
       loop_, [offsets = offsets_] { return offsets->groups(); },
       [this, states, reply](const Result<std::vector<std::string>>& with_offsets) {
         ListGroupsResponse response;
-        const auto add = [&](const std::string& name, GroupState state, const std::string& protocol,
-                             const std::string& type = "classic") {
-          const std::string word(to_string(state));
+        const auto add = [&](const std::string& name, std::string_view state,
+                             const std::string& protocol, const std::string& type = "classic") {
+          const std::string word(state);
           if (states.empty() || std::find(states.begin(), states.end(), word) != states.end())
             response.groups.push_back({name, protocol, word, type});
         };
-        for (const auto& [name, group] : groups_)
-          add(name, group->state(), group->metadata().protocol_type);
+        for (const auto& [name, group] : groups_) {
+          const GroupSummary summary = group->summary();
+          add(name, summary.state, summary.protocol_type,
+              summary.type == GroupType::kConsumer ? "consumer" : "classic");
+        }
         for (const auto& [name, type] : others_) {
           const std::string word = type == GroupType::kShare ? "share" : "streams";
-          if (is_listed_by_type(type)) add(name, GroupState::kEmpty, word, word);
+          if (is_listed_by_type(type)) add(name, to_string(GroupState::kEmpty), word, word);
         }
         if (!with_offsets.ok()) {
           response.error = error_of(with_offsets.error());
         } else {
           for (const std::string& name : *with_offsets) {
             if (find(name) == nullptr && !is_listed_by_type(other_type(name)))
-              add(name, GroupState::kEmpty, {});
+              add(name, to_string(GroupState::kEmpty), {});
           }
         }
         reply(response);
@@ -232,9 +314,9 @@ void Groups::remove(const std::vector<std::string>& names,
   };
   std::vector<std::pair<std::string, std::function<void(Status)>>> removals;
   for (const std::string& name : names) {
-    const Group* const group = find(name);
+    const CoordinatedGroup* const group = find(name);
     // A client that has only been given a member id does not count. It will ask for a new one.
-    const bool used = group != nullptr && group->state() != GroupState::kEmpty;
+    const bool used = group != nullptr && group->summary().members > 0;
     response->groups.push_back({name, used ? KafkaError::kNonEmptyGroup : KafkaError::kNone});
     if (used) continue;
     ++*left;
@@ -255,7 +337,7 @@ void Groups::remove(const std::vector<std::string>& names,
 
 void Groups::finish_removal(DeleteGroupsResponse::Group& outcome, const Status& removed,
                             std::uint64_t handovers) {
-  const Group* const group = find(outcome.name);
+  const CoordinatedGroup* const group = find(outcome.name);
   const GroupType other = other_type(outcome.name);
   const bool had_none = !removed.ok() && removed.error().code == ErrorCode::kNotFound;
   if (removed.ok())
@@ -266,15 +348,14 @@ void Groups::finish_removal(DeleteGroupsResponse::Group& outcome, const Status& 
     outcome.error = KafkaError::kNotCoordinator;
   } else if (group == nullptr && (other == GroupType::kNone || excludes_classic(other))) {
     if (had_none) outcome.error = KafkaError::kGroupIdNotFound;
-  } else if (group == nullptr ||
-             group->state() == GroupState::kEmpty) {  // a member may have joined
+  } else if (group == nullptr || group->summary().members == 0) {  // a member may have joined
     forget(outcome.name);
   }
 }
 
 /// Its record goes behind all that were stored before, and in front of what a successor stores.
 void Groups::forget(const std::string& name) {
-  groups_.erase(name);
+  if (const auto group = groups_.extract(name)) group.mapped()->resign();
   others_.erase(name);
   offsets_->forget_group(name, [](const Status&) {});
 }
@@ -284,9 +365,9 @@ void Groups::expire(std::function<void()> done) {
   std::map<std::string, std::optional<std::set<std::string>>> in_use;
   const std::int64_t now_ms = loop_.now_ms();
   for (const auto& [name, group] : groups_) {
-    if (!group->is_unused() || now_ms - group->metadata().state_ms < options_.retention_ms)
-      in_use[name] =
-          group->state() == GroupState::kStable ? group->subscribed_topics() : std::nullopt;
+    const GroupSummary summary = group->summary();
+    if (!group->is_unused() || summary.state_ms > now_ms - options_.retention_ms)
+      in_use[name] = summary.has_settled_topics ? group->subscribed_topics() : std::nullopt;
   }
   const auto is_used = [in_use = std::move(in_use), has_all = has_all_partitions_,
                         adopted = adopted_, count = partition_count_](const std::string& group,

@@ -14,6 +14,7 @@
 #include "oncelog/offset_store.h"
 #include "oncelog/result.h"
 
+#include "tools/broker/groups/consumer_group.h"
 #include "tools/broker/groups/group.h"
 #include "tools/broker/net/loop.h"
 
@@ -26,13 +27,19 @@ struct GroupsOptions {
   std::int64_t expiry_interval_ms = 600'000;
   std::optional<std::uint64_t> seed = {};  ///< for member ids; unset: the operating system's source
   std::int32_t partitions = 0;             ///< of __consumer_offsets, for `Groups::open`
+  std::function<const ClusterMetadata&()> image = nullptr;  ///< required for KIP-848 groups
 };
 
 /// The groups that are stored in one partition of __consumer_offsets.
 struct StoredGroups {
   std::vector<GroupMetadata> classic;
-  std::map<std::string, GroupType> others;
+  std::map<std::string, ConsumerState> consumer;
+  std::map<std::string, GroupType> others;  ///< those that this broker cannot coordinate
 };
+
+/// Blocks. Errors: those of the store. A KIP-848 group that cannot be decoded is logged, and counts
+/// among the others.
+Result<StoredGroups> read_groups(OffsetStore& offsets, std::int32_t partition);
 
 /// THREADS  the loop's. LIFETIME  outlives what it has put on the loop.
 class Groups {
@@ -56,10 +63,12 @@ class Groups {
   void sync(const SyncGroupRequest& request, const Reply<SyncGroupResponse>& reply);
   KafkaError heartbeat(const HeartbeatRequest& request);
   LeaveGroupResponse leave(const LeaveGroupRequest& request);
+  /// A join creates the group, or converts a classic one. Chooses the member id if there is none.
+  void consumer_heartbeat(ConsumerHeartbeat beat, const Reply<ConsumerHeartbeatResponse>& reply);
   /// Creates an empty group if there is none. As in Kafka, it outlasts its offsets until `expire`.
   void ensure_exists(const std::string& name);
-  KafkaError check_commit(const std::string& group, const Committer& who);
-  KafkaError check_transactional_commit(const std::string& group, const Committer& who) const;
+  KafkaError check_commit(const std::string& group, const Committer& who,
+                          const CommitScope& scope = {});
 
   /// An unknown group is described as dead, as Kafka does.
   void describe(const std::vector<std::string>& names, const Reply<DescribeGroupsResponse>& reply);
@@ -72,10 +81,22 @@ class Groups {
   void expire(std::function<void()> done);
 
   /// Those that have or had members, by name.
-  const std::map<std::string, std::shared_ptr<Group>>& all() const { return groups_; }
+  const std::map<std::string, std::shared_ptr<CoordinatedGroup>>& all() const { return groups_; }
+  /// Null unless this is a KIP-848 group.
+  const ConsumerState* find_consumers(const std::string& name) const;
+  RuleInput rule_input(const std::string& name) { return consumer_world_.input_for(name); }
+  /// The owner must report each change of the metadata to it.
+  TopicHashes& topic_hashes() { return consumer_world_.hashes; }
 
  private:
-  Group* find(const std::string& name) const;
+  template <class Kind = CoordinatedGroup>
+  Kind* find(const std::string& name) const {
+    const auto found = groups_.find(name);
+    return found == groups_.end() ? nullptr : dynamic_cast<Kind*>(found->second.get());
+  }
+  void add(const StoredGroups& stored);
+  Refusal make_consumer_group(const ConsumerHeartbeatRequest& request);
+  void make_classic_group(const GroupMetadata& metadata);
   /// kNone unless a Java broker stored a group of a newer protocol under this id.
   GroupType other_type(const std::string& name) const;
   void finish_removal(DeleteGroupsResponse::Group& outcome, const Status& removed,
@@ -88,7 +109,8 @@ class Groups {
   const std::shared_ptr<OffsetStore> offsets_;
   const GroupsOptions options_;
   GroupWorld world_;
-  std::map<std::string, std::shared_ptr<Group>> groups_;
+  ConsumerWorld consumer_world_;
+  std::map<std::string, std::shared_ptr<CoordinatedGroup>> groups_;
   std::map<std::string, GroupType> others_;
   std::set<std::int32_t> adopted_;
   std::int32_t partition_count_ = 0;  // 0 until the first `adopt`

@@ -24,6 +24,7 @@ inline constexpr const char* kCodecPool = "<codec>";
 inline constexpr const char* kReportPool = "<report>";  ///< reads the state of all directories
 inline constexpr const char* kMovePool = "<move>";
 inline constexpr const char* kScrubPool = "<scrub>";
+inline constexpr const char* kPatternPool = "<pattern>";
 
 /// As `ask`, on the named pool.
 template <class Read, class Done>

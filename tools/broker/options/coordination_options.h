@@ -1,4 +1,4 @@
-// The timeouts of a cluster member's coordinators.
+// The options of a cluster member's coordinators.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,8 @@ struct CoordinationOptions {
   std::int32_t concurrent_wait_ms = 1'000;
   /// Between attempts to load a partition, or to delete the offsets of a deleted topic.
   std::int32_t retry_interval_ms = 1'000;
+  /// group.coordinator.enable: false selects data-only mode whatever the features are.
+  bool coordinates_groups = true;
 };
 
 }  // namespace oncelog::tools::broker

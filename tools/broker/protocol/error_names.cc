@@ -105,10 +105,16 @@ constexpr auto kErrorNames = std::to_array<std::pair<KafkaError, const char*>>({
     {KafkaError::kIneligibleReplica, "INELIGIBLE_REPLICA"},
     {KafkaError::kNewLeaderElected, "NEW_LEADER_ELECTED"},
     {KafkaError::kOffsetMovedToTieredStorage, "OFFSET_MOVED_TO_TIERED_STORAGE"},
+    {KafkaError::kFencedMemberEpoch, "FENCED_MEMBER_EPOCH"},
+    {KafkaError::kUnreleasedInstanceId, "UNRELEASED_INSTANCE_ID"},
+    {KafkaError::kUnsupportedAssignor, "UNSUPPORTED_ASSIGNOR"},
+    {KafkaError::kStaleMemberEpoch, "STALE_MEMBER_EPOCH"},
     {KafkaError::kMismatchedEndpointType, "MISMATCHED_ENDPOINT_TYPE"},
     {KafkaError::kUnsupportedEndpointType, "UNSUPPORTED_ENDPOINT_TYPE"},
     {KafkaError::kInvalidRegistration, "INVALID_REGISTRATION"},
     {KafkaError::kTransactionAbortable, "TRANSACTION_ABORTABLE"},
+    {KafkaError::kShareSessionNotFound, "SHARE_SESSION_NOT_FOUND"},
+    {KafkaError::kInvalidRegularExpression, "INVALID_REGULAR_EXPRESSION"},
 });
 
 }  // namespace

@@ -107,10 +107,16 @@ enum class KafkaError : std::int16_t {
   kIneligibleReplica = 107,
   kNewLeaderElected = 108,
   kOffsetMovedToTieredStorage = 109,
+  kFencedMemberEpoch = 110,
+  kUnreleasedInstanceId = 111,
+  kUnsupportedAssignor = 112,
+  kStaleMemberEpoch = 113,
   kMismatchedEndpointType = 114,
   kUnsupportedEndpointType = 115,
   kInvalidRegistration = 119,
   kTransactionAbortable = 120,
+  kShareSessionNotFound = 122,
+  kInvalidRegularExpression = 128,
 };
 
 inline KafkaError error_of(const Error& error) {

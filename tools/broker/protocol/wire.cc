@@ -106,6 +106,7 @@ std::optional<std::size_t> Wire::count(std::optional<std::size_t> value) {
   if (!reading_ || !present) return present;
   elements_ += std::min(*present, kElementsMax + 1);
   if (*present > rest_.size()) fail("array length exceeds the remaining bytes");
+  if (is_trusted_) return ok() ? *present : 0;
   if (elements_ > kElementsMax) fail("too many elements");
   if (ok()) repeated_bytes_ += *present * longest_string_;
   if (repeated_bytes_ > kRepeatedBytesMax) fail("too many elements for the length of their name");
@@ -204,6 +205,7 @@ void Wire::tags(std::initializer_list<TaggedField> known) {
   for (std::uint32_t i = 0; i < present && ok(); ++i) {
     const auto* const field = std::ranges::find(known, read_varint(), &TaggedField::tag);
     Wire value(take_bytes(read_varint()), format_);
+    value.is_trusted_ = is_trusted_;
     if (field != known.end()) field->describe_value(value);
     if (!value.ok()) fail(value.fault());
   }

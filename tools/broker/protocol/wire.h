@@ -88,6 +88,8 @@ class Wire {
     format_ = format;
     longest_string_ = 0;
   }
+  /// Lifts the limits on elements, for stored records, which must stay readable.
+  void trust() { is_trusted_ = true; }
   bool is_reading() const { return reading_; }
   std::int16_t version() const { return format_.version; }
 
@@ -123,6 +125,15 @@ class Wire {
     const auto present = count(items ? std::optional(items->size()) : std::nullopt);
     if (reading_) items = present ? std::optional(std::vector<T>()) : std::nullopt;
     if (items) elements(*items, present.value_or(0), [](Wire& w, T& item) { describe(w, item); });
+  }
+
+  /// A struct after a byte that is negative for null.
+  template <class T, class Describe>
+  void nullable_struct(std::optional<T>& value, const Describe& describe_value) {
+    std::int8_t presence = value ? 1 : -1;
+    int8(presence);
+    if (reading_) value = presence < 0 ? std::nullopt : std::optional(T());
+    if (value) describe_value(*this, *value);
   }
 
   struct TaggedField {
@@ -186,6 +197,7 @@ class Wire {
 
   WireFormat format_;
   bool reading_ = false;
+  bool is_trusted_ = false;
   std::span<std::byte> rest_;       // reading: what is left
   std::size_t elements_ = 0;        // reading: of all arrays so far
   std::size_t longest_string_ = 0;  // reading: in this struct and those that enclose it

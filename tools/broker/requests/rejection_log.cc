@@ -11,7 +11,7 @@ namespace oncelog::tools::broker {
 
 void RejectionLog::report(std::int64_t now_ms, const RequestContext& client,
                           const TopicPartition& partition, KafkaError error,
-                          std::string_view reason) {
+                          std::string_view reason, std::string_view event) {
   // Names come from the client, so they appear only in the message, which is escaped.
   constexpr std::size_t kNameBytesMax = 255;
   const std::string name(error_name(error));
@@ -22,7 +22,7 @@ void RejectionLog::report(std::int64_t now_ms, const RequestContext& client,
   const std::string message = text(
       "{}: {} ({}client '{}'){}", where, reason, reason.ends_with(" " + name) ? "" : name + ", ",
       client.client_id.substr(0, kNameBytesMax), limit_.take_suppressed_text("rejection"));
-  log_event(Level::kWarn, "batch_rejected", client.client_host, message);
+  log_event(Level::kWarn, event, client.client_host, message);
 }
 
 }  // namespace oncelog::tools::broker

@@ -24,7 +24,7 @@ class RejectionLog {
   static constexpr std::size_t kLinesPerWindow = 10;
 
   void report(std::int64_t now_ms, const RequestContext& client, const TopicPartition& partition,
-              KafkaError error, std::string_view reason);
+              KafkaError error, std::string_view reason, std::string_view event = "batch_rejected");
 
  private:
   std::mutex mutex_;  // guards limit_

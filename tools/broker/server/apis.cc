@@ -180,6 +180,10 @@ constexpr std::array kApis{
         kServe<&describe_transactions, &authorize_describe_transactions>},
     Api{66, "ListTransactions",        0,  1,  0,
         kCoordinate<&list_transactions, &authorize_list_transactions>},
+    Api{68, "ConsumerGroupHeartbeat",  0,  1,  0,
+        kServe<&consumer_heartbeat, &authorize_consumer_heartbeat>},
+    Api{69, "ConsumerGroupDescribe",   0,  1,  0,
+        kServe<&consumer_describe, &authorize_consumer_describe>},
 };
 
 // A member of a cluster uses these rows in place of those with the same key.
@@ -202,6 +206,10 @@ constexpr std::array kMemberApis{
     Api{64, "UnregisterBroker",        0,  0,  0, kForwarded},
     Api{75, "DescribeTopicPartitions", 0,  0,  0,
         kServe<&describe_topic_partitions, &authorize_topic_partitions>},
+    Api{78, "ShareFetch",              1,  2,  0,
+        kServe<&share_fetch, &authorize_member>},
+    Api{79, "ShareAcknowledge",        1,  2,  0,
+        kServe<&share_acknowledge, &authorize_member>},
     Api{80, "AddRaftVoter",            0,  1,  0, kForwarded},
     Api{81, "RemoveRaftVoter",         0,  0,  0, kForwarded},
 };
@@ -259,8 +267,9 @@ void api_versions(Broker& broker, const RequestContext& context, ApiVersionsRequ
   constexpr std::int16_t kLevelZeroFrom = 4;
   ApiVersionsResponse response = all_versions();
   if (context.version >= kLevelZeroFrom)
-    response.supported = {{"transaction.version", 0, kTransactionVersion}};
-  response.finalized = {{"transaction.version", kTransactionVersion, kTransactionVersion}};
+    response.supported = {{"group.version", 0, 1}, {"transaction.version", 0, kTransactionVersion}};
+  response.finalized = {{"group.version", 1, 1},
+                        {"transaction.version", kTransactionVersion, kTransactionVersion}};
   response.finalized_epoch = 1;
   reply(std::move(response));
 }

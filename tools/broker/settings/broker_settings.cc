@@ -9,6 +9,7 @@
 #include "tools/broker/settings/bound_setting.h"
 #include "tools/broker/settings/cluster_settings.h"
 #include "tools/broker/settings/directory_settings.h"
+#include "tools/broker/settings/group_settings.h"
 #include "tools/broker/settings/listener_settings.h"
 #include "tools/broker/settings/security_setting_names.h"
 #include "tools/broker/settings/security_settings.h"
@@ -32,7 +33,7 @@ constexpr std::int64_t kTimerMsMax = std::int64_t{1} << 40;  // 34 years; does n
 /// The settings that are not defaults of topic settings.
 std::vector<BoundSetting> bind_settings(BrokerOptions& options) {
   LogOptions& log = options.log;
-  return {
+  std::vector<BoundSetting> bound{
       {"auto.create.topics.enable", &options.auto_create},
       {"broker.id", &options.node_id},
       {"delete.topic.enable", &options.delete_topics},
@@ -69,6 +70,8 @@ std::vector<BoundSetting> bind_settings(BrokerOptions& options) {
       {"transaction.state.log.num.partitions", &options.transaction_partitions, {1, 1000}},
       {"transactional.id.expiration.ms", &options.coordinator.id_expiration_ms, {1, INT32_MAX}},
   };
+  std::ranges::move(bind_group_settings(options.group.consumer), std::back_inserter(bound));
+  return bound;
 }
 
 /// Converts a broker setting's value to that of its topic setting.
@@ -228,7 +231,8 @@ BrokerSettings from_printed_form(const BrokerSettings& printed) {
     if (value == "null" || (name == "broker.id" && value == "-1")) continue;
     const std::optional<SecuritySettingName> security = parse_security_name(name);
     const bool is_list = name == kLogDirs || name == kLogDir || name == "log.cleanup.policy" ||
-                         name == kCordonedLogDirs || is_cluster_list(name) ||
+                         name == kGroupAssignors || name == kCordonedLogDirs ||
+                         is_cluster_list(name) ||
                          (security && security->setting->type == ConfigType::kList);
     if (is_list && value.starts_with('[') && value.ends_with(']'))
       value = value.substr(1, value.size() - 2);
@@ -246,8 +250,9 @@ bool selects_cluster(const BrokerSettings& given) {
 bool is_broker_setting(std::string_view name, bool in_cluster) {
   if (in_cluster && (is_cluster_setting(name) || name == kCordonedLogDirs)) return true;
   BrokerOptions options;
-  return name == kProcessRoles || name == kHostLimits || name == kMetadataLogDir ||
-         name == kLogDirs || name == kLogDir ||
+  return name == kProcessRoles || name == kHostLimits || name == kGroupAssignors ||
+         name == kGroupMigrationPolicy || name == kMetadataLogDir || name == kLogDirs ||
+         name == kLogDir ||
          std::ranges::count(kBrokerSynonyms, name, &BrokerSynonym::broker_name) > 0 ||
          std::ranges::count(bind_settings(options), name, &BoundSetting::name) > 0;
 }
@@ -290,7 +295,10 @@ Result<std::vector<SettingWarning>> apply_settings(BrokerOptions& options,
     ONCELOG_TRY(check_single_node_roles(settings));
   }
   ONCELOG_TRY(apply_listeners_and_security(options, reader));
-  return reader.warnings();
+  ONCELOG_TRY_ASSIGN(std::vector<SettingWarning> warnings,
+                     apply_group_settings(options.group.consumer, settings));
+  std::ranges::copy(reader.warnings(), std::back_inserter(warnings));
+  return warnings;
 }
 
 TopicDefaults topic_defaults_of(const TopicConfig& broker_config) {
@@ -321,6 +329,8 @@ std::vector<DescribedConfig> describe_broker_config(const BrokerOptions& options
   BrokerOptions copy = options;
   for (const BoundSetting& setting : bind_settings(copy))
     add(setting.name, setting.type(), setting.value());
+  add(kGroupAssignors, ConfigType::kList, join_list(options.group.consumer.assignors));
+  add(kGroupMigrationPolicy, ConfigType::kString, migration_policy_of(options.group.consumer));
   if (copy.cluster) {
     for (const BoundSetting& setting : bind_cluster_settings(*copy.cluster)) {
       if (setting.value() != "-1") add(setting.name, setting.type(), setting.value());

@@ -80,6 +80,7 @@ std::vector<BoundSetting> bind_cluster_settings(ClusterOptions& options) {
       {"broker.heartbeat.interval.ms", &options.heartbeat_interval_ms, {1}},
       {"broker.session.timeout.ms", &options.session_timeout_ms, {1}},
       {"controlled.shutdown.enable", &options.controlled_shutdown},
+      {"group.coordinator.enable", &options.coordination.coordinates_groups},
       {"controller.quorum.request.timeout.ms", &options.quorum_request_timeout_ms, {1}},
       {"default.replication.factor", &options.replication_factor, kReplicas},
       {"initial.broker.registration.timeout.ms", &options.registration_timeout_ms, {1}},

@@ -160,7 +160,7 @@ std::size_t edit_distance(std::string_view left, std::string_view right) {
       diagonal = std::exchange(row[i + 1], std::min({replaced, row[i] + 1, row[i + 1] + 1}));
     }
   }
-  return row.back();
+  return row.at(right.size());
 }
 
 /// Undoes the spelling of environment variables, and drops quotes and invisible characters.

@@ -69,11 +69,11 @@ std::shared_ptr<Known> look_around(Broker& broker) {
   if (!broker.has_coordinators()) return known;
   known->offsets = broker.offsets();
   for (const auto& [name, group] : broker.groups().all()) {
-    const GroupMetadata metadata = group->metadata();
+    const GroupSummary summary = group->summary();
     known->status.groups.push_back({.name = name,
-                                    .state = std::string(to_string(group->state())),
-                                    .generation = metadata.generation,
-                                    .members = metadata.members.size(),
+                                    .state = std::string(summary.state),
+                                    .generation = summary.generation,
+                                    .members = summary.members,
                                     .places = {}});
   }
   return known;

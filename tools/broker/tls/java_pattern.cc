@@ -52,9 +52,9 @@ using CodePoints = std::vector<PCRE2_UCHAR32>;
 
 /// Null-terminated.
 CodePoints code_points(std::wstring_view characters) {
-  CodePoints out(characters.begin(), characters.end());
-  out.push_back(0);
-  return out;
+  std::wstring terminated(characters);
+  terminated.push_back(0);
+  return {terminated.begin(), terminated.end()};
 }
 
 std::string pcre_message(int error) {

@@ -14,6 +14,7 @@ LocalImage::LocalImage(const BrokerOptions& options) : node_id_(options.node_id)
 }
 
 void LocalImage::update(const Topics& topics, const std::string& name) {
+  if (watcher_) watcher_(name);
   if (const auto old = image_.topics.extract(name)) image_.topic_names.erase(old.mapped().id);
   const Topic* const topic = topics.find(name);
   if (topic == nullptr) return;

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <utility>
 
 #include "tools/broker/options/broker_options.h"
 #include "tools/broker/topics/topics.h"
@@ -22,10 +24,14 @@ class LocalImage {
   /// Copies the state of one topic from `topics`, or removes the topic if it is not there.
   void update(const Topics& topics, const std::string& name);
   void update_all(const Topics& topics);
+  void set_groups(GroupConfigs groups) { image_.group_configs = std::move(groups); }
+  /// Sets the function that is called with the name of each topic that is updated.
+  void watch(std::function<void(const std::string&)> watcher) { watcher_ = std::move(watcher); }
 
  private:
   const std::int32_t node_id_;
   ClusterMetadata image_;
+  std::function<void(const std::string&)> watcher_;
 };
 
 }  // namespace oncelog::tools::broker

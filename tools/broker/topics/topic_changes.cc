@@ -40,6 +40,7 @@ Status TopicChanges::load() {
   }
   serve(logs);
   image_.update_all(topics_);
+  image_.set_groups(storage_->groups());
   if (std::ssize(logs) > options_.logs_max) {
     log_event(Level::kWarn, "descriptor_limit_low", options_.data_dirs.front(),
               text("{} partitions need an open file limit (ulimit -n) of at least {}; below that, "
@@ -201,6 +202,22 @@ void TopicChanges::configure(const std::string& name, const ConfigChange& change
         [this, name](const Status& configured) {
           publish_change(name);
           image_.update(topics_, name);
+          finish_change(configured);
+        });
+    return {};
+  };
+  enqueue(start, std::move(done));
+}
+
+void TopicChanges::configure_group(const std::string& group, const ConfigChange& change,
+                                   Done done) {
+  const auto start = [this, group, change]() -> Status {
+    ONCELOG_TRY_ASSIGN(const TopicConfig config, change(image_.get().group_config(group)));
+    ask(
+        loop_,
+        [storage = storage_, group, config] { return storage->configure_group(group, config); },
+        [this](const Status& configured) {
+          image_.set_groups(storage_->groups());
           finish_change(configured);
         });
     return {};

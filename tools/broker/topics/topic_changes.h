@@ -41,6 +41,8 @@ class TopicChanges {
   /// Completes the startup, once the offset store is open.
   void attach(std::shared_ptr<OffsetStore> offsets) { storage_->attach(std::move(offsets)); }
 
+  LocalImage& image() { return image_; }
+
   // Changes run one at a time, and are durable when `done` reports success. Each first makes the
   // checks listed after it. kInvalidArgument means that a name, count or setting breaks Kafka's
   // rules, or that the topic is internal.
@@ -59,6 +61,9 @@ class TopicChanges {
   void configure(const std::string& name, const ConfigChange& change, Done done);
   /// Returns the new overrides. Errors: kNotFound.
   Result<TopicConfig> check_config(const std::string& name, const ConfigChange& change) const;
+
+  /// Changes a group's overrides, which are stored with the topics. `change` must validate them.
+  void configure_group(const std::string& group, const ConfigChange& change, Done done);
 
   /// Also deletes the topic's group offsets. Succeeds once the deletion is committed, even if some
   /// files can only be removed later. Errors: kNotFound.

@@ -157,8 +157,13 @@ Result<StartupPlan> plan_startup(const TopicOptions& options, const Store& store
   }
   log_notes(plan.stored.notes);
   log_notes(catalog.notes);
-  plan.current = {std::move(catalog.topics), std::move(catalog.creating), catalog.metadata_end,
-                  std::move(catalog.deleted)};
+  plan.current = {std::move(catalog.topics),
+                  std::move(catalog.creating),
+                  catalog.metadata_end,
+                  std::move(catalog.deleted),
+                  {},
+                  std::move(catalog.groups),
+                  std::move(catalog.kafka_groups)};
   ONCELOG_TRY_ASSIGN(const std::string cleaned,
                      read_cleaner_checkpoints(files, directories.online));
 

@@ -257,6 +257,13 @@ Status TopicStorage::configure(const std::string& name, const TopicConfig& confi
   return first_failure;
 }
 
+Status TopicStorage::configure_group(const std::string& group, const TopicConfig& config) {
+  TopicFile next = file_;
+  next.groups[group] = config;
+  if (config.empty()) next.groups.erase(group);
+  return commit(std::move(next));
+}
+
 Status TopicStorage::mark_deleted(const std::string& name) {
   TopicFile next = file_;
   next.topics.at(name).deleting = true;

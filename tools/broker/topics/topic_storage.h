@@ -41,12 +41,14 @@ class TopicStorage {
   /// `offsets` is null, deletions remain unfinished.
   void attach(std::shared_ptr<OffsetStore> offsets);
   const TopicEntries& entries() const { return file_.topics; }
+  const GroupConfigs& groups() const { return file_.groups; }
 
   /// Creates a topic, or extends it if it exists, to `wanted.partitions`. Returns the new logs.
   Result<std::vector<OpenOutcome>> add_partitions(const std::string& name,
                                                   const TopicEntry& wanted);
   /// After an error, `entries` shows whether the change was committed.
   Status configure(const std::string& name, const TopicConfig& config);
+  Status configure_group(const std::string& group, const TopicConfig& config);
   /// Commits a deletion. After an error, `entries` shows whether the topic may still be served.
   Status mark_deleted(const std::string& name);
   /// Removes what a deletion or a failed creation left of a topic. Failures are also logged.

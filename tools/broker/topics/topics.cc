@@ -12,7 +12,7 @@
 namespace oncelog::tools::broker {
 
 bool is_internal(std::string_view topic) {
-  return topic == kOffsetsTopic || topic == kTransactionsTopic;
+  return topic == kOffsetsTopic || topic == kTransactionsTopic || topic == kShareStateTopic;
 }
 
 Status check_name(std::string_view topic) {

@@ -50,6 +50,7 @@ struct Topic {
 KafkaError check_epoch(const Log& log, LeaderEpoch epoch);
 
 inline constexpr std::string_view kOffsetsTopic = "__consumer_offsets";
+inline constexpr std::string_view kShareStateTopic = "__share_group_state";
 inline constexpr std::string_view kTransactionsTopic = "__transaction_state";
 /// One of these two: clients only read them.
 bool is_internal(std::string_view topic);

@@ -41,6 +41,7 @@ constexpr auto kGuaranteeTexts = std::to_array<GuaranteeText>({
     {"cluster_stuck", "After the faults end, every ISR is full and clients make progress."},
     {"transaction_hangs", "Every transaction ends, also if its producer or coordinator is gone."},
     {"offset_regressed", "A group's committed offset does not return to an earlier value."},
+    {"two_owners", "No partition belongs to two members of a consumer group at once."},
     {"full_disk_wrong", "A full disk rejects appends but allows fetches, markers and deletion."},
     {"stays_full", "Appends resume when disk space is freed."},
     {"access_reverted", "Changes of ACLs and users are atomic, and durable if acknowledged."},

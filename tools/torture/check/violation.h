@@ -45,6 +45,7 @@ enum class Invariant : std::uint8_t {
   kClusterStuck,
   kTransactionHangs,
   kOffsetRegressed,
+  kTwoOwners,
   kFullDiskWrong,
   kStaysFull,
   kAccessReverted,

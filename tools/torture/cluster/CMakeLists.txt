@@ -19,6 +19,7 @@ set(sources
   cluster_run.cc
   commit_steps.cc
   file_damage.cc
+  group_members.cc
   ledger.cc
   offset_committer.cc
   partition_reader.cc

@@ -9,6 +9,7 @@
 #include "tools/broker/protocol/messages/replicas.h"
 #include "tools/torture/cluster/cluster_faults.h"
 #include "tools/torture/cluster/commit_steps.h"
+#include "tools/torture/cluster/group_members.h"
 #include "tools/torture/cluster/offset_committer.h"
 #include "tools/torture/cluster/partition_reader.h"
 #include "tools/torture/cluster/plain_producers.h"
@@ -97,6 +98,7 @@ class ClusterRun {
             TransactionalClient::Options{text("t{}", actors_.size()), version, orders, pause_ms}));
       }
       actors_.push_back(std::make_unique<OffsetCommitter>(run_));
+      actors_.push_back(std::make_unique<GroupMembers>(run_));
     }
     if (run_.random().percent(30)) all.push_back(create_topic(kScratchTopic, 1).front());
     actors_.push_back(std::make_unique<LeaderAckProducer>(run_, ledger_, all, pause_ms));

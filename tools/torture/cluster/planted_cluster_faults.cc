@@ -10,6 +10,7 @@
 
 #include "storage/base/crc32c.h"
 #include "storage/base/endian.h"
+#include "tools/broker/protocol/messages/consumer_group.h"
 #include "tools/broker/protocol/messages/fetch.h"
 #include "tools/broker/protocol/messages/group_offsets.h"
 #include "tools/broker/protocol/messages/produce.h"
@@ -121,6 +122,11 @@ void lose_offset_commits(Packet& packet) {
   });
 }
 
+void skip_revocations(Packet& packet) {
+  rewrite_request<ConsumerHeartbeatRequest>(packet, api::kConsumerHeartbeat,
+                                            [](auto& request) { request.owned.emplace(); });
+}
+
 void elect_any_replica(SimClusterOptions& options) {
   options.controller.unclean_election = true;
 }
@@ -160,6 +166,8 @@ constexpr auto kClusterFaults = std::to_array<PlantedClusterFault>({
      hide_aborted_transactions},
     {"offset-rewound", "a group returns to an earlier offset", Invariant::kOffsetRegressed,
      lose_offset_commits},
+    {"revocation-skipped", "a partition is assigned before its owner releases it",
+     Invariant::kTwoOwners, skip_revocations},
 });
 
 }  // namespace

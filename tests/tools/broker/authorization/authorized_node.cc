@@ -40,6 +40,7 @@ AuthorizedNode::AuthorizedNode(NodeKind kind, const std::function<void(BrokerOpt
     if (!options.cluster) options.node_id = 1;
     options.security.authorizer = {true, {kSuperUser, kAnonymous}};
     options.reserve_bytes = 0;  // the file would grow in the background
+    options.group.consumer.session_timeout.ms = INT32_MAX;
     if (adjust) adjust(options);
   };
   if (kind == NodeKind::kSingle) {
@@ -143,6 +144,8 @@ void AuthorizedNode::prepare_groups(Ids& ids) {
   ids.generation = joined.generation;
   const SyncGroupRequest sync{kActiveGroup, ids.generation, ids.member, {}, {{ids.member, "all"}}};
   EXPECT_EQ(call<SyncGroupResponse>(kSuperUser, 14, 3, sync).error, KafkaError::kNone);
+  EXPECT_EQ(call<ConsumerHeartbeatResponse>(kSuperUser, 68, 1, consumer_join("first")).error,
+            KafkaError::kNone);
 }
 
 void AuthorizedNode::prepare_transaction(Ids& ids) {

@@ -314,5 +314,22 @@ TEST_F(CoordinatorRules, OperatorWithAlterOnTheClusterMayWriteMarkers) {
   EXPECT_EQ(write_marker(), kNone);
 }
 
+TEST(ConsumerPatterns, MatchOnlyTheTopicsThatTheClientMayDescribeNow) {
+  samples::AuthorizedNode node(samples::NodeKind::kSingle);
+  node.create_topic("a");
+  node.create_topic("b");
+  node.set_acl("User:eve", {AclOperation::kRead, ResourceType::kGroup, samples::kConsumerGroup});
+  ConsumerHeartbeatRequest request = samples::consumer_join("m");
+  request.topics.reset();
+  request.pattern = ".*";
+  const auto assigned = [&] {
+    return node.call<ConsumerHeartbeatResponse>("User:eve", 68, 1, request).assignment.value();
+  };
+  EXPECT_TRUE(assigned().empty());
+  node.set_acl("User:eve", {AclOperation::kDescribe, ResourceType::kTopic, "b"});
+  ASSERT_EQ(assigned().size(), 1U);
+  EXPECT_EQ(assigned().front().id, node.id_of("b"));
+}
+
 }  // namespace
 }  // namespace oncelog::tools::broker

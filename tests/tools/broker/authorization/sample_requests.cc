@@ -15,6 +15,7 @@
 #include "tools/broker/protocol/messages/acls.h"
 #include "tools/broker/protocol/messages/quotas.h"
 #include "tools/broker/protocol/messages/scram.h"
+#include "tools/broker/protocol/messages/share.h"
 #include "tools/metadata/metadata_record.h"
 
 namespace oncelog::tools::broker::samples {
@@ -443,6 +444,30 @@ Samples controller_samples() {
   };
 }
 
+template <class Response, class Request>
+Sample share_sample(std::int16_t key) {
+  Sample it =
+      sample<Response>(key, Effect::kReads, {on_group(Op::kRead, kIdleGroup), on_topic(Op::kRead)},
+                       [](const Ids& ids) {
+                         return Request{{kIdleGroup, 0, 0, {{ids.topic, {0}}}}};
+                       });
+  it.granted = KafkaError::kUnsupportedVersion;
+  return it;
+}
+
+Samples new_group_samples() {
+  return {
+      sample<ConsumerHeartbeatResponse>(
+          68, Effect::kChanges, {on_group(Op::kRead, kConsumerGroup), on_topic(Op::kDescribe)},
+          consumer_join("second")),
+      sample<ConsumerDescribeResponse>(
+          69, Effect::kReads, {on_group(Op::kDescribe, kConsumerGroup), on_topic(Op::kDescribe)},
+          ConsumerDescribeRequest{{kConsumerGroup}}),
+      share_sample<ShareFetchResponse, ShareFetchRequest>(78),
+      share_sample<ShareAcknowledgeResponse, ShareAcknowledgeRequest>(79),
+  };
+}
+
 Samples open_samples() {
   return {
       raw_sample(17, Effect::kMayChange, {}, [](Fields it) { it.string("PLAIN"); }),
@@ -475,9 +500,9 @@ KafkaError Sample::outcome(std::int16_t version, std::span<std::byte> response) 
 const std::vector<Sample>& all() {
   static const Samples table = [] {
     Samples samples;
-    for (const auto part :
-         {record_samples, metadata_samples, topic_samples, group_samples, producer_samples,
-          transaction_samples, security_samples, controller_samples, open_samples}) {
+    for (const auto part : {record_samples, metadata_samples, topic_samples, group_samples,
+                            new_group_samples, producer_samples, transaction_samples,
+                            security_samples, controller_samples, open_samples}) {
       for (Sample& it : part())
         samples.push_back(std::move(it));
     }

@@ -10,6 +10,7 @@
 
 #include "oncelog/types.h"
 
+#include "tools/broker/protocol/messages/consumer_group.h"
 #include "tools/broker/server/apis.h"
 #include "tools/metadata/acl.h"
 
@@ -21,6 +22,8 @@ inline constexpr const char* kTopic = "orders";
 inline constexpr const char* kTransactionalId = "billing";
 /// Stable, with one member.
 inline constexpr const char* kActiveGroup = "readers";
+/// Uses the consumer protocol. Its member owns the topic.
+inline constexpr const char* kConsumerGroup = "workers";
 /// Has a committed offset and no members.
 inline constexpr const char* kIdleGroup = "archive";
 /// Has a SCRAM-SHA-256 credential.
@@ -38,6 +41,14 @@ struct Ids {
   std::int32_t generation = 1;
   std::int64_t follower_epoch = -1;  ///< of broker 2
 };
+
+inline ConsumerHeartbeatRequest consumer_join(const std::string& member) {
+  return {.group = kConsumerGroup,
+          .member = member,
+          .rebalance_timeout_ms = 60'000,
+          .topics = std::vector<std::string>{kTopic},
+          .owned = std::vector<PartitionsById>()};
+}
 
 struct Need {
   AclOperation operation = AclOperation::kUnknown;

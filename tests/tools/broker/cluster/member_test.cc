@@ -131,7 +131,7 @@ TEST_F(Member, RefusesAnUnsupportedFeatureBeforeItRegisters) {
   stop(2);
   stop(3);
   const std::int64_t epoch = cluster_.controller().state().brokers.at(1).epoch;
-  cluster_.controller().set_feature("share.version", 1);
+  cluster_.controller().set_feature("share.version", 3);
   cluster_.machine(1).start();
   EXPECT_NE(await_failure().find("share.version"), std::string::npos) << await_failure();
   EXPECT_EQ(cluster_.controller().state().brokers.at(1).epoch, epoch);

@@ -23,7 +23,7 @@ struct Membership : ScriptedControllers {
         .respond(MetadataFetchResponse{.high_watermark = log.end, .records = {records}});
   }
   void start() {
-    lifecycle.start({.incarnation = kIncarnation, .features = supported_features(true)});
+    lifecycle.start({.incarnation = kIncarnation, .features = supported_features({})});
   }
   void answer_registration(KafkaError error) {
     network.next(kBrokerRegistrationApi).respond(BrokerRegistrationResponse{error, log.end});
@@ -178,14 +178,15 @@ TEST_F(Membership, DoesNotRegisterWithAnUnsupportedFeature) {
 TEST(Features, DependOnTheModeAndEachMismatchHasItsRemedy) {
   ClusterMetadata image;
   const auto check = [&image](bool coordinates) {
-    return check_features(image, supported_features(coordinates), {"h", 1});
+    return check_features(image, supported_features({!coordinates, !coordinates}), {"h", 1});
   };
   image.features = {{"metadata.version", 33}, {"group.version", 1}, {"streams.version", 1}};
   EXPECT_TRUE(check(false).ok());
-  EXPECT_TRUE(mentions(check(true).error(),
-                       "downgrade --feature group.version=0 --feature streams.version=0"));
-  image.features = {{"metadata.version", 27}, {"future.version", 1}};
-  EXPECT_TRUE(mentions(check(false).error(), "upgrade --feature metadata.version=33 && "));
+  EXPECT_TRUE(mentions(check(true).error(), "downgrade --feature streams.version=0"));
+  image.features = {{"metadata.version", 17}, {"group.version", 1}};
+  EXPECT_TRUE(check(true).ok());
+  image.features = {{"metadata.version", 16}, {"future.version", 1}};
+  EXPECT_TRUE(mentions(check(false).error(), "upgrade --feature metadata.version=17 && "));
   EXPECT_TRUE(mentions(check(false).error(), "downgrade --feature future.version=0"));
   image.features = {{"metadata.version", 34}};
   EXPECT_TRUE(mentions(check(false).error(), "install an oncelog release"));

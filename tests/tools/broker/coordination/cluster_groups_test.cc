@@ -1,5 +1,6 @@
 // Groups and their offsets as the leadership of __consumer_offsets moves.
 #include "tests/tools/broker/coordination/coordinated_cluster.h"
+#include "tools/broker/protocol/messages/consumer_group.h"
 #include "tools/broker/protocol/messages/topics.h"
 
 namespace oncelog::tools::broker::simulation {
@@ -230,6 +231,22 @@ TEST_F(ClusterGroups, KeepThePartitionCountOfTheirTopic) {
   EXPECT_EQ(call<CreatePartitionsResponse>({1, 37, 2}, request).topics.at(0).error,
             KafkaError::kPolicyViolation);
   EXPECT_EQ(commit_at(2, 7), KafkaError::kNone);
+}
+
+TEST_F(ClusterGroups, FollowTheLevelOfGroupVersionWithoutARestart) {
+  const ConsumerHeartbeatRequest join{.group = "readers",
+                                      .member = "a",
+                                      .rebalance_timeout_ms = 1000,
+                                      .pattern = "orders",
+                                      .owned = std::vector<PartitionsById>()};
+  for (const int level : {0, 1}) {
+    cluster().controller().set_feature("group.version", static_cast<std::int16_t>(level));
+    settle();
+    EXPECT_EQ(call<ConsumerHeartbeatResponse>({2, api::kConsumerHeartbeat, 1}, join).error,
+              level == 0 ? KafkaError::kUnsupportedVersion : KafkaError::kNone);
+  }
+  EXPECT_EQ(call<ConsumerHeartbeatResponse>({1, api::kConsumerHeartbeat, 1}, join).error,
+            KafkaError::kNotCoordinator);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include "tools/broker/coordination/mode.h"
 
 #include "tests/tools/broker/coordination/coordinated_cluster.h"
+#include "tools/broker/protocol/messages/share.h"
 
 namespace oncelog::tools::broker::simulation {
 namespace {
@@ -18,24 +19,65 @@ FindCoordinatorResponse::Coordinator find_at(SimCluster& cluster, std::int8_t ke
       .coordinators.at(0);
 }
 
-TEST(CoordinationModes, FollowTheGroupFeatures) {
+TEST(CoordinationModes, FollowTheGroupFeaturesAndTheSetting) {
   std::string logged;
-  const CapturedEventLog captured([&](const std::string& line) { logged = line; });
+  const CapturedEventLog captured([&](const std::string& line) { logged += line; });
   ClusterMetadata image;
-  image.features = {{"transaction.version", 2}};
-  EXPECT_EQ(choose_mode(image).value(), CoordinationMode::kFull);
-  EXPECT_TRUE(mentions(logged, "full mode")) << logged;
+  image.features = {{"metadata.version", 27}, {"group.version", 1}};
+  EXPECT_EQ(choose_mode(image, {}), CoordinationMode::kFull);
+  EXPECT_TRUE(missing_java_topics(image, {}).empty());
+  EXPECT_EQ(choose_mode(image, {.coordinates_groups = false}), CoordinationMode::kDataOnly);
+  EXPECT_EQ(missing_java_topics(image, {.coordinates_groups = false}).size(), 2U);
 
   image.features["streams.version"] = 1;
-  image.topics[kOffsetsLog.topic] = {};
-  const Result<CoordinationMode> refused = choose_mode(image);
-  ASSERT_FALSE(refused.ok());
-  EXPECT_TRUE(mentions(refused.error().message, "__transaction_state must exist"));
-  EXPECT_TRUE(mentions(refused.error().message, "downgrade --feature streams.version=0"));
+  EXPECT_EQ(choose_mode(image, {}), CoordinationMode::kDataOnly);
+  EXPECT_TRUE(mentions(logged, "downgrade --feature streams.version=0")) << logged;
+  EXPECT_TRUE(mentions(logged, "share consumers get an error")) << logged;
+  EXPECT_EQ(missing_java_topics(image, {}), std::vector{KeyType::kGroup});
+}
 
-  image.topics[kStateLog.topic] = {};
-  EXPECT_EQ(choose_mode(image).value(), CoordinationMode::kDataOnly);
-  EXPECT_TRUE(mentions(logged, "data-only mode")) << logged;
+TEST(CoordinationModes, AllowShareGroupsOnlyOnceTheirTopicHasBeenPlaced) {
+  ClusterMetadata image;
+  image.features = {{"metadata.version", 33}, {"share.version", 2}};
+  const auto is_supported = [&](CoordinationMode mode) {
+    return check_features(image, features_of(mode, image), {}).ok();
+  };
+  EXPECT_FALSE(is_supported(CoordinationMode::kDataOnly));
+  image.topics[std::string(kShareStateTopic)] = {};
+  EXPECT_TRUE(is_supported(CoordinationMode::kDataOnly));
+  EXPECT_FALSE(is_supported(CoordinationMode::kFull));
+  EXPECT_FALSE(may_replicate(CoordinationMode::kDataOnly, kShareStateTopic));
+  EXPECT_TRUE(may_replicate(CoordinationMode::kDataOnly, kTransactionsTopic));
+}
+
+using ShareGroups = CoordinatedCluster;
+
+TEST_F(ShareGroups, AreRefusedByThePartitionsLeaderInEveryRequest) {
+  ShareFetchRequest request{
+      {"queue", 0, 100, {{cluster().controller().state().topics.at("orders").id, {0}}}}};
+  const auto fetch_at = [&](NodeId node) {
+    return call<ShareFetchResponse>({node, 78, 2}, request);
+  };
+  EXPECT_EQ(fetch_at(3).error, KafkaError::kNone);
+  EXPECT_EQ(fetch_at(3).topics.at(0).partitions.at(0).error, KafkaError::kUnsupportedVersion);
+  EXPECT_EQ(fetch_at(1).topics.at(0).partitions.at(0).error, KafkaError::kNotLeaderOrFollower);
+  request.session_epoch = 1;
+  EXPECT_EQ(fetch_at(3).error, KafkaError::kShareSessionNotFound);
+}
+
+TEST_F(ShareGroups, HaveTheirCoordinatorFoundButNotCreated) {
+  const auto find = [&](const std::string& key) {
+    return call<FindCoordinatorResponse>({1, api::kFindCoordinator, 6},
+                                         FindCoordinatorRequest{{key}, 2})
+        .coordinators.at(0);
+  };
+  const std::string key = "a:b:AAAAAAAAAAAAAAAAAAAAAQ:0";
+  EXPECT_EQ(find(key).error, KafkaError::kCoordinatorNotAvailable);
+  settle();
+  ASSERT_TRUE(cluster().controller().create_topic(std::string(kShareStateTopic), {{3, 1}}));
+  settle();
+  EXPECT_EQ(find(key).node, 3);
+  EXPECT_EQ(find("a:b:0").error, KafkaError::kInvalidRequest);
 }
 
 TEST(InternalTopics, AreCreatedWhenAClientLooksForTheirCoordinator) {

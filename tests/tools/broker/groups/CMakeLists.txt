@@ -1,6 +1,8 @@
 # Consumer groups of the broker, on a clock of their own.
 if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_groups_tests unit
+    assignors_test.cc
+    consumer_group_test.cc
     group_chaos_test.cc
     group_test.cc
     groups_test.cc)

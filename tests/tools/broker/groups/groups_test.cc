@@ -22,7 +22,9 @@ class GroupsTest : public ::testing::Test {
 
   void open() {
     groups_.reset();
-    auto opened = Groups::open(loop_, offsets(), {.expiry_interval_ms = 0});
+    auto opened = Groups::open(
+        loop_, offsets(),
+        {.expiry_interval_ms = 0, .partitions = testing::Machine::options().offsets_partitions});
     ASSERT_TRUE(opened.ok()) << to_string(opened.error());
     groups_ = std::move(opened).value();
   }

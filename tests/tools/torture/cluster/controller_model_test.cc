@@ -28,6 +28,7 @@ class ControllerModelTest : public ::testing::Test {
          .incarnation = {++processes_},
          .features = {{"metadata.version", 33, 33},
                       {"transaction.version", 0, 2},
+                      {"group.version", 0, 1},
                       {"eligible.leader.replicas.version", 0, 1}},
          .directories = {TopicId{directory}},
          .previous_broker_epoch = is_clean ? epochs_[node] : kNoBrokerEpoch});

@@ -68,7 +68,7 @@ void describe_features(AdminServices& broker, std::int16_t version, ApiVersionsR
   // Older Java clients fail on a supported range that starts at 0.
   constexpr std::int16_t kLevelZeroFrom = 4;
   const ClusterMember& member = *broker.cluster();
-  for (const FeatureRange& range : supported_features(member.mode() == CoordinationMode::kFull)) {
+  for (const FeatureRange& range : member.features()) {
     if (range.lowest > 0 || version >= kLevelZeroFrom)
       response.supported.push_back({range.name, range.lowest, range.highest});
   }

@@ -12,6 +12,7 @@
 #include "tools/broker/requests/repeated.h"
 #include "tools/broker/settings/broker_settings.h"
 #include "tools/broker/settings/config_changes.h"
+#include "tools/broker/settings/group_settings.h"
 #include "tools/broker/settings/replica_config.h"
 #include "tools/broker/topics/topic_changes.h"
 #include "tools/broker/topics/topic_config.h"
@@ -40,6 +41,11 @@ DescribeConfigsResponse::Result describe_resource(AdminServices& broker,
       out.error = check_name(resource.name).ok() ? KafkaError::kUnknownTopicOrPartition
                                                  : KafkaError::kInvalidTopic;
     }
+  } else if (type == ConfigResource::kGroup && resource.name.empty()) {
+    report(out, {KafkaError::kInvalidRequest, "the group id is empty"});
+  } else if (type == ConfigResource::kGroup) {
+    out.configs = describe_group_config(broker.options().group.consumer,
+                                        broker.image().group_config(resource.name));
   } else if (type != ConfigResource::kBroker) {
     report(out,
            {KafkaError::kInvalidRequest, text("unsupported resource type {}", int{resource.type})});
@@ -86,8 +92,10 @@ Status change_value(TopicConfig& config, const ChangeConfigsRequest::Change& cha
 }
 
 Refusal check_resource(const ChangeConfigsRequest::Resource& resource) {
+  if (static_cast<ConfigResource>(resource.type) == ConfigResource::kGroup) return {};
   if (static_cast<ConfigResource>(resource.type) != ConfigResource::kTopic)
-    return {KafkaError::kInvalidRequest, "only the configuration of a topic can be altered"};
+    return {KafkaError::kInvalidRequest,
+            "only the configuration of a topic or group can be altered"};
   for (const ChangeConfigsRequest::Change& change : resource.changes) {
     TopicConfig unused;
     if (const Status valid = change_value(unused, change, {}); !valid.ok())
@@ -118,16 +126,21 @@ void alter_resources(AdminServices& broker, const ChangeConfigsRequest& request,
       report(result, refusal_of(status, KafkaError::kInvalidConfig));
       finish_one();
     };
-    const auto change = [&broker, replace,
-                         changes = resource.changes](TopicConfig config) -> Result<TopicConfig> {
+    ++pending->left;
+    const bool is_group = static_cast<ConfigResource>(resource.type) == ConfigResource::kGroup;
+    const auto change = [&broker, replace, is_group,
+                         resource](TopicConfig config) -> Result<TopicConfig> {
       if (replace) config.clear();
-      for (const ChangeConfigsRequest::Change& one : changes)
+      if (is_group) return change_group_config(broker.options(), std::move(config), resource);
+      for (const ChangeConfigsRequest::Change& one : resource.changes)
         ONCELOG_TRY(change_value(config, one, broker.options().topic_defaults));
       return config;
     };
-    ++pending->left;
     if (request.validate_only) {
-      respond(broker.topic_changes().check_config(resource.name, change).status());
+      respond(is_group ? change(broker.image().group_config(resource.name)).status()
+                       : broker.topic_changes().check_config(resource.name, change).status());
+    } else if (is_group) {
+      broker.topic_changes().configure_group(resource.name, change, respond);
     } else {
       broker.topic_changes().configure(resource.name, change, respond);
     }

@@ -12,6 +12,7 @@
 #include "tools/broker/requests/frame.h"
 #include "tools/broker/settings/config_changes.h"
 #include "tools/broker/settings/dynamic_settings.h"
+#include "tools/broker/settings/group_settings.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -31,15 +32,30 @@ void send_to_controller(AdminServices& broker, const RequestContext& context,
       });
 }
 
+Refusal check_group_changes(const Access& access, const ChangeConfigsRequest::Resource& resource,
+                            bool replaces) {
+  if (!access.allows(AclOperation::kAlterConfigs, ResourceType::kGroup, resource.name))
+    return {KafkaError::kGroupAuthorizationFailed, "Group authorization failed."};
+  const Node& broker = access.broker();
+  return refusal_of(
+      change_group_config(broker.options(),
+                          replaces ? TopicConfig() : broker.image().group_config(resource.name),
+                          resource)
+          .status(),
+      KafkaError::kInvalidConfig);
+}
+
 /// One result per resource, without an error if it is to be forwarded.
 AlterConfigsResponse check_before_forwarding(const Access& access,
                                              const ChangeConfigsRequest& request, bool replaces) {
   AlterConfigsResponse response = check_request_form(request);
   for (std::size_t i = 0; i < request.resources.size(); ++i) {
     AlterConfigsResponse::Result& result = response.results[i];
-    if (result.error != KafkaError::kNone ||
-        static_cast<ConfigResource>(result.type) != ConfigResource::kBroker)
-      continue;
+    if (result.error != KafkaError::kNone) continue;
+    const auto type = static_cast<ConfigResource>(result.type);
+    if (type == ConfigResource::kGroup)
+      report(result, check_group_changes(access, request.resources[i], replaces));
+    if (type != ConfigResource::kBroker) continue;
     if (!access.allows_cluster(AclOperation::kAlterConfigs)) {
       report(result, {KafkaError::kClusterAuthorizationFailed, "Cluster authorization failed."});
       continue;

@@ -16,7 +16,6 @@
 namespace oncelog::tools::broker {
 namespace {
 
-constexpr std::string_view kShareStateTopic = "__share_group_state";
 constexpr std::int32_t kPagePartitionsMax = 2000;  // Kafka's max.request.partition.size.limit
 constexpr std::int16_t kListenerErrorFrom = 6;
 
@@ -70,10 +69,6 @@ class BrokerView {
   std::vector<BrokerNode> live_;  // by node id
 };
 
-bool is_listed_as_internal(const Node& broker, std::string_view topic) {
-  return is_internal(topic) || (broker.is_member() && topic == kShareStateTopic);
-}
-
 KafkaError missing_topic_error(const std::string& name) {
   return check_name(name).ok() ? KafkaError::kUnknownTopicOrPartition : KafkaError::kInvalidTopic;
 }
@@ -83,7 +78,7 @@ MetadataResponse::Topic describe_topic(const Node& broker, const BrokerView& bro
   const ClusterMetadata& image = broker.image();
   MetadataResponse::Topic out;
   out.name = name;
-  out.internal = is_listed_as_internal(broker, name);
+  out.internal = is_internal(name);
   const auto topic = image.topics.find(name);
   if (topic == image.topics.end()) {
     out.error = missing_topic_error(name);
@@ -182,7 +177,7 @@ void describe_brokers(AdminServices& broker, const std::string& listener, bool i
 
 /// A member's response still calls the topic unknown, as Kafka's does, and the client asks again.
 void start_creation(AdminServices& broker, const RequestContext& context, const std::string& name) {
-  if (is_internal(name)) {
+  if (name == kOffsetsTopic || name == kTransactionsTopic) {
     // The coordinators create their topics with settings of their own.
     broker.coordination().find(name == kOffsetsTopic ? KeyType::kGroup : KeyType::kTransaction,
                                name);
@@ -258,7 +253,7 @@ void describe_topic_partitions(AdminServices& broker, const RequestContext& cont
     }
     DescribeTopicPartitionsResponse::Topic& out = response.topics.emplace_back();
     out.name = name;
-    out.internal = is_listed_as_internal(broker, name);
+    out.internal = is_internal(name);
     out.operations = kTopicOperations;
     const auto topic = image.topics.find(name);
     if (topic == image.topics.end()) {

@@ -11,7 +11,9 @@
 #include "tools/broker/groups/groups.h"
 #include "tools/broker/handlers/coordinators/services.h"
 #include "tools/broker/requests/repeated.h"
+#include "tools/broker/topics/topic_config.h"
 #include "tools/common/text.h"
+#include "tools/metadata/topic_id.h"
 
 namespace oncelog::tools::broker {
 
@@ -42,6 +44,15 @@ std::vector<Outcome> take_uncoordinated(CoordinatorServices& broker,
   return refused;
 }
 
+/// GROUP:TOPIC-ID:PARTITION.
+bool is_share_partition_key(std::string_view key) {
+  const std::size_t last = key.rfind(':');
+  const std::string_view front = key.substr(0, last);
+  const std::size_t first = front.rfind(':');
+  return first != std::string_view::npos && first > 0 && parse_topic_id(front.substr(first + 1)) &&
+         parse_integer(key.substr(last + 1));
+}
+
 FindCoordinatorResponse::Coordinator locate(CoordinatorServices& broker,
                                             const RequestContext& context, std::int8_t key_type,
                                             const std::string& key) {
@@ -52,7 +63,10 @@ FindCoordinatorResponse::Coordinator locate(CoordinatorServices& broker,
     out.message = message;
     return out;
   };
-  if (key_type != 0 && key_type != 1) {
+  if (key_type == 2 && context.version >= 6 && broker.is_member()) {
+    if (!is_share_partition_key(key))
+      return refuse(KafkaError::kInvalidRequest, "the key must be GROUP:TOPIC-ID:PARTITION");
+  } else if (key_type != 0 && key_type != 1) {
     return refuse(KafkaError::kInvalidRequest,
                   "coordinator key type must be 0 (group) or 1 (transaction)");
   }

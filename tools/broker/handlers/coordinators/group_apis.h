@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "tools/broker/handlers/coordinators/services.h"
+#include "tools/broker/protocol/messages/consumer_group.h"
 #include "tools/broker/protocol/messages/group_admin.h"
 #include "tools/broker/protocol/messages/group_membership.h"
 #include "tools/broker/protocol/messages/group_offsets.h"
@@ -35,5 +36,10 @@ void list_groups(CoordinatorServices& broker, const RequestContext& context,
                  ListGroupsRequest request, Reply<ListGroupsResponse> reply);
 void delete_groups(CoordinatorServices& broker, const RequestContext& context,
                    DeleteGroupsRequest request, Reply<DeleteGroupsResponse> reply);
+
+void consumer_heartbeat(CoordinatorServices& broker, const RequestContext& context,
+                        ConsumerHeartbeatRequest request, Reply<ConsumerHeartbeatResponse> reply);
+void consumer_describe(CoordinatorServices& broker, const RequestContext&,
+                       ConsumerDescribeRequest request, Reply<ConsumerDescribeResponse> reply);
 
 }  // namespace oncelog::tools::broker

@@ -167,12 +167,25 @@ std::vector<OffsetFetchResponse::Topic> those_asked_for(
   return topics;
 }
 
-KafkaError check_committer(CoordinatorServices& broker, const std::string& group,
-                           const Committer& who, std::int16_t version) {
-  if (!broker.offsets()->log_of(group).ok()) return KafkaError::kInvalidGroupId;
-  if (version >= 9 && who.generation >= 0 && !broker.groups().all().contains(group))
+KafkaError check_committer(CoordinatorServices& broker, const OffsetCommitRequest& request,
+                           std::int16_t version) {
+  if (!broker.offsets()->log_of(request.group).ok()) return KafkaError::kInvalidGroupId;
+  if (version >= 9 && request.who.generation >= 0 && !broker.groups().all().contains(request.group))
     return KafkaError::kGroupIdNotFound;
-  return broker.groups().check_commit(group, who);
+  return broker.groups().check_commit(request.group, request.who,
+                                      {.topics = request.topics, .knows_epochs = version >= 9});
+}
+
+KafkaError check_committer(CoordinatorServices& broker, const TxnOffsetCommitRequest& request) {
+  return broker.groups().check_commit(request.group, request.who,
+                                      {.topics = request.topics, .is_transactional = true});
+}
+
+KafkaError check_fetcher(CoordinatorServices& broker, const OffsetFetchRequest& request) {
+  const KafkaError error = broker.coordination().check(KeyType::kGroup, request.group);
+  if (error != KafkaError::kNone) return error;
+  const ConsumerState* const state = broker.groups().find_consumers(request.group);
+  return state == nullptr ? KafkaError::kNone : check_offset_fetch(*state, request);
 }
 
 /// Stores the valid offsets and passes the outcome to `done`.
@@ -220,7 +233,7 @@ void offset_commit(CoordinatorServices& broker, const RequestContext& context,
                                      ? kNoTimestamp
                                      : now_ms + std::min(request.retention_ms, kEnd - now_ms);
   Sorted sorted = sort_out(broker, request.topics, expire_ms);
-  const KafkaError error = check_committer(broker, request.group, request.who, context.version);
+  const KafkaError error = check_committer(broker, request, context.version);
   if (error != KafkaError::kNone) return answer(reply, std::move(sorted.answers), error);
   store_offsets(broker, request.group, std::move(sorted), {},
                 [&broker, reply](const CommitAnswers& answers, const Status& stored) {
@@ -231,7 +244,7 @@ void offset_commit(CoordinatorServices& broker, const RequestContext& context,
 void txn_offset_commit(CoordinatorServices& broker, const RequestContext& context,
                        TxnOffsetCommitRequest request, Reply<TxnOffsetCommitResponse> reply) {
   const Sorted early = sort_out(broker, request.topics, kNoTimestamp);
-  const KafkaError error = broker.groups().check_transactional_commit(request.group, request.who);
+  const KafkaError error = check_committer(broker, request);
   const Result<TopicPartition> log = broker.offsets()->log_of(request.group);
   if (error != KafkaError::kNone || early.offsets.empty() || !log.ok())
     return answer(reply, early.answers, log.ok() ? error : KafkaError::kInvalidGroupId);
@@ -250,7 +263,7 @@ void txn_offset_commit(CoordinatorServices& broker, const RequestContext& contex
     if (refused != KafkaError::kNone) return answer(reply, sorted.answers, refused);
     const Result<VerificationToken>& guard = guards.front();
     if (!guard.ok()) return respond(sorted.answers, guard.status());
-    refused = broker.groups().check_transactional_commit(request.group, request.who);
+    refused = check_committer(broker, request);
     if (refused != KafkaError::kNone) return answer(reply, sorted.answers, refused);
     store_offsets(broker, request.group, std::move(sorted), {.producer = producer, .guard = *guard},
                   respond);
@@ -266,8 +279,7 @@ void txn_offset_commit(CoordinatorServices& broker, const RequestContext& contex
 
 void offset_fetch(CoordinatorServices& broker, const RequestContext&, OffsetFetchRequest request,
                   Reply<OffsetFetchResponse> reply) {
-  if (const KafkaError error = broker.coordination().check(KeyType::kGroup, request.group);
-      error != KafkaError::kNone) {
+  if (const KafkaError error = check_fetcher(broker, request); error != KafkaError::kNone) {
     OffsetFetchResponse response;
     response.error = error;
     if (request.topics) response.topics = those_asked_for(*request.topics, {}, false, error);
@@ -297,8 +309,9 @@ void offset_delete(CoordinatorServices& broker, const RequestContext&, OffsetDel
   const bool is_known = broker.groups().all().contains(request.group);
   std::optional<std::set<std::string>> subscribed(std::in_place);
   if (is_known) {
-    const Group& group = *broker.groups().all().at(request.group);
-    if (group.state() != GroupState::kEmpty && !group.is_consumer_group())
+    const CoordinatedGroup& group = *broker.groups().all().at(request.group);
+    if (const GroupSummary summary = group.summary();
+        summary.members > 0 && summary.protocol_type != "consumer")
       return reply({{}, KafkaError::kNonEmptyGroup});
     subscribed = group.subscribed_topics();
   }

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "storage/base/assert.h"
+#include "tools/broker/authorization/access.h"
 #include "tools/broker/coordination/coordination.h"
 #include "tools/broker/node/node.h"
 
@@ -13,6 +14,7 @@ namespace oncelog::tools::broker {
 class CoordinatorServices : public virtual Node {
  public:
   virtual Coordination& coordination() = 0;
+  virtual Access access(const RequestContext& context) = 0;
 
   // REQUIRES for these: Coordination::has_coordinators, or a key for which `check` succeeds.
 

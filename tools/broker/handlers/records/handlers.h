@@ -7,6 +7,7 @@
 #include "tools/broker/protocol/messages/fetch.h"
 #include "tools/broker/protocol/messages/offsets.h"
 #include "tools/broker/protocol/messages/produce.h"
+#include "tools/broker/protocol/messages/share.h"
 #include "tools/broker/requests/request.h"
 
 namespace oncelog::tools::broker {
@@ -28,5 +29,10 @@ void offset_for_leader_epoch(RecordServices&, const RequestContext&, OffsetForLe
 // delete_records.cc
 void delete_records(RecordServices&, const RequestContext&, DeleteRecordsRequest,
                     Reply<DeleteRecordsResponse>);
+
+void share_fetch(RecordServices& broker, const RequestContext& context, ShareFetchRequest request,
+                 Reply<ShareFetchResponse> reply);
+void share_acknowledge(RecordServices& broker, const RequestContext& context,
+                       ShareAcknowledgeRequest request, Reply<ShareAcknowledgeResponse> reply);
 
 }  // namespace oncelog::tools::broker

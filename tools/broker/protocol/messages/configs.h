@@ -11,7 +11,7 @@
 
 namespace oncelog::tools::broker {
 
-/// Only topics and brokers have a configuration here.
+/// Only topics, brokers and groups have a configuration here.
 enum class ConfigResource : std::int8_t {
   kTopic = 2,
   kBroker = 4,
@@ -26,7 +26,8 @@ enum class ConfigSource : std::int8_t {
   kDynamicBroker = 2,
   kDynamicDefault = 3,
   kBroker = 4,
-  kDefault = 5
+  kDefault = 5,
+  kGroup = 8
 };
 
 struct DescribeConfigsRequest {

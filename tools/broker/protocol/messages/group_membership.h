@@ -22,6 +22,10 @@ inline void describe(Wire& wire, GroupProtocol& it) {
   wire.tags();
 }
 
+/// From this version of JoinGroup on a new member gets its id first and joins with it: when the
+/// answer is lost, no member stays behind that nobody is.
+inline constexpr std::int16_t kIdFirstVersion = 4;
+
 struct JoinGroupRequest {
   std::string group;
   std::int32_t session_timeout_ms = 0;

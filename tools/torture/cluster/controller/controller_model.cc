@@ -33,6 +33,7 @@ ControllerModel::ControllerModel(ControllerOptions options, const Trace& trace)
     : options_(options), trace_(trace) {
   constexpr std::int16_t kMetadataVersion = 33;
   state_.features = {{"metadata.version", kMetadataVersion},
+                     {"group.version", 1},
                      {"transaction.version", options_.transaction_version}};
   if (options_.has_elr) state_.features["eligible.leader.replicas.version"] = 1;
   state_.broker_defaults[kMinIsrSetting] = std::to_string(options_.min_isr);

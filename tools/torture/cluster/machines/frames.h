@@ -30,6 +30,7 @@ inline constexpr std::int16_t kEndTxn = 26;
 inline constexpr std::int16_t kWriteTxnMarkers = 27;
 inline constexpr std::int16_t kTxnOffsetCommit = 28;
 inline constexpr std::int16_t kAlterReplicaLogDirs = 34;
+inline constexpr std::int16_t kConsumerHeartbeat = 68;
 }  // namespace api
 
 /// The APIs that only a controller serves are flexible in all versions.

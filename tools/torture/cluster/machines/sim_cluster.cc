@@ -24,6 +24,8 @@ BrokerOptions simulated_broker_options(NodeId node, const SimClusterOptions& clu
   options.reserve_bytes = 32 << 10;
   options.offsets_partitions = 1;
   options.transaction_partitions = 1;
+  options.group.consumer.session_timeout.ms = 2500;
+  options.group.consumer.assignment_interval.ms = 100;
   options.log.zero_ahead_commits = kUnlimited;  // fewer operations
   ClusterOptions& cluster = options.cluster.emplace();
   cluster.cluster_id = kSimClusterId;

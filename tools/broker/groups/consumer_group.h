@@ -1,0 +1,74 @@
+// One KIP-848 group: its rules, connected to timers and storage.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "tools/broker/groups/change_queue.h"
+#include "tools/broker/groups/coordinated_group.h"
+#include "tools/broker/groups/group.h"
+#include "tools/broker/groups/member_deadlines.h"
+#include "tools/broker/groups/rules/classic_members.h"
+#include "tools/broker/groups/rules/consumer_queries.h"
+
+namespace oncelog::tools::broker {
+
+/// What KIP-848 groups need in addition to a GroupWorld. Outlives them.
+struct ConsumerWorld {
+  GroupWorld& common;
+  std::function<const ClusterMetadata&()> image;
+  /// Calls `done` later, on the loop.
+  std::function<void(const ConsumerGroupRecords&, std::function<void(Status)> done)> store;
+  /// Replaces the group by this classic one.
+  std::function<void(const GroupMetadata&)> downgrade;
+  TopicHashes hashes = {};
+
+  RuleInput input_for(const std::string& group);
+};
+
+/// Responses are posted: they never come inside a call.
+///
+/// THREADS  the loop's. LIFETIME  owned by a shared_ptr. Any request can end in
+/// `ConsumerWorld::downgrade`.
+class ConsumerGroup final : public CoordinatedGroup,
+                            public std::enable_shared_from_this<ConsumerGroup> {
+ public:
+  /// The members' sessions and rebalance timeouts start again.
+  ConsumerGroup(ConsumerWorld& world, std::string name, ConsumerState state, bool is_stored);
+
+  void consumer_heartbeat(ConsumerHeartbeat beat, const Reply<ConsumerHeartbeatResponse>& reply);
+
+  void join(const RequestContext& context, const JoinGroupRequest& request,
+            const Reply<JoinGroupResponse>& reply) override;
+  void sync(const SyncGroupRequest& request, const Reply<SyncGroupResponse>& reply) override;
+  KafkaError heartbeat(const HeartbeatRequest& request) override;
+  KafkaError leave(const LeaveGroupRequest::Member& who) override;
+  void resign() override;
+
+  GroupSummary summary() const override;
+  bool is_unused() const override { return state_.members().empty() && changes_.is_empty(); }
+  std::optional<std::set<std::string>> subscribed_topics() const override;
+  /// Includes the changes that are being stored.
+  const ConsumerState& state() const { return state_; }
+
+ private:
+  template <class Response, class Apply>
+  void submit(const std::string& id, const Reply<Response>& reply, Apply apply);
+  void store(ConsumerGroupRecords change, std::function<void(Status)> done);
+  std::int32_t session_timeout_of(const ConsumerMember& member) const;
+  void keep_alive(const std::string& id);
+  void watch(const std::string& id);
+  void expire(MemberDeadlines& deadlines, const std::string& id, const char* reason);
+  void downgrade_if_classic();
+
+  ConsumerWorld& world_;
+  Loop& loop_;
+  const std::string name_;
+  ConsumerState state_;
+  MemberDeadlines sessions_;
+  MemberDeadlines rebalances_;      // for a revocation, or for a classic member's next join or sync
+  std::set<std::string> retrying_;  // members whose last request failed with the write
+  ChangeQueue changes_;
+};
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,34 @@
+// The rules of ConsumerGroupHeartbeat.
+#pragma once
+
+#include "tools/broker/groups/rules/rebalance.h"
+#include "tools/broker/requests/refusal.h"
+
+namespace oncelog::tools::broker {
+
+struct GroupClient {
+  std::string id;
+  std::string host;
+};
+
+struct ConsumerHeartbeat {
+  ConsumerHeartbeatRequest request;  ///< with a member id
+  GroupClient client = {};
+  std::string resolved_pattern = {};  ///< the pattern of `matches`; empty: none
+  PatternMatches matches = {};
+  /// The member was told to retry. If it is static, its first attempt must not block the instance
+  /// id.
+  bool is_retry = false;
+};
+
+/// The checks that need no group.
+Refusal check_heartbeat_form(const ConsumerHeartbeatRequest& request, std::int16_t version,
+                             const ConsumerGroupOptions& options);
+/// The checks of `apply_heartbeat`.
+Refusal check_heartbeat(const ConsumerState& state, const RuleInput& input,
+                        const ConsumerHeartbeat& heartbeat);
+/// A response with an error has changed nothing.
+ConsumerHeartbeatResponse apply_heartbeat(ConsumerState& state, const RuleInput& input,
+                                          const ConsumerHeartbeat& heartbeat);
+
+}  // namespace oncelog::tools::broker
