@@ -343,7 +343,7 @@ LIST_GROUPS:
   - send: {states_filter: [STABLE], types_filter: [Classic]}
     expect:
       groups: [{group_id: $name, protocol_type: work, group_state: Stable, group_type: classic}]
-  - {from: 5, send: {states_filter: [], types_filter: [consumer]}, expect: {groups: []}}
+  - {from: 5, send: {states_filter: [], types_filter: [share]}, expect: {groups: []}}
 
 OFFSET_COMMIT:
   - *create
@@ -390,6 +390,51 @@ DELETE_GROUPS:
   - *commit
   - send: {groups_names: [$name, absent]}
     expect: {results: [{group_id: $name, error_code: 0}, {group_id: absent, error_code: 69}]}
+
+CONSUMER_GROUP_HEARTBEAT:
+  - *create
+  - &consumerJoin
+    api: CONSUMER_GROUP_HEARTBEAT
+    send: &consumer
+      {group_id: $name, member_id: m, member_epoch: 0, instance_id: null, rack_id: east,
+       rebalance_timeout_ms: 1000, subscribed_topic_names: [$name], subscribed_topic_regex: null,
+       server_assignor: range, topic_partitions: []}
+    expect:
+      error_code: 0
+      member_id: m
+      member_epoch: =epoch
+      heartbeat_interval_ms: 5000
+      assignment: {topic_partitions: [{topic_id: =topicId, partitions: [0]}]}
+  - send: {<<: *consumer, member_epoch: $epoch, rebalance_timeout_ms: -1,
+           topic_partitions: [{topic_id: $topicId, partitions: [0]}]}
+    expect: {error_code: 0, assignment: null}
+  - {from: 1, send: {<<: *consumer, subscribed_topic_regex: "("}, expect: {error_code: 128}}
+  - send: {<<: *consumer, member_id: n, instance_id: two, subscribed_topic_regex: "ord.*"}
+    expect: {error_code: 0}
+  - {send: {<<: *consumer, member_id: n, instance_id: two, member_epoch: -2}, expect: {member_epoch: -2}}
+  - {send: {<<: *consumer, member_id: n, member_epoch: -1}, expect: {member_epoch: -1}}
+  - {send: {<<: *consumer, member_epoch: -1}, expect: {member_epoch: -1}}
+
+CONSUMER_GROUP_DESCRIBE:
+  - *create
+  - *consumerJoin
+  - send: {group_ids: [$name, absent], include_authorized_operations: true}
+    expect:
+      groups:
+        - {group_id: absent, error_code: 69}
+        - group_id: $name
+          group_state: Stable
+          group_epoch: $epoch
+          assignment_epoch: $epoch
+          assignor_name: range
+          members:
+            - member_id: m
+              rack_id: east
+              member_type: 1
+              subscribed_topic_names: [$name]
+              assignment: &owned
+                {topic_partitions: [{topic_id: $topicId, topic_name: $name, partitions: [0]}]}
+              target_assignment: *owned
 
 # Transactions
 

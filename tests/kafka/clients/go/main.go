@@ -49,6 +49,9 @@ func must[T any](value T, err error) T {
 }
 
 func main() {
+	if len(os.Args) == 4 && os.Args[1] == "franz-go-copier" {
+		copyForever(os.Args[2], os.Args[3])
+	}
 	var login *saslSSL
 	if len(os.Args) == 7 {
 		login = &saslSSL{trusting(os.Args[3]), os.Args[4], os.Args[5], os.Args[6]}

@@ -13,6 +13,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import oncelog.support.Env;
 import oncelog.support.Sandbox;
+import oncelog.support.Settings;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
@@ -77,7 +78,8 @@ class AuthorizationComparisonTest {
 
   private void start(String... settings) throws Exception {
     oncelog = new Node(box, false, settings);
-    kafka = new Node(box, true, settings);
+    kafka = new Node(box, true, Settings.join(settings, "group.consumer.assignment.interval.ms=0",
+        "group.consumer.assignor.offload.enable=false"));
     var request = new ApiVersionsRequestData();
     var served = (ApiVersionsResponseData) oncelog.call(Node.Caller.ADMIN, request, 0);
     apis = new ArrayList<>();

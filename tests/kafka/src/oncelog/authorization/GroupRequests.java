@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
+import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
@@ -34,6 +36,8 @@ import org.apache.kafka.common.utils.Utils;
 
 /** Random requests about groups. A group has at most one member, so no request waits. */
 final class GroupRequests implements Requests {
+  /** Ends the ids of KIP-848 groups. */
+  static final String CONSUMERS = "-consumers";
   private static final int TIMEOUT_MS = 1_800_000;
 
   private record Member(String id, int generation) {}
@@ -60,6 +64,11 @@ final class GroupRequests implements Requests {
         Map.entry(ApiKeys.DESCRIBE_GROUPS, version -> new DescribeGroupsRequestData()
             .setGroups(dice.some(dice::name))
             .setIncludeAuthorizedOperations(version >= 3 && !dice.oneIn(4))),
+        Map.entry(ApiKeys.CONSUMER_GROUP_HEARTBEAT,
+            version -> consumerHeartbeat(dice.name(), dice.any(0, 0, 0, -1))),
+        Map.entry(ApiKeys.CONSUMER_GROUP_DESCRIBE, version -> new ConsumerGroupDescribeRequestData()
+            .setGroupIds(dice.some(() -> dice.name() + dice.any("", CONSUMERS, CONSUMERS)))
+            .setIncludeAuthorizedOperations(dice.oneIn(2))),
         Map.entry(ApiKeys.LIST_GROUPS, version -> new ListGroupsRequestData()),
         Map.entry(ApiKeys.DELETE_GROUPS,
             version -> new DeleteGroupsRequestData().setGroupsNames(dice.some(dice::name))));
@@ -111,6 +120,12 @@ final class GroupRequests implements Requests {
   private ApiMessage heartbeat(String group) {
     return new HeartbeatRequestData().setGroupId(group).setMemberId(member(group).id())
         .setGenerationId(member(group).generation());
+  }
+
+  ApiMessage consumerHeartbeat(String name, int epoch) {
+    return new ConsumerGroupHeartbeatRequestData().setGroupId(name + CONSUMERS).setMemberId("m")
+        .setMemberEpoch(epoch).setRebalanceTimeoutMs(TIMEOUT_MS).setTopicPartitions(List.of())
+        .setSubscribedTopicNames(dice.some(dice::topic));
   }
 
   ApiMessage leave(String group, int version) {

@@ -79,7 +79,8 @@ record Outline(String text, List<Errors> errors) {
       errors.add(Errors.forCode((Short) value));
       return Errors.forCode((Short) value).name();
     }
-    if (CHOSEN.contains(name) && !List.of(Uuid.ZERO_UUID, -1L, (short) -1, "").contains(value)) {
+    if (CHOSEN.contains(name) && value != null
+        && !List.of(Uuid.ZERO_UUID, -1L, (short) -1, "").contains(value)) {
       return "set";
     }
     return render(value, errors);

@@ -101,6 +101,9 @@ final class Script {
       steps.add(asAdmin(new OffsetFetchRequestData().setGroupId(name).setTopics(null), 7));
       steps.add(asAdmin(ProducerRequests.init(name), 4));
       steps.add(asAdmin(groups.leave(name, 4), 4));
+      steps.add(asAdmin(groups.consumerHeartbeat(name, -1), 1));
+      steps.add(asAdmin(new DeleteGroupsRequestData()
+          .setGroupsNames(List.of(name + GroupRequests.CONSUMERS)), 2));
     }
     byte any = ResourceType.ANY.code();
     steps.add(asAdmin(new DeleteAclsRequestData().setFilters(List.of(new DeleteAclsFilter()

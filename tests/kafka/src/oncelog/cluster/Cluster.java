@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import oncelog.support.Clients;
 import oncelog.support.Kafka;
+import oncelog.support.Release;
 import oncelog.support.Sandbox;
 import oncelog.support.Settings;
 import oncelog.support.Wait;
@@ -31,7 +33,7 @@ import org.apache.kafka.common.utils.Utils;
 
 /** Kafka's controllers with Java and oncelog brokers on loopback. Brokers are numbered from 1. */
 public final class Cluster {
-  /** Whether oncelog brokers coordinate. In data-only mode, two Java brokers do. */
+  /** Whether oncelog brokers coordinate groups. In data-only mode, Java brokers do. */
   public enum Mode { FULL, DATA_ONLY }
 
   public static final String OFFSETS = "__consumer_offsets";
@@ -73,7 +75,7 @@ public final class Cluster {
   private final Network network;
   private final List<Node> controllers = new ArrayList<>();
   private final List<Node> brokers = new ArrayList<>();
-  private final List<String> formatOptions = new ArrayList<>(List.of("--feature=share.version=0"));
+  private final List<String> formatOptions = new ArrayList<>();
   private final String voters;
   private final Clients clients;
   private String[] clientSettings = CLIENT_SETTINGS;
@@ -103,7 +105,7 @@ public final class Cluster {
       brokers.add(newBroker(brokers.size() + 1, kind));
     }
     if (mode == Mode.FULL) {
-      features("group.version=0", "streams.version=0");
+      features("share.version=0", "streams.version=0");
     }
     clients = box.own(new Clients(bootstrapServers(), CLIENT_SETTINGS));
   }
@@ -135,6 +137,15 @@ public final class Cluster {
         .map(node -> node.id() + "@" + node.address()).collect(joining(",")));
   }
 
+  /** Runs another release with its default features. Call it before {@link #formatWith}. */
+  Cluster use(Release release) throws Exception {
+    formatOptions.clear();
+    for (Node node : nodes()) {
+      node.use(release);
+    }
+    return this;
+  }
+
   /** Sets feature levels, such as {@code transaction.version=1}, before the first start. */
   public Cluster features(String... levels) {
     return formatWith(Stream.of(levels).map(level -> "--feature=" + level).toArray(String[]::new));
@@ -162,12 +173,12 @@ public final class Cluster {
     if (mode == Mode.FULL) {
       startAll(nodes());
       retry(() -> admin().listConsumerGroupOffsets("first").all());
-      clients.transactionalProducer("first").close();
     } else {
       startAll(nodes().stream().filter(node -> node.kind() == Node.Kind.JAVA).toList());
-      createInternalTopicsOn(brokers(Node.Kind.JAVA).get(0), brokers(Node.Kind.JAVA).get(1));
+      createOffsetsTopicOn(brokers(Node.Kind.JAVA));
       startAll(brokers(Node.Kind.ONCELOG));
     }
+    clients.transactionalProducer("first").close();
     settle();
     return this;
   }
@@ -257,7 +268,7 @@ public final class Cluster {
   }
 
   /** Makes the broker the preferred replica and the leader. It is added if it has no replica. */
-  void moveLeader(TopicPartition partition, Node leader) throws Exception {
+  public void moveLeader(TopicPartition partition, Node leader) throws Exception {
     List<Integer> replicas = new ArrayList<>(view().placement(partition).replicas());
     replicas.remove((Integer) leader.id());
     replicas.add(0, leader.id());
@@ -347,14 +358,13 @@ public final class Cluster {
   }
 
   /** With two replicas, one must be enough, or every fault of a Java broker stops the load. */
-  private void createInternalTopicsOn(Node first, Node second) throws Exception {
+  private void createOffsetsTopicOn(List<Node> java) throws Exception {
     List<List<Integer>> replicas = new ArrayList<>();
     while (replicas.size() < INTERNAL_PARTITIONS) {
-      replicas.add(List.of(first.id(), second.id()));
-      replicas.add(List.of(second.id(), first.id()));
+      List<Integer> ids = new ArrayList<>(java.stream().map(Node::id).toList());
+      Collections.rotate(ids, replicas.size());
+      replicas.add(ids);
     }
-    for (String topic : List.of(OFFSETS, TRANSACTIONS)) {
-      createTopic(topic, replicas, "cleanup.policy=compact", "min.insync.replicas=1");
-    }
+    createTopic(OFFSETS, replicas, "cleanup.policy=compact", "min.insync.replicas=1");
   }
 }

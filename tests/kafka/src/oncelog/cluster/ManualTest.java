@@ -73,7 +73,6 @@ class ManualTest {
     cluster.clients().produce("orders", "a");
     Manual manual = new Manual(box, "cluster.md", "BOOTSTRAP=" + cluster.broker(2).address(),
         "CONTROLLER=" + cluster.controllers().get(0).address());
-    manual.run("Joining a cluster of Java brokers");
     Child broker = startBroker(manual, "CLUSTER_ID=" + Kafka.CLUSTER_ID, 4, address());
     broker.awaitOutput("event=serving");
     assertTrue(broker.err().contains("data-only mode"), broker.err());

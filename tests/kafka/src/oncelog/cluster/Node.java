@@ -11,6 +11,7 @@ import oncelog.support.Env;
 import oncelog.support.Jvm;
 import oncelog.support.Kafka;
 import oncelog.support.Outcome;
+import oncelog.support.Release;
 import oncelog.support.Sandbox;
 import oncelog.support.Wait;
 import org.apache.kafka.common.utils.Utils;
@@ -65,6 +66,12 @@ public final class Node implements Broker {
     return this;
   }
 
+  /** Chooses the release for the next start as a Java node. */
+  Node use(Release release) throws Exception {
+    kafka.formatAs(release);
+    return useJvm(release.jvm());
+  }
+
   /** Changes settings for the next start. */
   public Node set(String... settings) {
     kafka.set(settings);
@@ -72,7 +79,7 @@ public final class Node implements Broker {
   }
 
   /** Formats the directory with options of kafka-storage.sh. */
-  public Node format(String... options) throws IOException {
+  public Node format(String... options) throws Exception {
     kafka.format(options);
     return this;
   }

@@ -31,17 +31,18 @@ class RefusalsTest {
   @RegisterExtension final Sandbox box = new Sandbox();
 
   @Test
-  void thePrintedCommandsMakeAnOlderDefaultClusterJoinable() throws Exception {
+  void thePrintedCommandsMakeAnOldOrBrokerlessClusterJoinable() throws Exception {
     Cluster cluster = new Cluster(box, Mode.DATA_ONLY, ONCELOG);
-    Node controller = cluster.controllers().get(0).format("--release-version", "4.3").start();
-    Node broker = cluster.broker(1);
+    Node controller = cluster.controllers().get(0).format("--release-version", "3.6").start();
+    Node broker = cluster.broker(1).set("initial.broker.registration.timeout.ms=2000");
     Manual manual = new Manual(box, "cluster.md");
 
-    String features = refusal(broker.startAndAwaitExit(), "metadata.version", "share.version");
+    String features = refusal(broker.startAndAwaitExit(), "metadata.version=17");
     manual.shell(find("run: (kafka-features.sh [^\"\n]*)", features)).await().ok();
-    String topics = refusal(broker.startAndAwaitExit(), "group.version", Cluster.OFFSETS);
-    manual.shell(find("`(kafka-features.sh [^`]*)`", topics)
-        .replace("HOST:PORT", controller.address())).await().ok();
+    manual.shell("kafka-features.sh --bootstrap-controller " + controller.address()
+        + " upgrade --feature metadata.version=33 --feature share.version=1").await().ok();
+    String topics = refusal(broker.startAndAwaitExit(), "share.version", Cluster.OFFSETS);
+    manual.shell(find("`(kafka-features.sh [^`]*)`", topics)).await().ok();
     assertTrue(broker.start().log().contains("full mode"), broker.log());
   }
 

@@ -73,10 +73,13 @@ class SecuredClusterTest {
   void startCluster() throws Exception {
     Node.Kind member = SecuredNode.CONTROL ? JAVA : ONCELOG;
     authority = new Authority(BOX, "cluster authority");
-    cluster = new Cluster(BOX, Mode.FULL, JAVA, member, member)
-        .set(Acls.AUTHORIZER, "super.users=User:admin;User:broker");
+    cluster = newCluster(member).set(Acls.AUTHORIZER, "super.users=User:admin;User:broker");
     configure();
     cluster.start();
+  }
+
+  Cluster newCluster(Node.Kind member) throws Exception {
+    return new Cluster(BOX, Mode.FULL, JAVA, member, member);
   }
 
   @AfterAll

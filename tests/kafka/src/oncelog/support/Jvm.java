@@ -29,7 +29,7 @@ public final class Jvm {
     return command(jarsFirst, "-XX:SharedArchiveFile=" + archive);
   }
 
-  private static List<String> command(List<String> classPath, String... options) {
+  static List<String> command(List<String> classPath, String... options) {
     List<String> command = new ArrayList<>(List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
         "-Xms256m", "-Xmx768m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData",

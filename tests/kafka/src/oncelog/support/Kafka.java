@@ -29,6 +29,7 @@ public final class Kafka implements Broker {
     "transaction.state.log.min.isr=1",
     "share.coordinator.state.topic.replication.factor=1",
     "share.coordinator.state.topic.min.isr=1",
+    "share.coordinator.state.topic.num.partitions=2",
     "group.initial.rebalance.delay.ms=0",
     "transaction.abort.timed.out.transaction.cleanup.interval.ms=1000",
     // A killed broker cannot register again before its session has expired.
@@ -47,6 +48,7 @@ public final class Kafka implements Broker {
   private final int port;
   private final Properties properties = new Properties();
   private final Clients clients;
+  private List<String> formatter;
   private Child process;
 
   /** The first start formats {@code directory} unless it has a metadata log. */
@@ -74,6 +76,11 @@ public final class Kafka implements Broker {
   public Kafka set(String... settings) {
     properties.putAll(Settings.parse(settings));
     return this;
+  }
+
+  /** Formats with the storage tool of another release. */
+  public void formatAs(Release release) throws Exception {
+    formatter = release.jvm();
   }
 
   public String setting(String name) {
@@ -117,10 +124,14 @@ public final class Kafka implements Broker {
   }
 
   /** Formats the directory with options of kafka-storage.sh, such as {@code --feature}. */
-  public Kafka format(String... options) throws IOException {
+  public Kafka format(String... options) throws Exception {
     List<String> arguments = new ArrayList<>(List.of("format", "--ignore-formatted",
         "--cluster-id", CLUSTER_ID, "--config", writeProperties().toString()));
     arguments.addAll(List.of(options));
+    if (formatter != null) {
+      box.run(formatter, "kafka.tools.StorageTool", arguments).ok();
+      return this;
+    }
     var output = new ByteArrayOutputStream();
     int status = StorageTool.execute(arguments.toArray(String[]::new), new PrintStream(output));
     assertEquals(0, status, output::toString);

@@ -83,7 +83,7 @@ public final class SecuredNode implements Broker {
   }
 
   /** Formats Kafka's directory with options of kafka-storage.sh. Has no effect on oncelog. */
-  public SecuredNode formatKafka(String... options) throws IOException {
+  public SecuredNode formatKafka(String... options) throws Exception {
     if (isKafka) {
       kafka.format(options);
     }
