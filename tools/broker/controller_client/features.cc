@@ -67,8 +67,12 @@ Status check_features(const ClusterMetadata& image, const std::vector<FeatureRan
     return make_error(ErrorCode::kUnsupported,
                       causes + "; install an oncelog release that supports this Kafka version");
   }
+  // Below this level, Kafka's tools cannot connect to a controller.
+  constexpr std::int16_t kControllerToolsFrom = 15;
   const std::string tool =
-      "kafka-features.sh --bootstrap-controller " + format_endpoint(controller);
+      levels[kMetadataVersion] < kControllerToolsFrom
+          ? "kafka-features.sh --bootstrap-server JAVA_BROKER:PORT"
+          : "kafka-features.sh --bootstrap-controller " + format_endpoint(controller);
   std::string commands;
   if (!upgrades.empty()) append(commands, " && ", tool + " upgrade" + upgrades);
   if (!downgrades.empty()) append(commands, " && ", tool + " downgrade" + downgrades);

@@ -188,6 +188,8 @@ TEST(Features, DependOnTheModeAndEachMismatchHasItsRemedy) {
   image.features = {{"metadata.version", 16}, {"future.version", 1}};
   EXPECT_TRUE(mentions(check(false).error(), "upgrade --feature metadata.version=17 && "));
   EXPECT_TRUE(mentions(check(false).error(), "downgrade --feature future.version=0"));
+  image.features = {{"metadata.version", 14}};
+  EXPECT_TRUE(mentions(check(false).error(), "--bootstrap-server"));
   image.features = {{"metadata.version", 34}};
   EXPECT_TRUE(mentions(check(false).error(), "install an oncelog release"));
 }

@@ -33,7 +33,7 @@ class RefusalsTest {
   @Test
   void thePrintedCommandsMakeAnOldOrBrokerlessClusterJoinable() throws Exception {
     Cluster cluster = new Cluster(box, Mode.DATA_ONLY, ONCELOG);
-    Node controller = cluster.controllers().get(0).format("--release-version", "3.6").start();
+    Node controller = cluster.controllers().get(0).format("--release-version", "3.7-IV0").start();
     Node broker = cluster.broker(1).set("initial.broker.registration.timeout.ms=2000");
     Manual manual = new Manual(box, "cluster.md");
 
