@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"os"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -15,6 +16,8 @@ func copyForever(address, transactionalID string) {
 		session := must(kgo.NewGroupTransactSession(
 			kgo.SeedBrokers(address), kgo.TransactionalID(transactionalID),
 			kgo.ConsumerGroup("copiers"), kgo.ConsumeTopics("input"), kgo.ServerSideBalancer(),
+			kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelInfo, nil)),
+			kgo.MetadataMaxAge(2*time.Second), // see docs/consumer-groups.md
 			kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.MetadataMinAge(300*time.Millisecond)))
 		log.Print(copyUntilError(context.Background(), session))
 		session.Close()

@@ -24,6 +24,7 @@ import oncelog.support.Wait;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
@@ -165,7 +166,7 @@ class ReleasesTest {
       Wait.until("a record from the Java leader", receives);
       consumer.subscribe(List.of(ON_ONCELOG.topic()));
       for (int attempt = 0; attempt < 3; attempt++) {
-        var error = assertThrows(RuntimeException.class, () -> Wait.until("an error", receives));
+        var error = assertThrows(KafkaException.class, () -> Wait.until("an error", receives));
         assertTrue(error.getMessage().contains(ON_ONCELOG.topic()), error::toString);
       }
       assertTrue(cluster.broker(2).log().contains("event=share_consumer_refused"));
@@ -173,7 +174,7 @@ class ReleasesTest {
       Wait.until("a record from the new leader", () -> {
         try {
           return receives.call();
-        } catch (IllegalStateException earlierRefusal) {
+        } catch (KafkaException earlierRefusal) {
           return false;
         }
       });
