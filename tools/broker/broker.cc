@@ -137,6 +137,11 @@ const ClusterMetadata& Broker::image() const {
   return cluster_ ? cluster_->image() : local_image_.get();
 }
 
+bool Broker::has_lost_controller() const {
+  return cluster_ && options_.cluster &&
+         cluster_->controller_contact_age_ms() > options_.cluster->session_timeout_ms;
+}
+
 TopicChanges& Broker::topic_changes() {
   ONCELOG_ASSERT(topic_changes_ != nullptr);
   return *topic_changes_;

@@ -57,6 +57,7 @@ class Broker final : public RecordServices,
   const CopiedRecords& copied_records() const override { return copied_records_; }
   RejectionLog& rejections() override { return rejections_; }
 
+  bool has_lost_controller() const override;
   bool has_coordinators() const { return coordination_->has_coordinators(); }
   Access access(const RequestContext& context) override {
     return {*this, security_, denials_, context};

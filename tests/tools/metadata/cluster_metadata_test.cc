@@ -121,7 +121,7 @@ TEST(ClusterMetadata, GivesASingleNodeTheGroupOverridesThatChangedInKafka) {
     log.configure(group, "k", "1", 32);
   log.save();
   SimIo io(log.disk);
-  TopicFile stored = read_topic_catalog(io.files(), "/data").value();
+  TopicCatalog stored = read_topic_catalog(io.files(), "/data").value();
   stored.groups.at("same")["k"] = "own";
   ASSERT_TRUE(save_topics(io.files(), "/data", stored).ok());
   log.configure("changed", "k", "2", 32);

@@ -90,7 +90,9 @@ void ConsumerGroup::join(const RequestContext& context, const JoinGroupRequest& 
 void ConsumerGroup::sync(const SyncGroupRequest& request, const Reply<SyncGroupResponse>& reply) {
   submit(request.member, reply, [this, request](const RuleInput& input) {
     SyncGroupResponse response = classic_sync(state_, input.image, request);
-    if (response.error == KafkaError::kNone) rebalances_.clear(request.member);
+    if (response.error != KafkaError::kNone) return response;
+    rebalances_.clear(request.member);
+    state_.require_write();
     return response;
   });
 }

@@ -174,10 +174,11 @@ void Groups::consumer_heartbeat(ConsumerHeartbeat beat,
                                 const Reply<ConsumerHeartbeatResponse>& reply) {
   const std::string name = beat.request.group;
   if (beat.request.member.empty()) beat.request.member = make_member_id(world_, "consumer");
-  const Refusal refusal =
+  Refusal refusal =
       find<ConsumerGroup>(name) == nullptr ? make_consumer_group(beat.request) : Refusal();
   if (auto* const group = find<ConsumerGroup>(name))
     return group->consumer_heartbeat(std::move(beat), reply);
+  if (beat.may_be_replaced) refusal = {KafkaError::kCoordinatorNotAvailable};
   loop_.post([reply, refusal] { reply({refusal.error, refusal.message}); });
 }
 

@@ -31,7 +31,7 @@ void GroupMembers::restart(Member& member) {
   member.owned.clear();
   member.lease_end_ms = 0;
   member.reconciled_ms = run_.cluster().elapsed_ms();
-  member.has_lost_request = false;
+
   choose_subscription(member.request);
 }
 
@@ -59,7 +59,6 @@ void GroupMembers::send(Member& member) {
   member.client->locate(group_route(kReaderGroup), [this, &member](ClusterClient::Location at) {
     const auto received = [this, &member, sent_ms = run_.cluster().elapsed_ms()](
                               const std::optional<ConsumerHeartbeatResponse>& response) {
-      if (!response) member.has_lost_request = true;
       on_response(member, sent_ms,
                   response.value_or(ConsumerHeartbeatResponse{KafkaError::kNetworkException}));
     };

@@ -29,8 +29,7 @@ class GroupMembers final : public Actor {
     PartitionSet owned = {};
     std::int64_t lease_end_ms = 0;
     std::int64_t reconciled_ms =
-        0;                          ///< when it sent the last heartbeat that left nothing to revoke
-    bool has_lost_request = false;  ///< which may still be executed, and change the member's state
+        0;  ///< when it sent the last heartbeat that left nothing to revoke
   };
 
   void restart(Member& member);

@@ -249,5 +249,27 @@ TEST_F(ClusterGroups, FollowTheLevelOfGroupVersionWithoutARestart) {
             KafkaError::kNotCoordinator);
 }
 
+TEST_F(ClusterGroups, OutliveTheControllerButNotOnACoordinatorThatWasReplaced) {
+  ConsumerHeartbeatRequest request{.group = "readers",
+                                   .member = "a",
+                                   .rebalance_timeout_ms = 1000,
+                                   .pattern = "orders",
+                                   .owned = std::vector<PartitionsById>()};
+  const auto beat_at = [&](NodeId node) {
+    return call<ConsumerHeartbeatResponse>({node, api::kConsumerHeartbeat, 1}, request);
+  };
+  request = {"readers", "a", beat_at(2).epoch};
+  for (const NodeId node : cluster().nodes())
+    cluster().network().block(kFirstControllerNode, node);
+  cluster().run_for(1200);
+  EXPECT_EQ(beat_at(2).error, KafkaError::kNone);
+
+  for (const NodeId node : {1, 3})
+    cluster().network().block(node, 2);
+  EXPECT_EQ(beat_at(2).error, KafkaError::kCoordinatorNotAvailable);
+  request.group = "created-elsewhere";
+  EXPECT_EQ(beat_at(2).error, KafkaError::kCoordinatorNotAvailable);
+}
+
 }  // namespace
 }  // namespace oncelog::tools::broker::simulation

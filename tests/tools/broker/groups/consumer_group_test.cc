@@ -145,6 +145,14 @@ TEST_F(ConsumerGroupTest, WritesOnlyWhatChanges) {
   EXPECT_EQ(writes_.at(0).change.records.size(), 1U);
 }
 
+TEST_F(ConsumerGroupTest, RepeatsAnAssignmentOnlyAfterAWrite) {
+  beat("a");
+  assigned_["a"].clear();
+  send("a");
+  finish_write(make_error(ErrorCode::kNotCoordinator, ""), false);
+  EXPECT_EQ(errors_.at("a"), KafkaError::kNotCoordinator);
+}
+
 TEST_F(ConsumerGroupTest, ComputesOneTargetPerInterval) {
   common_.options.consumer.assignment_interval.ms = 1000;
   beat("abca");

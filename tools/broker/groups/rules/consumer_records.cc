@@ -130,7 +130,7 @@ std::vector<GroupRecord> records_since(const ConsumerState& state,
   std::vector<GroupRecord> out;
   add_member_records(state, replaced, out);
   const GroupEpochs& epochs = state.epochs();
-  if (epochs.epoch != replaced.epochs.epoch)
+  if (epochs.epoch != replaced.epochs.epoch || replaced.needs_write)
     out.push_back(record_of(kGroup, {}, describe_epoch, epochs));
   std::multimap<std::size_t, GroupRecord> assignments;
   for (const auto& [id, before] : replaced.members) {

@@ -103,6 +103,7 @@ class ConsumerState {
     std::map<std::string, std::optional<PatternMatches>> patterns = {};
     /// The members whose `current` changed, numbered in the order of their first change.
     std::map<std::string, std::size_t> reassigned = {};
+    bool needs_write = false;
   };
   using Counts = std::map<std::string, int>;
 
@@ -127,6 +128,10 @@ class ConsumerState {
   /// REQUIRES: `id` does not refer into this object.
   void put(const std::string& id, std::optional<ConsumerMember> member);
   void put_pattern(const std::string& pattern, std::optional<PatternMatches> matches);
+
+  /// Makes the response wait for a write even without a change. A coordinator that was replaced
+  /// cannot complete one.
+  void require_write() { replaced_.needs_write = true; }
 
   const Replaced& replaced() const { return replaced_; }
   void keep_changes() { replaced_ = {epochs_}; }

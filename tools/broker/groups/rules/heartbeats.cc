@@ -110,6 +110,7 @@ ConsumerHeartbeatResponse apply_heartbeat(ConsumerState& state, const RuleInput&
                                           const ConsumerHeartbeat& heartbeat) {
   const ConsumerHeartbeatRequest& request = heartbeat.request;
   const std::string& id = request.member;
+  if (heartbeat.may_be_replaced) state.require_write();
   if (const Refusal refusal = check_heartbeat(state, input, heartbeat);
       refusal.error != KafkaError::kNone)
     return {refusal.error, refusal.message};
@@ -132,6 +133,10 @@ ConsumerHeartbeatResponse apply_heartbeat(ConsumerState& state, const RuleInput&
       request.rebalance_timeout_ms != -1 && (request.topics || request.pattern) && request.owned;
   if (is_complete || current.assigned != before)
     response.assignment = grouped_by_id(partition_set(current.assigned));
+  // An outdated assignment must not give back a partition that the member has released since.
+  if (is_complete && request.owned && current.assigned == before &&
+      !std::ranges::includes(partition_set(*request.owned), partition_set(before)))
+    state.require_write();
   return response;
 }
 

@@ -19,6 +19,7 @@ struct ConsumerHeartbeat {
   /// The member was told to retry. If it is static, its first attempt must not block the instance
   /// id.
   bool is_retry = false;
+  bool may_be_replaced = false;  ///< the coordinator would not know if it had a successor
 };
 
 /// The checks that need no group.

@@ -99,6 +99,7 @@ void consumer_heartbeat(CoordinatorServices& broker, const RequestContext& conte
                          {context.client_id, '/' + context.client_host},
                          std::move(pattern),
                          {{}, broker.image().log_end - 1, broker.loop().now_ms(), version}};
+  beat.may_be_replaced = broker.has_lost_controller();
   if (!beat.resolved_pattern.empty()) return resolve_and_beat(broker, access, beat, reply);
   groups.consumer_heartbeat(std::move(beat), reply);
 }

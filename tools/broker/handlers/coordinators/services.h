@@ -15,6 +15,8 @@ class CoordinatorServices : public virtual Node {
  public:
   virtual Coordination& coordination() = 0;
   virtual Access access(const RequestContext& context) = 0;
+  /// For longer than its session timeout, so other brokers may have taken its leaderships.
+  virtual bool has_lost_controller() const = 0;
 
   // REQUIRES for these: Coordination::has_coordinators, or a key for which `check` succeeds.
 
