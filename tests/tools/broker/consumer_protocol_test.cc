@@ -6,6 +6,7 @@
 #include "tools/broker/groups/groups.h"
 #include "tools/broker/protocol/messages/embedded_protocol.h"
 #include "tools/broker/settings/broker_settings.h"
+#include "tools/broker/topics/topic_changes.h"
 
 namespace oncelog::tools::broker {
 
@@ -45,8 +46,8 @@ class ConsumerProtocol : public ::testing::Test {
   }
   JoinGroupResponse join_classic(const std::string& id,
                                  const std::vector<std::int32_t>& owned = {}) {
-    const std::string subscription =
-        encode_embedded(EmbeddedSubscription{.topics = {"a"}, .owned = {{"a", owned}}});
+    const std::string subscription = encode_embedded(EmbeddedSubscription{
+        .topics = {"a"}, .user_data = std::string(padding_, 0), .owned = {{"a", owned}}});
     return call<JoinGroupResponse>(
         11, 3,
         JoinGroupRequest{"g", 60'000, 60'000, id, {}, "consumer", {{"range", subscription}}});
@@ -77,6 +78,7 @@ class ConsumerProtocol : public ::testing::Test {
     return sim_.broker().offsets()->offsets("g")->size();
   }
 
+  std::size_t padding_ = 0;  // of classic subscriptions
   SimBroker sim_{[](BrokerOptions& options) { options.group.consumer.assignment_interval.ms = 0; }};
 };
 
@@ -195,6 +197,34 @@ TEST_F(ConsumerProtocol, AConversionThatIsTooLargeIsReversed) {
   EXPECT_EQ(sync_classic(join_classic(classic.member)).size(), 2U);
 }
 
+TEST_F(ConsumerProtocol, AGroupTooLargeToConvertBackStillFollowsItsTopics) {
+  send(member("m"));
+  padding_ = 800'000;
+  const std::string id = join_classic("").member;
+  leave("m");
+  const JoinGroupResponse classic = join_classic(id);
+  EXPECT_EQ(sync_classic(classic).size(), 2U);
+  EXPECT_EQ(listed_type(), "consumer");
+  EXPECT_EQ(classic_beat(classic), KafkaError::kNone);
+
+  sim_.broker().topic_changes().extend("a", 3, [](const Status&) {});
+  sim_.run_for(100);
+  EXPECT_EQ(classic_beat(classic), KafkaError::kRebalanceInProgress);
+  EXPECT_EQ(sync_classic(join_classic(id)).size(), 3U);
+}
+
+TEST_F(ConsumerProtocol, LimitsTheNamesThatAGroupSubscribesTo) {
+  const auto join = [&](const std::string& id, const std::string& prefix) {
+    ConsumerHeartbeatRequest m = member(id);
+    for (m.topics.emplace(); m.topics->size() < 30'000;)
+      m.topics->push_back(prefix + std::to_string(m.topics->size()));
+    return send(m).error;
+  };
+  EXPECT_EQ(join("m", "x"), KafkaError::kNone);
+  EXPECT_EQ(join("n", "x"), KafkaError::kNone);
+  EXPECT_EQ(join("o", "y"), KafkaError::kGroupMaxSizeReached);
+}
+
 TEST_F(ConsumerProtocol, ARecordBeyondTheLimitsOfARequestIsLoaded) {
   ConsumerHeartbeatRequest m = member("m");
   m.rack = std::string(30'000, 'r');
@@ -214,6 +244,10 @@ TEST(ConsumerGroupSettings, AreCheckedAndAcceptAJavaBrokersAssignors) {
                 .size(),
             1U);
   EXPECT_EQ(options.group.consumer.assignors, std::vector<std::string>{"range"});
+  EXPECT_EQ(apply_settings(options, {{"group.consumer.assignors", ""}}).value().size(), 1U);
+  EXPECT_EQ(
+      apply_settings(options, {{"group.consumer.max.session.timeout.ms", "10"}}).value().size(),
+      1U);
   EXPECT_FALSE(apply_settings(options, {{"group.consumer.migration.policy", "both"}}).ok());
   EXPECT_FALSE(apply_settings(options, {{"group.consumer.session.timeout.ms", "5000"}}).ok());
 }

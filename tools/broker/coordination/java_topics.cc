@@ -1,6 +1,7 @@
 // Asks every live broker for a coordinator until the metadata shows the topic.
 #include "tools/broker/coordination/java_topics.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "tools/broker/coordination/routing.h"
@@ -56,12 +57,15 @@ void JavaTopics::ask(std::int32_t node, KeyType type) {
 }
 
 std::string JavaTopics::explain(KeyType type) const {
+  const auto running = std::ranges::count_if(
+      broker_.image().brokers, [](const auto& other) { return !other.second.is_fenced; });
   return text(
-      "in data-only mode, a Java broker must create {} before this broker joins. That needs as "
-      "many running Java brokers as their {}.topic.replication.factor.{} To let oncelog coordinate "
-      "groups instead, {}",
-      internal_topic(type), type == KeyType::kGroup ? "offsets" : "share.coordinator.state",
-      last_failure_, advice_for_full_mode(broker_.image(), controller_));
+      "in data-only mode, a Java broker must create {} before this broker joins; running brokers: "
+      "{}.{} Start more Java brokers, or lower their offsets.topic.replication.factor and "
+      "share.coordinator.state.topic.replication.factor (default 3). If the cluster needs no "
+      "streams or share groups, {} instead",
+      internal_topic(type), running, last_failure_,
+      advice_for_full_mode(broker_.image(), controller_));
 }
 
 }  // namespace oncelog::tools::broker

@@ -44,7 +44,8 @@ CoordinationMode choose_mode(const ClusterMetadata& image, const CoordinationOpt
   }
   log_event(Level::kInfo, "coordination_mode", "broker",
             text("data-only mode: this broker coordinates transactions, and Java brokers "
-                 "coordinate all groups. For full mode, {} and restart this broker",
+                 "coordinate all groups. For full mode, without streams and share groups, {} and "
+                 "restart this broker",
                  advice_for_full_mode(image, "HOST:PORT")));
   log_event(image.feature_level("share.version") > 0 ? Level::kWarn : Level::kInfo,
             "share_groups_unsupported", "broker",

@@ -33,8 +33,9 @@ void ChangeQueue::fail_all(const Refusal& refusal) {
 }
 
 void ChangeQueue::apply_waiting() {
-  const std::size_t limit = suspects_ > 0 ? 1 : kStepsPerWriteMax;
-  if (suspects_ > 0) --suspects_;
+  is_suspect_ = suspects_ > 0;
+  const std::size_t limit = is_suspect_ ? 1 : kStepsPerWriteMax;
+  if (is_suspect_) --suspects_;
   while (!waiting_.empty() && applied_.size() < limit &&
          !state_.replaced().reassigned.contains(waiting_.front().member)) {
     Loop::Task respond = waiting_.front().apply();
@@ -74,7 +75,7 @@ void ChangeQueue::written(const Status& outcome) {
   must_repeat_ = true;
   fail_all({code == ErrorCode::kNotCoordinator ? KafkaError::kNotCoordinator
                                                : KafkaError::kCoordinatorNotAvailable,
-            outcome.error().message});
+            to_string(outcome.error())});
 }
 
 void ChangeQueue::settle(void (ConsumerState::*end)()) {
@@ -94,7 +95,7 @@ void ChangeQueue::complete() {
 void ChangeQueue::undo(const Error& error) {
   settle(&ConsumerState::undo_changes);
   std::vector<Applied> undone = std::exchange(applied_, {});
-  if (undone.size() == 1)
+  if (is_suspect_ && !undone.empty())
     return undone.front().step.fail({KafkaError::kUnknownServerError, error.message});
   for (suspects_ = undone.size(); !undone.empty(); undone.pop_back())
     waiting_.push_front(std::move(undone.back().step));

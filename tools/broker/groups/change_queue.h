@@ -71,10 +71,11 @@ class ChangeQueue {
   std::deque<Step> waiting_;
   std::vector<Applied> applied_;
   std::size_t suspects_ =
-      0;  // these first steps of `waiting_` shared a refused batch, and now run singly
+      0;  // these first steps of `waiting_` were in a refused batch, and run again singly
   bool is_stored_;
   bool is_writing_ = false;
   bool must_repeat_ = false;
+  bool is_suspect_ = false;  // the applied step was one of those
   Lifetime lifetime_;
 };
 

@@ -9,6 +9,26 @@
 
 namespace oncelog::tools::broker {
 
+namespace {
+
+constexpr std::int64_t kTargetPauseMs = 10'000;
+
+/// Whether the record of a downgraded group, with three tombstones for each member, fits in the
+/// smallest batch that an internal topic can have. There is a margin for the next assignment.
+bool fits_in_one_batch(const GroupMetadata& group) {
+  constexpr std::size_t kBytesMax = 700'000;
+  constexpr std::size_t kRecordOverhead = 20;
+  std::size_t bytes = 0;
+  for (const GroupMember& member : group.members) {
+    bytes += 4 * (group.group.size() + member.id.size() + kRecordOverhead) +
+             member.instance_id.value_or("").size() + member.client_id.size() +
+             member.client_host.size() + member.subscription.size() + member.assignment.size();
+  }
+  return bytes <= kBytesMax;
+}
+
+}  // namespace
+
 RuleInput ConsumerWorld::input_for(const std::string& group) {
   hashes.refresh(image());
   return {with_overrides(common.options.consumer, image().group_config(group)), image(), hashes,
@@ -37,10 +57,16 @@ ConsumerGroup::ConsumerGroup(ConsumerWorld& world, std::string name, ConsumerSta
     watch(id);
 }
 
+RuleInput ConsumerGroup::rule_input() const {
+  RuleInput input = world_.input_for(name_);
+  input.keeps_target = target_pause_.is_pending();
+  return input;
+}
+
 template <class Response, class Apply>
 void ConsumerGroup::submit(const std::string& id, const Reply<Response>& reply, Apply apply) {
   auto run = [this, id, reply, apply = std::move(apply)]() -> Loop::Task {
-    Response response = apply(world_.input_for(name_));
+    Response response = apply(rule_input());
     // A member is not silent while its request is being stored.
     if (response.error == KafkaError::kNone) sessions_.clear(id);
     return [this, id, reply, response = std::move(response)] {
@@ -98,7 +124,7 @@ void ConsumerGroup::sync(const SyncGroupRequest& request, const Reply<SyncGroupR
 }
 
 KafkaError ConsumerGroup::heartbeat(const HeartbeatRequest& request) {
-  const KafkaError error = classic_heartbeat(state_, request);
+  const KafkaError error = classic_heartbeat(state_, rule_input(), request);
   if (error == KafkaError::kRebalanceInProgress)
     rebalances_.set_if_absent(request.member,
                               state_.members().at(request.member).profile.rebalance_timeout_ms);
@@ -116,7 +142,7 @@ KafkaError ConsumerGroup::leave(const LeaveGroupRequest::Member& who) {
   const KafkaError error = check_membership(state_, id, who.instance);
   if (error != KafkaError::kNone) return error;
   const auto remove = [this, id]() -> Loop::Task {
-    remove_member(state_, world_.input_for(name_), id);
+    remove_member(state_, rule_input(), id);
     return [] {};
   };
   changes_.push({id, remove, [](const Refusal&) {}});
@@ -143,12 +169,19 @@ void ConsumerGroup::store(ConsumerGroupRecords change, std::function<void(Status
   world_.store(
       change, guard(weak_from_this(), [this, done = std::move(done)](const Status& outcome) {
         ActivityLog& activity = world_.common.activity;
+        const bool has_target =
+            state_.epochs().target_epoch != state_.replaced().epochs.target_epoch;
         if (!outcome.ok()) {
           const bool is_too_large = outcome.error().code == ErrorCode::kMessageTooLarge;
+          // The requests run again without a new target. If one still fails, that was not the
+          // cause.
+          if (is_too_large) target_pause_.cancel();
+          if (is_too_large && has_target && changes_.is_stored())
+            target_pause_.start(kTargetPauseMs, [] {});
           activity.log(Level::kWarn, is_too_large ? "group_too_large" : "group_not_stored", name_,
                        text("cannot store group {}: {}{}", name_, to_string(outcome.error()),
                             is_too_large ? "; raise message.max.bytes" : ""));
-        } else if (state_.epochs().target_epoch != state_.replaced().epochs.target_epoch) {
+        } else if (has_target) {
           activity.log(Level::kInfo, "group_rebalanced", name_,
                        text("group {}: epoch {}, members: {}", name_, state_.epochs().target_epoch,
                             state_.members().size()));
@@ -159,7 +192,7 @@ void ConsumerGroup::store(ConsumerGroupRecords change, std::function<void(Status
 
 std::int32_t ConsumerGroup::session_timeout_of(const ConsumerMember& member) const {
   return member.profile.classic ? member.profile.classic->session_timeout_ms
-                                : world_.input_for(name_).options.session_timeout.ms;
+                                : rule_input().options.session_timeout.ms;
 }
 
 void ConsumerGroup::keep_alive(const std::string& id) {
@@ -186,7 +219,7 @@ void ConsumerGroup::expire(MemberDeadlines& deadlines, const std::string& id, co
     if (deadlines.has_passed(id) && state_.find(id) != nullptr) {
       world_.common.activity.log(Level::kWarn, "member_expired", name_,
                                  text("group {}: member {} {}", name_, id, reason));
-      remove_member(state_, world_.input_for(name_), id);
+      remove_member(state_, rule_input(), id);
     }
     return [] {};
   };
@@ -206,7 +239,7 @@ void ConsumerGroup::downgrade_if_classic() {
   GroupMetadata classic = downgrade_group(state_, world_.image());
   classic.group = name_;
   classic.state_ms = loop_.now_ms();
-  world_.downgrade(classic);
+  if (!changes_.is_stored() || fits_in_one_batch(classic)) world_.downgrade(classic);
 }
 
 }  // namespace oncelog::tools::broker

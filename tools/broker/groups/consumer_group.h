@@ -54,6 +54,7 @@ class ConsumerGroup final : public CoordinatedGroup,
  private:
   template <class Response, class Apply>
   void submit(const std::string& id, const Reply<Response>& reply, Apply apply);
+  RuleInput rule_input() const;
   void store(ConsumerGroupRecords change, std::function<void(Status)> done);
   std::int32_t session_timeout_of(const ConsumerMember& member) const;
   void keep_alive(const std::string& id);
@@ -66,8 +67,9 @@ class ConsumerGroup final : public CoordinatedGroup,
   const std::string name_;
   ConsumerState state_;
   MemberDeadlines sessions_;
-  MemberDeadlines rebalances_;      // for a revocation, or for a classic member's next join or sync
-  std::set<std::string> retrying_;  // members whose last request failed with the write
+  MemberDeadlines rebalances_;  // for a revocation, or for a classic member's next join or sync
+  ScopedTimer target_pause_{loop_};  // pending after a target was too large to store
+  std::set<std::string> retrying_;   // members whose last request failed with the write
   ChangeQueue changes_;
 };
 

@@ -24,7 +24,11 @@ std::string make_member_id(GroupWorld& world, std::string_view client) {
   const auto random = [&] {
     return world.random ? static_cast<unsigned>((*world.random)()) : std::random_device()();
   };
-  std::string id(client.substr(0, kClientInIdBytesMax));
+  std::size_t size = std::min(client.size(), kClientInIdBytesMax);
+  while (size > 0 && size < client.size() &&
+         (static_cast<unsigned char>(client[size]) & 0xc0U) == 0x80)
+    --size;  // not inside a UTF-8 character
+  std::string id(client.substr(0, size));
   for (int i = 0; i < 4; ++i) {
     std::array<char, 16> part{};
     std::snprintf(part.data(), part.size(), "-%08x", random());

@@ -24,7 +24,9 @@ inline constexpr const char* kCodecPool = "<codec>";
 inline constexpr const char* kReportPool = "<report>";  ///< reads the state of all directories
 inline constexpr const char* kMovePool = "<move>";
 inline constexpr const char* kScrubPool = "<scrub>";
-inline constexpr const char* kPatternPool = "<pattern>";
+inline constexpr const char* kPatternPool =
+    "<pattern>";  ///< for subscriptions that a group has accepted
+inline constexpr const char* kNewPatternPool = "<new pattern>";
 
 /// As `ask`, on the named pool.
 template <class Read, class Done>

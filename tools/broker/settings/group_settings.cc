@@ -51,7 +51,11 @@ std::vector<SettingWarning> read_assignors(ConsumerGroupOptions& options, const 
                                                 kGroupAssignors, name)});
     }
   }
-  if (!known.empty()) options.assignors = std::move(known);
+  if (known.empty()) {
+    return {{kGroupAssignors, text("{}=\"{}\" names neither uniform nor range, so {} applies",
+                                   kGroupAssignors, list, join_list(options.assignors))}};
+  }
+  options.assignors = std::move(known);
   return warnings;
 }
 
@@ -92,8 +96,17 @@ std::vector<BoundSetting> bind_group_settings(ConsumerGroupOptions& options) {
 
 Result<std::vector<SettingWarning>> apply_group_settings(ConsumerGroupOptions& options,
                                                          const BrokerSettings& settings) {
+  std::vector<SettingWarning> warnings;
+  if (settings.contains(kGroupAssignors))
+    warnings = read_assignors(options, settings.at(kGroupAssignors));
   for (const GroupSetting& setting : kGroupSettings) {
     GroupDuration& duration = options.*setting.duration;
+    const std::string bound =
+        text("group.consumer.{}.{}", duration.ms < duration.min_ms ? "min" : "max", setting.suffix);
+    if ((duration.ms < duration.min_ms || duration.ms > duration.max_ms) &&
+        settings.contains(bound))
+      warnings.push_back({bound, text("{} is ignored, because it excludes group.{}={}", bound,
+                                      setting.name(), duration.ms)});
     duration.min_ms = std::min(duration.min_ms, duration.ms);
     duration.max_ms = std::max(duration.max_ms, duration.ms);
   }
@@ -110,8 +123,7 @@ Result<std::vector<SettingWarning>> apply_group_settings(ConsumerGroupOptions& o
     options.can_upgrade = (policy - kMigrationPolicies.begin()) % 2 == 1;
     options.can_downgrade = policy - kMigrationPolicies.begin() >= 2;
   }
-  if (!settings.contains(kGroupAssignors)) return std::vector<SettingWarning>();
-  return read_assignors(options, settings.at(kGroupAssignors));
+  return warnings;
 }
 
 std::string migration_policy_of(const ConsumerGroupOptions& options) {

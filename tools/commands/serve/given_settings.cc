@@ -39,6 +39,7 @@ std::string describe_unsupported_entry(const std::string& name, const std::strin
   // A line without a value may be part of a password or a key.
   if (value.empty()) return "the entry has no value and is not a supported setting";
   const std::string shown = broker::printable_setting_name(name);
+  if (broker::is_broker_setting(name, true)) return shown + " is not supported on a single node";
   if (!shown.empty())
     return shown + " is not supported" +
            (is_kafka_setting(name) ? "" : ", nor known to Kafka 4.4; check its spelling");

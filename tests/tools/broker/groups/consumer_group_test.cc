@@ -198,6 +198,18 @@ TEST_F(ConsumerGroupTest, RefusesOnlyTheRequestThatMakesABatchTooLarge) {
   EXPECT_EQ(assigned_["b"].size(), 3U);
 }
 
+TEST_F(ConsumerGroupTest, KeepsItsAssignmentWhileTheNextIsTooLarge) {
+  beat("a");
+  send("b");
+  finish_write(make_error(ErrorCode::kMessageTooLarge, ""), false);
+  beat("a");
+  EXPECT_EQ(errors_.at("b"), KafkaError::kNone);
+  EXPECT_EQ(assigned_["a"].size(), 6U);
+  loop_.advance(10'000);
+  beat("a");
+  EXPECT_EQ(assigned_["a"].size(), 3U);
+}
+
 TEST_F(ConsumerGroupTest, RemovesAMemberThatKeepsItsPartitionsAlsoAfterAReload) {
   beat("aba");
   reload();

@@ -116,6 +116,9 @@ JoinGroupResponse apply_classic_join(ConsumerState& state, const RuleInput& inpu
   JoinGroupResponse response;
   response.error =
       reported ? check_classic_join(state, input, join) : KafkaError::kInconsistentGroupProtocol;
+  if (reported && !state.has_room_for(
+                      join.id, {reported->profile.topics.begin(), reported->profile.topics.end()}))
+    response.error = KafkaError::kGroupMaxSizeReached;
   response.member = response.error == KafkaError::kMemberIdRequired ? join.id : request.member;
   if (!reported || response.error != KafkaError::kNone) return response;
   if (request.member.empty() && request.instance &&
@@ -153,7 +156,8 @@ SyncGroupResponse classic_sync(const ConsumerState& state, const ClusterMetadata
           request.protocol_type, request.protocol};
 }
 
-KafkaError classic_heartbeat(const ConsumerState& state, const HeartbeatRequest& request) {
+KafkaError classic_heartbeat(ConsumerState& state, const RuleInput& input,
+                             const HeartbeatRequest& request) {
   if (const KafkaError error = check_classic_member(state, request); error != KafkaError::kNone)
     return error;
   const ConsumerMember& member = state.members().at(request.member);
@@ -163,6 +167,8 @@ KafkaError classic_heartbeat(const ConsumerState& state, const HeartbeatRequest&
   };
   // Without the heartbeats of a KIP-848 member, only a join computes the next target.
   const bool are_all_classic = state.classic_members() == std::ssize(state.members());
+  if (are_all_classic && has_metadata_changed(state, input))
+    return KafkaError::kRebalanceInProgress;
   const std::int32_t latest = are_all_classic ? state.epochs().epoch : state.epochs().target_epoch;
   const bool must_join =
       current.epoch != latest || current.phase == MemberPhase::kRevoking ||

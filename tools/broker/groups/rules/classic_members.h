@@ -23,7 +23,9 @@ JoinGroupResponse apply_classic_join(ConsumerState& state, const RuleInput& inpu
                                      const ClassicJoin& join);
 SyncGroupResponse classic_sync(const ConsumerState& state, const ClusterMetadata& image,
                                const SyncGroupRequest& request);
-KafkaError classic_heartbeat(const ConsumerState& state, const HeartbeatRequest& request);
+/// Changes nothing that is stored.
+KafkaError classic_heartbeat(ConsumerState& state, const RuleInput& input,
+                             const HeartbeatRequest& request);
 
 /// By member id.
 using MemberProtocols = std::map<std::string, std::vector<GroupProtocol>>;

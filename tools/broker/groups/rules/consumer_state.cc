@@ -76,14 +76,25 @@ std::set<std::string> ConsumerState::subscribed_topics() const {
   std::set<std::string> out;
   for (const auto& [topic, count] : topics_)
     out.insert(out.end(), topic);
-  for (const auto& [pattern, matches] : patterns_)
-    out.insert(matches.topics.begin(), matches.topics.end());
+  for (const auto& [topic, count] : matched_)
+    out.insert(topic);
   return out;
 }
 
 bool ConsumerState::has_unresolved_pattern() const {
   return std::ranges::any_of(pattern_uses_,
                              [this](const auto& used) { return !patterns_.contains(used.first); });
+}
+
+bool ConsumerState::has_room_for(const std::string& id,
+                                 const std::vector<std::string>& topics) const {
+  const ConsumerMember* const known = find(id);
+  const std::int64_t added =
+      std::ssize(topics) - (known == nullptr ? 0 : std::ssize(known->profile.topics));
+  const auto unknown = static_cast<std::size_t>(std::ranges::count_if(
+      topics, [this](const std::string& name) { return !topics_.contains(name); }));
+  return (added <= 0 || names_ + added <= kNamesMax) &&
+         (unknown == 0 || topics_.size() + unknown <= kDistinctNamesMax);
 }
 
 bool ConsumerState::is_common_protocol(const std::string& name) const {
@@ -100,6 +111,7 @@ void ConsumerState::index(const std::string& id, const ConsumerMember& member, i
   if (profile.instance && change < 0) instances_.erase({*profile.instance, id});
   for (const std::string& topic : profile.topics)
     change_count(topics_, topic, change);
+  names_ += change * std::ssize(profile.topics);
   if (!profile.pattern.empty()) change_count(pattern_uses_, profile.pattern, change);
   if (profile.assignor) change_count(assignors_, *profile.assignor, change);
   if (!profile.classic) return;
@@ -121,9 +133,20 @@ void ConsumerState::put(const std::string& id, std::optional<ConsumerMember> mem
   replaced_.members.try_emplace(id, exchange_entry(members_, id, std::move(member)));
 }
 
+std::optional<PatternMatches> ConsumerState::exchange_matches(
+    const std::string& pattern, std::optional<PatternMatches> matches) {
+  const auto count = [this](const PatternMatches& counted, int change) {
+    for (const std::string& topic : counted.topics)
+      change_count(matched_, topic, change);
+  };
+  if (matches) count(*matches, 1);
+  if (patterns_.contains(pattern)) count(patterns_.at(pattern), -1);
+  return exchange_entry(patterns_, pattern, std::move(matches));
+}
+
 void ConsumerState::put_pattern(const std::string& pattern, std::optional<PatternMatches> matches) {
   if (matches || patterns_.contains(pattern))
-    replaced_.patterns.try_emplace(pattern, exchange_entry(patterns_, pattern, std::move(matches)));
+    replaced_.patterns.try_emplace(pattern, exchange_matches(pattern, std::move(matches)));
 }
 
 void ConsumerState::undo_changes() {
@@ -133,7 +156,7 @@ void ConsumerState::undo_changes() {
     exchange_entry(members_, id, std::move(member));
   }
   for (auto& [pattern, matches] : replaced_.patterns)
-    exchange_entry(patterns_, pattern, std::move(matches));
+    exchange_matches(pattern, std::move(matches));
   epochs_ = replaced_.epochs;
   keep_changes();
 }

@@ -118,6 +118,11 @@ class ConsumerState {
   std::set<std::string> topics_of(const MemberProfile& profile) const;
   std::set<std::string> subscribed_topics() const;
   bool has_unresolved_pattern() const;
+  /// Whether the group stays within the limits below if this member subscribes to `topics`.
+  bool has_room_for(const std::string& id, const std::vector<std::string>& topics) const;
+  /// The names need not exist, and each rebalance reads them all on the loop.
+  static constexpr std::size_t kDistinctNamesMax = 50'000;
+  static constexpr std::int64_t kNamesMax = 2'000'000;
   const Counts& assignor_votes() const { return assignors_; }
   int classic_members() const { return classic_members_; }
   /// Whether every classic member supports this protocol.
@@ -139,20 +144,24 @@ class ConsumerState {
 
  private:
   void index(const std::string& id, const ConsumerMember& member, int change);
+  std::optional<PatternMatches> exchange_matches(const std::string& pattern,
+                                                 std::optional<PatternMatches> matches);
 
   GroupEpochs epochs_;
   std::map<std::string, ConsumerMember> members_;
   std::map<std::string, PatternMatches> patterns_;
   Replaced replaced_;
 
-  // Derived from the members.
+  // Derived from the members and patterns.
   std::map<PartitionId, int> holders_;
   std::set<std::pair<std::string, std::string>> instances_;  // with their member ids
   Counts topics_;
+  Counts matched_;  // by how many patterns
   Counts pattern_uses_;
   Counts assignors_;
   Counts protocols_;
   int classic_members_ = 0;
+  std::int64_t names_ = 0;
 };
 
 }  // namespace oncelog::tools::broker

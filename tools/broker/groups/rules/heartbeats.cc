@@ -85,6 +85,12 @@ Refusal check_heartbeat(const ConsumerState& state, const RuleInput& input,
   if (request.epoch >= kJoinEpoch && is_full_for(state, input, request.member, request.instance))
     return {KafkaError::kGroupMaxSizeReached,
             text("the group has reached group.consumer.max.size, {}", input.options.members_max)};
+  if (request.epoch >= kJoinEpoch && request.topics &&
+      !state.has_room_for(request.member, *request.topics))
+    return {
+        KafkaError::kGroupMaxSizeReached,
+        text("a group's subscriptions can have {} topic names, {} of them different; use a pattern",
+             ConsumerState::kNamesMax, ConsumerState::kDistinctNamesMax)};
   if (request.epoch == kJoinEpoch) {
     const std::string* const holder =
         request.instance ? state.id_of_instance(*request.instance) : nullptr;

@@ -22,23 +22,44 @@ std::vector<std::string> in_assignment_order(const ConsumerState& state) {
   return ids;
 }
 
+std::vector<AssignedTopic> topics_to_assign(const ConsumerState& state,
+                                            const ClusterMetadata& image,
+                                            const std::vector<std::string>& ids) {
+  std::vector<AssignedTopic> topics;
+  std::map<std::string, std::size_t> indexes;
+  for (const std::string& name : state.subscribed_topics()) {
+    const auto topic = image.topics.find(name);
+    if (topic == image.topics.end()) continue;
+    indexes[name] = topics.size();
+    topics.push_back(
+        {topic->second.id, static_cast<std::int32_t>(topic->second.partitions.size())});
+  }
+  // Most members have the subscription of the previous one.
+  const MemberProfile* previous = nullptr;
+  std::vector<std::size_t> subscribed;
+  for (std::size_t member = 0; member < ids.size(); ++member) {
+    const MemberProfile& profile = state.members().at(ids[member]).profile;
+    if (previous == nullptr || previous->topics != profile.topics ||
+        previous->pattern != profile.pattern) {
+      previous = &profile;
+      subscribed.clear();
+      for (const std::string& name : state.topics_of(profile)) {
+        if (indexes.contains(name)) subscribed.push_back(indexes[name]);
+      }
+    }
+    for (const std::size_t topic : subscribed)
+      topics[topic].subscribers.push_back(member);
+  }
+  std::erase_if(topics, [](const AssignedTopic& topic) { return topic.subscribers.empty(); });
+  return topics;
+}
+
 void compute_target(ConsumerState& state, const RuleInput& input) {
   const std::vector<std::string> ids = in_assignment_order(state);
-  std::map<std::string, std::vector<std::size_t>> subscribers;
+  const std::vector<AssignedTopic> topics = topics_to_assign(state, input.image, ids);
   Targets previous;
-  for (const std::string& id : ids) {
-    const ConsumerMember& member = state.members().at(id);
-    for (const std::string& topic : state.topics_of(member.profile))
-      subscribers[topic].push_back(previous.size());
-    previous.push_back(member.target);
-  }
-  std::vector<AssignedTopic> topics;
-  for (auto& [name, members] : subscribers) {
-    const auto topic = input.image.topics.find(name);
-    if (topic == input.image.topics.end()) continue;
-    topics.push_back({topic->second.id, static_cast<std::int32_t>(topic->second.partitions.size()),
-                      std::move(members)});
-  }
+  for (const std::string& id : ids)
+    previous.push_back(state.members().at(id).target);
   Targets targets = chosen_assignor(state, input.options) == kRangeAssignor
                         ? assign_ranges(topics, ids.size())
                         : assign_uniformly(topics, previous);
@@ -58,17 +79,9 @@ void compute_target(ConsumerState& state, const RuleInput& input) {
 bool is_target_due(const ConsumerState& state, const RuleInput& input,
                    const MemberProfile& asking) {
   const GroupEpochs& epochs = state.epochs();
-  if (epochs.target_epoch == epochs.epoch) return false;
+  if (epochs.target_epoch == epochs.epoch || input.keeps_target) return false;
   return asking.classic || state.members().size() == 1 || input.now_ms < epochs.target_ms ||
          input.now_ms - input.options.assignment_interval.ms >= epochs.target_ms;
-}
-
-bool has_metadata_changed(ConsumerState& state, const RuleInput& input) {
-  GroupEpochs epochs = state.epochs();
-  if (std::exchange(epochs.checked_version, input.hashes.version()) == input.hashes.version())
-    return false;
-  state.set_epochs(epochs);
-  return input.hashes.hash_of(state.subscribed_topics()) != epochs.metadata_hash;
 }
 
 bool may_own_any(const std::optional<PartitionSet>& owned, const HeldPartitions& partitions) {
@@ -165,6 +178,15 @@ void raise_group_epoch(ConsumerState& state, const RuleInput& input) {
     epochs.target_ms = input.now_ms;
   }
   state.set_epochs(epochs);
+}
+
+bool has_metadata_changed(ConsumerState& state, const RuleInput& input) {
+  GroupEpochs epochs = state.epochs();
+  if (std::exchange(epochs.checked_version, input.hashes.version()) == input.hashes.version())
+    return false;
+  if (input.hashes.hash_of(state.subscribed_topics()) != epochs.metadata_hash) return true;
+  state.set_epochs(epochs);
+  return false;
 }
 
 void update_member(ConsumerState& state, const RuleInput& input, const std::string& id,

@@ -13,6 +13,7 @@ struct RuleInput {
   const ClusterMetadata& image;
   const TopicHashes& hashes;  ///< refreshed from `image`
   std::int64_t now_ms = 0;
+  bool keeps_target = false;  ///< the next one could not be stored
 };
 
 /// A member's description of itself in a join or heartbeat.
@@ -35,6 +36,7 @@ void succeed_member(ConsumerState& state, const RuleInput& input, const std::str
 /// Frees the member's partitions. Does nothing if there is no such member.
 void remove_member(ConsumerState& state, const RuleInput& input, const std::string& id);
 void raise_group_epoch(ConsumerState& state, const RuleInput& input);
+bool has_metadata_changed(ConsumerState& state, const RuleInput& input);
 
 /// UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID unless `id` is a member, and that of `instance` if
 /// given.

@@ -57,8 +57,10 @@ void resolve_and_beat(CoordinatorServices& broker, const Access& access,
     }
     broker.groups().consumer_heartbeat(std::move(complete), reply);
   };
+  const ConsumerState* const state = broker.groups().find_consumers(beat.request.group);
+  const bool is_accepted = state != nullptr && state->patterns().contains(beat.resolved_pattern);
   ask_on(
-      broker.loop(), kPatternPool,
+      broker.loop(), is_accepted ? kPatternPool : kNewPatternPool,
       [pattern = beat.resolved_pattern, names = broker.groups().topic_hashes().names()] {
         return match_topics(pattern, *names);
       },

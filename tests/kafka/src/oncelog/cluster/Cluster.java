@@ -138,7 +138,7 @@ public final class Cluster {
   }
 
   /** Runs another release with its default features. Call it before {@link #formatWith}. */
-  Cluster use(Release release) throws Exception {
+  public Cluster use(Release release) throws Exception {
     formatOptions.clear();
     for (Node node : nodes()) {
       node.use(release);
