@@ -198,7 +198,8 @@ void ProducerRequests::add_partitions(const TransactionalProducer& producer,
   if (!may_defer_sync(txn.record)) sync = AppendSync::kNow;
   const int version = producer.transaction_version;
   const auto add = [this, &txn, version, partitions, done, sync](const Status& status) {
-    if (!status.ok() || partitions.empty() || has_added(txn, partitions, sync)) return done(status);
+    if (!status.ok() || partitions.empty()) return done(status);
+    if (has_added(txn, partitions, sync) && !writer_.must_store_retry(version)) return done(status);
     const Then stored = begin_addition(txn, done);
     writer_.store(txn, with_partitions(txn.record, partitions, version, context_.now_ms()), stored,
                   sync);

@@ -22,6 +22,12 @@ class StateWriter {
 
   const LogCore& log() const { return *log_->core(); }
   CoordinatorEpoch coordinator_epoch() const;
+  /// Whether a request that seems to be a retry must be stored all the same. In version 1, it looks
+  /// like one of the next transaction, which a successor of this coordinator may have begun. The
+  /// write then fails.
+  bool must_store_retry(int transaction_version) const {
+    return transaction_version < 2 && log_->epoch().has_value();
+  }
   Buffer encode(std::string_view transactional_id, const TxnLogValue& value) const;
 
   /// Retriable errors become kCoordinatorNotAvailable. Any other error except kMessageTooLarge

@@ -53,10 +53,7 @@ void TransactionEnder::end(const TransactionalProducer& producer, const EndTrans
     done(may_have_timed_out && !current.ok() ? current.error() : step.error());
     return;
   }
-  if (is_repeat) {
-    done(TransactionEnd{identity_of(txn.record), true});
-    return;
-  }
+  if (is_repeat) return acknowledge_retry(txn, producer.transaction_version, done);
   const Then decided = [this, &txn, how, done](const Status& status) {
     if (!status.ok()) {
       done(status.error());
@@ -87,6 +84,21 @@ void TransactionEnder::end(const TransactionalProducer& producer, const EndTrans
     decided(ready);
     table_.end_change(txn);
   });
+}
+
+void TransactionEnder::acknowledge_retry(TxnMetadata& txn, int transaction_version,
+                                         const ResultCallback<TransactionEnd>& done) {
+  const Then respond =
+      [done, ended = TransactionEnd{identity_of(txn.record), true}](const Status& stored) {
+        done(stored.ok() ? Result<TransactionEnd>(ended) : stored.error());
+      };
+  if (!writer_.must_store_retry(transaction_version)) return respond({});
+  TransactionTable::begin_change(txn);
+  writer_.store(txn, txn.record,
+                [this, &txn, reply = table_.deadlines().bound(respond)](const Status& stored) {
+                  reply(stored);
+                  table_.end_change(txn);
+                });
 }
 
 /// A kWritten log acknowledges batches before they are durable. Without this sync, a power loss

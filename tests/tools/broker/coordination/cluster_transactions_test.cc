@@ -206,5 +206,42 @@ TEST_F(ClusterTransactions, NothingIsWrittenBelowTheMinimumIsr) {
   EXPECT_EQ(init().id, producer.id);
 }
 
+class ReplacedCoordinator : public ClusterTransactions {
+ protected:
+  /// Clients can still reach broker 1, which keeps its state.
+  void replace_unnoticed() {
+    for (const NodeId node : {kFirstControllerNode, 2, 3}) {
+      cluster().network().block(1, node);
+      cluster().network().block(node, 1);
+    }
+    cluster().run_for(2000);
+    ASSERT_NE(leader_of(kStateLog), 1);
+  }
+};
+
+TEST_F(ReplacedCoordinator, DoesNotTakeTheNextCommitOfVersion1ForARetry) {
+  const ProducerIdentity producer = init();
+  ASSERT_EQ(add(producer), KafkaError::kNone);
+  for (int attempt = 0; attempt < 2; ++attempt)
+    ASSERT_EQ(end(producer, true, 4).error, KafkaError::kNone);
+  replace_unnoticed();
+  ASSERT_EQ(add(producer), KafkaError::kNone);
+
+  EXPECT_EQ(
+      call<EndTxnResponse>({1, api::kEndTxn, 4}, EndTxnRequest{"billing", producer, true}).error,
+      KafkaError::kCoordinatorNotAvailable);
+}
+
+TEST_F(ReplacedCoordinator, DoesNotTakeTheNextAdditionOfVersion1ForARetry) {
+  const ProducerIdentity producer = init();
+  ASSERT_EQ(add(producer), KafkaError::kNone);
+  replace_unnoticed();
+  ASSERT_EQ(end(producer, true, 4).error, KafkaError::kNone);
+
+  const AddPartitionsToTxnRequest request{"billing", producer, {{kOrders.topic, {0}}}};
+  const auto response = call<AddPartitionsToTxnResponse>({1, api::kAddPartitionsToTxn, 3}, request);
+  EXPECT_EQ(response.topics.at(0).partitions.at(0).error, KafkaError::kCoordinatorNotAvailable);
+}
+
 }  // namespace
 }  // namespace oncelog::tools::broker::simulation
