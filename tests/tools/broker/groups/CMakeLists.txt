@@ -5,7 +5,8 @@ if(ONCELOG_BUILD_TOOLS)
     consumer_group_test.cc
     group_chaos_test.cc
     group_test.cc
-    groups_test.cc)
+    groups_test.cc
+    topic_pattern_test.cc)
   target_link_libraries(oncelog_groups_tests PRIVATE
     oncelog_tools oncelog_test_support oncelog_sim)
 endif()
