@@ -11,6 +11,12 @@
 namespace oncelog {
 namespace {
 
+/// Version 1 is stored as 0. A Java coordinator at `transaction.version` 0 cannot write any other
+/// value back, so it would never complete a transaction that it takes over.
+std::int16_t stored_version(int transaction_version) {
+  return transaction_version >= 2 ? 2 : 0;
+}
+
 constexpr ProducerEpoch kLastEpoch = kProducerEpochMax + 1;  // used only by markers and fences
 
 Error fenced(const TxnLogValue& record, const ProducerIdentity& caller) {
@@ -174,7 +180,7 @@ TxnLogValue with_partitions(const TxnLogValue& record,
   }
   value.version = 1;
   value.last_update_ms = now_ms;
-  value.client_transaction_version = static_cast<std::int16_t>(transaction_version);
+  value.client_transaction_version = stored_version(transaction_version);
   return value;
 }
 
@@ -229,7 +235,7 @@ TxnLogValue prepared(const TxnLogValue& record, const Decision& decision, Timest
   }
   if (decision.commit && record.is_in_doubt()) value.committed_token = record.prepared_token;
   value.last_update_ms = now_ms;
-  value.client_transaction_version = static_cast<std::int16_t>(decision.transaction_version);
+  value.client_transaction_version = stored_version(decision.transaction_version);
   return value;
 }
 

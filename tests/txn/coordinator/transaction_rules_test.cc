@@ -35,6 +35,16 @@ Decision commit(int version = 2) {
   return {.commit = true, .transaction_version = version};
 }
 
+TEST(TransactionRules, StoreVersionOneSoThatJavaCanTakeOverAtFeatureLevelZero) {
+  const TxnLogValue ongoing = with_partitions(record_of(State::kEmpty, 5), {{"a", 0}}, 1, kNow);
+  const TxnLogValue decided = prepared(ongoing, commit(1), kNow);
+
+  EXPECT_EQ(ongoing.client_transaction_version, 0);
+  EXPECT_EQ(decided.client_transaction_version, 0);
+  EXPECT_EQ(completed(decided, kNow).client_transaction_version, 0);
+  EXPECT_EQ(prepared(ongoing, commit(2), kNow).client_transaction_version, 2);
+}
+
 TEST(TransactionRules, RaiseTheEpochAtEveryEndOfVersionTwo) {
   const TxnLogValue ongoing =
       with_partitions(record_of(State::kEmpty, 5), {{"a", 0}, {"a", 1}, {"b", 0}}, 2, kNow);
