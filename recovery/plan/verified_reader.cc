@@ -1,0 +1,96 @@
+// Compares a scan of a segment with its summary.
+#include "recovery/plan/verified_reader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/base/assert.h"
+
+namespace oncelog {
+namespace {
+
+ScanOptions scan_options_for(const SidecarSegment& summary, const VerifiedReadOptions& options) {
+  ScanOptions scan;
+  scan.end = summary.size;
+  scan.segment_base = summary.base_offset;
+  scan.headers_only = options.headers_only;
+  scan.chunk_bytes = options.chunk_bytes;
+  if (options.after != nullptr) {
+    scan.begin = options.after->size;
+    scan.expected_offset = end_offset_of(*options.after);
+  }
+  return scan;
+}
+
+}  // namespace
+
+SegmentFault changed_headers_fault(const std::string& path, const SidecarSegment& summary,
+                                   bool has_offset_gap) {
+  return {InvalidReason::kHeader,
+          make_error(ErrorCode::kDamaged,
+                     "a batch's offset or leader epoch changed after it was written")
+              .at(path, 0)
+              .with_offset(summary.base_offset),
+          has_offset_gap ? end_offset_of(summary) : kNoOffset};
+}
+
+VerifiedReader::VerifiedReader(File& file, const SidecarSegment& summary,
+                               const VerifiedReadOptions& options)
+    : file_(file),
+      summary_(summary),
+      scanner_(file, scan_options_for(summary, options)),
+      position_(scanner_.position()),
+      next_offset_(scanner_.next_offset()),
+      chain_(options.after == nullptr ? Hash128() : options.after->headers_hash) {}
+
+Result<std::optional<ScannedBatch>> VerifiedReader::next() {
+  ONCELOG_ASSERT(!fault_);
+  ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner_.next());
+  if (!batch) {
+    ONCELOG_TRY(check_end());
+    return batch;
+  }
+  const BatchHeader& header = batch->header;
+  if (header.last_offset() > summary_.last_offset) {
+    return fail(InvalidReason::kOffsetOrder,
+                "the batch ends at offset " + std::to_string(header.last_offset()) +
+                    ", past the segment's last offset " + std::to_string(summary_.last_offset));
+  }
+  BatchHeaderBytes bytes{};  // an entry of magic 0 or 1 may be shorter
+  std::copy_n(batch->bytes.begin(), std::min(batch->bytes.size(), bytes.size()), bytes.begin());
+  chain_ = chain_header(chain_, bytes);
+  has_offset_gap_ = has_offset_gap_ || header.base_offset != next_offset_;
+  position_ = batch->end();
+  next_offset_ = header.next_offset();
+  return batch;
+}
+
+Status VerifiedReader::finish() {
+  while (true) {
+    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, next());
+    if (!batch) return {};
+  }
+}
+
+Status VerifiedReader::check_end() {
+  if (const std::optional<InvalidBatch>& invalid = scanner_.invalid_batch())
+    return fail(invalid->kind, invalid->what);
+  if (position_ != summary_.size) {
+    return fail(InvalidReason::kTruncated, "holds " + std::to_string(position_) +
+                                               " bytes of batches, not " +
+                                               std::to_string(summary_.size));
+  }
+  if (chain_ == summary_.headers_hash) return {};
+  fault_ = changed_headers_fault(file_.path(), summary_,
+                                 has_offset_gap_ || next_offset_ != end_offset_of(summary_));
+  return fault_->error;
+}
+
+Error VerifiedReader::fail(InvalidReason reason, std::string what) {
+  fault_ = SegmentFault{reason, make_error(ErrorCode::kDamaged, std::move(what))
+                                    .at(file_.path(), position_)
+                                    .with_offset(next_offset_)};
+  return fault_->error;
+}
+
+}  // namespace oncelog
