@@ -104,7 +104,7 @@ void Appender::load(SegmentWriter::End end, JournalBinding journal, std::shared_
                     ProducerState producers) {
   const auto submit = [this](IoRequest request, Shard::IoDone done) {
     const bool has_markers_only = request.kind == IoRequest::Kind::kWrite && unwritten_data_ == 0;
-    if (has_markers_only) return write_markers(std::move(request), done);
+    if (has_markers_only) return write_markers(std::move(request), done, {Reserve::Use::kLog});
     env_.shard->submit(std::move(request), tasks_.keep_alive(), std::move(done));
   };
   const auto run_in_background = [this](std::function<void()> work, std::function<void()> then) {
@@ -432,35 +432,32 @@ void Appender::store_accepted(AppendOp& op, std::int64_t bytes) {
 }
 
 /// Writes transaction markers. If the disk is full, releases reserved space and retries.
-void Appender::write_markers(IoRequest request, const Shard::IoDone& done) {
+void Appender::write_markers(IoRequest request, const Shard::IoDone& done, Reserve::Demand demand) {
+  struct Retry {
+    IoCompletion failed;
+    Reserve::Demand demand;
+    bool has_space = false;
+  };
   const std::shared_ptr<void> self = tasks_.keep_alive();
-  const auto again = [this, file = request.file, position = request.position,
-                      done](std::vector<Buffer> buffers) {
+  const auto again = [this, file = request.file, position = request.position, done](Retry& retry) {
+    if (!retry.has_space) return done(std::move(retry.failed));
     IoRequest same;
     same.file = file;
     same.position = position;
-    same.buffers = std::move(buffers);
-    write_markers(std::move(same), done);
+    same.buffers = std::move(retry.failed.buffers);
+    write_markers(std::move(same), done, retry.demand);
   };
-  env_.shard->submit(std::move(request), self, [this, self, again, done](IoCompletion&& ended) {
-    if (ended.status.ok() || ended.status.error().code != ErrorCode::kDiskFull) {
-      done(std::move(ended));
-      return;
-    }
-    const auto failed = std::make_shared<IoCompletion>(std::move(ended));
-    const auto has_space = std::make_shared<bool>(false);
+  const auto on_written = [this, self, again, done, demand](IoCompletion&& ended) {
+    if (ended.status.ok() || ended.status.error().code != ErrorCode::kDiskFull)
+      return done(std::move(ended));
+    const auto retry = std::make_shared<Retry>(Retry{std::move(ended), demand});
     env_.shard->background(
-        [data_dir = env_.data_dir, has_space] {
-          *has_space = data_dir->reserve().release_piece(Reserve::Use::kLog);
+        [data_dir = env_.data_dir, retry] {
+          retry->has_space = data_dir->reserve().release_piece(retry->demand);
         },
-        [self, again, done, failed, has_space] {
-          if (*has_space) {
-            again(std::move(failed->buffers));
-          } else {
-            done(std::move(*failed));
-          }
-        });
-  });
+        [self, again, retry] { again(*retry); });
+  };
+  env_.shard->submit(std::move(request), self, on_written);
 }
 
 /// All `count` appends are in the active segment, which changes only when the writer rolls.

@@ -94,7 +94,7 @@ class Appender final : public SegmentWriter::Owner {
   void add_epochs(const AppendOp& op);
   void store_accepted(AppendOp& op, std::int64_t bytes);
   void check_and_store(AppendOp& op, std::int64_t bytes);
-  void write_markers(IoRequest request, const Shard::IoDone& done);
+  void write_markers(IoRequest request, const Shard::IoDone& done, Reserve::Demand demand);
 
   const LogEnvironment& env_;
   LogMetadata& metadata_;

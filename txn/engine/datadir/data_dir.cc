@@ -256,9 +256,10 @@ Status DataDir::replay_journal(const JournalReplayOptions& options,
     return checkpointed_state_of(name);
   };
   // The reserve has room for the batches that were only in memory.
+  Reserve::Demand demand{Reserve::Use::kDirectory};
   Result<JournalReplay> replayed = replayed_journal_->replay(checkpointed, options);
   while (!replayed.ok() && replayed.error().code == ErrorCode::kDiskFull &&
-         !replayed_journal_->exists() && reserve_.release_piece(Reserve::Use::kDirectory)) {
+         !replayed_journal_->exists() && reserve_.release_piece(demand)) {
     replayed = replayed_journal_->replay(checkpointed, options);
   }
   ONCELOG_TRY_ASSIGN(const JournalReplay replay, std::move(replayed));

@@ -142,12 +142,14 @@ std::optional<std::int64_t> Reserve::journal_allowance() const {
   return std::max<std::int64_t>(0, covered - kept_bytes()) / 3 * 2;
 }
 
-bool Reserve::release_piece(Use use) {
+bool Reserve::release_piece(Demand& demand) {
   set_full();
   const std::lock_guard lock(mutex_);
-  const std::int64_t kept = use == Use::kDirectory ? 0 : kept_bytes();
-  if (held_ <= kept) return false;
-  return shrink_to(std::max(kept, held_ - piece_of(wanted_))).ok();
+  const std::int64_t kept = demand.use == Use::kDirectory ? 0 : kept_bytes();
+  const std::int64_t held = std::min(held_.load(), demand.held_bytes_max);
+  if (held <= kept) return false;
+  demand.held_bytes_max = std::max(kept, held - piece_of(wanted_));
+  return shrink_to(demand.held_bytes_max).ok();
 }
 
 /// REQUIRES: mutex_ is held.

@@ -17,6 +17,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -37,6 +38,12 @@ class Reserve {
   /// The purpose of a request. The last quarter is kept for the data directory's own files, without
   /// which nothing could be deleted.
   enum class Use : std::uint8_t { kLog, kDirectory };
+  /// The releases for one operation. Each leaves less of the reserve than the previous one, even if
+  /// it was refilled meanwhile. So the retries end if only the operation's directory is full.
+  struct Demand {
+    Use use = Use::kLog;
+    std::int64_t held_bytes_max = std::numeric_limits<std::int64_t>::max();
+  };
 
   Reserve(FileSystem& files, std::string directory);
 
@@ -50,13 +57,14 @@ class Reserve {
   /// Runs `work`, and retries it after each kDiskFull for which a piece can be released.
   template <class Work>
   auto run(Use use, const Work& work) {
+    Demand demand{use};
     auto result = work();
-    while (!result.ok() && result.error().code == ErrorCode::kDiskFull && release_piece(use))
+    while (!result.ok() && result.error().code == ErrorCode::kDiskFull && release_piece(demand))
       result = work();
     return result;
   }
   /// Marks the directory full and releases a piece. Returns false if none could be released.
-  bool release_piece(Use use);
+  bool release_piece(Demand& demand);
   /// Writes one piece if there is space for the whole missing part and a margin.
   Status refill();
 
