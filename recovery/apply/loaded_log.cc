@@ -76,6 +76,7 @@ LoadedLog to_loaded_log(RecoveryPlan&& plan) {
   out.sidecar_covers = plan.sidecar.covers && !plan.sidecar.foreign_writer &&
                        !plan.removes_sidecar &&
                        !is_active_unlisted(*plan.sidecar.sidecar, out.segments.back());
+  out.may_lack_unsynced_tail = plan.may_lack_unsynced_tail();
   out.unsynced_bytes_max = plan.sidecar.window_bytes();
   out.read_only = plan.read_only;
   out.damaged = std::move(plan.damaged);

@@ -34,6 +34,7 @@ Offset cleaner_checkpoint_of(FileSystem& files, const std::string& directory) {
 ReadableLog readable_log_of(const RecoveryPlan& plan) {
   ReadableLog log{plan.directory, plan.log_start, plan.log_end,
                   plan.sidecar.covers && !plan.sidecar.foreign_writer};
+  log.may_lack_unsynced_tail = plan.may_lack_unsynced_tail();
   if (plan.truncation) {
     log.last_file = plan.segments[plan.truncation->segment].files.log;
     log.end_position = plan.truncation->position;
@@ -70,7 +71,7 @@ std::vector<DamageFinding> find_committed_losses(FileSystem& files, const Readab
   Offset first = log.log_end;
   for (const DamageFinding& known : report.damage)
     first = std::max(first, known.last_offset + 1);
-  if (first >= *high_watermark) return out;
+  if (first >= *high_watermark || log.may_lack_unsynced_tail) return out;
   const bool invalid =
       report.verdict == Verdict::kTornTail || report.verdict == Verdict::kHoledTail;
   out.push_back({invalid ? Kind::kBad : Kind::kShort, log.last_file, log.end_position, first,

@@ -20,9 +20,10 @@ struct ReadableLog {
   std::string directory;
   Offset log_start = 0;
   Offset log_end = 0;
-  bool sidecar_covers = false;     ///< recovery has then distinguished gaps from losses
-  std::string last_file = {};      ///< empty without segments
-  std::int64_t end_position = -1;  ///< of the last valid batch in that file
+  bool sidecar_covers = false;          ///< recovery has then distinguished gaps from losses
+  std::string last_file = {};           ///< empty without segments
+  std::int64_t end_position = -1;       ///< of the last valid batch in that file
+  bool may_lack_unsynced_tail = false;  ///< see RecoveryPlan; its end then shows no loss
 };
 ReadableLog readable_log_of(const RecoveryPlan& plan);
 

@@ -211,6 +211,7 @@ CheckpointedState checkpointed_state_of(const PartitionDirectory& directory) {
   checkpointed.recovery_point = directory.checkpoints.recovery_point;
   checkpointed.log_start = directory.checkpoints.log_start;
   checkpointed.high_watermark = directory.checkpoints.high_watermark;
+  checkpointed.in_use = directory.in_use;
   return checkpointed;
 }
 

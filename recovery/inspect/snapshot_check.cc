@@ -24,12 +24,16 @@ std::string compare_batches(const ProducerBatch& saved, const ProducerBatch& see
 }  // namespace
 
 void SnapshotCheck::add(const ScannedBatch& batch) {
+  if (batch.header.last_offset() < log_start_) return;
   std::vector<AbortedTxn> ignored;
   replay_.add(batch, ignored);
 }
 
 Result<std::vector<SnapshotFault>> SnapshotCheck::contradictions(
     const ProducerList& snapshot, const IsCovered& is_covered) const {
+  const auto is_replayed = [&](Offset offset) {
+    return offset < log_start_ ? Result<bool>(false) : is_covered(offset);
+  };
   std::vector<SnapshotFault> out;
   std::unordered_set<ProducerId> saved_ids;
   for (const auto& [producer_id, saved] : snapshot) {
@@ -45,7 +49,8 @@ Result<std::vector<SnapshotFault>> SnapshotCheck::contradictions(
                  std::to_string(saved.epoch),
              seen_last ? seen_last->last_offset : kNoOffset);
     }
-    if (seen_last && (!saved_last || seen_last->last_offset > saved_last->last_offset) &&
+    // An entry without a batch is that of a producer that expired and then got a marker.
+    if (seen_last && saved_last && seen_last->last_offset > saved_last->last_offset &&
         seen->epoch == saved.epoch) {
       report("the log has a batch that ends at offset " + std::to_string(seen_last->last_offset) +
                  ", later than the snapshot's last one",
@@ -54,7 +59,7 @@ Result<std::vector<SnapshotFault>> SnapshotCheck::contradictions(
       const std::string what = compare_batches(*saved_last, *seen_last);
       if (!what.empty()) report(what, seen_last->last_offset);
     } else if (saved_last) {
-      ONCELOG_TRY_ASSIGN(const bool covered, is_covered(saved_last->last_offset));
+      ONCELOG_TRY_ASSIGN(const bool covered, is_replayed(saved_last->last_offset));
       if (covered) {
         report("its last batch does not end at offset " + std::to_string(saved_last->last_offset),
                saved_last->last_offset);
@@ -63,7 +68,7 @@ Result<std::vector<SnapshotFault>> SnapshotCheck::contradictions(
     const Offset seen_txn = seen ? seen->txn_first_offset : kNoOffset;
     if (seen_txn == saved.txn_first_offset) continue;
     const Offset claimed = saved.has_open_txn() ? saved.txn_first_offset : seen_txn;
-    ONCELOG_TRY_ASSIGN(const bool covered, is_covered(claimed));
+    ONCELOG_TRY_ASSIGN(const bool covered, is_replayed(claimed));
     if (covered) {
       report("its open transaction begins at " + std::to_string(seen_txn) + ", not at " +
                  std::to_string(saved.txn_first_offset) + " (-1: none)",

@@ -1,8 +1,9 @@
 // Checks producer snapshots against the batches below them.
 //
 // A snapshot may have more state than the log, because retention and compaction remove batches
-// without rewriting snapshots. It is wrong only if a remaining batch contradicts it.
-// THREADS  a value; one thread.
+// without rewriting snapshots. It may also have less: producers expire, and a state that was
+// rebuilt can lack the batches below the log start offset. It is wrong only if a later batch
+// contradicts it. THREADS  a value; one thread.
 #pragma once
 
 #include <functional>
@@ -25,7 +26,7 @@ class SnapshotCheck {
   /// Whether a batch of the log holds an offset.
   using IsCovered = std::function<Result<bool>(Offset offset)>;
 
-  explicit SnapshotCheck(const ReplayOptions& options) : replay_(options) {}
+  explicit SnapshotCheck(Offset log_start) : log_start_(log_start) {}
 
   void add(const ScannedBatch& batch);
   /// The errors in a snapshot taken at the offset that the replay has reached. Do not call it if a
@@ -34,7 +35,8 @@ class SnapshotCheck {
                                                     const IsCovered& is_covered) const;
 
  private:
-  Replay replay_;
+  Offset log_start_;
+  Replay replay_{ReplayOptions{}};
 };
 
 }  // namespace oncelog

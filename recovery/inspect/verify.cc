@@ -38,7 +38,7 @@ class Verifier {
         directory_(directory),
         checkpointed_(checkpointed),
         options_(options),
-        snapshot_check_(ReplayOptions{}) {}
+        snapshot_check_(checkpointed.log_start.value_or(0)) {}
 
   Result<VerifyReport> run();
 

@@ -44,6 +44,13 @@ bool RecoveryPlan::sets_aside(std::size_t i) const {
          (reset_to_log_start && segments[i].summary.last_batch_position >= 0);
 }
 
+bool RecoveryPlan::may_lack_unsynced_tail(bool is_written_replica) const {
+  if (checkpointed.clean || sidecar.foreign_writer) return false;
+  // A writer removes a holed tail when it opens the log, so this one is probably corruption.
+  if (checkpointed.in_use && report.verdict == Verdict::kHoledTail) return false;
+  return sidecar.sidecar ? sidecar.window_bytes() == kUnsyncedUnlimited : is_written_replica;
+}
+
 Result<bool> RecoveryPlan::is_covered_by_a_batch(Offset offset) const {
   const std::size_t count = segments_up_to(offset);
   if (count == 0 || offset < deleted_below) return false;

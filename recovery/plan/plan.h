@@ -105,6 +105,10 @@ struct RecoveryPlan {
   /// Whether segment `i`, which leaves the log, is renamed to oncelog-damaged-* instead of deleted.
   bool sets_aside(std::size_t i) const;
   bool is_state_snapshot(Offset offset) const;
+  /// Whether the log may end below its checkpointed high watermark without being corrupt: oncelog
+  /// wrote it with Durability::kWritten and did not close it. `is_written_replica` says how it was
+  /// written if there is no sidecar, without which the files look like those of Kafka.
+  bool may_lack_unsynced_tail(bool is_written_replica = false) const;
   /// Whether a valid batch holds the offset; reads the headers of a segment at most once.
   Result<bool> is_covered_by_a_batch(Offset offset) const;
 };

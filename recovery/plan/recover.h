@@ -57,6 +57,7 @@ struct CheckpointedState {
   /// Treat data below `high_watermark` as durable, so that only OnDamage::kCut truncates it.
   bool protects_high_watermark = false;
   Offset log_start_max = 0;  ///< for `sole_writer`: the highest log start offset that oncelog set
+  bool in_use = false;       ///< for offline readers: another process has the data directory open
 };
 
 struct LoadedSegment {
@@ -85,8 +86,9 @@ struct LoadedLog {
   std::int64_t unsynced_bytes_max = kUnsyncedUnlimited;  ///< the sidecar's window W, if trusted
   /// The sidecar is trusted and kept, no other writer opened the log, and appends need no new one.
   bool sidecar_covers = false;
-  bool unsynced = false;   ///< see RecoveryEffects::synced_later
-  bool read_only = false;  ///< corruption was found with OnDamage::kReadOnly
+  bool may_lack_unsynced_tail = false;  ///< see RecoveryPlan
+  bool unsynced = false;                ///< see RecoveryEffects::synced_later
+  bool read_only = false;               ///< corruption was found with OnDamage::kReadOnly
   std::vector<DamagedRange> damaged;
   RecoveryReport report;
 };

@@ -23,6 +23,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   datadir/full_disk_support.cc
   datadir/full_disk_test.cc
   datadir/left_journal_test.cc
+  datadir/reserve_test.cc
   log/damaged_replica_test.cc
   log/log_epoch_file_test.cc
   log/log_failures_test.cc
@@ -70,6 +71,7 @@ target_link_libraries(oncelog_log_replication_tests PRIVATE oncelog_test_support
 
 # The public API that works on files without a Store.
 oncelog_add_tests(oncelog_offline_tests unit
+  offline/healthy_log_test.cc
   offline/inspect_test.cc
   offline/journal_view_test.cc
   offline/recorded_loss_test.cc

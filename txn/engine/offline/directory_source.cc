@@ -67,7 +67,7 @@ Result<bool> has_only_valid_batches(File& copy, Offset base_offset) {
 /// The checkpoints of a copy end where it does, so only the source's show that its end is lost.
 void check_against_checkpoints(const PartitionCheckpoints& checkpoints, SourceLog& log) {
   const Offset end =
-      std::max(checkpoints.recovery_point.value_or(0), checkpoints.high_watermark.value_or(0));
+      std::max(checkpoints.recovery_point.value_or(0), log.high_watermark.value_or(0));
   Offset first = std::max(log.log_end, checkpoints.log_start.value_or(0));
   for (const DamageFinding& loss : log.known_losses)
     first = std::max(first, loss.last_offset + 1);
@@ -109,7 +109,7 @@ Result<SourceLog> DirectorySource::describe() {
   ONCELOG_TRY_ASSIGN(active_, view_.files().open(segment_path(bases.back()), OpenMode::kRead));
   active_base_ = bases.back();
   SourceLog log;
-  log.committed_end = partition.checkpoints.high_watermark;
+  log.committed_end = log.high_watermark = partition.checkpoints.high_watermark;
   log.files.file_system = &files_;
   log.files.directory = directory_;
   ONCELOG_TRY(add_sealed_segments(bases, recovery_point, log));
@@ -134,7 +134,6 @@ Result<SourceLog> DirectorySource::describe() {
   }
   log.recovery_point = std::min(recovery_point, bases.back());
   log.durable_end = log.recovery_point;
-  log.high_watermark = partition.checkpoints.high_watermark;
   ONCELOG_TRY(read_known_end(log));
   if (log.known_corruption.ok()) log.known_corruption = view_.journal().corruption;
   return log;
@@ -151,6 +150,8 @@ Status DirectorySource::check_against_sidecar(const PartitionDirectory& partitio
   if (!loaded.ok() && loaded.error().code == ErrorCode::kNotFound) return loaded.status();
   // Checking the copy reports segments that overlap or must be split.
   if (!loaded.ok()) return loaded.error().sys_errno != 0 ? loaded.status() : Status{};
+  if (loaded->may_lack_unsynced_tail && log.high_watermark > log.log_end)
+    log.committed_end = log.high_watermark = log.log_end;
   if (loaded->sidecar_covers) log.committed_end.reset();
   for (const DamageFinding& finding : loaded->report.damage) {
     // Written since the description.

@@ -19,6 +19,7 @@ namespace {
 
 void add_committed_losses(FileSystem& files, LoadedLog& log, Offset high_watermark) {
   ReadableLog readable{log.directory, log.log_start, log.log_end, log.sidecar_covers};
+  readable.may_lack_unsynced_tail = log.may_lack_unsynced_tail;
   if (!log.segments.empty()) {
     readable.last_file = log.segments.back().log_file;
     readable.end_position = log.segments.back().summary.size;

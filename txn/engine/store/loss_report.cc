@@ -12,22 +12,16 @@
 namespace oncelog {
 namespace {
 
-/// Whether oncelog wrote the log with Durability::kWritten and crashed. Only then can its own
-/// checkpoint of the high watermark be above the synced records.
-bool may_lose_unsynced_tail(const RecoveryPlan& plan, const LogOptions& options) {
-  if (plan.checkpointed.clean || plan.sidecar.foreign_writer) return false;
-  if (plan.sidecar.sidecar) return plan.sidecar.window_bytes() == kUnsyncedUnlimited;
-  return options.durability == Durability::kWritten && options.visibility == Visibility::kEmbedder;
-}
-
 std::vector<DamageFinding> losses_hidden_by(FileSystem& files, const RecoveryPlan& plan,
                                             const LogOptions& options) {
   if (plan.read_only || !plan.checkpointed.high_watermark) return {};
   const bool is_truncated_on_request = plan.report.verdict == Verdict::kDamage;
   Offset committed_end = *plan.checkpointed.high_watermark;
-  if (is_truncated_on_request || may_lose_unsynced_tail(plan, options))
-    committed_end = std::min(committed_end, plan.log_end);
-  return find_committed_losses(files, readable_log_of(plan), plan.report, committed_end);
+  if (is_truncated_on_request) committed_end = std::min(committed_end, plan.log_end);
+  ReadableLog log = readable_log_of(plan);
+  log.may_lack_unsynced_tail = plan.may_lack_unsynced_tail(
+      options.durability == Durability::kWritten && options.visibility == Visibility::kEmbedder);
+  return find_committed_losses(files, log, plan.report, committed_end);
 }
 
 }  // namespace
