@@ -2,10 +2,8 @@
 #include "storage/io/posix_file.h"
 
 #include <fcntl.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,11 +12,10 @@
 #include <limits>
 #include <utility>
 
-#include <linux/magic.h>
-
 #include "storage/base/assert.h"
 #include "storage/io/file_lock.h"
 #include "storage/io/os_error.h"
+#include "storage/io/page_cache.h"
 #include "storage/io/transfer.h"
 
 namespace oncelog {
@@ -233,40 +230,13 @@ Status PosixFile::set_modified_ms(std::int64_t modified_ms) {
 Result<bool> PosixFile::is_cached(std::int64_t position, std::int64_t bytes) {
   ONCELOG_TRY(check_call(position, bytes));
   if (bytes == 0) return false;  // 0 would mean "to the end of the file"
-  // cachestat(2) needs Linux 6.5, which may be newer than the system headers. If the call is
-  // missing or forbidden, assume that the range is cached.
-  constexpr long kCachestat = 451;
-  const std::array<std::uint64_t, 2> range{static_cast<std::uint64_t>(position),
-                                           static_cast<std::uint64_t>(bytes)};
-  std::array<std::uint64_t, 5> pages{};  // cached, dirty, writeback, evicted, recently evicted
-  if (::syscall(kCachestat, fd_.get(), range.data(), pages.data(), 0U) == 0) {
-    // The pages of an overlayfs file belong to the file below it, and are not counted.
-    struct statfs mount {};
-    return pages[0] > 0 || ::fstatfs(fd_.get(), &mount) != 0 ||
-           mount.f_type == OVERLAYFS_SUPER_MAGIC;
-  }
-  return closed_ ? Result<bool>(not_open()) : Result<bool>(true);
+  const std::optional<std::int64_t> pages = count_cached_pages(fd_.get(), position, bytes);
+  if (!pages && closed_) return not_open();
+  return pages.value_or(1) > 0;
 }
 
-/// Unlike cachestat, mincore does not count pages whose read is still in flight, and works on
-/// overlayfs. RWF_NOWAIT would start read-ahead on this thread.
 bool PosixFile::is_resident(std::int64_t position, std::int64_t bytes) {
-  static const std::int64_t page_bytes = ::sysconf(_SC_PAGESIZE);
-  std::array<unsigned char, 1024> pages{};
-  const std::int64_t step = std::ssize(pages) * page_bytes;
-  for (std::int64_t at = position - position % page_bytes; at < position + bytes; at += step) {
-    const std::int64_t length = std::min(step, position + bytes - at);
-    const auto size = static_cast<std::size_t>(length);
-    void* const mapping = ::mmap(nullptr, size, PROT_NONE, MAP_SHARED, fd_.get(), at);
-    if (mapping == MAP_FAILED) return false;
-    const bool is_known = ::mincore(mapping, size, pages.data()) == 0;
-    ::munmap(mapping, size);
-    if (!is_known ||
-        std::any_of(pages.begin(), pages.begin() + (length + page_bytes - 1) / page_bytes,
-                    [](unsigned char page) { return (page & 1) == 0; }))
-      return false;
-  }
-  return true;
+  return is_range_resident(fd_.get(), position, bytes);
 }
 
 Status PosixFile::lock() {

@@ -106,6 +106,7 @@ std::optional<Damage> DiskState::damage(BlockFault fault, std::uint64_t seed,
     bytes = others[random.below(others.size())];
   }
   mutable_file(block.inode).damage_page(block.index, std::move(bytes), true);
+  ++changes_from_outside_;
   note_damage(out);
   return out;
 }

@@ -282,6 +282,7 @@ void DiskState::lose_unsynced(InodeId inode, std::uint64_t sequence) {
 
 void DiskState::replace(InodeId inode, std::span<const std::byte> bytes, std::int64_t now_ms) {
   mutable_file(inode).replace(bytes, now_ms);
+  ++changes_from_outside_;
 }
 
 void DiskState::persist_name(const ResolvedPath& what) {

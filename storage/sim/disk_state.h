@@ -103,6 +103,8 @@ class DiskState {
   std::optional<Damage> damage(BlockFault fault, std::uint64_t seed,
                                std::span<const InodeId> files);
   void note_damage(const Damage& damage) { damages_.push_back(damage); }
+  /// Counts the calls of `damage` and `replace`, whose bytes a process reads from the disk.
+  std::uint64_t changes_from_outside() const { return changes_from_outside_; }
   const std::vector<Damage>& damages() const { return damages_; }
   int truncate(InodeId inode, std::int64_t size, std::int64_t now_ms);
   int allocate(InodeId inode, std::int64_t position, std::int64_t bytes);
@@ -142,6 +144,7 @@ class DiskState {
   MetadataMode metadata_;
   UnwrittenPages unwritten_ = UnwrittenPages::kZeros;
   std::vector<Damage> damages_;
+  std::uint64_t changes_from_outside_ = 0;
   std::int64_t capacity_ = -1;
   std::uint64_t times_full_ = 0;
   std::uint64_t last_inode_ = kRootInode;

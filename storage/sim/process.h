@@ -46,7 +46,9 @@ class Process {
 
   std::uint64_t operation_count() const { return next_index_; }
   std::uint64_t trace_hash() const { return trace_hash_; }
-  std::uint64_t cache_generation() const { return cache_generation_; }
+  std::uint64_t cache_generation() const {
+    return cache_generation_ + disk().changes_from_outside();
+  }
   void drop_caches() { ++cache_generation_; }
   std::uint64_t cold_reads() const { return cold_reads_; }
   void count_cold_read() { ++cold_reads_; }

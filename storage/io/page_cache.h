@@ -1,0 +1,18 @@
+// Asks the kernel which parts of a file are in the page cache.
+//
+// THREADS  any thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+namespace oncelog {
+
+/// The cached pages that overlap a non-empty range, including those whose read is in flight. Empty
+/// if the kernel cannot tell: before Linux 6.5, and on overlayfs.
+std::optional<std::int64_t> count_cached_pages(int fd, std::int64_t position, std::int64_t bytes);
+
+/// Whether the whole range can be read without waiting for the disk. False when in doubt.
+bool is_range_resident(int fd, std::int64_t position, std::int64_t bytes);
+
+}  // namespace oncelog
