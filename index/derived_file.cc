@@ -57,18 +57,22 @@ Status place_file(FileSystem& files, const std::string& directory, const std::st
 Result<std::vector<std::byte>> read_whole_file(FileSystem& files, const std::string& path,
                                                std::int64_t bytes_max) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
-  ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
+  return read_whole_file(*file, bytes_max);
+}
+
+Result<std::vector<std::byte>> read_whole_file(File& file, std::int64_t bytes_max) {
+  ONCELOG_TRY_ASSIGN(const FileStat stat, file.stat());
   if (stat.size > bytes_max) {
     return make_error(ErrorCode::kDamaged, "file of " + std::to_string(stat.size) +
                                                " bytes, expected at most " +
                                                std::to_string(bytes_max))
-        .at(path, bytes_max);
+        .at(file.path(), bytes_max);
   }
   std::vector<std::byte> bytes(static_cast<std::size_t>(std::max<std::int64_t>(stat.size, 0)));
   std::size_t count = 0;
   while (count < bytes.size()) {
-    ONCELOG_TRY_ASSIGN(const std::size_t read, file->read_at(static_cast<std::int64_t>(count),
-                                                             std::span(bytes).subspan(count)));
+    ONCELOG_TRY_ASSIGN(const std::size_t read, file.read_at(static_cast<std::int64_t>(count),
+                                                            std::span(bytes).subspan(count)));
     if (read == 0) break;  // the file was truncated concurrently
     count += read;
   }

@@ -42,6 +42,7 @@ Status write_file(FileSystem& files, const std::string& path, std::span<const st
 /// Returns kNotFound if the file is missing, and kDamaged if it is larger than `bytes_max`.
 Result<std::vector<std::byte>> read_whole_file(FileSystem& files, const std::string& path,
                                                std::int64_t bytes_max);
+Result<std::vector<std::byte>> read_whole_file(File& file, std::int64_t bytes_max);
 
 /// Unlinks `path`. A missing file is not an error.
 Status remove_if_exists(FileSystem& files, const std::string& path);

@@ -64,7 +64,7 @@ Result<RecoveryPlanPtr> Analysis::run() {
                      compare_sidecar(files_, plan_->directory,
                                      {&plan_->names, opened, plan_->checkpointed.clean,
                                       plan_->checkpointed.recovery_point,
-                                      plan_->checkpointed.log_start.value_or(0)},
+                                      plan_->checkpointed.log_start.value_or(0), plan_->epochs},
                                      std::move(plan_->sidecar)));
   epochs_.compare_with_sidecar();
   ONCELOG_TRY(tail_.set_floor());
@@ -198,6 +198,14 @@ Status Analysis::scan() {
 Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
   using Next = TailClassifier::Next;
   producers_.enter_segment(i);
+  recorded_ = at_checkpoint ? nullptr
+                            : recorded_summary(plan_->sidecar, plan_->segments[i].open.base_offset);
+  // No state may come from batches that a truncation will remove, so look for those in advance.
+  const bool cuts = mode_ == AnalysisMode::kRecover && plan_->options.on_damage == OnDamage::kCut;
+  std::optional<SegmentFault> changed;
+  if (cuts) {
+    ONCELOG_TRY_ASSIGN(changed, find_changed_header(i));
+  }
   ONCELOG_TRY_ASSIGN(SegmentPass pass,
                      at_checkpoint ? indexes_.begin_pass_at_checkpoint(i) : indexes_.begin_pass(i));
   TailClassifier::Resume resume{Next::kResume, pass.build.summary().size};
@@ -205,7 +213,7 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
     SegmentPlan& segment = plan_->segments[i];
     ScanOptions options;
     options.begin = resume.position;
-    options.end = segment.open.size;
+    options.end = changed ? changed->error.position : segment.open.size;
     options.segment_base = segment.open.base_offset;
     options.expected_offset = pass.build.next_offset();
     SegmentScanner scanner(*segment.open.log, options);
@@ -221,6 +229,14 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
       plan_split(files_, *plan_, i, *overflow);  // invalidates `segment` and `scanner`
       continue;
     }
+    if (recorded_ != nullptr && !segment.has_hole && scanner.position() >= recorded_->size) {
+      ONCELOG_TRY_ASSIGN(changed, find_changed_header(i));
+    }
+    if (changed) {
+      ONCELOG_TRY_ASSIGN(resume, tail_.on_changed_header(i, *changed));
+      segment.has_hole = !cuts;
+      break;
+    }
     ONCELOG_TRY_ASSIGN(resume, tail_.classify_chain_end(i, scanner, epochs_.next_epoch_min()));
     if (resume.next == Next::kResume) {
       segment.has_hole = true;
@@ -235,6 +251,18 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
   return more;
 }
 
+/// A changed base offset or leader epoch leaves a batch valid. The summary of this scan would then
+/// replace the only evidence.
+Result<std::optional<SegmentFault>> Analysis::find_changed_header(std::size_t i) {
+  const SidecarSegment* const recorded = std::exchange(recorded_, nullptr);
+  if (recorded == nullptr) return std::optional<SegmentFault>();
+  ONCELOG_TRY_ASSIGN(std::optional<SegmentFault> fault,
+                     find_change(plan_->segments[i].open, *recorded));
+  const bool is_in_header = fault && (fault->reason == InvalidReason::kOffsetOrder ||
+                                      fault->unconfirmed_end != kNoOffset);
+  return is_in_header ? fault : std::nullopt;
+}
+
 Status Analysis::read_batches(std::size_t i, SegmentScanner& scanner, SegmentPass& pass) {
   for (;;) {
     ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
@@ -246,6 +274,8 @@ Status Analysis::read_batches(std::size_t i, SegmentScanner& scanner, SegmentPas
     const Offset expected = pass.build.next_offset();
     tail_.add(batch->header, expected);
     pass.add(*batch);
+    if (recorded_ != nullptr && recorded_->headers_hash == pass.build.summary().headers_hash)
+      recorded_ = nullptr;
     sole_writer_.add(*batch, expected, pass.build.summary());
     epochs_.add(batch->header);
     producers_.add(*batch, pass.aborted);

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -55,6 +56,7 @@ class Analysis {
   Result<bool> take_covered_segments();
   Status scan();
   Result<bool> scan_segment(std::size_t i, bool at_checkpoint);
+  Result<std::optional<SegmentFault>> find_changed_header(std::size_t i);
   Status read_batches(std::size_t i, SegmentScanner& scanner, SegmentPass& pass);
   Status check_overlap(std::size_t i, const ScannedBatch& batch) const;
   Status finish_segment(std::size_t i, SegmentPass& pass, bool sealed);
@@ -71,6 +73,7 @@ class Analysis {
   EpochRecovery epochs_;
   ProducerRecovery producers_;
   SoleWriterCheck sole_writer_;
+  const SidecarSegment* recorded_ = nullptr;  // for the current segment, until the scan matches it
   std::int64_t phase_begin_ns_ = 0;
 };
 

@@ -6,6 +6,7 @@
 
 #include "index/derived_file.h"
 #include "recovery/analysis/replay.h"
+#include "recovery/plan/verified_reader.h"
 #include "storage/base/assert.h"
 #include "storage/base/endian.h"
 #include "storage/segment/file_names.h"
@@ -36,6 +37,17 @@ std::unique_ptr<TimeIndex> make_time_index(const SidecarSegment& checkpoint,
     index->maybe_append(entry.timestamp, entry.offset, true);
   }
   return index;
+}
+
+/// Returns the number of batches. If `reader` has a fault afterwards, discard `build`.
+Result<std::int64_t> add_batches(VerifiedReader& reader, SegmentBuild& build) {
+  for (std::int64_t count = 0;; ++count) {
+    Result<std::optional<ScannedBatch>> next = reader.next();
+    if (reader.fault()) return count;
+    ONCELOG_TRY_ASSIGN(const auto batch, std::move(next));
+    if (!batch) return count;
+    build.add(*batch);
+  }
 }
 
 }  // namespace
@@ -100,19 +112,12 @@ Result<SegmentPass> IndexRecovery::begin_pass(std::size_t i) {
 
 /// Starts from the index files' entries below the checkpoint; later entries are derived again. If
 /// the files are unusable or older than the checkpoint, the entries are rebuilt from the batch
-/// headers.
+/// headers, or left out if those are corrupt.
 Result<SegmentPass> IndexRecovery::begin_pass_at_checkpoint(std::size_t i) {
   SegmentPlan& segment = plan_.segments[i];
   ONCELOG_ASSERT(holds_checkpoint(segment.open.base_offset));
   const SidecarSegment& summary = plan_.sidecar.sidecar->active.segment;
   const Offset base = summary.base_offset;
-  SegmentBuild rebuilt(base, build_options(plan_.options));
-  ScanOptions options;
-  options.end = summary.size;
-  options.segment_base = base;
-  options.headers_only = true;
-  options.chunk_bytes = 4096;
-  SegmentScanner scanner(*segment.open.log, options);
   std::optional<OffsetIndexCheck> offset_file;
   std::optional<TimeIndexCheck> time_file;
   ONCELOG_TRY(start_check(segment.files.offset_index, base, offset_file));
@@ -134,12 +139,11 @@ Result<SegmentPass> IndexRecovery::begin_pass_at_checkpoint(std::size_t i) {
     if (older) offsets = nullptr;
   }
   if (offsets == nullptr) {
-    for (;;) {
-      ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
-      // CRCs are not checked here, so do not index a corrupt offset above the checkpoint.
-      if (!batch || batch->header.last_offset() > summary.last_offset) break;
-      rebuilt.add(*batch);
-    }
+    SegmentBuild rebuilt(base, build_options(plan_.options));
+    VerifiedReader reader(*segment.open.log, summary, {.headers_only = true, .chunk_bytes = 4096});
+    ONCELOG_TRY(add_batches(reader, rebuilt));
+    plan_.unindexed_corruption = reader.fault();
+    if (reader.fault()) rebuilt = SegmentBuild(base, build_options(plan_.options));
     offsets = rebuilt.take_offset_index();
     times.clear();
     for (std::size_t k = 0; k < rebuilt.time_index().size(); ++k)
@@ -426,19 +430,11 @@ Result<bool> IndexRecovery::check_covered_indexes(std::size_t i) {
   }
   if (offsets_fit && times_fit) return true;
   SegmentBuild build(segment.open.base_offset, build_options(plan_.options));
-  ScanOptions options;
-  options.segment_base = segment.open.base_offset;
-  SegmentScanner scanner(*segment.open.log, options);
-  for (;;) {
-    ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
-    if (!batch) break;
-    build.add(*batch);
-    ++plan_.report.batches_scanned;
-  }
-  plan_.report.bytes_scanned += scanner.position();
-  if (scanner.invalid_batch() || scanner.position() != segment.summary.size) {
-    return false;
-  }
+  VerifiedReader reader(*segment.open.log, segment.summary);
+  ONCELOG_TRY_ASSIGN(const std::int64_t batches, add_batches(reader, build));
+  plan_.report.batches_scanned += batches;
+  plan_.report.bytes_scanned += reader.position();
+  if (reader.fault()) return false;
   build.close_time_index();
   const auto rebuild = [&](FileKind kind) {
     plan_.report.rebuilt.push_back(file_name(kind, segment.open.base_offset));

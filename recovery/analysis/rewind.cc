@@ -13,6 +13,7 @@
 #include "recovery/analysis/replay.h"
 #include "recovery/analysis/segment_build.h"
 #include "recovery/plan/sidecar_match.h"
+#include "recovery/plan/verified_reader.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
@@ -21,10 +22,6 @@ namespace oncelog {
 namespace {
 
 constexpr std::size_t kHeaderScanChunkBytes = 4096;
-
-Offset summary_end(const SidecarSegment& segment) {
-  return segment.last_offset == kNoOffset ? segment.base_offset : segment.last_offset + 1;
-}
 
 /// Whether the snapshot at `offset` has every producer that is known to have written below it. A
 /// Kafka broker that lost its snapshots writes empty ones.
@@ -134,7 +131,7 @@ Result<bool> Rewinder::replay_from_snapshot(Scan scan) {
   for (std::size_t i = first; i < segments_.size(); ++i) {
     const Offset base = segments_[i].base_offset;
     // A crash brought deleted segments back, without the markers that followed them.
-    if (i > first && base > summary_end(segments_[i - 1]) && base <= source_.state.log_start)
+    if (i > first && base > end_offset_of(segments_[i - 1]) && base <= source_.state.log_start)
       replay_->forget();
     build_.emplace(base, index_options());
     aborted_.clear();
@@ -150,22 +147,17 @@ Result<bool> Rewinder::replay_from_snapshot(Scan scan) {
 Result<bool> Rewinder::scan_headers(const SidecarSegment& segment) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
                      files_.open(path_of(FileKind::kLog, segment.base_offset), OpenMode::kRead));
-  SegmentScanner scanner(*file, {.begin = build_->summary().size,
-                                 .end = segment.size,
-                                 .segment_base = segment.base_offset,
-                                 .expected_offset = build_->next_offset(),
-                                 .headers_only = true,
-                                 .chunk_bytes = kHeaderScanChunkBytes});
-  std::optional<Hash128> chain;  // once a batch is not kept
+  const SidecarSegment known = build_->summary();
+  VerifiedReader reader(
+      *file, segment,
+      {.headers_only = true, .chunk_bytes = kHeaderScanChunkBytes, .after = &known});
   while (true) {
-    ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
-    if (!batch) return chain.value_or(build_->summary().headers_hash) == segment.headers_hash;
-    if (batch->header.last_offset() >= offset_) {
-      BatchHeaderBytes header{};  // an entry of magic 0 or 1 may be shorter
-      std::copy_n(batch->bytes.begin(), std::min(batch->bytes.size(), header.size()),
-                  header.begin());
-      chain = chain_header(chain.value_or(build_->summary().headers_hash), header);
-    } else if (batch->header.is_control()) {
+    Result<std::optional<ScannedBatch>> next = reader.next();
+    if (reader.fault()) return false;
+    ONCELOG_TRY_ASSIGN(const auto batch, std::move(next));
+    if (!batch) return true;
+    if (batch->header.last_offset() >= offset_) continue;
+    if (batch->header.is_control()) {
       SegmentScanner whole(*file, {.begin = batch->position,
                                    .end = batch->end(),
                                    .segment_base = segment.base_offset,
@@ -183,31 +175,45 @@ Result<bool> Rewinder::scan_headers(const SidecarSegment& segment) {
 Result<bool> Rewinder::scan_batches(const SidecarSegment& segment) {
   const std::string path = path_of(FileKind::kLog, segment.base_offset);
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files_.open(path, OpenMode::kRead));
-  SegmentScanner scanner(*file, {.end = segment.size, .segment_base = segment.base_offset});
-  const auto corrupt = [&](const std::string& what) {
+  VerifiedReader reader(*file, segment);
+  const auto corrupt = [&](const std::string& what, std::int64_t position, Offset offset) {
     return make_error(ErrorCode::kDamaged, "cannot truncate to offset " + std::to_string(offset_) +
                                                ", because an earlier batch is corrupt: " + what)
-        .at(path, build_->summary().size)
-        .with_offset(build_->next_offset());
+        .at(path, position)
+        .with_offset(offset);
   };
-  while (build_->next_offset() < offset_ && scanner.position() < segment.size) {
-    ONCELOG_TRY_ASSIGN(const auto batch, scanner.next());
-    if (!batch) return corrupt(scanner.invalid_batch() ? scanner.invalid_batch()->what : "missing");
-    if (batch->header.last_offset() < offset_) {
-      // The CRC does not cover the epoch, and the new header chain would hide a change of it.
-      const LeaderEpoch epoch = batch->header.leader_epoch;
-      if (epoch != kNoLeaderEpoch &&
-          source_.state.epochs.epoch_at(batch->header.base_offset).value_or(epoch) != epoch)
-        return corrupt("it was not appended in leader epoch " + std::to_string(epoch));
-      ONCELOG_TRY(add(*batch));
-      continue;
+  bool keeps_gap = false;
+  while (build_->next_offset() < offset_ && reader.position() < segment.size) {
+    const Offset expected = build_->next_offset();
+    const Result<std::optional<ScannedBatch>> next = reader.next();
+    if (const std::optional<SegmentFault>& fault = reader.fault())
+      return corrupt(fault->error.message, fault->error.position, fault->error.offset);
+    ONCELOG_TRY_ASSIGN(const auto batch, next);
+    if (!batch) break;
+    const BatchHeader& header = batch->header;
+    if (header.last_offset() >= offset_) {
+      // The CRC does not cover the base offset, so this batch may really be below the truncation.
+      if (header.base_offset == expected) break;
+      return corrupt("base offset " + std::to_string(header.base_offset) + " cannot be confirmed",
+                     batch->position, expected);
     }
-    // The CRC does not cover the base offset, so this batch may really be below the truncation.
-    if (batch->header.base_offset == build_->next_offset()) break;
-    return corrupt("base offset " + std::to_string(batch->header.base_offset) +
-                   " cannot be confirmed");
+    // The CRC does not cover the epoch, and the new header chain would hide a change of it.
+    const LeaderEpoch epoch = header.leader_epoch;
+    if (epoch != kNoLeaderEpoch &&
+        source_.state.epochs.epoch_at(header.base_offset).value_or(epoch) != epoch) {
+      return corrupt("it was not appended in leader epoch " + std::to_string(epoch),
+                     batch->position, expected);
+    }
+    keeps_gap = keeps_gap || header.base_offset != expected;
+    ONCELOG_TRY(add(*batch));
   }
-  return true;
+  if (!keeps_gap) return true;
+  // A batch may have moved within a gap, unless a removed batch explains the header chain.
+  const Status rest = reader.finish();
+  const std::optional<SegmentFault>& fault = reader.fault();
+  if (!fault) ONCELOG_TRY(rest);
+  if (!fault || fault->error.position >= build_->summary().size) return true;
+  return corrupt(fault->error.message, fault->error.position, fault->error.offset);
 }
 
 Status Rewinder::add(const ScannedBatch& batch) {
@@ -276,7 +282,7 @@ Result<RewoundLog> rewind_log(FileSystem& files, const RewindSource& source, Off
     kept.pop_back();
     // Recovery without a sidecar drops an empty segment after a gap, so the log cannot end in one.
     const SidecarSegment& last = log.state.active.segment;
-    if (last.size > 0 || kept.empty() || last.base_offset <= summary_end(kept.back())) return log;
+    if (last.size > 0 || kept.empty() || last.base_offset <= end_offset_of(kept.back())) return log;
   }
 }
 

@@ -183,6 +183,14 @@ Result<TailClassifier::Resume> TailClassifier::classify_invalid_batch(std::size_
   return on_damage(i, invalid, probe, rule.label);
 }
 
+Result<TailClassifier::Resume> TailClassifier::on_changed_header(std::size_t i,
+                                                                 const SegmentFault& fault) {
+  const VerdictEvidence evidence{ChainEnd::kInvalidBatch, true, false, false};
+  const Error& error = fault.error;
+  return on_damage(i, {fault.reason, error.position, error.offset, error.message}, {},
+                   rule_for(evidence).label);
+}
+
 Result<TailClassifier::Resume> TailClassifier::on_damage(std::size_t i, const InvalidBatch& invalid,
                                                          const TailProbe& probe, char rule) {
   const SegmentPlan& segment = plan_.segments[i];

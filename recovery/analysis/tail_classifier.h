@@ -37,6 +37,9 @@ class TailClassifier {
   /// epoch of at least `epoch_min`.
   Result<Resume> classify_chain_end(std::size_t i, const SegmentScanner& scanner,
                                     LeaderEpoch epoch_min);
+  /// Call in its place if the segment differs from its summary at a batch that may look valid. The
+  /// rest of the segment counts as corrupt.
+  Result<Resume> on_changed_header(std::size_t i, const SegmentFault& fault);
   /// Call after the scan: finalizes the gaps and the last segment.
   void end_of_scan();
   /// Call last: sets the plan's log start and end.

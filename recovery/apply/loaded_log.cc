@@ -80,6 +80,7 @@ LoadedLog to_loaded_log(RecoveryPlan&& plan) {
   out.unsynced_bytes_max = plan.sidecar.window_bytes();
   out.read_only = plan.read_only;
   out.damaged = std::move(plan.damaged);
+  out.unindexed_corruption = std::move(plan.unindexed_corruption);
   out.report = std::move(plan.report);
   return out;
 }

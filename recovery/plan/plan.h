@@ -80,6 +80,8 @@ struct RecoveryPlan {
   std::optional<Error> refusal;     ///< the configured policy forbids opening the log
   bool read_only = false;
   std::vector<DamagedRange> damaged;
+  /// Found below the sidecar's checkpoint. Only index entries are missing because of it.
+  std::optional<SegmentFault> unindexed_corruption;
 
   Offset deleted_below = 0;  ///< segments below it were deleted and reappeared after a crash
   Offset log_start = 0;

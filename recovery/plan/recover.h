@@ -30,6 +30,7 @@
 #include "index/text_files.h"
 #include "index/time_index.h"
 #include "index/txn_index.h"
+#include "recovery/plan/verified_reader.h"
 #include "storage/segment/log_walk.h"
 
 namespace oncelog {
@@ -90,6 +91,7 @@ struct LoadedLog {
   bool unsynced = false;                ///< see RecoveryEffects::synced_later
   bool read_only = false;               ///< corruption was found with OnDamage::kReadOnly
   std::vector<DamagedRange> damaged;
+  std::optional<SegmentFault> unindexed_corruption;  ///< see RecoveryPlan
   RecoveryReport report;
 };
 

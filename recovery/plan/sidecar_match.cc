@@ -9,6 +9,7 @@
 #include "index/offset_index.h"
 #include "index/time_index.h"
 #include "recovery/plan/index_check.h"
+#include "storage/format/batch_header.h"
 #include "storage/segment/segment_scanner.h"
 
 namespace oncelog {
@@ -33,6 +34,19 @@ Result<bool> matches_segment(const SidecarSegment& entry, const OpenSegment& seg
       static_cast<std::size_t>(std::min<std::int64_t>(room, std::int64_t{kBatchHeaderBytes})));
   ONCELOG_TRY_ASSIGN(const std::size_t got, segment.log->read_at(entry.last_batch_position, bytes));
   return got == bytes.size() && header == entry.last_batch_header;
+}
+
+/// The header of the entry's last batch as it is now, if it still has its CRC.
+Result<std::optional<BatchHeader>> find_last_batch(const SidecarSegment& entry,
+                                                   const OpenSegment& segment) {
+  const std::optional<BatchHeader> none;
+  if (entry.last_batch_position < 0 || segment.size < entry.size) return none;
+  BatchHeaderBytes bytes{};
+  ONCELOG_TRY(segment.log->read_at(entry.last_batch_position, bytes));
+  const Result<BatchHeader> found = decode_header(bytes);
+  const Result<BatchHeader> listed = decode_header(entry.last_batch_header);
+  const bool is_same = found.ok() && listed.ok() && found->magic == 2 && found->crc == listed->crc;
+  return is_same ? std::optional(*found) : none;
 }
 
 bool ends_at_batch_boundary(const SegmentScanner& scanner) {
@@ -163,6 +177,15 @@ Result<SidecarMatch> SidecarComparison::compare_checkpoint() {
   if (segment == nullptr) return compare_missing_checkpoint();
   ONCELOG_TRY_ASSIGN(const bool equal, matches_segment(entry, *segment));
   if (equal) return SidecarMatch::kEqual;
+  ONCELOG_TRY_ASSIGN(const std::optional<BatchHeader> moved, find_last_batch(entry, *segment));
+  if (moved && !out_.foreign_writer) {
+    // Only a field outside the CRC differs. A broker that copied the batch again in a later epoch
+    // has listed that epoch.
+    const bool is_copy = moved->last_offset() == entry.last_offset &&
+                         query_.epochs.epoch_at(moved->base_offset) == moved->leader_epoch &&
+                         out_.sidecar->epochs.epoch_at(moved->base_offset) != moved->leader_epoch;
+    if (!is_copy) return SidecarMatch::kContradicted;
+  }
   ScanOptions options;
   options.segment_base = segment->base_offset;
   SegmentScanner scanner(*segment->log, options);
@@ -214,7 +237,11 @@ Status SidecarComparison::resolve_interrupted_swap() {
       sidecar.sealed.insert(entry, old);
       continue;
     }
-    ONCELOG_TRY_ASSIGN(const bool is_new, matches_segment(*entry, *segment));
+    ONCELOG_TRY_ASSIGN(bool is_new, matches_segment(*entry, *segment));
+    if (is_new && old.size == entry->size && old.last_batch_header == entry->last_batch_header) {
+      ONCELOG_TRY_ASSIGN(const std::optional<SegmentFault> change, find_change(*segment, old));
+      is_new = change.has_value();
+    }
     if (!is_new || segment->size != entry->size) *entry = old;
   }
   return {};
@@ -286,6 +313,25 @@ Offset SidecarFindings::floor() const {
 std::int64_t SidecarFindings::window_bytes() const {
   if (!sidecar || foreign_writer) return kUnsyncedUnlimited;
   return sidecar->active.unsynced_bytes_max;
+}
+
+const SidecarSegment* recorded_summary(const SidecarFindings& findings, Offset base_offset) {
+  if (!findings.sidecar || findings.foreign_writer) return nullptr;
+  const Sidecar& sidecar = *findings.sidecar;
+  const auto sealed =
+      std::ranges::lower_bound(sidecar.sealed, base_offset, {}, &SidecarSegment::base_offset);
+  const SidecarSegment& listed = sealed == sidecar.sealed.end() ? sidecar.active.segment : *sealed;
+  return listed.base_offset == base_offset ? &listed : nullptr;
+}
+
+Result<std::optional<SegmentFault>> find_change(const OpenSegment& segment,
+                                                const SidecarSegment& summary) {
+  ONCELOG_TRY_ASSIGN(const std::optional<BatchHeader> last, find_last_batch(summary, segment));
+  if (!last) return std::optional<SegmentFault>();
+  VerifiedReader reader(*segment.log, summary);
+  const Status matched = reader.finish();
+  if (!reader.fault()) ONCELOG_TRY(matched);
+  return reader.fault();
 }
 
 Result<SidecarFindings> read_sidecar(FileSystem& files, const std::string& directory) {

@@ -16,6 +16,7 @@
 #include "index/sidecar.h"
 #include "recovery/plan/classify.h"
 #include "recovery/plan/tail_probe.h"
+#include "recovery/plan/verified_reader.h"
 
 namespace oncelog {
 
@@ -50,12 +51,21 @@ struct SidecarQuery {
   bool clean = false;
   std::optional<Offset> recovery_point;  ///< in the data directory's checkpoint file
   Offset log_start = 0;                  ///< likewise
+  const LeaderEpochCache& epochs;        ///< from the epoch file
 };
 
 /// Whether an index file ends in zeros, as the active segment's indexes do while Kafka has them
 /// open.
 Result<bool> is_preallocated_index(FileSystem& files, const std::string& path,
                                    std::size_t entry_bytes);
+
+/// The sidecar's summary of the segment with this base offset, or of its part below the checkpoint.
+/// Null if there is none, or if another writer may have changed the segment.
+const SidecarSegment* recorded_summary(const SidecarFindings& findings, Offset base_offset);
+/// How `segment` differs from `summary`. Nothing if it matches, or if it lacks the summary's last
+/// batch and so may have been rewritten. Reads all its batches. Fails only on I/O errors.
+Result<std::optional<SegmentFault>> find_change(const OpenSegment& segment,
+                                                const SidecarSegment& summary);
 
 /// Reads `directory`/oncelog.sidecar. Fails only on I/O errors; a corrupt file is noted and
 /// ignored.

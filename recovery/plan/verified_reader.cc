@@ -2,6 +2,7 @@
 #include "recovery/plan/verified_reader.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "storage/base/assert.h"
@@ -23,16 +24,6 @@ ScanOptions scan_options_for(const SidecarSegment& summary, const VerifiedReadOp
 }
 
 }  // namespace
-
-SegmentFault changed_headers_fault(const std::string& path, const SidecarSegment& summary,
-                                   bool has_offset_gap) {
-  return {InvalidReason::kHeader,
-          make_error(ErrorCode::kDamaged,
-                     "a batch's offset or leader epoch changed after it was written")
-              .at(path, 0)
-              .with_offset(summary.base_offset),
-          has_offset_gap ? end_offset_of(summary) : kNoOffset};
-}
 
 VerifiedReader::VerifiedReader(File& file, const SidecarSegment& summary,
                                const VerifiedReadOptions& options)
@@ -59,7 +50,9 @@ Result<std::optional<ScannedBatch>> VerifiedReader::next() {
   BatchHeaderBytes bytes{};  // an entry of magic 0 or 1 may be shorter
   std::copy_n(batch->bytes.begin(), std::min(batch->bytes.size(), bytes.size()), bytes.begin());
   chain_ = chain_header(chain_, bytes);
-  has_offset_gap_ = has_offset_gap_ || header.base_offset != next_offset_;
+  after_gap_.reset();
+  if (header.base_offset != next_offset_) after_gap_.emplace(position_, next_offset_);
+  has_offset_gap_ = has_offset_gap_ || after_gap_.has_value();
   position_ = batch->end();
   next_offset_ = header.next_offset();
   return batch;
@@ -73,16 +66,27 @@ Status VerifiedReader::finish() {
 }
 
 Status VerifiedReader::check_end() {
-  if (const std::optional<InvalidBatch>& invalid = scanner_.invalid_batch())
-    return fail(invalid->kind, invalid->what);
+  if (const std::optional<InvalidBatch>& invalid = scanner_.invalid_batch()) {
+    if (invalid->kind != InvalidReason::kOffsetOrder || !after_gap_)
+      return fail(invalid->kind, invalid->what);
+    // A base offset that became too high shows only at the next batch.
+    std::tie(position_, next_offset_) = *after_gap_;
+    return fail(invalid->kind, "the base offset of this batch or the next one is corrupt");
+  }
   if (position_ != summary_.size) {
     return fail(InvalidReason::kTruncated, "holds " + std::to_string(position_) +
                                                " bytes of batches, not " +
                                                std::to_string(summary_.size));
   }
   if (chain_ == summary_.headers_hash) return {};
-  fault_ = changed_headers_fault(file_.path(), summary_,
-                                 has_offset_gap_ || next_offset_ != end_offset_of(summary_));
+  // Without an offset gap, no base offset can have changed.
+  const bool has_gap = has_offset_gap_ || next_offset_ != end_offset_of(summary_);
+  fault_ = SegmentFault{InvalidReason::kHeader,
+                        make_error(ErrorCode::kDamaged,
+                                   "a batch's offset or leader epoch changed after it was written")
+                            .at(file_.path(), 0)
+                            .with_offset(summary_.base_offset),
+                        has_gap ? end_offset_of(summary_) : summary_.base_offset};
   return fault_->error;
 }
 

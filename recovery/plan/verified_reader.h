@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
@@ -28,8 +29,8 @@ namespace oncelog {
 struct SegmentFault {
   InvalidReason reason = InvalidReason::kHeader;
   Error error;  ///< kDamaged, with the path, position and first affected offset
-  /// Set if a base offset may have changed in a way that no single batch shows. No batch of the
-  /// segment below this offset can then be trusted.
+  /// Set if only the header chain shows the fault, so that its position is unknown. No batch of the
+  /// segment below this offset can be trusted, because its base offset may have changed.
   Offset unconfirmed_end = kNoOffset;
 };
 
@@ -37,11 +38,6 @@ struct SegmentFault {
 inline Offset end_offset_of(const SidecarSegment& summary) {
   return summary.last_offset == kNoOffset ? summary.base_offset : summary.last_offset + 1;
 }
-
-/// The fault of a segment whose batches are valid, but whose header chain differs from `summary`.
-/// Without an offset gap, only a leader epoch can have changed.
-SegmentFault changed_headers_fault(const std::string& path, const SidecarSegment& summary,
-                                   bool has_offset_gap);
 
 struct VerifiedReadOptions {
   /// Skips the records and their CRCs. The header chain still covers every header field.
@@ -79,6 +75,8 @@ class VerifiedReader {
   Offset next_offset_ = 0;
   Hash128 chain_;
   bool has_offset_gap_ = false;
+  /// The position and expected offset of the last valid batch, if it follows an offset gap.
+  std::optional<std::pair<std::int64_t, Offset>> after_gap_;
   std::optional<SegmentFault> fault_;
 };
 
