@@ -55,6 +55,16 @@ oncelog_add_tests(oncelog_txn_tests unit
   store/move_log_test.cc)
 target_link_libraries(oncelog_txn_tests PRIVATE oncelog_test_support oncelog_sim)
 
+# What each reader of segments does with corrupt bytes, and operations that overlap.
+oncelog_add_tests(oncelog_corruption_tests unit
+  compaction/compaction_support.cc
+  corruption/compaction_corruption_test.cc
+  corruption/derived_state_test.cc
+  corruption/known_corruption_test.cc
+  corruption/overlap_test.cc
+  corruption/real_disk_test.cc)
+target_link_libraries(oncelog_corruption_tests PRIVATE oncelog_test_support oncelog_sim)
+
 # The bytes and syncs that each public call costs.
 oncelog_add_tests(oncelog_cost_tests unit
   cost/cost_test.cc

@@ -122,7 +122,7 @@ TEST(CompactionMeanwhile, NoPassStartsWhileAScrubRewritesIndexes) {
   std::optional<Result<CompactionStep>> during;
 
   const Status repaired = wait_for_status(core->route(), [&](const Done& done) {
-    core->save_indexes(core->sealed_segments().front(), indexes, done);
+    core->save_indexes(core->segments_to_scrub().front(), indexes, done);
     core->compact(std::make_shared<CompactionRun>(CompactionOptions{}),
                   [&](const Result<CompactionStep>& step) { during = step; });
   });

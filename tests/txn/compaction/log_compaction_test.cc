@@ -151,7 +151,7 @@ TEST(LogCompaction, IsDueWhenMuchIsDirtyOrSomethingIsOld) {
   EXPECT_TRUE(is_due()) << "an hour old";
 }
 
-TEST(LogCompaction, OneBadBatchLeavesOnlyItsSegmentAsItIs) {
+TEST(LogCompaction, CleansOnlyBelowACorruptSegment) {
   LogOptions options = compacted_options();
   options.segment_bytes = 1000;
   options.delete_retention_ms = 0;
@@ -183,7 +183,7 @@ TEST(LogCompaction, OneBadBatchLeavesOnlyItsSegmentAsItIs) {
   std::size_t left = 0;
   const LogState state = log->state().value();
   for (const SegmentInfo& segment : state.segments) {
-    if (segment.base_offset != bases[1]) left += static_cast<std::size_t>(segment.size);
+    if (segment.base_offset < bases[1]) left += static_cast<std::size_t>(segment.size);
   }
   EXPECT_LT(left, 500U);
   const Result<FetchPage> tail = [&] {

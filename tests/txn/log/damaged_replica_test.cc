@@ -133,7 +133,8 @@ TEST_F(DamagedReplica, CheckedRangesEndBeforeACorruptPayloadOrOffset) {
     flip(kFirstSegment, position, 2);
     ASSERT_OK(open());
 
-    EXPECT_GT(ranges(0, RangeCheck::kNever)->bytes, batch_bytes());
+    const bool is_in_payload = position > batch_bytes() + 7;
+    EXPECT_EQ(ranges(0, RangeCheck::kNever)->bytes > batch_bytes(), is_in_payload);
     EXPECT_EQ(ranges(0, RangeCheck::kWhenInDoubt)->bytes, batch_bytes());
     EXPECT_FALSE(ranges(1, RangeCheck::kWhenInDoubt).ok());
     EXPECT_FALSE(log_->integrity().ok());
@@ -144,7 +145,8 @@ TEST_F(DamagedReplica, CheckedRangesEndBeforeACorruptPayloadOrOffset) {
 TEST_F(DamagedReplica, AChangedEpochIsFoundByAFetchAndByAFullScan) {
   flip(kFirstSegment, batch_bytes() + 15, 2);
   ASSERT_OK(open());
-  EXPECT_FALSE(log_->fetch({.verify_epochs = true}, buffer_).ok());
+  EXPECT_EQ(log_->fetch({.verify_epochs = true}, buffer_)->next_offset, 1);
+  EXPECT_FALSE(log_->fetch({.offset = 1, .verify_epochs = true}, buffer_).ok());
 
   ASSERT_OK(machine_.disk().remove_file("data/t-0/leader-epoch-checkpoint"));
   EXPECT_FALSE(open().ok());
@@ -200,7 +202,7 @@ TEST_F(DamagedReplica, AScrubFindsThatTheActiveSegmentWasDeleted) {
   ASSERT_OK(open());
   ASSERT_OK(machine_.disk().remove_file("data/t-0/00000000000000000005.log"));
 
-  ASSERT_OK(log_->scrub());
+  EXPECT_FALSE(log_->scrub().ok());
   EXPECT_FALSE(log_->integrity().ok());
 }
 

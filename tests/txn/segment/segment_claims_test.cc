@@ -147,7 +147,7 @@ TEST(SegmentClaims, RetentionWaitsForAScrubsRepair) {
 
   core->route().post([&] {
     io->stalls_next_task = true;
-    core->save_indexes(core->sealed_segments().front(), indexes,
+    core->save_indexes(core->segments_to_scrub().front(), indexes,
                        [&](const Status& status) { repaired = status; });
     core->apply_retention([&](const Result<std::size_t>& count) { deleted = count; });
   });

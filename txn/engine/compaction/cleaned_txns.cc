@@ -15,7 +15,7 @@ bool CleanedTxns::add_data(const BatchHeader& header) {
   begin_up_to(header.last_offset());
   if (!header.is_transactional()) return false;
   const auto aborted = aborted_.find(header.producer_id);
-  if (aborted == aborted_.end()) {
+  if (aborted == aborted_.end() || header.base_offset > aborted->second.txn.last_offset) {
     committed_.insert(header.producer_id);
     return false;
   }
@@ -31,9 +31,11 @@ CleanedTxns::Marker CleanedTxns::add_control(const BatchHeader& header,
     out.dead = true;
   } else if (*type == ControlType::kAbort) {
     const auto aborted = aborted_.find(header.producer_id);
-    const bool is_retained = aborted != aborted_.end() && (aborted->second.has_data || unread_);
+    const bool is_indexed =
+        aborted != aborted_.end() && aborted->second.txn.last_offset == header.last_offset();
+    const bool is_retained = is_indexed && (aborted->second.has_data || unread_);
     if (is_retained) out.entry = aborted->second.txn;
-    if (aborted != aborted_.end()) aborted_.erase(aborted);
+    if (is_indexed) aborted_.erase(aborted);
     out.dead = !is_retained && !unread_;
   } else if (*type == ControlType::kCommit) {
     out.dead = committed_.erase(header.producer_id) == 0 && !unread_;

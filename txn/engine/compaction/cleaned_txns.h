@@ -5,7 +5,7 @@
 //   retained if this pass saw a batch of its transaction. Otherwise the marker is "dead", and is
 //   removed once its delete horizon has passed. After unreadable data no marker with a record is
 //   dead, because its transaction may be in that data.
-// THREADS  a value type. A copy saves the state at one position in the log.
+// THREADS  a value type.
 #pragma once
 
 #include <map>

@@ -2,7 +2,6 @@
 #include "txn/engine/compaction/cleaner.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "storage/base/assert.h"
@@ -12,27 +11,42 @@ namespace oncelog {
 namespace {
 
 constexpr std::int64_t kStepBytes = 4 << 20;
-constexpr std::size_t kNoLimit = std::numeric_limits<std::size_t>::max();
 
 std::int64_t size_of(FileSystem& files, const std::string& path) {
   const Result<FileStat> stat = files.stat(path);
   return stat.ok() ? stat->size : 0;
 }
 
+void add_counts(const CompactionResult& group, CompactionResult& pass) {
+  pass.segments_read += group.segments_read;
+  pass.bytes_read += group.bytes_read;
+  pass.records_read += group.records_read;
+  pass.records_written += group.records_written;
+  pass.records_without_key += group.records_without_key;
+  pass.skipped.insert(pass.skipped.end(), group.skipped.begin(), group.skipped.end());
+}
+
 }  // namespace
 
-Cleaner::Cleaner(CleaningTask task) : task_(std::move(task)), sources_max_(kNoLimit) {
+Cleaner::Cleaner(CleaningTask task) : task_(std::move(task)) {
   result_.cleaned_from = std::min(task_.first_dirty, task_.end);
   result_.cleanable_to = task_.end;
 }
 
 std::int64_t Cleaner::bytes_moved() const {
   return (keys_ ? keys_->bytes_read() : 0) + result_.bytes_read + result_.bytes_written +
-         bytes_discarded_;
+         (group_ ? group_->counts().bytes_read + group_->counts().bytes_written : 0);
+}
+
+Offset Cleaner::unconfirmed_end() const {
+  if (walk_) return walk_->unconfirmed_end();
+  return keys_ ? keys_->walk().unconfirmed_end() : kNoOffset;
 }
 
 Result<Cleaner::Next> Cleaner::step() {
-  return walk_ ? write_group() : read_keys();
+  Result<Next> next = walk_ ? write_group() : read_keys();
+  has_failed_ = !next.ok();
+  return next;
 }
 
 Result<Cleaner::Next> Cleaner::read_keys() {
@@ -79,12 +93,7 @@ void Cleaner::begin_group() {
   ONCELOG_ASSERT(!group_ && next_ < extents_.size());
   const std::span<const SegmentExtent> rest = std::span(extents_).subspan(next_);
   const GroupLimits limits{task_.options.segment_bytes, task_.options.segment_index_bytes};
-  const std::size_t count = std::min(group_size(rest, limits), sources_max_);
-  place_before_ = walk_->place();
-  auto skipped = std::exchange(result_.skipped, {});  // grows with the log, so it is not copied
-  skipped_before_ = skipped.size();
-  result_before_ = result_;
-  result_.skipped = std::move(skipped);
+  const std::size_t count = group_size(rest, limits);
   const auto first = task_.list->segments.begin() + static_cast<std::ptrdiff_t>(next_);
   group_.emplace(rules_, *walk_, buffer_,
                  std::vector(first, first + static_cast<std::ptrdiff_t>(count)));
@@ -95,57 +104,18 @@ Result<Cleaner::Next> Cleaner::write_group() {
     if (next_ == extents_.size()) return Next::kDone;
     begin_group();
   }
-  ONCELOG_TRY_ASSIGN(const GroupWriter::Progress progress, group_->step(kStepBytes, result_));
-  const std::size_t read = group_->sources_read();
-  switch (progress) {
-    case GroupWriter::Progress::kInProgress:
-      return Next::kStep;
-    case GroupWriter::Progress::kWritten:
-      written_ = group_->take();
-      ++result_.segments_written;
-      break;
-    case GroupWriter::Progress::kSame:
-      result_.bytes_written = result_before_.bytes_written;
-      break;
-    case GroupWriter::Progress::kBadSource:
-      group_.reset();
-      if (read == 0) {
-        skip_source();
-      } else {  // retry with only the segments before the corrupt one
-        walk_->return_to(std::move(place_before_));
-        roll_back_counts();
-        sources_max_ = read;
-      }
-      return Next::kStep;
+  ONCELOG_TRY_ASSIGN(const GroupWriter::Progress progress, group_->step(kStepBytes));
+  if (progress == GroupWriter::Progress::kInProgress) return Next::kStep;
+  const CompactionResult& counts = group_->counts();
+  add_counts(counts, result_);
+  next_ += counts.segments_read;
+  if (progress == GroupWriter::Progress::kWritten) {
+    written_ = group_->take();
+    ++result_.segments_written;
+    result_.bytes_written += counts.bytes_written;
   }
   group_.reset();
-  next_ += read;
-  result_.segments_read += read;
-  sources_max_ = kNoLimit;
   return progress == GroupWriter::Progress::kWritten ? Next::kSwap : Next::kStep;
-}
-
-/// Resets the result to the start of the group. The discarded bytes still count for the rate limit.
-void Cleaner::roll_back_counts() {
-  const std::int64_t moved = bytes_moved();
-  result_.skipped.resize(skipped_before_);
-  result_before_.skipped = std::move(result_.skipped);
-  result_ = std::exchange(result_before_, {});
-  bytes_discarded_ += moved - bytes_moved();
-}
-
-/// Leaves a corrupt segment unchanged, so that it can be repaired or copied from a replica.
-void Cleaner::skip_source() {
-  const InvalidBatch invalid = *walk_->invalid_batch();
-  roll_back_counts();
-  const std::string& path = task_.list->segments[next_]->path(".log");
-  result_.skipped.push_back(
-      {invalid.expected_offset,
-       path + " at byte " + std::to_string(invalid.position) + ": " + invalid.what});
-  walk_->mark_unread();
-  walk_->enter_next_segment();
-  ++next_;
-  sources_max_ = kNoLimit;
 }
 
 }  // namespace oncelog

@@ -5,7 +5,8 @@
 //   swap     the caller replaces each group with its new segment              segment_swap.h
 //
 // INVARIANTS  A pass reads only the sealed segments of the list that it started with, and writes
-// only ".cleaned" files. It keeps unreadable data unchanged and continues after it.
+// only ".cleaned" files. It ends at the first segment that does not match its summary. A batch with
+// a valid CRC whose records cannot be decoded is kept unchanged.
 // THREADS  one at a time; I/O blocks.
 #pragma once
 
@@ -49,7 +50,7 @@ class Cleaner {
 
   enum class Next : std::uint8_t { kStep, kSwap, kDone };
   /// Processes the next few megabytes. After kSwap, `take_segment` returns a segment to save and
-  /// swap; meanwhile the pass may continue, one segment ahead. An I/O error ends the pass.
+  /// swap; meanwhile the pass may continue, one segment ahead. An error ends the pass.
   Result<Next> step();
   CleanedSegment take_segment() {
     ONCELOG_ASSERT(written_.has_value());
@@ -64,15 +65,17 @@ class Cleaner {
   }
   /// Bytes read and written so far, for rate limiting.
   std::int64_t bytes_moved() const;
+  /// The counts cover the finished groups.
   const CompactionResult& result() const { return result_; }
+  bool has_failed() const { return has_failed_; }
+  /// `SegmentFault::unconfirmed_end` of the error that ended the pass.
+  Offset unconfirmed_end() const;
 
  private:
   Result<Next> read_keys();
   Status begin_groups();
   void begin_group();
   Result<Next> write_group();
-  void skip_source();
-  void roll_back_counts();
 
   CleaningTask task_;
   std::unique_ptr<KeyReader> keys_;
@@ -80,15 +83,11 @@ class Cleaner {
   std::unique_ptr<SegmentWalk> walk_;   // null while keys are being read
   std::vector<SegmentExtent> extents_;  // of the segments to clean, a prefix of the list
   std::size_t next_ = 0;                // the first extent that is not cleaned yet
-  std::size_t sources_max_;             // ends the next group before a corrupt segment
   std::vector<std::byte> buffer_;       // the write buffer, shared by all groups
   std::optional<GroupWriter> group_;
-  SegmentWalk::Place place_before_;  // the state at the start of the current group
-  CompactionResult result_before_;   // without `skipped`
-  std::size_t skipped_before_ = 0;
   std::optional<CleanedSegment> written_;
-  std::int64_t bytes_discarded_ = 0;  // read and written by abandoned groups
   CompactionResult result_;
+  bool has_failed_ = false;
 };
 
 }  // namespace oncelog

@@ -55,35 +55,31 @@ std::string GroupWriter::path(FileKind kind) const {
   return rules_.directory + '/' + file_name(kind, base_of(out_.sources), FileStage::kCleaned);
 }
 
-Result<GroupWriter::Progress> GroupWriter::step(std::int64_t bytes_max, CompactionResult& counts) {
+Result<GroupWriter::Progress> GroupWriter::step(std::int64_t bytes_max) {
   if (!file_) {
     ONCELOG_TRY(discard());  // an aborted pass may have left files
     ONCELOG_TRY_ASSIGN(file_, rules_.files->open(path(FileKind::kLog), OpenMode::kCreateExclusive));
   }
-  Result<Progress> progress = process_batches(bytes_max, counts);
-  const bool is_unused =
-      progress.ok() && (*progress == Progress::kSame || *progress == Progress::kBadSource);
+  Result<Progress> progress = process_batches(bytes_max);
   if (!progress.ok()) {
     static_cast<void>(discard());  // the first error is the one that matters
-  } else if (is_unused) {
+  } else if (*progress == Progress::kSame) {
     ONCELOG_TRY(discard());
   }
   return progress;
 }
 
-Result<GroupWriter::Progress> GroupWriter::process_batches(std::int64_t bytes_max,
-                                                           CompactionResult& counts) {
+Result<GroupWriter::Progress> GroupWriter::process_batches(std::int64_t bytes_max) {
   for (std::int64_t bytes = 0; bytes < bytes_max;) {
     ONCELOG_TRY_ASSIGN(const std::optional<WalkedBatch> walked, walk_.next());
     if (walked) {
       bytes += walked->batch.header.size_bytes();
-      ONCELOG_TRY(add(*walked, counts));
+      ONCELOG_TRY(add(*walked));
       continue;
     }
-    if (walk_.invalid_batch()) return Progress::kBadSource;
-    ++sources_read_;
+    ++counts_.segments_read;
     walk_.enter_next_segment();
-    if (sources_read_ < out_.sources.size()) continue;
+    if (counts_.segments_read < out_.sources.size()) continue;
     if (!changed_) return Progress::kSame;
     ONCELOG_TRY(finish());
     return Progress::kWritten;
@@ -91,11 +87,11 @@ Result<GroupWriter::Progress> GroupWriter::process_batches(std::int64_t bytes_ma
   return Progress::kInProgress;
 }
 
-Status GroupWriter::add(const WalkedBatch& walked, CompactionResult& counts) {
+Status GroupWriter::add(const WalkedBatch& walked) {
   const ScannedBatch& batch = walked.batch;
   for (const AbortedTxn& txn : walk_.take_entries())
     aborted_->append(txn);
-  counts.bytes_read += batch.header.size_bytes();
+  counts_.bytes_read += batch.header.size_bytes();
   Result<FilteredBatch> filtered = FilteredBatch{};
   const BatchFate fate = fate_of(walked, walk_.has_unread(), rules_);
   if (const Result<RecordBatchView> view = walk_.view(batch); view.ok()) {
@@ -105,52 +101,51 @@ Status GroupWriter::add(const WalkedBatch& walked, CompactionResult& counts) {
   }
   if (!filtered.ok()) {
     // Copy an unreadable batch unchanged, and continue with the next one.
-    counts.skipped.push_back({batch.header.base_offset, to_string(filtered.error())});
+    counts_.skipped.push_back({batch.header.base_offset, to_string(filtered.error())});
     walk_.mark_unread();
-    return append(batch.bytes, batch.header, counts);
+    return append(batch.bytes, batch.header);
   }
-  counts.records_read += filtered->records_read;
-  counts.records_written += filtered->records_kept;
-  counts.records_without_key += filtered->without_key;
+  counts_.records_read += filtered->records_read;
+  counts_.records_written += filtered->records_kept;
+  counts_.records_without_key += filtered->without_key;
   if (filtered->kind == FilteredBatch::Kind::kSame) {
-    return append(batch.bytes, batch.header, counts);
+    return append(batch.bytes, batch.header);
   }
   if (!changed_) ONCELOG_TRY(begin_to_write());
   if (filtered->kind == FilteredBatch::Kind::kRemoved) return {};
   ONCELOG_TRY_ASSIGN(const BatchHeader header, decode_header(filtered->bytes.bytes()));
-  return append(filtered->bytes.bytes(), header, counts);
+  return append(filtered->bytes.bytes(), header);
 }
 
-Status GroupWriter::append(std::span<const std::byte> batch, const BatchHeader& header,
-                           CompactionResult& counts) {
+Status GroupWriter::append(std::span<const std::byte> batch, const BatchHeader& header) {
   const std::int64_t position = written_ + static_cast<std::int64_t>(buffer_.size());
   build_.add({position, header, batch});
-  counts.bytes_written += header.size_bytes();
+  counts_.bytes_written += header.size_bytes();
   if (!changed_) {
     written_ += header.size_bytes();
     return {};
   }
-  buffer_.insert(buffer_.end(), batch.begin(), batch.end());
-  return buffer_.size() >= kBufferBytes ? flush() : Status{};
+  return write(batch);
 }
 
-/// Called at the first change: copies the unchanged prefix of the source segment.
+/// Called at the first change: copies the unchanged prefix of the source segment. This second read
+/// may return other bytes than the first, so it is verified too.
 Status GroupWriter::begin_to_write() {
   ONCELOG_ASSERT(out_.sources.size() == 1 && buffer_.empty());
   changed_ = true;
+  written_ = 0;
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> source, out_.sources.front()->file());
-  const std::int64_t end = std::exchange(written_, 0);
-  while (written_ < end) {
-    const auto want = std::min(static_cast<std::size_t>(end - written_), kBufferBytes);
-    buffer_.resize(want);
-    ONCELOG_TRY_ASSIGN(const std::size_t got, source->read_at(written_, buffer_));
-    if (got == 0)
-      return make_error(ErrorCode::kIo, "the segment was truncated during compaction")
-          .at(source->path());
-    buffer_.resize(got);
-    ONCELOG_TRY(flush());
+  VerifiedReader prefix(*source, build_.summary());
+  while (true) {
+    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, prefix.next());
+    if (!batch) return {};
+    ONCELOG_TRY(write(batch->bytes));
   }
-  return {};
+}
+
+Status GroupWriter::write(std::span<const std::byte> batch) {
+  buffer_.insert(buffer_.end(), batch.begin(), batch.end());
+  return buffer_.size() >= kBufferBytes ? flush() : Status{};
 }
 
 Status GroupWriter::flush() {

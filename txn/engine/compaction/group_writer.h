@@ -59,25 +59,24 @@ class GroupWriter {
   enum class Progress : std::uint8_t {
     kInProgress,
     kWritten,
-    kSame,       ///< the only source is unchanged, and is kept
-    kBadSource,  ///< a segment cannot be read to its end; see `sources_read`
+    kSame,  ///< the only source is unchanged, and is kept
   };
   /// Reads about `bytes_max` bytes. After kWritten, the caller saves the segment. Any other result
-  /// except kInProgress, including an I/O error, removes the output file.
-  Result<Progress> step(std::int64_t bytes_max, CompactionResult& counts);
-  /// How many of the sources were read to their end.
-  std::size_t sources_read() const { return sources_read_; }
+  /// except kInProgress, including an error, removes the output file.
+  Result<Progress> step(std::int64_t bytes_max);
+  /// The segments, bytes, records and skipped batches of this group so far.
+  const CompactionResult& counts() const { return counts_; }
   /// Call after `step` has returned kWritten.
   CleanedSegment take() { return std::move(out_); }
   /// Removes the output files.
   Status discard();
 
  private:
-  Result<Progress> process_batches(std::int64_t bytes_max, CompactionResult& counts);
-  Status add(const WalkedBatch& walked, CompactionResult& counts);
-  Status append(std::span<const std::byte> batch, const BatchHeader& header,
-                CompactionResult& counts);
+  Result<Progress> process_batches(std::int64_t bytes_max);
+  Status add(const WalkedBatch& walked);
+  Status append(std::span<const std::byte> batch, const BatchHeader& header);
   Status begin_to_write();
+  Status write(std::span<const std::byte> batch);
   Status flush();
   Status write_now(std::span<const std::byte> bytes);
   Status finish();
@@ -86,7 +85,7 @@ class GroupWriter {
   const CleaningRules& rules_;
   SegmentWalk& walk_;
   CleanedSegment out_;
-  std::size_t sources_read_ = 0;
+  CompactionResult counts_;
   SegmentBuild build_;
   std::unique_ptr<TxnIndex> aborted_;
   std::shared_ptr<File> file_;

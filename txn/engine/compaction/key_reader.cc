@@ -16,7 +16,7 @@ KeyReader::KeyReader(std::shared_ptr<const SegmentList> list, Offset first_dirty
       end_(end),
       limits_(limits),
       map_(memory_bytes_max, end - first_dirty),  // no more keys than offsets
-      walk_(list_, std::min(list_->floor(first_dirty), list_->segments.size() - 1), first_dirty),
+      walk_(list_, std::min(list_->floor(first_dirty), list_->segments.size() - 1)),
       mapped_end_(first_dirty) {}
 
 Result<bool> KeyReader::step(std::int64_t bytes_max) {
@@ -24,15 +24,14 @@ Result<bool> KeyReader::step(std::int64_t bytes_max) {
     if (list_->segments[walk_.segment()]->base_offset() >= end_) return true;
     ONCELOG_TRY_ASSIGN(const std::optional<WalkedBatch> walked, walk_.next());
     if (!walked) {
-      // End of the segment, or corruption. Keys after corruption are not mapped, so they remove no
-      // older record.
+      if (is_map_full_) return true;
       walk_.enter_next_segment();
       mapped_end_ = std::max(mapped_end_, list_->segments[walk_.segment()]->base_offset());
       continue;
     }
     bytes_read_ += walked->batch.header.size_bytes();
-    if (!take(*walked)) return true;
-    mapped_end_ = std::max(mapped_end_, walked->batch.header.next_offset());
+    is_map_full_ = is_map_full_ || !take(*walked);
+    if (!is_map_full_) mapped_end_ = std::max(mapped_end_, walked->batch.header.next_offset());
   }
   return false;
 }

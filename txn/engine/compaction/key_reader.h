@@ -22,10 +22,12 @@ class KeyReader {
   KeyReader(std::shared_ptr<const SegmentList> list, Offset first_dirty, Offset end,
             std::int64_t memory_bytes_max, const DecompressLimits& limits);
 
-  /// Reads about `bytes_max` bytes. Returns true when the whole range is mapped or the map is full.
+  /// Reads about `bytes_max` bytes. Returns true when the whole range is mapped or the map is full,
+  /// and the segments of all mapped keys are verified. After an error, the map must not be used.
   Result<bool> step(std::int64_t bytes_max);
 
   std::int64_t bytes_read() const { return bytes_read_; }
+  const SegmentWalk& walk() const { return walk_; }
   const OffsetMap& map() const { return map_; }
   /// All keys from `first_dirty` to this offset are mapped. It is below `end` if the map is full.
   Offset mapped_end() const { return mapped_end_; }
@@ -42,6 +44,7 @@ class KeyReader {
   std::vector<std::pair<Hash128, Offset>> keys_;  // of one batch; a member to reuse its memory
   Offset mapped_end_;
   std::int64_t bytes_read_ = 0;
+  bool is_map_full_ = false;
 };
 
 }  // namespace oncelog

@@ -12,9 +12,6 @@
 namespace oncelog {
 namespace {
 
-/// Small, because each segment gets a new buffer, and its page faults cost more than the read.
-constexpr std::size_t kChunkBytes = 128 << 10;
-
 /// The bytes to process between yields of the CPU: some tens of microseconds of work.
 constexpr std::int64_t kYieldBytes = 32 << 10;
 
@@ -29,39 +26,27 @@ std::optional<ControlType> type_of(const ScannedBatch& batch) {
 
 }  // namespace
 
-SegmentWalk::SegmentWalk(std::shared_ptr<const SegmentList> list, std::size_t first, Offset from)
-    : list_(std::move(list)), segment_(first), from_(from) {}
+SegmentWalk::SegmentWalk(std::shared_ptr<const SegmentList> list, std::size_t first)
+    : list_(std::move(list)), segment_(first) {}
 
 void SegmentWalk::enter_next_segment() {
   ++segment_;
-  from_ = 0;
   first_ = false;
-  scanner_.reset();
+  reader_.reset();
 }
 
-void SegmentWalk::return_to(Place place) {
-  segment_ = place.segment;
-  first_ = place.first;
-  unread_ = place.unread;
-  txns_ = std::move(place.txns);
-  entries_.clear();
-  scanner_.reset();
+Offset SegmentWalk::unconfirmed_end() const {
+  if (!reader_) return kNoOffset;
+  const std::optional<SegmentFault>& fault = reader_->fault();
+  return fault ? fault->unconfirmed_end : kNoOffset;
 }
 
 Status SegmentWalk::open() {
   ONCELOG_ASSERT(segment_ < list_->segments.size());
   const LogSegment& segment = *list_->segments[segment_];
-  ScanOptions options;
-  if (from_ > segment.base_offset()) {
-    ONCELOG_TRY_ASSIGN(const auto indexes, segment.indexes());
-    options.begin = indexes->offset->lookup(from_).position;
-  }
   ONCELOG_TRY_ASSIGN(file_, segment.file());
   ONCELOG_TRY(add_aborted());
-  options.end = segment.size();
-  options.segment_base = segment.base_offset();
-  options.chunk_bytes = kChunkBytes;
-  scanner_.emplace(*file_, options);
+  reader_.emplace(*file_, segment.summary());
   return {};
 }
 
@@ -83,8 +68,8 @@ Status SegmentWalk::add_aborted() {
 }
 
 Result<std::optional<WalkedBatch>> SegmentWalk::next() {
-  if (!scanner_) ONCELOG_TRY(open());
-  ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner_->next());
+  if (!reader_) ONCELOG_TRY(open());
+  ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, reader_->next());
   if (!batch) return std::optional<WalkedBatch>{};
   bytes_since_yield_ += batch->header.size_bytes();
   if (bytes_since_yield_ >= kYieldBytes) {

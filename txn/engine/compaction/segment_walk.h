@@ -1,5 +1,6 @@
 // Iterates over the batches of consecutive segments, with the transaction state of each. Both
-// phases of a compaction pass read the log through it.
+// phases of a compaction pass read the log through it. As with VerifiedReader, a segment's batches
+// are provisional until its end is reached.
 #pragma once
 
 #include <cstddef>
@@ -11,8 +12,7 @@
 #include "oncelog/buffer.h"
 #include "oncelog/result.h"
 
-#include "storage/base/assert.h"
-#include "storage/segment/segment_scanner.h"
+#include "recovery/plan/verified_reader.h"
 #include "txn/engine/compaction/cleaned_txns.h"
 #include "txn/engine/segment/read_view.h"
 
@@ -27,30 +27,16 @@ struct WalkedBatch {
 /// THREADS  one at a time; I/O blocks.
 class SegmentWalk {
  public:
-  /// Starts in segment `first` of the list, at or before the batch that holds `from`.
-  SegmentWalk(std::shared_ptr<const SegmentList> list, std::size_t first, Offset from = 0);
+  /// Starts at the beginning of segment `first` of the list.
+  SegmentWalk(std::shared_ptr<const SegmentList> list, std::size_t first);
 
-  /// Returns the next batch of the current segment, or nothing at its end or at an invalid batch.
-  /// Valid until the next call.
+  /// Returns the next batch of the current segment, valid until the next call, or nothing once the
+  /// segment has matched its summary. An error ends the walk.
   Result<std::optional<WalkedBatch>> next();
-  /// The invalid batch at which the current segment's scan stopped, if any.
-  const std::optional<InvalidBatch>& invalid_batch() const { return scanner_->invalid_batch(); }
+  /// `SegmentFault::unconfirmed_end` of the error that ended the walk.
+  Offset unconfirmed_end() const;
   /// Returns the batch in the v2 format. Valid until the next call of `next` or `view`.
   Result<RecordBatchView> view(const ScannedBatch& batch);
-
-  /// The state at the start of a segment, for `return_to`.
-  struct Place {
-    std::size_t segment = 0;
-    bool first = true;
-    bool unread = false;
-    CleanedTxns txns;
-  };
-  /// REQUIRES: nothing of the current segment was read.
-  Place place() const {
-    ONCELOG_ASSERT(!scanner_);
-    return {segment_, first_, unread_, txns_};
-  }
-  void return_to(Place place);
 
   std::size_t segment() const { return segment_; }
   void enter_next_segment();
@@ -69,11 +55,10 @@ class SegmentWalk {
 
   std::shared_ptr<const SegmentList> list_;
   std::size_t segment_;
-  Offset from_;
   bool first_ = true;
   bool unread_ = false;
   std::shared_ptr<File> file_;
-  std::optional<SegmentScanner> scanner_;  // empty until the segment is opened
+  std::optional<VerifiedReader> reader_;  // empty until the segment is opened
   CleanedTxns txns_;
   std::vector<AbortedTxn> entries_;
   std::int64_t bytes_since_yield_ = 0;  // read since the last yield

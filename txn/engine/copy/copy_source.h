@@ -24,6 +24,8 @@ struct SourceSegment {
   std::int64_t bytes = 0;  ///< the prefix to copy
   /// Segments with the same base offset, `bytes` and fingerprint have the same contents.
   Hash128 fingerprint;
+  /// What the `bytes` must match, if that is known.
+  std::optional<SidecarSegment> summary;
   /// Set for an open log. The written bytes of one object never change, and `fingerprint` is the
   /// hash of its batch headers.
   std::shared_ptr<const LogSegment> object;
@@ -80,6 +82,8 @@ class CopySource {
   /// Checks that the segments of the last description are unchanged, except that retention may
   /// have deleted the oldest. Returns the base offset of the source's first segment, or kBusy.
   virtual Result<Offset> confirm(const SourceFiles& described) = 0;
+  /// Receives corruption that the copy has found in a confirmed segment.
+  virtual void on_corruption(const SegmentFault& /*fault*/) {}
 };
 
 /// The kBusy error for a source that changed at `path`.

@@ -98,6 +98,11 @@ class LogBackup {
   Result<PartitionCopy> build_and_install() {
     ONCELOG_TRY_ASSIGN(SourceLog log, copy_consistently());
     PartitionCopy copy{data_dir_ + '/' + to_string(name_)};
+    for (SegmentFault& fault : copier_.faults()) {
+      source_.on_corruption(fault);
+      fault.error.path.replace(0, fault.error.path.rfind('/'), copy.path);
+      if (log.known_corruption.ok()) log.known_corruption = fault.error;
+    }
     ONCELOG_TRY(finish(log, copy));
     ONCELOG_TRY(uphold_clean_marker(log, copy));
     ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(staging_));
@@ -122,7 +127,10 @@ class LogBackup {
       const ErrorCode code = log.error().code;
       if (code != ErrorCode::kBusy && code != ErrorCode::kNotFound) return log;
       if (attempt == kBackupAttemptsMax) {
-        if (unexplained_count_ == attempt) return *unexplained_;
+        if (unexplained_count_ == attempt) {
+          source_.on_corruption({InvalidReason::kTruncated, *unexplained_});
+          return *unexplained_;
+        }
         return log.error().path.ends_with(".log") ? source_changed(log.error().path) : log.error();
       }
       ONCELOG_TRY(pause(io_, kBackupRetryNs));

@@ -14,6 +14,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
@@ -43,8 +44,11 @@ class LogCopier {
   /// Copies the newest segment first, so that retention can only shorten the copy at its start.
   /// File contents are durable on return. An error from `is_wanted`, if set, ends the pass.
   Result<CopyPass> copy(const SourceFiles& source, const IsWanted& is_wanted = nullptr);
+  /// How the copied segments differ from their summaries, ascending, with the source's paths.
+  std::vector<SegmentFault> faults() const;
   /// Writes the derived files, makes all names durable, and checks that recovery would open the
-  /// whole copy; kDamaged if not. REQUIRES: the last pass skipped no segment.
+  /// whole copy; kDamaged if not. REQUIRES: the last pass skipped no segment, and there are no
+  /// `faults`.
   Status finish(const FinalFiles& last, const RecoverOptions& options);
 
  private:
@@ -52,6 +56,8 @@ class LogCopier {
     std::weak_ptr<const LogSegment> object;
     std::optional<Hash128> fingerprint;  // of the first `bytes`; empty while they are copied
     std::int64_t bytes = 0;
+    std::optional<SidecarSegment> verified;  // a prefix that has matched this summary
+    std::optional<SegmentFault> fault;
     bool has_indexes = false;
   };
 
@@ -62,6 +68,7 @@ class LogCopier {
                                             const IsWanted& is_wanted);
   Result<bool> link_segment(const SourceFiles& source, const SourceSegment& segment);
   Result<bool> copy_batches(File& from, const SourceSegment& segment, const IsWanted& is_wanted);
+  Status verify_copy(const SourceFiles& source, const SidecarSegment& summary);
   Status copy_indexes(const SourceFiles& source, const SourceSegment& segment);
   Result<bool> copy_if_present(const SourceFiles& source, const std::string& name);
   std::string segment_path(Offset base_offset) const;

@@ -90,43 +90,31 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
   Failure failure_;
 };
 
-/// Reads and appends would continue in a deleted file, which the log holds open.
-void check_active_segment_exists(LogCore& core) {
-  const OffsetSnapshot offsets = core.view().offsets();
-  const std::shared_ptr<LogSegment> active = core.view().segments()->segments.back();
-  if (!offsets.open || offsets.reloading || offsets.file_end <= active->base_offset() ||
-      active->size() == 0)
-    return;
-  const Result<FileStat> found = core.shard().io().files().stat(active->path(".log"));
-  const OffsetSnapshot now = core.view().offsets();
-  if (!found.ok() && now.generation == offsets.generation && now.open && !now.reloading)
-    core.damage().on_read_error("scrub", found.error());
-}
-
 Result<ScrubReport> scrub_on_this_thread(LogCore& core, const ScrubOptions& options) {
-  check_active_segment_exists(core);
   const LogOptions log = core.options();
   ScrubbedLog scrubbed{
       core.shard().io().files(),
       core.directory(),
       {log.index_interval_bytes, log.segment_index_bytes},
       [&] { return core.view().offsets().generation; },
-      [&](const SealedSegment& sealed, const std::shared_ptr<SegmentIndexes>& indexes) {
+      [&](const ScrubbedSegment& sealed, const std::shared_ptr<SegmentIndexes>& indexes) {
         return wait_for_status(
             core.route(), [&](Done done) { core.save_indexes(sealed, indexes, std::move(done)); });
       },
-      [&](const SealedSegment& sealed) {
+      [&](const ScrubbedSegment& segment) {
         const Result<bool> settled =
-            run_and_wait<bool>(core.route(), [&] { return core.is_settled(sealed); });
+            run_and_wait<bool>(core.route(), [&] { return core.is_settled(segment); });
         return settled.ok() && *settled;
       },
-      [&](const Error& error) { core.damage().on_read_error("scrub", error); }};
+      [&](const Error& error, Offset unconfirmed_end) {
+        core.damage().on_read_error("scrub", error, unconfirmed_end);
+      }};
   ScrubReport report;
   report.next_offset = options.from;
   for (;;) {
-    ONCELOG_TRY_ASSIGN(const std::vector<SealedSegment> segments,
-                       run_and_wait<std::vector<SealedSegment>>(
-                           core.route(), [&] { return core.sealed_segments(); }));
+    ONCELOG_TRY_ASSIGN(const std::vector<ScrubbedSegment> segments,
+                       run_and_wait<std::vector<ScrubbedSegment>>(
+                           core.route(), [&] { return core.segments_to_scrub(); }));
     scrubbed.directory = core.directory();  // the log may have moved
     ONCELOG_TRY_ASSIGN(const bool done, scrub_segments(scrubbed, segments, options, report));
     if (done) return report;

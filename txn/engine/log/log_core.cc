@@ -103,6 +103,8 @@ Status LogCore::install(LoadedLog loaded) {
   sidecar_.mark_stale();
   sidecar_.set_end_offset(segments_.data_end());
   tail_.publish();
+  if (const std::optional<SegmentFault>& fault = loaded.unindexed_corruption)
+    damage_.on_read_error("recovery", fault->error, fault->unconfirmed_end);
   return {};
 }
 
@@ -189,25 +191,29 @@ Result<std::size_t> LogCore::expire_producers() {
   return tail_.producers().expire(env_.clock->wall_ms());
 }
 
-std::vector<SealedSegment> LogCore::sealed_segments() const {
-  std::vector<SealedSegment> out;
+std::vector<ScrubbedSegment> LogCore::segments_to_scrub() const {
+  std::vector<ScrubbedSegment> out;
   const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
   out.reserve(segments.size());
-  for (std::size_t i = 0; i + 1 < segments.size() && segments[i] != roller_.unfinished_segment();
-       ++i)
-    out.push_back({segments[i], segments[i]->summary(), segments[i]->pinned_indexes() == nullptr});
+  bool is_sealed = true;
+  for (const std::shared_ptr<LogSegment>& segment : segments) {
+    is_sealed = is_sealed && segment != segments.back() && segment != roller_.unfinished_segment();
+    if (!is_sealed && (!lifecycle_.is_open() || segment->size() == 0)) continue;
+    out.push_back({segment, segment->summary(), is_sealed,
+                   is_sealed && segment->pinned_indexes() == nullptr});
+  }
   return out;
 }
 
-bool LogCore::is_settled(const SealedSegment& sealed) const {
-  const Offset base = sealed.summary.base_offset;
+bool LogCore::is_settled(const ScrubbedSegment& scrubbed) const {
+  const Offset base = scrubbed.summary.base_offset;
   const std::size_t index = segments_.list()->floor(base);
-  return lifecycle_.is_open() && index + 1 < segments_.all().size() &&
-         segments_.all()[index] == sealed.segment &&
+  return lifecycle_.is_open() && index < segments_.all().size() &&
+         segments_.all()[index] == scrubbed.segment &&
          !claims_.blocker(SegmentUse::kIndexWrite, {base, base});
 }
 
-void LogCore::save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentIndexes> indexes,
+void LogCore::save_indexes(const ScrubbedSegment& sealed, std::shared_ptr<SegmentIndexes> indexes,
                            Done done) {
   if (const Status open = lifecycle_.check_open(); !open.ok()) {
     done(open);

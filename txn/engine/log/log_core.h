@@ -172,12 +172,12 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   }
   double compaction_wanted() const { return compactor_.compaction_wanted(); }
   bool has_outgrown_live_state() const { return compactor_.has_outgrown_live_state(); }
-  std::vector<SealedSegment> sealed_segments() const;
-  /// Whether the segment is still sealed, and no truncation, deletion or compaction is changing it.
-  bool is_settled(const SealedSegment& sealed) const;
+  std::vector<ScrubbedSegment> segments_to_scrub() const;
+  /// Whether the log has the segment, and no truncation, deletion or compaction is changing it.
+  bool is_settled(const ScrubbedSegment& scrubbed) const;
   /// Rewrites a sealed segment's indexes. kBusy if the segment was removed or the log is being
   /// changed.
-  void save_indexes(const SealedSegment& sealed, std::shared_ptr<SegmentIndexes> indexes,
+  void save_indexes(const ScrubbedSegment& sealed, std::shared_ptr<SegmentIndexes> indexes,
                     Done done);
   void set_options(const LogOptions& options, Done done);
   Result<LogState> state() const;
@@ -202,7 +202,9 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void abandon(const Error& why);
 
  private:
-  LogContext context() { return {env_, metadata_, lifecycle_, tasks_, segments_, claims_}; }
+  LogContext context() {
+    return {env_, metadata_, lifecycle_, tasks_, segments_, claims_, damage_};
+  }
   FinalFiles final_files() { return checkpoint_scheduler_.final_files(retention_.left_deleted()); }
   /// Returns the next deadline.
   std::int64_t tick();

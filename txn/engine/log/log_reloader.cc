@@ -60,6 +60,7 @@ LogReloader::LogReloader(const LogContext& log, DerivedFileWriter& derived_files
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
       segments_(log.segments),
+      damage_(log.damage),
       derived_files_(derived_files),
       tail_(tail),
       appender_(appender),
@@ -210,6 +211,9 @@ void LogReloader::recover() {
   checkpointed.log_start = segments_.log_start();
   TruncationOptions truncation;
   truncation.offset = end;
+  truncation.data_end = end_gap_ && end_gap_->last_offset + 1 == end ? end_gap_->first_offset : end;
+  if (const std::size_t last = segments_.list()->floor(end - 1); last < segments_.all().size())
+    truncation.summary = segments_.all()[last]->summary();
   // After a roll here, the recovery point covers the segment before its indexes are saved again.
   truncation.keeps_indexes = derived_files_.recovery_point() >= end;
   truncation.readers = segments_.readers_from(truncation.offset);
@@ -322,7 +326,7 @@ void LogReloader::reload(std::function<Result<LoadedLog>()> load, Offset log_end
   const auto sync_journal = [this, background, load_files](const Status& saved) {
     if (!saved.ok() || lifecycle_.is(LogPhase::kClosed)) return load_files(saved);
     release_journal_entries(*env_.files, *env_.data_dir, env_.journal, metadata_.name(), background,
-                            load_files);
+                            tasks_.track(load_files));
   };
   // Recovery reads the epoch file, and does not scan every batch.
   if (!failed_by_shortage(derived_files_.epochs_status())) return sync_journal({});
@@ -339,6 +343,7 @@ void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const 
     // A batch that spanned the truncation offset was removed entirely. As in Kafka, the log end
     // offset is still the requested one.
     const bool inside_batch = loaded->log_end < log_end && !loaded->read_only;
+    end_gap_.reset();
     if (inside_batch) {
       loaded->log_end = log_end;
       loaded->epochs = metadata_.epochs();
@@ -346,6 +351,11 @@ void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const 
     }
     const bool restored = restore_assigned_epoch(*loaded);
     const bool covered = loaded->sidecar_covers;
+    if (unfinished_truncation_) {
+      const SidecarSegment& last = loaded->segments.back().summary;
+      damage_.on_truncation(unfinished_truncation_->restarts() ? 0 : last.base_offset, last.size);
+    }
+    if (inside_batch) end_gap_ = {loaded->segments.back().next_offset, log_end - 1};
     status = install_(std::move(loaded).value());
     if (std::exchange(is_recovering_, false)) ++recoveries_;
     if (status.ok() && (inside_batch || restored)) derived_files_.save_epochs(metadata_.epochs());
@@ -369,8 +379,10 @@ bool LogReloader::restore_assigned_epoch(LoadedLog& loaded) const {
   return loaded.epochs.assign(latest->epoch, loaded.log_end);
 }
 
-/// After a move, continues on the new directory's shard. `then` keeps the log alive.
+/// Runs `then` once no task is running: after a move, on the new directory's shard. `then` keeps
+/// the log alive.
 void LogReloader::switch_shard(const std::function<void()>& then) {
+  if (tasks_.busy()) return tasks_.when_idle([this, then] { switch_shard(then); });
   if (move_target_ == nullptr || !move_target_->is_committed) {
     move_target_ = nullptr;
     return then();
@@ -380,12 +392,12 @@ void LogReloader::switch_shard(const std::function<void()>& then) {
     const std::shared_ptr<MoveTarget> next = std::exchange(move_target_, nullptr);
     env_.place(next->placement);
     metadata_.set_directory(next->path);
+    // Readers keep these segments if the load has failed.
+    for (const std::shared_ptr<LogSegment>& segment : segments_.all())
+      segment->set_stem(next->path + '/' + file_stem(segment->base_offset()));
     return env_.shard;
   };
-  env_.route->transfer(leave, [this, then] {
-    if (move_target_ == nullptr) return then();
-    tasks_.when_idle([this, then] { switch_shard(then); });
-  });
+  env_.route->transfer(leave, [this, then] { switch_shard(then); });
 }
 
 void LogReloader::end_reload(const Status& status, const Done& done) {
@@ -403,6 +415,7 @@ void LogReloader::end_reload(const Status& status, const Done& done) {
     done({});
     return;
   }
+  if (status.error().code == ErrorCode::kDamaged) damage_.on_read_error("reload", status.error());
   lifecycle_.fail(status.error());
   appender_.fail_waiting(lifecycle_.failure());
   lifecycle_.run_deferred();

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -85,6 +86,7 @@ class LogReloader {
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
   SegmentSet& segments_;
+  DamageMonitor& damage_;
   DerivedFileWriter& derived_files_;
   LogTail& tail_;
   Appender& appender_;
@@ -94,6 +96,7 @@ class LogReloader {
   std::shared_ptr<Truncation> unfinished_truncation_;  // running or interrupted
   std::shared_ptr<MoveTarget> move_target_;            // during a move
   std::function<Status()> confirm_move_;               // see LogDestination::confirm
+  std::optional<GapFinding> end_gap_;  // below the log end, after a truncation inside a batch
   bool is_recovering_ = false;
   std::atomic<std::uint64_t> recoveries_{0};
   std::int64_t retry_at_ns_ = 0;

@@ -30,6 +30,7 @@ SourceFiles describe_segments(FileSystem& files, const LogCore& log, const Segme
     described.base_offset = segment->base_offset();
     described.bytes = segment->summary().size;
     described.fingerprint = segment->summary().headers_hash;
+    described.summary = segment->summary();
     described.object = segment;
     // Open the file separately: a reload closes the log's descriptor, and a copy should not evict
     // readers' files from the cache.
@@ -102,6 +103,10 @@ Result<SourceLog> OpenLogSource::describe_below(Offset end) const {
   log.epochs = log_.epochs();
   log.options = recover_options_of(options);
   return log;
+}
+
+void OpenLogSource::on_corruption(const SegmentFault& fault) {
+  log_.damage().on_read_error("backup", fault.error, fault.unconfirmed_end);
 }
 
 Result<Offset> OpenLogSource::confirm(const SourceFiles& described) {

@@ -27,6 +27,7 @@ class OpenLogSource final : public CopySource {
 
   Result<SourceLog> describe() override;
   Result<Offset> confirm(const SourceFiles& described) override;
+  void on_corruption(const SegmentFault& fault) override;
 
  private:
   Result<SourceLog> describe_below(Offset end) const;

@@ -34,6 +34,7 @@ Compactor::Compactor(const LogContext& log, DerivedFileWriter& derived_files, Lo
       tasks_(log.tasks),
       segments_(log.segments),
       claims_(log.claims),
+      damage_(log.damage),
       derived_files_(derived_files),
       tail_(tail),
       checkpoint_scheduler_(checkpoint_scheduler),
@@ -43,6 +44,12 @@ Compactor::Compactor(const LogContext& log, DerivedFileWriter& derived_files, Lo
 Offset Compactor::compactable_end() const {
   return std::min(derived_files_.recovery_point(),
                   claims_.available_end(SegmentUse::kCompaction, 0));
+}
+
+std::optional<CorruptSegment> Compactor::first_corrupt_segment() const {
+  std::vector<CorruptSegment> corrupt =
+      damage_.corrupt_segments(segments_.all().front()->base_offset());
+  return corrupt.empty() ? std::nullopt : std::optional(std::move(corrupt.front()));
 }
 
 Cleanable Compactor::cleanable() const {
@@ -58,6 +65,8 @@ Cleanable Compactor::cleanable() const {
   limits.log_end = offsets.written_end;
   limits.cleaned_to = env_.data_dir->cleaned_to(metadata_.name());
   limits.safe_end = std::min(offsets.last_stable, compactable_end());
+  if (const std::optional<CorruptSegment> corrupt = first_corrupt_segment())
+    limits.safe_end = std::min(limits.safe_end, corrupt->base_offset);
   limits.now_ms = env_.clock->wall_ms();
   limits.lag_min_ms = metadata_.options().min_compaction_lag_ms;
   limits.lag_max_ms = metadata_.options().max_compaction_lag_ms;
@@ -268,13 +277,12 @@ void Compactor::end_step(const std::shared_ptr<CompactionRun>& run,
                          const Result<Cleaner::Next>& next, const StepDone& done) {
   unfinished_base_ = run->cleaner->writing_base();
   if (!next.ok()) {
-    // A segment file can be missing only because the segment was deleted.
-    const bool deleted = next.error().code == ErrorCode::kNotFound;
-    fail_pass(run, deleted ? concurrent_change_error(metadata_.directory()) : next.error(), done);
-    return;
+    const Error error = classify_failure(*run, next.error());
+    if (error.code != ErrorCode::kDamaged) return fail_pass(run, error, done);
+    run->corruption = error;
   }
   leftover_bases_.clear();  // the first step has removed their files
-  switch (*next) {
+  switch (next.ok() ? *next : Cleaner::Next::kDone) {
     case Cleaner::Next::kStep:
       done(CompactionStep{});
       return;
@@ -293,6 +301,20 @@ void Compactor::end_step(const std::shared_ptr<CompactionRun>& run,
       });
       return;
   }
+}
+
+/// Reports a damaged file of the log, unless retention has removed its segment.
+Error Compactor::classify_failure(const CompactionRun& run, const Error& error) {
+  const std::optional<Offset> base = segment_of(error);
+  const bool is_live =
+      base && *base >= segments_.all().front()->base_offset() && !lifecycle_.is(LogPhase::kClosed);
+  if (!is_live) {
+    const bool is_deleted = error.code == ErrorCode::kNotFound || error.code == ErrorCode::kDamaged;
+    return is_deleted ? concurrent_change_error(metadata_.directory()) : error;
+  }
+  if (run.cleaner->has_failed())
+    damage_.on_read_error("compaction", error, run.cleaner->unconfirmed_end());
+  return error;
 }
 
 /// If the log is not open, the reload, close or next pass removes the pending copies.
@@ -351,6 +373,12 @@ void Compactor::finish_pass(const CompactionRun& run, const StepDone& done) {
   for (std::size_t i = 0; i < std::min(last.result.skipped.size(), kSkipEventsMax); ++i) {
     env_.notify(StoreEvent::Kind::kDamaged, metadata_.name(),
                 "compaction skipped unreadable data: " + last.result.skipped[i].what);
+  }
+  if (run.corruption) {
+    last.result.cleaned_to = last.result.cleaned_from;
+    last.result.skipped.push_back({run.corruption->offset, to_string(*run.corruption)});
+  } else if (const std::optional<CorruptSegment> corrupt = first_corrupt_segment()) {
+    last.result.skipped.push_back({corrupt->error.offset, to_string(corrupt->error)});
   }
   // Write the cleaner checkpoint last. If it is lost, the range is only cleaned again.
   env_.data_dir->set_cleaned_to(metadata_.name(),

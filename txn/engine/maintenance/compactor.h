@@ -6,7 +6,8 @@
 //   swap     a finished segment, concurrently with the next step   segment_swapper.h
 //   finish   the cleaner checkpoint, then a sidecar with the new segments only
 //
-// A truncation, deletion or close between two steps ends the pass.
+// A truncation, deletion or close between two steps ends the pass. So does a corrupt segment, and
+// later passes stay below it.
 //
 // THREADS  the shard's driver; cleaning runs on the maintenance executor.
 #pragma once
@@ -53,6 +54,7 @@ struct CompactionRun {
   /// The result of a step that ran concurrently with a swap.
   std::optional<Result<Cleaner::Next>> ahead;
   std::shared_ptr<PendingSwaps> pending = std::make_shared<PendingSwaps>();
+  std::optional<Error> corruption;  ///< ended the cleaning; finished groups are still swapped
   std::int64_t begun_ns = 0;
   bool has_discarded = false;  ///< pending copies were discarded; swap no later ones
   SegmentClaim claim;          ///< from the first step on; a reload revokes it
@@ -90,6 +92,7 @@ class Compactor {
 
  private:
   Offset compactable_end() const;
+  std::optional<CorruptSegment> first_corrupt_segment() const;
   bool is_due(const Cleanable& range) const;
   Status check_compaction(const std::shared_ptr<CompactionRun>& run) const;
   void seal_first(std::function<void(Status)> then);
@@ -99,6 +102,7 @@ class Compactor {
   void step(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
   void end_step(const std::shared_ptr<CompactionRun>& run, const Result<Cleaner::Next>& next,
                 const StepDone& done);
+  Error classify_failure(const CompactionRun& run, const Error& error);
   void swap_and_step(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
   void fail_pass(const std::shared_ptr<CompactionRun>& run, const Error& error,
                  const StepDone& done);
@@ -110,6 +114,7 @@ class Compactor {
   LogTasks& tasks_;
   const SegmentSet& segments_;
   SegmentClaims& claims_;
+  DamageMonitor& damage_;
   DerivedFileWriter& derived_files_;
   LogTail& tail_;
   CheckpointScheduler& checkpoint_scheduler_;

@@ -1,4 +1,4 @@
-// Rereads sealed segments, checks their CRCs, and compares them with their summaries.
+// Rereads segments from the device, checks their CRCs, and compares them with their summaries.
 //
 // The summary covers the 17 bytes of each batch header that the CRC does not. Indexes are compared
 // with the batches. Wrong ones are rewritten by the shard, which knows whether the segment still
@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <span>
 #include <utility>
 
 #include "index/derived_file.h"
@@ -15,27 +14,26 @@
 #include "recovery/analysis/replay.h"
 #include "recovery/analysis/segment_build.h"
 #include "recovery/plan/index_check.h"
+#include "recovery/plan/verified_reader.h"
 #include "storage/base/assert.h"
 #include "storage/io/shortage.h"
 #include "storage/segment/file_names.h"
-#include "storage/segment/segment_scanner.h"
+#include "txn/engine/maintenance/device_file.h"
 
 namespace oncelog {
 namespace {
 
 constexpr std::size_t kFindingsMax = 1000;
 constexpr std::int64_t kProgressBytes = 1 << 20;
-/// Small, because each segment gets a new buffer, and its page faults cost more than the read.
-constexpr std::size_t kScrubChunkBytes = 128 << 10;
 
 class SegmentScrub {
  public:
-  SegmentScrub(const ScrubbedLog& log, const SealedSegment& sealed, const ScrubOptions& options,
+  SegmentScrub(const ScrubbedLog& log, const ScrubbedSegment& scrubbed, const ScrubOptions& options,
                ScrubReport& report)
       : files_(log.files),
         directory_(log.directory),
-        sealed_(sealed),
-        base_(sealed.summary.base_offset),
+        scrubbed_(scrubbed),
+        base_(scrubbed.summary.base_offset),
         options_(options),
         report_(report),
         build_(base_, log.build) {}
@@ -44,13 +42,17 @@ class SegmentScrub {
   Result<bool> run();
   /// Returns a correct set of indexes if one was wrong and could be rebuilt; otherwise null.
   std::shared_ptr<SegmentIndexes> take_indexes() { return std::move(indexes_); }
+  const std::vector<ScrubFinding>& findings() const { return findings_; }
+  /// See `SegmentFault`.
+  Offset unconfirmed_end() const { return unconfirmed_end_; }
 
  private:
+  Result<std::vector<std::byte>> read_index(FileKind kind) const;
   template <class Check>
   Status load(FileKind kind, std::optional<Check>& check) const;
   Result<bool> read_batches(File& log);
   bool report_progress(std::int64_t position);
-  bool check_summary(std::int64_t position);
+  Status check_file_size(File& log);
   template <class Check>
   bool is_wrong(const std::optional<Check>& check, FileKind kind);
   Result<bool> is_txn_index_wrong();
@@ -60,28 +62,33 @@ class SegmentScrub {
 
   FileSystem& files_;
   const std::string& directory_;
-  const SealedSegment& sealed_;
+  const ScrubbedSegment& scrubbed_;
   const Offset base_;
   const ScrubOptions& options_;
   ScrubReport& report_;
+  std::vector<ScrubFinding> findings_;
   SegmentBuild build_;
   std::optional<OffsetIndexCheck> offsets_;
   std::optional<TimeIndexCheck> times_;
   std::unique_ptr<TxnIndex> txns_;  // from the file, or rebuilt if that is wrong
   std::shared_ptr<SegmentIndexes> indexes_;
   std::int64_t reported_bytes_ = 0;  // bytes reported to `on_read`
+  Offset unconfirmed_end_ = kNoOffset;
 };
 
 void SegmentScrub::add(FileKind kind, std::int64_t position, Offset offset, std::string what) {
-  if (report_.findings.size() >= kFindingsMax) return;
-  report_.findings.push_back({file_name(kind, base_), position, offset, std::move(what), false});
+  findings_.push_back({file_name(kind, base_), position, offset, std::move(what), false});
+}
+
+Result<std::vector<std::byte>> SegmentScrub::read_index(FileKind kind) const {
+  DeviceFile file(files_, directory_ + '/' + file_name(kind, base_));
+  return read_whole_file(file, kSegmentBytesMax);
 }
 
 /// A missing file fails its check.
 template <class Check>
 Status SegmentScrub::load(FileKind kind, std::optional<Check>& check) const {
-  const auto bytes =
-      read_whole_file(files_, directory_ + '/' + file_name(kind, base_), kSegmentBytesMax);
+  const auto bytes = read_index(kind);
   if (bytes.ok()) {
     check.emplace(*bytes, base_);
   } else if (bytes.error().code == ErrorCode::kNotFound) {
@@ -102,40 +109,35 @@ bool SegmentScrub::report_progress(std::int64_t position) {
 }
 
 Result<bool> SegmentScrub::read_batches(File& log) {
-  ScanOptions scan;
-  scan.segment_base = base_;
-  scan.chunk_bytes = kScrubChunkBytes;
-  SegmentScanner scanner(log, scan);
+  VerifiedReader reader(log, scrubbed_.summary);
   for (;;) {
-    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
+    Result<std::optional<ScannedBatch>> next = reader.next();
+    if (const std::optional<SegmentFault>& fault = reader.fault()) {
+      add(FileKind::kLog, fault->error.position, fault->error.offset, fault->error.message);
+      unconfirmed_end_ = fault->unconfirmed_end;
+      break;
+    }
+    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, std::move(next));
     if (!batch) break;
-    build_.add(*batch);
+    if (scrubbed_.is_saved) build_.add(*batch);
     if (offsets_) offsets_->add(*batch);
     if (times_) times_->add(*batch);
-    ++report_.batches;
-    if (scanner.position() - reported_bytes_ >= kProgressBytes &&
-        !report_progress(scanner.position()))
+    if (scrubbed_.is_sealed) ++report_.batches;
+    if (reader.position() - reported_bytes_ >= kProgressBytes &&
+        !report_progress(reader.position()))
       return false;
   }
-  if (const std::optional<InvalidBatch>& invalid = scanner.invalid_batch())
-    add(FileKind::kLog, invalid->position, invalid->expected_offset, invalid->what);
-  return report_progress(scanner.position());
+  if (scrubbed_.is_sealed && !reader.fault()) ONCELOG_TRY(check_file_size(log));
+  return report_progress(reader.position());
 }
 
-/// Compares the batches with the summary. Its hash of all headers detects changes outside the CRCs.
-bool SegmentScrub::check_summary(std::int64_t position) {
-  const SidecarSegment& now = build_.summary();
-  const SidecarSegment& known = sealed_.summary;
-  const bool same = now.size == known.size && now.last_offset == known.last_offset &&
-                    now.headers_hash == known.headers_hash;
-  if (!same) {
-    add(FileKind::kLog, position, build_.next_offset(),
-        now.size == known.size
-            ? "a batch's offset, length or leader epoch changed after it was written"
-            : "holds " + std::to_string(now.size) + " bytes of batches, not " +
-                  std::to_string(known.size));
-  }
-  return same;
+Status SegmentScrub::check_file_size(File& log) {
+  const SidecarSegment& summary = scrubbed_.summary;
+  ONCELOG_TRY_ASSIGN(const FileStat stat, log.stat());
+  if (stat.size == summary.size) return {};
+  add(FileKind::kLog, summary.size, end_offset_of(summary),
+      "holds " + std::to_string(stat.size) + " bytes, not " + std::to_string(summary.size));
+  return {};
 }
 
 template <class Check>
@@ -147,11 +149,10 @@ bool SegmentScrub::is_wrong(const std::optional<Check>& check, FileKind kind) {
 
 /// Compares the file with the summary. If that has no hash, `has_wrong_txn_entry` finds more.
 Result<bool> SegmentScrub::is_txn_index_wrong() {
-  const auto bytes = read_whole_file(
-      files_, directory_ + '/' + file_name(FileKind::kTxnIndex, base_), kSegmentBytesMax);
+  const auto bytes = read_index(FileKind::kTxnIndex);
   if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) {
     txns_ = std::make_unique<TxnIndex>(base_);
-    if (sealed_.summary.aborted_count == 0) return false;
+    if (scrubbed_.summary.aborted_count == 0) return false;
     add(FileKind::kTxnIndex, -1, kNoOffset, "missing");
     return true;
   }
@@ -162,7 +163,7 @@ Result<bool> SegmentScrub::is_txn_index_wrong() {
     add(FileKind::kTxnIndex, index.error().position, kNoOffset, index.error().message);
     return true;
   }
-  const bool same = matches_aborted(sealed_.summary, **index);
+  const bool same = matches_aborted(scrubbed_.summary, **index);
   txns_ = std::move(index).value();
   if (!same) add(FileKind::kTxnIndex, -1, kNoOffset, "entries changed after they were written");
   return !same;
@@ -180,25 +181,23 @@ Result<std::unique_ptr<TxnIndex>> SegmentScrub::derive_txn_index(File& log) cons
     replay.adopt(*snapshot, base_, false);
   }
   std::vector<AbortedTxn> aborted;
-  ScanOptions scan;
-  scan.segment_base = base_;
-  SegmentScanner scanner(log, scan);
+  VerifiedReader reader(log, scrubbed_.summary);
   for (;;) {
-    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
+    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, reader.next());
     if (!batch) break;
     replay.add(*batch, aborted);
   }
   auto index = std::make_unique<TxnIndex>(base_);
   for (const AbortedTxn& txn : aborted)
     index->append(txn);
-  const bool same = matches_aborted(sealed_.summary, *index);
+  const bool same = matches_aborted(scrubbed_.summary, *index);
   return same ? std::move(index) : nullptr;
 }
 
 /// Whether an entry of the file differs from the rebuilt index. False if that cannot be rebuilt.
 Result<bool> SegmentScrub::has_wrong_txn_entry(File& log) {
   ONCELOG_ASSERT(txns_ != nullptr);
-  if (sealed_.summary.aborted_count == 0 || sealed_.summary.aborted_hash != 0) return false;
+  if (scrubbed_.summary.aborted_count == 0 || scrubbed_.summary.aborted_hash != 0) return false;
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<TxnIndex> derived, derive_txn_index(log));
   for (std::size_t i = 0; derived != nullptr && i < derived->size(); ++i) {
     const AbortedTxn right = derived->entry(i);
@@ -215,29 +214,27 @@ Result<bool> SegmentScrub::has_wrong_txn_entry(File& log) {
 }
 
 Result<bool> SegmentScrub::run() {
-  const std::string path = directory_ + '/' + file_name(FileKind::kLog, base_);
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> log, files_.open(path, OpenMode::kRead));
-  if (sealed_.is_saved) {
+  DeviceFile log(files_, directory_ + '/' + file_name(FileKind::kLog, base_),
+                 scrubbed_.segment->unwritten_tail());
+  if (scrubbed_.is_saved) {
     ONCELOG_TRY(load(FileKind::kOffsetIndex, offsets_));
     ONCELOG_TRY(load(FileKind::kTimeIndex, times_));
   }
-  const std::size_t findings = report_.findings.size();
-  ONCELOG_TRY_ASSIGN(const bool wants_more, read_batches(*log));
+  ONCELOG_TRY_ASSIGN(const bool wants_more, read_batches(log));
   if (!wants_more) return false;
-  ++report_.segments;
-  const bool is_intact = report_.findings.size() == findings && check_summary(reported_bytes_);
-  if (!is_intact || !sealed_.is_saved) return true;
+  if (scrubbed_.is_sealed) ++report_.segments;
+  if (!findings_.empty() || !scrubbed_.is_saved) return true;
   offsets_->finish();
   times_->finish(true);
   const bool offsets_wrong = is_wrong(offsets_, FileKind::kOffsetIndex);
   const bool times_wrong = is_wrong(times_, FileKind::kTimeIndex);
   ONCELOG_TRY_ASSIGN(bool txns_wrong, is_txn_index_wrong());
   if (!txns_wrong) {
-    ONCELOG_TRY_ASSIGN(txns_wrong, has_wrong_txn_entry(*log));
+    ONCELOG_TRY_ASSIGN(txns_wrong, has_wrong_txn_entry(log));
   }
   if (!offsets_wrong && !times_wrong && !txns_wrong) return true;
   if (txns_wrong) {
-    ONCELOG_TRY_ASSIGN(txns_, derive_txn_index(*log));
+    ONCELOG_TRY_ASSIGN(txns_, derive_txn_index(log));
   }
   if (txns_ == nullptr) return true;
   build_.close_time_index();
@@ -248,13 +245,13 @@ Result<bool> SegmentScrub::run() {
   return true;
 }
 
-void report_damage(const ScrubbedLog& log, const Status& read,
-                   std::span<const ScrubFinding> findings) {
-  if (!read.ok()) log.on_damage(read.error());
-  for (const ScrubFinding& finding : findings) {
+void report_damage(const ScrubbedLog& log, const Status& read, const SegmentScrub& scrub) {
+  if (!read.ok()) log.on_damage(read.error(), kNoOffset);
+  for (const ScrubFinding& finding : scrub.findings()) {
     log.on_damage(make_error(ErrorCode::kDamaged, finding.what)
                       .at(log.directory + '/' + finding.file, finding.position)
-                      .with_offset(finding.offset));
+                      .with_offset(finding.offset),
+                  scrub.unconfirmed_end());
   }
 }
 
@@ -267,37 +264,37 @@ std::string to_string(const ScrubFinding& finding) {
   return out + ": " + finding.what;
 }
 
-Result<bool> scrub_segments(const ScrubbedLog& log, const std::vector<SealedSegment>& segments,
+Result<bool> scrub_segments(const ScrubbedLog& log, const std::vector<ScrubbedSegment>& segments,
                             const ScrubOptions& options, ScrubReport& report) {
   const std::uint64_t generation = log.generation();
-  for (const SealedSegment& sealed : segments) {
-    const Offset end = std::max(sealed.summary.last_offset + 1, sealed.summary.base_offset);
+  for (const ScrubbedSegment& scrubbed : segments) {
+    const Offset end = end_offset_of(scrubbed.summary);
     if (end <= report.next_offset) continue;
     const ScrubReport before = report;
-    const bool was_settled = log.is_settled(sealed);
-    SegmentScrub scrub(log, sealed, options, report);
+    const bool was_settled = log.is_settled(scrubbed);
+    SegmentScrub scrub(log, scrubbed, options, report);
     Result<bool> wants_more = scrub.run();
-    const bool suspicious = !wants_more.ok() || report.findings.size() > before.findings.size();
+    const bool suspicious = !wants_more.ok() || !scrub.findings().empty();
     if (suspicious && log.generation() != generation) {
       report = before;
       return false;
     }
     const std::shared_ptr<SegmentIndexes> indexes = scrub.take_indexes();
-    if (suspicious && indexes == nullptr && was_settled && log.is_settled(sealed))
-      report_damage(log, wants_more.status(),
-                    std::span(report.findings).subspan(before.findings.size()));
+    if (suspicious && indexes == nullptr && was_settled && log.is_settled(scrubbed))
+      report_damage(log, wants_more.status(), scrub);
     if (!wants_more.ok()) return wants_more;
+    const bool is_repaired = indexes != nullptr && log.save_indexes(scrubbed, indexes).ok();
+    for (ScrubFinding finding : scrub.findings()) {
+      finding.repaired = is_repaired;
+      if (report.findings.size() < kFindingsMax) report.findings.push_back(std::move(finding));
+    }
     if (!*wants_more) {
-      report.next_offset = std::max(report.next_offset, sealed.summary.base_offset);
+      if (scrubbed.is_sealed)
+        report.next_offset = std::max(report.next_offset, scrubbed.summary.base_offset);
       report.finished = false;
       return true;
     }
-    if (indexes != nullptr) {
-      const Status saved = log.save_indexes(sealed, indexes);
-      for (std::size_t i = before.findings.size(); i < report.findings.size(); ++i)
-        report.findings[i].repaired = saved.ok();
-    }
-    report.next_offset = end;
+    if (scrubbed.is_sealed) report.next_offset = end;
   }
   return true;
 }

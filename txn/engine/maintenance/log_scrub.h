@@ -1,4 +1,4 @@
-// Implements `Log::scrub`: rereads sealed segments and checks their indexes.
+// Implements `Log::scrub`: rereads segments from the device and checks their indexes.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +17,12 @@
 
 namespace oncelog {
 
-/// A sealed segment, with a copy of its state taken on the shard.
-struct SealedSegment {
+/// A segment, with a copy of its state taken on the shard.
+struct ScrubbedSegment {
   std::shared_ptr<LogSegment> segment;
   SidecarSegment summary;
-  bool is_saved = false;  ///< its derived files have been written
+  bool is_sealed = false;
+  bool is_saved = false;  ///< it is sealed, and its derived files have been written
 };
 
 /// Access to the scrubbed log from outside its shard.
@@ -32,17 +33,17 @@ struct ScrubbedLog {
   /// Changes with every removal. A finding across a change may be caused by a truncation.
   std::function<std::uint64_t()> generation;
   /// Writes a segment's indexes, unless the segment was removed.
-  std::function<Status(const SealedSegment&, std::shared_ptr<SegmentIndexes>)> save_indexes;
+  std::function<Status(const ScrubbedSegment&, std::shared_ptr<SegmentIndexes>)> save_indexes;
   /// Whether the log still has the segment, and nothing is changing its files.
-  std::function<bool(const SealedSegment&)> is_settled;
+  std::function<bool(const ScrubbedSegment&)> is_settled;
   /// Receives the findings and read errors that no concurrent change can explain.
-  std::function<void(const Error&)> on_damage;
+  std::function<void(const Error&, Offset unconfirmed_end)> on_damage;
 };
 
 /// Scrubs the segments that end after `report.next_offset`, adds the findings to `report`, and
 /// advances that offset. Returns false after a concurrent removal: call again with the current
 /// segments. Errors: read errors.
-Result<bool> scrub_segments(const ScrubbedLog& log, const std::vector<SealedSegment>& segments,
+Result<bool> scrub_segments(const ScrubbedLog& log, const std::vector<ScrubbedSegment>& segments,
                             const ScrubOptions& options, ScrubReport& report);
 
 }  // namespace oncelog

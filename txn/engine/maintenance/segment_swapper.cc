@@ -108,8 +108,7 @@ void SegmentSwapper::swap_all(PendingSwaps pending, const Done& done) {
     return;
   }
   const Offset end = pending.copies.back().sources.back()->next_offset();
-  const auto voided = [this, self = tasks_.keep_alive(),
-                       kept = std::make_shared<PendingSwaps>(std::move(pending)),
+  const auto voided = [this, kept = std::make_shared<PendingSwaps>(std::move(pending)),
                        done](const Status& status) {
     if (lifecycle_.is(LogPhase::kClosed)) {  // its files may now belong to another log
       done(lifecycle_.check_open().error());
@@ -121,9 +120,7 @@ void SegmentSwapper::swap_all(PendingSwaps pending, const Done& done) {
     }
     discard(*kept, status, done);
   };
-  journal->void_entries(*entries, end, [this, voided](const Status& status) {
-    env_.route->dispatch([voided, status] { voided(status); });  // the log may have moved
-  });
+  journal->void_entries(*entries, end, tasks_.track(voided));
 }
 
 /// Saves the sidecar first. Otherwise recovery in the middle of the swap would report missing

@@ -79,6 +79,18 @@ void check_against_checkpoints(const PartitionCheckpoints& checkpoints, SourceLo
       make_error(ErrorCode::kDamaged, what).at(log.files.directory).with_offset(first);
 }
 
+/// A segment that has changed since it was listed gets none, or `confirm` rejects it.
+void add_summaries(const LoadedLog& loaded, std::vector<SourceSegment>& segments) {
+  for (const LoadedSegment& known : loaded.segments) {
+    const SidecarSegment& summary = known.summary;
+    const auto found =
+        std::ranges::lower_bound(segments, summary.base_offset, {}, &SourceSegment::base_offset);
+    if (found != segments.end() && found->base_offset == summary.base_offset &&
+        found->bytes == summary.size)
+      found->summary = summary;
+  }
+}
+
 /// Retention can delete the oldest segment during a load, which is cheaper to repeat than a pass.
 Result<LoadedLog> load_despite_retention(const PartitionView& view,
                                          const PartitionDirectory& partition) {
@@ -153,6 +165,7 @@ Status DirectorySource::check_against_sidecar(const PartitionDirectory& partitio
   if (loaded->may_lack_unsynced_tail && log.high_watermark > log.log_end)
     log.committed_end = log.high_watermark = log.log_end;
   if (loaded->sidecar_covers) log.committed_end.reset();
+  add_summaries(*loaded, log.files.segments);
   for (const DamageFinding& finding : loaded->report.damage) {
     // Written since the description.
     if (partition.in_use && finding.first_offset > log.log_end) continue;

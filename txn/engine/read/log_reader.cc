@@ -34,8 +34,14 @@ struct Barrier {
   bool damaged = false;
 };
 
-std::optional<Barrier> next_barrier(const SegmentList& list, Offset offset) {
+std::optional<Barrier> next_barrier(const SegmentList& list,
+                                    const std::vector<CorruptSegment>& corrupt, Offset offset) {
   std::optional<Barrier> nearest;
+  const auto unconfirmed = std::ranges::find_if(corrupt, [offset](const CorruptSegment& one) {
+    return one.unconfirmed_end > std::max(offset, one.base_offset);
+  });
+  if (unconfirmed != corrupt.end())
+    nearest = Barrier{unconfirmed->base_offset, unconfirmed->unconfirmed_end - 1, true};
   const auto take = [&](const auto& ranges, bool damaged) {
     const auto next =
         std::partition_point(ranges.begin(), ranges.end(),
@@ -71,7 +77,8 @@ struct Gathered {
 /// Adds whole batches, segment by segment, until `stop` or until the page is full. `place`
 /// identifies the requested offset.
 Result<Gathered> gather(const SegmentList& list, std::size_t first, const FetchRequest& request,
-                        Offset stop, FetchPageBuilder::Place place, FetchPageBuilder& page) {
+                        Offset stop, FetchPageBuilder::Place place, FetchPageBuilder& page,
+                        std::vector<SegmentFault>& faults) {
   Gathered gathered{request.offset, 0};
   for (std::size_t i = first; i < list.segments.size(); ++i) {
     const LogSegment& segment = *list.segments[i];
@@ -81,6 +88,7 @@ Result<Gathered> gather(const SegmentList& list, std::size_t first, const FetchR
     if (segment.size() > 0) {
       ONCELOG_TRY_ASSIGN(const SegmentRead read,
                          SegmentReader(segment, request, stop, page).read(begin));
+      if (read.fault) faults.push_back(*read.fault);
       if (read.position >= 0) {
         gathered.next_offset = page.next_offset();
         place.position = read.position;
@@ -169,6 +177,16 @@ Status verify_epochs(const LeaderEpochCache& epochs, const SegmentList& list,
 
 }  // namespace
 
+/// One read of a consistent state of the log.
+struct LogReader::Attempt {
+  const OffsetSnapshot offsets;
+  const std::shared_ptr<const SegmentList> list;
+  NoWait* const no_wait;
+  Offset end = kUnlimited;  ///< of the batches to return
+  /// Corruption that did not make the read fail. A concurrent removal can cause it too.
+  std::vector<SegmentFault> faults = {};
+};
+
 Error LogReader::report_failure(const char* operation, const OffsetSnapshot& offsets,
                                 Error error) const {
   Error failure = busy_if_reloading(offsets, std::move(error));
@@ -179,47 +197,68 @@ Error LogReader::report_failure(const char* operation, const OffsetSnapshot& off
 Result<FetchPage> LogReader::fetch(const FetchRequest& request, FetchBuffer& buffer,
                                    NoWait* no_wait) const {
   for (int i = 0;; ++i) {
-    const OffsetSnapshot offsets = view_.offsets();
-    const std::shared_ptr<const SegmentList> list = view_.segments();
-    if (!offsets.open || !list) {
+    Attempt attempt{view_.offsets(), view_.segments(), no_wait};
+    const OffsetSnapshot& offsets = attempt.offsets;
+    if (!offsets.open || !attempt.list) {
       return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
     }
-    Result<FetchPage> page = fetch_once(request, buffer, offsets, *list, no_wait);
+    Result<FetchPage> page = fetch_once(request, buffer, attempt);
     if (no_wait != nullptr && no_wait->missing) return no_wait->miss(*no_wait->missing);
     if (view_.generation() != offsets.generation && i < kTriesMax) continue;
-    if (page.ok()) return page;
-    return report_failure("fetch", offsets, std::move(page).error());
+    if (!page.ok()) return report_failure("fetch", offsets, std::move(page).error());
+    bool has_learned = false;
+    for (const SegmentFault& fault : attempt.faults) {
+      if (!offsets.reloading && damage_.remember(fault.error, fault.unconfirmed_end))
+        has_learned = true;
+    }
+    // The page may have batches of the corrupt segment that were not verified.
+    if (!has_learned) return page;
   }
 }
 
-Result<FetchPage> LogReader::fetch_once(const FetchRequest& request, FetchBuffer& buffer,
-                                        const OffsetSnapshot& offsets, const SegmentList& list,
-                                        NoWait* no_wait) const {
+Result<FetchPage> LogReader::fetch_once(FetchRequest request, FetchBuffer& buffer,
+                                        Attempt& attempt) const {
+  const OffsetSnapshot& offsets = attempt.offsets;
+  const SegmentList& list = *attempt.list;
   if (request.offset < offsets.log_start || request.offset > offsets.written_end) {
     return out_of_range(offsets, request.offset, directory());
   }
-  const Offset limit = limit_of(request.isolation, offsets);
-  FetchPageBuilder builder(buffer, request, no_wait);
+  const Offset limit = std::min(limit_of(request.isolation, offsets), attempt.end);
+  FetchPageBuilder builder(buffer, request, attempt.no_wait);
   Gathered gathered{request.offset, 0};
   std::size_t first = 0;
   if (request.offset < limit) {
-    const std::optional<Barrier> barrier = next_barrier(list, request.offset);
+    first = list.floor(request.offset);
+    const bool has_segment = first < list.segments.size();
+    const std::vector<CorruptSegment> corrupt =
+        damage_.corrupt_segments(has_segment ? list.segments[first]->base_offset() : kUnlimited);
+    const std::optional<Barrier> barrier = next_barrier(list, corrupt, request.offset);
     if (barrier && barrier->first <= request.offset) {
       return barrier_error(*barrier, request.offset, directory());
     }
-    first = list.floor(request.offset);
-    if (first == list.segments.size()) return out_of_range(offsets, request.offset, directory());
+    if (!has_segment) return out_of_range(offsets, request.offset, directory());
     const Offset stop = barrier ? std::min(barrier->first, limit) : limit;
     const FetchPageBuilder::Place place{view_.id(), offsets.generation, request.offset, 0, 0};
-    FetchRequest checked = request;
-    if (request.range_check == RangeCheck::kWhenInDoubt &&
-        damage_.is_read_repeated(request.offset)) {
-      checked.range_check = RangeCheck::kAlways;
+    if (!corrupt.empty()) {
+      request.verify_crc = request.verify_epochs = true;
+      request.range_check = RangeCheck::kAlways;
+    } else if (request.range_check == RangeCheck::kWhenInDoubt &&
+               damage_.is_read_repeated(request.offset)) {
+      request.range_check = RangeCheck::kAlways;
       // A later attempt would not count as repeated.
-      if (no_wait != nullptr) no_wait->may_verify_ranges = true;
+      if (attempt.no_wait != nullptr) attempt.no_wait->may_verify_ranges = true;
     }
-    ONCELOG_TRY_ASSIGN(gathered, gather(list, first, checked, stop, place, builder));
-    if (request.verify_epochs) ONCELOG_TRY(verify_epochs(metadata_.copy_epochs(), list, builder));
+    ONCELOG_TRY_ASSIGN(gathered,
+                       gather(list, first, request, stop, place, builder, attempt.faults));
+    const Status epochs =
+        request.verify_epochs ? verify_epochs(metadata_.copy_epochs(), list, builder) : Status{};
+    if (!epochs.ok()) {
+      if (epochs.error().offset == builder.header(0).base_offset) return epochs.error();
+      // As before any other corrupt batch, the page ends here.
+      attempt.faults.push_back({InvalidReason::kHeader, epochs.error()});
+      attempt.end = epochs.error().offset;
+      return fetch_once(request, buffer, attempt);
+    }
   }
   if (builder.count() > 0 && request.verdicts) {
     ONCELOG_TRY(add_verdicts(offsets, request.offset, builder));

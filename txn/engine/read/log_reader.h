@@ -40,9 +40,8 @@ class LogReader {
 
  private:
   const std::string& directory() const { return metadata_.directory(); }
-  Result<FetchPage> fetch_once(const FetchRequest& request, FetchBuffer& buffer,
-                               const OffsetSnapshot& offsets, const SegmentList& list,
-                               NoWait* no_wait) const;
+  struct Attempt;
+  Result<FetchPage> fetch_once(FetchRequest request, FetchBuffer& buffer, Attempt& attempt) const;
   Error report_failure(const char* operation, const OffsetSnapshot& offsets, Error error) const;
   Status add_verdicts(const OffsetSnapshot& offsets, Offset from, FetchPageBuilder& page) const;
 

@@ -29,8 +29,9 @@ struct NoWait {
 class ResidentFile final : public ReadOnlyFile {
  public:
   /// The reader uses the first `size` bytes, and is expected to read `ahead` of them in a row.
-  ResidentFile(const ReadableSegment& segment, std::int64_t size, std::int64_t ahead, NoWait& mode)
-      : segment_(segment), size_(size), ahead_(ahead), mode_(mode) {}
+  ResidentFile(const ReadableSegment& segment, UnverifiedBytes& unverified, std::int64_t size,
+               std::int64_t ahead, NoWait& mode)
+      : segment_(segment), unverified_(unverified), size_(size), ahead_(ahead), mode_(mode) {}
 
   /// Fails unless the range is in memory.
   Status require(std::int64_t position, std::int64_t bytes) {
@@ -41,8 +42,10 @@ class ResidentFile final : public ReadOnlyFile {
     const std::int64_t length =
         std::clamp(end_ == 0 ? ahead_ : 0, end - position, stored - position);
     std::shared_ptr<File> file = segment_.tail == nullptr ? segment_.file : segment_.tail->file();
-    if (!file->is_resident(position, length))
+    if (!file->is_resident(position, length)) {
+      unverified_.reset(stored);  // the next attempt finds the bytes cached
       return mode_.miss({std::move(file), position, length});
+    }
     if (end_ == 0 || position < begin_ || position > end_) begin_ = position;
     end_ = position + length;
     return {};
@@ -57,6 +60,7 @@ class ResidentFile final : public ReadOnlyFile {
 
  private:
   const ReadableSegment& segment_;
+  UnverifiedBytes& unverified_;
   const std::int64_t size_;
   const std::int64_t ahead_;
   NoWait& mode_;

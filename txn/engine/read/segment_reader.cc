@@ -48,33 +48,43 @@ Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
   ONCELOG_TRY_ASSIGN(open_, page_.open(segment_, !begin));
   NoWait* const no_wait = page_.no_wait();
   const std::int64_t ahead = std::clamp<std::int64_t>(room(), 0, size_) + kLeadBytesMax;
-  file_ =
-      no_wait == nullptr ? open_->file.get() : &resident_.emplace(*open_, size_, ahead, *no_wait);
-  verifies_ = request_.file_ranges_only ? is_in_doubt(begin) : request_.verify_crc;
-  if (no_wait != nullptr && !no_wait->may_verify_ranges && request_.file_ranges_only && verifies_)
-    return no_wait->miss();
+  file_ = no_wait == nullptr
+              ? open_->file.get()
+              : &resident_.emplace(*open_, segment_.unverified(), size_, ahead, *no_wait);
+  if (open_->indexes != nullptr) result_.fault = open_->indexes->fault;
+  verifies_ = request_.verify_crc;
+  if (request_.file_ranges_only) {
+    ONCELOG_TRY(decide_range_check(
+        begin ? *begin : open_->indexes->offset->range_of(request_.offset).begin, room()));
+  }
   Result<SegmentRead> read = read_batches(begin);
   if (read.ok() && request_.file_ranges_only && verifies_ && first_position_ >= 0)
     segment_.unverified().remove(first_position_, read->position);
   return read;
 }
 
-/// Whether the file ranges of the page need a CRC check. Call it before a read fills the cache.
-bool SegmentReader::is_in_doubt(std::optional<std::int64_t> begin) const {
-  if (request_.range_check != RangeCheck::kWhenInDoubt)
-    return request_.range_check == RangeCheck::kAlways;
-  const std::int64_t first =
-      begin ? *begin : open_->indexes->offset->range_of(request_.offset).begin;
+/// Decides whether these bytes of file ranges need a CRC check. Call it before a read fills the
+/// page cache.
+Status SegmentReader::decide_range_check(std::int64_t first, std::int64_t bytes) {
+  verifies_ = request_.range_check == RangeCheck::kAlways;
+  decided_end_ = size_;
   const std::int64_t stored =
       open_->tail == nullptr ? size_ : std::min(size_, open_->tail->stored_end());
-  if (first >= stored) return false;
-  const std::int64_t end = first + std::clamp<std::int64_t>(room(), 1, stored - first);
-  File& file = open_->tail == nullptr ? *open_->file : *open_->tail->file();
-  for (const std::int64_t position : {first, end - 1}) {
-    const Result<bool> is_cached = file.is_cached(position, 1);
-    if (!is_cached.ok() || !*is_cached) segment_.unverified().reset(stored);
+  if (request_.range_check == RangeCheck::kWhenInDoubt && first < stored) {
+    const std::int64_t end = first + std::clamp<std::int64_t>(bytes, 1, stored - first);
+    const std::int64_t probed = std::min(end + kLeadBytesMax, stored) - first;
+    File& file = open_->tail == nullptr ? *open_->file : *open_->tail->file();
+    if (resident_) {
+      ONCELOG_TRY(resident_->require(first, probed));
+    } else if (!file.is_resident(first, probed)) {
+      segment_.unverified().reset(stored);
+    }
+    verifies_ = segment_.unverified().overlaps(first, end);
+    decided_end_ = end;
   }
-  return segment_.unverified().overlaps(first, end);
+  NoWait* const no_wait = page_.no_wait();
+  if (verifies_ && no_wait != nullptr && !no_wait->may_verify_ranges) return no_wait->miss();
+  return {};
 }
 
 Result<SegmentRead> SegmentReader::read_batches(std::optional<std::int64_t> begin) {
@@ -288,11 +298,12 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
     const std::optional<ScannedBatch>& batch = step.batch;
     if (!batch) {
       if (!step.corruption) return result_;
-      if (page_.count() > 0) {  // return the valid batches; the next fetch reports the error
-        result_.stopped = true;
-        return result_;
-      }
-      return locator().error_of(*step.corruption);
+      const Error error = locator().error_of(*step.corruption);
+      if (page_.count() == 0) return error;
+      // Return the valid batches. The next fetch fails.
+      if (!result_.fault) result_.fault = SegmentFault{step.corruption->kind, error};
+      result_.stopped = true;
+      return result_;
     }
     if (batch->header.last_offset() >= stop_) {
       result_.withheld_from = batch->header.base_offset;
@@ -305,6 +316,11 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
       if (page_.count() == 0) result_.bytes_needed = batch->header.size_bytes();
       return result_;
     }
+    if (request_.file_ranges_only && !verifies() && batch->end() > decided_end_) {
+      ONCELOG_TRY(decide_range_check(batch->position, batch->header.size_bytes()));
+      if (verifies()) return scan(batch->position);
+    }
+    expected_ = batch->header.next_offset();
     if (request_.file_ranges_only) ONCELOG_TRY(choose_range_file(*batch));
     ONCELOG_TRY(page_.add(*batch, range_file_));
     if (first_position_ < 0) first_position_ = batch->position;

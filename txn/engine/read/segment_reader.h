@@ -20,11 +20,12 @@ namespace oncelog {
 
 /// The outcome of reading a segment. If neither flag is set, the read reached the segment's end.
 struct SegmentRead {
-  bool full = false;                 ///< the page has no room for the next batch
-  bool stopped = false;              ///< at the stop offset, or at corruption after a batch
-  std::int64_t bytes_needed = 0;     ///< size of a first batch that does not fit
-  std::int64_t position = -1;        ///< file position after the last added batch, or -1
-  Offset withheld_from = kNoOffset;  ///< base offset of the batch that reached the stop offset
+  bool full = false;                  ///< the page has no room for the next batch
+  bool stopped = false;               ///< at the stop offset, or at corruption after a batch
+  std::int64_t bytes_needed = 0;      ///< size of a first batch that does not fit
+  std::int64_t position = -1;         ///< file position after the last added batch, or -1
+  Offset withheld_from = kNoOffset;   ///< base offset of the batch that reached the stop offset
+  std::optional<SegmentFault> fault;  ///< corruption that did not make the read fail
 };
 
 /// Performs a single `read`. LIFETIME  borrows its arguments.
@@ -47,7 +48,7 @@ class SegmentReader {
   Result<bool> fill(std::int64_t bytes);
   Action classify(const BatchHeader& header) const;
   bool verifies() const { return verifies_; }
-  bool is_in_doubt(std::optional<std::int64_t> begin) const;
+  Status decide_range_check(std::int64_t first, std::int64_t bytes);
   Result<SegmentRead> read_batches(std::optional<std::int64_t> begin);
   bool is_intact(const RecordBatchView& batch) const;
   BatchLocator locator() const {
@@ -70,6 +71,7 @@ class SegmentReader {
   std::optional<ResidentFile> resident_;
   File* file_ = nullptr;  // `resident_`, or else that of `open_`
   bool verifies_ = false;
+  std::int64_t decided_end_ = 0;      // of the file ranges that `verifies_` was decided for
   std::int64_t first_position_ = -1;  // of the first batch that `scan` added
   std::shared_ptr<File> range_file_;  // has the batches that end at or before the next field
   std::int64_t range_file_end_ = 0;

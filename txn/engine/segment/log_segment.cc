@@ -8,28 +8,31 @@
 
 #include "index/derived_file.h"
 #include "storage/base/assert.h"
-#include "storage/segment/segment_scanner.h"
 
 namespace oncelog {
 namespace {
 
-Offset next_offset_of(const SidecarSegment& summary) {
-  return summary.last_offset == kNoOffset ? summary.base_offset : summary.last_offset + 1;
+void clear_indexes(const LogSegment& segment, SegmentIndexes& indexes) {
+  indexes.offset = std::make_unique<OffsetIndex>(segment.base_offset(), segment.index_bytes());
+  indexes.time = std::make_unique<TimeIndex>(segment.base_offset(), segment.index_bytes());
 }
 
 /// Rebuilds the offset and time indexes from the .log file, in place of missing or invalid files.
 Status rebuild_from_log(const LogSegment& segment, File& file, SegmentIndexes& indexes) {
   constexpr std::int64_t kIntervalBytes = 4096;
-  ScanOptions options;
-  options.end = segment.size();
-  options.segment_base = segment.base_offset();
-  options.headers_only = true;
-  SegmentScanner scanner(file, options);
+  clear_indexes(segment, indexes);
+  VerifiedReader reader(file, segment.summary(), {.headers_only = true});
   std::int64_t since_entry = 0;
   TimestampMs largest = kNoTimestamp;
   Offset largest_offset = segment.base_offset();
   while (true) {
-    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
+    Result<std::optional<ScannedBatch>> next = reader.next();
+    if (reader.fault()) {  // the valid batches stay readable
+      clear_indexes(segment, indexes);
+      indexes.fault = reader.fault();
+      return {};
+    }
+    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, std::move(next));
     if (!batch) break;
     const BatchHeader& header = batch->header;
     if (header.max_timestamp > largest) {
@@ -65,11 +68,7 @@ Result<std::shared_ptr<const SegmentIndexes>> load_indexes(FileSystem& files,
       indexes->time = std::move(time).value();
     }
   }
-  if (!good) {  // the log is the source of truth
-    indexes->offset = std::make_unique<OffsetIndex>(base, segment.index_bytes());
-    indexes->time = std::make_unique<TimeIndex>(base, segment.index_bytes());
-    ONCELOG_TRY(rebuild_from_log(segment, log_file, *indexes));
-  }
+  if (!good) ONCELOG_TRY(rebuild_from_log(segment, log_file, *indexes));
   // A segment without aborted transactions has no .txnindex file. A lost one cannot be rebuilt from
   // this segment alone.
   indexes->txn = std::make_unique<TxnIndex>(base);
@@ -163,13 +162,13 @@ LogSegment::LogSegment(SegmentCache& cache, std::string stem, const SidecarSegme
                        std::int64_t index_bytes)
     : cache_(cache),
       base_offset_(summary.base_offset),
-      stem_(std::move(stem)),
       index_bytes_(index_bytes),
       summary_(summary),
       size_(summary.size),
       largest_timestamp_(summary.largest_timestamp),
-      next_offset_(next_offset_of(summary)),
+      next_offset_(end_offset_of(summary)),
       aborted_count_(summary.aborted_count),
+      stem_(std::move(stem)),
       unverified_(summary.size) {}
 
 LogSegment::~LogSegment() {
@@ -186,10 +185,15 @@ void LogSegment::set_suffix(std::string suffix) {
   suffix_ = std::move(suffix);
 }
 
+void LogSegment::set_stem(std::string stem) {
+  const std::lock_guard lock(mutex_);
+  stem_ = std::move(stem);
+}
+
 void LogSegment::publish_summary() {
   const SidecarSegment& summary = summary_;
   largest_timestamp_.store(summary.largest_timestamp, std::memory_order_release);
-  next_offset_.store(next_offset_of(summary), std::memory_order_release);
+  next_offset_.store(end_offset_of(summary), std::memory_order_release);
   aborted_count_.store(summary.aborted_count, std::memory_order_release);
   size_.store(summary.size, std::memory_order_release);
 }
@@ -254,10 +258,10 @@ void LogSegment::pin_tail(std::shared_ptr<TailFile> tail, std::shared_ptr<Segmen
   publish();
 }
 
-std::shared_ptr<File> LogSegment::unwritten_tail() const {
+std::shared_ptr<TailFile> LogSegment::unwritten_tail() const {
   const std::lock_guard lock(mutex_);
   const bool has_tail = pinned_tail_ != nullptr && pinned_tail_->stored_end() < size();
-  return has_tail ? pinned_file_ : nullptr;
+  return has_tail ? std::static_pointer_cast<TailFile>(pinned_file_) : nullptr;
 }
 
 void LogSegment::unpin() {

@@ -13,6 +13,7 @@
 #include <list>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -25,6 +26,7 @@
 #include "index/sidecar.h"
 #include "index/time_index.h"
 #include "index/txn_index.h"
+#include "recovery/plan/verified_reader.h"
 #include "storage/base/cache_line.h"
 #include "storage/base/thread_annotations.h"
 #include "storage/writer/tail_file.h"
@@ -38,6 +40,8 @@ struct SegmentIndexes {
   std::unique_ptr<OffsetIndex> offset;
   std::unique_ptr<TimeIndex> time;
   std::unique_ptr<TxnIndex> txn;
+  /// Why the offset and time indexes, which had to be rebuilt, are empty.
+  std::optional<SegmentFault> fault = {};
 };
 
 /// The file and indexes that a reader needs. Immutable; replaced as a whole.
@@ -95,6 +99,8 @@ class LogSegment {
   std::string path(std::string_view extension) const;
   /// Sets the suffix that `path` appends, such as ".deleted", when the files are renamed.
   void set_suffix(std::string suffix);
+  /// The log has moved to another directory.
+  void set_stem(std::string stem);
   std::int64_t index_bytes() const { return index_bytes_; }
 
   /// The size of the batches that are completely written or staged.
@@ -146,7 +152,7 @@ class LogSegment {
   /// As `pin`, for a segment that is written through the journal.
   void pin_tail(std::shared_ptr<TailFile> tail, std::shared_ptr<SegmentIndexes> indexes);
   /// The segment's `TailFile` if some of its batches are only in memory, or else null.
-  std::shared_ptr<File> unwritten_tail() const;
+  std::shared_ptr<TailFile> unwritten_tail() const;
   /// Releases the pinned file and indexes. Later reads use the cache.
   void unpin();
   /// The pinned indexes, null when not pinned. Driver only.
@@ -162,7 +168,6 @@ class LogSegment {
 
   SegmentCache& cache_;
   const Offset base_offset_;
-  const std::string stem_;
   const std::int64_t index_bytes_;
   alignas(kCacheLineBytes) SidecarSegment summary_;
   std::atomic<std::int64_t> size_;
@@ -173,6 +178,7 @@ class LogSegment {
   mutable std::atomic<Offset> page_end_{0};         // the highest end offset of any page so far
   std::shared_ptr<const char> page_token_ = std::make_shared<const char>('p');
   mutable std::mutex mutex_;
+  std::string stem_;                                // guarded by mutex_
   std::string suffix_;                              // guarded by mutex_
   std::shared_ptr<File> pinned_file_;               // guarded by mutex_
   const TailFile* pinned_tail_ = nullptr;           // guarded by mutex_

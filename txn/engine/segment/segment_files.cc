@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "index/derived_file.h"
+#include "recovery/plan/verified_reader.h"
 #include "storage/io/background_thread.h"
 #include "storage/segment/file_names.h"
-#include "storage/segment/segment_scanner.h"
 
 namespace oncelog {
 namespace {
@@ -41,16 +41,24 @@ Status remove_segment(FileSystem& files, const std::string& directory, Offset ba
 }
 
 /// Returns the size of the truncated file: the position of the first batch that ends at or after
-/// `offset`.
-Result<std::int64_t> truncation_position(File& file, Offset base_offset, Offset offset) {
-  ScanOptions options;
-  options.segment_base = base_offset;
-  options.headers_only = true;
-  SegmentScanner scanner(file, options);
+/// the offset. The file may lack what follows, because a write has failed.
+Result<std::int64_t> truncation_position(File& file, const TruncationOptions& options) {
+  VerifiedReader reader(file, options.summary, {.headers_only = true});
+  std::int64_t position = 0;
+  Offset kept_end = options.summary.base_offset;
   while (true) {
-    ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
-    if (!batch) return scanner.position();
-    if (batch->header.last_offset() >= offset) return batch->position;
+    const Result<std::optional<ScannedBatch>> batch = reader.next();
+    if (!batch.ok()) {
+      const std::optional<SegmentFault>& fault = reader.fault();
+      const bool is_past_end = fault && fault->error.position >= position &&
+                               fault->unconfirmed_end == kNoOffset && kept_end >= options.data_end;
+      if (is_past_end) return position;
+      return batch.error();
+    }
+    if (!*batch) return position;
+    if ((*batch)->header.last_offset() >= options.offset) continue;
+    position = (*batch)->end();
+    kept_end = (*batch)->header.next_offset();
   }
 }
 
@@ -58,8 +66,12 @@ Status truncate_file(FileSystem& files, const std::string& directory, Offset bas
                      const TruncationOptions& options) {
   const std::string path = directory + '/' + file_name(FileKind::kLog, base_offset);
   ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
-  ONCELOG_TRY_ASSIGN(const std::int64_t position,
-                     truncation_position(*file, base_offset, options.offset));
+  std::int64_t position = 0;
+  if (base_offset < options.offset) {
+    if (base_offset != options.summary.base_offset)
+      return make_error(ErrorCode::kDamaged, "the segment is missing or unknown").at(path);
+    ONCELOG_TRY_ASSIGN(position, truncation_position(*file, options));
+  }
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
   file.reset();
   if (stat.size > position) {

@@ -15,6 +15,7 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
+#include "index/sidecar.h"
 #include "recovery/apply/writable_segment.h"
 #include "storage/segment/file_names.h"
 
@@ -34,13 +35,16 @@ Result<std::shared_ptr<File>> create_segment_file(FileSystem& files, const std::
                                                   Offset base_offset);
 
 struct TruncationOptions {
-  Offset offset = 0;  ///< first offset to remove; a batch that contains it is removed entirely
+  Offset offset = 0;    ///< first offset to remove; a batch that contains it is removed entirely
+  Offset data_end = 0;  ///< the end of the batches that must remain
+  SidecarSegment
+      summary;  ///< of the last segment that starts below `offset`; its file may end earlier
   TailReaders readers = TailReaders::kNone;
   bool keeps_indexes = false;  ///< the index files are known to end at `offset`
 };
 /// Removes all batches at or above `offset`, newest segment first, and the snapshots above it. The
 /// segment that contains `offset` is kept, even if it becomes empty, and has no other hard link
-/// afterwards.
+/// afterwards. kDamaged, without truncating it, if the batches that must remain are corrupt.
 Status truncate_segment_files(FileSystem& files, const std::string& directory,
                               const TruncationOptions& options);
 

@@ -11,14 +11,18 @@ TailReaders SegmentSet::readers_from(Offset offset) const {
   return all()[index]->pinned_by_page(offset) ? TailReaders::kFileRanges : TailReaders::kSockets;
 }
 
+void inherit_pages(const SegmentList& list, const SegmentList& previous) {
+  for (const std::shared_ptr<LogSegment>& segment : list.segments) {
+    const std::size_t index = previous.floor(segment->base_offset());
+    if (index < previous.segments.size() &&
+        previous.segments[index]->base_offset() == segment->base_offset())
+      segment->inherit_pages(*previous.segments[index]);
+  }
+}
+
 void SegmentSet::load(const std::shared_ptr<SegmentList>& list, Offset log_start,
                       Offset high_watermark) {
-  for (const std::shared_ptr<LogSegment>& segment : list->segments) {
-    if (list_ == nullptr) break;
-    const std::size_t index = list_->floor(segment->base_offset());
-    if (index < all().size() && all()[index]->base_offset() == segment->base_offset())
-      segment->inherit_pages(*all()[index]);
-  }
+  if (list_ != nullptr) inherit_pages(*list, *list_);
   log_start_ = log_start;
   high_watermark_ = high_watermark;
   readable_end_ = kUnlimited;

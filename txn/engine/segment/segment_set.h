@@ -17,6 +17,9 @@
 
 namespace oncelog {
 
+/// Calls `LogSegment::inherit_pages` for the segments of `list` that `previous` has too.
+void inherit_pages(const SegmentList& list, const SegmentList& previous);
+
 class SegmentSet {
  public:
   const ReadView& view() const { return view_; }

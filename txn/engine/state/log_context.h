@@ -1,6 +1,7 @@
 // The basic parts of a log, passed together to the constructors of the others.
 #pragma once
 
+#include "txn/engine/read/damage_monitor.h"
 #include "txn/engine/segment/segment_claims.h"
 #include "txn/engine/segment/segment_set.h"
 #include "txn/engine/state/log_environment.h"
@@ -18,6 +19,7 @@ struct LogContext {
   LogTasks& tasks;
   SegmentSet& segments;
   SegmentClaims& claims;
+  DamageMonitor& damage;
 };
 
 }  // namespace oncelog

@@ -18,18 +18,24 @@ bool failed_by_shortage(const Status& status) {
   return !status.ok() && is_shortage(status.error());
 }
 
-void LogTasks::run(std::function<Status()> work, Done done, Executor* executor) {
+Done LogTasks::track(Done done) {
   ++running_;
+  return [this, owner = keep_alive(), done = std::move(done)](Status status) {
+    --running_;
+    done(std::move(status));
+    check_idle();
+  };
+}
+
+void LogTasks::run(std::function<Status()> work, Done done, Executor* executor) {
   auto status = std::make_shared<Status>();
   env_.shard->background(
       [status, data_dir = env_.data_dir, work = std::move(work)] {
         *status = data_dir->reserve().run(Reserve::Use::kLog, work);
       },
-      [this, owner = keep_alive(), status, done = std::move(done)] {
-        --running_;
+      [this, status, end = track(std::move(done))] {
         any_failed_ = any_failed_ || !status->ok();
-        done(std::move(*status));
-        check_idle();
+        end(std::move(*status));
       },
       executor);
 }
@@ -40,17 +46,12 @@ void LogTasks::run_retrying(std::function<Status()> work, Done done, Executor* e
 }
 
 void LogTasks::save(PlanUpdate plan, Done done, std::function<Status()> finish) {
-  ++running_;
   CheckpointQueue::Job job;
   job.owner = this;
   // Shared, because a plan can hold a large snapshot.
   job.plan = [shared = std::make_shared<PlanUpdate>(std::move(plan))] { return (*shared)(); };
   job.finish = std::move(finish);
-  job.done = [this, self = keep_alive(), then = std::move(done)](const Status& status) {
-    --running_;
-    then(status);
-    check_idle();
-  };
+  job.done = track(std::move(done));
   const auto work = [&files = *env_.files, make = job.plan, last = job.finish]() -> Status {
     ONCELOG_TRY(apply_update(files, make()));
     return last ? last() : Status{};
@@ -66,12 +67,7 @@ void LogTasks::save(PlanUpdate plan, Done done, std::function<Status()> finish) 
 }
 
 void LogTasks::write_offset_checkpoints(Done done) {
-  ++running_;
-  const Done end = [this, self = keep_alive(), then = std::move(done)](const Status& status) {
-    --running_;
-    then(status);
-    check_idle();
-  };
+  const Done end = track(std::move(done));
   CheckpointQueue::OffsetWrite write;
   write.on_written = [end] { end({}); };
   write.run = [this, end](std::function<void(const Status&)> ended) {
@@ -92,13 +88,10 @@ void LogTasks::attempt(const std::shared_ptr<RetriedTask>& task) {
         if (is_last || !failed_by_shortage(status)) return task->done(status);
         const std::int64_t at_ns =
             env_.clock->monotonic_ns() + kShortageBackoffMs[task->retries++] * 1'000'000;
-        ++running_;
-        env_.shard->post_at(at_ns, [this, self = keep_alive(), task, status] {
-          --running_;
-          if (may_retry_) return attempt(task);
-          task->done(status);
-          check_idle();
+        const Done again = track([this, task](const Status& failed) {
+          may_retry_ ? attempt(task) : task->done(failed);
         });
+        env_.shard->post_at(at_ns, [again, status] { again(status); });
       },
       task->executor);
 }

@@ -35,6 +35,9 @@ class LogTasks {
   /// Keeps all parts of the log alive, for a callback that captures one of them.
   std::shared_ptr<void> keep_alive() const { return owner_.lock(); }
 
+  /// Counts a wait as a running task, until the returned callback has been called on the driver.
+  /// Every wait of a background operation must be counted, or a reload could overtake it.
+  Done track(Done done);
   /// Runs `work` on the store's executor, or on `executor`. It is repeated while the disk is full
   /// and the reserve has space to release, so it must be safe to repeat.
   void run(std::function<Status()> work, Done done, Executor* executor = nullptr);

@@ -497,6 +497,8 @@ void LogOpener::sync_file_systems(std::vector<Opening>& openings, bool Opening::
 LogOpener::Opened LogOpener::finish(Opening& opening) const {
   if (opening.status.ok()) {
     opening.log.has_unsynced_settings = false;
+    if (const auto previous = std::exchange(opening.log.closed_segments, nullptr))
+      inherit_pages(*opening.log.core->view().segments(), *previous);
     environment_.check_settings(opening.name, opening.options);
     // Formatting the reports of thousands of logs takes measurable time.
     events_.emit(StoreEvent::Kind::kRecovered, opening.name,

@@ -77,6 +77,7 @@ Result<RegisteredLog> LogRegistry::begin_open(const TopicPartition& name, bool m
     return make_error(ErrorCode::kAlreadyExists, "the log already exists").at(to_string(name));
   }
   closed.swap(entry.log.core);
+  if (closed != nullptr) entry.log.closed_segments = closed->view().segments();
   entry.claim = Claim::kOpen;
   return entry.log;
 }

@@ -26,7 +26,9 @@ namespace oncelog {
 struct RegisteredLog {
   LogLocation location;
   std::shared_ptr<LogCore> core;  ///< null or closed: the log is not open
-  bool is_damaged = false;        ///< at the last attempt to open it
+  /// Those of its last `core`, until it is open again. Fetch pages may still use their files.
+  std::shared_ptr<const SegmentList> closed_segments = nullptr;
+  bool is_damaged = false;   ///< at the last attempt to open it
   bool is_unclean = false;   ///< prevents the clean-shutdown marker unless `core` closes cleanly
   bool is_modified = false;  ///< by this store, so the marker found at startup does not apply
   /// Its deletion has begun and is not durable yet, so a crash may bring the log back. The name

@@ -54,7 +54,10 @@ Status MoveCopy::copy_ahead(const IsWanted& is_wanted) {
 Status MoveCopy::complete(const FinalFiles& last, const SegmentList& list) {
   SourceFiles source = describe_segments(files_, log_, list);
   ONCELOG_TRY_ASSIGN(const CopyPass pass, copy(source, nullptr));
-  if (pass.skipped) return pass.skipped->reason;
+  if (pass.skipped) {  // nothing else changes the files now
+    log_.damage().on_read_error("move", pass.skipped->reason);
+    return pass.skipped->reason;
+  }
   return copier_.finish(last, recover_options_of(log_.options()));
 }
 
@@ -65,7 +68,13 @@ Result<CopyPass> MoveCopy::copy(SourceFiles& source, const IsWanted& is_wanted) 
   for (const DirEntry& entry : entries) {
     if (is_moved_whole(entry)) source.other_files.push_back(entry.name);
   }
-  return copier_.copy(source, is_wanted);
+  ONCELOG_TRY_ASSIGN(CopyPass pass, copier_.copy(source, is_wanted));
+  // The source is deleted after a move, and its bytes may be readable at another attempt.
+  const std::vector<SegmentFault> faults = copier_.faults();
+  for (const SegmentFault& fault : faults)
+    log_.damage().on_read_error("move", fault.error, fault.unconfirmed_end);
+  if (!faults.empty()) return faults.front().error;
+  return pass;
 }
 
 }  // namespace oncelog

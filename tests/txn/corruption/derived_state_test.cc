@@ -1,0 +1,139 @@
+// Recovery, truncation, moves and backups verify batches before they derive anything from them.
+#include <cerrno>
+
+#include "oncelog/partition_copy.h"
+#include "oncelog/repair.h"
+
+#include "tests/txn/corruption/corrupt_log.h"
+
+namespace oncelog::testing {
+namespace {
+
+using StateFromCorruptLog = CorruptLog;
+class StateFromCorruptBit : public AnyCorruptBit {};
+INSTANTIATE_TEST_SUITE_P(Bits, StateFromCorruptBit, kAnyBit);
+
+TEST_P(StateFromCorruptBit, AMoveFailsAndKeepsItsSource) {
+  fill();
+  flip(10, 15, GetParam());
+
+  EXPECT_ERROR(ErrorCode::kDamaged, machine_.store().move_log(name_, "/b"));
+
+  EXPECT_EQ(log_->directory(), "/a/t-0");
+  EXPECT_TRUE(is_reported(10));
+  EXPECT_TRUE(machine_.paths_with("/b/t-0").empty());
+  EXPECT_EQ(put(*log_, "key", "v"), kEnd);
+}
+
+TEST_P(StateFromCorruptBit, ABackupCopiesAndReportsIt) {
+  fill();
+  flip(10, 15, GetParam());
+
+  ASSERT_OK(log_->checkpoint_to("/backup"));
+
+  EXPECT_TRUE(is_reported(10));
+  EXPECT_EQ(*machine_.disk().read_file("/backup/t-0/" + file_name(FileKind::kLog, 10)),
+            bytes_of(10));
+  EXPECT_TRUE(machine_.paths_with("/backup/t-0/oncelog.sidecar").empty());
+}
+
+TEST_P(StateFromCorruptBit, ABackupOfAClosedLogReportsIt) {
+  fill();
+  stop();
+  flip(10, 15, GetParam());
+
+  const PartitionCopy copy = copy_partition_directory(machine_.io(), "/a/t-0", "/backup").value();
+
+  ASSERT_TRUE(copy.corruption.has_value());
+  EXPECT_EQ(copy.corruption.value_or(Error()).path, "/backup/t-0/" + file_name(FileKind::kLog, 10));
+}
+
+TEST_P(StateFromCorruptBit, RecoveryRebuildsNoIndexFromIt) {
+  fill();
+  stop();
+  remove(path(10, FileKind::kOffsetIndex));
+  flip(10, 15, GetParam());
+
+  EXPECT_ERROR(ErrorCode::kDamaged, start());
+
+  EXPECT_TRUE(machine_.paths_with(path(10, FileKind::kOffsetIndex)).empty());
+}
+
+TEST_P(StateFromCorruptBit, ARepairRemovesIt) {
+  fill();
+  stop();
+  flip(10, 15, GetParam());
+  FileSystem& files = machine_.io().files();
+
+  ASSERT_OK(apply_repair(files, plan_repair(files, "/a/t-0", {.truncate = true}).value()));
+
+  ASSERT_OK(start());
+  const bool is_located = GetParam().byte != kEpochBit.byte;
+  EXPECT_EQ(log_->offsets().log_end, is_located ? 15 : 10);
+  EXPECT_TRUE(log_->scrub().value().findings.empty());
+}
+
+TEST_P(StateFromCorruptBit, ATruncationRemovesIt) {
+  fill();
+  flip(10, 15, GetParam());
+
+  ASSERT_OK(log_->truncate(15));
+
+  EXPECT_EQ(contents_of(*log_).size(), 15U);
+  EXPECT_TRUE(log_->scrub().value().findings.empty());
+}
+
+TEST_F(StateFromCorruptLog, AChangedLastHeaderDoesNotMakeTheSidecarLookStale) {
+  fill();
+  stop();
+  const std::vector<std::byte> intact = bytes_of(30);
+  for (const BatchBit bit : {kEpochBit, kHighOffsetBit, kLowOffsetBit}) {
+    ASSERT_OK(machine_.disk().write_file(path(30), intact));
+    flip(30, kEnd - 1, bit);
+
+    EXPECT_ERROR(ErrorCode::kDamaged, start());
+  }
+}
+
+TEST_F(StateFromCorruptLog, RecoveryReportsTheHeadersThatItCannotIndex) {
+  fill();
+  stop();
+  remove(path(30, FileKind::kOffsetIndex));
+  flip(30, 32, kEpochBit);
+
+  ASSERT_OK(start());
+
+  EXPECT_TRUE(is_reported(30));
+  EXPECT_EQ(fetch({.offset = 30}).value().next_offset, 32);
+}
+
+TEST_F(StateFromCorruptLog, ATruncationDoesNotAdoptAnOffsetThatMovedWithinAGap) {
+  create();
+  for (const char* key : {"a", "x", "b", "x", "x", "c"})
+    put(*log_, key, "v");
+  ASSERT_OK(log_->roll());
+  must_compact(*log_);
+  flip(0, 2, kLowOffsetBit);
+
+  EXPECT_ERROR(ErrorCode::kDamaged, log_->truncate(5));
+
+  EXPECT_TRUE(is_reported(0));
+}
+
+TEST_F(StateFromCorruptLog, AReloadAfterAFullDiskDoesNotTruncateAtCorruption) {
+  machine_.options().commit = CommitStrategy::kPerLog;
+  fill();
+  flip(30, 31, {batch_field::kMagic.offset, 6});
+  const std::size_t size = bytes_of(30).size();
+  ASSERT_OK(
+      machine_.faults().add({.on = FaultPoint::kWrite, .file = "*.log", .sys_errno = ENOSPC}));
+
+  EXPECT_FALSE(log_->append(make_keyed({{"key", "v"}})).ok());
+  machine_.run_until_idle();
+
+  EXPECT_GE(bytes_of(30).size(), size);
+  EXPECT_TRUE(is_reported(30));
+}
+
+}  // namespace
+}  // namespace oncelog::testing

@@ -1,0 +1,135 @@
+// What fetches and scrubs do with corrupt bytes from the disk, and with known corruption.
+#include "tests/txn/corruption/corrupt_log.h"
+
+namespace oncelog::testing {
+namespace {
+
+using FetchOfCorruptLog = CorruptLog;
+using ScrubOfCorruptLog = CorruptLog;
+class KnownCorruptBit : public AnyCorruptBit {};
+INSTANTIATE_TEST_SUITE_P(Bits, KnownCorruptBit, kAnyBit);
+
+FetchRequest ranges_at(Offset offset, RangeCheck check = RangeCheck::kWhenInDoubt) {
+  return {.offset = offset, .file_ranges_only = true, .range_check = check};
+}
+
+TEST_P(KnownCorruptBit, IsNotServedWhateverTheRequestChecks) {
+  fill();
+  ASSERT_EQ(fetch(ranges_at(0)).value().next_offset, kEnd);
+  flip_cached(10, 15, GetParam());
+  ASSERT_EQ(log_->scrub().value().findings.size(), 1U);
+
+  for (FetchRequest request : {ranges_at(0), ranges_at(0, RangeCheck::kNever),
+                               FetchRequest{.offset = 0, .verify_crc = false}}) {
+    EXPECT_EQ(fetch(request).value().next_offset, 15);
+    request.offset = 15;
+    EXPECT_ERROR(ErrorCode::kDamaged, fetch(request));
+    request.offset = 16;
+    EXPECT_EQ(fetch(request).value().next_offset, kEnd);
+  }
+}
+
+TEST_P(KnownCorruptBit, IsFoundByAScrubInTheActiveSegment) {
+  fill();
+  flip(30, 32, GetParam());
+
+  const ScrubReport report = log_->scrub().value();
+
+  ASSERT_EQ(report.findings.size(), 1U);
+  EXPECT_EQ(report.next_offset, 30);
+  EXPECT_TRUE(is_reported(30));
+}
+
+TEST_F(FetchOfCorruptLog, APageThatEndsAtCorruptionMakesItKnown) {
+  fill();
+  ASSERT_OK(fetch(ranges_at(0)));
+  flip_cached(10, 15, kValueBit);
+
+  ASSERT_EQ(fetch(ranges_at(10, RangeCheck::kAlways)).value().next_offset, 15);
+
+  EXPECT_TRUE(is_reported(10));
+  EXPECT_ERROR(ErrorCode::kDamaged, fetch(ranges_at(15)));
+}
+
+TEST_F(FetchOfCorruptLog, VerifiesBytesAgainAfterTheyLeftThePageCache) {
+  fill();
+  ASSERT_OK(fetch(ranges_at(0)));
+  flip(10, 15, kValueBit);
+
+  EXPECT_ERROR(ErrorCode::kDamaged, fetch(ranges_at(15)));
+}
+
+TEST_F(FetchOfCorruptLog, VerifiesBytesThatWereLoadedAfterAFetchCouldNotWait) {
+  fill();
+  const FetchPage earlier = fetch(ranges_at(10)).value();
+  flip(10, 15, kValueBit);
+  FetchBuffer buffer;
+  ASSERT_FALSE(log_->try_fetch(ranges_at(15), buffer).has_value());
+  std::vector<std::byte> loaded(bytes_of(10).size());
+  ASSERT_OK(earlier.file_ranges().front().file->read_at(0, loaded));
+
+  EXPECT_ERROR(ErrorCode::kDamaged, fetch(ranges_at(15)));
+}
+
+TEST_F(FetchOfCorruptLog, RefusesASegmentInWhichAnOffsetMayHaveMoved) {
+  create();
+  for (const char* key : {"a", "x", "b", "x", "x", "c"})
+    put(*log_, key, "v");
+  ASSERT_OK(log_->roll());
+  put(*log_, "d", "v");
+  must_compact(*log_);
+  ASSERT_EQ(offsets_of(contents_of(*log_)), (Offsets{0, 2, 4, 5, 6}));
+  flip(0, 2, kLowOffsetBit);
+
+  ASSERT_EQ(log_->scrub().value().findings.size(), 1U);
+
+  EXPECT_ERROR(ErrorCode::kDamaged, fetch({.offset = 1}));
+  EXPECT_OK(fetch({.offset = 6}));
+}
+
+TEST_F(FetchOfCorruptLog, BuildsNoIndexFromCorruptHeaders) {
+  fill();
+  stop();
+  ASSERT_OK(start());
+  remove(path(10, FileKind::kOffsetIndex));
+  flip(10, 15, kEpochBit);
+
+  EXPECT_EQ(fetch({.offset = 12}).value().next_offset, 15);
+
+  EXPECT_TRUE(is_reported(10));
+}
+
+TEST_F(FetchOfCorruptLog, KnownCorruptionSurvivesATruncationAboveIt) {
+  fill();
+  flip(10, 12, kValueBit);
+  ASSERT_FALSE(fetch({.offset = 12}).ok());
+
+  ASSERT_OK(log_->truncate(17));
+
+  EXPECT_ERROR(ErrorCode::kDamaged, fetch(ranges_at(12, RangeCheck::kNever)));
+}
+
+TEST_F(ScrubOfCorruptLog, FindsBytesAfterTheLastBatch) {
+  fill();
+  std::vector<std::byte> bytes = bytes_of(10);
+  bytes.push_back(std::byte{1});
+  ASSERT_OK(machine_.disk().write_file(path(10), bytes));
+
+  EXPECT_EQ(log_->scrub().value().findings.size(), 1U);
+}
+
+TEST_F(ScrubOfCorruptLog, AcceptsBatchesThatAreOnlyInTheJournal) {
+  machine_.options().commit = CommitStrategy::kSharedJournal;
+  machine_.options().journal_logs_min = 1;
+  machine_.options().journal_bytes_max = 256 << 10;
+  fill();
+  put(*log_, "key", "in memory");
+  ASSERT_LT(log_->file_end(), log_->offsets().log_end);
+
+  EXPECT_TRUE(log_->scrub().value().findings.empty());
+
+  EXPECT_OK(log_->integrity());
+}
+
+}  // namespace
+}  // namespace oncelog::testing
