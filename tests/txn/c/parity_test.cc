@@ -31,6 +31,7 @@ std::vector<Omission> omissions() {
       {{"inspect.h", "internal_topics.h", "partition_files.h", "transaction_log.h",
         "find_partition", "verify_meta_properties", "VerifyOptions::on_progress", "relabel_batch"},
        "these exist for the commands of the oncelog program; C reads with a read-only store"},
+      {{"segment_repair.h"}, "this exists for the broker; C can copy a whole replica instead"},
       {{"Store::metrics"}, "oncelog_store_metrics returns the Prometheus text instead"},
       {{"ProducerOptions::reopen"}, "a C handle belongs to one store; open a new producer instead"},
       {{"apply_repair"}, "oncelog_repair plans again under the lock, so no plan is kept"},
