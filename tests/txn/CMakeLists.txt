@@ -74,7 +74,8 @@ oncelog_add_tests(oncelog_offline_tests unit
   offline/journal_view_test.cc
   offline/recorded_loss_test.cc
   offline/repair_test.cc
-  offline/running_writer_test.cc)
+  offline/running_writer_test.cc
+  offline/segment_repair_test.cc)
 target_link_libraries(oncelog_offline_tests PRIVATE oncelog_test_support oncelog_sim)
 
 # The copier behind backups, restores and moves.

@@ -12,6 +12,7 @@
 #include "oncelog/partition_copy.h"
 #include "oncelog/read_only_store.h"
 #include "oncelog/repair.h"
+#include "oncelog/segment_repair.h"
 
 #include "tests/txn/cost/cost_row.h"
 
@@ -416,6 +417,20 @@ constexpr std::array kOperatorCalls{
               ASSERT_OK(w.store().close());
               w.restart_count();
               ASSERT_OK(repair_partitions(w.machine().io().files(), "/a/t-0"));
+            }},
+    CostRow{"ReplaceSegment",
+            {1000, 10000, 1000, 1000},
+            {300, 3000, 300, 300},
+            {2, 2, 2, 2},
+            [](CostWorld& w) {
+              ASSERT_OK(w.log().close());
+              w.restart_count();
+              const auto repair = SegmentRepair::open(w.machine().io().files(), "/a/t-0").value();
+              ASSERT_OK(repair->check(1));
+              ASSERT_OK(repair->begin(1));
+              const std::string& path = repair->segments().at(1).path;
+              ASSERT_OK(repair->append(w.machine().disk().read_file(path).value()));
+              ASSERT_OK(repair->commit());
             }},
     CostRow{"CopyPartition",
             {3000, 30000, 30000, 3000},
