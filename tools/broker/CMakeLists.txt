@@ -41,8 +41,11 @@ add_library(oncelog_broker STATIC
   cluster/member_directories.cc
   cluster/member_health.cc
   cluster/moves_file.cc
+  cluster/range_fetcher.cc
+  cluster/repair_budget.cc
   cluster/replica_logs.cc
   cluster/replica_placement.cc
+  cluster/segment_repairs.cc
   cluster/startup_health.cc
   controller_client/controller_channel.cc
   controller_client/controller_quorum.cc

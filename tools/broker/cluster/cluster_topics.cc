@@ -2,6 +2,7 @@
 #include "tools/broker/cluster/cluster_topics.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 #include <vector>
@@ -24,6 +25,7 @@ namespace {
 /// early.
 constexpr std::size_t kBatchLogsMax = 256;
 constexpr std::int64_t kCreationRetryMs = 5'000;
+constexpr std::int64_t kCopyWatchMs = 100;
 
 /// REQUIRES: `queue` is not empty.
 template <class Queue>
@@ -62,7 +64,13 @@ ClusterTopics::ClusterTopics(Loop& loop, const BrokerOptions& options,
               }),
       placement_(loop, options, store, image,
                  [this](const TopicPartition& name) { review({name}); }),
-      retry_(loop) {}
+      segment_repairs_(loop, options, store, image, logs_->budget(),
+                       {[this](const TopicPartition& name, SegmentRepairs::Outcome outcome) {
+                          on_segments_repaired(name, std::move(outcome));
+                        },
+                        [this] { start_batch(); }}),
+      retry_(loop),
+      copy_watch_(loop) {}
 
 template <class Work, class Done>
 void ClusterTopics::run(Work work, Done done) {
@@ -128,6 +136,7 @@ void ClusterTopics::activate(ReplicaManager& replicas, DirectoryAssigner& direct
   }
   replicas.set_health_listener(guard(lifetime_, [this](const auto& names) { review(names); }));
   check_storage();
+  watch_copies();
   schedule_retry();
   start_batch();
 }
@@ -229,16 +238,66 @@ void ClusterTopics::refresh(const TopicPartition& name) {
   }
   if (local == held_.end()) {
     withdraw(name, std::nullopt);
+  } else if (must_pause(name, *topic)) {
+    const Error trouble = make_error(
+        ErrorCode::kDiskFull, "the repair pauses to leave the remaining space to other replicas");
+    if (!topics_.find(name.topic, name.partition)->trouble)
+      log_event(Level::kError, "not_served", to_string(name), trouble.message);
+    return serve(name, *topic, {topic->id, nullptr, trouble});
   } else {
     serve(name, *topic, local->second);
     if (uncreated_.contains(name) || !is_repair_due(name, *topic)) return;
-    health_.set(name, {Completeness::kIncomplete, true});
-    local->second = {topic->id, nullptr,
-                     make_error(ErrorCode::kDamaged, "the replica is being replaced")};
-    uncreated_.insert(name);
-    withdraw(name, local->second.trouble);
+    begin_repair(name, *topic);
   }
   creations_.insert(name);
+}
+
+/// The next batch continues, once a restart would know that the replica is incomplete.
+void ClusterTopics::begin_repair(const TopicPartition& name, const ClusterTopic& topic) {
+  health_.set(name, {Completeness::kIncomplete, true});
+  const Error trouble = make_error(ErrorCode::kDamaged, "the replica is being replaced");
+  held_.at(name) = {topic.id, nullptr, trouble};
+  uncreated_.insert(name);
+  withdraw(name, trouble);
+  release_space(name);
+}
+
+void ClusterTopics::on_segments_repaired(const TopicPartition& name,
+                                         SegmentRepairs::Outcome outcome) {
+  if (outcome.log) {
+    if (outcome.is_repaired) health_.set(name, {Completeness::kIncomplete});
+    reconfigurations_.insert(name);
+    add_created({{name, {held_.at(name).id, outcome.log}}}, config_version_);
+  } else {
+    whole_copies_[name] = std::move(outcome.whole_copy);
+    creations_.insert(name);
+  }
+  start_batch();
+}
+
+/// Gives the repairs that wait for space their turn.
+void ClusterTopics::release_space(const TopicPartition& name) {
+  overruns_.erase(name);
+  if (!logs_->budget()->release(name)) return;
+  for (const auto& [waiting, copy] : whole_copies_)
+    creations_.insert(waiting);
+}
+
+void ClusterTopics::watch_copies() {
+  if (is_watching_copies_ || !logs_->budget()->has_partition_copies()) return;
+  is_watching_copies_ = true;
+  const auto update = [this](std::set<TopicPartition> overruns) {
+    is_watching_copies_ = false;
+    if (!is_active()) return;
+    std::vector<TopicPartition> changed;
+    std::ranges::set_symmetric_difference(overruns_, overruns, std::back_inserter(changed));
+    overruns_ = std::move(overruns);
+    review(changed);
+    watch_copies();
+  };
+  copy_watch_.start(kCopyWatchMs, [this, update] {
+    run([budget = logs_->budget()] { return budget->find_overruns(); }, update);
+  });
 }
 
 PartitionState ClusterTopics::state_of(const ClusterTopic& topic, std::int32_t partition) const {
@@ -260,6 +319,13 @@ bool ClusterTopics::is_repair_due(const TopicPartition& name, const ClusterTopic
   return may_replace_files(options_.node_id, state_of(topic, name.partition), is_readable);
 }
 
+/// A new copy stops fetching only while the partition does not need it.
+bool ClusterTopics::must_pause(const TopicPartition& name, const ClusterTopic& topic) const {
+  const ReplicaHealth health = health_.of(name);
+  return overruns_.contains(name) && health.is_incomplete() && !health.is_damaged &&
+         may_replace_files(options_.node_id, state_of(topic, name.partition), true);
+}
+
 /// A replica without a log is reported as lost, so that the controller does not elect it.
 void ClusterTopics::serve(const TopicPartition& name, const ClusterTopic& topic,
                           const LocalLog& local) {
@@ -271,8 +337,15 @@ void ClusterTopics::serve(const TopicPartition& name, const ClusterTopic& topic,
   const std::shared_ptr<Replica> replica =
       replicas_->apply(local.log, topic.id, state_of(topic, name.partition), health_.of(name));
   health_.set(name, replica->health());
-  if (replica->health().is_sound() && has_node(state.isr, options_.node_id))
-    health_.damaged_copies().verify(local.log);
+  if (replica->health().is_sound() && has_node(state.isr, options_.node_id)) {
+    const auto verified = [this, name, log = std::weak_ptr(local.log)] {
+      const auto held = held_.find(name);
+      if (held == held_.end() || !held->second.log || held->second.log != log.lock()) return;
+      release_space(name);
+      start_batch();
+    };
+    health_.damaged_copies().verify(local.log, guard(lifetime_, verified));
+  }
   if (topics_.find(name.topic, name.partition)->replica != replica) {
     topics_.replace(
         {.name = name, .log = local.log, .arrivals = replica->arrivals(), .replica = replica});
@@ -297,20 +370,53 @@ void ClusterTopics::discard(const TopicPartition& name) {
   ONCELOG_ASSERT(held_.contains(name));
   const TopicId id = held_.at(name).id;
   held_.erase(name);
+  segment_repairs_.cancel(name);
+  whole_copies_.erase(name);
+  release_space(name);
   // A creation may have failed because of a directory whose id could not be read.
-  const bool is_identified = uncreated_.erase(name) == 0;
+  const std::optional<TopicId> required_id =
+      uncreated_.erase(name) > 0 ? std::optional(id) : std::nullopt;
   const auto topic = image_.topics.find(name.topic);
   const bool is_reassigned = topic != image_.topics.end() && topic->second.id == id &&
                              topic->second.partitions.contains(name.partition);
-  if (is_identified && is_reassigned) {
-    removals_.push_back({name, false, "the replica was reassigned to another broker"});
-  } else if (is_identified && deleted_ids_.contains(id)) {
-    removals_.push_back({name, false, "the topic was deleted"});
+  if (is_reassigned) {
+    removals_.push_back({name, false, "the replica was reassigned to another broker", required_id});
+  } else if (deleted_ids_.contains(id)) {
+    removals_.push_back({name, false, "the topic was deleted", required_id});
   } else {
     removals_.push_back(
         {name, true,
          text("the cluster assigns this broker no such partition with the topic id {}",
               format_topic_id(id))});
+    const ClusterTopic* const current = assigned_topic(name);
+    if (current == nullptr || !has_several_replicas(*current)) return;
+    removals_.back().current_id = current->id;
+    health_.damaged_copies().add(name);
+  }
+}
+
+/// A damaged replica first gets a repair of its segments, which leaves `batch` unchanged.
+void ClusterTopics::add_creation(const TopicPartition& name, LogChanges& batch,
+                                 const LogOptions& options, LocalLogs& refused) {
+  const ClusterTopic& topic = image_.topics.at(name.topic);
+  TopicSpec spec{topic.id, options, std::nullopt, directories_for(name),
+                 topic.partitions.at(name.partition).replicas.size() > 1};
+  if (is_repair_due(name, topic)) {
+    if (whole_copies_.contains(name)) {
+      spec.replaces_damaged = whole_copies_.at(name);
+    } else if (held_.contains(name)) {
+      return segment_repairs_.start(name, topic.id, options);
+    } else {
+      spec.replaces_damaged = {.reason = "the damaged log was not found"};
+    }
+  }
+  const std::int64_t limit = spec.replaces_damaged || is_internal(name.topic)
+                                 ? existing_logs_max(options_.logs_max)
+                                 : options_.logs_max;
+  if (topics_.log_count() + std::ssize(batch.creations) < limit) {
+    batch.creations[name] = std::move(spec);
+  } else {
+    refused[name] = {topic.id, nullptr, descriptor_limit_error(options_.logs_max)};
   }
 }
 
@@ -327,21 +433,12 @@ LogChanges ClusterTopics::next_batch() {
   while (!creations_.empty() && batch.size() < kBatchLogsMax) {
     const TopicPartition name = take_first(creations_);
     const ClusterTopic* const topic = assigned_topic(name);
-    if (topic == nullptr || refusal_of(name.topic, *topic)) continue;
+    if (topic == nullptr || refusal_of(name.topic, *topic) || segment_repairs_.contains(name))
+      continue;
     if (!health_.is_saved(name)) {
       unsaved_.insert(name);
     } else if (!held_.contains(name) || uncreated_.contains(name)) {
-      const bool is_repair = is_repair_due(name, *topic);
-      const std::int64_t limit = is_repair || is_internal(name.topic)
-                                     ? existing_logs_max(options_.logs_max)
-                                     : options_.logs_max;
-      if (topics_.log_count() + std::ssize(batch.creations) < limit) {
-        batch.creations[name] = {topic->id, options_of(name.topic), is_repair,
-                                 directories_for(name),
-                                 topic->partitions.at(name.partition).replicas.size() > 1};
-      } else {
-        refused[name] = {topic->id, nullptr, descriptor_limit_error(options_.logs_max)};
-      }
+      add_creation(name, batch, options_of(name.topic), refused);
     }
   }
   if (!refused.empty()) add_created(refused, config_version_);
@@ -354,9 +451,10 @@ LogChanges ClusterTopics::next_batch() {
 }
 
 void ClusterTopics::start_batch() {
-  if (is_working_ || !is_active()) return;
-  deleted_ids_.clear();
+  if (is_working_ || !is_active() || segment_repairs_.is_cancelling()) return;
+  std::set<TopicId> deleted = std::exchange(deleted_ids_, {});
   LogChanges batch = next_batch();
+  batch.deleted_topics = std::move(deleted);
   if (batch.size() == 0) {
     if (settled_) std::exchange(settled_, nullptr)();
     return;
@@ -383,6 +481,7 @@ void ClusterTopics::add_created(const LocalLogs& created, std::uint64_t config_v
   for (const auto& [name, local] : created) {
     if (!local.trouble) {
       uncreated_.erase(name);
+      whole_copies_.erase(name);
       if (config_version != config_version_) reconfigurations_.insert(name);
     } else if (uncreated_.insert(name).second || has_new_cause(held_[name], local)) {
       log_event(Level::kError, "not_served", to_string(name),
@@ -392,6 +491,7 @@ void ClusterTopics::add_created(const LocalLogs& created, std::uint64_t config_v
     health_.on_created(name, local);
     refresh(name);
   }
+  watch_copies();
   schedule_retry();
 }
 
@@ -470,6 +570,8 @@ void ClusterTopics::stop() {
   directories_ = nullptr;
   settled_ = nullptr;
   retry_.cancel();
+  copy_watch_.cancel();
+  segment_repairs_.stop();
   health_.stop();
   placement_.stop();
 }

@@ -7,6 +7,7 @@
 //   whose id the metadata does not know is set aside.
 //   A log leaves `held_` and its replica is stopped before its removal is queued, and removals run
 //   before creations. So a recreated topic never sees the records of its predecessor.
+//   No batch starts while a cancelled segment repair may still use its directory.
 // THREADS  the loop's. One batch of disk work at a time runs on a worker.
 #pragma once
 
@@ -23,6 +24,7 @@
 #include "tools/broker/cluster/member_health.h"
 #include "tools/broker/cluster/replica_logs.h"
 #include "tools/broker/cluster/replica_placement.h"
+#include "tools/broker/cluster/segment_repairs.h"
 #include "tools/broker/coordination/mode.h"
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/net/scoped_timer.h"
@@ -58,6 +60,8 @@ class ClusterTopics {
   /// Finds the logs that have failed and the disks that are full, so that other replicas lead.
   void check_storage();
   ReplicaPlacement& placement() { return placement_; }
+  /// The bytes that were fetched to replace single segments.
+  std::int64_t repaired_segment_bytes() const { return segment_repairs_.fetched_bytes(); }
   /// Ignores all later changes. A running batch of disk work still completes.
   void stop();
 
@@ -70,6 +74,7 @@ class ClusterTopics {
   TopicSpec spec_of(const std::string& name) const;
   PartitionState state_of(const ClusterTopic& topic, std::int32_t partition) const;
   bool is_repair_due(const TopicPartition& name, const ClusterTopic& topic) const;
+  bool must_pause(const TopicPartition& name, const ClusterTopic& topic) const;
   void on_opened(LocalLogs found);
   void on_storage_checked(const StorageFaults& faults);
   void review(const std::vector<TopicPartition>& names);
@@ -81,6 +86,12 @@ class ClusterTopics {
   void withdraw(const TopicPartition& name, const std::optional<Error>& trouble);
   void discard(const TopicPartition& name);
   void fail_log(const TopicPartition& name, const Error& why);
+  void begin_repair(const TopicPartition& name, const ClusterTopic& topic);
+  void on_segments_repaired(const TopicPartition& name, SegmentRepairs::Outcome outcome);
+  void release_space(const TopicPartition& name);
+  void watch_copies();
+  void add_creation(const TopicPartition& name, LogChanges& batch, const LogOptions& options,
+                    LocalLogs& refused);
   LogChanges next_batch();
   void start_batch();
   void add_created(const LocalLogs& created, std::uint64_t config_version);
@@ -105,8 +116,11 @@ class ClusterTopics {
 
   MemberHealth health_;
   ReplicaPlacement placement_;
-  std::set<std::string> full_directories_;  // their ids
-  std::set<TopicPartition> unsaved_;        // creations that wait for `health_`
+  SegmentRepairs segment_repairs_;
+  std::map<TopicPartition, WholeCopy> whole_copies_;  // until their new log is created
+  std::set<TopicPartition> overruns_;                 // copies that pause for lack of space
+  std::set<std::string> full_directories_;            // their ids
+  std::set<TopicPartition> unsaved_;                  // creations that wait for `health_`
   LocalLogs held_;
   std::set<TopicPartition> uncreated_;  // in `held_` with the error of a creation that is retried
   std::set<TopicId> deleted_ids_;  // until the next batch; the running one may create their logs
@@ -117,7 +131,9 @@ class ClusterTopics {
   bool is_working_ = false;
   bool is_checking_ = false;
   bool must_check_again_ = false;
+  bool is_watching_copies_ = false;
   ScopedTimer retry_;
+  ScopedTimer copy_watch_;
   Lifetime lifetime_;
 };
 

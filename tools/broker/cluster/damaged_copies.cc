@@ -1,11 +1,16 @@
 // The note in a directory distinguishes it from the strays that only an operator may remove.
 #include "tools/broker/cluster/damaged_copies.h"
 
+#include <algorithm>
 #include <locale>
 #include <sstream>
 #include <utility>
 #include <vector>
 
+#include "oncelog/partition_directory.h"
+#include "oncelog/partition_files.h"
+
+#include "tools/broker/cluster/repair_budget.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/replication/kept_records.h"
 #include "tools/broker/topics/data_directories.h"
@@ -53,47 +58,128 @@ bool has_committed_records_of(const DamagedCopy& copy, const Log& log) {
                          copy.high_watermark;
 }
 
+/// Whether the directory's own partition.metadata has the topic id of its note.
+bool has_noted_id(FileSystem& files, const DamagedCopy& copy) {
+  const Result<TopicId> id = read_partition_topic_id(files, copy.path);
+  return id.ok() && format_topic_id(*id) == copy.topic_id;
+}
+
+/// Such a directory is also left by an interrupted removal.
+bool is_nameless_and_empty(FileSystem& files, const DamagedCopy& copy) {
+  const Result<TopicId> id = read_partition_topic_id(files, copy.path);
+  const auto segments = list_partition_files(files, copy.path, PartitionFileKind::kLog);
+  return id.ok() && *id == kNoTopicId && segments.ok() &&
+         std::ranges::all_of(*segments, [](const PartitionFile& file) { return file.size == 0; });
+}
+
+bool has_first_batch_of(FileSystem& files, const PartitionFile& segment, const Log& log) {
+  Result<BatchScanner> scanner = BatchScanner::open(files, segment);
+  if (!scanner.ok()) return false;
+  const Result<std::optional<SegmentBatch>> first = scanner->next();
+  if (!first.ok()) return false;
+  const std::optional<SegmentBatch>& batch = *first;
+  if (!batch) return false;
+  FetchBuffer buffer;
+  const Result<FetchPage> page = log.fetch(
+      {.offset = batch->header.base_offset, .bytes_max = 0, .isolation = Isolation::kAcknowledged},
+      buffer);
+  return page.ok() && !page->batches().empty() &&
+         std::ranges::equal(page->batches().front().bytes(), batch->bytes);
+}
+
+/// A directory with another topic id is a replica with a corrupt partition.metadata, or belongs to
+/// an earlier topic. Only a replica has a batch with the same offset, epoch, times and records.
+bool is_replica_of(FileSystem& files, const DamagedCopy& copy, const Log& log) {
+  if (has_noted_id(files, copy) || is_nameless_and_empty(files, copy)) return true;
+  const auto segments = list_partition_files(files, copy.path, PartitionFileKind::kLog);
+  return segments.ok() &&
+         std::any_of(segments->rbegin(), segments->rend(), [&](const PartitionFile& segment) {
+           return has_first_batch_of(files, segment, log);
+         });
+}
+
+bool report_cleanup(const DamagedCopy& copy, const Status& outcome) {
+  if (!outcome.ok())
+    log_event(Level::kWarn, "cleanup_failed", to_string(copy.name), to_string(outcome.error()));
+  return outcome.ok();
+}
+
+/// Without its note, the directory also outlasts its topic.
+Status leave_to_operator(FileSystem& files, const DamagedCopy& copy) {
+  ONCELOG_TRY(files.unlink(text("{}/{}", copy.path, kRepairNote)));
+  return files.sync_directory(copy.path);
+}
+
 void delete_damaged_copies(Store& store, FileSystem& files, const Log& log) {
   for (const DamagedCopy& copy : list_damaged_copies(store, files)) {
     if (copy.name != log.name() || copy.topic_id != log.topic_id()) continue;
     const std::string name = to_string(copy.name);
-    if (!has_committed_records_of(copy, log)) {
+    const bool is_replica = is_replica_of(files, copy, log);
+    if (is_replica && has_committed_records_of(copy, log)) {
+      if (report_cleanup(copy, remove_flat_directory(files, copy.path)))
+        log_event(Level::kInfo, "repair_verified", name,
+                  text("the new copy is intact; deleted {}", copy.path));
+      continue;
+    }
+    if (!log.state().ok()) return;  // it was closed meanwhile, so the comparison proves nothing
+    if (is_replica) {
       log_event(Level::kError, "damaged_files_kept", name,
                 text("the leader may lack committed records below offset {} that {} has",
                      copy.high_watermark, copy.path));
-    } else if (const Status removed = remove_flat_directory(files, copy.path); !removed.ok()) {
-      log_event(Level::kWarn, "cleanup_failed", name, to_string(removed.error()));
-    } else {
-      log_event(Level::kInfo, "repair_verified", name,
-                text("the new copy is intact; deleted {}", copy.path));
     }
+    report_cleanup(copy, leave_to_operator(files, copy));
   }
+}
+
+/// The last line of leader-epoch-checkpoint has the latest epoch and its start offset.
+CommittedEnd read_committed_end(FileSystem& files, const std::string& directory) {
+  CommittedEnd end;
+  if (const Result<PartitionDirectory> partition = find_partition(files, directory); partition.ok())
+    end.high_watermark = partition->checkpoints.high_watermark.value_or(0);
+  const Result<std::string> epochs = read_text(files, directory + "/leader-epoch-checkpoint");
+  std::istringstream fields(epochs.ok() ? *epochs : "");
+  fields.imbue(std::locale::classic());
+  std::int64_t ignored = 0;
+  fields >> ignored >> ignored;  // the version and the number of entries
+  for (LeaderEpoch epoch = 0; fields >> epoch >> ignored;)
+    end.epoch = epoch;
+  return end;
 }
 
 }  // namespace
 
+CommittedEnd committed_end_of(const Log& log) {
+  return {log.leader_epoch(), log.offsets().high_watermark};
+}
+
 Status prepare_damaged_copy(FileSystem& files, const LogSummary& summary, const TopicId& id,
-                            const Log* log) {
-  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(summary.directory));
-  std::int64_t bytes = 0;
-  for (const DirEntry& entry : entries) {
-    const Result<FileStat> stat = files.stat(summary.directory + '/' + entry.name);
-    if (stat.ok() && entry.name.ends_with(".log")) bytes += stat->size;
+                            const std::optional<CommittedEnd>& end) {
+  if (!end && files.stat(text("{}/{}", summary.directory, kRepairNote)).ok()) return {};
+  const CommittedEnd noted = end ? *end : read_committed_end(files, summary.directory);
+  return replace_text(files, summary.directory, kRepairNote,
+                      text("{} {} {} {} {}\n", summary.name.topic, summary.name.partition,
+                           format_topic_id(id), noted.epoch, noted.high_watermark));
+}
+
+std::map<std::pair<TopicPartition, TopicId>, std::int64_t> measure_damaged_copies(
+    Store& store, FileSystem& files) {
+  std::map<std::pair<TopicPartition, TopicId>, std::int64_t> sizes;
+  for (const DamagedCopy& copy : list_damaged_copies(store, files)) {
+    std::int64_t& bytes = sizes[{copy.name, parse_topic_id(copy.topic_id).value_or(kNoTopicId)}];
+    bytes = std::max(bytes, segment_bytes_in(files, copy.path));
   }
-  ONCELOG_TRY_ASSIGN(const std::int64_t free_bytes, files.free_bytes(summary.directory));
-  if (free_bytes < bytes) {
-    return make_error(ErrorCode::kDiskFull,
-                      text("a new copy needs {} bytes, but {} are free; add space, or stop the "
-                           "broker and remove the damaged directory",
-                           bytes, free_bytes))
-        .at(summary.directory);
+  return sizes;
+}
+
+void delete_damaged_copies_of(Store& store, FileSystem& files, const std::set<TopicId>& topics) {
+  if (topics.empty()) return;
+  for (const DamagedCopy& copy : list_damaged_copies(store, files)) {
+    if (!topics.contains(parse_topic_id(copy.topic_id).value_or(kNoTopicId))) continue;
+    if (!has_noted_id(files, copy) && !is_nameless_and_empty(files, copy)) continue;
+    if (report_cleanup(copy, remove_flat_directory(files, copy.path)))
+      log_event(Level::kInfo, "partition_deleted", to_string(copy.name),
+                text("the topic was deleted; deleted {}", copy.path));
   }
-  if (log == nullptr && files.stat(text("{}/{}", summary.directory, kRepairNote)).ok()) return {};
-  return replace_text(
-      files, summary.directory, kRepairNote,
-      text("{} {} {} {} {}\n", summary.name.topic, summary.name.partition, format_topic_id(id),
-           log != nullptr ? log->leader_epoch() : kNoLeaderEpoch,
-           log != nullptr ? log->offsets().high_watermark : 0));
 }
 
 std::set<TopicPartition> find_damaged_copies(Store& store, FileSystem& files) {
@@ -110,19 +196,19 @@ DamagedCopies::DamagedCopies(Loop& loop, std::shared_ptr<Store> store, const Bro
       scrubber_(loop, io_,
                 options.cluster.value_or(ClusterOptions()).replication.repair_bytes_per_second) {}
 
-void DamagedCopies::verify(const std::shared_ptr<Log>& log) {
+void DamagedCopies::verify(const std::shared_ptr<Log>& log, const std::function<void()>& done) {
   if (unverified_.erase(log->name()) == 0) return;
-  scrubber_.add(log, [this, log](const Status& outcome) {
+  scrubber_.add(log, [this, log, done](const Status& outcome) {
     if (outcome.ok())
       return loop_.block(
           [store = store_, io = io_, log] { delete_damaged_copies(*store, io->files(), *log); },
-          [] {});
+          done);
     add(log->name());
     // A truncation or retention has interfered.
     const ErrorCode code = outcome.error().code;
     constexpr std::int64_t kRetryMs = 1'000;
     if (code == ErrorCode::kBusy || code == ErrorCode::kOffsetOutOfRange)
-      loop_.after(kRetryMs, guard(lifetime_, [this, log] { verify(log); }));
+      loop_.after(kRetryMs, guard(lifetime_, [this, log, done] { verify(log, done); }));
   });
 }
 

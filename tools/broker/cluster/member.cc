@@ -241,6 +241,10 @@ const HealthTable& ClusterMember::health() const {
   return topics_->health().table();
 }
 
+std::int64_t ClusterMember::repaired_segment_bytes() const {
+  return topics_->repaired_segment_bytes();
+}
+
 std::int64_t ClusterMember::epoch_for_marker() const {
   return health().are_all_complete() ? broker_epoch() : kNoBrokerEpoch;
 }

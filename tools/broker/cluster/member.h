@@ -101,6 +101,8 @@ class ClusterMember {
   ReplicaManager& replicas() { return *replicas_; }
   /// Also of the replicas that are offline.
   const HealthTable& health() const;
+  /// The bytes that were fetched to replace single segments.
+  std::int64_t repaired_segment_bytes() const;
   Forwarder& forwarder() { return forwarder_; }
   /// Asks the controller, as `client`, for a topic with the default partition and replica counts.
   void auto_create(const std::string& topic, const ForwardedClient& client);

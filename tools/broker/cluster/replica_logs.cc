@@ -2,9 +2,9 @@
 #include "tools/broker/cluster/replica_logs.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdint>
 
-#include "tools/broker/cluster/damaged_copies.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/replication/kept_records.h"
 #include "tools/broker/topics/data_directories.h"
@@ -19,6 +19,27 @@ namespace {
 LocalLog local_log_of(const TopicId& id, const Result<std::shared_ptr<Log>>& opened) {
   if (opened.ok()) return {id, *opened};
   return {id, nullptr, opened.error()};
+}
+
+/// EIO from a file of one partition is a bad sector or, on btrfs and ZFS, a failed checksum. The
+/// failure of a whole data directory says nothing about the replica.
+bool is_unreadable_file(const Store& store, const TopicPartition& name, const Error& error) {
+  const auto holds_file = [&](const std::string& data_dir) {
+    return error.path.starts_with(text("{}/{}/", data_dir, to_string(name)));
+  };
+  return error.sys_errno == EIO &&
+         std::ranges::any_of(data_directories_of(store).online, holds_file);
+}
+
+/// An unreadable file counts as corruption if another replica can replace it.
+Result<std::shared_ptr<Log>> classify_open(const Store& store, const TopicPartition& name,
+                                           const TopicSpec& topic,
+                                           const Result<std::shared_ptr<Log>>& opened) {
+  if (opened.ok() || !topic.is_replicated || !is_unreadable_file(store, name, opened.error()))
+    return opened;
+  Error error = opened.error();
+  error.code = ErrorCode::kDamaged;
+  return error;
 }
 
 bool is_not_found(const Status& status) {
@@ -77,7 +98,11 @@ LocalLogs ReplicaLogs::open_existing(const std::map<std::string, TopicSpec>& top
         topics.contains(log.name.topic) && topics.at(log.name.topic).is_replicated;
     if (is_replicated && std::ranges::count(dropped, data_dir_of(log.directory)) > 0) continue;
     const Result<TopicId> id = read_partition_topic_id(io_->files(), log.directory);
-    if (id.ok()) found[log.name].id = *id;
+    if (id.ok()) {
+      found[log.name].id = *id;
+    } else if (is_replicated && is_unreadable_file(*store_, log.name, id.error())) {
+      found[log.name].id = kNoTopicId;
+    }
   }
   const auto is_known = [&](const TopicPartition& name) {
     return found.contains(name) && topics.contains(name.topic) &&
@@ -94,17 +119,32 @@ LocalLogs ReplicaLogs::open_existing(const std::map<std::string, TopicSpec>& top
                                                     : LogOptions{.segment_bytes = 0};
   });
   for (const OpenOutcome& opened : outcomes) {
-    if (is_known(opened.name))
-      found[opened.name] = local_log_of(topics.at(opened.name.topic).id, opened.log);
+    if (!is_known(opened.name)) continue;
+    const TopicSpec& topic = topics.at(opened.name.topic);
+    found[opened.name] =
+        local_log_of(topic.id, classify_open(*store_, opened.name, topic, opened.log));
   }
   for (const TopicPartition& name : excess)
     found[name].trouble = descriptor_limit_error(logs_max);
+  restore_claims(found);
   return found;
 }
 
+/// Adds the logs that are new copies of damaged ones to the budget.
+void ReplicaLogs::restore_claims(const LocalLogs& logs) {
+  for (const auto& [partition, bytes] : measure_damaged_copies(*store_, io_->files())) {
+    const auto local = logs.find(partition.first);
+    if (local != logs.end() && local->second.log && local->second.id == partition.second)
+      budget_->restore(partition.first, bytes, data_dir_of(local->second.log->directory()));
+  }
+}
+
 LocalLogs ReplicaLogs::apply(const LogChanges& changes) {
+  delete_damaged_copies_of(*store_, io_->files(), changes.deleted_topics);
   remove(changes.removals);
   LocalLogs created = create(changes.creations);
+  const auto may_be_replica = [](const LogRemoval& it) { return it.current_id.has_value(); };
+  if (std::ranges::any_of(changes.removals, may_be_replica)) restore_claims(created);
   for (const auto& [log, options] : changes.options)
     configure_log(*log, options);
   return created;
@@ -122,13 +162,18 @@ void ReplicaLogs::remove(const std::vector<LogRemoval>& removals) {
   std::vector<TopicPartition> names;
   for (const LogRemoval& removal : removals) {
     const TopicPartition& name = removal.name;
-    if (!removal.keeps_files) {
+    if (logs.empty() && (removal.keeps_files || removal.required_id)) logs = list();
+    const auto lacks_id = [&](const TopicId& required) {
+      const Result<TopicId> id = read_partition_topic_id(io_->files(), logs.at(name).directory);
+      return !id.ok() || *id != required;
+    };
+    if (removal.required_id && !logs.contains(name)) continue;
+    if (!removal.keeps_files && !(removal.required_id && lacks_id(*removal.required_id))) {
       names.push_back(name);
       reasons.emplace(name, removal.reason);
       continue;
     }
-    if (logs.empty()) logs = list();
-    if (logs.contains(name) && report(name, set_aside(logs.at(name), removal.reason)))
+    if (logs.contains(name) && report(name, set_stray_aside(logs.at(name), removal)))
       emptied[data_dir_of(logs.at(name).directory)].push_back(name);
   }
   for (const auto& [data_dir, in_directory] : emptied) {
@@ -143,26 +188,55 @@ void ReplicaLogs::remove(const std::vector<LogRemoval>& removals) {
   }
 }
 
-/// Leaves an empty directory, because the store forgets a log's checkpoints only by deleting it.
-/// The caller does that after it has synced the data directory. A repair has no `reason`.
-Status ReplicaLogs::set_aside(const LogSummary& log, const std::string& reason) {
+/// Returns the new path. Leaves an empty directory, because the store forgets a log's checkpoints
+/// only by deleting it. The caller does that after it has synced the data directory.
+Result<std::string> ReplicaLogs::set_aside(const LogSummary& log) {
   // The store could not finish the deletion there, and its journal may hold records of the log.
   const std::string data_dir = data_dir_of(log.directory);
   if (std::ranges::count(data_directories_of(*store_).offline, data_dir) > 0)
     return make_error(ErrorCode::kIo, text("the data directory {} is offline", data_dir));
   if (const auto open = store_->find_log(log.name); open.ok()) static_cast<void>((*open)->close());
-  const std::string path = free_stray_path(*io_, log.name, log.directory);
+  std::string path = free_stray_path(*io_, log.name, log.directory);
   ONCELOG_TRY(io_->files().rename(log.directory, path));
-  if (reason.empty()) {
-    log_event(Level::kWarn, "repair_started", to_string(log.name),
-              text("copying the replica from the leader; the damaged files are kept as {} until "
-                   "the copy is verified",
-                   path));
-  } else {
-    log_event(Level::kWarn, "partition_stray", to_string(log.name),
-              text("{}; it is not served, and is kept as {} until you remove it", reason, path));
+  ONCELOG_TRY(io_->files().make_directory(log.directory));
+  return path;
+}
+
+Status ReplicaLogs::set_stray_aside(const LogSummary& log, const LogRemoval& removal) {
+  const bool is_noted =
+      removal.current_id && prepare_damaged_copy(io_->files(), log, *removal.current_id, {}).ok();
+  ONCELOG_TRY_ASSIGN(const std::string path, set_aside(log));
+  log_event(Level::kWarn, "partition_stray", to_string(log.name),
+            text("{}; it is not served, and is kept as {} until you remove it{}", removal.reason,
+                 path, is_noted ? ", unless the new replica turns out to have its records" : ""));
+  return {};
+}
+
+/// Returns the data directory for the new copy, which is preferably that of the old one.
+Result<std::string> ReplicaLogs::set_damaged_aside(const LogSummary& existing,
+                                                   const TopicSpec& topic, const WholeCopy& copy) {
+  const std::string own = data_dir_of(existing.directory);
+  std::vector<std::string> candidates = data_directories_of(*store_).online;
+  std::erase_if(candidates, [&](const std::string& data_dir) {
+    return !topic.data_dirs.empty() && std::ranges::count(topic.data_dirs, data_dir) == 0;
+  });
+  if (candidates.empty()) candidates.push_back(own);
+  std::ranges::stable_partition(candidates, [&](const std::string& it) { return it == own; });
+  ONCELOG_TRY_ASSIGN(
+      std::string data_dir,
+      budget_->claim(existing.name, RepairBudget::Use::kPartition,
+                     segment_bytes_in(io_->files(), existing.directory), candidates));
+  const Status prepared = prepare_damaged_copy(io_->files(), existing, topic.id, copy.committed);
+  const Result<std::string> path = prepared.ok() ? set_aside(existing) : prepared.error();
+  if (!path.ok()) {
+    budget_->release(existing.name);
+    return path.error();
   }
-  return io_->files().make_directory(log.directory);
+  log_event(Level::kWarn, "repair_started", to_string(existing.name),
+            text("copying the whole replica from the leader, because {}; the damaged files are "
+                 "kept as {} until the copy is verified",
+                 copy.reason, *path));
+  return data_dir;
 }
 
 LocalLogs ReplicaLogs::create(const std::map<TopicPartition, TopicSpec>& creations) {
@@ -179,7 +253,7 @@ LocalLogs ReplicaLogs::create(const std::map<TopicPartition, TopicSpec>& creatio
     const bool is_taken = !outcome.log.ok() && logs.contains(outcome.name);
     created[outcome.name] =
         local_log_of(topic.id, is_taken ? replace(logs.at(outcome.name), topic) : outcome.log);
-    created[outcome.name].has_replaced_damaged = topic.replaces_damaged;
+    created[outcome.name].has_replaced_damaged = topic.replaces_damaged.has_value();
   }
   return created;
 }
@@ -188,6 +262,7 @@ LocalLogs ReplicaLogs::create(const std::map<TopicPartition, TopicSpec>& creatio
 /// gone.
 Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
                                                   const TopicSpec& topic) {
+  std::vector<std::string> data_dirs = topic.data_dirs;
   const Status present = io_->files().stat(existing.directory).status();
   const bool is_dropped =
       topic.is_replicated &&
@@ -198,15 +273,18 @@ Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
     const auto open = store_->find_log(existing.name);
     if (id == topic.id && !topic.replaces_damaged) {
       if (open.ok()) static_cast<void>((*open)->close());
-      return store_->open_log(existing.name, topic.options, IfMissing::kFail);
+      return classify_open(*store_, existing.name, topic,
+                           store_->open_log(existing.name, topic.options, IfMissing::kFail));
     }
-    if (id == topic.id) {
-      ONCELOG_TRY(
-          prepare_damaged_copy(io_->files(), existing, id, open.ok() ? open->get() : nullptr));
-      ONCELOG_TRY(set_aside(existing, ""));
+    if (topic.replaces_damaged) {
+      ONCELOG_TRY_ASSIGN(const std::string data_dir,
+                         set_damaged_aside(existing, topic, *topic.replaces_damaged));
+      data_dirs = {data_dir};
     } else {
-      ONCELOG_TRY(set_aside(existing, text("the directory has the topic id {}, and not {}",
-                                           format_topic_id(id), format_topic_id(topic.id))));
+      ONCELOG_TRY(
+          set_stray_aside(existing, {existing.name, true,
+                                     text("the directory has the topic id {}, and not {}",
+                                          format_topic_id(id), format_topic_id(topic.id))}));
     }
     ONCELOG_TRY(io_->files().sync_directory(data_dir_of(existing.directory)));
   } else if (!is_dropped && topic.replaces_damaged &&
@@ -216,8 +294,7 @@ Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
   }
   // For a missing directory, the store refuses this while its disk is listed and may come back.
   ONCELOG_TRY(store_->delete_log(existing.name));
-  return store_
-      ->create_logs({{existing.name, topic.options, format_topic_id(topic.id), topic.data_dirs}})
+  return store_->create_logs({{existing.name, topic.options, format_topic_id(topic.id), data_dirs}})
       .front()
       .log;
 }

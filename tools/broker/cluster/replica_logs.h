@@ -18,16 +18,24 @@
 #include "oncelog/result.h"
 #include "oncelog/store.h"
 
+#include "tools/broker/cluster/damaged_copies.h"
+#include "tools/broker/cluster/repair_budget.h"
 #include "tools/metadata/topic_id.h"
 
 namespace oncelog::tools::broker {
 
+/// A damaged replica whose segments could not be repaired one by one.
+struct WholeCopy {
+  std::string reason = {};
+  std::optional<CommittedEnd> committed = {};  ///< unless the damaged log could not be opened
+};
+
 struct TopicSpec {
   TopicId id = {};
   LogOptions options = {};
-  bool replaces_damaged = false;            ///< a creation sets the existing log aside
-  std::vector<std::string> data_dirs = {};  ///< for a creation; empty: all
-  bool is_replicated = false;               ///< another broker can replace a log that is given up
+  std::optional<WholeCopy> replaces_damaged = {};  ///< a creation sets the existing log aside
+  std::vector<std::string> data_dirs = {};         ///< for a creation; empty: all
+  bool is_replicated = false;  ///< another broker can replace a log that is given up
 };
 
 /// A partition directory of this broker.
@@ -43,15 +51,22 @@ struct LogRemoval {
   TopicPartition name;
   bool keeps_files = false;  ///< set the directory aside
   std::string reason = {};
+  /// The directory is set aside unless it has this topic id.
+  std::optional<TopicId> required_id = {};
+  /// The topic that has the name now. The directory may be its replica, with a corrupt topic id.
+  std::optional<TopicId> current_id = {};
 };
 
 /// Carried out in the order of the members.
 struct LogChanges {
+  std::set<TopicId> deleted_topics = {};  ///< their damaged copies are deleted
   std::vector<LogRemoval> removals = {};
   std::map<TopicPartition, TopicSpec> creations = {};
   std::vector<std::pair<std::shared_ptr<Log>, LogOptions>> options = {};
 
-  std::size_t size() const { return removals.size() + creations.size() + options.size(); }
+  std::size_t size() const {
+    return deleted_topics.size() + removals.size() + creations.size() + options.size();
+  }
 };
 
 struct StorageFaults {
@@ -71,6 +86,9 @@ class ReplicaLogs {
               std::vector<std::string> data_dirs = {})
       : store_(std::move(store)), io_(std::move(io)), data_dirs_(std::move(data_dirs)) {}
 
+  /// A copy keeps its claim until the caller releases it.
+  const std::shared_ptr<RepairBudget>& budget() const { return budget_; }
+
   /// Lists the readable partition directories, and opens those of `topics`. Removes nothing.
   LocalLogs open_existing(const std::map<std::string, TopicSpec>& topics,
                           std::int64_t logs_max = INT32_MAX);
@@ -82,13 +100,18 @@ class ReplicaLogs {
   void remove(const std::vector<LogRemoval>& removals);
   LocalLogs create(const std::map<TopicPartition, TopicSpec>& creations);
   Result<std::shared_ptr<Log>> replace(const LogSummary& existing, const TopicSpec& topic);
-  Status set_aside(const LogSummary& log, const std::string& reason);
+  Result<std::string> set_damaged_aside(const LogSummary& existing, const TopicSpec& topic,
+                                        const WholeCopy& copy);
+  Status set_stray_aside(const LogSummary& log, const LogRemoval& removal);
+  Result<std::string> set_aside(const LogSummary& log);
+  void restore_claims(const LocalLogs& logs);
   std::map<TopicPartition, LogSummary> list() const;
   std::vector<std::string> dropped_directories() const;
 
   const std::shared_ptr<Store> store_;
   const std::shared_ptr<Io> io_;
   const std::vector<std::string> data_dirs_;
+  const std::shared_ptr<RepairBudget> budget_ = std::make_shared<RepairBudget>(io_);
 };
 
 }  // namespace oncelog::tools::broker

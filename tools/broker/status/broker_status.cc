@@ -36,6 +36,7 @@ MemberStatus member_status(ClusterMember& member, std::int32_t node_id) {
     if (id == node_id && broker.epoch == status.broker_epoch) status.is_fenced = broker.is_fenced;
   }
   if (member.has_replicas()) status.counters = member.replicas().counters();
+  status.counters.repaired_bytes += member.repaired_segment_bytes();
   for (const auto& [name, health] : member.health().entries()) {
     if (health.is_damaged) ++status.damaged_replicas;
     if (health.is_incomplete()) ++status.incomplete_replicas;

@@ -14,8 +14,6 @@ namespace oncelog::tools::broker {
 
 namespace {
 
-using Pace = std::function<bool(std::int64_t bytes)>;
-
 /// Sleeps as long as `bytes` may take. Returns false once `is_stopped`.
 bool wait_for_rate(std::int64_t bytes, std::int64_t bytes_per_second,
                    const std::atomic<bool>& is_stopped) {
@@ -25,7 +23,7 @@ bool wait_for_rate(std::int64_t bytes, std::int64_t bytes_per_second,
   return !is_stopped;
 }
 
-Status scrub_whole_log(Log& log, const Pace& pace) {
+Status scrub_whole_log(Log& log, const ReadPace& pace) {
   ONCELOG_TRY_ASSIGN(const ScrubReport report, log.scrub({.on_read = pace}));
   for (const ScrubFinding& finding : report.findings) {
     if (finding.repaired)
@@ -49,6 +47,15 @@ Status scrub_whole_log(Log& log, const Pace& pace) {
 
 }  // namespace
 
+ReadPace make_read_pace(const Io& io, std::int64_t bytes_per_second,
+                        std::shared_ptr<const std::atomic<bool>> is_stopped) {
+  // In the simulator, workers run on the loop's thread and take no time.
+  return [may_sleep = io.has_threads(), bytes_per_second,
+          is_stopped = std::move(is_stopped)](std::int64_t bytes) {
+    return wait_for_rate(may_sleep ? bytes : 0, bytes_per_second, *is_stopped);
+  };
+}
+
 Scrubber::Scrubber(Loop& loop, std::shared_ptr<Io> io, std::int64_t bytes_per_second)
     : loop_(loop), io_(std::move(io)), bytes_per_second_(bytes_per_second) {
   ONCELOG_ASSERT(bytes_per_second > 0);
@@ -60,11 +67,7 @@ void Scrubber::add(std::shared_ptr<Log> log, Done done) {
 }
 
 void Scrubber::start() {
-  // In the simulator, workers run on the loop's thread and take no time.
-  const Pace pace = [may_sleep = io_->has_threads(), rate = bytes_per_second_,
-                     is_stopped = is_stopped_](std::int64_t bytes) {
-    return wait_for_rate(may_sleep ? bytes : 0, rate, *is_stopped);
-  };
+  const ReadPace pace = make_read_pace(*io_, bytes_per_second_, is_stopped_);
   ask_on(
       loop_, kScrubPool, [log = jobs_.front().log, pace] { return scrub_whole_log(*log, pace); },
       guard(lifetime_, [this](const Status& outcome) {

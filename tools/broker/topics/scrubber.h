@@ -20,6 +20,12 @@
 
 namespace oncelog::tools::broker {
 
+/// Takes the bytes that a worker has just read, and sleeps as long as they may take. Returns false
+/// if the worker should stop.
+using ReadPace = std::function<bool(std::int64_t bytes)>;
+ReadPace make_read_pace(const Io& io, std::int64_t bytes_per_second,
+                        std::shared_ptr<const std::atomic<bool>> is_stopped);
+
 /// Scrubs one log at a time, at a bounded rate.
 class Scrubber {
  public:

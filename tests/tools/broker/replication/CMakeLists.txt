@@ -3,6 +3,7 @@ if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_replication_tests unit
     follower_rules_test.cc
     leader_state_test.cc
+    repair_cost_test.cc
     repair_test.cc
     replication_test.cc
     throttle_test.cc)

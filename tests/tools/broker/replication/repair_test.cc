@@ -66,18 +66,18 @@ class ReplicaRepair : public Replication {
 
 TEST_F(ReplicaRepair, ACorruptLeaderKeepsItsFilesUntilItHasANewCopy) {
   corrupt_last_byte(1);
+  const std::vector<std::byte> corrupt = cluster_.machine(1).disk().read_file(kSegment).value();
   separate(1, 2);
   separate(1, 3);
   EXPECT_EQ(consume(0), KafkaError::kKafkaStorageError);
   cluster_.run_for(3'000);
   EXPECT_EQ(state().leader, 2);
-  EXPECT_EQ(kept_segments(1), 1);
-  EXPECT_EQ(consume(1), KafkaError::kNotLeaderOrFollower)
-      << "the consumer would reset its position";
+  EXPECT_EQ(cluster_.machine(1).disk().read_file(kSegment).value(), corrupt);
+  EXPECT_EQ(consume(1), KafkaError::kKafkaStorageError);
 
   stop(1);
   start({1});
-  EXPECT_TRUE(cluster_.health(1, name_).is_incomplete());
+  EXPECT_FALSE(cluster_.controller().move_leader(name_, 1));
   cluster_.network().heal();
   expect_everywhere({"first"});
   EXPECT_EQ(kept_segments(1), 0);
