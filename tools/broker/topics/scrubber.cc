@@ -1,4 +1,4 @@
-// `Log::scrub` covers the sealed segments, and fetches cover the active one.
+// Runs `Log::scrub` on a worker, one log at a time and at a limited rate.
 #include "tools/broker/topics/scrubber.h"
 
 #include <algorithm>
@@ -31,18 +31,8 @@ Status scrub_whole_log(Log& log, const ReadPace& pace) {
   }
   if (!std::ranges::all_of(report.findings, &ScrubFinding::repaired) && log.integrity().ok())
     return make_error(ErrorCode::kBusy, "a concurrent change may have caused a finding");
-  FetchBuffer buffer;
-  FetchRequest request{.offset = std::max(report.next_offset, log.offsets().log_start),
-                       .isolation = Isolation::kAcknowledged,
-                       .verify_epochs = true};
-  bool continues = report.finished;
-  for (const Offset end = log.file_end(); continues && request.offset < end;) {
-    ONCELOG_TRY_ASSIGN(const FetchPage page, log.fetch(request, buffer));
-    if (page.next_offset <= request.offset) break;
-    request.offset = page.next_offset;
-    continues = pace(page.bytes);
-  }
-  return continues ? log.integrity() : make_error(ErrorCode::kNotOpen, "the scrub was stopped");
+  return report.finished ? log.integrity()
+                         : make_error(ErrorCode::kNotOpen, "the scrub was stopped");
 }
 
 }  // namespace

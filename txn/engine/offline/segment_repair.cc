@@ -15,9 +15,9 @@
 #include "recovery/plan/verified_reader.h"
 #include "storage/io/read_only_file.h"
 #include "storage/segment/copy_bytes.h"
-#include "storage/segment/device_file.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
+#include "txn/engine/maintenance/device_file.h"
 
 namespace oncelog {
 namespace {
@@ -183,14 +183,14 @@ Status SegmentRepair::Impl::check_index(std::size_t index) const {
 Status SegmentRepair::Impl::check(std::size_t index,
                                   const std::function<bool(std::int64_t)>& on_read) const {
   const SummarizedSegment& segment = segments_[index];
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, open_on_device(files_, segment.path));
-  ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
+  DeviceFile file(files_, segment.path);
+  ONCELOG_TRY_ASSIGN(const FileStat stat, file.stat());
   if (stat.size < segment.size || (stat.size > segment.size && is_sealed(index))) {
     return make_error(ErrorCode::kDamaged, "the segment has " + std::to_string(stat.size) +
                                                " bytes, not " + std::to_string(segment.size))
         .at(segment.path, std::min(stat.size, segment.size));
   }
-  VerifiedReader reader(*file, summaries_[index], {.chunk_bytes = kDeviceReadBytes});
+  VerifiedReader reader(file, summaries_[index], {.chunk_bytes = kDeviceReadBytes});
   std::int64_t reported = 0;
   for (bool is_at_end = false; !is_at_end;) {
     ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, reader.next());
