@@ -56,9 +56,12 @@ void Fetcher::on_woken() {
   if (!is_requesting_ && !timer_.is_pending()) start_round();
 }
 
+/// A session omits a partition whose offsets are unchanged. A role that replaces another must
+/// therefore join it again, or it would not learn the offsets of an idle leader.
 void Fetcher::add(std::shared_ptr<FollowerRole> role) {
-  const Key key{role->topic_id(), role->name().partition};
-  entries_[key].role = std::move(role);
+  Entry& entry = entries_[{role->topic_id(), role->name().partition}];
+  entry.role = std::move(role);
+  entry.must_rejoin = entry.sent.has_value();
 }
 
 void Fetcher::remove(const FollowerRole& role) {
@@ -150,11 +153,15 @@ void Fetcher::list_changes(FetchPartitionsRequest& request) {
   std::ranges::sort(changed_);
   if (session_epoch_ == 0)
     std::rotate(changed_.begin(), std::ranges::upper_bound(changed_, last_served_), changed_.end());
-  for (const Key& key : changed_) {
+  for (const Key& key : std::exchange(changed_, {})) {
     const auto found = entries_.find(key);
     Entry& entry = found->second;
     entry.is_changed = false;
-    const std::optional<FetchPosition> now = entry.role ? entry.role->position() : std::nullopt;
+    std::optional<FetchPosition> now = entry.role ? entry.role->position() : std::nullopt;
+    if (std::exchange(entry.must_rejoin, false) && now && entry.sent) {
+      now.reset();
+      mark_changed(key, entry);
+    }
     if (now && now != entry.sent) {
       add_by_id(request.topics, key.first,
                 {key.second, now->leader_epoch, now->offset, now->log_start, now->bytes_max,
@@ -168,7 +175,6 @@ void Fetcher::list_changes(FetchPartitionsRequest& request) {
     entry.sent = now;
     if (!entry.role) entries_.erase(found);
   }
-  changed_.clear();
 }
 
 void Fetcher::on_fetched(const Result<Received<FetchPartitionsResponse>>& received) {
