@@ -35,12 +35,19 @@ CheckpointedState checkpoints_of_copy(const SourceLog& source) {
 }
 
 /// A new sidecar would hide corruption from later opens, and truncating would lose the evidence.
-Status require_intact(const RecoveryPlan& plan) {
+Status require_intact(const RecoveryPlan& plan, const SourceFiles& source) {
   if (plan.refusal) return *plan.refusal;
   if (plan.truncation) {
     return make_error(ErrorCode::kDamaged, plan.truncation->why)
         .at(plan.path_of(plan.segments.at(plan.truncation->segment).files.log),
             plan.truncation->position);
+  }
+  for (const SourceSegment& segment : source.segments) {
+    if (!segment.summary || segment.bytes == 0) continue;
+    const SegmentPlan& copied = plan.segments.at(plan.segments_up_to(segment.base_offset) - 1);
+    if (copied.summary.headers_hash == segment.summary->headers_hash) continue;
+    return make_error(ErrorCode::kDamaged, "the batch headers differ from those that were written")
+        .at(plan.path_of(copied.files.log));
   }
   return {};
 }
@@ -118,7 +125,7 @@ Result<FinalFiles> derive_final_files(FileSystem& files, const std::string& dire
   options.on_damage = OnDamage::kFail;
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
                      analyse(files, directory, checkpoints_of_copy(source), options));
-  ONCELOG_TRY(require_intact(*plan));
+  ONCELOG_TRY(require_intact(*plan, source.files));
   ONCELOG_TRY(require_committed_records(files, *plan, source));
   ONCELOG_TRY_ASSIGN(LoadedLog log, apply(files, std::move(plan)));
   if (source.is_end_certain && log.log_end < source.log_end)

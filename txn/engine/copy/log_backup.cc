@@ -98,11 +98,6 @@ class LogBackup {
   Result<PartitionCopy> build_and_install() {
     ONCELOG_TRY_ASSIGN(SourceLog log, copy_consistently());
     PartitionCopy copy{data_dir_ + '/' + to_string(name_)};
-    for (SegmentFault& fault : copier_.faults()) {
-      source_.on_corruption(fault);
-      fault.error.path.replace(0, fault.error.path.rfind('/'), copy.path);
-      if (log.known_corruption.ok()) log.known_corruption = fault.error;
-    }
     ONCELOG_TRY(finish(log, copy));
     ONCELOG_TRY(uphold_clean_marker(log, copy));
     ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(staging_));
@@ -190,6 +185,9 @@ class LogBackup {
     }
     if (last.error().code != ErrorCode::kDamaged) return last.error();
     copy.corruption = last.error();
+    ONCELOG_TRY_ASSIGN(const std::vector<SegmentFault> faults, copier_.verify(log.files));
+    for (const SegmentFault& fault : faults)
+      source_.on_corruption(fault);
     if (std::string& path = copy.corruption->path; path.starts_with(staging_))
       path.replace(0, staging_.size(), copy.path);
     return files_.sync_directory(staging_);

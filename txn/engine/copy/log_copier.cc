@@ -101,8 +101,30 @@ Result<CopyPass> LogCopier::copy(const SourceFiles& source, const IsWanted& is_w
   return pass;
 }
 
+Result<std::vector<SegmentFault>> LogCopier::verify(const SourceFiles& source) {
+  std::vector<SegmentFault> faults;
+  for (const SourceSegment& segment : source.segments) {
+    const auto staged = segments_.find(segment.base_offset);
+    if (!segment.summary || staged == segments_.end()) continue;
+    std::optional<SidecarSegment>& verified = staged->second.verified;
+    if ((verified ? verified->size : 0) == segment.bytes) continue;
+    ONCELOG_TRY_ASSIGN(const auto copy,
+                       files_.open(segment_path(segment.base_offset), OpenMode::kRead));
+    VerifiedReader reader(*copy, *segment.summary, {.after = verified ? &*verified : nullptr});
+    const Status matched = reader.finish();
+    if (const std::optional<SegmentFault>& fault = reader.fault()) {
+      faults.emplace_back(*fault).error.path =
+          source.directory + '/' + file_name(FileKind::kLog, segment.base_offset);
+      continue;
+    }
+    ONCELOG_TRY(matched);
+    verified = segment.summary;
+  }
+  return faults;
+}
+
 Status LogCopier::finish(const FinalFiles& last, const RecoverOptions& options) {
-  ONCELOG_ASSERT(is_complete_ && last.indexes != nullptr && faults().empty());
+  ONCELOG_ASSERT(is_complete_ && last.indexes != nullptr);
   ONCELOG_TRY(last.write(files_, directory_));
   // With the sidecar, recovery reads about one batch header per segment.
   CheckpointedState checkpoints;
@@ -202,37 +224,10 @@ Result<std::optional<Error>> LogCopier::copy_segment(const SourceFiles& source,
       ONCELOG_TRY_ASSIGN(const bool is_accepted, segment.accepts_copy(*copy));
       if (!is_accepted) return std::optional(source_changed((*from)->path()));
     }
-    if (segment.summary) ONCELOG_TRY(verify_copy(source, *segment.summary));
   }
   staged.bytes = segment.bytes;
   staged.fingerprint = segment.fingerprint;
   return std::optional<Error>();
-}
-
-/// Reads the copy, because it is what will be kept. Earlier passes have verified a prefix.
-Status LogCopier::verify_copy(const SourceFiles& source, const SidecarSegment& summary) {
-  StagedSegment& staged = segments_.at(summary.base_offset);
-  if (staged.fault) return {};
-  ONCELOG_TRY_ASSIGN(const auto copy,
-                     files_.open(segment_path(summary.base_offset), OpenMode::kRead));
-  VerifiedReader reader(*copy, summary, {.after = staged.verified ? &*staged.verified : nullptr});
-  const Status matched = reader.finish();
-  staged.fault = reader.fault();
-  if (!staged.fault) {
-    if (matched.ok()) staged.verified = summary;
-    return matched;
-  }
-  staged.fault->error.path =
-      source.directory + '/' + file_name(FileKind::kLog, summary.base_offset);
-  return {};
-}
-
-std::vector<SegmentFault> LogCopier::faults() const {
-  std::vector<SegmentFault> faults;
-  for (const auto& [base_offset, staged] : segments_) {
-    if (staged.fault) faults.push_back(*staged.fault);
-  }
-  return faults;
 }
 
 /// Returns false if the segment has to be copied instead.

@@ -44,11 +44,11 @@ class LogCopier {
   /// Copies the newest segment first, so that retention can only shorten the copy at its start.
   /// File contents are durable on return. An error from `is_wanted`, if set, ends the pass.
   Result<CopyPass> copy(const SourceFiles& source, const IsWanted& is_wanted = nullptr);
-  /// How the copied segments differ from their summaries, ascending, with the source's paths.
-  std::vector<SegmentFault> faults() const;
+  /// Compares the copies that the last pass completed with their summaries, except for the parts
+  /// that earlier calls have verified. The faults have the source's paths.
+  Result<std::vector<SegmentFault>> verify(const SourceFiles& source);
   /// Writes the derived files, makes all names durable, and checks that recovery would open the
-  /// whole copy; kDamaged if not. REQUIRES: the last pass skipped no segment, and there are no
-  /// `faults`.
+  /// whole copy; kDamaged if not. REQUIRES: the last pass skipped no segment.
   Status finish(const FinalFiles& last, const RecoverOptions& options);
 
  private:
@@ -57,7 +57,6 @@ class LogCopier {
     std::optional<Hash128> fingerprint;  // of the first `bytes`; empty while they are copied
     std::int64_t bytes = 0;
     std::optional<SidecarSegment> verified;  // a prefix that has matched this summary
-    std::optional<SegmentFault> fault;
     bool has_indexes = false;
   };
 
@@ -68,7 +67,6 @@ class LogCopier {
                                             const IsWanted& is_wanted);
   Result<bool> link_segment(const SourceFiles& source, const SourceSegment& segment);
   Result<bool> copy_batches(File& from, const SourceSegment& segment, const IsWanted& is_wanted);
-  Status verify_copy(const SourceFiles& source, const SidecarSegment& summary);
   Status copy_indexes(const SourceFiles& source, const SourceSegment& segment);
   Result<bool> copy_if_present(const SourceFiles& source, const std::string& name);
   std::string segment_path(Offset base_offset) const;

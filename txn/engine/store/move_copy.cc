@@ -70,7 +70,7 @@ Result<CopyPass> MoveCopy::copy(SourceFiles& source, const IsWanted& is_wanted) 
   }
   ONCELOG_TRY_ASSIGN(CopyPass pass, copier_.copy(source, is_wanted));
   // The source is deleted after a move, and its bytes may be readable at another attempt.
-  const std::vector<SegmentFault> faults = copier_.faults();
+  ONCELOG_TRY_ASSIGN(const std::vector<SegmentFault> faults, copier_.verify(source));
   for (const SegmentFault& fault : faults)
     log_.damage().on_read_error("move", fault.error, fault.unconfirmed_end);
   if (!faults.empty()) return faults.front().error;
