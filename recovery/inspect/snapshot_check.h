@@ -2,8 +2,10 @@
 //
 // A snapshot may have more state than the log, because retention and compaction remove batches
 // without rewriting snapshots. It may also have less: producers expire, and a state that was
-// rebuilt can lack the batches below the log start offset. It is wrong only if a later batch
-// contradicts it. THREADS  a value; one thread.
+// rebuilt can lack the batches below the log start offset. It is wrong only if a batch at or
+// above that offset contradicts it.
+//
+// THREADS  a value; one thread.
 #pragma once
 
 #include <functional>
