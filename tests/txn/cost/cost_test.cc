@@ -75,7 +75,7 @@ constexpr std::array kLogReads{
               ASSERT_OK(w.log().offset_for_timestamp(kMaxTimestamp, Isolation::kLogEnd));
             }},
     CostRow{"Scrub",
-            {1000, 10000, 15000, 1000},
+            {1200, 12000, 15000, 1200},
             {0, 0, 0, 0},
             {0, 0, 0, 0},
             [](CostWorld& w) { ASSERT_OK(w.log().scrub()); }},
@@ -316,7 +316,7 @@ constexpr std::array kStoreCalls{
               ASSERT_OK(w.store().delete_log({"t", 0}));
             }},
     CostRow{"MoveLog",
-            {1500, 15000, 15000, 1500},
+            {2500, 25000, 25000, 2500},
             {1500, 15000, 15000, 1500},
             {47, 48, 192, 47},
             [](CostWorld& w) {

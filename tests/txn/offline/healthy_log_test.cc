@@ -81,7 +81,7 @@ TEST_F(VerifiedSnapshot, MayLackADeletedTransactionAfterATruncation) {
   ASSERT_OK(log->truncate(7));
   must_append(*log, numbered(make_batch({}), 9), as_replica());
   ASSERT_OK(sim_.store().close());
-  ASSERT_TRUE(disk_->read_file(sim_.file(0, ".log")));
+  ASSERT_OK(disk_->read_file(sim_.file(0, ".log")));
 
   EXPECT_EQ(verify_errors(), "");
 }
