@@ -48,7 +48,9 @@ TEST_F(FetchOfCorruptLog, APageThatEndsAtCorruptionMakesItKnown) {
   ASSERT_EQ(fetch(ranges_at(10, RangeCheck::kAlways)).value().next_offset, 15);
 
   EXPECT_TRUE(is_reported(10));
+  EXPECT_EQ(damage_events(), 1);
   EXPECT_ERROR(ErrorCode::kDamaged, fetch(ranges_at(15)));
+  EXPECT_EQ(damage_events(), 1);
 }
 
 TEST_F(FetchOfCorruptLog, VerifiesBytesAgainAfterTheyLeftThePageCache) {

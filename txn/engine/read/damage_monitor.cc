@@ -28,6 +28,16 @@ void DamageMonitor::on_read_error(const char* operation, const Error& error,
   // A batch with a valid CRC is stored as it was appended, even if it cannot be decoded.
   if (is_file_damage(error)) remember(error, unconfirmed_end);
   ++corrupt_reads_;
+  report(operation, error);
+}
+
+bool DamageMonitor::on_finding(const char* operation, const Error& error, Offset unconfirmed_end) {
+  const bool is_new = remember(error, unconfirmed_end);
+  report(operation, error);
+  return is_new;
+}
+
+void DamageMonitor::report(const char* operation, const Error& error) {
   bool is_last = false;
   {
     const MutexLock lock(mutex_);

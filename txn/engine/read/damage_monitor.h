@@ -50,7 +50,11 @@ class DamageMonitor {
   void on_read_error(const char* operation, const Error& error, Offset unconfirmed_end = kNoOffset)
       ONCELOG_EXCLUDES(mutex_);
   std::int64_t corrupt_reads() const { return corrupt_reads_; }
-  /// Records a finding without an event. Returns whether it changes `corrupt_segments`.
+  /// As `on_read_error`, for corruption that did not fail the read. Returns whether it changes
+  /// `corrupt_segments`.
+  bool on_finding(const char* operation, const Error& error, Offset unconfirmed_end)
+      ONCELOG_EXCLUDES(mutex_);
+  /// The same without an event.
   bool remember(Error finding, Offset unconfirmed_end = kNoOffset) ONCELOG_EXCLUDES(mutex_);
   /// The first finding.
   Status integrity() const ONCELOG_EXCLUDES(mutex_);
@@ -67,6 +71,8 @@ class DamageMonitor {
   std::int64_t lost_offsets() const { return lost_offsets_; }
 
  private:
+  void report(const char* operation, const Error& error) ONCELOG_EXCLUDES(mutex_);
+
   const Notify notify_;
   std::atomic<std::int64_t> corrupt_reads_{0};
   std::atomic<std::int64_t> lost_offsets_{0};

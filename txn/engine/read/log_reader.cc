@@ -208,7 +208,7 @@ Result<FetchPage> LogReader::fetch(const FetchRequest& request, FetchBuffer& buf
     if (!page.ok()) return report_failure("fetch", offsets, std::move(page).error());
     bool has_learned = false;
     for (const SegmentFault& fault : attempt.faults) {
-      if (!offsets.reloading && damage_.remember(fault.error, fault.unconfirmed_end))
+      if (!offsets.reloading && damage_.on_finding("fetch", fault.error, fault.unconfirmed_end))
         has_learned = true;
     }
     // The page may have batches of the corrupt segment that were not verified.
