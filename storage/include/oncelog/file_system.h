@@ -99,8 +99,8 @@ class File {
   /// Switches to O_DIRECT if the file system supports it, and returns whether it did. Reads and
   /// writes must then be aligned as for `OpenMode::kReadDirect`. The default returns false.
   virtual bool use_direct_io();
-  /// Whether a read of the whole range would not wait for the disk. Never waits itself, and starts
-  /// no read. The default returns false.
+  /// Whether a read of the whole range would not wait for the disk. Never waits itself, but may
+  /// start read-ahead. The default returns false, which makes fetches verify file ranges.
   virtual bool is_resident(std::int64_t position, std::int64_t bytes);
 };
 

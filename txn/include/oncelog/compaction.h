@@ -17,8 +17,9 @@ struct CompactionOptions {
 };
 
 struct CompactionResult {
-  /// Unreadable data that was left unchanged. Later tombstones and markers are kept too, because
-  /// they may refer to it.
+  /// Unreadable data that was left unchanged: a corrupt segment, which the pass does not go past,
+  /// or a batch with a valid CRC whose records cannot be decoded. Tombstones and markers after such
+  /// a batch are kept, because they may refer to it.
   struct Skip {
     Offset offset = 0;  ///< the batch's offset, or the first one that may be missing
     std::string what;   ///< description

@@ -23,6 +23,7 @@ enum class RangeCheck : std::uint8_t {
   kAlways,
 };
 
+/// Once a segment is known to be corrupt, fetches that may reach it make every check.
 struct FetchRequest {
   Offset offset = 0;                 ///< first offset wanted
   std::int64_t bytes_max = 1 << 20;  ///< whole batches up to this many bytes
@@ -34,7 +35,7 @@ struct FetchRequest {
   bool verify_crc = true;
   bool file_ranges_only = false;  ///< return file ranges for sendfile; ignores `verify_crc`
   RangeCheck range_check = RangeCheck::kNever;
-  /// Fail with kDamaged if a batch's leader epoch, which no CRC covers, contradicts the log's epoch
+  /// Treat a batch as corrupt if its leader epoch, which no CRC covers, contradicts the log's epoch
   /// history. Followers derive their own history from it.
   bool verify_epochs = false;
 };

@@ -231,7 +231,7 @@ class Log {
   /// Durably copies the log to `data_dir`/<topic>-<partition> while appends continue, and returns
   /// the copy's end offset. Rolls first. The copy is independent of the log, and uses reflinks
   /// where possible. It may lack segments that retention deletes meanwhile. Corrupt batches are
-  /// copied unchanged; `copy_partition_directory` also reports them.
+  /// copied unchanged, and reported through `integrity`.
   ///
   /// Errors:
   /// - kAlreadyExists: `data_dir` has the partition, or leftovers of it that could change the copy.
@@ -239,11 +239,16 @@ class Log {
   /// - kBusy: a truncation or compaction interrupted every attempt.
   /// - kDamaged: a segment file is shorter than what was written to it.
   Result<Offset> checkpoint_to(const std::string& data_dir);
-  /// Verifies the CRCs and metadata of sealed segments and rebuilds wrong derived files. Blocks
-  /// only the caller. Corruption is returned in the report, not as an error.
+  /// Reads all segments from the device, verifies their CRCs and metadata, and rebuilds wrong
+  /// derived files. Blocks only the caller. Corruption is returned in the report, not as an error.
+  ///
+  /// Errors:
+  /// - kIo, kNotFound: a file is unreadable, or a segment is missing.
   Result<ScrubReport> scrub(const ScrubOptions& options = {});
   /// Runs one compaction pass, which keeps the newest record of each key in sealed segments below
-  /// the last stable offset. Fetches and appends continue; segments are replaced atomically.
+  /// the last stable offset. Fetches and appends continue; segments are replaced atomically. The
+  /// pass ends at a corrupt segment, which `skipped` and `integrity` report. Later passes stay
+  /// below it.
   ///
   /// Errors:
   /// - kPolicyViolation: cleanup.policy does not include "compact".
@@ -264,8 +269,8 @@ class Log {
   /// I/O and is allowed in a callback.
   ///
   /// Errors:
-  /// - kDamaged: the log is read-only or has a recorded loss, or a read or scrub has found a
-  ///   corrupt, missing or unreadable file since it was opened. The message gives the first one.
+  /// - kDamaged: the log is read-only or has a recorded loss, or an operation has found a corrupt,
+  ///   missing or unreadable file since it was opened. The message gives the first one.
   Status integrity() const;
   LogOptions options() const;
   /// Stores the settings durably and reconfigures the log. Lowering durability first records that

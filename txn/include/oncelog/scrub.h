@@ -1,4 +1,4 @@
-// Options and report of `Log::scrub`, which checks sealed segments for corruption.
+// Options and report of `Log::scrub`, which checks segments on the device for corruption.
 //
 // A scrub runs at idle CPU priority, so it makes little progress on a saturated machine. Under
 // append load it is throttled to one sixth of the time.
@@ -31,12 +31,12 @@ struct ScrubFinding {
 std::string to_string(const ScrubFinding& finding);
 
 struct ScrubReport {
-  std::int64_t segments = 0;  ///< completely read
-  std::int64_t batches = 0;
+  std::int64_t segments = 0;  ///< sealed ones that were completely read
+  std::int64_t batches = 0;   ///< in sealed segments
   std::int64_t bytes = 0;
   std::vector<ScrubFinding> findings;  ///< at most 1,000
   Offset next_offset = 0;              ///< pass as `ScrubOptions::from` to resume
-  bool finished = true;                ///< every sealed segment was read
+  bool finished = true;                ///< every segment was read
 };
 
 }  // namespace oncelog

@@ -336,7 +336,7 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kAlreadyExists: the log's name was created in `data_dir` after the store was opened.
   /// - kNotOpen: the log or the store is closed.
   /// - kBusy: the log is being opened, moved or deleted.
-  /// - kDamaged: the log is read-only because of corruption.
+  /// - kDamaged: the log is read-only, or a segment is corrupt. The log stays where it is.
   /// - kIo, kDiskFull: copying failed, or the destination is offline.
   Status move_log(const TopicPartition& name, const std::string& data_dir);
   /// Closes a log and deletes its directory. Pages that were already fetched remain readable. If

@@ -131,7 +131,8 @@ class SimIo final : public Io {
   /// The number of operations so far, including failed ones but not those after the process ended.
   std::uint64_t operation_count() const noexcept;
   /// Makes `File::is_resident` false for every open file, as it is for a newly opened one, until
-  /// the file is read, or written from its start. No content changes.
+  /// the file is read, or written from its start. No content changes. `SimDisk::damage` and
+  /// `SimDisk::write_file` have this effect too.
   void drop_caches() noexcept;
   /// The number of blocking reads of files that were not resident. An event loop must not raise it.
   std::uint64_t cold_reads() const noexcept;
