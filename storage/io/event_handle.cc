@@ -13,22 +13,22 @@
 
 namespace oncelog {
 
-Result<UniqueFd> watch_either(int first, int second) {
-  UniqueFd either(::epoll_create1(EPOLL_CLOEXEC));
-  if (!either.valid()) return os_error(errno, "cannot create an epoll descriptor", {});
-  for (const int descriptor : {first, second}) {
+Result<UniqueFd> watch_any(std::initializer_list<int> descriptors) {
+  UniqueFd any(::epoll_create1(EPOLL_CLOEXEC));
+  if (!any.valid()) return os_error(errno, "cannot create an epoll descriptor", {});
+  for (const int descriptor : descriptors) {
     epoll_event event{};
     event.events = EPOLLIN;
-    if (::epoll_ctl(either.get(), EPOLL_CTL_ADD, descriptor, &event) != 0)
+    if (::epoll_ctl(any.get(), EPOLL_CTL_ADD, descriptor, &event) != 0)
       return os_error(errno, "cannot add a descriptor to epoll", {});
   }
-  return either;
+  return any;
 }
 
 Result<std::unique_ptr<TimedHandle>> TimedHandle::create(int watched) {
   UniqueFd timer(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK));
   if (!timer.valid()) return os_error(errno, "cannot create a timerfd", {});
-  ONCELOG_TRY_ASSIGN(UniqueFd either, watch_either(watched, timer.get()));
+  ONCELOG_TRY_ASSIGN(UniqueFd either, watch_any({watched, timer.get()}));
   return std::make_unique<TimedHandle>(std::move(timer), std::move(either));
 }
 

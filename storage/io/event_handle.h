@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <memory>
 #include <utility>
 
@@ -11,8 +12,8 @@
 
 namespace oncelog {
 
-/// A descriptor that is readable while `first` or `second` is. Both must outlive it.
-Result<UniqueFd> watch_either(int first, int second);
+/// A descriptor that is readable while one of `descriptors` is. They must outlive it.
+Result<UniqueFd> watch_any(std::initializer_list<int> descriptors);
 
 /// A descriptor that is readable while another one is, or a timer has expired.
 ///

@@ -22,8 +22,10 @@
 namespace oncelog {
 namespace {
 
-/// Enough for writes, which rarely wait for the disk.
-constexpr std::size_t kWriteWorkers = 4;
+bool includes_sync(const IoRequest& request) {
+  return request.kind == IoRequest::Kind::kSync ||
+         (request.kind == IoRequest::Kind::kWrite && request.then_sync);
+}
 
 IoCompletion check_and_execute(IoRequest request) {
   Status status = check_request(request);
@@ -39,6 +41,19 @@ IoCompletion check_and_execute(IoRequest request) {
   return refused;
 }
 
+/// Also runs the sync of `then_sync`, which saves two thread handoffs.
+IoCompletion execute_on_worker(IoRequest request) {
+  IoRequest sync;
+  sync.kind = IoRequest::Kind::kSync;
+  if (request.kind == IoRequest::Kind::kWrite && request.then_sync) sync.file = request.file;
+  IoCompletion completion = check_and_execute(std::move(request));
+  if (completion.path == IoPath::kBlocking) completion.path = IoPath::kWorker;
+  if (sync.file == nullptr || !completion.status.ok()) return completion;
+  completion.status = check_and_execute(std::move(sync)).status;
+  completion.synced = true;
+  return completion;
+}
+
 /// Sleeps until `fd` is readable or the deadline passes. A signal may end the wait early.
 void wait_readable(int fd, const Deadline& deadline) {
   pollfd wanted{fd, POLLIN, 0};
@@ -48,15 +63,16 @@ void wait_readable(int fd, const Deadline& deadline) {
 
 }  // namespace
 
-Result<std::unique_ptr<IoQueue>> PosixIoQueue::create(std::size_t workers_max) {
+Result<std::unique_ptr<PosixIoQueue>> PosixIoQueue::create(std::size_t workers_min,
+                                                           std::size_t workers_max) {
   UniqueFd event(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   if (!event.valid()) return os_error(errno, "cannot create an eventfd", {});
   std::unique_ptr<PosixIoQueue> queue(new PosixIoQueue(std::move(event), workers_max));
   PosixIoQueue& self = *queue;
   ONCELOG_TRY_ASSIGN(queue->threads_, start_background_threads(
-                                          std::min(kWriteWorkers, workers_max), "oncelog-io",
+                                          std::min(workers_min, workers_max), "oncelog-io",
                                           [&self] { self.work(); }, [&self] { self.stop(); }));
-  return std::unique_ptr<IoQueue>(std::move(queue));
+  return queue;
 }
 
 PosixIoQueue::~PosixIoQueue() {
@@ -80,14 +96,15 @@ void PosixIoQueue::submit(IoRequest request) {
 void PosixIoQueue::hand_over() {
   if (submitted_.empty()) return;
   for (const IoRequest& request : submitted_) {
-    if (request.kind == IoRequest::Kind::kSync) ++syncs_;
+    if (includes_sync(request)) ++syncs_;
   }
   add_workers();
-  const std::lock_guard lock(mutex_);
-  for (IoRequest& request : submitted_) {
-    waiting_.push_back(std::move(request));
-    work_to_do_.notify_one();
+  {
+    const std::lock_guard lock(mutex_);
+    std::ranges::move(submitted_, std::back_inserter(waiting_));
   }
+  for (std::size_t i = 0; i < submitted_.size(); ++i)
+    work_to_do_.notify_one();
   submitted_.clear();
 }
 
@@ -95,7 +112,8 @@ void PosixIoQueue::hand_over() {
 /// ones.
 void PosixIoQueue::add_workers() {
   if (has_lowered_priority()) return;
-  while (threads_.size() < std::min(workers_max_, syncs_ + 1)) {
+  const std::size_t wanted = std::max(syncs_ + 1, std::min(in_flight_.load(), kWriteWorkers));
+  while (threads_.size() < std::min(workers_max_, wanted)) {
     Result<std::thread> started = start_background_thread("oncelog-io", [this] { work(); });
     if (!started.ok()) return;
     threads_.push_back(std::move(started).value());
@@ -110,17 +128,19 @@ void PosixIoQueue::work() {
     IoRequest request = std::move(waiting_.front());
     waiting_.pop_front();
     lock.unlock();
-    IoCompletion completion = check_and_execute(std::move(request));
-    if (completion.path == IoPath::kBlocking) completion.path = IoPath::kWorker;
-    if (completion.kind == IoRequest::Kind::kSync) --syncs_;
+    const bool has_sync = includes_sync(request);
+    IoCompletion completion = execute_on_worker(std::move(request));
+    if (has_sync) --syncs_;
     lock.lock();
     done_.push_back(std::move(completion));
+    if (std::exchange(event_signalled_, true)) continue;
+    lock.unlock();  // or the driver would wake up only to wait for the mutex
     signal_event();
+    lock.lock();
   }
 }
 
 void PosixIoQueue::signal_event() {
-  if (std::exchange(event_signalled_, true)) return;
   const std::uint64_t one = 1;
   ONCELOG_ASSERT(::write(event_.get(), &one, sizeof one) == sizeof one);
 }
@@ -128,15 +148,16 @@ void PosixIoQueue::signal_event() {
 void PosixIoQueue::wake() {
   const std::lock_guard lock(mutex_);
   woken_ = true;
-  signal_event();
+  if (!std::exchange(event_signalled_, true)) signal_event();
 }
 
 std::size_t PosixIoQueue::take_done(std::vector<IoCompletion>& done, bool& woken) {
   const std::lock_guard lock(mutex_);
-  if (std::exchange(event_signalled_, false)) {
-    std::uint64_t count = 0;
-    ONCELOG_ASSERT(::read(event_.get(), &count, sizeof count) == sizeof count);
-  }
+  // If a worker has yet to write to the eventfd, its completion waits for that write. So the
+  // descriptor is never readable without a reason.
+  std::uint64_t count = 0;
+  if (!event_signalled_ || ::read(event_.get(), &count, sizeof count) < 0) return 0;
+  event_signalled_ = false;
   woken = std::exchange(woken_, false);
   const std::size_t taken = done_.size();
   done.insert(done.end(), std::make_move_iterator(done_.begin()),

@@ -1,5 +1,5 @@
-// IoQueue on worker threads, for systems without io_uring. A `poll` that would sleep for a single
-// operation runs it itself if the request allows that.
+// IoQueue on worker threads, for systems without io_uring and for threads that avoid it. A `poll`
+// that would sleep for a single operation runs it itself if the request allows that.
 //
 // THREADS  one driver at a time; `wake` from any thread. Once `poll` has handed requests to the
 // workers, they proceed without further calls.
@@ -23,8 +23,12 @@ namespace oncelog {
 
 class PosixIoQueue final : public IoQueue {
  public:
-  /// Starts a few workers, and up to `workers_max` when that many syncs are in flight.
-  static Result<std::unique_ptr<IoQueue>> create(std::size_t workers_max);
+  /// Enough for writes, which rarely wait for the disk.
+  static constexpr std::size_t kWriteWorkers = 4;
+
+  /// Starts `workers_min` workers, and up to `workers_max` when that many syncs are in flight.
+  static Result<std::unique_ptr<PosixIoQueue>> create(std::size_t workers_min,
+                                                      std::size_t workers_max);
   PosixIoQueue(const PosixIoQueue&) = delete;
   PosixIoQueue& operator=(const PosixIoQueue&) = delete;
   ~PosixIoQueue() override;
@@ -34,20 +38,21 @@ class PosixIoQueue final : public IoQueue {
   void wake() override;
   std::size_t in_flight() const override { return in_flight_; }
   int native_handle() const noexcept override { return event_.get(); }
+  /// Passes the submitted requests to the workers, without taking completions.
+  void hand_over();
 
  private:
   PosixIoQueue(UniqueFd event, std::size_t workers_max)
       : workers_max_(workers_max), event_(std::move(event)) {}
-  void hand_over();  // passes the submitted requests to the workers
   void add_workers();
   void work();
   void stop();
-  void signal_event();  // REQUIRES: mutex_ is held
+  void signal_event();  // REQUIRES: the caller has just set event_signalled_
   std::size_t take_done(std::vector<IoCompletion>& done, bool& woken);
 
   const std::size_t workers_max_;
   std::atomic<std::size_t> syncs_{0};  // handed to the workers and not finished
-  const UniqueFd event_;               // readable while event_signalled_
+  const UniqueFd event_;               // readable only while event_signalled_
   std::atomic<std::size_t> in_flight_{0};
   std::vector<IoRequest> submitted_;  // driver only
   std::mutex mutex_;                  // guards the members below, except threads_

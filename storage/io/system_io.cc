@@ -49,10 +49,16 @@ Result<SystemIo::Choice> choose(const SystemIoOptions& options) {
   return choice;
 }
 
+Result<std::unique_ptr<IoQueue>> make_posix_queue(std::size_t workers_max) {
+  ONCELOG_TRY_ASSIGN(std::unique_ptr<IoQueue> queue,
+                     PosixIoQueue::create(PosixIoQueue::kWriteWorkers, workers_max));
+  return queue;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<IoQueue>> SystemIo::make_queue() {
-  if (choice_.backend == IoBackend::kPosix) return PosixIoQueue::create(choice_.sync_concurrency);
+  if (choice_.backend == IoBackend::kPosix) return make_posix_queue(choice_.sync_concurrency);
   Result<std::unique_ptr<IoQueue>> ring =
       UringIoQueue::create(choice_.ring_entries, choice_.sync_concurrency);
   {
@@ -64,7 +70,7 @@ Result<std::unique_ptr<IoQueue>> SystemIo::make_queue() {
     }
   }
   if (ring.ok() || choice_.backend == IoBackend::kUring) return ring;
-  return PosixIoQueue::create(choice_.sync_concurrency);
+  return make_posix_queue(choice_.sync_concurrency);
 }
 
 std::string SystemIo::description() const {

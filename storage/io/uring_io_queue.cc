@@ -21,6 +21,7 @@
 #include "storage/io/event_handle.h"
 #include "storage/io/os_error.h"
 #include "storage/io/request_check.h"
+#include "storage/io/ring_avoidance.h"
 #include "storage/io/uring_refusal.h"
 
 #if defined(__SANITIZE_THREAD__)
@@ -47,8 +48,6 @@ constexpr std::size_t kSmallWriteBytesMax = std::size_t{128} << 10;
 
 /// Added to an operation's index in the entry of its linked sync.
 constexpr std::uint64_t kLinkedSync = std::uint64_t{1} << 63;
-/// Added in its place once that entry has become a no-op.
-constexpr std::uint64_t kDroppedSync = std::uint64_t{1} << 62;
 
 // These identify Linux 5.11. Before it, completions can be lost or iovecs must outlive the
 // submission.
@@ -124,7 +123,9 @@ Status UringIoQueue::start(std::uint32_t entries, std::uint32_t workers_max) {
   // A security policy may allow creating a ring but forbid using it.
   const int entered = io_uring_get_events(&ring_);
   if (entered < 0) return refused(-entered);
-  ONCELOG_TRY_ASSIGN(handle_, watch_either(ring_.ring_fd, event_.get()));
+  // One worker starts now, because a driver may be unable to start a thread.
+  ONCELOG_TRY_ASSIGN(workers_, PosixIoQueue::create(1, workers_max));
+  ONCELOG_TRY_ASSIGN(handle_, watch_any({ring_.ring_fd, event_.get(), workers_->native_handle()}));
   return {};
 }
 
@@ -194,7 +195,7 @@ void UringIoQueue::release(std::size_t index, Status status, std::vector<IoCompl
 }
 
 void UringIoQueue::fill_ring() {
-  while (!waiting_.empty() && in_kernel_ < in_kernel_max_) {
+  while (can_submit()) {
     io_uring_sqe* entry = io_uring_get_sqe(&ring_);
     if (entry == nullptr) return;
     const std::size_t index = waiting_.front();
@@ -264,34 +265,51 @@ void UringIoQueue::prepare_write(Operation& operation, io_uring_sqe& entry) {
                        static_cast<unsigned>(operation.iovecs.size()), position);
 }
 
-int UringIoQueue::submit_entries() {
+bool UringIoQueue::submit_entries() {
   const int result = submit_call_(&ring_);
-  const unsigned left = io_uring_sq_ready(&ring_);
-  if (left == 0) return result;
-  // A kernel that is short of memory can stop between a write and its sync. The sync would then run
-  // concurrently with the write, and even if it ended last, it might not cover it.
-  io_uring_sqe& next = ring_.sq.sqes[(ring_.sq.sqe_tail - left) & ring_.sq.ring_mask];
-  if (const std::uint64_t token = next.user_data; (token & kLinkedSync) != 0) {
-    io_uring_prep_nop(&next);
-    io_uring_sqe_set_data64(&next, (token & ~kLinkedSync) | kDroppedSync);
+  // Any other error means that the ring is broken, and the kernel may still be using the buffers.
+  ONCELOG_ASSERT(result >= 0 || result == -EINTR || result == -EAGAIN || result == -EBUSY ||
+                 result == -ENOMEM);
+  withdraw_entries();
+  return result > 0;
+}
+
+/// Takes back the entries that a kernel short of memory left in the submission ring. A sync that is
+/// separated from its write is dropped: it would run concurrently, and might not cover the write.
+void UringIoQueue::withdraw_entries() {
+  io_uring_sq& entries = ring_.sq;
+  for (unsigned left = io_uring_sq_ready(&ring_); left > 0; --left) {
+    const std::uint64_t token = entries.sqes[--entries.sqe_tail & entries.ring_mask].user_data;
+    const std::size_t index = token & ~kLinkedSync;
+    --in_kernel_;
+    --operations_[index].entries_in_kernel;
+    if ((token & kLinkedSync) == 0) waiting_.push_front(index);
   }
-  return result;
+  // Without SQPOLL, the kernel reads the tail only during a submission.
+  *entries.ktail = entries.sqe_head = entries.sqe_tail;
+}
+
+/// A read or write that the ring has transferred in part starts again.
+void UringIoQueue::pass_to_workers() {
+  for (const std::size_t index : waiting_) {
+    workers_->submit(std::exchange(operations_[index].request, {}));
+    free_operations_.push_back(index);
+  }
+  waiting_.clear();
+  workers_->hand_over();
 }
 
 void UringIoQueue::enter(const Deadline* wait_until) {
-  fill_ring();
-  while (!waiting_.empty() && in_kernel_ < in_kernel_max_) {  // only the submission ring is full
-    if (submit_entries() <= 0) break;
+  if (!waiting_.empty() && RingAvoidance::is_active()) pass_to_workers();
+  while (can_submit()) {
     fill_ring();
+    if (!submit_entries()) break;
   }
-  const int result = io_uring_sq_ready(&ring_) > 0 ? submit_entries() : 0;
-  // After these errors the entries stay in the submission ring for the next call. Any other one
-  // means that the ring is broken, and the kernel may still be using the buffers.
-  ONCELOG_ASSERT(result >= 0 || result == -EINTR || result == -EAGAIN || result == -EBUSY ||
-                 result == -ENOMEM);
   if (wait_until == nullptr || io_uring_cq_ready(&ring_) > 0) return;
-  if (io_uring_sq_ready(&ring_) == 0) {
-    std::array<pollfd, 2> watched{{{ring_.ring_fd, POLLIN, 0}, {event_.get(), POLLIN, 0}}};
+  if (!can_submit()) {
+    std::array<pollfd, 3> watched{{{ring_.ring_fd, POLLIN, 0},
+                                   {event_.get(), POLLIN, 0},
+                                   {workers_->native_handle(), POLLIN, 0}}};
     const timespec left = wait_until->left();
     const int ready =
         ::ppoll(watched.data(), watched.size(), wait_until->never() ? nullptr : &left, nullptr);
@@ -309,6 +327,7 @@ bool UringIoQueue::reap(std::vector<IoCompletion>& done) {
     io_uring_cqe_seen(&ring_, completion);
     finish(token, result, done);
   }
+  if (workers_->in_flight() > 0) workers_->poll(done, 0);
   // The flag is set before the write, so the read can still find nothing.
   std::uint64_t count = 0;
   if (!wake_sent_ || ::read(event_.get(), &count, sizeof count) < 0) return false;
@@ -317,14 +336,14 @@ bool UringIoQueue::reap(std::vector<IoCompletion>& done) {
 
 void UringIoQueue::finish(std::uint64_t token, std::int64_t result,
                           std::vector<IoCompletion>& done) {
-  const std::size_t index = token & ~(kLinkedSync | kDroppedSync);
+  const std::size_t index = token & ~kLinkedSync;
   Operation& operation = operations_[index];
   take_over(&operation);
   ONCELOG_ASSERT(in_kernel_ > 0);
   --in_kernel_;
   if ((token & kLinkedSync) != 0) {
     operation.sync_result = result;
-  } else if ((token & kDroppedSync) == 0) {
+  } else {
     operation.result = result;
   }
   if (--operation.entries_in_kernel > 0) return;
@@ -353,7 +372,11 @@ void UringIoQueue::finish(std::uint64_t token, std::int64_t result,
 void UringIoQueue::release_done(std::size_t index, std::vector<IoCompletion>& done) {
   const Operation& operation = operations_[index];
   Transfer sync(IoRequest::Kind::kSync, 0);
-  const bool has_run = operation.sync_result && !sync.is_ring_failure(*operation.sync_result) &&
+  // The submitting thread starts a linked sync after the write. If that thread has exited, the
+  // kernel fails the sync with EFAULT instead. A sync that runs has no address that could cause
+  // this error.
+  const bool has_run = operation.sync_result && *operation.sync_result != -EFAULT &&
+                       !sync.is_ring_failure(*operation.sync_result) &&
                        sync.advance(*operation.sync_result) != Transfer::Next::kContinue;
   Status status;
   if (sync.error_number() != 0) {
@@ -399,7 +422,7 @@ std::size_t UringIoQueue::poll(std::vector<IoCompletion>& done, std::int64_t tim
   const auto finished = [&] { return woken || done.size() > before || deadline.passed(); };
   do {
     const bool sleeps = !finished();
-    if (sleeps && in_kernel_ == 0 && waiting_.size() == 1 &&
+    if (sleeps && in_kernel_ == 0 && workers_->in_flight() == 0 && waiting_.size() == 1 &&
         operations_[waiting_.front()].request.may_block) {
       execute_blocking(waiting_.front(), done);
       waiting_.pop_front();
@@ -412,7 +435,7 @@ std::size_t UringIoQueue::poll(std::vector<IoCompletion>& done, std::int64_t tim
   // Resubmit now instead of in the next poll, because the caller may sleep on the ring's
   // descriptor.
   enter(nullptr);
-  if (io_uring_sq_ready(&ring_) > 0) wake();  // the kernel was short of memory: poll again
+  if (can_submit()) wake();  // the kernel was short of memory: poll again
   const std::size_t taken = done.size() - before;
   in_flight_ -= taken;
   return taken;

@@ -17,9 +17,11 @@
 //
 // The kernel completes a request on the thread that submitted it, and the driver of a shard
 // changes. So an idle ring holds no request: `wake` writes to an eventfd that is polled next to the
-// ring.
+// ring. A driver with a RingAvoidance takes the ring's completions, but passes the FIFO to worker
+// threads, which take the place of the kernel's.
 //
 // INVARIANTS
+//   The submission ring is empty between calls, so no driver submits the entries of another.
 //   The buffers and iovecs of an operation stay alive until its completion is reaped. The
 //   destructor waits for all completions.
 // THREADS  one driver at a time; `wake` from any thread.
@@ -40,6 +42,7 @@
 #include "oncelog/io_queue.h"
 
 #include "storage/io/monotonic_time.h"
+#include "storage/io/posix_io_queue.h"
 #include "storage/io/small_writes.h"
 #include "storage/io/transfer.h"
 #include "storage/io/unique_fd.h"
@@ -80,14 +83,18 @@ class UringIoQueue final : public IoQueue {
   Status start(std::uint32_t entries, std::uint32_t workers_max);
 
   std::size_t take_operation(IoRequest request, const Transfer& transfer);
+  /// Whether an operation waits although the kernel could take it.
+  bool can_submit() const { return !waiting_.empty() && in_kernel_ < in_kernel_max_; }
   /// Moves operations from the FIFO to the submission ring while both rings have room.
   void fill_ring();
   void prepare(Operation& operation, io_uring_sqe& entry);
   void link_sync(std::size_t index, io_uring_sqe& write);
   void prepare_write(Operation& operation, io_uring_sqe& entry);
-  /// Passes the submission ring to the kernel, and returns the result of io_uring_submit.
-  int submit_entries();
-  /// Submits the waiting operations. With `wait_until`, also sleeps until one completes.
+  /// Passes the submission ring to the kernel. Returns whether it took an entry.
+  bool submit_entries();
+  void withdraw_entries();
+  void pass_to_workers();
+  /// Starts the waiting operations. With `wait_until`, also sleeps until one completes.
   void enter(const Deadline* wait_until);
   /// Takes all completions; returns whether `wake` was called.
   bool reap(std::vector<IoCompletion>& done);
@@ -103,8 +110,9 @@ class UringIoQueue final : public IoQueue {
   SubmitCall submit_call_ = nullptr;
   bool ring_created_ = false;
   UniqueFd event_;
-  UniqueFd handle_;                            // readable while the ring or the eventfd is
-  std::atomic<bool> wake_sent_{false};         // the eventfd is readable and poll has not seen it
+  std::unique_ptr<PosixIoQueue> workers_;
+  UniqueFd handle_;                     // readable while the ring, the eventfd or `workers_` is
+  std::atomic<bool> wake_sent_{false};  // the eventfd is readable and poll has not seen it
   std::atomic<bool> in_blocking_call_{false};  // poll is in a blocking call
 
   std::deque<Operation> operations_;  // a deque keeps addresses stable

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "storage/io/ring_avoidance.h"
 #include "txn/c/arguments.h"
 #include "txn/c/config.h"
 #include "txn/c/error.h"
@@ -65,6 +66,7 @@ Status check_caller_driven(const SharedStore& owner) {
 
 SharedStore::~SharedStore() {
   if (!caller_driven) return;
+  const RingAvoidance avoidance(true);  // this is a blocking call, possibly not on the event loop
   // Calls that were made since the last poll have not started, and each must run its callback.
   oncelog_error_free(guarded([this] {
     while (store->poll() > 0) {

@@ -7,6 +7,7 @@ oncelog_add_tests(oncelog_io_tests unit
   io_threads_test.cc
   shortage_test.cc
   sim_io_contract.cc
+  submitting_thread_test.cc
   system_io_contract.cc
   system_io_test.cc
   transfer_test.cc)

@@ -24,6 +24,7 @@ target_link_libraries(oncelog_store_fault_tests PRIVATE oncelog_test_support onc
 # Shared flushes, deadlines and the paths that I/O takes.
 oncelog_add_tests(oncelog_store_flush_tests unit
   batch_crash_test.cc
+  caller_thread_test.cc
   flush_count_test.cc
   io_path_test.cc
   store_calls_test.cc)

@@ -8,6 +8,7 @@
 
 #include "storage/base/assert.h"
 #include "storage/io/background_thread.h"
+#include "storage/io/ring_avoidance.h"
 #include "txn/engine/shard/shard_interleaver.h"
 
 namespace oncelog {
@@ -314,6 +315,7 @@ bool Shard::goes_first() const {
 }
 
 std::size_t Shard::drive_once(std::int64_t timeout_ns, DriverKind driver, const Waiter* own) {
+  const RingAvoidance avoidance(driver == DriverKind::kBlockingCaller);
   driven = this;
   driver_ = driver;
   io_went_first_ = goes_first();
