@@ -52,12 +52,12 @@ void DamageMonitor::report(const char* operation, const Error& error) {
 bool DamageMonitor::remember(Error finding, Offset unconfirmed_end) {
   // An I/O error returns no wrong bytes, and may not recur.
   const bool is_corrupt = finding.code == ErrorCode::kDamaged && finding.path.ends_with(".log");
-  const std::optional<Offset> base = is_corrupt ? segment_of(finding) : std::nullopt;
+  const Offset base = is_corrupt ? segment_of(finding).value_or(kNoOffset) : kNoOffset;
   finding.code = ErrorCode::kDamaged;
   const MutexLock lock(mutex_);
   if (integrity_.ok()) integrity_ = finding;
-  if (!base) return false;
-  const auto known = corrupt_segments_.find(*base);
+  if (base == kNoOffset) return false;
+  const auto known = corrupt_segments_.find(base);
   if (known != corrupt_segments_.end()) {
     const CorruptSegment& old = known->second;
     const bool is_earlier = finding.position >= 0 && finding.position < old.error.position;
@@ -65,7 +65,7 @@ bool DamageMonitor::remember(Error finding, Offset unconfirmed_end) {
                            (unconfirmed_end == old.unconfirmed_end && is_earlier);
     if (!says_more) return false;
   }
-  corrupt_segments_[*base] = {*base, std::move(finding), unconfirmed_end};
+  corrupt_segments_[base] = {base, std::move(finding), unconfirmed_end};
   has_corrupt_segments_ = true;
   return true;
 }
