@@ -7,6 +7,7 @@
 
 #include "storage/io/shortage.h"
 #include "storage/journal/journal_writer.h"
+#include "storage/scheduler/scheduled_files.h"
 
 namespace oncelog {
 namespace {
@@ -88,22 +89,30 @@ void JournalWriter::adjust_size() {
   const bool wants_space =
       needs_ring_space_ || ring_.used_bytes() > (ready - kJournalDataBegin) / 2;
   if (size_.file_bytes > ready && is_recorded && !size_.failure) {
-    resize_file(ready);
+    resize_file(ready, false);
   } else if (wants_space && can_grow()) {
-    resize_file(std::min(ready + kJournalGrowBytes, size_.budget_bytes));
+    // A scheduled step must end before the ring is full, so it is small while the ring is.
+    const bool is_scheduled = driver_.scheduled && !needs_ring_space_ &&
+                              ring_.used_bytes() < (ready - kJournalDataBegin) / 4 * 3;
+    const std::int64_t step =
+        is_scheduled
+            ? std::min(ready / 2 / kJournalBlockBytes * kJournalBlockBytes, kJournalGrowBytes)
+            : kJournalGrowBytes;
+    resize_file(std::min(ready + step, size_.budget_bytes), is_scheduled);
   } else if (size_.written_bytes > size_.budget_bytes) {
     renew_budget();
   }
 }
 
-void JournalWriter::resize_file(std::int64_t size) {
+void JournalWriter::resize_file(std::int64_t size, bool is_scheduled) {
   size_.is_busy = true;
   ++pending_operations_;
   const std::int64_t kept = ring_.ready_end();
   size_.file_bytes = std::max(size_.file_bytes, size);  // a failed growth may leave a part
   driver_.background(
-      [&files = files_, path = file_->path(), kept, size] {
-        return resize_journal_file(files, path, kept, size);
+      [&files = files_, path = file_->path(), kept, size, is_scheduled] {
+        ScheduledFiles scheduled(files, IoClass::kJournal);
+        return resize_journal_file(is_scheduled ? scheduled : files, path, kept, size);
       },
       [this, kept, size](const Status& resized) {
         if (resized.ok()) {

@@ -7,6 +7,7 @@
 
 #include "storage/base/assert.h"
 #include "storage/io/shortage.h"
+#include "storage/scheduler/scheduled_files.h"
 
 namespace oncelog {
 namespace {
@@ -36,6 +37,7 @@ JournalWriter::JournalWriter(FileSystem& files, Driver driver, const Options& op
 }
 
 void JournalWriter::start() {
+  if (driver_.scheduled) tails_.enable_pacing();
   if (is_disk_full())
     return note_failure(
         make_error(ErrorCode::kDiskFull, "the disk is full").at(options_.directory));
@@ -172,6 +174,7 @@ void JournalWriter::end_round() {
     if (log->client_ != nullptr) log->client_->finish_turn();
   }
   taking_turns_.clear();
+  tails_.set_lacks_ring_space(needs_ring_space_ || state_ != State::kOpen);
   tails_.run(durable_sequence_);
 }
 
@@ -241,6 +244,19 @@ void JournalWriter::add_fence(std::function<void(Status)> passed) {
 void JournalWriter::on_tail_written(JournalLog& log, std::int64_t memory_bytes) {
   tails_.on_write_done(log, memory_bytes);
   schedule_round_end();
+}
+
+void JournalWriter::write_back(const File& file, std::int64_t position, std::int64_t bytes) {
+  tails_.on_writeback_begun();
+  driver_.scheduled(
+      [path = file.path(), position, bytes] {
+        write_back_range(path, IoClass::kTails, position, bytes);
+        return Status();
+      },
+      [this](const Status&) {
+        tails_.on_writeback_done();
+        tails_.run(durable_sequence_);
+      });
 }
 
 void JournalWriter::on_synced(JournalLog& log, std::uint64_t first_frame_left) {

@@ -72,6 +72,9 @@ class JournalWriter {
     std::function<std::int64_t(const JournalUsage&)> budget = nullptr;
     /// Optional. Passes the submitted requests to the kernel now, instead of in the next poll.
     std::function<void()> start_io = nullptr;
+    /// Optional. As `background`, for work that waits for the I/O scheduler. Without it, tails and
+    /// the file's growth are not scheduled.
+    Background scheduled = nullptr;
   };
 
   JournalWriter(FileSystem& files, Driver driver, const Options& options);
@@ -123,6 +126,9 @@ class JournalWriter {
 
   TailScheduler& tails() { return tails_; }
   void on_tail_written(JournalLog& log, std::int64_t memory_bytes);
+  /// Writes a tail that is in the page cache to the device. REQUIRES: `tails().is_paced()` was
+  /// true.
+  void write_back(const File& file, std::int64_t position, std::int64_t bytes);
   /// A segment sync has covered the log's entries in the frames before `first_frame_left`.
   void on_synced(JournalLog& log, std::uint64_t first_frame_left);
 
@@ -222,7 +228,7 @@ class JournalWriter {
   bool can_grow() const;
   bool is_oversized() const;
   void adjust_size();
-  void resize_file(std::int64_t size);
+  void resize_file(std::int64_t size, bool is_scheduled);
   // journal_space.cc
   void reclaim_space();
   void sync_segments(std::uint64_t goal);

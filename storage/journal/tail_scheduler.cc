@@ -14,6 +14,8 @@ constexpr std::int64_t kLargeTailBytes = 256 << 10;
 constexpr std::size_t kRequestsMin = 2;
 /// Small writes are handed over in greater numbers, because a handover takes a round.
 constexpr std::size_t kRequestsMax = 32;
+/// Enough to keep the device busy, and few enough that a syncfs finds little to write.
+constexpr std::size_t kPacedMax = 8;
 /// The part of the arena that fills up while each tail is written once.
 constexpr double kArenaLap = 0.75;
 
@@ -67,11 +69,20 @@ void TailScheduler::on_frame(std::int64_t bytes) {
   writes_due_ = std::min(writes_due_ + laps * tails, tails);
 }
 
+/// The remaining eighth is for the appends that arrive during the writes.
+bool TailScheduler::is_memory_short() const {
+  return memory_bytes_ > memory_bytes_max_ - memory_bytes_max_ / 8 ||
+         arena_bytes_ > arena_bytes_max_ - arena_bytes_max_ / 8;
+}
+
+bool TailScheduler::may_request() const {
+  if (is_paced() && requests_ + writebacks_ >= kPacedMax) return false;
+  return requests_ < kRequestsMin ||
+         (requests_ < kRequestsMax && requested_bytes_ < kLargeTailBytes);
+}
+
 JournalLog* TailScheduler::next_due(std::uint64_t durable_frame) {
-  // The remaining eighth is for the appends that arrive during the writes.
-  const bool needs_memory = memory_bytes_ > memory_bytes_max_ - memory_bytes_max_ / 8 ||
-                            arena_bytes_ > arena_bytes_max_ - arena_bytes_max_ / 8 ||
-                            writes_due_ >= 1;
+  const bool needs_memory = is_memory_short() || writes_due_ >= 1;
   for (const JournalLog::ByFrame& tail : tails_) {
     if (tail.frame > durable_frame || (!needs_memory && tail.frame >= write_before_)) break;
     if (!tail.log->write_requested_) return tail.log;
@@ -87,8 +98,7 @@ JournalLog* TailScheduler::next_due(std::uint64_t durable_frame) {
 }
 
 void TailScheduler::run(std::uint64_t durable_frame) {
-  while (requests_ < kRequestsMin ||
-         (requests_ < kRequestsMax && requested_bytes_ < kLargeTailBytes)) {
+  while (may_request()) {
     JournalLog* const log = next_due(durable_frame);
     if (log == nullptr) return;
     ONCELOG_ASSERT(log->is_healthy());

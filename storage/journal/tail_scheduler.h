@@ -1,6 +1,7 @@
 // Decides when the logs of a shard write their tails, the batches that are only in the journal and
-// in memory. A tail is written when it is large or old, or when its memory is needed. Few writes
-// run at once, so that a frame never queues behind a burst of them.
+// in memory. A tail is written when it is large or old, or when its memory is needed. A write is
+// followed by its writeback through the I/O scheduler, and few of those are pending at once. While
+// appends are about to wait for the tails, they are written without waiting for the device.
 //
 // THREADS  the shard's driver only.
 #pragma once
@@ -46,12 +47,23 @@ class TailScheduler {
   bool is_written_before(std::uint64_t frame) const {
     return tails_.empty() || tails_.begin()->frame >= frame;
   }
+  /// Whether appends are about to wait for the tails.
+  bool is_urgent() const { return lacks_ring_space_ || is_memory_short(); }
+  void set_lacks_ring_space(bool lacks) { lacks_ring_space_ = lacks; }
+  /// From now on, the caller reports writebacks.
+  void enable_pacing() { paces_ = true; }
+  /// Whether a tail that is written now gets a scheduled writeback.
+  bool is_paced() const { return paces_ && !is_urgent(); }
+  void on_writeback_begun() { ++writebacks_; }
+  void on_writeback_done() { --writebacks_; }
   /// Starts the writes that are due. `durable_frame` is the last durable one.
   void run(std::uint64_t durable_frame);
 
  private:
   static constexpr std::int64_t kArenaBytesMin = 256 << 10;  // four of the smallest chunks
 
+  bool is_memory_short() const;
+  bool may_request() const;
   JournalLog* next_due(std::uint64_t durable_frame);
   void set_first_unwritten(JournalLog& log, std::uint64_t frame);
   void set_memory(JournalLog& log, std::int64_t bytes);
@@ -66,6 +78,9 @@ class TailScheduler {
   std::uint64_t write_before_ = 0;
   std::size_t requests_ = 0;
   std::int64_t requested_bytes_ = 0;
+  std::size_t writebacks_ = 0;
+  bool paces_ = false;
+  bool lacks_ring_space_ = false;
 };
 
 }  // namespace oncelog

@@ -189,11 +189,14 @@ void SegmentWriter::start_tail_write() {
   begin_task(FileTask::kTailWrite);
   current_dirty_ = true;
   const std::int64_t bytes = end.bytes - stored_.bytes;
+  // A sync that is waiting writes the pages anyway.
+  const bool is_paced = journal()->tails().is_paced() && stored_.offset >= sync_wanted_end_;
+  const std::int64_t position = memory_.oldest()->stored_end();
   owner_.write_behind(
-      [file = file_, tail = memory_.oldest(), parts = memory_.oldest()->front(bytes),
-       bytes]() -> Status {
-        const std::int64_t position = tail->stored_end();
+      [file = file_, tail = memory_.oldest(), parts = memory_.oldest()->front(bytes), position,
+       bytes, is_paced]() -> Status {
         ONCELOG_TRY(file->write_parts_at(position, parts));
+        if (is_paced) return {};
         // Leaves little for the sync, during which frames would queue behind the segments. The last
         // page is left out, because the next write changes it. Only a hint, so errors are ignored.
         const std::int64_t pages_end =
@@ -202,7 +205,10 @@ void SegmentWriter::start_tail_write() {
           static_cast<void>(file->start_writeback(position, pages_end - position).ok());
         return {};
       },
-      [this, end](const Status& written) { finish_tail_write(end, written); });
+      [this, end, position, bytes, is_paced](const Status& written) {
+        if (is_paced && written.ok() && !failed()) journal()->write_back(*file_, position, bytes);
+        finish_tail_write(end, written);
+      });
 }
 
 void SegmentWriter::finish_tail_write(const LogMark& end, const Status& status) {

@@ -46,7 +46,6 @@ oncelog_add_tests(oncelog_txn_tests unit
   store/event_loop_calls_test.cc
   store/log_placement_test.cc
   records/internal_records_test.cc
-  shard/maintenance_throttle_test.cc
   shard/metrics_test.cc
   segment/hard_link_test.cc
   segment/lent_pages_test.cc

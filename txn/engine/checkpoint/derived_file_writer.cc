@@ -99,7 +99,7 @@ void DerivedFileWriter::start_seal() {
   tasks_.save(
       [directory = metadata_.directory(), base = seal.segment->base_offset(),
        indexes = seal.indexes, end = seal.end, snapshot = seal.snapshot] {
-        FileUpdate update{directory};
+        FileUpdate update{.directory = directory, .is_background = true};
         std::vector<FileChange>& changes =
             update.stages.emplace_back(index_file_changes(base, *indexes));
         if (snapshot)
@@ -251,7 +251,7 @@ void DerivedFileWriter::expedite_sidecar() {
 
 /// The indexes come first, because the next open trusts them up to the sidecar's checkpoint.
 FileUpdate DerivedFileWriter::Checkpoint::plan(const std::string& directory) const {
-  FileUpdate update{directory};
+  FileUpdate update{.directory = directory, .is_background = true};
   if (indexes) add_indexes_below(update, base, end, *indexes);
   update.stages.emplace_back().push_back({std::string(kSidecarFile), sidecar});
   return update;

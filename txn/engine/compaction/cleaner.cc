@@ -28,7 +28,8 @@ void add_counts(const CompactionResult& group, CompactionResult& pass) {
 
 }  // namespace
 
-Cleaner::Cleaner(CleaningTask task) : task_(std::move(task)) {
+Cleaner::Cleaner(CleaningTask task)
+    : task_(std::move(task)), files_(*task_.files, IoClass::kCompaction) {
   result_.cleaned_from = std::min(task_.first_dirty, task_.end);
   result_.cleanable_to = task_.end;
 }
@@ -74,7 +75,7 @@ Status Cleaner::begin_groups() {
                         segments[i]->size(), size_of(*task_.files, segments[i]->path(".index")),
                         size_of(*task_.files, segments[i]->path(".timeindex"))});
   }
-  rules_.files = task_.files;
+  rules_.files = &files_;
   rules_.directory = task_.directory;
   rules_.filter.newest = &keys_->map();
   rules_.filter.mapped_end = keys_->mapped_end();
@@ -84,7 +85,6 @@ Status Cleaner::begin_groups() {
   rules_.producers = std::move(task_.producers);
   rules_.end = task_.end;
   rules_.build = {task_.options.index_interval_bytes, task_.options.segment_index_bytes};
-  rules_.throttle = task_.throttle ? &*task_.throttle : nullptr;
   walk_ = std::make_unique<SegmentWalk>(task_.list, 0);
   return {};
 }

@@ -19,6 +19,7 @@
 #include "oncelog/compaction.h"
 
 #include "storage/base/assert.h"
+#include "storage/scheduler/scheduled_files.h"
 #include "txn/engine/compaction/group_writer.h"
 #include "txn/engine/compaction/key_reader.h"
 #include "txn/engine/compaction/segment_groups.h"
@@ -37,8 +38,6 @@ struct CleaningTask {
   /// The base offsets of ".cleaned" files that earlier passes left. They are removed first, because
   /// recovery would take them as a sign that a later swap was not committed.
   std::vector<Offset> leftover_bases;
-  /// Set if the pass runs on a background thread.
-  std::optional<MaintenanceThrottle> throttle = {};
 };
 
 class Cleaner {
@@ -78,6 +77,7 @@ class Cleaner {
   Result<Next> write_group();
 
   CleaningTask task_;
+  ScheduledFiles files_;
   std::unique_ptr<KeyReader> keys_;
   CleaningRules rules_;
   std::unique_ptr<SegmentWalk> walk_;   // null while keys are being read

@@ -7,16 +7,14 @@
 #include "index/derived_file.h"
 #include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
-#include "storage/io/disk_share.h"
+#include "storage/scheduler/scheduled_files.h"
 #include "storage/segment/file_names.h"
 #include "txn/engine/segment/segment_files.h"
 
 namespace oncelog {
 namespace {
 
-/// The largest write in flight. A commit's sync may have to wait for it.
 constexpr std::size_t kBufferBytes = std::size_t{128} << 10;
-constexpr std::size_t kWriteBytesUnderLoad = kBufferBytes / 2;
 
 Offset base_of(const std::vector<std::shared_ptr<LogSegment>>& sources) {
   ONCELOG_ASSERT(!sources.empty());
@@ -134,7 +132,8 @@ Status GroupWriter::begin_to_write() {
   ONCELOG_ASSERT(out_.sources.size() == 1 && buffer_.empty());
   changed_ = true;
   written_ = 0;
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> source, out_.sources.front()->file());
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> source, out_.sources.front()->file());
+  source = schedule_file(source, IoClass::kCompaction);
   VerifiedReader prefix(*source, build_.summary());
   while (true) {
     ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, prefix.next());
@@ -156,25 +155,9 @@ Status GroupWriter::flush() {
                       "the recompressed records exceed the maximum segment size")
         .at(path(FileKind::kLog));
   }
-  for (std::span<const std::byte> rest = buffer_; !rest.empty();) {
-    const bool is_under_load = rules_.throttle != nullptr && rules_.throttle->has_recent_appends();
-    const auto piece =
-        rest.first(std::min(rest.size(), is_under_load ? kWriteBytesUnderLoad : rest.size()));
-    ONCELOG_TRY(write_now(piece));
-    rest = rest.subspan(piece.size());
-  }
+  ONCELOG_TRY(file_->write_at(written_, buffer_));
+  written_ += bytes;
   buffer_.clear();
-  return {};
-}
-
-Status GroupWriter::write_now(std::span<const std::byte> bytes) {
-  const auto size = static_cast<std::int64_t>(bytes.size());
-  ONCELOG_TRY(file_->write_at(written_, bytes));
-  // Write back now, so that the final sync has little to do. Starting the writeback is only a hint.
-  static_cast<void>(file_->start_writeback(written_, size));
-  ONCELOG_TRY(wait_for_writeback(*file_, written_, size));
-  written_ += size;
-  if (rules_.throttle != nullptr) rules_.throttle->pause(size);
   return {};
 }
 
@@ -210,10 +193,11 @@ Status save_cleaned(FileSystem& files, const std::string& directory, CleanedSegm
   }
   ONCELOG_TRY_ASSIGN(cleaned.file, files.open(path(FileKind::kLog), OpenMode::kRead));
   const SegmentIndexes& indexes = *cleaned.indexes;
-  ONCELOG_TRY(write_file(files, path(FileKind::kOffsetIndex), indexes.offset->encode()));
-  ONCELOG_TRY(write_file(files, path(FileKind::kTimeIndex), indexes.time->encode()));
+  ScheduledFiles scheduled(files, IoClass::kCompaction);
+  ONCELOG_TRY(write_file(scheduled, path(FileKind::kOffsetIndex), indexes.offset->encode()));
+  ONCELOG_TRY(write_file(scheduled, path(FileKind::kTimeIndex), indexes.time->encode()));
   if (!indexes.txn->empty()) {
-    ONCELOG_TRY(write_file(files, path(FileKind::kTxnIndex), indexes.txn->encode()));
+    ONCELOG_TRY(write_file(scheduled, path(FileKind::kTxnIndex), indexes.txn->encode()));
   }
   return files.sync_directory(directory);
 }

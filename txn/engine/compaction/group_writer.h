@@ -22,7 +22,6 @@
 #include "storage/segment/file_names.h"
 #include "txn/engine/compaction/batch_filter.h"
 #include "txn/engine/compaction/segment_walk.h"
-#include "txn/engine/shard/maintenance_throttle.h"
 
 namespace oncelog {
 
@@ -34,7 +33,6 @@ struct CleaningRules {
   LiveProducers producers;
   Offset end = 0;  ///< end of the cleanable range; the batch that ends there keeps its header
   SegmentBuildOptions build;
-  MaintenanceThrottle* throttle = nullptr;  ///< null: no pauses
 };
 
 /// A compacted segment and the segments that it replaces.
@@ -78,7 +76,6 @@ class GroupWriter {
   Status begin_to_write();
   Status write(std::span<const std::byte> batch);
   Status flush();
-  Status write_now(std::span<const std::byte> bytes);
   Status finish();
   std::string path(FileKind kind) const;
 

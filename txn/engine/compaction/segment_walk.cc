@@ -8,6 +8,7 @@
 #include "storage/format/codec.h"
 #include "storage/format/legacy_batch.h"
 #include "storage/io/background_thread.h"
+#include "storage/scheduler/scheduled_files.h"
 
 namespace oncelog {
 namespace {
@@ -44,7 +45,8 @@ Offset SegmentWalk::unconfirmed_end() const {
 Status SegmentWalk::open() {
   ONCELOG_ASSERT(segment_ < list_->segments.size());
   const LogSegment& segment = *list_->segments[segment_];
-  ONCELOG_TRY_ASSIGN(file_, segment.file());
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, segment.file());
+  file_ = schedule_file(file, IoClass::kCompaction);
   ONCELOG_TRY(add_aborted());
   reader_.emplace(*file_, segment.summary());
   return {};

@@ -16,6 +16,7 @@
 #include "storage/base/mutant.h"
 #include "storage/io/pause.h"
 #include "storage/journal/journal_filter.h"
+#include "storage/scheduler/scheduled_files.h"
 #include "storage/segment/file_names.h"
 #include "txn/engine/copy/derive_files.h"
 #include "txn/engine/copy/log_copier.h"
@@ -70,7 +71,7 @@ class LogBackup {
  public:
   LogBackup(Io& io, CopySource& source, const TopicPartition& name, const std::string& data_dir)
       : io_(io),
-        files_(io.files()),
+        files_(io.files(), IoClass::kCopy),
         source_(source),
         name_(name),
         data_dir_(data_dir),
@@ -135,7 +136,7 @@ class LogBackup {
   Status open_destination() {
     std::vector<std::string> notes;
     ONCELOG_TRY_ASSIGN(destination_,
-                       DataDir::open(files_, {.path = data_dir_, .maintenance = true}, notes));
+                       DataDir::open(io_.files(), {.path = data_dir_, .maintenance = true}, notes));
     ONCELOG_TRY(require_unused_name(files_, data_dir_, name_));
     return files_.make_directory(staging_);
   }
@@ -241,7 +242,7 @@ class LogBackup {
   }
 
   Io& io_;
-  FileSystem& files_;
+  ScheduledFiles files_;
   CopySource& source_;
   const TopicPartition& name_;
   const std::string& data_dir_;

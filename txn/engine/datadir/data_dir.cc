@@ -83,6 +83,8 @@ DataDir::DataDir(FileSystem& files, Options options, std::shared_ptr<File> lock)
     : files_(files),
       options_(std::move(options)),
       lock_(std::move(lock)),
+      scheduler_(IoScheduler::of(lock_->native_handle())),
+      earlier_io_(scheduler_ == nullptr ? IoAdmission::Counts() : scheduler_->counts()),
       replayed_journal_(std::make_unique<ReplayedJournal>(files_, options_.path)),
       reserve_(files_, options_.path) {}
 
@@ -113,6 +115,16 @@ Result<std::unique_ptr<DataDir>> DataDir::open(FileSystem& files, const Options&
 
 DataDir::~DataDir() {
   static_cast<void>(remove_borrowed_lock_file());
+}
+
+void DataDir::add_background_io(IoAdmission::Counts& total) const {
+  if (scheduler_ == nullptr) return;
+  const IoAdmission::Counts now = scheduler_->counts();
+  for (std::size_t i = 0; i < total.size(); ++i) {
+    total.at(i).bytes += now.at(i).bytes - earlier_io_.at(i).bytes;
+    total.at(i).requests += now.at(i).requests - earlier_io_.at(i).requests;
+    total.at(i).wait_ns += now.at(i).wait_ns - earlier_io_.at(i).wait_ns;
+  }
 }
 
 Status DataDir::unlock() {

@@ -20,6 +20,7 @@
 #include "index/text_files.h"
 #include "recovery/journal/journal_replay.h"
 #include "recovery/plan/recover.h"
+#include "storage/scheduler/io_scheduler.h"
 #include "txn/engine/datadir/replayed_journal.h"
 #include "txn/engine/datadir/reserve.h"
 
@@ -62,6 +63,10 @@ class DataDir {
   const std::string& path() const { return options_.path; }
   /// FileStat::device of the directory.
   std::uint64_t device() const { return device_; }
+  /// That of its device; null in the simulator.
+  IoScheduler* scheduler() const { return scheduler_; }
+  /// Adds the device's background I/O since the directory was opened.
+  void add_background_io(IoAdmission::Counts& total) const;
   /// Whether a file or directory is on the same file system. On overlayfs, files can report another
   /// device than their directory.
   bool is_on_same_file_system(const FileStat& stat) const {
@@ -173,6 +178,8 @@ class DataDir {
   FileSystem& files_;
   const Options options_;
   std::shared_ptr<File> lock_;
+  IoScheduler* const scheduler_;
+  const IoAdmission::Counts earlier_io_;
   std::uint64_t device_ = 0;
   std::uint64_t file_device_ = 0;
   std::optional<std::string> found_marker_;

@@ -12,6 +12,7 @@
 #include "index/derived_file.h"
 #include "storage/base/assert.h"
 #include "storage/base/endian.h"
+#include "storage/scheduler/scheduled_files.h"
 #include "txn/engine/datadir/space_budget.h"
 
 namespace oncelog {
@@ -184,7 +185,8 @@ Status Reserve::refill() {
 /// REQUIRES: mutex_ is held.
 Status Reserve::write_piece(std::int64_t bytes) {
   ONCELOG_ASSERT(bytes > 0 && bytes <= kRefillBytesMax);
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files_.open(path_, OpenMode::kCreate));
+  ScheduledFiles scheduled(files_, IoClass::kReserve);
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, scheduled.open(path_, OpenMode::kCreate));
   Status written = file->write_at(held_, incompressible(bytes));
   if (written.ok()) written = file->sync();
   if (written.ok()) {

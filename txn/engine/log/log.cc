@@ -12,12 +12,12 @@
 #include "storage/base/block_cache.h"
 #include "storage/io/background_thread.h"
 #include "storage/io/pause.h"
+#include "storage/scheduler/scheduled_files.h"
 #include "txn/engine/copy/log_backup.h"
 #include "txn/engine/log/log_core.h"
 #include "txn/engine/log/open_log_source.h"
 #include "txn/engine/maintenance/log_scrub.h"
 #include "txn/engine/read/resident_file.h"
-#include "txn/engine/shard/maintenance_throttle.h"
 #include "txn/engine/shard/shard_calls.h"
 
 namespace oncelog {
@@ -92,8 +92,9 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
 
 Result<ScrubReport> scrub_on_this_thread(LogCore& core, const ScrubOptions& options) {
   const LogOptions log = core.options();
+  ScheduledFiles files(core.shard().io().files(), IoClass::kScrub);
   ScrubbedLog scrubbed{
-      core.shard().io().files(),
+      files,
       core.directory(),
       {log.index_interval_bytes, log.segment_index_bytes},
       [&] { return core.view().offsets().generation; },
@@ -157,16 +158,12 @@ class ProgressRelay {
   bool ended_ = false;
 };
 
-/// Scrubs on a throttled, idle-priority thread, so that computing checksums does not take the CPU
+/// Scrubs on an idle-priority thread, so that computing checksums does not take the CPU
 /// from appends.
 Result<ScrubReport> scrub_in_background(LogCore& core, const ScrubOptions& options) {
   ProgressRelay relay;
   ScrubOptions relayed = options;
-  MaintenanceThrottle throttle(core.shard().metrics());
-  relayed.on_read = [&](std::int64_t bytes) {
-    throttle.pause(bytes);
-    return !options.on_read || relay.forward(bytes);
-  };
+  if (options.on_read) relayed.on_read = [&](std::int64_t bytes) { return relay.forward(bytes); };
   std::optional<Result<ScrubReport>> report;
   Result<std::thread> thread = start_background_thread(
       "oncelog-scrub",
@@ -234,9 +231,9 @@ Result<FetchPage> Log::fetch(const FetchRequest& request, FetchBuffer& buffer) c
 
 std::optional<Result<FetchPage>> Log::try_fetch(const FetchRequest& request,
                                                 FetchBuffer& buffer) const {
-  NoWait no_wait;
-  Result<FetchPage> page = core_->fetch(request, buffer, &no_wait);
-  if (no_wait.missing) return std::nullopt;
+  DiskAccess access{DiskAccess::Mode::kNoWait};
+  Result<FetchPage> page = core_->fetch(request, buffer, access);
+  if (access.has_missed) return std::nullopt;
   return page;
 }
 
@@ -415,7 +412,8 @@ Result<std::size_t> Log::apply_retention() {
 
 Result<Offset> Log::checkpoint_to(const std::string& data_dir) {
   Io& io = core_->shard().io();
-  OpenLogSource source(io.files(), *core_);
+  ScheduledFiles files(io.files(), IoClass::kCopy);
+  OpenLogSource source(files, *core_);
   ONCELOG_TRY_ASSIGN(const PartitionCopy copy, back_up_log(io, source, name(), data_dir));
   return copy.log_end;
 }

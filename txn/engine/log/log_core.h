@@ -47,6 +47,7 @@
 #include "txn/engine/maintenance/retention.h"
 #include "txn/engine/maintenance/segment_swapper.h"
 #include "txn/engine/read/log_reader.h"
+#include "txn/engine/read/resident_file.h"
 #include "txn/engine/segment/read_view.h"
 #include "txn/engine/segment/segment_claims.h"
 #include "txn/engine/segment/segment_set.h"
@@ -96,8 +97,12 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
     return appender_.validate(op);
   }
   Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer,
-                          NoWait* no_wait = nullptr) const {
-    return reader_.fetch(request, buffer, no_wait);
+                          DiskAccess& access) const {
+    return reader_.fetch(request, buffer, access);
+  }
+  Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer) const {
+    DiskAccess access;
+    return fetch(request, buffer, access);
   }
   Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const {
     return reader_.offset_for_timestamp(timestamp, isolation);

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "txn/engine/maintenance/device_file.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/state/recovery_options.h"
 
@@ -35,7 +36,9 @@ SourceFiles describe_segments(FileSystem& files, const LogCore& log, const Segme
     // Open the file separately: a reload closes the log's descriptor, and a copy should not evict
     // readers' files from the cache.
     described.open = [&files, segment]() -> Result<std::shared_ptr<File>> {
-      if (std::shared_ptr<File> tail = segment->unwritten_tail()) return tail;
+      if (std::shared_ptr<TailFile> tail = segment->unwritten_tail())
+        return std::shared_ptr<File>(
+            std::make_shared<DeviceFile>(files, segment->path(".log"), std::move(tail)));
       return files.open(segment->path(".log"), OpenMode::kRead);
     };
     if (segment == segments.segments.back()) continue;

@@ -230,7 +230,6 @@ void Compactor::collect_producers(const std::shared_ptr<CompactionRun>& run, con
   if (unfinished_base_ != kNoOffset)
     leftover_bases_.insert(std::exchange(unfinished_base_, kNoOffset));
   task.leftover_bases.assign(leftover_bases_.begin(), leftover_bases_.end());
-  if (env_.shard->io().has_threads()) task.throttle.emplace(env_.shard->metrics());
   run->cleaner = std::make_unique<Cleaner>(std::move(task));
   run->begun_ns = env_.clock->monotonic_ns();
   step(run, done);

@@ -7,8 +7,8 @@
 namespace oncelog {
 namespace {
 
-/// The largest read. A commit may have to wait for it.
-constexpr std::size_t kDirectReadBytesMax = std::size_t{256} << 10;
+/// There is no read-ahead but this.
+constexpr std::size_t kDirectReadBytes = std::size_t{1} << 20;
 
 }  // namespace
 
@@ -45,18 +45,18 @@ Result<std::size_t> DeviceFile::read_at(std::int64_t position, std::span<std::by
 
 /// Reads some of the stored bytes at `position`; none at the end of the file.
 Result<std::size_t> DeviceFile::read_blocks(std::int64_t position, std::span<std::byte> into) {
-  constexpr std::size_t kBlock = kDirectReadAlignment;
-  ONCELOG_TRY(open());
-  const std::size_t lead = static_cast<std::size_t>(position) % kBlock;
-  const std::size_t wanted = std::min(
-      {into.size(), static_cast<std::size_t>(stored_end_ - position), kDirectReadBytesMax - lead});
-  const std::size_t size = (lead + wanted + kBlock - 1) / kBlock * kBlock;
-  if (blocks_.bytes().size() < size) blocks_ = ReadMemory(size);
-  ONCELOG_TRY_ASSIGN(
-      const std::size_t got,
-      file_->read_at(position - static_cast<std::int64_t>(lead), blocks_.bytes().first(size)));
-  const std::size_t count = std::min(wanted, got - std::min(got, lead));
-  std::ranges::copy(blocks_.bytes().subspan(lead, count), into.begin());
+  if (position < blocks_position_ || position >= blocks_position_ + std::ssize(blocks_)) {
+    ONCELOG_TRY(open());
+    if (memory_.bytes().empty()) memory_ = ReadMemory(kDirectReadBytes);
+    blocks_ = {};
+    blocks_position_ = position - position % std::int64_t{kDirectReadAlignment};
+    ONCELOG_TRY_ASSIGN(const std::size_t got, file_->read_at(blocks_position_, memory_.bytes()));
+    blocks_ = memory_.bytes().first(got);
+  }
+  const auto lead = std::min(static_cast<std::size_t>(position - blocks_position_), blocks_.size());
+  const std::size_t count = std::min(
+      {into.size(), static_cast<std::size_t>(stored_end_ - position), blocks_.size() - lead});
+  std::ranges::copy(blocks_.subspan(lead, count), into.begin());
   return count;
 }
 

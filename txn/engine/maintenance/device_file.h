@@ -38,7 +38,9 @@ class DeviceFile final : public ReadOnlyFile {
   const std::shared_ptr<TailFile> tail_;
   const std::int64_t stored_end_;
   std::shared_ptr<File> file_;
-  ReadMemory blocks_;
+  ReadMemory memory_;
+  std::span<const std::byte> blocks_;  // the result of the last read
+  std::int64_t blocks_position_ = 0;
 };
 
 }  // namespace oncelog

@@ -9,6 +9,9 @@
 
 #include "oncelog/log_options.h"
 
+#include "storage/io/disk_share.h"
+#include "storage/scheduler/io_scheduler.h"
+
 namespace oncelog {
 namespace {
 
@@ -70,22 +73,19 @@ bool FileReaper::remove_some() {
     end_removal({});
     return false;
   }
-  struct Removed {
-    std::int64_t bytes = 0;
-    std::int64_t took_ns = 0;
-  };
-  auto removed = std::make_shared<Removed>();
+  // On a full disk, appends wait for the space.
+  IoScheduler* const scheduler =
+      env_.data_dir->reserve().is_full() ? nullptr : env_.data_dir->scheduler();
   tasks_.run(
-      [this, removed]() -> Status {
-        const std::int64_t begin_ns = env_.clock->monotonic_ns();
+      [this, scheduler]() -> Status {
+        // With `discard`, freeing a piece occupies a device about as long as this transfer.
+        IoScheduler::Turn turn(scheduler, IoClass::kRemoval, removal_piece_bytes() / 16);
         const Result<std::int64_t> freed = removal_.step();
-        removed->took_ns = env_.clock->monotonic_ns() - begin_ns;
-        removed->bytes = freed.ok() ? *freed : 0;
+        turn.set_bytes(freed.ok() ? *freed : 0);
         return freed.status();
       },
-      [this, removed](const Status& status) {
-        const bool hurry = env_.data_dir->reserve().is_full();
-        env_.maintenance->end_turn(removed->bytes, removed->took_ns, hurry);
+      [this](const Status& status) {
+        env_.maintenance->end_turn();
         if (status.ok() && (!removal_.empty() || take_due_files())) {
           request_removal_step();
         } else {

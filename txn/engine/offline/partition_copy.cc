@@ -14,6 +14,7 @@
 #include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
 #include "storage/journal/journal_loss.h"
+#include "storage/scheduler/scheduled_files.h"
 #include "storage/segment/file_names.h"
 #include "txn/engine/copy/log_backup.h"
 #include "txn/engine/copy/log_copier.h"
@@ -242,7 +243,8 @@ Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
   ONCELOG_TRY_ASSIGN(const std::string destination, io.files().absolute_path(data_dir));
   ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files, path));
   ONCELOG_TRY(require_partition_name(partition));
-  DirectorySource source(files, partition.path, options);
+  ScheduledFiles scheduled(files, IoClass::kCopy);
+  DirectorySource source(scheduled, partition.path, options);
   return back_up_log(io, source, *partition.name, destination);
 }
 

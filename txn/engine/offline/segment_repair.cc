@@ -14,6 +14,7 @@
 #include "recovery/plan/sidecar_match.h"
 #include "recovery/plan/verified_reader.h"
 #include "storage/io/read_only_file.h"
+#include "storage/scheduler/scheduled_files.h"
 #include "storage/segment/copy_bytes.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
@@ -152,7 +153,7 @@ class SegmentRepair::Impl {
   Status verify_replacement(File* old) const;
   Status keep_tail_and_age(File& old) const;
 
-  FileSystem& files_;
+  mutable ScheduledFiles files_;
   const std::string directory_;
   const Sidecar sidecar_;
   const std::vector<SidecarSegment> summaries_;
@@ -162,7 +163,7 @@ class SegmentRepair::Impl {
 
 SegmentRepair::Impl::Impl(FileSystem& files, std::string directory, Sidecar sidecar,
                           std::vector<SidecarSegment> summaries)
-    : files_(files),
+    : files_(files, IoClass::kRepair),
       directory_(std::move(directory)),
       sidecar_(std::move(sidecar)),
       summaries_(std::move(summaries)) {

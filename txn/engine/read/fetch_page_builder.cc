@@ -25,8 +25,8 @@ std::span<std::byte> aligned_part(std::vector<std::byte>& bytes) {
 }  // namespace
 
 FetchPageBuilder::FetchPageBuilder(FetchBuffer& buffer, const FetchRequest& request,
-                                   NoWait* no_wait)
-    : buffer_(buffer), request_(request), no_wait_(no_wait) {
+                                   DiskAccess& access)
+    : buffer_(buffer), request_(request), access_(access) {
   buffer_.rebuilt_.clear();
   buffer_.batches_.clear();
   buffer_.verdicts_.clear();
@@ -35,9 +35,9 @@ FetchPageBuilder::FetchPageBuilder(FetchBuffer& buffer, const FetchRequest& requ
 
 Result<ReadableSegmentPtr> FetchPageBuilder::open(const LogSegment& segment,
                                                   bool with_indexes) const {
-  if (no_wait_ == nullptr) return segment.open(with_indexes);
+  if (access_.may_wait()) return segment.open(with_indexes);
   if (ReadableSegmentPtr open = segment.if_open(with_indexes)) return open;
-  return no_wait_->miss();
+  return access_.miss();
 }
 
 const BatchHeader& FetchPageBuilder::header(std::size_t i) const {

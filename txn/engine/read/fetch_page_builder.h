@@ -26,10 +26,9 @@ class FetchPageBuilder {
   static constexpr std::size_t kFileRangesMax = 8;
 
   /// Invalidates the buffer's previous page.
-  FetchPageBuilder(FetchBuffer& buffer, const FetchRequest& request, NoWait* no_wait = nullptr);
+  FetchPageBuilder(FetchBuffer& buffer, const FetchRequest& request, DiskAccess& access);
 
-  /// Null if the fetch may wait.
-  NoWait* no_wait() const { return no_wait_; }
+  DiskAccess& access() const { return access_; }
   /// `LogSegment::open`, unless that would wait and must not.
   Result<ReadableSegmentPtr> open(const LogSegment& segment, bool with_indexes) const;
 
@@ -74,7 +73,7 @@ class FetchPageBuilder {
 
   FetchBuffer& buffer_;
   const FetchRequest& request_;
-  NoWait* const no_wait_;
+  DiskAccess& access_;
   std::size_t memory_used_ = 0;
   std::size_t count_ = 0;
   std::int64_t stored_bytes_ = 0;

@@ -181,7 +181,7 @@ Status verify_epochs(const LeaderEpochCache& epochs, const SegmentList& list,
 struct LogReader::Attempt {
   const OffsetSnapshot offsets;
   const std::shared_ptr<const SegmentList> list;
-  NoWait* const no_wait;
+  DiskAccess& access;
   Offset end = kUnlimited;  ///< of the batches to return
   /// Corruption that did not make the read fail. A concurrent removal can cause it too.
   std::vector<SegmentFault> faults = {};
@@ -195,15 +195,15 @@ Error LogReader::report_failure(const char* operation, const OffsetSnapshot& off
 }
 
 Result<FetchPage> LogReader::fetch(const FetchRequest& request, FetchBuffer& buffer,
-                                   NoWait* no_wait) const {
+                                   DiskAccess& access) const {
   for (int i = 0;; ++i) {
-    Attempt attempt{view_.offsets(), view_.segments(), no_wait};
+    Attempt attempt{view_.offsets(), view_.segments(), access};
     const OffsetSnapshot& offsets = attempt.offsets;
     if (!offsets.open || !attempt.list) {
       return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
     }
     Result<FetchPage> page = fetch_once(request, buffer, attempt);
-    if (no_wait != nullptr && no_wait->missing) return no_wait->miss(*no_wait->missing);
+    if (access.has_missed) return access.miss();
     if (view_.generation() != offsets.generation && i < kTriesMax) continue;
     if (!page.ok()) return report_failure("fetch", offsets, std::move(page).error());
     bool has_learned = false;
@@ -224,7 +224,7 @@ Result<FetchPage> LogReader::fetch_once(FetchRequest request, FetchBuffer& buffe
     return out_of_range(offsets, request.offset, directory());
   }
   const Offset limit = std::min(limit_of(request.isolation, offsets), attempt.end);
-  FetchPageBuilder builder(buffer, request, attempt.no_wait);
+  FetchPageBuilder builder(buffer, request, attempt.access);
   Gathered gathered{request.offset, 0};
   std::size_t first = 0;
   if (request.offset < limit) {
@@ -246,7 +246,7 @@ Result<FetchPage> LogReader::fetch_once(FetchRequest request, FetchBuffer& buffe
                damage_.is_read_repeated(request.offset)) {
       request.range_check = RangeCheck::kAlways;
       // A later attempt would not count as repeated.
-      if (attempt.no_wait != nullptr) attempt.no_wait->may_verify_ranges = true;
+      attempt.access.may_verify_ranges = true;
     }
     ONCELOG_TRY_ASSIGN(gathered,
                        gather(list, first, request, stop, place, builder, attempt.faults));
@@ -282,7 +282,7 @@ Status LogReader::add_verdicts(const OffsetSnapshot& offsets, Offset from,
   // in the second. Its marker may be in a segment that was created after the page was read.
   std::vector<OngoingTxn> undecided;
   if (page.next_offset() > offsets.last_stable) {
-    if (page.no_wait() != nullptr) return page.no_wait()->miss();
+    if (!page.access().may_wait()) return page.access().miss();
     ONCELOG_TRY_ASSIGN(undecided, undecided_txns_());
   }
   const std::shared_ptr<const SegmentList> list = view_.segments();

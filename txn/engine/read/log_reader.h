@@ -20,7 +20,7 @@
 namespace oncelog {
 
 class FetchPageBuilder;
-struct NoWait;
+struct DiskAccess;
 
 class LogReader {
  public:
@@ -35,7 +35,8 @@ class LogReader {
         damage_(damage),
         undecided_txns_(std::move(undecided_txns)) {}
 
-  Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer, NoWait* no_wait) const;
+  Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer,
+                          DiskAccess& access) const;
   Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const;
 
  private:

@@ -46,21 +46,29 @@ Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
     return result_;
   }
   ONCELOG_TRY_ASSIGN(open_, page_.open(segment_, !begin));
-  NoWait* const no_wait = page_.no_wait();
   const std::int64_t ahead = std::clamp<std::int64_t>(room(), 0, size_) + kLeadBytesMax;
-  file_ = no_wait == nullptr
-              ? open_->file.get()
-              : &resident_.emplace(*open_, segment_.unverified(), size_, ahead, *no_wait);
+  file_ = checks_residency(begin)
+              ? &resident_.emplace(*open_, segment_.unverified(), size_, ahead, page_.access())
+              : open_->file.get();
   if (open_->indexes != nullptr) result_.fault = open_->indexes->fault;
   verifies_ = request_.verify_crc;
-  if (request_.file_ranges_only) {
-    ONCELOG_TRY(decide_range_check(
-        begin ? *begin : open_->indexes->offset->range_of(request_.offset).begin, room()));
-  }
+  if (request_.file_ranges_only) ONCELOG_TRY(decide_range_check(first_position(begin), room()));
   Result<SegmentRead> read = read_batches(begin);
   if (read.ok() && request_.file_ranges_only && verifies_ && first_position_ >= 0)
     segment_.unverified().remove(first_position_, read->position);
   return read;
+}
+
+/// A position at or shortly before the first batch of the page.
+std::int64_t SegmentReader::first_position(std::optional<std::int64_t> begin) const {
+  return begin ? *begin : open_->indexes->offset->range_of(request_.offset).begin;
+}
+
+bool SegmentReader::checks_residency(std::optional<std::int64_t> begin) const {
+  constexpr std::int64_t kLargeBytes = 128 << 10;
+  if (page_.access().mode != DiskAccess::Mode::kLoadLarge) return true;
+  if (request_.file_ranges_only && request_.range_check == RangeCheck::kWhenInDoubt) return true;
+  return room() >= kLargeBytes && size_ - first_position(begin) >= kLargeBytes;
 }
 
 /// Decides whether these bytes of file ranges need a CRC check. Call it before a read fills the
@@ -73,17 +81,13 @@ Status SegmentReader::decide_range_check(std::int64_t first, std::int64_t bytes)
   if (request_.range_check == RangeCheck::kWhenInDoubt && first < stored) {
     const std::int64_t end = first + std::clamp<std::int64_t>(bytes, 1, stored - first);
     const std::int64_t probed = std::min(end + kLeadBytesMax, stored) - first;
-    File& file = open_->tail == nullptr ? *open_->file : *open_->tail->file();
-    if (resident_) {
-      ONCELOG_TRY(resident_->require(first, probed));
-    } else if (!file.is_resident(first, probed)) {
-      segment_.unverified().reset(stored);
-    }
+    ONCELOG_ASSERT(resident_.has_value());
+    ONCELOG_TRY(resident_->require(first, probed));
     verifies_ = segment_.unverified().overlaps(first, end);
     decided_end_ = end;
   }
-  NoWait* const no_wait = page_.no_wait();
-  if (verifies_ && no_wait != nullptr && !no_wait->may_verify_ranges) return no_wait->miss();
+  DiskAccess& access = page_.access();
+  if (verifies_ && !access.may_wait() && !access.may_verify_ranges) return access.miss();
   return {};
 }
 

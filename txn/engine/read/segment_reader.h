@@ -48,6 +48,8 @@ class SegmentReader {
   Result<bool> fill(std::int64_t bytes);
   Action classify(const BatchHeader& header) const;
   bool verifies() const { return verifies_; }
+  std::int64_t first_position(std::optional<std::int64_t> begin) const;
+  bool checks_residency(std::optional<std::int64_t> begin) const;
   Status decide_range_check(std::int64_t first, std::int64_t bytes);
   Result<SegmentRead> read_batches(std::optional<std::int64_t> begin);
   bool is_intact(const RecordBatchView& batch) const;

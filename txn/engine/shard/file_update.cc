@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "index/derived_file.h"
+#include "storage/scheduler/scheduled_files.h"
 
 namespace oncelog {
 namespace {
@@ -31,7 +32,9 @@ struct StagedUpdate {
   }
 };
 
-StagedUpdate stage_update(FileSystem& files, std::uint64_t device, const FileUpdate& update) {
+StagedUpdate stage_update(FileSystem& base, std::uint64_t device, const FileUpdate& update) {
+  ScheduledFiles files(base, IoClass::kCheckpoints);
+  if (!update.is_background) files.bypass();
   StagedUpdate out{update.directory};
   if (update.stages.empty()) return out;
   const auto is_on_device = [&](const std::string& path) {
@@ -77,9 +80,11 @@ Status apply_change(FileSystem& files, const std::string& directory, const FileC
 }  // namespace
 
 Status apply_update(FileSystem& files, const FileUpdate& update) {
+  ScheduledFiles scheduled(files, IoClass::kCheckpoints);
+  if (!update.is_background) scheduled.bypass();
   for (const std::vector<FileChange>& stage : update.stages) {
     for (const FileChange& change : stage)
-      ONCELOG_TRY(apply_change(files, update.directory, change));
+      ONCELOG_TRY(apply_change(scheduled, update.directory, change));
     ONCELOG_TRY(files.sync_directory(update.directory));
   }
   return {};

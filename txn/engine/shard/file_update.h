@@ -30,6 +30,7 @@ struct FileUpdate {
   std::string directory;
   /// Each stage is durable before the next one becomes visible. A name is written at most once.
   std::vector<std::vector<FileChange>> stages = {};
+  bool is_background = false;  ///< its writes pass through the I/O scheduler
 };
 
 /// Builds an update on the thread that writes it. May be called again after a failure.

@@ -42,8 +42,10 @@ std::size_t InFlightIo::run_handlers() {
     free_slots_.push_back(slot);
     --count_;
     metrics_.count_io(completion, ended.begun_ns, now_ns);
-    if (completion.kind == IoRequest::Kind::kSync || completion.synced)
+    if (completion.kind == IoRequest::Kind::kSync || completion.synced) {
       policy_.on_sync(now_ns - ended.begun_ns);
+      if (scheduler_ != nullptr) scheduler_->on_commit(now_ns - ended.begun_ns);
+    }
     ended.done(std::move(completion));
   }
   completed_.clear();

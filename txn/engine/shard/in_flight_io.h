@@ -12,6 +12,7 @@
 
 #include "oncelog/io_queue.h"
 
+#include "storage/scheduler/io_scheduler.h"
 #include "txn/engine/shard/blocking_policy.h"
 #include "txn/engine/shard/metrics_recorder.h"
 
@@ -45,6 +46,8 @@ class InFlightIo {
     return count_ == 1 && has_unsubmitted() &&
            policy_.allows(driver, cost_of(unsubmitted_[0]), 1, 1);
   }
+  /// Reports the latency of syncs to `scheduler`, unless that is null.
+  void set_scheduler(IoScheduler* scheduler) { scheduler_ = scheduler; }
   BlockingPolicy& policy() { return policy_; }
 
  private:
@@ -67,6 +70,7 @@ class InFlightIo {
   std::atomic<std::size_t> count_{0};
   std::vector<IoRequest> unsubmitted_;  // the driver that polls decides whether they may block
   BlockingPolicy policy_;
+  IoScheduler* scheduler_ = nullptr;
 };
 
 }  // namespace oncelog

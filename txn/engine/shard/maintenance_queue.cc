@@ -24,6 +24,11 @@ Executor& MaintenanceQueue::tail_executor() {
   return start_once(tail_executor_, 1);
 }
 
+Executor& MaintenanceQueue::writeback_executor() {
+  constexpr std::size_t kThreadsMax = 4;
+  return start_once(writeback_executor_, kThreadsMax);
+}
+
 Executor& MaintenanceQueue::start_once(std::unique_ptr<ThreadExecutor>& own,
                                        std::size_t threads_max) {
   if (own) return *own;
@@ -37,7 +42,6 @@ Executor& MaintenanceQueue::start_once(std::unique_ptr<ThreadExecutor>& own,
 }
 
 void MaintenanceQueue::request_turn(Turn turn) {
-  if (!throttle_) throttle_.emplace(shard_.metrics());
   waiting_.push_back(std::move(turn));
   schedule_next();
 }
@@ -45,7 +49,7 @@ void MaintenanceQueue::request_turn(Turn turn) {
 void MaintenanceQueue::schedule_next() {
   if (has_turn_ || waiting_.empty()) return;
   has_turn_ = true;
-  shard_.post_at(next_turn_ns_, [this] {
+  shard_.post([this] {
     const Turn turn = std::move(waiting_.front());
     waiting_.pop_front();
     if (turn()) return;
@@ -54,10 +58,8 @@ void MaintenanceQueue::schedule_next() {
   });
 }
 
-void MaintenanceQueue::end_turn(std::int64_t bytes, std::int64_t took_ns, bool hurry) {
+void MaintenanceQueue::end_turn() {
   ONCELOG_ASSERT(has_turn_);
-  const std::int64_t pause_ns = throttle_->pause_after(bytes, took_ns);
-  next_turn_ns_ = shard_.metrics().now_ns() + (hurry ? 0 : pause_ns);
   has_turn_ = false;
   schedule_next();
 }

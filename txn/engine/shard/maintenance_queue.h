@@ -1,9 +1,6 @@
 // Keeps background maintenance from delaying appends. CPU-bound work runs on a low-priority thread,
 // and logs take turns to remove files.
 //
-// One log at a time removes a piece of a file. The queue then pauses for a multiple of the time
-// that this took, but never so long that removal falls behind appends (maintenance_throttle.h).
-//
 // THREADS  the shard's driver.
 #pragma once
 
@@ -11,10 +8,8 @@
 #include <deque>
 #include <functional>
 #include <memory>
-#include <optional>
 
 #include "storage/io/thread_executor.h"
-#include "txn/engine/shard/maintenance_throttle.h"
 #include "txn/engine/shard/shard.h"
 
 namespace oncelog {
@@ -32,26 +27,26 @@ class MaintenanceQueue {
   /// One thread for the writes of tails. They use the CPU, so more threads would displace the
   /// shard.
   Executor& tail_executor();
+  /// For the writeback of tails, which only waits for the device.
+  Executor& writeback_executor();
 
   /// Returns whether it started a removal, in which case it must call `end_turn`.
   using Turn = std::function<bool()>;
   /// Queues `turn`. It never runs before this function returns.
   void request_turn(Turn turn);
-  /// Reports that removing `bytes` took `took_ns`. `hurry` skips the pause, for a full disk.
-  void end_turn(std::int64_t bytes, std::int64_t took_ns, bool hurry);
+  void end_turn();
 
  private:
   Executor& start_once(std::unique_ptr<ThreadExecutor>& own, std::size_t threads_max);
   void schedule_next();
 
   Shard& shard_;
-  std::optional<MaintenanceThrottle> throttle_;  // for removals; created by the first one
   std::unique_ptr<ThreadExecutor> executor_;
   std::unique_ptr<ThreadExecutor> flush_executor_;
   std::unique_ptr<ThreadExecutor> tail_executor_;
+  std::unique_ptr<ThreadExecutor> writeback_executor_;
   std::deque<Turn> waiting_;
-  bool has_turn_ = false;          // a turn is scheduled or in progress
-  std::int64_t next_turn_ns_ = 0;  // the earliest start of the next turn
+  bool has_turn_ = false;  // a turn is scheduled or in progress
 };
 
 }  // namespace oncelog

@@ -76,6 +76,12 @@ StoreMetrics StoreMetrics::since(const StoreMetrics& earlier) const {
   later.compaction_skips = compaction_skips - earlier.compaction_skips;
   later.writes = paths_since(writes, earlier.writes);
   later.syncs = paths_since(syncs, earlier.syncs);
+  for (std::size_t i = 0; i < background.size(); ++i) {
+    const IoClassCounts& now = background.at(i);
+    const IoClassCounts& before = earlier.background.at(i);
+    later.background.at(i) = {now.bytes - before.bytes, now.requests - before.requests,
+                              now.wait_ns - before.wait_ns};
+  }
   return later;
 }
 

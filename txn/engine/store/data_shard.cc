@@ -14,7 +14,8 @@ DataShard::DataShard(const StoreOptions& options, DataDir& data_dir, JournalNumb
       housekeeping_(options, shard.io().clock(), shard),
       checkpoints_(shard, housekeeping_.maintenance(), shared_sync) {
   if (number == 0) watch_.emplace(data_dir, shard, events);
-  journal_.start(options, shared_sync);
+  shard.set_scheduler(data_dir.scheduler());
+  journal_.start(options, shared_sync, housekeeping_.maintenance());
   placement_ = {.data_dir = &data_dir,
                 .shard = &shard,
                 .maintenance = &housekeeping_.maintenance(),

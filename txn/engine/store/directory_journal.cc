@@ -47,7 +47,8 @@ std::int64_t tail_reserve_bytes(const StoreOptions& options) {
   return tail_bytes_max(options) / 3 * 4 * shards;
 }
 
-void DirectoryJournal::start(const StoreOptions& options, SharedSync& shared_sync) {
+void DirectoryJournal::start(const StoreOptions& options, SharedSync& shared_sync,
+                             MaintenanceQueue& maintenance) {
   ONCELOG_ASSERT(writer_ == nullptr && state_ == State::kRunning);
   if (options.commit == CommitStrategy::kSharedJournal) {
     Io& io = shard_.io();
@@ -55,8 +56,9 @@ void DirectoryJournal::start(const StoreOptions& options, SharedSync& shared_syn
         journal_options(io.clock(), data_dir_.path(), number_, options);
     journal.shared_sync = &shared_sync;
     journal.device = data_dir_.device();
-    writer_ = std::make_unique<JournalWriter>(io.files(), make_driver(options.shards_per_directory),
-                                              journal);
+    JournalWriter::Driver driver = make_driver(options.shards_per_directory);
+    if (data_dir_.scheduler() != nullptr) driver.scheduled = background(&maintenance);
+    writer_ = std::make_unique<JournalWriter>(io.files(), std::move(driver), journal);
   }
   if (data_dir_.replayed_journal().exists()) {
     release_replayed_journal();
@@ -127,8 +129,8 @@ JournalWriter::Driver DirectoryJournal::make_driver(std::size_t shards) {
   return driver;
 }
 
-JournalWriter::Background DirectoryJournal::background() {
-  return [this](std::function<Status()> work, const Done& then) {
+JournalWriter::Background DirectoryJournal::background(MaintenanceQueue* maintenance) {
+  return [this, maintenance](std::function<Status()> work, const Done& then) {
     if (state_ == State::kStopped) {
       shard_.post([then] { then(journal_stopped()); });
       return;
@@ -139,7 +141,8 @@ JournalWriter::Background DirectoryJournal::background() {
                       [this, status, then] {
                         then(std::move(*status));
                         finish_operation();
-                      });
+                      },
+                      maintenance == nullptr ? nullptr : &maintenance->writeback_executor());
   };
 }
 

@@ -15,6 +15,7 @@
 
 #include "storage/journal/journal_writer.h"
 #include "txn/engine/datadir/data_dir.h"
+#include "txn/engine/shard/maintenance_queue.h"
 #include "txn/engine/shard/shard.h"
 #include "txn/engine/store/event_sink.h"
 
@@ -33,7 +34,7 @@ class DirectoryJournal {
   DirectoryJournal& operator=(const DirectoryJournal&) = delete;
   ~DirectoryJournal() = default;
 
-  void start(const StoreOptions& options, SharedSync& shared_sync);
+  void start(const StoreOptions& options, SharedSync& shared_sync, MaintenanceQueue& maintenance);
   void tick();
   /// Constant after `start`; null if every log syncs its own segment.
   JournalWriter* writer() const { return writer_.get(); }
@@ -57,7 +58,8 @@ class DirectoryJournal {
  private:
   enum class State : std::uint8_t { kRunning, kStopping, kStopped };
   JournalWriter::Driver make_driver(std::size_t shards);
-  JournalWriter::Background background();
+  /// With `maintenance`, the work runs on its writeback executor.
+  JournalWriter::Background background(MaintenanceQueue* maintenance = nullptr);
   void submit(IoRequest request, Shard::IoDone done);
   void run_after_round(std::function<void()> task);
   void finish_operation();

@@ -1,12 +1,10 @@
 // Completes the fetches of one data directory that have to wait for its disk.
 //
-// It has its own thread and IoQueue, so reads delay neither appends nor another disk. A fetch reads
-// what it lacks into the page cache and tries again. Opening a segment and loading its indexes are
-// blocking calls, which run on further threads.
+// It has its own threads, so reads delay neither appends nor another disk. Each makes a blocking
+// fetch, which loads what it lacks through the I/O scheduler.
 // THREADS  any thread.
 #pragma once
 
-#include <deque>
 #include <functional>
 #include <memory>
 
@@ -24,7 +22,6 @@ struct PendingFetch {
   FetchBuffer* buffer = nullptr;
   std::function<void(Result<FetchPage>)> reply;
   std::shared_ptr<void> admission = nullptr;  ///< keeps the store from closing
-  int reads = 0;
 };
 
 class DiskReader {
@@ -39,12 +36,7 @@ class DiskReader {
   void add(std::shared_ptr<PendingFetch> fetch);
 
  private:
-  void start_waiting();
-  void attempt(const std::shared_ptr<PendingFetch>& fetch);
-
   const std::unique_ptr<Shard> shard_;
-  std::deque<std::shared_ptr<PendingFetch>> waiting_;
-  std::int64_t reading_bytes_ = 0;
 };
 
 }  // namespace oncelog

@@ -8,6 +8,7 @@
 #include "index/derived_file.h"
 #include "storage/base/assert.h"
 #include "storage/base/xxh3.h"
+#include "storage/scheduler/scheduled_files.h"
 #include "storage/segment/file_names.h"
 #include "txn/engine/datadir/partition_directory.h"
 #include "txn/engine/state/settings_file.h"
@@ -34,7 +35,7 @@ Result<std::string> unused_staging_path(Io& io, const DataDir& data_dir,
 
 Status stage_new_directory(Io& io, const DataDir& data_dir, bool shares_syncs,
                            NewDirectory& directory) {
-  FileSystem& files = io.files();
+  ScheduledFiles files(io.files(), IoClass::kCreation);
   ONCELOG_TRY_ASSIGN(const std::string path, unused_staging_path(io, data_dir, directory.name));
   ONCELOG_TRY(files.make_directory(path));
   directory.path = path;

@@ -105,6 +105,24 @@ void add_io_paths(Page& page, std::string_view operation, const IoPathCounts& co
   page.sample(prefix + label("path", "blocking"), counts.blocking);
 }
 
+void add_background(Page& page, const StoreMetrics& counters) {
+  const auto add_samples = [&](const auto& value_of) {
+    for (std::size_t i = 0; i < counters.background.size(); ++i) {
+      const std::string_view name = to_string(static_cast<IoClass>(i));
+      if (!name.empty()) page.sample(label("class", name), value_of(counters.background.at(i)));
+    }
+  };
+  page.metric("background_bytes_total", "counter", "Bytes of scheduled background I/O, by class.");
+  add_samples([](const IoClassCounts& counts) { return counts.bytes; });
+  page.metric("background_requests_total", "counter", "Scheduled background requests, by class.");
+  add_samples([](const IoClassCounts& counts) { return counts.requests; });
+  page.metric("background_wait_seconds_total", "counter",
+              "Time that background requests waited for the I/O scheduler, by class.");
+  add_samples([](const IoClassCounts& counts) {
+    return seconds(static_cast<double>(counts.wait_ns) / 1e9);
+  });
+}
+
 void add_counters(Page& page, const MetricsPage& metrics) {
   const StoreMetrics& counters = metrics.counters;
   page.metric("appends_total", "counter", "Appends that were accepted.");
@@ -114,6 +132,7 @@ void add_counters(Page& page, const MetricsPage& metrics) {
   page.metric("io_operations_total", "counter", "Segment and journal writes and syncs, by path.");
   add_io_paths(page, "write", counters.writes);
   add_io_paths(page, "sync", counters.syncs);
+  add_background(page, counters);
   page.metric("events_total", "counter", "Store events, by kind.");
   for (std::size_t i = 0; i < kEventNames.size(); ++i)
     page.sample(label("event", kEventNames[i]), metrics.events[i]);

@@ -34,7 +34,7 @@ bool is_moved_whole(const DirEntry& entry) {
 }  // namespace
 
 MoveCopy::MoveCopy(FileSystem& files, LogCore& log, std::string staging_directory)
-    : files_(files), log_(log), copier_(files, std::move(staging_directory)) {}
+    : files_(files, IoClass::kCopy), log_(log), copier_(files_, std::move(staging_directory)) {}
 
 Status MoveCopy::copy_ahead(const IsWanted& is_wanted) {
   for (int passes = 0; passes < kMovePassesMax; ++passes) {
@@ -52,6 +52,7 @@ Status MoveCopy::copy_ahead(const IsWanted& is_wanted) {
 }
 
 Status MoveCopy::complete(const FinalFiles& last, const SegmentList& list) {
+  files_.bypass();
   SourceFiles source = describe_segments(files_, log_, list);
   ONCELOG_TRY_ASSIGN(const CopyPass pass, copy(source, nullptr));
   if (pass.skipped) {  // nothing else changes the files now

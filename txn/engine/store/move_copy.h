@@ -7,6 +7,7 @@
 #include "oncelog/io.h"
 #include "oncelog/result.h"
 
+#include "storage/scheduler/scheduled_files.h"
 #include "txn/engine/checkpoint/final_files.h"
 #include "txn/engine/copy/log_copier.h"
 #include "txn/engine/log/log_core.h"
@@ -29,7 +30,7 @@ class MoveCopy {
  private:
   Result<CopyPass> copy(SourceFiles& source, const IsWanted& is_wanted);
 
-  FileSystem& files_;
+  ScheduledFiles files_;
   LogCore& log_;
   LogCopier copier_;
 };

@@ -150,6 +150,15 @@ LogEnvironment StoreCore::log_environment() {
   return environment;
 }
 
+StoreMetrics StoreCore::metrics() {
+  StoreMetrics total = shards_->metrics();
+  std::set<const IoScheduler*> counted;
+  for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
+    if (counted.insert(data_dir->scheduler()).second) data_dir->add_background_io(total.background);
+  }
+  return total;
+}
+
 void StoreCore::set_ticks() {
   for (const std::unique_ptr<DataShard>& data : directories_.shards())
     data->shard().add_tick(kTickMs, [this, &owned = *data] { owned.tick(registry_); });

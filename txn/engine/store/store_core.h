@@ -74,7 +74,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   bool uses_journal() const { return options_.commit == CommitStrategy::kSharedJournal; }
   int native_handle() { return shard().native_handle(); }
   Status checkpoint();
-  StoreMetrics metrics() { return shards_->metrics(); }
+  StoreMetrics metrics();
   Result<std::string> metrics_text(const MetricsTextOptions& options);
   const std::vector<std::string>& notes() const { return directories_.notes(); }
   std::string io_description() const { return io_->description(); }

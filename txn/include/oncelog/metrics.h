@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "oncelog/io_class.h"
+
 namespace oncelog {
 
 /// A snapshot of a latency distribution with fixed bucket bounds.
@@ -59,6 +61,10 @@ struct StoreMetrics {
 
   IoPathCounts writes = {};
   IoPathCounts syncs = {};
+
+  /// By IoClass, for the devices of the data directories. It includes the work of other stores in
+  /// this process on the same devices, and stays 0 in the simulator.
+  std::array<IoClassCounts, kIoClassesMax> background = {};
 
   /// The difference from `earlier`, an older snapshot of the same store.
   StoreMetrics since(const StoreMetrics& earlier) const;

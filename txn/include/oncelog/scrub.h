@@ -1,7 +1,7 @@
 // Options and report of `Log::scrub`, which checks segments on the device for corruption.
 //
-// A scrub runs at idle CPU priority, so it makes little progress on a saturated machine. Under
-// append load it is throttled to one sixth of the time.
+// A scrub runs at idle CPU priority, so it makes little progress on a saturated machine. Its
+// reads yield the device to commits.
 #pragma once
 
 #include <cstdint>

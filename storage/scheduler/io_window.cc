@@ -1,0 +1,63 @@
+// Resizes the window once per epoch, and interrupts background I/O when the baseline is old.
+#include "storage/scheduler/io_window.h"
+
+#include <algorithm>
+
+namespace oncelog {
+namespace {
+
+constexpr std::int64_t kMs = 1'000'000;
+/// An epoch lasts until it has enough commits, within these bounds.
+constexpr std::int64_t kEpochMinNs = 10 * kMs;
+constexpr std::int64_t kEpochMaxNs = 100 * kMs;
+constexpr std::int64_t kEpochCommits = 4;
+constexpr std::int64_t kProbeCommits = 3;
+constexpr std::int64_t kSecondNs = 1'000 * kMs;
+
+}  // namespace
+
+std::int64_t IoWindow::piece_bytes() const {
+  constexpr std::int64_t kBlockBytes = 4096;
+  return std::clamp((bytes_ - kRequestBytes) / kBlockBytes * kBlockBytes, kPieceBytesMin,
+                    kPieceBytesMax);
+}
+
+void IoWindow::update(std::int64_t now_ns) {
+  const CommitSamples fresh = commits_.take();
+  if (fresh.alone + fresh.overlapped > 0) last_commit_ns_ = now_ns;
+  has_commits_ = last_commit_ns_ != 0 && now_ns - last_commit_ns_ < kSecondNs;
+  update_probe(now_ns, fresh);
+  epoch_ = {epoch_.alone + fresh.alone, epoch_.overlapped + fresh.overlapped,
+            epoch_.slow + fresh.slow, epoch_.slow_ns + fresh.slow_ns};
+  const std::int64_t length_ns = epoch_.overlapped >= kEpochCommits ? kEpochMinNs : kEpochMaxNs;
+  if (now_ns - epoch_begun_ns_ >= length_ns) end_epoch(now_ns);
+}
+
+void IoWindow::update_probe(std::int64_t now_ns, const CommitSamples& fresh) {
+  const std::int64_t baseline_ns = commits_.baseline_ns();
+  alone_ += fresh.alone;
+  if (alone_ >= kProbeCommits || (is_probing() && now_ns >= probe_end_ns_)) {
+    alone_ = 0;
+    renewed_ns_ = now_ns;
+    probe_end_ns_ = 0;
+  } else if (!is_probing() && fresh.overlapped > 0 &&
+             now_ns - renewed_ns_ >= std::max(kSecondNs, 100 * baseline_ns)) {
+    probe_end_ns_ = now_ns + std::clamp(8 * baseline_ns, 20 * kMs, 200 * kMs);
+  }
+}
+
+void IoWindow::end_epoch(std::int64_t now_ns) {
+  if (4 * epoch_.slow > epoch_.overlapped) {
+    // The delay is roughly proportional to the window.
+    const std::int64_t slow_ns = std::max<std::int64_t>(epoch_.slow_ns / epoch_.slow, 1);
+    bytes_ = std::clamp(bytes_ * commits_.limit_ns() / slow_ns, bytes_ / 4, bytes_ * 4 / 5);
+  } else if (is_limited_) {
+    bytes_ += has_commits_ ? bytes_ / 16 : bytes_;
+  }
+  bytes_ = std::clamp(bytes_, kBytesMin, kBytesMax);
+  epoch_ = {};
+  epoch_begun_ns_ = now_ns;
+  is_limited_ = false;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,198 @@
+// Splits transfers into pieces, and takes a turn for each that reaches the device.
+#include "storage/scheduler/scheduled_files.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "storage/io/disk_share.h"
+#include "storage/io/unique_fd.h"
+#include "storage/scheduler/io_scheduler.h"
+
+namespace oncelog {
+namespace {
+
+using Turn = IoScheduler::Turn;
+
+/// Starts reading exactly this range. A plain read would also read ahead, and mark a page whose
+/// later reader starts more I/O, even if that is an event loop.
+void start_reading(const File& file, std::int64_t position, std::int64_t bytes) {
+  constexpr std::int64_t kAdviceBytes = 128 << 10;  // the kernel ignores the rest of a large range
+  for (std::int64_t done = 0; done < bytes; done += kAdviceBytes) {
+    static_cast<void>(::posix_fadvise(file.native_handle(), position + done,
+                                      std::min(kAdviceBytes, bytes - done), POSIX_FADV_WILLNEED));
+  }
+}
+
+class ScheduledFile final : public File {
+ public:
+  ScheduledFile(std::shared_ptr<File> file, IoScheduler& scheduler, IoClass kind, bool is_direct)
+      : file_(std::move(file)), scheduler_(scheduler), kind_(kind), is_direct_(is_direct) {}
+
+  Result<std::size_t> read_at(std::int64_t position, std::span<std::byte> into) override;
+  Status write_at(std::int64_t position, std::span<const std::byte> bytes) override;
+  Status sync() override;
+  Status close() override;
+  bool use_direct_io() override {
+    is_direct_ = file_->use_direct_io();
+    return is_direct_;
+  }
+
+  Status truncate(std::int64_t size) override { return file_->truncate(size); }
+  Status allocate(std::int64_t position, std::int64_t bytes) override {
+    return file_->allocate(position, bytes);
+  }
+  Status start_writeback(std::int64_t /*position*/, std::int64_t /*bytes*/) override { return {}; }
+  Result<FileStat> stat() override { return file_->stat(); }
+  Status set_modified_ms(std::int64_t modified_ms) override {
+    return file_->set_modified_ms(modified_ms);
+  }
+  Result<bool> is_cached(std::int64_t position, std::int64_t bytes) override {
+    return file_->is_cached(position, bytes);
+  }
+  bool is_resident(std::int64_t position, std::int64_t bytes) override {
+    return file_->is_resident(position, bytes);
+  }
+  Status lock() override { return file_->lock(); }
+  Result<bool> is_locked() override { return file_->is_locked(); }
+  int native_handle() const noexcept override { return file_->native_handle(); }
+  const std::string& path() const noexcept override { return file_->path(); }
+
+ private:
+  std::size_t piece_of(std::size_t bytes) {
+    return std::min(bytes, static_cast<std::size_t>(scheduler_.piece_bytes()));
+  }
+  Status write_back(std::int64_t bytes);
+
+  const std::shared_ptr<File> file_;
+  IoScheduler& scheduler_;
+  const IoClass kind_;
+  bool is_direct_;
+  std::int64_t dirty_begin_ = 0;  // of the range that is written, but not written back
+  std::int64_t dirty_end_ = 0;
+};
+
+Result<std::size_t> ScheduledFile::read_at(std::int64_t position, std::span<std::byte> into) {
+  if (!is_direct_) {
+    if (!file_->is_resident(position, std::ssize(into)))
+      load_range(*file_, kind_, position, std::max(std::ssize(into), scheduler_.piece_bytes()));
+    return file_->read_at(position, into);
+  }
+  std::size_t done = 0;
+  while (done < into.size()) {
+    const std::span<std::byte> piece = into.subspan(done, piece_of(into.size() - done));
+    Turn turn(&scheduler_, kind_, std::ssize(piece));
+    ONCELOG_TRY_ASSIGN(const std::size_t got,
+                       file_->read_at(position + static_cast<std::int64_t>(done), piece));
+    turn.set_bytes(static_cast<std::int64_t>(got));
+    done += got;
+    if (got < piece.size()) break;
+  }
+  return done;
+}
+
+Status ScheduledFile::write_at(std::int64_t position, std::span<const std::byte> bytes) {
+  if (is_direct_) {
+    while (!bytes.empty()) {
+      const std::span<const std::byte> piece = bytes.first(piece_of(bytes.size()));
+      const Turn turn(&scheduler_, kind_, std::ssize(piece));
+      ONCELOG_TRY(file_->write_at(position, piece));
+      position += std::ssize(piece);
+      bytes = bytes.subspan(piece.size());
+    }
+    return {};
+  }
+  if (position != dirty_end_) {
+    ONCELOG_TRY(write_back(dirty_end_ - dirty_begin_));
+    dirty_begin_ = position;
+  }
+  // In pieces, because the kernel writes a folio back whole, and sizes it by the write.
+  while (!bytes.empty()) {
+    const std::span<const std::byte> piece = bytes.first(piece_of(bytes.size()));
+    ONCELOG_TRY(file_->write_at(position, piece));
+    position += std::ssize(piece);
+    bytes = bytes.subspan(piece.size());
+    dirty_end_ = position;
+    for (std::int64_t size = scheduler_.piece_bytes(); dirty_end_ - dirty_begin_ >= size;)
+      ONCELOG_TRY(write_back(size));
+  }
+  return {};
+}
+
+/// Writes back the first `bytes` of the dirty range.
+Status ScheduledFile::write_back(std::int64_t bytes) {
+  if (bytes == 0) return {};
+  const std::int64_t begin = std::exchange(dirty_begin_, dirty_begin_ + bytes);
+  const Turn turn(&scheduler_, kind_, bytes);
+  static_cast<void>(file_->start_writeback(begin, bytes));  // a hint; the sync reports errors
+  return wait_for_writeback(*file_, begin, bytes);
+}
+
+Status ScheduledFile::sync() {
+  const std::int64_t bytes = dirty_end_ - std::exchange(dirty_begin_, dirty_end_);
+  const Turn turn(&scheduler_, kind_, bytes);
+  return file_->sync();
+}
+
+/// A later syncfs would write the rest of many files at once. Without commits, that is fastest.
+Status ScheduledFile::close() {
+  if (dirty_end_ > dirty_begin_ && scheduler_.has_commits())
+    ONCELOG_TRY(write_back(dirty_end_ - dirty_begin_));
+  return file_->close();
+}
+
+std::shared_ptr<File> wrap_file(std::shared_ptr<File> file, IoClass kind, bool is_direct) {
+  IoScheduler* const scheduler = IoScheduler::of(file->native_handle());
+  if (scheduler == nullptr) return file;
+  return std::make_shared<ScheduledFile>(std::move(file), *scheduler, kind, is_direct);
+}
+
+}  // namespace
+
+std::shared_ptr<File> schedule_file(std::shared_ptr<File> file, IoClass kind) {
+  return wrap_file(std::move(file), kind, false);
+}
+
+void load_range(File& file, IoClass kind, std::int64_t position, std::int64_t bytes) {
+  IoScheduler* const scheduler = IoScheduler::of(file.native_handle());
+  struct ::stat found {};
+  if (scheduler == nullptr || ::fstat(file.native_handle(), &found) != 0) return;
+  std::vector<std::byte> discarded;
+  const std::int64_t end = std::min<std::int64_t>(position + bytes, found.st_size);
+  for (std::int64_t size = 0; position < end; position += size) {
+    size = std::min(scheduler->piece_bytes(), end - position);
+    if (file.is_resident(position, size)) continue;
+    discarded.resize(static_cast<std::size_t>(size));
+    const Turn turn(scheduler, kind, size);
+    start_reading(file, position, size);
+    if (!file.read_at(position, discarded).ok()) return;
+  }
+}
+
+void write_back_range(const std::string& path, IoClass kind, std::int64_t position,
+                      std::int64_t bytes) {
+  const UniqueFd own(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY));
+  IoScheduler* const scheduler = IoScheduler::of(own.get());
+  if (scheduler == nullptr) return;
+  const std::int64_t end = position + bytes;
+  for (std::int64_t size = 0; position < end; position += size) {
+    size = std::min(scheduler->piece_bytes(), end - position);
+    const Turn turn(scheduler, kind, size);
+    if (::sync_file_range(own.get(), position, size, SYNC_FILE_RANGE_WRITE) != 0 ||
+        ::sync_file_range(own.get(), position, size, SYNC_FILE_RANGE_WAIT_BEFORE) != 0)
+      return;
+  }
+}
+
+Result<std::shared_ptr<File>> ScheduledFiles::open(const std::string& path, OpenMode mode) {
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, base().open(path, mode));
+  if (is_bypassed_) return file;
+  return wrap_file(std::move(file), kind_, mode == OpenMode::kReadDirect);
+}
+
+}  // namespace oncelog
