@@ -14,6 +14,7 @@ target_sources(oncelog_torture PRIVATE
 
 # `oncelog torture cluster`.
 set(sources
+  cluster_backup.cc
   cluster_client.cc
   cluster_faults.cc
   cluster_run.cc
@@ -21,10 +22,13 @@ set(sources
   file_damage.cc
   group_members.cc
   ledger.cc
+  log_audit.cc
+  log_operations.cc
   offset_committer.cc
   partition_reader.cc
   planted_cluster_faults.cc
   plain_producers.cc
+  record_deletions.cc
   replica_watch.cc
   scenario.cc
   transactional_client.cc)

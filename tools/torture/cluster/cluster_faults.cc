@@ -33,7 +33,8 @@ std::vector<ClusterFaults::Kind> ClusterFaults::machine_kinds() {
           {"pause", 2, [this] { return pause(choose_broker()); }},
           {"full_disk", 2, [this] { return fill_disk(choose_broker()); }},
           {"failed_directory", 1, [this] { return fail_directory(choose_broker()); }},
-          {"slow_disk", 1, [this] { return slow_disk(choose_broker()); }}};
+          {"slow_disk", 1, [this] { return slow_disk(choose_broker()); }},
+          {"stalled_disk", 1, [this] { return stall_disk(choose_broker()); }}};
 }
 
 std::vector<ClusterFaults::Kind> ClusterFaults::network_kinds() {
@@ -112,7 +113,9 @@ void ClusterFaults::inject_next(std::int64_t interval_ms_max) {
              [this, interval_ms_max] { inject_next(interval_ms_max); });
 }
 
-void ClusterFaults::plan_damage(std::int64_t ms) {
+void ClusterFaults::plan_damage(std::int64_t ms,
+                                std::function<void(const TopicPartition&)> damaged) {
+  damaged_ = std::move(damaged);
   run_.set_victim(choose_broker());
   run_.after(ms / 3, ms - 1, [this] { start_damage(); });
 }
@@ -129,7 +132,8 @@ void ClusterFaults::start_damage() {
 }
 
 void ClusterFaults::damage_victim() {
-  if (const auto kind = damage_files(run_, run_.cluster().machine(run_.victim()))) count(*kind);
+  if (const auto name = damage_replica(run_, run_.cluster().machine(run_.victim())))
+    damaged_(*name);
 }
 
 void ClusterFaults::end() {
@@ -141,6 +145,7 @@ void ClusterFaults::end() {
     BrokerMachine& machine = run_.cluster().machine(node);
     machine.set_paused(false);
     machine.set_disk_latency_us(BrokerMachine::kDiskLatencyUs);
+    machine.set_disk_stalled(false);
     machine.cancel_crash();
     free_disk(node);
   }
@@ -250,6 +255,15 @@ bool ClusterFaults::slow_disk(NodeId node) {
   run_.trace().line("broker {}: its disk is slow", node);
   machine.set_disk_latency_us(run_.between(5'000, 200'000));
   undo_later([&machine] { machine.set_disk_latency_us(BrokerMachine::kDiskLatencyUs); });
+  return true;
+}
+
+bool ClusterFaults::stall_disk(NodeId node) {
+  BrokerMachine& machine = run_.cluster().machine(node);
+  if (!machine.is_running()) return false;
+  run_.trace().line("broker {}: its disk stalls", node);
+  machine.set_disk_stalled(true);
+  undo_later([&machine] { machine.set_disk_stalled(false); });
   return true;
 }
 

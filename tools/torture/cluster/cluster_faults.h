@@ -31,8 +31,9 @@ class ClusterFaults {
   /// Selects some of its own kinds and of `others`, and injects them until the run is calm.
   void begin(std::vector<Kind> others, std::int64_t interval_ms_max);
   /// Damages the files of one broker within `ms`: while it runs, while it is down, or during a
-  /// crash of all brokers. Its disk has no other fault, and no other disk is wiped.
-  void plan_damage(std::int64_t ms);
+  /// crash of all brokers. Its disk has no other fault, and no other disk is wiped. `damaged`
+  /// receives the replica.
+  void plan_damage(std::int64_t ms, std::function<void(const TopicPartition&)> damaged);
   /// Ends all faults at once. REQUIRES: the run is calm.
   void end();
   /// Has another member of the ISR elected, in a random way. False if there is none.
@@ -67,6 +68,7 @@ class ClusterFaults {
   void free_disk(NodeId node);
   bool fail_directory(NodeId node);
   bool slow_disk(NodeId node);
+  bool stall_disk(NodeId node);
   bool isolate(NodeId node);
   bool block(const NodeIds& senders, const NodeIds& receivers, bool both_ways);
   bool degrade_network(const NetworkConditions& conditions);
@@ -83,6 +85,7 @@ class ClusterFaults {
   const bool has_version_1_;
   std::vector<Kind> kinds_;  // each as often as its weight
   std::map<NodeId, Host> hosts_;
+  std::function<void(const TopicPartition&)> damaged_;
   std::uint32_t lost_isr_response_percent_ = 0;
   std::size_t problems_reviewed_ = 0;
 };

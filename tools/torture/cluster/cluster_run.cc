@@ -5,14 +5,14 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/protocol/messages/offsets.h"
-#include "tools/broker/protocol/messages/replicas.h"
 #include "tools/torture/cluster/cluster_faults.h"
 #include "tools/torture/cluster/commit_steps.h"
 #include "tools/torture/cluster/group_members.h"
+#include "tools/torture/cluster/log_operations.h"
 #include "tools/torture/cluster/offset_committer.h"
 #include "tools/torture/cluster/partition_reader.h"
 #include "tools/torture/cluster/plain_producers.h"
+#include "tools/torture/cluster/record_deletions.h"
 #include "tools/torture/cluster/replica_watch.h"
 #include "tools/torture/cluster/scenario.h"
 #include "tools/torture/cluster/transactional_client.h"
@@ -33,7 +33,8 @@ class ClusterRun {
         watch_(run_, ledger_),
         faults_(run_, std::ranges::count(scenario.transaction_versions, 1) > 0),
         steps_(run_, [this](const TopicPartition& name) { return faults_.replace_leader(name); }),
-        admin_(run_, "admin") {
+        deletions_(run_, ledger_),
+        operations_(run_, ledger_, deletions_) {
     ledger_.on_new_batch([this](const TopicPartition& name, const RecordBatchView& batch) {
       steps_.on_committed(name, batch);
     });
@@ -45,7 +46,11 @@ class ClusterRun {
     SimCluster& cluster = run_.cluster();
     if (await(Invariant::kClusterStuck, [&] { return cluster.instability(); })) {
       start_clients();
-      if (scenario_.damages_files) faults_.plan_damage(scenario_.fault_phase_ms);
+      if (scenario_.damages_files) {
+        faults_.plan_damage(scenario_.fault_phase_ms, [this](const TopicPartition& name) {
+          operations_.start_when_open({run_.victim(), name});
+        });
+      }
       faults_.begin(workload_faults(), scenario_.fault_interval_ms_max);
       cluster.run_for(scenario_.fault_phase_ms);
       run_.trace().line("the faults end");
@@ -74,7 +79,13 @@ class ClusterRun {
       replicas.resize(static_cast<std::size_t>(scenario_.replicas));
       partitions.push_back({name, index});
     }
-    run_.controller().create_topic(name, assignments, scenario_.topic_config);
+    ConfigValues config = scenario_.topic_config;
+    if (name == kOrdersTopic && scenario_.compacts_orders) {
+      config.insert({{"cleanup.policy", "compact"},
+                     {"delete.retention.ms", "1800000"},
+                     {"min.cleanable.dirty.ratio", "0.2"}});
+    }
+    run_.controller().create_topic(name, assignments, config);
     return partitions;
   }
 
@@ -83,7 +94,7 @@ class ClusterRun {
     std::vector<TopicPartition> all = create_topic(kEventsTopic, scenario_.event_partitions);
     for (const TopicPartition& name : all) {
       auto producer = std::make_unique<IdempotentProducer>(run_, ledger_, name, pause_ms);
-      producers_.push_back(producer.get());
+      deletions_.add_producer(*producer);
       actors_.push_back(std::move(producer));
       actors_.push_back(std::make_unique<PartitionReader>(run_, ledger_, name, false));
     }
@@ -109,9 +120,16 @@ class ClusterRun {
       steps_.aim();
       return !scenario_.transaction_versions.empty();
     };
-    return {{"delete_records", 4, [this] { return delete_records(); }},
+    const auto start = [this](Operation operation) {
+      return [this, operation] { return operations_.start_anywhere(operation); };
+    };
+    return {{"delete_records", 4, [this] { return deletions_.delete_records(); }},
             {"topic_recreated", 3, [this] { return delete_scratch_topic(); }},
-            {"directory_move", 3, [this] { return move_replica(); }},
+            {"compaction", 2, start(Operation::kCompaction)},
+            {"retention", 2, start(Operation::kRetention)},
+            {"truncation", 2, start(Operation::kTruncation)},
+            {"directory_move", 3, start(Operation::kMove)},
+            {"backup", 2, start(Operation::kBackup)},
             {"aimed_at_commit", 6, aim},
             {"aimed_at_commit", 6, aim}};
   }
@@ -130,43 +148,6 @@ class ClusterRun {
     create_topic(kScratchTopic, 1);
     if (run_.controller().find({kScratchTopic, 0}) == nullptr)
       run_.after(50, 50, [this] { recreate_scratch_topic(); });
-  }
-
-  bool move_replica() {
-    const TopicPartition name = run_.any_of(run_.controller().partitions());
-    const NodeId node = run_.any_of(run_.controller().at(name).replicas);
-    const std::vector<std::string>& data_dirs = run_.cluster().machine(node).options().data_dirs;
-    if (data_dirs.size() < 2) return false;
-    AlterReplicaLogDirsRequest request;
-    request.directories = {{run_.any_of(data_dirs), {{name.topic, {name.partition}}}}};
-    run_.trace().line("admin: moves {} of broker {} to {}", to_string(name), node,
-                      request.directories.front().path);
-    admin_.wire().send<AlterReplicaLogDirsResponse>(
-        {node, api::kAlterReplicaLogDirs, 2}, request, [this](const auto& response) {
-          if (response && sole_error(*response) == KafkaError::kNone) run_.note("moves_accepted");
-        });
-    return true;
-  }
-
-  bool delete_records() {
-    const IdempotentProducer& producer = *run_.any_of(producers_);
-    const Offset offset = producer.last_acknowledged() - run_.between(0, 5);
-    if (offset <= 0) return false;
-    const TopicPartition name = producer.partition();
-    run_.trace().line("admin: deletes the records of {} below {}", to_string(name), offset);
-    ledger_.allow_deletion(name, offset);
-    const NodeId leader = run_.controller().leader_of(name);
-    const auto received = [this](const std::optional<DeleteRecordsResponse>& response) {
-      const KafkaError error = response ? sole_error(*response) : KafkaError::kNetworkException;
-      // A new leader's high watermark may be lower.
-      admin_.check_error(api::kDeleteRecords, error,
-                         is_retriable_error(error) || error == KafkaError::kOffsetOutOfRange);
-      if (error == KafkaError::kNone) run_.note("deletions_acknowledged");
-    };
-    admin_.wire().send<DeleteRecordsResponse>(
-        {leader == kNoNode ? 1 : leader, api::kDeleteRecords, 2},
-        DeleteRecordsRequest{{{name.topic, {{name.partition, offset}}}}, 500}, received);
-    return true;
   }
 
   void count_changes(const std::vector<TopicPartition>& changed) {
@@ -221,9 +202,9 @@ class ClusterRun {
   ReplicaWatch watch_;
   ClusterFaults faults_;
   CommitSteps steps_;
-  ClusterClient admin_;
+  RecordDeletions deletions_;
+  LogOperations operations_;
   std::vector<std::unique_ptr<Actor>> actors_;
-  std::vector<const IdempotentProducer*> producers_;
   std::map<TopicPartition, ModelPartition> previous_;
 };
 

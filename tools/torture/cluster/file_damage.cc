@@ -1,4 +1,4 @@
-// Draws the kind of file first, so that a rare file is hit as often as a segment.
+// Draws the replica and then the kind of file, so that a rare file is hit as often as a segment.
 #include "tools/torture/cluster/file_damage.h"
 
 #include <algorithm>
@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "oncelog/partition_directory.h"
 #include "oncelog/record_batch.h"
 
 #include "storage/base/assert.h"
@@ -20,6 +21,7 @@ using FileBytes = std::vector<std::byte>;
 enum class Aim : std::uint8_t {
   kAnywhere,
   kBatchHeader,  ///< the fields that no CRC covers
+  kBatchStart,   ///< truncates there, so that every remaining batch is valid
   kDigit,        ///< so that a text file still parses
   kUsed,         ///< not the zero-fill
   kDirectory,    ///< removes all files next to this one
@@ -37,6 +39,7 @@ constexpr auto kDamageKinds = std::to_array<DamageKind>({
     {"damaged_segment", ".log"},
     {"damaged_batch_header", ".log", Aim::kBatchHeader, true},
     {"damaged_batch_header", ".log", Aim::kBatchHeader},
+    {"shortened_segment", ".log", Aim::kBatchStart, true},
     {"damaged_offset_index", ".index", Aim::kAnywhere, true},
     {"damaged_time_index", ".timeindex", Aim::kAnywhere, true},
     {"damaged_txn_index", ".txnindex", Aim::kAnywhere, true},
@@ -70,14 +73,17 @@ bool is_in_used_block(const FileBytes& bytes, std::size_t at) {
 
 std::vector<std::size_t> positions_for(Aim aim, const FileBytes& bytes) {
   std::vector<std::size_t> positions;
-  for (std::size_t at = 0; aim == Aim::kBatchHeader;) {
+  for (std::size_t at = 0; aim == Aim::kBatchHeader || aim == Aim::kBatchStart;) {
     const Result<RecordBatchView> batch = RecordBatchView::parse(std::span(bytes).subspan(at));
     if (!batch.ok()) return positions;
-    for (std::size_t i = 0; i < kUncheckedHeaderBytes; ++i)
-      positions.push_back(at + i);
-    // The lowest bytes of the base offset and of the epoch give plausible values.
-    positions.insert(positions.end(), 8, at + 7);
-    positions.insert(positions.end(), 8, at + 15);
+    positions.push_back(at);
+    if (aim == Aim::kBatchHeader) {
+      for (std::size_t i = 1; i < kUncheckedHeaderBytes; ++i)
+        positions.push_back(at + i);
+      // The lowest bytes of the base offset and of the epoch give plausible values.
+      positions.insert(positions.end(), 8, at + 7);
+      positions.insert(positions.end(), 8, at + 15);
+    }
     at += batch->bytes().size();
   }
   constexpr std::size_t kTextHeaderBytes = 4;
@@ -101,15 +107,16 @@ void remove_files_next_to(SimDisk& disk, const std::string& path) {
 std::string damage_file(RunContext& run, BrokerMachine& machine, const std::string& path, Aim aim) {
   SimDisk& disk = machine.disk();
   if (aim == Aim::kDirectory) {
-    remove_files_next_to(disk, path);
+    remove_files_next_to(disk, path.substr(1));
     return "removed with all files next to it";
   }
   FileBytes bytes = disk.read_file(path).value();
   const std::vector<std::size_t> positions = positions_for(aim, bytes);
   if (positions.empty()) return {};
   const std::size_t at = run.any_of(positions);
-  const std::int64_t way =
-      aim == Aim::kBatchHeader ? 0 : run.between(0, aim == Aim::kDigit ? 7 : 3);
+  std::int64_t way = run.between(0, aim == Aim::kDigit ? 7 : 3);
+  if (aim == Aim::kBatchHeader) way = 0;
+  if (aim == Aim::kBatchStart) way = 2;
   if (way == 1) return disk.remove_file(path).ok() ? "removed" : "";
   const std::int64_t bit = run.between(0, aim == Aim::kDigit ? 2 : 7);
   bytes[at] ^= std::byte{1} << bit;
@@ -119,28 +126,76 @@ std::string damage_file(RunContext& run, BrokerMachine& machine, const std::stri
   return way == 2 ? text("truncated to {} bytes", at) : text("bit {} of byte {} flipped", bit, at);
 }
 
-}  // namespace
-
-void declare_damage_kinds(RunContext& run) {
-  for (const DamageKind& kind : kDamageKinds)
-    run.findings().faults.emplace(kind.name, 0);
+std::string parent_of(const std::string& path) {
+  return path.substr(0, path.rfind('/'));
 }
 
-std::optional<std::string_view> damage_files(RunContext& run, BrokerMachine& machine) {
+bool is_segment(const DamageKind& kind) {
+  return kind.suffix == ".log";
+}
+
+/// Whether the checks of other files depend on this one.
+bool is_evidence(const DamageKind& kind) {
+  return kind.suffix == "oncelog.sidecar" || kind.suffix == "oncelog.member" ||
+         kind.suffix == "oncelog.log-starts";
+}
+
+bool is_any(const DamageKind& /*kind*/) {
+  return true;
+}
+
+/// Damages a file of the replica in `directory`, or of its data directory. Returns whether it did.
+bool damage_one(RunContext& run, BrokerMachine& machine, const std::string& directory,
+                bool (*is_wanted)(const DamageKind&)) {
   std::vector<DamageKind> kinds(kDamageKinds.begin(), kDamageKinds.end());
   run.random().shuffle(kinds);
   for (const DamageKind& kind : kinds) {
-    if (machine.is_running() && !kind.may_be_live) continue;
-    std::vector<std::string> paths = machine.disk().paths();
-    std::erase_if(paths, [&](const std::string& path) { return !path.ends_with(kind.suffix); });
+    if (!is_wanted(kind) || (machine.is_running() && !kind.may_be_live)) continue;
+    std::vector<std::string> paths = machine.files();
+    std::erase_if(paths, [&](const std::string& path) {
+      return !path.ends_with(kind.suffix) ||
+             (parent_of(path) != directory && parent_of(path) != parent_of(directory));
+    });
     if (paths.empty()) continue;
     const std::string path = run.any_of(paths);
     const std::string what = damage_file(run, machine, path, kind.aim);
     if (what.empty()) continue;
     run.trace().line("broker {}: damage: {}: {}", machine.id(), path, what);
-    return kind.name;
+    ++run.findings().faults[kind.name];
+    return true;
   }
-  return std::nullopt;
+  return false;
+}
+
+}  // namespace
+
+void declare_damage_kinds(RunContext& run) {
+  for (const DamageKind& kind : kDamageKinds)
+    run.findings().faults.emplace(kind.name, 0);
+  for (const std::string_view name : {"damaged_two_files", "damaged_internal_topic"})
+    run.findings().faults.emplace(name, 0);
+}
+
+std::optional<TopicPartition> damage_replica(RunContext& run, BrokerMachine& machine) {
+  // Each segment counts, so that replicas on which maintenance has work are hit more often.
+  std::vector<std::pair<std::string, TopicPartition>> replicas;
+  for (const std::string& path : machine.files()) {
+    const std::string directory = parent_of(path);
+    if (!path.ends_with(".log") ||
+        std::ranges::count(machine.options().data_dirs, parent_of(directory)) == 0)
+      continue;
+    if (const auto name = parse_partition_name(directory.substr(directory.rfind('/') + 1)))
+      replicas.insert(replicas.end(), name->topic == kEventsTopic ? 1 : 3, {directory, *name});
+  }
+  if (replicas.empty()) return std::nullopt;
+  const auto [directory, name] = run.any_of(replicas);
+  if (!damage_one(run, machine, directory, run.random().percent(50) ? is_segment : is_any))
+    return std::nullopt;
+  if (is_internal(name.topic)) ++run.findings().faults["damaged_internal_topic"];
+  if (run.random().percent(45) &&
+      damage_one(run, machine, directory, run.random().percent(60) ? is_evidence : is_any))
+    ++run.findings().faults["damaged_two_files"];
+  return name;
 }
 
 }  // namespace oncelog::tools::broker::simulation

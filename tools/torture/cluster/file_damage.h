@@ -1,8 +1,7 @@
-// Damages one file, partition directory or journal on a simulated disk.
+// Damages the files of one replica, or those of its data directory, on a simulated disk.
 #pragma once
 
 #include <optional>
-#include <string_view>
 
 #include "tools/torture/cluster/run_context.h"
 
@@ -11,8 +10,8 @@ namespace oncelog::tools::broker::simulation {
 /// Adds the kinds of damage to the run's faults, so that the report also lists those never drawn.
 void declare_damage_kinds(RunContext& run);
 
-/// Returns the kind, or nothing if the disk has no suitable file. While the broker runs, only
-/// segments and indexes are damaged.
-std::optional<std::string_view> damage_files(RunContext& run, BrokerMachine& machine);
+/// Damages one or two files, and returns their replica; nothing if the disk has no suitable file.
+/// While the broker runs, only segments and indexes are damaged.
+std::optional<TopicPartition> damage_replica(RunContext& run, BrokerMachine& machine);
 
 }  // namespace oncelog::tools::broker::simulation

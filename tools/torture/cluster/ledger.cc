@@ -14,9 +14,13 @@ std::string batch_text(const BatchHeader& header) {
               header.last_offset(), header.leader_epoch, header.producer_id, header.crc);
 }
 
-/// Compaction rewrites the batches of internal topics, but keeps these fields.
-bool is_same_batch(const TopicPartition& name, const BatchHeader& a, const BatchHeader& b) {
-  if (!is_internal(name.topic)) return a == b;
+std::optional<std::string> text_of(const OptionalBytes& bytes) {
+  if (!bytes) return std::nullopt;
+  return std::string(reinterpret_cast<const char*>(bytes->data()), bytes->size());
+}
+
+/// Compaction rewrites a batch, but keeps these fields.
+bool has_same_origin(const BatchHeader& a, const BatchHeader& b) {
   return a.base_offset == b.base_offset && a.last_offset() == b.last_offset() &&
          a.leader_epoch == b.leader_epoch && a.producer_id == b.producer_id;
 }
@@ -26,10 +30,9 @@ bool is_same_batch(const TopicPartition& name, const BatchHeader& a, const Batch
 BatchId batch_id_of(const RecordBatchView& batch) {
   const Result<Records> read = read_records(batch);
   if (batch.header().is_control() || !read.ok() || read->records.empty()) return kNoBatchId;
-  const auto key = read->records.front().key.value_or(std::span<const std::byte>());
-  const auto* const digits = reinterpret_cast<const char*>(key.data());
+  const std::string value = text_of(read->records.front().value).value_or("");
   BatchId id = kNoBatchId;
-  std::from_chars(digits, digits + key.size(), id);
+  std::from_chars(value.data(), value.data() + value.size(), id);
   return id;
 }
 
@@ -42,13 +45,21 @@ std::optional<BatchVerdict> marker_outcome(const RecordBatchView& batch) {
   return *type == ControlType::kCommit ? BatchVerdict::kCommitted : BatchVerdict::kAborted;
 }
 
-std::pair<BatchId, std::vector<std::byte>> Ledger::new_batch(const RecordBatchOptions& options) {
+std::pair<BatchId, std::vector<std::byte>> Ledger::new_batch(const std::string& topic,
+                                                             const RecordBatchOptions& options) {
+  constexpr std::int64_t kEventAgeMs = 12 * 3'600'000;
   const BatchId id = next_id_++;
-  const std::string key = std::to_string(id);
-  const std::string value(static_cast<std::size_t>(run_.between(0, 120)), 'v');
+  const std::string value =
+      std::to_string(id) + std::string(static_cast<std::size_t>(run_.between(0, 120)), 'v');
+  TimestampMs timestamp = run_.cluster().loop().now_ms();
+  if (topic == kEventsTopic)
+    timestamp -= std::max<std::int64_t>(kEventAgeMs - 1000 * run_.cluster().elapsed_ms(), 0);
   RecordBatchBuilder builder(options);
-  for (std::int64_t left = run_.between(1, 3); left > 0; --left)
-    builder.add({.timestamp_ms = run_.cluster().loop().now_ms(), .key = key, .value = value});
+  for (std::int64_t left = run_.between(1, 3); left > 0; --left) {
+    const std::string key =
+        run_.random().percent(35) ? text("{}.{}", id, left) : text("k{}", run_.between(0, 3));
+    builder.add({.timestamp_ms = timestamp, .key = key, .value = value});
+  }
   const Buffer batch = std::move(builder).finish();
   return {id, {batch.bytes().begin(), batch.bytes().end()}};
 }
@@ -58,12 +69,62 @@ void Ledger::observe(const TopicPartition& name, const RecordBatchView& batch, N
   const BatchHeader& header = batch.header();
   const std::map<Offset, Entry>& entries = partitions_[name].entries;
   auto known = entries.upper_bound(header.last_offset());
-  if (known == entries.begin() || (--known)->second.header.last_offset() < header.base_offset)
-    return add(name, batch);
-  run_.check(guarantee, is_same_batch(name, known->second.header, header), [&] {
+  if (known == entries.begin() || (--known)->second.header.last_offset() < header.base_offset) {
+    add(name, batch);
+    if (is_compacted(name)) observe_records(name, batch, witness);
+    return;
+  }
+  const BatchHeader& before = known->second.header;
+  const bool is_rewritten =
+      before != header && is_compacted(name) && has_same_origin(before, header);
+  run_.check(guarantee, before == header || is_rewritten, [&] {
     return text("broker {} exposes batch {} of {}, where {} was exposed before", witness,
-                batch_text(header), to_string(name), batch_text(known->second.header));
+                batch_text(header), to_string(name), batch_text(before));
   });
+  if (is_rewritten) observe_records(name, batch, witness);
+}
+
+void Ledger::observe_records(const TopicPartition& name, const RecordBatchView& batch,
+                             NodeId witness) {
+  const Result<Records> read = read_records(batch);
+  if (batch.header().is_control() || !read.ok()) return;
+  for (const RecordView& view : read->records) {
+    const Record record{batch.header().base_offset, text_of(view.key).value_or(""),
+                        text_of(view.value)};
+    const Record& known = partitions_[name].records.emplace(view.offset, record).first->second;
+    run_.check(Invariant::kValueChanged, known == record, [&] {
+      return text("broker {} exposes another record at {} of {} than was exposed before", witness,
+                  view.offset, to_string(name));
+    });
+  }
+}
+
+bool Ledger::is_compacted(const TopicPartition& name) const {
+  const std::map<std::string, ModelTopic>& topics = run_.controller().state().topics;
+  const auto topic = topics.find(name.topic);
+  if (topic == topics.end()) return false;
+  const auto policy = topic->second.config.find("cleanup.policy");
+  return policy != topic->second.config.end() && policy->second == "compact";
+}
+
+std::set<Offset> Ledger::live_offsets(const TopicPartition& name) {
+  const PartitionLedger& partition = partitions_[name];
+  std::set<Offset> live;
+  std::map<std::string_view, Offset> latest;
+  for (const auto& [offset, record] : partition.records) {
+    const BatchVerdict verdict = partition.entries.at(record.batch).verdict;
+    if (verdict == BatchVerdict::kOpen) {
+      live.insert(offset);
+    } else if (verdict != BatchVerdict::kAborted) {
+      latest[record.key] = offset;
+    }
+  }
+  for (const auto& [key, offset] : latest)
+    live.insert(offset);
+  for (const auto& [offset, entry] : partition.entries) {
+    if (entry.verdict == BatchVerdict::kControl) live.insert(offset);
+  }
+  return live;
 }
 
 void Ledger::add(const TopicPartition& name, const RecordBatchView& batch) {

@@ -69,17 +69,19 @@ void PartitionReader::consume(NodeId node, const FetchPartitionsResponse::Partit
     rest = rest.subspan(batch->bytes().size());
     const BatchHeader& header = batch->header();
     ledger_.observe(partition_, *batch, node, Invariant::kExposedReplaced);
-    run_.check(Invariant::kHole, header.base_offset <= position_, [&] {
-      return text("the {} fetched {} and got {}", client_.name(), position_, header.base_offset);
-    });
+    if (!ledger_.is_compacted(partition_)) {
+      run_.check(Invariant::kHole, header.base_offset <= position_, [&] {
+        return text("the {} fetched {} and got {}", client_.name(), position_, header.base_offset);
+      });
+    }
     std::erase_if(aborted, [&](const FetchPartitionsResponse::Aborted& transaction) {
       const bool has_begun = transaction.first_offset <= header.last_offset();
       if (has_begun) aborting.insert(transaction.producer);
       return has_begun;
     });
     if (marker_outcome(*batch) == BatchVerdict::kAborted) aborting.erase(header.producer_id);
-    if (!header.is_transactional() || !aborting.contains(header.producer_id))
-      delivered_.insert(header.base_offset);
+    const bool is_aborted = header.is_transactional() && aborting.contains(header.producer_id);
+    if (!is_aborted && header.record_count > 0) delivered_.insert(header.base_offset);
     position_ = header.next_offset();
     run_.note("batches_consumed");
   }
@@ -93,12 +95,17 @@ std::string PartitionReader::unfinished() {
 
 void PartitionReader::verify() {
   if (!committed_only_) return;
+  const bool is_compacted = ledger_.is_compacted(partition_);
+  const std::set<Offset> live = ledger_.live_offsets(partition_);
   for (const auto& known : ledger_.of(partition_).entries) {
     const Offset offset = known.first;
     const Ledger::Entry& entry = known.second;
     if (offset >= position_ || entry.verdict == BatchVerdict::kControl) continue;
     const bool is_visible = entry.verdict == BatchVerdict::kCommitted ||
                             entry.verdict == BatchVerdict::kNonTransactional;
+    const bool is_superseded =
+        is_compacted && live.lower_bound(offset) == live.upper_bound(entry.header.last_offset());
+    if (is_visible && is_superseded) continue;
     run_.check(Invariant::kAbortedVisible, delivered_.contains(offset) == is_visible, [&] {
       return text("the {} {} batch {} at {}", client_.name(),
                   is_visible ? "skipped the committed" : "delivered the uncommitted", entry.id,

@@ -35,7 +35,8 @@ void IdempotentProducer::add_batches() {
   // A partition accepts any sequence from an unknown producer, so the first batch goes alone.
   const bool may_pipeline = last_acknowledged_ != kNoOffset && run_.random().percent(30);
   for (std::int64_t left = may_pipeline ? run_.between(2, kInFlightMax) : 1; left > 0; --left) {
-    auto [id, bytes] = ledger_.new_batch({.producer = identity_, .base_sequence = next_sequence_});
+    auto [id, bytes] = ledger_.new_batch(partition_.topic,
+                                         {.producer = identity_, .base_sequence = next_sequence_});
     next_sequence_ += RecordBatchView::parse(bytes)->header().record_count;
     sent_.push_back(id);
     window_.push_back({id, std::move(bytes)});
@@ -112,7 +113,8 @@ void LeaderAckProducer::send_batch() {
   if (has_stopped_) return;
   const Route route = leader_route(run_.any_of(partitions_));
   client_.locate(route, [this, route](ClusterClient::Location at) {
-    ProduceRequest request = produce_request(route.key, ledger_.new_batch({}).second);
+    ProduceRequest request =
+        produce_request(route.key, ledger_.new_batch(route.key.topic, {}).second);
     request.acks = 1;
     const auto received = [this, route](const std::optional<ProduceResponse>& response) {
       const KafkaError error = response ? sole_error(*response) : KafkaError::kNetworkException;

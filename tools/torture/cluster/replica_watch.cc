@@ -5,6 +5,7 @@
 
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/replication/replica.h"
+#include "tools/torture/cluster/log_audit.h"
 
 namespace oncelog::tools::broker::simulation {
 
@@ -144,16 +145,11 @@ void ReplicaWatch::verify_replica(NodeId node, const Log& log) {
   const TopicPartition& name = log.name();
   const LogOffsets offsets = log.offsets();
   const Invariant guarantee = guarantee_for(node, name);
-  Offset expected = offsets.log_start;
-  const Offset end =
-      read(log, expected, Isolation::kReadUncommitted, [&](const RecordBatchView& batch) {
-        ledger_.observe(name, batch, node, guarantee);
-        if (is_internal(name.topic)) return;  // compaction leaves gaps
-        run_.check(Invariant::kHole, batch.header().base_offset <= expected, [&] {
-          return text("broker {} has no batch at {} of {}", node, expected, to_string(name));
-        });
-        expected = batch.header().next_offset();
-      });
+  LogAudit audit(run_, ledger_, {name, node, "replica", offsets.log_start, offsets.high_watermark},
+                 guarantee);
+  const Offset end = read(log, offsets.log_start, Isolation::kReadUncommitted,
+                          [&](const RecordBatchView& batch) { audit.add(batch); });
+  if (end >= offsets.high_watermark) audit.finish();
   run_.check(guarantee, end >= offsets.high_watermark,
              [&] { return text("broker {} cannot read {} at {}", node, to_string(name), end); });
   const Ledger::PartitionLedger& known = ledger_.of(name);
@@ -170,10 +166,14 @@ void ReplicaWatch::verify_acknowledged(NodeId node, const Log& log) {
   if (known.acknowledged.empty()) return;
   std::map<Offset, BatchId> stored;
   read(log, log.offsets().log_start, Isolation::kLogEnd, [&](const RecordBatchView& batch) {
-    stored.emplace(batch.header().base_offset, batch_id_of(batch));
+    if (batch.header().record_count > 0)
+      stored.emplace(batch.header().base_offset, batch_id_of(batch));
   });
+  // `verify_replica` has compared the records of a compacted topic.
+  const Offset removable_end =
+      ledger_.is_compacted(log.name()) ? log.offsets().high_watermark : known.deletion_bound;
   for (const auto& [offset, entry] : known.entries) {
-    if (offset < known.deletion_bound) stored.emplace(offset, entry.id);
+    if (offset < removable_end) stored.emplace(offset, entry.id);
   }
   for (const Ledger::Acknowledgement& sent : known.acknowledged) {
     const auto found = stored.find(sent.offset);

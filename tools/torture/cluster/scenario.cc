@@ -11,23 +11,24 @@ std::int32_t one_of(sim::Random& random, std::initializer_list<std::int32_t> val
 }
 
 void draw_broker_options(sim::Random& random, Scenario& scenario) {
-  const bool has_two_directories = random.percent(20);
+  const bool has_two_directories = random.percent(scenario.damages_files ? 40 : 20);
   const bool uses_journal = random.percent(80);
   const std::int32_t internal_partitions = one_of(random, {1, 1, 2});
-  const std::int32_t internal_segment_bytes = one_of(random, {2000, 100 << 20});
+  const std::int32_t internal_segment_bytes = one_of(random, {1000, 2000, 100 << 20});
   const std::int32_t lag_ms = one_of(random, {400, 1000, 3000});
   const std::int32_t fetch_bytes = one_of(random, {600, 1 << 20, 1 << 20});
   const std::int32_t sessions = one_of(random, {0, 1, 1000, 1000, 1000});
   const std::int32_t reserve_bytes = one_of(random, {32 << 10, 256 << 10});
   const std::int32_t loops = one_of(random, {1, 2, 4});
   const std::int32_t fetchers = one_of(random, {1, 1, 3});
+  const std::int32_t maintenance_ms = one_of(random, {300, 1000});
   scenario.cluster.adjust = [=, damages_files = scenario.damages_files](BrokerOptions& options) {
     options.scrub_interval_ms = kScrubIntervalMs;
     options.reserve_bytes = reserve_bytes;
     if (has_two_directories) options.data_dirs = {"/data", "/more"};
     options.commit = uses_journal ? CommitStrategy::kSharedJournal : CommitStrategy::kPerLog;
     options.offsets_partitions = options.transaction_partitions = internal_partitions;
-    options.retention_interval_ms = options.compaction_interval_ms = 1000;
+    options.retention_interval_ms = options.compaction_interval_ms = maintenance_ms;
     if (!options.cluster) return;
     // Longer than any outage, because only the survey finds a last write that was corrupted.
     if (damages_files) options.cluster->replication.survey_timeout_ms = 20'000;
@@ -68,9 +69,10 @@ Scenario draw_scenario(sim::Random& random) {
   }
   scenario.event_partitions = one_of(random, {1, 1, 2});
   scenario.order_partitions = one_of(random, {1, 2, 2});
-  const std::int32_t segment_bytes = one_of(random, {3000, 10'000, 1 << 20});
+  const std::int32_t segment_bytes = one_of(random, {1000, 3000, 10'000, 1 << 20});
   scenario.topic_config = {{"segment.bytes", std::to_string(segment_bytes)},
                            {"index.interval.bytes", "500"}};
+  scenario.compacts_orders = random.percent(60);
   for (std::int32_t left = one_of(random, {0, 1, 1, 2}); left > 0; --left) {
     const bool uses_version_2 = controller.transaction_version == 2 && random.percent(60);
     scenario.transaction_versions.push_back(uses_version_2 ? 2 : 1);
@@ -79,9 +81,10 @@ Scenario draw_scenario(sim::Random& random) {
   scenario.fault_phase_ms = one_of(random, {3000, 5000, 7000});
   scenario.fault_interval_ms_max = one_of(random, {400, 900, 1600});
   scenario.description =
-      text("{} brokers, {} controllers, {} replicas, min ISR {}, ELR {}, segments of {} bytes",
+      text("{} brokers, {} controllers, {} replicas, min ISR {}, ELR {}, segments of {} bytes{}",
            scenario.cluster.brokers, scenario.cluster.controllers, scenario.replicas,
-           controller.min_isr, controller.has_elr ? "on" : "off", segment_bytes);
+           controller.min_isr, controller.has_elr ? "on" : "off", segment_bytes,
+           scenario.compacts_orders ? ", orders compacted" : "");
   draw_broker_options(random, scenario);
   return scenario;
 }

@@ -18,6 +18,7 @@ struct Scenario {
   std::int32_t event_partitions = 1;
   std::int32_t order_partitions = 2;
   ConfigValues topic_config;
+  bool compacts_orders = false;
   std::vector<int> transaction_versions;  ///< one for each transactional producer
   std::int64_t pause_ms_max = 100;        ///< between a client's operations
   std::int64_t fault_phase_ms = 0;

@@ -128,6 +128,7 @@ void TransactionalClient::produce() {
     return uses_version_2() ? commit_offset() : add_offsets();
   const TopicPartition name = transaction.partitions[transaction.batches.size()];
   auto [id, bytes] = ledger_.new_batch(
+      name.topic,
       {.producer = identity_, .base_sequence = sequences_[name], .transactional = true});
   sequences_[name] += RecordBatchView::parse(bytes)->header().record_count;
   transaction.batches.push_back(id);

@@ -7,6 +7,7 @@
 
 #include "storage/base/assert.h"
 #include "tools/broker/cluster/member.h"
+#include "tools/broker/net/ask.h"
 #include "tools/torture/cluster/machines/memory_connection.h"
 
 namespace oncelog::tools::broker::simulation {
@@ -93,10 +94,14 @@ void BrokerMachine::start(std::optional<std::uint64_t> crash_after, Crash how) {
   io_faults_ = std::make_shared<FaultPlan>();
   std::shared_ptr<Io> io = std::make_shared<FaultIo>(io_, io_faults_);
   if (context_.wrap_io) io = context_.wrap_io(id(), std::move(io));
-  timed_io_ = std::make_shared<TimedIo>(std::move(io), [this] {
+  const auto latency_ns = [this] {
     return static_cast<std::int64_t>(
         random_.below(static_cast<std::uint64_t>(disk_latency_us_) * 2000));
-  });
+  };
+  const auto changed = [this](const std::string& path, bool is_removed) {
+    if (file_listener_ && broker_ && !is_ending()) file_listener_(path, is_removed);
+  };
+  timed_io_ = std::make_shared<TimedIo>(std::move(io), latency_ns, changed);
   BrokerOptions options = options_;
   options.io = timed_io_;
   start_loops(options);
@@ -127,6 +132,10 @@ void BrokerMachine::stop() {
 }
 
 void BrokerMachine::crash(Crash how) {
+  if (has_suspended_job_) {
+    pending_crash_ = how;
+    return io_->kill();
+  }
   context_.trace.line("broker {}: {}", id(), how == Crash::kKill ? "killed" : "loses power");
   if (loop_ != nullptr) end_process(how);
   if (how == Crash::kKill) return;
@@ -148,6 +157,38 @@ void BrokerMachine::fail_directory(const std::string& data_dir) {
   const Status added =
       io_faults_->add({.on = FaultPoint::kChange, .file = data_dir + '*', .times = -1});
   ONCELOG_ASSERT(added.ok());
+}
+
+void BrokerMachine::set_disk_stalled(bool is_stalled) {
+  if (timed_io_) timed_io_->set_stalled(is_stalled);
+}
+
+std::vector<std::string> BrokerMachine::files() const {
+  std::vector<std::string> paths = disk_->paths();
+  std::erase_if(paths, [](const std::string& path) { return path.ends_with('/'); });
+  for (std::string& path : paths)
+    path.insert(0, 1, '/');
+  std::ranges::sort(paths);
+  return paths;
+}
+
+void BrokerMachine::run_job(Loop::Task work) {
+  if (is_running()) loop_->block_on(kMovePool, std::move(work), [] {});
+}
+
+bool BrokerMachine::is_in_job() const {
+  return std::ranges::any_of(loops_, [](const SimLoop& loop) { return loop.pool().has_value(); });
+}
+
+bool BrokerMachine::can_suspend_job() const {
+  return !has_suspended_job_ && loop_->pool() == kMovePool && !timed_io_->is_in_task();
+}
+
+void BrokerMachine::suspend_job(const std::function<void()>& meanwhile) {
+  ONCELOG_ASSERT(can_suspend_job());
+  has_suspended_job_ = true;
+  meanwhile();
+  has_suspended_job_ = false;
 }
 
 void BrokerMachine::cancel_crash() {
@@ -227,7 +268,7 @@ bool BrokerMachine::step() {
   // The process may have crashed while it received a request.
   const bool changed = polls && !io_->dead() && timed_io_->poll(broker_->store());
   if (polls || (!io_->dead() && run_task())) allowed_cold_reads_ = io_->cold_reads();
-  if (!exit_ && !io_->dead()) return changed;
+  if (!is_ending() || has_suspended_job_) return changed;
   finish_process();
   return false;
 }

@@ -74,6 +74,25 @@ class BrokerMachine {
   void wipe();
   /// Of queued writes and syncs; each takes up to twice as long.
   void set_disk_latency_us(std::int64_t latency_us) { disk_latency_us_ = latency_us; }
+  /// Queued writes, syncs and background tasks do not complete, and do not fail, until this is
+  /// undone or the process ends.
+  void set_disk_stalled(bool is_stalled);
+
+  /// The absolute paths of all files on the disk, sorted.
+  std::vector<std::string> files() const;
+  /// The listener is called from within the broker.
+  void on_file_change(TimedIo::FileListener listener) { file_listener_ = std::move(listener); }
+  /// Runs `work` soon, as a job of the pool that moves logs, unless the process ends first.
+  void run_job(Loop::Task work);
+  /// For the listener: whether the change is part of a blocking call, which takes no time.
+  bool is_in_job() const;
+  /// For the listener: whether the change is made by the thread of a move or of `run_job` itself.
+  bool can_suspend_job() const;
+  /// Suspends that thread while `meanwhile` runs the cluster, which must stop once `is_ending`.
+  /// REQUIRES: `can_suspend_job`.
+  void suspend_job(const std::function<void()>& meanwhile);
+  /// Whether the process has crashed or exited, and waits for the suspended job to return.
+  bool is_ending() const { return io_->dead() || exit_.has_value(); }
 
   /// The monotonic time at which `step` has work, or SimLoop::kNever.
   std::int64_t next_due_ns() const;
@@ -99,6 +118,7 @@ class BrokerMachine {
   std::shared_ptr<SimDisk> disk_;
   std::int64_t disk_latency_us_ = kDiskLatencyUs;
   std::uint64_t starts_ = 0;
+  TimedIo::FileListener file_listener_;
   // Of the running process:
   std::deque<SimLoop> loops_;  // the main loop is first
   SimLoop* loop_ = nullptr;
@@ -111,6 +131,7 @@ class BrokerMachine {
   std::optional<Status> exit_;  // set when the broker has stopped or failed
   bool is_paused_ = false;
   bool is_stopping_ = false;
+  bool has_suspended_job_ = false;
 };
 
 }  // namespace oncelog::tools::broker::simulation

@@ -125,19 +125,20 @@ bool SimCluster::step(std::int64_t deadline_ns) {
     earliest_ns = due_ns;
     if (ties == 1 || random_.below(ties) == 0) chosen = machine.get();
   }
-  clock_->sleep_ns(std::min(earliest_ns, deadline_ns) - now_ns);
+  clock_->sleep_ns(std::max(std::min(earliest_ns, deadline_ns), now_ns) - now_ns);
   if (earliest_ns > deadline_ns) return false;
   ++steps_;
   for (const std::unique_ptr<BrokerMachine>& machine : machines_)
     machine->take_cold_reads();  // of the checks between steps
-  running_ = chosen == nullptr ? kNoNode : chosen->id();
+  // A broker with a suspended job is in the middle of a step.
+  const NodeId suspended = std::exchange(running_, chosen == nullptr ? kNoNode : chosen->id());
   if (chosen == nullptr && !loop_.run_one()) return false;
   const bool has_changed_logs = chosen != nullptr && chosen->step();
   for (const std::unique_ptr<BrokerMachine>& machine : machines_) {
     if (machine->take_cold_reads()) report(machine->id(), "read an uncached file on an event loop");
   }
   if (has_changed_logs && on_logs_) on_logs_(running_);
-  running_ = kNoNode;
+  running_ = suspended;
   return true;
 }
 

@@ -5,6 +5,8 @@
 #include <deque>
 #include <functional>
 #include <limits>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "oncelog/sim.h"
@@ -29,10 +31,13 @@ class SimLoop final : public Loop {
     return at_ns(clock_.monotonic_ns() + ms * 1'000'000, std::move(task));
   }
   void cancel(Timer timer) override { timers_.cancel(timer); }
-  void block(Task work, Task done) override {
-    Task job = [this, work = std::move(work), done = std::move(done)] {
-      is_working_ = true;
+  void block(Task work, Task done) override { block_on({}, std::move(work), std::move(done)); }
+  void block_on(const std::string& pool, Task work, Task done) override {
+    Task job = [this, pool, work = std::move(work), done = std::move(done)] {
+      pool_ = pool;
       work();
+      pool_.reset();
+      is_working_ = true;
       post(done);
     };
     if (!work_delay_ns_) return post(std::move(job));
@@ -52,7 +57,9 @@ class SimLoop final : public Loop {
       task = std::move(tasks_.front());
       tasks_.pop_front();
     }
+    std::optional<std::string> suspended = std::exchange(pool_, std::nullopt);
     task();
+    pool_ = std::move(suspended);
     return true;
   }
   /// The monotonic time from which `run_one` has a task, or kNever.
@@ -61,6 +68,8 @@ class SimLoop final : public Loop {
   }
   /// Whether the last task was a job of `block`, which may wait.
   bool ran_work() const { return is_working_; }
+  /// The pool of the job that is running, if the current task is one.
+  const std::optional<std::string>& pool() const { return pool_; }
   bool has_timers() const { return timers_.next_due().has_value(); }
   /// Destroys all tasks without running them. Their destructors may use the loop.
   void clear() {
@@ -74,6 +83,7 @@ class SimLoop final : public Loop {
   std::deque<Task> tasks_;
   TimerQueue timers_;
   bool is_working_ = false;
+  std::optional<std::string> pool_;
 };
 
 }  // namespace oncelog::tools::broker

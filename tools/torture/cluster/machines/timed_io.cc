@@ -8,6 +8,29 @@
 
 namespace oncelog::tools::broker::simulation {
 
+class TimedIo::Files final : public ForwardingFileSystem {
+ public:
+  Files(FileSystem& inner, FileListener listener)
+      : ForwardingFileSystem(inner), listener_(std::move(listener)) {}
+
+  Result<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) override {
+    if (listener_ && mode != OpenMode::kRead && mode != OpenMode::kReadWrite)
+      listener_(path, false);
+    return base().open(path, mode);
+  }
+  Status rename(const std::string& from, const std::string& to) override {
+    if (listener_) listener_(to, false);
+    return base().rename(from, to);
+  }
+  Status unlink(const std::string& path) override {
+    if (listener_) listener_(path, true);
+    return base().unlink(path);
+  }
+
+ private:
+  const FileListener listener_;
+};
+
 class TimedIo::Queue final : public IoQueue {
  public:
   Queue(TimedIo& io, std::unique_ptr<IoQueue> inner) : io_(io), inner_(std::move(inner)) {
@@ -39,7 +62,7 @@ class TimedIo::Queue final : public IoQueue {
   int native_handle() const noexcept override { return -1; }
 
   std::int64_t next_completion_ns() const {
-    return inner_->in_flight() > 0 ? completion_ns_ : SimLoop::kNever;
+    return inner_->in_flight() > 0 && !io_.is_stalled_ ? completion_ns_ : SimLoop::kNever;
   }
 
  private:
@@ -47,6 +70,12 @@ class TimedIo::Queue final : public IoQueue {
   std::unique_ptr<IoQueue> inner_;
   std::int64_t completion_ns_ = 0;
 };
+
+TimedIo::TimedIo(std::shared_ptr<Io> inner, std::function<std::int64_t()> latency_ns,
+                 FileListener listener)
+    : ForwardingIo(std::move(inner)),
+      latency_ns_(std::move(latency_ns)),
+      files_(std::make_unique<Files>(base().files(), std::move(listener))) {}
 
 Result<std::unique_ptr<IoQueue>> TimedIo::make_queue() {
   ONCELOG_TRY_ASSIGN(std::unique_ptr<IoQueue> inner, base().make_queue());
@@ -62,12 +91,15 @@ bool TimedIo::run_one() {
   if (is_polling_ || tasks_ == 0) return false;
   if (--tasks_ > 0) task_ns_ = clock().monotonic_ns() + latency_ns_();
   wake_ns_ = 0;
-  return base().executor().run_one();
+  const bool was_in_task = std::exchange(is_in_task_, true);
+  const bool has_run = base().executor().run_one();
+  is_in_task_ = was_in_task;
+  return has_run;
 }
 
 bool TimedIo::poll(Store& store) {
   constexpr std::int64_t kSleepNs = 1'000'000'000;
-  if (task_ns_ <= clock().monotonic_ns() && run_one()) return false;
+  if (!is_stalled_ && task_ns_ <= clock().monotonic_ns() && run_one()) return false;
   wake_ns_ = SimLoop::kNever;
   is_polling_ = true;
   const bool had_work = store.poll(kSleepNs) > 0;
@@ -79,7 +111,7 @@ bool TimedIo::poll(Store& store) {
 }
 
 std::int64_t TimedIo::next_due_ns() const {
-  std::int64_t due_ns = tasks_ > 0 ? std::min(wake_ns_, task_ns_) : wake_ns_;
+  std::int64_t due_ns = tasks_ > 0 && !is_stalled_ ? std::min(wake_ns_, task_ns_) : wake_ns_;
   for (const Queue* const queue : queues_)
     due_ns = std::min(due_ns, queue->next_completion_ns());
   return due_ns;

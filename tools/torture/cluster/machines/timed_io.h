@@ -17,9 +17,13 @@ namespace oncelog::tools::broker::simulation {
 /// come between a write and its sync. Blocking calls still take no time.
 class TimedIo final : public ForwardingIo, private Executor {
  public:
-  TimedIo(std::shared_ptr<Io> inner, std::function<std::int64_t()> latency_ns)
-      : ForwardingIo(std::move(inner)), latency_ns_(std::move(latency_ns)) {}
+  /// Receives the path of each file that is about to be created, renamed to, or removed.
+  using FileListener = std::function<void(const std::string& path, bool is_removed)>;
 
+  TimedIo(std::shared_ptr<Io> inner, std::function<std::int64_t()> latency_ns,
+          FileListener listener = nullptr);
+
+  FileSystem& files() override { return *files_; }
   Executor& executor() override { return *this; }
   Result<std::unique_ptr<IoQueue>> make_queue() override;
   bool has_threads() const noexcept override { return false; }
@@ -29,15 +33,23 @@ class TimedIo final : public ForwardingIo, private Executor {
   bool poll(Store& store);
   /// The monotonic time of the store's next message, completion, task or timer.
   std::int64_t next_due_ns() const;
+  /// While the disk is stalled, only blocking calls complete operations and tasks.
+  void set_stalled(bool is_stalled) { is_stalled_ = is_stalled; }
+  /// Whether the caller is a background task of the store.
+  bool is_in_task() const { return is_in_task_; }
 
  private:
+  class Files;
   class Queue;
 
   void run(std::function<void()> task) override;
   bool run_one() override;
 
   std::function<std::int64_t()> latency_ns_;
+  std::unique_ptr<FileSystem> files_;
   std::vector<const Queue*> queues_;
+  bool is_stalled_ = false;
+  bool is_in_task_ = false;
   bool is_polling_ = false;
   std::int64_t wake_ns_ = 0;
   std::size_t tasks_ = 0;
