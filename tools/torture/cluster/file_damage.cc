@@ -11,6 +11,7 @@
 #include "oncelog/record_batch.h"
 
 #include "storage/base/assert.h"
+#include "tools/torture/cluster/ledger.h"
 
 namespace oncelog::tools::broker::simulation {
 
@@ -22,6 +23,7 @@ enum class Aim : std::uint8_t {
   kAnywhere,
   kBatchHeader,  ///< the fields that no CRC covers
   kBatchStart,   ///< truncates there, so that every remaining batch is valid
+  kAbortMarker,  ///< without which the later records of its producer seem aborted
   kDigit,        ///< so that a text file still parses
   kUsed,         ///< not the zero-fill
   kDirectory,    ///< removes all files next to this one
@@ -40,6 +42,7 @@ constexpr auto kDamageKinds = std::to_array<DamageKind>({
     {"damaged_batch_header", ".log", Aim::kBatchHeader, true},
     {"damaged_batch_header", ".log", Aim::kBatchHeader},
     {"shortened_segment", ".log", Aim::kBatchStart, true},
+    {"damaged_abort_marker", ".log", Aim::kAbortMarker, true},
     {"damaged_offset_index", ".index", Aim::kAnywhere, true},
     {"damaged_time_index", ".timeindex", Aim::kAnywhere, true},
     {"damaged_txn_index", ".txnindex", Aim::kAnywhere, true},
@@ -71,12 +74,13 @@ bool is_in_used_block(const FileBytes& bytes, std::size_t at) {
                              [](std::byte byte) { return byte != std::byte{0}; });
 }
 
-std::vector<std::size_t> positions_for(Aim aim, const FileBytes& bytes) {
+std::vector<std::size_t> positions_in_batches(Aim aim, const FileBytes& bytes) {
   std::vector<std::size_t> positions;
-  for (std::size_t at = 0; aim == Aim::kBatchHeader || aim == Aim::kBatchStart;) {
+  for (std::size_t at = 0;;) {
     const Result<RecordBatchView> batch = RecordBatchView::parse(std::span(bytes).subspan(at));
     if (!batch.ok()) return positions;
-    positions.push_back(at);
+    const std::size_t end = at + batch->bytes().size();
+    if (aim != Aim::kAbortMarker) positions.push_back(at);
     if (aim == Aim::kBatchHeader) {
       for (std::size_t i = 1; i < kUncheckedHeaderBytes; ++i)
         positions.push_back(at + i);
@@ -84,8 +88,16 @@ std::vector<std::size_t> positions_for(Aim aim, const FileBytes& bytes) {
       positions.insert(positions.end(), 8, at + 7);
       positions.insert(positions.end(), 8, at + 15);
     }
-    at += batch->bytes().size();
+    if (aim == Aim::kAbortMarker && marker_outcome(*batch) == BatchVerdict::kAborted)
+      positions.push_back(end - 1);
+    at = end;
   }
+}
+
+std::vector<std::size_t> positions_for(Aim aim, const FileBytes& bytes) {
+  if (aim == Aim::kBatchHeader || aim == Aim::kBatchStart || aim == Aim::kAbortMarker)
+    return positions_in_batches(aim, bytes);
+  std::vector<std::size_t> positions;
   constexpr std::size_t kTextHeaderBytes = 4;
   for (std::size_t at = 0; at < bytes.size(); ++at) {
     const int byte = std::to_integer<int>(bytes[at]);
@@ -115,7 +127,7 @@ std::string damage_file(RunContext& run, BrokerMachine& machine, const std::stri
   if (positions.empty()) return {};
   const std::size_t at = run.any_of(positions);
   std::int64_t way = run.between(0, aim == Aim::kDigit ? 7 : 3);
-  if (aim == Aim::kBatchHeader) way = 0;
+  if (aim == Aim::kBatchHeader || aim == Aim::kAbortMarker) way = 0;
   if (aim == Aim::kBatchStart) way = 2;
   if (way == 1) return disk.remove_file(path).ok() ? "removed" : "";
   const std::int64_t bit = run.between(0, aim == Aim::kDigit ? 2 : 7);
@@ -132,6 +144,10 @@ std::string parent_of(const std::string& path) {
 
 bool is_segment(const DamageKind& kind) {
   return kind.suffix == ".log";
+}
+
+bool is_abort_marker(const DamageKind& kind) {
+  return kind.aim == Aim::kAbortMarker;
 }
 
 /// Whether the checks of other files depend on this one.
@@ -188,9 +204,20 @@ std::optional<TopicPartition> damage_replica(RunContext& run, BrokerMachine& mac
       replicas.insert(replicas.end(), name->topic == kEventsTopic ? 1 : 3, {directory, *name});
   }
   if (replicas.empty()) return std::nullopt;
-  const auto [directory, name] = run.any_of(replicas);
-  if (!damage_one(run, machine, directory, run.random().percent(50) ? is_segment : is_any))
-    return std::nullopt;
+  run.random().shuffle(replicas);
+  // Few segments have an abort marker, so each is tried.
+  auto hit = replicas.end();
+  if (run.random().percent(25)) {
+    hit = std::ranges::find_if(replicas, [&](const auto& replica) {
+      return damage_one(run, machine, replica.first, is_abort_marker);
+    });
+  }
+  if (hit == replicas.end()) {
+    hit = replicas.begin();
+    if (!damage_one(run, machine, hit->first, run.random().percent(50) ? is_segment : is_any))
+      return std::nullopt;
+  }
+  const auto& [directory, name] = *hit;
   if (is_internal(name.topic)) ++run.findings().faults["damaged_internal_topic"];
   if (run.random().percent(45) &&
       damage_one(run, machine, directory, run.random().percent(60) ? is_evidence : is_any))
