@@ -20,11 +20,13 @@ void SoleWriterCheck::found(std::string file, std::int64_t position, Offset offs
 void SoleWriterCheck::add(const ScannedBatch& batch, Offset expected,
                           const SidecarSegment& scanned) {
   const std::optional<Sidecar>& sidecar = plan_.sidecar.sidecar;
-  if (!plan_.options.sole_writer || !sidecar) return;
-  if (expected < sidecar->active.offset) return check_headers(scanned);
+  if (!plan_.options.sole_writer) return;
+  if (sidecar && expected < sidecar->active.offset) return check_headers(scanned);
   check_epoch(batch, scanned.base_offset);
   gap_.reset();
-  if (batch.header.base_offset == expected) return;
+  if (batch.header.base_offset == expected ||
+      batch.header.last_offset() < plan_.checkpointed.log_start.value_or(0))
+    return;
   gap_ = {DamageFinding::Kind::kBad,
           file_name(FileKind::kLog, scanned.base_offset),
           batch.position,
@@ -32,7 +34,31 @@ void SoleWriterCheck::add(const ScannedBatch& batch, Offset expected,
           kNoOffset,
           "the batch starts at offset " + std::to_string(batch.header.base_offset) +
               ", after a gap that nothing confirms"};
-  if (!plan_.options.is_compacted && !finding_) finding_ = gap_;
+  if (!sidecar && !finding_) finding_ = gap_;
+}
+
+/// A raised base offset would collide with the next batch, so only that of the last one is in
+/// doubt. Any other record of the log end confirms it.
+void SoleWriterCheck::check_last_gap() {
+  const CheckpointedState& recorded = plan_.checkpointed;
+  for (const auto& end : {recorded.journal_end, recorded.recovery_point, recorded.high_watermark}) {
+    if (end == plan_.log_end) return;
+  }
+  if (!finding_) finding_ = gap_;
+}
+
+/// oncelog lists each gap between segments in the sidecar before it writes past it (I11).
+void SoleWriterCheck::check_segments_adjoin() {
+  const std::optional<Sidecar>& sidecar = plan_.sidecar.sidecar;
+  for (std::size_t i = 1; i < plan_.segments_kept; ++i) {
+    const SegmentPlan& before = plan_.segments[i - 1];
+    const Offset first = std::max(before.next_offset, plan_.log_start);
+    const Offset next = plan_.segments[i].open.base_offset;
+    if (first >= next || (sidecar && next <= sidecar->active.offset)) continue;
+    found(before.files.log, before.summary.size, first,
+          "the log lacks " + offset_range_text(first, next - 1) + ", and no valid " +
+              std::string(kSidecarFile) + " lists that gap");
+  }
 }
 
 /// A full scan would otherwise replace the hash that shows the change.
@@ -90,8 +116,8 @@ void SoleWriterCheck::finish() {
   if (!plan_.options.sole_writer || plan_.report.verdict == Verdict::kDamage) return;
   check_sidecar();
   check_log_start();
-  // In a compacted log, the next batch or the journal confirms a gap.
-  if (!finding_ && plan_.checkpointed.journal_end != plan_.log_end) finding_ = gap_;
+  check_segments_adjoin();
+  check_last_gap();
   if (!finding_) return;
   plan_.report.verdict = Verdict::kDamage;
   plan_.report.damage.push_back(*finding_);

@@ -27,6 +27,8 @@ class SoleWriterCheck {
   void check_epoch(const ScannedBatch& batch, Offset segment_base);
   void check_sidecar();
   void check_log_start();
+  void check_last_gap();
+  void check_segments_adjoin();
   void found(std::string file, std::int64_t position, Offset offset, std::string what);
 
   RecoveryPlan& plan_;

@@ -14,6 +14,7 @@ namespace oncelog::testing {
 namespace {
 
 constexpr const char* kFirstSegment = "data/t-0/00000000000000000000.log";
+constexpr const char* kSidecar = "data/t-0/oncelog.sidecar";
 
 /// Offsets 0 to 4 are in epoch 1 and a sealed segment; 3 is aborted. Offset 5 is in epoch 4.
 class DamagedReplica : public ::testing::Test {
@@ -240,6 +241,88 @@ TEST_F(DamagedReplica, NoCrashWhileAFollowerChangesEpochsLooksLikeDamage) {
         ASSERT_OK(crashed.start({"data"}));
         ASSERT_OK(crashed.store().open_log_with({"t", 0}, {.sole_writer = true}));
       });
+}
+
+TEST_F(DamagedReplica, ALogWithoutItsSidecarOpensIfItHasNoGap) {
+  ASSERT_OK(machine_.disk().remove_file(kSidecar));
+
+  EXPECT_OK(open());
+}
+
+TEST_F(DamagedReplica, AMissingSidecarHidesNoChangedOffset) {
+  ASSERT_OK(machine_.disk().remove_file(kSidecar));
+  flip("data/t-0/00000000000000000005.log", 6, 1);
+
+  EXPECT_NE(open().error().message.find("offset 261"), std::string::npos);
+}
+
+TEST_F(DamagedReplica, AnInvalidSidecarHidesNoChangedEpoch) {
+  flip(kSidecar, 30, 1);
+  flip(kFirstSegment, 15, 1);
+
+  EXPECT_NE(open().error().message.find("leader epoch 0"), std::string::npos);
+}
+
+TEST_F(DamagedReplica, AMissingSidecarHidesNoShortenedSegment) {
+  ASSERT_OK(machine_.disk().remove_file(kSidecar));
+  std::vector<std::byte> bytes = machine_.disk().read_file(kFirstSegment).value();
+  bytes.resize(static_cast<std::size_t>(2 * batch_bytes()));
+  ASSERT_OK(machine_.disk().write_file(kFirstSegment, bytes));
+
+  EXPECT_NE(open().error().message.find("offsets 2 to 4"), std::string::npos);
+}
+
+TEST_F(DamagedReplica, AShortenedSegmentPastTheSidecarIsNotCompaction) {
+  const std::vector<std::byte> older_sidecar = machine_.disk().read_file(kSidecar).value();
+  ASSERT_OK(open());
+  must_append(*log_, make_batch({}));
+  ASSERT_OK(log_->roll());
+  must_append(*log_, make_batch({}));
+  ASSERT_OK(machine_.store().checkpoint());
+  machine_.lose_power();
+  ASSERT_OK(machine_.disk().write_file(kSidecar, older_sidecar));
+  const std::string segment = "data/t-0/00000000000000000005.log";
+  std::vector<std::byte> bytes = machine_.disk().read_file(segment).value();
+  bytes.resize(static_cast<std::size_t>(batch_bytes()));
+  ASSERT_OK(machine_.disk().write_file(segment, bytes));
+
+  EXPECT_FALSE(open().ok());
+}
+
+TEST_F(DamagedReplica, ARaisedOffsetOfTheLastBatchIsNotAGap) {
+  ASSERT_OK(open());
+  must_append(*log_, make_batch({}));
+  machine_.lose_power();
+  flip("data/t-0/00000000000000000005.log", batch_bytes() + 6, 1);
+
+  EXPECT_NE(open().error().message.find("offset 262"), std::string::npos);
+}
+
+TEST_F(DamagedReplica, ACopiedGapIsNotDamageAfterACrash) {
+  ASSERT_OK(open());
+  must_append(*log_, joined(numbered(make_batch({}), 9, 4), numbered(make_batch({}), 10, 4)),
+              as_replica(4));
+  machine_.lose_power();
+
+  ASSERT_OK(open());
+  EXPECT_EQ(log_->offsets().log_end, 11);
+}
+
+TEST_F(DamagedReplica, NoCrashAfterATruncationInsideABatchLooksLikeDamage) {
+  ASSERT_OK(open());
+  must_append(*log_, make_batch({.count = 3}));
+  ASSERT_OK(log_->truncate(7));
+  machine_.for_each_crash_state(
+      [&] { must_append(*log_, make_batch({})); },
+      [&](SimMachine& crashed) {
+        crashed.options() = machine_.options();
+        ASSERT_OK(crashed.start({"data"}));
+        ASSERT_OK(crashed.store().open_log_with({"t", 0}, {.sole_writer = true}));
+      });
+  machine_.lose_power();
+
+  ASSERT_OK(open());
+  EXPECT_EQ(log_->offsets().log_end, 8);
 }
 
 TEST_F(DamagedReplica, ATruncationDoesNotHideAChangedEpoch) {
