@@ -12,8 +12,10 @@ add_subdirectory(${PROJECT_SOURCE_DIR}/tools/common common)
 
 add_library(oncelog_broker STATIC
   ../common/terminal.cc
+  ../metadata/checked_text.cc
   ../metadata/cluster_metadata.cc
   ../metadata/expected_partitions.cc
+  ../metadata/member_file.cc
   ../metadata/member_marker.cc
   ../metadata/metadata_layouts.cc
   ../metadata/metadata_record.cc
@@ -119,6 +121,7 @@ add_library(oncelog_broker STATIC
   protocol/wire.cc
   replication/fetcher.cc
   replication/follower_role.cc
+  replication/in_sync_times.cc
   replication/isr_updater.cc
   replication/kept_records.cc
   replication/leader_role.cc
@@ -131,6 +134,7 @@ add_library(oncelog_broker STATIC
   replication/rules/health_rules.cc
   replication/rules/leader_state.cc
   replication/rules/throttle.cc
+  replication/stall_watch.cc
   replication/survey_role.cc
   requests/disk_backlog.cc
   requests/frame.cc

@@ -4,14 +4,9 @@
 #include <memory>
 
 #include "tools/common/text.h"
-#include "tools/metadata/topic_file.h"
+#include "tools/metadata/member_file.h"
 
 namespace oncelog::tools {
-namespace {
-
-constexpr const char* kMemberFile = "oncelog.member";
-
-}  // namespace
 
 bool is_member_directory(FileSystem& files, const std::string& data_dir) {
   return files.stat(text("{}/{}", data_dir, kMemberFile)).ok();
@@ -26,19 +21,6 @@ Status mark_member_directory(FileSystem& files, const std::string& data_dir) {
   return files.sync_directory(data_dir);
 }
 
-Status save_incarnations(FileSystem& files, const std::string& data_dir,
-                         const std::vector<TopicId>& incarnations) {
-  std::string lines;
-  for (const TopicId& id : incarnations)
-    lines += format_topic_id(id) + '\n';
-  return replace_text(files, data_dir, kMemberFile, lines);
-}
-
-bool has_incarnation(FileSystem& files, const std::string& data_dir, const TopicId& incarnation) {
-  const Result<std::string> lines = read_text(files, text("{}/{}", data_dir, kMemberFile));
-  return lines.ok() && lines->find(format_topic_id(incarnation)) != std::string::npos;
-}
-
 Status refuse_member_directory(FileSystem& files, const std::string& data_dir,
                                std::string_view alternative) {
   if (!is_member_directory(files, data_dir)) return {};
@@ -51,7 +33,7 @@ Status refuse_member_directory(FileSystem& files, const std::string& data_dir,
 
 Status revoke_clean_shutdown(FileSystem& files, const std::string& data_dir) {
   if (!is_member_directory(files, data_dir)) return {};
-  ONCELOG_TRY(save_incarnations(files, data_dir, {}));
+  ONCELOG_TRY(save_member_file(files, data_dir, {}));
   Status removed = files.unlink(data_dir + "/.kafka_cleanshutdown");
   if (removed.ok()) return files.sync_directory(data_dir);
   if (removed.error().code == ErrorCode::kNotFound) return {};

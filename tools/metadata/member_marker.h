@@ -4,12 +4,9 @@
 
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
-
-#include "tools/metadata/topic_id.h"
 
 namespace oncelog::tools {
 
@@ -17,12 +14,6 @@ bool is_member_directory(FileSystem& files, const std::string& data_dir);
 
 /// Creates the file durably, unless it exists. Errors: those of the file system.
 Status mark_member_directory(FileSystem& files, const std::string& data_dir);
-
-/// Lists the processes, by incarnation id, whose registration the directory is known to have
-/// followed. Errors: those of the file system.
-Status save_incarnations(FileSystem& files, const std::string& data_dir,
-                         const std::vector<TopicId>& incarnations);
-bool has_incarnation(FileSystem& files, const std::string& data_dir, const TopicId& incarnation);
 
 /// `alternative` tells the operator what to do instead. Errors:
 /// - kPolicyViolation: the directory is a member's.

@@ -40,6 +40,11 @@ bool HealthTable::take_change() {
   return std::exchange(has_changed_, false);
 }
 
+bool HealthTable::is_stored_in(FileSystem& files, const std::string& data_dir) {
+  const Result<FileStat> found = files.stat(text("{}/{}", data_dir, kRepairsFile));
+  return found.ok() || found.error().code != ErrorCode::kNotFound;
+}
+
 Status HealthTable::load(FileSystem& files, const std::string& data_dir) {
   const std::string path = text("{}/{}", data_dir, kRepairsFile);
   const Result<std::string> contents = read_text(files, path);

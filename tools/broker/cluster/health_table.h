@@ -25,6 +25,8 @@ class HealthTable {
   bool take_change();
   void mark_changed() { has_changed_ = true; }
 
+  /// Whether the directory has the file, which a member writes at every start. Blocks.
+  static bool is_stored_in(FileSystem& files, const std::string& data_dir);
   /// Adds the entries of a directory's file. Blocks. Errors: kDamaged, and those of the file
   /// system.
   Status load(FileSystem& files, const std::string& data_dir);

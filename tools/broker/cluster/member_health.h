@@ -24,8 +24,7 @@ class MemberHealth {
 
   /// The first step of the start, before the logs are opened.
   void load(std::function<void()> done);
-  /// Whether no other program has used the directories since this one; see LogOptions::sole_writer.
-  bool is_sole_writer() const { return stored_.predecessor.has_value(); }
+  bool is_sole_writer() const { return stored_.is_sole_writer; }
   /// The second step, before the process registers as `incarnation`.
   void assess(const LocalLogs& logs, const TopicId& incarnation, std::function<void()> done);
   /// For the registration: -1 makes the controller drop the replicas from the eligible leaders.

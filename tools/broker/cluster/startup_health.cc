@@ -2,6 +2,7 @@
 // log, or a recorded loss.
 #include "tools/broker/cluster/startup_health.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "oncelog/recorded_loss.h"
@@ -10,11 +11,35 @@
 #include "tools/broker/replication/replica_condition.h"
 #include "tools/broker/replication/rules/partition_state.h"
 #include "tools/broker/topics/data_directories.h"
-#include "tools/metadata/member_marker.h"
+#include "tools/metadata/member_file.h"
 
 namespace oncelog::tools::broker {
 
 namespace {
+
+/// What a data directory shows about the program that used it last.
+enum class LastUser : std::uint8_t {
+  kPredecessor,  ///< the process of the node's last registration
+  kMember,       ///< a member of oncelog, for all that is known
+  kUnknown,      ///< the directory is new, or was offline, or another broker has registered since
+  kOfflineCommand,
+};
+
+LastUser last_user_of(FileSystem& files, const std::string& data_dir,
+                      const std::optional<ClusterBroker>& registered) {
+  const Result<MemberFile> file = load_member_file(files, data_dir);
+  if (!file.ok()) {
+    if (!HealthTable::is_stored_in(files, data_dir)) return LastUser::kUnknown;
+    log_event(Level::kWarn, "startup_note", "broker",
+              to_string(file.error()) + "; assuming that no other program has changed the logs");
+    return LastUser::kMember;
+  }
+  if (file->incarnations.empty()) return LastUser::kOfflineCommand;
+  if (!registered) return LastUser::kMember;
+  if (std::ranges::count(file->incarnations, registered->incarnation) > 0)
+    return LastUser::kPredecessor;
+  return file->broker_epoch == registered->epoch ? LastUser::kMember : LastUser::kUnknown;
+}
 
 ReplicaHealth assess_replica(const TopicPartition& name, const LocalLog& local,
                              const StoredHealth& stored, bool has_crashed) {
@@ -32,20 +57,25 @@ StoredHealth read_stored_health(Store& store, FileSystem& files,
                                 const std::optional<ClusterBroker>& registered) {
   const DataDirectories directories = data_directories_of(store);
   StoredHealth stored;
-  if (directories.offline.empty()) stored.predecessor = registered;
+  std::set<LastUser> users;
   for (const std::string& data_dir : directories.online) {
     if (const Status loaded = stored.table.load(files, data_dir); !loaded.ok()) {
       stored.is_table_invalid = true;
       log_event(Level::kWarn, "startup_note", "broker",
                 to_string(loaded.error()) + "; all replicas count as incomplete");
     }
-    if (registered && !has_incarnation(files, data_dir, registered->incarnation))
-      stored.predecessor.reset();
+    users.insert(last_user_of(files, data_dir, registered));
     const Result<std::vector<RecordedLoss>> losses = list_recorded_losses(files, data_dir);
     const Result<std::string> path = files.absolute_path(data_dir);
     if (!losses.ok() || !losses->empty())
       stored.lost_journals.insert({data_dir, path.ok() ? *path : data_dir});
   }
+  if (registered) stored.broker_epoch = registered->epoch;
+  if (directories.offline.empty() && users.size() == 1 && users.contains(LastUser::kPredecessor))
+    stored.predecessor = registered;
+  stored.is_sole_writer =
+      !users.contains(LastUser::kOfflineCommand) &&
+      (users.contains(LastUser::kPredecessor) || users.contains(LastUser::kMember));
   return stored;
 }
 
@@ -96,7 +126,7 @@ Status record_startup(Store& store, FileSystem& files, const StoredHealth& store
   if (stored.predecessor)
     incarnations.push_back(stored.predecessor->incarnation);  // this one may never register
   for (const std::string& data_dir : data_dirs)
-    ONCELOG_TRY(save_incarnations(files, data_dir, incarnations));
+    ONCELOG_TRY(save_member_file(files, data_dir, {incarnations, stored.broker_epoch}));
   return {};
 }
 

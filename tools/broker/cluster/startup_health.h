@@ -22,6 +22,10 @@ struct StoredHealth {
   /// The node's last registration, if that process used these directories and nothing has since.
   std::optional<ClusterBroker> predecessor = {};
   std::set<std::string> lost_journals = {};  ///< data directories
+  /// See LogOptions::sole_writer. Only evidence of another program makes it false, so that a lost
+  /// file or disk turns no check off.
+  bool is_sole_writer = false;
+  std::int64_t broker_epoch = -1;  ///< of the node's last registration
 };
 /// `registered` is the node's last registration.
 StoredHealth read_stored_health(Store& store, FileSystem& files,

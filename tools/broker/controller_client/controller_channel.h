@@ -25,6 +25,7 @@ class ControllerChannel {
     send(make_call<Response>(api, std::move(request), timeout_ms, std::move(done)));
   }
   void send(PeerCall call);
+  const ControllerQuorum& quorum() const { return quorum_; }
 
  private:
   struct Pending {

@@ -64,6 +64,9 @@ class ControllerQuorum {
   const std::optional<Endpoint>& active() const { return active_; }
   /// The newest leader that a controller has named; node -1 before the first.
   const QuorumLeader& leader() const { return leader_; }
+  /// A time of the wall clock such that the follower's listeners have received all metadata that
+  /// was committed before it; 0 until they first have.
+  std::int64_t metadata_time_ms() const { return metadata_time_ms_; }
   /// Calls `changed` whenever `active` changes.
   [[nodiscard]] Subscription subscribe(std::function<void()> changed) {
     return subscribers_.add(std::move(changed));
@@ -82,6 +85,7 @@ class ControllerQuorum {
   bool follow_hint(const QuorumLeader& leader, const std::vector<QuorumEndpoint>& endpoints);
   /// Adds the registered controllers to the bootstrap servers, which may list only some of them.
   void learn_controllers(const ClusterMetadata& image);
+  void set_metadata_time(std::int64_t time_ms) { metadata_time_ms_ = time_ms; }
 
  private:
   Loop& loop_;
@@ -92,6 +96,7 @@ class ControllerQuorum {
   Endpoint candidate_;
   std::optional<Endpoint> active_;
   QuorumLeader leader_{-1, 0};
+  std::int64_t metadata_time_ms_ = 0;
   Subscribers<> subscribers_;
 };
 

@@ -62,8 +62,8 @@ class MetadataFollower::Fetcher {
         MetadataFetchRequest{options.cluster_id, options.node, wait_ms, kFetchBytes,
                              std::max(quorum_.leader().epoch, end.epoch), end.end, end.epoch,
                              high_watermark_},
-        timeout_ms_ + wait_ms, [this](const auto& response) {
-          if (accept(response)) on_fetch(response->body);
+        timeout_ms_ + wait_ms, [this, sent_ms = quorum_.loop().now_ms()](const auto& response) {
+          if (accept(response)) on_fetch(response->body, sent_ms);
         });
   }
 
@@ -138,7 +138,7 @@ class MetadataFollower::Fetcher {
         });
   }
 
-  void on_fetch(const MetadataFetchResponse& response) {
+  void on_fetch(const MetadataFetchResponse& response, std::int64_t sent_ms) {
     if (response.snapshot.end >= 0) return proceed(fetched_.begin_snapshot(response.snapshot));
     if (response.diverging_end != kNoOffset) {
       if (fetched_.drop_uncommitted()) return proceed({});
@@ -156,6 +156,7 @@ class MetadataFollower::Fetcher {
     const bool has_caught_up = high_watermark_ >= 0 && image().log_end >= high_watermark_ &&
                                image().features.contains("metadata.version");
     if (is_current_ ? image().log_end > applied_before : has_caught_up) publish();
+    if (has_caught_up) quorum_.set_metadata_time(sent_ms);
     if (!response.records.bytes.empty() && fetched_.log_end().end == fetched_before)
       return retry(text("{} returned no complete batch", where()));
     proceed({});

@@ -23,7 +23,9 @@
 
 namespace oncelog::tools::broker {
 
+class ControllerQuorum;
 class Fetchers;
+class InSyncTimes;
 class IsrUpdater;
 
 /// Requests can keep a replica, and so this, after the manager is gone. A stopped replica uses only
@@ -66,6 +68,8 @@ struct ReplicationContext {
   LeadershipListener leadership_changed = nullptr;
   Fetchers* fetchers = nullptr;
   IsrUpdater* isr_updater = nullptr;
+  InSyncTimes* in_sync_times = nullptr;      ///< main loop only
+  const ControllerQuorum* quorum = nullptr;  ///< main loop only
   std::shared_ptr<std::recursive_mutex> mutex = std::make_shared<std::recursive_mutex>();
 };
 

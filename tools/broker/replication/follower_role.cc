@@ -12,6 +12,7 @@
 #include "tools/broker/protocol/error_names.h"
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/fetcher.h"
+#include "tools/broker/replication/in_sync_times.h"
 #include "tools/broker/replication/kept_records.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/common/text.h"
@@ -64,11 +65,6 @@ bool FollowerRole::is_caught_up() const {
     return false;
   return log_->leader_epoch() == epoch_ ||
          (phase_ == Phase::kReady && fetcher_->rounds() >= ready_round_ + 2);
-}
-
-bool FollowerRole::take_contact() {
-  return fetcher_ != nullptr &&
-         std::exchange(contact_round_, fetcher_->rounds()) != fetcher_->rounds();
 }
 
 std::optional<FetchPosition> FollowerRole::position() const {
@@ -179,14 +175,16 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
 }
 
 /// Finds the age of the log, and then fetches again.
-void FollowerRole::read_last_batch() {
+void FollowerRole::read_age() {
   become(Phase::kBusy);
   ask_on(
       *loop_, data_dir_of(log_->directory()),
-      [log = log_] { return earliest_last_append_ms(*log); },
-      context_->guard(weak_from_this(), [this](std::int64_t appended_ms) {
+      [io = context_->options.io, log = log_] {
+        return std::max(InSyncTimes::load(io->files(), *log), earliest_last_append_ms(*log));
+      },
+      context_->guard(weak_from_this(), [this](std::int64_t time_ms) {
         if (!end_operation({})) return;
-        condition_->set_last_append(appended_ms);
+        condition_->set_stored_time(time_ms);
         become(Phase::kReady);
       }));
 }
@@ -202,7 +200,7 @@ bool FollowerRole::accepts(const AppendPlan& plan) {
     return false;
   }
   if (plan.is_compacted && !condition_->knows_age()) {
-    read_last_batch();
+    read_age();
     return false;
   }
   const std::int64_t now_ms = loop_->now_ms();
@@ -214,7 +212,7 @@ bool FollowerRole::accepts(const AppendPlan& plan) {
     back_off("the replica is outdated");
     return false;
   }
-  condition_->on_contact(false, now_ms);
+  condition_->on_contact(now_ms);
   return true;
 }
 
@@ -309,7 +307,7 @@ void FollowerRole::resume_unless_throttled() {
       throttle.applies_to(name()) ? throttle.delay_ms(now_ms) : 0,
       condition_->health().is_incomplete() ? context_->repair_throttle.delay_ms(now_ms) : 0);
   if (delay_ms == 0 || lag() == 0) return become(Phase::kReady);
-  condition_->on_contact(false, loop_->now_ms());
+  condition_->on_contact(loop_->now_ms());
   become(Phase::kPausing);
   // In steps, because the operator may raise the rate.
   loop_->after(

@@ -53,8 +53,6 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   Offset lag() const;
   /// Whether the log has all that earlier leaders committed, and this one as of its last response.
   bool is_caught_up() const;
-  /// Whether the leader has responded since the previous call.
-  bool take_contact();
   bool is_failing() const { return failures_ > 0; }
   /// Nothing while the partition must be left out of fetches.
   std::optional<FetchPosition> position() const;
@@ -77,7 +75,7 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   void settle();
   void repair(LogRepair repair, const std::string& cause, Step next);
   void keep_and_repair(LogRepair repair, const std::string& cause, Step next);
-  void read_last_batch();
+  void read_age();
   bool accepts(const AppendPlan& plan);
   void append(std::span<std::byte> batches, const ResponseFrame& frame);
   void resume_unless_throttled();
@@ -102,8 +100,7 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   Offset requested_watermark_ = kNoOffset;
   int failures_ = 0;
   bool may_have_gaps_ = true;
-  std::uint64_t ready_round_ = 0;    // of the fetcher, when the phase last changed
-  std::uint64_t contact_round_ = 0;  // at the last `take_contact`
+  std::uint64_t ready_round_ = 0;  // of the fetcher, when the phase last changed
 };
 
 }  // namespace oncelog::tools::broker

@@ -6,11 +6,14 @@
 
 #include "storage/base/assert.h"
 #include "storage/base/mutant.h"
+#include "tools/broker/controller_client/controller_quorum.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/follower_role.h"
+#include "tools/broker/replication/in_sync_times.h"
 #include "tools/broker/replication/leader_role.h"
+#include "tools/broker/replication/stall_watch.h"
 #include "tools/broker/replication/survey_role.h"
 #include "tools/common/text.h"
 
@@ -21,7 +24,8 @@ Replica::Replica(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Lo
     : context_(std::move(context)),
       log_(std::move(log)),
       topic_id_(topic_id),
-      condition_(std::make_shared<ReplicaCondition>(log_, health, context_->loop.now_ms())) {}
+      condition_(std::make_shared<ReplicaCondition>(log_, health, context_->loop.now_ms())),
+      stall_(std::make_shared<StallWatch>(context_, log_)) {}
 
 bool Replica::is_elected() const {
   return !is_stopped_ && state_.leader == context_->options.node_id;
@@ -33,6 +37,7 @@ void Replica::apply(PartitionState state) {
   const bool is_new_epoch = state.leader_epoch != state_.leader_epoch;
   state_ = std::move(state);
   update_health();
+  update_age();
   if (!is_new_epoch) {
     if (leader_) leader_->apply(state_);
     if (follower_) follower_->reconfigure(state_);
@@ -63,25 +68,39 @@ bool Replica::tick() {
   const auto lock = context_->lock();
   if (is_stopped_) return false;
   update_health();
+  update_age();
+  watch_disk();
   continue_survey();
   look_for_successor();
   if (leader_) leader_->tick();
   // A follower that has been fenced no longer holds the low watermark back.
   if (leader_ && !deletion_waiters_.empty())
     context_->loop.post(context_->guard(weak_from_this(), [this] { on_leader_changed(); }));
-  return !health().is_sound() || health() != reported_health_ || is_full_ ||
-         must_repeat_directory();
+  return !health().is_sound() || health() != reported_health_ || is_full_ || is_withdrawn_ ||
+         stall_->is_stalled() || must_repeat_directory();
 }
 
 void Replica::update_health() {
   condition_->check_log(state_.leader_epoch);
   const bool is_caught_up = follower_ && follower_->is_caught_up();
   const bool is_in_isr = has_node(state_.isr, context_->options.node_id);
-  if (is_caught_up && follower_->take_contact())
-    condition_->on_contact(true, context_->loop.now_ms());
   if (!is_in_isr || is_elected() || state_.leader < 0 || health().is_damaged) return;
   // The leader can add an incomplete replica for a fetch of the files that it has since given up.
   if (is_caught_up || !health().is_incomplete()) condition_->set_complete();
+}
+
+/// Metadata can be outdated, so the membership counts for the time at which it was last current.
+void Replica::update_age() {
+  if (health().is_sound() && has_node(state_.isr, context_->options.node_id))
+    condition_->on_in_sync(context_->quorum->metadata_time_ms());
+  if (!is_replicated()) return;
+  if (const std::optional<std::int64_t> time_ms = condition_->take_unsaved_time())
+    context_->in_sync_times->save(*log_, *time_ms);
+}
+
+void Replica::watch_disk() {
+  stall_->tick(is_log_busy_ && (is_elected() || stall_->is_stalled()));
+  if (leader_ && !condition_->is_read_only()) stall_->probe(state_.leader_epoch);
 }
 
 bool Replica::update_withdrawal(bool is_full) {
@@ -90,13 +109,15 @@ bool Replica::update_withdrawal(bool is_full) {
   reported_health_ = health();
   const bool is_just_elected =
       context_->now_ms() - elected_ms_ < context_->options.replication.fetch_backoff_ms;
-  const bool withdraws = should_withdraw(
-      {context_->options.node_id, health(), is_full, survey_ != nullptr, is_just_elected}, state_,
-      context_->brokers);
+  const bool withdraws =
+      should_withdraw({context_->options.node_id, health(), is_full, survey_ != nullptr,
+                       is_just_elected, stall_->is_stalled()},
+                      state_, context_->brokers);
   if (!std::exchange(is_withdrawn_, withdraws) && withdraws && is_leader()) {
+    const char* const disk = is_full ? "the disk is full" : "the disk is stalled";
     log_event(Level::kWarn, "replica_withdrawn", to_string(name()),
               text("giving up the leadership, because {}",
-                   health().is_damaged ? "the replica is damaged" : "the disk is full"));
+                   health().is_damaged ? "the replica is damaged" : disk));
   }
   return withdraws;
 }
@@ -130,7 +151,6 @@ void Replica::abandon_waiters() {
 void Replica::end_role() {
   survey_ = nullptr;
   if (leader_) {
-    condition_->forget_contact();
     leader_ = nullptr;
     if (context_->leadership_changed)
       context_->leadership_changed(name(), log_, state_.leader_epoch, false);

@@ -24,6 +24,7 @@ namespace oncelog::tools::broker {
 
 class FollowerRole;
 class LeaderRole;
+class StallWatch;
 class SurveyRole;
 struct ReplicationContext;
 
@@ -113,6 +114,8 @@ class Replica : public std::enable_shared_from_this<Replica> {
   void continue_survey();
   void look_for_successor();
   void update_health();
+  void update_age();
+  void watch_disk();
   void on_epoch_assigned(LeaderEpoch epoch, const Status& status);
   void on_leader_changed();
 
@@ -120,6 +123,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   const std::shared_ptr<Log> log_;
   const TopicId topic_id_;
   const std::shared_ptr<ReplicaCondition> condition_;
+  const std::shared_ptr<StallWatch> stall_;
   PartitionState state_;
   std::shared_ptr<SurveyRole> survey_;
   std::int64_t elected_ms_ = 0;

@@ -2,6 +2,7 @@
 #include "tools/broker/replication/replica_condition.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "tools/broker/net/event_log.h"
 #include "tools/common/text.h"
@@ -20,7 +21,7 @@ bool has_no_records(const Log& log) {
 ReplicaCondition::ReplicaCondition(std::shared_ptr<Log> log, ReplicaHealth health,
                                    std::int64_t now_ms)
     : log_(std::move(log)), health_(health), is_first_copy_(has_no_records(*log_)) {
-  on_contact(false, now_ms);
+  on_contact(now_ms);
 }
 
 void ReplicaCondition::check_log(LeaderEpoch epoch) {
@@ -45,9 +46,26 @@ void ReplicaCondition::set_complete() {
   health_.completeness = Completeness::kComplete;
 }
 
-void ReplicaCondition::on_contact(bool is_caught_up, std::int64_t now_ms) {
-  if (is_caught_up || is_first_copy_) current_ms_ = now_ms;
-  if (is_caught_up) is_first_copy_ = false;
+void ReplicaCondition::on_in_sync(std::int64_t time_ms) {
+  current_ms_ = time_ms;
+  is_first_copy_ = false;
+}
+
+void ReplicaCondition::on_contact(std::int64_t now_ms) {
+  if (is_first_copy_) current_ms_ = now_ms;
+}
+
+std::optional<std::int64_t> ReplicaCondition::take_unsaved_time() {
+  constexpr std::int64_t kIntervalMinMs = 1'000;
+  if (!current_ms_) return std::nullopt;
+  // A clock that was set back must not leave a time of the future on the disk.
+  const std::int64_t change_ms = std::abs(*current_ms_ - saved_ms_);
+  if (saved_directory_ == log_->directory() &&
+      (change_ms < kIntervalMinMs || change_ms < log_->options().delete_retention_ms / 8))
+    return std::nullopt;
+  saved_directory_ = log_->directory();
+  saved_ms_ = *current_ms_;
+  return saved_ms_;
 }
 
 bool ReplicaCondition::may_have_missed_deletions(std::int64_t now_ms, std::int64_t pause_ms_max) {

@@ -36,18 +36,17 @@ class ReplicaCondition {
   void set_damaged(const std::string& reason);
   void set_complete();
 
-  /// The replica has been in touch with the leader.
-  void on_contact(bool is_caught_up, std::int64_t now_ms);
-  /// For a former leader, which cannot know since when it has been replaced.
-  void forget_contact() {
-    is_first_copy_ = false;
-    current_ms_.reset();
-  }
-  /// If not, call `set_last_append` before `may_have_missed_deletions`.
+  /// The replica was a complete member of the ISR at `time_ms`.
+  void on_in_sync(std::int64_t time_ms);
+  /// The leader has responded. That counts only during the first copy of the log.
+  void on_contact(std::int64_t now_ms);
+  /// If not, call `set_stored_time` before `may_have_missed_deletions`.
   bool knows_age() const;
-  void set_last_append(std::int64_t earliest_ms) {
-    current_ms_ = current_ms_.value_or(earliest_ms);
-  }
+  /// `time_ms` is the latest time at which the files show the log to have been current.
+  void set_stored_time(std::int64_t time_ms) { current_ms_ = current_ms_.value_or(time_ms); }
+  /// The time to store, if the stored one is outdated by an eighth of delete.retention.ms, or is in
+  /// another data directory.
+  std::optional<std::int64_t> take_unsaved_time();
   /// Rule 6, for a follower that gets compacted batches. Its first copy of the log counts as
   /// current unless it pauses for `pause_ms_max`, or it could start over for ever.
   bool may_have_missed_deletions(std::int64_t now_ms, std::int64_t pause_ms_max);
@@ -56,8 +55,10 @@ class ReplicaCondition {
   const std::shared_ptr<Log> log_;
   ReplicaHealth health_;
   bool is_first_copy_;
-  std::optional<std::int64_t>
-      current_ms_;  // the leader compacted nothing that it lacks before this
+  // The leader compacted nothing that the log lacks before this.
+  std::optional<std::int64_t> current_ms_;
+  std::int64_t saved_ms_ = 0;
+  std::string saved_directory_;
 };
 
 }  // namespace oncelog::tools::broker

@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "tools/broker/controller_client/controller_channel.h"
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/fetcher.h"
+#include "tools/broker/replication/in_sync_times.h"
 #include "tools/broker/replication/isr_updater.h"
 
 namespace oncelog::tools::broker {
@@ -39,10 +41,13 @@ ReplicaManager::ReplicaManager(Loop& loop, Clock& clock, Network& network,
 
       fetchers_(std::make_unique<Fetchers>(context_, network)),
       isr_updater_(std::make_shared<IsrUpdater>(*context_, controller)),
+      in_sync_times_(std::make_unique<InSyncTimes>(loop, context_->options.io)),
       tick_(loop) {
   context_->repair_throttle.configure(std::to_string(this->options().repair_bytes_per_second));
   context_->fetchers = fetchers_.get();
   context_->isr_updater = isr_updater_.get();
+  context_->in_sync_times = in_sync_times_.get();
+  context_->quorum = &controller.quorum();
   tick();
 }
 
@@ -108,6 +113,8 @@ void ReplicaManager::stop() {
     replica->stop();
   context_->fetchers = nullptr;
   context_->isr_updater = nullptr;
+  context_->in_sync_times = nullptr;
+  in_sync_times_ = nullptr;
   fetchers_ = nullptr;
   isr_updater_ = nullptr;
 }

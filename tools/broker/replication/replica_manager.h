@@ -24,6 +24,7 @@ namespace oncelog::tools::broker {
 class ControllerChannel;
 
 class Fetchers;
+class InSyncTimes;
 class IsrUpdater;
 class Network;
 
@@ -100,6 +101,7 @@ class ReplicaManager {
 
   std::unique_ptr<Fetchers> fetchers_;
   std::shared_ptr<IsrUpdater> isr_updater_;
+  std::unique_ptr<InSyncTimes> in_sync_times_;
   std::map<TopicPartition, std::shared_ptr<Replica>> replicas_;
   HealthListener health_changed_;
   ScopedTimer tick_;

@@ -4,6 +4,7 @@ if(ONCELOG_BUILD_TOOLS)
     follower_rules_test.cc
     leader_state_test.cc
     repair_test.cc
+    replica_health_test.cc
     replication_test.cc
     throttle_test.cc)
   target_link_libraries(oncelog_replication_tests PRIVATE

@@ -57,14 +57,16 @@ bool should_withdraw(const Candidate& self, const PartitionState& partition,
                      const BrokerStates& brokers) {
   if (self.is_surveying && partition.isr.size() > 1) return true;
   const bool lacks_records = self.health.is_damaged || self.health.is_incomplete();
-  if ((!lacks_records && !self.is_full) || partition.leader < 0) return false;
+  const bool is_unfit = lacks_records || self.is_full;
+  if ((!is_unfit && !self.is_stalled) || partition.leader < 0) return false;
   if (partition.leader != self.node) return true;
   if (self.is_just_elected || ONCELOG_MUTANT(kDamagedLeaderStays)) return false;
   const auto can_lead = [&](std::int32_t node) {
     return node != self.node && is_live(brokers, node) && !has_node(partition.withdrawn, node);
   };
+  // A stall may end by itself, and a replica outside the ISR may be as slow.
   return std::ranges::any_of(partition.isr, can_lead) ||
-         std::ranges::any_of(partition.eligible_leaders, can_lead);
+         (is_unfit && std::ranges::any_of(partition.eligible_leaders, can_lead));
 }
 
 bool may_replace_files(std::int32_t node, const PartitionState& partition, bool is_readable) {

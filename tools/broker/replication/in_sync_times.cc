@@ -1,0 +1,76 @@
+// FORMAT  docs/file-formats.md#a-members-files. Entries that arrive during a write share the next.
+#include "tools/broker/replication/in_sync_times.h"
+
+#include <sstream>
+#include <vector>
+
+#include "tools/broker/net/ask.h"
+#include "tools/broker/topics/data_directories.h"
+#include "tools/common/text.h"
+#include "tools/metadata/checked_text.h"
+#include "tools/metadata/topic_file.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+constexpr const char* kInSyncTimesFile = "oncelog.in-sync-times";
+
+InSyncTimes::Entries read_in_sync_times(FileSystem& files, const std::string& data_dir) {
+  const Result<std::string> contents = read_text(files, text("{}/{}", data_dir, kInSyncTimesFile));
+  std::istringstream words(contents.ok() ? checked_lines(*contents).value_or("") : "");
+  InSyncTimes::Entries entries;
+  InSyncTimes::Entry entry;
+  for (std::string name; words >> name >> entry.high_watermark >> entry.time_ms;)
+    entries[name] = entry;
+  return entries;
+}
+
+/// Keeps the other entries, as long as their partitions exist.
+Status add_in_sync_times(FileSystem& files, const std::string& data_dir,
+                         InSyncTimes::Entries entries) {
+  entries.merge(read_in_sync_times(files, data_dir));
+  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> listed, files.list(data_dir));
+  std::string lines;
+  for (const DirEntry& partition : listed) {
+    if (const auto found = entries.find(partition.name); found != entries.end())
+      lines +=
+          text("{} {} {}\n", found->first, found->second.high_watermark, found->second.time_ms);
+  }
+  return replace_text(files, data_dir, kInSyncTimesFile, with_checksum(lines));
+}
+
+}  // namespace
+
+void InSyncTimes::save(const Log& log, std::int64_t time_ms) {
+  const std::string data_dir = data_dir_of(log.directory());
+  if (!unsaved_.contains(data_dir))
+    loop_.post(guard(lifetime_, [this, data_dir] { write(data_dir); }));
+  unsaved_[data_dir][to_string(log.name())] = {log.offsets().high_watermark, time_ms};
+}
+
+void InSyncTimes::write(const std::string& data_dir) {
+  const auto entries = std::make_shared<Entries>(std::exchange(unsaved_.at(data_dir), Entries()));
+  if (entries->empty()) {
+    unsaved_.erase(data_dir);
+    return;
+  }
+  ask_on(
+      loop_, data_dir,
+      [io = io_, data_dir, entries] { return add_in_sync_times(io->files(), data_dir, *entries); },
+      guard(lifetime_, [this, data_dir, entries](const Status& written) {
+        constexpr std::int64_t kRetryMs = 5'000;
+        if (written.ok()) return write(data_dir);
+        if (written.error().code == ErrorCode::kDiskFull) unsaved_.at(data_dir).merge(*entries);
+        loop_.after(kRetryMs, guard(lifetime_, [this, data_dir] { write(data_dir); }));
+      }));
+}
+
+std::int64_t InSyncTimes::load(FileSystem& files, const Log& log) {
+  const Entries entries = read_in_sync_times(files, data_dir_of(log.directory()));
+  const auto found = entries.find(to_string(log.name()));
+  if (found == entries.end() || log.offsets().acknowledged_end < found->second.high_watermark)
+    return 0;
+  return found->second.time_ms;
+}
+
+}  // namespace oncelog::tools::broker

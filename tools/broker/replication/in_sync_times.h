@@ -1,0 +1,47 @@
+// The file `oncelog.in-sync-times`, from which a replica knows after a restart how long it has been
+// behind; see rule 6 of docs/repair.md.
+//
+// THREADS  the loop's. Times are those of the wall clock.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "oncelog/io.h"
+#include "oncelog/log.h"
+
+#include "tools/broker/net/lifetime.h"
+#include "tools/broker/net/loop.h"
+
+namespace oncelog::tools::broker {
+
+/// An entry stays true as it ages, so a lost write or file only makes a replica seem older.
+class InSyncTimes {
+ public:
+  /// A log that reaches `high_watermark` lacks nothing that was committed before `time_ms`.
+  struct Entry {
+    Offset high_watermark = 0;
+    std::int64_t time_ms = 0;
+  };
+  using Entries = std::map<std::string, Entry>;  ///< by the name of the partition's directory
+
+  InSyncTimes(Loop& loop, std::shared_ptr<Io> io) : loop_(loop), io_(std::move(io)) {}
+
+  /// Writes the entry soon, unless this is destroyed first. A write is repeated on a full disk.
+  void save(const Log& log, std::int64_t time_ms);
+  /// The stored time of the log; 0 if there is none. Blocks, and is allowed on any thread.
+  static std::int64_t load(FileSystem& files, const Log& log);
+
+ private:
+  void write(const std::string& data_dir);
+
+  Loop& loop_;
+  const std::shared_ptr<Io> io_;
+  std::map<std::string, Entries> unsaved_;  // has each data directory with a write under way
+  Lifetime lifetime_;
+};
+
+}  // namespace oncelog::tools::broker
