@@ -30,6 +30,7 @@
 #include "index/text_files.h"
 #include "index/time_index.h"
 #include "index/txn_index.h"
+#include "recovery/plan/verified_reader.h"
 #include "storage/segment/log_walk.h"
 
 namespace oncelog {
@@ -57,6 +58,7 @@ struct CheckpointedState {
   /// Treat data below `high_watermark` as durable, so that only OnDamage::kCut truncates it.
   bool protects_high_watermark = false;
   Offset log_start_max = 0;  ///< for `sole_writer`: the highest log start offset that oncelog set
+  bool in_use = false;       ///< for offline readers: another process has the data directory open
 };
 
 struct LoadedSegment {
@@ -85,9 +87,11 @@ struct LoadedLog {
   std::int64_t unsynced_bytes_max = kUnsyncedUnlimited;  ///< the sidecar's window W, if trusted
   /// The sidecar is trusted and kept, no other writer opened the log, and appends need no new one.
   bool sidecar_covers = false;
-  bool unsynced = false;   ///< see RecoveryEffects::synced_later
-  bool read_only = false;  ///< corruption was found with OnDamage::kReadOnly
+  bool may_lack_unsynced_tail = false;  ///< see RecoveryPlan
+  bool unsynced = false;                ///< see RecoveryEffects::synced_later
+  bool read_only = false;               ///< corruption was found with OnDamage::kReadOnly
   std::vector<DamagedRange> damaged;
+  std::optional<SegmentFault> unindexed_corruption;  ///< see RecoveryPlan
   RecoveryReport report;
 };
 

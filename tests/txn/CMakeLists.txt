@@ -23,6 +23,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   datadir/full_disk_support.cc
   datadir/full_disk_test.cc
   datadir/left_journal_test.cc
+  datadir/reserve_test.cc
   log/damaged_replica_test.cc
   log/log_epoch_file_test.cc
   log/log_failures_test.cc
@@ -54,6 +55,16 @@ oncelog_add_tests(oncelog_txn_tests unit
   store/move_log_test.cc)
 target_link_libraries(oncelog_txn_tests PRIVATE oncelog_test_support oncelog_sim)
 
+# What each reader of segments does with corrupt bytes, and operations that overlap.
+oncelog_add_tests(oncelog_corruption_tests unit
+  compaction/compaction_support.cc
+  corruption/compaction_corruption_test.cc
+  corruption/derived_state_test.cc
+  corruption/known_corruption_test.cc
+  corruption/overlap_test.cc
+  corruption/real_disk_test.cc)
+target_link_libraries(oncelog_corruption_tests PRIVATE oncelog_test_support oncelog_sim)
+
 # The bytes and syncs that each public call costs.
 oncelog_add_tests(oncelog_cost_tests unit
   cost/cost_test.cc
@@ -70,11 +81,13 @@ target_link_libraries(oncelog_log_replication_tests PRIVATE oncelog_test_support
 
 # The public API that works on files without a Store.
 oncelog_add_tests(oncelog_offline_tests unit
+  offline/healthy_log_test.cc
   offline/inspect_test.cc
   offline/journal_view_test.cc
   offline/recorded_loss_test.cc
   offline/repair_test.cc
-  offline/running_writer_test.cc)
+  offline/running_writer_test.cc
+  offline/segment_repair_test.cc)
 target_link_libraries(oncelog_offline_tests PRIVATE oncelog_test_support oncelog_sim)
 
 # The copier behind backups, restores and moves.

@@ -12,6 +12,7 @@
 #include "oncelog/partition_copy.h"
 #include "oncelog/read_only_store.h"
 #include "oncelog/repair.h"
+#include "oncelog/segment_repair.h"
 
 #include "tests/txn/cost/cost_row.h"
 
@@ -74,7 +75,7 @@ constexpr std::array kLogReads{
               ASSERT_OK(w.log().offset_for_timestamp(kMaxTimestamp, Isolation::kLogEnd));
             }},
     CostRow{"Scrub",
-            {1000, 10000, 15000, 1000},
+            {1200, 12000, 15000, 1200},
             {0, 0, 0, 0},
             {0, 0, 0, 0},
             [](CostWorld& w) { ASSERT_OK(w.log().scrub()); }},
@@ -315,7 +316,7 @@ constexpr std::array kStoreCalls{
               ASSERT_OK(w.store().delete_log({"t", 0}));
             }},
     CostRow{"MoveLog",
-            {1500, 15000, 15000, 1500},
+            {2500, 25000, 25000, 2500},
             {1500, 15000, 15000, 1500},
             {47, 48, 192, 47},
             [](CostWorld& w) {
@@ -416,6 +417,20 @@ constexpr std::array kOperatorCalls{
               ASSERT_OK(w.store().close());
               w.restart_count();
               ASSERT_OK(repair_partitions(w.machine().io().files(), "/a/t-0"));
+            }},
+    CostRow{"ReplaceSegment",
+            {1000, 10000, 1000, 1000},
+            {300, 3000, 300, 300},
+            {2, 2, 2, 2},
+            [](CostWorld& w) {
+              ASSERT_OK(w.log().close());
+              w.restart_count();
+              const auto repair = SegmentRepair::open(w.machine().io().files(), "/a/t-0").value();
+              ASSERT_OK(repair->check(1));
+              ASSERT_OK(repair->begin(1));
+              const std::string& path = repair->segments().at(1).path;
+              ASSERT_OK(repair->append(w.machine().disk().read_file(path).value()));
+              ASSERT_OK(repair->commit());
             }},
     CostRow{"CopyPartition",
             {3000, 30000, 30000, 3000},

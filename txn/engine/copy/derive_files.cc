@@ -43,9 +43,9 @@ Status require_intact(const RecoveryPlan& plan, const SourceFiles& source) {
             plan.truncation->position);
   }
   for (const SourceSegment& segment : source.segments) {
-    if (segment.object == nullptr || segment.bytes == 0) continue;
+    if (!segment.summary || segment.bytes == 0) continue;
     const SegmentPlan& copied = plan.segments.at(plan.segments_up_to(segment.base_offset) - 1);
-    if (copied.summary.headers_hash == segment.fingerprint) continue;
+    if (copied.summary.headers_hash == segment.summary->headers_hash) continue;
     return make_error(ErrorCode::kDamaged, "the batch headers differ from those that were written")
         .at(plan.path_of(copied.files.log));
   }

@@ -122,7 +122,10 @@ class LogBackup {
       const ErrorCode code = log.error().code;
       if (code != ErrorCode::kBusy && code != ErrorCode::kNotFound) return log;
       if (attempt == kBackupAttemptsMax) {
-        if (unexplained_count_ == attempt) return *unexplained_;
+        if (unexplained_count_ == attempt) {
+          source_.on_corruption({InvalidReason::kTruncated, *unexplained_});
+          return *unexplained_;
+        }
         return log.error().path.ends_with(".log") ? source_changed(log.error().path) : log.error();
       }
       ONCELOG_TRY(pause(io_, kBackupRetryNs));
@@ -182,6 +185,9 @@ class LogBackup {
     }
     if (last.error().code != ErrorCode::kDamaged) return last.error();
     copy.corruption = last.error();
+    ONCELOG_TRY_ASSIGN(const std::vector<SegmentFault> faults, copier_.verify(log.files));
+    for (const SegmentFault& fault : faults)
+      source_.on_corruption(fault);
     if (std::string& path = copy.corruption->path; path.starts_with(staging_))
       path.replace(0, staging_.size(), copy.path);
     return files_.sync_directory(staging_);

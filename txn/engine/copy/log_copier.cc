@@ -101,6 +101,28 @@ Result<CopyPass> LogCopier::copy(const SourceFiles& source, const IsWanted& is_w
   return pass;
 }
 
+Result<std::vector<SegmentFault>> LogCopier::verify(const SourceFiles& source) {
+  std::vector<SegmentFault> faults;
+  for (const SourceSegment& segment : source.segments) {
+    const auto staged = segments_.find(segment.base_offset);
+    if (!segment.summary || staged == segments_.end()) continue;
+    std::optional<SidecarSegment>& verified = staged->second.verified;
+    if ((verified ? verified->size : 0) == segment.bytes) continue;
+    ONCELOG_TRY_ASSIGN(const auto copy,
+                       files_.open(segment_path(segment.base_offset), OpenMode::kRead));
+    VerifiedReader reader(*copy, *segment.summary, {.after = verified ? &*verified : nullptr});
+    const Status matched = reader.finish();
+    if (const std::optional<SegmentFault>& fault = reader.fault()) {
+      faults.emplace_back(*fault).error.path =
+          source.directory + '/' + file_name(FileKind::kLog, segment.base_offset);
+      continue;
+    }
+    ONCELOG_TRY(matched);
+    verified = segment.summary;
+  }
+  return faults;
+}
+
 Status LogCopier::finish(const FinalFiles& last, const RecoverOptions& options) {
   ONCELOG_ASSERT(is_complete_ && last.indexes != nullptr);
   ONCELOG_TRY(last.write(files_, directory_));

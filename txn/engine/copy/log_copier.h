@@ -14,6 +14,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
@@ -43,6 +44,9 @@ class LogCopier {
   /// Copies the newest segment first, so that retention can only shorten the copy at its start.
   /// File contents are durable on return. An error from `is_wanted`, if set, ends the pass.
   Result<CopyPass> copy(const SourceFiles& source, const IsWanted& is_wanted = nullptr);
+  /// Compares the copies that the last pass completed with their summaries, except for the parts
+  /// that earlier calls have verified. The faults have the source's paths.
+  Result<std::vector<SegmentFault>> verify(const SourceFiles& source);
   /// Writes the derived files, makes all names durable, and checks that recovery would open the
   /// whole copy; kDamaged if not. REQUIRES: the last pass skipped no segment.
   Status finish(const FinalFiles& last, const RecoverOptions& options);
@@ -52,6 +56,7 @@ class LogCopier {
     std::weak_ptr<const LogSegment> object;
     std::optional<Hash128> fingerprint;  // of the first `bytes`; empty while they are copied
     std::int64_t bytes = 0;
+    std::optional<SidecarSegment> verified;  // a prefix that has matched this summary
     bool has_indexes = false;
   };
 

@@ -67,7 +67,7 @@ Result<bool> has_only_valid_batches(File& copy, Offset base_offset) {
 /// The checkpoints of a copy end where it does, so only the source's show that its end is lost.
 void check_against_checkpoints(const PartitionCheckpoints& checkpoints, SourceLog& log) {
   const Offset end =
-      std::max(checkpoints.recovery_point.value_or(0), checkpoints.high_watermark.value_or(0));
+      std::max(checkpoints.recovery_point.value_or(0), log.high_watermark.value_or(0));
   Offset first = std::max(log.log_end, checkpoints.log_start.value_or(0));
   for (const DamageFinding& loss : log.known_losses)
     first = std::max(first, loss.last_offset + 1);
@@ -77,6 +77,18 @@ void check_against_checkpoints(const PartitionCheckpoints& checkpoints, SourceLo
   if (!log.known_corruption.ok()) return;
   log.known_corruption =
       make_error(ErrorCode::kDamaged, what).at(log.files.directory).with_offset(first);
+}
+
+/// A segment that has changed since it was listed gets none, or `confirm` rejects it.
+void add_summaries(const LoadedLog& loaded, std::vector<SourceSegment>& segments) {
+  for (const LoadedSegment& known : loaded.segments) {
+    const SidecarSegment& summary = known.summary;
+    const auto found =
+        std::ranges::lower_bound(segments, summary.base_offset, {}, &SourceSegment::base_offset);
+    if (found != segments.end() && found->base_offset == summary.base_offset &&
+        found->bytes == summary.size)
+      found->summary = summary;
+  }
 }
 
 /// Retention can delete the oldest segment during a load, which is cheaper to repeat than a pass.
@@ -109,7 +121,7 @@ Result<SourceLog> DirectorySource::describe() {
   ONCELOG_TRY_ASSIGN(active_, view_.files().open(segment_path(bases.back()), OpenMode::kRead));
   active_base_ = bases.back();
   SourceLog log;
-  log.committed_end = partition.checkpoints.high_watermark;
+  log.committed_end = log.high_watermark = partition.checkpoints.high_watermark;
   log.files.file_system = &files_;
   log.files.directory = directory_;
   ONCELOG_TRY(add_sealed_segments(bases, recovery_point, log));
@@ -134,7 +146,6 @@ Result<SourceLog> DirectorySource::describe() {
   }
   log.recovery_point = std::min(recovery_point, bases.back());
   log.durable_end = log.recovery_point;
-  log.high_watermark = partition.checkpoints.high_watermark;
   ONCELOG_TRY(read_known_end(log));
   if (log.known_corruption.ok()) log.known_corruption = view_.journal().corruption;
   return log;
@@ -151,7 +162,10 @@ Status DirectorySource::check_against_sidecar(const PartitionDirectory& partitio
   if (!loaded.ok() && loaded.error().code == ErrorCode::kNotFound) return loaded.status();
   // Checking the copy reports segments that overlap or must be split.
   if (!loaded.ok()) return loaded.error().sys_errno != 0 ? loaded.status() : Status{};
+  if (loaded->may_lack_unsynced_tail && log.high_watermark > log.log_end)
+    log.committed_end = log.high_watermark = log.log_end;
   if (loaded->sidecar_covers) log.committed_end.reset();
+  add_summaries(*loaded, log.files.segments);
   for (const DamageFinding& finding : loaded->report.damage) {
     // Written since the description.
     if (partition.in_use && finding.first_offset > log.log_end) continue;
