@@ -276,7 +276,7 @@ Status Analysis::read_batches(std::size_t i, SegmentScanner& scanner, SegmentPas
     pass.add(*batch);
     if (recorded_ != nullptr && recorded_->headers_hash == pass.build.summary().headers_hash)
       recorded_ = nullptr;
-    sole_writer_.add(*batch, expected, pass.build.summary());
+    sole_writer_.add(*batch, expected, pass.build.summary().base_offset);
     epochs_.add(batch->header);
     producers_.add(*batch, pass.aborted);
   }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "index/derived_file.h"
 #include "storage/base/message_text.h"
 #include "storage/base/mutant.h"
 #include "storage/segment/file_names.h"
@@ -17,39 +18,36 @@ void SoleWriterCheck::found(std::string file, std::int64_t position, Offset offs
       DamageFinding::Kind::kBad, std::move(file), position, offset, kNoOffset, std::move(what)};
 }
 
-void SoleWriterCheck::add(const ScannedBatch& batch, Offset expected,
-                          const SidecarSegment& scanned) {
+void SoleWriterCheck::add(const ScannedBatch& batch, Offset expected, Offset segment_base) {
   const std::optional<Sidecar>& sidecar = plan_.sidecar.sidecar;
-  if (!plan_.options.sole_writer) return;
-  if (sidecar && expected < sidecar->active.offset) return check_headers(scanned);
-  check_epoch(batch, scanned.base_offset);
+  if (!plan_.options.sole_writer || (sidecar && expected < sidecar->active.offset)) return;
+  check_epoch(batch, segment_base);
   gap_.reset();
-  if (batch.header.base_offset == expected ||
-      batch.header.last_offset() < plan_.checkpointed.log_start.value_or(0))
+  const BatchHeader& header = batch.header;
+  if (header.base_offset == expected ||
+      header.last_offset() < plan_.checkpointed.log_start.value_or(0))
     return;
+  const bool is_lost = !sidecar && !is_truncation_unfinished();
+  if (!is_lost && header.base_offset <= plan_.checkpointed.gaps_end) return;
   gap_ = {DamageFinding::Kind::kBad,
-          file_name(FileKind::kLog, scanned.base_offset),
+          file_name(FileKind::kLog, segment_base),
           batch.position,
           expected,
           kNoOffset,
-          "the batch starts at offset " + std::to_string(batch.header.base_offset) +
+          "the batch starts at offset " + std::to_string(header.base_offset) +
               ", after a gap that nothing confirms"};
-  if (!sidecar && !finding_) finding_ = gap_;
+  if (is_lost && !finding_) finding_ = gap_;
 }
 
-/// A raised base offset would collide with the next batch, so only that of the last one is in
-/// doubt. Any other record of the log end confirms it.
-void SoleWriterCheck::check_last_gap() {
-  const CheckpointedState& recorded = plan_.checkpointed;
-  for (const auto& end : {recorded.journal_end, recorded.recovery_point, recorded.high_watermark}) {
-    if (end == plan_.log_end) return;
-  }
-  if (!finding_) finding_ = gap_;
+/// A truncation removes the sidecar first, and keeps its temporary file until it saves a new one.
+bool SoleWriterCheck::is_truncation_unfinished() const {
+  return std::ranges::count(plan_.names.removals, temp_file_name(kSidecarFile)) > 0;
 }
 
 /// oncelog lists each gap between segments in the sidecar before it writes past it (I11).
 void SoleWriterCheck::check_segments_adjoin() {
   const std::optional<Sidecar>& sidecar = plan_.sidecar.sidecar;
+  if (!sidecar && is_truncation_unfinished()) return;
   for (std::size_t i = 1; i < plan_.segments_kept; ++i) {
     const SegmentPlan& before = plan_.segments[i - 1];
     const Offset first = std::max(before.next_offset, plan_.log_start);
@@ -59,20 +57,6 @@ void SoleWriterCheck::check_segments_adjoin() {
           "the log lacks " + offset_range_text(first, next - 1) + ", and no valid " +
               std::string(kSidecarFile) + " lists that gap");
   }
-}
-
-/// A full scan would otherwise replace the hash that shows the change.
-void SoleWriterCheck::check_headers(const SidecarSegment& scanned) {
-  if (!plan_.sidecar.sidecar) return;
-  const Sidecar& sidecar = *plan_.sidecar.sidecar;
-  const auto sealed = std::ranges::lower_bound(sidecar.sealed, scanned.base_offset, {},
-                                               &SidecarSegment::base_offset);
-  const SidecarSegment& listed = sealed == sidecar.sealed.end() ? sidecar.active.segment : *sealed;
-  if (listed.base_offset != scanned.base_offset || listed.size != scanned.size ||
-      listed.headers_hash == scanned.headers_hash)
-    return;
-  found(file_name(FileKind::kLog, listed.base_offset), 0, listed.base_offset,
-        "a batch's offset or leader epoch changed after it was written");
 }
 
 /// An epoch is saved before its first batch is written, and never starts inside a batch.
@@ -117,7 +101,8 @@ void SoleWriterCheck::finish() {
   check_sidecar();
   check_log_start();
   check_segments_adjoin();
-  check_last_gap();
+  // A raised base offset would collide with the next batch, so only the last gap is in doubt.
+  if (!finding_ && plan_.checkpointed.journal_end != plan_.log_end) finding_ = gap_;
   if (!finding_) return;
   plan_.report.verdict = Verdict::kDamage;
   plan_.report.damage.push_back(*finding_);

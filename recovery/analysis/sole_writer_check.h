@@ -17,17 +17,16 @@ class SoleWriterCheck {
  public:
   explicit SoleWriterCheck(RecoveryPlan& plan) : plan_(plan) {}
 
-  /// `expected` is the offset after the previous batch, and `scanned` includes `batch`.
-  void add(const ScannedBatch& batch, Offset expected, const SidecarSegment& scanned);
+  /// `expected` is the offset after the previous batch.
+  void add(const ScannedBatch& batch, Offset expected, Offset segment_base);
   /// Adds the first change to the plan as corruption. REQUIRES: the plan is otherwise complete.
   void finish();
 
  private:
-  void check_headers(const SidecarSegment& scanned);
+  bool is_truncation_unfinished() const;
   void check_epoch(const ScannedBatch& batch, Offset segment_base);
   void check_sidecar();
   void check_log_start();
-  void check_last_gap();
   void check_segments_adjoin();
   void found(std::string file, std::int64_t position, Offset offset, std::string what);
 

@@ -41,10 +41,9 @@ struct RecoverOptions {
   std::int64_t index_interval_bytes = 4096;
   std::int64_t segment_index_bytes = 10485760;
   ProducerStateOptions producers;
-  TimestampMs now_ms = 0;     ///< for expiring producers; 0 expires none
-  Clock* clock = nullptr;     ///< times the phases; if null, all durations are 0
-  bool sole_writer = false;   ///< see LogOptions
-  bool is_compacted = false;  ///< so a replica can append batches after a gap
+  TimestampMs now_ms = 0;    ///< for expiring producers; 0 expires none
+  Clock* clock = nullptr;    ///< times the phases; if null, all durations are 0
+  bool sole_writer = false;  ///< see LogOptions
 };
 
 /// What the data directory's checkpoint files and journal record about one partition.
@@ -58,6 +57,7 @@ struct CheckpointedState {
   /// Treat data below `high_watermark` as durable, so that only OnDamage::kCut truncates it.
   bool protects_high_watermark = false;
   Offset log_start_max = 0;  ///< for `sole_writer`: the highest log start offset that oncelog set
+  Offset gaps_end = 0;       ///< for `sole_writer`: no batch that follows a gap starts above it
   bool in_use = false;       ///< for offline readers: another process has the data directory open
 };
 

@@ -310,6 +310,51 @@ TEST_F(DamagedReplica, ACopiedGapIsNotDamageAfterACrash) {
   EXPECT_EQ(log_->offsets().log_end, 11);
 }
 
+TEST_F(DamagedReplica, NoCrashWhileAFollowerCopiesOrTruncatesGapsLooksLikeDamage) {
+  ASSERT_OK(open());
+  machine_.for_each_crash_state(
+      [&] {
+        must_append(*log_, joined(numbered(make_batch({}), 9, 4), numbered(make_batch({}), 12, 4)),
+                    as_replica(4));
+        must_append(*log_, numbered(make_batch({}), 20, 4), as_replica(4));
+        ASSERT_OK(log_->roll());
+        must_append(*log_, numbered(make_batch({}), 21, 4), as_replica(4));
+        ASSERT_OK(log_->truncate(21));
+      },
+      [&](SimMachine& crashed) {
+        crashed.options() = machine_.options();
+        ASSERT_OK(crashed.start({"data"}));
+        ASSERT_OK(crashed.store().open_log_with({"t", 0}, {.sole_writer = true}));
+      });
+}
+
+TEST_F(DamagedReplica, ARaisedOffsetIsFoundAfterACopiedGap) {
+  ASSERT_OK(open());
+  must_append(*log_, numbered(make_batch({}), 8, 4), as_replica(4));
+  machine_.lose_power();
+  flip("data/t-0/00000000000000000005.log", batch_bytes() + 7, 1);
+
+  EXPECT_NE(open().error().message.find("offset 9"), std::string::npos);
+}
+
+TEST_F(DamagedReplica, AMissingCopyHidesNoRaisedLogStart) {
+  ASSERT_OK(machine_.disk().remove_file("data/oncelog.log-starts"));
+  write("data/log-start-offset-checkpoint", "0\n1\nt 0 3\n");
+
+  EXPECT_FALSE(open().ok());
+}
+
+TEST_F(DamagedReplica, ATruncationDoesNotHideAMissingFirstSegment) {
+  ASSERT_OK(open());
+  must_append(*log_, make_batch({}));
+  ASSERT_OK(machine_.disk().remove_file(kFirstSegment));
+
+  EXPECT_FALSE(log_->truncate(6).ok());
+  EXPECT_FALSE(log_->integrity().ok());
+  machine_.lose_power();
+  EXPECT_FALSE(open().ok());
+}
+
 TEST_F(DamagedReplica, NoCrashAfterATruncationInsideABatchLooksLikeDamage) {
   ASSERT_OK(open());
   must_append(*log_, make_batch({.count = 3}));

@@ -42,9 +42,8 @@ std::string_view name_of_overlap(Operation started, Operation running) {
 }
 
 std::optional<Operation> operation_changing(const std::string& path, bool is_removed) {
-  if (is_removed)
-    return path.ends_with("/oncelog.sidecar") ? std::optional(Operation::kTruncation)
-                                              : std::nullopt;
+  if (is_removed && path.ends_with("/oncelog.sidecar")) return Operation::kTruncation;
+  if (is_removed) return std::nullopt;
   if (path.ends_with(".log.cleaned") || path.ends_with(".log.swap")) return Operation::kCompaction;
   if (path.ends_with(".log.deleted")) return Operation::kRetention;
   if (!path.ends_with(".log") || path.find("-delete/") == std::string::npos) return std::nullopt;

@@ -49,11 +49,11 @@ bool AppendPreparer::start_preparing(Step& step) {
   if (step.outcome.ok()) step.outcome = appender_.check_space(*step.op);
   if (!step.outcome.ok()) return false;
   if (!log_.lifecycle.is_open()) {  // no task may start while the log reloads or moves
-    step.has_saved_epochs = false;
+    step.has_saved_epochs = step.has_saved_gaps = false;
     log_.lifecycle.defer([this] { advance(); });
     return true;
   }
-  if (!step.op->needs_validation) return start_saving_epochs(step);
+  if (!step.op->needs_validation) return start_saving_epochs(step) || start_saving_gaps(step);
   start_validation();
   return true;
 }
@@ -115,6 +115,26 @@ bool AppendPreparer::start_saving_epochs(Step& step) {
   }
   is_file_ahead_ = step.has_saved_epochs = true;
   derived_files_.save_epochs(epochs, [this, &step](const Status& saved) {
+    step.outcome = saved;
+    advance();
+  });
+  log_.tasks.expedite_saves();
+  return true;
+}
+
+bool AppendPreparer::start_saving_gaps(Step& step) {
+  if (!saves_epochs_ || std::exchange(step.has_saved_gaps, true)) return false;
+  Offset next = tail_.ends().accepted_end();
+  Offset gaps_end = ends_in_gap() ? next : kNoOffset;
+  if (step.op->options.origin == AppendOrigin::kReplica) {
+    for (const ValidatedBatch& batch : step.op->input.batches) {
+      if (batch.header.base_offset > next) gaps_end = batch.header.base_offset;
+      next = batch.header.next_offset();
+    }
+  }
+  if (gaps_end == kNoOffset) return false;
+  log_.env.data_dir->raise_gaps_end(log_.metadata.name(), gaps_end);
+  derived_files_.write_offset_checkpoints([this, &step](const Status& saved) {
     step.outcome = saved;
     advance();
   });

@@ -3,7 +3,8 @@
 //
 // * validation with AppendOptions::validate_in_background;
 // * in a cluster, saving a leader epoch before a replica writes its first batch. No CRC covers a
-//   batch's epoch, so recovery could otherwise not distinguish a new epoch from a corrupt one.
+//   batch's epoch, so recovery could otherwise not distinguish a new epoch from a corrupt one;
+// * in a cluster, recording an offset gap before the batch that follows it, for the same reason.
 //
 // THREADS  the shard's driver.
 #pragma once
@@ -29,7 +30,7 @@ class AppendPreparer {
   bool is_idle() const { return !is_busy_; }
   /// Whether `op` must be passed to `add`, and not to the Appender.
   bool wants(const AppendOp& op) const {
-    return is_busy_ || op.needs_validation || may_add_epochs(op);
+    return is_busy_ || op.needs_validation || may_add_epochs(op) || ends_in_gap();
   }
   void add(AppendOp& op);
   /// Runs `call` once the Appender has all earlier appends.
@@ -47,16 +48,23 @@ class AppendPreparer {
     Status outcome = {};
     bool is_large = false;  // see CodecWorkers
     bool has_saved_epochs = false;
+    bool has_saved_gaps = false;
   };
 
   bool may_add_epochs(const AppendOp& op) const {
     return saves_epochs_ && op.options.origin == AppendOrigin::kReplica;
+  }
+  /// After a truncation inside a batch.
+  bool ends_in_gap() const {
+    return saves_epochs_ &&
+           derived_files_.base_for(tail_.ends().accepted_end()) < tail_.ends().accepted_end();
   }
   void advance();
   bool start_preparing(Step& step);
   void start_validation();
   void validate(Step& step) const;
   bool start_saving_epochs(Step& step);
+  bool start_saving_gaps(Step& step);
 
   bool is_busy_ = false;
   const bool saves_epochs_;

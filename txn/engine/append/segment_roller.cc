@@ -51,14 +51,9 @@ void SegmentRoller::roll_for(const AppendOp& op, std::int64_t bytes) {
   incoming.bytes = bytes;
   incoming.last_offset = op.input.batches.back().header.last_offset();
   incoming.max_timestamp = op.input.max_timestamp;
-  const Offset first = op.input.batches.front().header.base_offset;
-  // A truncation inside a batch leaves a gap before this append. Unless the sidecar lists it, the
-  // checks of a sole writer would take it for a corrupt base offset after a crash.
-  const Offset end = tail_.ends().accepted_end();
-  if (derived_files_.base_for(end) < end && metadata_.options().sole_writer)
-    return start_segment(first, true);
   if (!placer_.roll_needed(incoming, metadata_.options(), *env_.clock)) return;
-  Offset new_base = derived_files_.base_for(std::max(first, end));
+  const Offset first = op.input.batches.front().header.base_offset;
+  Offset new_base = derived_files_.base_for(std::max(first, tail_.ends().accepted_end()));
   if (incoming.last_offset - new_base > kRelativeOffsetMax) new_base = first;
   // Reuse an empty segment that has this base offset, because a roll would create the same file.
   const bool is_reusable = placer_.empty() && placer_.base_offset() == new_base;

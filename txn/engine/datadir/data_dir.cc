@@ -177,6 +177,7 @@ Status DataDir::read_copies(std::vector<std::string>& notes) {
     writes_copies_ = writes_copies_ || copy->was_read;
     if (!copy->was_read) ++copy->version;  // an empty one is evidence too
   }
+  if (!log_starts_copy_.was_read) uncopied_log_starts_ = log_starts_.offsets;
   return {};
 }
 
@@ -297,6 +298,7 @@ CheckpointedState DataDir::checkpointed_state_of(const TopicPartition& name) con
   checkpointed.recovery_point = find(recovery_points_);
   checkpointed.log_start = find(log_starts_);
   checkpointed.log_start_max = offset_in(log_starts_copy_.offsets, name);
+  checkpointed.gaps_end = offset_in(cleaned_to_copy_.offsets, name);
   checkpointed.high_watermark = find(high_watermarks_);
   checkpointed.protects_high_watermark = options_.maintenance;
   if (const auto replayed = replayed_.find(name); replayed != replayed_.end()) {
@@ -341,6 +343,10 @@ void DataDir::raise_log_start_max(const TopicPartition& name, Offset offset) {
 
 void DataDir::limit_to_copies(const TopicPartition& name) {
   const std::lock_guard lock(mutex_);
+  if (uncopied_log_starts_.erase(name) > 0) {  // only the sidecar can confirm it
+    log_starts_copy_.offsets.erase(name);
+    ++log_starts_copy_.version;
+  }
   for (const auto& [copy, original] : {std::pair(&high_watermarks_copy_, &high_watermarks_),
                                        std::pair(&cleaned_to_copy_, &cleaned_to_)}) {
     const Offset limit = offset_in(copy->offsets, name);
@@ -351,9 +357,13 @@ void DataDir::limit_to_copies(const TopicPartition& name) {
 }
 
 void DataDir::update_copies(const TopicPartition& name, Offset log_start) {
+  {
+    const std::lock_guard lock(mutex_);
+    uncopied_log_starts_.erase(name);
+  }
   if (log_start > 0) raise_log_start_max(name, log_start);
   set(high_watermarks_copy_, name, checkpointed_state_of(name).high_watermark.value_or(kNoOffset));
-  set(cleaned_to_copy_, name, cleaned_to(name).value_or(kNoOffset));
+  raise_gaps_end(name, cleaned_to(name).value_or(0));
 }
 
 void DataDir::set_high_watermark(const TopicPartition& name, Offset offset) {
@@ -387,12 +397,18 @@ std::optional<Offset> DataDir::cleaned_to(const TopicPartition& name) const {
 }
 
 void DataDir::set_cleaned_to(const TopicPartition& name, Offset offset) {
-  set(cleaned_to_copy_, name, offset);
+  if (offset == kNoOffset) set(cleaned_to_copy_, name, kNoOffset);
+  raise_gaps_end(name, offset);
   set(cleaned_to_, name, offset);
 }
 
+void DataDir::raise_gaps_end(const TopicPartition& name, Offset offset) {
+  if (offset > checkpointed_state_of(name).gaps_end) set(cleaned_to_copy_, name, offset);
+}
+
 void DataDir::lower_cleaned_to(const TopicPartition& name, Offset offset) {
-  if (cleaned_to(name).value_or(offset) > offset) set_cleaned_to(name, offset);
+  if (cleaned_to(name).value_or(offset) > offset) set(cleaned_to_, name, offset);
+  if (checkpointed_state_of(name).gaps_end > offset) set(cleaned_to_copy_, name, offset);
 }
 
 void DataDir::erase(const TopicPartition& name) {
@@ -416,7 +432,7 @@ bool DataDir::dirty() const {
        {&recovery_points_, &log_starts_, &high_watermarks_, &cleaned_to_}) {
     if (checkpoint->version != checkpoint->saved_version) return true;
   }
-  return false;
+  return writes_copies_ && cleaned_to_copy_.version != cleaned_to_copy_.saved_version;
 }
 
 Status DataDir::reconcile(const TopicPartition& name) {

@@ -103,6 +103,9 @@ class DataDir {
   /// The offset up to which the log has been compacted; empty if none is recorded.
   std::optional<Offset> cleaned_to(const TopicPartition& name) const;
   void set_cleaned_to(const TopicPartition& name, Offset offset);
+  /// Raises the copy of that offset alone, for batches that follow a gap and start at or below
+  /// `offset`. Call `write` before they are appended.
+  void raise_gaps_end(const TopicPartition& name, Offset offset);
   /// Call after a truncation, because new records that are not compacted reuse the offsets.
   void lower_cleaned_to(const TopicPartition& name, Offset offset);
   /// Lowers the log's high watermark and cleaner offset to those in the copies.
@@ -196,6 +199,7 @@ class DataDir {
   Checkpoint cleaned_to_{kCleanerFile, {}, {}, 0, 0};
   bool writes_copies_ = false;
   Checkpoint log_starts_copy_{"oncelog.log-starts", {}, {}, 0, 0};  // the highest so far
+  OffsetCheckpoint uncopied_log_starts_;  // of unopened logs, if the copy was missing or invalid
   Checkpoint high_watermarks_copy_{"oncelog.high-watermarks", {}, {}, 0, 0};
   Checkpoint cleaned_to_copy_{"oncelog.cleaner-offsets", {}, {}, 0, 0};
 };

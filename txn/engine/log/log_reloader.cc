@@ -338,6 +338,9 @@ void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const 
     done(lifecycle_.check_open());
     return;
   }
+  if (loaded.ok()) {
+    if (const Status kept = check_first_segment(*loaded); !kept.ok()) loaded = kept.error();
+  }
   Status status = loaded.status();
   if (loaded.ok()) {
     // A batch that spanned the truncation offset was removed entirely. As in Kafka, the log end
@@ -368,6 +371,18 @@ void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const 
     }
   }
   end_reload(status, done);
+}
+
+/// Recovery takes a missing first segment for the work of retention.
+Status LogReloader::check_first_segment(const LoadedLog& loaded) const {
+  const Offset first = loaded.segments.front().summary.base_offset;
+  const Offset start = segments_.log_start();
+  if (first <= start || (unfinished_truncation_ && unfinished_truncation_->restarts())) return {};
+  return make_error(ErrorCode::kDamaged, "a segment is missing: the log starts at offset " +
+                                             std::to_string(start) + ", but its files at " +
+                                             std::to_string(first))
+      .at(loaded.directory)
+      .with_offset(start);
 }
 
 /// Recovery drops a leader epoch that has no batch yet. Unless the leader asked for a truncation,

@@ -76,6 +76,7 @@ class LogReloader {
   void reload(std::function<Result<LoadedLog>()> load, Offset log_end, const Done& done,
               std::vector<Step> before_load = {});
   void finish_reload(Result<LoadedLog> loaded, Offset log_end, const Done& done);
+  Status check_first_segment(const LoadedLog& loaded) const;
   bool restore_assigned_epoch(LoadedLog& loaded) const;
   void switch_shard(const std::function<void()>& then);
   void end_reload(const Status& status, const Done& done);

@@ -67,11 +67,22 @@ Status place_stage(FileSystem& files, const StagedUpdate& update, std::size_t st
   return {};
 }
 
-Status apply_change(FileSystem& files, const std::string& directory, const FileChange& change) {
+bool writes_file(const FileUpdate& update, const std::string& name) {
+  return std::ranges::any_of(update.stages, [&](const std::vector<FileChange>& stage) {
+    return std::ranges::any_of(
+        stage, [&](const FileChange& change) { return change.bytes && change.name == name; });
+  });
+}
+
+Status apply_change(FileSystem& files, const FileUpdate& update, const FileChange& change) {
+  const std::string& directory = update.directory;
   const std::string path = directory + '/' + change.name;
   if (change.truncation) return truncate_segment(files, path, *change.truncation);
-  return change.bytes ? replace_file(files, directory, change.name, *change.bytes, false)
-                      : remove_if_exists(files, path);
+  if (change.bytes) return replace_file(files, directory, change.name, *change.bytes, false);
+  if (!writes_file(update, change.name)) return remove_if_exists(files, path);
+  Status renamed = files.rename(path, directory + '/' + temp_file_name(change.name));
+  if (!renamed.ok() && renamed.error().code == ErrorCode::kNotFound) return {};
+  return renamed;
 }
 
 }  // namespace
@@ -79,7 +90,7 @@ Status apply_change(FileSystem& files, const std::string& directory, const FileC
 Status apply_update(FileSystem& files, const FileUpdate& update) {
   for (const std::vector<FileChange>& stage : update.stages) {
     for (const FileChange& change : stage)
-      ONCELOG_TRY(apply_change(files, update.directory, change));
+      ONCELOG_TRY(apply_change(files, update, change));
     ONCELOG_TRY(files.sync_directory(update.directory));
   }
   return {};

@@ -29,6 +29,7 @@ struct FileChange {
 struct FileUpdate {
   std::string directory;
   /// Each stage is durable before the next one becomes visible. A name is written at most once.
+  /// While a file is removed that a later stage writes, its temporary file exists.
   std::vector<std::vector<FileChange>> stages = {};
 };
 

@@ -369,7 +369,6 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   options.now_ms = environment_.clock->wall_ms();
   options.clock = environment_.clock;
   options.sole_writer = opening.options.sole_writer;
-  options.is_compacted = opening.options.cleanup_compact;
   ONCELOG_TRY(data_dir.reconcile(name));
   if (options.sole_writer) data_dir.limit_to_copies(name);
   CheckpointedState checkpointed = data_dir.checkpointed_state_of(name);

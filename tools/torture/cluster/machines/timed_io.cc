@@ -19,6 +19,7 @@ class TimedIo::Files final : public ForwardingFileSystem {
     return base().open(path, mode);
   }
   Status rename(const std::string& from, const std::string& to) override {
+    if (listener_) listener_(from, true);
     if (listener_) listener_(to, false);
     return base().rename(from, to);
   }

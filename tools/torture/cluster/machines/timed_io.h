@@ -17,7 +17,7 @@ namespace oncelog::tools::broker::simulation {
 /// come between a write and its sync. Blocking calls still take no time.
 class TimedIo final : public ForwardingIo, private Executor {
  public:
-  /// Receives the path of each file that is about to be created, renamed to, or removed.
+  /// Receives the path of each file that is about to be created or removed, also by a rename.
   using FileListener = std::function<void(const std::string& path, bool is_removed)>;
 
   TimedIo(std::shared_ptr<Io> inner, std::function<std::int64_t()> latency_ns,
