@@ -14,12 +14,14 @@ void CommitLatency::record(std::int64_t begun_ns, std::int64_t ended_ns) {
   const std::int64_t latency_ns = std::max<std::int64_t>(ended_ns - begun_ns, 8);
   const std::int64_t baseline = baseline_ns_;
   const bool is_alone = begun_ns >= quiet_since_ns_;
-  if (is_alone || baseline == 0) {
+  if (baseline == 0) {
+    baseline_ns_ = latency_ns;
+  } else if (is_alone) {
     // Bounded steps ignore outliers. Those down are larger, so that errors favour the commits.
-    baseline_ns_.store(
-        baseline == 0 ? latency_ns
-                      : std::clamp(latency_ns, baseline - baseline / 4, baseline + baseline / 8),
-        std::memory_order_relaxed);
+    const std::int64_t next =
+        std::clamp(latency_ns, baseline - baseline / 4, baseline + baseline / 8);
+    baseline_ns_.store(next, std::memory_order_relaxed);
+    if (next == latency_ns) ++settled_;
   }
   ++(is_alone ? alone_ : overlapped_);
   if (is_alone || latency_ns <= limit_ns()) return;
@@ -28,7 +30,8 @@ void CommitLatency::record(std::int64_t begun_ns, std::int64_t ended_ns) {
 }
 
 CommitSamples CommitLatency::take() {
-  return {alone_.exchange(0), overlapped_.exchange(0), slow_.exchange(0), slow_ns_.exchange(0)};
+  return {alone_.exchange(0), settled_.exchange(0), overlapped_.exchange(0), slow_.exchange(0),
+          slow_ns_.exchange(0)};
 }
 
 }  // namespace oncelog

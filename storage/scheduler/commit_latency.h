@@ -13,6 +13,7 @@ namespace oncelog {
 /// The commits since the last `CommitLatency::take`.
 struct CommitSamples {
   std::int64_t alone = 0;       ///< had the device to themselves
+  std::int64_t settled = 0;     ///< of those, the ones that were close to the baseline
   std::int64_t overlapped = 0;  ///< ran concurrently with background I/O
   std::int64_t slow = 0;        ///< of the latter, those above the limit
   std::int64_t slow_ns = 0;     ///< their total latency
@@ -35,6 +36,7 @@ class CommitLatency {
   std::atomic<std::int64_t> quiet_since_ns_{std::numeric_limits<std::int64_t>::min()};
   std::atomic<std::int64_t> baseline_ns_{0};
   std::atomic<std::int64_t> alone_{0};
+  std::atomic<std::int64_t> settled_{0};
   std::atomic<std::int64_t> overlapped_{0};
   std::atomic<std::int64_t> slow_{0};
   std::atomic<std::int64_t> slow_ns_{0};

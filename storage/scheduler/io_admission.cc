@@ -71,17 +71,22 @@ std::int64_t IoAdmission::weight_in_flight(std::int64_t now_ns) const {
 bool IoAdmission::try_start(Ticket ticket, std::int64_t now_ns) {
   ONCELOG_ASSERT(!ticket->is_started);
   window_.update(now_ns);
-  if (window_.is_probing()) return false;
+  if (window_.is_probing()) {
+    changed_ns_ = now_ns;
+    return false;
+  }
   const std::int64_t in_flight = weight_in_flight(now_ns);
   const bool fits = in_flight + ticket->weight <= window_.bytes();
   const bool is_largest = window_.piece_bytes() < IoWindow::kPieceBytesMax &&
                           ticket->weight >= window_.piece_bytes() / 2 + IoWindow::kRequestBytes;
   if (!fits || is_largest) window_.on_limited();
   if (in_flight > 0 && !fits) return false;
-  // A request whose thread does not come to start it must not block the others either.
-  const bool is_overdue = in_flight == 0 && now_ns - ticket->since_ns >= kLeaseNs;
-  if (next_in_turn(now_ns) != &*ticket && !is_overdue) return false;
+  if (classes_.at(index_of(ticket->kind)).paused_until_ns > now_ns) return false;
+  const bool is_device_unused =
+      in_flight == 0 && now_ns - std::max(changed_ns_, ticket->since_ns) >= kAbsenceNs;
+  if (next_in_turn(now_ns) != &*ticket && !is_device_unused) return false;
 
+  changed_ns_ = now_ns;
   const std::size_t kind = index_of(ticket->kind);
   turn_ = turn_of(ticket->kind);
   classes_.at(kind).turn = turn_ + ticket->weight / kClassRules.at(kind).share;
@@ -96,13 +101,15 @@ std::int64_t IoAdmission::retry_ns(Ticket ticket, std::int64_t now_ns) const {
   constexpr std::int64_t kProbePollNs = 500'000;  // commits do not notify anyone
   if (window_.is_probing()) return kProbePollNs;
   const std::int64_t pause_ns = classes_.at(index_of(ticket->kind)).paused_until_ns - now_ns;
-  return pause_ns > 0 ? pause_ns : kLeaseNs / 4;
+  if (pause_ns > 0) return pause_ns;
+  return weight_in_flight(now_ns) == 0 ? kAbsenceNs : kLeaseNs / 4;
 }
 
 void IoAdmission::finish(Ticket ticket, std::int64_t bytes, std::int64_t now_ns) {
   ONCELOG_ASSERT(ticket->is_started);
   const Request request = *ticket;
   requests_.erase(ticket);
+  changed_ns_ = now_ns;
   const std::size_t kind = index_of(request.kind);
   counts_.at(kind).bytes += static_cast<std::uint64_t>(bytes);
   ++counts_.at(kind).requests;

@@ -22,6 +22,9 @@ class IoAdmission {
   /// A request stops counting after this time: its thread may be starved of CPU.
   static constexpr std::int64_t kLeaseNs = 100'000'000;
 
+  /// For the same reason, a request that could start is waited for only this long.
+  static constexpr std::int64_t kAbsenceNs = 1'000'000;
+
   struct Request {
     IoClass kind = IoClass::kTails;
     std::int64_t weight = 0;
@@ -64,7 +67,8 @@ class IoAdmission {
   IoWindow window_;
   std::list<Request> requests_;  // in order of arrival; at most one per thread
   std::array<ClassState, kIoClassesMax> classes_{};
-  std::int64_t turn_ = 0;  // of the request that started last
+  std::int64_t turn_ = 0;        // of the request that started last
+  std::int64_t changed_ns_ = 0;  // when a request last started or finished, or a probe ran
   Counts counts_{};
 };
 

@@ -27,17 +27,18 @@ void IoWindow::update(std::int64_t now_ns) {
   if (fresh.alone + fresh.overlapped > 0) last_commit_ns_ = now_ns;
   has_commits_ = last_commit_ns_ != 0 && now_ns - last_commit_ns_ < kSecondNs;
   update_probe(now_ns, fresh);
-  epoch_ = {epoch_.alone + fresh.alone, epoch_.overlapped + fresh.overlapped,
-            epoch_.slow + fresh.slow, epoch_.slow_ns + fresh.slow_ns};
+  epoch_.overlapped += fresh.overlapped;
+  epoch_.slow += fresh.slow;
+  epoch_.slow_ns += fresh.slow_ns;
   const std::int64_t length_ns = epoch_.overlapped >= kEpochCommits ? kEpochMinNs : kEpochMaxNs;
   if (now_ns - epoch_begun_ns_ >= length_ns) end_epoch(now_ns);
 }
 
 void IoWindow::update_probe(std::int64_t now_ns, const CommitSamples& fresh) {
   const std::int64_t baseline_ns = commits_.baseline_ns();
-  alone_ += fresh.alone;
-  if (alone_ >= kProbeCommits || (is_probing() && now_ns >= probe_end_ns_)) {
-    alone_ = 0;
+  settled_ += fresh.settled;
+  if (settled_ >= kProbeCommits || (is_probing() && now_ns >= probe_end_ns_)) {
+    settled_ = 0;
     renewed_ns_ = now_ns;
     probe_end_ns_ = 0;
   } else if (!is_probing() && fresh.overlapped > 0 &&

@@ -48,7 +48,7 @@ class IoWindow {
   bool is_limited_ = false;  // in this epoch
   bool has_commits_ = false;
   std::int64_t last_commit_ns_ = 0;
-  std::int64_t alone_ = 0;       // commits since `renewed_ns_`
+  std::int64_t settled_ = 0;     // commits since `renewed_ns_`
   std::int64_t renewed_ns_ = 0;  // when the baseline last had enough samples, or a probe gave up
   std::int64_t probe_end_ns_ = 0;
 };
