@@ -32,7 +32,7 @@ class ScheduledStore : public ::testing::Test {
                           .commit = CommitStrategy::kSharedJournal,
                           .reserve_bytes = 0})
                  .value();
-    log_ = store_->open_log(name_, {.cleanup_compact = true, .file_delete_delay_ms = 0}).value();
+    log_ = store_->open_log(name_, {.file_delete_delay_ms = 0, .cleanup_compact = true}).value();
     ASSERT_OK(store_->move_log(name_, directory_.path("a")));
     for (std::int64_t i = 0; i < kLogBytes / kValueBytes; ++i)
       put(*log_, std::to_string(i / 2), std::string(kValueBytes, 'v'));
