@@ -5,7 +5,7 @@
 #   measure/    load schedules, latency histograms and shared options
 #   workloads/  the appends, fetches and recoveries that are timed
 #   peers/      the programs that oncelog is compared with
-#   host/       the disk's properties, a slow disk and competing processes
+#   host/       the disk's properties and counters, a slow disk and competing processes
 #   report/     text, JSON and HTML reports, and rate sweeps
 #   e2e/        producers and consumers of the library and of brokers, for `oncelog bench e2e`
 #   targets/    the performance targets of `oncelog bench targets`
@@ -24,7 +24,11 @@ add_library(oncelog_bench_commands OBJECT
   e2e/serve_process.cc
   e2e_command.cc
   fetch_command.cc
+  host/device_counters.cc
   host/disk_facts.cc
+  host/disk_model.cc
+  host/disk_options.cc
+  host/loop_settings.cc
   host/slow_disk.cc
   host/spinners.cc
   measure/histogram.cc
@@ -34,6 +38,7 @@ add_library(oncelog_bench_commands OBJECT
   peers/group_peers.cc
   peers/kafka_peer.cc
   recover_command.cc
+  report/device_usage.cc
   report/environment.cc
   report/load_arguments.cc
   report/report.cc
@@ -42,8 +47,10 @@ add_library(oncelog_bench_commands OBJECT
   report/series.cc
   report_command.cc
   slow_disk_command.cc
+  targets/cloud_disk_run.cc
   targets/target.cc
   targets/targets_append.cc
+  targets/targets_cloud_disk.cc
   targets/targets_fetch.cc
   targets/targets_index.cc
   targets/targets_journal.cc
@@ -57,13 +64,23 @@ add_library(oncelog_bench_commands OBJECT
   workloads/append_load.cc
   workloads/append_loop.cc
   workloads/append_work.cc
+  workloads/cold_work.cc
   workloads/compare_reads.cc
   workloads/fetch_caller.cc
   workloads/fetch_load.cc
   workloads/journal_laps.cc
   workloads/journal_load.cc
+  workloads/keyed_log.cc
   workloads/left_logs.cc
   workloads/many_logs.cc)
+
+pkg_check_modules(oncelog_fuse IMPORTED_TARGET GLOBAL fuse3>=3.12)
+if(oncelog_fuse_FOUND)
+  target_sources(oncelog_bench_commands PRIVATE host/disk_server.cc)
+  target_link_libraries(oncelog_bench_commands PRIVATE PkgConfig::oncelog_fuse)
+else()
+  target_sources(oncelog_bench_commands PRIVATE host/disk_server_missing.cc)
+endif()
 
 # The program carries the Kafka peer's source, so building and installing it need no Java.
 set(kafka_peer ${PROJECT_SOURCE_DIR}/bench/kafka/LogPeer.java)

@@ -3,12 +3,12 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <thread>
 #include <utility>
 
 #include "tools/bench/commands.h"
 #include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/load.h"
+#include "tools/bench/report/device_usage.h"
 #include "tools/bench/report/load_arguments.h"
 #include "tools/bench/report/report.h"
 #include "tools/bench/workloads/append_load.h"
@@ -55,7 +55,7 @@ Result<Concurrency> concurrency_of(const AppendArguments& arguments) {
 
 struct AppendRun {
   LoadResult result;
-  StoreMetrics metrics;  ///< of the measured time
+  bench::DeviceUsage usage;  ///< of the measured time
   std::string io;
 };
 
@@ -64,16 +64,13 @@ Result<AppendRun> measure_appends(const AppendArguments& arguments,
   ONCELOG_TRY_ASSIGN(bench::ScratchStore scratch,
                      bench::ScratchStore::open(arguments.load.directory, arguments.work));
   bench::Load load(bench::real_clock(), arguments.load.times);
-  StoreMetrics before;
-  std::thread at_begin([&] {
-    load.clock().sleep_until(load.begin_ns());
-    before = scratch.store().metrics();
-  });
-  AppendRun run;
-  run.result = run_appends(load, scratch, arguments.work, concurrency);
-  at_begin.join();
-  run.metrics = scratch.store().metrics().since(before);
-  run.io = scratch.store().io_description();
+  const std::string& directory = arguments.load.directory;
+  auto before = usage_after_warm_up(load, scratch.store(), directory);
+  LoadResult result = run_appends(load, scratch, arguments.work, concurrency);
+  const bench::DeviceUsage at_begin = before.get();
+  AppendRun run{std::move(result),
+                bench::DeviceUsage::read(scratch.store(), directory).since(at_begin),
+                scratch.store().io_description()};
   ONCELOG_TRY(run.result.status);
   ONCELOG_TRY(scratch.close());
   return run;
@@ -97,7 +94,7 @@ bench::Report report_of(const AppendArguments& arguments, const Concurrency& con
                     {"I/O", run.io}};
   report.environment = bench::Environment::of_directory(arguments.load.directory);
   report.series = {bench::summarize("appends", run.result)};
-  report.steps = bench::steps_of(run.metrics);
+  report.steps = bench::steps_of(run.usage.metrics);
   return report;
 }
 
@@ -125,7 +122,8 @@ Json json_of(const AppendArguments& arguments, const Concurrency& concurrency,
        {"mb_per_second", per_second * static_cast<double>(work.batch_bytes()) / 1e6},
        {"unbegun", result.unbegun},
        {"latency_us", latency_json(result.latency)},
-       {"steps", steps_json(bench::steps_of(run.metrics))}});
+       {"steps", steps_json(bench::steps_of(run.usage.metrics))},
+       {"device", device_usage_json(run.usage)}});
 }
 
 int run_append(AppendArguments& arguments) {
@@ -137,7 +135,8 @@ int run_append(AppendArguments& arguments) {
     ONCELOG_TRY_ASSIGN(const Concurrency concurrency, concurrency_of(arguments));
     ONCELOG_TRY_ASSIGN(const AppendRun run, measure_appends(arguments, concurrency));
     return bench::LoadOutput{report_of(arguments, concurrency, run),
-                             json_of(arguments, concurrency, run), run.result.latency};
+                             json_of(arguments, concurrency, run), run.result.latency,
+                             device_usage_text(run.usage)};
   });
 }
 

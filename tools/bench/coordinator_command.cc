@@ -17,6 +17,7 @@
 #include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/load.h"
 #include "tools/bench/measure/pending_calls.h"
+#include "tools/bench/report/device_usage.h"
 #include "tools/bench/report/load_arguments.h"
 #include "tools/bench/report/report.h"
 #include "tools/bench/workloads/append_work.h"
@@ -159,6 +160,7 @@ struct Measured {
   bench::LoadResult result;
   StateCost state;
   double syncs_per_commit = 0;
+  Json device;
 };
 
 Result<Measured> measure(const CoordinatorArguments& arguments) {
@@ -182,7 +184,7 @@ Result<Measured> measure(const CoordinatorArguments& arguments) {
         {[] {},
          [&producer](std::function<void(Status)> done) { producer.start(std::move(done)); }});
   }
-  const StoreMetrics before = store->metrics();
+  const auto before = bench::DeviceUsage::read(*store, arguments.load.directory);
   std::atomic<std::uint64_t> commits{0};
   for (bench::AsyncOperation& operation : operations) {
     operation.start =
@@ -196,7 +198,9 @@ Result<Measured> measure(const CoordinatorArguments& arguments) {
   bench::Load load(bench::real_clock(), arguments.load.times);
   bench::LoadResult result = run_async(load, operations);
   ONCELOG_TRY(result.status);
-  const StoreMetrics during = store->metrics().since(before);
+  const auto usage = bench::DeviceUsage::read(*store, arguments.load.directory).since(before);
+  measured.device = device_usage_json(usage);
+  const StoreMetrics& during = usage.metrics;
   const std::uint64_t syncs = during.syncs.ring + during.syncs.worker + during.syncs.blocking;
   measured.syncs_per_commit =
       static_cast<double>(syncs) / static_cast<double>(std::max<std::uint64_t>(commits.load(), 1));
@@ -210,7 +214,8 @@ Result<Measured> measure(const CoordinatorArguments& arguments) {
       {"commit", arguments.commit},
       {"syncs", text("{:.2f} for each commit", measured.syncs_per_commit)},
       {"time", times_text(arguments.load.times)},
-      {"I/O", store->io_description()}};
+      {"I/O", store->io_description()},
+      {bench::kDeviceUsageFact, device_usage_text(usage)}};
   if (arguments.ids > 0) {
     measured.report.options.emplace_back(
         "ids", text("{} opened in {:.0f} ms, {:.0f} bytes each", arguments.ids,
@@ -239,7 +244,8 @@ Json json_of(const CoordinatorArguments& arguments, const Measured& measured) {
                        {"latency_us", latency_json(result.latency)},
                        {"ids", arguments.ids},
                        {"load_ms", measured.state.load_ms},
-                       {"bytes_per_id", measured.state.bytes_per_id}});
+                       {"bytes_per_id", measured.state.bytes_per_id},
+                       {"device", measured.device}});
 }
 
 int run(CoordinatorArguments& arguments) {

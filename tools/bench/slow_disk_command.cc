@@ -1,4 +1,4 @@
-// `oncelog bench slow-disk`: runs a command with its temporary files on a disk with slow flushes.
+// `oncelog bench slow-disk`: runs a command with its temporary files on a disk with limits.
 #include <unistd.h>
 
 #include <cerrno>
@@ -6,11 +6,13 @@
 #include <csignal>
 #include <cstdlib>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "storage/io/os_error.h"
 #include "tools/bench/commands.h"
+#include "tools/bench/host/disk_options.h"
 #include "tools/bench/host/slow_disk.h"
 #include "tools/bench/measure/default_directory.h"
 #include "tools/bench/peers/argument_vector.h"
@@ -19,16 +21,22 @@ namespace oncelog::tools {
 namespace {
 
 struct SlowDiskArguments {
-  std::int64_t flush_us = 2000;
+  bench::DiskArguments disk;
+  std::optional<std::int64_t> flush_us;
   std::int64_t size_mib = 2048;
   std::vector<std::string> command;
 };
 
 /// Returns only on failure.
 int exec_on_slow_disk(SlowDiskArguments& arguments) {
-  const auto disk = bench::SlowDisk::create(arguments.size_mib);
+  bench::SlowDiskOptions options = bench::disk_options_of(arguments.disk);
+  options.size_mib = arguments.size_mib;
+  const std::int64_t flush_us = arguments.flush_us.value_or(options.volatile_cache ? 2000 : 0);
+  if (flush_us > 0) options.volatile_cache = true;
+  const auto disk = bench::SlowDisk::create(options);
   if (!disk.ok()) return fail(disk.error());
-  (*disk)->set_flush_delay(std::chrono::microseconds(arguments.flush_us));
+  (*disk)->set_limited(true);
+  (*disk)->set_flush_delay(std::chrono::microseconds(flush_us));
   for (const char* variable : {bench::kDirectoryVariable, "TMPDIR"}) {
     // NOLINTNEXTLINE(concurrency-mt-unsafe): the process has one thread
     if (::setenv(variable, (*disk)->directory().c_str(), 1) != 0)
@@ -44,14 +52,19 @@ int exec_on_slow_disk(SlowDiskArguments& arguments) {
 
 void add_bench_slow_disk(Command& bench) {
   const auto arguments = std::make_shared<SlowDiskArguments>();
-  bench
-      .add("slow-disk",
-           "Run a command on a temporary disk with slow flushes.\n"
-           "The disk is ext4 on a loop device in memory. Its path is in TMPDIR and in\n"
-           "ONCELOG_BENCH_DIR, the default of --dir. It is discarded when the command and its\n"
-           "children have exited. Requires root, FUSE, loop devices and mkfs.ext4.",
-           "oncelog bench slow-disk --flush-us 2000 -- oncelog bench compare --threads 64")
-      .number("--flush-us", arguments->flush_us, "delay of each flush, microseconds", 0, 10'000'000)
+  Command command = bench.add(
+      "slow-disk",
+      "Run a command on a temporary disk with slow flushes or limited bandwidth and IOPS.\n"
+      "The disk is a loop device in memory. Its path is in TMPDIR and in ONCELOG_BENCH_DIR,\n"
+      "the default of --dir. It is discarded when the command and its children have exited.\n"
+      "The preset slow-flush has 2 ms flushes and no other limit; the others have no volatile\n"
+      "write cache. Requires root, FUSE, loop devices and the file system's mkfs.",
+      "oncelog bench slow-disk --preset cloud -- oncelog bench append --rate 5000");
+  add_disk_options(command, arguments->disk,
+                   {bench::kSlowFlushPreset, bench::kCloudPreset, bench::kHardDiskPreset});
+  command
+      .number("--flush-us", arguments->flush_us,
+              "delay of each flush in microseconds, in place of the preset's", 0, 10'000'000)
       .number("--size-mib", arguments->size_mib, "size of the disk, allocated in memory", 64,
               1 << 30)
       .paths("COMMAND", arguments->command, "the program and its arguments, after --")

@@ -1,11 +1,13 @@
 // `oncelog bench targets`: runs the targets and says which hold.
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "tools/bench/commands.h"
+#include "tools/bench/host/disk_options.h"
 #include "tools/bench/measure/default_directory.h"
 #include "tools/bench/report/environment.h"
 #include "tools/bench/targets/target.h"
@@ -23,7 +25,8 @@ struct TargetsArguments {
   std::string only;
   std::string commit;
   std::string directory = bench::default_directory();
-  std::int64_t rounds = 5;
+  std::optional<std::int64_t> rounds;
+  bench::DiskArguments cloud_disk;
   bool json = false;
   bool list = false;
   bool smoke = false;
@@ -31,9 +34,10 @@ struct TargetsArguments {
 
 std::vector<Target> all_targets() {
   std::vector<Target> all;
-  for (auto* area : {bench::append_targets, bench::journal_targets, bench::many_logs_targets,
-                     bench::fetch_targets, bench::open_targets, bench::index_targets,
-                     bench::upkeep_targets, bench::slow_disk_targets, bench::shard_targets}) {
+  for (auto* area :
+       {bench::append_targets, bench::journal_targets, bench::many_logs_targets,
+        bench::fetch_targets, bench::open_targets, bench::index_targets, bench::upkeep_targets,
+        bench::slow_disk_targets, bench::cloud_disk_targets, bench::shard_targets}) {
     for (Target& target : area())
       all.push_back(std::move(target));
   }
@@ -79,18 +83,21 @@ void print_row(const Target& target, const Outcome& outcome, const TargetsArgume
 }
 
 Json row_of(const Target& target, const Outcome& outcome, const TargetsArguments& arguments) {
-  return Json::object({{"id", target.id},
-                       {"name", target.name},
-                       {"work", target.work},
-                       {"commit", strategy_of(target, arguments)},
-                       {"unit", outcome.unit},
-                       {"ours", outcome.ours},
-                       {"baseline", outcome.baseline},
-                       {"ratio", outcome.value},
-                       {"bound", target.bound == Target::Bound::kAtMost ? "at most" : "at least"},
-                       {"target", target.limit},
-                       {"holds", target.holds(outcome)},
-                       {"notes", outcome.notes}});
+  Json row =
+      Json::object({{"id", target.id},
+                    {"name", target.name},
+                    {"work", target.work},
+                    {"commit", strategy_of(target, arguments)},
+                    {"unit", outcome.unit},
+                    {"ours", outcome.ours},
+                    {"baseline", outcome.baseline},
+                    {"ratio", outcome.value},
+                    {"bound", target.bound == Target::Bound::kAtMost ? "at most" : "at least"},
+                    {"target", target.limit},
+                    {"holds", target.holds(outcome)},
+                    {"notes", outcome.notes}});
+  if (!outcome.details.is_null()) row.set("details", outcome.details);
+  return row;
 }
 
 int list_targets(const std::vector<Target>& targets, bool json) {
@@ -107,9 +114,11 @@ int list_targets(const std::vector<Target>& targets, bool json) {
 Result<Outcome> measure_target(const Target& target, const std::string& parent,
                                const TargetsArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const TemporaryDirectory own, TemporaryDirectory::make_in(parent, "target"));
-  const int rounds = arguments.smoke ? 1 : static_cast<int>(arguments.rounds);
-  Result<Outcome> outcome = target.measure(
-      {own.path(), rounds, arguments.smoke, bench::strategy_named(arguments.commit)});
+  const int rounds =
+      arguments.smoke ? 1 : static_cast<int>(arguments.rounds.value_or(target.default_rounds));
+  Result<Outcome> outcome =
+      target.measure({own.path(), rounds, arguments.smoke, bench::strategy_named(arguments.commit),
+                      disk_options_of(arguments.cloud_disk)});
   if (outcome.ok()) return outcome;
   Error error = outcome.error();
   error.message = target.name + ": " + error.message;
@@ -169,12 +178,15 @@ void add_bench_targets(Command& bench) {
       "Prints oncelog's figure, the baseline's, their ratio and the limit. Runs are\n"
       "interleaved, so the ratio is more stable than either figure. Exits with 1 if a\n"
       "target is missed. A target that needs an absent RocksDB or slow disk is skipped,\n"
-      "unless --only names it. A target that is about one commit strategy ignores --commit.",
+      "unless --only names it. A target that is about one commit strategy ignores --commit.\n"
+      "The cloud-disk targets mount the disk that --preset and its options describe.",
       "oncelog bench targets --only append-latency,fetch-latency --dir /var/tmp");
   bench::add_commit_option(command, arguments->commit);
+  add_disk_options(command, arguments->cloud_disk, {bench::kCloudPreset, bench::kHardDiskPreset});
   command.text("--only", arguments->only, "comma-separated target names or ids (default: all)")
       .text("--dir", arguments->directory, "directory for temporary files, on the disk to measure")
-      .number("--rounds", arguments->rounds, "pairs of runs per target", 1, 1000)
+      .number("--rounds", arguments->rounds,
+              "runs or pairs of runs per target (default 5, or 1 for cloud-disk targets)", 1, 1000)
       .flag("--list", arguments->list, "list the targets without running them")
       .flag("--smoke", arguments->smoke, "run one tiny round of each target and ignore the limits")
       .flag("--json", arguments->json, "print a JSON object")

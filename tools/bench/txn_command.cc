@@ -9,6 +9,7 @@
 #include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/load.h"
 #include "tools/bench/measure/pending_calls.h"
+#include "tools/bench/report/device_usage.h"
 #include "tools/bench/report/load_arguments.h"
 #include "tools/bench/report/report.h"
 #include "tools/bench/workloads/append_work.h"
@@ -73,7 +74,8 @@ class TxnCaller {
   std::vector<bench::ReadyBatch> ready_;
 };
 
-Json txn_json(const TxnArguments& arguments, const bench::LoadResult& result) {
+Json txn_json(const TxnArguments& arguments, const bench::LoadResult& result,
+              const bench::DeviceUsage& usage) {
   return Json::object({{"command", "txn"},
                        {"rate", arguments.load.times.rate},
                        {"callers", arguments.callers},
@@ -85,7 +87,8 @@ Json txn_json(const TxnArguments& arguments, const bench::LoadResult& result) {
                        {"run_ms", arguments.load.times.run_ms},
                        {"commits_per_second", result.per_second()},
                        {"unbegun", result.unbegun},
-                       {"latency_us", latency_json(result.latency)}});
+                       {"latency_us", latency_json(result.latency)},
+                       {"device", device_usage_json(usage)}});
 }
 
 Result<bench::LoadOutput> measure_txns(const TxnArguments& arguments) {
@@ -97,7 +100,11 @@ Result<bench::LoadOutput> measure_txns(const TxnArguments& arguments) {
     operations.push_back({[caller] { caller->prepare(); }, [caller] { return caller->run(); }});
   }
   bench::Load load(bench::real_clock(), arguments.load.times);
+  const std::string& directory = arguments.load.directory;
+  auto before = usage_after_warm_up(load, scratch.store(), directory);
   const bench::LoadResult result = run_blocking(load, operations);
+  const bench::DeviceUsage at_begin = before.get();
+  const auto usage = bench::DeviceUsage::read(scratch.store(), directory).since(at_begin);
   ONCELOG_TRY(result.status);
   bench::Report report;
   report.title = "oncelog bench txn";
@@ -112,7 +119,8 @@ Result<bench::LoadOutput> measure_txns(const TxnArguments& arguments) {
   report.environment = bench::Environment::of_directory(arguments.load.directory);
   report.series = {bench::summarize("commits", result)};
   ONCELOG_TRY(scratch.close());
-  return bench::LoadOutput{std::move(report), txn_json(arguments, result), result.latency};
+  return bench::LoadOutput{std::move(report), txn_json(arguments, result, usage), result.latency,
+                           device_usage_text(usage)};
 }
 
 int run_txn(TxnArguments& arguments) {

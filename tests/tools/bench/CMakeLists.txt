@@ -1,8 +1,11 @@
 # The measuring tool. Its tests run each command for a moment and assert no times.
 if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_bench_tests unit
+    cold_work_test.cc
     command_test.cc
+    device_usage_test.cc
     disk_facts_test.cc
+    disk_model_test.cc
     e2e_command_test.cc
     histogram_test.cc
     load_test.cc

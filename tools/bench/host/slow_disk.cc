@@ -6,19 +6,15 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
-#include <algorithm>
-#include <atomic>
 #include <cerrno>
 #include <csignal>
-#include <cstring>
 #include <filesystem>
 #include <new>
-#include <span>
-#include <thread>
 #include <utility>
 
-#include "storage/io/huge_pages.h"
 #include "storage/io/os_error.h"
+#include "tools/bench/host/disk_server.h"
+#include "tools/bench/host/loop_settings.h"
 #include "tools/common/child_process.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/io_files.h"
@@ -33,48 +29,7 @@ namespace oncelog::tools::bench {
 
 namespace rig = torture::disk;
 
-struct SlowDisk::Control {
-  std::atomic<std::int64_t> delay_us{0};
-  std::atomic<std::int64_t> flushes{0};
-};
-
-/// The disk's contents. All pages are touched at the start, so that writes take no page faults.
-class SlowDisk::Memory final : public rig::ServedDisks {
- public:
-  Memory(std::size_t bytes, Control& control) : memory_(bytes), control_(control) {
-    std::memset(memory_.bytes().data(), 0, bytes);
-  }
-
-  std::uint64_t size_bytes() const override { return memory_.bytes().size(); }
-  std::size_t read(rig::Which /*which*/, std::uint64_t offset, std::span<std::byte> into) override {
-    const std::span<std::byte> stored = range(offset, into.size());
-    std::copy(stored.begin(), stored.end(), into.begin());
-    return stored.size();
-  }
-  std::size_t write(rig::Which /*which*/, std::uint64_t offset,
-                    std::span<const std::byte> from) override {
-    const std::span<std::byte> stored = range(offset, from.size());
-    std::copy_n(from.begin(), stored.size(), stored.begin());
-    return stored.size();
-  }
-  void flush(rig::Which /*which*/) override {
-    std::this_thread::sleep_for(std::chrono::microseconds(control_.delay_us.load()));
-    ++control_.flushes;
-  }
-
- private:
-  std::span<std::byte> range(std::uint64_t offset, std::size_t bytes) const {
-    const std::span<std::byte> rest = memory_.bytes().subspan(std::min(offset, size_bytes()));
-    return rest.first(std::min(bytes, rest.size()));
-  }
-
-  ReadMemory memory_;
-  Control& control_;
-};
-
 namespace {
-
-constexpr auto kSlowFileSystem = rig::FileSystemKind::kExt4;
 
 /// Runs `serve` in a process that is neither a child nor in the caller's session. An interrupted
 /// benchmark kills its children, but still needs the disk to remove its files and to unmount.
@@ -97,7 +52,25 @@ Status run_detached(const Function& serve) {
   return {};
 }
 
-Status check_slow_disk_size(std::int64_t size_mib) {
+/// Runs `serve` as `run_detached` does, with one end of a new channel. Returns the other end.
+template <class Function>
+Result<UniqueFd> connect_to_detached(const Function& serve) {
+  ONCELOG_TRY_ASSIGN(auto channel, rig::make_channel());
+  ONCELOG_TRY(run_detached([&] {
+    channel.first.reset();
+    serve(channel.second.get());
+  }));
+  return std::move(channel.first);
+}
+
+Status check_slow_disk_size(const SlowDiskOptions& options) {
+  constexpr std::int64_t kXfsMibMin = 300;
+  const std::int64_t size_mib = options.size_mib;
+  if (options.file_system == rig::FileSystemKind::kXfs && size_mib < kXfsMibMin) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      text("a slow disk of {} MiB is too small for XFS, which needs {} MiB",
+                           size_mib, kXfsMibMin));
+  }
   const std::int64_t memory_mib = (::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE)) >> 20;
   if (size_mib <= memory_mib / 2) return {};
   return make_error(ErrorCode::kInvalidArgument,
@@ -105,42 +78,57 @@ Status check_slow_disk_size(std::int64_t size_mib) {
                          size_mib, memory_mib));
 }
 
-}  // namespace
-
-Status SlowDisk::check_support() {
+Status check_slow_disk_support(const SlowDiskOptions& options) {
   std::optional<std::string> reason = rig::why_no_disks();
-  if (!reason) reason = rig::why_unavailable(kSlowFileSystem);
+  if (!reason) reason = rig::why_unavailable(options.file_system);
+  if (!reason && !options.volatile_cache && ::access("/sys/block", W_OK) != 0)
+    reason = "/sys is read-only, so the write cache cannot be disabled";
   if (!reason) return {};
   return make_error(ErrorCode::kUnsupported, text("cannot set up a slow disk: {}", *reason));
 }
 
-Result<std::unique_ptr<SlowDisk>> SlowDisk::create(std::int64_t size_mib) {
-  ONCELOG_TRY(check_slow_disk_size(size_mib));
-  ONCELOG_TRY(check_support());
+}  // namespace
+
+Status SlowDisk::check_support() {
+  return check_slow_disk_support({});
+}
+
+Status SlowDisk::check_support_without_cache() {
+  return check_slow_disk_support({.volatile_cache = false});
+}
+
+Result<std::unique_ptr<SlowDisk>> SlowDisk::create(const SlowDiskOptions& options) {
+  ONCELOG_TRY(check_slow_disk_size(options));
+  ONCELOG_TRY(check_slow_disk_support(options));
   std::unique_ptr<SlowDisk> disk(new SlowDisk);
+  constexpr int kAccess = PROT_READ | PROT_WRITE;
   void* const shared =
-      ::mmap(nullptr, sizeof(Control), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+      ::mmap(nullptr, sizeof(DiskControl), kAccess, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (shared == MAP_FAILED) return os_error(errno, "cannot map shared memory", {});
-  disk->control_ = new (shared) Control;
+  disk->control_ = new (shared) DiskControl;
   ONCELOG_TRY_ASSIGN(TemporaryDirectory root, TemporaryDirectory::make("oncelog-slow-disk"));
   disk->root_ = std::filesystem::absolute(root.path());
-  ONCELOG_TRY_ASSIGN(auto channel, rig::make_channel());
-  ONCELOG_TRY(run_detached([&] {
-    channel.first.reset();
-    if (UniqueFd connection = rig::receive_descriptor(channel.second.get()); connection.valid()) {
-      Memory memory(static_cast<std::size_t>(size_mib) << 20, *disk->control_);
-      const auto unmounted = rig::serve_fuse(std::move(connection), memory);
-      if (unmounted.ok()) unmounted->wait();
+  UniqueFd settings_channel;
+  if (!options.volatile_cache) {
+    ONCELOG_TRY_ASSIGN(settings_channel, connect_to_detached(keep_loop_settings));
+  }
+  const auto serve = [&](int channel) {
+    settings_channel.reset();
+    if (UniqueFd connection = rig::receive_descriptor(channel); connection.valid()) {
+      serve_disk(std::move(connection), static_cast<std::size_t>(options.size_mib) << 20,
+                 options.limits, *disk->control_);
     }
     ::rmdir(disk->root_.c_str());
-  }));
+  };
+  ONCELOG_TRY_ASSIGN(const UniqueFd server_channel, connect_to_detached(serve));
   root.keep();
-  channel.second.reset();
-  ONCELOG_TRY(disk->mount(channel.first.get()));
+  ONCELOG_TRY_ASSIGN(const std::string device,
+                     disk->mount(options.file_system, server_channel.get()));
+  if (!options.volatile_cache) ONCELOG_TRY(disable_write_cache(settings_channel.get(), device));
   return disk;
 }
 
-Status SlowDisk::mount(int server_channel) {
+Result<std::string> SlowDisk::mount(rig::FileSystemKind file_system, int server_channel) {
   ONCELOG_TRY(rig::enter_private_mounts(root_));
   ONCELOG_TRY_ASSIGN(const std::string fuse, rig::make_directory(root_, "fuse"));
   ONCELOG_TRY_ASSIGN(UniqueFd connection, rig::mount_fuse(fuse));
@@ -150,26 +138,31 @@ Status SlowDisk::mount(int server_channel) {
   const std::string image = text("{}/{}", fuse, rig::kLiveName);
   const UniqueFd file(::open(image.c_str(), O_RDWR | O_CLOEXEC));
   if (!file.valid()) return os_error(errno, "cannot open the slow disk's image", image);
-  ONCELOG_TRY(rig::make_file_system(kSlowFileSystem, image));
+  ONCELOG_TRY(rig::make_file_system(file_system, image));
   // The mount keeps the device attached.
   ONCELOG_TRY_ASSIGN(const rig::LoopDevice device, rig::LoopDevice::attach(file, {}, root_));
   ONCELOG_TRY_ASSIGN(const std::string target, rig::make_directory(root_, "disk"));
-  ONCELOG_TRY_ASSIGN(rig::Mount mounted, rig::Mount::mount(kSlowFileSystem, device.path(), target));
+  ONCELOG_TRY_ASSIGN(rig::Mount mounted, rig::Mount::mount(file_system, device.path(), target));
   mount_.emplace(std::move(mounted));
-  return {};
+  return device.path();
 }
 
 SlowDisk::~SlowDisk() {
   if (control_ == nullptr) return;
+  set_limited(false);
   set_flush_delay({});
   mount_.reset();
   ::umount2(root_.c_str(), MNT_DETACH);
   ::rmdir(root_.c_str());
-  ::munmap(control_, sizeof(Control));
+  ::munmap(control_, sizeof(DiskControl));
+}
+
+void SlowDisk::set_limited(bool limited) {
+  control_->limited = limited;
 }
 
 void SlowDisk::set_flush_delay(std::chrono::microseconds delay) {
-  control_->delay_us = delay.count();
+  control_->flush_us = delay.count();
 }
 
 std::int64_t SlowDisk::flushes() const {

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "tools/bench/report/device_usage.h"
 #include "tools/bench/report/report_page.h"
 #include "tools/bench/report/saved_report.h"
 #include "tools/common/html/page.h"
@@ -96,6 +97,7 @@ int sweep_and_report(LoadArguments& arguments, std::string_view operations,
   if (!rates.ok()) return fail(rates.error());
   LoadOutput all;
   std::vector<Series> series;
+  Facts device_usage;
   Json summaries = Json::array();
   for (const std::int64_t rate : *rates) {
     arguments.times.rate = rate;
@@ -104,8 +106,13 @@ int sweep_and_report(LoadArguments& arguments, std::string_view operations,
     all = std::move(output).value();
     series.insert(series.end(), all.report.series.begin(), all.report.series.end());
     summaries.push(all.summary);
+    if (all.device_usage.empty()) continue;
+    device_usage.emplace_back(
+        arguments.sweep.empty() ? kDeviceUsageFact : text("{} at {}/s", kDeviceUsageFact, rate),
+        all.device_usage);
   }
   all.report.options.emplace(all.report.options.begin(), "load", load_text(*rates, operations));
+  all.report.options.insert(all.report.options.end(), device_usage.begin(), device_usage.end());
   if (!arguments.sweep.empty()) {
     all.report.series = std::move(series);
     all.report.steps.clear();

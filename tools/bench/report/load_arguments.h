@@ -41,8 +41,9 @@ std::string load_text(const std::vector<std::int64_t>& rates, std::string_view o
 
 struct LoadOutput {
   Report report;
-  Json summary;       ///< the command's own JSON members
-  Histogram latency;  ///< for --hdr
+  Json summary;                   ///< the command's own JSON members
+  Histogram latency;              ///< for --hdr
+  std::string device_usage = {};  ///< for `sweep_and_report`, which lists it for each rate
 };
 
 /// Writes the requested files and prints the report as text or JSON. Returns the exit code.

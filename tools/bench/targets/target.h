@@ -14,7 +14,9 @@
 #include "oncelog/result.h"
 #include "oncelog/store.h"
 
+#include "tools/bench/host/slow_disk.h"
 #include "tools/bench/measure/commit_option.h"
+#include "tools/common/json.h"
 
 namespace oncelog::tools::bench {
 
@@ -26,6 +28,7 @@ struct TargetOptions {
   int rounds = 5;         ///< pairs of runs, >= 1
   bool smoke = false;     ///< use tiny sizes: the run only shows that the benchmark works
   CommitStrategy commit = CommitStrategy::kSharedJournal;  ///< unless the target has its own
+  SlowDiskOptions cloud_disk = {};  ///< for `cloud_disk_targets`, which choose the size
 
   std::int64_t size(std::int64_t full, std::int64_t tiny) const { return smoke ? tiny : full; }
   /// The duration of one timed run. Every run completes at least one operation.
@@ -41,6 +44,8 @@ struct Outcome {
   double value = 0;
   std::string unit;   ///< "us", "MB/s", "appends/s", "bytes", ...
   std::string notes;  ///< what else a reader should know; may be empty
+  bool valid = true;  ///< if false, the target is missed whatever the value; `notes` says why
+  Json details = {};  ///< the figures of `notes` for scripts; may be null
 };
 
 struct Target {
@@ -55,8 +60,10 @@ struct Target {
   Status (*check_support)() = nullptr;
   /// The commit strategy that the target is about. Null if it uses `TargetOptions::commit`.
   const char* strategy = nullptr;
+  int default_rounds = 5;
 
   bool holds(const Outcome& outcome) const {
+    if (!outcome.valid) return false;
     return bound == Bound::kAtMost ? outcome.value <= limit : outcome.value >= limit;
   }
 };
@@ -82,6 +89,7 @@ std::vector<Target> open_targets();
 std::vector<Target> index_targets();
 std::vector<Target> upkeep_targets();
 std::vector<Target> slow_disk_targets();
+std::vector<Target> cloud_disk_targets();
 std::vector<Target> shard_targets();
 
 }  // namespace oncelog::tools::bench

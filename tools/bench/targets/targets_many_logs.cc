@@ -64,7 +64,7 @@ Result<Outcome> against_rocksdb(const TargetOptions& options, std::int64_t logs)
 }
 
 Result<Outcome> against_limit_on_slow_disk(const TargetOptions& options, std::int64_t logs) {
-  ONCELOG_TRY_ASSIGN(const auto disk, SlowDisk::create(options.size(1024, 128)));
+  ONCELOG_TRY_ASSIGN(const auto disk, SlowDisk::create({.size_mib = options.size(1024, 128)}));
   disk->set_flush_delay(std::chrono::milliseconds(2));
   const TargetOptions slow{disk->directory(), options.rounds, options.smoke};
   // The limit defers no work, so it can run for less than the laps of the journal.

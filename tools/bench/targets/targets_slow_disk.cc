@@ -68,7 +68,7 @@ Result<LoadResult> append_during_stall(const LoadTimes& times, Log& healthy, Log
 }
 
 Result<Outcome> measure_stalled_disk(const TargetOptions& options) {
-  ONCELOG_TRY_ASSIGN(const auto disk, SlowDisk::create(128));
+  ONCELOG_TRY_ASSIGN(const auto disk, SlowDisk::create({.size_mib = 128}));
   const StoreOptions store_options{
       .data_dirs = {options.directory + "/healthy", disk->directory() + "/stalled"},
       .commit = options.commit,
@@ -178,7 +178,7 @@ Result<RollingRun> append_across_rolls(const TargetOptions& options, const Journ
 Result<Outcome> measure_slow_journal(const TargetOptions& options) {
   allow_many_files();
   ONCELOG_TRY_ASSIGN(const auto disk,
-                     SlowDisk::create(options.size(768 + 32 * options.rounds, 128)));
+                     SlowDisk::create({.size_mib = options.size(768 + 32 * options.rounds, 128)}));
   std::atomic<std::int64_t> rolls{0};
   StoreOptions store_options =
       journal_store_options(disk->directory() + "/data", options.size(32, 1) << 20);

@@ -11,11 +11,11 @@
 #include <utility>
 #include <vector>
 
-#include "oncelog/record_batch.h"
 #include "oncelog/store.h"
 
 #include "tools/bench/targets/target.h"
 #include "tools/bench/workloads/append_load.h"
+#include "tools/bench/workloads/keyed_log.h"
 #include "tools/bench/workloads/left_logs.h"
 #include "tools/common/text.h"
 
@@ -48,22 +48,8 @@ struct KeyedLog {
 
 /// All of it is on the disk when this returns: what is measured then does not wait for it.
 Result<std::shared_ptr<Log>> make_keyed_log(Store& store, const KeyedLog& wanted) {
-  constexpr std::int64_t kBatchBytes = 64 << 10;
   ONCELOG_TRY_ASSIGN(std::shared_ptr<Log> log, store.open_log({"keyed", 0}, wanted.options));
-  const std::string value(static_cast<std::size_t>(wanted.value_bytes), 'x');
-  constexpr std::int64_t kFewKeys = 1000;
-  const std::int64_t all = wanted.bytes / (wanted.value_bytes + 20);
-  const std::int64_t records = kBatchBytes / (wanted.value_bytes + 20);
-  for (std::int64_t next = 0; next < all;) {
-    RecordBatchBuilder batch;
-    for (std::int64_t i = 0; i < records; ++i, ++next) {
-      const std::string key = std::to_string(next % 2 == 0 ? next : next % kFewKeys);
-      batch.add({.timestamp_ms = 0, .key = key, .value = value});
-    }
-    ONCELOG_TRY(log->append(std::move(batch).finish()));
-  }
-  ONCELOG_TRY(log->roll());
-  ONCELOG_TRY(log->flush());
+  ONCELOG_TRY(fill_keyed_log(*log, wanted.bytes, wanted.value_bytes));
   return log;
 }
 

@@ -38,6 +38,8 @@ class AppendLoop {
   Result<AppendFigures> run_at_rate(std::int64_t per_second, std::chrono::milliseconds time);
   /// Waits for the appends in flight.
   Status drain();
+  /// Of the latest run.
+  const Histogram& latency() const { return latency_; }
 
  private:
   void start_append(std::int64_t due_ns);
