@@ -21,21 +21,31 @@ LocalLog local_log_of(const TopicId& id, const Result<std::shared_ptr<Log>>& ope
   return {id, nullptr, opened.error()};
 }
 
+bool fails_writes(FileSystem& files, const std::string& data_dir) {
+  constexpr const char* kProbeFile = "oncelog.tmp.probe";
+  const Status written = replace_text(files, data_dir, kProbeFile, "probe\n");
+  if (written.ok()) static_cast<void>(files.unlink(text("{}/{}", data_dir, kProbeFile)));
+  return !written.ok() && written.error().sys_errno == EIO;
+}
+
 /// EIO from a file of one partition is a bad sector or, on btrfs and ZFS, a failed checksum. The
 /// failure of a whole data directory says nothing about the replica.
-bool is_unreadable_file(const Store& store, const TopicPartition& name, const Error& error) {
+bool is_unreadable_file(const Store& store, FileSystem& files, const TopicPartition& name,
+                        const Error& error) {
   const auto holds_file = [&](const std::string& data_dir) {
-    return error.path.starts_with(text("{}/{}/", data_dir, to_string(name)));
+    return error.path.starts_with(text("{}/{}/", data_dir, to_string(name))) &&
+           !fails_writes(files, data_dir);
   };
   return error.sys_errno == EIO &&
          std::ranges::any_of(data_directories_of(store).online, holds_file);
 }
 
 /// An unreadable file counts as corruption if another replica can replace it.
-Result<std::shared_ptr<Log>> classify_open(const Store& store, const TopicPartition& name,
-                                           const TopicSpec& topic,
+Result<std::shared_ptr<Log>> classify_open(const Store& store, FileSystem& files,
+                                           const TopicPartition& name, const TopicSpec& topic,
                                            const Result<std::shared_ptr<Log>>& opened) {
-  if (opened.ok() || !topic.is_replicated || !is_unreadable_file(store, name, opened.error()))
+  if (opened.ok() || !topic.is_replicated ||
+      !is_unreadable_file(store, files, name, opened.error()))
     return opened;
   Error error = opened.error();
   error.code = ErrorCode::kDamaged;
@@ -100,7 +110,7 @@ LocalLogs ReplicaLogs::open_existing(const std::map<std::string, TopicSpec>& top
     const Result<TopicId> id = read_partition_topic_id(io_->files(), log.directory);
     if (id.ok()) {
       found[log.name].id = *id;
-    } else if (is_replicated && is_unreadable_file(*store_, log.name, id.error())) {
+    } else if (is_replicated && is_unreadable_file(*store_, io_->files(), log.name, id.error())) {
       found[log.name].id = kNoTopicId;
     }
   }
@@ -121,8 +131,8 @@ LocalLogs ReplicaLogs::open_existing(const std::map<std::string, TopicSpec>& top
   for (const OpenOutcome& opened : outcomes) {
     if (!is_known(opened.name)) continue;
     const TopicSpec& topic = topics.at(opened.name.topic);
-    found[opened.name] =
-        local_log_of(topic.id, classify_open(*store_, opened.name, topic, opened.log));
+    found[opened.name] = local_log_of(
+        topic.id, classify_open(*store_, io_->files(), opened.name, topic, opened.log));
   }
   for (const TopicPartition& name : excess)
     found[name].trouble = descriptor_limit_error(logs_max);
@@ -273,7 +283,7 @@ Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
     const auto open = store_->find_log(existing.name);
     if (id == topic.id && !topic.replaces_damaged) {
       if (open.ok()) static_cast<void>((*open)->close());
-      return classify_open(*store_, existing.name, topic,
+      return classify_open(*store_, io_->files(), existing.name, topic,
                            store_->open_log(existing.name, topic.options, IfMissing::kFail));
     }
     if (topic.replaces_damaged) {

@@ -42,6 +42,23 @@ class ReplicaStanding : public Replication {
   FileSystem& files(NodeId node) { return cluster_.machine(node).broker()->options().io->files(); }
 };
 
+TEST_F(ReplicaStanding, ADirectoryThatFailsAtStartupDamagesNoReplica) {
+  ASSERT_EQ(produce(1, {"second"}).error, KafkaError::kNone);
+  simulation::BrokerMachine& machine = cluster_.machine(3);
+  stop(3);
+  machine.options().data_dirs = {"/data", "/more"};
+  restart_finds_damage(3);
+  ASSERT_EQ(produce(1, {"third"}).error, KafkaError::kNone);
+  machine.crash(simulation::Crash::kPowerLoss);
+  machine.start();
+  machine.fail_directory("/data");
+  cluster_.run_for(3'000);
+  ASSERT_EQ(cluster_.log(3, name_), nullptr);
+  machine.crash(simulation::Crash::kKill);
+
+  EXPECT_FALSE(restart_finds_damage(3));
+}
+
 class LostFirstSegment : public ReplicaStanding {
  protected:
   void stop_and_lose_it() {
