@@ -337,6 +337,23 @@ TEST_F(DamagedReplica, ARaisedOffsetIsFoundAfterACopiedGap) {
   EXPECT_NE(open().error().message.find("offset 9"), std::string::npos);
 }
 
+TEST_F(DamagedReplica, NoFetchReturnsABatchThatMovedWithinAGap) {
+  ASSERT_OK(open());
+  must_append(*log_, joined(numbered(make_batch({}), 8, 4), numbered(make_batch({}), 12, 4)),
+              as_replica(4));
+  ASSERT_OK(log_->roll());
+  ASSERT_OK(machine_.store().close());
+  const FetchRequest request{.offset = 6, .isolation = Isolation::kLogEnd, .verify_epochs = true};
+  ASSERT_OK(open());
+  EXPECT_OK(log_->fetch(request, buffer_));
+
+  ASSERT_OK(machine_.store().close());
+  flip("data/t-0/00000000000000000005.log", batch_bytes() + 7, 1);
+  ASSERT_OK(open());
+  EXPECT_FALSE(log_->fetch(request, buffer_).ok());
+  EXPECT_FALSE(log_->integrity().ok());
+}
+
 TEST_F(DamagedReplica, AMissingCopyHidesNoRaisedLogStart) {
   ASSERT_OK(machine_.disk().remove_file("data/oncelog.log-starts"));
   write("data/log-start-offset-checkpoint", "0\n1\nt 0 3\n");

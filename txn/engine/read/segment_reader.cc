@@ -57,10 +57,40 @@ Result<SegmentRead> SegmentReader::read(std::optional<std::int64_t> begin) {
     ONCELOG_TRY(decide_range_check(
         begin ? *begin : open_->indexes->offset->range_of(request_.offset).begin, room()));
   }
+  const std::size_t first = page_.count();
   Result<SegmentRead> read = read_batches(begin);
+  if (read.ok() && request_.verify_epochs && !read->fault && has_gap_from(first)) {
+    ONCELOG_TRY(confirm_offsets());
+    read->fault = result_.fault;
+  }
   if (read.ok() && request_.file_ranges_only && verifies_ && first_position_ >= 0)
     segment_.unverified().remove(first_position_, read->position);
   return read;
+}
+
+/// Whether an offset gap precedes a batch of the page, starting with that at index `first`.
+bool SegmentReader::has_gap_from(std::size_t first) const {
+  Offset next = std::max(request_.offset, segment_.base_offset());
+  for (std::size_t i = first; i < page_.count(); ++i) {
+    if (page_.header(i).base_offset > next) return true;
+    next = page_.header(i).next_offset();
+  }
+  return false;
+}
+
+/// A corrupt base offset can move a batch within a gap, and a follower would keep it there. Only
+/// the header chain shows that, so a sealed segment is read once in full.
+Status SegmentReader::confirm_offsets() {
+  const std::optional<SidecarSegment> summary = segment_.unconfirmed_summary();
+  if (!summary) return {};
+  if (page_.no_wait() != nullptr) return page_.no_wait()->miss();
+  VerifiedReader reader(*open_->file, *summary);
+  Status matched = reader.finish();
+  result_.fault = reader.fault();
+  if (!matched.ok() && !result_.fault) return matched;
+  if (!result_.fault || result_.fault->unconfirmed_end == kNoOffset)
+    segment_.set_offsets_confirmed();
+  return {};
 }
 
 /// Decides whether these bytes of file ranges need a CRC check. Call it before a read fills the

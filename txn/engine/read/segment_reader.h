@@ -50,6 +50,8 @@ class SegmentReader {
   bool verifies() const { return verifies_; }
   Status decide_range_check(std::int64_t first, std::int64_t bytes);
   Result<SegmentRead> read_batches(std::optional<std::int64_t> begin);
+  bool has_gap_from(std::size_t first) const;
+  Status confirm_offsets();
   bool is_intact(const RecordBatchView& batch) const;
   BatchLocator locator() const {
     return {segment_, *file_, size_, verifies(),

@@ -258,6 +258,13 @@ void LogSegment::pin_tail(std::shared_ptr<TailFile> tail, std::shared_ptr<Segmen
   publish();
 }
 
+std::optional<SidecarSegment> LogSegment::unconfirmed_summary() const {
+  if (are_offsets_confirmed_) return std::nullopt;
+  const std::lock_guard lock(mutex_);
+  if (pinned_file_ != nullptr) return std::nullopt;  // it may still grow
+  return summary_;
+}
+
 std::shared_ptr<TailFile> LogSegment::unwritten_tail() const {
   const std::lock_guard lock(mutex_);
   const bool has_tail = pinned_tail_ != nullptr && pinned_tail_->stored_end() < size();

@@ -120,6 +120,10 @@ class LogSegment {
   }
   /// Driver only, until the segment is sealed.
   const SidecarSegment& summary() const { return summary_; }
+  /// The summary of a sealed segment, until `set_offsets_confirmed` is called.
+  std::optional<SidecarSegment> unconfirmed_summary() const;
+  /// A fetch has compared the segment with its summary.
+  void set_offsets_confirmed() const { are_offsets_confirmed_ = true; }
   [[gnu::always_inline]] void prefetch() const { prefetch_lines<3>(&summary_); }
 
   UnverifiedBytes& unverified() const { return unverified_; }
@@ -175,7 +179,8 @@ class LogSegment {
   std::atomic<Offset> next_offset_;
   std::atomic<std::uint32_t> aborted_count_;
   mutable std::atomic<bool> recently_read_{false};  // cleared by the cache's eviction scan
-  mutable std::atomic<Offset> page_end_{0};         // the highest end offset of any page so far
+  mutable std::atomic<bool> are_offsets_confirmed_{false};
+  mutable std::atomic<Offset> page_end_{0};  // the highest end offset of any page so far
   std::shared_ptr<const char> page_token_ = std::make_shared<const char>('p');
   mutable std::mutex mutex_;
   std::string stem_;                                // guarded by mutex_
