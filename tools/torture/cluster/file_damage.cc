@@ -1,4 +1,4 @@
-// Draws the replica and then the kind of file, so that a rare file is hit as often as a segment.
+// Draws the kind of file first, so that a rare file is hit as often as a segment.
 #include "tools/torture/cluster/file_damage.h"
 
 #include <algorithm>
@@ -55,6 +55,7 @@ constexpr auto kDamageKinds = std::to_array<DamageKind>({
     {"damaged_checkpoint", "-offset-checkpoint", Aim::kDigit},
     {"damaged_checkpoint_copy", "oncelog.log-starts", Aim::kDigit},
     {"damaged_checkpoint_copy", "oncelog.high-watermarks", Aim::kDigit},
+    {"damaged_checkpoint_copy", "oncelog.cleaner-offsets", Aim::kDigit},
     {"damaged_member_file", "oncelog.member"},
     {"damaged_member_file", ".kafka_cleanshutdown"},
     {"damaged_journal", "oncelog.journal", Aim::kUsed},
@@ -156,21 +157,25 @@ bool is_evidence(const DamageKind& kind) {
          kind.suffix == "oncelog.log-starts";
 }
 
-bool is_any(const DamageKind& /*kind*/) {
-  return true;
+bool is_other_file(const DamageKind& kind) {
+  return !is_segment(kind) && !is_evidence(kind);
 }
 
-/// Damages a file of the replica in `directory`, or of its data directory. Returns whether it did.
-bool damage_one(RunContext& run, BrokerMachine& machine, const std::string& directory,
-                bool (*is_wanted)(const DamageKind&)) {
-  std::vector<DamageKind> kinds(kDamageKinds.begin(), kDamageKinds.end());
-  run.random().shuffle(kinds);
-  for (const DamageKind& kind : kinds) {
-    if (!is_wanted(kind) || (machine.is_running() && !kind.may_be_live)) continue;
-    std::vector<std::string> paths = machine.files();
+struct StoredReplica {
+  std::string directory;
+  TopicPartition name;
+};
+
+/// Damages a file of the first replica that has one of this kind, itself or in its data directory.
+std::optional<StoredReplica> damage_kind(RunContext& run, BrokerMachine& machine,
+                                         const std::vector<StoredReplica>& replicas,
+                                         const DamageKind& kind) {
+  const std::vector<std::string> files = machine.files();
+  for (const StoredReplica& replica : replicas) {
+    std::vector<std::string> paths = files;
     std::erase_if(paths, [&](const std::string& path) {
-      return !path.ends_with(kind.suffix) ||
-             (parent_of(path) != directory && parent_of(path) != parent_of(directory));
+      return !path.ends_with(kind.suffix) || (parent_of(path) != replica.directory &&
+                                              parent_of(path) != parent_of(replica.directory));
     });
     if (paths.empty()) continue;
     const std::string path = run.any_of(paths);
@@ -178,9 +183,23 @@ bool damage_one(RunContext& run, BrokerMachine& machine, const std::string& dire
     if (what.empty()) continue;
     run.trace().line("broker {}: damage: {}: {}", machine.id(), path, what);
     ++run.findings().faults[kind.name];
-    return true;
+    return replica;
   }
-  return false;
+  return std::nullopt;
+}
+
+/// Tries the preferred kinds first. Returns the replica that was hit.
+std::optional<StoredReplica> damage_one(RunContext& run, BrokerMachine& machine,
+                                        const std::vector<StoredReplica>& replicas,
+                                        bool (*is_preferred)(const DamageKind&)) {
+  std::vector<DamageKind> kinds(kDamageKinds.begin(), kDamageKinds.end());
+  run.random().shuffle(kinds);
+  std::ranges::stable_partition(kinds, is_preferred);
+  for (const DamageKind& kind : kinds) {
+    if (machine.is_running() && !kind.may_be_live) continue;
+    if (std::optional<StoredReplica> hit = damage_kind(run, machine, replicas, kind)) return hit;
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -194,7 +213,7 @@ void declare_damage_kinds(RunContext& run) {
 
 std::optional<TopicPartition> damage_replica(RunContext& run, BrokerMachine& machine) {
   // Each segment counts, so that replicas on which maintenance has work are hit more often.
-  std::vector<std::pair<std::string, TopicPartition>> replicas;
+  std::vector<StoredReplica> replicas;
   for (const std::string& path : machine.files()) {
     const std::string directory = parent_of(path);
     if (!path.ends_with(".log") ||
@@ -203,26 +222,18 @@ std::optional<TopicPartition> damage_replica(RunContext& run, BrokerMachine& mac
     if (const auto name = parse_partition_name(directory.substr(directory.rfind('/') + 1)))
       replicas.insert(replicas.end(), name->topic == kEventsTopic ? 1 : 3, {directory, *name});
   }
-  if (replicas.empty()) return std::nullopt;
   run.random().shuffle(replicas);
-  // Few segments have an abort marker, so each is tried.
-  auto hit = replicas.end();
-  if (run.random().percent(25)) {
-    hit = std::ranges::find_if(replicas, [&](const auto& replica) {
-      return damage_one(run, machine, replica.first, is_abort_marker);
-    });
-  }
-  if (hit == replicas.end()) {
-    hit = replicas.begin();
-    if (!damage_one(run, machine, hit->first, run.random().percent(50) ? is_segment : is_any))
-      return std::nullopt;
-  }
-  const auto& [directory, name] = *hit;
-  if (is_internal(name.topic)) ++run.findings().faults["damaged_internal_topic"];
-  if (run.random().percent(45) &&
-      damage_one(run, machine, directory, run.random().percent(60) ? is_evidence : is_any))
+  constexpr std::array kFirst{is_abort_marker, is_segment, is_segment, is_other_file,
+                              is_other_file};
+  const std::optional<StoredReplica> hit =
+      damage_one(run, machine, replicas, kFirst.at(run.random().below(kFirst.size())));
+  if (!hit) return std::nullopt;
+  if (is_internal(hit->name.topic)) ++run.findings().faults["damaged_internal_topic"];
+  constexpr std::array kSecond{is_evidence, is_evidence, is_segment, is_other_file};
+  if (run.random().percent(50) &&
+      damage_one(run, machine, {*hit}, kSecond.at(run.random().below(kSecond.size()))))
     ++run.findings().faults["damaged_two_files"];
-  return name;
+  return hit->name;
 }
 
 }  // namespace oncelog::tools::broker::simulation

@@ -16,7 +16,7 @@ TEST(ClusterTorture, InjectsEveryFaultAndFindsNoViolation) {
     return std::ranges::any_of(all.faults, [](const auto& fault) { return fault.second == 0; });
   };
 
-  for (std::uint64_t seed = 1; seed <= 250 || (seed <= 1000 && lacks_a_fault()); ++seed)
+  for (std::uint64_t seed = 1; seed <= 150 || (seed <= 1000 && lacks_a_fault()); ++seed)
     all.add(run_cluster_seed({seed}));
 
   for (const Findings::Violation& violation : all.violations)
