@@ -237,6 +237,7 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
       segment.has_hole = !cuts;
       break;
     }
+    if (scanner.invalid_batch()) sole_writer_.on_invalid_batch(*scanner.invalid_batch());
     ONCELOG_TRY_ASSIGN(resume, tail_.classify_chain_end(i, scanner, epochs_.next_epoch_min()));
     if (resume.next == Next::kResume) {
       segment.has_hole = true;

@@ -20,15 +20,14 @@ void SoleWriterCheck::found(std::string file, std::int64_t position, Offset offs
 
 void SoleWriterCheck::add(const ScannedBatch& batch, Offset expected, Offset segment_base) {
   const std::optional<Sidecar>& sidecar = plan_.sidecar.sidecar;
-  if (!plan_.options.sole_writer || (sidecar && expected < sidecar->active.offset)) return;
-  check_epoch(batch, segment_base);
-  gap_.reset();
+  if (!plan_.options.sole_writer) return;
   const BatchHeader& header = batch.header;
+  const bool is_covered = sidecar && expected < sidecar->active.offset;
+  if (!is_covered) check_epoch(batch, segment_base);
+  gap_.reset();
   if (header.base_offset == expected ||
       header.last_offset() < plan_.checkpointed.log_start.value_or(0))
     return;
-  const bool is_lost = !sidecar && !is_truncation_unfinished();
-  if (!is_lost && header.base_offset <= plan_.checkpointed.gaps_end) return;
   gap_ = {DamageFinding::Kind::kBad,
           file_name(FileKind::kLog, segment_base),
           batch.position,
@@ -36,7 +35,13 @@ void SoleWriterCheck::add(const ScannedBatch& batch, Offset expected, Offset seg
           kNoOffset,
           "the batch starts at offset " + std::to_string(header.base_offset) +
               ", after a gap that nothing confirms"};
-  if (is_lost && !finding_) finding_ = gap_;
+  is_gap_recorded_ = is_covered || header.base_offset <= plan_.checkpointed.gaps_end;
+  if (!sidecar && !is_truncation_unfinished() && !finding_) finding_ = gap_;
+}
+
+/// A raised base offset makes the next batch seem out of order, and so pass for a torn write.
+void SoleWriterCheck::on_invalid_batch(const InvalidBatch& invalid) {
+  if (invalid.kind == InvalidReason::kOffsetOrder && !finding_) finding_ = gap_;
 }
 
 /// A truncation removes the sidecar first, and keeps its temporary file until it saves a new one.
@@ -76,7 +81,9 @@ void SoleWriterCheck::check_epoch(const ScannedBatch& batch, Offset segment_base
 
 void SoleWriterCheck::check_sidecar() {
   const SidecarFindings& findings = plan_.sidecar;
-  if (!findings.foreign_writer && (findings.sidecar || !findings.must_be_removed)) return;
+  const bool differs = findings.sidecar ? findings.checkpoint == SidecarMatch::kContradicted
+                                        : findings.must_be_removed;
+  if (!differs && !findings.foreign_writer) return;
   found(std::string(kSidecarFile), -1, plan_.log_start,
         "the segments or the recovery point differ from what the sidecar records");
 }
@@ -101,8 +108,9 @@ void SoleWriterCheck::finish() {
   check_sidecar();
   check_log_start();
   check_segments_adjoin();
-  // A raised base offset would collide with the next batch, so only the last gap is in doubt.
-  if (!finding_ && plan_.checkpointed.journal_end != plan_.log_end) finding_ = gap_;
+  // No batch follows the last one to confirm its base offset.
+  if (!finding_ && !is_gap_recorded_ && plan_.checkpointed.journal_end != plan_.log_end)
+    finding_ = gap_;
   if (!finding_) return;
   plan_.report.verdict = Verdict::kDamage;
   plan_.report.damage.push_back(*finding_);

@@ -19,6 +19,8 @@ class SoleWriterCheck {
 
   /// `expected` is the offset after the previous batch.
   void add(const ScannedBatch& batch, Offset expected, Offset segment_base);
+  /// The scan of a segment has ended at this batch.
+  void on_invalid_batch(const InvalidBatch& invalid);
   /// Adds the first change to the plan as corruption. REQUIRES: the plan is otherwise complete.
   void finish();
 
@@ -34,6 +36,7 @@ class SoleWriterCheck {
   LeaderEpoch last_epoch_ = kNoLeaderEpoch;
   std::optional<DamageFinding> finding_;
   std::optional<DamageFinding> gap_;  // before the latest batch
+  bool is_gap_recorded_ = false;
 };
 
 }  // namespace oncelog

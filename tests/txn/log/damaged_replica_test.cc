@@ -354,6 +354,25 @@ TEST_F(DamagedReplica, NoFetchReturnsABatchThatMovedWithinAGap) {
   EXPECT_FALSE(log_->integrity().ok());
 }
 
+TEST_F(DamagedReplica, ARaisedOffsetDoesNotMakeTheNextBatchATornWrite) {
+  ASSERT_OK(open());
+  must_append(*log_,
+              joined(numbered(make_batch({}), 6, 4), numbered(make_batch({}), 7, 4),
+                     numbered(make_batch({}), 10, 4)),
+              as_replica(4));
+  machine_.lose_power();
+  flip("data/t-0/00000000000000000005.log", batch_bytes() + 7, 1);
+
+  EXPECT_NE(open().error().message.find("starts at offset 7"), std::string::npos);
+}
+
+TEST_F(DamagedReplica, ARaisedOffsetDoesNotMakeUpForALostSegment) {
+  ASSERT_OK(machine_.disk().remove_file("data/t-0/00000000000000000005.log"));
+  flip(kFirstSegment, batch_bytes() + 7, 64);
+
+  EXPECT_FALSE(open().ok());
+}
+
 TEST_F(DamagedReplica, AMissingCopyHidesNoRaisedLogStart) {
   ASSERT_OK(machine_.disk().remove_file("data/oncelog.log-starts"));
   write("data/log-start-offset-checkpoint", "0\n1\nt 0 3\n");
