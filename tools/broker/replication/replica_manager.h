@@ -33,7 +33,7 @@ struct ReplicaManagerOptions {
   std::int64_t broker_epoch = kUnknownBrokerEpoch;  ///< from this process's registration
   std::string listener = {};                        ///< inter.broker.listener.name
   ReplicationOptions replication = {};
-  std::shared_ptr<Io> io = nullptr;  ///< for the records that a follower keeps aside
+  std::shared_ptr<Io> io = nullptr;  ///< required
   std::vector<Loop*> loops = {};     ///< the network loops; empty: only the main loop
   std::vector<std::shared_ptr<Network>> networks = {};  ///< one for each of them
 };

@@ -43,7 +43,7 @@ struct MemberParts {
               const ClusterMetadata& image)
       : options(std::move(given)),
         loop(its_loop),
-        replicas(loop, clock, network, channel, {kSelf, 1, "PLAINTEXT"}),
+        replicas(loop, clock, network, channel, {kSelf, 1, "PLAINTEXT", {}, options.io}),
         topics(loop, options, machine.shared_store(), catalog, image) {}
 
   const BrokerOptions options;
