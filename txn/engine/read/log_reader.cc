@@ -10,6 +10,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "storage/base/mutant.h"
 #include "txn/engine/read/fetch_page_builder.h"
 #include "txn/engine/read/segment_reader.h"
 #include "txn/engine/read/timestamp_search.h"
@@ -31,31 +32,45 @@ Error out_of_range(const OffsetSnapshot& offsets, Offset offset, const std::stri
 struct Barrier {
   Offset first = 0;
   Offset last = 0;
-  bool damaged = false;
+  enum class Kind : std::uint8_t { kGap, kCorrupt, kUndecided };
+  Kind kind = Kind::kGap;
 };
 
 std::optional<Barrier> next_barrier(const SegmentList& list,
-                                    const std::vector<CorruptSegment>& corrupt, Offset offset) {
+                                    const std::vector<CorruptSegment>& corrupt,
+                                    const FetchRequest& request) {
+  const Offset offset = request.offset;
   std::optional<Barrier> nearest;
   const auto unconfirmed = std::ranges::find_if(corrupt, [offset](const CorruptSegment& one) {
     return one.unconfirmed_end > std::max(offset, one.base_offset);
   });
   if (unconfirmed != corrupt.end())
-    nearest = Barrier{unconfirmed->base_offset, unconfirmed->unconfirmed_end - 1, true};
-  const auto take = [&](const auto& ranges, bool damaged) {
+    nearest = Barrier{unconfirmed->base_offset, unconfirmed->unconfirmed_end - 1,
+                      Barrier::Kind::kCorrupt};
+  const auto take = [&](const auto& ranges, Barrier::Kind kind) {
     const auto next =
         std::partition_point(ranges.begin(), ranges.end(),
                              [offset](const auto& range) { return range.last_offset < offset; });
     if (next == ranges.end() || (nearest && nearest->first <= next->first_offset)) return;
-    nearest = Barrier{next->first_offset, next->last_offset, damaged};
+    nearest = Barrier{next->first_offset, next->last_offset, kind};
   };
-  take(list.gaps, false);
-  take(list.damaged, true);
+  take(list.gaps, Barrier::Kind::kGap);
+  take(list.damaged, Barrier::Kind::kCorrupt);
+  if (request.isolation == Isolation::kReadCommitted || request.verdicts)
+    take(list.undecided, Barrier::Kind::kUndecided);
   return nearest;
 }
 
 Error barrier_error(const Barrier& barrier, Offset offset, const std::string& directory) {
-  if (barrier.damaged) {
+  if (barrier.kind == Barrier::Kind::kUndecided) {
+    return make_error(ErrorCode::kDamaged,
+                      "the outcome of a transaction at offsets " + std::to_string(barrier.first) +
+                          " to " + std::to_string(barrier.last) +
+                          " is unknown, because the batches after them are corrupt")
+        .at(directory)
+        .with_offset(offset);
+  }
+  if (barrier.kind == Barrier::Kind::kCorrupt) {
     return make_error(ErrorCode::kDamaged, "offsets " + std::to_string(barrier.first) + " to " +
                                                std::to_string(barrier.last) + " are corrupt")
         .at(directory)
@@ -160,16 +175,21 @@ void assign_verdicts(const std::vector<OngoingTxn>& undecided, FetchPageBuilder&
   }
 }
 
+/// Where the log lists no epoch, any is accepted unless the segment is known to be corrupt.
 Status verify_epochs(const LeaderEpochCache& epochs, const SegmentList& list,
-                     const FetchPageBuilder& page) {
+                     const std::vector<CorruptSegment>& corrupt, const FetchPageBuilder& page) {
   for (std::size_t i = 0; i < page.count(); ++i) {
     const BatchHeader& header = page.header(i);
-    const LeaderEpoch listed = epochs.epoch_at(header.base_offset).value_or(header.leader_epoch);
+    const LeaderEpoch listed = epochs.epoch_at(header.base_offset).value_or(kNoLeaderEpoch);
     if (header.leader_epoch == listed || header.leader_epoch == kNoLeaderEpoch) continue;
+    const LogSegment& segment = *list.segments.at(list.floor(header.base_offset));
+    if (listed == kNoLeaderEpoch &&
+        std::ranges::count(corrupt, segment.base_offset(), &CorruptSegment::base_offset) == 0)
+      continue;
     return make_error(ErrorCode::kDamaged,
                       "the batch has leader epoch " + std::to_string(header.leader_epoch) +
                           ", but was appended in epoch " + std::to_string(listed))
-        .at(list.segments.at(list.floor(header.base_offset))->path(".log"))
+        .at(segment.path(".log"))
         .with_offset(header.base_offset);
   }
   return {};
@@ -232,14 +252,14 @@ Result<FetchPage> LogReader::fetch_once(FetchRequest request, FetchBuffer& buffe
     const bool has_segment = first < list.segments.size();
     const std::vector<CorruptSegment> corrupt =
         damage_.corrupt_segments(has_segment ? list.segments[first]->base_offset() : kUnlimited);
-    const std::optional<Barrier> barrier = next_barrier(list, corrupt, request.offset);
+    const std::optional<Barrier> barrier = next_barrier(list, corrupt, request);
     if (barrier && barrier->first <= request.offset) {
       return barrier_error(*barrier, request.offset, directory());
     }
     if (!has_segment) return out_of_range(offsets, request.offset, directory());
     const Offset stop = barrier ? std::min(barrier->first, limit) : limit;
     const FetchPageBuilder::Place place{view_.id(), offsets.generation, request.offset, 0, 0};
-    if (!corrupt.empty()) {
+    if (!corrupt.empty() && !ONCELOG_MUTANT(kKnownCorruptionSent)) {
       request.verify_crc = request.verify_epochs = true;
       request.range_check = RangeCheck::kAlways;
     } else if (request.range_check == RangeCheck::kWhenInDoubt &&
@@ -250,8 +270,9 @@ Result<FetchPage> LogReader::fetch_once(FetchRequest request, FetchBuffer& buffe
     }
     ONCELOG_TRY_ASSIGN(gathered,
                        gather(list, first, request, stop, place, builder, attempt.faults));
-    const Status epochs =
-        request.verify_epochs ? verify_epochs(metadata_.copy_epochs(), list, builder) : Status{};
+    const Status epochs = request.verify_epochs
+                              ? verify_epochs(metadata_.copy_epochs(), list, corrupt, builder)
+                              : Status{};
     if (!epochs.ok()) {
       if (epochs.error().offset == builder.header(0).base_offset) return epochs.error();
       // As before any other corrupt batch, the page ends here.
