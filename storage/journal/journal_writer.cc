@@ -247,10 +247,14 @@ void JournalWriter::on_tail_written(JournalLog& log, std::int64_t memory_bytes) 
 }
 
 void JournalWriter::write_back(const File& file, std::int64_t position, std::int64_t bytes) {
-  tails_.on_writeback_begun();
+  constexpr std::int64_t kFilesPerMetadataWrite = 128;
+  // With fewer logs, the file system's own periodic write is small enough.
+  const bool logs_metadata = tails_.on_writeback_begun() % kFilesPerMetadataWrite == 0 &&
+                             std::cmp_greater(held_.size(), kFilesPerMetadataWrite);
   driver_.scheduled(
-      [path = file.path(), position, bytes] {
+      [path = file.path(), position, bytes, logs_metadata] {
         write_back_range(path, IoClass::kTails, position, bytes);
+        if (logs_metadata) log_metadata(path, IoClass::kTails, kFilesPerMetadataWrite);
         return Status();
       },
       [this](const Status&) {

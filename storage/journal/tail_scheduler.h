@@ -54,7 +54,11 @@ class TailScheduler {
   void enable_pacing() { paces_ = true; }
   /// Whether a tail that is written now gets a scheduled writeback.
   bool is_paced() const { return paces_ && !is_urgent(); }
-  void on_writeback_begun() { ++writebacks_; }
+  /// Returns the number of writebacks so far.
+  std::int64_t on_writeback_begun() {
+    ++writebacks_;
+    return ++all_writebacks_;
+  }
   void on_writeback_done() { --writebacks_; }
   /// Starts the writes that are due. `durable_frame` is the last durable one.
   void run(std::uint64_t durable_frame);
@@ -78,7 +82,8 @@ class TailScheduler {
   std::uint64_t write_before_ = 0;
   std::size_t requests_ = 0;
   std::int64_t requested_bytes_ = 0;
-  std::size_t writebacks_ = 0;
+  std::size_t writebacks_ = 0;  // pending
+  std::int64_t all_writebacks_ = 0;
   bool paces_ = false;
   bool lacks_ring_space_ = false;
 };

@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstddef>
@@ -27,6 +28,10 @@ void start_reading(const File& file, std::int64_t position, std::int64_t bytes) 
     static_cast<void>(::posix_fadvise(file.native_handle(), position + done,
                                       std::min(kAdviceBytes, bytes - done), POSIX_FADV_WILLNEED));
   }
+}
+
+UniqueFd open_separately(const std::string& path) {
+  return UniqueFd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY));
 }
 
 class ScheduledFile final : public File {
@@ -176,7 +181,7 @@ void load_range(File& file, IoClass kind, std::int64_t position, std::int64_t by
 
 void write_back_range(const std::string& path, IoClass kind, std::int64_t position,
                       std::int64_t bytes) {
-  const UniqueFd own(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY));
+  const UniqueFd own = open_separately(path);
   IoScheduler* const scheduler = IoScheduler::of(own.get());
   if (scheduler == nullptr) return;
   const std::int64_t end = position + bytes;
@@ -187,6 +192,16 @@ void write_back_range(const std::string& path, IoClass kind, std::int64_t positi
         ::sync_file_range(own.get(), position, size, SYNC_FILE_RANGE_WAIT_BEFORE) != 0)
       return;
   }
+}
+
+void log_metadata(const std::string& path, IoClass kind, std::int64_t files) {
+  constexpr std::int64_t kBytesPerFile = 4096;  // the block of its inode
+  const UniqueFd own = open_separately(path);
+  IoScheduler* const scheduler = IoScheduler::of(own.get());
+  if (scheduler == nullptr) return;
+  Turn turn(scheduler, kind, files * kBytesPerFile);
+  turn.set_bytes(0);
+  static_cast<void>(::fdatasync(own.get()));
 }
 
 Result<std::shared_ptr<File>> ScheduledFiles::open(const std::string& path, OpenMode mode) {

@@ -36,7 +36,8 @@ struct FetchRequest {
   bool file_ranges_only = false;  ///< return file ranges for sendfile; ignores `verify_crc`
   RangeCheck range_check = RangeCheck::kNever;
   /// Treat a batch as corrupt if its leader epoch, which no CRC covers, contradicts the log's epoch
-  /// history. Followers derive their own history from it.
+  /// history. Followers derive their own history from it. The first such fetch that meets an offset
+  /// gap in a sealed segment also verifies that whole segment, which `try_fetch` cannot do.
   bool verify_epochs = false;
 };
 
