@@ -22,6 +22,18 @@ std::uint64_t JournalWriter::oldest_held_frame() const {
   return held_.empty() ? next_sequence_ : held_.oldest_frame();
 }
 
+/// The free space at which the segments are synced: enough for some seconds of frames. A syncfs
+/// writes the metadata of all logs in a burst that cannot be scheduled, so it should be rare.
+std::int64_t JournalWriter::spare_bytes(std::int64_t capacity) const {
+  constexpr std::int64_t kSeconds = 4;
+  if (!driver_.scheduled || ticked_sequences_.size() < kAgeTicks ||
+      ticked_sequences_.front() < header_.start_sequence)
+    return capacity / 2;
+  const std::int64_t per_second =
+      ring_.distance(position_of(ticked_sequences_.front()), ring_.end());
+  return std::clamp(kSeconds * per_second, capacity / 8, capacity / 2);
+}
+
 void JournalWriter::reclaim_space() {
   if (state_ != State::kOpen || file_ == nullptr) return;  // null once its removal has begun
   adjust_size();
@@ -32,7 +44,7 @@ void JournalWriter::reclaim_space() {
   const bool is_stuck = (needs_ring_space_ && !can_grow()) || voids_lack_room;
   if (is_oversized() && !held_.is_oldest_failed()) {
     sync_segments(next_sequence_);
-  } else if (ring_.distance(position_of(oldest), ring_.end()) > capacity / 2 ||
+  } else if (ring_.distance(position_of(oldest), ring_.end()) > capacity - spare_bytes(capacity) ||
              (is_stuck && oldest == header_.start_sequence)) {
     sync_segments(oldest + (next_sequence_ - oldest + 1) / 2);
   }

@@ -230,6 +230,7 @@ class JournalWriter {
   void adjust_size();
   void resize_file(std::int64_t size, bool is_scheduled);
   // journal_space.cc
+  std::int64_t spare_bytes(std::int64_t capacity) const;
   void reclaim_space();
   void sync_segments(std::uint64_t goal);
   void start_shared_sync();
