@@ -174,7 +174,7 @@ std::vector<Target> cloud_disk_targets() {
       cloud_append_target("V2", "cloud-disk-busy-1024-logs", 7,
                           {.logs = 1024, .rate = 20'000, .warm_up_ms = 3000, .run_ms = 15'000}),
       cloud_append_target("V3", "cloud-disk-light-5000-logs", 6,
-                          {.logs = 5000, .rate = 1000, .warm_up_ms = 3000, .run_ms = 40'000}),
+                          {.logs = 5000, .rate = 1000, .warm_up_ms = 3000, .run_ms = 65'000}),
       cloud_append_target("V4", "cloud-disk-new-store", 10,
                           {.logs = 64, .rate = 20'000, .run_ms = 10'000, .new_store = true}),
       on_cloud_disk(
