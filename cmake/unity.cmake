@@ -20,6 +20,7 @@ set(ONCELOG_UNITY_GROUPS
   "simulated_cluster=tools/torture/cluster"
   "transaction_torture=tools/torture/(txn|store)"
   "simulated_torture=tools/torture/(load|sim|mutants)"
+  "corruption_torture=tools/torture/corruption"
   "disk_torture=tools/torture/(disk|full)"
   "torture=tools/torture"
   "tools=tools/")

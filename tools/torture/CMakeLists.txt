@@ -70,6 +70,7 @@ add_subdirectory(${PROJECT_SOURCE_DIR}/tools/common/html html)
 target_link_libraries(oncelog_torture
   PUBLIC oncelog oncelog_sim oncelog_html oncelog_json PRIVATE oncelog_build_flags)
 add_subdirectory(store)
+add_subdirectory(corruption)
 add_subdirectory(cluster)
 add_subdirectory(disk)
 add_subdirectory(full)

@@ -33,16 +33,20 @@ struct TortureArguments {
 
 struct TortureSeedArguments {
   std::int64_t seed = 1;
+  std::string workload;
   std::string history;
 };
+
+constexpr const char* kWorkloadHelp = "run only this workload: log, store, security or corruption";
 
 Result<torture::Workloads> parse_workload(const std::string& name) {
   if (name.empty()) return torture::Workloads::kBoth;
   if (name == "log") return torture::Workloads::kLog;
   if (name == "store") return torture::Workloads::kStore;
   if (name == "security") return torture::Workloads::kSecurity;
+  if (name == "corruption") return torture::Workloads::kCorruption;
   return make_error(ErrorCode::kInvalidArgument,
-                    "--workload must be log, store or security, got '" + name + "'");
+                    "--workload must be log, store, security or corruption, got '" + name + "'");
 }
 
 Status export_seed_history(const std::string& path, const torture::RunOptions& run) {
@@ -91,8 +95,11 @@ int run_sim(const TortureArguments& options) {
 }
 
 int run_replay(const TortureSeedArguments& options) {
+  const Result<torture::Workloads> workloads = parse_workload(options.workload);
+  if (!workloads.ok()) return fail(workloads.error());
   torture::RunOptions run;
   run.seed = static_cast<std::uint64_t>(options.seed);
+  run.workloads = *workloads;
   const Status exported = export_seed_history(options.history, run);
   if (!exported.ok()) return fail(exported.error());
   run.trace = [](const std::string& lines) { print_lines(lines); };
@@ -108,8 +115,11 @@ int run_replay(const TortureSeedArguments& options) {
 int run_shrink(const TortureSeedArguments& options) {
   if (const Status cleared = clear_history(options.history); !cleared.ok())
     return fail(cleared.error());
+  const Result<torture::Workloads> workloads = parse_workload(options.workload);
+  if (!workloads.ok()) return fail(workloads.error());
   torture::RunOptions run;
   run.seed = static_cast<std::uint64_t>(options.seed);
+  run.workloads = *workloads;
   ProgressLine line;
   const std::optional<torture::Shrunk> shrunk =
       shrink(run, [&](std::size_t left) { line.show(text("{} operations left", left)); });
@@ -150,8 +160,7 @@ void add_torture(Cli& cli) {
               "stop after this many crash states instead of 60 seconds", 1)
       .text("--seeds", options->seeds, kSeedsHelp)
       .number("--threads", options->threads, "number of seeds to run concurrently", 1, 64)
-      .text("--workload", options->workload,
-            "run only this workload of each seed: log, store or security")
+      .text("--workload", options->workload, kWorkloadHelp)
       .text("--history", options->history, kFailingHistoryHelp)
       .text("--html", options->html, "write a report to this file")
       .flag("--json", options->json, "print the summary as a JSON object")
@@ -164,6 +173,7 @@ void add_torture(Cli& cli) {
            "Prints its operations, I/O, requests, responses and violations.",
            "oncelog torture replay 17")
       .required_number("SEED", seed->seed, "a seed of `torture sim`", 0)
+      .text("--workload", seed->workload, kWorkloadHelp)
       .text("--history", seed->history, kHistoryHelp)
       .action([seed] { return run_replay(*seed); });
   command
@@ -172,6 +182,7 @@ void add_torture(Cli& cli) {
            "Removes operations while the same violation occurs, and prints the remaining ones.",
            "oncelog torture shrink 17")
       .required_number("SEED", seed->seed, "a seed of `torture sim`", 0)
+      .text("--workload", seed->workload, kWorkloadHelp)
       .text("--history", seed->history, "write the minimized history to this file as JSON lines")
       .action([seed] { return run_shrink(*seed); });
   add_torture_run(command);

@@ -45,6 +45,9 @@ Json coverage_json(const Tally& tally) {
     faults.set(to_string(static_cast<torture::FaultKind>(kind)),
                rounded(percent(tally.faults[kind], tally.states)));
   }
+  Json combinations = Json::object();
+  for (const auto& [combination, count] : tally.combinations)
+    combinations.set(combination, count);
   return Json::object(
       {{"open_txn_percent", rounded(percent(tally.open_txn, tally.states))},
        {"three_segments_percent", rounded(percent(tally.three_segments, tally.states))},
@@ -54,7 +57,9 @@ Json coverage_json(const Tally& tally) {
        {"store_workload_percent", rounded(percent(tally.store_states, tally.states))},
        {"security_crash_states", tally.security_states},
        {"operations_median", tally.operations_median()},
-       {"fault_percent", faults}});
+       {"fault_percent", faults},
+       {"corruption_crash_states", tally.corruption_states},
+       {"corruption_combinations", combinations}});
 }
 
 }  // namespace
@@ -133,6 +138,9 @@ void print_summary(const SeedsResult& result) {
   print_line("workload:              store {:.1f} %, otherwise log",
              percent(tally.store_states, tally.states));
   print_line("security workload:     {} further crash states", tally.security_states);
+  print_line(
+      "corruption workload:   {} further crash states, {} combinations of operations and faults",
+      tally.corruption_states, tally.combinations.size());
   print_line("operations before:     {} (median)", tally.operations_median());
   std::string faults;
   for (std::size_t kind = 0; kind < torture::kFaultKinds; ++kind) {

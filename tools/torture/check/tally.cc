@@ -22,6 +22,9 @@ void Tally::add(const Tally& other) {
   states += other.states;
   store_states += other.store_states;
   security_states += other.security_states;
+  corruption_states += other.corruption_states;
+  for (const auto& [combination, count] : other.combinations)
+    combinations[combination] += count;
   for (const auto& [call, count] : other.calls)
     calls[call] += count;
   recoveries += other.recoveries;

@@ -42,7 +42,10 @@ struct Tally {
   std::uint64_t store_states = 0;  ///< of `states`, those of the store workload
   /// The store workload's successful calls of public functions. The keys are string literals.
   std::map<std::string_view, std::uint64_t> calls;
-  std::uint64_t security_states = 0;  ///< of the security workload; not part of `states`
+  std::uint64_t security_states = 0;    ///< of the security workload; not part of `states`
+  std::uint64_t corruption_states = 0;  ///< the same for the corruption workload
+  /// How often that workload ran an operation with a kind of fault, or during another operation.
+  std::map<std::string, std::uint64_t> combinations;
 
   void add(const Tally& other);
   void fail(Failure failure);

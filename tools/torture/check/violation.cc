@@ -45,6 +45,12 @@ constexpr auto kGuaranteeTexts = std::to_array<GuaranteeText>({
     {"full_disk_wrong", "A full disk rejects appends but allows fetches, markers and deletion."},
     {"stays_full", "Appends resume when disk space is freed."},
     {"access_reverted", "Changes of ACLs and users are atomic, and durable if acknowledged."},
+    {"corruption_spread", "Corruption affects no other segment, and undoing it restores the log."},
+    {"corruption_hidden", "No operation hides a corrupt segment from a later scrub."},
+    {"corruption_served", "A verified fetch returns no corrupt batch, and no fetch a known one."},
+    {"corruption_blocks", "A backup copies a corrupt batch, and a truncation removes it."},
+    {"false_alarm", "Intact files are not reported as corrupt."},
+    {"call_hangs", "Every call returns, also during another one or on a full disk."},
 });
 static_assert(kGuaranteeTexts.size() == kInvariants);
 

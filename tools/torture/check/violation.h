@@ -49,8 +49,14 @@ enum class Invariant : std::uint8_t {
   kFullDiskWrong,
   kStaysFull,
   kAccessReverted,
+  kCorruptionSpread,
+  kCorruptionHidden,
+  kCorruptionServed,
+  kCorruptionBlocks,
+  kFalseAlarm,
+  kCallHangs,
 };
-inline constexpr std::size_t kInvariants = static_cast<std::size_t>(Invariant::kAccessReverted) + 1;
+inline constexpr std::size_t kInvariants = static_cast<std::size_t>(Invariant::kCallHangs) + 1;
 /// "acknowledged_lost", ...: the name in reports.
 std::string_view to_string(Invariant invariant) noexcept;
 /// The guarantee as a sentence.

@@ -11,6 +11,7 @@
 #include "storage/base/xxh3.h"
 #include "tools/torture/check/check.h"
 #include "tools/torture/check/history_writer.h"
+#include "tools/torture/corruption/corruption_run.h"
 #include "tools/torture/load/fault_rules.h"
 #include "tools/torture/load/workload.h"
 #include "tools/torture/sim/ack_check.h"
@@ -517,6 +518,7 @@ RunResult run_seed(const RunOptions& options) {
   const RepeatableNumbers repeatable_ids;
   RunResult result;
   if (options.workloads == Workloads::kSecurity) return {run_security_workload(options)};
+  if (options.workloads == Workloads::kCorruption) return run_corruption_workload(options);
   if (options.workloads != Workloads::kStore) result = Run(options).go();
   if (options.workloads == Workloads::kLog) return result;
   const store_level::StoreSwarm swarm = store_level::draw_store_swarm(options.seed);
@@ -524,7 +526,11 @@ RunResult run_seed(const RunOptions& options) {
       swarm, options.steps ? *options.steps : draw_steps(swarm), options.wrap_io, options.trace);
   result.tally.add(store.tally);
   result.trace_hash = sim::Random(result.trace_hash ^ store.trace_hash).next();
-  if (options.workloads == Workloads::kBoth) result.tally.add(run_security_workload(options));
+  if (options.workloads == Workloads::kStore) return result;
+  result.tally.add(run_security_workload(options));
+  const RunResult corruption = run_corruption_workload(options);
+  result.tally.add(corruption.tally);
+  result.trace_hash = sim::Random(result.trace_hash ^ corruption.trace_hash).next();
   return result;
 }
 

@@ -1,4 +1,5 @@
-// One seed: the log workload, the store workload (store/store_run.h) and sim/security_run.h.
+// One seed: the log workload, the store workload (store/store_run.h), sim/security_run.h and
+// corruption/corruption_run.h.
 //
 // A run of the log workload is its swarm configuration and a list of operations, both drawn from
 // the seed. At points of its I/O the disk is cloned, and each clone is made a crash state,
@@ -24,7 +25,7 @@
 namespace oncelog::torture {
 
 /// kBoth runs all of them.
-enum class Workloads : std::uint8_t { kBoth, kLog, kStore, kSecurity };
+enum class Workloads : std::uint8_t { kBoth, kLog, kStore, kSecurity, kCorruption };
 
 struct RunOptions {
   std::uint64_t seed = 1;
@@ -39,6 +40,8 @@ struct RunOptions {
   std::optional<std::vector<store_level::Step>> steps = {};
   /// If set, gets the requests and responses of the log workload in place of `trace`.
   std::function<void(const Event&)> on_event = nullptr;
+  /// For the corruption workload, instead of the steps that the seed draws.
+  std::optional<std::vector<std::uint64_t>> corruption_steps = {};
 };
 
 struct RunResult {

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "tools/torture/corruption/corruption_run.h"
+
 namespace oncelog::torture {
 namespace {
 
@@ -53,6 +55,13 @@ std::optional<Shrunk> unshrunk_security_failure(RunOptions run) {
   return Shrunk{run, *failure, 0, 0, 1};
 }
 
+std::optional<Shrunk> shrink_corruption_steps(RunOptions run,
+                                              const std::function<void(std::size_t)>& progress) {
+  run.workloads = Workloads::kCorruption;
+  if (!run.corruption_steps) run.corruption_steps = draw_corruption_steps(run.seed);
+  return shrink_list(run, &RunOptions::corruption_steps, progress);
+}
+
 }  // namespace
 
 std::optional<Shrunk> shrink(const RunOptions& options,
@@ -60,6 +69,7 @@ std::optional<Shrunk> shrink(const RunOptions& options,
   RunOptions run = options;
   run.trace = nullptr;
   if (options.workloads == Workloads::kSecurity) return unshrunk_security_failure(run);
+  if (options.workloads == Workloads::kCorruption) return shrink_corruption_steps(run, progress);
   if (options.workloads != Workloads::kStore) {
     run.workloads = Workloads::kLog;
     if (!run.operations) run.operations = draw_operations(draw_swarm(run.seed));
@@ -70,7 +80,8 @@ std::optional<Shrunk> shrink(const RunOptions& options,
   if (!run.steps) run.steps = draw_steps(store_level::draw_store_swarm(run.seed));
   std::optional<Shrunk> shrunk = shrink_list(run, &RunOptions::steps, progress);
   if (shrunk || options.workloads == Workloads::kStore) return shrunk;
-  return unshrunk_security_failure(run);
+  shrunk = unshrunk_security_failure(run);
+  return shrunk ? shrunk : shrink_corruption_steps(run, progress);
 }
 
 }  // namespace oncelog::torture

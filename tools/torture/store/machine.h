@@ -44,6 +44,7 @@ class Machine {
   FaultSet faults_met() const;
 
   SimDisk& disk() const { return *disk_; }
+  const std::shared_ptr<SimDisk>& shared_disk() const { return disk_; }
   SimClock& clock() const { return *clock_; }
   const std::shared_ptr<Io>& io() const { return io_; }
   /// A process for the operator's own commands, without faults or crash points.

@@ -1,0 +1,76 @@
+// Corrupts the files of a log, recognises that corruption later, and undoes it.
+//
+// A fault is recognised by the file's content, so it follows the file through moves, backups and
+// crashes. Whenever it is not present, the log must be exactly right.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "oncelog/sim_disk.h"
+#include "oncelog/types.h"
+
+#include "storage/sim/random.h"
+
+namespace oncelog::torture::corruption {
+
+struct FileFault {
+  enum class Kind : std::uint8_t {
+    kPayload,  ///< one bit of the CRC or of the bytes that it covers
+    kLength,
+    kMagic,
+    kShortenedInBatch,
+    kBaseOffset,
+    kLeaderEpoch,
+    kShortenedAtBatch,
+    kEmptied,
+    kDerivedFlipped,
+    kDerivedRemoved,
+  };
+  Kind kind = Kind::kPayload;
+  std::string file;                      ///< the name in the log's directory
+  std::vector<std::byte> original = {};  ///< with a flipped bit: up to the end of its batch
+  std::size_t position = 0;              ///< of the flipped bit, or the shortened size
+  std::byte mask{};                      ///< 0 unless a bit is flipped
+  Offset segment_base = kNoOffset;
+  Offset offset = kNoOffset;  ///< the base offset of the first affected batch
+
+  bool is_in_segment() const { return kind < Kind::kDerivedFlipped; }
+  bool shortens() const { return is_in_segment() && mask == std::byte{}; }
+  /// Whether the batches can still be valid and in order, so that only a summary reveals it.
+  bool needs_summary() const { return is_in_segment() && kind >= Kind::kBaseOffset; }
+};
+using Kind = FileFault::Kind;
+std::string_view to_string(Kind kind);
+std::string describe(const FileFault& fault);
+
+/// The base offsets of the segments in a log's directory, in order.
+std::vector<Offset> segment_bases(const SimDisk& disk, const std::string& directory);
+/// The log's recovery point as it would survive a power loss, or 0.
+Offset durable_recovery_point(const SimDisk& disk, const std::string& directory,
+                              const TopicPartition& name);
+
+/// Chooses a fault in a batch of this segment that ends below `end`, if there is one.
+/// REQUIRES: the segment has no fault.
+std::optional<FileFault> draw_segment_fault(const SimDisk& disk, const std::string& directory,
+                                            Offset base, Offset end, FileFault::Kind kind,
+                                            sim::Random& random);
+/// Chooses a fault in a derived file whose name ends with `suffix`, if there is one.
+std::optional<FileFault> draw_derived_fault(const SimDisk& disk, const std::string& directory,
+                                            std::string_view suffix, sim::Random& random);
+
+/// With `in_page_cache`, a bit flips in a page that stays cached, and a power loss may undo it.
+void inject(const std::shared_ptr<SimDisk>& disk, const std::string& directory,
+            const FileFault& fault, bool in_page_cache);
+bool is_present(const SimDisk& disk, const std::string& directory, const FileFault& fault);
+/// Restores the file if the fault is present. A removed file is left to recovery.
+void undo(SimDisk& disk, const std::string& directory, const FileFault& fault);
+/// Adjusts a fault to a log that was truncated to `end`. Returns false if that removed the fault.
+bool survives_truncation(FileFault& fault, Offset end);
+
+}  // namespace oncelog::torture::corruption

@@ -1,0 +1,179 @@
+// Stops the store, and starts it again with or without the corruption.
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "tools/torture/corruption/steps.h"
+
+namespace oncelog::torture::corruption {
+namespace {
+
+void drop_session(World& world) {
+  world.interference = nullptr;
+  world.session.backend.coordinator = nullptr;
+  world.session.backend.offsets = nullptr;
+  world.session = {};
+}
+
+StoreOptions store_options(World& world) {
+  StoreOptions options;
+  options.data_dirs = world.data_dirs;
+  options.io = world.machine.io();
+  options.driver = Driver::kCaller;
+  options.background = world.setup.background;
+  options.retention_interval_ms = options.compaction_interval_ms = kMaintenanceIntervalMs;
+  options.recovery_threads = 1;
+  options.cluster_id = "AAAAAAAAAAAAAAAAAAAAAg";
+  options.commit = world.setup.commit;
+  options.journal_bytes_max = 64 << 10;
+  options.journal_memory_bytes = 16 << 10;
+  options.reserve_bytes = 64 << 10;
+  options.shards_per_directory = world.setup.shards;
+  options.verify_identity = world.setup.sole_writer;
+  options.listener = [&world](const StoreEvent& event) {
+    if (world.run.trace) world.trace("  " + to_string(event));
+    for (std::size_t log = 0; log < world.session.logs.size(); ++log) {
+      if (event.kind == StoreEvent::Kind::kDamaged && event.log == world.known.logs[log].name)
+        world.session.logs[log].has_alarmed = true;
+    }
+  };
+  return options;
+}
+
+/// Forgets the shortened segments that are whole again, because a compaction may now shorten them.
+/// Returns whether a fault is present.
+bool review_faults(World& world, std::size_t log) {
+  std::vector<FileFault>& faults = world.known.logs[log].faults;
+  if (faults.empty()) return false;
+  const SimDisk& disk = world.machine.disk();
+  const std::vector<std::string> directories = world.directories_of(log);
+  bool has_fault = false;
+  std::erase_if(faults, [&](const FileFault& fault) {
+    bool exists = false;
+    for (const std::string& directory : directories) {
+      if (is_present(disk, directory, fault)) {
+        has_fault = true;
+        return false;
+      }
+      exists = exists || disk.read_file(directory + '/' + fault.file).ok();
+    }
+    return exists && fault.shortens();
+  });
+  return has_fault;
+}
+
+/// Returns false if the log was refused or found corrupt.
+bool open_log(World& world, std::size_t log, sim::Random& random) {
+  KnownLog& known = world.known.logs[log];
+  OpenLog& open = world.session.logs[log];
+  LogOptions options = known.options;
+  if (random.percent(30)) options.on_damage = OnDamage::kReadOnly;
+  const auto opened = world.session.backend.store->open_log(known.name, options);
+  const Status status = opened.ok() ? (*opened)->integrity() : opened.status();
+  const std::string outcome = "open: " + (status.ok() ? "ok" : to_string(status.error()));
+  world.trace("  " + to_string(known.name) + ' ' + outcome);
+  const bool is_excused =
+      open.may_alarm && !status.ok() && status.error().code == ErrorCode::kDamaged;
+  world.expect(status.ok() || is_excused,
+               known.was_corrupted ? Invariant::kCorruptionSpread : Invariant::kDoesNotOpen, log,
+               outcome);
+  if (!opened.ok()) return false;
+  open.handle = *opened;
+  if (!status.ok()) {
+    check_shown_records(world, log);
+    return false;
+  }
+  std::erase_if(known.faults, [](const FileFault& fault) {
+    return fault.kind == FileFault::Kind::kDerivedRemoved;
+  });
+  adopt_log_end(world, log, open.handle->offsets().log_end);
+  return true;
+}
+
+/// Returns false if corruption prevents the start.
+bool try_start(World& world, sim::Random& random) {
+  world.machine.start_process(random.next(), "");
+  const auto store = Store::open(store_options(world));
+  if (!store.ok()) {
+    world.fail(Invariant::kDoesNotOpen, 0, "the store: " + to_string(store.error()));
+    return false;
+  }
+  world.session.backend.store = *store;
+  world.session.logs.resize(world.known.logs.size());
+  for (std::size_t log = 0; log < world.known.logs.size(); ++log)
+    world.session.logs[log].may_alarm = review_faults(world, log);
+  for (std::size_t log = 0; log < world.known.logs.size(); ++log) {
+    if (!open_log(world, log, random)) return false;
+  }
+  if (!world.setup.has_internal_topics) return true;
+  if (!open_coordinators(world)) return false;
+  check_coordinators(world);
+  return !world.session.needs_restart;
+}
+
+}  // namespace
+
+void crash(World& world, sim::Random& random) {
+  world.machine.reboot();
+  if (random.percent(40)) {
+    world.trace("  kill");
+    world.machine.disk().kill(random.next());
+  } else {
+    const PowerCut mode = one_of(
+        random, {PowerCut::kNoneKept, PowerCut::kSubset, PowerCut::kPrefix, PowerCut::kTorn});
+    world.trace("  power " + std::string(to_string(mode)));
+    world.machine.disk().power_cut(mode, random.next());
+  }
+  drop_session(world);
+}
+
+bool close_store(World& world) {
+  const Status closed = world.session.backend.store->close();
+  world.trace("  close: " + (closed.ok() ? "ok" : to_string(closed.error())));
+  const bool is_clean = closed.ok() && !world.is_disturbed();
+  world.machine.disk().kill(0);
+  drop_session(world);
+  return is_clean;
+}
+
+bool has_undetectable_fault(const World& world, std::size_t log) {
+  const SimDisk& disk = world.machine.disk();
+  for (const FileFault& fault : world.known.logs[log].faults) {
+    if (!fault.needs_summary()) continue;
+    for (const std::string& directory : world.directories_of(log)) {
+      if (is_present(disk, directory, fault) &&
+          !disk.read_file(directory + "/oncelog.sidecar").ok())
+        return true;
+    }
+  }
+  return false;
+}
+
+void start_store(World& world, sim::Random& random) {
+  for (std::size_t log = 0; log < world.known.logs.size(); ++log) {
+    if (has_undetectable_fault(world, log)) undo_faults(world);
+  }
+  if (try_start(world, random) || world.tally.violations > 0) return;
+  if (random.percent(50)) {
+    close_store(world);
+  } else {
+    crash(world, random);
+  }
+  undo_faults(world);
+  if (!try_start(world, random))
+    world.fail(Invariant::kCorruptionSpread, 0, "the start fails although no file is corrupt");
+}
+
+void adopt_log_end(World& world, std::size_t log, Offset end) {
+  KnownLog& known = world.known.logs[log];
+  if (!known.model) return;
+  if (const std::optional<Violation> found = known.model->settle(end))
+    world.fail(found->invariant, log, found->what);
+  std::vector<FileFault> kept;
+  for (FileFault& fault : known.faults) {
+    if (survives_truncation(fault, end)) kept.push_back(std::move(fault));
+  }
+  known.faults = std::move(kept);
+}
+
+}  // namespace oncelog::torture::corruption
