@@ -5,6 +5,7 @@ if(ONCELOG_BUILD_TOOLS)
     check_counts_test.cc
     check_test.cc
     compacted_history_test.cc
+    corruption_run_test.cc
     event_test.cc
     history_test.cc
     history_export_test.cc

@@ -57,6 +57,12 @@ Names changing_functions() {
     apply_repair repair_partitions accept_recorded_losses)");
 }
 
+/// These act only on corrupt files, so the corruption workload calls them.
+Names repairing_functions() {
+  return names_in(R"(
+    SegmentRepair::begin SegmentRepair::append SegmentRepair::commit SegmentRepair::discard)");
+}
+
 /// These need several brokers, so `torture cluster` calls them instead of the store workload.
 Names cluster_functions() {
   return names_in(R"(
@@ -83,7 +89,7 @@ Names read_only_functions() {
     find_partition list_partitions list_partition_files identify_file find_absent_partitions
     verify_partition verify_file verify_meta_properties plan_repair view_with_journal
     read_offset_index_file read_time_index_file read_txn_index_file read_snapshot_file
-    read_transaction_log list_recorded_losses with_journal_cache
+    read_transaction_log list_recorded_losses with_journal_cache SegmentRepair::open
 
     apply_config validate visible_records decode_internal_record relabel_batch to_string
     parse_partition_name exceeds_decode_limit LatencyHistogram::bucket_end_ns)");
@@ -181,6 +187,7 @@ TEST(ApiCoverage, FindsTheFunctionsOfAHeaderThatAreNotConst) {
 
 TEST(ApiCoverage, ListsEveryPublicFunctionAsChangingOrReadOnly) {
   Names listed = changing_functions();
+  listed.merge(repairing_functions());
   listed.merge(cluster_functions());
   listed.merge(read_only_functions());
 
@@ -189,16 +196,21 @@ TEST(ApiCoverage, ListsEveryPublicFunctionAsChangingOrReadOnly) {
   EXPECT_EQ(listed, Names()) << "these are no longer declared";
 }
 
-TEST(ApiCoverage, TheStoreWorkloadCallsEveryFunctionThatChangesStoredState) {
-  Names missing = changing_functions();
-
+Names never_called(Names missing, Workloads workload) {
   for (std::uint64_t seed = 1; seed <= 200 && !missing.empty(); ++seed) {
-    const RunResult result = run_seed({.seed = seed, .workloads = Workloads::kStore});
+    const RunResult result = run_seed({.seed = seed, .workloads = workload});
     for (const auto& call : result.tally.calls)
       missing.erase(std::string(call.first));
   }
+  return missing;
+}
 
-  EXPECT_EQ(missing, Names());
+TEST(ApiCoverage, TheStoreWorkloadCallsEveryFunctionThatChangesStoredState) {
+  EXPECT_EQ(never_called(changing_functions(), Workloads::kStore), Names());
+}
+
+TEST(ApiCoverage, TheCorruptionWorkloadCallsEveryFunctionThatRepairsSegments) {
+  EXPECT_EQ(never_called(repairing_functions(), Workloads::kCorruption), Names());
 }
 
 }  // namespace

@@ -10,5 +10,6 @@ set(sources
   offline_repair.cc
   operations.cc
   restart.cc
+  segment_replacement.cc
   world.cc)
 target_sources(oncelog_torture PRIVATE ${sources})

@@ -96,11 +96,7 @@ void idle(World& world, std::size_t /*log*/, sim::Random& /*random*/) {
 }
 
 void stop(World& world, std::size_t /*log*/, sim::Random& random) {
-  if (random.percent(50)) {
-    close_store(world);
-  } else {
-    crash(world, random);
-  }
+  stop_store(world, random);
 }
 
 void stop_and_undo(World& world, std::size_t log, sim::Random& random) {
@@ -145,15 +141,16 @@ struct StepKind {
   std::uint64_t percent;
 };
 
-constexpr auto kStepKinds = std::to_array<StepKind>({{"write", write, 29},
+constexpr auto kStepKinds = std::to_array<StepKind>({{"write", write, 28},
                                                      {"corrupt", corrupt_open_log, 9},
                                                      {"corrupt_closed", corrupt_closed_log, 4},
-                                                     {"maintain", maintain, 18},
+                                                     {"maintain", maintain, 17},
                                                      {"overlap", run_overlapping, 17},
                                                      {"read", read, 5},
                                                      {"idle", idle, 1},
                                                      {"restart", stop, 2},
-                                                     {"undo", stop_and_undo, 3},
+                                                     {"undo", stop_and_undo, 1},
+                                                     {"replace", replace_segments, 4},
                                                      {"repair", repair_offline, 3},
                                                      {"crash", crash_in_operation, 3},
                                                      {"io_error", fail_in_operation, 4},

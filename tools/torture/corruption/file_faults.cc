@@ -15,8 +15,6 @@
 namespace oncelog::torture::corruption {
 namespace {
 
-using Bytes = std::vector<std::byte>;
-
 struct StoredBatch {
   std::size_t position = 0;
   std::size_t size = 0;
@@ -176,13 +174,16 @@ bool is_present(const SimDisk& disk, const std::string& directory, const FileFau
          std::equal(expected.begin(), expected.end(), bytes->begin());
 }
 
-void undo(SimDisk& disk, const std::string& directory, const FileFault& fault) {
-  if (fault.kind == FileFault::Kind::kDerivedRemoved || !is_present(disk, directory, fault)) return;
-  const std::string path = directory + '/' + fault.file;
-  Bytes bytes = disk.read_file(path).value();
+Bytes intact_bytes(const SimDisk& disk, const std::string& directory, const FileFault& fault) {
+  Bytes bytes = disk.read_file(directory + '/' + fault.file).value();
   bytes.resize(std::max(bytes.size(), fault.original.size()));
   std::ranges::copy(fault.original, bytes.begin());
-  require(disk.write_file(path, bytes));
+  return bytes;
+}
+
+void undo(SimDisk& disk, const std::string& directory, const FileFault& fault) {
+  if (fault.kind == Kind::kDerivedRemoved || !is_present(disk, directory, fault)) return;
+  require(disk.write_file(directory + '/' + fault.file, intact_bytes(disk, directory, fault)));
 }
 
 bool survives_truncation(FileFault& fault, Offset end) {

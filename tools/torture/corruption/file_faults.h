@@ -19,6 +19,8 @@
 
 namespace oncelog::torture::corruption {
 
+using Bytes = std::vector<std::byte>;
+
 struct FileFault {
   enum class Kind : std::uint8_t {
     kPayload,  ///< one bit of the CRC or of the bytes that it covers
@@ -33,10 +35,10 @@ struct FileFault {
     kDerivedRemoved,
   };
   Kind kind = Kind::kPayload;
-  std::string file;                      ///< the name in the log's directory
-  std::vector<std::byte> original = {};  ///< with a flipped bit: up to the end of its batch
-  std::size_t position = 0;              ///< of the flipped bit, or the shortened size
-  std::byte mask{};                      ///< 0 unless a bit is flipped
+  std::string file;          ///< the name in the log's directory
+  Bytes original = {};       ///< with a flipped bit: up to the end of its batch
+  std::size_t position = 0;  ///< of the flipped bit, or the shortened size
+  std::byte mask{};          ///< 0 unless a bit is flipped
   Offset segment_base = kNoOffset;
   Offset offset = kNoOffset;  ///< the base offset of the first affected batch
 
@@ -68,6 +70,8 @@ std::optional<FileFault> draw_derived_fault(const SimDisk& disk, const std::stri
 void inject(const std::shared_ptr<SimDisk>& disk, const std::string& directory,
             const FileFault& fault, bool in_page_cache);
 bool is_present(const SimDisk& disk, const std::string& directory, const FileFault& fault);
+/// The file's content without the fault. REQUIRES: the fault is present, and the file exists.
+Bytes intact_bytes(const SimDisk& disk, const std::string& directory, const FileFault& fault);
 /// Restores the file if the fault is present. A removed file is left to recovery.
 void undo(SimDisk& disk, const std::string& directory, const FileFault& fault);
 /// Adjusts a fault to a log that was truncated to `end`. Returns false if that removed the fault.

@@ -1,4 +1,5 @@
-// The operator's ways out of corruption, on a stopped store. Each may crash and is then repeated.
+// `oncelog repair` on a stopped store: it must remove the corruption with --cut, and keep it
+// visible without.
 #include <algorithm>
 #include <string>
 
@@ -8,21 +9,6 @@
 
 namespace oncelog::torture::corruption {
 namespace {
-
-/// Runs `tool` in a new process. Sometimes that crashes, and a second process runs it again.
-template <typename Tool>
-auto run_tool(World& world, sim::Random& random, const Tool& tool) {
-  if (random.percent(40)) {
-    world.machine.start_process(random.next(), "");
-    world.machine.crash_after(random.below(100U << random.below(4)));
-    auto result = tool(world.machine.io()->files());
-    const bool was_interrupted = world.machine.has_crashed();
-    crash(world, random);
-    if (!was_interrupted) return result;
-  }
-  world.machine.start_process(random.next(), "");
-  return tool(world.machine.io()->files());
-}
 
 void check_truncation(World& world, std::size_t log, const std::string& directory,
                       const PartitionRepair& repair) {
@@ -49,8 +35,9 @@ void repair_offline(World& world, std::size_t log, sim::Random& random) {
     if (truncates && fault.is_in_segment())
       known.model->begin_truncation(fault.needs_summary() ? fault.segment_base : fault.offset);
   }
-  const Result<RepairReport> report = run_tool(world, random, [&](FileSystem& files) {
-    return repair_partitions(files, directory, {.truncate = truncates});
+  Result<RepairReport> report = RepairReport();
+  run_tool(world, random, [&](FileSystem& files) {
+    report = repair_partitions(files, directory, {.truncate = truncates});
   });
   if (!report.ok())
     return world.fail(Invariant::kCorruptionBlocks, log, "repair: " + to_string(report.error()));

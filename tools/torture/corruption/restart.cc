@@ -149,16 +149,33 @@ bool has_undetectable_fault(const World& world, std::size_t log) {
   return false;
 }
 
-void start_store(World& world, sim::Random& random) {
-  for (std::size_t log = 0; log < world.known.logs.size(); ++log) {
-    if (has_undetectable_fault(world, log)) undo_faults(world);
-  }
-  if (try_start(world, random) || world.tally.violations > 0) return;
+void stop_store(World& world, sim::Random& random) {
   if (random.percent(50)) {
     close_store(world);
   } else {
     crash(world, random);
   }
+}
+
+void run_tool(World& world, sim::Random& random, const std::function<void(FileSystem&)>& tool) {
+  if (random.percent(40)) {
+    world.machine.start_process(random.next(), "");
+    world.machine.crash_after(random.below(25U << random.below(5)));
+    tool(world.machine.io()->files());
+    const bool was_interrupted = world.machine.has_crashed();
+    crash(world, random);
+    if (!was_interrupted) return;
+  }
+  world.machine.start_process(random.next(), "");
+  tool(world.machine.io()->files());
+}
+
+void start_store(World& world, sim::Random& random) {
+  for (std::size_t log = 0; log < world.known.logs.size(); ++log) {
+    if (has_undetectable_fault(world, log)) undo_faults(world);
+  }
+  if (try_start(world, random) || world.tally.violations > 0) return;
+  stop_store(world, random);
   undo_faults(world);
   if (!try_start(world, random))
     world.fail(Invariant::kCorruptionSpread, 0, "the start fails although no file is corrupt");

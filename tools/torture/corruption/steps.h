@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -52,6 +53,11 @@ void undo_faults(World& world);
 void crash(World& world, sim::Random& random);
 /// Returns whether the shutdown was clean.
 bool close_store(World& world);
+/// Closes or crashes it.
+void stop_store(World& world, sim::Random& random);
+/// Runs `tool` in a new process. Sometimes that crashes, and a second process runs it again.
+/// REQUIRES: the store is stopped.
+void run_tool(World& world, sim::Random& random, const std::function<void(FileSystem&)>& tool);
 /// Opens the store and its logs. If corruption prevents that, undoes it and starts again.
 void start_store(World& world, sim::Random& random);
 /// Adopts the end of a log in its model and its faults.
@@ -62,6 +68,10 @@ bool has_undetectable_fault(const World& world, std::size_t log);
 // offline_repair.cc
 /// Closes the store, and repairs the log with or without a truncation.
 void repair_offline(World& world, std::size_t log, sim::Random& random);
+
+// segment_replacement.cc
+/// Stops the store, and replaces the log's corrupt segments with `SegmentRepair`.
+void replace_segments(World& world, std::size_t log, sim::Random& random);
 
 // checks.cc
 /// Checks `Log::integrity` against the faults and events so far.

@@ -1,0 +1,131 @@
+// Replaces corrupt segments as a replica does. The intact bytes stand for the other replica.
+#include <algorithm>
+#include <map>
+#include <span>
+#include <string>
+
+#include "oncelog/segment_repair.h"
+
+#include "tools/torture/corruption/steps.h"
+
+namespace oncelog::torture::corruption {
+namespace {
+
+/// More than the workload's largest batch.
+constexpr std::size_t kFetchBytesMin = 600;
+constexpr std::size_t kLeaderEpochLowByte = 15;
+
+/// One process that repairs one log.
+class Replacement {
+ public:
+  Replacement(World& world, std::size_t log, const std::map<std::string, Bytes>& intact,
+              sim::Random& random)
+      : world_(world), log_(log), intact_(intact), random_(random) {}
+
+  void run(SegmentRepair& repair, const std::string& directory);
+
+ private:
+  Status counted(std::string_view function, Status status);
+  Status transfer(SegmentRepair& repair, std::size_t index, std::span<const std::byte> bytes);
+  void replace(SegmentRepair& repair, std::size_t index, const Bytes& intact);
+  void expect(bool holds, Invariant invariant, const std::string& what, const Status& status);
+
+  World& world_;
+  std::size_t log_;
+  const std::map<std::string, Bytes>& intact_;  // by path
+  sim::Random& random_;
+};
+
+Status Replacement::counted(std::string_view function, Status status) {
+  if (status.ok()) ++world_.tally.calls[function];
+  return status;
+}
+
+void Replacement::expect(bool holds, Invariant invariant, const std::string& what,
+                         const Status& status) {
+  if (world_.machine.has_crashed()) return;
+  const std::string outcome = what + ": " + (status.ok() ? "ok" : to_string(status.error()));
+  world_.trace("  " + outcome);
+  world_.expect(holds, invariant, log_, outcome);
+}
+
+Status Replacement::transfer(SegmentRepair& repair, std::size_t index,
+                             std::span<const std::byte> bytes) {
+  ONCELOG_TRY(counted("SegmentRepair::begin", repair.begin(index)));
+  while (repair.missing_bytes() > 0) {
+    const std::int64_t position = repair.segments()[index].size - repair.missing_bytes();
+    const auto rest = bytes.subspan(std::min(static_cast<std::size_t>(position), bytes.size()));
+    const std::size_t fetched = std::min(rest.size(), kFetchBytesMin + random_.below(1000));
+    ONCELOG_TRY(counted("SegmentRepair::append", repair.append(rest.first(fetched))));
+  }
+  return {};
+}
+
+void Replacement::replace(SegmentRepair& repair, std::size_t index, const Bytes& intact) {
+  const std::string& path = repair.segments()[index].path;
+  if (random_.percent(30)) {
+    Bytes other = intact;
+    other.at(kLeaderEpochLowByte) ^= std::byte{1};
+    Status status = transfer(repair, index, other);
+    if (status.ok()) status = repair.commit();
+    expect(!status.ok() && status.error().code == ErrorCode::kCorruptBatch,
+           Invariant::kCorruptionHidden, "replacing " + path + " with other batches", status);
+  }
+  Status status = transfer(repair, index, intact);
+  if (status.ok() && random_.percent(20)) {
+    status = counted("SegmentRepair::discard", repair.discard());
+    if (status.ok()) status = transfer(repair, index, intact);
+  }
+  if (status.ok()) status = counted("SegmentRepair::commit", repair.commit());
+  expect(status.ok(), Invariant::kCorruptionBlocks, "replacing " + path, status);
+}
+
+void Replacement::run(SegmentRepair& repair, const std::string& directory) {
+  for (std::size_t index = 0; index < repair.segments().size(); ++index) {
+    const SummarizedSegment& segment = repair.segments()[index];
+    const auto is_corrupt = [&] {
+      return std::ranges::any_of(world_.faults_in(log_, directory), [&](const FileFault& fault) {
+        return fault.segment_base == segment.base_offset && fault.offset < segment.end_offset;
+      });
+    };
+    const Status checked = repair.check(index);
+    if (!is_corrupt()) {
+      expect(checked.ok(), Invariant::kFalseAlarm, "checking intact " + segment.path, checked);
+      continue;
+    }
+    expect(!checked.ok(), Invariant::kCorruptionHidden, "checking " + segment.path, checked);
+    replace(repair, index, intact_.at(segment.path));
+    expect(!is_corrupt(), Invariant::kCorruptionBlocks, "replacing " + segment.path, {});
+  }
+}
+
+}  // namespace
+
+void replace_segments(World& world, std::size_t log, sim::Random& random) {
+  const std::string directory = world.handle(log).directory();
+  bool is_clean = false;
+  if (random.percent(40)) {
+    crash(world, random);
+  } else {
+    is_clean = close_store(world);
+  }
+  if (is_clean && random.percent(50)) corrupt_stopped_log(world, log, directory, random);
+  const std::vector<FileFault> faults = world.faults_in(log, directory);
+  count_combinations(world, log, "replacement", faults);
+  std::map<std::string, Bytes> intact;
+  bool has_summaries = is_clean;
+  for (const FileFault& fault : faults) {
+    if (fault.is_in_segment())
+      intact[directory + '/' + fault.file] = intact_bytes(world.machine.disk(), directory, fault);
+    has_summaries = has_summaries && !fault.file.ends_with(".sidecar");
+  }
+  run_tool(world, random, [&](FileSystem& files) {
+    const auto repair = SegmentRepair::open(files, directory);
+    if (repair.ok()) return Replacement(world, log, intact, random).run(**repair, directory);
+    if (world.machine.has_crashed()) return;
+    world.expect(!has_summaries && repair.error().code == ErrorCode::kUnsupported,
+                 Invariant::kCorruptionBlocks, log, "SegmentRepair: " + to_string(repair.error()));
+  });
+}
+
+}  // namespace oncelog::torture::corruption
