@@ -169,14 +169,14 @@ void check_shown_records(World& world, std::size_t log) {
   if (model) accept(world, log, model->check_shown(reading), Invariant::kCorruptionServed);
 }
 
+void check_first_fetch(World& world, std::size_t log, const FileFault& fault) {
+  if (fault.is_in_segment() && !fault.needs_summary() && !fault.in_page_cache)
+    expect_withheld(world, log, fault, RangeCheck::kWhenInDoubt, "comes from the disk");
+}
+
 void check_file_ranges(World& world, std::size_t log) {
-  const SimDisk& disk = world.machine.disk();
   for (const FileFault& fault : world.present_faults(log)) {
     if (!fault.is_in_segment() || fault.needs_summary()) continue;
-    const std::string path = world.handle(log).directory() + '/' + fault.file;
-    // The simulator counts only unsynced pages as cached.
-    if (disk.is_durable(path, 0, std::ssize(disk.read_file(path).value())))
-      expect_withheld(world, log, fault, RangeCheck::kWhenInDoubt, "comes from the disk");
     expect_withheld(world, log, fault, RangeCheck::kAlways, "was to be verified");
     expect_withheld(world, log, fault, RangeCheck::kWhenInDoubt, "a fetch has found");
   }

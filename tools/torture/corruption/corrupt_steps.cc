@@ -22,11 +22,11 @@ bool has_fault(const World& world, std::size_t log, const std::string& directory
   });
 }
 
-void add_fault(World& world, std::size_t log, const std::string& directory, const FileFault& fault,
-               bool in_page_cache) {
+void add_fault(World& world, std::size_t log, const std::string& directory,
+               const FileFault& fault) {
   KnownLog& known = world.known.logs[log];
   world.trace("  corrupt " + directory + ": " + describe(fault));
-  inject(world.machine.shared_disk(), directory, fault, in_page_cache);
+  inject(world.machine.shared_disk(), directory, fault);
   known.faults.push_back(fault);
   known.was_corrupted = true;
   if (!world.session.logs.empty()) world.session.logs[log].may_alarm = true;
@@ -45,8 +45,10 @@ void corrupt_segment(World& world, std::size_t log, const std::string& directory
   });
   if (bases.empty()) return;
   const Offset base = bases[random.below(bases.size())];
-  if (const auto fault = draw_segment_fault(disk, directory, base, end, kind, random))
-    add_fault(world, log, directory, *fault, !world.session.logs.empty() && random.percent(40));
+  std::optional<FileFault> fault = draw_segment_fault(disk, directory, base, end, kind, random);
+  if (!fault) return;
+  fault->in_page_cache = !fault->shortens() && !world.session.logs.empty() && random.percent(40);
+  add_fault(world, log, directory, *fault);
 }
 
 void corrupt_derived_file(World& world, std::size_t log, const std::string& directory,
@@ -54,7 +56,7 @@ void corrupt_derived_file(World& world, std::size_t log, const std::string& dire
   const auto fault = draw_derived_fault(world.machine.disk(), directory, suffix, random);
   const auto in_same_file = [&fault](const FileFault& other) { return other.file == fault->file; };
   if (fault && !has_fault(world, log, directory, in_same_file))
-    add_fault(world, log, directory, *fault, false);
+    add_fault(world, log, directory, *fault);
 }
 
 void corrupt_files(World& world, std::size_t log, const std::string& directory,
@@ -97,8 +99,12 @@ void corrupt_open_log(World& world, std::size_t log, sim::Random& random) {
   if (!world.succeeded(log, "checkpoint", store.checkpoint())) return;
   const bool has_consumer = random.percent(30);
   if (has_consumer) send_segments(world, log);
+  const std::vector<FileFault>& faults = world.known.logs[log].faults;
+  const std::size_t first_new = faults.size();
   corrupt_files(world, log, world.handle(log).directory(), random);
-  if (has_consumer) check_file_ranges(world, log);
+  if (!has_consumer) return;
+  if (first_new < faults.size()) check_first_fetch(world, log, faults[first_new]);
+  check_file_ranges(world, log);
 }
 
 void corrupt_closed_log(World& world, std::size_t log, sim::Random& random) {

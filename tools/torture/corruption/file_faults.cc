@@ -153,11 +153,11 @@ std::optional<FileFault> draw_derived_fault(const SimDisk& disk, const std::stri
 }
 
 void inject(const std::shared_ptr<SimDisk>& disk, const std::string& directory,
-            const FileFault& fault, bool in_page_cache) {
+            const FileFault& fault) {
   const std::string path = directory + '/' + fault.file;
   if (fault.kind == FileFault::Kind::kDerivedRemoved) return require(disk->remove_file(path));
   const Bytes bytes = corrupted(fault, disk->read_file(path).value());
-  if (!in_page_cache || fault.shortens()) return require(disk->write_file(path, bytes));
+  if (!fault.in_page_cache) return require(disk->write_file(path, bytes));
   SimIo other(disk);
   const std::shared_ptr<File> file = other.files().open(path, OpenMode::kReadWrite).value();
   require(file->write_at(static_cast<std::int64_t>(fault.position),

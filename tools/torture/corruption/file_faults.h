@@ -40,7 +40,8 @@ struct FileFault {
   std::size_t position = 0;  ///< of the flipped bit, or the shortened size
   std::byte mask{};          ///< 0 unless a bit is flipped
   Offset segment_base = kNoOffset;
-  Offset offset = kNoOffset;  ///< the base offset of the first affected batch
+  Offset offset = kNoOffset;   ///< the base offset of the first affected batch
+  bool in_page_cache = false;  ///< the bit flips in a cached page, and a power loss may undo it
 
   bool is_in_segment() const { return kind < Kind::kDerivedFlipped; }
   bool shortens() const { return is_in_segment() && mask == std::byte{}; }
@@ -66,9 +67,8 @@ std::optional<FileFault> draw_segment_fault(const SimDisk& disk, const std::stri
 std::optional<FileFault> draw_derived_fault(const SimDisk& disk, const std::string& directory,
                                             std::string_view suffix, sim::Random& random);
 
-/// With `in_page_cache`, a bit flips in a page that stays cached, and a power loss may undo it.
 void inject(const std::shared_ptr<SimDisk>& disk, const std::string& directory,
-            const FileFault& fault, bool in_page_cache);
+            const FileFault& fault);
 bool is_present(const SimDisk& disk, const std::string& directory, const FileFault& fault);
 /// The file's content without the fault. REQUIRES: the fault is present, and the file exists.
 Bytes intact_bytes(const SimDisk& disk, const std::string& directory, const FileFault& fault);

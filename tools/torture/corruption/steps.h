@@ -82,6 +82,8 @@ void expect_reported(World& world, std::size_t log, const std::string& operation
 void check_reads(World& world, std::size_t log);
 /// For a log that may be offline or read-only: any fetch may fail, but none returns wrong records.
 void check_shown_records(World& world, std::size_t log);
+/// Fetches the batch of a new fault as a file range, before anything else has read it.
+void check_first_fetch(World& world, std::size_t log, const FileFault& fault);
 /// Fetches the corrupt batches as file ranges, before and after a check has found them.
 void check_file_ranges(World& world, std::size_t log);
 /// `faults` were present when the scrub started.
