@@ -5,6 +5,7 @@ if(ONCELOG_BUILD_TOOLS)
     leader_state_test.cc
     repair_cost_test.cc
     repair_test.cc
+    replica_health_test.cc
     replication_test.cc
     throttle_test.cc)
   target_link_libraries(oncelog_replication_tests PRIVATE
