@@ -69,6 +69,8 @@ class Rewinder {
   Result<bool> replay_from_snapshot(Scan scan);
   Result<bool> scan_headers(const SidecarSegment& segment);
   Result<bool> scan_batches(const SidecarSegment& segment);
+  Result<bool> is_fault_removed(VerifiedReader& reader) const;
+  bool has_other_epoch(const BatchHeader& header) const;
   Status add(const ScannedBatch& batch);
   Result<std::optional<ProducerList>> load_snapshot(Offset offset) const;
   Status adopt_snapshots_up_to(Offset offset);
@@ -182,7 +184,7 @@ Result<bool> Rewinder::scan_batches(const SidecarSegment& segment) {
         .at(path, position)
         .with_offset(offset);
   };
-  bool keeps_gap = false;
+  bool keeps_unconfirmed = false;  // an offset after a gap, or an epoch that the log does not list
   while (build_->next_offset() < offset_ && reader.position() < segment.size) {
     const Offset expected = build_->next_offset();
     const Result<std::optional<ScannedBatch>> next = reader.next();
@@ -193,27 +195,44 @@ Result<bool> Rewinder::scan_batches(const SidecarSegment& segment) {
     const BatchHeader& header = batch->header;
     if (header.last_offset() >= offset_) {
       // The CRC does not cover the base offset, so this batch may really be below the truncation.
+      if (header.base_offset == expected && has_other_epoch(header)) return true;
       if (header.base_offset == expected) break;
       return corrupt("base offset " + std::to_string(header.base_offset) + " cannot be confirmed",
                      batch->position, expected);
     }
     // The CRC does not cover the epoch, and the new header chain would hide a change of it.
     const LeaderEpoch epoch = header.leader_epoch;
-    if (epoch != kNoLeaderEpoch &&
-        source_.state.epochs.epoch_at(header.base_offset).value_or(epoch) != epoch) {
+    if (has_other_epoch(header)) {
       return corrupt("it was not appended in leader epoch " + std::to_string(epoch),
                      batch->position, expected);
     }
-    keeps_gap = keeps_gap || header.base_offset != expected;
+    keeps_unconfirmed =
+        keeps_unconfirmed || header.base_offset != expected ||
+        (epoch != kNoLeaderEpoch && !source_.state.epochs.epoch_at(header.base_offset));
     ONCELOG_TRY(add(*batch));
   }
-  if (!keeps_gap) return true;
-  // A batch may have moved within a gap, unless a removed batch explains the header chain.
-  const Status rest = reader.finish();
-  const std::optional<SegmentFault>& fault = reader.fault();
-  if (!fault) ONCELOG_TRY(rest);
-  if (!fault || fault->error.position >= build_->summary().size) return true;
-  return corrupt(fault->error.message, fault->error.position, fault->error.offset);
+  if (!keeps_unconfirmed) return true;
+  ONCELOG_TRY_ASSIGN(const bool is_explained, is_fault_removed(reader));
+  if (is_explained) return true;
+  const Error& error = reader.fault()->error;
+  return corrupt(error.message, error.position, error.offset);
+}
+
+/// Reads the batches that are removed. False if the header chain differs and none of them explains
+/// that, so that a kept one may have changed.
+Result<bool> Rewinder::is_fault_removed(VerifiedReader& reader) const {
+  while (true) {
+    Result<std::optional<ScannedBatch>> next = reader.next();
+    if (reader.fault()) return reader.fault()->error.position >= build_->summary().size;
+    ONCELOG_TRY_ASSIGN(const auto batch, std::move(next));
+    if (!batch || has_other_epoch(batch->header)) return true;
+  }
+}
+
+bool Rewinder::has_other_epoch(const BatchHeader& header) const {
+  const LeaderEpoch epoch = header.leader_epoch;
+  return epoch != kNoLeaderEpoch &&
+         source_.state.epochs.epoch_at(header.base_offset).value_or(epoch) != epoch;
 }
 
 Status Rewinder::add(const ScannedBatch& batch) {

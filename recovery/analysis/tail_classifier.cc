@@ -187,8 +187,10 @@ Result<TailClassifier::Resume> TailClassifier::on_changed_header(std::size_t i,
                                                                  const SegmentFault& fault) {
   const VerdictEvidence evidence{ChainEnd::kInvalidBatch, true, false, false};
   const Error& error = fault.error;
-  return on_damage(i, {fault.reason, error.position, error.offset, error.message}, {},
-                   rule_for(evidence).label);
+  Result<Resume> resume = on_damage(i, {fault.reason, error.position, error.offset, error.message},
+                                    {}, rule_for(evidence).label);
+  if (plan_.truncation) plan_.truncation->looks_valid = true;
+  return resume;
 }
 
 Result<TailClassifier::Resume> TailClassifier::on_damage(std::size_t i, const InvalidBatch& invalid,
@@ -282,7 +284,7 @@ void TailClassifier::drop_empty_segments_after_gap() {
     if (!empty || last.open.base_offset <= before.next_offset) return;
     // The sealed segments need not match: interrupted retention leaves unlisted ones.
     const SidecarFindings& findings = plan_.sidecar;
-    if (findings.sidecar && findings.checkpoint == SidecarMatch::kEqual &&
+    if (findings.sidecar && findings.checkpoint == SidecarMatch::kEqual && !plan_.lowers_floor &&
         last.open.base_offset <= findings.sidecar->active.offset) {
       return;
     }

@@ -18,6 +18,7 @@
 #include "recovery/plan/recover.h"
 #include "storage/base/assert.h"
 #include "storage/base/mutant.h"
+#include "storage/format/batch_header.h"
 #include "storage/io/disk_share.h"
 #include "storage/segment/file_names.h"
 
@@ -55,6 +56,7 @@ class PlanExecutor {
   Status finish_names();
   Status remove(const std::string& name);
   Status drop_segments(std::size_t begin, std::size_t end);
+  Status secure_verdict();
   Status drop_segments_and_sidecar();
   Status drop_segment(std::size_t i);
   Status truncate_segments(bool sync);
@@ -72,6 +74,7 @@ class PlanExecutor {
 
   FileSystem& files_;
   RecoveryPlan& plan_;
+  std::size_t segments_left_ = plan_.segments.size();
 };
 
 Status PlanExecutor::remove(const std::string& name) {
@@ -167,13 +170,27 @@ Status PlanExecutor::drop_segments(std::size_t begin, std::size_t end) {
   return {};
 }
 
+/// A lower floor makes the sidecar look stale, so the next recovery would accept a gap or a changed
+/// header that only the sidecar reveals. This first leaves files that end at the corruption.
+Status PlanExecutor::secure_verdict() {
+  if (!plan_.truncation || !plan_.sidecar.sidecar || plan_.sidecar.must_be_removed) return {};
+  const TruncationPlan& truncation = *plan_.truncation;
+  const std::size_t kept = std::max<std::size_t>(plan_.segments_kept, 1);
+  const std::size_t first_dropped = std::min(kept, truncation.segment + 1);
+  ONCELOG_TRY(drop_segments(first_dropped, std::exchange(segments_left_, first_dropped)));
+  if (!truncation.looks_valid || truncation.segment >= plan_.segments_kept) return {};
+  const std::int64_t torn_size = truncation.position + std::int64_t{batch_field::kMagic.end()};
+  return truncate_segment(files_, path_of(plan_.segments[truncation.segment].files.log),
+                          {.size = torn_size, .sync = true});
+}
+
 /// A trusted sidecar may be the only evidence that a gap is a loss and not the work of compaction,
 /// so it stays until the segments after the truncation point are gone. An untrusted one goes first,
 /// because those segments may hold the only signs of another writer.
 Status PlanExecutor::drop_segments_and_sidecar() {
-  const std::size_t count = plan_.segments.size();
+  const std::size_t count = segments_left_;
   const bool keeps_evidence = plan_.truncation && !plan_.sidecar.must_be_removed;
-  const std::size_t later = keeps_evidence ? plan_.truncation->segment + 1 : count;
+  const std::size_t later = keeps_evidence ? std::min(plan_.truncation->segment + 1, count) : count;
   ONCELOG_TRY(drop_segments(later, count));
   // A killed recovery may have removed one of them without syncing.
   if (keeps_evidence && plan_.removes_sidecar) ONCELOG_TRY(files_.sync_directory(plan_.directory));
@@ -413,6 +430,7 @@ Status PlanExecutor::run(const RecoveryEffects& effects) {
   // Only after saving the bytes: with a lower floor, the next recovery could discard them as a torn
   // tail.
   if (plan_.lowers_floor && effects.before_truncation) {
+    ONCELOG_TRY(secure_verdict());
     ONCELOG_TRY(effects.before_truncation(plan_.log_end));
   }
   ONCELOG_TRY(drop_segments_and_sidecar());

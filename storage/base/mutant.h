@@ -50,6 +50,14 @@ enum class Mutant : std::uint8_t {
   kSurveySkipped,         ///< an elected replica leads although another has more records
   kDamagedLeaderStays,    ///< a damaged replica keeps its leadership
   kPreparedTimesOut,      ///< a prepared transaction is aborted after 2^31 ms
+  kCorruptionSkipped,     ///< a corrupt batch counts as the end of its segment
+  kSummaryIgnored,        ///< a segment is not compared with its summary
+  kFindingUnreported,     ///< compaction does not report a corrupt segment
+  kKnownCorruptionSent,   ///< a cached batch is sent although it is known to be corrupt
+  kJournalWaitUncounted,  ///< a swap that waits for the journal counts as idle
+  kMovedPathsKept,        ///< after a failed load, a moved log reads its old directory
+  kMarkerRetriedForEver,  ///< a marker retries while the reserve is refilled
+  kHiddenAbortIgnored,    ///< a truncation shows records whose abort marker it hides
 };
 
 /// The fault that is switched on. THREADS  set once, before anything runs.

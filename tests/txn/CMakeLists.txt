@@ -60,6 +60,7 @@ oncelog_add_tests(oncelog_corruption_tests unit
   compaction/compaction_support.cc
   corruption/compaction_corruption_test.cc
   corruption/derived_state_test.cc
+  corruption/failed_operation_test.cc
   corruption/known_corruption_test.cc
   corruption/overlap_test.cc
   corruption/real_disk_test.cc)

@@ -124,6 +124,16 @@ TEST_F(SegmentRepairs, RestoresEveryByteOfABatchHeader) {
   }
 }
 
+TEST_F(SegmentRepairs, AFetchMayEndAtAnyByteOfTheNextHeader) {
+  for (std::size_t extra = 0; extra <= kBatchHeaderBytes; ++extra) {
+    const std::unique_ptr<SegmentRepair> repair = begin(1);
+
+    ASSERT_OK(repair->append(std::span(intact_[3]).first(batch_size() + extra)));
+
+    ASSERT_EQ(repair->next_offset(), 4);
+  }
+}
+
 TEST_F(SegmentRepairs, RestoresMissingSegments) {
   for (const Offset base : {0, 3, 6}) {
     ASSERT_OK(machine_.disk().remove_file(segment_path(base)));

@@ -189,9 +189,6 @@ void check_scrub(World& world, std::size_t log, const std::vector<FileFault>& fa
                  report.findings.empty() ? "" : "a scrub reports " + to_string(report.findings[0]));
   }
   for (const FileFault& fault : faults) {
-    if (!fault.is_in_segment()) continue;
-    const std::optional<Offset> end = sealed_end(world, log, fault);
-    if (!end || *end <= world.handle(log).offsets().log_start) continue;
     world.expect(std::ranges::count(report.findings, fault.file, &ScrubFinding::file) > 0,
                  Invariant::kCorruptionHidden, log, "a scrub passes " + describe(fault));
     expect_reported(world, log, "a scrub");

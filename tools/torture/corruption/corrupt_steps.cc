@@ -124,14 +124,12 @@ void corrupt_stopped_log(World& world, std::size_t log, const std::string& direc
 void undo_faults(World& world) {
   world.trace("  the corruption is undone");
   for (std::size_t log = 0; log < world.known.logs.size(); ++log) {
-    std::vector<FileFault>& faults = world.known.logs[log].faults;
+    const std::vector<FileFault>& faults = world.known.logs[log].faults;
     if (faults.empty()) continue;
     for (const std::string& directory : world.directories_of(log)) {
       for (const FileFault& fault : faults)
         undo(world.machine.disk(), directory, fault);
     }
-    std::erase_if(faults,
-                  [](const FileFault& fault) { return fault.kind == Kind::kDerivedRemoved; });
   }
 }
 

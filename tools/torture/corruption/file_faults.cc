@@ -9,6 +9,7 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/sim.h"
 
+#include "index/sidecar.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 
@@ -19,6 +20,7 @@ struct StoredBatch {
   std::size_t position = 0;
   std::size_t size = 0;
   Offset base_offset = 0;
+  Offset next_offset = 0;
 };
 
 std::vector<StoredBatch> batches_below(std::span<const std::byte> bytes, Offset end) {
@@ -26,7 +28,8 @@ std::vector<StoredBatch> batches_below(std::span<const std::byte> bytes, Offset 
   for (std::size_t position = 0;; position += batches.back().size) {
     const Result<RecordBatchView> batch = RecordBatchView::parse(bytes.subspan(position));
     if (!batch.ok() || batch->header().last_offset() >= end) return batches;
-    batches.push_back({position, batch->bytes().size(), batch->header().base_offset});
+    batches.push_back({position, batch->bytes().size(), batch->header().base_offset,
+                       batch->header().next_offset()});
   }
 }
 
@@ -53,6 +56,17 @@ std::size_t draw_position(FileFault::Kind kind, std::size_t batch_bytes, sim::Ra
   if (kind == Kind::kMagic) return 16;
   if (kind == Kind::kPayload) return 17 + random.below(batch_bytes - 17);
   return kind == Kind::kShortenedInBatch ? 1 + random.below(batch_bytes - 1) : 0;
+}
+
+/// The end of the batch before the fault. After a gap, a changed base offset could be any batch's.
+Offset intact_end(const std::vector<StoredBatch>& batches, Offset base, const FileFault& fault) {
+  Offset end = base;
+  for (const StoredBatch& batch : batches) {
+    if (batch.base_offset == fault.offset) break;
+    if (fault.kind == Kind::kBaseOffset && batch.base_offset != end) return base;
+    end = batch.next_offset;
+  }
+  return end;
 }
 
 std::byte draw_bit(sim::Random& random) {
@@ -121,6 +135,18 @@ Offset durable_recovery_point(const SimDisk& disk, const std::string& directory,
   return point;
 }
 
+bool is_summarized(const SimDisk& disk, const std::string& directory, const FileFault& fault) {
+  const Result<Bytes> bytes = disk.read_file(directory + '/' + std::string(kSidecarFile));
+  if (!bytes.ok()) return false;
+  const Result<Sidecar> sidecar = decode_sidecar(*bytes);
+  const auto covers = [&fault](const SidecarSegment& summary) {
+    return summary.base_offset == fault.segment_base && summary.last_offset >= fault.offset;
+  };
+  return sidecar.ok() &&
+         (covers(sidecar->active.segment) || std::ranges::any_of(sidecar->sealed, covers) ||
+          std::ranges::any_of(sidecar->replaced, covers));
+}
+
 std::optional<FileFault> draw_segment_fault(const SimDisk& disk, const std::string& directory,
                                             Offset base, Offset end, FileFault::Kind kind,
                                             sim::Random& random) {
@@ -130,6 +156,7 @@ std::optional<FileFault> draw_segment_fault(const SimDisk& disk, const std::stri
   if (batches.empty()) return std::nullopt;
   const StoredBatch& batch = batches[kind == Kind::kEmptied ? 0 : random.below(batches.size())];
   fault.offset = batch.base_offset;
+  fault.intact_end = intact_end(batches, base, fault);
   fault.position = batch.position + draw_position(kind, batch.size, random);
   const bool flips =
       kind != Kind::kEmptied && kind != Kind::kShortenedAtBatch && kind != Kind::kShortenedInBatch;
@@ -182,7 +209,12 @@ Bytes intact_bytes(const SimDisk& disk, const std::string& directory, const File
 }
 
 void undo(SimDisk& disk, const std::string& directory, const FileFault& fault) {
-  if (fault.kind == Kind::kDerivedRemoved || !is_present(disk, directory, fault)) return;
+  if (!is_present(disk, directory, fault)) return;
+  if (fault.kind == Kind::kDerivedRemoved) {
+    if (fault.file == kSidecarFile)
+      require(disk.write_file(directory + '/' + fault.file, fault.original));
+    return;
+  }
   require(disk.write_file(directory + '/' + fault.file, intact_bytes(disk, directory, fault)));
 }
 

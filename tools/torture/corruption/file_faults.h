@@ -40,7 +40,10 @@ struct FileFault {
   std::size_t position = 0;  ///< of the flipped bit, or the shortened size
   std::byte mask{};          ///< 0 unless a bit is flipped
   Offset segment_base = kNoOffset;
-  Offset offset = kNoOffset;   ///< the base offset of the first affected batch
+  Offset offset = kNoOffset;  ///< the base offset of the first affected batch
+  /// A truncation to this offset provably removes the fault. In a segment with offset gaps it can
+  /// be lower than `offset`.
+  Offset intact_end = kNoOffset;
   bool in_page_cache = false;  ///< the bit flips in a cached page, and a power loss may undo it
 
   bool is_in_segment() const { return kind < Kind::kDerivedFlipped; }
@@ -58,6 +61,9 @@ std::vector<Offset> segment_bases(const SimDisk& disk, const std::string& direct
 Offset durable_recovery_point(const SimDisk& disk, const std::string& directory,
                               const TopicPartition& name);
 
+/// Whether the stored sidecar has a summary that covers the fault's position.
+bool is_summarized(const SimDisk& disk, const std::string& directory, const FileFault& fault);
+
 /// Chooses a fault in a batch of this segment that ends below `end`, if there is one.
 /// REQUIRES: the segment has no fault.
 std::optional<FileFault> draw_segment_fault(const SimDisk& disk, const std::string& directory,
@@ -72,7 +78,7 @@ void inject(const std::shared_ptr<SimDisk>& disk, const std::string& directory,
 bool is_present(const SimDisk& disk, const std::string& directory, const FileFault& fault);
 /// The file's content without the fault. REQUIRES: the fault is present, and the file exists.
 Bytes intact_bytes(const SimDisk& disk, const std::string& directory, const FileFault& fault);
-/// Restores the file if the fault is present. A removed file is left to recovery.
+/// Restores the file if the fault is present. A removed index or snapshot is left to the log.
 void undo(SimDisk& disk, const std::string& directory, const FileFault& fault);
 /// Adjusts a fault to a log that was truncated to `end`. Returns false if that removed the fault.
 bool survives_truncation(FileFault& fault, Offset end);

@@ -5,6 +5,7 @@
 
 #include "oncelog/repair.h"
 
+#include "storage/segment/file_names.h"
 #include "tools/torture/corruption/steps.h"
 
 namespace oncelog::torture::corruption {
@@ -33,7 +34,7 @@ void repair_offline(World& world, std::size_t log, sim::Random& random) {
   for (const FileFault& fault : faults) {
     // A summary shows only the segment in which a header has changed.
     if (truncates && fault.is_in_segment())
-      known.model->begin_truncation(fault.needs_summary() ? fault.segment_base : fault.offset);
+      known.model->begin_truncation(fault.needs_summary() ? fault.segment_base : fault.intact_end);
   }
   Result<RepairReport> report = RepairReport();
   run_tool(world, random, [&](FileSystem& files) {
@@ -44,9 +45,13 @@ void repair_offline(World& world, std::size_t log, sim::Random& random) {
   const PartitionRepair& repair = report->partitions.front();
   for (const RepairAction& action : repair.actions)
     world.trace("  repair: " + action.description);
+  known.was_repaired = true;
+  // The saved content of a sidecar would describe the log as it was before a truncation.
+  if (truncates)
+    std::erase_if(known.faults, [](const FileFault& fault) { return fault.file == kSidecarFile; });
   if (truncates) check_truncation(world, log, directory, repair);
   for (const FileFault& fault : world.faults_in(log, directory)) {
-    if (!fault.is_in_segment()) continue;
+    if (!fault.is_in_segment() || fault.offset < repair.before.log_start) continue;
     world.expect(!truncates && !repair.remaining.empty(), Invariant::kCorruptionHidden, log,
                  "a repair succeeds and leaves " + describe(fault));
   }

@@ -115,7 +115,7 @@ void Call::start_truncation() {
   handle_.truncate(offset, [&world = world_, log = log_, offset](const Status& status) {
     --world.session.calls_in_flight;
     const std::vector<FileFault> faults = world.present_faults(log);
-    const auto is_removed = [offset](const FileFault& fault) { return fault.offset >= offset; };
+    const auto is_removed = [offset](const FileFault& fault) { return fault.intact_end >= offset; };
     if (!world.is_disturbed() && world.session.logs[log].may_alarm &&
         std::ranges::all_of(faults, is_removed)) {
       world.expect(status.ok(), Invariant::kCorruptionBlocks, log,
@@ -157,17 +157,12 @@ void Call::back_up() {
 }
 
 void Call::scrub() {
-  const std::vector<Offset> bases = segment_bases(world_.machine.disk(), handle_.directory());
-  const Offset active = bases.empty() ? 0 : bases.back();
   const auto on_read = [this](std::int64_t) {
     if (const auto hook = world_.interference) hook({.path = "scrub"});
     return true;
   };
   const Result<ScrubReport> report = handle_.scrub({.on_read = on_read});
-  if (!succeeded("scrub", report.status())) return;
-  std::vector<FileFault> faults = lasting_faults();
-  std::erase_if(faults, [active](const FileFault& fault) { return fault.segment_base >= active; });
-  check_scrub(world_, log_, faults, *report);
+  if (succeeded("scrub", report.status())) check_scrub(world_, log_, lasting_faults(), *report);
 }
 
 void Call::run(Maintenance operation) {

@@ -3,6 +3,9 @@
 #include <string>
 #include <utility>
 
+#include "oncelog/recorded_loss.h"
+
+#include "storage/segment/file_names.h"
 #include "tools/torture/corruption/steps.h"
 
 namespace oncelog::torture::corruption {
@@ -62,11 +65,27 @@ bool review_faults(World& world, std::size_t log) {
   return has_fault;
 }
 
+/// A journal cannot be replayed into a shortened segment, and the log records that as a loss.
+void accept_journal_losses(World& world, std::size_t log) {
+  KnownLog& known = world.known.logs[log];
+  if (world.setup.commit != CommitStrategy::kSharedJournal) return;
+  for (const std::string& directory : world.directories_of(log)) {
+    if (std::ranges::none_of(world.faults_in(log, directory), &FileFault::shortens)) continue;
+    const auto losses =
+        accept_recorded_losses(world.machine.operator_process()->files(), directory);
+    for (const RecordedLoss& loss : losses.value()) {
+      if (known.model) known.model->begin_truncation(loss.first_offset);
+    }
+  }
+}
+
 /// Returns false if the log was refused or found corrupt.
 bool open_log(World& world, std::size_t log, sim::Random& random) {
   KnownLog& known = world.known.logs[log];
   OpenLog& open = world.session.logs[log];
   LogOptions options = known.options;
+  // As in the broker, which notices that an offline command has changed the directory.
+  if (known.was_repaired) options.sole_writer = false;
   if (random.percent(30)) options.on_damage = OnDamage::kReadOnly;
   const auto opened = world.session.backend.store->open_log(known.name, options);
   const Status status = opened.ok() ? (*opened)->integrity() : opened.status();
@@ -83,8 +102,13 @@ bool open_log(World& world, std::size_t log, sim::Random& random) {
     check_shown_records(world, log);
     return false;
   }
-  std::erase_if(known.faults, [](const FileFault& fault) {
-    return fault.kind == FileFault::Kind::kDerivedRemoved;
+  known.was_repaired = false;
+  // An offset or time index may stay missing until a scrub rebuilds it.
+  std::erase_if(known.faults, [&](const FileFault& fault) {
+    if (fault.file == kSidecarFile) return true;
+    const bool is_lazy = fault.file.ends_with(".index") || fault.file.ends_with(".timeindex");
+    return fault.kind == Kind::kDerivedRemoved &&
+           !(is_lazy && is_present(world.machine.disk(), open.handle->directory(), fault));
   });
   adopt_log_end(world, log, open.handle->offsets().log_end);
   return true;
@@ -141,9 +165,7 @@ bool has_undetectable_fault(const World& world, std::size_t log) {
   for (const FileFault& fault : world.known.logs[log].faults) {
     if (!fault.needs_summary()) continue;
     for (const std::string& directory : world.directories_of(log)) {
-      if (is_present(disk, directory, fault) &&
-          !disk.read_file(directory + "/oncelog.sidecar").ok())
-        return true;
+      if (is_present(disk, directory, fault) && !is_summarized(disk, directory, fault)) return true;
     }
   }
   return false;
@@ -176,6 +198,8 @@ void start_store(World& world, sim::Random& random) {
   }
   if (try_start(world, random) || world.tally.violations > 0) return;
   stop_store(world, random);
+  for (std::size_t log = 0; log < world.known.logs.size(); ++log)
+    accept_journal_losses(world, log);
   undo_faults(world);
   if (!try_start(world, random))
     world.fail(Invariant::kCorruptionSpread, 0, "the start fails although no file is corrupt");

@@ -22,7 +22,7 @@ class Replacement {
               sim::Random& random)
       : world_(world), log_(log), intact_(intact), random_(random) {}
 
-  void run(SegmentRepair& repair, const std::string& directory);
+  void run(SegmentRepair& repair);
 
  private:
   Status counted(std::string_view function, Status status);
@@ -80,13 +80,15 @@ void Replacement::replace(SegmentRepair& repair, std::size_t index, const Bytes&
   expect(status.ok(), Invariant::kCorruptionBlocks, "replacing " + path, status);
 }
 
-void Replacement::run(SegmentRepair& repair, const std::string& directory) {
+void Replacement::run(SegmentRepair& repair) {
   for (std::size_t index = 0; index < repair.segments().size(); ++index) {
     const SummarizedSegment& segment = repair.segments()[index];
     const auto is_corrupt = [&] {
-      return std::ranges::any_of(world_.faults_in(log_, directory), [&](const FileFault& fault) {
-        return fault.segment_base == segment.base_offset && fault.offset < segment.end_offset;
-      });
+      const auto intact = intact_.find(segment.path);
+      if (intact == intact_.end()) return false;
+      const Bytes bytes = world_.machine.disk().read_file(segment.path).value();
+      return std::ssize(bytes) < segment.size ||
+             !std::equal(bytes.begin(), bytes.begin() + segment.size, intact->second.begin());
     };
     const Status checked = repair.check(index);
     if (!is_corrupt()) {
@@ -121,7 +123,7 @@ void replace_segments(World& world, std::size_t log, sim::Random& random) {
   }
   run_tool(world, random, [&](FileSystem& files) {
     const auto repair = SegmentRepair::open(files, directory);
-    if (repair.ok()) return Replacement(world, log, intact, random).run(**repair, directory);
+    if (repair.ok()) return Replacement(world, log, intact, random).run(**repair);
     if (world.machine.has_crashed()) return;
     world.expect(!has_summaries && repair.error().code == ErrorCode::kUnsupported,
                  Invariant::kCorruptionBlocks, log, "SegmentRepair: " + to_string(repair.error()));

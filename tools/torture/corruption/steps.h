@@ -62,7 +62,8 @@ void run_tool(World& world, sim::Random& random, const std::function<void(FileSy
 void start_store(World& world, sim::Random& random);
 /// Adopts the end of a log in its model and its faults.
 void adopt_log_end(World& world, std::size_t log, Offset end);
-/// Whether the log has a fault that only a summary reveals, and no sidecar.
+/// Whether the log has a fault that only a summary reveals, and no stored summary of it. A
+/// crash leaves that for the newest batches, and during a truncation for all.
 bool has_undetectable_fault(const World& world, std::size_t log);
 
 // offline_repair.cc
@@ -86,7 +87,7 @@ void check_shown_records(World& world, std::size_t log);
 void check_first_fetch(World& world, std::size_t log, const FileFault& fault);
 /// Fetches the corrupt batches as file ranges, before and after a check has found them.
 void check_file_ranges(World& world, std::size_t log);
-/// `faults` were present when the scrub started.
+/// `faults` were in readable batches throughout the scrub.
 void check_scrub(World& world, std::size_t log, const std::vector<FileFault>& faults,
                  const ScrubReport& report);
 /// Crashes a clone of the disk and undoes its faults. All logs must then be right and raise no

@@ -43,6 +43,7 @@ struct KnownLog {
   std::optional<LogModel> model;       ///< none for an internal topic, whose readers are checked
   std::vector<FileFault> faults = {};  ///< also absent ones, which a power loss can bring back
   bool was_corrupted = false;
+  bool was_repaired = false;  ///< by `oncelog repair`, since the last open
 };
 
 /// Everything that the workload knows about the disk. A crash state takes a copy.

@@ -30,6 +30,7 @@
 #include "oncelog/log_options.h"
 
 #include "storage/base/assert.h"
+#include "storage/base/mutant.h"
 #include "storage/format/batch_header.h"
 #include "storage/io/shortage.h"
 
@@ -445,7 +446,9 @@ void Appender::write_markers(IoRequest request, const Shard::IoDone& done, Reser
     same.file = file;
     same.position = position;
     same.buffers = std::move(retry.failed.buffers);
-    write_markers(std::move(same), done, retry.demand);
+    write_markers(
+        std::move(same), done,
+        ONCELOG_MUTANT(kMarkerRetriedForEver) ? Reserve::Demand{Reserve::Use::kLog} : retry.demand);
   };
   const auto on_written = [this, self, again, done, demand](IoCompletion&& ended) {
     if (ended.status.ok() || ended.status.error().code != ErrorCode::kDiskFull)

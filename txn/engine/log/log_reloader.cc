@@ -10,6 +10,7 @@
 #include "oncelog/log_options.h"
 
 #include "storage/base/assert.h"
+#include "storage/base/mutant.h"
 #include "storage/io/shortage.h"
 #include "txn/engine/append/log_journal.h"
 #include "txn/engine/segment/segment_files.h"
@@ -128,12 +129,7 @@ void LogReloader::truncate_and_reload(Offset offset, bool fully, const Done& don
   request.directory = metadata_.directory();
   request.offset = offset;
   request.restarts = fully || offset < segments_.all().front()->base_offset();
-  request.state = checkpoint_scheduler_.make_sidecar();
-  request.state.active.recovery_point = derived_files_.recovery_point();
-  // A compaction swap is complete or has not changed a file, but the sidecar may anticipate it.
-  request.state.sealed.clear();
-  for (std::size_t i = 0; i + 1 < segments_.all().size(); ++i)
-    request.state.sealed.push_back(segments_.all()[i]->summary());
+  request.state = idle_state();
   request.indexes = segments_.active()->pinned_indexes();
   request.epochs = metadata_.epochs();
   request.gaps = segments_.list()->gaps;
@@ -141,6 +137,17 @@ void LogReloader::truncate_and_reload(Offset offset, bool fully, const Done& don
   request.options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   unfinished_truncation_ = std::make_shared<Truncation>(std::move(request));
   continue_truncation(done);
+}
+
+/// REQUIRES: no task is running.
+Sidecar LogReloader::idle_state() {
+  Sidecar state = checkpoint_scheduler_.make_sidecar();
+  state.active.recovery_point = derived_files_.recovery_point();
+  // A compaction swap is complete or has not changed a file, but the sidecar may anticipate it.
+  state.sealed.clear();
+  for (std::size_t i = 0; i + 1 < segments_.all().size(); ++i)
+    state.sealed.push_back(segments_.all()[i]->summary());
+  return state;
 }
 
 /// The checkpoint writes and the file update are shared with other logs that wait for them.
@@ -274,12 +281,14 @@ void LogReloader::move_when_idle(const LogDestination& move, FinalFiles final_fi
   const auto placed = std::make_shared<std::optional<Status>>();
   reload(
       [&files = *env_.files, from = metadata_.directory(), place = move.place,
-       confirm = move.confirm, segments = segments_.list(), last, at_source, at_destination,
+       confirm = move.confirm, segments = segments_.list(),
+       state = std::make_shared<const Sidecar>(idle_state()), last, at_source, at_destination,
        options, next, placed]() -> Result<LoadedLog> {
         if (!*placed) *placed = place(*last, *segments);  // only once, even if the load is retried
         next->is_committed = (*placed)->ok();
         ONCELOG_TRY(confirm());
         if (next->is_committed) return recover_log(files, next->path, at_destination, options);
+        ONCELOG_TRY(save_summaries_if_damaged(**placed, files, from, *state));
         return recover_log(files, from, at_source, options);
       },
       tail_.ends().accepted_end(),
@@ -393,8 +402,10 @@ void LogReloader::switch_shard(const std::function<void()>& then) {
     env_.place(next->placement);
     metadata_.set_directory(next->path);
     // Readers keep these segments if the load has failed.
-    for (const std::shared_ptr<LogSegment>& segment : segments_.all())
-      segment->set_stem(next->path + '/' + file_stem(segment->base_offset()));
+    for (const std::shared_ptr<LogSegment>& segment : segments_.all()) {
+      if (!ONCELOG_MUTANT(kMovedPathsKept))
+        segment->set_stem(next->path + '/' + file_stem(segment->base_offset()));
+    }
     return env_.shard;
   };
   env_.route->transfer(leave, [this, then] { switch_shard(then); });

@@ -72,6 +72,7 @@ class LogReloader {
   void truncate_and_reload(Offset offset, bool fully, const Done& done);
   void continue_truncation(const Done& done);
   void run_steps(std::vector<Step> steps, const Done& done);
+  Sidecar idle_state();
   void move_when_idle(const LogDestination& move, FinalFiles final_files, const Done& done);
   void reload(std::function<Result<LoadedLog>()> load, Offset log_end, const Done& done,
               std::vector<Step> before_load = {});

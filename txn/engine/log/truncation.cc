@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <functional>
 
+#include "index/derived_file.h"
 #include "recovery/analysis/rewind.h"
 #include "storage/base/mutant.h"
 #include "storage/segment/file_names.h"
@@ -12,6 +13,12 @@
 #include "txn/engine/segment/segment_files.h"
 
 namespace oncelog {
+
+Status save_summaries_if_damaged(const Status& outcome, FileSystem& files,
+                                 const std::string& directory, const Sidecar& state) {
+  if (outcome.ok() || outcome.error().code != ErrorCode::kDamaged) return {};
+  return replace_file(files, directory, std::string(kSidecarFile), encode_sidecar(state));
+}
 
 Status Truncation::plan(FileSystem& files) {
   if (result_) return {};
@@ -26,7 +33,9 @@ Status Truncation::plan(FileSystem& files) {
     const SegmentIndexes& active = *request_.indexes;
     const RewindSource source{request_.directory, before, *active.offset, *active.time,
                               *active.txn};
-    ONCELOG_TRY_ASSIGN(RewoundLog log, rewind_log(files, source, offset(), request_.options));
+    Result<RewoundLog> rewound = rewind_log(files, source, offset(), request_.options);
+    ONCELOG_TRY(save_summaries_if_damaged(rewound.status(), files, request_.directory, before));
+    ONCELOG_TRY_ASSIGN(RewoundLog log, std::move(rewound));
     result_ = std::move(log.state);
     result_->log_start = std::min(before.log_start, offset());
     indexes_ = {std::move(log.offset_index), std::move(log.time_index), std::move(log.txn_index)};

@@ -74,4 +74,10 @@ class Truncation {
   bool are_files_changed_ = false;
 };
 
+/// Saves `state` if `outcome` is kDamaged. The next load knows only the stored summaries, and would
+/// accept a newer segment that has lost batches or has a changed header. Blocks.
+/// REQUIRES: the batches of `state` are durable.
+Status save_summaries_if_damaged(const Status& outcome, FileSystem& files,
+                                 const std::string& directory, const Sidecar& state);
+
 }  // namespace oncelog

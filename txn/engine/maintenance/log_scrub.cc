@@ -279,9 +279,12 @@ Result<bool> scrub_segments(const ScrubbedLog& log, const std::vector<ScrubbedSe
       report = before;
       return false;
     }
+    if (suspicious && !(was_settled && log.is_settled(scrubbed))) {
+      return make_error(ErrorCode::kBusy, "the segment was being changed during the scrub; retry")
+          .at(log.directory + '/' + file_name(FileKind::kLog, scrubbed.summary.base_offset));
+    }
     const std::shared_ptr<SegmentIndexes> indexes = scrub.take_indexes();
-    if (suspicious && indexes == nullptr && was_settled && log.is_settled(scrubbed))
-      report_damage(log, wants_more.status(), scrub);
+    if (suspicious && indexes == nullptr) report_damage(log, wants_more.status(), scrub);
     if (!wants_more.ok()) return wants_more;
     const bool is_repaired = indexes != nullptr && log.save_indexes(scrubbed, indexes).ok();
     for (ScrubFinding finding : scrub.findings()) {

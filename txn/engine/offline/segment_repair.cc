@@ -227,7 +227,11 @@ Status SegmentRepair::Impl::append(std::span<const std::byte> batches) {
     ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
     if (!batch) {
       const std::optional<InvalidBatch>& invalid = scanner.invalid_batch();
-      if (invalid && invalid->kind != InvalidReason::kTruncated) return mismatch(invalid->what);
+      // The first bytes of a base offset are usually zeros.
+      const bool is_incomplete =
+          !invalid || invalid->kind == InvalidReason::kTruncated ||
+          std::ssize(batches) - scanner.position() < std::int64_t{kBatchLogOverheadBytes};
+      if (!is_incomplete) return mismatch(invalid->what);
       if (scanner.position() == 0) return mismatch("there is no complete batch");
       break;
     }

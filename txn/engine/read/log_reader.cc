@@ -10,6 +10,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "storage/base/mutant.h"
 #include "txn/engine/read/fetch_page_builder.h"
 #include "txn/engine/read/segment_reader.h"
 #include "txn/engine/read/timestamp_search.h"
@@ -160,16 +161,21 @@ void assign_verdicts(const std::vector<OngoingTxn>& undecided, FetchPageBuilder&
   }
 }
 
+/// Where the log lists no epoch, any is accepted unless the segment is known to be corrupt.
 Status verify_epochs(const LeaderEpochCache& epochs, const SegmentList& list,
-                     const FetchPageBuilder& page) {
+                     const std::vector<CorruptSegment>& corrupt, const FetchPageBuilder& page) {
   for (std::size_t i = 0; i < page.count(); ++i) {
     const BatchHeader& header = page.header(i);
-    const LeaderEpoch listed = epochs.epoch_at(header.base_offset).value_or(header.leader_epoch);
+    const LeaderEpoch listed = epochs.epoch_at(header.base_offset).value_or(kNoLeaderEpoch);
     if (header.leader_epoch == listed || header.leader_epoch == kNoLeaderEpoch) continue;
+    const LogSegment& segment = *list.segments.at(list.floor(header.base_offset));
+    if (listed == kNoLeaderEpoch &&
+        std::ranges::count(corrupt, segment.base_offset(), &CorruptSegment::base_offset) == 0)
+      continue;
     return make_error(ErrorCode::kDamaged,
                       "the batch has leader epoch " + std::to_string(header.leader_epoch) +
                           ", but was appended in epoch " + std::to_string(listed))
-        .at(list.segments.at(list.floor(header.base_offset))->path(".log"))
+        .at(segment.path(".log"))
         .with_offset(header.base_offset);
   }
   return {};
@@ -239,7 +245,7 @@ Result<FetchPage> LogReader::fetch_once(FetchRequest request, FetchBuffer& buffe
     if (!has_segment) return out_of_range(offsets, request.offset, directory());
     const Offset stop = barrier ? std::min(barrier->first, limit) : limit;
     const FetchPageBuilder::Place place{view_.id(), offsets.generation, request.offset, 0, 0};
-    if (!corrupt.empty()) {
+    if (!corrupt.empty() && !ONCELOG_MUTANT(kKnownCorruptionSent)) {
       request.verify_crc = request.verify_epochs = true;
       request.range_check = RangeCheck::kAlways;
     } else if (request.range_check == RangeCheck::kWhenInDoubt &&
@@ -250,8 +256,9 @@ Result<FetchPage> LogReader::fetch_once(FetchRequest request, FetchBuffer& buffe
     }
     ONCELOG_TRY_ASSIGN(gathered,
                        gather(list, first, request, stop, place, builder, attempt.faults));
-    const Status epochs =
-        request.verify_epochs ? verify_epochs(metadata_.copy_epochs(), list, builder) : Status{};
+    const Status epochs = request.verify_epochs
+                              ? verify_epochs(metadata_.copy_epochs(), list, corrupt, builder)
+                              : Status{};
     if (!epochs.ok()) {
       if (epochs.error().offset == builder.header(0).base_offset) return epochs.error();
       // As before any other corrupt batch, the page ends here.

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "storage/base/mutant.h"
+
 namespace oncelog {
 
 TailReaders SegmentSet::readers_from(Offset offset) const {
@@ -25,7 +27,7 @@ void SegmentSet::load(const std::shared_ptr<SegmentList>& list, Offset log_start
   if (list_ != nullptr) inherit_pages(*list, *list_);
   log_start_ = log_start;
   high_watermark_ = high_watermark;
-  readable_end_ = kUnlimited;
+  readable_end_ = stable_end_ = kUnlimited;
   next_generation();
   replace(list);
 }
@@ -39,6 +41,12 @@ void SegmentSet::replace(const std::shared_ptr<SegmentList>& list) {
 void SegmentSet::limit_reads(Offset end) {
   readable_end_ = end;
   high_watermark_ = std::min(high_watermark_, end);
+  // Readers cannot see the abort markers in hidden segments, so those transactions count as open.
+  for (auto hidden = all().rbegin(); hidden != all().rend(); ++hidden) {
+    const SidecarSegment& summary = (*hidden)->summary();
+    if (summary.base_offset < end || ONCELOG_MUTANT(kHiddenAbortIgnored)) break;
+    if (summary.aborted_count > 0) stable_end_ = std::min(stable_end_, summary.aborted_from);
+  }
 }
 
 void SegmentSet::stop_reads() {
@@ -50,7 +58,8 @@ OffsetSnapshot SegmentSet::offsets(const Watermarks& written, const OngoingTxns&
   OffsetSnapshot offsets;
   offsets.log_start = log_start_;
   offsets.high_watermark = high_watermark_;
-  offsets.last_stable = txns.last_stable(log_start_, high_watermark_);
+  offsets.last_stable =
+      std::min(txns.last_stable(log_start_, high_watermark_), std::max(stable_end_, log_start_));
   offsets.durable_end = std::min(written.durable_end(), readable_end_);
   offsets.written_end = std::min(written.written_end(), readable_end_);
   offsets.file_end = std::min(written.file_end(), readable_end_);

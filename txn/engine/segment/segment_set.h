@@ -67,6 +67,7 @@ class SegmentSet {
   LogSegment* active_ = nullptr;
   std::uint64_t generation_ = 0;
   Offset readable_end_ = kUnlimited;
+  Offset stable_end_ = kUnlimited;  // limits the last stable offset, like `readable_end_`
   Offset log_start_ = 0;
   Offset high_watermark_ = 0;
   bool embedder_sets_high_watermark_ = false;

@@ -1,0 +1,153 @@
+// Truncations, moves, scrubs and repairs that fail or are interrupted hide no corruption and invent
+// none.
+#include "oncelog/repair.h"
+
+#include "tests/txn/corruption/corrupt_log.h"
+
+namespace oncelog::testing {
+namespace {
+
+class FailedOperation : public CorruptLog {
+ protected:
+  void empty(Offset base) { ASSERT_OK(machine_.disk().write_file(path(base), {})); }
+  /// Leaves the offsets 0, 2, 4 and 5 in the first segment.
+  void fill_with_gaps() {
+    create();
+    for (const char* key : {"a", "x", "b", "x", "x", "c"})
+      put(*log_, key, "v");
+    ASSERT_OK(log_->roll());
+    must_compact(*log_);
+  }
+  /// Repeats a repair after a crash at each of its steps.
+  void expect_repair_to_end_at(Offset end) {
+    const auto repair = [](SimMachine& machine) {
+      SimIo process(std::shared_ptr<SimDisk>(&machine.disk(), [](SimDisk*) {}));
+      ASSERT_OK(repair_partitions(process.files(), "/a/t-0", {.truncate = true}));
+    };
+    machine_.for_each_crash_state(
+        [&] { ASSERT_OK(repair_partitions(machine_.io().files(), "/a/t-0", {.truncate = true})); },
+        [&](SimMachine& crashed) {
+          repair(crashed);
+          ASSERT_OK(crashed.start({"/a", "/b"}));
+          const auto log = crashed.store().open_log(name_, options_);
+          ASSERT_OK(log);
+          EXPECT_EQ((*log)->offsets().log_end, end);
+        });
+  }
+};
+
+TEST_F(FailedOperation, ATruncationShowsNoRecordWhoseAbortMarkerItHides) {
+  create();
+  put(*log_, "key", "committed");
+  must_append(*log_,
+              make_batch({.producer_id = 7, .epoch = 0, .sequence = 0, .transactional = true}));
+  ASSERT_OK(log_->roll());
+  ASSERT_OK(
+      log_->append(make_marker(7, 0, ControlType::kAbort), {.origin = AppendOrigin::kCoordinator}));
+  ASSERT_OK(machine_.faults().add({.on = FaultPoint::kRename, .times = -1}));
+
+  ASSERT_FALSE(log_->truncate(2).ok());
+
+  EXPECT_EQ(log_->offsets().last_stable, 1);
+  EXPECT_EQ(offsets_of(contents_of(*log_)), Offsets{0});
+}
+
+TEST_F(FailedOperation, ATruncationSavesTheSummaryThatRevealedTheCorruption) {
+  fill();
+  empty(20);
+
+  EXPECT_ERROR(ErrorCode::kDamaged, log_->truncate(25));
+
+  EXPECT_ERROR(ErrorCode::kDamaged, start());
+}
+
+TEST_F(FailedOperation, AMoveSavesTheSummaryThatRevealedTheCorruption) {
+  fill();
+  empty(20);
+
+  EXPECT_ERROR(ErrorCode::kDamaged, machine_.store().move_log(name_, "/b"));
+
+  EXPECT_ERROR(ErrorCode::kDamaged, start());
+}
+
+TEST_F(FailedOperation, ATruncationRemovesAChangedEpochAfterAGap) {
+  fill_with_gaps();
+  flip(0, 5, kEpochBit);
+
+  ASSERT_OK(log_->truncate(3));
+
+  EXPECT_EQ(offsets_of(contents_of(*log_)), (Offsets{0, 2}));
+}
+
+TEST_F(FailedOperation, ATruncationDoesNotAdoptAChangedEpochBelowTheLogStart) {
+  fill();
+  ASSERT_OK(log_->delete_records(33));
+  flip(30, 31, kEpochBit);
+
+  EXPECT_ERROR(ErrorCode::kDamaged, log_->truncate(34));
+}
+
+TEST_F(FailedOperation, ALogWithoutEpochsWithholdsAChangedEpochOnceItIsKnown) {
+  ASSERT_OK(start());
+  put(*log_, "a", "v");
+  put(*log_, "b", "v");
+  ASSERT_OK(log_->flush());
+  flip(0, 1, kEpochBit);
+
+  ASSERT_EQ(log_->scrub().value().findings.size(), 1U);
+
+  EXPECT_EQ(fetch({.offset = 0}).value().next_offset, 1);
+  EXPECT_ERROR(ErrorCode::kDamaged, fetch({.offset = 1}));
+}
+
+TEST_F(FailedOperation, AScrubDuringASwapHasNoFinding) {
+  machine_.options().background = true;
+  machine_.options().compaction_interval_ms = 100;
+  fill(3);
+  int scrubs_in_swap = 0;
+  for (int polls = 0; polls < 10'000 && bases_of(*log_).size() > 2; ++polls) {
+    machine_.store().poll(10'000'000);
+    if (machine_.paths_with(".cleaned").empty() && machine_.paths_with(".swap").empty()) continue;
+    ++scrubs_in_swap;
+
+    const Result<ScrubReport> report = log_->scrub();
+
+    ASSERT_TRUE(report.ok() ? report->findings.empty() : report.error().code == ErrorCode::kBusy);
+  }
+  EXPECT_GT(scrubs_in_swap, 0);
+  EXPECT_OK(log_->integrity());
+}
+
+TEST_F(FailedOperation, AnInterruptedRepairStillRemovesAChangedOffset) {
+  fill();
+  stop();
+  flip(30, 32, kHighOffsetBit);
+
+  expect_repair_to_end_at(32);
+}
+
+TEST_F(FailedOperation, AnInterruptedRepairLeavesNoGapForAnEmptiedSegment) {
+  fill();
+  stop();
+  empty(10);
+
+  expect_repair_to_end_at(10);
+}
+
+TEST_F(FailedOperation, ARepairOfAnEmptiedSegmentAfterAGapEndsTheLogBeforeTheGap) {
+  options_.segment_bytes = 1000;
+  create();
+  put(*log_, "a", std::string(600, 'v'));
+  put(*log_, "x", "v");
+  ASSERT_OK(log_->roll());
+  put(*log_, "x", std::string(600, 'v'));
+  ASSERT_OK(log_->roll());
+  must_compact(*log_);
+  stop();
+  empty(2);
+
+  expect_repair_to_end_at(1);
+}
+
+}  // namespace
+}  // namespace oncelog::testing
