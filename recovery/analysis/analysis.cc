@@ -229,15 +229,20 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
       plan_split(files_, *plan_, i, *overflow);  // invalidates `segment` and `scanner`
       continue;
     }
-    if (recorded_ != nullptr && !segment.has_hole && scanner.position() >= recorded_->size) {
+    // A raised base offset ends the scan early, and makes the next batch look like a torn write.
+    if (recorded_ != nullptr && !segment.has_hole &&
+        (scanner.position() >= recorded_->size ||
+         scanner.next_offset() >= end_offset_of(*recorded_))) {
       ONCELOG_TRY_ASSIGN(changed, find_changed_header(i));
     }
     if (changed) {
       ONCELOG_TRY_ASSIGN(resume, tail_.on_changed_header(i, *changed));
       segment.has_hole = !cuts;
+      note_undecided();
       break;
     }
     ONCELOG_TRY_ASSIGN(resume, tail_.classify_chain_end(i, scanner, epochs_.next_epoch_min()));
+    note_undecided();
     if (resume.next == Next::kResume) {
       segment.has_hole = true;
       pass.build.index_next();
@@ -249,6 +254,16 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
   const bool more = resume.next != Next::kStop;
   ONCELOG_TRY(finish_segment(i, pass, more && i + 1 < plan_->segments.size()));
   return more;
+}
+
+/// The corrupt range that was just found may hold the marker of any transaction that is open.
+void Analysis::note_undecided() {
+  if (!plan_->read_only) return;
+  const Offset corrupt = plan_->report.damage.back().first_offset;
+  const Offset open = producers_.first_unstable().value_or(corrupt);
+  std::vector<DamagedRange>& undecided = plan_->undecided;
+  if (open < corrupt && (undecided.empty() || undecided.back().last_offset < corrupt - 1))
+    undecided.push_back({open, corrupt - 1});
 }
 
 /// A changed base offset or leader epoch leaves a batch valid. The summary of this scan would then

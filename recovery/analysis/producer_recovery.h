@@ -39,6 +39,7 @@ class ProducerRecovery {
   void add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted) {
     replay_.add(batch, aborted);
   }
+  std::optional<Offset> first_unstable() const { return replay_.state().txns().first_unstable(0); }
   void forget() { replay_.forget(); }
   /// Sets the plan's producers and snapshots. REQUIRES: its log start and end are final.
   Status finish();

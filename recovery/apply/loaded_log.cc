@@ -79,6 +79,7 @@ LoadedLog to_loaded_log(RecoveryPlan&& plan) {
   out.may_lack_unsynced_tail = plan.may_lack_unsynced_tail();
   out.unsynced_bytes_max = plan.sidecar.window_bytes();
   out.read_only = plan.read_only;
+  out.undecided = std::move(plan.undecided);
   out.damaged = std::move(plan.damaged);
   out.unindexed_corruption = std::move(plan.unindexed_corruption);
   out.report = std::move(plan.report);

@@ -81,6 +81,8 @@ struct RecoveryPlan {
   std::optional<Error> refusal;     ///< the configured policy forbids opening the log
   bool read_only = false;
   std::vector<DamagedRange> damaged;
+  /// Intact offsets before those ranges, in transactions whose marker may be in one. Ascending.
+  std::vector<DamagedRange> undecided;
   /// Found below the sidecar's checkpoint. Only index entries are missing because of it.
   std::optional<SegmentFault> unindexed_corruption;
 

@@ -91,6 +91,7 @@ struct LoadedLog {
   bool unsynced = false;                ///< see RecoveryEffects::synced_later
   bool read_only = false;               ///< corruption was found with OnDamage::kReadOnly
   std::vector<DamagedRange> damaged;
+  std::vector<DamagedRange> undecided;               ///< see RecoveryPlan
   std::optional<SegmentFault> unindexed_corruption;  ///< see RecoveryPlan
   RecoveryReport report;
 };

@@ -52,6 +52,41 @@ TEST_F(FailedOperation, ATruncationShowsNoRecordWhoseAbortMarkerItHides) {
   EXPECT_EQ(offsets_of(contents_of(*log_)), Offsets{0});
 }
 
+TEST_F(FailedOperation, AReadOnlyLogShowsNoRecordWhoseAbortMarkerIsLost) {
+  create();
+  put(*log_, "key", "committed");
+  must_append(*log_,
+              make_batch({.producer_id = 7, .epoch = 0, .sequence = 0, .transactional = true}));
+  ASSERT_OK(log_->roll());
+  ASSERT_OK(
+      log_->append(make_marker(7, 0, ControlType::kAbort), {.origin = AppendOrigin::kCoordinator}));
+  ASSERT_OK(log_->roll());
+  put(*log_, "key", "after the corruption");
+  stop();
+  empty(2);
+  options_.on_damage = OnDamage::kReadOnly;
+
+  ASSERT_OK(start());
+
+  const Isolation committed = Isolation::kReadCommitted;
+  EXPECT_EQ(fetch({.offset = 0, .isolation = committed}).value().next_offset, 1);
+  EXPECT_ERROR(ErrorCode::kDamaged, fetch({.offset = 1, .isolation = committed}));
+  EXPECT_EQ(fetch({.offset = 1}).value().batches().size(), 1U);
+  EXPECT_EQ(fetch({.offset = 3, .isolation = committed}).value().batches().size(), 1U);
+}
+
+TEST_F(FailedOperation, ARepairDoesNotTakeTheBatchesAfterARaisedOffsetForATornWrite) {
+  fill();
+  stop();
+  flip(30, 31, kHighOffsetBit);
+  const std::vector<std::byte> corrupt = bytes_of(30);
+
+  const RepairReport report = repair_partitions(machine_.io().files(), "/a/t-0").value();
+
+  EXPECT_TRUE(report.partitions.at(0).needs_truncation);
+  EXPECT_EQ(bytes_of(30), corrupt);
+}
+
 TEST_F(FailedOperation, ATruncationSavesTheSummaryThatRevealedTheCorruption) {
   fill();
   empty(20);

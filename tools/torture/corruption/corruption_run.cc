@@ -105,6 +105,7 @@ void stop_and_undo(World& world, std::size_t log, sim::Random& random) {
 }
 
 void crash_in_operation(World& world, std::size_t log, sim::Random& random) {
+  world.session.is_fault_armed = true;
   world.machine.crash_after(random.below(20U << random.below(4)));
   one_of(random, {maintain, maintain, run_overlapping})(world, log, random);
   world.await_calls();
@@ -123,6 +124,7 @@ void fail_in_operation(World& world, std::size_t log, sim::Random& random) {
               rule.file + " fails with errno " + std::to_string(rule.sys_errno));
   for (OpenLog& open : world.session.logs)
     open.may_alarm = open.may_alarm || fails_read;
+  world.session.is_fault_armed = true;
   world.machine.inject(rule, fails_read ? FaultKind::kReadError : FaultKind::kWriteError);
   if (random.percent(30)) return run_maintenance(world, log, Maintenance::kMove, random);
   one_of(random, {maintain, maintain, run_overlapping, write})(world, log, random);
@@ -131,6 +133,7 @@ void fail_in_operation(World& world, std::size_t log, sim::Random& random) {
 void fill_disk(World& world, std::size_t log, sim::Random& random) {
   if (world.known.logs[log].model && random.percent(40))
     return append_marker_over_quota(world, log);
+  world.session.is_fault_armed = true;
   world.machine.fill_disk(one_of<std::int64_t>(random, {0, 8 << 10, 32 << 10}));
   one_of(random, {maintain, maintain, run_overlapping, write})(world, log, random);
 }
@@ -176,6 +179,7 @@ void start_and_resume(World& world, sim::Random& random) {
 void finish_step(World& world, std::size_t log, sim::Random& random) {
   if (world.is_running()) finish_operations(world);
   world.machine.clear_faults();
+  world.session.is_fault_armed = false;
   if (world.is_running() && world.is_disturbed()) check_shown_records(world, log);
   if (world.is_running()) check_alarms(world);
   if (world.is_running() && world.is_disturbed()) stop(world, log, random);

@@ -58,15 +58,13 @@ std::size_t draw_position(FileFault::Kind kind, std::size_t batch_bytes, sim::Ra
   return kind == Kind::kShortenedInBatch ? 1 + random.below(batch_bytes - 1) : 0;
 }
 
-/// The end of the batch before the fault. After a gap, a changed base offset could be any batch's.
-Offset intact_end(const std::vector<StoredBatch>& batches, Offset base, const FileFault& fault) {
-  Offset end = base;
+void describe_predecessors(const std::vector<StoredBatch>& batches, FileFault& fault) {
+  fault.intact_end = fault.segment_base;
   for (const StoredBatch& batch : batches) {
     if (batch.base_offset == fault.offset) break;
-    if (fault.kind == Kind::kBaseOffset && batch.base_offset != end) return base;
-    end = batch.next_offset;
+    fault.follows_gap = fault.follows_gap || batch.base_offset != fault.intact_end;
+    fault.intact_end = batch.next_offset;
   }
-  return end;
 }
 
 std::byte draw_bit(sim::Random& random) {
@@ -156,7 +154,7 @@ std::optional<FileFault> draw_segment_fault(const SimDisk& disk, const std::stri
   if (batches.empty()) return std::nullopt;
   const StoredBatch& batch = batches[kind == Kind::kEmptied ? 0 : random.below(batches.size())];
   fault.offset = batch.base_offset;
-  fault.intact_end = intact_end(batches, base, fault);
+  describe_predecessors(batches, fault);
   fault.position = batch.position + draw_position(kind, batch.size, random);
   const bool flips =
       kind != Kind::kEmptied && kind != Kind::kShortenedAtBatch && kind != Kind::kShortenedInBatch;

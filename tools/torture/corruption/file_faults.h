@@ -40,13 +40,17 @@ struct FileFault {
   std::size_t position = 0;  ///< of the flipped bit, or the shortened size
   std::byte mask{};          ///< 0 unless a bit is flipped
   Offset segment_base = kNoOffset;
-  Offset offset = kNoOffset;  ///< the base offset of the first affected batch
-  /// A truncation to this offset provably removes the fault. In a segment with offset gaps it can
-  /// be lower than `offset`.
-  Offset intact_end = kNoOffset;
+  Offset offset = kNoOffset;      ///< the base offset of the first affected batch
+  Offset intact_end = kNoOffset;  ///< after the previous batch, or the segment's base offset
+  bool follows_gap =
+      false;  ///< an earlier batch of the segment has an offset that only the summary confirms
   bool in_page_cache = false;  ///< the bit flips in a cached page, and a power loss may undo it
 
   bool is_in_segment() const { return kind < Kind::kDerivedFlipped; }
+  /// Whether a truncation can prove that it keeps only intact batches of the segment.
+  bool is_removed_by(Offset truncation) const {
+    return truncation <= (follows_gap ? segment_base : intact_end);
+  }
   bool shortens() const { return is_in_segment() && mask == std::byte{}; }
   /// Whether the batches can still be valid and in order, so that only a summary reveals it.
   bool needs_summary() const { return is_in_segment() && kind >= Kind::kBaseOffset; }

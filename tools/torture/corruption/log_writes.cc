@@ -117,15 +117,17 @@ void append_marker_over_quota(World& world, std::size_t log) {
     if (operation.path.ends_with(".log")) world.machine.clock().advance_ms(70);
   };
   ++world.session.calls_in_flight;
-  handle.append(submit_marker(world, log, 0, false), {.origin = AppendOrigin::kCoordinator},
-                [&world, log](const Result<AppendResult>& result) {
-                  --world.session.calls_in_flight;
-                  on_response(world, log, result);
-                  if (result.ok() || !world.is_running()) return;
-                  world.expect(result.error().code == ErrorCode::kDiskFull,
-                               Invariant::kFullDiskWrong, log,
-                               "a marker fails with " + to_string(result.error()));
-                });
+  handle.append(
+      submit_marker(world, log, 0, false), {.origin = AppendOrigin::kCoordinator},
+      [&world, log](const Result<AppendResult>& result) {
+        --world.session.calls_in_flight;
+        on_response(world, log, result);
+        if (result.ok() || !world.is_running()) return;
+        if (result.error().code == ErrorCode::kDamaged && !world.present_faults(log).empty())
+          return expect_reported(world, log, "the reload after a full disk");
+        world.expect(result.error().code == ErrorCode::kDiskFull, Invariant::kFullDiskWrong, log,
+                     "a marker fails with " + to_string(result.error()));
+      });
   world.await_calls();
   world.interference = nullptr;
 }

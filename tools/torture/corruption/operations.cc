@@ -99,6 +99,8 @@ void Call::start_truncation() {
   LogModel& model = *world_.known.logs[log_].model;
   const std::vector<Offset> batches = model.batch_offsets(handle_.offsets().log_start);
   if (batches.empty()) return;
+  // After an interrupted truncation, the workload could not tell which bytes to restore.
+  if (world_.session.is_fault_armed && std::ranges::any_of(before_, &FileFault::shortens)) return;
   const std::size_t removed = random_.below(std::min<std::size_t>(batches.size(), 12));
   Offset offset = batches[batches.size() - 1 - removed];
   if (!before_.empty() && random_.percent(60)) {
@@ -115,7 +117,9 @@ void Call::start_truncation() {
   handle_.truncate(offset, [&world = world_, log = log_, offset](const Status& status) {
     --world.session.calls_in_flight;
     const std::vector<FileFault> faults = world.present_faults(log);
-    const auto is_removed = [offset](const FileFault& fault) { return fault.intact_end >= offset; };
+    const auto is_removed = [offset](const FileFault& fault) {
+      return fault.is_removed_by(offset);
+    };
     if (!world.is_disturbed() && world.session.logs[log].may_alarm &&
         std::ranges::all_of(faults, is_removed)) {
       world.expect(status.ok(), Invariant::kCorruptionBlocks, log,

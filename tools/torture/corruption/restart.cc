@@ -65,12 +65,12 @@ bool review_faults(World& world, std::size_t log) {
   return has_fault;
 }
 
-/// A journal cannot be replayed into a shortened segment, and the log records that as a loss.
+/// A journal cannot be replayed into a corrupt segment, and the log records that as a loss.
 void accept_journal_losses(World& world, std::size_t log) {
   KnownLog& known = world.known.logs[log];
   if (world.setup.commit != CommitStrategy::kSharedJournal) return;
   for (const std::string& directory : world.directories_of(log)) {
-    if (std::ranges::none_of(world.faults_in(log, directory), &FileFault::shortens)) continue;
+    if (std::ranges::none_of(world.faults_in(log, directory), &FileFault::is_in_segment)) continue;
     const auto losses =
         accept_recorded_losses(world.machine.operator_process()->files(), directory);
     for (const RecordedLoss& loss : losses.value()) {

@@ -74,7 +74,8 @@ struct Session {
   Backend backend;
   std::vector<OpenLog> logs;
   std::size_t calls_in_flight = 0;
-  bool needs_restart = false;  ///< a call failed, so a log may be offline or its end unknown
+  bool is_fault_armed = false;  ///< a crash or an I/O error may hit the current step
+  bool needs_restart = false;   ///< a call failed, so a log may be offline or its end unknown
 };
 
 class World {

@@ -51,6 +51,7 @@ Status LogCore::install(LoadedLog loaded) {
   ONCELOG_ASSERT(!loaded.segments.empty());
   auto list = std::make_shared<SegmentList>();
   list->damaged = loaded.damaged;
+  list->undecided = loaded.undecided;
   list->gaps = metadata_.options().cleanup_compact ? std::vector<GapFinding>{} : loaded.report.gaps;
   for (LoadedSegment& segment : loaded.segments) {
     const std::string stem = directory() + '/' + file_stem(segment.summary.base_offset);

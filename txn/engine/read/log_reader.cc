@@ -32,31 +32,45 @@ Error out_of_range(const OffsetSnapshot& offsets, Offset offset, const std::stri
 struct Barrier {
   Offset first = 0;
   Offset last = 0;
-  bool damaged = false;
+  enum class Kind : std::uint8_t { kGap, kCorrupt, kUndecided };
+  Kind kind = Kind::kGap;
 };
 
 std::optional<Barrier> next_barrier(const SegmentList& list,
-                                    const std::vector<CorruptSegment>& corrupt, Offset offset) {
+                                    const std::vector<CorruptSegment>& corrupt,
+                                    const FetchRequest& request) {
+  const Offset offset = request.offset;
   std::optional<Barrier> nearest;
   const auto unconfirmed = std::ranges::find_if(corrupt, [offset](const CorruptSegment& one) {
     return one.unconfirmed_end > std::max(offset, one.base_offset);
   });
   if (unconfirmed != corrupt.end())
-    nearest = Barrier{unconfirmed->base_offset, unconfirmed->unconfirmed_end - 1, true};
-  const auto take = [&](const auto& ranges, bool damaged) {
+    nearest = Barrier{unconfirmed->base_offset, unconfirmed->unconfirmed_end - 1,
+                      Barrier::Kind::kCorrupt};
+  const auto take = [&](const auto& ranges, Barrier::Kind kind) {
     const auto next =
         std::partition_point(ranges.begin(), ranges.end(),
                              [offset](const auto& range) { return range.last_offset < offset; });
     if (next == ranges.end() || (nearest && nearest->first <= next->first_offset)) return;
-    nearest = Barrier{next->first_offset, next->last_offset, damaged};
+    nearest = Barrier{next->first_offset, next->last_offset, kind};
   };
-  take(list.gaps, false);
-  take(list.damaged, true);
+  take(list.gaps, Barrier::Kind::kGap);
+  take(list.damaged, Barrier::Kind::kCorrupt);
+  if (request.isolation == Isolation::kReadCommitted || request.verdicts)
+    take(list.undecided, Barrier::Kind::kUndecided);
   return nearest;
 }
 
 Error barrier_error(const Barrier& barrier, Offset offset, const std::string& directory) {
-  if (barrier.damaged) {
+  if (barrier.kind == Barrier::Kind::kUndecided) {
+    return make_error(ErrorCode::kDamaged,
+                      "the outcome of a transaction at offsets " + std::to_string(barrier.first) +
+                          " to " + std::to_string(barrier.last) +
+                          " is unknown, because the batches after them are corrupt")
+        .at(directory)
+        .with_offset(offset);
+  }
+  if (barrier.kind == Barrier::Kind::kCorrupt) {
     return make_error(ErrorCode::kDamaged, "offsets " + std::to_string(barrier.first) + " to " +
                                                std::to_string(barrier.last) + " are corrupt")
         .at(directory)
@@ -238,7 +252,7 @@ Result<FetchPage> LogReader::fetch_once(FetchRequest request, FetchBuffer& buffe
     const bool has_segment = first < list.segments.size();
     const std::vector<CorruptSegment> corrupt =
         damage_.corrupt_segments(has_segment ? list.segments[first]->base_offset() : kUnlimited);
-    const std::optional<Barrier> barrier = next_barrier(list, corrupt, request.offset);
+    const std::optional<Barrier> barrier = next_barrier(list, corrupt, request);
     if (barrier && barrier->first <= request.offset) {
       return barrier_error(*barrier, request.offset, directory());
     }

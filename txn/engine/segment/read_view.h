@@ -46,6 +46,7 @@ struct SegmentList {
   std::vector<std::shared_ptr<LogSegment>> segments;  ///< ascending, at least one; last is active
   std::vector<GapFinding> gaps;                       ///< ascending
   std::vector<DamagedRange> damaged;                  ///< ascending
+  std::vector<DamagedRange> undecided;                ///< see RecoveryPlan
 
   /// Index of the last segment with base <= offset; segments.size() when there is none.
   std::size_t floor(Offset offset) const;
