@@ -318,10 +318,11 @@ Result<bool> IndexRecovery::explains_entry(const AbortedTxn& entry, const Aborte
 /// once the transaction has no records left.
 Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebuilt,
                                      SegmentPass& pass) {
-  // The cleaner never touches the active segment. Recovery restores the entries of oncelog's logs.
+  // The cleaner never touches the active segment, which a truncated one becomes. Recovery restores
+  // the entries of oncelog's logs.
   const bool may_omit_entries =
       pass.build.summary().base_offset < plan_.segments.back().open.base_offset &&
-      (mode_ == AnalysisMode::kInspect || !plan_.sidecar.sidecar);
+      !plan_.truncation && (mode_ == AnalysisMode::kInspect || !plan_.sidecar.sidecar);
   for (std::size_t i = 0; i < rebuilt.size(); ++i) {
     const AbortedTxn entry = rebuilt.entry(i);
     const std::optional<AbortedTxn> saved = file.find(entry.last_offset);

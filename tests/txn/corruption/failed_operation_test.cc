@@ -1,6 +1,7 @@
 // Truncations, moves, scrubs and repairs that fail or are interrupted hide no corruption and invent
 // none.
 #include "oncelog/repair.h"
+#include "oncelog/segment_repair.h"
 
 #include "tests/txn/corruption/corrupt_log.h"
 
@@ -40,7 +41,8 @@ TEST_F(FailedOperation, ATruncationShowsNoRecordWhoseAbortMarkerItHides) {
   create();
   put(*log_, "key", "committed");
   must_append(*log_,
-              make_batch({.producer_id = 7, .epoch = 0, .sequence = 0, .transactional = true}));
+              make_keyed({{"key", "aborted"}},
+                         {.producer_id = 7, .epoch = 0, .sequence = 0, .transactional = true}));
   ASSERT_OK(log_->roll());
   ASSERT_OK(
       log_->append(make_marker(7, 0, ControlType::kAbort), {.origin = AppendOrigin::kCoordinator}));
@@ -56,7 +58,8 @@ TEST_F(FailedOperation, AReadOnlyLogShowsNoRecordWhoseAbortMarkerIsLost) {
   create();
   put(*log_, "key", "committed");
   must_append(*log_,
-              make_batch({.producer_id = 7, .epoch = 0, .sequence = 0, .transactional = true}));
+              make_keyed({{"key", "aborted"}},
+                         {.producer_id = 7, .epoch = 0, .sequence = 0, .transactional = true}));
   ASSERT_OK(log_->roll());
   ASSERT_OK(
       log_->append(make_marker(7, 0, ControlType::kAbort), {.origin = AppendOrigin::kCoordinator}));
@@ -85,6 +88,19 @@ TEST_F(FailedOperation, ARepairDoesNotTakeTheBatchesAfterARaisedOffsetForATornWr
 
   EXPECT_TRUE(report.partitions.at(0).needs_truncation);
   EXPECT_EQ(bytes_of(30), corrupt);
+}
+
+TEST_F(FailedOperation, ASegmentRepairDoesNotMissASegmentThatRetentionDeleted) {
+  fill();
+  ASSERT_OK(log_->delete_records(25));
+  ASSERT_EQ(log_->apply_retention().value(), 2U);
+  machine_.kill();
+  SimIo process(std::shared_ptr<SimDisk>(&machine_.disk(), [](SimDisk*) {}));
+
+  const auto repair = SegmentRepair::open(process.files(), "/a/t-0").value();
+
+  for (std::size_t i = 0; i < repair->segments().size(); ++i)
+    EXPECT_OK(repair->check(i));
 }
 
 TEST_F(FailedOperation, ATruncationSavesTheSummaryThatRevealedTheCorruption) {

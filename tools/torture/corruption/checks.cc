@@ -35,12 +35,13 @@ Result<Offset> read_page(const Log& log, Offset offset, Reading& reading) {
   return page.next_offset;
 }
 
-/// Reads on after errors, and returns them by offset.
-std::map<Offset, Error> read_log(const Log& log, Reading& reading) {
+/// Reads on after errors, and returns them by offset. A corrupt offset can give a read-only log a
+/// distant end, so no fetch starts past the model's.
+std::map<Offset, Error> read_log(const Log& log, const LogModel& model, Reading& reading) {
   const LogOffsets offsets = log.offsets();
   reading = {offsets.log_start, offsets.last_stable};
   std::map<Offset, Error> errors;
-  for (Offset offset = reading.start; offset < reading.end;) {
+  for (Offset offset = reading.start; offset < reading.end && offset <= model.end();) {
     const Result<Offset> next = read_page(log, offset, reading);
     if (!next.ok()) errors.emplace(offset, next.error());
     offset = next.ok() ? std::max(*next, offset + 1) : offset + 1;
@@ -141,7 +142,7 @@ void check_reads(World& world, std::size_t log) {
   const std::optional<LogModel>& model = world.known.logs[log].model;
   if (!model) return check_coordinators(world);
   Reading reading;
-  const std::map<Offset, Error> errors = read_log(world.handle(log), reading);
+  const std::map<Offset, Error> errors = read_log(world.handle(log), *model, reading);
   const std::vector<FileFault> faults = world.present_faults(log);
   for (const FileFault& fault : faults) {
     // Any fetch may need a transaction index.
@@ -164,9 +165,10 @@ void check_reads(World& world, std::size_t log) {
 
 void check_shown_records(World& world, std::size_t log) {
   const std::optional<LogModel>& model = world.known.logs[log].model;
+  if (!model) return;
   Reading reading;
-  read_log(world.handle(log), reading);
-  if (model) accept(world, log, model->check_shown(reading), Invariant::kCorruptionServed);
+  read_log(world.handle(log), *model, reading);
+  accept(world, log, model->check_shown(reading), Invariant::kCorruptionServed);
 }
 
 void check_first_fetch(World& world, std::size_t log, const FileFault& fault) {

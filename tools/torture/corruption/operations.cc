@@ -110,6 +110,8 @@ void Call::start_truncation() {
     if (aim >= 0 && found != batches.end()) offset = *found;
   }
   std::optional<Offset>& lowest = world_.session.logs[log_].truncated_to;
+  Offset& highest = world_.session.logs[log_].truncated_to_max;
+  highest = lowest ? std::max(highest, offset) : offset;
   lowest = std::min(offset, lowest.value_or(offset));
   model.begin_truncation(offset);
   world_.trace("  truncate to " + std::to_string(offset));
@@ -117,8 +119,8 @@ void Call::start_truncation() {
   handle_.truncate(offset, [&world = world_, log = log_, offset](const Status& status) {
     --world.session.calls_in_flight;
     const std::vector<FileFault> faults = world.present_faults(log);
-    const auto is_removed = [offset](const FileFault& fault) {
-      return fault.is_removed_by(offset);
+    const auto is_removed = [&](const FileFault& fault) {
+      return fault.is_removed_by(world.session.logs[log].truncated_to_max);
     };
     if (!world.is_disturbed() && world.session.logs[log].may_alarm &&
         std::ranges::all_of(faults, is_removed)) {
@@ -139,6 +141,9 @@ void Call::move() {
       world_.session.backend.store->move_log(handle_.name(), kDataDirs[is_in_first ? 1 : 0]);
   if (succeeded("move_log", moved) && !lasting_faults().empty())
     expect_reported(world_, log_, "move_log");
+  // The log is offline if its reload has met the corruption too.
+  if (!moved.ok() && moved.error().code == ErrorCode::kDamaged && !handle_.flush().ok())
+    world_.session.needs_restart = true;
 }
 
 void Call::back_up() {

@@ -68,6 +68,7 @@ struct OpenLog {
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
   std::map<ProducerId, OpenTransaction> transactions;
   std::optional<Offset> truncated_to;  ///< the lowest offset that the current step has requested
+  Offset truncated_to_max = 0;  ///< the highest; its failure takes the log offline for the others
 };
 
 struct Session {

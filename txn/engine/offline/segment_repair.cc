@@ -305,9 +305,16 @@ Result<std::unique_ptr<SegmentRepair>> SegmentRepair::open(FileSystem& files,
                                                            const std::string& directory) {
   ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files, directory));
   ONCELOG_TRY_ASSIGN(Sidecar sidecar, load_summaries(files, directory));
-  std::vector<SidecarSegment> summaries = summaries_from(
-      sidecar, std::max(sidecar.log_start, partition.checkpoints.log_start.value_or(0)));
+  const Offset log_start = std::max(sidecar.log_start, partition.checkpoints.log_start.value_or(0));
+  std::vector<SidecarSegment> summaries = summaries_from(sidecar, log_start);
   ONCELOG_TRY(check_segment_names(files, directory, sidecar, summaries));
+  // Retention may have deleted the segment that was active when the sidecar was saved.
+  const SidecarSegment& active = sidecar.active.segment;
+  if (active.base_offset < log_start && end_offset_of(active) <= log_start) {
+    const Result<FileStat> found =
+        files.stat(directory + '/' + file_name(FileKind::kLog, active.base_offset));
+    if (!found.ok() && found.error().code == ErrorCode::kNotFound) summaries.clear();
+  }
   return std::unique_ptr<SegmentRepair>(new SegmentRepair(
       std::make_unique<Impl>(files, directory, std::move(sidecar), std::move(summaries))));
 }
