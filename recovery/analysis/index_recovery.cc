@@ -318,11 +318,12 @@ Result<bool> IndexRecovery::explains_entry(const AbortedTxn& entry, const Aborte
 /// once the transaction has no records left.
 Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebuilt,
                                      SegmentPass& pass) {
-  // The cleaner never touches the active segment, which a truncated one becomes. Recovery restores
-  // the entries of oncelog's logs.
+  // The cleaner never touches the active segment, but a repair can make a cleaned one active, and
+  // leaves no sidecar. Recovery restores the entries of oncelog's logs, and of any active segment.
+  const bool is_sealed = pass.build.summary().base_offset < plan_.segments.back().open.base_offset;
+  const bool has_sidecar = plan_.sidecar.sidecar.has_value();
   const bool may_omit_entries =
-      pass.build.summary().base_offset < plan_.segments.back().open.base_offset &&
-      !plan_.truncation && (mode_ == AnalysisMode::kInspect || !plan_.sidecar.sidecar);
+      mode_ == AnalysisMode::kInspect ? is_sealed || !has_sidecar : is_sealed && !has_sidecar;
   for (std::size_t i = 0; i < rebuilt.size(); ++i) {
     const AbortedTxn entry = rebuilt.entry(i);
     const std::optional<AbortedTxn> saved = file.find(entry.last_offset);

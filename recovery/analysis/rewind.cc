@@ -165,7 +165,10 @@ Result<bool> Rewinder::scan_headers(const SidecarSegment& segment) {
                                    .segment_base = segment.base_offset,
                                    .chunk_bytes = kHeaderScanChunkBytes});
       ONCELOG_TRY_ASSIGN(const auto marker, whole.next());
-      if (!marker) return false;
+      // The header chain covers the first read, not this one.
+      if (!marker || marker->header.base_offset != batch->header.base_offset ||
+          marker->header.leader_epoch != batch->header.leader_epoch)
+        return false;
       ONCELOG_TRY(add(*marker));
     } else {
       ONCELOG_TRY(add(*batch));

@@ -82,6 +82,8 @@ Status PlanExecutor::remove(const std::string& name) {
 }
 
 Status PlanExecutor::remove_leftover(const std::string& name) {
+  // It marks an unfinished truncation, and a read-only log saves no sidecar in its place.
+  if (plan_.read_only && name == temp_file_name(kSidecarFile)) return {};
   const std::optional<PartitionFileName> parsed = parse_file_name(name);
   if (!parsed || !plan_.names.set_aside.contains(name)) {
     return remove_throttled(files_, path_of(name));  // other logs may be open

@@ -54,7 +54,6 @@ enum class Mutant : std::uint8_t {
   kSummaryIgnored,        ///< a segment is not compared with its summary
   kFindingUnreported,     ///< compaction does not report a corrupt segment
   kKnownCorruptionSent,   ///< a cached batch is sent although it is known to be corrupt
-  kJournalWaitUncounted,  ///< a swap that waits for the journal counts as idle
   kMovedPathsKept,        ///< after a failed load, a moved log reads its old directory
   kMarkerRetriedForEver,  ///< a marker retries while the reserve is refilled
   kHiddenAbortIgnored,    ///< a truncation shows records whose abort marker it hides

@@ -74,7 +74,7 @@ TEST(CorruptionWorkload, ShrinksAFailure) {
 }
 
 /// Offsets 0 to 4: a value, its tombstone, a committed record, its marker, and an open record.
-class CorruptionModel : public testing::Test {
+class CorruptionModel : public ::testing::Test {
  protected:
   CorruptionModel() {
     for (const Entry& entry :

@@ -138,6 +138,16 @@ TEST_F(FailedOperation, ATruncationDoesNotAdoptAChangedEpochBelowTheLogStart) {
   EXPECT_ERROR(ErrorCode::kDamaged, log_->truncate(34));
 }
 
+TEST_F(FailedOperation, AFetchVerifiesTheEpochOfTheBatchInWhichTheLogStarts) {
+  create();
+  must_append(*log_, make_keyed({{"a", "v"}, {"b", "v"}}));
+  ASSERT_OK(log_->delete_records(1));
+  ASSERT_OK(log_->flush());
+  flip(0, 0, kEpochBit);
+
+  EXPECT_ERROR(ErrorCode::kDamaged, fetch({.offset = 1, .verify_epochs = true}));
+}
+
 TEST_F(FailedOperation, ALogWithoutEpochsWithholdsAChangedEpochOnceItIsKnown) {
   ASSERT_OK(start());
   put(*log_, "a", "v");

@@ -156,6 +156,14 @@ std::optional<FileFault> draw_segment_fault(const SimDisk& disk, const std::stri
   fault.offset = batch.base_offset;
   describe_predecessors(batches, fault);
   fault.position = batch.position + draw_position(kind, batch.size, random);
+  // A later append would restore removed zeros, and leave this batch intact.
+  const auto is_zero = [](std::byte byte) { return byte == std::byte{}; };
+  const auto batch_end =
+      fault.original.begin() + static_cast<std::ptrdiff_t>(batch.position + batch.size);
+  while (kind == Kind::kShortenedInBatch &&
+         std::all_of(fault.original.begin() + static_cast<std::ptrdiff_t>(fault.position),
+                     batch_end, is_zero))
+    --fault.position;
   const bool flips =
       kind != Kind::kEmptied && kind != Kind::kShortenedAtBatch && kind != Kind::kShortenedInBatch;
   if (flips) fault.mask = draw_bit(random);

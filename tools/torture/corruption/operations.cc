@@ -239,10 +239,13 @@ void overlap_background(World& world, std::size_t log, Maintenance first, Mainte
                         sim::Random& random) {
   const bool compacts = first == Maintenance::kCompact;
   const std::string prefix = world.handle(log).directory() + '/';
-  std::uint64_t left = 1 + random.below(compacts ? 24 : 8);
+  // After the time index of a cleaned segment, the swap begins.
+  const bool aims_at_swap = compacts && random.percent(50);
+  const char* const suffix = aims_at_swap ? ".timeindex.cleaned" : ".cleaned";
+  std::uint64_t left = aims_at_swap ? 2 : 1 + random.below(compacts ? 24 : 8);
   world.interference = [&](const SimOperation& operation) {
     const bool counts =
-        !compacts || (operation.path.starts_with(prefix) && operation.path.ends_with(".cleaned"));
+        !compacts || (operation.path.starts_with(prefix) && operation.path.ends_with(suffix));
     if (counts && left > 0) --left;
   };
   const auto has_ended = [&] { return !compacts && world.session.calls_in_flight == 0; };
@@ -312,8 +315,11 @@ void run_maintenance(World& world, std::size_t log, Maintenance operation, sim::
 void run_overlapping(World& world, std::size_t log, sim::Random& random) {
   const Maintenance first = draw_maintenance(world, log, random);
   const Maintenance second = draw_maintenance(world, log, random);
-  if (first == Maintenance::kCompact)
+  if (first == Maintenance::kCompact) {
     world.succeeded(log, "roll", world.handle(log).roll().status());
+    // The swap must then wait for the journal, if there is one.
+    if (world.known.logs[log].model && random.percent(50)) append_batches(world, log, random);
+  }
   if (random.percent(75) && Call(world, log, random).start(first)) {
     overlap_background(world, log, first, second, random);
   } else {

@@ -29,6 +29,7 @@ StoreOptions store_options(World& world) {
   options.cluster_id = "AAAAAAAAAAAAAAAAAAAAAg";
   options.commit = world.setup.commit;
   options.journal_bytes_max = 64 << 10;
+  options.journal_logs_min = 1;
   options.journal_memory_bytes = 16 << 10;
   options.reserve_bytes = 64 << 10;
   options.shards_per_directory = world.setup.shards;

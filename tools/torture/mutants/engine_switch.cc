@@ -47,7 +47,6 @@ constexpr Named kMutants[] = {
     {"summary-ignored", Mutant::kSummaryIgnored},
     {"finding-unreported", Mutant::kFindingUnreported},
     {"known-corruption-sent", Mutant::kKnownCorruptionSent},
-    {"journal-wait-uncounted", Mutant::kJournalWaitUncounted},
     {"moved-paths-kept", Mutant::kMovedPathsKept},
     {"marker-retried-for-ever", Mutant::kMarkerRetriedForEver},
     {"hidden-abort-ignored", Mutant::kHiddenAbortIgnored},

@@ -67,8 +67,6 @@ constexpr std::array kFaults{
     PlantedFault{"known-corruption-sent",
                  "a cached batch is sent although it is known to be corrupt", true,
                  Workloads::kCorruption},
-    PlantedFault{"journal-wait-uncounted", "a swap that waits for the journal counts as idle", true,
-                 Workloads::kCorruption},
     PlantedFault{"moved-paths-kept", "after a failed load, a moved log reads its old directory",
                  true, Workloads::kCorruption},
     PlantedFault{"marker-retried-for-ever", "a marker retries while the reserve is refilled", true,

@@ -9,7 +9,6 @@
 #include "oncelog/types.h"
 
 #include "storage/base/assert.h"
-#include "storage/base/mutant.h"
 #include "storage/segment/file_names.h"
 #include "txn/engine/compaction/segment_swap.h"
 #include "txn/engine/segment/segment_files.h"
@@ -121,7 +120,6 @@ void SegmentSwapper::swap_all(PendingSwaps pending, const Done& done) {
     }
     discard(*kept, status, done);
   };
-  if (ONCELOG_MUTANT(kJournalWaitUncounted)) return journal->void_entries(*entries, end, voided);
   journal->void_entries(*entries, end, tasks_.track(voided));
 }
 

@@ -180,7 +180,9 @@ Status verify_epochs(const LeaderEpochCache& epochs, const SegmentList& list,
                      const std::vector<CorruptSegment>& corrupt, const FetchPageBuilder& page) {
   for (std::size_t i = 0; i < page.count(); ++i) {
     const BatchHeader& header = page.header(i);
-    const LeaderEpoch listed = epochs.epoch_at(header.base_offset).value_or(kNoLeaderEpoch);
+    std::optional<LeaderEpoch> entry = epochs.epoch_at(header.base_offset);
+    if (!entry) entry = epochs.epoch_at(header.last_offset());  // the log starts inside the batch
+    const LeaderEpoch listed = entry.value_or(kNoLeaderEpoch);
     if (header.leader_epoch == listed || header.leader_epoch == kNoLeaderEpoch) continue;
     const LogSegment& segment = *list.segments.at(list.floor(header.base_offset));
     if (listed == kNoLeaderEpoch &&
