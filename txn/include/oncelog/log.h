@@ -244,6 +244,7 @@ class Log {
   ///
   /// Errors:
   /// - kIo, kNotFound: a file is unreadable, or a segment is missing.
+  /// - kBusy: a segment looked wrong while it was being changed, or while the log was offline.
   Result<ScrubReport> scrub(const ScrubOptions& options = {});
   /// Runs one compaction pass, which keeps the newest record of each key in sealed segments below
   /// the last stable offset. Fetches and appends continue; segments are replaced atomically. The
