@@ -1,6 +1,7 @@
 // The order of the analysis, and its single scan.
 #include "recovery/analysis/analysis.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "recovery/analysis/analyse_names.h"
@@ -208,6 +209,8 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
   }
   ONCELOG_TRY_ASSIGN(SegmentPass pass,
                      at_checkpoint ? indexes_.begin_pass_at_checkpoint(i) : indexes_.begin_pass(i));
+  // A raised base offset makes the replay adopt later snapshots, in which these have ended.
+  const Offset undecided_at_start = producers_.first_unstable().value_or(pass.build.next_offset());
   TailClassifier::Resume resume{Next::kResume, pass.build.summary().size};
   while (resume.next == Next::kResume) {
     SegmentPlan& segment = plan_->segments[i];
@@ -238,12 +241,14 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
     if (changed) {
       ONCELOG_TRY_ASSIGN(resume, tail_.on_changed_header(i, *changed));
       segment.has_hole = !cuts;
-      note_undecided();
+      note_undecided(undecided_at_start);
       break;
     }
     if (scanner.invalid_batch()) sole_writer_.on_invalid_batch(*scanner.invalid_batch());
     ONCELOG_TRY_ASSIGN(resume, tail_.classify_chain_end(i, scanner, epochs_.next_epoch_min()));
-    note_undecided();
+    const bool is_out_of_order =
+        scanner.invalid_batch() && scanner.invalid_batch()->kind == InvalidReason::kOffsetOrder;
+    note_undecided(is_out_of_order ? undecided_at_start : kUnlimited);
     if (resume.next == Next::kResume) {
       segment.has_hole = true;
       pass.build.index_next();
@@ -257,11 +262,12 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
   return more;
 }
 
-/// The corrupt range that was just found may hold the marker of any transaction that is open.
-void Analysis::note_undecided() {
+/// The corrupt range that was just found may hold the marker of any transaction that is open, or
+/// that has records from `suspect_from` on.
+void Analysis::note_undecided(Offset suspect_from) {
   if (!plan_->read_only) return;
   const Offset corrupt = plan_->report.damage.back().first_offset;
-  const Offset open = producers_.first_unstable().value_or(corrupt);
+  const Offset open = std::min(producers_.first_unstable().value_or(corrupt), suspect_from);
   std::vector<DamagedRange>& undecided = plan_->undecided;
   if (open < corrupt && (undecided.empty() || undecided.back().last_offset < corrupt - 1))
     undecided.push_back({open, corrupt - 1});

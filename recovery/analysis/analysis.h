@@ -57,7 +57,7 @@ class Analysis {
   Status scan();
   Result<bool> scan_segment(std::size_t i, bool at_checkpoint);
   Result<std::optional<SegmentFault>> find_changed_header(std::size_t i);
-  void note_undecided();
+  void note_undecided(Offset suspect_from);
   Status read_batches(std::size_t i, SegmentScanner& scanner, SegmentPass& pass);
   Status check_overlap(std::size_t i, const ScannedBatch& batch) const;
   Status finish_segment(std::size_t i, SegmentPass& pass, bool sealed);

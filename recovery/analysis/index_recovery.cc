@@ -39,6 +39,17 @@ std::unique_ptr<TimeIndex> make_time_index(const SidecarSegment& checkpoint,
   return index;
 }
 
+/// Whether `recorded` describes the start of the scanned segment, but other entries than `file`
+/// has.
+bool contradicts_summary(const TxnIndex& file, const SidecarSegment* recorded,
+                         const SidecarSegment& scanned) {
+  if (recorded == nullptr) return false;
+  const bool is_prefix =
+      recorded->headers_hash == scanned.headers_hash ||
+      (recorded->size < scanned.size && recorded->last_offset < scanned.last_offset);
+  return is_prefix && !matches_aborted(*recorded, *file.copy_below(end_offset_of(*recorded)));
+}
+
 /// Returns the number of batches. If `reader` has a fault afterwards, discard `build`.
 Result<std::int64_t> add_batches(VerifiedReader& reader, SegmentBuild& build) {
   for (std::int64_t count = 0;; ++count) {
@@ -267,6 +278,12 @@ Status IndexRecovery::finish_txn_index(std::size_t i, SegmentPass& pass) {
   bool keep = false;
   if (file != nullptr) {
     ONCELOG_TRY_ASSIGN(keep, explains(*file, *rebuilt, pass));
+  }
+  // A corrupt entry can name removed data too, which only the summary reveals.
+  if (keep && contradicts_summary(*file, recorded_summary(plan_.sidecar, base), segment.summary) &&
+      file->encode() != rebuilt->encode()) {
+    keep = false;
+    pass.txn_fault = "entries changed after they were written";
   }
   if (keep) {
     segment.txn_index = std::move(file);

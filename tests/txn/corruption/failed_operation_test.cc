@@ -54,6 +54,46 @@ TEST_F(FailedOperation, ATruncationShowsNoRecordWhoseAbortMarkerItHides) {
   EXPECT_EQ(offsets_of(contents_of(*log_)), Offsets{0});
 }
 
+TEST_F(FailedOperation, AReadOnlyLogShowsNoRecordWhoseAbortMarkerFollowsARaisedOffset) {
+  create();
+  must_append(*log_,
+              make_keyed({{"key", "aborted"}},
+                         {.producer_id = 7, .epoch = 0, .sequence = 0, .transactional = true}));
+  ASSERT_OK(log_->roll());
+  put(*log_, "key", "raised");
+  must_append(*log_, make_marker(7, 0, ControlType::kAbort), as_coordinator());
+  stop();
+  flip(1, 1, kHighOffsetBit);
+  remove(path(1, FileKind::kTxnIndex));
+  options_.on_damage = OnDamage::kReadOnly;
+  ASSERT_OK(start());
+
+  EXPECT_ERROR(ErrorCode::kDamaged, fetch({.isolation = Isolation::kReadCommitted}));
+}
+
+TEST_F(FailedOperation, AFullScanKeepsNoChangedEntryOfATransactionIndex) {
+  create();
+  put(*log_, "key", "deleted");
+  ASSERT_OK(log_->roll());
+  must_append(*log_,
+              make_keyed({{"key", "aborted"}},
+                         {.producer_id = 7, .epoch = 0, .sequence = 0, .transactional = true}));
+  must_append(*log_, make_marker(7, 0, ControlType::kAbort), as_coordinator());
+  ASSERT_OK(log_->roll());
+  ASSERT_OK(log_->delete_records(1));
+  ASSERT_OK(log_->apply_retention());
+  stop();
+  const std::string index = path(1, FileKind::kTxnIndex);
+  const std::vector<std::byte> intact = *machine_.disk().read_file(index);
+  std::vector<std::byte> changed = intact;
+  changed.at(17) ^= std::byte{1};  // the first offset becomes 0, which is no longer in the log
+  ASSERT_OK(machine_.disk().write_file(index, changed));
+
+  ASSERT_OK(start());
+
+  EXPECT_EQ(*machine_.disk().read_file(index), intact);
+}
+
 TEST_F(FailedOperation, AReadOnlyLogShowsNoRecordWhoseAbortMarkerIsLost) {
   create();
   put(*log_, "key", "committed");

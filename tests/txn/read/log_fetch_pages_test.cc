@@ -121,7 +121,8 @@ TEST(LogFetch, PinsABoundedNumberOfFiles) {
 TEST(LogFetch, GrowsItsBufferGeometrically) {
   FetchBuffer buffer;
   const FetchRequest request;
-  FetchPageBuilder page(buffer, request);
+  DiskAccess access;
+  FetchPageBuilder page(buffer, request, access);
   std::set<std::size_t> sizes;
 
   for (std::size_t bytes = 100; bytes <= 100'000; bytes += 100)

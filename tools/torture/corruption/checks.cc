@@ -142,8 +142,15 @@ void check_reads(World& world, std::size_t log) {
   const std::optional<LogModel>& model = world.known.logs[log].model;
   if (!model) return check_coordinators(world);
   Reading reading;
-  const std::map<Offset, Error> errors = read_log(world.handle(log), *model, reading);
+  std::map<Offset, Error> errors = read_log(world.handle(log), *model, reading);
   const std::vector<FileFault> faults = world.present_faults(log);
+  // Fetches check the offsets of a compacted segment once; after that only a scrub finds one that
+  // moves within a gap (docs/repair.md#limits).
+  if (world.known.logs[log].options.cleanup_compact && model->check_shown(reading) &&
+      std::ranges::count(faults, FileFault::Kind::kBaseOffset, &FileFault::kind) > 0) {
+    static_cast<void>(world.handle(log).scrub());
+    errors = read_log(world.handle(log), *model, reading);
+  }
   for (const FileFault& fault : faults) {
     // Any fetch may need a transaction index.
     const Offset end =

@@ -221,6 +221,10 @@ void undo(SimDisk& disk, const std::string& directory, const FileFault& fault) {
       require(disk.write_file(directory + '/' + fault.file, fault.original));
     return;
   }
+  // The entries that were added to a corrupt index need not fit the original ones.
+  const bool is_hint = fault.file.ends_with(".index") || fault.file.ends_with(".timeindex");
+  if (is_hint && disk.read_file(directory + '/' + fault.file)->size() > fault.original.size())
+    return require(disk.remove_file(directory + '/' + fault.file));
   require(disk.write_file(directory + '/' + fault.file, intact_bytes(disk, directory, fault)));
 }
 
