@@ -77,6 +77,9 @@ bool JournalWriter::is_oversized() const {
 }
 
 void JournalWriter::adjust_size() {
+  // Scheduled growth lags behind a burst. It is finished afterwards, instead of in the next one.
+  const bool remembers = driver_.scheduled && can_grow();
+  size_.used_bytes_max = std::max(remembers ? size_.used_bytes_max : 0, ring_.used_bytes());
   if (size_.is_busy) return;
   if (is_oversized()) {
     // Keeps the space that `ask_for_room` has granted to the next frame.
@@ -87,7 +90,7 @@ void JournalWriter::adjust_size() {
   const bool is_recorded =
       !header_in_flight_ && std::max(header_.file_bytes_min, size_.in_older_header) <= ready;
   const bool wants_space =
-      needs_ring_space_ || ring_.used_bytes() > (ready - kJournalDataBegin) / 2;
+      needs_ring_space_ || size_.used_bytes_max > (ready - kJournalDataBegin) / 2;
   if (size_.file_bytes > ready && is_recorded && !size_.failure) {
     resize_file(ready, false);
   } else if (wants_space && can_grow()) {

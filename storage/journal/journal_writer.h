@@ -189,6 +189,7 @@ class JournalWriter {
     std::int64_t budget_bytes = 0;
     std::int64_t file_bytes = 0;       // at least the ring's size
     std::int64_t in_older_header = 0;  // its `file_bytes_min`
+    std::int64_t used_bytes_max = 0;   // the use of the ring that its size should allow for
     bool is_busy = false;              // the file is being resized, or the budget renewed
     // Since the budget was renewed:
     std::int64_t written_bytes = 0;
