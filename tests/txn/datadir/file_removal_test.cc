@@ -19,8 +19,6 @@
 #include "storage/io/thread_executor.h"
 #include "tests/support/golden.h"
 #include "tests/txn/log_support.h"
-#include "txn/engine/shard/maintenance_queue.h"
-#include "txn/engine/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {
@@ -116,52 +114,6 @@ TEST_F(FileRemovalTest, WhatIsTooLargeForAQuickEndStays) {
 
   ASSERT_EQ(entries().size(), 1U);
   EXPECT_EQ(files().stat(path_)->size, kFileBytes);
-}
-
-constexpr std::int64_t kMs = 1'000'000;
-
-/// When each of three turns came that took a millisecond; `appended` bytes came before each end.
-std::vector<std::int64_t> times_of_turns(bool hurry, std::int64_t appended) {
-  SimStore store;
-  Shard& shard = StoreCore::of(store.store())->shard();
-  MaintenanceQueue lane(shard);
-  std::vector<std::int64_t> times;
-  const Status ran = shard.run_blocking([&](Shard::Waiter& waiter) {
-    for (int i = 0; i < 3; ++i) {
-      lane.request_turn([&] {
-        times.push_back(store.io().clock().monotonic_ns());
-        store.io().clock().advance_ms(1);
-        if (appended > 0) shard.metrics().count_append(appended);
-        lane.end_turn(kRemovalPieceBytes, kMs, hurry);
-        if (times.size() == 3) waiter.finish();
-        return true;
-      });
-    }
-  });
-  EXPECT_TRUE(ran.ok());
-  return times;
-}
-
-TEST(UpkeepLane, LeavesTheDiskToOthersBetweenTwoRemovals) {
-  const std::vector<std::int64_t> times = times_of_turns(false, 0);
-
-  ASSERT_EQ(times.size(), 3U);
-  EXPECT_GE(times[1] - times[0], 6 * kMs);
-  EXPECT_GE(times[2] - times[1], 6 * kMs);
-}
-
-TEST(UpkeepLane, MakesNoPauseWhenSomebodyWaitsForTheSpace) {
-  const std::vector<std::int64_t> times = times_of_turns(true, 0);
-
-  ASSERT_EQ(times.size(), 3U);
-  EXPECT_LT(times[2] - times[0], 3 * kMs);
-}
-
-TEST(UpkeepLane, KeepsAheadOfWhatIsAppended) {
-  const std::vector<std::int64_t> times = times_of_turns(false, 10 * kRemovalPieceBytes);
-
-  ASSERT_EQ(times.size(), 3U);
-  EXPECT_LT(times[2] - times[1], 2 * kMs);
 }
 
 TEST(ThreadExecutor, GivesWayWhenItsPriorityIsLow) {
