@@ -27,7 +27,12 @@ std::string temp_file_name(std::string_view name) {
 
 Status write_file(FileSystem& files, const std::string& path, std::span<const std::byte> bytes,
                   bool sync) {
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kCreate));
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kCreate));
+  ONCELOG_TRY_ASSIGN(const FileStat existing, file->stat());
+  if (existing.link_count > 1) {  // a hard-linked backup shares its contents
+    ONCELOG_TRY(files.unlink(path));
+    ONCELOG_TRY_ASSIGN(file, files.open(path, OpenMode::kCreate));
+  }
   // A crash may have left a longer file with the same name.
   ONCELOG_TRY(file->truncate(0));
   ONCELOG_TRY(file->write_at(0, bytes));

@@ -1,16 +1,13 @@
 // Splits transfers into pieces, and takes a turn for each that reaches the device.
 #include "storage/scheduler/scheduled_files.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <cstddef>
 #include <span>
 #include <utility>
 #include <vector>
 
+#include "storage/io/device_calls.h"
 #include "storage/io/disk_share.h"
 #include "storage/io/unique_fd.h"
 #include "storage/scheduler/io_scheduler.h"
@@ -19,20 +16,6 @@ namespace oncelog {
 namespace {
 
 using Turn = IoScheduler::Turn;
-
-/// Starts reading exactly this range. A plain read would also read ahead, and mark a page whose
-/// later reader starts more I/O, even if that is an event loop.
-void start_reading(const File& file, std::int64_t position, std::int64_t bytes) {
-  constexpr std::int64_t kAdviceBytes = 128 << 10;  // the kernel ignores the rest of a large range
-  for (std::int64_t done = 0; done < bytes; done += kAdviceBytes) {
-    static_cast<void>(::posix_fadvise(file.native_handle(), position + done,
-                                      std::min(kAdviceBytes, bytes - done), POSIX_FADV_WILLNEED));
-  }
-}
-
-UniqueFd open_separately(const std::string& path) {
-  return UniqueFd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY));
-}
 
 class ScheduledFile final : public File {
  public:
@@ -165,16 +148,16 @@ std::shared_ptr<File> schedule_file(std::shared_ptr<File> file, IoClass kind) {
 
 void load_range(File& file, IoClass kind, std::int64_t position, std::int64_t bytes) {
   IoScheduler* const scheduler = IoScheduler::of(file.native_handle());
-  struct ::stat found {};
-  if (scheduler == nullptr || ::fstat(file.native_handle(), &found) != 0) return;
+  const auto found = stat_descriptor(file.native_handle());
+  if (scheduler == nullptr || !found) return;
   std::vector<std::byte> discarded;
-  const std::int64_t end = std::min<std::int64_t>(position + bytes, found.st_size);
+  const std::int64_t end = std::min<std::int64_t>(position + bytes, found->size);
   for (std::int64_t size = 0; position < end; position += size) {
     size = std::min(scheduler->piece_bytes(), end - position);
     if (file.is_resident(position, size)) continue;
     discarded.resize(static_cast<std::size_t>(size));
     const Turn turn(scheduler, kind, size);
-    start_reading(file, position, size);
+    start_reading(file.native_handle(), position, size);
     if (!file.read_at(position, discarded).ok()) return;
   }
 }
@@ -188,9 +171,7 @@ void write_back_range(const std::string& path, IoClass kind, std::int64_t positi
   for (std::int64_t size = 0; position < end; position += size) {
     size = std::min(scheduler->piece_bytes(), end - position);
     const Turn turn(scheduler, kind, size);
-    if (::sync_file_range(own.get(), position, size, SYNC_FILE_RANGE_WRITE) != 0 ||
-        ::sync_file_range(own.get(), position, size, SYNC_FILE_RANGE_WAIT_BEFORE) != 0)
-      return;
+    if (!write_back_and_wait(own.get(), position, size)) return;
   }
 }
 
@@ -201,7 +182,7 @@ void log_metadata(const std::string& path, IoClass kind, std::int64_t files) {
   if (scheduler == nullptr) return;
   Turn turn(scheduler, kind, files * kBytesPerFile);
   turn.set_bytes(0);
-  static_cast<void>(::fdatasync(own.get()));
+  sync_ignoring_errors(own.get());
 }
 
 Result<std::shared_ptr<File>> ScheduledFiles::open(const std::string& path, OpenMode mode) {

@@ -51,7 +51,7 @@ void print(const CompactArguments& arguments, const CompactionResult& result) {
              result.bytes_written, count_text(result.bytes_read, "byte"));
   if (result.records_without_key > 0)
     print_line("deleted {} without a key", count_text(result.records_without_key, "record"));
-  if (result.cleaned_to < result.cleanable_to) {
+  if (result.cleaned_to < result.cleanable_to && result.skipped.empty()) {
     print_line("the keys below offset {} did not fit in --memory; run compact again",
                result.cleanable_to);
   }
@@ -134,6 +134,10 @@ Result<CompactionResult> compact(const CompactArguments& arguments) {
     if (is_preview) edited.preview->discard_contents_of(".log.cleaned");
     ONCELOG_TRY(edited.log.roll());  // a pass leaves out the active segment
     ONCELOG_TRY_ASSIGN(result, edited.log.compact());
+    // A pass stops when it discovers corruption. The next one compacts the segments before it.
+    if (!result.skipped.empty() && result.segments_read == 0) {
+      ONCELOG_TRY_ASSIGN(result, edited.log.compact());
+    }
     if (is_preview && !arguments.force && result.records_without_key > 0) {
       return refuse_compaction(arguments, text("compaction would delete {} without a key",
                                                count_text(result.records_without_key, "record")));

@@ -1,5 +1,5 @@
 // The corruption workload: what it draws, and that its model notices wrong records.
-#include "tools/torture/corruption/corruption_run.h"
+#include "tools/torture/sim/corruption_run.h"
 
 #include <array>
 #include <set>

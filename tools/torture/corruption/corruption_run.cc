@@ -1,5 +1,5 @@
 // Draws the configuration and the steps of a seed, and runs them.
-#include "tools/torture/corruption/corruption_run.h"
+#include "tools/torture/sim/corruption_run.h"
 
 #include <cerrno>
 #include <string>

@@ -35,7 +35,10 @@ StoreOptions store_options(World& world) {
   options.shards_per_directory = world.setup.shards;
   options.verify_identity = world.setup.sole_writer;
   options.listener = [&world](const StoreEvent& event) {
-    if (world.run.trace) world.trace("  " + to_string(event));
+    if (world.run.trace) {
+      const std::string line = to_string(event);
+      world.trace("  " + line.substr(0, line.find("\\n")));  // without the details
+    }
     for (std::size_t log = 0; log < world.session.logs.size(); ++log) {
       if (event.kind == StoreEvent::Kind::kDamaged && event.log == world.known.logs[log].name)
         world.session.logs[log].has_alarmed = true;

@@ -1,5 +1,5 @@
 // One seed: the log workload, the store workload (store/store_run.h), sim/security_run.h and
-// corruption/corruption_run.h.
+// corruption_run.h.
 //
 // A run of the log workload is its swarm configuration and a list of operations, both drawn from
 // the seed. At points of its I/O the disk is cloned, and each clone is made a crash state,

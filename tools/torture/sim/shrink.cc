@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "tools/torture/corruption/corruption_run.h"
+#include "tools/torture/sim/corruption_run.h"
 
 namespace oncelog::torture {
 namespace {

@@ -36,10 +36,11 @@ SourceFiles describe_segments(FileSystem& files, const LogCore& log, const Segme
     // Open the file separately: a reload closes the log's descriptor, and a copy should not evict
     // readers' files from the cache.
     described.open = [&files, segment]() -> Result<std::shared_ptr<File>> {
-      if (std::shared_ptr<TailFile> tail = segment->unwritten_tail())
-        return std::shared_ptr<File>(
-            std::make_shared<DeviceFile>(files, segment->path(".log"), std::move(tail)));
-      return files.open(segment->path(".log"), OpenMode::kRead);
+      std::shared_ptr<TailFile> tail = segment->unwritten_tail();
+      if (tail == nullptr) return files.open(segment->path(".log"), OpenMode::kRead);
+      const auto file = std::make_shared<DeviceFile>(files, segment->path(".log"), std::move(tail));
+      ONCELOG_TRY(file->open());
+      return std::shared_ptr<File>(file);
     };
     if (segment == segments.segments.back()) continue;
     described.indexes = segment->pinned_indexes();

@@ -19,7 +19,7 @@ DeviceFile::DeviceFile(FileSystem& files, std::string path, std::shared_ptr<Tail
       stored_end_(tail_ == nullptr ? TailFile::kAllStored : tail_->stored_end()) {}
 
 Status DeviceFile::open() {
-  if (file_ != nullptr) return {};
+  if (file_ != nullptr || stored_end_ == 0) return {};
   ONCELOG_TRY_ASSIGN(file_, files_.open(path_, OpenMode::kReadDirect));
   return {};
 }
@@ -50,7 +50,13 @@ Result<std::size_t> DeviceFile::read_blocks(std::int64_t position, std::span<std
     if (memory_.bytes().empty()) memory_ = ReadMemory(kDirectReadBytes);
     blocks_ = {};
     blocks_position_ = position - position % std::int64_t{kDirectReadAlignment};
-    ONCELOG_TRY_ASSIGN(const std::size_t got, file_->read_at(blocks_position_, memory_.bytes()));
+    ONCELOG_TRY_ASSIGN(const FileStat stored, file_->stat());
+    if (position >= stored.size) return std::size_t{0};
+    const auto rest = static_cast<std::size_t>(stored.size - blocks_position_);
+    const std::size_t blocks = (rest + kDirectReadAlignment - 1) / kDirectReadAlignment;
+    const auto wanted =
+        memory_.bytes().first(std::min(kDirectReadBytes, blocks * kDirectReadAlignment));
+    ONCELOG_TRY_ASSIGN(const std::size_t got, file_->read_at(blocks_position_, wanted));
     blocks_ = memory_.bytes().first(got);
   }
   const auto lead = std::min(static_cast<std::size_t>(position - blocks_position_), blocks_.size());

@@ -24,13 +24,14 @@ class DeviceFile final : public ReadOnlyFile {
   /// only in memory.
   DeviceFile(FileSystem& files, std::string path, std::shared_ptr<TailFile> tail = nullptr);
 
+  /// Opens the file now, unless all its bytes are in memory.
+  Status open();
   /// Any position, size and address is allowed.
   Result<std::size_t> read_at(std::int64_t position, std::span<std::byte> into) override;
   Result<FileStat> stat() override;
   const std::string& path() const noexcept override { return path_; }
 
  private:
-  Status open();
   Result<std::size_t> read_blocks(std::int64_t position, std::span<std::byte> into);
 
   FileSystem& files_;

@@ -13,8 +13,8 @@
 #include "oncelog/result.h"
 
 #include "index/ongoing_txns.h"
-#include "txn/engine/read/damage_monitor.h"
 #include "txn/engine/segment/read_view.h"
+#include "txn/engine/state/damage_monitor.h"
 #include "txn/engine/state/log_metadata.h"
 
 namespace oncelog {

@@ -1,9 +1,9 @@
 // The basic parts of a log, passed together to the constructors of the others.
 #pragma once
 
-#include "txn/engine/read/damage_monitor.h"
 #include "txn/engine/segment/segment_claims.h"
 #include "txn/engine/segment/segment_set.h"
+#include "txn/engine/state/damage_monitor.h"
 #include "txn/engine/state/log_environment.h"
 #include "txn/engine/state/log_lifecycle.h"
 #include "txn/engine/state/log_metadata.h"

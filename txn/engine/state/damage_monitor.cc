@@ -1,5 +1,5 @@
 // Turns read errors into findings and events.
-#include "txn/engine/read/damage_monitor.h"
+#include "txn/engine/state/damage_monitor.h"
 
 #include <cerrno>
 

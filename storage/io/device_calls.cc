@@ -1,0 +1,39 @@
+// Thin wrappers of fstat, posix_fadvise, sync_file_range and fdatasync.
+#include "storage/io/device_calls.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+namespace oncelog {
+
+std::optional<DescriptorStat> stat_descriptor(int descriptor) {
+  struct ::stat found {};
+  if (descriptor < 0 || ::fstat(descriptor, &found) != 0) return std::nullopt;
+  return DescriptorStat{found.st_dev, found.st_size};
+}
+
+void start_reading(int descriptor, std::int64_t position, std::int64_t bytes) {
+  constexpr std::int64_t kAdviceBytes = 128 << 10;  // the kernel ignores the rest of a large range
+  for (std::int64_t done = 0; done < bytes; done += kAdviceBytes) {
+    static_cast<void>(::posix_fadvise(descriptor, position + done,
+                                      std::min(kAdviceBytes, bytes - done), POSIX_FADV_WILLNEED));
+  }
+}
+
+UniqueFd open_separately(const std::string& path) {
+  return UniqueFd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY));
+}
+
+bool write_back_and_wait(int descriptor, std::int64_t position, std::int64_t bytes) {
+  return ::sync_file_range(descriptor, position, bytes, SYNC_FILE_RANGE_WRITE) == 0 &&
+         ::sync_file_range(descriptor, position, bytes, SYNC_FILE_RANGE_WAIT_BEFORE) == 0;
+}
+
+void sync_ignoring_errors(int descriptor) {
+  static_cast<void>(::fdatasync(descriptor));
+}
+
+}  // namespace oncelog

@@ -1,0 +1,33 @@
+// The system calls with which the I/O scheduler finds a file's device and paces its transfers.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "storage/io/unique_fd.h"
+
+namespace oncelog {
+
+struct DescriptorStat {
+  std::uint64_t device = 0;
+  std::int64_t size = 0;
+};
+
+/// Nothing for an invalid descriptor, such as that of a simulated file.
+std::optional<DescriptorStat> stat_descriptor(int descriptor);
+
+/// Starts reading exactly this range. A plain read would also read ahead, and mark a page whose
+/// later reader starts more I/O, even if that is an event loop.
+void start_reading(int descriptor, std::int64_t position, std::int64_t bytes);
+
+/// A descriptor whose calls leave writeback errors to be reported on the writer's descriptor too.
+UniqueFd open_separately(const std::string& path);
+
+/// Writes back a range and waits for the device, without a flush. Returns false on an error.
+bool write_back_and_wait(int descriptor, std::int64_t position, std::int64_t bytes);
+
+/// An fdatasync whose errors a later sync reports.
+void sync_ignoring_errors(int descriptor);
+
+}  // namespace oncelog
