@@ -2,6 +2,7 @@
 #include "recovery/analysis/analysis.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "recovery/analysis/analyse_names.h"
@@ -248,7 +249,7 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
     ONCELOG_TRY_ASSIGN(resume, tail_.classify_chain_end(i, scanner, epochs_.next_epoch_min()));
     const bool is_out_of_order =
         scanner.invalid_batch() && scanner.invalid_batch()->kind == InvalidReason::kOffsetOrder;
-    note_undecided(is_out_of_order ? undecided_at_start : kUnlimited);
+    note_undecided(is_out_of_order ? undecided_at_start : std::numeric_limits<Offset>::max());
     if (resume.next == Next::kResume) {
       segment.has_hole = true;
       pass.build.index_next();

@@ -231,7 +231,8 @@ Result<std::string> ReplicaLogs::set_damaged_aside(const LogSummary& existing,
     return !topic.data_dirs.empty() && std::ranges::count(topic.data_dirs, data_dir) == 0;
   });
   if (candidates.empty()) candidates.push_back(own);
-  std::ranges::stable_partition(candidates, [&](const std::string& it) { return it == own; });
+  std::stable_partition(candidates.begin(), candidates.end(),
+                        [&](const std::string& it) { return it == own; });
   ONCELOG_TRY_ASSIGN(
       std::string data_dir,
       budget_->claim(existing.name, RepairBudget::Use::kPartition,

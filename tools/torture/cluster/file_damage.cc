@@ -194,7 +194,7 @@ std::optional<StoredReplica> damage_one(RunContext& run, BrokerMachine& machine,
                                         bool (*is_preferred)(const DamageKind&)) {
   std::vector<DamageKind> kinds(kDamageKinds.begin(), kDamageKinds.end());
   run.random().shuffle(kinds);
-  std::ranges::stable_partition(kinds, is_preferred);
+  std::stable_partition(kinds.begin(), kinds.end(), is_preferred);
   for (const DamageKind& kind : kinds) {
     if (machine.is_running() && !kind.may_be_live) continue;
     if (std::optional<StoredReplica> hit = damage_kind(run, machine, replicas, kind)) return hit;
