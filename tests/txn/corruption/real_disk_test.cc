@@ -87,7 +87,7 @@ class RealDisk : public ::testing::TestWithParam<Filter> {
   }
   Result<FetchPage> fetch_all() {
     return log_->fetch({.offset = 0,
-                        .bytes_max = 2 * kBatches * kBatchBytes,
+                        .bytes_max = 2 * kBatchBytes * kBatches,
                         .file_ranges_only = true,
                         .range_check = RangeCheck::kWhenInDoubt},
                        buffer_);

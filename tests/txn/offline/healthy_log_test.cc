@@ -57,7 +57,7 @@ TEST_F(VerifiedSnapshot, MayLackTheBatchOfAnExpiredProducer) {
   const std::shared_ptr<Log> log = sim_.open_log();
   must_append(*log, make_batch({7, 0, 0, 1, true}));
   must_append(*log, make_marker(7, 0, ControlType::kCommit), as_coordinator());
-  sim_.io().clock().advance_ms(2 * 86'400'000);
+  sim_.io().clock().advance_ms(std::int64_t{2} * 86'400'000);
   ASSERT_EQ(log->expire_producers().value(), 1U);
   must_append(*log, make_marker(7, 0, ControlType::kAbort), as_coordinator());
   ASSERT_OK(sim_.store().close());

@@ -47,7 +47,7 @@ std::optional<BatchVerdict> marker_outcome(const RecordBatchView& batch) {
 
 std::pair<BatchId, std::vector<std::byte>> Ledger::new_batch(const std::string& topic,
                                                              const RecordBatchOptions& options) {
-  constexpr std::int64_t kEventAgeMs = 12 * 3'600'000;
+  constexpr std::int64_t kEventAgeMs = std::int64_t{12} * 3'600'000;
   const BatchId id = next_id_++;
   const std::string value =
       std::to_string(id) + std::string(static_cast<std::size_t>(run_.between(0, 120)), 'v');

@@ -29,7 +29,7 @@ std::string_view name_of_operation(Operation operation) {
 
 /// The name of a fault. Findings keep a view of it.
 std::string_view name_of_overlap(Operation started, Operation running) {
-  static const std::vector<std::string> kNames = [] {
+  static const std::vector<std::string> overlaps = [] {
     std::vector<std::string> names;
     for (const std::string_view first : kOperationNames) {
       for (const std::string_view second : kOperationNames)
@@ -37,8 +37,8 @@ std::string_view name_of_overlap(Operation started, Operation running) {
     }
     return names;
   }();
-  return kNames.at(static_cast<std::size_t>(started) * kOperations.size() +
-                   static_cast<std::size_t>(running));
+  return overlaps.at(static_cast<std::size_t>(started) * kOperations.size() +
+                     static_cast<std::size_t>(running));
 }
 
 std::optional<Operation> operation_changing(const std::string& path, bool is_removed) {

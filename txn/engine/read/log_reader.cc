@@ -91,15 +91,15 @@ struct Gathered {
 
 /// Adds whole batches, segment by segment, until `stop` or until the page is full. `place`
 /// identifies the requested offset.
-Result<Gathered> gather(const SegmentList& list, std::size_t first, const FetchRequest& request,
-                        Offset stop, FetchPageBuilder::Place place, FetchPageBuilder& page,
-                        std::vector<SegmentFault>& faults) {
+Result<Gathered> gather(std::span<const std::shared_ptr<LogSegment>> segments,
+                        const FetchRequest& request, Offset stop, FetchPageBuilder::Place place,
+                        FetchPageBuilder& page, std::vector<SegmentFault>& faults) {
   Gathered gathered{request.offset, 0};
-  for (std::size_t i = first; i < list.segments.size(); ++i) {
-    const LogSegment& segment = *list.segments[i];
+  for (std::size_t i = 0; i < segments.size(); ++i) {
+    const LogSegment& segment = *segments[i];
     if (segment.base_offset() >= stop) break;
     place.segment_base = segment.base_offset();
-    const std::optional<std::int64_t> begin = i == first ? page.position_of(place) : 0;
+    const std::optional<std::int64_t> begin = i == 0 ? page.position_of(place) : 0;
     if (segment.size() > 0) {
       ONCELOG_TRY_ASSIGN(const SegmentRead read,
                          SegmentReader(segment, request, stop, page).read(begin));
@@ -118,8 +118,8 @@ Result<Gathered> gather(const SegmentList& list, std::size_t first, const FetchR
     }
     // This segment is exhausted, so the reader can continue at the next one even if the page is
     // empty.
-    const bool last = i + 1 == list.segments.size();
-    const Offset segment_end = last ? stop : std::min(list.segments[i + 1]->base_offset(), stop);
+    const bool last = i + 1 == segments.size();
+    const Offset segment_end = last ? stop : std::min(segments[i + 1]->base_offset(), stop);
     gathered.next_offset = std::max(gathered.next_offset, segment_end);
   }
   return gathered;
@@ -270,8 +270,8 @@ Result<FetchPage> LogReader::fetch_once(FetchRequest request, FetchBuffer& buffe
       // A later attempt would not count as repeated.
       attempt.access.may_verify_ranges = true;
     }
-    ONCELOG_TRY_ASSIGN(gathered,
-                       gather(list, first, request, stop, place, builder, attempt.faults));
+    ONCELOG_TRY_ASSIGN(gathered, gather(std::span(list.segments).subspan(first), request, stop,
+                                        place, builder, attempt.faults));
     const Status epochs = request.verify_epochs
                               ? verify_epochs(metadata_.copy_epochs(), list, corrupt, builder)
                               : Status{};

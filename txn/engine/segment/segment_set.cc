@@ -42,8 +42,8 @@ void SegmentSet::limit_reads(Offset end) {
   readable_end_ = end;
   high_watermark_ = std::min(high_watermark_, end);
   // Readers cannot see the abort markers in hidden segments, so those transactions count as open.
-  for (auto hidden = all().rbegin(); hidden != all().rend(); ++hidden) {
-    const SidecarSegment& summary = (*hidden)->summary();
+  for (std::size_t i = all().size(); i > 0; --i) {
+    const SidecarSegment& summary = all()[i - 1]->summary();
     if (summary.base_offset < end || ONCELOG_MUTANT(kHiddenAbortIgnored)) break;
     if (summary.aborted_count > 0) stable_end_ = std::min(stable_end_, summary.aborted_from);
   }
