@@ -35,8 +35,10 @@ void SoleWriterCheck::add(const ScannedBatch& batch, Offset expected, Offset seg
           kNoOffset,
           "the batch starts at offset " + std::to_string(header.base_offset) +
               ", after a gap that nothing confirms"};
-  is_gap_recorded_ = is_covered || header.base_offset <= plan_.checkpointed.gaps_end;
-  if (!sidecar && !is_truncation_unfinished() && !finding_) finding_ = gap_;
+  const bool is_truncating = !sidecar && is_truncation_unfinished();
+  is_gap_recorded_ =
+      is_covered || is_truncating || header.base_offset <= plan_.checkpointed.gaps_end;
+  if (!sidecar && !is_truncating && !finding_) finding_ = gap_;
 }
 
 /// A raised base offset makes the next batch seem out of order, and so pass for a torn write.

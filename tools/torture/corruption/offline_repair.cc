@@ -43,6 +43,8 @@ void repair_offline(World& world, std::size_t log, sim::Random& random) {
   if (!report.ok())
     return world.fail(Invariant::kCorruptionBlocks, log, "repair: " + to_string(report.error()));
   const PartitionRepair& repair = report->partitions.front();
+  for (const VerifyFinding& finding : repair.before.findings)
+    world.trace("  found: " + to_string(finding));
   for (const RepairAction& action : repair.actions)
     world.trace("  repair: " + action.description);
   known.was_repaired = true;
