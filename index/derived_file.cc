@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "index/sidecar.h"
 #include "storage/io/os_error.h"
 #include "storage/segment/file_names.h"
 
@@ -43,7 +44,11 @@ Status write_file(FileSystem& files, const std::string& path, std::span<const st
 Status replace_file(FileSystem& files, const std::string& directory, const std::string& name,
                     std::span<const std::byte> bytes, bool sync_directory) {
   const std::string temp = temp_path(directory, name);
-  ONCELOG_TRY(remove_temp_on_error(files, temp, write_file(files, temp, bytes, true)));
+  Status written = write_file(files, temp, bytes, true);
+  // While a truncation has removed the sidecar, its temporary file explains why.
+  if (!written.ok() && name == kSidecarFile && !files.stat(directory + '/' + name).ok())
+    return written;
+  ONCELOG_TRY(remove_temp_on_error(files, temp, written));
   ONCELOG_TRY(place_file(files, directory, name));
   return sync_directory ? files.sync_directory(directory) : Status{};
 }

@@ -49,7 +49,7 @@ TEST(CorruptionWorkload, PassesWithEveryOperationOnCorruptFilesAndDuringEveryOth
 }
 
 TEST(CorruptionWorkload, RaisesNoAlarmForACompactedLogAfterAnInterruptedTruncationOrARepair) {
-  for (const std::uint64_t seed : {717705167U, 717705286U})
+  for (const std::uint64_t seed : {717705167U, 717705286U, 3412397481U})
     EXPECT_EQ(run_corruption_workload({.seed = seed}).tally.violations, 0U) << seed;
 }
 

@@ -98,11 +98,14 @@ void Replacement::run(SegmentRepair& repair) {
     expect(!checked.ok(), Invariant::kCorruptionHidden, "checking " + segment.path, checked);
     // The fault itself has removed any batches after the summary; a replica fetches them again.
     std::optional<LogModel>& model = world_.known.logs[log_].model;
+    const Bytes& intact = intact_.at(segment.path);
+    const Bytes stored = world_.machine.disk().read_file(segment.path).value();
     const bool has_lost_rest =
-        std::ssize(intact_.at(segment.path)) > segment.size &&
-        std::ssize(world_.machine.disk().read_file(segment.path).value()) < segment.size;
+        std::ssize(intact) > segment.size &&
+        (stored.size() < intact.size() ||
+         !std::equal(intact.begin() + segment.size, intact.end(), stored.begin() + segment.size));
     if (model && has_lost_rest) model->begin_truncation(segment.end_offset);
-    replace(repair, index, intact_.at(segment.path));
+    replace(repair, index, intact);
     expect(!is_corrupt(), Invariant::kCorruptionBlocks, "replacing " + segment.path, {});
   }
 }
