@@ -37,9 +37,9 @@ guide_broker() {
   commands building-a-broker.md | follow | tail -n 1 | diff - <(echo paid)
 }
 
-# guide_latency [SED-SCRIPT]
+# guide_latency [SED-SCRIPT]: without `bench slow-disk`, which needs root and has its own tests.
 guide_latency() {
-  commands measuring-latency.md | sed -E "${1:-}" | follow >/dev/null
+  commands measuring-latency.md | grep -v 'bench slow-disk' | sed -E "${1:-}" | follow >/dev/null
   [[ -s append.html && -s compared.html && -s e2e.html ]]
 }
 
