@@ -38,6 +38,7 @@ enum class Mutant : std::uint8_t {
   kTailWrittenEarly,      ///< batches reach their segment before their frame is durable
   kRolledSegmentLost,     ///< replay does not create a segment that only the journal names
   kFenceIgnored,          ///< after a journal failure, logs sync in any order
+  kDirectGroupOvertaken,  ///< a decision is journaled before a direct group is durable
   kUnacknowledgedShown,   ///< the acknowledged end is the written end
   kJournalShrunkEarly,    ///< a journal shrinks before its second header records the new size
   kOldEpochAccepted,      ///< the coordinator accepts a fenced producer epoch

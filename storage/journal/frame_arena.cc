@@ -16,9 +16,10 @@ constexpr std::size_t kSpareChunksMax = 2;
 
 }  // namespace
 
-FrameArena::FrameArena(std::int64_t memory_bytes_max)
-    : chunk_bytes_max_(std::clamp(std::bit_floor(static_cast<std::size_t>(memory_bytes_max) / 16),
-                                  kChunkBytesMin, kHugePageBytes)) {}
+void FrameArena::set_limit(std::int64_t memory_bytes_max) {
+  chunk_bytes_max_ = std::clamp(std::bit_floor(static_cast<std::size_t>(memory_bytes_max) / 16),
+                                kChunkBytesMin, kHugePageBytes);
+}
 
 std::span<std::byte> FrameArena::room(std::size_t bytes_min) {
   if (room_.size() < bytes_min) replace_chunk(bytes_min);

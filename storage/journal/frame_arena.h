@@ -20,8 +20,9 @@ using FrameChunk = std::shared_ptr<const ReadMemory>;
 
 class FrameArena {
  public:
+  explicit FrameArena(std::int64_t memory_bytes_max) { set_limit(memory_bytes_max); }
   /// Chunks have at most a sixteenth of `memory_bytes_max`, unless a frame needs more.
-  explicit FrameArena(std::int64_t memory_bytes_max);
+  void set_limit(std::int64_t memory_bytes_max);
 
   /// The free end of `chunk`, which is replaced first unless that has `bytes_min`. Aligned for
   /// O_DIRECT.
@@ -38,7 +39,7 @@ class FrameArena {
  private:
   void replace_chunk(std::size_t bytes_min);
 
-  const std::size_t chunk_bytes_max_;
+  std::size_t chunk_bytes_max_ = 0;
   FrameChunk chunk_;
   std::span<std::byte> room_;
   std::vector<FrameChunk> held_;

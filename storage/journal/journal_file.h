@@ -24,8 +24,9 @@ using JournalNumber = std::uint32_t;
 /// The disk space that a running journal takes or will need.
 struct JournalUsage {
   std::int64_t file_bytes = 0;
-  std::int64_t tail_bytes = 0;  ///< in memory
-  bool found_no_space = false;  ///< it could not grow within its last budget
+  std::int64_t tail_bytes = 0;      ///< in memory
+  bool found_no_space = false;      ///< it could not grow within its last budget
+  std::int64_t tail_bytes_max = 0;  ///< the memory that it wants to use for tails
 };
 
 /// `oncelog.journal` for 0, otherwise `oncelog.journal.shard.<number>`.

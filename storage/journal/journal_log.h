@@ -26,11 +26,7 @@ class JournalClient {
   JournalClient& operator=(const JournalClient&) = delete;
   virtual ~JournalClient() = default;
 
-  /// Called at the end of a round to add the queued group to the next frame.
-  virtual void take_turn() = 0;
-  /// Follows once the frame is submitted, for the work that it does not need.
-  virtual void finish_turn() {}
-  // Each `JournalWriter::add` or `follow` ends with one of the next three calls, in order.
+  // Each `JournalFrames::add` or `follow` ends with one of the next three calls, in order.
   virtual void on_frame_durable(const LogMark& end) = 0;
   /// The log must write its batches up to `end` to its segments, and sync them.
   virtual void on_frame_failed(const LogMark& end) = 0;
@@ -77,6 +73,7 @@ class alignas(kCacheLineBytes) JournalLog {
 
  private:
   friend class HeldEntries;
+  friend class JournalFrames;
   friend class JournalWriter;
   friend class TailScheduler;
 
@@ -84,7 +81,6 @@ class alignas(kCacheLineBytes) JournalLog {
   // An append uses the first two cache lines, which end with `memory_bytes_`.
   JournalLogName name_;
   std::uint32_t number_;
-  bool turn_wanted_ = false;
   bool sync_requested_ = false;
   bool is_large_ = false;
   bool write_requested_ = false;

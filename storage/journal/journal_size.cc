@@ -3,6 +3,7 @@
 // The ring shrinks first, by giving up free space at its end. The file follows once both header
 // blocks record the smaller size, so that no crash state looks like a truncated journal.
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "storage/io/shortage.h"
@@ -31,28 +32,40 @@ Status resize_journal_file(FileSystem& files, const std::string& path, std::int6
 }  // namespace
 
 /// Blocks. Reads only constant members.
-std::int64_t JournalWriter::request_budget(const JournalUsage& usage) const {
-  const std::int64_t bytes = driver_.budget ? driver_.budget(usage) : options_.bytes_max;
-  return std::min(options_.bytes_max,
-                  std::max(kJournalBytesMin, bytes / kJournalBlockBytes * kJournalBlockBytes));
+std::int64_t JournalWriter::request_disk_bytes(const JournalUsage& usage) const {
+  return driver_.budget ? driver_.budget(usage) : std::numeric_limits<std::int64_t>::max();
 }
 
+std::int64_t JournalWriter::budget_of(const JournalLimits& limits, std::int64_t disk_bytes) {
+  return std::min(limits.file_bytes,
+                  std::max(kJournalBytesMin, disk_bytes / kJournalBlockBytes * kJournalBlockBytes));
+}
+
+JournalLimits JournalWriter::wanted_limits() const {
+  return options_.limits.limits_for(busy_logs_, size_.disk_bytes);
+}
+
+/// New limits apply only afterwards, when the reserve knows how much room the tails need.
 void JournalWriter::renew_budget() {
   if (state_ != State::kOpen || on_closed_ || size_.is_busy) return;
   size_.is_busy = true;
   size_.written_bytes = 0;
   size_.ticks = 0;
+  const JournalLimits limits = wanted_limits();
   const JournalUsage usage{size_.file_bytes, tails_.memory_bytes(),
-                           size_.failure == ErrorCode::kDiskFull};
-  const auto budget = std::make_shared<std::int64_t>(size_.budget_bytes);
+                           size_.failure == ErrorCode::kDiskFull, limits.memory_bytes};
+  const auto disk_bytes = std::make_shared<std::int64_t>(size_.disk_bytes);
   ++pending_operations_;
   driver_.background(
-      [this, usage, budget] {
-        *budget = request_budget(usage);
+      [this, usage, disk_bytes] {
+        *disk_bytes = request_disk_bytes(usage);
         return Status();
       },
-      [this, budget](const Status&) {
-        size_.budget_bytes = *budget;
+      [this, limits, disk_bytes](const Status&) {
+        limits_ = limits;
+        arena_.set_limit(limits.memory_bytes);
+        size_.disk_bytes = *disk_bytes;
+        size_.budget_bytes = budget_of(limits, *disk_bytes);
         size_.failure.reset();
         end_size_task();
       });
@@ -61,32 +74,37 @@ void JournalWriter::renew_budget() {
 void JournalWriter::end_size_task() {
   --pending_operations_;
   size_.is_busy = false;
-  schedule_round_end();
+  driver_.want_round();
   maybe_remove_file();
 }
 
 /// The margins here and in `is_oversized` keep a fluctuating budget from resizing the file.
 bool JournalWriter::can_grow() const {
-  const std::int64_t ready = ring_.ready_end();
-  const std::int64_t next_min = std::min(ready + ready / 8, options_.bytes_max);
+  const std::int64_t ready = frames_.ring().ready_end();
+  const std::int64_t next_min = std::min(ready + ready / 8, limits_.file_bytes);
   return ready < next_min && next_min <= size_.budget_bytes && !size_.failure && !is_disk_full();
 }
 
 bool JournalWriter::is_oversized() const {
-  return ring_.ready_end() - size_.budget_bytes > size_.budget_bytes / 2;
+  return frames_.ring().ready_end() - size_.budget_bytes > size_.budget_bytes / 2;
 }
 
 void JournalWriter::adjust_size() {
   // Scheduled growth lags behind a burst. It is finished afterwards, instead of in the next one.
   const bool remembers = driver_.scheduled && can_grow();
-  size_.used_bytes_max = std::max(remembers ? size_.used_bytes_max : 0, ring_.used_bytes());
+  size_.used_bytes_max =
+      std::max(remembers ? size_.used_bytes_max : 0, frames_.ring().used_bytes());
   if (size_.is_busy) return;
+  if (std::cmp_greater(held_.size(), busy_logs_)) {
+    busy_logs_ = static_cast<std::int64_t>(held_.size());
+    if (wanted_limits().memory_bytes > limits_.memory_bytes / 8 * 9) return renew_budget();
+  }
   if (is_oversized()) {
     // Keeps the space that `ask_for_room` has granted to the next frame.
-    const std::int64_t granted = journal_frame_bytes(building_.frame.content_bytes());
-    ring_.shrink(size_.budget_bytes, granted + kVoidReserveBytes);
+    const std::int64_t granted = frames_.granted_bytes();
+    frames_.ring().shrink(size_.budget_bytes, granted + kVoidReserveBytes);
   }
-  const std::int64_t ready = ring_.ready_end();
+  const std::int64_t ready = frames_.ring().ready_end();
   const bool is_recorded =
       !header_in_flight_ && std::max(header_.file_bytes_min, size_.in_older_header) <= ready;
   const bool wants_space =
@@ -96,7 +114,7 @@ void JournalWriter::adjust_size() {
   } else if (wants_space && can_grow()) {
     // A scheduled step must end before the ring is full, so it is small while the ring is.
     const bool is_scheduled = driver_.scheduled && !needs_ring_space_ &&
-                              ring_.used_bytes() < (ready - kJournalDataBegin) / 4 * 3;
+                              frames_.ring().used_bytes() < (ready - kJournalDataBegin) / 4 * 3;
     const std::int64_t step =
         is_scheduled
             ? std::min(ready / 2 / kJournalBlockBytes * kJournalBlockBytes, kJournalGrowBytes)
@@ -110,7 +128,7 @@ void JournalWriter::adjust_size() {
 void JournalWriter::resize_file(std::int64_t size, bool is_scheduled) {
   size_.is_busy = true;
   ++pending_operations_;
-  const std::int64_t kept = ring_.ready_end();
+  const std::int64_t kept = frames_.ring().ready_end();
   size_.file_bytes = std::max(size_.file_bytes, size);  // a failed growth may leave a part
   driver_.background(
       [&files = files_, path = file_->path(), kept, size, is_scheduled] {
@@ -119,7 +137,7 @@ void JournalWriter::resize_file(std::int64_t size, bool is_scheduled) {
       },
       [this, kept, size](const Status& resized) {
         if (resized.ok()) {
-          ring_.grow(size);
+          frames_.ring().grow(size);
           if (size == kept) size_.file_bytes = size;
         } else if (is_shortage(resized.error()) || resized.error().code == ErrorCode::kDiskFull) {
           size_.failure = resized.error().code;

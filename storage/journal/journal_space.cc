@@ -13,13 +13,15 @@ namespace {
 
 /// The most logs asked to sync at once. More would delay the next frame.
 constexpr std::size_t kConcurrentSyncsMax = 8;
-/// About a second. Older tails are written, and a journal that is idle for so long is emptied.
+/// About a second. A journal that is idle for so long is emptied.
 constexpr std::size_t kAgeTicks = 20;
+/// The peak of busy logs falls by this part in that time: to a tenth in about two minutes.
+constexpr std::int64_t kBusyDecay = 64;
 
 }  // namespace
 
 std::uint64_t JournalWriter::oldest_held_frame() const {
-  return held_.empty() ? next_sequence_ : held_.oldest_frame();
+  return held_.empty() ? next_sequence() : held_.oldest_frame();
 }
 
 /// The free space at which the segments are synced: enough for some seconds of frames. A syncfs
@@ -30,7 +32,7 @@ std::int64_t JournalWriter::spare_bytes(std::int64_t capacity) const {
       ticked_sequences_.front() < header_.start_sequence)
     return capacity / 2;
   const std::int64_t per_second =
-      ring_.distance(position_of(ticked_sequences_.front()), ring_.end());
+      frames_.ring().distance(frames_.position_of(ticked_sequences_.front()), frames_.ring().end());
   return std::clamp(kSeconds * per_second, capacity / 8, capacity / 2);
 }
 
@@ -39,14 +41,15 @@ void JournalWriter::reclaim_space() {
   adjust_size();
   const std::uint64_t oldest = oldest_held_frame();
   const std::int64_t capacity =
-      (can_grow() ? size_.budget_bytes : ring_.ready_end()) - kJournalDataBegin;
+      (can_grow() ? size_.budget_bytes : frames_.ring().ready_end()) - kJournalDataBegin;
   const bool voids_lack_room = !voids_waiting_.empty() && !header_.has_no_voids;
   const bool is_stuck = (needs_ring_space_ && !can_grow()) || voids_lack_room;
   if (is_oversized() && !held_.is_oldest_failed()) {
-    sync_segments(next_sequence_);
-  } else if (ring_.distance(position_of(oldest), ring_.end()) > capacity - spare_bytes(capacity) ||
+    sync_segments(next_sequence());
+  } else if (frames_.ring().distance(frames_.position_of(oldest), frames_.ring().end()) >
+                 capacity - spare_bytes(capacity) ||
              (is_stuck && oldest == header_.start_sequence)) {
-    sync_segments(oldest + (next_sequence_ - oldest + 1) / 2);
+    sync_segments(oldest + (next_sequence() - oldest + 1) / 2);
   }
   if (shared_sync_.goal != 0 && tails_.is_written_before(shared_sync_.goal)) start_shared_sync();
   advance_start(needs_ring_space_ || !voids_waiting_.empty() || is_oversized());
@@ -60,7 +63,7 @@ void JournalWriter::sync_segments(std::uint64_t goal) {
   if (!is_shared) return held_.request_syncs(kConcurrentSyncsMax);
   shared_sync_.goal = goal;
   tails_.write_before(goal);
-  schedule_round_end();
+  driver_.want_round();
 }
 
 /// After a failure, each segment's own sync shows whether it was affected.
@@ -80,21 +83,16 @@ void JournalWriter::start_shared_sync() {
         --pending_operations_;
         shared_sync_.is_running = false;
         if (!synced.ok()) shared_sync_.batch.reset();
-        schedule_round_end();
+        driver_.want_round();
         maybe_remove_file();
       });
-}
-
-std::int64_t JournalWriter::position_of(std::uint64_t sequence) const {
-  const std::uint64_t index = sequence - header_.start_sequence;
-  return index < frames_.size() ? frames_[index].position : ring_.end();
 }
 
 JournalHeader JournalWriter::replay_start_of(const JournalLog& log) const {
   ONCELOG_ASSERT(log.holds_entries());
   JournalHeader begin = header_;
   begin.start_sequence = log.first_unsynced_;
-  begin.start_position = position_of(log.first_unsynced_);
+  begin.start_position = frames_.position_of(log.first_unsynced_);
   return begin;
 }
 
@@ -102,23 +100,23 @@ JournalHeader JournalWriter::replay_start_of(const JournalLog& log) const {
 /// only if that frees an eighth of the ring. Waiting void entries need a header that allows them.
 /// Growth is recorded before a frame uses the new space, so that replay detects any truncation.
 void JournalWriter::advance_start(bool force) {
-  if (header_in_flight_ || frame_in_flight_) return;
+  if (header_in_flight_ || frames_.is_in_flight()) return;
   JournalHeader next = header_;
   next.start_sequence = oldest_held_frame();
   ONCELOG_ASSERT(next.start_sequence >= header_.start_sequence);
   next.has_no_voids = voids_waiting_.empty() && last_void_ < next.start_sequence;
   const bool announces_voids = header_.has_no_voids && !next.has_no_voids;
-  next.file_bytes_min = ring_.ready_end();
-  next.start_position = position_of(next.start_sequence);
+  next.file_bytes_min = frames_.ring().ready_end();
+  next.start_position = frames_.position_of(next.start_sequence);
   // An empty ring starts over, so that its end can be given up.
-  if (is_oversized() && next.start_sequence == next_sequence_)
+  if (is_oversized() && next.start_sequence == next_sequence())
     next.start_position = kJournalDataBegin;
   const bool is_resized =
       next.file_bytes_min != header_.file_bytes_min || next.file_bytes_min < size_.in_older_header;
   const bool moves = next.start_sequence != header_.start_sequence ||
-                     (frames_.empty() && next.start_position != header_.start_position);
+                     (!frames_.has_live_frames() && next.start_position != header_.start_position);
   if (!moves && !announces_voids && !is_resized) return;
-  const std::int64_t freed = ring_.distance(ring_.start(), next.start_position);
+  const std::int64_t freed = frames_.ring().distance(frames_.ring().start(), next.start_position);
   if (!force && !is_resized && freed < (size_.budget_bytes - kJournalDataBegin) / 8) return;
   ++next.version;
   header_in_flight_ = true;
@@ -131,19 +129,14 @@ void JournalWriter::advance_start(bool force) {
 
 void JournalWriter::finish_header(const JournalHeader& next, const Status& status) {
   header_in_flight_ = false;
-  schedule_round_end();  // frames were waiting for the header
+  driver_.want_round();  // frames were waiting for the header
   if (!status.ok()) {
     fail(status.error());
     return;
   }
-  frames_.erase(
-      frames_.begin(),
-      frames_.begin() + static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(
-                            frames_.size(), next.start_sequence - header_.start_sequence)));
+  frames_.free_before(next.start_sequence, next.start_position);
   size_.in_older_header = ONCELOG_MUTANT(kJournalShrunkEarly) ? 0 : header_.file_bytes_min;
   header_ = next;
-  ring_.free_up_to(next.start_position);
-  if (frames_.empty()) ring_.restart_at(next.start_position);
   start_voids();
   reclaim_space();
 }
@@ -190,24 +183,14 @@ void JournalWriter::void_deleted(const TopicPartition& partition,
 void JournalWriter::start_voids() {
   std::vector<PendingVoid> waiting = std::exchange(voids_waiting_, {});
   for (PendingVoid& pending : waiting) {
-    const JournalLogName& name = pending.log->name_;
-    JournalEntry entry;
-    entry.kind = JournalEntry::Kind::kVoid;
-    entry.topic_id = name.topic_id;
-    entry.partition = name.partition.partition;
-    entry.topic = name.partition.topic;
-    entry.end_offset = pending.end;
-    const auto bytes = static_cast<std::int64_t>(kJournalEntryBytes + entry.topic.size());
-    const std::int64_t frame = journal_frame_bytes(building_.frame.content_bytes() + bytes);
     // A header in flight may declare that there are no void entries.
     const bool header_allows_voids = !header_.has_no_voids && !header_in_flight_;
-    const bool fits = state_ == State::kOpen && header_allows_voids && frame <= frame_bytes_max_ &&
-                      ring_.place(frame, 0);
+    const bool fits = state_ == State::kOpen && header_allows_voids &&
+                      frames_.has_room(JournalFrames::entry_bytes(*pending.log, 0), 0);
     if (fits) {
-      building_.frame.add(entry, {});
-      pending.log->last_frame_ = next_sequence_;  // a reader of the log's entries must see this one
-      last_void_ = next_sequence_;
-      building_.voids.push_back(std::move(pending));
+      frames_.add_void(*pending.log, pending.end);
+      last_void_ = next_sequence();
+      voids_added_.push_back(std::move(pending));
       want_frame();
     } else {
       voids_waiting_.push_back(std::move(pending));
@@ -230,23 +213,22 @@ bool JournalWriter::is_pinned_by_failed_log() const {
 }
 
 void JournalWriter::tick() {
+  if (++ticks_ % kAgeTicks == 0 && std::cmp_less(held_.size(), busy_logs_))
+    busy_logs_ -= busy_logs_ / kBusyDecay + 1;
   const bool is_space_check_due = ++size_.ticks >= kAgeTicks;
   if (wants_retry_ && (!lacks_space_ || is_space_check_due)) resume();
   // Writes that bypass the journal can fill a small disk within a second.
-  const bool is_disk_small = size_.budget_bytes < options_.bytes_max;
+  const bool is_disk_small = size_.budget_bytes < limits_.file_bytes;
   if (is_space_check_due || is_disk_small || size_.failure || is_disk_full()) renew_budget();
-  if (ticked_frame_ == next_sequence_) want_frame();
-  ticked_frame_ = building_.frame.empty() ? 0 : next_sequence_;
-  ticked_sequences_.push_back(next_sequence_);
+  if (ticked_frame_ == next_sequence()) want_frame();
+  ticked_frame_ = !frames_.has_entries() ? 0 : next_sequence();
+  ticked_sequences_.push_back(next_sequence());
   if (ticked_sequences_.size() <= kAgeTicks) return;
   const std::uint64_t old = ticked_sequences_.front();
   ticked_sequences_.pop_front();
-  if (state_ != State::kOpen) return;
-  tails_.write_before(old);
-  tails_.run(durable_sequence_);
-  if (old != next_sequence_ || !building_.frame.empty()) return;
+  if (state_ != State::kOpen || old != next_sequence() || frames_.has_entries()) return;
   arena_.release();
-  sync_segments(next_sequence_);
+  sync_segments(next_sequence());
   if (held_.empty()) advance_start(true);
 }
 
@@ -259,7 +241,7 @@ void JournalWriter::close(std::function<void(Status)> done) {
 /// Removes a failed or closing journal once no log depends on it.
 void JournalWriter::maybe_remove_file() {
   const bool is_ending = state_ == State::kFailed || on_closed_;
-  if (!is_ending || pending_operations_ > 0 || removing_ || !waiters_.empty()) return;
+  if (!is_ending || pending_operations_ > 0 || removing_ || !frames_.waiters().empty()) return;
   if (!held_.empty() || state_ == State::kNone) {
     if (state_ == State::kFailed && !voids_waiting_.empty()) reduce_to_failed_logs();
     if (on_closed_ && pending_operations_ == 0) std::exchange(on_closed_, nullptr)({});
@@ -272,7 +254,7 @@ void JournalWriter::maybe_remove_file() {
   driver_.background(
       [this, is_closing = on_closed_ != nullptr] {
         Status removed = remove_journal_file(files_, options_.directory, options_.number);
-        if (removed.ok() && !is_closing) request_budget({});  // reports that it takes no space
+        if (removed.ok() && !is_closing) request_disk_bytes({});  // reports that it takes no space
         return removed;
       },
       [this](const Status& removed) { finish_removal(removed); });
@@ -289,7 +271,7 @@ void JournalWriter::reduce_to_failed_logs() {
   ++pending_operations_;
   driver_.background(
       [&files = files_, options = options_, kept,
-       frames = DurableFrames{header_, durable_sequence_ + 1}] {
+       frames = DurableFrames{header_, frames_.durable_sequence() + 1}] {
         return filter_journal(files, options.directory, kept, options.number, frames);
       },
       [this, kept](const Status& reduced) { finish_reduction(kept, reduced); });

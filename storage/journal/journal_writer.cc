@@ -1,8 +1,7 @@
-// The parts of JournalWriter that give logs their turns, write frames and handle failures.
+// The parts of JournalWriter that create the file, write frames and handle failures.
 #include "storage/journal/journal_writer.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "storage/base/assert.h"
@@ -13,15 +12,6 @@ namespace oncelog {
 namespace {
 
 constexpr std::int64_t kFirstFileBytes = std::int64_t{1} << 20;
-/// From either size, the work that can follow a frame's submission outweighs another system call.
-constexpr std::size_t kLongRound = 16;
-constexpr std::int64_t kLongFrameBytes = 32 << 10;
-
-std::int64_t frame_limit(std::int64_t bytes_max) {
-  const std::int64_t quarter = (bytes_max - kJournalDataBegin) / 4;
-  return std::clamp(quarter / kJournalBlockBytes * kJournalBlockBytes, kJournalBlockBytes,
-                    kJournalFrameBytesMax);
-}
 
 }  // namespace
 
@@ -29,9 +19,9 @@ JournalWriter::JournalWriter(FileSystem& files, Driver driver, const Options& op
     : files_(files),
       driver_(std::move(driver)),
       options_(options),
-      frame_bytes_max_(frame_limit(options.bytes_max)),
-      tails_(options.memory_bytes_max),
-      arena_(options.memory_bytes_max) {
+      limits_(options.limits.smallest()),
+      arena_(limits_.memory_bytes),
+      frames_(limits_.file_bytes, arena_, held_) {
   header_.generation = options.generation;
   header_.has_no_voids = true;
 }
@@ -45,15 +35,15 @@ void JournalWriter::start() {
     std::shared_ptr<File> file;
     std::optional<SharedSync::Batch> batch;
     JournalHeader header;
-    std::int64_t budget_bytes = 0;
+    std::int64_t disk_bytes = 0;
   };
   const auto opened = std::make_shared<Opened>();
   opened->header = header_;
   ++pending_operations_;
   driver_.background(
-      [this, &files = files_, options = options_, opened]() -> Status {
-        opened->budget_bytes = request_budget({});
-        const std::int64_t size = std::min(kFirstFileBytes, opened->budget_bytes);
+      [this, &files = files_, options = options_, limits = limits_, opened]() -> Status {
+        opened->disk_bytes = request_disk_bytes({.tail_bytes_max = limits.memory_bytes});
+        const std::int64_t size = std::min(kFirstFileBytes, budget_of(limits, opened->disk_bytes));
         opened->header.file_bytes_min = size;
         ONCELOG_TRY_ASSIGN(opened->file, create_journal_file(files, options.directory,
                                                              opened->header, size, options.number));
@@ -72,9 +62,11 @@ void JournalWriter::start() {
             shared_sync_.batch = std::make_shared<SharedSync::Batch>(*std::move(opened->batch));
           header_ = opened->header;
           const std::int64_t size = header_.file_bytes_min;
-          size_ = {
-              .budget_bytes = opened->budget_bytes, .file_bytes = size, .in_older_header = size};
-          ring_.grow(size);
+          size_ = {.disk_bytes = opened->disk_bytes,
+                   .budget_bytes = budget_of(limits_, opened->disk_bytes),
+                   .file_bytes = size,
+                   .in_older_header = size};
+          frames_.ring().grow(size);
           lacks_space_ = false;
           state_ = State::kOpen;
         } else {
@@ -103,7 +95,7 @@ void JournalWriter::on_log_failed(JournalLog& log) {
   if (log.client_ != nullptr) renew_budget();  // it may have found the disk full
   tails_.remove(log);
   want_entries_of(log);
-  if (!held_.empty() || !waiters_.empty() || !voids_waiting_.empty()) schedule_round_end();
+  if (!held_.empty() || !frames_.waiters().empty() || !voids_waiting_.empty()) driver_.want_round();
 }
 
 JournalLog* JournalWriter::find_log(const TopicPartition& partition) {
@@ -118,79 +110,54 @@ void JournalWriter::forget(JournalLog& log) {
   reclaim_space();
 }
 
-void JournalWriter::want_turn(JournalLog& log) {
-  if (std::exchange(log.turn_wanted_, true)) return;
-  turns_.push_back(&log);
-  if (!ending_round_) schedule_round_end();
-}
-
-void JournalWriter::schedule_round_end() {
-  if (std::exchange(round_end_scheduled_, true)) return;
-  driver_.at_round_end([this] {
-    round_end_scheduled_ = false;
-    end_round();
-  });
-}
-
 void JournalWriter::want_frame() {
-  if (building_.frame.empty() || std::exchange(frame_wanted_, true)) return;
-  if (!ending_round_) schedule_round_end();
+  if (frames_.want() && !is_filling_) driver_.want_round();
 }
 
-void JournalWriter::update_limits() {
+void JournalWriter::begin_round() {
   allowance_ = driver_.allowance ? driver_.allowance() : std::nullopt;
-  const std::int64_t allowed = allowance_.value_or(std::numeric_limits<std::int64_t>::max());
-  tails_.set_limit(std::min(options_.memory_bytes_max, allowed));
+  tails_.set_limits(limits_.memory_bytes, allowance_.value_or(limits_.memory_bytes));
   tails_.set_arena_bytes(arena_.collect());
+  is_filling_ = true;
+  needs_ring_space_ = false;
 }
 
-/// Gives the waiting logs their turns, submits the frame that they filled, and starts the work that
-/// frees memory and ring space. Everything that a log can wait for schedules this when it ends.
-void JournalWriter::end_round() {
-  update_limits();
-  ending_round_ = true;
-  needs_ring_space_ = false;
-  taking_turns_.swap(turns_);
-  for (JournalLog* const log : taking_turns_) {
-    log->turn_wanted_ = false;
-    if (log->client_ != nullptr) log->client_->take_turn();
-  }
-  ending_round_ = false;
+std::int64_t JournalWriter::write_frame() {
+  is_filling_ = false;
   if (!voids_waiting_.empty()) start_voids();
-  if (state_ == State::kFailed && !frame_in_flight_) {
-    waiters_.fall_back();
-    if (waiters_.empty()) held_.request_syncs(held_.size());
+  if (state_ == State::kFailed && !frames_.is_in_flight()) {
+    frames_.waiters().fall_back();
+    if (frames_.waiters().empty()) held_.request_syncs(held_.size());
     maybe_remove_file();
   }
   reclaim_space();
-  if (frame_wanted_ && !frame_in_flight_ && !header_in_flight_) {
-    const bool is_long =
-        taking_turns_.size() >= kLongRound || building_.frame.content_bytes() >= kLongFrameBytes;
-    submit_frame();
-    if (is_long && driver_.start_io) driver_.start_io();
-    if (!turns_.empty()) schedule_round_end();  // groups that did not fit now have an empty frame
-  }
-  for (const JournalLog* const log : taking_turns_) {
-    if (log->client_ != nullptr) log->client_->finish_turn();
-  }
-  taking_turns_.clear();
+  if (!frames_.is_due() || header_in_flight_) return 0;
+  JournalFrames::Sealed frame = frames_.seal(header_.generation);
+  const std::int64_t bytes = std::ssize(frame.bytes);
+  size_.written_bytes += bytes;
+  // Otherwise the syncs that free the ring have the tails written in time.
+  if (limits_.memory_bytes < limits_.file_bytes) tails_.on_frame(bytes);
+  voids_in_flight_.swap(voids_added_);
+  write_durably(std::move(frame.bytes), frame.position,
+                [this](const Status& status) { finish_frame(status); });
+  reclaim_space();
+  return bytes;
+}
+
+void JournalWriter::end_round() {
   tails_.set_lacks_ring_space(needs_ring_space_ || state_ != State::kOpen);
-  tails_.run(durable_sequence_);
+  tails_.run(frames_.durable_sequence());
 }
 
 JournalWriter::Room JournalWriter::ask_for_room(const JournalLog& log, std::int64_t batches_bytes) {
   if (state_ != State::kOpen) return Room::kNo;
   // The group that crosses the limit for tails must fit on the disk too.
   if (allowance_ && batches_bytes + kJournalBlockBytes > *allowance_ / 4) return Room::kNo;
-  const auto entry =
-      static_cast<std::int64_t>(kJournalEntryBytes + log.name_.partition.topic.size());
-  if (journal_frame_bytes(entry + batches_bytes) > frame_bytes_max_) return Room::kNo;
-  const std::int64_t frame =
-      journal_frame_bytes(building_.frame.content_bytes() + entry + batches_bytes);
-  // NOLINTNEXTLINE(readability-suspicious-call-argument): `frame` is a size in bytes
-  const bool fits = frame <= frame_bytes_max_ && ring_.place(frame, kVoidReserveBytes);
-  if (!fits && building_.frame.empty()) return wait_for_ring();
+  const std::int64_t entry = JournalFrames::entry_bytes(log, batches_bytes);
+  const bool fits = frames_.has_room(entry, kVoidReserveBytes);
   if (fits && tails_.has_memory()) return Room::kYes;
+  if (frames_.is_too_large(entry)) return Room::kNo;
+  if (!fits && !frames_.has_entries()) return wait_for_ring();
   want_frame();
   return Room::kLater;
 }
@@ -201,49 +168,13 @@ JournalWriter::Room JournalWriter::wait_for_ring() {
       oldest_held_frame() > header_.start_sequence || (!held_.empty() && !held_.is_oldest_failed());
   if (!can_free && !can_grow()) return Room::kNo;
   needs_ring_space_ = true;
-  if (!ending_round_) schedule_round_end();
+  if (!is_filling_) driver_.want_round();
   return Room::kLater;
-}
-
-std::span<std::byte> JournalWriter::add(JournalLog& log, JournalEntry& entry,
-                                        std::size_t batches_bytes, const LogMark& end) {
-  ONCELOG_ASSERT(state_ == State::kOpen);
-  entry.topic_id = log.name_.topic_id;
-  entry.partition = log.name_.partition.partition;
-  entry.topic = log.name_.partition.topic;
-  log.last_frame_ = next_sequence_;
-  log.awaited_frame_ = next_sequence_;
-  waiters_.add(next_sequence_, log, end);
-  held_.hold(log, next_sequence_);
-  return building_.frame.add_room(entry, batches_bytes);
-}
-
-/// 0 if all frames are durable.
-std::uint64_t JournalWriter::last_pending_frame() const {
-  ONCELOG_ASSERT(state_ == State::kOpen);
-  const std::uint64_t last = building_.frame.empty() ? next_sequence_ - 1 : next_sequence_;
-  return last > durable_sequence_ ? last : 0;
-}
-
-bool JournalWriter::follow(JournalLog& log, const LogMark& end) {
-  const std::uint64_t frame = last_pending_frame();
-  if (frame == 0) return false;
-  log.awaited_frame_ = frame;
-  waiters_.add(frame, log, end);
-  return true;
-}
-
-void JournalWriter::add_fence(std::function<void(Status)> passed) {
-  if (const std::uint64_t frame = last_pending_frame(); frame != 0) {
-    waiters_.add_fence(frame, std::move(passed));
-  } else if (passed) {
-    passed({});
-  }
 }
 
 void JournalWriter::on_tail_written(JournalLog& log, std::int64_t memory_bytes) {
   tails_.on_write_done(log, memory_bytes);
-  schedule_round_end();
+  driver_.want_round();
 }
 
 void JournalWriter::write_back(const File& file, std::int64_t position, std::int64_t bytes) {
@@ -259,47 +190,24 @@ void JournalWriter::write_back(const File& file, std::int64_t position, std::int
       },
       [this](const Status&) {
         tails_.on_writeback_done();
-        tails_.run(durable_sequence_);
+        tails_.run(frames_.durable_sequence());
       });
 }
 
 void JournalWriter::on_synced(JournalLog& log, std::uint64_t first_frame_left) {
   const bool has_held = log.holds_entries();
   held_.release_before(log, first_frame_left);
-  if (has_held || state_ == State::kFailed) schedule_round_end();
-}
-
-void JournalWriter::submit_frame() {
-  const std::int64_t bytes = journal_frame_bytes(building_.frame.content_bytes());
-  const std::optional<std::int64_t> position = ring_.place(bytes, 0);
-  ONCELOG_ASSERT(position);  // `ask_for_room` and `start_voids` checked for space
-  ring_.take(*position, bytes);
-  size_.written_bytes += bytes;
-  // Otherwise the syncs that free the ring have the tails written in time.
-  if (options_.memory_bytes_max < options_.bytes_max) tails_.on_frame(bytes);
-  frames_.push_back({next_sequence_, *position});
-  std::swap(building_, in_flight_);
-  frame_wanted_ = false;
-  frame_in_flight_ = true;
-  write_durably(in_flight_.frame.finish(header_.generation, next_sequence_), *position,
-                [this](const Status& status) { finish_frame(status); });
-  ++next_sequence_;
-  reclaim_space();
+  if (has_held || state_ == State::kFailed) driver_.want_round();
 }
 
 void JournalWriter::finish_frame(const Status& status) {
-  frame_in_flight_ = false;
-  in_flight_.frame.reset();
-  schedule_round_end();  // the next frame may be waiting
+  frames_.on_write_ended();
+  driver_.want_round();  // the next frame may be waiting
   if (!status.ok()) fail(status.error());
   // Another sync of the file that failed in the meantime may have dropped this frame's pages.
   const bool durable = state_ == State::kOpen;
-  if (durable) {
-    // In this order, because a log that is told of one entry may still wait for another one.
-    waiters_.on_durable(durable_sequence_ + 1);
-    ++durable_sequence_;
-  }
-  for (PendingVoid& pending : std::exchange(in_flight_.voids, {})) {
+  if (durable) frames_.on_durable();
+  for (PendingVoid& pending : std::exchange(voids_in_flight_, {})) {
     if (durable) {
       pending.done({});
     } else {
@@ -351,13 +259,11 @@ void JournalWriter::resume() {
     return;
   }
   wants_retry_ = false;
-  durable_sequence_ = next_sequence_ - 1;
+  frames_.restart();
   ++header_.generation;
   header_.start_position = kJournalDataBegin;
-  header_.start_sequence = next_sequence_;
+  header_.start_sequence = next_sequence();
   header_.has_no_voids = true;
-  ring_ = JournalRing(kJournalDataBegin);
-  frames_.clear();
   last_void_ = 0;
   start();
 }
@@ -371,12 +277,10 @@ void JournalWriter::fail(const Error& cause) {
 /// After this, every log syncs its own segment.
 void JournalWriter::stop_writing() {
   state_ = State::kFailed;
-  if (!building_.frame.empty()) ++next_sequence_;  // a sync can now cover that frame's entries
-  building_.frame.reset();
+  frames_.discard();
   arena_.release();  // tails refer to the unfinished frame, so its room must not be used again
-  frame_wanted_ = false;
-  schedule_round_end();
-  for (PendingVoid& pending : std::exchange(building_.voids, {}))
+  driver_.want_round();
+  for (PendingVoid& pending : std::exchange(voids_added_, {}))
     voids_waiting_.push_back(std::move(pending));
   held_.request_syncs(held_.size());
 }

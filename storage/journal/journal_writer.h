@@ -1,13 +1,13 @@
-// Writes a shard's shared journal: one frame holds what all its logs commit in one round.
+// The file of a shard's shared journal. The commit pipeline fills its frames (journal_frames.h),
+// and this class does what commits rarely wait for: it sizes the file, reclaims its space, writes
+// void entries and handles failures.
 //
-// A round is one iteration of the shard's event loop. At its end, each log with a queued group of
-// writes gets a turn to copy that group into the next frame. The group is durable once the frame
-// is, and the log keeps it in memory until the TailScheduler has it written to its segment. The
-// journal's start advances as segments are synced, by one syncfs if many logs have entries.
+// A log keeps a journaled group in memory until the TailScheduler has it written to its segment.
+// The journal's start advances as segments are synced, by one syncfs if many logs have entries.
 //
 // INVARIANTS
-//   One frame is in flight at a time, so only the last can be torn. No header is written
-//   concurrently: a failed sync can drop the pages of both, and only one sync would report it.
+//   No header is written concurrently with a frame: a failed sync can drop the pages of both, and
+//   only one sync would report it.
 //   Space is reused only after the header on disk has moved past it.
 //   No frame is written after a failed write or sync. The logs sync their segments, and then the
 //   file is removed. Until then no log may be truncated; see `void_entries`.
@@ -31,12 +31,11 @@
 #include "oncelog/result.h"
 
 #include "storage/io/shared_sync.h"
-#include "storage/journal/frame_waiters.h"
 #include "storage/journal/held_entries.h"
 #include "storage/journal/journal_file.h"
-#include "storage/journal/journal_frame.h"
+#include "storage/journal/journal_frames.h"
+#include "storage/journal/journal_limits.h"
 #include "storage/journal/journal_log.h"
-#include "storage/journal/journal_ring.h"
 #include "storage/journal/tail_scheduler.h"
 #include "storage/segment/submit_io.h"
 
@@ -47,8 +46,7 @@ class JournalWriter {
   struct Options {
     std::string directory;         ///< the data directory
     std::uint64_t generation = 0;  ///< differs from the directory's earlier journals
-    std::int64_t bytes_max = 0;    ///< file size limit; a multiple of 4 KiB, at least 64 KiB
-    std::int64_t memory_bytes_max = 32 << 20;  ///< for the tails of all logs
+    JournalLimitRules limits;  ///< a configured file size is a multiple of 4 KiB, at least 64 KiB
     JournalNumber number = 0;
     SharedSync* shared_sync = nullptr;  ///< null: segments are synced individually
     std::uint64_t device = 0;           ///< of `directory`, for `shared_sync`
@@ -59,8 +57,8 @@ class JournalWriter {
   struct Driver {
     SubmitIo submit;
     Background background;
-    /// Runs a function at the end of the current round.
-    std::function<void(std::function<void()>)> at_round_end;
+    /// Has a round of the commit pipeline run.
+    std::function<void()> want_round;
     /// Optional. Reports that the journal is unusable: for kDiskFull until space returns, and
     /// otherwise permanently.
     std::function<void(const Error&)> on_failure = nullptr;
@@ -70,8 +68,6 @@ class JournalWriter {
     std::function<bool()> is_disk_full = nullptr;
     /// Optional. Measures the disk and returns the size that the file may have. Blocks.
     std::function<std::int64_t(const JournalUsage&)> budget = nullptr;
-    /// Optional. Passes the submitted requests to the kernel now, instead of in the next poll.
-    std::function<void()> start_io = nullptr;
     /// Optional. As `background`, for work that waits for the I/O scheduler. Without it, tails and
     /// the file's growth are not scheduled.
     Background scheduled = nullptr;
@@ -97,32 +93,27 @@ class JournalWriter {
   /// the same frame those of all other deleted logs.
   void void_deleted(const TopicPartition& partition, std::function<void(Status)> done);
 
-  /// Requests a call of the log's `take_turn` at the end of the round.
-  void want_turn(JournalLog& log);
+  // The calls of a round, in this order. Groups are added between the first two.
+  void begin_round();
+  /// Submits the next frame if it is wanted, and returns its size, or else 0.
+  std::int64_t write_frame();
+  /// Starts the tail writes that are due.
+  void end_round();
 
   enum class Room : std::uint8_t {
     kYes,
-    kLater,  ///< the frame, the ring or the memory for tails is full; ask for another turn
+    kLater,  ///< the frame, the ring or the memory for tails is full; ask in a later round
     kNo,     ///< the journal is not open, the disk is short of space, or waiting would not help
   };
   /// Starts making room if the answer is kLater.
   Room ask_for_room(const JournalLog& log, std::int64_t batches_bytes);
-  /// Adds an entry with the name of `log` to the next frame, and returns the room for its batches
-  /// in `chunk`. The frame is written once something wants it, or after a tick or two. REQUIRES:
-  /// `ask_for_room` returned kYes.
-  std::span<std::byte> add(JournalLog& log, JournalEntry& entry, std::size_t batches_bytes,
-                           const LogMark& end);
-  const FrameChunk& chunk() const { return building_.frame.chunk(); }
-  /// Lets the log wait for all entries so far, as for one of its own. False if they are durable.
-  /// REQUIRES: is_open().
-  bool follow(JournalLog& log, const LogMark& end);
+  /// A frame is written once something wants it, or after a tick or two. Add to it only while
+  /// `is_open`.
+  JournalFrames& frames() { return frames_; }
   /// Has the frames that the log waits for written.
   void want_entries_of(const JournalLog& log) {
-    if (log.awaited_frame_ == next_sequence_) want_frame();
+    if (log.awaited_frame_ == next_sequence()) want_frame();
   }
-  /// Keeps the entries so far ahead of later ones even if the journal fails (J10). `passed` may be
-  /// null; it learns whether they have become durable. REQUIRES: is_open().
-  void add_fence(std::function<void(Status)> passed);
 
   TailScheduler& tails() { return tails_; }
   void on_tail_written(JournalLog& log, std::int64_t memory_bytes);
@@ -139,7 +130,7 @@ class JournalWriter {
   /// REQUIRES: the batches that are to be kept are synced in their segments.
   void void_entries(JournalLog& log, Offset end, std::function<void(Status)> done);
 
-  /// About every 50 ms: has old tails written, empties an idle journal, and resumes after a
+  /// About every 50 ms: empties an idle journal, lowers automatic limits, and resumes after a
   /// temporary problem.
   void tick();
   /// Removes the file unless a log still depends on it. Call it after all logs are closed.
@@ -151,10 +142,8 @@ class JournalWriter {
   /// on is overwritten while the log holds that entry. REQUIRES: log.holds_entries().
   JournalHeader replay_start_of(const JournalLog& log) const;
   /// The sequence number of the next frame to be written.
-  std::uint64_t next_sequence() const { return next_sequence_; }
-  /// The sequence number of the last durable frame.
-  std::uint64_t durable_sequence() const { return durable_sequence_; }
-  std::int64_t used_bytes() const { return ring_.used_bytes(); }
+  std::uint64_t next_sequence() const { return frames_.next_sequence(); }
+  std::int64_t used_bytes() const { return frames_.ring().used_bytes(); }
   JournalNumber number() const { return options_.number; }
   bool is_open() const { return state_ == State::kOpen; }
 
@@ -164,18 +153,10 @@ class JournalWriter {
     kOpen,
     kFailed,  ///< the file exists but is no longer written
   };
-  struct FrameLocation {
-    std::uint64_t sequence;
-    std::int64_t position;
-  };
   struct PendingVoid {
     JournalLog* log;
     Offset end;
     std::function<void(Status)> done;
-  };
-  struct PendingFrame {
-    JournalFrame frame;
-    std::vector<PendingVoid> voids;
   };
 
   /// One syncfs for the segments of all logs.
@@ -186,7 +167,8 @@ class JournalWriter {
   };
 
   struct SizeState {
-    std::int64_t budget_bytes = 0;
+    std::int64_t disk_bytes = 0;       // the journal's share of the disk
+    std::int64_t budget_bytes = 0;     // the size that the file may have
     std::int64_t file_bytes = 0;       // at least the ring's size
     std::int64_t in_older_header = 0;  // its `file_bytes_min`
     std::int64_t used_bytes_max = 0;   // the use of the ring that its size should allow for
@@ -209,13 +191,8 @@ class JournalWriter {
 
   // journal_writer.cc
   bool is_disk_full() const { return driver_.is_disk_full && driver_.is_disk_full(); }
-  void schedule_round_end();
-  void end_round();
-  void update_limits();
   void want_frame();
-  std::uint64_t last_pending_frame() const;
   Room wait_for_ring();
-  void submit_frame();
   void finish_frame(const Status& status);
   void write_durably(Buffer bytes, std::int64_t position, std::function<void(Status)> done);
   void fail(const Error& cause);
@@ -223,7 +200,9 @@ class JournalWriter {
   void note_failure(const Error& cause);
   void resume();
   // journal_size.cc
-  std::int64_t request_budget(const JournalUsage& usage) const;
+  std::int64_t request_disk_bytes(const JournalUsage& usage) const;
+  static std::int64_t budget_of(const JournalLimits& limits, std::int64_t disk_bytes);
+  JournalLimits wanted_limits() const;
   void renew_budget();
   void end_size_task();
   bool can_grow() const;
@@ -236,7 +215,6 @@ class JournalWriter {
   void sync_segments(std::uint64_t goal);
   void start_shared_sync();
   std::uint64_t oldest_held_frame() const;
-  std::int64_t position_of(std::uint64_t sequence) const;
   void advance_start(bool force);
   void finish_header(const JournalHeader& next, const Status& status);
   void start_voids();
@@ -249,41 +227,34 @@ class JournalWriter {
   FileSystem& files_;
   const Driver driver_;
   const Options options_;
-  const std::int64_t frame_bytes_max_;
+  JournalLimits limits_;
+  std::int64_t busy_logs_ = 0;  // with entries, at a recent peak
   SizeState size_;
   std::optional<std::int64_t> allowance_;  // at the start of the round
   State state_ = State::kNone;
   std::shared_ptr<File> file_;
-  JournalRing ring_{kJournalDataBegin};
-  JournalHeader header_;              // the last durable header
-  std::deque<FrameLocation> frames_;  // the live frames, from the header's start
-  std::uint64_t next_sequence_ = 1;
-  std::uint64_t durable_sequence_ = 0;
+  JournalHeader header_;                          // the last durable header
   std::deque<JournalLog> logs_;                   // keeps their addresses
   std::map<TopicPartition, JournalLog*> newest_;  // excludes deleted logs
   DeletedLogs deleted_;
-  FrameWaiters waiters_;
   TailScheduler tails_;
   HeldEntries held_;
   SharedSyncState shared_sync_;
-  std::vector<JournalLog*> turns_;
-  std::vector<JournalLog*> taking_turns_;  // empty between rounds; keeps its capacity
-  bool round_end_scheduled_ = false;
-  bool ending_round_ = false;
   FrameArena arena_;
-  PendingFrame building_{JournalFrame(arena_), {}};
-  PendingFrame in_flight_{JournalFrame(arena_), {}};
+  JournalFrames frames_;
   std::vector<PendingVoid> voids_waiting_;
+  std::vector<PendingVoid> voids_added_;  // to the next frame
+  std::vector<PendingVoid> voids_in_flight_;
   std::uint64_t last_void_ = 0;  // the newest frame with a void entry; 0: none
-  bool frame_wanted_ = false;    // something waits for `building_`
-  bool frame_in_flight_ = false;
+  bool is_filling_ = false;      // between `begin_round` and `write_frame`
   bool header_in_flight_ = false;
   bool needs_ring_space_ = false;  // a log waits for it
   bool removing_ = false;
   bool wants_retry_ = false;  // after a lack of resources, or of room in the ring
   bool lacks_space_ = false;  // the last failure was kDiskFull, and no file has been created since
-  std::size_t pending_operations_ = 0;          // I/O operations and background tasks
-  std::deque<std::uint64_t> ticked_sequences_;  // `next_sequence_` at the last ticks, oldest first
+  std::size_t pending_operations_ = 0;  // I/O operations and background tasks
+  std::size_t ticks_ = 0;
+  std::deque<std::uint64_t> ticked_sequences_;  // `next_sequence` at the last ticks, oldest first
   std::uint64_t ticked_frame_ = 0;              // had entries and was not written at the last tick
   std::function<void(Status)> on_closed_;
 };

@@ -4,12 +4,11 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/journal/journal_limits.h"
 
 namespace oncelog {
 namespace {
 
-/// From this size a write costs little more per byte than a larger one, which would delay frames.
-constexpr std::int64_t kLargeTailBytes = 256 << 10;
 /// One write runs while the next is handed over.
 constexpr std::size_t kRequestsMin = 2;
 /// Small writes are handed over in greater numbers, because a handover takes a round.

@@ -1,7 +1,7 @@
 // Decides when the logs of a shard write their tails, the batches that are only in the journal and
-// in memory. A tail is written when it is large or old, or when its memory is needed. A write is
-// followed by its writeback through the I/O scheduler, and few of those are pending at once. While
-// appends are about to wait for the tails, they are written without waiting for the device.
+// in memory. A tail is written when it is large, or its memory or journal space is needed. A write
+// is followed by its writeback through the I/O scheduler, and few of those are pending at once.
+// While appends are about to wait for the tails, they are written without waiting for the device.
 //
 // THREADS  the shard's driver only.
 #pragma once
@@ -18,11 +18,11 @@ namespace oncelog {
 
 class TailScheduler {
  public:
-  explicit TailScheduler(std::int64_t memory_bytes_max)
-      : memory_bytes_max_(memory_bytes_max),
-        arena_bytes_max_(std::max(memory_bytes_max, kArenaBytesMin)) {}
-
-  void set_limit(std::int64_t memory_bytes_max) { memory_bytes_max_ = memory_bytes_max; }
+  /// The disk has room for `allowed_bytes` of tails.
+  void set_limits(std::int64_t memory_bytes_max, std::int64_t allowed_bytes) {
+    memory_bytes_max_ = std::min(memory_bytes_max, allowed_bytes);
+    arena_bytes_max_ = std::max(memory_bytes_max, kArenaBytesMin);
+  }
   std::int64_t memory_bytes() const { return memory_bytes_; }
   bool has_memory() const {
     return memory_bytes_ < memory_bytes_max_ && arena_bytes_ < arena_bytes_max_;
@@ -72,9 +72,9 @@ class TailScheduler {
   void set_first_unwritten(JournalLog& log, std::uint64_t frame);
   void set_memory(JournalLog& log, std::int64_t bytes);
 
-  std::int64_t memory_bytes_max_;
+  std::int64_t memory_bytes_max_ = 0;
   std::int64_t memory_bytes_ = 0;
-  const std::int64_t arena_bytes_max_;
+  std::int64_t arena_bytes_max_ = kArenaBytesMin;
   std::int64_t arena_bytes_ = 0;
   double writes_due_ = 0;  // to keep pace with the frames
   std::set<JournalLog::ByFrame> tails_;

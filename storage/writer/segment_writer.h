@@ -1,26 +1,15 @@
-// Writes accepted batches to segment files in offset order, and reports when they are written and
-// when they are durable. It deals in bytes and offsets, not in batches or indexes.
+// The end of one log, as the commit pipeline sees it: its appends, its ends, its tail in memory and
+// its segment file. It deals in bytes and offsets, not in indexes.
 //
-// A commit is one vectored write and one sync. The next group consists of everything queued during
-// a commit, and of the appends that its callers make in response, before the owner's next round. So
-// the disk's latency is the batching window, there is no timer, and callers that wait for each
-// other's commits come to share one. Only large groups are written concurrently with a sync.
-//
-// With a journal, a group is instead *staged*: copied into the next frame, to which the log's tail
-// in memory refers. It is durable when the frame is, and is written to the segment later, in the
-// background. A group that bypasses the journal waits until the tail is written, so a file never
-// has a hole.
+// commit_pipeline.cc has the steps of a commit, segment_writer.cc the rolls and failures, and
+// write_behind.cc the later writes of journaled batches.
 //
 // INVARIANTS
-//   I2  see Watermarks.
 //   I7  after a failure nothing is submitted, and the owner fails every pending append. A failed
 //       sync is never retried.
-//   With `sync_before_roll`, written batches that are not yet durable never exceed
-//   `unsynced_bytes_max`. A larger append is written in pieces (split_append.h), and counts as
-//   written after the last one.
-//   With `sync_before_roll`, or after a `synced` roll, a new segment is written only after the old
-//   one is synced and the new file's name is durable. Otherwise a power loss could lose the new
-//   file, or leave a gap before it.
+//   In a durable log, or after a `kSynced` roll, a new segment is written only after the old one is
+//   synced and the new file's name is durable. Otherwise a power loss could lose the new file, or
+//   leave a gap before it.
 //   A new segment is created only after the old one's zero-fill is durably removed (zero_ahead.h).
 // THREADS  the shard's driver only.
 #pragma once
@@ -29,8 +18,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "oncelog/buffer.h"
@@ -39,12 +30,13 @@
 #include "oncelog/types.h"
 
 #include "storage/base/cache_line.h"
-#include "storage/journal/journal_router.h"
+#include "storage/journal/journal_writer.h"
 #include "storage/segment/submit_io.h"
 #include "storage/segment/watermarks.h"
-#include "storage/writer/memory_tail.h"
+#include "storage/writer/append_list.h"
+#include "storage/writer/commit_pipeline.h"
 #include "storage/writer/split_append.h"
-#include "storage/writer/write_queue.h"
+#include "storage/writer/tail_file.h"
 #include "storage/writer/zero_ahead.h"
 
 namespace oncelog {
@@ -52,18 +44,33 @@ namespace oncelog {
 /// Runs `work` on the executor, and afterwards `then` on the calling shard.
 using RunInBackground = std::function<void(std::function<void()> work, std::function<void()> then)>;
 
+/// The batch that a log's next journal entry continues.
+struct LastBatch {
+  Offset segment_base = 0;
+  std::int64_t position = -1;  ///< in that segment; -1 if it is empty
+  std::uint32_t crc = 0;
+};
+
+/// A log's journal, and the log's end when it starts to use it. All earlier data must be synced.
+struct JournalBinding {
+  JournalWriter* writer = nullptr;  ///< null if the log does not use a journal
+  LastBatch last_batch;
+  JournalLogName log;
+  std::shared_ptr<TailFile> tail;  ///< the active segment
+};
+
 class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
  public:
-  /// Notifications to the log. Called from `pump` and completions, never from `enqueue_*`.
+  /// Notifications to the log. Called from `pump`, rounds and completions, never from `enqueue_*`.
   class Owner {
    public:
     Owner() = default;
     Owner(const Owner&) = delete;
     Owner& operator=(const Owner&) = delete;
     virtual ~Owner() = default;
-    /// The oldest `count` queued writes are in the file, or with `staged` in the tail. Called
-    /// before the watermark advances.
-    virtual void on_writes_done(std::size_t count, bool staged) = 0;
+    /// The started appends are in the file, or with `staged` in the tail, and must be indexed.
+    /// Called before the watermark advances.
+    virtual void on_writes_done(bool staged) = 0;
     /// An operation completed: the watermarks may have advanced or, after a failure, less I/O is in
     /// flight.
     virtual void on_progress() = 0;
@@ -82,11 +89,11 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   };
 
   struct Options {
-    std::int64_t unsynced_bytes_max = 8 << 20;  ///< applies only with sync_before_roll
+    std::int64_t unsynced_bytes_max = 8 << 20;  ///< applies only to a durable log
     std::int64_t group_bytes_max = 1 << 20;     ///< of one write, unless one append is larger
     /// False for a log that acknowledges once written. Old segments are then synced after the roll,
-    /// with a limit on how many may wait, and there is no zero-fill.
-    bool sync_before_roll = true;
+    /// with a limit on how many may wait, and there is no journal and no zero-fill.
+    bool is_durable = true;
     ZeroAhead::Options zeros;
   };
 
@@ -95,20 +102,20 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
     std::shared_ptr<File> file;
     std::int64_t position = 0;
     Offset offset = 0;
+    JournalBinding journal;
   };
-  SegmentWriter(Owner& owner, SubmitIo submit, RunInBackground run_in_background,
-                const Options& options, End end);
+  SegmentWriter(Owner& owner, CommitPipeline& pipeline, SubmitIo submit,
+                RunInBackground run_in_background, const Options& options, End end);
   SegmentWriter(const SegmentWriter&) = delete;
   SegmentWriter& operator=(const SegmentWriter&) = delete;
-  ~SegmentWriter() override = default;
+  ~SegmentWriter() override { ONCELOG_ASSERT(!is_waiting_); }
 
-  /// LIFETIME  `write` stays valid until `on_writes_done` reports it, or the writer has failed.
+  /// LIFETIME  `write` stays valid until the owner removes it from `appends`.
   void enqueue_write(QueuedWrite& write);
-  using Roll = RollMode;
   /// Queues a roll to a new segment file.
-  void enqueue_roll(Offset base, Roll roll = Roll::kNow);
+  void enqueue_roll(Offset base, RollMode mode);
   /// Calls `reached` once all earlier items are staged or written, or with the error that stopped
-  /// the writer.
+  /// the writer. Call `pump` afterwards.
   void enqueue_barrier(std::function<void(Status)> reached);
   /// Requests that everything accepted so far becomes durable, in the journal or in segment files.
   void request_durable();
@@ -116,32 +123,27 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   void request_sync();
   /// Removes the zero-fill once the queue is empty and no write or sync is in flight.
   void request_trim() { trim_wanted_ = true; }
+  /// Starts what was requested; cheap when there is nothing to do.
+  void pump();
   /// Completes the roll that `on_roll_needed` requested. `tail` is the new segment of a log with a
   /// journal, unless `on_roll_staged` has returned it.
   void roll_done(Result<std::shared_ptr<File>> file, std::shared_ptr<TailFile> tail = nullptr);
-  /// Submits what can be submitted. Call after enqueueing; cheap when there is nothing to do.
-  void pump();
-  /// Whether a group is waiting for the next `pump`, which the owner must schedule.
-  bool is_gathering() const { return gathering_; }
 
-  /// Small groups go through the shared journal (docs/journal.md). `tail` is the active segment.
-  /// REQUIRES: quiet().
-  void use_journal(JournalBinding binding, std::shared_ptr<TailFile> tail);
   /// Null if the log does not use one.
-  JournalWriter* journal() const { return journal_router_.journal(); }
-  /// Instead of a `pump` at the end of the round, if the journal can take what is queued next.
-  bool request_turn();
+  JournalWriter* journal() const { return journal_; }
   /// Stages the queue now. Returns whether everything accepted is staged or durable, and so
   /// precedes the journal's next entry.
   bool stage_queued();
   /// Nothing more becomes durable or reaches a file before all entries that the journal has now.
   /// REQUIRES: `stage_queued` has just returned true.
-  void follow_journal() { journal_router_.follow(submitted_); }
-  /// Makes sure that the writer does not stay busy with entries that nobody has asked to commit.
-  void want_frames() const { journal_router_.want_frames(); }
+  void follow_journal() {
+    if (journal_->frames().follow(journal_log(), submitted_)) ++pending_frames_;
+  }
+  /// Has the frames that the log waits for written without further delay.
+  void want_frames() const {
+    if (pending_frames_ > 0) journal_->want_entries_of(*journal_log_);
+  }
 
-  void take_turn() override;
-  void finish_turn() override;
   void on_frame_durable(const LogMark& end) override;
   void on_frame_failed(const LogMark& end) override;
   void on_frame_lost(const Error& cause) override;
@@ -157,30 +159,28 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   /// If the log will be reloaded after `why` and has staged appends, lets those complete and then
   /// fails. They would otherwise be rejected and still be stored. Returns whether it does so.
   bool fail_after_frames(const Error& why);
-
-  /// Releases all files and the journal after the last write.
-  /// REQUIRES: quiet().
+  /// Releases all files, the pipeline and the journal after the last write. REQUIRES: quiet().
   void release_files();
 
   void set_options(const Options& options);
   [[gnu::always_inline]] void prefetch() const { prefetch_lines<6>(this); }
+  AppendList& appends() { return appends_; }
   const Watermarks& watermarks() const { return watermarks_; }
   std::int64_t queued_bytes() const { return queued_bytes_; }
-  /// If true, the caller must schedule a `pump` for the next item that it enqueues.
-  bool nothing_queued() const { return queue_.empty(); }
   bool failed() const { return health_ == Health::kFailed; }
   /// Nothing queued, nothing in flight.
   bool idle() const {
-    return queue_.empty() && quiet() && !sync_wanted() && !must_trim() && !memory_.is_rolling() &&
+    return !appends_.has_queued() && quiet() && !sync_wanted() && !must_trim() && !is_rolling() &&
            !(must_write_tail() && has_writable_tail());
   }
   /// No I/O is in flight, although items may be queued. Other code may change the files now.
-  bool quiet() const {
-    return !file_busy() && syncs_in_flight_ == 0 && !journal_router_.has_pending_frames();
-  }
+  bool quiet() const { return !file_busy() && syncs_in_flight_ == 0 && pending_frames_ == 0; }
   const std::shared_ptr<File>& file() const { return file_; }
 
  private:
+  friend class CommitPipeline;
+
+  static constexpr std::int64_t kUnlimitedBytes = std::numeric_limits<std::int64_t>::max();
   /// The operation that has the segment file to itself. Syncs run concurrently with it.
   enum class FileTask : std::uint8_t { kNone, kWrite, kTailWrite, kCreate, kTrim };
   enum class Health : std::uint8_t {
@@ -188,7 +188,7 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
     kFailing,  ///< submits nothing, and fails with `failure_` once its frames have ended
     kFailed,
   };
-  /// The writes that are committed together, linked from `first`.
+  /// The appends that are committed together, linked from `first`.
   struct Group {
     QueuedWrite* first = nullptr;
     std::size_t count = 0;
@@ -201,14 +201,23 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
     std::uint64_t first_frame_left = 0;
   };
 
+  static std::int64_t size_of(std::span<const Buffer> buffers);
   bool is_stopped() const { return health_ != Health::kRunning; }
+  bool uses_journal() const {
+    return options_.is_durable && journal_ != nullptr && journal_->is_open();
+  }
+  /// Joins the journal on first use, since most logs are idle.
+  JournalLog& journal_log() {
+    if (journal_log_ == nullptr) journal_log_ = &journal_->join(journal_name_, *this);
+    return *journal_log_;
+  }
   std::int64_t unsynced_bytes() const { return submitted_.bytes - durable_bytes_; }
   bool has_unsynced_piece() const { return durable_bytes_ < piece_end_bytes_; }
-  bool has_unsynced_bypass() const { return durable_bytes_ < bypass_end_bytes_; }
+  bool has_unsynced_direct() const { return durable_bytes_ < direct_end_bytes_; }
   /// Whether the first item of the queue has to wait for running I/O.
   bool front_blocked() const {
     return runs(FileTask::kWrite) || runs(FileTask::kTrim) ||
-           (runs(FileTask::kCreate) && !memory_.is_rolling());
+           (runs(FileTask::kCreate) && !is_rolling());
   }
   bool file_busy() const { return !runs(FileTask::kNone); }
   bool runs(FileTask task) const { return file_task_ == task; }
@@ -220,86 +229,123 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
     ONCELOG_ASSERT(runs(task));
     file_task_ = FileTask::kNone;
   }
-  void notify_and_submit();
-  void submit_queued();
-  bool start_front();
-  bool must_gather() const;
-  bool start_write();
-  bool must_split(const QueuedWrite& write) const;
-  void start_piece();
-  Group take_group();
-  void start_group();
-  void request_room();
   void request_sync_to(Offset end) { sync_wanted_end_ = std::max(sync_wanted_end_, end); }
-  void submit_batches(IoRequest request, bool is_commit);
-  void add_zero_fill(IoRequest& request, bool is_commit);
-  void submit_group(IoRequest request);
-  void finish_group(IoCompletion&& completion);
-  bool write_without_zeros(IoCompletion& completion);
-  bool group_fits(std::int64_t group_bytes, std::int64_t next_bytes) const;
+  /// Moves `bytes` from the queue to the end of the log, and returns their position.
+  std::int64_t advance_position(std::int64_t bytes) {
+    queued_bytes_ -= bytes;
+    submitted_.bytes += bytes;
+    return std::exchange(position_, position_ + bytes);
+  }
+
+  // commit_pipeline.cc
+  void want_round(bool is_after_callbacks);
+  Group take_group();
+  bool stage_group();
+  void index_staged();
+  std::int64_t write_group(bool may_add_zeros);
+  void write_batches(std::vector<Buffer> batches, std::int64_t bytes, bool may_add_zeros);
+  void submit_write(std::vector<Buffer> buffers);
+  void finish_write(IoCompletion&& completion);
+  bool sync_wanted() const;
+  void start_sync();
+  void finish_sync(const Status& status);
+  void on_synced(const SyncPoint& covered);
+
+  // segment_writer.cc
+  void notify_and_pump();
+  void begin_pump();
+  bool reach_group();
+  void end_pump();
+  void request_room();
+  void note_last_batch(std::int64_t position, std::span<const std::byte> batches);
+  /// A larger append is written in pieces, and counts as written after the last one.
+  bool must_split() const {
+    const QueuedWrite* const next = appends_.next_to_start();
+    ONCELOG_ASSERT(next != nullptr);
+    return split_ || (options_.is_durable && std::ssize(next->bytes) > options_.unsynced_bytes_max);
+  }
+  void write_piece();
   bool must_trim() const { return trim_wanted_ && zeros_.is_ahead_of(position_); }
   bool trim();
   void finish_trim(const Status& status);
   bool start_roll();
   void enter_segment(Offset base);
-  bool sync_wanted() const;
-  SyncPoint sync_point() const { return {stored_, journal_router_.first_frame_not_in_file()}; }
-  void start_sync();
-  void finish_sync(IoCompletion&& completion);
-  void on_synced(const SyncPoint& covered);
+  void on_write_failed(IoCompletion&& completion);
   void fail(const Error& error);
+
   // write_behind.cc
-  bool may_stage() const;
-  bool stage_group();
+  /// Whether a roll is deferred: the tail then spans two segments, and the second has no file yet.
+  bool is_rolling() const { return sealed_tail_ != nullptr; }
+  std::int64_t tail_memory_bytes() const {
+    return tail_->memory_bytes() + (is_rolling() ? sealed_tail_->memory_bytes() : 0);
+  }
+  void release_tail(const LogMark& end) {
+    if (end.bytes > released_.bytes) released_ = end;
+  }
+  /// The end of what may be written to `file_`.
+  const LogMark& writable_end() const {
+    return is_rolling() && roll_end_.bytes < released_.bytes ? roll_end_ : released_;
+  }
+  bool has_writable_tail() const { return writable_end().bytes > stored_.bytes; }
+  bool must_write_tail() const {
+    return stored_.bytes < tail_wanted_bytes_ || stored_.offset < sync_wanted_end_;
+  }
+  SyncPoint sync_point() const;
   bool stage_roll();
   bool drain_tail();
-  bool has_writable_tail() const { return memory_.writable_end().bytes > stored_.bytes; }
-  bool must_write_tail() const;
   void advance_tail();
   void start_tail_write();
   void finish_tail_write(const LogMark& end, const Status& status);
   void end_frame();
   void leave_arena();
 
-  // A journaled append uses only the members up to `journal_router_`.
+  // The hot block: a journaled append uses only the members up to `last_batch_`.
   Owner& owner_;
-  WriteQueue queue_;
+  CommitPipeline* pipeline_;  // null once the files are released, because the log may then move
+  AppendList appends_;
   std::int64_t queued_bytes_ = 0;
   std::uint32_t syncs_in_flight_ = 0;
-  std::uint32_t unreported_ = 0;  // staged writes that wait for `finish_turn`
+  std::uint32_t pending_frames_ = 0;
   FileTask file_task_ = FileTask::kNone;
   Health health_ = Health::kRunning;
+  bool is_waiting_ = false;  // for a round
+  bool has_unindexed_staged_ = false;
   bool current_dirty_ = false;  // file_ has bytes that no started sync covers
   bool trim_wanted_ = false;
   bool pumping_ = false;
-  bool gathering_ = false;
   std::int64_t position_;  // end of what was staged or submitted, in the newest segment
   Watermarks watermarks_;
   LogMark submitted_;                   // end of what was staged or submitted, without zero-fill
+  LogMark released_;                    // end of the staged batches that may reach a file
   LogMark stored_;                      // end of the completed writes
   std::int64_t durable_bytes_ = 0;      // the durable prefix of `submitted_`
   std::int64_t piece_end_bytes_ = 0;    // `submitted_` after the latest piece
-  std::int64_t bypass_end_bytes_ = 0;   // `submitted_` after the latest write that was not staged
+  std::int64_t direct_end_bytes_ = 0;   // `submitted_` after the latest write that was not staged
   std::int64_t tail_wanted_bytes_ = 0;  // `stored_` has to reach this
   Offset durable_wanted_end_;           // the durable end has to reach this
   Offset sync_wanted_end_;              // the synced end has to reach this
   std::unique_ptr<SplitAppend> split_;  // the bytes of the first item, while pieces remain
   Options options_;
-  MemoryTail memory_;
-  JournalRouter journal_router_;
+  JournalWriter* journal_;
+  JournalLog* journal_log_ = nullptr;
+  std::shared_ptr<TailFile> tail_;  // the active segment; null without a journal
+  std::shared_ptr<TailFile> sealed_tail_;
+  LastBatch last_batch_;
 
+  LogMark roll_end_;  // of `sealed_tail_`
+  const JournalLogName journal_name_;
+  CommitPipeline::DirectBytes direct_;
   ZeroAhead zeros_;
   SubmitIo submit_;
   RunInBackground run_in_background_;
   std::shared_ptr<File> file_;  // of the previous segment, while a roll is deferred
   std::vector<std::shared_ptr<File>> unsynced_files_;  // older segments not yet synced
-  std::vector<std::shared_ptr<File>> sync_files_;
   SyncPoint sync_covers_;
   std::optional<SyncPoint> shared_sync_covers_;
-  std::size_t group_count_ = 0;        // appends that the write in flight completes
-  std::vector<Buffer> group_buffers_;  // empty; the next group reuses its capacity
-  std::size_t group_zeros_at_ = 0;     // index of the first zero-fill buffer in that write
-  Status failure_;                     // of kFailing
+  std::int64_t group_position_ = 0;     // of the write in flight
+  std::size_t group_buffer_count_ = 0;  // its buffers without the zero-fill
+  std::vector<Buffer> group_buffers_;   // empty; the next group reuses its capacity
+  Status failure_;                      // of kFailing
 };
 
 }  // namespace oncelog

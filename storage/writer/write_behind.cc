@@ -1,5 +1,5 @@
-// The part of SegmentWriter that commits through the journal: it stages groups and rolls, follows
-// their frames, and later writes the tail and creates the segment.
+// The part of SegmentWriter that follows a journaled commit: it writes the tail, creates the
+// segment of a deferred roll, and takes over the batches of a frame that failed.
 #include <memory>
 #include <span>
 #include <utility>
@@ -13,115 +13,48 @@
 
 namespace oncelog {
 
-void SegmentWriter::use_journal(JournalBinding binding, std::shared_ptr<TailFile> tail) {
-  ONCELOG_ASSERT(quiet() && (binding.writer == nullptr) == (tail == nullptr));
-  journal_router_ = JournalRouter(std::move(binding), *this);
-  memory_.set_active(std::move(tail));
-}
-
-bool SegmentWriter::may_stage() const {
-  return options_.sync_before_roll && journal_router_.takes(queued_bytes_);
-}
-
-bool SegmentWriter::request_turn() {
-  if (!may_stage()) return false;
-  prefetch_lines<1>(&memory_.active());
-  journal_router_.want_turn();
-  return true;
-}
-
-void SegmentWriter::take_turn() {
-  journal_router_.begin_turn();
-  pump();
-  journal_router_.end_turn();
-}
-
-bool SegmentWriter::stage_queued() {
-  if (pumping_ || !may_stage()) return false;
-  if (!queue_.empty()) take_turn();
-  finish_turn();
-  return queue_.empty() && !is_stopped() && !front_blocked() && !has_unsynced_bypass();
-}
-
-/// Returns whether the next item can follow at once.
-bool SegmentWriter::stage_group() {
-  if (has_unsynced_bypass()) {  // J2
-    request_sync_to(submitted_.offset);
-    return false;
-  }
-  const Group group = take_group();
-  if (group.count == 0) return false;
-  const std::int64_t begin = std::exchange(position_, position_ + group.bytes);
-  submitted_.bytes += group.bytes;
-  queued_bytes_ -= group.bytes;
-  const std::span<std::byte> room =
-      journal_router_.add({group.bytes, begin, submitted_, !memory_.is_rolling()});
-  auto next = room.begin();
-  for (const QueuedWrite* write = group.first; next != room.end(); write = write->next_write)
-    next = std::copy_n(write->bytes.bytes().begin(), write->bytes.size(), next);
-  memory_.active().append(begin, room, journal()->chunk());
-  journal_router_.on_filled(begin, room, memory_.memory_bytes());
-  if (group.commits_wanted > 0) journal_router_.want_frames();
-  if (ONCELOG_MUTANT(kTailWrittenEarly)) {
-    memory_.release(submitted_);
-    tail_wanted_bytes_ = submitted_.bytes;
-  }
-  unreported_ = static_cast<std::uint32_t>(group.count);
-  // Usually nothing can proceed before the frame is durable, so the frame is submitted first.
-  if (queue_.empty() && group.commits_wanted == group.count && !ONCELOG_MUTANT(kAckBeforeSync))
-    return false;
-  finish_turn();
-  owner_.on_progress();
-  return true;
-}
-
-void SegmentWriter::finish_turn() {
-  if (unreported_ == 0) return;
-  owner_.on_writes_done(std::exchange(unreported_, 0), true);
-  watermarks_.on_staged(submitted_.offset);
-}
-
 /// A failed log's tail stays readable, and must not keep the frames of other logs in memory.
 void SegmentWriter::leave_arena() {
-  if (!runs(FileTask::kTailWrite)) memory_.detach();
-  journal_router_.on_failed();
+  if (tail_ && !runs(FileTask::kTailWrite)) {
+    tail_->detach();
+    if (is_rolling()) sealed_tail_->detach();
+  }
+  if (journal_log_ != nullptr) journal_->on_log_failed(*journal_log_);
+}
+
+SegmentWriter::SyncPoint SegmentWriter::sync_point() const {
+  if (journal_log_ == nullptr) return {stored_, 0};
+  const std::uint64_t unwritten = TailScheduler::first_unwritten(*journal_log_);
+  const bool covers_all = unwritten == 0 || ONCELOG_MUTANT(kTailNotPinned);
+  return {stored_, covers_all ? journal_->frames().next_sequence() : unwritten};
 }
 
 /// Defers the roll at the front of the queue if replay could complete it: the new segment directly
 /// follows the old one, which ends with its last batch.
 bool SegmentWriter::stage_roll() {
-  const Offset base = queue_.front_control().base;
-  if (queue_.front_control().mode != Roll::kAny || !may_stage() || memory_.is_rolling())
+  const Offset base = appends_.front_control().base;
+  if (appends_.front_control().mode != RollMode::kAny || !uses_journal() || is_rolling())
     return false;
-  if (base != submitted_.offset || has_unsynced_bypass() || zeros_.is_ahead_of(position_))
+  if (base != submitted_.offset || has_unsynced_direct() || zeros_.is_ahead_of(position_))
     return false;
-  memory_.begin_roll(submitted_, owner_.on_roll_staged(base));
+  roll_end_ = submitted_;
+  sealed_tail_ = std::exchange(tail_, owner_.on_roll_staged(base));
   request_sync_to(base);
-  journal_router_.want_frames();
+  want_frames();
   enter_segment(base);
   return true;
 }
 
-/// Prepares for a write or a roll that bypasses the journal. Returns whether it can start.
+/// Prepares for a direct write or a roll that is not deferred. Returns whether it can start.
 bool SegmentWriter::drain_tail() {
   tail_wanted_bytes_ = submitted_.bytes;
-  journal_router_.want_frames();
-  return stored_.bytes == submitted_.bytes && !memory_.is_rolling() &&
-         !journal_router_.has_pending_frames();
-}
-
-void SegmentWriter::on_frame_durable(const LogMark& end) {
-  owner_.prefetch();
-  // Even if the log has failed: other entries of the frame may depend on this one.
-  durable_bytes_ = std::max(durable_bytes_, end.bytes);
-  watermarks_.on_durable(end.offset);
-  memory_.release(end);
-  end_frame();
+  want_frames();
+  return stored_.bytes == submitted_.bytes && !is_rolling() && pending_frames_ == 0;
 }
 
 void SegmentWriter::on_frame_failed(const LogMark& end) {
-  finish_turn();
-  memory_.release(end);
+  index_staged();
+  release_tail(end);
   request_sync_to(end.offset);
   end_frame();
 }
@@ -132,11 +65,11 @@ void SegmentWriter::on_frame_lost(const Error& cause) {
 }
 
 void SegmentWriter::end_frame() {
-  journal_router_.on_frame_done();
-  notify_and_submit();
+  ONCELOG_ASSERT(pending_frames_ > 0);
+  --pending_frames_;
+  notify_and_pump();
   // In the middle of a fallback, later frames wait for a sync that this writer will not do.
-  if (health_ == Health::kFailing &&
-      (!journal_router_.has_pending_frames() || !journal_router_.takes(0))) {
+  if (health_ == Health::kFailing && (pending_frames_ == 0 || !journal_->is_open())) {
     const Error failure = failure_.error();
     abandon(failure);
     owner_.on_writer_failed(failure);
@@ -145,56 +78,51 @@ void SegmentWriter::end_frame() {
 
 bool SegmentWriter::fail_after_frames(const Error& why) {
   const bool is_reloaded = why.code == ErrorCode::kDiskFull || is_shortage(why);
-  if (failed() || !is_reloaded || !journal_router_.has_pending_frames() ||
-      !journal_router_.takes(0))
-    return false;
+  if (failed() || !is_reloaded || pending_frames_ == 0 || !journal_->is_open()) return false;
   health_ = Health::kFailing;
   failure_ = why;
-  journal_router_.want_frames();
+  want_frames();
   return true;
 }
 
 void SegmentWriter::write_tail() {
   tail_wanted_bytes_ = std::max(tail_wanted_bytes_, stored_.bytes + 1);
-  if (!runs(FileTask::kTailWrite) && !has_writable_tail()) journal_router_.want_frames();
-  submit_queued();
+  if (!runs(FileTask::kTailWrite) && !has_writable_tail()) want_frames();
+  pump();
 }
 
 void SegmentWriter::sync_file() {
   request_sync_to(submitted_.offset);
-  journal_router_.want_frames();
+  want_frames();
   pump();
-}
-
-bool SegmentWriter::must_write_tail() const {
-  return stored_.bytes < tail_wanted_bytes_ || stored_.offset < sync_wanted_end_;
 }
 
 void SegmentWriter::advance_tail() {
   if (file_busy()) return;
   if (has_writable_tail()) {
     if (must_write_tail()) start_tail_write();
-  } else if (memory_.is_rolling() && syncs_in_flight_ == 0 &&
-             watermarks_.synced_end() >= memory_.roll_mark().offset) {
+  } else if (is_rolling() && syncs_in_flight_ == 0 &&
+             watermarks_.synced_end() >= roll_end_.offset) {
     begin_task(FileTask::kCreate);
-    owner_.on_roll_needed(memory_.roll_mark().offset);
+    owner_.on_roll_needed(roll_end_.offset);
   }
 }
 
 void SegmentWriter::start_tail_write() {
-  using Rest = JournalRouter::Rest;
-  const LogMark end = memory_.writable_end();
-  const Rest rest = end.bytes < memory_.released_end().bytes ? Rest::kAny : Rest::kPending;
-  journal_router_.on_tail_write_begun(end.bytes == submitted_.bytes ? Rest::kNone : rest);
+  const LogMark end = writable_end();
+  // No entry that this write leaves out is in an earlier frame.
+  std::uint64_t first_left = journal_->frames().durable_sequence() + 1;
+  if (end.bytes < released_.bytes) first_left = TailScheduler::first_unwritten(*journal_log_);
+  TailScheduler::on_write_begun(*journal_log_, end.bytes == submitted_.bytes ? 0 : first_left);
+  const std::shared_ptr<TailFile>& tail = is_rolling() ? sealed_tail_ : tail_;
   begin_task(FileTask::kTailWrite);
   current_dirty_ = true;
   const std::int64_t bytes = end.bytes - stored_.bytes;
   // A sync that is waiting writes the pages anyway.
-  const bool is_paced = journal()->tails().is_paced() && stored_.offset >= sync_wanted_end_;
-  const std::int64_t position = memory_.oldest()->stored_end();
+  const bool is_paced = journal_->tails().is_paced() && stored_.offset >= sync_wanted_end_;
+  const std::int64_t position = tail->stored_end();
   owner_.write_behind(
-      [file = file_, tail = memory_.oldest(), parts = memory_.oldest()->front(bytes), position,
-       bytes, is_paced]() -> Status {
+      [file = file_, tail, parts = tail->front(bytes), position, bytes, is_paced]() -> Status {
         ONCELOG_TRY(file->write_parts_at(position, parts));
         if (is_paced) return {};
         // Leaves little for the sync, during which frames would queue behind the segments. The last
@@ -206,7 +134,7 @@ void SegmentWriter::start_tail_write() {
         return {};
       },
       [this, end, position, bytes, is_paced](const Status& written) {
-        if (is_paced && written.ok() && !failed()) journal()->write_back(*file_, position, bytes);
+        if (is_paced && written.ok() && !failed()) journal_->write_back(*file_, position, bytes);
         finish_tail_write(end, written);
       });
 }
@@ -218,11 +146,11 @@ void SegmentWriter::finish_tail_write(const LogMark& end, const Status& status) 
     return owner_.on_progress();
   }
   if (!status.ok()) return fail(status.error());
-  memory_.oldest()->drop_front(end.bytes - stored_.bytes);
+  (is_rolling() ? sealed_tail_ : tail_)->drop_front(end.bytes - stored_.bytes);
   stored_ = end;
   watermarks_.on_in_file(end.offset);
-  journal_router_.on_tail_written(memory_.memory_bytes());
-  notify_and_submit();
+  journal_->on_tail_written(*journal_log_, tail_memory_bytes());
+  notify_and_pump();
 }
 
 /// A sync of the log's own that is still running may yet report that it has dropped pages.

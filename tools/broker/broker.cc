@@ -25,8 +25,6 @@
 namespace oncelog::tools::broker {
 namespace {
 
-constexpr std::int64_t kJournalMemoryBytes = 32 << 20;  // of all shards together
-constexpr std::int64_t kShardMemoryBytesMin = 1 << 20;
 constexpr std::int32_t kClusterInternalPartitions = 50;
 
 void choose_defaults(BrokerOptions& options) {
@@ -42,10 +40,6 @@ void choose_defaults(BrokerOptions& options) {
   if (!options.commit) {
     options.commit =
         options.metadata_dir.empty() ? CommitStrategy::kSharedJournal : CommitStrategy::kPerLog;
-  }
-  if (options.journal_memory_bytes == 0) {
-    const std::int64_t shards = std::ssize(options.data_dirs) * options.shards;
-    options.journal_memory_bytes = std::max(kJournalMemoryBytes / shards, kShardMemoryBytesMin);
   }
 }
 

@@ -197,8 +197,11 @@ void log_start(broker::Broker& node, const ServeArguments& arguments) {
                                   : text("{}:{}", first.bound.host, first.bound.port);
   std::string commit = "per-log: each partition syncs its own segment";
   if (options.commit == CommitStrategy::kSharedJournal) {
-    commit = text("journal: each shard has a journal of {} bytes and {} bytes of memory",
-                  options.journal_bytes_max, options.journal_memory_bytes);
+    const auto size = [](std::int64_t bytes) {
+      return bytes == 0 ? std::string("automatic") : text("{} bytes", bytes);
+    };
+    commit = text("journal: each shard has a journal (size: {}, memory: {})",
+                  size(options.journal_bytes_max), size(options.journal_memory_bytes));
   } else if (arguments.commit == "auto") {
     commit += text(", because {} has Kafka's metadata log", options.metadata_dir);
   }

@@ -35,8 +35,11 @@ JournalLogName JournalledLog::name_of(std::int32_t partition) {
   return name;
 }
 
-JournalledLog::JournalledLog(SimIo& io, JournalWriter& journal, std::int32_t partition)
-    : journal_(journal), log_(journal.join(name_of(partition), *this)) {
+JournalledLog::JournalledLog(SimIo& io, JournalWriter& journal, std::int32_t partition,
+                             std::function<void()> want_round)
+    : journal_(journal),
+      log_(journal.join(name_of(partition), *this)),
+      want_round_(std::move(want_round)) {
   file_ = io.files().open(log_path(partition), OpenMode::kReadWrite).value();
 }
 
@@ -52,7 +55,7 @@ void JournalledLog::append(std::size_t bytes, std::uint64_t tag) {
   const std::size_t begin = bytes_.size();
   bytes_.insert(bytes_.end(), batch.bytes().begin(), batch.bytes().end());
   batches_.push_back({begin, bytes_.size(), decode_header(batch.bytes())->crc});
-  journal_.want_turn(log_);
+  want_round_();
 }
 
 void JournalledLog::take_turn() {
@@ -62,7 +65,7 @@ void JournalledLog::take_turn() {
   if (size <= kSharedBytesMax && (acknowledged_ == staged_ || !frames_.empty()))
     room = journal_.ask_for_room(log_, size);
   if (room == JournalWriter::Room::kYes) return stage();
-  if (room == JournalWriter::Room::kLater || !frames_.empty()) return journal_.want_turn(log_);
+  if (room == JournalWriter::Room::kLater || !frames_.empty()) return;
   released_ = staged_ = bytes_.size();
   sync_file();
 }
@@ -80,7 +83,7 @@ void JournalledLog::stage() {
   const auto batches = std::span(bytes_).subspan(staged_);
   staged_ = bytes_.size();
   const LogMark end{entry.end_offset, static_cast<std::int64_t>(staged_)};
-  std::ranges::copy(batches, journal_.add(log_, entry, batches.size(), end).begin());
+  std::ranges::copy(batches, journal_.frames().add(log_, entry, batches.size(), end).begin());
   frames_.push_back(journal_.next_sequence());
   journal_.tails().on_added(log_, frames_.back(), static_cast<std::int64_t>(staged_ - written_));
   journal_.want_entries_of(log_);
@@ -164,13 +167,11 @@ JournalledLogs::JournalledLogs(std::shared_ptr<SimDisk> disk, std::uint64_t seed
       messages_.emplace_back([then, status = work()] { then(status); });
     });
   };
-  driver.at_round_end = [this](std::function<void()> last) {
-    at_round_end_.push_back(std::move(last));
-  };
+  driver.want_round = [this] { wants_round_ = true; };
   JournalWriter::Options journal;
   journal.directory = kJournalRoot;
   journal.generation = seed * 2 + 1;
-  journal.bytes_max = journal_bytes;
+  journal.limits.configured.file_bytes = journal_bytes;
   journal_ = std::make_unique<JournalWriter>(io_->files(), driver, journal);
   for (std::size_t i = 0; i < logs; ++i) {
     const auto partition = static_cast<std::int32_t>(i);
@@ -184,7 +185,7 @@ JournalledLogs::JournalledLogs(std::shared_ptr<SimDisk> disk, std::uint64_t seed
                                    std::as_bytes(std::span(metadata)))
                       .ok());
     }
-    logs_.push_back(std::make_unique<JournalledLog>(*io_, *journal_, partition));
+    logs_.push_back(std::make_unique<JournalledLog>(*io_, *journal_, partition, driver.want_round));
   }
   journal_->start();
   settle();
@@ -199,8 +200,14 @@ JournalledLogs::~JournalledLogs() {
 }
 
 void JournalledLogs::end_round() {
-  for (; !at_round_end_.empty(); at_round_end_.pop_front())
-    at_round_end_.front()();
+  while (std::exchange(wants_round_, false)) {
+    journal_->begin_round();
+    for (const std::unique_ptr<JournalledLog>& log : logs_) {
+      if (log->journal_log().client() != nullptr) log->take_turn();
+    }
+    if (journal_->write_frame() > 0) wants_round_ = true;
+    journal_->end_round();
+  }
 }
 
 bool JournalledLogs::step() {

@@ -23,14 +23,15 @@ inline constexpr const char* kJournalRoot = "data";
 /// One log with one segment. Its writes and syncs block, and happen when the journal asks for them.
 class JournalledLog final : public JournalClient {
  public:
-  JournalledLog(SimIo& io, JournalWriter& journal, std::int32_t partition);
+  JournalledLog(SimIo& io, JournalWriter& journal, std::int32_t partition,
+                std::function<void()> want_round);
 
   /// Queues a batch of about `bytes` bytes with the next offset.
   void append(std::size_t bytes, std::uint64_t tag);
   /// The last `count` batches go: synced, made void, cut. `done` hears of it.
   void cut(std::size_t count, std::function<void(Status)> done);
 
-  void take_turn() override;
+  void take_turn();
   void on_frame_durable(const LogMark& end) override;
   void on_frame_failed(const LogMark& end) override;
   void on_frame_lost(const Error& cause) override;
@@ -65,6 +66,7 @@ class JournalledLog final : public JournalClient {
 
   JournalWriter& journal_;
   JournalLog& log_;
+  std::function<void()> want_round_;
   std::shared_ptr<File> file_;
   std::vector<std::byte> bytes_;
   std::vector<Batch> batches_;
@@ -106,7 +108,7 @@ class JournalledLogs {
   std::uint64_t next_token_ = 1;
   std::map<std::uint64_t, std::function<void(IoCompletion&&)>> in_flight_;
   std::deque<std::function<void()>> messages_;
-  std::deque<std::function<void()>> at_round_end_;
+  bool wants_round_ = false;
   std::unique_ptr<JournalWriter> journal_;
   std::vector<std::unique_ptr<JournalledLog>> logs_;
 };

@@ -59,9 +59,9 @@ struct BrokerOptions {
   /// Unset: the shared journal, unless a single node finds a metadata log, with which Kafka may run
   /// next.
   std::optional<CommitStrategy> commit = {};
-  std::int32_t shards = 1;                                            ///< per data directory
-  std::int64_t journal_bytes_max = StoreOptions().journal_bytes_max;  ///< per shard
-  std::int64_t journal_memory_bytes = 0;  ///< per shard; 0: 32 MiB divided among the shards
+  std::int32_t shards = 1;                                    ///< per data directory
+  std::int64_t journal_bytes_max = 0;                         ///< per shard; 0: automatic
+  std::int64_t journal_memory_bytes = 0;                      ///< per shard; 0: automatic
   std::int64_t reserve_bytes = StoreOptions().reserve_bytes;  ///< per data directory
   /// Only find out whether the broker can start: leave out the partitions of ordinary topics, whose
   /// failure does not prevent that, and the disk space reserve.

@@ -41,6 +41,7 @@ constexpr Named kMutants[] = {
     {"tail-early", Mutant::kTailWrittenEarly},
     {"rolled-segment-lost", Mutant::kRolledSegmentLost},
     {"fence-ignored", Mutant::kFenceIgnored},
+    {"direct-group-overtaken", Mutant::kDirectGroupOvertaken},
     {"journal-shrunk-early", Mutant::kJournalShrunkEarly},
     {"unacknowledged-shown", Mutant::kUnacknowledgedShown},
     {"corruption-skipped", Mutant::kCorruptionSkipped},

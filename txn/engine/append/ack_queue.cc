@@ -20,7 +20,7 @@ bool satisfied(const AppendOp& append, const Watermarks& watermarks) {
 }  // namespace
 
 void AckQueue::restart(Offset acked_end) {
-  ONCELOG_ASSERT(appends_.empty() && duplicates_.empty() && flushes_.empty());
+  ONCELOG_ASSERT(duplicates_.empty() && flushes_.empty());
   acked_end_ = acked_end;
 }
 
@@ -32,19 +32,20 @@ void AckQueue::acknowledge(AppendOp& append, const Watermarks& watermarks, Offse
   append.complete(append.result);
 }
 
-Offset AckQueue::due_end(const Watermarks& watermarks) const {
+Offset AckQueue::due_end(const AppendList& appends, const Watermarks& watermarks) const {
   Offset end = acked_end_;
-  for (const AppendOp* op = appends_.front(); op != nullptr && satisfied(*op, watermarks);
-       op = op->next)
-    end = std::max(end, op->end);
+  for (QueuedWrite* next = appends.next_to_acknowledge();
+       next != nullptr && satisfied(op_of(*next), watermarks);
+       next = appends.next_to_acknowledge(next))
+    end = std::max(end, next->end);
   return end;
 }
 
-void AckQueue::advance(const Watermarks& watermarks, const OffsetSnapshot& offsets) {
-  while (!appends_.empty() && satisfied(*appends_.front(), watermarks)) {
-    AppendOp& append = appends_.pop_front();
-    acknowledge(append, watermarks, offsets.log_start);
-  }
+void AckQueue::advance(AppendList& appends, const Watermarks& watermarks,
+                       const OffsetSnapshot& offsets) {
+  while (appends.next_to_acknowledge() != nullptr &&
+         satisfied(op_of(*appends.next_to_acknowledge()), watermarks))
+    acknowledge(op_of(appends.acknowledge()), watermarks, offsets.log_start);
   for (auto entry = duplicates_.begin();
        entry != duplicates_.end() && entry->first <= watermarks.staged_end();) {
     AppendOp& duplicate = *entry->second;
@@ -68,12 +69,12 @@ void AckQueue::advance(const Watermarks& watermarks, const OffsetSnapshot& offse
   }
 }
 
-void AckQueue::fail(const Error& error) {
-  AppendQueue appends = std::exchange(appends_, {});
+void AckQueue::fail(AppendList& appends, const Error& error) {
+  QueuedWrite* next = appends.take_all();
   const std::multimap<Offset, AppendOp*> duplicates = std::exchange(duplicates_, {});
   const std::vector<Flush> flushes = std::exchange(flushes_, {});
-  while (!appends.empty())
-    appends.pop_front().complete(error);
+  while (next != nullptr)
+    op_of(*std::exchange(next, next->next_write)).complete(error);
   for (const auto& [end, duplicate] : duplicates)
     duplicate->complete(error);
   for (const Flush& flush : flushes)

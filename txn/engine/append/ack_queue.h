@@ -1,5 +1,5 @@
-// The calls that wait on a log: appends for their durability, retries for their original append,
-// and flushes for a sync.
+// Completes the calls that wait on a log: the appends in its writer's list, retries that wait for
+// their original append, and flushes.
 //
 // INVARIANTS  I6: an acknowledged batch has the requested durability. Appends succeed in offset
 //   order.
@@ -33,8 +33,6 @@ class AckQueue {
  public:
   explicit AckQueue(Offset acked_end) : acked_end_(acked_end) {}
 
-  /// Adds an append that has been written or staged. Call in offset order.
-  void add_append(AppendOp& append) { appends_.push_back(append); }
   /// Adds a retry of an earlier append.
   void add_duplicate(AppendOp& duplicate) { duplicates_.emplace(duplicate.end, &duplicate); }
   void add_flush(Offset end, Done done, FlushKind kind = FlushKind::kSegments) {
@@ -42,16 +40,14 @@ class AckQueue {
   }
 
   /// Completes every call that `watermarks` and `offsets` satisfy.
-  void advance(const Watermarks& watermarks, const OffsetSnapshot& offsets);
+  void advance(AppendList& appends, const Watermarks& watermarks, const OffsetSnapshot& offsets);
   /// Fails all appends, retries and flushes.
-  void fail(const Error& error);
+  void fail(AppendList& appends, const Error& error);
 
-  /// Continues at the end of a reloaded log. REQUIRES: no append, retry or flush is waiting.
+  /// Continues at the end of a reloaded log. REQUIRES: no retry or flush is waiting.
   void restart(Offset acked_end);
-  /// All lower offsets were acknowledged, or existed when the log was loaded.
-  Offset acked_end() const { return acked_end_; }
-  /// The same, counting the appends that `advance` would now acknowledge.
-  Offset due_end(const Watermarks& watermarks) const;
+  /// The end of the appends that were acknowledged, or that `advance` would now acknowledge.
+  Offset due_end(const AppendList& appends, const Watermarks& watermarks) const;
 
  private:
   struct Flush {
@@ -62,7 +58,6 @@ class AckQueue {
   void acknowledge(AppendOp& append, const Watermarks& watermarks, Offset log_start);
 
   Offset acked_end_;
-  AppendQueue appends_;
   std::multimap<Offset, AppendOp*> duplicates_;
   std::vector<Flush> flushes_;
 };

@@ -11,7 +11,7 @@
 #include "storage/base/linked_queue.h"
 #include "storage/base/short_vector.h"
 #include "storage/format/batch_validator.h"
-#include "storage/writer/write_queue.h"
+#include "storage/writer/append_list.h"
 #include "txn/engine/shard/metrics_recorder.h"
 
 namespace oncelog {
@@ -41,10 +41,15 @@ class AppendOp : public QueuedWrite {
   bool durable = false;              ///< acknowledged after the sync instead of the write
   std::uint32_t aborted = 0;         ///< number of transaction index entries that it added
   ShortVector<std::size_t> indexed;  ///< the batches that get an index entry, ascending
-  AppendOp* next = nullptr;          ///< in the one `AppendQueue` that has it
+  AppendOp* next = nullptr;          ///< while it waits to be accepted
   AppendResult result;
   StepTimer timer;
 };
+
+/// Every element of a log's `AppendList` is an `AppendOp`.
+inline AppendOp& op_of(QueuedWrite& write) {
+  return static_cast<AppendOp&>(write);  // NOLINT(cppcoreguidelines-pro-type-static-cast-downcast)
+}
 
 using AppendQueue = LinkedQueue<AppendOp, &AppendOp::next>;
 

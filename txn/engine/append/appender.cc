@@ -5,9 +5,9 @@
 //   3 check        producer epoch, sequence, transaction    ProducerState::check
 //   4 enqueue      roll if needed, queue the bytes          store_accepted
 //   5 apply        producer state, for the next append      ProducerState::apply
-//   6 write        one write or journal entry per group     SegmentWriter::start_write
+//   6 write        one write or journal entry per group     CommitPipeline::run_round
 //   7 index        offset and time index, header chain      on_writes_done
-//   8 sync         the segment, or the journal              SegmentWriter::start_sync
+//   8 sync         the segment, or the journal              CommitPipeline::run_round
 //   9 acknowledge  in offset order                          AckQueue::advance
 //
 // Steps 3 and 5 have a short form for a batch that continues its producer's sequence. Indexing
@@ -101,8 +101,7 @@ Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, Side
       tail_(tail),
       roller_(roller) {}
 
-void Appender::load(SegmentWriter::End end, JournalBinding journal, std::shared_ptr<TailFile> tail,
-                    ProducerState producers) {
+void Appender::load(SegmentWriter::End end, ProducerState producers) {
   const auto submit = [this](IoRequest request, Shard::IoDone done) {
     const bool has_markers_only = request.kind == IoRequest::Kind::kWrite && unwritten_data_ == 0;
     if (has_markers_only) return write_markers(std::move(request), done, {Reserve::Use::kLog});
@@ -113,10 +112,9 @@ void Appender::load(SegmentWriter::End end, JournalBinding journal, std::shared_
         std::move(work), [self = tasks_.keep_alive(), then = std::move(then)] { then(); },
         &env_.maintenance->flush_executor());
   };
-  auto writer = std::make_unique<SegmentWriter>(*this, submit, run_in_background, writer_options(),
-                                                std::move(end));
+  auto writer = std::make_unique<SegmentWriter>(*this, *env_.pipeline, submit, run_in_background,
+                                                writer_options(), std::move(end));
   tail_.load(std::move(writer), std::move(producers));
-  tail_.writer().use_journal(std::move(journal), std::move(tail));
   roller_.load();
   reload_requested_ = false;
 }
@@ -125,7 +123,7 @@ SegmentWriter::Options Appender::writer_options() const {
   SegmentWriter::Options options;
   options.unsynced_bytes_max = metadata_.options().unsynced_bytes_max;
   options.group_bytes_max = std::min<std::int64_t>(1 << 20, metadata_.options().unsynced_bytes_max);
-  options.sync_before_roll = metadata_.options().durability == Durability::kDurable;
+  options.is_durable = metadata_.options().durability == Durability::kDurable;
   // Zeros would take the space that markers need.
   const bool is_full = env_.data_dir->reserve().is_full();
   options.zeros.commits_before = is_full ? kUnlimited : metadata_.options().zero_ahead_commits;
@@ -404,10 +402,6 @@ void Appender::when_replicated(LongPoll poll, LeaderEpoch epoch) {
 
 void Appender::store_accepted(AppendOp& op, std::int64_t bytes) {
   ONCELOG_ASSERT(!op.input.batches.empty());
-  // If the queue is not empty, the writer reaches this append without another `pump`.
-  if (tail_.writer().nothing_queued() && !tail_.writer().request_turn()) {
-    env_.shard->at_round_end(tasks_.keep_alive(), [this] { tail_.writer().pump(); });
-  }
   roller_.roll_for(op, bytes);
   if (op.options.origin == AppendOrigin::kReplica) add_epochs(op);
   op.bytes.shrink(static_cast<std::size_t>(bytes));
@@ -427,7 +421,6 @@ void Appender::store_accepted(AppendOp& op, std::int64_t bytes) {
   const bool flush = op.end - tail_.ends().durable_end() >= metadata_.options().flush_messages;
   op.wants_commit = op.durable || flush;
   tail_.writer().enqueue_write(op);
-  unwritten_.push_back(op);
   if (op.options.origin != AppendOrigin::kCoordinator) ++unwritten_data_;
   env_.shard->metrics().count_append(bytes);
 }
@@ -463,23 +456,25 @@ void Appender::write_markers(IoRequest request, const Shard::IoDone& done, Reser
   env_.shard->submit(std::move(request), self, on_written);
 }
 
-/// All `count` appends are in the active segment, which changes only when the writer rolls.
-void Appender::on_writes_done(std::size_t count, bool staged) {
+/// All these appends are in the active segment, which changes only when the writer rolls.
+void Appender::on_writes_done(bool staged) {
+  AppendList& appends = tail_.writer().appends();
+  QueuedWrite* const first = appends.next_to_index();
+  ONCELOG_ASSERT(first != nullptr);
   MetricsRecorder& metrics = env_.shard->metrics();
   // A frame can have a write for each of many logs, so only a sample of those is timed.
-  const bool is_timed = !staged || unwritten_.front()->timer.is_sampled();
+  const bool is_timed = !staged || op_of(*first).timer.is_sampled();
   const std::int64_t begin_ns = is_timed ? metrics.now_ns() : metrics.round_ns();
   last_append_ns_ = begin_ns;
   LogSegment& segment = segments_.active_segment();
   const std::int64_t bytes_before = segment.summary().size;
   segment.grow([&](SidecarSegment& summary) {
-    for (std::size_t i = 0; i < count; ++i) {
-      AppendOp& op = unwritten_.pop_front();
+    while (appends.next_to_index() != nullptr) {
+      AppendOp& op = op_of(appends.index());
       if (op.options.origin != AppendOrigin::kCoordinator) --unwritten_data_;
       staged ? op.timer.await_frame(metrics) : op.timer.end(metrics.queue, metrics.io_begun_ns());
       add_written(op, segment.pinned_indexes(), summary);
       op.bytes = Buffer();
-      tail_.acks().add_append(op);
     }
   });
   sidecar_.on_written(segment.summary().size - bytes_before);
@@ -492,12 +487,6 @@ void Appender::on_progress() {
     tail_.publish();
     derived_files_.on_durable(tail_.ends().synced_end());
     if (has_waiting()) resume();
-  }
-  if (tail_.writer().is_gathering()) {
-    // Posted as a message, so that the shard has work for its next round, after the callbacks.
-    env_.route->post([this, self = tasks_.keep_alive()] {
-      env_.shard->at_round_end(self, [this] { tail_.writer().pump(); });
-    });
   }
   const bool is_journaled = tail_.ends().file_end() < tail_.ends().staged_end();
   tasks_.check_idle(is_journaled ? last_append_ns_ + kJournalTickNs : kNextTick);
@@ -522,7 +511,6 @@ void Appender::on_writer_failed(const Error& error) {
   if (lifecycle_.is(LogPhase::kFailed) || lifecycle_.is(LogPhase::kClosed)) return;
   Error reason = error;
   if (reason.path.empty()) reason.path = metadata_.directory();
-  AppendQueue unwritten = std::exchange(unwritten_, {});
   RingQueue<SegmentRoller::RolledSegment> rolled = roller_.take_pending();
   derived_files_.drop_seals();  // cancels the pending index writes of rolled segments
   const bool is_full = error.code == ErrorCode::kDiskFull;
@@ -545,9 +533,7 @@ void Appender::on_writer_failed(const Error& error) {
     lifecycle_.latch_failure();
     env_.notify(StoreEvent::Kind::kFailed, metadata_.name(), to_string(reason));
   }
-  tail_.acks().fail(reason);
-  while (!unwritten.empty())
-    unwritten.pop_front().complete(reason);
+  tail_.acks().fail(tail_.writer().appends(), reason);
   fail_waiting(reason);
   for (; !rolled.empty(); rolled.pop_front()) {
     if (rolled.front().done) rolled.front().done(reason);

@@ -16,7 +16,6 @@
 #include "oncelog/types.h"
 
 #include "index/producer_state.h"
-#include "storage/base/ring_queue.h"
 #include "storage/writer/segment_writer.h"
 #include "txn/engine/append/append_op.h"
 #include "txn/engine/append/leadership.h"
@@ -39,8 +38,7 @@ class Appender final : public SegmentWriter::Owner {
            LogTail& tail, SegmentRoller& roller);
 
   /// Continues at the end of a recovered log. REQUIRES: the segment set is loaded.
-  void load(SegmentWriter::End end, JournalBinding journal, std::shared_ptr<TailFile> tail,
-            ProducerState producers);
+  void load(SegmentWriter::End end, ProducerState producers);
   /// Call when the log's options change, or the disk becomes full or has space again.
   void update_writer_options() { tail_.writer().set_options(writer_options()); }
 
@@ -64,7 +62,7 @@ class Appender final : public SegmentWriter::Owner {
   /// Stops the writer as if a write had failed with `why`.
   void stop(const Error& why);
 
-  void on_writes_done(std::size_t count, bool staged) override;
+  void on_writes_done(bool staged) override;
   void on_progress() override;
   void prefetch() const override {
     prefetch_lines<5>(&tail_);
@@ -106,8 +104,7 @@ class Appender final : public SegmentWriter::Owner {
   LogTail& tail_;
   SegmentRoller& roller_;
 
-  AppendQueue unwritten_;            // accepted, in order
-  std::size_t unwritten_data_ = 0;   // of these, how many are not a coordinator's
+  std::size_t unwritten_data_ = 0;   // accepted appends that are not a coordinator's
   AppendQueue waiting_;              // blocked callers, in order
   std::int64_t deferred_bytes_ = 0;  // of appends that wait for a reload
   std::int64_t last_append_ns_ = 0;

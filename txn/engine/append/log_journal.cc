@@ -23,12 +23,12 @@ Result<JournalBinding> journal_binding(FileSystem& files, const DataDir& data_di
   if (active.last_batch_position >= 0) {
     const Result<BatchHeader> last = decode_header(active.last_batch_header);
     if (!last.ok() || last->magic != 2) return binding;
-    binding.last_batch_crc = last->crc;
+    binding.last_batch.crc = last->crc;
   }
   binding.writer = journal;
   binding.log = {loaded.topic_id->bytes, name};
-  binding.segment_base = active.base_offset;
-  binding.last_batch_position = active.last_batch_position;
+  binding.last_batch.segment_base = active.base_offset;
+  binding.last_batch.position = active.last_batch_position;
   return binding;
 }
 

@@ -6,8 +6,8 @@
 #include "oncelog/result.h"
 
 #include "recovery/plan/recover.h"
-#include "storage/journal/journal_router.h"
 #include "storage/journal/journal_writer.h"
+#include "storage/writer/segment_writer.h"
 #include "txn/engine/datadir/data_dir.h"
 
 namespace oncelog {

@@ -61,7 +61,8 @@ void LogTail::load(std::unique_ptr<SegmentWriter> writer, ProducerState producer
 /// A deferred append that was only staged when the journal failed is lost, which its caller
 /// detects.
 Offset LogTail::retained_end() const {
-  const Offset acked_end = std::min(acks_.due_end(ends()), ends().written_end());
+  const Offset acked_end =
+      std::min(acks_.due_end(writer_->appends(), ends()), ends().written_end());
   return std::max({acked_end, acknowledged_end_, segments_.high_watermark(), ends().durable_end()});
 }
 
@@ -96,7 +97,7 @@ void LogTail::publish() {
       std::max(acknowledged_end_, is_durable ? ends().durable_end() : retained_end());
   const OffsetSnapshot offsets = current_offsets();
   segments_.publish(offsets);
-  acks_.advance(ends(), offsets);
+  acks_.advance(writer_->appends(), ends(), offsets);
   polls_.advance(offsets);
 }
 

@@ -86,9 +86,8 @@ void SegmentRoller::start_segment(Offset base, bool may_defer) {
     derived_files_.take_snapshot(base);
   }
   const bool listed = must_be_listed(base);
-  using Roll = SegmentWriter::Roll;
-  const Roll unlisted = may_defer ? Roll::kAny : Roll::kNow;
-  tail_.writer().enqueue_roll(base, listed ? Roll::kSynced : unlisted);
+  const RollMode unlisted = may_defer ? RollMode::kAny : RollMode::kNow;
+  tail_.writer().enqueue_roll(base, listed ? RollMode::kSynced : unlisted);
   if (listed) {
     rolled.sidecar_state = std::make_unique<Sidecar>();
     tail_.fill_producers(*rolled.sidecar_state);

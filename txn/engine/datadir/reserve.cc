@@ -66,7 +66,8 @@ Status Reserve::watch(std::int64_t bytes, std::int64_t tail_bytes) {
   ONCELOG_ASSERT(bytes >= 0 && tail_bytes >= 0);
   std::unique_lock lock(mutex_);
   without_tails_ = bytes;
-  whole_ = bytes + tail_bytes;
+  least_whole_ = bytes + tail_bytes;
+  whole_ = least_whole_.load();
   wanted_ = whole_.load();
   most_held_ = std::min<std::int64_t>(held_, whole_);
   may_be_partial_ = tail_bytes > 0;
@@ -94,17 +95,20 @@ Result<bool> Reserve::measure_space() {
   const std::int64_t usable = std::max<std::int64_t>(0, free_ - unusable_);
   std::int64_t space = usable + (is_watched_ ? held_.load() : 0);
   std::int64_t tail_bytes = 0;
+  std::int64_t whole = without_tails_;
   for (const auto& [number, usage] : journals_) {
     space += usage.file_bytes;
     tail_bytes += usage.tail_bytes;
+    whole += room_for(usage.tail_bytes_max);
   }
+  if (may_be_partial_) whole_ = std::max(whole, least_whole_.load());
   const SpaceBudget budget = divide_space(space, without_tails_, whole_ - without_tails_);
   journal_budget_ = budget.journal_bytes;
   // Never less than was held, or appends would get the space that a full disk has released.
   base_ = std::max(budget.base_bytes, std::min(most_held_.load(), without_tails_.load()));
   if (may_be_partial_) {
     wanted_ = base_ + budget.tail_bytes;
-    is_disk_large_ = usable / kLargeDiskFactor >= whole_;
+    is_disk_large_ = usable / kLargeDiskFactor >= least_whole_;
     // The tails in memory keep their room until they are written; see `journal_allowance`.
     const std::int64_t needed = std::max<std::int64_t>(wanted_, 2 * tail_bytes);
     if (held_ - needed > budget.tail_bytes / 4) {
@@ -137,8 +141,12 @@ std::int64_t Reserve::kept_bytes() const {
 
 std::optional<std::int64_t> Reserve::journal_allowance() const {
   const std::int64_t covered = std::min(held_.load(), wanted_.load());
-  if (!may_be_partial_ || (!is_full() && (covered >= whole_ || is_disk_large_)))
-    return std::nullopt;
+  if (!may_be_partial_) return std::nullopt;
+  if (!is_full() && (covered >= least_whole_ || is_disk_large_)) {
+    const std::int64_t counted = std::max(covered, least_whole_.load());
+    if (counted >= whole_) return std::nullopt;
+    return (counted - without_tails_) / 4 * 3;
+  }
   // The remaining third is for the group that crosses the limit, for markers and for indexes.
   return std::max<std::int64_t>(0, covered - kept_bytes()) / 3 * 2;
 }
@@ -171,7 +179,7 @@ Status Reserve::refill() {
   // The budget counts space that a journal may not have given back yet.
   const std::int64_t target = wanted_ - held_ <= free_ - free_ / 4 ? wanted_.load() : base_;
   if (held_ < target) {
-    Status written = write_piece(std::min(kRefillBytesMax, target - held_));
+    Status written = grow_towards(target);
     if (!written.ok()) {
       if (written.error().code != ErrorCode::kDiskFull) return written;
       if (may_be_partial_) distrust_free_space();
@@ -183,11 +191,19 @@ Status Reserve::refill() {
 }
 
 /// REQUIRES: mutex_ is held.
-Status Reserve::write_piece(std::int64_t bytes) {
-  ONCELOG_ASSERT(bytes > 0 && bytes <= kRefillBytesMax);
+Status Reserve::grow_towards(std::int64_t target) {
+  std::int64_t bytes = target - held_;
+  ONCELOG_ASSERT(bytes > 0);
   ScheduledFiles scheduled(files_, IoClass::kReserve);
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, scheduled.open(path_, OpenMode::kCreate));
-  Status written = file->write_at(held_, incompressible(bytes));
+  const bool allocates = held_ >= least_whole_;
+  Status written = allocates ? file->allocate(held_, bytes) : Status();
+  if (allocates && written.ok()) {
+    written = file->truncate(target);
+  } else if (!allocates || written.error().code == ErrorCode::kUnsupported) {
+    bytes = std::min(bytes, kRefillBytesMax);
+    written = file->write_at(held_, incompressible(bytes));
+  }
   if (written.ok()) written = file->sync();
   if (written.ok()) {
     held_ += bytes;

@@ -1,5 +1,5 @@
 // Disk space reserved for the operations that must work on a full disk. Each data directory has one
-// fully written file, which is released a piece at a time.
+// file, which is released a piece at a time.
 //
 // The directory becomes full when a write finds no space. Pieces are then released for transaction
 // markers, checkpoints and derived files, and other appends are rejected at once. It becomes usable
@@ -11,6 +11,7 @@
 //
 // With a journal, the file also has room for tails. That room and the journal files follow one
 // budget (space_budget.h), and are given back as the disk fills. Appends do not wait for either.
+// The room that journals ask for later can be gigabytes, so it is allocated instead of written.
 //
 // THREADS  any thread. All functions that access the file block.
 #pragma once
@@ -47,11 +48,14 @@ class Reserve {
 
   Reserve(FileSystem& files, std::string directory);
 
+  /// The room that covers `tail_bytes`: logs may use only three quarters of the reserve.
+  static std::int64_t room_for(std::int64_t tail_bytes) { return tail_bytes / 3 * 4; }
+
   /// Reads the size of an existing file. Until then, no space can be released.
   Status open();
   /// Sets the target size; the caller then calls `refill` periodically. Without this call the
   /// directory is never marked full, and each append discovers a full disk by itself.
-  /// `tail_bytes` is the additional room for tails; if it is 0, the reserve is never partial.
+  /// `tail_bytes` is the least room for tails; if it is 0, the reserve is never partial.
   Status watch(std::int64_t bytes, std::int64_t tail_bytes);
 
   /// Runs `work`, and retries it after each kDiskFull for which a piece can be released.
@@ -89,7 +93,7 @@ class Reserve {
   bool is_urgent() const { return may_be_partial_ && !is_disk_large_; }
 
  private:
-  Status write_piece(std::int64_t bytes);
+  Status grow_towards(std::int64_t target);
   Status shrink_to(std::int64_t bytes);
   Result<bool> measure_space();
   void distrust_free_space();
@@ -110,6 +114,7 @@ class Reserve {
   std::atomic<std::int64_t> most_held_{0};
   std::atomic<std::int64_t> wanted_{0};  // the target on this disk; at most `whole_`
   std::atomic<std::int64_t> whole_{0};
+  std::atomic<std::int64_t> least_whole_{0};  // with the least room for tails
   std::atomic<std::int64_t> without_tails_{0};
   std::atomic<bool> may_be_partial_{false};
   std::atomic<bool> is_disk_large_{false};

@@ -24,9 +24,9 @@ bool share_journal(LogCore& log, const LogCores& others) {
 bool append_in_order(LogCore& log, Buffer record, const LogCores& others, AppendSync sync,
                      const ShardAppend::Then& done) {
   SegmentWriter& writer = *log.stage_appends();
-  JournalWriter& journal = *writer.journal();
+  JournalFrames& journal = writer.journal()->frames();
   journal.add_fence(nullptr);
-  writer.follow_journal();  // in case the record bypasses the journal
+  writer.follow_journal();  // in case the record is written directly
   const Offset end = writer.watermarks().accepted_end();
   const auto appended = std::make_shared<Status>();
   ShardAppend::start(

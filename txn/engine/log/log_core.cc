@@ -70,12 +70,11 @@ Status LogCore::install(LoadedLog loaded) {
                                       : open_writable_segment(*env_.files, path));
   ONCELOG_TRY_ASSIGN(JournalBinding journal,
                      journal_binding(*env_.files, *env_.data_dir, env_.journal, name(), loaded));
-  std::shared_ptr<TailFile> tail;
   if (journal.writer == nullptr) {
     segment->pin(file, indexes);
   } else {
-    tail = std::make_shared<TailFile>(file->path(), file);
-    segment->pin_tail(tail, indexes);
+    journal.tail = std::make_shared<TailFile>(file->path(), file);
+    segment->pin_tail(journal.tail, indexes);
   }
 
   ++loads_;
@@ -99,7 +98,7 @@ Status LogCore::install(LoadedLog loaded) {
   reload_watchers_.notify(loaded.log_end);
   segments_.load(list, loaded.log_start,
                  std::clamp(high_watermark, loaded.log_start, loaded.log_end));
-  appender_.load({file, active.summary.size, loaded.log_end}, std::move(journal), std::move(tail),
+  appender_.load({file, active.summary.size, loaded.log_end, std::move(journal)},
                  std::move(loaded.producers));
   sidecar_.mark_stale();
   sidecar_.set_end_offset(segments_.data_end());

@@ -72,14 +72,17 @@ std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
   const auto producers = static_cast<std::int64_t>(tail_.producers().producers().size());
   const std::int64_t sidecar_bytes = std::max(kSidecarBytesMin, 8 * kProducerBytes * producers);
   const bool is_due = sidecar_.bytes_since_save() >= sidecar_bytes;
-  if (is_due || (sidecar_.is_stale() && idle_ns >= kSidecarIdleNs)) save_sidecar({});
+  // Saving syncs the segment, so an idle log waits until the journal has done that for all logs.
+  const bool wants_sidecar = sidecar_.is_stale() && ends.synced_end() >= ends.durable_end();
+  if (is_due || (wants_sidecar && idle_ns >= kSidecarIdleNs)) save_sidecar({});
 
   const std::int64_t next_ns = checkpoint_high_watermark(now);
   if (idle_ns < kIdleNs && ends.file_end() < ends.staged_end())
     return std::min(next_ns, last_append_ns + kJournalTickNs);
   if (idle_ns < kIdleNs || unsynced_since_ns_) return kNextTick;
   if (idle_ns < kTrimIdleNs) return std::min(next_ns, last_append_ns + kTrimIdleNs);
-  return sidecar_.is_stale() ? std::min(next_ns, last_append_ns + kSidecarIdleNs) : next_ns;
+  return wants_sidecar && sidecar_.is_stale() ? std::min(next_ns, last_append_ns + kSidecarIdleNs)
+                                              : next_ns;
 }
 
 /// Returns the next deadline.

@@ -9,6 +9,7 @@
 
 #include "storage/io/shared_sync.h"
 #include "storage/journal/journal_writer.h"
+#include "storage/writer/commit_pipeline.h"
 #include "txn/engine/datadir/data_dir.h"
 #include "txn/engine/segment/log_segment.h"
 #include "txn/engine/shard/checkpoint_queue.h"
@@ -28,6 +29,7 @@ struct LogPlacement {
   MaintenanceQueue* maintenance = nullptr;
   CheckpointQueue* checkpoints = nullptr;
   ShardTimers* deadlines = nullptr;  ///< run by the shard's tick; null without periodic work
+  CommitPipeline* pipeline = nullptr;
   JournalWriter* journal = nullptr;  ///< null if every log syncs its own segment
 };
 

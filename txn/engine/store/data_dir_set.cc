@@ -76,7 +76,7 @@ Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup&
     if (options_.background && !data_dir->has_failed()) {
       ONCELOG_TRY(isolate_failure(
           *data_dir,
-          data_dir->reserve().watch(options_.reserve_bytes, tail_reserve_bytes(options_))));
+          data_dir->reserve().watch(options_.reserve_bytes, tail_reserve_bytes(options_, io_))));
     }
     if (!data_dir->has_failed()) started_.push_back(data_dir.get());
   }

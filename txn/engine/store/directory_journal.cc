@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/io/memory_limit.h"
 #include "storage/io/shortage.h"
 #include "txn/engine/append/ack_queue.h"
 #include "txn/engine/append/log_journal.h"
@@ -17,20 +18,31 @@ namespace {
 
 constexpr std::int64_t kReleaseRetryNs = 500'000'000;
 
-std::int64_t tail_bytes_max(const StoreOptions& store) {
-  return std::min(store.journal_memory_bytes, store.journal_bytes_max);
+JournalLimitRules limit_rules(const StoreOptions& store, const Io& io) {
+  constexpr std::int64_t kStoreBytesMin = 32 << 20;
+  constexpr std::int64_t kShardBytesMin = 1 << 20;
+  constexpr std::int64_t kSimulatedMemory = std::int64_t{16} << 30;
+  const auto shards =
+      static_cast<std::int64_t>(store.data_dirs.size() * store.shards_per_directory);
+  const std::int64_t memory = io.has_threads() ? memory_limit() : kSimulatedMemory;
+  JournalLimitRules rules;
+  rules.configured = {store.journal_bytes_max / kJournalBlockBytes * kJournalBlockBytes,
+                      store.journal_memory_bytes};
+  // A sixteenth of the memory, including the three sixteenths of the limit in spare chunks.
+  rules.memory_bytes_max = std::max(memory / 19 / shards, kShardBytesMin);
+  rules.memory_bytes_min =
+      std::clamp(kStoreBytesMin / shards, kShardBytesMin, rules.memory_bytes_max);
+  return rules;
 }
 
 JournalWriter::Options journal_options(Clock& clock, const std::string& directory,
-                                       JournalNumber number, const StoreOptions& store) {
+                                       JournalNumber number) {
   JournalWriter::Options options;
   options.directory = directory;
   options.number = number;
   const Uuid id = make_uuid(directory, clock.wall_ms(), clock.monotonic_ns());
   for (std::size_t i = 0; i < sizeof(options.generation); ++i)
     options.generation = options.generation << 8 | id.bytes[i];
-  options.bytes_max = store.journal_bytes_max / kJournalBlockBytes * kJournalBlockBytes;
-  options.memory_bytes_max = tail_bytes_max(store);
   return options;
 }
 
@@ -40,25 +52,35 @@ Error journal_stopped() {
 
 }  // namespace
 
-std::int64_t tail_reserve_bytes(const StoreOptions& options) {
+std::int64_t tail_reserve_bytes(const StoreOptions& options, const Io& io) {
   if (options.reserve_bytes == 0 || options.commit != CommitStrategy::kSharedJournal) return 0;
-  // Logs may use only three quarters of the reserve.
   const auto shards = static_cast<std::int64_t>(options.shards_per_directory);
-  return tail_bytes_max(options) / 3 * 4 * shards;
+  return Reserve::room_for(limit_rules(options, io).smallest().memory_bytes) * shards;
 }
+
+DirectoryJournal::DirectoryJournal(DataDir& data_dir, JournalNumber number, Shard& shard,
+                                   const EventSink& events)
+    : data_dir_(data_dir),
+      number_(number),
+      shard_(shard),
+      events_(events),
+      pipeline_({.schedule = [this](CommitPipeline::Start start) { schedule_round(start); },
+                 .start_io = [this] { shard_.start_io(); },
+                 .on_many_syncs = [this] { report_many_syncs(); }}) {}
 
 void DirectoryJournal::start(const StoreOptions& options, SharedSync& shared_sync,
                              MaintenanceQueue& maintenance) {
   ONCELOG_ASSERT(writer_ == nullptr && state_ == State::kRunning);
   if (options.commit == CommitStrategy::kSharedJournal) {
     Io& io = shard_.io();
-    JournalWriter::Options journal =
-        journal_options(io.clock(), data_dir_.path(), number_, options);
+    JournalWriter::Options journal = journal_options(io.clock(), data_dir_.path(), number_);
+    journal.limits = limit_rules(options, io);
     journal.shared_sync = &shared_sync;
     journal.device = data_dir_.device();
     JournalWriter::Driver driver = make_driver(options.shards_per_directory);
     if (data_dir_.scheduler() != nullptr) driver.scheduled = background(&maintenance);
     writer_ = std::make_unique<JournalWriter>(io.files(), std::move(driver), journal);
+    pipeline_.set_journal(*writer_);
   }
   if (data_dir_.replayed_journal().exists()) {
     release_replayed_journal();
@@ -108,13 +130,21 @@ void DirectoryJournal::report_failure(const Error& error) const {
           ", and each log syncs its own segment: " + to_string(error));
 }
 
+void DirectoryJournal::report_many_syncs() const {
+  if (writer_ != nullptr) return;
+  events_.warn_once(data_dir_.path() +
+                    ": many busy logs each sync their own segment, which limits throughput to the "
+                    "disk's IOPS; the shared journal (CommitStrategy::kSharedJournal, or --commit "
+                    "journal) commits them with one sync");
+}
+
 JournalWriter::Driver DirectoryJournal::make_driver(std::size_t shards) {
   JournalWriter::Driver driver;
   driver.submit = [this](IoRequest request, Shard::IoDone done) {
     submit(std::move(request), std::move(done));
   };
   driver.background = background();
-  driver.at_round_end = [this](std::function<void()> task) { run_after_round(std::move(task)); };
+  driver.want_round = [this] { pipeline_.want_round(CommitPipeline::Start::kAfterCallbacks); };
   driver.on_failure = [this](const Error& error) { report_failure(error); };
   driver.allowance = [this, shards] {
     std::optional<std::int64_t> bytes = data_dir_.reserve().journal_allowance();
@@ -125,7 +155,6 @@ JournalWriter::Driver DirectoryJournal::make_driver(std::size_t shards) {
   driver.budget = [this, shards](const JournalUsage& usage) {
     return data_dir_.reserve().journal_budget(number_, usage) / static_cast<std::int64_t>(shards);
   };
-  driver.start_io = [this] { shard_.start_io(); };
   return driver;
 }
 
@@ -163,16 +192,14 @@ void DirectoryJournal::submit(IoRequest request, Shard::IoDone done) {
                 });
 }
 
-/// Posts first, so that the callers that a frame has just acknowledged get their next appends into
-/// the next frame. Then waits for the logs that start their groups at the end of that round.
-void DirectoryJournal::run_after_round(std::function<void()> task) {
+void DirectoryJournal::schedule_round(CommitPipeline::Start start) {
   ++pending_;
-  const auto counted = [this, run = std::move(task)] {
-    run();
+  const auto run = [this] {
+    pipeline_.run_round();
     finish_operation();
   };
-  const auto after_groups = [this, counted] { shard_.at_round_end(nullptr, counted); };
-  shard_.post([this, after_groups] { shard_.at_round_end(nullptr, after_groups); });
+  if (start == CommitPipeline::Start::kNow) return shard_.at_round_end(nullptr, run);
+  shard_.post([this, run] { shard_.at_round_end(nullptr, run); });
 }
 
 void DirectoryJournal::finish_operation() {

@@ -1,4 +1,5 @@
-// Runs the journal of one shard: syncs and releases the one left by a crash, then starts a new one.
+// Runs the commit pipeline and the journal of one shard. A journal that was left by a crash is
+// synced and released before a new one starts.
 //
 // INVARIANTS  All journal I/O is counted in `pending_`, and none starts after `stop` has returned.
 // THREADS  `start` runs before the shard is driven and `tick` on its driver, which owns all fields.
@@ -14,6 +15,7 @@
 #include "oncelog/store.h"
 
 #include "storage/journal/journal_writer.h"
+#include "storage/writer/commit_pipeline.h"
 #include "txn/engine/datadir/data_dir.h"
 #include "txn/engine/shard/maintenance_queue.h"
 #include "txn/engine/shard/shard.h"
@@ -21,21 +23,21 @@
 
 namespace oncelog {
 
-/// The room for tails in a data directory's reserve. Acknowledged batches that are only in memory
-/// must fit in their segments on a full disk too.
-std::int64_t tail_reserve_bytes(const StoreOptions& options);
+/// The least room for tails in a data directory's reserve. Acknowledged batches that are only in
+/// memory must fit in their segments on a full disk too.
+std::int64_t tail_reserve_bytes(const StoreOptions& options, const Io& io);
 
 class DirectoryJournal {
  public:
   /// Borrows all arguments.
-  DirectoryJournal(DataDir& data_dir, JournalNumber number, Shard& shard, const EventSink& events)
-      : data_dir_(data_dir), number_(number), shard_(shard), events_(events) {}
+  DirectoryJournal(DataDir& data_dir, JournalNumber number, Shard& shard, const EventSink& events);
   DirectoryJournal(const DirectoryJournal&) = delete;
   DirectoryJournal& operator=(const DirectoryJournal&) = delete;
   ~DirectoryJournal() = default;
 
   void start(const StoreOptions& options, SharedSync& shared_sync, MaintenanceQueue& maintenance);
   void tick();
+  CommitPipeline& pipeline() { return pipeline_; }
   /// Constant after `start`; null if every log syncs its own segment.
   JournalWriter* writer() const { return writer_.get(); }
 
@@ -61,7 +63,8 @@ class DirectoryJournal {
   /// With `maintenance`, the work runs on its writeback executor.
   JournalWriter::Background background(MaintenanceQueue* maintenance = nullptr);
   void submit(IoRequest request, Shard::IoDone done);
-  void run_after_round(std::function<void()> task);
+  void schedule_round(CommitPipeline::Start start);
+  void report_many_syncs() const;
   void finish_operation();
   void release_replayed_journal();
   void on_replayed_journal_released(const Status& released);
@@ -71,6 +74,7 @@ class DirectoryJournal {
   const JournalNumber number_;
   Shard& shard_;
   const EventSink& events_;
+  CommitPipeline pipeline_;
   std::unique_ptr<JournalWriter> writer_;
   State state_ = State::kRunning;
   std::size_t pending_ = 0;

@@ -3,6 +3,7 @@
 // THREADS  any thread.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <string>
 #include <utility>
@@ -29,10 +30,15 @@ class EventSink {
     StoreEvent event{kind, name, std::move(message), shard_.io().clock().wall_ms()};
     shard_.call_back([this, queued = std::move(event)] { options_.listener(queued); });
   }
+  /// For a warning that any shard may find, and that a store reports only once.
+  void warn_once(std::string message) const {
+    if (!has_warned_.exchange(true)) emit(StoreEvent::Kind::kWarning, {}, std::move(message));
+  }
 
  private:
   const StoreOptions& options_;
   Shard& shard_;
+  mutable std::atomic<bool> has_warned_{false};
 };
 
 }  // namespace oncelog

@@ -52,12 +52,15 @@ Status check_store_options(const StoreOptions& options) {
     }
   }
   ONCELOG_TRY(check_store_option("open_files_max", options.open_files_max, 8));
-  ONCELOG_TRY(check_store_option("journal_bytes_max", options.journal_bytes_max, kJournalBytesMin));
+  if (options.journal_bytes_max != 0)
+    ONCELOG_TRY(
+        check_store_option("journal_bytes_max", options.journal_bytes_max, kJournalBytesMin));
   ONCELOG_TRY(check_store_option("retention_interval_ms", options.retention_interval_ms, 0));
   ONCELOG_TRY(
       check_store_option("producer_expiry_interval_ms", options.producer_expiry_interval_ms, 0));
   ONCELOG_TRY(check_store_option("compaction_interval_ms", options.compaction_interval_ms, 0));
-  ONCELOG_TRY(check_store_option("journal_memory_bytes", options.journal_memory_bytes, 16 << 10));
+  if (options.journal_memory_bytes != 0)
+    ONCELOG_TRY(check_store_option("journal_memory_bytes", options.journal_memory_bytes, 16 << 10));
   ONCELOG_TRY(check_store_option("reserve_bytes", options.reserve_bytes, 0));
   ONCELOG_TRY(check_store_option("shards_per_directory", options.shards_per_directory, 1, 64));
   return check_store_option("recovery_threads", options.recovery_threads, 1, 64);

@@ -59,6 +59,7 @@ struct StoreEvent {
     kJournalFailed,
     kCompacted,  ///< compaction removed records; the message gives their number and offset range
     /// A transaction timed out, or a setting has no effect, was not stored, or shortens retention.
+    /// Also reported once if many busy logs use `CommitStrategy::kPerLog`.
     kWarning,
   };
   Kind kind = Kind::kRecovered;
@@ -99,8 +100,9 @@ struct StoreOptions {
   std::function<void(const StoreEvent&)> listener = nullptr;
   CommitStrategy commit = CommitStrategy::kPerLog;
   /// Maximum size of each shard's journal, >= 64 KiB. It bounds the replay after a crash;
-  /// with a smaller journal, segments are synced more often.
-  std::int64_t journal_bytes_max = 256 << 20;
+  /// with a smaller journal, segments are synced more often. 0 is automatic: 256 MiB, or three
+  /// times the memory that its busy logs need, as far as the disk has space.
+  std::int64_t journal_bytes_max = 0;
   /// Has no effect, but must be >= 1. Kept for programs that set it.
   std::uint32_t journal_logs_min = 3;
   /// With `background`, the size of the file `oncelog.reserve` in each data directory; 0 disables
@@ -117,8 +119,10 @@ struct StoreOptions {
   /// when they are first opened. The number may differ each time the store is opened.
   std::size_t shards_per_directory = 1;
   /// With kSharedJournal, each shard's memory for batches that are not yet in their segments,
-  /// >= 16 KiB; `journal_bytes_max` limits it too. Appends wait while it is used up.
-  std::int64_t journal_memory_bytes = 32 << 20;
+  /// >= 16 KiB; `journal_bytes_max` limits it too. Appends wait while it is used up. 0 is
+  /// automatic: 256 KiB per busy log, from 32 MiB for the whole store to a sixteenth of the
+  /// machine's or container's memory.
+  std::int64_t journal_memory_bytes = 0;
   /// Fail with kNotFound, and create nothing, unless one of `data_dirs` already holds a store.
   bool must_exist = false;
   /// For a member of a cluster. Every meta.properties must have `node_id`, and `cluster_id` unless

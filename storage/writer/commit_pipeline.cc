@@ -1,0 +1,388 @@
+// The commit pipeline: how an accepted append becomes durable. A *group* is the appends that one
+// log has queued, and a *round* commits the groups of all waiting logs of a shard.
+//
+//   1 gather       Logs wait for a round while the disk is busy, so the disk's latency is the
+//                  batching window and there is no timer.
+//   2 route        A group goes to the shared journal, or directly to its segment if that is
+//                  cheaper than writing it twice. Without a journal, all groups are direct.
+//   3 write        Journaled groups are *staged*: copied into one frame, to which each log's tail
+//                  in memory refers. A direct group is one vectored write.
+//   4 sync         One flush for the frame. The segments of a round are synced concurrently, so
+//                  they share the file system's commits.
+//   5 acknowledge  The log's ends advance, and its owner completes the appends below them.
+//
+// INVARIANTS  I2 (watermarks.h), and J2 and J9 (docs/journal.md#invariants).
+//   A direct group is written only after the log's tail, so a file never has a hole, and after the
+//   frames that the log follows, so a marker cannot outlive its decision.
+//   In a durable log, written batches that are not yet durable never exceed `unsynced_bytes_max`.
+#include "storage/writer/commit_pipeline.h"
+
+#include <algorithm>
+#include <span>
+
+#include "storage/base/assert.h"
+#include "storage/base/mutant.h"
+#include "storage/io/os_error.h"
+#include "storage/journal/journal_writer.h"
+#include "storage/writer/segment_writer.h"
+
+namespace oncelog {
+namespace {
+
+// Costs are in bytes that a cloud volume could transfer instead.
+/// A direct group costs a request, a rewritten block and the file's metadata.
+constexpr std::int64_t kDirectGroupCost = 24 << 10;
+/// From this size, transferring a group costs more than waiting for a sync of its segment.
+constexpr std::int64_t kLargeGroupBytes = 256 << 10;
+/// A round with direct groups waits for the file system's commit, which a frame avoids.
+constexpr std::int64_t kDirectRoundCost = kLargeGroupBytes - kDirectGroupCost;
+/// Smaller groups would not grow enough by waiting, and hardly delay the others.
+constexpr std::int64_t kGatheredBytesMin = 4 << 10;
+
+/// From these sizes, indexing takes longer than the system call that starts the I/O before it.
+constexpr std::size_t kManyAppends = 16;
+constexpr std::int64_t kLongFrameBytes = 32 << 10;
+
+constexpr std::size_t kCrowdedLogs = 32;
+constexpr std::int64_t kCrowdedSyncsReported = 10'000;
+
+std::int64_t saving_of_direct(std::int64_t group_bytes) {
+  return std::max<std::int64_t>(group_bytes - kDirectGroupCost, 0);
+}
+
+}  // namespace
+
+// ---- 1 gather
+
+void SegmentWriter::enqueue_write(QueuedWrite& write) {
+  // Behind other items, the writer reaches this append by itself.
+  const bool is_first = !appends_.has_queued();
+  trim_wanted_ = false;  // the log is no longer idle
+  queued_bytes_ += std::ssize(write.bytes);
+  watermarks_.on_accepted(write.end);
+  appends_.push(write);
+  if (is_first) want_round(uses_journal());
+}
+
+void SegmentWriter::want_round(bool is_after_callbacks) {
+  using Start = CommitPipeline::Start;
+  if (tail_) prefetch_lines<1>(tail_.get());
+  if (!is_stopped())
+    pipeline_->add(*this, is_after_callbacks ? Start::kAfterCallbacks : Start::kNow);
+}
+
+void CommitPipeline::add(SegmentWriter& log, Start start) {
+  if (std::exchange(log.is_waiting_, true)) return;
+  waiting_.push_back(&log);
+  want_round(start);
+}
+
+void CommitPipeline::remove(SegmentWriter& log) {
+  if (std::exchange(log.is_waiting_, false)) std::erase(waiting_, &log);
+  std::ranges::replace(round_, &log, nullptr);
+  on_synced(log);
+}
+
+void CommitPipeline::want_round(Start start) {
+  if (!std::exchange(is_scheduled_, true)) driver_.schedule(start);
+}
+
+/// Everything that a log can wait for asks for a round when it ends.
+void CommitPipeline::run_round() {
+  ONCELOG_ASSERT(is_scheduled_ && round_.empty());
+  is_scheduled_ = false;
+  round_.swap(waiting_);
+  std::int64_t saved_bytes = 0;
+  for (const SegmentWriter* const log : round_)
+    saved_bytes += log->options_.is_durable ? saving_of_direct(log->queued_bytes_) : 0;
+  gather(saved_bytes);
+  if (journal_ != nullptr) journal_->begin_round();
+  for (SegmentWriter* const log : round_) {
+    if (log == nullptr) continue;
+    log->is_waiting_ = false;
+    commit(*log);
+  }
+  if (journal_ != nullptr) write_frame();
+  for (SegmentWriter* const log : round_) {
+    if (log != nullptr) log->index_staged();
+  }
+  round_.clear();
+  if (journal_ != nullptr) journal_->end_round();
+}
+
+void CommitPipeline::gather(std::int64_t saved_bytes) {
+  is_bulk_round_ = saved_bytes + direct_.all >= kDirectRoundCost;
+  is_disk_busy_ = direct_.gathered >= kLargeGroupBytes;
+}
+
+/// A decision may follow in the journal only if this returns true. Otherwise it waits for a sync.
+bool SegmentWriter::stage_queued() {
+  if (pumping_ || !uses_journal()) return false;
+  if (appends_.has_queued()) pipeline_->commit_now(*this);
+  index_staged();
+  const bool has_direct = front_blocked() || has_unsynced_direct();
+  return !appends_.has_queued() && !is_stopped() &&
+         (!has_direct || ONCELOG_MUTANT(kDirectGroupOvertaken));
+}
+
+void CommitPipeline::commit_now(SegmentWriter& log) {
+  gather(saving_of_direct(log.queued_bytes_));
+  commit(log);
+}
+
+// ---- 2 route
+
+void CommitPipeline::commit(SegmentWriter& log) {
+  log.begin_pump();
+  while (log.reach_group()) {
+    const Route route = choose_route(log);
+    if (route == Route::kJournal && log.stage_group()) continue;
+    if (route == Route::kSegment) write_directly(log);
+    if (route == Route::kLaterRound && !std::exchange(log.is_waiting_, true))
+      waiting_.push_back(&log);
+    break;
+  }
+  log.end_pump();
+}
+
+/// Whether the disk's bandwidth limits this group, so that a second copy would slow it down.
+bool CommitPipeline::is_bulk(std::int64_t group_bytes) const {
+  return group_bytes >= kLargeGroupBytes || (is_bulk_round_ && group_bytes > kDirectGroupCost);
+}
+
+CommitPipeline::Route CommitPipeline::choose_route(SegmentWriter& log) {
+  const std::int64_t bytes = log.queued_bytes_;
+  if (!log.options_.is_durable || bytes >= kLargeGroupBytes || log.must_split())
+    return Route::kSegment;
+  if (is_disk_busy_ && bytes >= kGatheredBytesMin) return Route::kLaterRound;
+  if (is_bulk(bytes) || !log.uses_journal()) return Route::kSegment;
+  const JournalWriter::Room room = journal_->ask_for_room(log.journal_log(), bytes);
+  if (room == JournalWriter::Room::kLater) return Route::kLaterRound;
+  return room == JournalWriter::Room::kYes ? Route::kJournal : Route::kSegment;
+}
+
+/// Starts the appends of the next group. The group is empty if it has to wait.
+SegmentWriter::Group SegmentWriter::take_group() {
+  const std::int64_t room =
+      options_.is_durable ? options_.unsynced_bytes_max - unsynced_bytes() : kUnlimitedBytes;
+  Group group{appends_.next_to_start()};
+  while (const QueuedWrite* const write = appends_.next_to_start()) {
+    const std::int64_t bytes = group.bytes + std::ssize(write->bytes);
+    if (bytes > room || (bytes > options_.group_bytes_max && group.count > 0)) break;
+    ++group.count;
+    group.bytes = bytes;
+    if (write->wants_commit || write->end <= durable_wanted_end_) ++group.commits_wanted;
+    submitted_.offset = appends_.start().end;
+  }
+  if (group.count == 0) request_room();
+  return group;
+}
+
+// ---- 3 write: to the journal
+
+/// Returns whether the next item can follow at once.
+bool SegmentWriter::stage_group() {
+  if (has_unsynced_direct()) {  // J2
+    request_sync_to(submitted_.offset);
+    return false;
+  }
+  const Group group = take_group();
+  if (group.count == 0) return false;
+  JournalEntry entry;
+  if (is_rolling() && position_ == 0) entry.kind = JournalEntry::Kind::kNewSegment;
+  entry.end_offset = submitted_.offset;
+  entry.segment_base = last_batch_.segment_base;
+  entry.position = advance_position(group.bytes);
+  entry.previous_position = last_batch_.position;
+  entry.previous_crc = last_batch_.crc;
+  JournalFrames& frames = journal_->frames();
+  const std::span<std::byte> room =
+      frames.add(*journal_log_, entry, static_cast<std::size_t>(group.bytes), submitted_);
+  ++pending_frames_;
+  auto next = room.begin();
+  for (const QueuedWrite* write = group.first; next != room.end(); write = write->next_write)
+    next = std::copy_n(write->bytes.bytes().begin(), write->bytes.size(), next);
+  note_last_batch(entry.position, room);
+  tail_->append(entry.position, room, frames.chunk());
+  journal_->tails().on_added(*journal_log_, frames.next_sequence(), tail_memory_bytes());
+  if (group.commits_wanted > 0) want_frames();
+  if (ONCELOG_MUTANT(kTailWrittenEarly)) {
+    released_ = submitted_;
+    tail_wanted_bytes_ = submitted_.bytes;
+  }
+  has_unindexed_staged_ = true;
+  // Usually nothing can proceed before the frame is durable, so the frame is submitted first.
+  const bool all_wait = group.commits_wanted == group.count && !ONCELOG_MUTANT(kAckBeforeSync);
+  if (all_wait && !appends_.has_queued()) return false;
+  index_staged();
+  owner_.on_progress();
+  return true;
+}
+
+/// The frame's write is linked to its flush, so this is step 4 for journaled groups too.
+void CommitPipeline::write_frame() {
+  const std::int64_t bytes = journal_->write_frame();
+  if (bytes == 0) return;
+  if (round_.size() >= kManyAppends || bytes >= kLongFrameBytes) driver_.start_io();
+  // Groups that did not fit now have an empty frame.
+  if (!waiting_.empty()) want_round(Start::kAfterCallbacks);
+}
+
+void SegmentWriter::index_staged() {
+  if (!std::exchange(has_unindexed_staged_, false)) return;
+  owner_.on_writes_done(true);
+  watermarks_.on_staged(submitted_.offset);
+}
+
+// ---- 3 write: to the segment
+
+void CommitPipeline::write_directly(SegmentWriter& log) {
+  const bool is_large = log.queued_bytes_ >= kLargeGroupBytes;
+  // A smaller group keeps growing during the log's sync.
+  if (!log.drain_tail() || (log.options_.is_durable && !is_large && log.syncs_in_flight_ > 0))
+    return;
+  if (log.must_split()) return log.write_piece();
+  // Zero-fill would be a second copy.
+  const std::int64_t bytes = log.write_group(!is_bulk(log.queued_bytes_));
+  if (bytes == 0) return;
+  if (log.direct_.all == 0) ++syncing_logs_;
+  for (DirectBytes* const direct : {&direct_, &log.direct_}) {
+    direct->all += bytes;
+    direct->gathered += is_large ? 0 : bytes;
+  }
+  if (syncing_logs_ >= kCrowdedLogs && ++crowded_syncs_ == kCrowdedSyncsReported)
+    driver_.on_many_syncs();
+}
+
+/// Returns the bytes that it has started to commit.
+std::int64_t SegmentWriter::write_group(bool may_add_zeros) {
+  const Group group = take_group();
+  if (group.count == 0) return 0;
+  if (group.commits_wanted > 0) request_sync_to(submitted_.offset);
+  std::vector<Buffer> batches = std::move(group_buffers_);
+  std::int64_t position = position_;
+  for (QueuedWrite* write = group.first; batches.size() < group.count; write = write->next_write) {
+    if (journal_ != nullptr) note_last_batch(position, write->bytes.bytes());
+    position += std::ssize(write->bytes);
+    batches.push_back(std::move(write->bytes));
+  }
+  write_batches(std::move(batches), group.bytes, may_add_zeros && options_.is_durable);
+  return options_.is_durable && group.commits_wanted > 0 ? group.bytes : 0;
+}
+
+void SegmentWriter::write_batches(std::vector<Buffer> batches, std::int64_t bytes,
+                                  bool may_add_zeros) {
+  ONCELOG_ASSERT(stored_.bytes == submitted_.bytes && pending_frames_ == 0 && !is_rolling());
+  group_position_ = advance_position(bytes);
+  group_buffer_count_ = batches.size();
+  direct_end_bytes_ = submitted_.bytes;
+  current_dirty_ = true;
+  ONCELOG_ASSERT(!options_.is_durable || unsynced_bytes() <= options_.unsynced_bytes_max ||
+                 ONCELOG_MUTANT(kWriteUnsplit));
+  if (may_add_zeros) add_zeros(zeros_.on_commit_write(position_), batches);
+  zeros_.on_write(position_);
+  submit_write(std::move(batches));
+}
+
+void SegmentWriter::submit_write(std::vector<Buffer> buffers) {
+  IoRequest request;
+  request.kind = IoRequest::Kind::kWrite;
+  request.file = file_;
+  request.position = group_position_;
+  request.buffers = std::move(buffers);
+  begin_task(FileTask::kWrite);
+  submit_(std::move(request), [this](IoCompletion&& done) { finish_write(std::move(done)); });
+}
+
+void SegmentWriter::finish_write(IoCompletion&& completion) {
+  end_task(FileTask::kWrite);
+  if (failed()) return owner_.on_progress();  // this may have been the last I/O in flight
+  if (!completion.status.ok()) return on_write_failed(std::move(completion));
+  // Starting writeback can block, which the driver may do only where the write itself could.
+  const bool may_block = completion.path != IoPath::kRing && completion.path != IoPath::kWorker;
+  if (may_block && group_buffer_count_ >= kManyAppends && sync_wanted_end_ >= submitted_.offset) {
+    // Keeps the disk busy while the batches are indexed. It is only a hint, so errors are ignored.
+    static_cast<void>(file_->start_writeback(group_position_, size_of(completion.buffers)).ok());
+  }
+  group_buffers_ = std::move(completion.buffers);
+  group_buffers_.clear();  // frees the appends' bytes
+  if (appends_.next_to_index() != nullptr) owner_.on_writes_done(false);
+  stored_ = submitted_;
+  watermarks_.on_in_file(stored_.offset);
+  notify_and_pump();
+}
+
+// ---- 4 sync
+
+bool SegmentWriter::sync_wanted() const {
+  // A sync waits for the write that it should cover, so that one sync serves the whole group.
+  if (runs(FileTask::kWrite) || runs(FileTask::kTailWrite) || syncs_in_flight_ > 0) return false;
+  if (has_writable_tail() && stored_.offset < sync_wanted_end_) return false;
+  const Offset synced_end = watermarks_.synced_end();
+  return has_unsynced_piece() || (sync_wanted_end_ > synced_end && stored_.offset > synced_end);
+}
+
+void SegmentWriter::start_sync() {
+  sync_covers_ = sync_point();
+  if (std::exchange(current_dirty_, false)) unsynced_files_.push_back(file_);
+  ONCELOG_ASSERT(syncs_in_flight_ == 0 && !unsynced_files_.empty());
+  syncs_in_flight_ = static_cast<std::uint32_t>(unsynced_files_.size());
+  for (std::shared_ptr<File>& file : unsynced_files_) {
+    IoRequest request;
+    request.kind = IoRequest::Kind::kSync;
+    request.file = std::move(file);
+    submit_(std::move(request), [this](IoCompletion&& done) { finish_sync(done.status); });
+  }
+  unsynced_files_.clear();
+}
+
+void SegmentWriter::finish_sync(const Status& status) {
+  ONCELOG_ASSERT(syncs_in_flight_ > 0);
+  --syncs_in_flight_;
+  if (failed()) {
+    // The first error may have been one that the owner recovers from.
+    if (!status.ok()) owner_.on_writer_failed(as_sync_failure(status.error()));
+    return owner_.on_progress();
+  }
+  if (!status.ok() && !ONCELOG_MUTANT(kFailedSyncRetried))
+    return fail(as_sync_failure(status.error()));
+  if (syncs_in_flight_ > 0) return;
+  // If the journal already made the data durable, no commit waits for this sync or needs zero-fill.
+  const std::int64_t commit_bytes = sync_covers_.end.bytes - durable_bytes_;
+  if (options_.is_durable && commit_bytes > 0) zeros_.on_commit(commit_bytes);
+  on_synced(sync_covers_);
+}
+
+// ---- 5 acknowledge
+
+void SegmentWriter::on_frame_durable(const LogMark& end) {
+  owner_.prefetch();
+  // Even if the log has failed: other entries of the frame may depend on this one.
+  durable_bytes_ = std::max(durable_bytes_, end.bytes);
+  watermarks_.on_durable(end.offset);
+  release_tail(end);  // J9
+  end_frame();
+}
+
+void SegmentWriter::on_synced(const SyncPoint& covered) {
+  ONCELOG_ASSERT(covered.end.bytes <= stored_.bytes);
+  durable_bytes_ = std::max(durable_bytes_, covered.end.bytes);
+  watermarks_.on_synced(covered.end.offset);
+  if (journal_log_ != nullptr) journal_->on_synced(*journal_log_, covered.first_frame_left);
+  pipeline_->on_synced(*this);
+  notify_and_pump();
+}
+
+void CommitPipeline::on_synced(SegmentWriter& log) {
+  const DirectBytes synced = std::exchange(log.direct_, {});
+  if (synced.all == 0) return;
+  const bool was_busy = direct_.gathered >= kLargeGroupBytes;
+  --syncing_logs_;
+  direct_.all -= synced.all;
+  direct_.gathered -= synced.gathered;
+  ONCELOG_ASSERT(direct_.gathered >= 0 && (direct_.all > 0) == (syncing_logs_ > 0));
+  if (was_busy && direct_.gathered < kLargeGroupBytes && !(waiting_.empty() && round_.empty()))
+    want_round(Start::kAfterCallbacks);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,72 @@
+// Commits the appends of a shard's logs in rounds. commit_pipeline.cc has every step, in order.
+//
+// THREADS  the shard's driver only.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <utility>
+#include <vector>
+
+namespace oncelog {
+
+class JournalWriter;
+class SegmentWriter;
+
+class CommitPipeline {
+ public:
+  /// When a round runs.
+  enum class Start : std::uint8_t {
+    kNow,             ///< after the shard's current messages or completions
+    kAfterCallbacks,  ///< callers that were just acknowledged can add their next appends first
+  };
+  struct Driver {
+    std::function<void(Start)> schedule;  ///< has `run_round` called once
+    std::function<void()> start_io;       ///< passes the submitted requests to the kernel now
+    std::function<void()> on_many_syncs;  ///< many logs keep syncing at once; called only once
+  };
+  /// A log's direct groups that wait for their sync.
+  struct DirectBytes {
+    std::int64_t all = 0;
+    std::int64_t gathered = 0;  ///< of groups that could have grown by waiting
+  };
+
+  explicit CommitPipeline(Driver driver) : driver_(std::move(driver)) {}
+
+  /// Without a journal, every group is routed to its segment.
+  void set_journal(JournalWriter& journal) { journal_ = &journal; }
+  void want_round(Start start);
+  void run_round();
+
+  /// Includes the log in the next round. The pipeline refers to it until then, or until `remove`.
+  void add(SegmentWriter& log, Start start);
+  void remove(SegmentWriter& log);
+  /// Routes and starts the log's queued appends without waiting for a round.
+  void commit_now(SegmentWriter& log);
+  /// The log's direct groups have been synced, or never will be.
+  void on_synced(SegmentWriter& log);
+
+ private:
+  enum class Route : std::uint8_t { kLaterRound, kJournal, kSegment };
+
+  void gather(std::int64_t saved_bytes);
+  void commit(SegmentWriter& log);
+  bool is_bulk(std::int64_t group_bytes) const;
+  Route choose_route(SegmentWriter& log);
+  void write_directly(SegmentWriter& log);
+  void write_frame();
+
+  const Driver driver_;
+  JournalWriter* journal_ = nullptr;
+  std::vector<SegmentWriter*> waiting_;
+  std::vector<SegmentWriter*> round_;  // empty between rounds; null for a log that was removed
+  bool is_scheduled_ = false;
+  bool is_bulk_round_ = false;
+  bool is_disk_busy_ = false;  // with earlier rounds, when this one began
+  DirectBytes direct_;         // of all logs
+  std::size_t syncing_logs_ = 0;
+  std::int64_t crowded_syncs_ = 0;
+};
+
+}  // namespace oncelog
