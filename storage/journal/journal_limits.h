@@ -15,39 +15,46 @@ inline constexpr std::int64_t kLargeTailBytes = 256 << 10;
 struct JournalLimits {
   std::int64_t file_bytes = 0;
   std::int64_t memory_bytes = 0;
+};
 
-  bool operator==(const JournalLimits&) const = default;
+struct JournalDemand {
+  std::int64_t busy_logs = 0;
+  std::int64_t bytes_per_second = 0;  ///< of frames
+  std::int64_t file_bytes = 0;        ///< the present size
+  std::int64_t disk_bytes = 0;        ///< the journal's share of the disk
 };
 
 struct JournalLimitRules {
   static constexpr std::int64_t kFileBytesMin = 256 << 20;
   static constexpr std::int64_t kFileToMemory = 3;
+  /// Zero-filling slows commits, so a journal does not grow once it lasts this long.
+  static constexpr std::int64_t kLapSeconds = 30;
 
   JournalLimits configured;  ///< 0: automatic
   /// The range of automatic memory.
   std::int64_t memory_bytes_min = 32 << 20;
   std::int64_t memory_bytes_max = 32 << 20;
 
-  /// `disk_bytes` is the journal's share of the disk.
-  JournalLimits limits_for(std::int64_t busy_logs, std::int64_t disk_bytes) const {
-    const std::int64_t useful = busy_logs * kLargeTailBytes;
+  JournalLimits limits_for(const JournalDemand& demand) const {
+    constexpr std::int64_t kMiB = 1 << 20;
     JournalLimits limits = configured;
+    const std::int64_t useful =
+        std::min(demand.busy_logs * kLargeTailBytes,
+                 configured.memory_bytes == 0 ? memory_bytes_max : configured.memory_bytes);
+    if (configured.file_bytes == 0) {
+      const std::int64_t lap = std::max(demand.file_bytes, kLapSeconds * demand.bytes_per_second);
+      limits.file_bytes =
+          std::max(kFileBytesMin, std::min(kFileToMemory * useful, lap) / kMiB * kMiB);
+    }
     if (configured.memory_bytes == 0) {
       // Tails must be written well before the ring needs their space, or all are due at once.
-      const std::int64_t ring =
-          configured.file_bytes == 0 ? disk_bytes : std::min(disk_bytes, configured.file_bytes);
-      limits.memory_bytes =
-          std::clamp(std::min(useful, ring / 3 * 2), memory_bytes_min, memory_bytes_max);
-    }
-    if (configured.file_bytes == 0) {
-      constexpr std::int64_t kMiB = 1 << 20;
-      const std::int64_t wanted = kFileToMemory * std::min(useful, limits.memory_bytes);
-      limits.file_bytes = std::max(kFileBytesMin, wanted / kMiB * kMiB);
+      const std::int64_t ring = std::min(demand.disk_bytes, limits.file_bytes);
+      limits.memory_bytes = std::max(memory_bytes_min, std::min(useful, ring / 3 * 2));
     }
     limits.memory_bytes = std::min(limits.memory_bytes, limits.file_bytes);
     return limits;
   }
-  JournalLimits smallest() const { return limits_for(0, 0); }
+  JournalLimits smallest() const { return limits_for({}); }
 };
 
 }  // namespace oncelog

@@ -42,7 +42,8 @@ std::int64_t JournalWriter::budget_of(const JournalLimits& limits, std::int64_t 
 }
 
 JournalLimits JournalWriter::wanted_limits() const {
-  return options_.limits.limits_for(busy_logs_, size_.disk_bytes);
+  return options_.limits.limits_for(
+      {load_.busy_logs, load_.bytes_per_second(), frames_.ring().ready_end(), size_.disk_bytes});
 }
 
 /// New limits apply only afterwards, when the reserve knows how much room the tails need.
@@ -95,10 +96,14 @@ void JournalWriter::adjust_size() {
   size_.used_bytes_max =
       std::max(remembers ? size_.used_bytes_max : 0, frames_.ring().used_bytes());
   if (size_.is_busy) return;
-  if (std::cmp_greater(held_.size(), busy_logs_)) {
-    busy_logs_ = static_cast<std::int64_t>(held_.size());
-    if (wanted_limits().memory_bytes > limits_.memory_bytes / 8 * 9) return renew_budget();
-  }
+  load_.busy_logs = std::max(load_.busy_logs, static_cast<std::int64_t>(held_.size()));
+  const JournalLimits wanted = wanted_limits();
+  const auto exceeds = [](std::int64_t bytes, std::int64_t limit) {
+    return bytes - limit > limit / 8;
+  };
+  if (exceeds(wanted.memory_bytes, limits_.memory_bytes) ||
+      exceeds(wanted.file_bytes, limits_.file_bytes))
+    return renew_budget();
   if (is_oversized()) {
     // Keeps the space that `ask_for_room` has granted to the next frame.
     const std::int64_t granted = frames_.granted_bytes();

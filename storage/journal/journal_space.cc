@@ -28,12 +28,8 @@ std::uint64_t JournalWriter::oldest_held_frame() const {
 /// writes the metadata of all logs in a burst that cannot be scheduled, so it should be rare.
 std::int64_t JournalWriter::spare_bytes(std::int64_t capacity) const {
   constexpr std::int64_t kSeconds = 4;
-  if (!driver_.scheduled || ticked_sequences_.size() < kAgeTicks ||
-      ticked_sequences_.front() < header_.start_sequence)
-    return capacity / 2;
-  const std::int64_t per_second =
-      frames_.ring().distance(frames_.position_of(ticked_sequences_.front()), frames_.ring().end());
-  return std::clamp(kSeconds * per_second, capacity / 8, capacity / 2);
+  if (!driver_.scheduled || load_.ticks < kAgeTicks) return capacity / 2;
+  return std::clamp(kSeconds * load_.bytes_per_second(), capacity / 8, capacity / 2);
 }
 
 void JournalWriter::reclaim_space() {
@@ -213,8 +209,10 @@ bool JournalWriter::is_pinned_by_failed_log() const {
 }
 
 void JournalWriter::tick() {
-  if (++ticks_ % kAgeTicks == 0 && std::cmp_less(held_.size(), busy_logs_))
-    busy_logs_ -= busy_logs_ / kBusyDecay + 1;
+  if (++load_.ticks % kAgeTicks == 0) {
+    load_.busy_logs -= (load_.busy_logs + kBusyDecay - 1) / kBusyDecay;
+    load_.last_second_bytes = std::exchange(load_.this_second_bytes, 0);
+  }
   const bool is_space_check_due = ++size_.ticks >= kAgeTicks;
   if (wants_retry_ && (!lacks_space_ || is_space_check_due)) resume();
   // Writes that bypass the journal can fill a small disk within a second.

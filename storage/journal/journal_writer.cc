@@ -135,6 +135,7 @@ std::int64_t JournalWriter::write_frame() {
   JournalFrames::Sealed frame = frames_.seal(header_.generation);
   const std::int64_t bytes = std::ssize(frame.bytes);
   size_.written_bytes += bytes;
+  load_.this_second_bytes += bytes;
   // Otherwise the syncs that free the ring have the tails written in time.
   if (limits_.memory_bytes < limits_.file_bytes) tails_.on_frame(bytes);
   voids_in_flight_.swap(voids_added_);

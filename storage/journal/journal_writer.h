@@ -14,6 +14,7 @@
 // THREADS  The shard's driver only.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -166,6 +167,15 @@ class JournalWriter {
     bool is_running = false;
   };
 
+  struct LoadState {
+    std::int64_t busy_logs = 0;          // with entries, at a recent peak
+    std::int64_t last_second_bytes = 0;  // of frames
+    std::int64_t this_second_bytes = 0;
+    std::size_t ticks = 0;
+
+    std::int64_t bytes_per_second() const { return std::max(last_second_bytes, this_second_bytes); }
+  };
+
   struct SizeState {
     std::int64_t disk_bytes = 0;       // the journal's share of the disk
     std::int64_t budget_bytes = 0;     // the size that the file may have
@@ -228,7 +238,7 @@ class JournalWriter {
   const Driver driver_;
   const Options options_;
   JournalLimits limits_;
-  std::int64_t busy_logs_ = 0;  // with entries, at a recent peak
+  LoadState load_;
   SizeState size_;
   std::optional<std::int64_t> allowance_;  // at the start of the round
   State state_ = State::kNone;
@@ -252,8 +262,7 @@ class JournalWriter {
   bool removing_ = false;
   bool wants_retry_ = false;  // after a lack of resources, or of room in the ring
   bool lacks_space_ = false;  // the last failure was kDiskFull, and no file has been created since
-  std::size_t pending_operations_ = 0;  // I/O operations and background tasks
-  std::size_t ticks_ = 0;
+  std::size_t pending_operations_ = 0;          // I/O operations and background tasks
   std::deque<std::uint64_t> ticked_sequences_;  // `next_sequence` at the last ticks, oldest first
   std::uint64_t ticked_frame_ = 0;              // had entries and was not written at the last tick
   std::function<void(Status)> on_closed_;

@@ -125,8 +125,7 @@ class SeveralDirectories : public ::testing::Test {
   std::vector<std::string> homes_;  // of the partitions of "t"
 };
 
-TEST_F(SeveralDirectories, ShareTheJournalMemoryAndKeepInternalTopicsTogether) {
-  EXPECT_EQ(sim_.broker().options().journal_memory_bytes, 8 << 20);
+TEST_F(SeveralDirectories, KeepInternalTopicsTogether) {
   EXPECT_EQ(home_of("__consumer_offsets", 0), "/a");
   EXPECT_EQ(home_of("__transaction_state", 0), "/a");
 }

@@ -25,7 +25,6 @@ bool has_journal(SimBroker& sim) {
 TEST(BrokerCommit, UsesTheJournalByDefault) {
   SimBroker sim;
   EXPECT_TRUE(has_journal(sim));
-  EXPECT_EQ(sim.broker().options().journal_memory_bytes, 32 << 20);
   SimBroker per_log([](BrokerOptions& options) { options.commit = CommitStrategy::kPerLog; });
   EXPECT_FALSE(has_journal(per_log));
 }

@@ -1,5 +1,7 @@
 # Stores that commit through the journal and write their segments later.
 oncelog_add_tests(oncelog_write_behind_tests unit
+  automatic_limits_test.cc
+  commit_route_test.cc
   deferred_roll_test.cc
   full_disk_tail_test.cc
   guard_test.cc

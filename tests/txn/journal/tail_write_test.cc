@@ -33,8 +33,9 @@ TEST(TailWrite, IsOneWriteOnceTheTailHas256KiB) {
   EXPECT_EQ(machine.count(SimOperationKind::kSync, ".log"), 0);
 }
 
-TEST(TailWrite, FollowsAfterASecondWhileOtherLogsKeepTheJournalBusy) {
+TEST(TailWrite, WaitsUntilTheJournalIsIdleHoweverOldTheTailIs) {
   JournalMachine machine;
+  machine.options().journal_bytes_max = 4 << 20;
   machine.options().background = true;
   machine.start(2);
   append_records(machine.log(), 3);
@@ -45,9 +46,9 @@ TEST(TailWrite, FollowsAfterASecondWhileOtherLogsKeepTheJournalBusy) {
     }
   };
 
-  pass_ms(800);
+  pass_ms(15'000);
   EXPECT_EQ(machine.log().file_end(), 0);
-  pass_ms(400);
+  machine.pass_ms(1200);
   EXPECT_EQ(machine.log().file_end(), 3);
 }
 

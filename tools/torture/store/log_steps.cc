@@ -202,7 +202,9 @@ void append_to(StoreWorld& world, std::size_t log, sim::Random& random) {
     };
   }
   for (std::uint64_t left = 1 + random.below(4); left > 0; --left) {
-    const ModelRecord record = world.submit(log, random, draw_value_bytes(*handle, random));
+    const ModelRecord record = world.submit(
+        log, random,
+        world.swarm.has_bulk ? draw_bulk_bytes(random) : draw_value_bytes(*handle, random));
     ++world.session.appends_in_flight;
     handle->append(batch_of(record, {}, world.machine.clock().wall_ms()), {},
                    [&world, log, id = record.id, restarts_on_error](Result<AppendResult> result) {
@@ -213,9 +215,10 @@ void append_to(StoreWorld& world, std::size_t log, sim::Random& random) {
                        return acknowledge_in(world.known.names[log], id, *result);
                      if (restarts_on_error) world.session.needs_restart = true;
                    });
-    if (random.percent(40)) world.drain(follower);
+    if (random.percent(world.swarm.has_bulk ? 5 : 40)) world.drain(follower);
   }
-  if (random.percent(75)) world.drain(follower);
+  // A round becomes bulk with the appends of several logs.
+  if (random.percent(world.swarm.has_bulk ? 25 : 75)) world.drain(follower);
 }
 
 void replicate_to(StoreWorld& world, std::size_t log, sim::Random& random) {

@@ -23,6 +23,7 @@ StoreOptions options_of_store(const StoreWorld& world, sim::Random& random) {
   options.commit = world.swarm.commit;
   options.journal_bytes_max = world.swarm.journal_bytes_max;
   options.journal_memory_bytes = random.percent(50) ? 16 << 10 : 64 << 10;
+  if (world.swarm.has_bulk) options.journal_memory_bytes *= 16;
   options.reserve_bytes = 64 << 10;
   options.shards_per_directory = 1 + random.below(world.swarm.shards_max);
   return options;

@@ -136,6 +136,23 @@ void focus_on_failover(StoreSwarm& swarm) {
   swarm.directories = swarm.shards_max = 1;
 }
 
+/// Small, gathered and large groups, so that commits take every route.
+void focus_on_routes(StoreSwarm& swarm, sim::Random& random) {
+  using Kind = StepKind;
+  enable_only(swarm, {Kind::kAppend, Kind::kTransaction, Kind::kCrash,
+                      one_of(random, {Kind::kTruncate, Kind::kReopenLog, Kind::kMaintain,
+                                      Kind::kDelete, Kind::kRoll, Kind::kRestart})});
+  swarm.weights[static_cast<std::size_t>(Kind::kAppend)] = 20;
+  swarm.weights[static_cast<std::size_t>(Kind::kTransaction)] = 20;
+  swarm.has_bulk = true;
+  swarm.logs = 5;
+  swarm.transactional_logs = 2;
+  swarm.directories = swarm.shards_max = 1;
+  swarm.commit = random.percent(80) ? CommitStrategy::kSharedJournal : CommitStrategy::kPerLog;
+  swarm.journal_bytes_max = 2 << 20;
+  swarm.fault_percent = 35;
+}
+
 }  // namespace
 
 std::string_view to_string(StepKind kind) noexcept {
@@ -179,6 +196,8 @@ StoreSwarm draw_store_swarm(std::uint64_t seed) {
     focus_on_readers(swarm);
   } else if (random.percent(3)) {
     focus_on_failover(swarm);
+  } else if (random.percent(8)) {
+    focus_on_routes(swarm, random);
   }
   return swarm;
 }
@@ -191,7 +210,7 @@ std::string describe(const StoreSwarm& swarm) {
          (swarm.commit == CommitStrategy::kSharedJournal ? ", shared journal" : "") +
          (swarm.disk_bytes < 0 ? ""
                                : ", a disk of " + std::to_string(swarm.disk_bytes) + " bytes") +
-         (swarm.background ? ", background work" : "") +
+         (swarm.has_bulk ? ", bulk data" : "") + (swarm.background ? ", background work" : "") +
          (swarm.journalled ? ", journalled file system" : ", strict file system");
 }
 
@@ -200,6 +219,7 @@ LogOptions draw_log_options(const StoreSwarm& swarm, sim::Random& random) {
   options.segment_bytes = random.percent(swarm.large_segment_percent)
                               ? 32 << 10
                               : one_of<std::int64_t>(random, {400, 700, 1500});
+  if (swarm.has_bulk) options.segment_bytes = 1 << 20;
   options.segment_index_bytes = 4096;
   options.index_interval_bytes = one_of<std::int64_t>(random, {1, 300, 4096});
   options.file_delete_delay_ms = random.percent(80) ? 0 : 500;
@@ -209,9 +229,15 @@ LogOptions draw_log_options(const StoreSwarm& swarm, sim::Random& random) {
   options.cleanup_compact = random.percent(swarm.compacted_percent);
   options.cleaner_memory_bytes_max = 16 << 10;
   options.unsynced_bytes_max = one_of<std::int64_t>(random, {4096, 4096, 8192, 8 << 20, 16 << 20});
+  if (swarm.has_bulk) options.unsynced_bytes_max = random.percent(25) ? 200'000 : 8 << 20;
   options.zero_ahead_commits = one_of<std::int64_t>(random, {1, kUnlimited, kUnlimited});
   options.durability = random.percent(75) ? Durability::kDurable : Durability::kWritten;
   return options;
+}
+
+std::size_t draw_bulk_bytes(sim::Random& random) {
+  return one_of<std::size_t>(random, {20, 20, 5000, 30'000, 110'000, 110'000, 270'000}) +
+         random.below(999);
 }
 
 Step draw_step(const StoreSwarm& swarm, sim::Random& random) {

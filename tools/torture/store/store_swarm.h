@@ -69,6 +69,7 @@ struct StoreSwarm {
   CommitStrategy commit = CommitStrategy::kPerLog;
   std::int64_t journal_bytes_max = 64 << 10;
   std::int64_t disk_bytes = -1;  ///< enough for the run's records; -1: unlimited
+  bool has_bulk = false;         ///< groups that are large enough to be written directly
   bool background = false;
   bool journalled = false;  ///< the simulated file system keeps name changes in order
 };
@@ -76,6 +77,8 @@ struct StoreSwarm {
 StoreSwarm draw_store_swarm(std::uint64_t seed);
 std::string describe(const StoreSwarm& swarm);
 LogOptions draw_log_options(const StoreSwarm& swarm, sim::Random& random);
+/// The size of a value in a run that has bulk data.
+std::size_t draw_bulk_bytes(sim::Random& random);
 Step draw_step(const StoreSwarm& swarm, sim::Random& random);
 std::vector<Step> draw_steps(const StoreSwarm& swarm);
 

@@ -14,6 +14,10 @@ std::string transactional_id(std::size_t client) {
   return "client-" + std::to_string(client);
 }
 
+std::size_t draw_record_bytes(const StoreWorld& world, sim::Random& random) {
+  return world.swarm.has_bulk ? draw_bulk_bytes(random) : 20 + random.below(99);
+}
+
 /// A transaction may fail in many ways once one of its partitions was closed or deleted.
 bool transactional_call(StoreWorld& world, std::string_view call, const Status& status) {
   return world.session.lost_partition ? world.attempted(call, status)
@@ -64,7 +68,8 @@ void settle_sends(StoreWorld& world) {
 }
 
 bool send_record(StoreWorld& world, Client& client, std::size_t log, sim::Random& random) {
-  const ModelRecord record = world.submit(log, random, 20 + random.below(99), client.transaction);
+  const ModelRecord record =
+      world.submit(log, random, draw_record_bytes(world, random), client.transaction);
   ++client.sequences[log];
   world.incarnation(log).begin_send(record.id);
   const Status sent =
@@ -92,7 +97,8 @@ bool append_record(StoreWorld& world, Client& client, std::size_t log, sim::Rand
   const auto guard = coordinator.begin_write(producer, name, sequence);
   if (!transactional_call(world, "TransactionCoordinator::begin_write", guard.status()))
     return false;
-  const ModelRecord record = world.submit(log, random, 20 + random.below(99), client.transaction);
+  const ModelRecord record =
+      world.submit(log, random, draw_record_bytes(world, random), client.transaction);
   const auto result = world.session.logs[log]->append(
       batch_of(record, {producer.identity, sequence, true}, world.machine.clock().wall_ms()),
       {.durability = Durability::kDurable, .guard = *guard});

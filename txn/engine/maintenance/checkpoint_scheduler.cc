@@ -20,6 +20,7 @@ constexpr std::int64_t kIdleNs = 100 * kMs;            // then sync, and advance
 constexpr std::int64_t kTrimIdleNs = 1'000 * kMs;      // then trim the zero-fill
 constexpr std::int64_t kSidecarIdleNs = 10'000 * kMs;  // then save a stale sidecar
 constexpr std::int64_t kHighWatermarkNs = 5'000 * kMs;
+constexpr std::int64_t kSidecarRetryNs = 1000 * kMs;
 constexpr std::int64_t kSidecarBytesMin = 64LL << 20;
 constexpr std::int64_t kProducerBytes = 200;  // approximate size of a producer in the sidecar
 
@@ -74,15 +75,17 @@ std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
   const bool is_due = sidecar_.bytes_since_save() >= sidecar_bytes;
   // Saving syncs the segment, so an idle log waits until the journal has done that for all logs.
   const bool wants_sidecar = sidecar_.is_stale() && ends.synced_end() >= ends.durable_end();
-  if (is_due || (wants_sidecar && idle_ns >= kSidecarIdleNs)) save_sidecar({});
+  const bool is_idle_due = wants_sidecar && idle_ns >= kSidecarIdleNs;
+  if (is_due || (is_idle_due && env_.checkpoints->admits_idle_save(env_.data_dir->scheduler())))
+    save_sidecar({});
 
   const std::int64_t next_ns = checkpoint_high_watermark(now);
   if (idle_ns < kIdleNs && ends.file_end() < ends.staged_end())
     return std::min(next_ns, last_append_ns + kJournalTickNs);
   if (idle_ns < kIdleNs || unsynced_since_ns_) return kNextTick;
   if (idle_ns < kTrimIdleNs) return std::min(next_ns, last_append_ns + kTrimIdleNs);
-  return wants_sidecar && sidecar_.is_stale() ? std::min(next_ns, last_append_ns + kSidecarIdleNs)
-                                              : next_ns;
+  if (!wants_sidecar || !sidecar_.is_stale()) return next_ns;
+  return std::min(next_ns, is_idle_due ? now + kSidecarRetryNs : last_append_ns + kSidecarIdleNs);
 }
 
 /// Returns the next deadline.

@@ -24,6 +24,15 @@ void CheckpointQueue::add_offset_write(const std::string& data_dir, OffsetWrite 
   schedule(directory);
 }
 
+bool CheckpointQueue::admits_idle_save(IoScheduler* scheduler) {
+  constexpr std::int64_t kIntervalNs = 40'000'000;
+  if (scheduler == nullptr || !scheduler->has_commits()) return true;
+  const std::int64_t now_ns = shard_.io().clock().monotonic_ns();
+  if (now_ns < next_idle_save_ns_) return false;
+  next_idle_save_ns_ = now_ns + kIntervalNs;
+  return true;
+}
+
 void CheckpointQueue::expedite(const void* owner) {
   std::list<Job> taken;
   const auto take_from = [&](std::list<Job>& jobs) {

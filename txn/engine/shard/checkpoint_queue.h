@@ -18,6 +18,7 @@
 #include "oncelog/result.h"
 
 #include "storage/io/shared_sync.h"
+#include "storage/scheduler/io_scheduler.h"
 #include "txn/engine/shard/file_update.h"
 #include "txn/engine/shard/maintenance_queue.h"
 #include "txn/engine/shard/shard.h"
@@ -48,6 +49,9 @@ class CheckpointQueue {
 
   /// `data_dir` and `device` identify the data directory. Jobs run in any order.
   void add(const std::string& data_dir, std::uint64_t device, Job job);
+  /// Whether an idle log may add a job now. While the device has commits, few may, because the
+  /// syncfs of a batch cannot be scheduled. `scheduler` may be null.
+  bool admits_idle_save(IoScheduler* scheduler);
   /// Starts the owner's waiting jobs now.
   void expedite(const void* owner);
   /// One write runs at a time, and serves the requests made before it began. These complete in one
@@ -77,6 +81,7 @@ class CheckpointQueue {
   MaintenanceQueue& maintenance_;
   SharedSync& shared_;
   std::map<std::string, Directory> directories_;
+  std::int64_t next_idle_save_ns_ = 0;
 };
 
 }  // namespace oncelog
