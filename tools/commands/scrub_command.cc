@@ -1,4 +1,4 @@
-// `oncelog scrub`: reads sealed segments again, slowly, and repairs what is derived from them.
+// `oncelog scrub`: reads segments again, slowly, and repairs what is derived from them.
 #include <algorithm>
 #include <chrono>
 #include <memory>
@@ -177,7 +177,7 @@ int run(const ScrubArguments& arguments) {
 void add_scrub(Cli& cli) {
   const auto arguments = std::make_shared<ScrubArguments>();
   cli.add("scrub",
-          "Check sealed segments at a limited read rate.\n"
+          "Check segments at a limited read rate.\n"
           "Verifies CRCs, compares each segment with the metadata recorded when it was\n"
           "written, and rebuilds incorrect indexes. Exits with 1 if a batch is corrupt.\n"
           "Locks the data directory, so the broker must be stopped. To scrub a log that is\n"
