@@ -26,7 +26,7 @@ class JournalClient {
   JournalClient& operator=(const JournalClient&) = delete;
   virtual ~JournalClient() = default;
 
-  // Each `JournalFrames::add` or `follow` ends with one of the next three calls, in order.
+  // Each `FrameQueue::add` or `follow` ends with one of the next three calls, in order.
   virtual void on_frame_durable(const LogMark& end) = 0;
   /// The log must write its batches up to `end` to its segments, and sync them.
   virtual void on_frame_failed(const LogMark& end) = 0;
@@ -73,7 +73,7 @@ class alignas(kCacheLineBytes) JournalLog {
 
  private:
   friend class HeldEntries;
-  friend class JournalFrames;
+  friend class FrameQueue;
   friend class JournalWriter;
   friend class TailScheduler;
 

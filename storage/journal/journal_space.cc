@@ -182,7 +182,7 @@ void JournalWriter::start_voids() {
     // A header in flight may declare that there are no void entries.
     const bool header_allows_voids = !header_.has_no_voids && !header_in_flight_;
     const bool fits = state_ == State::kOpen && header_allows_voids &&
-                      frames_.has_room(JournalFrames::entry_bytes(*pending.log, 0), 0);
+                      frames_.has_room(FrameQueue::entry_bytes(*pending.log, 0), 0);
     if (fits) {
       frames_.add_void(*pending.log, pending.end);
       last_void_ = next_sequence();

@@ -132,7 +132,7 @@ std::int64_t JournalWriter::write_frame() {
   }
   reclaim_space();
   if (!frames_.is_due() || header_in_flight_) return 0;
-  JournalFrames::Sealed frame = frames_.seal(header_.generation);
+  FrameQueue::Sealed frame = frames_.seal(header_.generation);
   const std::int64_t bytes = std::ssize(frame.bytes);
   size_.written_bytes += bytes;
   load_.this_second_bytes += bytes;
@@ -154,7 +154,7 @@ JournalWriter::Room JournalWriter::ask_for_room(const JournalLog& log, std::int6
   if (state_ != State::kOpen) return Room::kNo;
   // The group that crosses the limit for tails must fit on the disk too.
   if (allowance_ && batches_bytes + kJournalBlockBytes > *allowance_ / 4) return Room::kNo;
-  const std::int64_t entry = JournalFrames::entry_bytes(log, batches_bytes);
+  const std::int64_t entry = FrameQueue::entry_bytes(log, batches_bytes);
   const bool fits = frames_.has_room(entry, kVoidReserveBytes);
   if (fits && tails_.has_memory()) return Room::kYes;
   if (frames_.is_too_large(entry)) return Room::kNo;

@@ -1,4 +1,4 @@
-// The file of a shard's shared journal. The commit pipeline fills its frames (journal_frames.h),
+// The file of a shard's shared journal. The commit pipeline fills its frames (frame_queue.h),
 // and this class does what commits rarely wait for: it sizes the file, reclaims its space, writes
 // void entries and handles failures.
 //
@@ -32,9 +32,9 @@
 #include "oncelog/result.h"
 
 #include "storage/io/shared_sync.h"
+#include "storage/journal/frame_queue.h"
 #include "storage/journal/held_entries.h"
 #include "storage/journal/journal_file.h"
-#include "storage/journal/journal_frames.h"
 #include "storage/journal/journal_limits.h"
 #include "storage/journal/journal_log.h"
 #include "storage/journal/tail_scheduler.h"
@@ -110,7 +110,7 @@ class JournalWriter {
   Room ask_for_room(const JournalLog& log, std::int64_t batches_bytes);
   /// A frame is written once something wants it, or after a tick or two. Add to it only while
   /// `is_open`.
-  JournalFrames& frames() { return frames_; }
+  FrameQueue& frames() { return frames_; }
   /// Has the frames that the log waits for written.
   void want_entries_of(const JournalLog& log) {
     if (log.awaited_frame_ == next_sequence()) want_frame();
@@ -251,7 +251,7 @@ class JournalWriter {
   HeldEntries held_;
   SharedSyncState shared_sync_;
   FrameArena arena_;
-  JournalFrames frames_;
+  FrameQueue frames_;
   std::vector<PendingVoid> voids_waiting_;
   std::vector<PendingVoid> voids_added_;  // to the next frame
   std::vector<PendingVoid> voids_in_flight_;

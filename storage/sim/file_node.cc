@@ -170,6 +170,7 @@ bool FileNode::allocate(std::int64_t position, std::int64_t bytes, std::int64_t 
   // A preallocated page reads as zeros before and after, so a crash has nothing to undo.
   for (const std::int64_t index : missing)
     live_.set_page(index, zero_page());
+  has_unsynced_allocation_ = true;
   return true;
 }
 
@@ -183,6 +184,12 @@ void FileNode::sync(std::uint64_t sequence) {
     apply(*change, durable_);
   }
   pending_.erase(pending_.begin(), change);
+  if (!pending_.empty() || !std::exchange(has_unsynced_allocation_, false)) return;
+  // Allocated pages within the file keep their space after a power loss.
+  for (std::int64_t index = 0; index < pages_for(durable_.size); ++index) {
+    if (!durable_.page(index) && live_.page(index) == zero_page())
+      durable_.set_page(index, zero_page());
+  }
 }
 
 void FileNode::lose_unsynced(std::uint64_t sequence) {

@@ -114,6 +114,7 @@ class FileNode {
   FileImage durable_;
   std::vector<FileChange> pending_;
   PageVersion overwritten_{-1, nullptr};
+  bool has_unsynced_allocation_ = false;
   bool lost_pages_ = false;  // live and durable content differ by more than `pending_`
   std::uint64_t losses_ = 0;
 };

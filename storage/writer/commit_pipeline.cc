@@ -152,7 +152,8 @@ bool CommitPipeline::is_bulk(std::int64_t group_bytes) const {
 
 CommitPipeline::Route CommitPipeline::choose_route(SegmentWriter& log) {
   const std::int64_t bytes = log.queued_bytes_;
-  if (!log.options_.is_durable || bytes >= kLargeGroupBytes || log.must_split())
+  if (!log.options_.is_durable || bytes >= kLargeGroupBytes || log.has_bulk_group_ ||
+      log.must_split())
     return Route::kSegment;
   if (is_disk_busy_ && bytes >= kGatheredBytesMin) return Route::kLaterRound;
   if (is_bulk(bytes) || !log.uses_journal()) return Route::kSegment;
@@ -195,7 +196,7 @@ bool SegmentWriter::stage_group() {
   entry.position = advance_position(group.bytes);
   entry.previous_position = last_batch_.position;
   entry.previous_crc = last_batch_.crc;
-  JournalFrames& frames = journal_->frames();
+  FrameQueue& frames = journal_->frames();
   const std::span<std::byte> room =
       frames.add(*journal_log_, entry, static_cast<std::size_t>(group.bytes), submitted_);
   ++pending_frames_;
@@ -239,11 +240,13 @@ void SegmentWriter::index_staged() {
 void CommitPipeline::write_directly(SegmentWriter& log) {
   const bool is_large = log.queued_bytes_ >= kLargeGroupBytes;
   // A smaller group keeps growing during the log's sync.
-  if (!log.drain_tail() || (log.options_.is_durable && !is_large && log.syncs_in_flight_ > 0))
-    return;
+  if (log.options_.is_durable && !is_large && log.syncs_in_flight_ > 0) return;
+  // The group may have to wait for the tail, and would not look like bulk in a round by itself.
+  log.has_bulk_group_ = log.has_bulk_group_ || is_bulk(log.queued_bytes_);
+  if (!log.drain_tail()) return;
+  const bool may_add_zeros = !std::exchange(log.has_bulk_group_, false);  // as a second copy
   if (log.must_split()) return log.write_piece();
-  // Zero-fill would be a second copy.
-  const std::int64_t bytes = log.write_group(!is_bulk(log.queued_bytes_));
+  const std::int64_t bytes = log.write_group(may_add_zeros);
   if (bytes == 0) return;
   if (log.direct_.all == 0) ++syncing_logs_;
   for (DirectBytes* const direct : {&direct_, &log.direct_}) {

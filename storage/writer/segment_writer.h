@@ -308,7 +308,8 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   std::uint32_t pending_frames_ = 0;
   FileTask file_task_ = FileTask::kNone;
   Health health_ = Health::kRunning;
-  bool is_waiting_ = false;  // for a round
+  bool is_waiting_ = false;      // for a round
+  bool has_bulk_group_ = false;  // routed to the segment, and not yet started
   bool has_unindexed_staged_ = false;
   bool current_dirty_ = false;  // file_ has bytes that no started sync covers
   bool trim_wanted_ = false;

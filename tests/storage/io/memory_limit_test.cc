@@ -15,7 +15,7 @@ namespace {
 class MemoryLimit : public ::testing::Test {
  protected:
   void put(const std::string& name, const std::string& text) {
-    const std::filesystem::path path = root_.path() + name;
+    const std::filesystem::path path = root_.path().string() + name;
     std::filesystem::create_directories(path.parent_path());
     std::ofstream(path) << text;
   }

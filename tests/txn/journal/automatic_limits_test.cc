@@ -77,7 +77,7 @@ class ManyBusyLogs : public ::testing::Test {
 };
 
 TEST_F(ManyBusyLogs, GetMoreMemoryAndAnAllocatedReserveWhichShrinksAgain) {
-  EXPECT_GT(batches_in_memory() * 20'000, 28 * kOneMiB);
+  EXPECT_GT(batches_in_memory() * 20'000, 20 * kOneMiB) << "tails fill half their memory at most";
   EXPECT_GT(reserve_bytes(), idle_reserve_bytes_ * 3 / 2);
   EXPECT_GT(machine_.count(SimOperationKind::kAllocate, ".reserve"), 0);
 

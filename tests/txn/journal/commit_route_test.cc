@@ -77,7 +77,7 @@ TEST_F(CommitRoute, GroupsGrowWhileABulkRoundIsOnTheDisk) {
   for (const std::size_t bytes : {100U, 64'000U}) {
     machine_.start(kRoutedLogs + 1);
     Log& log = machine_.log(kRoutedLogs);
-    const Offset end = log.offsets().written_end;
+    const Offset end = log.offsets().log_end;
     const std::int64_t before = acknowledged();
     append_to_all(bytes);
     AsyncAppends late;
@@ -87,7 +87,7 @@ TEST_F(CommitRoute, GroupsGrowWhileABulkRoundIsOnTheDisk) {
     }
 
     ASSERT_EQ(acknowledged(), before);
-    EXPECT_EQ(log.offsets().written_end > end, bytes == 100U) << bytes;
+    EXPECT_EQ(log.offsets().log_end > end, bytes == 100U) << bytes;
     machine_.settle();
     EXPECT_EQ(late.acknowledged(), numbers_below(3));
   }

@@ -296,7 +296,7 @@ TEST(LogShortage, AFailedSyncOfATruncationIsFatal) {
 
 TEST(LogShortage, TheWriterReportsASyncThatFailsAfterTheShortage) {
   struct Recorder final : SegmentWriter::Owner {
-    void on_writes_done(std::size_t /*count*/, bool /*staged*/) override {}
+    void on_writes_done(bool /*staged*/) override {}
     std::shared_ptr<TailFile> on_roll_staged(Offset /*base*/) override { return nullptr; }
     void write_behind(std::function<Status()> write, std::function<void(Status)> done) override {
       done(write());
@@ -314,13 +314,15 @@ TEST(LogShortage, TheWriterReportsASyncThatFailsAfterTheShortage) {
     std::exchange(pending, nullptr)(std::move(completion));
   };
   SegmentWriter::Options options;
-  options.sync_before_roll = false;
-  SegmentWriter writer(owner, [&](const IoRequest&, auto done) { pending = std::move(done); },
-                       nullptr, options, {});
+  options.is_durable = false;
+  CommitPipeline pipeline({[](CommitPipeline::Start) {}, nullptr, nullptr});
+  SegmentWriter writer(owner, pipeline,
+                       [&](const IoRequest&, auto done) { pending = std::move(done); }, nullptr,
+                       options, {});
   QueuedWrite write{.end = 1, .wants_commit = false, .bytes = make_batch({})};
   writer.enqueue_write(write);
-  writer.enqueue_roll(1);
-  writer.pump();
+  writer.enqueue_roll(1, RollMode::kNow);
+  pipeline.run_round();
   complete({});  // the write; the roll and the old segment's sync start together
 
   writer.roll_done(os_error(EMFILE, "cannot open", "new"));

@@ -24,7 +24,7 @@ bool share_journal(LogCore& log, const LogCores& others) {
 bool append_in_order(LogCore& log, Buffer record, const LogCores& others, AppendSync sync,
                      const ShardAppend::Then& done) {
   SegmentWriter& writer = *log.stage_appends();
-  JournalFrames& journal = writer.journal()->frames();
+  FrameQueue& journal = writer.journal()->frames();
   journal.add_fence(nullptr);
   writer.follow_journal();  // in case the record is written directly
   const Offset end = writer.watermarks().accepted_end();

@@ -16,7 +16,7 @@ bool has_text(const std::string& output, const std::string& part) {
 
 TEST(ServeOptions, NameTheCommitStrategyAtStartup) {
   RunningBroker journal("--override journal.bytes.max=1048576");
-  EXPECT_TRUE(has_text(journal.log(), "a journal of 1048576 bytes and 33554432 bytes of memory"));
+  EXPECT_TRUE(has_text(journal.log(), "(size: 1048576 bytes, memory: automatic)"));
   EXPECT_EQ(journal.stop(), 0);
   RunningBroker per_log("--commit per-log");
   EXPECT_TRUE(has_text(per_log.log(), "event=commit_strategy about=broker message=\"per-log"));
@@ -26,7 +26,6 @@ TEST(ServeOptions, StartWithoutASecondDirectoryThatDisappeared) {
   const test::TempDirectory parent;
   const std::string second = parent.string() + "/second";
   RunningBroker broker(second + " --shards 2 --override journal.bytes.max=1048576");
-  EXPECT_TRUE(has_text(broker.log(), "8388608 bytes of memory")) << broker.log();
   broker.kill();
   EXPECT_TRUE(std::filesystem::exists(second + "/oncelog.topics"));
   std::filesystem::rename(second, parent.string() + "/unplugged");

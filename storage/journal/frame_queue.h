@@ -23,10 +23,10 @@
 
 namespace oncelog {
 
-class JournalFrames {
+class FrameQueue {
  public:
   /// Frames have at most a quarter of `file_bytes`. `held` outlives this object.
-  JournalFrames(std::int64_t file_bytes, FrameArena& arena, HeldEntries& held);
+  FrameQueue(std::int64_t file_bytes, FrameArena& arena, HeldEntries& held);
 
   static std::int64_t entry_bytes(const JournalLog& log, std::int64_t batches_bytes) {
     return std::ssize(log.name().partition.topic) + std::int64_t{kJournalEntryBytes} +

@@ -1,5 +1,5 @@
 // Fills, seals and locates the frames of a journal.
-#include "storage/journal/journal_frames.h"
+#include "storage/journal/frame_queue.h"
 
 #include <algorithm>
 #include <optional>
@@ -8,15 +8,15 @@
 
 namespace oncelog {
 
-JournalFrames::JournalFrames(std::int64_t file_bytes, FrameArena& arena, HeldEntries& held)
+FrameQueue::FrameQueue(std::int64_t file_bytes, FrameArena& arena, HeldEntries& held)
     : bytes_max_(
           std::clamp((file_bytes - kJournalDataBegin) / 4 / kJournalBlockBytes * kJournalBlockBytes,
                      kJournalBlockBytes, kJournalFrameBytesMax)),
       held_(held),
       building_(arena) {}
 
-std::span<std::byte> JournalFrames::add_entry(JournalLog& log, JournalEntry& entry,
-                                              std::size_t batches_bytes) {
+std::span<std::byte> FrameQueue::add_entry(JournalLog& log, JournalEntry& entry,
+                                           std::size_t batches_bytes) {
   entry.topic_id = log.name_.topic_id;
   entry.partition = log.name_.partition.partition;
   entry.topic = log.name_.partition.topic;
@@ -24,15 +24,15 @@ std::span<std::byte> JournalFrames::add_entry(JournalLog& log, JournalEntry& ent
   return building_.add_room(entry, batches_bytes);
 }
 
-std::span<std::byte> JournalFrames::add(JournalLog& log, JournalEntry& entry,
-                                        std::size_t batches_bytes, const LogMark& end) {
+std::span<std::byte> FrameQueue::add(JournalLog& log, JournalEntry& entry,
+                                     std::size_t batches_bytes, const LogMark& end) {
   log.awaited_frame_ = next_sequence_;
   waiters_.add(next_sequence_, log, end);
   held_.hold(log, next_sequence_);
   return add_entry(log, entry, batches_bytes);
 }
 
-void JournalFrames::add_void(JournalLog& log, Offset end) {
+void FrameQueue::add_void(JournalLog& log, Offset end) {
   JournalEntry entry;
   entry.kind = JournalEntry::Kind::kVoid;
   entry.end_offset = end;
@@ -40,12 +40,12 @@ void JournalFrames::add_void(JournalLog& log, Offset end) {
 }
 
 /// 0 if all frames are durable.
-std::uint64_t JournalFrames::last_pending() const {
+std::uint64_t FrameQueue::last_pending() const {
   const std::uint64_t last = has_entries() ? next_sequence_ : next_sequence_ - 1;
   return last > durable_sequence_ ? last : 0;
 }
 
-bool JournalFrames::follow(JournalLog& log, const LogMark& end) {
+bool FrameQueue::follow(JournalLog& log, const LogMark& end) {
   const std::uint64_t frame = last_pending();
   if (frame == 0) return false;
   log.awaited_frame_ = frame;
@@ -53,7 +53,7 @@ bool JournalFrames::follow(JournalLog& log, const LogMark& end) {
   return true;
 }
 
-void JournalFrames::add_fence(std::function<void(Status)> passed) {
+void FrameQueue::add_fence(std::function<void(Status)> passed) {
   if (const std::uint64_t frame = last_pending(); frame != 0) {
     waiters_.add_fence(frame, std::move(passed));
   } else if (passed) {
@@ -61,7 +61,7 @@ void JournalFrames::add_fence(std::function<void(Status)> passed) {
   }
 }
 
-JournalFrames::Sealed JournalFrames::seal(std::uint64_t generation) {
+FrameQueue::Sealed FrameQueue::seal(std::uint64_t generation) {
   ONCELOG_ASSERT(is_due() && durable_sequence_ + 1 == next_sequence_);
   const std::optional<std::int64_t> position = ring_.place(granted_bytes(), 0);
   ONCELOG_ASSERT(position);  // `has_room` checked it
@@ -74,20 +74,20 @@ JournalFrames::Sealed JournalFrames::seal(std::uint64_t generation) {
   return sealed;
 }
 
-void JournalFrames::on_durable() {
+void FrameQueue::on_durable() {
   ONCELOG_ASSERT(!is_in_flight_ && durable_sequence_ + 2 == next_sequence_);
   // In this order, because a log that is told of one entry may still wait for another one.
   waiters_.on_durable(durable_sequence_ + 1);
   ++durable_sequence_;
 }
 
-void JournalFrames::discard() {
+void FrameQueue::discard() {
   if (has_entries()) ++next_sequence_;  // a sync can now cover that frame's entries
   building_.reset();
   is_wanted_ = false;
 }
 
-void JournalFrames::restart() {
+void FrameQueue::restart() {
   ONCELOG_ASSERT(!is_in_flight_ && !has_entries());
   durable_sequence_ = next_sequence_ - 1;
   first_live_ = next_sequence_;
@@ -95,7 +95,7 @@ void JournalFrames::restart() {
   ring_ = JournalRing(kJournalDataBegin);
 }
 
-void JournalFrames::free_before(std::uint64_t sequence, std::int64_t position) {
+void FrameQueue::free_before(std::uint64_t sequence, std::int64_t position) {
   ONCELOG_ASSERT(sequence >= first_live_);
   const auto freed = std::min<std::uint64_t>(positions_.size(), sequence - first_live_);
   positions_.erase(positions_.begin(), positions_.begin() + static_cast<std::ptrdiff_t>(freed));
@@ -104,7 +104,7 @@ void JournalFrames::free_before(std::uint64_t sequence, std::int64_t position) {
   if (positions_.empty()) ring_.restart_at(position);
 }
 
-std::int64_t JournalFrames::position_of(std::uint64_t sequence) const {
+std::int64_t FrameQueue::position_of(std::uint64_t sequence) const {
   const std::uint64_t index = sequence - first_live_;
   return index < positions_.size() ? positions_[index] : ring_.end();
 }
