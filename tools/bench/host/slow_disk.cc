@@ -63,6 +63,10 @@ Result<UniqueFd> connect_to_detached(const Function& serve) {
   return std::move(channel.first);
 }
 
+std::int64_t machine_memory_mib() {
+  return (::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE)) >> 20;
+}
+
 Status check_slow_disk_size(const SlowDiskOptions& options) {
   constexpr std::int64_t kXfsMibMin = 300;
   const std::int64_t size_mib = options.size_mib;
@@ -71,11 +75,10 @@ Status check_slow_disk_size(const SlowDiskOptions& options) {
                       text("a slow disk of {} MiB is too small for XFS, which needs {} MiB",
                            size_mib, kXfsMibMin));
   }
-  const std::int64_t memory_mib = (::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE)) >> 20;
-  if (size_mib <= memory_mib / 2) return {};
+  if (size_mib <= SlowDisk::size_mib_max()) return {};
   return make_error(ErrorCode::kInvalidArgument,
                     text("a slow disk of {} MiB needs more than half of the {} MiB of memory",
-                         size_mib, memory_mib));
+                         size_mib, machine_memory_mib()));
 }
 
 Status check_slow_disk_support(const SlowDiskOptions& options) {
@@ -95,6 +98,10 @@ Status SlowDisk::check_support() {
 
 Status SlowDisk::check_support_without_cache() {
   return check_slow_disk_support({.volatile_cache = false});
+}
+
+std::int64_t SlowDisk::size_mib_max() {
+  return machine_memory_mib() / 2;
 }
 
 Result<std::unique_ptr<SlowDisk>> SlowDisk::create(const SlowDiskOptions& options) {

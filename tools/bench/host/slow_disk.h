@@ -35,6 +35,8 @@ class SlowDisk {
   static Status check_support();
   /// The same for a disk without a volatile cache, which also needs a writable sysfs.
   static Status check_support_without_cache();
+  /// The largest size that `create` accepts: half of the machine's memory.
+  static std::int64_t size_mib_max();
   /// Mounts an empty disk. It has no flush delay, and its limits do not apply yet.
   ///
   /// Errors:

@@ -20,6 +20,7 @@
 #include "tools/bench/measure/load.h"
 #include "tools/bench/workloads/append_loop.h"
 #include "tools/bench/workloads/append_work.h"
+#include "tools/bench/workloads/journal_load.h"
 #include "tools/bench/workloads/left_logs.h"
 #include "tools/common/text.h"
 
@@ -108,7 +109,13 @@ class CloudDiskRound {
   }
 
  private:
-  std::int64_t prefill_bytes() const { return store_options_.journal_bytes_max * 5 / 4; }
+  /// An automatic journal takes 768 KiB per busy log. The disk is sized for at most 1,024 of them,
+  /// because it occupies memory.
+  std::int64_t journal_bytes() const {
+    if (store_options_.journal_bytes_max > 0) return store_options_.journal_bytes_max;
+    return std::max(std::min<std::int64_t>(work_.logs, 1024) * (768 << 10), kFewLogsJournalBytes);
+  }
+  std::int64_t prefill_bytes() const { return bytes_to_wrap(journal_bytes()); }
 
   Status mount_disks() {
     // A store lowers its limits on a disk that is nearly full.
@@ -116,9 +123,15 @@ class CloudDiskRound {
     const std::int64_t cold_bytes = work_.cold_logs * work_.cold_bytes_each;
     const std::int64_t appended_bytes = work_.rate * (work_.warm_up_ms + work_.run_ms) * 5 / 4;
     const std::int64_t log_bytes = work_.logs * (32 << 10);
-    const std::int64_t journal_bytes = store_options_.journal_bytes_max + prefill_bytes();
+    const std::int64_t data_mib = (cold_bytes + appended_bytes + log_bytes + prefill_bytes()) >> 20;
+    const std::int64_t journal_mib = journal_bytes() >> 20;
     SlowDiskOptions disk = options_.cloud_disk;
-    disk.size_mib = spare_mib + ((cold_bytes + appended_bytes + log_bytes + journal_bytes) >> 20);
+    disk.size_mib = data_mib + journal_mib + spare_mib;
+    if (store_options_.journal_bytes_max == 0) {
+      // An automatic journal takes at most an eighth of the free space.
+      const std::int64_t wanted_mib = data_mib + 8 * journal_mib;
+      disk.size_mib = std::max(disk.size_mib, std::min(wanted_mib, SlowDisk::size_mib_max()));
+    }
     ONCELOG_TRY_ASSIGN(disk_, SlowDisk::create(disk));
     store_options_.data_dirs = {disk_->directory() + "/data"};
     if (!work_.second_disk) return {};

@@ -149,6 +149,11 @@ Result<Histogram> append_at_rate(const JournalLogs& logs, double per_second,
 
 bool is_journal_warm(const Store& store, const StoreOptions& options) {
   const std::uint64_t appended = store.metrics().appended_bytes;
+  if (options.journal_bytes_max == 0) {
+    const std::int64_t file_bytes = read_journal_progress(options.data_dirs.front()).file_bytes;
+    return std::cmp_greater_equal(appended,
+                                  bytes_to_wrap(std::max(file_bytes, kFewLogsJournalBytes)));
+  }
   if (std::cmp_less(appended, options.journal_bytes_max)) return false;
   return std::cmp_greater_equal(appended, 4 * options.journal_bytes_max) ||
          read_journal_progress(options.data_dirs.front()).file_bytes >= options.journal_bytes_max;

@@ -13,6 +13,14 @@
 
 namespace oncelog::tools::bench {
 
+/// The size up to which an automatic journal grows with few busy logs.
+inline constexpr std::int64_t kFewLogsJournalBytes = 256 << 20;
+
+/// The appended bytes after which a journal of this size has wrapped around, with a margin.
+constexpr std::int64_t bytes_to_wrap(std::int64_t journal_bytes) {
+  return journal_bytes * 5 / 4;
+}
+
 struct JournalLogs {
   std::shared_ptr<Store> store;
   std::vector<std::shared_ptr<Log>> logs;
@@ -30,7 +38,8 @@ Result<double> append_closed_loop(const JournalLogs& logs, int in_flight,
 Result<Histogram> append_at_rate(const JournalLogs& logs, double per_second,
                                  std::chrono::milliseconds time);
 /// Whether the journal has its full size and the store has appended as many bytes. Also true after
-/// four times as many, because appends that bypass the journal do not make it grow.
+/// four times as many, because appends that bypass the journal do not make it grow. An
+/// automatic size is not known in advance, so that journal is warm once it has wrapped around.
 bool is_journal_warm(const Store& store, const StoreOptions& options);
 /// Appends until `is_journal_warm`, so that later appends do not wait for the journal to grow.
 Status fill_journal(const JournalLogs& logs, const StoreOptions& options);
