@@ -4,6 +4,7 @@
 # The build needs -DONCELOG_BUILD_BENCH=ON, libbenchmark-dev and librocksdb-dev.
 set -euo pipefail
 bin=$(readlink -f "${1:?usage: smoke.sh BIN_FOLDER}")
+cloud_volume=$(realpath --relative-to="$bin" "$(dirname "$0")/cloud_volume.sh")
 scratch=$(mktemp -d "$bin/../smoke.XXXXXX")
 broker=
 trap '[[ -z $broker ]] || { kill "$broker" && wait "$broker"; } || true; rm -rf "$scratch"' EXIT
@@ -37,6 +38,7 @@ smoke oncelog bench recover --saved-mib 1 --tail-kib 64 --rounds 1 --cold
 smoke oncelog bench disk --ms 20 .
 smoke oncelog bench compare --ms 20 --rounds 1
 smoke oncelog bench compare --workload many-logs --logs 16 --journal-mib 1 --ms 20 --rounds 1
+ONCELOG_BENCH_DIR=$scratch smoke "$cloud_volume" "$bin/oncelog" --engines oncelog,rocksdb --smoke
 for workload in buffered-append fetch recovery; do
   smoke oncelog bench compare --workload "$workload" --log-mib 1 --ms 20 --rounds 1
 done

@@ -76,7 +76,8 @@ GroupLoad::GroupLoad(const Arguments& arguments)
       run_ns(positive(arguments, "ms", 1000) * 1'000'000),
       rate(arguments.number("rate", 0)) {}
 
-void measure_groups(const GroupLoad& load, std::int64_t warm_up_bytes, const CommitGroup& commit) {
+void measure_groups(const GroupLoad& load, std::int64_t warm_up_bytes, const CommitGroup& commit,
+                    const FurtherFigures& after_run) {
   for (std::int64_t done = 0; done < warm_up_bytes; done += load.group * load.bytes)
     commit(load.group);
   const std::clock_t cpu_before = std::clock();
@@ -86,9 +87,9 @@ void measure_groups(const GroupLoad& load, std::int64_t warm_up_bytes, const Com
   const double seconds = static_cast<double>(now_ns() - begin) / 1e9;
   const double cpu_us = static_cast<double>(std::clock() - cpu_before) * 1e6 / CLOCKS_PER_SEC;
   const auto count = static_cast<double>(timed.count);
-  std::printf("{\"per_second\": %.1f, \"p50_us\": %.3f, \"p99_us\": %.3f, \"cpu_us\": %.3f}\n",
+  std::printf("{\"per_second\": %.1f, \"p50_us\": %.3f, \"p99_us\": %.3f, \"cpu_us\": %.3f%s}\n",
               count / seconds, quantile(timed.micros, 0.5), quantile(timed.micros, 0.99),
-              cpu_us / count);
+              cpu_us / count, after_run ? after_run().c_str() : "");
 }
 
 }  // namespace oncelog::baseline

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <string>
 
 #include "bench/baseline/baseline.h"
 
@@ -22,8 +23,12 @@ struct GroupLoad {
 /// Makes `count` appends durable.
 using CommitGroup = std::function<void(std::int64_t count)>;
 
+/// Returns further members of the printed JSON object, each preceded by a comma.
+using FurtherFigures = std::function<std::string()>;
+
 /// Commits `warm_up_bytes` unmeasured, runs the load, and prints per_second, p50_us, p99_us and
-/// cpu_us, the CPU time of the process per append.
-void measure_groups(const GroupLoad& load, std::int64_t warm_up_bytes, const CommitGroup& commit);
+/// cpu_us, the CPU time of the process per append. `after_run` may be null.
+void measure_groups(const GroupLoad& load, std::int64_t warm_up_bytes, const CommitGroup& commit,
+                    const FurtherFigures& after_run = nullptr);
 
 }  // namespace oncelog::baseline

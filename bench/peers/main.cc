@@ -65,7 +65,8 @@ std::vector<baseline::Mode> engines() {
     modes.push_back({"rocksdb", kHelp, run<open_rocksdb>});
     modes.push_back({"rocksdb-groups",
                      "--dir D [--logs 1] [--group 64] [--bytes 1024] [--journal-mib 64] "
-                     "[--ms 1000]: per_second, p50_us, p99_us, cpu_us",
+                     "[--ms 1000] [--warm-up-mib N] [--cold-read 0]: per_second, p50_us, p99_us, "
+                     "cpu_us; with --cold-read 1 also read_ms, read_bytes, read_device_bytes",
                      measure_rocksdb_groups});
   }
 #endif

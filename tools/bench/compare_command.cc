@@ -29,11 +29,14 @@ struct ManyLogsArguments {
   std::optional<std::int64_t> logs;
   std::optional<std::int64_t> in_flight;
   std::optional<std::int64_t> journal_mib;
+  std::optional<std::int64_t> warm_up_mib;
+  bool cold_read = false;
   std::string only;
   std::string raft_engine;
 
   bool any() const {
-    return logs || in_flight || journal_mib || !only.empty() || !raft_engine.empty();
+    return logs || in_flight || journal_mib || warm_up_mib || cold_read || !only.empty() ||
+           !raft_engine.empty();
   }
 };
 
@@ -302,6 +305,8 @@ Status run_many_logs(const CompareArguments& arguments) {
   work.records = arguments.records;
   work.record_bytes = arguments.record_bytes;
   work.journal_mib = given.journal_mib.value_or(work.journal_mib);
+  work.warm_up_mib = given.warm_up_mib.value_or(0);
+  work.cold_read = given.cold_read;
   work.run_ms = arguments.given_run_ms.value_or(work.run_ms);
   if (const std::int64_t bytes = work.in_flight * work.batch_bytes(); bytes > 32 << 20) {
     return make_error(
@@ -325,8 +330,8 @@ int run_compare(CompareArguments& arguments) {
   }
   if (arguments.many_logs.any()) {
     return fail(make_error(ErrorCode::kInvalidArgument,
-                           "--logs, --in-flight, --journal-mib, --only and --raft-engine need "
-                           "--workload many-logs"));
+                           "--logs, --in-flight, --journal-mib, --warm-up-mib, --cold-read, "
+                           "--only and --raft-engine need --workload many-logs"));
   }
   arguments.run_ms = arguments.given_run_ms.value_or(arguments.run_ms);
   arguments.rounds = arguments.given_rounds.value_or(arguments.rounds);
@@ -379,8 +384,14 @@ void add_bench_compare(Command& bench) {
               100'000)
       .number("--in-flight", many_logs.in_flight, "many-logs: concurrent appends (default 64)", 1,
               4096)
-      .number("--journal-mib", many_logs.journal_mib, "many-logs: size of the journal (default 64)",
-              1, 4096)
+      .number("--journal-mib", many_logs.journal_mib,
+              "many-logs: size of the journal (default 64); 0 for oncelog's default options", 0,
+              4096)
+      .number("--warm-up-mib", many_logs.warm_up_mib,
+              "many-logs: data that each engine appends first, in place of its own warm-up", 1,
+              1 << 20)
+      .flag("--cold-read", many_logs.cold_read,
+            "many-logs: after each engine's run, time the read of one whole, uncached log")
       .text("--only", many_logs.only,
             "many-logs: contenders to run, of limit,journal,per-log,rocksdb,raft-engine,two-copy")
       .text("--raft-engine", many_logs.raft_engine,

@@ -110,7 +110,8 @@ Result<ContenderChoice> choose_contenders(const ManyLogsComparison& comparison) 
 ManyLogsRun summarize_runs(const std::vector<ManyLogsRun>& runs) {
   ManyLogsRun summary = runs.front();
   for (const auto figure : {&AppendFigures::per_second, &AppendFigures::p50_us,
-                            &AppendFigures::p99_us, &AppendFigures::cpu_us}) {
+                            &AppendFigures::p99_us, &AppendFigures::cpu_us, &AppendFigures::read_ms,
+                            &AppendFigures::read_bytes, &AppendFigures::read_device_bytes}) {
     std::vector<double> values;
     values.reserve(runs.size());
     for (const ManyLogsRun& run : runs)
@@ -189,6 +190,12 @@ void print_contenders(const std::vector<ContenderRow>& rows, const ManyLogsWork&
                micros_cell(figures.p99_us, kP99, samples), figures.cpu_us,
                row.id == kJournalStrategy ? text(" {:>6.1f}", row.summary.journal_laps) : "");
   }
+  for (const ContenderRow& row : rows) {
+    const AppendFigures& figures = row.summary.figures;
+    if (figures.read_ms == 0) continue;
+    print_line("{}: cold read of one log, {:.0f} bytes in {:.1f} ms; {:.0f} bytes from the device",
+               row.name, figures.read_bytes, figures.read_ms, figures.read_device_bytes);
+  }
   for (const std::string& warning : journal_warnings(rows, work))
     print_line("WARNING: {}", warning);
 }
@@ -209,6 +216,11 @@ Json contenders_json(const std::vector<ContenderRow>& rows, const ManyLogsWork& 
                                                       {"p50_us", figures.p50_us},
                                                       {"p99_us", figures.p99_us},
                                                       {"cpu_us", figures.cpu_us}}));
+    if (figures.read_ms > 0) {
+      engine.set("read_ms", figures.read_ms);
+      engine.set("read_bytes", figures.read_bytes);
+      engine.set("read_device_bytes", figures.read_device_bytes);
+    }
     if (row.id == kJournalStrategy || row.id == kPerLogStrategy) engine.set("commit", row.id);
     if (row.id != kJournalStrategy) continue;
     engine.set("journal_bytes", row.summary.journal_bytes);
@@ -229,8 +241,10 @@ Status compare_many_logs(const ManyLogsComparison& comparison) {
   const auto environment = Environment::of_directory(comparison.directory);
   if (!comparison.json) {
     environment.print();
-    print_line("durable appends of {} x {} bytes to random logs, {} in flight; journal of {} MiB",
-               work.records, work.record_bytes, work.in_flight, work.journal_mib);
+    print_line(
+        "durable appends of {} x {} bytes to random logs, {} in flight; {}", work.records,
+        work.record_bytes, work.in_flight,
+        work.journal_mib > 0 ? text("journal of {} MiB", work.journal_mib) : "default options");
     print_line("medians of {} runs of {} ms; CPU time is per append", comparison.rounds,
                work.run_ms);
     for (const std::string& line : choice.missing)
@@ -251,6 +265,7 @@ Status compare_many_logs(const ManyLogsComparison& comparison) {
                                      {"record_bytes", work.record_bytes},
                                      {"records", work.records},
                                      {"journal_mib", work.journal_mib},
+                                     {"warm_up_mib", work.warm_up_mib},
                                      {"run_ms", work.run_ms},
                                      {"rounds", comparison.rounds},
                                      {"results", std::move(results)},

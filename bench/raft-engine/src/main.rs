@@ -5,6 +5,8 @@
 
 use std::collections::HashMap;
 use std::error::Error;
+use std::fs::File;
+use std::os::unix::io::AsRawFd;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -14,7 +16,7 @@ use raft_engine::{Config, Engine, LogBatch, MessageExt, ReadableSize};
 type Outcome<T> = Result<T, Box<dyn Error>>;
 
 const USAGE: &str = "usage: oncelog-raft-engine --dir D --logs N --group N --bytes N --ms N \
-                     --journal-mib N --prefill-mib N";
+                     --journal-mib N --prefill-mib N [--warm-up-mib N] [--cold-read 1]";
 const INDEX_BYTES: usize = 8;
 
 /// An entry is a byte string that starts with its index.
@@ -37,7 +39,7 @@ impl Options {
         let mut values = HashMap::new();
         let mut words = std::env::args().skip(1);
         while let Some(name) = words.next() {
-            if !name.starts_with("--") || !USAGE.split(' ').any(|known| known == name) {
+            if !name.starts_with("--") || !USAGE.split([' ', '[']).any(|known| known == name) {
                 return Err(format!("unknown option {name}; {USAGE}").into());
             }
             let value = words.next().ok_or(format!("{name} needs a value"))?;
@@ -58,6 +60,10 @@ impl Options {
             _ => Err(format!("{name} {text}: expected a positive integer").into()),
         }
     }
+
+    fn optional_number(&self, name: &str) -> Outcome<Option<u64>> {
+        self.0.get(name).map(|_| self.number(name)).transpose()
+    }
 }
 
 struct Writer {
@@ -72,7 +78,9 @@ struct Writer {
 impl Writer {
     fn open(options: &Options) -> Outcome<Self> {
         let file_size = ReadableSize::mb(options.number("--journal-mib")?);
-        let prefill = ReadableSize::mb(options.number("--prefill-mib")?);
+        // raft-engine prefills half as many files again as its limit holds.
+        let files = ReadableSize::mb(options.number("--prefill-mib")?).0 / file_size.0;
+        let prefill = ReadableSize((files * 2 / 3 + 1) * file_size.0);
         let engine = Engine::open(Config {
             dir: options.text("--dir")?.to_owned(),
             batch_compression_threshold: ReadableSize(0),
@@ -83,6 +91,8 @@ impl Writer {
             prefill_limit: Some(prefill),
             ..Config::default()
         })?;
+        // raft-engine does not sync the prefilled files, whose writeback would slow the run.
+        sync_and_evict(options.text("--dir")?)?;
         let mut entry = BytesValue::new();
         entry.value = vec![b'x'; INDEX_BYTES.max(options.number("--bytes")? as usize)];
         Ok(Self {
@@ -95,8 +105,8 @@ impl Writer {
         })
     }
 
-    /// Appends one group durably and returns its size in the file.
-    fn commit(&mut self) -> Outcome<u64> {
+    /// Appends one group durably.
+    fn commit(&mut self) -> Outcome<()> {
         for _ in 0..self.group {
             // xorshift64
             self.random ^= self.random << 13;
@@ -109,7 +119,50 @@ impl Writer {
             let entries = std::slice::from_ref(&self.entry);
             self.batch.add_entries::<IndexedBytes>(log + 1, entries)?;
         }
-        Ok(self.engine.write(&mut self.batch, true)? as u64)
+        self.engine.write(&mut self.batch, true)?;
+        Ok(())
+    }
+
+    /// Reads all of the first log from the device, and returns the figures as JSON members.
+    fn read_cold_log(&self, dir: &str) -> Outcome<String> {
+        sync_and_evict(dir)?;
+        let (count, mut entries) = (self.last_indexes[0], Vec::new());
+        let device_bytes = device_bytes_read();
+        let begin = Instant::now();
+        self.engine
+            .fetch_entries_to::<IndexedBytes>(1, 1, count + 1, None, &mut entries)?;
+        let ms = begin.elapsed().as_secs_f64() * 1e3;
+        let device_bytes = device_bytes_read() - device_bytes;
+        if entries.len() as u64 != count {
+            return Err(format!("read {} of {count} entries", entries.len()).into());
+        }
+        let bytes: usize = entries.iter().map(|entry| entry.value.len()).sum();
+        Ok(format!(
+            ", \"read_ms\": {ms:.6}, \"read_bytes\": {bytes}, \
+             \"read_device_bytes\": {device_bytes}"
+        ))
+    }
+}
+
+fn sync_and_evict(dir: &str) -> Outcome<()> {
+    for entry in std::fs::read_dir(dir)? {
+        let file = File::open(entry?.path())?;
+        file.sync_data()?;
+        // SAFETY: the descriptor stays open during the call.
+        match unsafe { libc::posix_fadvise(file.as_raw_fd(), 0, 0, libc::POSIX_FADV_DONTNEED) } {
+            0 => {}
+            code => return Err(std::io::Error::from_raw_os_error(code).into()),
+        }
+    }
+    Ok(())
+}
+
+fn device_bytes_read() -> libc::c_long {
+    // SAFETY: all zeros are a valid rusage, and the call keeps no pointer to it.
+    unsafe {
+        let mut usage = std::mem::zeroed();
+        libc::getrusage(libc::RUSAGE_SELF, &mut usage);
+        usage.ru_inblock * 512
     }
 }
 
@@ -128,10 +181,11 @@ fn run() -> Outcome<()> {
     let duration = Duration::from_millis(options.number("--ms")?);
     let mut writer = Writer::open(&options)?;
 
-    // The first file is not a prefilled one, so the warm-up fills it.
-    let mut warm_up_bytes = options.number("--journal-mib")? << 20;
-    while warm_up_bytes > 0 {
-        warm_up_bytes = warm_up_bytes.saturating_sub(writer.commit()?);
+    // The first file is not a prefilled one, so the default warm-up fills it.
+    let warm_up_mib = options.optional_number("--warm-up-mib")?;
+    let warm_up_bytes = warm_up_mib.unwrap_or(options.number("--journal-mib")?) << 20;
+    for _ in (0..warm_up_bytes).step_by(writer.group as usize * writer.entry.value.len()) {
+        writer.commit()?;
     }
 
     let mut latencies = Vec::new();
@@ -147,9 +201,13 @@ fn run() -> Outcome<()> {
     let cpu_us = (process_cpu_us() - cpu_before) / appends;
     latencies.sort();
     let [p50, p99] = [50, 99].map(|p| latencies[(latencies.len() - 1) * p / 100].as_micros());
+    let read = match options.optional_number("--cold-read")? {
+        Some(_) => writer.read_cold_log(options.text("--dir")?)?,
+        None => String::new(),
+    };
     println!(
         "{{\"per_second\": {per_second:.1}, \"p50_us\": {p50}, \"p99_us\": {p99}, \
-         \"cpu_us\": {cpu_us:.3}}}"
+         \"cpu_us\": {cpu_us:.3}{read}}}"
     );
     Ok(())
 }

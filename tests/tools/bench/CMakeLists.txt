@@ -9,6 +9,7 @@ if(ONCELOG_BUILD_TOOLS)
     e2e_command_test.cc
     histogram_test.cc
     load_test.cc
+    many_logs_test.cc
     record_stream_test.cc
     report_test.cc
     slow_disk_test.cc)

@@ -20,18 +20,35 @@ namespace {
 
 constexpr const char* kRaftEngineProgram = "oncelog-raft-engine";
 
+/// The size of a peer's journal, memtables or files.
+std::int64_t peer_journal_mib(const ManyLogsWork& work) {
+  return work.journal_mib > 0 ? work.journal_mib : kManyLogsJournalMib;
+}
+
+/// Adds the options that the engines have and the baselines do not.
+std::vector<std::string> with_engine_options(std::vector<std::string> words,
+                                             const ManyLogsWork& work) {
+  if (work.warm_up_mib > 0)
+    words.insert(words.end(), {"--warm-up-mib", std::to_string(work.warm_up_mib)});
+  if (work.cold_read) words.insert(words.end(), {"--cold-read", "1"});
+  return words;
+}
+
 Result<AppendFigures> run_group_peer(std::string_view program, std::vector<std::string> words,
                                      const std::string& parent, const ManyLogsWork& work) {
   ONCELOG_TRY_ASSIGN(const TemporaryDirectory own, TemporaryDirectory::make_in(parent, "peer"));
   ONCELOG_TRY(settle_file_system(own.path()));
-  words.insert(
-      words.end(),
-      {"--dir", own.path(), "--logs", std::to_string(work.logs), "--group",
-       std::to_string(work.in_flight), "--bytes", std::to_string(work.batch_bytes()),
-       "--journal-mib", std::to_string(work.journal_mib), "--ms", std::to_string(work.run_ms)});
+  words.insert(words.end(),
+               {"--dir", own.path(), "--logs", std::to_string(work.logs), "--group",
+                std::to_string(work.in_flight), "--bytes", std::to_string(work.batch_bytes()),
+                "--journal-mib", std::to_string(peer_journal_mib(work)), "--ms",
+                std::to_string(work.run_ms)});
   ONCELOG_TRY_ASSIGN(const Json output, run_program(program, words));
-  const AppendFigures figures{number_in(output, "per_second"), number_in(output, "p50_us"),
-                              number_in(output, "p99_us"), number_in(output, "cpu_us")};
+  const AppendFigures figures{
+      number_in(output, "per_second"),       number_in(output, "p50_us"),
+      number_in(output, "p99_us"),           number_in(output, "cpu_us"),
+      number_in(output, "read_ms"),          number_in(output, "read_bytes"),
+      number_in(output, "read_device_bytes")};
   if (figures.per_second > 0) return figures;
   return make_error(ErrorCode::kIo, text("the output of {} has no positive per_second", program));
 }
@@ -54,7 +71,7 @@ Result<AppendFigures> run_two_copy(const std::string& parent, const ManyLogsWork
 
 Result<AppendFigures> run_rocksdb_groups(const std::string& parent, const ManyLogsWork& work) {
   ONCELOG_TRY(check_peer(kRocksDb));
-  return run_group_peer(kPeersProgram, {"rocksdb-groups"}, parent, work);
+  return run_group_peer(kPeersProgram, with_engine_options({"rocksdb-groups"}, work), parent, work);
 }
 
 Result<AppendFigures> run_raft_engine(const std::string& program, const std::string& parent,
@@ -65,9 +82,11 @@ Result<AppendFigures> run_raft_engine(const std::string& program, const std::str
   ONCELOG_TRY_ASSIGN(const AppendFigures limit, run_journal_limit(parent, probe));
   const double run_bytes =
       limit.per_second * static_cast<double>(work.batch_bytes() * work.run_ms) / 1000;
-  const std::int64_t prefill_mib =
-      (static_cast<std::int64_t>(run_bytes * 1.25) >> 20) + 2 * work.journal_mib;
-  return run_group_peer(program, {"--prefill-mib", std::to_string(prefill_mib)}, parent, work);
+  const std::int64_t prefill_mib = (static_cast<std::int64_t>(run_bytes * 1.25) >> 20) +
+                                   work.warm_up_mib + 2 * peer_journal_mib(work);
+  return run_group_peer(program,
+                        with_engine_options({"--prefill-mib", std::to_string(prefill_mib)}, work),
+                        parent, work);
 }
 
 Result<std::string> find_raft_engine(const std::string& given) {

@@ -19,6 +19,10 @@ struct AppendFigures {
   double p50_us = 0;
   double p99_us = 0;
   double cpu_us = 0;  ///< CPU time of the process per append
+  // The read of one whole, uncached log after the run; 0 if there was none.
+  double read_ms = 0;
+  double read_bytes = 0;
+  double read_device_bytes = 0;
 };
 
 /// Appends copies of one batch to random logs. The first error ends a run.

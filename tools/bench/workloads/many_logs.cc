@@ -9,14 +9,18 @@
 #include <chrono>
 #include <filesystem>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "storage/io/os_error.h"
 #include "storage/io/unique_fd.h"
+#include "tools/bench/measure/load.h"
 #include "tools/bench/workloads/append_work.h"
+#include "tools/bench/workloads/fetch_caller.h"
 #include "tools/bench/workloads/journal_laps.h"
 #include "tools/bench/workloads/journal_load.h"
 #include "tools/bench/workloads/left_logs.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
 namespace {
@@ -24,13 +28,20 @@ namespace {
 Result<ManyLogsRun> warm_up_and_measure(const JournalLogs& logs, const StoreOptions& options,
                                         const ManyLogsWork& work) {
   const AppendWork batches{.record_bytes = work.record_bytes, .records = work.records};
-  AppendLoop loop(*logs.store, logs.logs, BatchSource(batches, 0).next().bytes);
+  const Buffer batch = BatchSource(batches, 0).next().bytes;
+  AppendLoop loop(*logs.store, logs.logs, Buffer::copy_of(batch.bytes()));
+  const auto is_warm = [&] {
+    if (work.warm_up_mib == 0)
+      return options.commit != CommitStrategy::kSharedJournal ||
+             is_journal_warm(*logs.store, options);
+    const std::uint64_t appends = logs.store->metrics().appended_bytes / batch.size();
+    return std::cmp_greater_equal(appends, (work.warm_up_mib << 20) / work.batch_bytes());
+  };
   const std::chrono::milliseconds time(work.run_ms);
   const auto warm_up_step = std::min(time, std::chrono::milliseconds(100));
   do {
     ONCELOG_TRY(loop.run(work.in_flight, warm_up_step).status());
-  } while (options.commit == CommitStrategy::kSharedJournal &&
-           !is_journal_warm(*logs.store, options));
+  } while (!is_warm());
 
   const std::string& data_dir = options.data_dirs.front();
   const JournalProgress before = read_journal_progress(data_dir);
@@ -38,6 +49,31 @@ Result<ManyLogsRun> warm_up_and_measure(const JournalLogs& logs, const StoreOpti
                                                                 : loop.run(work.in_flight, time));
   ONCELOG_TRY(loop.drain());
   return ManyLogsRun{figures, before.file_bytes, journal_laps_since(data_dir, before)};
+}
+
+/// Opens the closed store in `data_dir`, evicts the log and fetches all of it.
+Status read_cold_log(const std::string& data_dir, const TopicPartition& name,
+                     AppendFigures& figures) {
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store,
+                     Store::open({.data_dirs = {data_dir}, .background = false}));
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Log> log, store->open_log(name, IfMissing::kFail));
+  ONCELOG_TRY(settle_file_system(data_dir));
+  ONCELOG_TRY(drop_cached(log->directory()));
+  const std::int64_t device_bytes = device_bytes_read();
+  const std::int64_t begin_ns = real_clock().now_ns();
+  FetchBuffer buffer;
+  for (Offset offset = 0; offset < log->offsets().log_end;) {
+    ONCELOG_TRY_ASSIGN(const FetchPage page,
+                       log->fetch({.offset = offset, .verify_crc = true}, buffer));
+    if (page.next_offset <= offset)
+      return make_error(ErrorCode::kIo, text("a fetch at offset {} returned nothing", offset))
+          .at(log->directory());
+    offset = page.next_offset;
+    figures.read_bytes += static_cast<double>(page.bytes);
+  }
+  figures.read_ms = static_cast<double>(real_clock().now_ns() - begin_ns) / 1e6;
+  figures.read_device_bytes = static_cast<double>(device_bytes_read() - device_bytes);
+  return store->close();
 }
 
 /// On a file system mounted with `discard`, each removal can wait milliseconds for the disk.
@@ -62,17 +98,20 @@ Result<ManyLogsRun> append_to_many_logs(const std::string& parent, const ManyLog
                                         CommitStrategy commit) {
   allow_many_files();
   ONCELOG_TRY_ASSIGN(const TemporaryDirectory own, TemporaryDirectory::make_in(parent, "store"));
-  StoreOptions options = journal_store_options(own.path(), work.journal_mib << 20);
+  StoreOptions options{.data_dirs = {own.path()}};
+  if (work.journal_mib > 0) options = journal_store_options(own.path(), work.journal_mib << 20);
   options.driver = Driver::kCaller;
   options.commit = commit;
   ONCELOG_TRY_ASSIGN(const JournalLogs logs, create_journal_logs(options, work.logs));
   ONCELOG_TRY(settle_file_system(own.path()));
-  ONCELOG_TRY_ASSIGN(const ManyLogsRun run, warm_up_and_measure(logs, options, work));
+  ONCELOG_TRY_ASSIGN(ManyLogsRun run, warm_up_and_measure(logs, options, work));
   std::vector<std::string> directories;
   directories.reserve(logs.logs.size());
   for (const std::shared_ptr<Log>& log : logs.logs)
     directories.push_back(log->directory());
   ONCELOG_TRY(logs.store->close());
+  if (work.cold_read)
+    ONCELOG_TRY(read_cold_log(own.path(), logs.logs.front()->name(), run.figures));
   remove_concurrently(directories);
   return run;
 }

@@ -13,14 +13,18 @@ namespace oncelog::tools::bench {
 /// A run with fewer laps of the journal favours an engine that defers its segment writes.
 inline constexpr double kJournalLapsMin = 2;
 
+inline constexpr std::int64_t kManyLogsJournalMib = 64;
+
 struct ManyLogsWork {
   std::int64_t logs = 1;
   std::int64_t in_flight = 64;
   std::int64_t records = 1;  ///< per batch
   std::int64_t record_bytes = 1024;
-  std::int64_t journal_mib = 64;
+  std::int64_t journal_mib = kManyLogsJournalMib;  ///< 0: the store's default options
   std::int64_t run_ms = 2000;
-  std::int64_t rate = 0;  ///< appends per second; 0 for a closed loop
+  std::int64_t rate = 0;         ///< appends per second; 0 for a closed loop
+  std::int64_t warm_up_mib = 0;  ///< of record values; 0: each engine's own warm-up
+  bool cold_read = false;        ///< after the run, read the first log from the device
 
   std::int64_t batch_bytes() const { return records * record_bytes; }
 };
@@ -33,7 +37,7 @@ struct ManyLogsRun {
 };
 
 /// Runs the workload on a new store in a temporary directory under `parent`. With the journal, the
-/// warm-up continues until `is_journal_warm`.
+/// default warm-up continues until `is_journal_warm`.
 Result<ManyLogsRun> append_to_many_logs(const std::string& parent, const ManyLogsWork& work,
                                         CommitStrategy commit);
 
