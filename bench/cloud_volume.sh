@@ -18,10 +18,10 @@ export LC_ALL=C
 # oncelog, RocksDB and raft-engine. oncelog's journal must wrap around in each of the two periods,
 # and RocksDB must flush and compact many memtables. raft-engine defers no work.
 declare -A plans=(
-  [bulk-8]="8 128000 16         600 8     256 20   64 5"
-  [bulk-64]="64 16000 256       600 8     256 20   64 5"
-  [small-1024]="1024 1024 256   960 20    256 20   64 5"
-  [small-10000]="10000 1024 256 2200 45   256 20   64 5"
+  [bulk-8]="8 128000 16         600 8     256 15   64 3"
+  [bulk-64]="64 16000 256       600 8     256 15   64 3"
+  [small-1024]="1024 1024 256   960 20    256 15   64 3"
+  [small-10000]="10000 1024 256 2200 40   256 15   64 3"
   [cold-read]="1024 1024 256    512 0     512 0    512 0")
 declare -A plan_columns=([oncelog]=3 [rocksdb]=5 [raft-engine]=7)
 
