@@ -54,8 +54,9 @@ Result<ManyLogsRun> warm_up_and_measure(const JournalLogs& logs, const StoreOpti
 /// Opens the closed store in `data_dir`, evicts the log and fetches all of it.
 Status read_cold_log(const std::string& data_dir, const TopicPartition& name,
                      AppendFigures& figures) {
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store,
-                     Store::open({.data_dirs = {data_dir}, .background = false}));
+  ONCELOG_TRY_ASSIGN(
+      const std::shared_ptr<Store> store,
+      Store::open({.data_dirs = {data_dir}, .background = false, .reserve_bytes = 0}));
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Log> log, store->open_log(name, IfMissing::kFail));
   ONCELOG_TRY(settle_file_system(data_dir));
   ONCELOG_TRY(drop_cached(log->directory()));
