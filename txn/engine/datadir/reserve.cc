@@ -205,6 +205,8 @@ Status Reserve::grow_towards(std::int64_t target) {
     written = file->write_at(held_, incompressible(bytes));
   }
   if (written.ok()) written = file->sync();
+  // A replay on a full disk needs the file, so its name must survive a power loss too.
+  if (written.ok() && held_ == 0) written = files_.sync_directory(directory_);
   if (written.ok()) {
     held_ += bytes;
     most_held_ = std::max<std::int64_t>(most_held_, held_);
