@@ -1,9 +1,10 @@
 // Replays a journal in two passes. The first finds the void entries, and is skipped if the header
 // says that there are none. The second writes the live entries.
 //
-// The second pass is a pipeline: it reads one chunk of the journal, processes the entries of the
-// previous chunk, and writes those of the chunk before that directly from the read buffer. The
-// three stages run concurrently if threads are available.
+// The second pass is a pipeline: it reads one chunk of the journal, queues the entries of the
+// previous chunk by log, and writes earlier ones directly from the read buffers. The three stages
+// run concurrently if threads are available. Entries are written a window of chunks at a time, so
+// that a log's segment is opened, compared and written once for many of them.
 #include "recovery/journal/journal_replay.h"
 
 #include <algorithm>
@@ -19,11 +20,24 @@
 #include "index/text_files.h"
 #include "recovery/journal/journal_target.h"
 #include "storage/base/message_text.h"
+#include "storage/io/shared_sync.h"
 #include "storage/journal/journal_reader.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
 namespace {
+
+/// The number of chunks whose entries are written together. A restart must not need much more
+/// memory than serving did, and a store with a large journal has large tails.
+std::size_t window_chunks(std::size_t logs, std::int64_t journal_bytes) {
+  constexpr std::int64_t kBytesPerLog = 64 << 10;  // larger writes gain little
+  constexpr std::int64_t kWindowsPerJournal = 8;
+  constexpr std::int64_t kWindowBytesMax = 256 << 20;
+  const std::int64_t bytes = std::min({static_cast<std::int64_t>(logs) * kBytesPerLog,
+                                       journal_bytes / kWindowsPerJournal, kWindowBytesMax});
+  return static_cast<std::size_t>((bytes + JournalReader::kChunkBytesMax - 1) /
+                                  JournalReader::kChunkBytesMax);
+}
 
 /// The topic is part of a log's identity, because callers choose topic ids and copies keep them.
 JournalLogName log_name_of(const JournalEntry& entry) {
@@ -88,6 +102,7 @@ class JournalReplayer {
   Status take_entries(JournalReader& reader);
   Result<JournalTarget*> target_of(const JournalEntry& entry, bool has_no_voids);
   std::vector<Targets> stage();
+  Status sync_file_system(bool defers);
   Status sync_or_defer();
 
   FileSystem& files_;
@@ -97,10 +112,11 @@ class JournalReplayer {
   std::atomic<std::int64_t> files_to_hold_;
   std::map<TopicPartition, Targets> partitions_;
   std::unordered_map<JournalLogName, LiveEntries, LogNameHash> logs_;
-  std::vector<JournalTarget*> targets_;  // in the order of their first entries
-  std::string path_;                     // of the journal that is being replayed
-  std::uint64_t durable_sequence_ = 0;   // its last frame that is known to be durable
-  std::set<TopicPartition> orphaned_;    // its vanished logs with live entries
+  std::vector<JournalTarget*> targets_;          // in the order of their first entries
+  std::string path_;                             // of the journal that is being replayed
+  std::uint64_t durable_sequence_ = 0;           // its last frame that is known to be durable
+  std::set<TopicPartition> orphaned_;            // its vanished logs with live entries
+  std::unique_ptr<FileSystemSync> file_system_;  // null: files are synced individually
   JournalReplay out_;
 };
 
@@ -160,8 +176,8 @@ Result<JournalTarget*> JournalReplayer::target_of(const JournalEntry& entry, boo
   return log.target.get();
 }
 
-/// Queues the entries of the current chunk. Concurrent writes use the previous one, and the reader
-/// keeps both in memory.
+/// Queues the entries of the current chunk. Concurrent writes use the previous window, which the
+/// reader keeps in memory.
 Status JournalReplayer::take_entries(JournalReader& reader) {
   for (;;) {
     ONCELOG_TRY_ASSIGN(const std::optional<JournalEntry> entry, reader.next_in_chunk());
@@ -189,8 +205,11 @@ Status JournalReplayer::apply(JournalReader& reader) {
   for (auto& [key, log] : logs_)
     log.seen = 0;
   std::vector<Targets> staged;
-  for (bool has_chunk = true; has_chunk; staged = stage()) {
-    ONCELOG_TRY_ASSIGN(has_chunk, reader.next_chunk());
+  std::size_t queued_chunks = 0;
+  for (bool has_chunk = true; has_chunk || !staged.empty();) {
+    if (has_chunk) {
+      ONCELOG_TRY_ASSIGN(has_chunk, reader.next_chunk());
+    }
     std::atomic<std::size_t> next{0};
     const auto work = [&](std::size_t thread) -> Status {
       if (thread == 0 && has_chunk) ONCELOG_TRY(take_entries(reader));
@@ -202,24 +221,45 @@ Status JournalReplayer::apply(JournalReader& reader) {
       return {};
     };
     std::array<Status, 3> status;
-    if (options_.in_parallel && !staged.empty()) {
+    if (options_.in_parallel && !targets_.empty()) {
       options_.in_parallel(status.size(), [&](std::size_t i) { status.at(i) = work(i); });
     } else {
       status[0] = work(0);
     }
     for (Status& one : status)
       ONCELOG_TRY(std::move(one));
+    staged.clear();
+    reader.keep_chunks(++queued_chunks);
+    if (!has_chunk || queued_chunks >= window_chunks(targets_.size(), reader.size())) {
+      staged = stage();
+      queued_chunks = 0;
+    }
   }
   return {};
 }
 
-/// Syncs the files that are held open, or leaves them to the caller if every log's replay is
-/// repeatable.
+/// Replaces the syncs of many files with one. If it fails, their own syncs show which are affected.
+Status JournalReplayer::sync_file_system(bool defers) {
+  std::size_t files = 0;
+  for (const JournalTarget* target : targets_)
+    files += target->count_unsynced(!defers);
+  if (file_system_ == nullptr || !SharedSync::is_worthwhile(files)) return {};
+  ONCELOG_TRY_ASSIGN(const FileStat directory, files_.stat(data_dir_));
+  if (!file_system_->sync().ok()) return {};
+  for (JournalTarget* target : targets_)
+    target->on_synced(directory.device);
+  return {};
+}
+
+/// Syncs the written files. Those that are held open are left to the caller if every log's replay
+/// is repeatable.
 Status JournalReplayer::sync_or_defer() {
   const bool defer = std::all_of(targets_.begin(), targets_.end(), [](const JournalTarget* target) {
     return target->is_repeatable();
   });
+  ONCELOG_TRY(sync_file_system(defer));
   for (JournalTarget* target : targets_) {
+    ONCELOG_TRY(target->sync_closed_files());
     for (std::shared_ptr<File>& file : target->take_unsynced())
       out_.unsynced.push_back(std::move(file));
   }
@@ -245,6 +285,11 @@ Status JournalReplayer::replay(JournalNumber number) {
   }
   ONCELOG_TRY_ASSIGN(JournalReader reader,
                      JournalReader::open(*file, options_.sequence_end, options_.from));
+  if (options_.may_sync_file_system && !out_.found) {
+    // If the error lasts, the individual syncs report it.
+    Result<std::unique_ptr<FileSystemSync>> prepared = files_.prepare_file_system_sync(data_dir_);
+    if (prepared.ok()) file_system_ = std::move(prepared).value();
+  }
   out_.found = true;
   out_.journals.push_back(number);
   if (!reader.header().has_no_voids) {

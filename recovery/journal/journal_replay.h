@@ -84,6 +84,9 @@ struct JournalReplayOptions {
   bool rewrites_last_writes = false;
   /// Whether a log has no directory although it was not deleted, so that its entries are a loss.
   std::function<bool(const TopicPartition&)> has_vanished = {};
+  /// Lets many files share one syncfs. REQUIRES: the store runs no other syncfs until the replay
+  /// returns, because either one could consume the other's error.
+  bool may_sync_file_system = false;
 };
 
 /// Replays the journals in `data_dir`, if any. Their order does not matter, because no log has

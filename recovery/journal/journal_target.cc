@@ -18,6 +18,7 @@
 #include "storage/base/assert.h"
 #include "storage/base/mutant.h"
 #include "storage/format/batch_header.h"
+#include "storage/io/device_calls.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
 
@@ -27,6 +28,9 @@ namespace {
 constexpr std::int64_t kIdFileBytesMax = 1 << 16;
 /// Limits the memory for comparing a run with its segment.
 constexpr std::int64_t kRunBytesMax = 1 << 20;
+/// Later entries are compared with the bytes that follow the first one. The kernel's read-ahead
+/// would fetch them in several small requests.
+constexpr std::int64_t kFirstReadBytes = 256 << 10;
 
 std::int64_t end_position_of(const JournalEntry& entry) {
   return entry.position + std::ssize(entry.batches);
@@ -130,6 +134,7 @@ Status JournalTarget::write_staged() {
       run = run.subspan(std::max<std::size_t>(count, 1));
     }
   }
+  staged_.clear();  // frees them before the next window is queued
   return {};
 }
 
@@ -226,6 +231,10 @@ Result<std::size_t> JournalTarget::count_applicable(std::span<const JournalEntry
   const JournalEntry& first = run.front();
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, open_to_read(first.segment_base));
   if (file == nullptr) return count;
+  if (written_.empty() && aside_.empty() && file->native_handle() >= 0) {
+    start_reading(file->native_handle(), std::max<std::int64_t>(first.previous_position, 0),
+                  kFirstReadBytes);
+  }
   ONCELOG_TRY_ASSIGN(const bool continues, continues_segment(first, *file));
   if (!continues) return count;
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
@@ -270,7 +279,11 @@ Status JournalTarget::write(std::span<const JournalEntry> run) {
   std::shared_ptr<File> file = segment.file;
   if (file == nullptr) {
     ONCELOG_TRY_ASSIGN(file, open_writable_segment(files_, path_of(place->first)));
-    if (is_first && files_to_hold_-- > 0) segment.file = file;
+  }
+  if (is_first) {
+    ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
+    segment.device = stat.device;
+    if (files_to_hold_-- > 0) segment.file = file;
   }
   std::vector<std::span<const std::byte>> parts(run.size());
   std::ranges::transform(run, parts.begin(), &JournalEntry::batches);
@@ -292,6 +305,25 @@ Status JournalTarget::set_aside(const JournalEntry& entry) {
   return aside_.add(entry);
 }
 
+std::size_t JournalTarget::count_unsynced(bool with_held) const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      written_, [&](const auto& one) { return with_held || one.second.file == nullptr; }));
+}
+
+void JournalTarget::on_synced(std::uint64_t device) {
+  std::erase_if(written_, [&](const auto& one) { return one.second.device == device; });
+}
+
+Status JournalTarget::sync_closed_files() {
+  for (const auto& [base, segment] : written_) {
+    if (segment.file) continue;
+    ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
+                       open_writable_segment(files_, path_of(base)));
+    ONCELOG_TRY(file->sync());
+  }
+  return {};
+}
+
 std::vector<std::shared_ptr<File>> JournalTarget::take_unsynced() {
   std::vector<std::shared_ptr<File>> files;
   for (auto& [base, segment] : written_) {
@@ -306,12 +338,6 @@ void JournalTarget::add_note(const std::string& text) {
 
 Status JournalTarget::finish() {
   ONCELOG_ASSERT(queued_.empty() && staged_.empty());
-  for (const auto& [base, segment] : written_) {
-    if (segment.file) continue;
-    ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
-                       open_writable_segment(files_, path_of(base)));
-    ONCELOG_TRY(file->sync());
-  }
   // Even if the segment existed: a killed process may not have synced its name.
   if (has_new_segment_) ONCELOG_TRY(files_.sync_directory(directory_));
   if (has_doubtful_id()) {

@@ -42,13 +42,18 @@ class JournalTarget {
   /// Writes the staged entries or sets them aside. May run concurrently with `take`, but not with
   /// that of another target in the same directory.
   Status write_staged();
-  /// Durably saves the entries that were set aside, and syncs the written files that are not held
-  /// open. REQUIRES: no entry is queued or staged.
+  /// Durably saves the entries that were set aside. REQUIRES: no entry is queued or staged.
   Status finish();
 
   /// Whether another replay would make the same decisions after the log has been opened.
   bool is_repeatable() const { return !has_doubtful_id() && aside_.empty(); }
-  /// The files that were written but not synced. Each was opened before it was written, so its sync
+  /// The number of files that were written, with or without those that are held open.
+  std::size_t count_unsynced(bool with_held) const;
+  /// Forgets the written files on a file system that has been synced.
+  void on_synced(std::uint64_t device);
+  /// Syncs the written files that are not held open.
+  Status sync_closed_files();
+  /// The written files that are held open. Each was opened before it was written, so its sync
   /// reports every failed write.
   std::vector<std::shared_ptr<File>> take_unsynced();
 
@@ -70,6 +75,7 @@ class JournalTarget {
   struct WrittenSegment {
     std::shared_ptr<File> file;  // null: reopened for each use
     std::int64_t end = 0;        // of the last write
+    std::uint64_t device = 0;
   };
 
   bool has_doubtful_id() const { return identity_ > Identity::kSameId; }

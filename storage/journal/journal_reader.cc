@@ -8,9 +8,6 @@ namespace oncelog {
 namespace {
 
 constexpr std::int64_t kFirstChunkBytes = kJournalFrameBytesMax;
-/// Replay splits a chunk into one write per log, so larger chunks mean larger and cheaper writes.
-/// Three chunks are in memory, and a restart must not need much more than serving did.
-constexpr std::int64_t kChunkBytesMax = std::int64_t{4} << 20;
 /// How far to search past an invalid frame for a later one: several frames of the maximum size.
 constexpr std::int64_t kLookAheadBytes = 4 * kJournalFrameBytesMax;
 
@@ -38,7 +35,7 @@ Result<JournalReader> JournalReader::read_headers(std::shared_ptr<File> file,
                                                   const std::optional<JournalHeader>& from) {
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
   JournalReader reader(std::move(file), {}, stat.size, sequence_end);
-  ONCELOG_TRY(reader.load(reader.chunks_[0], 0, kJournalDataBegin));
+  ONCELOG_TRY(reader.load(reader.chunks_.front(), 0, kJournalDataBegin));
   std::optional<JournalHeader> newest;
   std::optional<Error> fault;
   for (std::int64_t at = 0; at < kJournalDataBegin; at += kJournalBlockBytes) {
@@ -90,7 +87,7 @@ Result<bool> JournalReader::resume(std::int64_t position, std::uint64_t sequence
   sequence_ = sequence;
   is_resumed_ = true;
   for (const std::int64_t at : {position, kJournalDataBegin}) {
-    Chunk& chunk = chunks_.at(current_);
+    Chunk& chunk = chunks_.front();
     ONCELOG_TRY(load(chunk, at, kJournalBlockBytes));
     const std::span<const std::byte> head = loaded(at, kJournalBlockBytes);
     chunk.bytes = 0;
@@ -107,7 +104,7 @@ std::span<const std::byte> JournalReader::head_of(const JournalEntry& entry) {
 }
 
 std::int64_t JournalReader::position_of(const JournalEntry& entry) const {
-  const Chunk& chunk = chunks_.at(current_);
+  const Chunk& chunk = chunks_.front();
   return chunk.position +
          (head_of(entry).data() - chunk.memory.bytes().subspan(chunk.offset).data());
 }
@@ -134,18 +131,23 @@ Result<bool> JournalReader::next_chunk() {
   if (sequence_ >= sequence_end_) return false;
   ONCELOG_TRY_ASSIGN(bool found, load_following_chunk());
   if (!found) {  // the next frame may have wrapped to the start of the ring
-    ONCELOG_TRY(load(chunks_.at(current_), kJournalDataBegin, kFirstChunkBytes));
+    ONCELOG_TRY(load(chunks_.front(), kJournalDataBegin, kFirstChunkBytes));
     found = try_enter_frame(kJournalDataBegin, sequence_);
   }
   chunk_bytes_ = std::min(kChunkBytesMax, chunk_bytes_ * 4);
   return found || is_resumed_ ? Result<bool>(found) : find_later_frame();
 }
 
+void JournalReader::keep_chunks(std::size_t count) {
+  while (chunks_.size() < count + 2)
+    chunks_.insert(chunks_.begin() + 2, Chunk{});
+}
+
 /// Advances to the following chunk. Returns true if the next frame directly follows the last one.
 Result<bool> JournalReader::load_following_chunk() {
-  const Chunk& last = chunks_.at(current_);
-  Chunk& next = following_chunk();
-  current_ = (current_ + 1) % chunks_.size();
+  std::rotate(chunks_.begin(), chunks_.begin() + 1, chunks_.end());
+  const Chunk& last = chunks_.back();
+  Chunk& next = chunks_.front();
   following_chunk().bytes = 0;  // so that a stale chunk is not mistaken for read-ahead
   const bool follows = last.bytes > 0 && position_ >= last.position && position_ <= last.end();
   if (!follows) {
@@ -171,7 +173,7 @@ Result<bool> JournalReader::load_following_chunk() {
 }
 
 void JournalReader::read_ahead() {
-  const Chunk& last = chunks_.at(current_);
+  const Chunk& last = chunks_.front();
   Chunk& next = following_chunk();
   if (last.bytes == 0 || (next.bytes > 0 && next.position == last.end())) return;
   if (!load(next, last.end(), chunk_bytes_).ok()) next.bytes = 0;
@@ -210,7 +212,7 @@ Result<bool> JournalReader::find_later_frame() {
   for (const std::int64_t begin : {position_, kJournalDataBegin}) {
     const std::int64_t end = std::min(size_, begin + kLookAheadBytes);
     for (std::int64_t at = begin; at < end; at += kJournalBlockBytes) {
-      Chunk& chunk = chunks_.at(current_);
+      Chunk& chunk = chunks_.front();
       if (loaded(at, kJournalBlockBytes).empty()) ONCELOG_TRY(load(chunk, at, kLookAheadBytes));
       const std::span<const std::byte> head = loaded(at, kJournalBlockBytes);
       if (head.empty()) break;
@@ -245,7 +247,7 @@ Result<bool> JournalReader::enter_next_or_later(std::int64_t later_position,
 }
 
 Result<bool> JournalReader::reload_frame(std::int64_t position, std::uint64_t sequence) {
-  ONCELOG_TRY(load(chunks_.at(current_), position, kFirstChunkBytes));
+  ONCELOG_TRY(load(chunks_.front(), position, kFirstChunkBytes));
   return try_enter_frame(position, sequence);
 }
 
@@ -281,7 +283,7 @@ Status JournalReader::load(Chunk& chunk, std::int64_t position, std::int64_t byt
 
 /// The given range of the file, or an empty span unless the current chunk has all of it.
 std::span<const std::byte> JournalReader::loaded(std::int64_t position, std::int64_t bytes) const {
-  const Chunk& chunk = chunks_.at(current_);
+  const Chunk& chunk = chunks_.front();
   if (position < chunk.position || bytes > chunk.end() - position) return {};
   const auto from = chunk.offset + static_cast<std::size_t>(position - chunk.position);
   return chunk.memory.bytes().subspan(from, static_cast<std::size_t>(bytes));

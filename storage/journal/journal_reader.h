@@ -5,22 +5,22 @@
 // frame is written only after its predecessor is durable, so the first invalid frame is the end of
 // the journal. If a later valid frame follows it, the journal is corrupt.
 //
-// The file is read in chunks, into three rotating buffers: one chunk can be read ahead while the
-// current one is parsed and the entries of the previous one are still being written. The buffers
-// use huge pages where available, which makes device reads several times as fast.
+// The file is read in chunks, into rotating buffers: one chunk can be read ahead while the current
+// one is parsed and the entries of earlier ones are still being written. The buffers use huge
+// pages where available, which makes device reads several times as fast.
 //
 // THREADS  One at a time, except for `read_ahead`. The journal may be written concurrently. Unless
 // the caller holds its entries (see `sequence_end`), it must then check that the header has not
 // passed the frame at which reading ended or frames were lost.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
 #include <memory>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
@@ -32,6 +32,9 @@ namespace oncelog {
 
 class JournalReader {
  public:
+  /// The most that one read takes from the file.
+  static constexpr std::int64_t kChunkBytesMax = std::int64_t{4} << 20;
+
   /// `file` can be open in any readable mode; kReadDirect is fastest.
   /// Frames numbered `sequence_end` or higher are ignored, because they may be incomplete.
   /// `from` overrides the start in the file's header, which can advance while a journal is in use.
@@ -45,8 +48,11 @@ class JournalReader {
   /// The next entry, or nullopt at the end. Its views are valid until the next call.
   Result<std::optional<JournalEntry>> next();
   /// With `next_in_chunk`, an alternative to `next`. Advances to the next chunk, or returns false
-  /// at the end. Views into the previous chunk stay valid until the next call; older ones do not.
+  /// at the end. Views into the chunks that are kept stay valid; older ones do not.
   Result<bool> next_chunk();
+  /// Raises the number of chunks that are kept before the current one, which is 1 at first.
+  /// Each takes a buffer. Views that are already invalid do not become valid again.
+  void keep_chunks(std::size_t count);
   /// The next entry of the current chunk, or nullopt if it has no more.
   Result<std::optional<JournalEntry>> next_in_chunk();
   /// Prefetches the next chunk. May run concurrently with `next_in_chunk`. Errors are ignored here,
@@ -95,7 +101,7 @@ class JournalReader {
     std::int64_t bytes;
     std::int64_t end() const { return position + bytes; }
   };
-  Chunk& following_chunk() { return chunks_.at((current_ + 1) % chunks_.size()); }
+  Chunk& following_chunk() { return chunks_.at(1); }
   Status load(Chunk& chunk, std::int64_t position, std::int64_t bytes_max);
   Result<bool> load_following_chunk();
   std::span<const std::byte> loaded(std::int64_t position, std::int64_t bytes) const;
@@ -116,8 +122,8 @@ class JournalReader {
   bool is_truncated_ = false;
   std::int64_t bytes_read_ = 0;
   bool is_resumed_ = false;
-  std::array<Chunk, 3> chunks_{};
-  std::size_t current_ = 0;
+  /// The current chunk, the following one, and then those that are kept, oldest first.
+  std::vector<Chunk> chunks_ = std::vector<Chunk>(3);
   std::int64_t chunk_bytes_ =
       0;  // size of the next read; starts small, as a journal may be nearly empty
 };

@@ -8,6 +8,7 @@ oncelog_add_tests(oncelog_write_behind_tests unit
   journal_machine.cc
   one_frame_commit_test.cc
   replay_content_test.cc
+  replay_cost_test.cc
   small_disk_test.cc
   space_budget_test.cc
   tail_fetch_test.cc

@@ -1,6 +1,7 @@
 // Replays a journal left by a crash, then syncs the segments one at a time.
 #include "txn/engine/datadir/replayed_journal.h"
 
+#include <algorithm>
 #include <cstddef>
 
 #include "recovery/inspect/recorded_loss.h"
@@ -59,6 +60,7 @@ Result<JournalReplay> ReplayedJournal::replay(
     const std::function<CheckpointedState(const TopicPartition&)>& checkpointed_state_of,
     JournalReplayOptions options) {
   ONCELOG_ASSERT(!exists_);
+  options.may_sync_file_system = true;  // no shard has started yet
   std::map<TopicPartition, Status> held;
   Result<JournalReplay> replayed =
       replay_journal(files_, directory_, checkpointed_state_of, options);
@@ -80,6 +82,11 @@ Result<JournalReplay> ReplayedJournal::replay(
   for (const ReplayedLog& log : replayed->logs)
     held.try_emplace(log.name);
   const bool is_durable = replayed->unsynced.empty();
+  has_unsynced_ = !is_durable;
+  is_complete_ =
+      replayed->losses.empty() && std::ranges::none_of(replayed->logs, [](const ReplayedLog& log) {
+        return log.set_aside.has_value();
+      });
   {
     const MutexLock io_lock(io_mutex_);
     const MutexLock lock(logs_mutex_);
@@ -88,7 +95,7 @@ Result<JournalReplay> ReplayedJournal::replay(
     held_ = std::move(held);
     exists_ = true;
   }
-  // A replay that must not be repeated has synced everything, and its entries are removed now.
+  // The entries of a replay that must not be repeated have to be removed before a log is opened.
   if (is_durable) ONCELOG_TRY(sync_and_release_healthy_logs());
   return replayed;
 }
@@ -114,6 +121,11 @@ Status ReplayedJournal::failure(const TopicPartition& name) const {
   return found == held_.end() ? Status{} : found->second;
 }
 
+/// By J2 and J3, whatever precedes a live entry in its log was synced or is a live entry too.
+bool ReplayedJournal::is_synced(const TopicPartition& name) const {
+  return is_complete_ && !has_unsynced_ && failure(name).ok();
+}
+
 void ReplayedJournal::sync_segment(File& segment) {
   const Status synced = segment.sync();
   if (synced.ok()) return;
@@ -124,11 +136,18 @@ void ReplayedJournal::sync_segment(File& segment) {
   }
 }
 
-Status ReplayedJournal::sync_and_release_healthy_logs() {
+void ReplayedJournal::sync_segments() {
+  if (!has_unsynced_) return;
   const MutexLock io_lock(io_mutex_);
-  if (!exists_) return {};
   for (; !unsynced_.empty() && !is_abandoned_; unsynced_.pop_back())
     sync_segment(*unsynced_.back());
+  if (!is_abandoned_) has_unsynced_ = false;
+}
+
+Status ReplayedJournal::sync_and_release_healthy_logs() {
+  sync_segments();
+  const MutexLock io_lock(io_mutex_);
+  if (!exists_) return {};
   if (is_abandoned_) return make_error(ErrorCode::kNotOpen, "the store is closed").at(directory_);
   std::set<TopicPartition> failed;
   std::size_t deleted = 0;

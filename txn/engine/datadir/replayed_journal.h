@@ -1,8 +1,8 @@
 // The journal left by a crash, from its replay until its removal. The files of all shards of the
 // data directory are treated as one journal.
 //
-// After the replay its entries are in the segments, but only in the page cache. The store serves
-// while the segments are synced; after another crash the journal is replayed again.
+// After the replay its entries are in the segments, but possibly only in the page cache. The store
+// serves while the segments are synced; after another crash the journal is replayed again.
 //
 // A log whose segment cannot be written or synced is offline until the store is reopened. The
 // journal is then reduced to the entries of such logs, which releases all others.
@@ -51,7 +51,11 @@ class ReplayedJournal {
   /// The logs that could not be restored.
   std::map<TopicPartition, Error> failures() const;
   Status failure(const TopicPartition& name) const;
+  /// Whether the log is known to be on the disk up to the end of its last entry.
+  bool is_synced(const TopicPartition& name) const;
 
+  /// Syncs the segments, or waits for the thread that does. An error fails the affected log.
+  void sync_segments();
   /// Syncs the segments and removes the entries of all logs that have not failed. Returns only
   /// errors of the journal file, after which it can be repeated.
   Status sync_and_release_healthy_logs();
@@ -74,7 +78,9 @@ class ReplayedJournal {
   const std::string directory_;
   std::atomic<bool> exists_{false};
   std::atomic<bool> is_abandoned_{false};
-  Mutex io_mutex_;  // held across I/O; taken before logs_mutex_
+  std::atomic<bool> has_unsynced_{false};  // until every sync has returned
+  bool is_complete_ = false;               // no entry was lost or set aside; set by `replay`
+  Mutex io_mutex_;                         // held across I/O; taken before logs_mutex_
   std::vector<std::shared_ptr<File>> unsynced_ ONCELOG_GUARDED_BY(io_mutex_);
   std::vector<JournalNumber> journals_ ONCELOG_GUARDED_BY(io_mutex_);
   mutable Mutex logs_mutex_;

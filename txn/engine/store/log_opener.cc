@@ -67,6 +67,14 @@ Result<LogOptions> changed_options(LogOptions options, const OpenLogOptions& cha
   return options;
 }
 
+/// Recovery rewrites cached bytes, in case their sync has failed. Those that the journal's replay
+/// has just written and synced would reach the disk twice.
+void skip_rewrites_below(Offset synced_end, RecoveryPlan& plan) {
+  for (SegmentPlan& segment : plan.segments) {
+    if (segment.next_offset <= synced_end) segment.on_disk_from = 0;
+  }
+}
+
 Error damage_at_open(const LogCore& core, std::int64_t lost_offsets) {
   const std::vector<DamageFinding>& damage = core.report().damage;
   return make_error(ErrorCode::kDamaged,
@@ -274,6 +282,9 @@ void LogOpener::create_all_in(DataDir& data_dir, std::span<Opening> openings) co
 Status LogOpener::check_and_load(Opening& opening) const {
   ONCELOG_ASSERT(opening.log.is_stored());
   DataDir& data_dir = *opening.log.location.data_dir;
+  // A shared sync would wait for the replayed segments anyway; see skip_rewrites_below.
+  if (opening.defers_syncs && data_dir.replayed_journal().holds(opening.name))
+    data_dir.replayed_journal().sync_segments();
   // Recovering a log whose journal entries were not restored would drop acknowledged records.
   ONCELOG_TRY(data_dir.failure());
   ONCELOG_TRY(data_dir.replayed_journal().failure(opening.name));
@@ -380,6 +391,8 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
                      analyse(files, log.location.directory, checkpointed, options));
   log.is_damaged = report_of(*plan).verdict == Verdict::kDamage;
   if (plan->refusal) return *plan->refusal;
+  if (checkpointed.journal_end && data_dir.replayed_journal().is_synced(name))
+    skip_rewrites_below(*checkpointed.journal_end, *plan);
   ONCELOG_TRY_ASSIGN(opening.lost_offsets,
                      report_committed_losses(files, *plan, name, opening.options, events_));
   const bool was_modified = std::exchange(log.is_modified, true);
