@@ -177,9 +177,8 @@ Status PlanExecutor::drop_segments(std::size_t begin, std::size_t end) {
 Status PlanExecutor::secure_verdict() {
   if (!plan_.truncation || !plan_.sidecar.sidecar || plan_.sidecar.must_be_removed) return {};
   const TruncationPlan& truncation = *plan_.truncation;
-  const std::size_t kept = std::max<std::size_t>(plan_.segments_kept, 1);
-  const std::size_t first_dropped = std::min(kept, truncation.segment + 1);
-  ONCELOG_TRY(drop_segments(first_dropped, std::exchange(segments_left_, first_dropped)));
+  ONCELOG_TRY(
+      drop_segments(plan_.segments_kept, std::exchange(segments_left_, plan_.segments_kept)));
   if (!truncation.looks_valid || truncation.segment >= plan_.segments_kept) return {};
   const std::int64_t torn_size = truncation.position + std::int64_t{batch_field::kMagic.end()};
   return truncate_segment(files_, path_of(plan_.segments[truncation.segment].files.log),
