@@ -70,6 +70,7 @@ class Rewinder {
   Result<bool> scan_headers(const SidecarSegment& segment);
   Result<bool> scan_batches(const SidecarSegment& segment);
   Result<bool> is_fault_removed(VerifiedReader& reader) const;
+  std::optional<LeaderEpoch> listed_epoch(const BatchHeader& header) const;
   bool has_other_epoch(const BatchHeader& header) const;
   Status add(const ScannedBatch& batch);
   Result<std::optional<ProducerList>> load_snapshot(Offset offset) const;
@@ -209,9 +210,8 @@ Result<bool> Rewinder::scan_batches(const SidecarSegment& segment) {
       return corrupt("it was not appended in leader epoch " + std::to_string(epoch),
                      batch->position, expected);
     }
-    keeps_unconfirmed =
-        keeps_unconfirmed || header.base_offset != expected ||
-        (epoch != kNoLeaderEpoch && !source_.state.epochs.epoch_at(header.base_offset));
+    keeps_unconfirmed = keeps_unconfirmed || header.base_offset != expected ||
+                        (epoch != kNoLeaderEpoch && !listed_epoch(header));
     ONCELOG_TRY(add(*batch));
   }
   if (!keeps_unconfirmed) return true;
@@ -232,10 +232,16 @@ Result<bool> Rewinder::is_fault_removed(VerifiedReader& reader) const {
   }
 }
 
+/// The first entry moves with the log start offset, which may be inside the batch.
+std::optional<LeaderEpoch> Rewinder::listed_epoch(const BatchHeader& header) const {
+  const LeaderEpochCache& epochs = source_.state.epochs;
+  const std::optional<LeaderEpoch> at_base = epochs.epoch_at(header.base_offset);
+  return at_base ? at_base : epochs.epoch_at(header.last_offset());
+}
+
 bool Rewinder::has_other_epoch(const BatchHeader& header) const {
   const LeaderEpoch epoch = header.leader_epoch;
-  return epoch != kNoLeaderEpoch &&
-         source_.state.epochs.epoch_at(header.base_offset).value_or(epoch) != epoch;
+  return epoch != kNoLeaderEpoch && listed_epoch(header).value_or(epoch) != epoch;
 }
 
 Status Rewinder::add(const ScannedBatch& batch) {

@@ -20,26 +20,38 @@ Status save_summaries_if_damaged(const Status& outcome, FileSystem& files,
   return replace_file(files, directory, std::string(kSidecarFile), encode_sidecar(state));
 }
 
+Status Truncation::plan_rewind(FileSystem& files) {
+  const Sidecar& before = request_.state;
+  const SegmentIndexes& active = *request_.indexes;
+  const RewindSource source{request_.directory, before, *active.offset, *active.time, *active.txn};
+  Result<RewoundLog> rewound = rewind_log(files, source, offset(), request_.options);
+  // Retention may remove everything below the log start offset, so its corruption is no obstacle.
+  if (!rewound.ok() && rewound.error().code == ErrorCode::kDamaged &&
+      offset() <= before.log_start) {
+    request_.restarts = true;
+    return {};
+  }
+  ONCELOG_TRY(save_summaries_if_damaged(rewound.status(), files, request_.directory, before));
+  ONCELOG_TRY_ASSIGN(RewoundLog log, std::move(rewound));
+  result_ = std::move(log.state);
+  result_->log_start = std::min(before.log_start, offset());
+  indexes_ = {std::move(log.offset_index), std::move(log.time_index), std::move(log.txn_index)};
+  return {};
+}
+
+void Truncation::plan_restart() {
+  result_ = Sidecar();
+  result_->active.unsynced_bytes_max = request_.state.active.unsynced_bytes_max;
+  result_->active.segment.base_offset = result_->active.offset = offset();
+  result_->log_start = result_->active.last_stable_offset = offset();
+}
+
 Status Truncation::plan(FileSystem& files) {
   if (result_) return {};
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(request_.directory));
+  if (!restarts()) ONCELOG_TRY(plan_rewind(files));
+  if (restarts()) plan_restart();
   const Sidecar& before = request_.state;
-  if (restarts()) {
-    result_ = Sidecar();
-    result_->active.unsynced_bytes_max = before.active.unsynced_bytes_max;
-    result_->active.segment.base_offset = result_->active.offset = offset();
-    result_->log_start = result_->active.last_stable_offset = offset();
-  } else {
-    const SegmentIndexes& active = *request_.indexes;
-    const RewindSource source{request_.directory, before, *active.offset, *active.time,
-                              *active.txn};
-    Result<RewoundLog> rewound = rewind_log(files, source, offset(), request_.options);
-    ONCELOG_TRY(save_summaries_if_damaged(rewound.status(), files, request_.directory, before));
-    ONCELOG_TRY_ASSIGN(RewoundLog log, std::move(rewound));
-    result_ = std::move(log.state);
-    result_->log_start = std::min(before.log_start, offset());
-    indexes_ = {std::move(log.offset_index), std::move(log.time_index), std::move(log.txn_index)};
-  }
   const Offset base = result_->active.segment.base_offset;
   const Offset end = result_->active.offset;
   // It is never raised, because it first applies to the old files. It stays below the end, or a

@@ -47,6 +47,7 @@ class Truncation {
   explicit Truncation(Request request) : request_(std::move(request)) {}
 
   Offset offset() const { return request_.offset; }
+  /// `plan` also sets this if the files are corrupt and only deleted records would be kept.
   bool restarts() const { return request_.restarts; }
 
   /// Only reads. Once it has succeeded it does nothing, because the files may have changed.
@@ -61,12 +62,14 @@ class Truncation {
   Result<LoadedLog> load(FileSystem& files, std::uint64_t device);
 
  private:
+  Status plan_rewind(FileSystem& files);
+  void plan_restart();
   void add_segment_removals(FileUpdate& update) const;
   FileChange epoch_file() const;
   /// The log start offset while the files are changed.
   Offset interim_log_start() const;
 
-  const Request request_;
+  Request request_;
   std::optional<Sidecar> result_;  // this and the next three are set by `plan`
   SegmentIndexes indexes_;
   std::vector<Offset> removed_segments_;  // descending
