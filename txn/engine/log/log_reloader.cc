@@ -9,6 +9,7 @@
 
 #include "oncelog/log_options.h"
 
+#include "recovery/plan/summary_check.h"
 #include "storage/base/assert.h"
 #include "storage/base/mutant.h"
 #include "storage/io/shortage.h"
@@ -29,10 +30,21 @@ RecoverOptions reload_options_of(const LogOptions& options, TimestampMs now_ms) 
 }
 
 Result<LoadedLog> recover_log(FileSystem& files, const std::string& directory,
-                              const CheckpointedState& checkpointed,
-                              const RecoverOptions& options) {
+                              const CheckpointedState& checkpointed, const RecoverOptions& options,
+                              const std::vector<SidecarSegment>& summaries) {
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan, analyse(files, directory, checkpointed, options));
+  ONCELOG_TRY(check_unsaved_summaries(*plan, summaries));
   return apply(files, std::move(plan));
+}
+
+/// The summaries of the segments that have no batch at or after `end`.
+std::vector<SidecarSegment> summaries_below(Offset end, const SegmentSet& segments) {
+  std::vector<SidecarSegment> summaries;
+  for (const std::shared_ptr<LogSegment>& segment : segments.all()) {
+    const SidecarSegment summary = segment->summary();
+    if (end_offset_of(summary) <= end) summaries.push_back(summary);
+  }
+  return summaries;
 }
 
 /// Returns the segment list for readers during a truncation: the segments that start below
@@ -227,10 +239,11 @@ void LogReloader::recover() {
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   reload(
       [&files = *env_.files, directory = metadata_.directory(), truncation, checkpointed, options,
+       summaries = summaries_below(end, segments_),
        confirm_move = confirm_move_]() -> Result<LoadedLog> {
         if (confirm_move) ONCELOG_TRY(confirm_move());
         ONCELOG_TRY(truncate_segment_files(files, directory, truncation));
-        return recover_log(files, directory, checkpointed, options);
+        return recover_log(files, directory, checkpointed, options, summaries);
       },
       end, [](const Status&) {});
 }
@@ -283,13 +296,17 @@ void LogReloader::move_when_idle(const LogDestination& move, FinalFiles final_fi
       [&files = *env_.files, from = metadata_.directory(), place = move.place,
        confirm = move.confirm, segments = segments_.list(),
        state = std::make_shared<const Sidecar>(idle_state()), last, at_source, at_destination,
-       options, next, placed]() -> Result<LoadedLog> {
+       options, next, placed,
+       summaries = summaries_below(last->end, segments_)]() -> Result<LoadedLog> {
         if (!*placed) *placed = place(*last, *segments);  // only once, even if the load is retried
         next->is_committed = (*placed)->ok();
         ONCELOG_TRY(confirm());
-        if (next->is_committed) return recover_log(files, next->path, at_destination, options);
+        if (next->is_committed)
+          return recover_log(files, next->path, at_destination, options, summaries);
         ONCELOG_TRY(save_summaries_if_damaged(**placed, files, from, *state));
-        return recover_log(files, from, at_source, options);
+        Result<LoadedLog> source = recover_log(files, from, at_source, options, summaries);
+        ONCELOG_TRY(save_summaries_if_damaged(source.status(), files, from, *state));
+        return source;
       },
       tail_.ends().accepted_end(),
       [this, placed, confirm = move.confirm, done](const Status& loaded) {
