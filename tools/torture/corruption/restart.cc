@@ -5,6 +5,7 @@
 
 #include "oncelog/recorded_loss.h"
 
+#include "storage/journal/journal_format.h"
 #include "storage/segment/file_names.h"
 #include "tools/torture/corruption/steps.h"
 
@@ -81,6 +82,29 @@ void accept_journal_losses(World& world, std::size_t log) {
       if (known.model) known.model->begin_truncation(loss.first_offset);
     }
   }
+}
+
+/// Whether a journal may be replayed into a corrupt segment of an internal topic. The loss that
+/// this records takes the coordinators back to an earlier state, which the workload cannot predict.
+bool risks_coordinator_state(const World& world, std::size_t log) {
+  const KnownLog& known = world.known.logs[log];
+  if (known.model) return false;
+  const SimDisk& disk = world.machine.disk();
+  const auto is_journal = [](const std::string& path) {
+    return path.find(kJournalFile) != std::string::npos;
+  };
+  if (std::ranges::none_of(disk.paths(), is_journal)) return false;
+  for (const std::string& directory : world.directories_of(log)) {
+    const Offset synced_end = durable_recovery_point(disk, directory, known.name);
+    Offset first_unsynced = 0;
+    for (const Offset base : segment_bases(disk, directory)) {
+      if (base <= synced_end) first_unsynced = base;
+    }
+    for (const FileFault& fault : world.faults_in(log, directory)) {
+      if (fault.is_in_segment() && fault.segment_base >= first_unsynced) return true;
+    }
+  }
+  return false;
 }
 
 /// Returns false if the log was refused or found corrupt.
@@ -198,7 +222,8 @@ void run_tool(World& world, sim::Random& random, const std::function<void(FileSy
 
 void start_store(World& world, sim::Random& random) {
   for (std::size_t log = 0; log < world.known.logs.size(); ++log) {
-    if (has_undetectable_fault(world, log)) undo_faults(world);
+    if (has_undetectable_fault(world, log) || risks_coordinator_state(world, log))
+      undo_faults(world);
   }
   if (try_start(world, random) || world.tally.violations > 0) return;
   stop_store(world, random);
