@@ -58,8 +58,10 @@ target_link_libraries(oncelog_txn_tests PRIVATE oncelog_test_support oncelog_sim
 oncelog_add_tests(oncelog_corruption_tests unit
   compaction/compaction_support.cc
   corruption/compaction_corruption_test.cc
+  corruption/deleted_records_test.cc
   corruption/derived_state_test.cc
   corruption/failed_operation_test.cc
+  corruption/false_alarm_test.cc
   corruption/known_corruption_test.cc
   corruption/overlap_test.cc
   corruption/real_disk_test.cc)

@@ -48,11 +48,6 @@ TEST(CorruptionWorkload, PassesWithEveryOperationOnCorruptFilesAndDuringEveryOth
   EXPECT_EQ(missing, std::set<std::string>());
 }
 
-TEST(CorruptionWorkload, RaisesNoAlarmForACompactedLogAfterAnInterruptedTruncationOrARepair) {
-  for (const std::uint64_t seed : {717705167U, 717705286U, 3412397481U})
-    EXPECT_EQ(run_corruption_workload({.seed = seed}).tally.violations, 0U) << seed;
-}
-
 TEST(CorruptionWorkload, RunsInEverySeedOfTortureSimAndCountsItsStatesSeparately) {
   const Tally alone = run_seed({.seed = 2, .workloads = Workloads::kCorruption}).tally;
 

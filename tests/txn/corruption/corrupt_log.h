@@ -69,6 +69,23 @@ class CorruptLog : public ::testing::Test {
     ASSERT_OK(log_->flush());
     machine_.run_until_idle();
   }
+  /// Leaves the offsets 0, 2, 4 and 5 in the first segment.
+  void fill_with_gaps() {
+    create();
+    for (const char* key : {"a", "x", "b", "x", "x", "c"})
+      put(*log_, key, "v");
+    ASSERT_OK(log_->roll());
+    must_compact(*log_);
+  }
+  /// Appends one record in a transaction, which `abort_transaction` ends.
+  void begin_transaction() {
+    must_append(*log_,
+                make_keyed({{"key", "aborted"}},
+                           {.producer_id = 7, .epoch = 0, .sequence = 0, .transactional = true}));
+  }
+  void abort_transaction() {
+    must_append(*log_, make_marker(7, 0, ControlType::kAbort), as_coordinator());
+  }
 
   std::string path(Offset base, FileKind kind = FileKind::kLog) const {
     return (log_ ? log_->directory() : directory_) + '/' + file_name(kind, base);
@@ -96,6 +113,7 @@ class CorruptLog : public ::testing::Test {
     const auto file = machine_.io().files().open(path(base), OpenMode::kReadWrite).value();
     ASSERT_OK(file->write_at(static_cast<std::int64_t>(at), {&flipped, 1}));
   }
+  void empty(Offset base) { ASSERT_OK(machine_.disk().write_file(path(base), {})); }
   void remove(const std::string& file) { ASSERT_OK(machine_.disk().remove_file(file)); }
 
   Result<FetchPage> fetch(const FetchRequest& request) { return log_->fetch(request, buffer_); }

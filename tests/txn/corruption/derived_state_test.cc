@@ -108,11 +108,7 @@ TEST_F(StateFromCorruptLog, RecoveryReportsTheHeadersThatItCannotIndex) {
 }
 
 TEST_F(StateFromCorruptLog, ATruncationDoesNotAdoptAnOffsetThatMovedWithinAGap) {
-  create();
-  for (const char* key : {"a", "x", "b", "x", "x", "c"})
-    put(*log_, key, "v");
-  ASSERT_OK(log_->roll());
-  must_compact(*log_);
+  fill_with_gaps();
   flip(0, 2, kLowOffsetBit);
 
   EXPECT_ERROR(ErrorCode::kDamaged, log_->truncate(5));

@@ -1,5 +1,8 @@
 // Truncations, moves, scrubs and repairs that fail or are interrupted hide no corruption and invent
 // none.
+#include <cerrno>
+#include <utility>
+
 #include "oncelog/repair.h"
 #include "oncelog/segment_repair.h"
 
@@ -10,15 +13,6 @@ namespace {
 
 class FailedOperation : public CorruptLog {
  protected:
-  void empty(Offset base) { ASSERT_OK(machine_.disk().write_file(path(base), {})); }
-  /// Leaves the offsets 0, 2, 4 and 5 in the first segment.
-  void fill_with_gaps() {
-    create();
-    for (const char* key : {"a", "x", "b", "x", "x", "c"})
-      put(*log_, key, "v");
-    ASSERT_OK(log_->roll());
-    must_compact(*log_);
-  }
   /// Repeats a repair after a crash at each of its steps.
   void expect_repair_to_end_at(Offset end) {
     const auto repair = [](SimMachine& machine) {
@@ -33,6 +27,7 @@ class FailedOperation : public CorruptLog {
           const auto log = crashed.store().open_log(name_, options_);
           ASSERT_OK(log);
           EXPECT_EQ((*log)->offsets().log_end, end);
+          EXPECT_TRUE((*log)->scrub().value().findings.empty());
         });
   }
 };
@@ -40,12 +35,9 @@ class FailedOperation : public CorruptLog {
 TEST_F(FailedOperation, ATruncationShowsNoRecordWhoseAbortMarkerItHides) {
   create();
   put(*log_, "key", "committed");
-  must_append(*log_,
-              make_keyed({{"key", "aborted"}},
-                         {.producer_id = 7, .epoch = 0, .sequence = 0, .transactional = true}));
+  begin_transaction();
   ASSERT_OK(log_->roll());
-  ASSERT_OK(
-      log_->append(make_marker(7, 0, ControlType::kAbort), {.origin = AppendOrigin::kCoordinator}));
+  abort_transaction();
   ASSERT_OK(machine_.faults().add({.on = FaultPoint::kRename, .times = -1}));
 
   ASSERT_FALSE(log_->truncate(2).ok());
@@ -56,12 +48,10 @@ TEST_F(FailedOperation, ATruncationShowsNoRecordWhoseAbortMarkerItHides) {
 
 TEST_F(FailedOperation, AReadOnlyLogShowsNoRecordWhoseAbortMarkerFollowsARaisedOffset) {
   create();
-  must_append(*log_,
-              make_keyed({{"key", "aborted"}},
-                         {.producer_id = 7, .epoch = 0, .sequence = 0, .transactional = true}));
+  begin_transaction();
   ASSERT_OK(log_->roll());
   put(*log_, "key", "raised");
-  must_append(*log_, make_marker(7, 0, ControlType::kAbort), as_coordinator());
+  abort_transaction();
   stop();
   flip(1, 1, kHighOffsetBit);
   remove(path(1, FileKind::kTxnIndex));
@@ -75,10 +65,8 @@ TEST_F(FailedOperation, AFullScanKeepsNoChangedEntryOfATransactionIndex) {
   create();
   put(*log_, "key", "deleted");
   ASSERT_OK(log_->roll());
-  must_append(*log_,
-              make_keyed({{"key", "aborted"}},
-                         {.producer_id = 7, .epoch = 0, .sequence = 0, .transactional = true}));
-  must_append(*log_, make_marker(7, 0, ControlType::kAbort), as_coordinator());
+  begin_transaction();
+  abort_transaction();
   ASSERT_OK(log_->roll());
   ASSERT_OK(log_->delete_records(1));
   ASSERT_OK(log_->apply_retention());
@@ -97,12 +85,9 @@ TEST_F(FailedOperation, AFullScanKeepsNoChangedEntryOfATransactionIndex) {
 TEST_F(FailedOperation, AReadOnlyLogShowsNoRecordWhoseAbortMarkerIsLost) {
   create();
   put(*log_, "key", "committed");
-  must_append(*log_,
-              make_keyed({{"key", "aborted"}},
-                         {.producer_id = 7, .epoch = 0, .sequence = 0, .transactional = true}));
+  begin_transaction();
   ASSERT_OK(log_->roll());
-  ASSERT_OK(
-      log_->append(make_marker(7, 0, ControlType::kAbort), {.origin = AppendOrigin::kCoordinator}));
+  abort_transaction();
   ASSERT_OK(log_->roll());
   put(*log_, "key", "after the corruption");
   stop();
@@ -159,6 +144,41 @@ TEST_F(FailedOperation, AMoveSavesTheSummaryThatRevealedTheCorruption) {
   EXPECT_ERROR(ErrorCode::kDamaged, machine_.store().move_log(name_, "/b"));
 
   EXPECT_ERROR(ErrorCode::kDamaged, start());
+}
+
+TEST_F(FailedOperation, AReloadAfterAFullDiskAdoptsNoChangedEpochOfASealedSegment) {
+  machine_.options().commit = CommitStrategy::kPerLog;
+  fill();
+  flip(20, 25, kEpochBit);
+  ASSERT_OK(
+      machine_.faults().add({.on = FaultPoint::kWrite, .file = "*.log", .sys_errno = ENOSPC}));
+
+  ASSERT_FALSE(log_->append(make_keyed({{"key", "v"}})).ok());
+  machine_.run_until_idle();
+
+  EXPECT_TRUE(is_reported(20));
+  EXPECT_EQ(log_->leader_epoch(), 1);
+}
+
+TEST_F(FailedOperation, AReloadAfterAFailedMoveAdoptsNoChangedEpoch) {
+  fill();
+  // The destination's checkpoints are written once the copy is complete and verified.
+  bool is_flipped = false;
+  machine_.on_operation([&](const SimOperation& operation) {
+    if (operation.path.starts_with("/b/oncelog.tmp.recovery-point") &&
+        !std::exchange(is_flipped, true))
+      flip(30, 32, kEpochBit);
+  });
+  ASSERT_OK(machine_.faults().add(
+      {.on = FaultPoint::kWrite, .file = "/b/*recovery-point*", .sys_errno = ENOSPC}));
+
+  EXPECT_FALSE(machine_.store().move_log(name_, "/b").ok());
+  machine_.on_operation({});
+
+  EXPECT_TRUE(is_reported(30));
+  EXPECT_EQ(log_->leader_epoch(), 1);
+  ASSERT_OK(start());
+  EXPECT_EQ(log_->scrub().value().findings.size(), 1U);
 }
 
 TEST_F(FailedOperation, ATruncationRemovesAChangedEpochAfterAGap) {
@@ -225,6 +245,24 @@ TEST_F(FailedOperation, AnInterruptedRepairStillRemovesAChangedOffset) {
   flip(30, 32, kHighOffsetBit);
 
   expect_repair_to_end_at(32);
+}
+
+TEST_F(FailedOperation, AnInterruptedRepairStillRemovesAChangedEpochBelowTheLogStart) {
+  fill();
+  ASSERT_OK(log_->delete_records(5));
+  stop();
+  flip(0, 2, kEpochBit);
+
+  expect_repair_to_end_at(5);
+}
+
+TEST_F(FailedOperation, AnInterruptedRepairStillRemovesAChangedOffsetBelowTheLogStart) {
+  fill();
+  ASSERT_OK(log_->delete_records(5));
+  stop();
+  flip(0, 2, kHighOffsetBit);
+
+  expect_repair_to_end_at(5);
 }
 
 TEST_F(FailedOperation, AnInterruptedRepairLeavesNoGapForAnEmptiedSegment) {
