@@ -128,6 +128,20 @@ TEST_F(FailedOperation, ASegmentRepairDoesNotMissASegmentThatRetentionDeleted) {
     EXPECT_OK(repair->check(i));
 }
 
+TEST_F(FailedOperation, ASegmentRepairLeavesNoGapForLostBatchesWithoutASummary) {
+  fill();
+  stop();
+  ASSERT_OK(start());
+  put(*log_, "key", "after the summary");
+  ASSERT_OK(log_->roll());
+  put(*log_, "key", "in the next segment");
+  empty(30);
+  machine_.kill();
+  SimIo process(std::shared_ptr<SimDisk>(&machine_.disk(), [](SimDisk*) {}));
+
+  EXPECT_ERROR(ErrorCode::kUnsupported, SegmentRepair::open(process.files(), "/a/t-0"));
+}
+
 TEST_F(FailedOperation, ATruncationSavesTheSummaryThatRevealedTheCorruption) {
   fill();
   empty(20);

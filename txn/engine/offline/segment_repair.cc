@@ -91,6 +91,28 @@ Status check_segment_names(FileSystem& files, const std::string& directory, cons
   return {};
 }
 
+/// Fails if the last summarized segment has also lost batches that were appended after its summary.
+/// Its replacement would leave a gap before the next segment, which looks like compaction.
+Status check_unsummarized_end(FileSystem& files, const std::string& directory,
+                              const SidecarSegment& summary, Offset log_start) {
+  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
+  std::optional<Offset> next_base;
+  for (const DirEntry& entry : entries) {
+    const std::optional<PartitionFileName> name = parse_file_name(entry.name);
+    if (name && name->kind == FileKind::kLog && name->stage == FileStage::kLive &&
+        name->base_offset > summary.base_offset)
+      next_base = std::min(name->base_offset, next_base.value_or(name->base_offset));
+  }
+  if (!next_base || *next_base <= std::max(end_offset_of(summary), log_start)) return {};
+  const std::string path = directory + '/' + file_name(FileKind::kLog, summary.base_offset);
+  const Result<FileStat> stat = files.stat(path);
+  if (!stat.ok() && stat.error().code != ErrorCode::kNotFound) return stat.error();
+  if (stat.ok() && stat->size >= summary.size) return {};
+  return make_error(ErrorCode::kUnsupported, "the segment has lost batches that have no summary")
+      .at(path)
+      .with_offset(end_offset_of(summary));
+}
+
 /// Follows the valid batches at the start of a segment that is being replaced. If the replacement
 /// lacks one, the summary may be outdated, and the swap could delete records.
 class ReplacedBatches {
@@ -309,6 +331,7 @@ Result<std::unique_ptr<SegmentRepair>> SegmentRepair::open(FileSystem& files,
   const Offset log_start = std::max(sidecar.log_start, partition.checkpoints.log_start.value_or(0));
   std::vector<SidecarSegment> summaries = summaries_from(sidecar, log_start);
   ONCELOG_TRY(check_segment_names(files, directory, sidecar, summaries));
+  ONCELOG_TRY(check_unsummarized_end(files, directory, sidecar.active.segment, log_start));
   // Retention may have deleted the segment that was active when the sidecar was saved.
   const SidecarSegment& active = sidecar.active.segment;
   if (active.base_offset < log_start && end_offset_of(active) <= log_start) {
