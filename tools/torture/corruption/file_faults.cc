@@ -221,9 +221,9 @@ void undo(SimDisk& disk, const std::string& directory, const FileFault& fault) {
       require(disk.write_file(directory + '/' + fault.file, fault.original));
     return;
   }
-  // The entries that were added to a corrupt index need not fit the original ones.
-  const bool is_hint = fault.file.ends_with(".index") || fault.file.ends_with(".timeindex");
-  if (is_hint && disk.read_file(directory + '/' + fault.file)->size() > fault.original.size())
+  // The original entries need not fit any more: the index may have grown, or a compaction may have
+  // written one that equals the corrupt bytes.
+  if (fault.file.ends_with(".index") || fault.file.ends_with(".timeindex"))
     return require(disk.remove_file(directory + '/' + fault.file));
   require(disk.write_file(directory + '/' + fault.file, intact_bytes(disk, directory, fault)));
 }

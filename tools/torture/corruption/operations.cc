@@ -129,8 +129,8 @@ void Call::start_truncation() {
                        (status.ok() ? "" : "fails: " + to_string(status.error())));
     }
     if (world.succeeded(log, "truncate", status)) return;
-    if (!world.is_disturbed() && status.error().code == ErrorCode::kDamaged) {
-      expect_reported(world, log, "truncate");
+    if (!status.ok() && status.error().code == ErrorCode::kDamaged) {
+      if (!world.is_disturbed()) expect_reported(world, log, "truncate");
       // If only the reload failed, the files are truncated, and must not get their batches back.
       std::erase_if(world.known.logs[log].faults, [&](const FileFault& fault) {
         return fault.shortens() && fault.offset == offset &&
