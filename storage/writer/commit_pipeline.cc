@@ -120,9 +120,8 @@ bool SegmentWriter::stage_queued() {
   if (pumping_ || !uses_journal()) return false;
   if (appends_.has_queued()) pipeline_->commit_now(*this);
   index_staged();
-  const bool has_direct = front_blocked() || has_unsynced_direct();
-  return !appends_.has_queued() && !is_stopped() &&
-         (!has_direct || ONCELOG_MUTANT(kDirectGroupOvertaken));
+  if (appends_.has_queued() || is_stopped() || front_blocked()) return false;
+  return !has_unsynced_direct() || ONCELOG_MUTANT(kDirectGroupOvertaken);
 }
 
 void CommitPipeline::commit_now(SegmentWriter& log) {

@@ -36,6 +36,7 @@ class CommitPipeline {
 
   /// Without a journal, every group is routed to its segment.
   void set_journal(JournalWriter& journal) { journal_ = &journal; }
+  JournalWriter* journal() const { return journal_; }
   void want_round(Start start);
   void run_round();
 

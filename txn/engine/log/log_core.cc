@@ -69,7 +69,7 @@ Status LogCore::install(LoadedLog loaded) {
                      loaded.read_only ? env_.files->open(path, OpenMode::kRead)
                                       : open_writable_segment(*env_.files, path));
   ONCELOG_TRY_ASSIGN(JournalBinding journal,
-                     journal_binding(*env_.files, *env_.data_dir, env_.journal, name(), loaded));
+                     journal_binding(*env_.files, *env_.data_dir, env_.journal(), name(), loaded));
   if (journal.writer == nullptr) {
     segment->pin(file, indexes);
   } else {

@@ -351,8 +351,8 @@ void LogReloader::reload(std::function<Result<LoadedLog>()> load, Offset log_end
   };
   const auto sync_journal = [this, background, load_files](const Status& saved) {
     if (!saved.ok() || lifecycle_.is(LogPhase::kClosed)) return load_files(saved);
-    release_journal_entries(*env_.files, *env_.data_dir, env_.journal, metadata_.name(), background,
-                            tasks_.track(load_files));
+    release_journal_entries(*env_.files, *env_.data_dir, env_.journal(), metadata_.name(),
+                            background, tasks_.track(load_files));
   };
   // Recovery reads the epoch file, and does not scan every batch.
   if (!failed_by_shortage(derived_files_.epochs_status())) return sync_journal({});

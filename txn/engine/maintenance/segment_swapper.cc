@@ -101,7 +101,7 @@ bool SegmentSwapper::can_commit() const {
 /// loss, a replay would otherwise write at their positions.
 void SegmentSwapper::swap_all(PendingSwaps pending, const Done& done) {
   ONCELOG_ASSERT(!pending.copies.empty());
-  JournalWriter* const journal = env_.journal;
+  JournalWriter* const journal = env_.journal();
   JournalLog* const entries = journal == nullptr ? nullptr : journal->find_log(metadata_.name());
   if (entries == nullptr) {
     begin_swap(std::move(pending), done);

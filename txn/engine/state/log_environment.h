@@ -30,7 +30,9 @@ struct LogPlacement {
   CheckpointQueue* checkpoints = nullptr;
   ShardTimers* deadlines = nullptr;  ///< run by the shard's tick; null without periodic work
   CommitPipeline* pipeline = nullptr;
-  JournalWriter* journal = nullptr;  ///< null if every log syncs its own segment
+
+  /// Null if every log syncs its own segment.
+  JournalWriter* journal() const { return pipeline->journal(); }
 };
 
 struct LogEnvironment : LogPlacement {

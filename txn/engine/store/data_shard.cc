@@ -21,8 +21,7 @@ DataShard::DataShard(const StoreOptions& options, DataDir& data_dir, JournalNumb
                 .maintenance = &housekeeping_.maintenance(),
                 .checkpoints = &checkpoints_,
                 .deadlines = options.background ? &deadlines_ : nullptr,
-                .pipeline = &journal_.pipeline(),
-                .journal = journal_.writer()};
+                .pipeline = &journal_.pipeline()};
 }
 
 void DataShard::tick(const LogRegistry& logs) {
