@@ -19,14 +19,20 @@ constexpr std::int64_t kJournalBytesMin = 64 << 10;
 /// Uses a separate descriptor. The kernel reports a writeback error once per open file, and the
 /// sync of a frame must still see it.
 Status resize_journal_file(FileSystem& files, const std::string& path, std::int64_t kept,
-                           std::int64_t size) {
+                           std::int64_t size, bool is_urgent) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kReadWrite));
-  if (size > kept) {
-    file->use_direct_io();
-    return write_journal_zeros(*file, kept, size);
+  bool needs_zeros = size > kept;
+  if (needs_zeros) {
+    // Zeros spare each frame a write of the file's metadata, but a burst of them stalls commits.
+    Status allocated = file->allocate(kept, size - kept);
+    if (!allocated.ok() && allocated.error().code != ErrorCode::kUnsupported) return allocated;
+    needs_zeros = !is_urgent || !allocated.ok();
   }
+  // Before the zeros, because a write that extends the file would lock out the frames.
   ONCELOG_TRY(file->truncate(size));
-  return file->sync();
+  if (!needs_zeros) return file->sync();
+  file->use_direct_io();
+  return write_journal_zeros(*file, kept, size);
 }
 
 }  // namespace
@@ -115,30 +121,30 @@ void JournalWriter::adjust_size() {
   const bool wants_space =
       needs_ring_space_ || size_.used_bytes_max > (ready - kJournalDataBegin) / 2;
   if (size_.file_bytes > ready && is_recorded && !size_.failure) {
-    resize_file(ready, false);
+    resize_file(ready, true);
   } else if (wants_space && can_grow()) {
     // A scheduled step must end before the ring is full, so it is small while the ring is.
-    const bool is_scheduled = driver_.scheduled && !needs_ring_space_ &&
-                              frames_.ring().used_bytes() < (ready - kJournalDataBegin) / 4 * 3;
-    const std::int64_t step =
-        is_scheduled
-            ? std::min(ready / 2 / kJournalBlockBytes * kJournalBlockBytes, kJournalGrowBytes)
-            : kJournalGrowBytes;
-    resize_file(std::min(ready + step, size_.budget_bytes), is_scheduled);
+    const std::int64_t free = ready - kJournalDataBegin - frames_.ring().used_bytes();
+    const bool is_urgent = needs_ring_space_ || free < std::min(ready / 4, kJournalGrowBytes);
+    const std::int64_t step = driver_.scheduled && !is_urgent
+                                  ? std::clamp(free / 2 / kJournalBlockBytes * kJournalBlockBytes,
+                                               kJournalBlockBytes, kJournalGrowBytes)
+                                  : kJournalGrowBytes;
+    resize_file(std::min(ready + step, size_.budget_bytes), is_urgent);
   } else if (size_.written_bytes > size_.budget_bytes) {
     renew_budget();
   }
 }
 
-void JournalWriter::resize_file(std::int64_t size, bool is_scheduled) {
+void JournalWriter::resize_file(std::int64_t size, bool is_urgent) {
   size_.is_busy = true;
   ++pending_operations_;
   const std::int64_t kept = frames_.ring().ready_end();
   size_.file_bytes = std::max(size_.file_bytes, size);  // a failed growth may leave a part
   driver_.background(
-      [&files = files_, path = file_->path(), kept, size, is_scheduled] {
+      [&files = files_, path = file_->path(), kept, size, is_urgent] {
         ScheduledFiles scheduled(files, IoClass::kJournal);
-        return resize_journal_file(is_scheduled ? scheduled : files, path, kept, size);
+        return resize_journal_file(is_urgent ? files : scheduled, path, kept, size, is_urgent);
       },
       [this, kept, size](const Status& resized) {
         if (resized.ok()) {

@@ -107,8 +107,11 @@ void JournalWriter::advance_start(bool force) {
   // An empty ring starts over, so that its end can be given up.
   if (is_oversized() && next.start_sequence == next_sequence())
     next.start_position = kJournalDataBegin;
+  // A header delays the next frame, so growth is not recorded until that frame needs it.
+  const bool uses_growth = next.file_bytes_min > header_.file_bytes_min &&
+                           frames_.ring().end() + frames_.granted_bytes() > header_.file_bytes_min;
   const bool is_resized =
-      next.file_bytes_min != header_.file_bytes_min || next.file_bytes_min < size_.in_older_header;
+      uses_growth || next.file_bytes_min < std::max(header_.file_bytes_min, size_.in_older_header);
   const bool moves = next.start_sequence != header_.start_sequence ||
                      (!frames_.has_live_frames() && next.start_position != header_.start_position);
   if (!moves && !announces_voids && !is_resized) return;
@@ -211,7 +214,9 @@ bool JournalWriter::is_pinned_by_failed_log() const {
 void JournalWriter::tick() {
   if (++load_.ticks % kAgeTicks == 0) {
     load_.busy_logs -= (load_.busy_logs + kBusyDecay - 1) / kBusyDecay;
-    load_.last_second_bytes = std::exchange(load_.this_second_bytes, 0);
+    // Halved, so that the growth that a burst asked for is finished after it.
+    load_.last_second_bytes =
+        std::max(std::exchange(load_.this_second_bytes, 0), load_.last_second_bytes / 2);
   }
   const bool is_space_check_due = ++size_.ticks >= kAgeTicks;
   if (wants_retry_ && (!lacks_space_ || is_space_check_due)) resume();

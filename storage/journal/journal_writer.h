@@ -218,7 +218,7 @@ class JournalWriter {
   bool can_grow() const;
   bool is_oversized() const;
   void adjust_size();
-  void resize_file(std::int64_t size, bool is_scheduled);
+  void resize_file(std::int64_t size, bool is_urgent);
   // journal_space.cc
   std::int64_t spare_bytes(std::int64_t capacity) const;
   void reclaim_space();

@@ -18,7 +18,7 @@ struct ClassRules {
 constexpr std::array<ClassRules, kIoClassesMax> kClassRules{{{"tails", 4, false},
                                                              {"reads", 2, false},
                                                              {"checkpoints", 2, false},
-                                                             {"journal", 4, false},
+                                                             {"journal", 4},
                                                              {"creation", 2, false},
                                                              {"reserve"},
                                                              {"compaction"},
@@ -114,7 +114,9 @@ void IoAdmission::finish(Ticket ticket, std::int64_t bytes, std::int64_t now_ns)
   counts_.at(kind).bytes += static_cast<std::uint64_t>(bytes);
   ++counts_.at(kind).requests;
   if (std::ranges::none_of(requests_, &Request::is_started)) commits_.on_background_ended(now_ns);
-  const std::int64_t window = window_.bytes();
+  // A journal's growth delays the commit after it, which the window does not observe.
+  const std::int64_t window =
+      request.kind == IoClass::kJournal ? IoWindow::kBytesMin : window_.bytes();
   if (!kClassRules.at(kind).pauses || !window_.has_commits() || request.weight <= window) return;
   const std::int64_t took_ns = std::min(now_ns - request.since_ns, kLeaseNs);
   const std::int64_t pause_ns = took_ns * (request.weight - window) / window;

@@ -53,7 +53,11 @@ class ScheduledFile final : public File {
 
  private:
   std::size_t piece_of(std::size_t bytes) {
-    return std::min(bytes, static_cast<std::size_t>(scheduler_.piece_bytes()));
+    // Each piece of a journal makes the next frame commit the file's metadata, so they are few.
+    constexpr std::int64_t kJournalPieceBytes = 512 << 10;
+    const std::int64_t piece =
+        kind_ == IoClass::kJournal ? kJournalPieceBytes : scheduler_.piece_bytes();
+    return std::min(bytes, static_cast<std::size_t>(piece));
   }
   Status write_back(std::int64_t bytes);
 

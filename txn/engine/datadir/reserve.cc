@@ -196,7 +196,7 @@ Status Reserve::grow_towards(std::int64_t target) {
   ONCELOG_ASSERT(bytes > 0);
   ScheduledFiles scheduled(files_, IoClass::kReserve);
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, scheduled.open(path_, OpenMode::kCreate));
-  const bool allocates = held_ >= least_whole_;
+  const bool allocates = may_be_partial_ && held_ >= without_tails_;
   Status written = allocates ? file->allocate(held_, bytes) : Status();
   if (allocates && written.ok()) {
     written = file->truncate(target);

@@ -11,7 +11,7 @@
 //
 // With a journal, the file also has room for tails. That room and the journal files follow one
 // budget (space_budget.h), and are given back as the disk fills. Appends do not wait for either.
-// The room that journals ask for later can be gigabytes, so it is allocated instead of written.
+// The room can be gigabytes, so it is allocated instead of written.
 //
 // THREADS  any thread. All functions that access the file block.
 #pragma once
