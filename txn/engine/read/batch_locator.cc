@@ -21,6 +21,27 @@ constexpr std::size_t kLocatorChunkBytes = 4096;
 /// How far to search for the end of a batch whose length is corrupt.
 constexpr std::int64_t kBatchEndSearchBytesMax = 1 << 20;
 
+/// Whether the batch at `position` overlaps the one that was rejected for its offsets, yet would
+/// fit between that one and its own successor. Either base offset may then be the corrupt one.
+Result<bool> may_be_lowered(const BatchLocator& locator, File& file, Offset segment_base,
+                            const InvalidBatch& rejected, std::int64_t position) {
+  if (rejected.kind != InvalidReason::kOffsetOrder) return false;
+  const auto scanner_at = [&](std::int64_t begin) {
+    return SegmentScanner(file, {.begin = begin,
+                                 .segment_base = segment_base,
+                                 .headers_only = true,
+                                 .chunk_bytes = kLocatorChunkBytes});
+  };
+  SegmentScanner before = scanner_at(rejected.position);
+  ONCELOG_TRY(before.next());
+  SegmentScanner scanner = scanner_at(position);
+  ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, scanner.next());
+  const Offset end = before.next_offset();
+  if (!batch || batch->header.base_offset >= end) return false;
+  ONCELOG_TRY_ASSIGN(const Offset successor, locator.offset_at(batch->end()));
+  return successor > end && successor - end > batch->header.last_offset_delta;
+}
+
 }  // namespace
 
 Result<BatchLocator::Location> BatchLocator::find(const OffsetIndex& index, Offset offset) const {
@@ -73,6 +94,12 @@ Result<BatchLocator::Location> BatchLocator::skip_corruption(const OffsetIndex& 
       ONCELOG_TRY_ASSIGN(resume, end_of_corrupt_batch(position, resume));
     }
     if (resume == size_) return error_of(first);
+    ONCELOG_TRY_ASSIGN(const bool is_suspect, may_be_lowered(*this, file_, segment_.base_offset(),
+                                                             *found.corruption, resume));
+    if (is_suspect) {
+      found.corruption->position = resume;
+      continue;
+    }
     ONCELOG_TRY_ASSIGN(found, scan(resume, offset));
     if (found.location.position == resume && found.location.base_offset > offset) {
       return error_of(first);
