@@ -25,10 +25,13 @@ struct JournalDemand {
 };
 
 struct JournalLimitRules {
-  static constexpr std::int64_t kFileBytesMin = 256 << 20;
+  static constexpr std::int64_t kFileBytesMin = 64 << 20;
+  static constexpr std::int64_t kUsualFileBytes = 256 << 20;
   static constexpr std::int64_t kFileToMemory = 3;
-  /// Zero-filling slows commits, so a journal does not grow once it lasts this long.
-  static constexpr std::int64_t kLapSeconds = 30;
+  /// Zero-filling slows commits, so a journal grows only until it holds some seconds of frames. A
+  /// sync of many logs costs more, and should be rarer.
+  static constexpr std::int64_t kFewLogsSeconds = 3;
+  static constexpr std::int64_t kManyLogsSeconds = 30;
 
   JournalLimits configured;  ///< 0: automatic
   /// The range of automatic memory.
@@ -42,16 +45,24 @@ struct JournalLimitRules {
         std::min(demand.busy_logs * kLargeTailBytes,
                  configured.memory_bytes == 0 ? memory_bytes_max : configured.memory_bytes);
     if (configured.file_bytes == 0) {
-      const std::int64_t lap = std::max(demand.file_bytes, kLapSeconds * demand.bytes_per_second);
-      limits.file_bytes =
-          std::max(kFileBytesMin, std::min(kFileToMemory * useful, lap) / kMiB * kMiB);
+      const auto lasting = [&](std::int64_t seconds) {
+        return std::max(demand.file_bytes, seconds * demand.bytes_per_second);
+      };
+      const std::int64_t for_rate =
+          std::clamp(lasting(kFewLogsSeconds), kFileBytesMin, kUsualFileBytes);
+      const std::int64_t for_logs =
+          std::min(kFileToMemory * useful, std::max(kUsualFileBytes, lasting(kManyLogsSeconds)));
+      limits.file_bytes = std::max(for_rate, for_logs) / kMiB * kMiB;
     }
     if (configured.memory_bytes == 0) {
       // Tails must be written well before the ring needs their space, or all are due at once.
       const std::int64_t ring = std::min(demand.disk_bytes, limits.file_bytes);
       limits.memory_bytes = std::max(memory_bytes_min, std::min(useful, ring / 3 * 2));
     }
-    limits.memory_bytes = std::min(limits.memory_bytes, limits.file_bytes);
+    limits.memory_bytes =
+        std::min(limits.memory_bytes, configured.file_bytes == 0
+                                          ? std::max(limits.file_bytes, kUsualFileBytes)
+                                          : limits.file_bytes);
     return limits;
   }
   JournalLimits smallest() const { return limits_for({}); }

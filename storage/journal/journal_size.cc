@@ -14,6 +14,7 @@ namespace oncelog {
 namespace {
 
 constexpr std::int64_t kJournalGrowBytes = std::int64_t{8} << 20;
+constexpr std::int64_t kScheduledGrowBytes = std::int64_t{64} << 20;
 constexpr std::int64_t kJournalBytesMin = 64 << 10;
 
 /// Uses a separate descriptor. The kernel reports a writeback error once per open file, and the
@@ -128,7 +129,7 @@ void JournalWriter::adjust_size() {
     const bool is_urgent = needs_ring_space_ || free < std::min(ready / 4, kJournalGrowBytes);
     const std::int64_t step = driver_.scheduled && !is_urgent
                                   ? std::clamp(free / 2 / kJournalBlockBytes * kJournalBlockBytes,
-                                               kJournalBlockBytes, kJournalGrowBytes)
+                                               kJournalBlockBytes, kScheduledGrowBytes)
                                   : kJournalGrowBytes;
     resize_file(std::min(ready + step, size_.budget_bytes), is_urgent);
   } else if (size_.written_bytes > size_.budget_bytes) {

@@ -54,7 +54,7 @@ class ScheduledFile final : public File {
  private:
   std::size_t piece_of(std::size_t bytes) {
     // Each piece of a journal makes the next frame commit the file's metadata, so they are few.
-    constexpr std::int64_t kJournalPieceBytes = 512 << 10;
+    constexpr std::int64_t kJournalPieceBytes = 1 << 20;
     const std::int64_t piece =
         kind_ == IoClass::kJournal ? kJournalPieceBytes : scheduler_.piece_bytes();
     return std::min(bytes, static_cast<std::size_t>(piece));

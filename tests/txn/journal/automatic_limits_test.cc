@@ -21,6 +21,7 @@ TEST(JournalLimitRules, FollowTheBusyLogsWithinMemoryAndDisk) {
     EXPECT_EQ(rules.limits_for(demand).memory_bytes / kOneMiB, memory) << demand.busy_logs;
   };
 
+  expect({7, kOneMiB, 0, kLargeDisk}, 64, 32);
   expect({8, 500 * kOneMiB, 0, kLargeDisk}, 256, 32);
   expect({1024, 500 * kOneMiB, 0, kLargeDisk}, 768, 256);
   expect({10'000, 500 * kOneMiB, 0, kLargeDisk}, 3000, 1000);

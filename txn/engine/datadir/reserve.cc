@@ -196,14 +196,20 @@ Status Reserve::grow_towards(std::int64_t target) {
   ONCELOG_ASSERT(bytes > 0);
   ScheduledFiles scheduled(files_, IoClass::kReserve);
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, scheduled.open(path_, OpenMode::kCreate));
-  const bool allocates = may_be_partial_ && held_ >= without_tails_;
-  Status written = allocates ? file->allocate(held_, bytes) : Status();
-  if (allocates && written.ok()) {
-    written = file->truncate(target);
-  } else if (!allocates || written.error().code == ErrorCode::kUnsupported) {
+  bool allocates = may_be_partial_;
+  Status written;
+  if (allocates) {
+    written = file->allocate(held_, bytes);
+    // ZFS accepts the call and holds no space.
+    const Result<std::int64_t> free = files_.free_bytes(directory_);
+    allocates = written.ok() ? free.ok() && free_ - *free >= bytes / 2
+                             : written.error().code != ErrorCode::kUnsupported;
+  }
+  if (!allocates) {
     bytes = std::min(bytes, kRefillBytesMax);
     written = file->write_at(held_, incompressible(bytes));
   }
+  if (written.ok() && may_be_partial_) written = file->truncate(held_ + bytes);
   if (written.ok()) written = file->sync();
   // A replay on a full disk needs the file, so its name must survive a power loss too.
   if (written.ok() && held_ == 0) written = files_.sync_directory(directory_);

@@ -11,7 +11,7 @@
 //
 // With a journal, the file also has room for tails. That room and the journal files follow one
 // budget (space_budget.h), and are given back as the disk fills. Appends do not wait for either.
-// The room can be gigabytes, so it is allocated instead of written.
+// Such a file can have gigabytes, so it is allocated instead of written where that holds the space.
 //
 // THREADS  any thread. All functions that access the file block.
 #pragma once
