@@ -102,9 +102,9 @@ TEST(JournalSpace, IsGivenBackUnderAQuotaThatFreeSpaceDoesNotShow) {
   JournalMachine machine;
   start_with_large_limits(machine, -1);
   append_records(machine.log(), 5, 100'000);
-  // The next frame passes half of the ring, and the write after it extends the file.
+  // The next frame passes half of the ring, so the file is extended.
   ASSERT_OK(machine.faults().add(
-      {.on = FaultPoint::kWrite, .file = "oncelog.journal", .nth = 3, .sys_errno = EDQUOT}));
+      {.on = FaultPoint::kAllocate, .file = "oncelog.journal", .sys_errno = EDQUOT}));
 
   append_records(machine.log(), 1, 100'000);
   machine.pass_ms(3'000);
