@@ -96,9 +96,9 @@ class JournalReader {
   /// A range of the file. Its buffer starts with room for a frame that began in the previous chunk.
   struct Chunk {
     ReadMemory memory;
-    std::size_t offset;  // of the first byte within `memory`
-    std::int64_t position;
-    std::int64_t bytes;
+    std::size_t offset = 0;  // of the first byte within `memory`
+    std::int64_t position = 0;
+    std::int64_t bytes = 0;
     std::int64_t end() const { return position + bytes; }
   };
   Chunk& following_chunk() { return chunks_.at(1); }

@@ -55,8 +55,10 @@ Status leave_journal(const TargetOptions& options, const std::string& directory)
   // So large that nothing makes room in it.
   const StoreOptions store = journal_store_options(directory, options.size(1200, 64) * kMiB);
   ONCELOG_TRY_ASSIGN(const JournalLogs logs, create_journal_logs(store, options.size(256, 16)));
+  // Larger groups would be written directly.
+  const int in_flight = 4 * static_cast<int>(logs.logs.size());
   while (std::cmp_less(logs.store->metrics().appended_bytes, options.size(512, 1) * kMiB))
-    ONCELOG_TRY(append_closed_loop(logs, 1024, std::chrono::milliseconds(20)).status());
+    ONCELOG_TRY(append_closed_loop(logs, in_flight, std::chrono::milliseconds(20)).status());
   return {};
 }
 
