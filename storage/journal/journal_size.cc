@@ -20,18 +20,15 @@ constexpr std::int64_t kJournalBytesMin = 64 << 10;
 /// Uses a separate descriptor. The kernel reports a writeback error once per open file, and the
 /// sync of a frame must still see it.
 Status resize_journal_file(FileSystem& files, const std::string& path, std::int64_t kept,
-                           std::int64_t size, bool is_urgent) {
+                           std::int64_t size) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kReadWrite));
-  bool needs_zeros = size > kept;
-  if (needs_zeros) {
-    // Zeros spare each frame a write of the file's metadata, but a burst of them stalls commits.
+  if (size > kept) {
     Status allocated = file->allocate(kept, size - kept);
     if (!allocated.ok() && allocated.error().code != ErrorCode::kUnsupported) return allocated;
-    needs_zeros = !is_urgent || !allocated.ok();
   }
   // Before the zeros, because a write that extends the file would lock out the frames.
   ONCELOG_TRY(file->truncate(size));
-  if (!needs_zeros) return file->sync();
+  if (size <= kept) return file->sync();
   file->use_direct_io();
   return write_journal_zeros(*file, kept, size);
 }
@@ -131,7 +128,9 @@ void JournalWriter::adjust_size() {
                                   ? std::clamp(free / 2 / kJournalBlockBytes * kJournalBlockBytes,
                                                kJournalBlockBytes, kScheduledGrowBytes)
                                   : kJournalGrowBytes;
-    resize_file(std::min(ready + step, size_.budget_bytes), is_urgent);
+    // An urgent step is one burst, which a small ring does not need in full.
+    const std::int64_t step_max = driver_.scheduled ? ready : step;
+    resize_file(std::min(ready + std::min(step, step_max), size_.budget_bytes), is_urgent);
   } else if (size_.written_bytes > size_.budget_bytes) {
     renew_budget();
   }
@@ -145,7 +144,7 @@ void JournalWriter::resize_file(std::int64_t size, bool is_urgent) {
   driver_.background(
       [&files = files_, path = file_->path(), kept, size, is_urgent] {
         ScheduledFiles scheduled(files, IoClass::kJournal);
-        return resize_journal_file(is_urgent ? files : scheduled, path, kept, size, is_urgent);
+        return resize_journal_file(is_urgent ? files : scheduled, path, kept, size);
       },
       [this, kept, size](const Status& resized) {
         if (resized.ok()) {
