@@ -124,13 +124,12 @@ void JournalWriter::adjust_size() {
     // A scheduled step must end before the ring is full, so it is small while the ring is.
     const std::int64_t free = ready - kJournalDataBegin - frames_.ring().used_bytes();
     const bool is_urgent = needs_ring_space_ || free < std::min(ready / 4, kJournalGrowBytes);
-    const std::int64_t step = driver_.scheduled && !is_urgent
-                                  ? std::clamp(free / 2 / kJournalBlockBytes * kJournalBlockBytes,
-                                               kJournalBlockBytes, kScheduledGrowBytes)
-                                  : kJournalGrowBytes;
+    const std::int64_t paced = std::clamp(free / 2 / kJournalBlockBytes * kJournalBlockBytes,
+                                          kJournalBlockBytes, kScheduledGrowBytes);
     // An urgent step is one burst, which a small ring does not need in full.
-    const std::int64_t step_max = driver_.scheduled ? ready : step;
-    resize_file(std::min(ready + std::min(step, step_max), size_.budget_bytes), is_urgent);
+    const std::int64_t scheduled = is_urgent ? std::min(kJournalGrowBytes, ready) : paced;
+    const std::int64_t step = driver_.scheduled ? scheduled : kJournalGrowBytes;
+    resize_file(std::min(ready + step, size_.budget_bytes), is_urgent);
   } else if (size_.written_bytes > size_.budget_bytes) {
     renew_budget();
   }
