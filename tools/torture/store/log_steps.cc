@@ -189,11 +189,43 @@ void compact_internal_log(StoreWorld& world, sim::Random& random) {
     world.succeeded("Log::compact", (*log)->compact().status());
 }
 
+void start_append(StoreWorld& world, std::size_t log, const ModelRecord& record,
+                  bool restarts_on_error) {
+  ++world.session.appends_in_flight;
+  world.session.logs[log]->append(
+      batch_of(record, {}, world.machine.clock().wall_ms()), {},
+      [&world, log, id = record.id, restarts_on_error](Result<AppendResult> result) {
+        if (world.session.backend.store == nullptr) return;
+        --world.session.appends_in_flight;
+        // The log may have been deleted since.
+        if (world.succeeded("Log::append", result.status(), {ErrorCode::kNotOpen}))
+          return acknowledge_in(world.known.names[log], id, *result);
+        if (restarts_on_error) world.session.needs_restart = true;
+      });
+}
+
+/// Groups of several logs make a round bulk, and those of the next round arrive while it is in
+/// flight.
+void append_in_rounds(StoreWorld& world, bool restarts_on_error, sim::Random& random) {
+  for (int round = 0; round < 2 && world.is_running(); ++round) {
+    for (int i = 0; i < 4; ++i) {
+      const std::optional<std::size_t> log = world.pick_log(random, 0);
+      if (!log) return;
+      const std::size_t bytes =
+          round == 0 ? 85'000 + random.below(40'000) : draw_bulk_bytes(random);
+      start_append(world, *log, world.submit(*log, random, bytes), restarts_on_error);
+    }
+    world.session.backend.store->poll();
+  }
+}
+
 }  // namespace
 
 void append_to(StoreWorld& world, std::size_t log, sim::Random& random) {
   const std::shared_ptr<Log> handle = world.session.logs[log];
   const bool restarts_on_error = random.percent(60);
+  if (world.swarm.has_bulk && random.percent(30))
+    return append_in_rounds(world, restarts_on_error, random);
   std::function<void()> follower;
   if (is_variant(world)) {
     follower = [&world, log, first = world.known.last_id + 1,
@@ -205,16 +237,7 @@ void append_to(StoreWorld& world, std::size_t log, sim::Random& random) {
     const ModelRecord record = world.submit(
         log, random,
         world.swarm.has_bulk ? draw_bulk_bytes(random) : draw_value_bytes(*handle, random));
-    ++world.session.appends_in_flight;
-    handle->append(batch_of(record, {}, world.machine.clock().wall_ms()), {},
-                   [&world, log, id = record.id, restarts_on_error](Result<AppendResult> result) {
-                     if (world.session.backend.store == nullptr) return;
-                     --world.session.appends_in_flight;
-                     // The log may have been deleted since.
-                     if (world.succeeded("Log::append", result.status(), {ErrorCode::kNotOpen}))
-                       return acknowledge_in(world.known.names[log], id, *result);
-                     if (restarts_on_error) world.session.needs_restart = true;
-                   });
+    start_append(world, log, record, restarts_on_error);
     if (random.percent(world.swarm.has_bulk ? 5 : 40)) world.drain(follower);
   }
   // A round becomes bulk with the appends of several logs.
