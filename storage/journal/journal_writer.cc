@@ -184,8 +184,8 @@ void JournalWriter::write_back(const File& file, std::int64_t position, std::int
   const bool logs_metadata = tails_.on_writeback_begun() % kFilesPerMetadataWrite == 0 &&
                              std::cmp_greater(held_.size(), kFilesPerMetadataWrite);
   driver_.scheduled(
-      [path = file.path(), position, bytes, logs_metadata] {
-        write_back_range(path, IoClass::kTails, position, bytes);
+      [path = file.path(), position, bytes, piece = tails_.piece_bytes_min(), logs_metadata] {
+        write_back_range(path, IoClass::kTails, position, bytes, piece);
         if (logs_metadata) log_metadata(path, IoClass::kTails, kFilesPerMetadataWrite);
         return Status();
       },

@@ -17,6 +17,8 @@ constexpr std::size_t kRequestsMax = 32;
 constexpr std::size_t kPacedMax = 8;
 /// The part of the arena that fills up while each tail is written once.
 constexpr double kArenaLap = 0.75;
+/// The part of a lap by which the writes may be late. The memory is short at about a sixth.
+constexpr double kLateLap = 1.0 / 32;
 
 }  // namespace
 
@@ -72,6 +74,13 @@ void TailScheduler::on_frame(std::int64_t bytes) {
 bool TailScheduler::is_memory_short() const {
   return memory_bytes_ > memory_bytes_max_ - memory_bytes_max_ / 8 ||
          arena_bytes_ > arena_bytes_max_ - arena_bytes_max_ / 8;
+}
+
+/// Writebacks run one at a time, so the device's latency limits the rate of small pieces. Whole
+/// tails delay commits much less than the burst that follows once the memory is short.
+std::int64_t TailScheduler::piece_bytes_min() const {
+  const bool is_behind = writes_due_ > 1 + kLateLap * static_cast<double>(tails_.size());
+  return is_behind ? kLargeTailBytes : 0;
 }
 
 bool TailScheduler::may_request() const {

@@ -54,6 +54,8 @@ class TailScheduler {
   void enable_pacing() { paces_ = true; }
   /// Whether a tail that is written now gets a scheduled writeback.
   bool is_paced() const { return paces_ && !is_urgent(); }
+  /// The size below which a writeback is not split; 0 unless the tails are falling behind.
+  std::int64_t piece_bytes_min() const;
   /// Returns the number of writebacks so far.
   std::int64_t on_writeback_begun() {
     ++writebacks_;

@@ -167,13 +167,13 @@ void load_range(File& file, IoClass kind, std::int64_t position, std::int64_t by
 }
 
 void write_back_range(const std::string& path, IoClass kind, std::int64_t position,
-                      std::int64_t bytes) {
+                      std::int64_t bytes, std::int64_t piece_bytes_min) {
   const UniqueFd own = open_separately(path);
   IoScheduler* const scheduler = IoScheduler::of(own.get());
   if (scheduler == nullptr) return;
   const std::int64_t end = position + bytes;
   for (std::int64_t size = 0; position < end; position += size) {
-    size = std::min(scheduler->piece_bytes(), end - position);
+    size = std::min(std::max(scheduler->piece_bytes(), piece_bytes_min), end - position);
     const Turn turn(scheduler, kind, size);
     if (!write_back_and_wait(own.get(), position, size)) return;
   }

@@ -26,7 +26,7 @@ void load_range(File& file, IoClass kind, std::int64_t position, std::int64_t by
 /// the file itself: the kernel reports an error once per open file, and the writer's sync must see
 /// it.
 void write_back_range(const std::string& path, IoClass kind, std::int64_t position,
-                      std::int64_t bytes);
+                      std::int64_t bytes, std::int64_t piece_bytes_min = 0);
 
 /// Makes the file system log the metadata that the writes of about this many files have changed, by
 /// syncing one of them in the same way. Left alone, it would write that of all files in one burst.

@@ -1,11 +1,13 @@
 // The memory for tails, the journal's size and the reserve follow the busy logs.
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 
 #include <gtest/gtest.h>
 
 #include "storage/journal/journal_limits.h"
+#include "storage/journal/tail_scheduler.h"
 #include "tests/txn/journal/journal_machine.h"
 
 namespace oncelog::testing {
@@ -13,6 +15,23 @@ namespace {
 
 constexpr std::int64_t kOneMiB = 1 << 20;
 constexpr std::int64_t kLargeDisk = kOneMiB << 20;
+
+TEST(TailScheduler, StopsSplittingWritebacksBeforeTheMemoryIsShort) {
+  std::deque<JournalLog> logs;
+  TailScheduler tails;
+  tails.set_limits(256 * kOneMiB, 256 * kOneMiB);
+  for (std::uint32_t number = 0; number < 1000; ++number)
+    tails.on_added(logs.emplace_back(JournalLogName{}, number), 1, 100'000);
+  tails.set_arena_bytes(192 * kOneMiB);
+
+  tails.on_frame(kOneMiB);
+  EXPECT_EQ(tails.piece_bytes_min(), 0);
+
+  tails.on_frame(8 * kOneMiB);
+  tails.set_arena_bytes(201 * kOneMiB);
+  EXPECT_EQ(tails.piece_bytes_min(), kLargeTailBytes);
+  EXPECT_FALSE(tails.is_urgent());
+}
 
 TEST(JournalLimitRules, FollowTheBusyLogsWithinMemoryAndDisk) {
   const JournalLimitRules rules{.configured = {}, .memory_bytes_max = 1000 * kOneMiB};
