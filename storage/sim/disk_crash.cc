@@ -36,12 +36,7 @@ void DiskState::kill(std::uint64_t process, Random& random, std::int64_t now_ms)
   if (process == 0) ++epoch_;
 }
 
-PowerLossPlan DiskState::plan_power_loss(PowerCut mode, Random& random) const {
-  PowerLossPlan plan;
-  plan.metadata = metadata_;
-  plan.random = &random;
-  plan.unwritten = unwritten_;
-  if (unwritten_ == UnwrittenPages::kOldBytes) plan.old_pages = durable_pages();
+std::vector<std::uint64_t> DiskState::unsynced_sequences() const {
   std::vector<std::uint64_t> changes;
   for (const NameChange& change : names_->pending())
     changes.push_back(change.sequence);
@@ -50,6 +45,16 @@ PowerLossPlan DiskState::plan_power_loss(PowerCut mode, Random& random) const {
       changes.push_back(change.stamp.sequence);
   }
   std::sort(changes.begin(), changes.end());
+  return changes;
+}
+
+PowerLossPlan DiskState::plan_power_loss(PowerCut mode, Random& random) const {
+  PowerLossPlan plan;
+  plan.metadata = metadata_;
+  plan.random = &random;
+  plan.unwritten = unwritten_;
+  if (unwritten_ == UnwrittenPages::kOldBytes) plan.old_pages = durable_pages();
+  const std::vector<std::uint64_t> changes = unsynced_sequences();
   const std::uint64_t kept = random.below(changes.size() + 1);
   const std::uint64_t kept_through = kept == 0 ? kNoSequence : changes[kept - 1];
   switch (mode) {
@@ -86,6 +91,45 @@ void DiskState::power_cut(PowerCut mode, std::uint64_t seed) {
   for (const auto& [inode, node] : files_) {
     if (node->dirty()) mutable_file(inode).power_cut(plan);
   }
+  restart();
+}
+
+std::vector<std::uint64_t> DiskState::uncommitted_metadata() const {
+  std::vector<std::uint64_t> changes;
+  for (const NameChange& change : names_->pending())
+    changes.push_back(change.sequence);
+  for (const auto& [inode, node] : files_) {
+    for (const FileChange& change : node->pending()) {
+      if (change.truncation && !change.committed) changes.push_back(change.stamp.sequence);
+    }
+  }
+  std::ranges::sort(changes);
+  return changes;
+}
+
+void DiskState::lose_changes(std::vector<LostChange> lost) {
+  const auto is_lost = [&](std::uint64_t sequence) {
+    return std::ranges::binary_search(lost, sequence, {}, &LostChange::sequence);
+  };
+  std::ranges::stable_sort(lost, {}, &LostChange::sequence);
+  if (metadata_ == MetadataMode::kJournalled) {
+    // The journal is committed up to its first lost change, and loses the rest.
+    const std::vector<std::uint64_t> journal = uncommitted_metadata();
+    auto change = std::ranges::find_if(journal, is_lost);
+    commit_journal(change == journal.end() ? last_sequence_ : *change - 1);
+    for (; change != journal.end(); ++change)
+      lost.push_back({*change});
+    std::ranges::stable_sort(lost, {}, &LostChange::sequence);
+  }
+  in_flight_.clear();
+  mutable_names().lose_changes([&](const NameChange& change) { return is_lost(change.sequence); });
+  for (const auto& [inode, node] : files_) {
+    if (node->dirty()) mutable_file(inode).lose_changes(lost);
+  }
+  restart();
+}
+
+void DiskState::restart() {
   handles_.clear();
   locks_.clear();
   ++epoch_;

@@ -267,13 +267,21 @@ int DiskState::allocate(InodeId inode, std::int64_t position, std::int64_t bytes
   return ENOSPC;
 }
 
+void DiskState::commit_journal_for(InodeId inode, std::uint64_t sequence) {
+  if (metadata_ != MetadataMode::kJournalled) return;
+  const std::uint64_t last =
+      std::max(names_->last_change_of(inode), file(inode).last_metadata_change(sequence));
+  if (last != kNoSequence) commit_journal(last);
+}
+
 void DiskState::sync(InodeId inode, std::uint64_t sequence) {
-  if (metadata_ == MetadataMode::kJournalled) {
-    const std::uint64_t last =
-        std::max(names_->last_change_of(inode), file(inode).last_metadata_change(sequence));
-    if (last != kNoSequence) commit_journal(last);
-  }
+  commit_journal_for(inode, sequence);
   if (file(inode).unsynced_changes() > 0) mutable_file(inode).sync(sequence);
+}
+
+void DiskState::sync_range(InodeId inode, std::int64_t begin, std::int64_t end) {
+  commit_journal_for(inode, last_sequence_);
+  if (file(inode).unsynced_changes() > 0) mutable_file(inode).sync_range(begin, end);
 }
 
 void DiskState::lose_unsynced(InodeId inode, std::uint64_t sequence) {

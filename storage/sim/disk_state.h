@@ -72,10 +72,14 @@ class DiskState {
   std::int64_t used_bytes() const;
   std::uint64_t times_full() const { return times_full_; }
   std::size_t unsynced_changes() const;
+  /// The sequence numbers of those changes, sorted.
+  std::vector<std::uint64_t> unsynced_sequences() const;
   std::uint64_t last_sequence() const { return last_sequence_; }
 
   ResolvedPath find(const std::string& path) const;
   bool is_directory(InodeId inode) const { return names_->is_directory(inode); }
+  /// False once a file has no name that a power loss could restore, and its memory was freed.
+  bool has_file(InodeId inode) const { return files_.find(inode) != nullptr; }
   const FileNode& file(InodeId inode) const { return *files_.at(inode); }
 
   // Directory operations. Those that can fail return an errno, or 0 on success.
@@ -110,6 +114,8 @@ class DiskState {
   int allocate(InodeId inode, std::int64_t position, std::int64_t bytes);
   /// Makes the file's changes up to and including `sequence` durable.
   void sync(InodeId inode, std::uint64_t sequence);
+  /// Syncs only the pages of [begin, end), as msync and O_DSYNC do.
+  void sync_range(InodeId inode, std::int64_t begin, std::int64_t end);
   void lose_unsynced(InodeId inode, std::uint64_t sequence);
   void replace(InodeId inode, std::span<const std::byte> bytes, std::int64_t now_ms);
   void persist_name(const ResolvedPath& what);
@@ -126,6 +132,9 @@ class DiskState {
   /// Kills one process, or all if `process` is 0.
   void kill(std::uint64_t process, Random& random, std::int64_t now_ms);
   void power_cut(PowerCut mode, std::uint64_t seed);
+  /// A power loss that undoes `lost`, and the later changes that the fault model orders after them.
+  /// Changes that are already durable are kept. Unwritten pages read as zeros.
+  void lose_changes(std::vector<LostChange> lost);
 
  private:
   ResolvedPath find_normalized(std::string_view path) const;  // `path` has no ".."
@@ -135,6 +144,9 @@ class DiskState {
   std::int64_t new_pages_max() const;
   bool is_open(InodeId inode) const;
   void commit_journal(std::uint64_t sequence);
+  void commit_journal_for(InodeId inode, std::uint64_t sequence);
+  std::vector<std::uint64_t> uncommitted_metadata() const;
+  void restart();
   void apply_some_in_flight(std::uint64_t process, Random& random, std::int64_t now_ms);
   PowerLossPlan plan_power_loss(PowerCut mode, Random& random) const;
   std::vector<PagePtr> durable_pages() const;

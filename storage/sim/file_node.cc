@@ -192,6 +192,28 @@ void FileNode::sync(std::uint64_t sequence) {
   }
 }
 
+void FileNode::sync_range(std::int64_t begin, std::int64_t end) {
+  const auto truncation = std::find_if(pending_.rbegin(), pending_.rend(),
+                                       [](const FileChange& change) { return change.truncation; });
+  if (truncation != pending_.rend()) sync(truncation->stamp.sequence);
+  if (begin >= std::min(end, live_.size)) return;
+  const std::int64_t page_end = pages_for(std::min(end, live_.size));
+  const std::int64_t size = std::min(page_end * kPageBytes, live_.size);
+  const auto is_in_range = [&](const PageVersion& version) {
+    return version.index >= begin / kPageBytes && version.index < page_end;
+  };
+  durable_.size = std::max(durable_.size, size);
+  for (FileChange& change : pending_) {
+    for (const PageVersion& version : change.pages) {
+      if (is_in_range(version) && !change.lost) durable_.set_page(version.index, version.bytes);
+    }
+    std::erase_if(change.pages, is_in_range);
+    change.size_before = std::max(change.size_before, size);
+    change.size_after = std::max(change.size_after, size);
+  }
+  std::erase_if(pending_, [](const FileChange& change) { return change.pages.empty(); });
+}
+
 void FileNode::lose_unsynced(std::uint64_t sequence) {
   const auto kept = std::find_if(pending_.begin(), pending_.end(), [&](const FileChange& change) {
     return change.stamp.sequence > sequence;

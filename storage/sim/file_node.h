@@ -87,6 +87,8 @@ class FileNode {
   bool allocate(std::int64_t position, std::int64_t bytes, std::int64_t new_pages_max);
   /// Makes the changes through `sequence` durable.
   void sync(std::uint64_t sequence);
+  /// Makes the pages of this range durable, with the size and the truncations that they depend on.
+  void sync_range(std::int64_t begin, std::int64_t end);
   /// Models a failed sync: marks the pages of the changes through `sequence` clean, unwritten.
   void lose_unsynced(std::uint64_t sequence);
   /// Makes `bytes` the live and durable content.
@@ -98,6 +100,8 @@ class FileNode {
   void commit_truncations(std::uint64_t sequence);
 
   void power_cut(const PowerLossPlan& plan);
+  /// A power loss that keeps every change but `lost`. REQUIRES: `lost` is sorted by sequence.
+  void lose_changes(std::span<const LostChange> lost);
 
   /// Whether the current content of this range would survive any power loss.
   bool is_durable(std::int64_t begin, std::int64_t end) const;
@@ -106,6 +110,7 @@ class FileNode {
   std::int64_t page_count() const;
 
  private:
+  void restart_with(FileImage image);
   FileImage prefix_of(const PowerLossPlan& plan) const;
   FileImage subset_of(const PowerLossPlan& plan) const;
   std::int64_t random_size(const PowerLossPlan& plan) const;

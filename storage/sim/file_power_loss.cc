@@ -1,7 +1,9 @@
 // Computes the pages and size of a file after a power loss; see the model in oncelog/sim_disk.h.
 #include <algorithm>
+#include <bitset>
 #include <cstring>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "storage/sim/file_node.h"
@@ -112,13 +114,66 @@ void apply_torn(const FileChange& change, FileImage& image, const PowerLossPlan&
   }
 }
 
+using SectorSet = std::bitset<kPageBytes / kSectorBytes>;
+
+SectorSet lost_sectors(std::int64_t page_index, const LostChange& lost) {
+  SectorSet sectors;
+  std::int64_t begin = page_index * kPageBytes;
+  for (std::size_t sector = 0; sector < sectors.size(); ++sector, begin += kSectorBytes)
+    sectors[sector] = begin < lost.end && begin + kSectorBytes > lost.begin;
+  return sectors;
+}
+
+/// The newer version, with these sectors of the older one.
+PagePtr with_older_sectors(const PagePtr& newer, const PagePtr& older, SectorSet sectors) {
+  if (sectors.none()) return newer;
+  if (sectors.all()) return older;
+  auto page = newer ? std::make_shared<Page>(*newer) : std::make_shared<Page>();
+  for (std::size_t at = 0; at < page->size(); ++at) {
+    if (sectors[at / kSectorBytes]) (*page)[at] = older ? (*older)[at] : std::byte{0};
+  }
+  return page;
+}
+
 }  // namespace
 
-void FileNode::power_cut(const PowerLossPlan& plan) {
-  live_ = plan.any_subset ? subset_of(plan) : prefix_of(plan);
+void FileNode::restart_with(FileImage image) {
+  live_ = std::move(image);
   durable_ = live_;
   pending_.clear();
   lost_pages_ = false;
+}
+
+void FileNode::power_cut(const PowerLossPlan& plan) {
+  restart_with(plan.any_subset ? subset_of(plan) : prefix_of(plan));
+}
+
+void FileNode::lose_changes(std::span<const LostChange> lost) {
+  FileImage image = durable_;
+  std::map<std::int64_t, SectorSet> stale;  // by page: the sectors that no later change reaches
+  std::optional<std::int64_t> stale_size;
+  for (const FileChange& change : pending_) {
+    auto loss = std::ranges::lower_bound(lost, change.stamp.sequence, {}, &LostChange::sequence);
+    for (; loss != lost.end() && loss->sequence == change.stamp.sequence; ++loss) {
+      for (const PageVersion& version : change.pages)
+        stale[version.index] |= lost_sectors(version.index, *loss);
+      if (stale_size || loss->keeps_size || change.size_after == change.size_before) continue;
+      stale_size = change.truncation
+                       ? change.size_before
+                       : std::clamp(loss->begin, change.size_before, change.size_after);
+    }
+    if (change.committed) stale_size.reset();
+    image.size = stale_size.value_or(change.size_after);
+    if (change.lost) continue;
+    for (const PageVersion& version : change.pages) {
+      if (change.committed) stale.erase(version.index);
+      image.set_page(version.index, with_older_sectors(version.bytes, image.page(version.index),
+                                                       stale[version.index]));
+    }
+  }
+  image.resize(image.size);
+  image.modified_ms = live_.modified_ms;
+  restart_with(std::move(image));
 }
 
 FileImage FileNode::prefix_of(const PowerLossPlan& plan) const {

@@ -164,6 +164,28 @@ void Names::power_cut(const PowerLossPlan& plan) {
   } else {
     persist_through(plan.kept_through);
   }
+  restart();
+}
+
+void Names::lose_changes(const std::function<bool(const NameChange&)>& chosen) {
+  std::set<std::pair<InodeId, std::string_view>> stale;
+  for (const NameChange& change : pending_) {
+    const bool is_lost =
+        chosen(change) || std::ranges::any_of(change.edits, [&](const NameEdit& edit) {
+          return stale.contains({edit.directory, edit.name});
+        });
+    for (const NameEdit& edit : change.edits) {
+      if (is_lost) {
+        stale.insert({edit.directory, edit.name});
+      } else {
+        set_name(durable_, edit);
+      }
+    }
+  }
+  restart();
+}
+
+void Names::restart() {
   pending_.clear();
   live_ = durable_;
   drop_unreachable();

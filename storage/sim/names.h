@@ -72,10 +72,14 @@ class Names {
   void persist_directory(InodeId directory);
   void persist_name(InodeId directory, const std::string& name);
   void power_cut(const PowerLossPlan& plan);
+  /// A power loss that keeps every change but the chosen ones, and the later ones that S4 requires.
+  void lose_changes(const std::function<bool(const NameChange&)>& chosen);
   /// Removes directories that are no longer reachable.
   void drop_unreachable();
 
  private:
+  void restart();
+
   Tree live_;  // an entry for each directory
   Tree durable_;
   std::vector<NameChange> pending_;

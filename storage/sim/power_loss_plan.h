@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <vector>
 
 #include "oncelog/sim_disk.h"
@@ -12,6 +13,16 @@
 namespace oncelog::sim {
 
 inline constexpr std::uint64_t kNoSequence = 0;
+
+/// An unsynced change that a chosen power loss undoes. The sectors that it changed within
+/// [begin, end) keep their earlier content, so they also lose the later changes.
+struct LostChange {
+  std::uint64_t sequence = kNoSequence;
+  std::int64_t begin = 0;
+  std::int64_t end = std::numeric_limits<std::int64_t>::max();
+  bool keeps_size =
+      false;  ///< otherwise the file has the size that the change had reached at `begin`
+};
 
 struct PowerLossPlan {
   MetadataMode metadata = MetadataMode::kStrict;
