@@ -276,7 +276,7 @@ step_current_gcc() {
     command -v micromamba >/dev/null || { echo "this step needs micromamba on PATH" >&2; return 1; }
     micromamba create --quiet --yes --prefix "$PWD/build/conda" --override-channels -c conda-forge \
       gxx 'sysroot_linux-64>=2.34' liburing xxhash lz4-c zstd zlib isa-l snappy fmt cli11 \
-      nlohmann_json librdkafka openssl pcre2 re2
+      nlohmann_json librdkafka openssl pcre2 re2 libseccomp elfutils
   fi
   build/conda/bin/g++ --version | sed -n 1p
   # Always through the preset, whose environment hides the system's pkg-config files.

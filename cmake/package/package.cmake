@@ -6,12 +6,12 @@ oncelog_install_program(_standalone COMPONENT standalone EXCLUDE_FROM_ALL)
 # The tarball contains these libraries, so it carries their licences.
 set(licence_rule DESTINATION ${CMAKE_INSTALL_DOCDIR}/third-party COMPONENT standalone EXCLUDE_FROM_ALL)
 foreach(name IN ITEMS liburing-dev libxxhash-dev liblz4-dev libzstd-dev zlib1g-dev libsnappy-dev
-    libssl-dev libpcre2-dev libre2-dev
+    libssl-dev libpcre2-dev libre2-dev libseccomp-dev libdw-dev libelf-dev liblzma-dev libbz2-dev
     libfuse3-dev libfmt-dev libcli11-dev nlohmann-json3-dev libstdc++6)
   install(FILES /usr/share/doc/${name}/copyright RENAME ${name} ${licence_rule})
 endforeach()
 install(FILES /usr/share/common-licenses/LGPL-2.1 /usr/share/common-licenses/Apache-2.0
-  ${licence_rule})
+  /usr/share/common-licenses/LGPL-3 /usr/share/common-licenses/GPL-3 ${licence_rule})
 
 set(CPACK_GENERATOR DEB TGZ)
 set(CPACK_SOURCE_GENERATOR "")

@@ -17,7 +17,8 @@ oncelog_add_install_test(ProgramsUseEveryNewCall with_prefix.sh dev ./calls/chec
 if(ONCELOG_BUILD_TOOLS)
   oncelog_add_install_test(TheCommandsFindTheirHelpers with_prefix.sh tools ./program.sh)
   oncelog_add_install_test(ManPagesAndCompletionMatchTheHelp with_prefix.sh tools ./manual.sh)
-  foreach(part IN ITEMS sqlite outbox two_phase lines simulator)
+  foreach(part IN ITEMS counter sqlite outbox outbox_journal two_phase two_phase_journal lines
+      blocks simulator)
     oncelog_add_install_test(CrashGuide.${part} with_prefix.sh dev,sim,tools ./crash_guide.sh ${part})
     set_tests_properties(Install.CrashGuide.${part} PROPERTIES SKIP_RETURN_CODE 77)
   endforeach()

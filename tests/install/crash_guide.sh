@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Follows docs/crash-testing.md with the installed files: crash_guide.sh PREFIX PART
-# Exits with 77 if the part needs power loss, and this machine cannot simulate it.
+# Exits with 77 if the part needs SQLite or the block recorder, and this machine lacks it.
 set -euo pipefail
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 prefix=$1
@@ -18,19 +18,32 @@ expect() {
   local status=0
   "${@:3}" >report 2>&1 || status=$?
   cat report
-  if grep -q 'cannot simulate power loss' report; then exit 77; fi
+  if grep -q '^oncelog: cannot simulate power loss' report; then exit 77; fi
   ((status == $1)) && grep -q "$2" report
 }
 
 # Every workload runs to its end, however slow the machine is.
 lose_power() {
   oncelog torture run --crash power --states "${STATES:-20}" --workload-seconds 600 --keep kept \
-    --workload "$1" --check "$2"
+    --workload "$1" --check "$2" "${@:3}"
 }
 
 compile() {
   read -ra flags < <(pkg-config --cflags --libs oncelog-c "${@:2}")
   cc -std=c99 "${warnings[@]}" "c/$1.c" "${flags[@]}" -pthread -o "$1"
+}
+
+part_counter() {
+  test_counter() {
+    cc -std=c99 -g "${warnings[@]}" crash/counter.c -o counter
+    lose_power "$PWD/counter write" "$PWD/counter check"
+  }
+  expect 1 'needs fsync of' test_counter
+  grep 'at save (counter.c:' report
+  sed -i 's|// \(require(fsync(directory)\)|\1|' crash/counter.c
+  expect 1 'needs fsync of the file before rename' test_counter
+  sed -i 's|// \(require(fsync(file)\)|\1|' crash/counter.c
+  expect 0 '^passed' test_counter
 }
 
 part_sqlite() {
@@ -41,19 +54,44 @@ part_sqlite() {
   expect 1 '^FAILED (replay' sh -c "$(sed -n 's/^repeat it with: //p' report)"
 }
 
+use_journal() {
+  sed -i -e 's/{"log.dirs", /{"commit", "shared-journal", "log.dirs", /' \
+    -e 's/^\(.*\)"log.dirs", "data"));/&\n\1"commit", "shared-journal"));/' "c/$1.c"
+  grep -q shared-journal "c/$1.c"
+}
+
 part_outbox() {
-  local check="sh $PWD/crash/check_outbox.sh $PWD/outbox"
-  compile outbox
-  expect 0 '^passed' lose_power "$PWD/outbox run 110" "$check"
-  sed -i 's/fdatasync(file) == 0/file >= 0/' c/outbox.c
-  compile outbox
-  expect 1 'were deleted before' lose_power "$PWD/outbox run 110" "$check"
+  # test_outbox ORDERS SED_SCRIPT. The backup at order 100 syncs the directory too.
+  test_outbox() {
+    sed "$2" c/outbox.c >c/edited.c
+    compile edited
+    lose_power "$PWD/edited run $1" "sh $PWD/crash/check_outbox.sh $PWD/edited"
+  }
+  expect 0 '^passed' test_outbox 110 ''
+  expect 1 'cause: write delivered .* needs fsync of the file' \
+    test_outbox 5 's/fdatasync(file) == 0/file >= 0/'
+  expect 1 'cause: create delivered .* needs fsync of its directory' \
+    test_outbox 5 's/fsync(directory) == 0/directory >= 0/'
+}
+
+part_outbox_journal() {
+  use_journal outbox
+  part_outbox
 }
 
 part_two_phase() {
   pkg-config --exists sqlite3 || exit 77
   compile sqlite_orders sqlite3
   expect 0 '^passed' lose_power "$PWD/sqlite_orders run 50" "$PWD/sqlite_orders check"
+  sed -i 's/synchronous = FULL/synchronous = NORMAL/' c/sqlite_orders.c
+  compile sqlite_orders sqlite3
+  expect 1 'cause: .* shop.db-wal .* needs fsync of the file' \
+    lose_power "$PWD/sqlite_orders run 50" "$PWD/sqlite_orders check"
+}
+
+part_two_phase_journal() {
+  use_journal sqlite_orders
+  part_two_phase
 }
 
 # A line is printed between two durable steps, so one line too many or too few fails the check.
@@ -61,12 +99,17 @@ part_two_phase() {
 part_lines() {
   expect 0 '^passed' lose_power \
     'test -z "$(ls -A)" && for i in $(seq 20); do mkdir $i; sync .; echo $PWD; done; printf x' \
-    'extra=$(($(ls | wc -l) - $(grep -cx -e "$PWD" -e x))); [ $extra = 0 ] || [ $extra = 1 ]'
-  expect 1 '^FAILED' lose_power 'echo old >file; sync file .' 'echo new >file; false'
+    'extra=$(($(ls | wc -l) - $(grep -cx -e "$PWD" -e x))); [ $extra = 0 ] || [ $extra = 1 ]' "$@"
+  expect 1 '^FAILED' lose_power 'echo old >file; sync file .; echo' 'echo new >file; ! read -r _' "$@"
   grep -x old kept/*/state/file
+}
+
+part_blocks() {
+  part_lines --fs ext4
+  expect 2 'changed no file' lose_power echo true --fs ext4
   local unprivileged=(setpriv --bounding-set -sys_admin --inh-caps -sys_admin)
-  expect 0 'POWER LOSS IS NOT TESTED' "${unprivileged[@]}" \
-    oncelog torture run --states 1 --workload echo --check true
+  expect 1 'using --fs journaled' "${unprivileged[@]}" oncelog torture run --fs ext4 --keep kept \
+    --workload 'echo order >file; echo' --check '! read -r _ || [ -s file ]'
 }
 
 part_simulator() {

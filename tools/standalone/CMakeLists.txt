@@ -7,7 +7,8 @@ target_link_libraries(oncelog_standalone_support
   PRIVATE oncelog_build_flags oncelog::dependencies fmt::fmt)
 set_target_properties(oncelog_standalone_support PROPERTIES UNITY_BUILD OFF)
 
-set(third_party uring xxhash lz4 zstd z snappy ssl crypto pcre2-32 re2)
+set(third_party uring xxhash lz4 zstd z snappy ssl crypto pcre2-32 re2
+  seccomp dw elf lzma bz2)
 if(oncelog_fuse_FOUND)
   list(APPEND third_party fuse3)
 endif()

@@ -43,8 +43,6 @@ add_library(oncelog_torture STATIC
   power/power.cc
   power/shared_disk.cc
   report/html_report.cc
-  run/program_run.cc
-  run/shell_job.cc
   sim/ack_check.cc
   sim/describe.cc
   sim/disk_damage.cc

@@ -1,4 +1,4 @@
-// `torture run` with kills. tests/install/crash_guide.sh covers power loss.
+// `torture run` with kills. tests/tools/crash_test covers power loss.
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -62,7 +62,7 @@ TEST_F(TortureRun, EndsDaemonsBeforeTheCheck) {
 TEST_F(TortureRun, ReportsAHangingCheckInItsPage) {
   const std::string page = root_.path() / "page.html";
 
-  EXPECT_EQ(kill("echo", "sleep 600", "--check-seconds 0.05 --html " + page).exit_code, 1);
+  EXPECT_EQ(kill("touch file; echo", "sleep 600", "--check-seconds 0.05 --html " + page).exit_code, 1);
 
   std::string html;
   std::getline(std::ifstream(page), html, '\0');
@@ -70,12 +70,15 @@ TEST_F(TortureRun, ReportsAHangingCheckInItsPage) {
 }
 
 TEST_F(TortureRun, WarnsOfAWorkloadWithoutOutput) {
-  EXPECT_NE(kill("true", "true").errors.find("printed no line"), std::string::npos);
+  EXPECT_NE(kill("touch file", "true").errors.find("printed no line"), std::string::npos);
 }
 
 TEST_F(TortureRun, DistinguishesBrokenCommandsFromViolations) {
   EXPECT_EQ(kill("false", "true").exit_code, 2);
-  EXPECT_EQ(kill("echo", "./missing").exit_code, 2);
+  EXPECT_EQ(kill("touch file", "./missing").exit_code, 2);
+  EXPECT_EQ(kill("echo", "true").exit_code, 2);  // changes no file
+  EXPECT_EQ(kill("touch file", "true", "--faults sync").exit_code, 2);
+  EXPECT_EQ(run_program("torture run --workload 'touch a' --check true --faults x").exit_code, 2);
   EXPECT_EQ(run_program("torture run --workload true").exit_code, 2);
   EXPECT_EQ(run_program("torture run --check true --replay " + root_.path().string()).exit_code, 2);
 }

@@ -39,7 +39,6 @@ void Recorder::record(UniqueFd output) {
 }
 
 void Recorder::mark_output() {
-  constexpr std::size_t kRecordedBytesMax = std::size_t{1} << 30U;
   struct stat file {};
   if (!recording_ || !output_.valid() || ::fstat(output_.get(), &file) != 0) return;
   const auto bytes = static_cast<std::size_t>(file.st_size);

@@ -24,6 +24,8 @@
 
 namespace oncelog::torture::disk {
 
+inline constexpr std::size_t kRecordedBytesMax = std::size_t{1} << 30U;
+
 /// A block log without the data of its writes.
 struct LogOutline {
   struct Entry {
@@ -41,7 +43,7 @@ class Recorder final : public ServedDisks {
   void start_anew(std::uint64_t size_bytes, std::size_t sector_bytes);
   /// From now on the live disk is recorded, over what it holds now.
   /// If `output` has grown, its size is marked before the next write or flush, and at `stop`.
-  /// Such a recording ends by itself after 1 GiB.
+  /// Such a recording ends by itself once it has `kRecordedBytesMax` of writes.
   void record(UniqueFd output = {});
   /// What is written to the live disk from now on is in no crash state.
   void stop();

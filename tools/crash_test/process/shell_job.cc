@@ -1,5 +1,5 @@
 // A job is a session of its own. Processes that leave it are adopted when their parents end.
-#include "tools/torture/run/shell_job.h"
+#include "tools/crash_test/process/shell_job.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -20,7 +20,7 @@
 #include "tools/common/child_process.h"
 #include "tools/torture/disk/stop.h"
 
-namespace oncelog::torture {
+namespace oncelog::crash_test {
 namespace {
 
 /// Fails unless `pid` is a child of this process. Does not reap it, so its id cannot be reused.
@@ -57,23 +57,44 @@ std::size_t OutputFile::size() const {
   return ::fstat(descriptor(), &file) == 0 ? static_cast<std::size_t>(file.st_size) : 0;
 }
 
-std::string OutputFile::read(std::size_t bytes_max) const {
+std::string OutputFile::tail(std::size_t bytes_max) const {
   const std::size_t end = size();
-  std::string bytes(std::min(end, bytes_max), '\0');
-  const ssize_t got =
-      ::pread(descriptor(), bytes.data(), bytes.size(), static_cast<off_t>(end - bytes.size()));
+  return read(end - std::min(end, bytes_max));
+}
+
+std::string OutputFile::read(std::size_t begin) const {
+  std::string bytes(size() - begin, '\0');
+  const ssize_t got = ::pread(descriptor(), bytes.data(), bytes.size(), static_cast<off_t>(begin));
   bytes.resize(static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
   return bytes;
+}
+
+Deadline deadline_after(double seconds) {
+  using Clock = std::chrono::steady_clock;
+  return
+      [end = Clock::now() + std::chrono::duration<double>(seconds)] { return Clock::now() >= end; };
+}
+
+Deadline deadline_after_first_line(double seconds, const OutputFile& out) {
+  constexpr double kStartSeconds = 30;
+  return [seconds, &out, expired = deadline_after(kStartSeconds + seconds),
+          searched = std::size_t{0}, has_line = false]() mutable {
+    if (!has_line && out.size() > searched) {
+      const std::string printed = out.read(searched);
+      searched += printed.size();
+      has_line = printed.find('\n') != std::string::npos;
+      if (has_line) expired = deadline_after(seconds);
+    }
+    return expired();
+  };
 }
 
 ShellJob::ShellJob(const OutputFile& out, const OutputFile& errors)
     : out_(out), errors_(errors), other_children_(children_except({})) {}
 
-Result<std::unique_ptr<ShellJob>> ShellJob::start(const std::string& command,
-                                                  const std::string& directory,
-                                                  std::string_view input, const OutputFile& out,
-                                                  const OutputFile& errors) {
-  ONCELOG_TRY_ASSIGN(const OutputFile in, OutputFile::make(input));
+Result<std::unique_ptr<ShellJob>> ShellJob::start(const ShellCommand& command,
+                                                  const OutputFile& out, const OutputFile& errors) {
+  ONCELOG_TRY_ASSIGN(const OutputFile in, OutputFile::make(command.input));
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   auto job = std::make_unique<ShellJob>(out, errors);
   const auto execute = [&] {
@@ -82,8 +103,9 @@ Result<std::unique_ptr<ShellJob>> ShellJob::start(const std::string& command,
     ::dup2(in.descriptor(), STDIN_FILENO);
     ::dup2(out.descriptor(), STDOUT_FILENO);
     ::dup2(errors.descriptor(), STDERR_FILENO);
-    if (::chdir(directory.c_str()) == 0)
-      ::execl("/bin/sh", "sh", "-c", command.c_str(), static_cast<char*>(nullptr));
+    if (command.before_exec && !command.before_exec()) return 1;
+    if (::chdir(command.directory.c_str()) == 0)
+      ::execl("/bin/sh", "sh", "-c", command.text.c_str(), static_cast<char*>(nullptr));
     return tools::kExecFailedExitCode;
   };
   ONCELOG_TRY_ASSIGN(job->shell_,
@@ -93,7 +115,9 @@ Result<std::unique_ptr<ShellJob>> ShellJob::start(const std::string& command,
 
 ShellJob::~ShellJob() {
   if (shell_ < 0) return;
-  for (std::set<pid_t> left{shell_}; !left.empty(); left = children_except(other_children_)) {
+  while (true) {
+    const std::set<pid_t> left = children_except(other_children_);
+    if (left.empty()) return;
     for (const pid_t child : left) {
       // Stopped first, so that no member of the group reacts to the end of another.
       ::kill(-child, SIGSTOP);
@@ -105,18 +129,19 @@ ShellJob::~ShellJob() {
   }
 }
 
-std::optional<int> ShellJob::wait(double seconds) const {
-  using Clock = std::chrono::steady_clock;
-  const auto deadline = Clock::now() + std::chrono::duration<double>(seconds);
+bool ShellJob::must_end(const Deadline& deadline) const {
+  return deadline() || torture::disk::stop_wanted() ||
+         std::max(out_.size(), errors_.size()) >= OutputFile::kBytesMax;
+}
+
+std::optional<int> ShellJob::wait(const Deadline& deadline) const {
   while (true) {
     siginfo_t info{};
     if (peek_at_child(shell_, info) && info.si_pid != 0)
       return info.si_status + (info.si_code == CLD_EXITED ? 0 : 128);
-    if (Clock::now() >= deadline || disk::stop_wanted() ||
-        std::max(out_.size(), errors_.size()) >= OutputFile::kBytesMax)
-      return std::nullopt;
+    if (must_end(deadline)) return std::nullopt;
     std::this_thread::sleep_for(std::chrono::microseconds(500));
   }
 }
 
-}  // namespace oncelog::torture
+}  // namespace oncelog::crash_test
