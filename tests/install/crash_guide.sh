@@ -33,6 +33,7 @@ compile() {
   cc -std=c99 "${warnings[@]}" "c/$1.c" "${flags[@]}" -pthread -o "$1"
 }
 
+# shellcheck disable=SC2317
 part_counter() {
   test_counter() {
     cc -std=c99 -g "${warnings[@]}" crash/counter.c -o counter
@@ -60,6 +61,7 @@ use_journal() {
   grep -q shared-journal "c/$1.c"
 }
 
+# shellcheck disable=SC2317
 part_outbox() {
   # test_outbox ORDERS SED_SCRIPT. The backup at order 100 syncs the directory too.
   test_outbox() {
@@ -104,9 +106,13 @@ part_lines() {
   grep -x old kept/*/state/file
 }
 
+# shellcheck disable=SC2016
 part_blocks() {
   part_lines --fs ext4
   expect 2 'changed no file' lose_power echo true --fs ext4
+  # This workload calls io_uring_setup, and fails while its system calls are recorded.
+  STATES=1 expect 0 'using the block recorder' lose_power \
+    'touch file; perl -e "syscall(425, 0, 0)"; ! grep -q "^TracerPid:.[1-9]" /proc/$$/status' true
   local unprivileged=(setpriv --bounding-set -sys_admin --inh-caps -sys_admin)
   expect 1 'using --fs journaled' "${unprivileged[@]}" oncelog torture run --fs ext4 --keep kept \
     --workload 'echo order >file; echo' --check '! read -r _ || [ -s file ]'

@@ -21,6 +21,7 @@ struct Search {
   Search(Trace recorded, MetadataMode ordering, sim::Random& random);
   Search(const Search&) = delete;
   Search& operator=(const Search&) = delete;
+  ~Search() = default;
 
   std::string describe_crash(const CrashState& state) const;
 

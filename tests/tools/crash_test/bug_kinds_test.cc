@@ -92,8 +92,8 @@ std::vector<BugKind> other_bugs() {
 class KindOfBug : public CrashTestFixture, public ::testing::WithParamInterface<BugKind> {
  protected:
   KindOfBug() {
-    options.setup = GetParam().setup;
-    options.faults = GetParam().faults;
+    options_.setup = GetParam().setup;
+    options_.faults = GetParam().faults;
   }
 };
 
@@ -111,8 +111,8 @@ TEST_P(KindOfBug, IsFoundAndNamed) {
 TEST_P(KindOfBug, PassesOnceCorrected) {
   ASSERT_TRUE(has_text(run(GetParam().correct, GetParam().check), "\npassed"));
 
-  EXPECT_GT(result.states_with_lines, 0U);
-  EXPECT_EQ(result.coverage->call_sites.covered, result.coverage->call_sites.total);
+  EXPECT_GT(result_.states_with_lines, 0U);
+  EXPECT_EQ(result_.coverage->call_sites.covered, result_.coverage->call_sites.total);
 }
 
 INSTANTIATE_TEST_SUITE_P(Ordering, KindOfBug, ::testing::ValuesIn(ordering_bugs()),
@@ -123,8 +123,8 @@ INSTANTIATE_TEST_SUITE_P(Other, KindOfBug, ::testing::ValuesIn(other_bugs()),
 class CrashedRecovery : public CrashTestFixture {
  protected:
   std::string run_with(const std::string& recovery) {
-    options.setup = "touch data";
-    options.recover = recovery;
+    options_.setup = "touch data";
+    options_.recover = recovery;
     return run("echo saved >>data; sync data; echo done", kSavedCheck);
   }
 };
@@ -139,7 +139,7 @@ TEST_F(CrashedRecovery, FailsIfItRewritesInPlace) {
 TEST_F(CrashedRecovery, PassesIfItReplacesAtomically) {
   ASSERT_TRUE(has_text(run_with("grep saved data >new; sync new; mv new data"), "\npassed"));
 
-  EXPECT_GT(result.coverage->recovery_states, 0U);
+  EXPECT_GT(result_.coverage->recovery_states, 0U);
 }
 
 TEST_F(CrashedRecovery, FailsIfItExitsWithAnError) {

@@ -28,27 +28,27 @@ inline ::testing::AssertionResult has_text(const std::string& text, std::string_
 class CrashTestFixture : public ::testing::Test {
  protected:
   CrashTestFixture() {
-    options.keep = root.path();
-    options.states = 60;
-    options.seconds = std::numeric_limits<double>::infinity();
-    options.workload_ms = options.check_ms = 600'000;
-    options.on_progress = [](std::string_view) {};
-    options.on_warning = [](const std::string&) {};
+    options_.keep = root_.path();
+    options_.states = 60;
+    options_.seconds = std::numeric_limits<double>::infinity();
+    options_.workload_ms = options_.check_ms = 600'000;
+    options_.on_progress = [](std::string_view) {};
+    options_.on_warning = [](const std::string&) {};
   }
 
-  /// The text report, or the error. The result is kept in `result`.
+  /// The text report, or the error. The result is kept in `result_`.
   std::string run(const std::string& workload, const std::string& check) {
-    options.workload = workload;
-    options.check = check;
-    const Result<TestResult> outcome = run_crash_test(options);
+    options_.workload = workload;
+    options_.check = check;
+    const Result<TestResult> outcome = run_crash_test(options_);
     if (!outcome.ok()) return "error: " + to_string(outcome.error());
-    result = *outcome;
-    return Report{options, result}.text();
+    result_ = *outcome;
+    return Report{options_, result_}.text();
   }
 
-  test::TempDirectory root;
-  TestOptions options;
-  TestResult result;
+  test::TempDirectory root_;
+  TestOptions options_;
+  TestResult result_;
 };
 
 }  // namespace oncelog::crash_test

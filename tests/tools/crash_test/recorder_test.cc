@@ -11,14 +11,14 @@ namespace {
 
 class CallRecorder : public CrashTestFixture {
  protected:
-  std::string outside(const std::string& name) const { return root.path() / name; }
+  std::string outside(const std::string& name) const { return root_.path() / name; }
 };
 
 TEST_F(CallRecorder, ReproducesLinksModesHolesAndCopies) {
   const std::string listing =
       "{ find . -mindepth 1 -printf '%p %y %m %n %l\\n'; find . -type f -exec cksum {} +; } | sort";
-  options.setup = "mkdir old; seq 2000 >old/file; ln old/file old/twin; ln -s file old/link";
-  options.states = 3;
+  options_.setup = "mkdir old; seq 2000 >old/file; ln old/file old/twin; ln -s file old/link";
+  options_.states = 3;
 
   const std::string report = run(
       "set -e; cp -a old new; echo more >>new/link; ln -s missing dangling; echo x >dangling;"
@@ -30,11 +30,11 @@ TEST_F(CallRecorder, ReproducesLinksModesHolesAndCopies) {
       "! read -r line || [ \"$line\" = \"$(" + listing + " | cksum)\" ]");
 
   EXPECT_TRUE(has_text(report, "\npassed"));
-  EXPECT_GT(result.states_with_lines, 0U);
+  EXPECT_GT(result_.states_with_lines, 0U);
 }
 
 TEST_F(CallRecorder, OrdersTheAppendsOfConcurrentProcesses) {
-  options.states = 3;
+  options_.states = 3;
   const std::string report =
       run("for p in a b c; do (for i in $(seq 50); do echo $p$i >>data; done) & done; wait;"
           "sync data .; cksum <data",
@@ -44,7 +44,7 @@ TEST_F(CallRecorder, OrdersTheAppendsOfConcurrentProcesses) {
 }
 
 TEST_F(CallRecorder, FollowsAWorkloadThatKillsItsWriters) {
-  options.states = 1;
+  options_.states = 1;
   const std::string report =
       run("for i in $(seq 20); do (while :; do echo x >>data$i; mkdir d; rmdir d; done) 2>&- &"
           "until [ -s data$i ]; do :; done; kill -9 $!; wait; done; echo done",
@@ -54,18 +54,18 @@ TEST_F(CallRecorder, FollowsAWorkloadThatKillsItsWriters) {
 }
 
 TEST_F(CallRecorder, EndsAnEndlessWorkloadAndItsDaemons) {
-  options.states = 1;
-  options.workload_ms = 1;
+  options_.states = 1;
+  options_.workload_ms = 1;
   const std::string report =
       run("setsid sleep 600 & echo $! >pid; sync pid .; echo started; while :; do :; done",
           "[ -s pid ] && ! [ -e /proc/$(cat pid) ]");
 
   EXPECT_TRUE(has_text(report, "\npassed"));
-  EXPECT_TRUE(std::filesystem::is_empty(root.path()));
+  EXPECT_TRUE(std::filesystem::is_empty(root_.path()));
 }
 
 TEST_F(CallRecorder, StartsTheTimeLimitAtTheFirstLine) {
-  options.workload_ms = 1;
+  options_.workload_ms = 1;
 
   EXPECT_TRUE(has_text(run("sleep 0.1; echo saved >data; echo done", kSavedCheck), "FAILED"));
 }
@@ -73,12 +73,12 @@ TEST_F(CallRecorder, StartsTheTimeLimitAtTheFirstLine) {
 TEST_F(CallRecorder, RefusesIoUringAndSaysSo) {
   ASSERT_TRUE(has_text(run(sample_writer("io_uring"), kSavedCheck), "\npassed"));
 
-  ASSERT_EQ(result.warnings.size(), 1U);
-  EXPECT_TRUE(has_text(result.warnings[0], "refused io_uring_setup"));
+  ASSERT_EQ(result_.warnings.size(), 1U);
+  EXPECT_TRUE(has_text(result_.warnings[0], "refused io_uring_setup"));
 }
 
 TEST_F(CallRecorder, CannotInjectFaultsIntoAProgramThatNeedsIoUring) {
-  options.faults = {FaultKind::kSync};
+  options_.faults = {FaultKind::kSync};
 
   EXPECT_TRUE(has_text(run(sample_writer("io_uring broken"), "true"),
                        "the block recorder cannot take over"));
@@ -93,14 +93,14 @@ TEST_F(CallRecorder, RejectsAChangeThatItDidNotSee) {
 }
 
 TEST_F(CallRecorder, RejectsARecordingAboveItsLimit) {
-  options.recording_mib = 1;
+  options_.recording_mib = 1;
 
   EXPECT_TRUE(has_text(run("head -c 2000000 /dev/zero >data; echo done", "true"),
                        "the recording exceeds 1 MiB"));
 }
 
 TEST_F(CallRecorder, RejectsAWorkloadThatChangesNothing) {
-  options.setup = "echo old >data";
+  options_.setup = "echo old >data";
 
   EXPECT_TRUE(has_text(run("sync data; echo done", "true"), "changed no file"));
 }
@@ -115,7 +115,7 @@ TEST_F(CallRecorder, RejectsAWorkloadWhoseDataIsElsewhere) {
 TEST_F(CallRecorder, ReportsAFailedWorkloadOrSetup) {
   EXPECT_TRUE(
       has_text(run("touch data; echo why >&2; exit 3", "true"), "the workload exited with 3: why"));
-  options.setup = "exit 4";
+  options_.setup = "exit 4";
   EXPECT_TRUE(has_text(run("touch data", "true"), "the setup exited with 4"));
 }
 

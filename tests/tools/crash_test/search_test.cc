@@ -12,8 +12,8 @@ namespace {
 class StateSearch : public CrashTestFixture {};
 
 TEST_F(StateSearch, FindsARareMissingSyncInItsFirstState) {
-  options.setup = "touch data";
-  options.states = 1;
+  options_.setup = "touch data";
+  options_.states = 1;
 
   const std::string report =
       run("for i in $(seq 40); do echo $i >>data; [ $i = 17 ] || sync data; echo $i; done",
@@ -29,9 +29,9 @@ TEST_F(StateSearch, ReducesManyLossesToOne) {
           kSavedCheck);
 
   ASSERT_TRUE(has_text(report, "cause: write data"));
-  EXPECT_EQ(result.failure->diagnosis->state.losses.size(), 1U);
-  EXPECT_EQ(std::filesystem::file_size(result.failure->kept + "/state/data"), 0U);
-  EXPECT_EQ(std::filesystem::file_size(result.failure->kept + "/state/30"), 6U);
+  EXPECT_EQ(result_.failure->diagnosis->state.losses.size(), 1U);
+  EXPECT_EQ(std::filesystem::file_size(result_.failure->kept + "/state/data"), 0U);
+  EXPECT_EQ(std::filesystem::file_size(result_.failure->kept + "/state/30"), 6U);
 }
 
 TEST_F(StateSearch, SaysWhenOneSyncIsNotEnough) {
@@ -45,31 +45,31 @@ TEST_F(StateSearch, BlamesNoOperationIfTheCheckAlwaysFails) {
 }
 
 TEST_F(StateSearch, EndsOnceItHasCheckedEveryDistinctState) {
-  options.states = UINT64_MAX;
-  options.setup = "touch data";
+  options_.states = UINT64_MAX;
+  options_.setup = "touch data";
 
   const std::string report = run("echo saved >>data; sync data; echo done", kSavedCheck);
 
   EXPECT_TRUE(has_text(report, "1/1 call sites"));
-  EXPECT_EQ(result.states, 4U);  // empty, zeros, written, and written with the line
+  EXPECT_EQ(result_.states, 4U);  // empty, zeros, written, and written with the line
 }
 
 TEST_F(StateSearch, AcceptsWhatAJournalOrdersOnRequest) {
-  options.ordering = MetadataMode::kJournalled;
+  options_.ordering = MetadataMode::kJournalled;
 
   EXPECT_TRUE(has_text(run("echo saved >data; sync data; echo done", kSavedCheck), "\npassed"));
 }
 
 TEST_F(StateSearch, DoesNotPassWithoutTheRequestedFault) {
-  options.faults = {FaultKind::kSync};
+  options_.faults = {FaultKind::kSync};
 
   EXPECT_TRUE(has_text(run("touch data; echo done", "true"), "no fault was tested"));
 }
 
 TEST_F(StateSearch, KeepsAStateThatFailsAgain) {
   ASSERT_TRUE(has_text(run("echo saved >data; echo done", kSavedCheck), "FAILED"));
-  options.method = Method::kReplay;
-  options.replay = result.failure->kept;
+  options_.method = Method::kReplay;
+  options_.replay = result_.failure->kept;
 
   EXPECT_TRUE(has_text(run("", kSavedCheck), "FAILED (replay)"));
 }
@@ -77,7 +77,7 @@ TEST_F(StateSearch, KeepsAStateThatFailsAgain) {
 TEST_F(StateSearch, ReportsTheCauseInJsonAndHtml) {
   ASSERT_TRUE(has_text(
       run("echo saved >'<a>'; sync '<a>'; echo done", "! read -r l || [ -s '<a>' ]"), "FAILED"));
-  const Report report{options, result};
+  const Report report{options_, result_};
 
   const tools::Json causes = report.json()["failure"]["diagnosis"]["causes"];
   ASSERT_EQ(causes.items().size(), 1U);

@@ -62,7 +62,8 @@ TEST_F(TortureRun, EndsDaemonsBeforeTheCheck) {
 TEST_F(TortureRun, ReportsAHangingCheckInItsPage) {
   const std::string page = root_.path() / "page.html";
 
-  EXPECT_EQ(kill("touch file; echo", "sleep 600", "--check-seconds 0.05 --html " + page).exit_code, 1);
+  EXPECT_EQ(kill("touch file; echo", "sleep 600", "--check-seconds 0.05 --html " + page).exit_code,
+            1);
 
   std::string html;
   std::getline(std::ifstream(page), html, '\0');

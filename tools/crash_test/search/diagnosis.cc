@@ -113,14 +113,13 @@ class Diagnoser {
                           ": a write is not atomic, so recovery must detect and repair a torn one");
       return;
     }
+    if (!unsynced_sites_.insert(change.site).second) return;  // one sync fixes the site
     const bool is_name = changes_directory(change);
     const std::string path = is_name ? directory_of(change.path) : change.path;
-    add_cause(loss.operation,
-              tools::text("{}: needs fsync of {} before {}", loss_text(loss),
-                          is_name ? "its directory '" + path + "'" : "the file",
-                          describe(trace_.operations[last])),
-              path);
-    unsynced_sites_.insert(change.site);
+    std::string problem = tools::text("{}: needs fsync of {}", loss_text(loss),
+                                      is_name ? "its directory '" + path + "'" : "the file");
+    if (diagnosis_.is_minimal) problem += " before " + describe(trace_.operations[last]);
+    add_cause(loss.operation, std::move(problem), path);
   }
 
   void name_causes() {

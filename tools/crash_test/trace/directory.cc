@@ -66,9 +66,10 @@ Status write_directory(const FileTree& tree, const std::string& directory) {
     if (!created) return os_error(errno, "cannot write a crash state", named.path);
   }
   // A directory's mode may forbid access to its entries, so they come first.
-  for (auto named = files.rbegin(); named != files.rend(); ++named) {
-    if (!set_attributes(tree.attributes(named->file), named->path))
-      return os_error(errno, "cannot set the mode or owner", named->path);
+  std::ranges::reverse(files);
+  for (const NamedFile& named : files) {
+    if (!set_attributes(tree.attributes(named.file), named.path))
+      return os_error(errno, "cannot set the mode or owner", named.path);
   }
   return {};
 }
