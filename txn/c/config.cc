@@ -306,6 +306,8 @@ Result<ConsumerOptions> consumer_options(const oncelog_config* config) {
   settings.choice("auto.offset.reset", options.reset,
                   {{"earliest", OffsetReset::kEarliest}, {"latest", OffsetReset::kLatest}});
   settings.number("max.partition.fetch.bytes", options.bytes_max, 0, INT32_MAX);
+  settings.number("fetch.max.bytes", options.memory_bytes_max, 1);
+  settings.number("max.poll.records", options.records_max, 1);
   settings.flag("fail.on.data.loss", options.fail_on_data_loss);
   ONCELOG_TRY(settings.finish("a consumer"));
   return options;

@@ -90,11 +90,28 @@ oncelog_error* oncelog_consumer_seek(oncelog_consumer* consumer, const char* top
   });
 }
 
+oncelog_error* oncelog_consumer_rewind(oncelog_consumer* consumer) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(consumer);
+    consumer->records = {};
+    return consumer->consumer->rewind();
+  });
+}
+
 oncelog_error* oncelog_consumer_commit(oncelog_consumer* consumer) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(consumer);
     consumer->records = {};
     return consumer->consumer->commit();
+  });
+}
+
+oncelog_error* oncelog_consumer_commit_offset(oncelog_consumer* consumer, const char* topic,
+                                              int32_t partition, int64_t offset) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(consumer);
+    ONCELOG_TRY_ASSIGN(const TopicPartition name, import_name(topic, partition));
+    return consumer->consumer->commit(name, offset);
   });
 }
 

@@ -133,6 +133,20 @@ oncelog_error* oncelog_producer_send_positions(oncelog_producer* producer,
   });
 }
 
+oncelog_error* oncelog_producer_send_position_at(oncelog_producer* producer,
+                                                 oncelog_consumer* consumer, const char* topic,
+                                                 int32_t partition, int64_t offset) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(producer);
+    ONCELOG_REQUIRE(consumer);
+    if (consumer->owner != producer->owner) return invalid("consumer", "belongs to another store");
+    if (consumer->group.empty()) return invalid("consumer", "has no group.id");
+    ONCELOG_TRY_ASSIGN(const TopicPartition name, import_name(topic, partition));
+    ONCELOG_TRY_ASSIGN(const GroupOffset position, consumer->consumer->position_at(name, offset));
+    return producer->producer->send_offsets(consumer->group, {position});
+  });
+}
+
 oncelog_error* oncelog_producer_flush(oncelog_producer* producer) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(producer);

@@ -1,15 +1,16 @@
-// The consumer: a position per partition, fetching, and waiting for records in any partition.
+// The consumer: its assignment, its commits, and waiting for records in any partition.
 #include "oncelog/consumer.h"
 
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <limits>
+#include <map>
 #include <mutex>
-#include <set>
 #include <utility>
 
-#include "txn/engine/log/decode_limits.h"
+#include "txn/client/assigned_partition.h"
+#include "txn/client/record_collector.h"
 #include "txn/engine/store/store_core.h"
 
 namespace oncelog {
@@ -27,26 +28,20 @@ class ConsumerCore {
   void wake_up();
   Result<std::span<const ConsumedRecord>> poll(std::int64_t timeout_ms);
   std::vector<GroupOffset> positions() const;
-  Status seek(const TopicPartition& name, Offset offset);
-  Status seek(const TopicPartition& name, OffsetReset where);
-  Status commit();
+  Result<GroupOffset> position_at(const TopicPartition& name, Offset offset) const;
+  /// `where` is an Offset or an OffsetReset.
+  template <class Where>
+  Status seek(const TopicPartition& name, Where where) {
+    ONCELOG_TRY_ASSIGN(AssignedPartition* const partition, find(name));
+    collector_.on_seek();
+    partition->seek(where);
+    return {};
+  }
+  Status rewind();
+  Status commit(const std::vector<GroupOffset>& offsets);
 
  private:
-  struct Partition {
-    TopicPartition name;
-    std::unique_ptr<Log> log;
-    Offset position = 0;
-    WaitId last_wait = 0;
-    FetchBuffer buffer;
-    std::vector<Records> storage;
-    std::shared_ptr<ReloadWatchers::Watcher> reloads;  // with `fail_on_data_loss`
-    Status loss;                                       // until `seek`
-
-    Offset take_lowest_end() const {
-      return reloads ? reloads->lowest_end.exchange(kUnlimited) : kUnlimited;
-    }
-    Status report_loss(ErrorCode code, Offset resume_at);
-  };
+  using Committed = std::map<TopicPartition, GroupOffset>;
   /// Wakes a waiting `poll`. Shared with the logs' callbacks, which may outlive the consumer.
   struct Wakeup {
     std::mutex mutex;
@@ -57,25 +52,24 @@ class ConsumerCore {
     bool is_interrupted = false;  // by `wake_up`
   };
 
-  Status begin_at_committed();
-  Result<Partition*> find(const TopicPartition& name);
-  Offset start_of(const Partition& partition, OffsetReset where) const;
-  Status fetch_all();
-  Status fetch(Partition& partition, std::int64_t bytes_max);
+  Status check_group() const;
+  Result<Committed> load_committed() const;
+  Result<AssignedPartition*> find(const TopicPartition& name) const;
   bool take_interruption();
   Status wait(std::int64_t deadline_ns);
 
   const Backend backend_;
   const ConsumerOptions options_;
-  std::vector<std::unique_ptr<Partition>> partitions_;
-  std::vector<ConsumedRecord> records_;
-  Status failure_;  // held for the next poll, because other partitions had records
+  RecordCollector::Partitions partitions_;
+  std::map<TopicPartition, AssignedPartition*> by_name_;
+  std::vector<WaitId> last_waits_;  // by partition
+  RecordCollector collector_{partitions_, options_};
   std::shared_ptr<Wakeup> wakeup_ = std::make_shared<Wakeup>();
 };
 
 ConsumerCore::~ConsumerCore() {
-  for (const std::unique_ptr<Partition>& partition : partitions_)
-    partition->log->cancel_wait(partition->last_wait);
+  for (std::size_t i = 0; i < last_waits_.size(); ++i)
+    partitions_[i]->log().cancel_wait(last_waits_[i]);
 }
 
 void ConsumerCore::wake_up() {
@@ -91,160 +85,70 @@ bool ConsumerCore::take_interruption() {
 
 Status ConsumerCore::add(const std::vector<TopicPartition>& partitions) {
   const std::shared_ptr<StoreCore>& store = StoreCore::of(*backend_.store);
-  std::set<TopicPartition> assigned;
+  const auto wake = [wakeup = wakeup_] {
+    const std::lock_guard lock(wakeup->mutex);
+    wakeup->signalled = true;
+    wakeup->changed.notify_all();
+  };
   for (const TopicPartition& name : partitions) {
-    if (!assigned.insert(name).second) continue;
+    if (by_name_.contains(name)) continue;
     const std::shared_ptr<LogCore> log = store->find(name).open;
     if (log == nullptr) return make_error(ErrorCode::kNotOpen, to_string(name) + " is not open");
-    auto partition = std::make_unique<Partition>();
-    partition->name = name;
-    partition->log = std::make_unique<Log>(log, store);
-    if (options_.fail_on_data_loss) {
-      partition->reloads = log->reload_watchers().add([wakeup = wakeup_] {
-        const std::lock_guard lock(wakeup->mutex);
-        wakeup->signalled = true;
-        wakeup->changed.notify_all();
-      });
-    }
-    partition->position = start_of(*partition, options_.reset);
-    partitions_.push_back(std::move(partition));
+    partitions_.push_back(std::make_unique<AssignedPartition>(log, store, options_, wake));
+    by_name_[name] = partitions_.back().get();
   }
   wakeup_->awaited.assign(partitions_.size(), kNoOffset);
-  return options_.group.empty() ? Status{} : begin_at_committed();
+  last_waits_.assign(partitions_.size(), 0);
+  ONCELOG_TRY_ASSIGN(const Committed committed, load_committed());
+  for (const auto& [name, partition] : by_name_) {
+    const auto found = committed.find(name);
+    found == committed.end() ? partition->seek(options_.reset)
+                             : partition->resume_at(found->second);
+  }
+  return {};
 }
 
-Status ConsumerCore::begin_at_committed() {
-  ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> committed,
+/// The group's offsets for the assigned partitions.
+Result<ConsumerCore::Committed> ConsumerCore::load_committed() const {
+  Committed committed;
+  if (options_.group.empty()) return committed;
+  ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> offsets,
                      backend_.offsets->offsets(options_.group));
-  for (const GroupOffset& offset : committed) {
-    const Result<Partition*> partition = find(offset.partition);
-    if (!partition.ok()) continue;
+  for (const GroupOffset& offset : offsets) {
+    if (!by_name_.contains(offset.partition)) continue;
     if (offset.pending) {
       return make_error(ErrorCode::kUnstableOffsetCommit,
                         "an open transaction has a pending offset commit on " +
                             to_string(offset.partition) + " for group \"" + options_.group + '"');
     }
-    (*partition)->position = offset.offset;
+    committed.emplace(offset.partition, offset);
   }
-  return {};
+  return committed;
 }
 
-Result<ConsumerCore::Partition*> ConsumerCore::find(const TopicPartition& name) {
-  for (const std::unique_ptr<Partition>& partition : partitions_) {
-    if (partition->name == name) return partition.get();
-  }
+Result<AssignedPartition*> ConsumerCore::find(const TopicPartition& name) const {
+  if (const auto found = by_name_.find(name); found != by_name_.end()) return found->second;
   return make_error(ErrorCode::kNotFound, to_string(name) + " is not assigned to this consumer");
-}
-
-Offset ConsumerCore::start_of(const Partition& partition, OffsetReset where) const {
-  const LogOffsets offsets = partition.log->offsets();
-  if (where == OffsetReset::kEarliest) return offsets.log_start;
-  switch (options_.isolation) {
-    case Isolation::kReadUncommitted:
-      return offsets.high_watermark;
-    case Isolation::kReadCommitted:
-      return offsets.last_stable;
-    case Isolation::kAcknowledged:
-      return offsets.acknowledged_end;
-    case Isolation::kLogEnd:
-      break;
-  }
-  return offsets.log_end;
-}
-
-Status ConsumerCore::Partition::report_loss(ErrorCode code, Offset resume_at) {
-  const std::string message =
-      resume_at > position
-          ? "offsets " + std::to_string(position) + " to " + std::to_string(resume_at - 1) +
-                " were deleted before the consumer read them"
-          : "the log was truncated to offset " + std::to_string(resume_at) +
-                ", and the consumer's position is " + std::to_string(position);
-  loss = make_error(code, message).at(to_string(name)).with_offset(resume_at);
-  return loss;
-}
-
-/// Adds one page of the partition to `records_`, and advances the position past it.
-Status ConsumerCore::fetch(Partition& partition, std::int64_t bytes_max) {
-  ONCELOG_TRY(partition.loss);
-  const FetchRequest request{.offset = partition.position,
-                             .bytes_max = bytes_max,
-                             .isolation = options_.isolation,
-                             .verify_crc = true};
-  const Result<FetchPage> page = partition.log->fetch(request, partition.buffer);
-  if (const Offset end = partition.take_lowest_end(); end != kUnlimited) {
-    if (end < partition.position) return partition.report_loss(ErrorCode::kOffsetOutOfRange, end);
-    return fetch(partition, bytes_max);  // the page may have been read before the truncation
-  }
-  if (!page.ok()) {
-    const Error& error = page.error();
-    if (error.code == ErrorCode::kBusy) return {};  // being truncated; the next poll retries
-    if (error.code == ErrorCode::kOffsetGap && error.offset > partition.position) {
-      if (options_.fail_on_data_loss) return partition.report_loss(error.code, error.offset);
-      partition.position = error.offset;
-      return fetch(partition, bytes_max);
-    }
-    if (error.code == ErrorCode::kOffsetOutOfRange) {
-      if (options_.fail_on_data_loss) {
-        const LogOffsets now = partition.log->offsets();
-        return partition.report_loss(
-            error.code, std::max(now.log_start, std::min(partition.position, now.log_end)));
-      }
-      partition.position = start_of(partition, options_.reset);
-      return {};
-    }
-    return error;
-  }
-  const Result<std::vector<VisibleRecord>> records =
-      visible_records(*page, partition.position, options_.isolation, partition.storage,
-                      decode_limits_for(*partition.log, *page));
-  if (!records.ok()) {
-    const bool divisible =
-        records.error().code == ErrorCode::kMessageTooLarge && page->batches().size() > 1;
-    return divisible ? fetch(partition, page->bytes / 2) : records.status();
-  }
-  for (const VisibleRecord& visible : *records)
-    records_.push_back({&partition.name, visible.record});
-  partition.position = page->next_offset;
-  return {};
-}
-
-/// Fetches until there are records or nothing is left to read. A page may yield no records because
-/// of markers, aborted transactions or compaction. Positions have already advanced past the fetched
-/// records, so those are returned even if another partition fails.
-Status ConsumerCore::fetch_all() {
-  records_.clear();
-  ONCELOG_TRY(std::exchange(failure_, {}));
-  bool moved = true;
-  while (records_.empty() && moved && failure_.ok()) {
-    moved = false;
-    for (const std::unique_ptr<Partition>& partition : partitions_) {
-      const Offset before = partition->position;
-      Status fetched = fetch(*partition, options_.bytes_max);
-      if (!fetched.ok() && failure_.ok()) failure_ = std::move(fetched);
-      moved = moved || partition->position != before;
-    }
-  }
-  return records_.empty() ? std::exchange(failure_, {}) : Status{};
 }
 
 Result<std::span<const ConsumedRecord>> ConsumerCore::poll(std::int64_t timeout_ms) {
   constexpr std::int64_t kNsPerMs = 1'000'000;
   constexpr std::int64_t kForever = std::numeric_limits<std::int64_t>::max();
   const std::shared_ptr<StoreCore>& store = StoreCore::of(*backend_.store);
-  ONCELOG_TRY(fetch_all());
+  ONCELOG_TRY(collector_.collect());
   // The simulator has one thread, so no record can arrive while it sleeps.
   if (timeout_ms > 0 && store->shard().io().has_threads()) {
     const std::int64_t now_ns = store->clock().monotonic_ns();
     const bool ends = timeout_ms < (kForever - now_ns) / kNsPerMs;
     const std::int64_t deadline_ns = ends ? now_ns + timeout_ms * kNsPerMs : kForever;
-    while (records_.empty() && store->clock().monotonic_ns() < deadline_ns &&
+    while (collector_.records().empty() && store->clock().monotonic_ns() < deadline_ns &&
            !take_interruption()) {
       const Status waited = wait(deadline_ns);
-      ONCELOG_TRY(fetch_all());
-      if (records_.empty()) ONCELOG_TRY(waited);
+      ONCELOG_TRY(collector_.collect());
+      if (collector_.records().empty()) ONCELOG_TRY(waited);
     }
   }
-  return std::span<const ConsumedRecord>(records_);
+  return collector_.records();
 }
 
 /// Sleeps until a log has data past the consumer's position, or until the deadline. Returns an
@@ -252,26 +156,26 @@ Result<std::span<const ConsumedRecord>> ConsumerCore::poll(std::int64_t timeout_
 Status ConsumerCore::wait(std::int64_t deadline_ns) {
   constexpr std::int64_t kWaitMaxNs = 3'600'000'000'000;  // a longer wait could overflow
   for (std::size_t i = 0; i < partitions_.size(); ++i) {
-    Partition& partition = *partitions_[i];
+    AssignedPartition& partition = *partitions_[i];
     {
       const std::lock_guard lock(wakeup_->mutex);
       Offset& awaited = wakeup_->awaited[i];
-      if (awaited != kNoOffset && awaited <= partition.position) continue;  // already registered
-      awaited = partition.position;
+      if (awaited != kNoOffset && awaited <= partition.position()) continue;  // already registered
+      awaited = partition.position();
     }
-    partition.last_wait =
-        partition.log->when(partition.position, options_.isolation, -1,
-                            [wakeup = wakeup_, i](const Result<WaitOutcome>& outcome) {
-                              const Status status = outcome.status();
-                              const std::lock_guard lock(wakeup->mutex);
-                              // kBusy: the log has too many long polls. The next wait registers
-                              // again.
-                              if (!status.ok() && status.error().code != ErrorCode::kBusy)
-                                wakeup->failure = status;
-                              wakeup->awaited[i] = kNoOffset;
-                              wakeup->signalled = true;
-                              wakeup->changed.notify_all();
-                            });
+    last_waits_[i] =
+        partition.log().when(partition.position(), options_.isolation, -1,
+                             [wakeup = wakeup_, i](const Result<WaitOutcome>& outcome) {
+                               const Status status = outcome.status();
+                               const std::lock_guard lock(wakeup->mutex);
+                               // kBusy: the log has too many long polls. The next wait registers
+                               // again.
+                               if (!status.ok() && status.error().code != ErrorCode::kBusy)
+                                 wakeup->failure = status;
+                               wakeup->awaited[i] = kNoOffset;
+                               wakeup->signalled = true;
+                               wakeup->changed.notify_all();
+                             });
   }
   const std::int64_t left_ns = deadline_ns - StoreCore::of(*backend_.store)->clock().monotonic_ns();
   std::unique_lock lock(wakeup_->mutex);
@@ -284,30 +188,35 @@ Status ConsumerCore::wait(std::int64_t deadline_ns) {
 std::vector<GroupOffset> ConsumerCore::positions() const {
   std::vector<GroupOffset> out;
   out.reserve(partitions_.size());
-  for (const std::unique_ptr<Partition>& partition : partitions_)
-    out.push_back({.partition = partition->name, .offset = partition->position});
+  for (const std::unique_ptr<AssignedPartition>& partition : partitions_)
+    out.push_back(partition->to_commit());
   return out;
 }
 
-Status ConsumerCore::seek(const TopicPartition& name, Offset offset) {
-  ONCELOG_TRY_ASSIGN(Partition* const partition, find(name));
-  failure_ = {};  // the seek may skip the data that could not be read
-  partition->loss = {};
-  partition->take_lowest_end();
-  partition->position = offset;
+Result<GroupOffset> ConsumerCore::position_at(const TopicPartition& name, Offset offset) const {
+  ONCELOG_TRY_ASSIGN(const AssignedPartition* const partition, find(name));
+  return partition->to_commit_at(offset);
+}
+
+Status ConsumerCore::check_group() const {
+  if (!options_.group.empty()) return {};
+  return make_error(ErrorCode::kInvalidArgument, "the consumer has no group");
+}
+
+Status ConsumerCore::rewind() {
+  ONCELOG_TRY(check_group());
+  ONCELOG_TRY_ASSIGN(const Committed committed, load_committed());
+  collector_.on_seek();
+  for (const auto& [name, partition] : by_name_) {
+    const auto found = committed.find(name);
+    found == committed.end() ? partition->restart() : partition->resume_at(found->second);
+  }
   return {};
 }
 
-Status ConsumerCore::seek(const TopicPartition& name, OffsetReset where) {
-  ONCELOG_TRY_ASSIGN(Partition* const partition, find(name));
-  return seek(name, start_of(*partition, where));
-}
-
-Status ConsumerCore::commit() {
-  if (options_.group.empty()) {
-    return make_error(ErrorCode::kInvalidArgument, "the consumer has no group");
-  }
-  return backend_.offsets->commit(options_.group, positions());
+Status ConsumerCore::commit(const std::vector<GroupOffset>& offsets) {
+  ONCELOG_TRY(check_group());
+  return backend_.offsets->commit(options_.group, offsets);
 }
 
 Result<std::unique_ptr<Consumer>> Consumer::open(const Backend& backend,
@@ -316,6 +225,12 @@ Result<std::unique_ptr<Consumer>> Consumer::open(const Backend& backend,
   if (backend.store == nullptr || (backend.offsets == nullptr && !options.group.empty())) {
     return make_error(ErrorCode::kInvalidArgument,
                       "a consumer requires Backend::store, and Backend::offsets if it has a group");
+  }
+  if (options.records_max < 1 || options.memory_bytes_max < 1) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "records_max and memory_bytes_max must be at least 1, got " +
+                          std::to_string(options.records_max) + " and " +
+                          std::to_string(options.memory_bytes_max));
   }
   auto core = std::make_unique<ConsumerCore>(backend, options);
   ONCELOG_TRY(core->add(partitions));
@@ -340,8 +255,18 @@ Status Consumer::seek(const TopicPartition& partition, Offset offset) {
 Status Consumer::seek(const TopicPartition& partition, OffsetReset where) {
   return core_->seek(partition, where);
 }
+Result<GroupOffset> Consumer::position_at(const TopicPartition& partition, Offset offset) const {
+  return core_->position_at(partition, offset);
+}
+Status Consumer::rewind() {
+  return core_->rewind();
+}
 Status Consumer::commit() {
-  return core_->commit();
+  return core_->commit(positions());
+}
+Status Consumer::commit(const TopicPartition& partition, Offset offset) {
+  ONCELOG_TRY_ASSIGN(const GroupOffset position, position_at(partition, offset));
+  return core_->commit({position});
 }
 
 }  // namespace oncelog

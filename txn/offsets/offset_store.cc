@@ -20,6 +20,7 @@ namespace oncelog {
 namespace {
 
 constexpr std::size_t kNameBytesMax = 32'767;  // strings have an int16 length
+constexpr std::size_t kFingerprintBytesMax = 255;
 
 Status check_options(const OffsetStoreOptions& options) {
   ONCELOG_TRY(check_internal_partitions("partitions", options.partitions));
@@ -52,6 +53,7 @@ GroupOffset to_group_offset(const TopicPartition& partition, const OffsetTable::
   out.commit_ms = entry.committed->commit_ms;
   if (!entry.committed->topic_id.is_zero()) out.topic_id = to_string(entry.committed->topic_id);
   out.expire_ms = entry.committed->expire_ms;
+  out.fingerprint = entry.committed->fingerprint;
   return out;
 }
 
@@ -220,14 +222,15 @@ Result<std::shared_ptr<OffsetLog>> OffsetStoreCore::log_of(const std::string& gr
   return led_->find<OffsetLog>(partition);
 }
 
-/// Uses version 1 if the offset has an expiry time, version 4 for a topic id, and otherwise 3.
+/// Uses version 1 if the offset has an expiry time, version 4 for tagged fields, and otherwise 3.
 OffsetLogValue OffsetStoreCore::value_of(const GroupOffset& offset, TimestampMs now_ms) const {
   OffsetLogValue value;
   if (offset.expire_ms != kNoTimestamp) {
     value.version = 1;
-  } else if (!offset.topic_id.empty()) {
+  } else if (!offset.topic_id.empty() || !offset.fingerprint.empty()) {
     value.version = 4;
-    value.topic_id = parse_uuid(offset.topic_id).value();
+    if (!offset.topic_id.empty()) value.topic_id = parse_uuid(offset.topic_id).value();
+    value.fingerprint = offset.fingerprint;
   }
   value.offset = offset.offset;
   value.leader_epoch = offset.leader_epoch;
@@ -261,6 +264,11 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare(const std::string& gr
       return make_error(ErrorCode::kOffsetMetadataTooLarge,
                         "the metadata of " + to_string(offset.partition) + " is longer than " +
                             std::to_string(options_.metadata_bytes_max) + " bytes");
+    }
+    if (offset.fingerprint.size() > kFingerprintBytesMax) {
+      return make_error(ErrorCode::kInvalidArgument,
+                        "the fingerprint of " + to_string(offset.partition) + " is longer than " +
+                            std::to_string(kFingerprintBytesMax) + " bytes");
     }
     const std::string key = encode_offset_log_key({.group = group, .partition = offset.partition});
     const std::string value = encode_offset_log_value(value_of(offset, now));

@@ -89,6 +89,7 @@ DecodedField fields_of(const OffsetLogValue& value) {
   if (value.expire_ms != kNoTimestamp)
     out.push_back(integer_field("expireTimestamp", value.expire_ms));
   if (!value.topic_id.is_zero()) out.push_back(string_field("topicId", to_string(value.topic_id)));
+  if (!value.fingerprint.empty()) out.push_back(bytes_field("fingerprint", value.fingerprint));
   return struct_field(std::move(out), value.unknown_fields);
 }
 

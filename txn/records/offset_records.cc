@@ -13,6 +13,7 @@ constexpr std::int16_t kExpiryVersion = 1;
 constexpr std::int16_t kEpochVersion = 3;
 constexpr std::int16_t kFlexibleVersion = 4;
 constexpr std::uint32_t kTopicIdTag = 0;
+constexpr std::uint32_t kFingerprintTag = 16000;
 
 Error unknown_version(std::string_view what, std::int16_t version) {
   return make_error(ErrorCode::kUnsupportedFormat, std::string(what) + " version " +
@@ -77,6 +78,7 @@ std::string encode_offset_log_value(const OffsetLogValue& value) {
   if (!value.topic_id.is_zero()) {
     fields.push_back({kTopicIdTag, {value.topic_id.bytes.begin(), value.topic_id.bytes.end()}});
   }
+  if (!value.fingerprint.empty()) fields.push_back({kFingerprintTag, value.fingerprint});
   out.tagged_fields(std::move(fields));
   return std::move(out).take();
 }
@@ -96,6 +98,11 @@ Result<OffsetLogValue> decode_offset_log_value(std::span<const std::byte> bytes)
   if (value.version == kExpiryVersion) value.expire_ms = in.integer<TimestampMs>();
   std::vector<TaggedField> fields = in.tagged_fields();
   value.topic_id = read_topic_id(in, fields);
+  if (const auto found = std::ranges::find(fields, kFingerprintTag, &TaggedField::tag);
+      found != fields.end()) {
+    value.fingerprint = std::move(found->data);
+    fields.erase(found);
+  }
   value.unknown_fields = std::move(fields);
   ONCELOG_TRY(in.finish("__consumer_offsets value"));
   return value;

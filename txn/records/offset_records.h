@@ -4,7 +4,7 @@
 //   key    int16 version (0 or 1) | group | topic | int32 partition
 //   value  int16 version | int64 offset | int32 leader epoch (from v3) | metadata
 //          | int64 commit time | int64 expiry time (v1 only) | tagged fields (v4; 0 is the topic
-//          id)
+//          id, and 16000 oncelog's fingerprint)
 // A tombstone deletes the offset. A key of version 2 holds only the group, and identifies a group
 // metadata record (txn/records/group_records.h).
 #pragma once
@@ -50,6 +50,7 @@ struct OffsetLogValue {
   TimestampMs expire_ms = kNoTimestamp;  ///< in version 1
   Uuid topic_id = {};                    ///< in version 4; zeros: none
   std::vector<TaggedField> unknown_fields = {};
+  std::string fingerprint = {};  ///< in version 4
   friend bool operator==(const OffsetLogValue&, const OffsetLogValue&) = default;
 };
 

@@ -297,6 +297,7 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(producer_send_and_wait, producer_, log_, &record, &int64);
   ONCELOG_BREAK_EACH(producer_send_offsets, producer_, "t", &position, 1U);
   ONCELOG_BREAK_EACH(producer_send_positions, producer_, consumer_);
+  ONCELOG_BREAK_EACH(producer_send_position_at, producer_, consumer_, "t", 0, 0);
   ONCELOG_BREAK_EACH(producer_identity, producer_, &identity);
   ONCELOG_BREAK_EACH(consumer_open, store_, nullptr, &name, 1U, nullptr, &out.consumer);
   ONCELOG_BREAK_EACH(consumer_poll, consumer_, 0, &count);
@@ -304,6 +305,8 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(consumer_position, consumer_, "t", 0, &int64);
   ONCELOG_BREAK_EACH(consumer_seek, consumer_, "t", 0, 0);
   ONCELOG_BREAK_EACH(consumer_commit, consumer_);
+  ONCELOG_BREAK_EACH(consumer_commit_offset, consumer_, "t", 0, 0);
+  ONCELOG_BREAK_EACH(consumer_rewind, consumer_);
   ONCELOG_BREAK_EACH(consumer_wake_up, consumer_);
   ONCELOG_BREAK_EACH(store_list_log_settings, store_, "t", 0, ignore, nullptr);
   ONCELOG_BREAK_EACH(store_metrics_with_flags, store_, 0U, &out.buffer);

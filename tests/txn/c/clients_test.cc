@@ -45,6 +45,28 @@ TEST_F(CClients, BufferedRecordsReportTheirOffsetsWhenTheyAreSent) {
   EXPECT_EQ(offset, 2);
 }
 
+TEST_F(CClients, AConsumerCommitsOneRecordOfALimitedPollAndRewindsToIt) {
+  open_lingering_producer();
+  open_consumer({{"group.id", "g"}, {"max.poll.records", "2"}, {"fetch.max.bytes", "100000"}});
+  for (int i = 0; i < 3; ++i)
+    EXPECT_EQ(send(), ONCELOG_OK);
+  ONCELOG_EXPECT_OK(oncelog_producer_commit(producer_));
+  EXPECT_EQ(poll(), 2U);
+  auto record = sized<oncelog_record>();
+
+  ONCELOG_EXPECT_OK(oncelog_consumer_commit_offset(consumer_, "t", 0, 1));
+  ONCELOG_EXPECT_OK(oncelog_consumer_record(consumer_, 1, &record, nullptr));
+  ONCELOG_EXPECT_OK(oncelog_consumer_rewind(consumer_));
+
+  EXPECT_EQ(poll(), 2U);
+  ONCELOG_EXPECT_OK(oncelog_consumer_record(consumer_, 0, &record, nullptr));
+  EXPECT_EQ(record.offset, 1);
+  EXPECT_EQ(code_of(oncelog_consumer_commit_offset(consumer_, "t", 0, -1)),
+            ONCELOG_ERR_INVALID_ARGUMENT);
+  EXPECT_EQ(code_of(oncelog_producer_send_position_at(producer_, consumer_, "u", 0, 1)),
+            ONCELOG_ERR_NOT_FOUND);
+}
+
 TEST_F(CClients, TheNextProducerCompletesAPreparedTransaction) {
   open_producer();
   open_consumer({{"fail.on.data.loss", "true"}});

@@ -4,9 +4,11 @@ oncelog_add_tests(oncelog_clients_tests unit
   ../offsets/offset_store_test.cc
   ../offsets/offset_table_test.cc
   client_limits_test.cc
+  consumer_resume_test.cc
   consumer_test.cc
   deferred_sync_test.cc
   exactly_once_test.cc
+  poll_limits_test.cc
   prepared_transaction_test.cc
   producer_test.cc
   producer_timeout_test.cc)

@@ -79,7 +79,7 @@ constexpr std::array kClientCalls{
               ASSERT_OK(backend.offsets->remove("g"));
             }},
     CostRow{"ConsumerPoll",
-            {100, 100, 100, 100},
+            {150, 150, 150, 150},
             {0, 0, 0, 0},
             {0, 0, 0, 0},
             [](CostWorld& w) {
@@ -171,7 +171,7 @@ constexpr std::array kCoordinatorCalls{
           ASSERT_OK(backend.offsets->store_consumer_group({"g", {group.records.back()}}));
         }},
     CostRow{"ConsumerCommitAndRemoveTopic",
-            {1, 1, 1, 1},
+            {70, 70, 70, 70},
             {1, 1, 1, 1},
             {2, 2, 2, 2},
             [](CostWorld& w) {

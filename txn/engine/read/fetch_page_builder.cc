@@ -24,6 +24,16 @@ std::span<std::byte> aligned_part(std::vector<std::byte>& bytes) {
 
 }  // namespace
 
+std::int64_t FetchBuffer::memory_bytes() const {
+  std::size_t bytes = bytes_.capacity() + rebuilt_.capacity() * sizeof(Buffer) +
+                      batches_.capacity() * sizeof(RecordBatchView) +
+                      verdicts_.capacity() * sizeof(BatchVerdict) +
+                      aborted_.capacity() * sizeof(AbortedRange);
+  for (const Buffer& batch : rebuilt_)
+    bytes += batch.size();
+  return static_cast<std::int64_t>(bytes);
+}
+
 FetchPageBuilder::FetchPageBuilder(FetchBuffer& buffer, const FetchRequest& request,
                                    DiskAccess& access)
     : buffer_(buffer), request_(request), access_(access) {

@@ -30,12 +30,18 @@ struct ConsumerOptions {
   std::string group = {};  ///< start at this group's committed offsets; empty: use `reset`
   OffsetReset reset = OffsetReset::kEarliest;
   std::int64_t bytes_max = 1 << 20;  ///< per partition and poll; one batch may exceed it
-  /// Makes `poll` fail if records were deleted before they were read, or truncated afterwards.
-  /// `reset` then only selects the first position. Compaction is not reported.
+  /// Makes `poll` fail if records were deleted before they were read, or if records that were read
+  /// are gone: after a truncation, a power loss, or a recreation of the log. `reset` then only
+  /// selects the first position. Compaction is not reported. Without it, the consumer continues
+  /// at a truncation that it sees, and otherwise at `reset`.
   bool fail_on_data_loss = false;
+  std::int64_t records_max = kUnlimited;  ///< max.poll.records, >= 1
+  /// fetch.max.bytes, >= 1: the memory for fetched, decompressed and decoded records of all
+  /// partitions. One batch may exceed it.
+  std::int64_t memory_bytes_max = 50 << 20;
 };
 
-/// Borrows the consumer's memory: valid until its next call that is not const.
+/// Borrows the consumer's memory: valid until its next `poll`, `seek` or `rewind`.
 struct ConsumedRecord {
   const TopicPartition* partition = nullptr;
   RecordView record;
@@ -46,7 +52,8 @@ class Consumer {
  public:
   /// Assigns `partitions` to a new consumer. A partition listed more than once is assigned once.
   /// Errors:
-  /// - kInvalidArgument: `backend.store` is null, or `group` is set and `backend.offsets` is null.
+  /// - kInvalidArgument: `backend.store` is null, `group` is set and `backend.offsets` is null, or
+  ///   a limit is out of range.
   /// - kNotOpen: a partition's log is not open.
   /// - kUnstableOffsetCommit: an open transaction has an offset of the group for one of
   ///   `partitions`. Opening a producer with its transactional id ends it, unless it is prepared.
@@ -74,16 +81,34 @@ class Consumer {
 
   /// The next offset of each partition, for Producer::send_offsets or OffsetStore::commit.
   std::vector<GroupOffset> positions() const;
+  /// As an element of `positions`, for a caller that has processed the records below `offset`.
+  /// May read the batch before `offset`.
+  /// Errors:
+  /// - kNotFound: the partition is not assigned to this consumer.
+  /// - kInvalidArgument: `offset` is negative.
+  /// - kOffsetOutOfRange: the log was truncated below `offset` after it was read.
+  Result<GroupOffset> position_at(const TopicPartition& partition, Offset offset) const;
   /// Sets a partition's position.
   /// Errors:
   /// - kNotFound: the partition is not assigned to this consumer.
   Status seek(const TopicPartition& partition, Offset offset);
   Status seek(const TopicPartition& partition, OffsetReset where);
+  /// Moves all positions back to the group's committed offsets. A partition without one returns to
+  /// its first position or its last `seek`. Call it after Producer::abort, or the next commit skips
+  /// the records of the aborted transaction.
+  /// Errors, after which no position has changed:
+  /// - kInvalidArgument: the consumer has no group.
+  /// - kUnstableOffsetCommit: an open transaction has an offset for one of the partitions.
+  /// - Those of OffsetStore::offsets.
+  Status rewind();
   /// Commits the positions for the group.
   /// Errors:
   /// - kInvalidArgument: the consumer has no group.
   /// - Those of OffsetStore::commit.
   Status commit();
+  /// Commits `offset`, the next one to process, for one partition. Keeps the position.
+  /// Errors: those of `position_at` and `commit`.
+  Status commit(const TopicPartition& partition, Offset offset);
 
  private:
   std::unique_ptr<ConsumerCore> core_;

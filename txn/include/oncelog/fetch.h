@@ -79,6 +79,9 @@ class FetchBuffer {
   FetchBuffer& operator=(FetchBuffer&&) noexcept = default;
   ~FetchBuffer() = default;
 
+  /// The memory that the buffer holds.
+  std::int64_t memory_bytes() const;
+
  private:
   friend class FetchPageBuilder;
   /// A batch boundary. The batch that starts there holds `offset` or begins above it.

@@ -52,6 +52,9 @@ struct GroupOffset {
   /// Distinguishes the topic from a later one of that name: 22 characters of URL-safe base64, or
   /// empty. Kafka's format has no room for it if `expire_ms` is set.
   std::string topic_id = {};
+  /// Set by `Consumer`, which recognizes by it that the log has lost records below `offset`. At
+  /// most 255 opaque bytes. Kafka ignores it, and it is not stored if `expire_ms` is set.
+  std::string fingerprint = {};
 };
 
 struct OffsetCommit {
@@ -106,9 +109,8 @@ class OffsetStore {
 
   /// Commits offsets atomically. Completes when they are durable.
   /// Errors:
-  /// - kInvalidArgument: `offsets` is empty, a topic name or id is invalid, or an offset or
-  /// partition is
-  ///   negative.
+  /// - kInvalidArgument: `offsets` is empty, a topic name or id is invalid, an offset or
+  ///   partition is negative, or a fingerprint is too long.
   /// - kOffsetMetadataTooLarge: metadata exceeds `metadata_bytes_max`.
   /// - kInvalidProducerEpoch: the producer is fenced.
   /// - kInvalidTxnState: the verification guard is missing or stale.

@@ -1,0 +1,37 @@
+// Identifies the data below a consumer's position. It is committed with the offset, which alone
+// does not show that a log was recreated, or lost records and has grown again.
+//
+// FORMAT  see docs/file-formats.md#committed-offset.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "oncelog/batch_header.h"
+#include "oncelog/types.h"
+
+namespace oncelog {
+
+struct Fingerprint {
+  /// The last batch that starts below the position.
+  struct Batch {
+    Offset base_offset = kNoOffset;  ///< -1: unknown
+    Offset last_offset = kNoOffset;
+    std::uint32_t crc = 0;
+
+    static Batch of(const BatchHeader& header) {
+      return {header.base_offset, header.last_offset(), header.crc};
+    }
+    /// Whether `header` is of this batch, or may be what compaction has made of it.
+    bool matches(const BatchHeader& header) const;
+  };
+
+  std::string topic_id = {};  ///< empty: unknown
+  Batch batch = {};
+};
+
+std::string encode_fingerprint(const Fingerprint& fingerprint);
+/// Bytes that are not a fingerprint decode as one in which everything is unknown.
+Fingerprint decode_fingerprint(const std::string& bytes);
+
+}  // namespace oncelog
