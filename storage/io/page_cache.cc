@@ -1,4 +1,4 @@
-// Uses mincore where it is safe to call, and otherwise cachestat or reads that may not wait.
+// Uses mincore and cachestat where they are safe to call, and otherwise reads that may not wait.
 #include "storage/io/page_cache.h"
 
 #include <sys/mman.h>
@@ -20,6 +20,12 @@ namespace {
 std::int64_t page_bytes() {
   static const std::int64_t bytes = ::sysconf(_SC_PAGESIZE);
   return bytes;
+}
+
+/// A seccomp filter may end the process at a call of mincore or cachestat. systemd's
+/// @system-service allows neither.
+bool has_seccomp_filter() {
+  return ::prctl(PR_GET_SECCOMP) > 0;
 }
 
 /// Unlike cachestat, mincore does not count pages whose read is in flight, and works on overlayfs.
@@ -69,6 +75,7 @@ bool reads_without_disk(int fd, std::int64_t position, std::int64_t bytes) {
 }  // namespace
 
 std::optional<std::int64_t> count_cached_pages(int fd, std::int64_t position, std::int64_t bytes) {
+  if (has_seccomp_filter()) return std::nullopt;
   constexpr long kCachestat = 451;  // the system headers may be older
   const std::array<std::uint64_t, 2> range{static_cast<std::uint64_t>(position),
                                            static_cast<std::uint64_t>(bytes)};
@@ -83,13 +90,8 @@ std::optional<std::int64_t> count_cached_pages(int fd, std::int64_t position, st
 
 bool is_range_resident(int fd, std::int64_t position, std::int64_t bytes) {
   if (bytes <= 0) return true;
-  // A seccomp filter may end the process at a call of mincore, as systemd's @system-service does.
-  if (::prctl(PR_GET_SECCOMP) <= 0) return is_in_core(fd, position, bytes);
-  const std::int64_t last = position + bytes - 1;
-  const std::optional<std::int64_t> cached = count_cached_pages(fd, position, bytes);
-  if (!cached) return reads_without_disk(fd, position, bytes);
-  // If a read is in flight, it most likely includes the last page.
-  return *cached > last / page_bytes() - position / page_bytes() && reads_without_disk(fd, last, 1);
+  return has_seccomp_filter() ? reads_without_disk(fd, position, bytes)
+                              : is_in_core(fd, position, bytes);
 }
 
 }  // namespace oncelog

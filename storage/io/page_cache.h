@@ -9,7 +9,7 @@
 namespace oncelog {
 
 /// The cached pages that overlap a non-empty range, including those whose read is in flight. Empty
-/// if the kernel cannot tell: before Linux 6.5, and on overlayfs.
+/// if the kernel cannot tell: before Linux 6.5, on overlayfs, and under a seccomp filter.
 std::optional<std::int64_t> count_cached_pages(int fd, std::int64_t position, std::int64_t bytes);
 
 /// Whether the whole range can be read without waiting for the disk. False when in doubt.

@@ -111,9 +111,9 @@ void PosixIoQueue::hand_over() {
 /// Keeps a worker free for writes. If no thread can be started, requests wait for the existing
 /// ones.
 void PosixIoQueue::add_workers() {
-  if (has_lowered_priority()) return;
   const std::size_t wanted = std::max(syncs_ + 1, std::min(in_flight_.load(), kWriteWorkers));
   while (threads_.size() < std::min(workers_max_, wanted)) {
+    const ThreadOrigin::Scope scope(origin_);
     Result<std::thread> started = start_background_thread("oncelog-io", [this] { work(); });
     if (!started.ok()) return;
     threads_.push_back(std::move(started).value());

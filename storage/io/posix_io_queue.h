@@ -17,6 +17,7 @@
 
 #include "oncelog/io_queue.h"
 
+#include "storage/io/background_thread.h"
 #include "storage/io/unique_fd.h"
 
 namespace oncelog {
@@ -63,6 +64,7 @@ class PosixIoQueue final : public IoQueue {
   bool woken_ = false;
   bool stopping_ = false;
   std::vector<std::thread> threads_;
+  const ThreadOrigin origin_;
 };
 
 }  // namespace oncelog

@@ -59,6 +59,7 @@ void SmallWrites::execute_all(std::vector<IoCompletion>& done) {
 bool SmallWrites::share() {
   if (rounds_alone_ > 0 && --rounds_alone_ > 0) return false;
   if (!thread_.joinable()) {
+    const ThreadOrigin::Scope scope(origin_);
     Result<std::thread> started =
         start_background_thread("oncelog-writes", [this] { run_helper(); });
     if (!started.ok()) {

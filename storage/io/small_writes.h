@@ -24,6 +24,8 @@
 
 #include "oncelog/io_queue.h"
 
+#include "storage/io/background_thread.h"
+
 namespace oncelog {
 
 class SmallWrites {
@@ -68,6 +70,7 @@ class SmallWrites {
   bool driver_needs_wake_ = false;
   bool stopping_ = false;
   std::thread thread_;
+  const ThreadOrigin origin_;
 };
 
 }  // namespace oncelog

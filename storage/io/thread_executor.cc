@@ -41,8 +41,8 @@ void ThreadExecutor::run(std::function<void()> task) {
   waiting_.push_back(std::move(task));
   work_to_do_.notify_one();
   ++unfinished_;
-  if (stopping_ || threads_.size() >= std::min(unfinished_, threads_max_) || has_lowered_priority())
-    return;
+  if (stopping_ || threads_.size() >= std::min(unfinished_, threads_max_)) return;
+  const ThreadOrigin::Scope scope(origin_);
   Result<std::thread> started = start_background_thread("oncelog-bg", [this] { work(); });
   if (started.ok()) threads_.push_back(std::move(started).value());
 }

@@ -36,6 +36,7 @@ class ThreadExecutor final : public Executor {
   void work();
   void stop();
 
+  const ThreadOrigin origin_;
   std::mutex mutex_;  // guards the members below
   std::condition_variable work_to_do_;
   std::deque<std::function<void()>> waiting_;

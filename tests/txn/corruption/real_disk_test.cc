@@ -31,19 +31,17 @@ long blocks_read() {
   return usage.ru_inblock;  // NOLINT(cppcoreguidelines-pro-type-union-access)
 }
 
-enum class Filter : std::uint8_t { kNone, kNoMincore, kNoMincoreOrCachestat };
+enum class Filter : std::uint8_t { kNone, kNoMincoreOrCachestat };
 
-/// A call of mincore ends the process, as under systemd's @system-service.
+/// A call of mincore or cachestat ends the process, as under systemd's @system-service.
 bool install(Filter filter) {
   if (filter == Filter::kNone) return true;
   constexpr std::uint32_t kCachestat = 451;
-  const std::uint32_t cachestat =
-      filter == Filter::kNoMincore ? SECCOMP_RET_ALLOW : SECCOMP_RET_ERRNO | ENOSYS;
   std::array<sock_filter, 6> lines{{{BPF_LD | BPF_W | BPF_ABS, 0, 0, 0},
                                     {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, SYS_mincore},
                                     {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_KILL_PROCESS},
                                     {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, kCachestat},
-                                    {BPF_RET | BPF_K, 0, 0, cachestat},
+                                    {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_KILL_PROCESS},
                                     {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW}}};
   const sock_fprog program{lines.size(), lines.data()};
   return ::prctl(PR_SET_NO_NEW_PRIVS, 1UL, 0UL, 0UL, 0UL) == 0 &&
@@ -100,8 +98,7 @@ class RealDisk : public ::testing::TestWithParam<Filter> {
   int fd_ = -1;
 };
 INSTANTIATE_TEST_SUITE_P(Filters, RealDisk,
-                         ::testing::Values(Filter::kNone, Filter::kNoMincore,
-                                           Filter::kNoMincoreOrCachestat));
+                         ::testing::Values(Filter::kNone, Filter::kNoMincoreOrCachestat));
 
 TEST_P(RealDisk, AFetchVerifiesARangeWhoseMiddleComesFromTheDisk) {
   constexpr std::int64_t kMiddle = 5 << 20;
@@ -113,6 +110,10 @@ TEST_P(RealDisk, AFetchVerifiesARangeWhoseMiddleComesFromTheDisk) {
 
 TEST_P(RealDisk, ACachedRangeIsResident) {
   run_under(GetParam(), [&] { EXPECT_TRUE(is_range_resident(fd_, 100, 3 << 20)); });
+}
+
+TEST_P(RealDisk, ACachedRangeCountsAsCached) {
+  run_under(GetParam(), [&] { EXPECT_NE(count_cached_pages(fd_, 0, 4096), 0); });
 }
 
 using ScrubOnRealDisk = RealDisk;

@@ -14,6 +14,7 @@
 #include "storage/io/pause.h"
 #include "storage/scheduler/scheduled_files.h"
 #include "txn/engine/copy/log_backup.h"
+#include "txn/engine/log/blocking_poll.h"
 #include "txn/engine/log/log_core.h"
 #include "txn/engine/log/open_log_source.h"
 #include "txn/engine/maintenance/log_scrub.h"
@@ -259,9 +260,7 @@ WaitId Log::when(Offset offset, Isolation isolation, std::int64_t timeout_ms,
 
 Result<WaitOutcome> Log::wait(Offset offset, Isolation isolation, std::int64_t timeout_ms) {
   const std::int64_t deadline_ns = poll_deadline_ns(*core_, timeout_ms);
-  return wait_for<WaitOutcome>(core_->route(), [&](std::function<void(Result<WaitOutcome>)> done) {
-    core_->when({offset, isolation, std::move(done), core_->next_wait_id(), deadline_ns});
-  });
+  return wait_for_poll(core_, {offset, isolation, nullptr, core_->next_wait_id(), deadline_ns});
 }
 
 WaitId Log::when_replicated(Offset offset, LeaderEpoch epoch, std::int64_t timeout_ms,

@@ -8,6 +8,7 @@
 namespace oncelog {
 Executor& MaintenanceQueue::executor() {
   if (!executor_ && shard_.io().has_threads()) {
+    const ThreadOrigin::Scope scope(origin_);
     Result<std::unique_ptr<ThreadExecutor>> started =
         ThreadExecutor::create(1, ThreadPriority::kLow);
     if (started.ok()) executor_ = std::move(started).value();
@@ -34,7 +35,8 @@ Executor& MaintenanceQueue::start_once(std::unique_ptr<ThreadExecutor>& own,
   if (own) return *own;
   // An embedder's own executor keeps these tasks: it may count them or wait for them.
   const bool is_builtin = dynamic_cast<ThreadExecutor*>(&shard_.io().executor()) != nullptr;
-  if (is_builtin && shard_.io().has_threads() && !has_lowered_priority()) {
+  if (is_builtin && shard_.io().has_threads()) {
+    const ThreadOrigin::Scope scope(origin_);
     Result<std::unique_ptr<ThreadExecutor>> started = ThreadExecutor::create_growing(threads_max);
     if (started.ok()) own = std::move(started).value();
   }

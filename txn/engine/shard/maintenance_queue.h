@@ -41,6 +41,7 @@ class MaintenanceQueue {
   void schedule_next();
 
   Shard& shard_;
+  const ThreadOrigin origin_;
   std::unique_ptr<ThreadExecutor> executor_;
   std::unique_ptr<ThreadExecutor> flush_executor_;
   std::unique_ptr<ThreadExecutor> tail_executor_;

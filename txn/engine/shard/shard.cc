@@ -232,6 +232,11 @@ void Shard::wake_finished() {
   finished_.clear();
 }
 
+std::uint64_t Shard::callback_run() {
+  const std::lock_guard lock(token_mutex_);
+  return callback_runs_ % 2 == 1 ? callback_runs_ : 0;
+}
+
 Status Shard::drain_callbacks() {
   // Twice, because a callback may make another call, which takes one more message and callback.
   for (int i = 0; i < 2; ++i) {
@@ -461,9 +466,11 @@ void Shard::thread_main() {
       }
     }
     if (!callbacks_.empty()) {
+      ++callback_runs_;
       lock.unlock();
       callbacks_.run_all();
       lock.lock();
+      ++callback_runs_;
     }
     if (stopping_ && !has_work() && callbacks_.empty()) return;
   }

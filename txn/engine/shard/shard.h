@@ -87,6 +87,11 @@ class Shard {
   /// shard meanwhile if the token is free. kInvalidArgument inside a callback. Any thread.
   Status run_blocking(const std::function<void(Waiter&)>& start);
 
+  bool has_thread() const { return has_thread_; }
+  /// Identifies the callbacks that the shard's thread is running; 0 if there are none. Meanwhile it
+  /// cannot drive. Any thread.
+  std::uint64_t callback_run();
+
   /// Waits for the callbacks queued so far, and for those of the calls that they make. They run on
   /// the shard's thread, or on the caller's if there is none. kInvalidArgument inside a callback.
   Status drain_callbacks();
@@ -224,6 +229,7 @@ class Shard {
 
   ShardTimers timers_;
   std::int64_t thread_waits_until_ns_ = 0;  // guarded by token_mutex_; 0 if it is not waiting
+  std::uint64_t callback_runs_ = 0;         // guarded by token_mutex_; odd during a run
   std::atomic<bool> has_thread_{false};
   std::thread thread_;
 };

@@ -28,6 +28,7 @@ class CodecWorkers {
     const std::lock_guard lock(mutex_);
     std::unique_ptr<ThreadExecutor>& pool = for_large_batch ? large_ : ordinary_;
     if (pool || !has_threads_) return pool.get();
+    const ThreadOrigin::Scope scope(origin_);
     auto created = ThreadExecutor::create_growing(
         for_large_batch ? 1 : std::max(std::thread::hardware_concurrency(), 1U));
     if (created.ok()) pool = std::move(created).value();
@@ -36,6 +37,7 @@ class CodecWorkers {
 
  private:
   const bool has_threads_;
+  const ThreadOrigin origin_;
   std::mutex mutex_;
   std::unique_ptr<ThreadExecutor> ordinary_;
   std::unique_ptr<ThreadExecutor> large_;

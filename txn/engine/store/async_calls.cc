@@ -18,6 +18,7 @@ Status AsyncCalls::run_in_order(std::function<void()> call) {
   }
   const std::lock_guard lock(mutex_);
   if (!ordered_) {
+    const ThreadOrigin::Scope scope(origin_);
     ONCELOG_TRY_ASSIGN(ordered_, ThreadExecutor::create(1));
   }
   ordered_->run(std::move(call));
@@ -36,6 +37,7 @@ Status AsyncCalls::fetch(PendingFetch pending) {
   const std::lock_guard lock(mutex_);
   std::unique_ptr<DiskReader>& reader = readers_[directory.substr(0, directory.rfind('/'))];
   if (!reader) {
+    const ThreadOrigin::Scope scope(origin_);
     ONCELOG_TRY_ASSIGN(reader, DiskReader::create(io_));
   }
   reader->add(std::make_shared<PendingFetch>(std::move(pending)));

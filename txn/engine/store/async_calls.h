@@ -33,6 +33,7 @@ class AsyncCalls {
  private:
   const std::shared_ptr<Io> io_;
   Shard& control_;
+  const ThreadOrigin origin_;
   CallGate gate_;
   std::mutex mutex_;
   std::unique_ptr<ThreadExecutor> ordered_;

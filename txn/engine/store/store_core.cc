@@ -114,6 +114,10 @@ StoreCore::StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io,
 
 Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options) {
   ONCELOG_TRY(check_store_options(options));
+  const bool has_threads = options.io == nullptr || options.io->has_threads();
+  ONCELOG_TRY_ASSIGN(const ThreadOrigin origin,
+                     has_threads ? ThreadOrigin::of_calling_thread() : ThreadOrigin());
+  const ThreadOrigin::Scope scope(origin);
   ONCELOG_TRY_ASSIGN(std::shared_ptr<Io> inner, options.io ? options.io : make_system_io());
   ONCELOG_TRY_ASSIGN(std::shared_ptr<StoreIo> io,
                      StoreIo::create(std::move(inner), options.data_dirs));
