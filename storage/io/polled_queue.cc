@@ -2,7 +2,9 @@
 #include <sys/eventfd.h>
 
 #include <cerrno>
+#include <iterator>
 #include <mutex>
+#include <utility>
 #include <vector>
 
 #include <poll.h>
@@ -38,8 +40,17 @@ class EventQueue final : public PolledQueue {
       eventfd_t count = 0;
       if (!tasks.empty()) ::eventfd_read(event_.get(), &count);
     }
-    for (std::function<void()>& task : tasks)
-      std::exchange(task, nullptr)();
+    auto next = tasks.begin();
+    try {
+      while (next != tasks.end())
+        std::exchange(*next++, nullptr)();
+    } catch (...) {
+      const std::lock_guard lock(mutex_);
+      tasks_.insert(tasks_.begin(), std::make_move_iterator(next),
+                    std::make_move_iterator(tasks.end()));
+      if (!tasks_.empty()) ::eventfd_write(event_.get(), 1);
+      throw;
+    }
     return tasks.size();
   }
 

@@ -287,6 +287,7 @@ void ProducerCore::deliver(const std::vector<Partition*>& due) {
   ONCELOG_ASSERT(left.empty() || !status.ok());
   for (const PendingBatch& pending : left)
     fail_batch(*pending.partition, status.error());
+  rethrow();
 }
 
 /// Makes one attempt to send `left`. The batches to retry stay in it, and their error is returned.
@@ -453,8 +454,21 @@ void ProducerCore::on_stored(PendingBatch& pending, const AppendResult& result) 
   partition.next_sequence =
       increment_sequence(partition.next_sequence, static_cast<std::int32_t>(callbacks.size()));
   for (std::size_t i = 0; i < callbacks.size(); ++i) {
-    if (callbacks[i]) callbacks[i](result.first_offset + static_cast<Offset>(i));
+    if (callbacks[i]) report(callbacks[i], result.first_offset + static_cast<Offset>(i));
   }
+}
+
+/// Holds the first exception back until the other callbacks have run and the state is consistent.
+void ProducerCore::report(const Callback& callback, Result<Offset> outcome) {
+  try {
+    callback(std::move(outcome));
+  } catch (...) {
+    if (!thrown_) thrown_ = std::current_exception();
+  }
+}
+
+void ProducerCore::rethrow() {
+  if (thrown_) std::rethrow_exception(std::exchange(thrown_, nullptr));
 }
 
 void ProducerCore::fail_batch(Partition& partition, const Error& why) {
@@ -465,7 +479,7 @@ void ProducerCore::fail_batch(Partition& partition, const Error& why) {
     failure_ = why;
   }
   for (const Callback& callback : std::exchange(partition.callbacks, {})) {
-    if (callback) callback(why);
+    if (callback) report(callback, why);
   }
 }
 
@@ -568,7 +582,9 @@ Status ProducerCore::abort() {
     partition.open_batch.reset();
     fail_batch(partition, aborted);
   }
-  return end(false);
+  Status ended = end(false);
+  rethrow();
+  return ended;
 }
 
 Result<PreparedToken> ProducerCore::prepare() {

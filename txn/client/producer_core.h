@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <map>
 #include <memory>
@@ -105,6 +106,8 @@ class ProducerCore {
   Status sync_offsets();
   void start_syncs(const Done& done);
   void on_stored(PendingBatch& pending, const AppendResult& result);
+  void report(const Callback& callback, Result<Offset> outcome);
+  void rethrow();
   void fail_batch(Partition& partition, const Error& why);
   Status try_to_send_offsets(const std::string& group, const std::vector<GroupOffset>& offsets,
                              AppendSync sync);
@@ -133,8 +136,9 @@ class ProducerCore {
   bool needs_end_ = false;                 // the coordinator may have begun the transaction
   std::optional<PreparedToken> prepared_;  // the coordinator may have stored this token
   PreparedToken committed_;
-  Status failure_;     // fails the transaction until `abort`
-  Status send_error_;  // the first batch failure that no call has returned yet
+  Status failure_;             // fails the transaction until `abort`
+  Status send_error_;          // the first batch failure that no call has returned yet
+  std::exception_ptr thrown_;  // by a callback
 };
 
 }  // namespace oncelog

@@ -38,7 +38,8 @@ class PolledQueue : public CompletionQueue {
   static Result<std::unique_ptr<PolledQueue>> create();
 
   /// Runs the queued tasks, and returns their number. Waits up to `timeout_ns` for the first; a
-  /// negative value sets no limit. A signal ends the wait.
+  /// negative value sets no limit. A signal ends the wait. If a task throws, the later ones stay
+  /// queued.
   virtual std::size_t poll(std::int64_t timeout_ns) = 0;
   /// Readable while tasks are queued.
   virtual int native_handle() const noexcept = 0;

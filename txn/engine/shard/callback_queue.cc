@@ -32,9 +32,21 @@ std::size_t CallbackQueue::run_all() {
     size_ = 0;
   }
   running_callbacks = true;
-  for (std::unique_ptr<ShardCallback>& callback : running_) {
-    callback->run();
-    callback = nullptr;  // it may hold the last reference to a log
+  auto next = running_.begin();
+  try {
+    while (next != running_.end()) {
+      // Destroyed at once, because it may hold the last reference to a log.
+      const std::unique_ptr<ShardCallback> callback = std::move(*next++);
+      callback->run();
+    }
+  } catch (...) {
+    running_callbacks = false;
+    const MutexLock lock(mutex_);
+    queued_.insert(queued_.begin(), std::make_move_iterator(next),
+                   std::make_move_iterator(running_.end()));
+    size_ = queued_.size();
+    running_.clear();
+    throw;
   }
   running_callbacks = false;
   const std::size_t count = running_.size();

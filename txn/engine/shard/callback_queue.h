@@ -26,7 +26,8 @@ class CallbackQueue {
 
   /// Sequentially consistent, as the shard's wake-up protocol requires.
   bool empty() const { return size_ == 0; }
-  /// Runs and destroys the callbacks queued so far, and returns their number.
+  /// Runs and destroys the callbacks queued so far, and returns their number. If one throws, the
+  /// later ones stay queued.
   std::size_t run_all() ONCELOG_EXCLUDES(run_mutex_, mutex_);
   /// Destroys the queued callbacks without running them.
   void drop_all() ONCELOG_EXCLUDES(mutex_);

@@ -246,9 +246,19 @@ Status Shard::drain_callbacks() {
   return {};
 }
 
+/// On a thread of the embedder, which gets the exception of a callback.
+std::size_t Shard::run_callbacks() {
+  try {
+    return callbacks_.run_all();
+  } catch (...) {
+    if (!callbacks_.empty()) notify_callback_runner();
+    throw;
+  }
+}
+
 void Shard::drain_callbacks_once() {
   if (!has_thread_) {
-    callbacks_.run_all();
+    run_callbacks();
     return;
   }
   Parker reached;
@@ -271,7 +281,7 @@ std::size_t Shard::poll(std::int64_t timeout_ns) {
   if (interleaver_ != nullptr) {
     const std::size_t count =
         interleaver_->poll(timeout_ns, [this] { return !callbacks_.empty(); });
-    callbacks_.run_all();
+    run_callbacks();
     return count;
   }
   bool has_token = false;
@@ -297,7 +307,7 @@ std::size_t Shard::poll(std::int64_t timeout_ns) {
     wake(next);
   }
   // If this shard handled nothing, count the callbacks: they result from other shards' completions.
-  const std::size_t called = has_thread_ ? 0 : callbacks_.run_all();
+  const std::size_t called = has_thread_ ? 0 : run_callbacks();
   return handled > 0 ? handled : called;
 }
 

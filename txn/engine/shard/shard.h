@@ -178,6 +178,7 @@ class Shard {
   void sleep(Waiter& waiter, std::unique_lock<std::mutex> lock);
   void wake(Waiter* waiter);
   void wake_finished();
+  std::size_t run_callbacks();
   void drain_callbacks_once();
   void thread_main();
   bool has_work() const;

@@ -458,9 +458,17 @@ Status StoreCore::close(std::int64_t broker_epoch) {
   // marker.
   static_cast<void>(
       delete_together(*io_, directories_, registry_, registry_.unfinished_deletions()));
-  const Status logs_closed = close_logs();
-  const Status directories_closed =
-      directories_.close(registry_.unclean_directories(), broker_epoch);
+  const auto close_directories = [&] {
+    return directories_.close(registry_.unclean_directories(), broker_epoch);
+  };
+  Status logs_closed;
+  try {
+    logs_closed = close_logs();
+  } catch (...) {  // from a callback; a second call would not finish the shutdown
+    static_cast<void>(close_directories());
+    throw;
+  }
+  const Status directories_closed = close_directories();
   return logs_closed.ok() ? directories_closed : logs_closed;
 }
 

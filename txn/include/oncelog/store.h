@@ -365,7 +365,8 @@ class Store : public std::enable_shared_from_this<Store> {
                          std::function<void(std::vector<Status>)> done);
 
   /// For Driver::kCaller: processes ready work and runs callbacks. Returns the number of
-  /// completions and messages handled. `timeout_ns` is as for `IoQueue::poll`.
+  /// completions and messages handled. `timeout_ns` is as for `IoQueue::poll`. If a callback
+  /// throws, the exception propagates, and the next call runs the later callbacks.
   std::size_t poll(std::int64_t timeout_ns = 0);
   /// A descriptor that is readable when `poll` has work, including timers; -1 in the simulator.
   int native_handle() const;
