@@ -94,6 +94,7 @@ class alignas(kCacheLineBytes) JournalLog {
   std::int64_t memory_bytes_ = 0;
   std::int64_t requested_bytes_ = 0;  // `memory_bytes_` when its write was requested
   Offset acknowledged_end_ = 0;
+  bool is_deleted_ = false;
 };
 
 }  // namespace oncelog

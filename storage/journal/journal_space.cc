@@ -178,6 +178,19 @@ void JournalWriter::void_deleted(const TopicPartition& partition,
   finish_one();
 }
 
+/// Frees the state of deleted logs whose entries no replay can read any more.
+void JournalWriter::release_deleted() {
+  const bool may_be_in_use =
+      state_ == State::kFailed || shared_sync_.is_running || deleted_.voiding > 0;
+  if (deleted_.count == 0 || may_be_in_use) return;
+  const auto is_released = [this](const JournalLog& log) {
+    return log.is_deleted_ && log.client_ == nullptr && !log.is_large_ &&
+           log.last_frame_ < header_.start_sequence;
+  };
+  std::erase_if(deleted_.unvoided, [&](const auto& entry) { return is_released(*entry.second); });
+  deleted_.count -= logs_.remove_if(is_released);
+}
+
 /// Moves waiting void entries into the next frame, as far as they fit.
 void JournalWriter::start_voids() {
   std::vector<PendingVoid> waiting = std::exchange(voids_waiting_, {});
@@ -213,6 +226,7 @@ bool JournalWriter::is_pinned_by_failed_log() const {
 
 void JournalWriter::tick() {
   if (++load_.ticks % kAgeTicks == 0) {
+    release_deleted();
     load_.busy_logs -= (load_.busy_logs + kBusyDecay - 1) / kBusyDecay;
     // Halved, so that the growth that a burst asked for is finished after it.
     load_.last_second_bytes =

@@ -79,7 +79,7 @@ void JournalWriter::start() {
 JournalLog& JournalWriter::join(const JournalLogName& name, JournalClient& client) {
   JournalLog*& log = newest_[name.partition];
   if (log == nullptr || log->name_ != name) {
-    log = &logs_.emplace_back(name, static_cast<std::uint32_t>(logs_.size()));
+    log = &logs_.emplace_back(name, joined_logs_++);
   }
   log->client_ = &client;
   return *log;
@@ -105,6 +105,8 @@ JournalLog* JournalWriter::find_log(const TopicPartition& partition) {
 
 void JournalWriter::forget(JournalLog& log) {
   newest_.erase(log.name_.partition);
+  log.is_deleted_ = true;
+  ++deleted_.count;
   deleted_.unvoided.emplace(log.name_.partition, &log);
   held_.release_all(log);
   reclaim_space();

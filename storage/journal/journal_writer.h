@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -191,6 +192,7 @@ class JournalWriter {
   /// Deleted logs whose entries may be live.
   struct DeletedLogs {
     std::multimap<TopicPartition, JournalLog*> unvoided;
+    std::size_t count = 0;  // in `logs_`
     std::size_t voiding = 0;
     Status failure;  // the last one
     std::vector<std::pair<TopicPartition, std::function<void(Status)>>> waiters;
@@ -228,6 +230,7 @@ class JournalWriter {
   void advance_start(bool force);
   void finish_header(const JournalHeader& next, const Status& status);
   void start_voids();
+  void release_deleted();
   bool is_pinned_by_failed_log() const;
   void maybe_remove_file();
   void reduce_to_failed_logs();
@@ -243,8 +246,9 @@ class JournalWriter {
   std::optional<std::int64_t> allowance_;  // at the start of the round
   State state_ = State::kNone;
   std::shared_ptr<File> file_;
-  JournalHeader header_;                          // the last durable header
-  std::deque<JournalLog> logs_;                   // keeps their addresses
+  JournalHeader header_;  // the last durable header
+  std::uint32_t joined_logs_ = 0;
+  std::list<JournalLog> logs_;                    // keeps their addresses
   std::map<TopicPartition, JournalLog*> newest_;  // excludes deleted logs
   DeletedLogs deleted_;
   TailScheduler tails_;

@@ -145,10 +145,17 @@ Status ProducerCore::retry_with_closed_logs(Status failed, const std::function<S
 
 std::uint64_t ProducerCore::count_recoveries() const {
   std::uint64_t count = 0;
-  for (const auto& [name, partition] : partitions_) {
+  const auto add = [&](const Partition& partition) {
     std::shared_ptr<LogCore> log = partition.written_to.lock();
-    if (log == nullptr) log = store().find(name).open;
+    if (log == nullptr) log = store().find(partition.name).open;
     if (log != nullptr) count += log->recoveries();
+  };
+  if (is_transactional()) {
+    for (const auto& [name, partition] : partitions_)
+      add(partition);
+  } else {
+    for (const Partition* const partition : sending_)
+      add(*partition);
   }
   return count;
 }
@@ -184,7 +191,20 @@ Status ProducerCore::with_retries(const std::function<Status()>& attempt) {
   }
 }
 
+/// Runs whenever the number of partitions has doubled, so its cost per partition is constant. The
+/// sequences of a deleted log are not needed, because a new log of its name has none.
+void ProducerCore::forget_deleted() {
+  constexpr std::size_t kPartitionsMin = 16;
+  if (!store().has_unavailable_directory()) {
+    std::erase_if(partitions_, [this](const auto& entry) {
+      return entry.second.callbacks.empty() && !store().find(entry.first).exists;
+    });
+  }
+  forget_at_ = std::max(kPartitionsMin, 2 * partitions_.size());
+}
+
 Result<ProducerCore::Partition*> ProducerCore::partition_of(const TopicPartition& name) {
+  if (!is_transactional() && sending_.empty() && partitions_.size() >= forget_at_) forget_deleted();
   const auto [found, is_new] = partitions_.try_emplace(name);
   Partition& partition = found->second;
   if (is_new) {
@@ -214,10 +234,7 @@ Status ProducerCore::send(const TopicPartition& name, const RecordInput& record,
   add_record(**partition, record, std::move(done));
   if (Shard::in_callback()) return {};  // the next call outside a callback sends it
   ONCELOG_TRY(send_due(false));
-  std::size_t retained_bytes = 0;
-  for (const auto& entry : partitions_)
-    retained_bytes += entry.second.unsynced.size_bytes();
-  if (retained_bytes >= kRetainedBytesMax) failure_ = sync();
+  if (retained_bytes_ >= kRetainedBytesMax) failure_ = sync();
   return failure_;
 }
 
@@ -243,11 +260,13 @@ void ProducerCore::add_record(Partition& partition, const RecordInput& record, C
                                                     .transactional = is_transactional(),
                                                     .codec = options_.codec});
     partition.batch_started_ns = now_ns();
+    batching_.push_back(&partition);
   }
   RecordInput stamped = record;
   if (stamped.timestamp_ms == kNoTimestamp) stamped.timestamp_ms = store().clock().wall_ms();
   partition.open_batch->add(stamped);
   partition.callbacks.push_back(std::move(done));
+  if (partition.open_batch->size_bytes() >= options_.batch_bytes) has_full_batch_ = true;
 }
 
 Status ProducerCore::flush() {
@@ -262,15 +281,15 @@ Status ProducerCore::send_due(bool all) {
   std::vector<Partition*> due;
   const std::int64_t linger_ms = std::clamp<std::int64_t>(options_.linger_ms, 0, kLingerMsMax);
   const std::int64_t lingered_ns = now_ns() - linger_ms * kNsPerMs;
-  for (auto& [name, partition] : partitions_) {
-    if (!partition.open_batch) continue;
-    const bool full = partition.open_batch->size_bytes() >= options_.batch_bytes;
-    if (all || full || partition.batch_started_ns <= lingered_ns) due.push_back(&partition);
+  for (Partition* const partition : batching_) {
+    const bool has_lingered = all || partition->batch_started_ns <= lingered_ns;
+    if (!has_lingered && !has_full_batch_) break;  // the others are younger
+    if (has_lingered || partition->open_batch->size_bytes() >= options_.batch_bytes)
+      due.push_back(partition);
   }
-  if (!due.empty()) {
-    ONCELOG_TRY(check_not_in_callback());
-    deliver(due);
-  }
+  if (!due.empty()) ONCELOG_TRY(check_not_in_callback());
+  has_full_batch_ = false;
+  if (!due.empty()) deliver(due);
   return std::exchange(send_error_, {});
 }
 
@@ -283,10 +302,13 @@ void ProducerCore::deliver(const std::vector<Partition*>& due) {
     left.push_back({partition, std::move(*partition->open_batch).finish()});
     partition->open_batch.reset();
   }
+  std::erase_if(batching_, [](const Partition* partition) { return !partition->open_batch; });
+  const std::vector<Partition*> outer = std::exchange(sending_, due);  // a callback may send
   const Status status = with_retries([&] { return try_to_send(left); });
   ONCELOG_ASSERT(left.empty() || !status.ok());
   for (const PendingBatch& pending : left)
     fail_batch(*pending.partition, status.error());
+  sending_ = outer;
   rethrow();
 }
 
@@ -390,6 +412,7 @@ Status ProducerCore::try_to_sync() {
   unsynced_logs_.clear();
   for (auto& [name, partition] : partitions_)
     partition.unsynced = {};
+  retained_bytes_ = 0;
   return {};
 }
 
@@ -442,12 +465,15 @@ void ProducerCore::start_syncs(const Done& done) {
 void ProducerCore::on_stored(PendingBatch& pending, const AppendResult& result) {
   Partition& partition = *pending.partition;
   partition.in_transaction = is_transactional();
-  partition.written_to = pending.log;
+  // A weak pointer keeps the memory of a deleted log, and only a transaction needs it.
+  if (is_transactional()) partition.written_to = pending.log;
   partition.recoveries = pending.recoveries;
   if (is_transactional()) unsynced_logs_.insert(partition.name);
   if (is_transactional() && !result.durable) {
+    retained_bytes_ += pending.batch.size();
     partition.unsynced.add({partition.next_sequence, std::move(pending.batch)});
   } else {
+    retained_bytes_ -= partition.unsynced.size_bytes();
     partition.unsynced = {};
   }
   const std::vector<Callback> callbacks = std::exchange(partition.callbacks, {});
@@ -576,11 +602,10 @@ Status ProducerCore::abort() {
   if (!in_transaction_) return no_transaction();
   if (needs_end_) ONCELOG_TRY(check_not_in_callback());
   const Error aborted = make_error(ErrorCode::kInvalidTxnState, "the transaction is aborted");
-  for (auto& [name, partition] : partitions_) {
-    // With nothing discarded, a commit whose outcome is unknown can still be repeated.
-    if (!partition.open_batch) continue;
-    partition.open_batch.reset();
-    fail_batch(partition, aborted);
+  // With nothing discarded, a commit whose outcome is unknown can still be repeated.
+  for (Partition* const partition : std::exchange(batching_, {})) {
+    partition->open_batch.reset();
+    fail_batch(*partition, aborted);
   }
   Status ended = end(false);
   rethrow();
@@ -641,7 +666,9 @@ Status ProducerCore::end(bool commit) {
   }
   if (commit && prepared_) committed_ = *prepared_;
   prepared_.reset();
+  batching_.clear();
   partitions_.clear();
+  retained_bytes_ = 0;
   unsynced_logs_.clear();
   unsynced_offsets_.clear();
   may_be_decided_ = false;

@@ -90,6 +90,7 @@ class ProducerCore {
   }
   std::int64_t now_ns() const { return store().clock().monotonic_ns(); }
 
+  void forget_deleted();
   Result<Partition*> partition_of(const TopicPartition& name);
   Result<ProducerIdentity> new_identity();
   Status take_over();
@@ -128,6 +129,11 @@ class ProducerCore {
   const ProducerOptions options_;
   ProducerIdentity identity_;
   std::map<TopicPartition, Partition> partitions_;
+  std::size_t forget_at_ = 0;         // the size of `partitions_` at the next `forget_deleted`
+  std::vector<Partition*> batching_;  // those with an open batch, oldest first
+  std::vector<Partition*> sending_;   // those with a batch in flight
+  bool has_full_batch_ = false;
+  std::size_t retained_bytes_ = 0;          // of all unsynced batches
   std::set<TopicPartition> unsynced_logs_;  // written by the transaction since the last `sync`
   std::vector<UnsyncedOffsets> unsynced_offsets_;
   bool may_be_decided_ = false;  // a commit without a sync was attempted
