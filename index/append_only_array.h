@@ -30,6 +30,10 @@ class AppendOnlyArray {
 
   std::size_t size() const noexcept { return size_.load(std::memory_order_acquire); }
   bool empty() const noexcept { return size() == 0; }
+  /// The size of the allocated chunks.
+  std::size_t memory_bytes() const {
+    return empty() ? 0 : elements_before(locate(size() - 1).chunk + 1) * sizeof(T);
+  }
 
   /// REQUIRES: i < size()
   const T& operator[](std::size_t i) const {

@@ -36,6 +36,7 @@ class OffsetIndex {
 
   Offset base_offset() const { return base_offset_; }
   std::size_t size() const { return entries_.size(); }
+  std::size_t memory_bytes() const { return sizeof(*this) + entries_.memory_bytes(); }
   /// True if size >= capacity, as in Kafka.
   bool is_full() const { return size() >= capacity_; }
   std::size_t capacity() const { return capacity_; }  ///< in entries

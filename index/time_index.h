@@ -35,6 +35,7 @@ class TimeIndex {
 
   Offset base_offset() const { return base_offset_; }
   std::size_t size() const { return entries_.size(); }
+  std::size_t memory_bytes() const { return sizeof(*this) + entries_.memory_bytes(); }
   /// Reports full one entry early, because the last slot is reserved for the entry added on
   /// closing.
   bool is_full() const { return size() + 1 >= capacity_; }

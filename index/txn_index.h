@@ -36,6 +36,7 @@ class TxnIndex {
 
   Offset base_offset() const { return base_offset_; }
   std::size_t size() const { return entries_.size(); }
+  std::size_t memory_bytes() const { return sizeof(*this) + entries_.memory_bytes(); }
   bool empty() const { return size() == 0; }
   AbortedTxn entry(std::size_t i) const { return entries_[i]; }
 

@@ -41,7 +41,9 @@ Result<Concurrency> concurrency_of(const AppendArguments& arguments) {
     return make_error(ErrorCode::kInvalidArgument,
                       "--callers and --in-flight are mutually exclusive");
   }
-  const std::int64_t fitting = kBytesInFlightMax / arguments.work.batch_bytes();
+  constexpr std::int64_t kQueueOverheadBytes = 512;  // of each append
+  const std::int64_t fitting =
+      kBytesInFlightMax / std::max<std::int64_t>(arguments.work.batch_bytes(), kQueueOverheadBytes);
   if (arguments.in_flight) {
     if (*arguments.in_flight <= std::max<std::int64_t>(fitting, 1))
       return Concurrency{0, *arguments.in_flight};

@@ -183,6 +183,8 @@ Result<StoreOptions> store_options(const oncelog_config* config) {
   settings.number("journal.bytes.max", options.journal_bytes_max, 0);
   settings.number("journal.memory.bytes", options.journal_memory_bytes, 0);
   settings.number("journal.logs.min", options.journal_logs_min, 1);
+  settings.number("queue.memory.bytes", options.queue_memory_bytes, 4096);
+  settings.number("index.memory.bytes", options.index_memory_bytes, 0);
   settings.number("reserve.bytes", options.reserve_bytes, 0);
   settings.flag("must.exist", options.must_exist);
   settings.flag("verify.identity", options.verify_identity);

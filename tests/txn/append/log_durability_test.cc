@@ -299,7 +299,7 @@ TEST(LogDurability, ADuplicateMayAskForMoreThanItsOriginal) {
 
 TEST(LogDurability, AFullQueueIsBusyForCallbacksAndAWaitForBlockingCalls) {
   LogOptions options;
-  options.queue_bytes_max = 4096;
+  options.queue_bytes_max = 8192;
   SimStore store;
   const std::shared_ptr<Log> log = store.open_log(options);
   Answers answers;

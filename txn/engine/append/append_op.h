@@ -16,6 +16,10 @@
 
 namespace oncelog {
 
+/// The memory of a queued append apart from its batch: its AppendOp, its message and the
+/// allocator's headers.
+inline constexpr std::int64_t kAppendOverheadBytes = 512;
+
 /// LIFETIME  the caller creates and owns it. The log keeps a pointer to it from `LogCore::append`
 /// until it completes.
 /// For a retry, `end` is that of the original append.
@@ -28,6 +32,11 @@ class AppendOp : public QueuedWrite {
 
   /// Completes the append, and may destroy this object. Called exactly once.
   virtual void complete(Result<AppendResult> outcome) = 0;
+
+  /// The memory that it counts with, until its bytes are written.
+  std::int64_t memory_bytes() const {
+    return static_cast<std::int64_t>(bytes.size()) + kAppendOverheadBytes;
+  }
 
   // Set by the calling thread, as are the `bytes`.
   ValidatedAppend input;  ///< the log assigns the offsets and leader epochs of its batches

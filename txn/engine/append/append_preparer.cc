@@ -12,7 +12,7 @@
 namespace oncelog {
 
 void AppendPreparer::add(AppendOp& op) {
-  const auto bytes = static_cast<std::int64_t>(op.bytes.size());
+  const std::int64_t bytes = op.memory_bytes();
   const std::int64_t limit = log_.metadata.options().queue_bytes_max;
   if (queued_bytes_ > 0 && queued_bytes_ + bytes > limit && !op.may_wait) {
     return op.complete(

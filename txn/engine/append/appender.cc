@@ -156,6 +156,12 @@ void Appender::append(AppendOp& op) {
   has_room ? accept(op) : admit(op);
 }
 
+/// Of the appends that wait for their write; 0 if there are none.
+std::int64_t Appender::queue_memory_bytes() const {
+  const std::int64_t bytes = tail_.writer().queued_bytes();
+  return bytes == 0 ? 0 : bytes + static_cast<std::int64_t>(unwritten_data_) * kAppendOverheadBytes;
+}
+
 /// Refuses, defers or accepts an append to a log that is busy or not open.
 void Appender::admit(AppendOp& op) {
   if (const Status open = lifecycle_.check_writable(); !open.ok()) {
@@ -165,8 +171,8 @@ void Appender::admit(AppendOp& op) {
   if (refuse_on_full_disk(op)) return;
   const bool is_deferred =
       lifecycle_.is(LogPhase::kReloading) || lifecycle_.is(LogPhase::kSuspended);
-  const auto bytes = static_cast<std::int64_t>(op.bytes.size());
-  const std::int64_t queued = is_deferred ? deferred_bytes_ : tail_.writer().queued_bytes();
+  const std::int64_t bytes = op.memory_bytes();
+  const std::int64_t queued = is_deferred ? deferred_bytes_ : queue_memory_bytes();
   const bool full = queued > 0 && queued + bytes > metadata_.options().queue_bytes_max;
   if (full && !op.may_wait) {
     op.complete(
@@ -494,7 +500,7 @@ void Appender::on_progress() {
 
 void Appender::resume() {
   while (!waiting_.empty() && lifecycle_.is_open() &&
-         tail_.writer().queued_bytes() < metadata_.options().queue_bytes_max) {
+         queue_memory_bytes() < metadata_.options().queue_bytes_max) {
     AppendOp& op = waiting_.pop_front();
     if (!refuse_on_full_disk(op)) accept(op);
   }

@@ -86,6 +86,7 @@ class Appender final : public SegmentWriter::Owner {
   Error resigned_error() const;
   bool refuse_on_full_disk(AppendOp& op) const;
   Result<std::int64_t> assign_offsets(AppendOp& op) const;
+  std::int64_t queue_memory_bytes() const;
   void admit(AppendOp& op);
   void accept(AppendOp& op);
   void accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate);

@@ -60,6 +60,9 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
   static void operator delete(void* block) { BlockCache<CallbackAppend>::release(block); }
 
   static void post(std::unique_ptr<CallbackAppend> append) {
+    append->budget_bytes_ = append->memory_bytes();
+    if (!append->shard_.append_budget().acquire(append->budget_bytes_))
+      return append.release()->refuse();
     ShardRoute& route = append->log_->route();
     route.post([op = append.release()] {
       const std::shared_ptr<LogCore> log = std::move(op->log_);
@@ -71,6 +74,7 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
     if (outcome.ok()) result = *outcome;
     failure_ = std::move(outcome).failure();
     if (!bytes.empty()) bytes = Buffer();  // released before the callback
+    shard_.append_budget().release(budget_bytes_);
     if (has_own_queue(done_))
       return Shard::forward([this] {
         const std::unique_ptr<CallbackAppend> owner(this);
@@ -85,11 +89,20 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
   }
 
  private:
+  [[gnu::cold]] void refuse() {
+    complete(make_error(ErrorCode::kBusy, "the store's append queue is full: the log's shard has " +
+                                              std::to_string(shard_.append_budget().limit()) +
+                                              " bytes of queue_memory_bytes (queue.memory.bytes)")
+                 .at(log_->directory()));
+  }
+
   Shard& shard_;
   std::shared_ptr<LogCore> log_;  // held until the log receives the append
   AppendCallback done_;
   Failure failure_;
+  std::int64_t budget_bytes_ = 0;
 };
+static_assert(sizeof(CallbackAppend) <= kAppendOverheadBytes - 32);
 
 Result<ScrubReport> scrub_on_this_thread(LogCore& core, const ScrubOptions& options) {
   const LogOptions log = core.options();

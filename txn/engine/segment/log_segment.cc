@@ -95,6 +95,11 @@ Result<std::shared_ptr<const SegmentIndexes>> load_indexes(FileSystem& files,
   return std::shared_ptr<const SegmentIndexes>(indexes);
 }
 
+std::size_t memory_bytes_of(const SegmentIndexes& indexes) {
+  return indexes.offset->memory_bytes() + indexes.time->memory_bytes() +
+         indexes.txn->memory_bytes();
+}
+
 }  // namespace
 
 Result<ReadableSegmentPtr> SegmentCache::open(const LogSegment& segment, bool with_indexes) {
@@ -117,9 +122,11 @@ ReadableSegmentPtr SegmentCache::keep(const LogSegment& segment, ReadableSegment
   auto kept = std::make_shared<const ReadableSegment>(open);
   const MutexLock lock(mutex_);
   replaced = segment.set_cached(std::move(open));
-  if (by_segment_.contains(&segment)) return kept;
-  entries_.push_front(&segment);
-  by_segment_.emplace(&segment, entries_.begin());
+  const auto [found, is_new] = by_segment_.try_emplace(&segment);
+  if (is_new) found->second = entries_.insert(entries_.begin(), {&segment});
+  entries_.splice(entries_.begin(), entries_, found->second);
+  const std::size_t bytes = kept->indexes == nullptr ? 0 : memory_bytes_of(*kept->indexes);
+  index_bytes_ += bytes - std::exchange(found->second->index_bytes, bytes);
   closed = evict_down_to(capacity);
   return kept;
 }
@@ -134,8 +141,8 @@ bool SegmentCache::shrink() {
 std::vector<ReadableSegmentPtr> SegmentCache::evict_down_to(std::size_t count) {
   std::vector<ReadableSegmentPtr> closed;
   std::size_t spared_max = entries_.size();  // bounds the loop if all segments are being read
-  while (entries_.size() > count) {
-    const LogSegment* const oldest = entries_.back();
+  while (entries_.size() > count || (entries_.size() > 1 && index_bytes_ > index_bytes_max_)) {
+    const LogSegment* const oldest = entries_.back().segment;
     if (spared_max > 0 && oldest->recently_read_.exchange(false, std::memory_order_relaxed)) {
       --spared_max;
       entries_.splice(entries_.begin(), entries_, std::prev(entries_.end()));
@@ -143,6 +150,7 @@ std::vector<ReadableSegmentPtr> SegmentCache::evict_down_to(std::size_t count) {
     }
     closed.push_back(oldest->set_cached({}));
     by_segment_.erase(oldest);
+    index_bytes_ -= entries_.back().index_bytes;
     entries_.pop_back();
   }
   return closed;
@@ -154,6 +162,7 @@ void SegmentCache::forget(const LogSegment& segment) {
   const auto found = by_segment_.find(&segment);
   if (found == by_segment_.end()) return;
   closed = segment.set_cached({});
+  index_bytes_ -= found->second->index_bytes;
   entries_.erase(found->second);
   by_segment_.erase(found);
 }

@@ -54,7 +54,7 @@ using ReadableSegmentPtr = std::shared_ptr<const ReadableSegment>;
 
 class LogSegment;
 
-/// Keeps the files and indexes of a bounded number of sealed segments open, with second-chance
+/// Keeps the files and indexes of sealed segments, up to a number and a size, with second-chance
 /// eviction. A reader that finds its segment open bypasses the cache and only sets the segment's
 /// `recently_read_` flag. The cache uses at most a quarter of the current descriptor limit; active
 /// segments and the application need the rest.
@@ -62,8 +62,8 @@ class LogSegment;
 /// THREADS  any thread.
 class SegmentCache {
  public:
-  SegmentCache(FileSystem& files, std::size_t segments_max)
-      : files_(files), segments_max_(segments_max) {}
+  SegmentCache(FileSystem& files, std::size_t segments_max, std::size_t index_bytes_max)
+      : files_(files), segments_max_(segments_max), index_bytes_max_(index_bytes_max) {}
 
   /// Opens the file and, with `with_indexes`, loads the indexes, unless that is already done.
   Result<ReadableSegmentPtr> open(const LogSegment& segment, bool with_indexes);
@@ -72,15 +72,22 @@ class SegmentCache {
   bool shrink();
 
  private:
-  using Entries = std::list<const LogSegment*>;
+  struct Entry {
+    const LogSegment* segment = nullptr;
+    std::size_t index_bytes = 0;
+  };
+  using Entries = std::list<Entry>;
 
   ReadableSegmentPtr keep(const LogSegment& segment, ReadableSegment open);
-  /// Returns the evicted files, for the caller to close after releasing the lock.
+  /// Also applies the limit on indexes. Returns the evicted files, for the caller to close after
+  /// releasing the lock.
   std::vector<ReadableSegmentPtr> evict_down_to(std::size_t count) ONCELOG_REQUIRES(mutex_);
 
   FileSystem& files_;
   const std::size_t segments_max_;
+  const std::size_t index_bytes_max_;
   Mutex mutex_;
+  std::size_t index_bytes_ ONCELOG_GUARDED_BY(mutex_) = 0;
   Entries entries_ ONCELOG_GUARDED_BY(mutex_);  // newest first
   std::unordered_map<const LogSegment*, Entries::iterator> by_segment_ ONCELOG_GUARDED_BY(mutex_);
 };

@@ -53,6 +53,7 @@
 #include "storage/base/thread_annotations.h"
 #include "storage/io/event_handle.h"
 #include "storage/io/parker.h"
+#include "txn/engine/shard/append_budget.h"
 #include "txn/engine/shard/callback_queue.h"
 #include "txn/engine/shard/in_flight_io.h"
 #include "txn/engine/shard/metrics_recorder.h"
@@ -160,6 +161,7 @@ class Shard {
 
   Io& io() { return *io_; }
   MetricsRecorder& metrics() { return metrics_; }
+  AppendBudget& append_budget() { return append_budget_; }
   /// Whether the calling thread is running callbacks or driving any shard, and so must not block.
   static bool in_callback();
 
@@ -189,6 +191,7 @@ class Shard {
   void set_alarm(std::int64_t at_ns);
   void publish_round();
 
+  AppendBudget append_budget_;
   std::shared_ptr<Io> io_;
   std::unique_ptr<IoQueue> queue_;
   Shard& control_;

@@ -14,6 +14,8 @@ DataShard::DataShard(const StoreOptions& options, DataDir& data_dir, JournalNumb
       housekeeping_(options, shard.io().clock(), shard),
       checkpoints_(shard, housekeeping_.maintenance(), shared_sync) {
   if (number == 0) watch_.emplace(data_dir, shard, events);
+  const std::size_t shards = options.data_dirs.size() * options.shards_per_directory;
+  shard.append_budget().set_limit(options.queue_memory_bytes / static_cast<std::int64_t>(shards));
   shard.set_scheduler(data_dir.scheduler());
   journal_.start(options, shared_sync, housekeeping_.maintenance());
   placement_ = {.data_dir = &data_dir,

@@ -61,6 +61,8 @@ Status check_store_options(const StoreOptions& options) {
   ONCELOG_TRY(check_store_option("compaction_interval_ms", options.compaction_interval_ms, 0));
   if (options.journal_memory_bytes != 0)
     ONCELOG_TRY(check_store_option("journal_memory_bytes", options.journal_memory_bytes, 16 << 10));
+  ONCELOG_TRY(check_store_option("queue_memory_bytes", options.queue_memory_bytes, 4096));
+  ONCELOG_TRY(check_store_option("index_memory_bytes", options.index_memory_bytes, 0));
   ONCELOG_TRY(check_store_option("reserve_bytes", options.reserve_bytes, 0));
   ONCELOG_TRY(check_store_option("shards_per_directory", options.shards_per_directory, 1, 64));
   return check_store_option("recovery_threads", options.recovery_threads, 1, 64);
@@ -101,7 +103,8 @@ StoreCore::StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io,
       events_(options_, control_),
       warnings_(options_, events_),
       directories_(options_, *io_, events_),
-      cache_(std::make_shared<SegmentCache>(io_->files(), options_.open_files_max)),
+      cache_(std::make_shared<SegmentCache>(io_->files(), options_.open_files_max,
+                                            static_cast<std::size_t>(options_.index_memory_bytes))),
       shared_sync_(io_->files()),
       registry_(control_),
       opener_(*io_, log_environment(), directories_, registry_, events_, options_),

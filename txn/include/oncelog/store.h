@@ -133,6 +133,12 @@ struct StoreOptions {
   /// For replicated logs: a journal whose header is corrupt is renamed to `oncelog-damaged-*` and
   /// recorded as lost. Otherwise its data directory is offline.
   bool sets_aside_corrupt_journal = false;
+  /// The memory for appends with a callback that have not completed, >= 4096. Each counts with its
+  /// batch and 512 bytes. The shards have equal parts, so a stalled disk does not block the others.
+  /// Beyond that, appends fail with kBusy.
+  std::int64_t queue_memory_bytes = 256 << 20;
+  /// The memory for cached indexes of sealed segments, >= 0. Those of one segment may exceed it.
+  std::int64_t index_memory_bytes = 256 << 20;
 };
 
 /// What opening a log does if the log does not exist.

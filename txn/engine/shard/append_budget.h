@@ -1,0 +1,44 @@
+// Limits the memory of a shard's pending appends. Callers check it, because messages pile up
+// while the shard is blocked or nobody drives it.
+//
+// Callers and the driver each add to a counter on a cache line of their own. A caller reads the
+// driver's only when the room that was last seen is used up.
+//
+// THREADS  any.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+
+#include "storage/base/cache_line.h"
+
+namespace oncelog {
+
+class AppendBudget {
+ public:
+  /// Call it before the first append.
+  void set_limit(std::int64_t bytes) { limit_ = static_cast<std::uint64_t>(bytes); }
+  std::int64_t limit() const { return static_cast<std::int64_t>(limit_); }
+
+  /// Returns whether the bytes fit, which they always do if nothing is pending. Call `release`
+  /// in either case.
+  bool acquire(std::int64_t bytes) {
+    const auto size = static_cast<std::uint64_t>(bytes);
+    const std::uint64_t begin = acquired_.fetch_add(size, std::memory_order_relaxed);
+    if (begin + size <= room_end_.load(std::memory_order_relaxed)) return true;
+    const std::uint64_t released = released_.load(std::memory_order_relaxed);
+    room_end_.store(released + limit_, std::memory_order_relaxed);
+    return begin + size <= released + limit_ || begin <= released;
+  }
+  void release(std::int64_t bytes) {
+    released_.fetch_add(static_cast<std::uint64_t>(bytes), std::memory_order_relaxed);
+  }
+
+ private:
+  alignas(kCacheLineBytes) std::atomic<std::uint64_t> acquired_{0};
+  std::atomic<std::uint64_t> room_end_{0};
+  std::uint64_t limit_ = INT64_MAX;
+  alignas(kCacheLineBytes) std::atomic<std::uint64_t> released_{0};
+};
+
+}  // namespace oncelog
