@@ -60,6 +60,7 @@ StoreOptions store_options(const BrokerOptions& options,
     store.cluster_id = options.cluster->cluster_id;
   }
   store.reserve_bytes = options.reserve_bytes;
+  store.close_maintenance_ms = 0;
   store.queue_memory_bytes = kUnlimited;  // the memory of requests is limited as they are read
   store.retention_interval_ms = options.retention_interval_ms;
   store.producer_expiry_interval_ms = options.producer_expiry_interval_ms;

@@ -185,6 +185,7 @@ Result<StoreOptions> store_options(const oncelog_config* config) {
   settings.number("journal.logs.min", options.journal_logs_min, 1);
   settings.number("queue.memory.bytes", options.queue_memory_bytes, 4096);
   settings.number("index.memory.bytes", options.index_memory_bytes, 0);
+  settings.number("close.maintenance.ms", options.close_maintenance_ms, 0);
   settings.number("reserve.bytes", options.reserve_bytes, 0);
   settings.flag("must.exist", options.must_exist);
   settings.flag("verify.identity", options.verify_identity);

@@ -489,8 +489,4 @@ void Log::set_options(const LogOptions& options, std::function<void(Status)> don
             [options](LogCore& log, const Done& reply) { log.set_options(options, reply); });
 }
 
-Status Log::close() {
-  return core_->close_and_wait();
-}
-
 }  // namespace oncelog

@@ -172,6 +172,9 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void apply_retention(Retention::SegmentsDone done) {
     retention_.apply_retention(std::move(done));
   }
+  void catch_up_on_retention(bool applies_limits, const Retention::SegmentsDone& done) {
+    retention_.catch_up(applies_limits, done);
+  }
   void compact(const std::shared_ptr<CompactionRun>& run, const CompactionStepDone& done) {
     compactor_.compact(run, done);
   }

@@ -198,6 +198,24 @@ std::int64_t Retention::tick() {
   return free_at_ns_ = kNoDeadline;
 }
 
+void Retention::catch_up(bool applies_limits, const SegmentsDone& done) {
+  if (!lifecycle_.is_open() || lifecycle_.read_only()) return done(std::size_t{0});
+  const auto drop = [this, self = tasks_.keep_alive(), applies_limits, done] {
+    if (applies_limits) return apply_retention(done);
+    if (!has_deleted_segments()) return done(std::size_t{0});
+    drop_segments_below(segments_.log_start(), 0, done);
+  };
+  // A rolled segment can be deleted or compacted once its derived files are saved.
+  const auto seal = [this, drop] {
+    const Done on_flushed = [this, drop](const Status& flushed) {
+      flushed.ok() ? derived_files_.when_sealed(drop) : drop();
+    };
+    derived_files_.has_seals() ? tail_.flush(on_flushed, FlushKind::kSegments) : drop();
+  };
+  if (!should_roll_deleted()) return seal();
+  roller_.roll([seal](const Result<Offset>&) { seal(); });
+}
+
 void Retention::drop_segments(std::size_t count, SegmentsDone done) {
   if (count == 0) {
     done(std::size_t{0});

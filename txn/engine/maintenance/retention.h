@@ -42,6 +42,9 @@ class Retention {
   void delete_records(Offset offset, std::function<void(Result<Offset>)> done);
   /// Frees the space of the records below the log start. Returns the next deadline.
   std::int64_t tick();
+  /// Does the work of `tick` without its delays, and with `applies_limits` also that of
+  /// `apply_retention`.
+  void catch_up(bool applies_limits, const SegmentsDone& done);
   /// Whether a failed deletion may have left segments below the log start on disk.
   bool left_deleted() const { return left_deleted_; }
 

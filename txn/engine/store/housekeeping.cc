@@ -15,6 +15,8 @@ constexpr std::int64_t kNsPerMs = 1'000'000;
 constexpr std::size_t kLogsPerTick = 16;
 constexpr std::size_t kCompactionChecksPerTick = 256;  // a check does no I/O
 constexpr std::int64_t kShrinkRetryNs = 5'000'000'000;
+/// Kafka's log.initial.task.delay.ms.
+constexpr std::int64_t kFirstRoundMsMax = 30'000;
 
 std::shared_ptr<LogCore> find_outgrown_log(const LogRegistry& logs) {
   for (const std::string_view topic : {kOffsetsLogTopic, kTransactionLogTopic}) {
@@ -60,7 +62,10 @@ void Housekeeping::advance(Round& round, const LogRegistry& logs,
   if (round.interval_ms == 0) return;
   if (round.remaining.empty()) {
     const std::int64_t now_ns = clock_.monotonic_ns();
-    if (!round.is_urgent && (now_ns - round.begun_ns) / kNsPerMs < round.interval_ms) return;
+    const std::int64_t wait_ms =
+        round.has_run ? round.interval_ms : std::min(round.interval_ms, kFirstRoundMsMax);
+    if (!round.is_urgent && (now_ns - round.begun_ns) / kNsPerMs < wait_ms) return;
+    round.has_run = true;
     round.begun_ns = now_ns;
     round.is_urgent = false;
     const std::vector<std::shared_ptr<LogCore>> cores = logs.cores_here();

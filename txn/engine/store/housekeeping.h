@@ -37,6 +37,7 @@ class Housekeeping {
     std::size_t logs_per_tick = 0;
     std::int64_t begun_ns = 0;
     bool is_urgent = false;  // the next round does not wait for the interval
+    bool has_run = false;
     std::deque<std::weak_ptr<LogCore>> remaining = {};
   };
 

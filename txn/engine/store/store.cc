@@ -95,6 +95,12 @@ std::optional<Result<FetchPage>> Log::fetch_async(
   return std::nullopt;
 }
 
+/// Defined here because the store's options decide on the maintenance.
+Status Log::close() {
+  const std::shared_ptr<StoreCore> store = store_;  // a callback may drop this handle
+  return store->close_log(core_);
+}
+
 Result<std::shared_ptr<Log>> Store::find_log(const TopicPartition& name) {
   return core_->find_log(name);
 }

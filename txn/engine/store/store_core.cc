@@ -18,6 +18,7 @@
 #include "txn/engine/log/visit_logs.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/state/settings_file.h"
+#include "txn/engine/store/closing_maintenance.h"
 #include "txn/engine/store/directory_retirement.h"
 #include "txn/engine/store/log_deletion.h"
 #include "txn/engine/store/log_move.h"
@@ -63,6 +64,7 @@ Status check_store_options(const StoreOptions& options) {
     ONCELOG_TRY(check_store_option("journal_memory_bytes", options.journal_memory_bytes, 16 << 10));
   ONCELOG_TRY(check_store_option("queue_memory_bytes", options.queue_memory_bytes, 4096));
   ONCELOG_TRY(check_store_option("index_memory_bytes", options.index_memory_bytes, 0));
+  ONCELOG_TRY(check_store_option("close_maintenance_ms", options.close_maintenance_ms, 0));
   ONCELOG_TRY(check_store_option("reserve_bytes", options.reserve_bytes, 0));
   ONCELOG_TRY(check_store_option("shards_per_directory", options.shards_per_directory, 1, 64));
   return check_store_option("recovery_threads", options.recovery_threads, 1, 64);
@@ -418,10 +420,16 @@ Result<std::string> StoreCore::metrics_text(const MetricsTextOptions& options) {
   return encode_metrics(page);
 }
 
+Status StoreCore::close_log(const std::shared_ptr<LogCore>& log) {
+  if (!log->is_closed()) maintain_before_close(options_, control_, {log});
+  return log->close_and_wait();
+}
+
 /// Returns the first error in the order of the logs' names.
 Status StoreCore::close_logs() {
   const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
   if (cores.empty()) return shards_->drain_callbacks();
+  maintain_before_close(options_, control_, cores);
   std::vector<Status> results(cores.size());
   std::size_t closing = cores.size() + directories_.shards().size();
   Shard::Waiter* caller = nullptr;

@@ -78,6 +78,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   Result<std::string> metrics_text(const MetricsTextOptions& options);
   const std::vector<std::string>& notes() const { return directories_.notes(); }
   std::string io_description() const { return io_->description(); }
+  Status close_log(const std::shared_ptr<LogCore>& log);
   Status close(std::int64_t broker_epoch);
   /// For the destructor of Store. Without an earlier `close`, it abandons the logs as a crash
   /// would.

@@ -283,7 +283,7 @@ class Log {
   void set_options(const LogOptions& options, std::function<void(Status)> done);
 
   /// Completes queued appends, syncs, and saves indexes and producer state. The clean-shutdown
-  /// marker is written by `Store::close`.
+  /// marker is written by `Store::close`. See also `StoreOptions::close_maintenance_ms`.
   Status close();
 
  private:

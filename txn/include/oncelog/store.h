@@ -82,7 +82,8 @@ struct StoreOptions {
   bool background = true;
   /// With `background`, the intervals at which `Log::apply_retention`, `expire_producers` and
   /// `compact` run on every open log; 0 disables one. Kafka's defaults are 300000, 600000 and
-  /// 15000. Each shard compacts its logs one at a time, the dirtiest first.
+  /// 15000. The first run is after at most 30 s. Each shard compacts its logs one at a time, the
+  /// dirtiest first.
   std::int64_t retention_interval_ms = 0;
   std::int64_t producer_expiry_interval_ms = 0;
   std::int64_t compaction_interval_ms = 0;
@@ -139,6 +140,10 @@ struct StoreOptions {
   std::int64_t queue_memory_bytes = 256 << 20;
   /// The memory for cached indexes of sealed segments, >= 0. Those of one segment may exceed it.
   std::int64_t index_memory_bytes = 256 << 20;
+  /// With `background`, how long `close` and `Log::close` may spend on periodic work that is due:
+  /// freeing deleted records, retention and compaction. A program that runs only briefly depends on
+  /// it. 0 disables it.
+  std::int64_t close_maintenance_ms = 5000;
 };
 
 /// What opening a log does if the log does not exist.

@@ -1,0 +1,131 @@
+// Retention of all logs at once, and then compaction of one log at a time.
+#include "txn/engine/store/closing_maintenance.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <utility>
+
+#include "txn/engine/log/visit_logs.h"
+#include "txn/engine/shard/shard_calls.h"
+
+namespace oncelog {
+namespace {
+
+class ClosingMaintenance {
+ public:
+  using Logs = std::vector<std::shared_ptr<LogCore>>;
+
+  ClosingMaintenance(const StoreOptions& options, Shard& control)
+      : options_(options),
+        control_(control),
+        deadline_ns_(now_ns() + std::min(options.close_maintenance_ms, kMsMax) * kMillisecondNs) {}
+
+  Status free_space(const Logs& logs) const;
+  Status compact_due(const Logs& logs) const;
+
+ private:
+  static constexpr std::int64_t kMillisecondNs = 1'000'000;
+  static constexpr std::int64_t kMsMax = INT32_MAX;  // so that the deadline cannot overflow
+
+  std::int64_t now_ns() const { return control_.io().clock().monotonic_ns(); }
+  Status wait(std::int64_t wait_ns) const;
+  Status compact(LogCore& log, const CompactionOptions& pass) const;
+
+  const StoreOptions& options_;
+  Shard& control_;
+  const std::int64_t deadline_ns_;
+};
+
+/// Work that outlasts the deadline continues, and ends as it does at any close.
+Status ClosingMaintenance::free_space(const Logs& logs) const {
+  struct Progress {
+    Shard::Waiter* waiter = nullptr;  // null once it has been released
+    std::size_t logs_left = 0;
+
+    void end() {
+      if (waiter != nullptr) std::exchange(waiter, nullptr)->finish();
+    }
+  };
+  return control_.run_blocking([&](Shard::Waiter& waiter) {
+    const auto progress = std::make_shared<Progress>(Progress{&waiter, logs.size()});
+    const auto finish_one = [&control = control_, progress](const Result<std::size_t>&) {
+      control.dispatch([progress] {
+        if (--progress->logs_left == 0) progress->end();
+      });
+    };
+    for (const std::shared_ptr<LogCore>& log : logs) {
+      log->route().dispatch([log, finish_one, applies = options_.retention_interval_ms > 0] {
+        log->catch_up_on_retention(applies, finish_one);
+      });
+    }
+    if (progress->waiter != nullptr)
+      control_.post_at(deadline_ns_, [progress] { progress->end(); });
+  });
+}
+
+/// Drives the shard meanwhile, which a sleep would not.
+Status ClosingMaintenance::wait(std::int64_t wait_ns) const {
+  return control_.run_blocking([&](Shard::Waiter& waiter) {
+    control_.post_at(std::min(now_ns() + wait_ns, deadline_ns_), [&waiter] { waiter.finish(); });
+  });
+}
+
+Status ClosingMaintenance::compact(LogCore& log, const CompactionOptions& pass) const {
+  constexpr std::int64_t kBusyWaitNs = 10'000'000;
+  auto run = std::make_shared<CompactionRun>(pass);
+  while (now_ns() < deadline_ns_) {
+    const Result<CompactionStep> step = wait_for<CompactionStep>(
+        log.route(), [&](const CompactionStepDone& done) { log.compact(run, done); });
+    if (step.ok() && step->done) break;
+    if (step.ok()) {
+      if (step->wait_ns > 0) ONCELOG_TRY(wait(step->wait_ns));
+      continue;
+    }
+    if (step.error().code != ErrorCode::kBusy) return step.error();
+    // A periodic pass is running. The close would abort it.
+    run = std::make_shared<CompactionRun>(CompactionOptions{.only_if_due = true});
+    ONCELOG_TRY(wait(kBusyWaitNs));
+  }
+  return {};
+}
+
+Status ClosingMaintenance::compact_due(const Logs& logs) const {
+  constexpr double kOutgrown = 3;  // above every priority of `compaction_wanted`
+  std::vector<double> priorities(logs.size());
+  const auto rate = [&](const LogCore& log, std::size_t i) {
+    if (options_.compaction_interval_ms > 0) priorities[i] = log.compaction_wanted();
+    if (log.is_kept_small() && log.has_outgrown_live_state()) priorities[i] = kOutgrown;
+  };
+  ONCELOG_TRY(control_.run_blocking([&](Shard::Waiter& waiter) {
+    visit_logs(control_, logs, rate, [&waiter] { waiter.finish(); });
+  }));
+  std::multimap<double, LogCore*, std::greater<>> due;
+  for (std::size_t i = 0; i < logs.size(); ++i) {
+    if (priorities[i] > 0) due.emplace(priorities[i], logs[i].get());
+  }
+  for (const auto& entry : due) {
+    if (now_ns() >= deadline_ns_) break;
+    LogCore& log = *entry.second;
+    const bool is_outgrown = entry.first >= kOutgrown;
+    const auto roll = [&log](const std::function<void(Result<Offset>)>& done) { log.roll(done); };
+    if (is_outgrown && !wait_for<Offset>(log.route(), roll).ok()) continue;
+    static_cast<void>(compact(log, {.only_if_due = !is_outgrown}));
+  }
+  return {};
+}
+
+}  // namespace
+
+void maintain_before_close(const StoreOptions& options, Shard& control,
+                           const std::vector<std::shared_ptr<LogCore>>& logs) {
+  const bool is_enabled =
+      options.background && !options.maintenance && options.close_maintenance_ms > 0;
+  if (!is_enabled || logs.empty()) return;
+  const ClosingMaintenance maintenance(options, control);
+  if (maintenance.free_space(logs).ok()) static_cast<void>(maintenance.compact_due(logs));
+}
+
+}  // namespace oncelog
