@@ -75,6 +75,20 @@ oncelog_add_tests(oncelog_cost_tests unit
   cost/transaction_rows.cc)
 target_link_libraries(oncelog_cost_tests PRIVATE oncelog_test_support oncelog_sim)
 
+# The memory of queues, caches and clients. It replaces the allocation functions.
+oncelog_add_tests(oncelog_memory_tests unit
+  cost/heap_meter.cc
+  cost/memory_test.cc)
+target_link_libraries(oncelog_memory_tests PRIVATE oncelog_test_support oncelog_sim)
+
+# What a store does to the program that embeds it.
+oncelog_add_tests(oncelog_host_tests unit
+  host/queue_limit_test.cc
+  host/short_runs_test.cc
+  host/store_threads_test.cc
+  host/throwing_callback_test.cc)
+target_link_libraries(oncelog_host_tests PRIVATE oncelog_test_support oncelog_sim)
+
 # The calls of a broker that replicates.
 oncelog_add_tests(oncelog_log_replication_tests unit
   log/failover_test.cc
