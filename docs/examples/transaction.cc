@@ -1,10 +1,22 @@
 // The example of docs/library.md: compiled, run, and compared by readme_test.cc.
 // [example]
 #include <cstdio>
+#include <span>
 #include <string>
 
 #include <oncelog/consumer.h>
 #include <oncelog/producer.h>
+
+static oncelog::Status bill(oncelog::Producer& producer, const oncelog::Consumer& consumer,
+                            std::span<const oncelog::ConsumedRecord> orders) {
+  ONCELOG_TRY(producer.begin());
+  for (const oncelog::ConsumedRecord& order : orders) {
+    const std::string invoice = "for order " + std::to_string(order.record.offset);
+    ONCELOG_TRY(producer.send({"invoices", 0}, {.value = invoice}));
+  }
+  ONCELOG_TRY(producer.send_offsets("billing", consumer.positions()));
+  return producer.commit();  // invoices and offsets, or neither
+}
 
 int main() {
   auto store = oncelog::Store::open({.data_dirs = {"data"}});
@@ -19,18 +31,23 @@ int main() {
 
   // Open the producer first: that aborts any transaction left by an earlier run.
   auto producer = oncelog::Producer::open(backend, {.transactional_id = "billing"});
-  auto consumer = oncelog::Consumer::open(backend, {{"orders", 0}}, {.group = "billing"});
+  auto consumer = oncelog::Consumer::open(backend, {{"orders", 0}},
+                                          {.group = "billing", .fail_on_data_loss = true});
   if (!producer.ok() || !consumer.ok()) return 1;
 
-  auto orders = (*consumer)->poll();
-  if (!orders.ok() || !(*producer)->begin().ok()) return 1;
-  for (const oncelog::ConsumedRecord& order : *orders) {
-    const std::string invoice = "for order " + std::to_string(order.record.offset);
-    if (!(*producer)->send({"invoices", 0}, {.value = invoice}).ok()) return 1;
+  std::size_t invoices = 0;
+  for (int failures = 0;;) {
+    auto orders = (*consumer)->poll();
+    if (!orders.ok()) return 1;
+    if (orders->empty()) break;
+    if (bill(**producer, **consumer, *orders).ok()) {
+      invoices += orders->size();
+      continue;
+    }
+    // The consumer has moved on. Without the rewind, the next commit would skip these orders.
+    if (++failures == 3 || !(*producer)->abort().ok() || !(*consumer)->rewind().ok()) return 1;
   }
-  if (!(*producer)->send_offsets("billing", (*consumer)->positions()).ok()) return 1;
-  if (!(*producer)->commit().ok()) return 1;  // invoices and offsets, or neither
-  std::printf("invoices: %zu\n", orders->size());
+  std::printf("invoices: %zu\n", invoices);
   return (*coordinator)->close().ok() && (*store)->close().ok() ? 0 : 1;
 }
 // [example]
