@@ -9,6 +9,7 @@ add_library(oncelog_c SHARED
   cluster.cc
   config.cc
   consumer.cc
+  consumer_async.cc
   coordinator.cc
   coordinator_admin.cc
   copy.cc

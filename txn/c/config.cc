@@ -114,9 +114,16 @@ Result<std::vector<std::string>> split_list(const char* name, std::string_view l
   return items;
 }
 
+/// `oncelog_config_add_data_dir` ends each path with this, which no C string can contain.
+constexpr char kPathEnd = '\0';
+
 Result<std::vector<std::string>> split_log_dirs(std::string_view list) {
   if (list.empty()) return invalid("log.dirs", "is not set");
-  return split_list("log.dirs", list);
+  if (!list.ends_with(kPathEnd)) return split_list("log.dirs", list);
+  std::vector<std::string> paths;
+  for (; !list.empty(); list.remove_prefix(paths.back().size() + 1))
+    paths.emplace_back(list.substr(0, list.find(kPathEnd)));
+  return paths;
 }
 
 Result<std::vector<TopicPartition>> parse_partitions(const char* name, std::string_view list) {
@@ -355,6 +362,19 @@ oncelog_error* oncelog_config_set(oncelog_config* config, const char* name, cons
     ONCELOG_REQUIRE(name);
     ONCELOG_REQUIRE(value);
     config->values.insert_or_assign(name, value);
+    return {};
+  });
+}
+
+oncelog_error* oncelog_config_add_data_dir(oncelog_config* config, const char* path) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(config);
+    ONCELOG_REQUIRE(path);
+    if (*path == kPathEnd) return invalid("path", "is empty");
+    std::string& list = config->values["log.dirs"];
+    if (!list.empty() && !list.ends_with(kPathEnd))
+      return invalid("log.dirs", "cannot be set together with a list of paths");
+    list += std::string(path) + kPathEnd;
     return {};
   });
 }

@@ -23,7 +23,7 @@ oncelog_error* oncelog_consumer_open(oncelog_store* store, oncelog_offsets* offs
     if (offsets == nullptr && !options.group.empty())
       return invalid("offsets", "is null, but group.id is set");
     ONCELOG_TRY_ASSIGN(auto opened, Consumer::open(backend, partitions, options));
-    *consumer = new oncelog_consumer{store->owner, std::move(opened), options.group};
+    *consumer = new oncelog_consumer{store->owner, std::move(opened), options.group, store->queue};
     return {};
   });
 }

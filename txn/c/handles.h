@@ -11,6 +11,7 @@
 
 #include "oncelog/buffer.h"
 #include "oncelog/c.h"
+#include "oncelog/completion_queue.h"
 #include "oncelog/consumer.h"
 #include "oncelog/offset_store.h"
 #include "oncelog/store.h"
@@ -68,6 +69,11 @@ struct oncelog_buffer {
   int transaction_version = 1;  ///< of a marker, unless the append's options give one
 };
 
+struct oncelog_queue {
+  std::unique_ptr<oncelog::c::OwningProcess> owner;
+  std::shared_ptr<oncelog::PolledQueue> queue;
+};
+
 struct oncelog_store {
   std::shared_ptr<oncelog::c::SharedStore> owner;
   std::shared_ptr<oncelog::CompletionQueue> queue = nullptr;
@@ -93,6 +99,7 @@ struct oncelog_consumer {
   std::shared_ptr<oncelog::c::SharedStore> owner;
   std::unique_ptr<oncelog::Consumer> consumer;
   std::string group;
+  std::shared_ptr<oncelog::CompletionQueue> queue = nullptr;
   std::span<const oncelog::ConsumedRecord> records = {};  ///< of the last poll
   std::vector<oncelog_header> headers = {};
 };

@@ -8,11 +8,6 @@
 #include "txn/c/error.h"
 #include "txn/c/handles.h"
 
-struct oncelog_queue {
-  std::unique_ptr<oncelog::c::OwningProcess> owner;
-  std::shared_ptr<oncelog::PolledQueue> queue;
-};
-
 namespace oncelog::c {
 extern "C" {
 

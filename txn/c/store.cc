@@ -57,6 +57,25 @@ void deliver_event(const StoreEvent& event, oncelog_listener listener, void* con
            line.c_str());
 }
 
+/// `queue` is optional.
+Status open_store(const oncelog_config* config, oncelog_listener listener, void* context,
+                  const std::shared_ptr<CompletionQueue>& queue, oncelog_store** store) {
+  ONCELOG_REQUIRE(config);
+  ONCELOG_TRY_ASSIGN(StoreOptions options, store_options(config));
+  const auto owner = std::make_shared<SharedStore>();
+  if (listener != nullptr) {
+    options.listener = [=, weak = std::weak_ptr(owner)](const StoreEvent& event) {
+      if (weak.expired()) return;
+      if (!queue) return deliver_event(event, listener, context);
+      queue->post([event, listener, context] { deliver_event(event, listener, context); });
+    };
+  }
+  ONCELOG_TRY_ASSIGN(owner->store, Store::open(options));
+  owner->caller_driven = options.driver == Driver::kCaller;
+  *store = new oncelog_store{owner, queue};
+  return {};
+}
+
 Status check_caller_driven(const SharedStore& owner) {
   if (owner.caller_driven) return {};
   return invalid("store", "was not opened with driver=caller");
@@ -91,18 +110,17 @@ oncelog_error* oncelog_store_open(const oncelog_config* config, oncelog_listener
                                   void* context, oncelog_store** store) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE_OUTPUT(store);
-    ONCELOG_REQUIRE(config);
-    ONCELOG_TRY_ASSIGN(StoreOptions options, store_options(config));
-    const auto owner = std::make_shared<SharedStore>();
-    if (listener != nullptr) {
-      options.listener = [listener, context, weak = std::weak_ptr(owner)](const StoreEvent& event) {
-        if (!weak.expired()) deliver_event(event, listener, context);
-      };
-    }
-    ONCELOG_TRY_ASSIGN(owner->store, Store::open(options));
-    owner->caller_driven = options.driver == Driver::kCaller;
-    *store = new oncelog_store{owner};
-    return {};
+    return open_store(config, listener, context, nullptr, store);
+  });
+}
+
+oncelog_error* oncelog_store_open_on_queue(const oncelog_config* config, oncelog_listener listener,
+                                           void* context, oncelog_queue* queue,
+                                           oncelog_store** store) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(store);
+    ONCELOG_REQUIRE(queue);
+    return open_store(config, listener, context, queue->queue, store);
   });
 }
 

@@ -39,6 +39,11 @@ class AssignedPartition {
   void resume_at(const GroupOffset& committed);
   /// Moves back to the last `seek` or `resume_at`.
   void restart() { move_back(start_); }
+  /// Moves back to an earlier result of `to_commit`.
+  void return_to(const GroupOffset& earlier) {
+    if (earlier.offset != position())
+      move_back({earlier.offset, decode_fingerprint(earlier.fingerprint)});
+  }
 
   /// Returns the page at the position. Without one, the position may have been reset.
   Result<std::optional<FetchPage>> fetch(std::int64_t bytes_max, FetchBuffer& buffer);

@@ -4,13 +4,16 @@
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
+#include <functional>
 #include <limits>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <utility>
 
 #include "txn/client/assigned_partition.h"
 #include "txn/client/record_collector.h"
+#include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/store/store_core.h"
 
 namespace oncelog {
@@ -27,36 +30,53 @@ class ConsumerCore {
   Status add(const std::vector<TopicPartition>& partitions);
   void wake_up();
   Result<std::span<const ConsumedRecord>> poll(std::int64_t timeout_ms);
+  Result<bool> prefetch();
+  void when(std::function<void(Status)> ready);
   std::vector<GroupOffset> positions() const;
   Result<GroupOffset> position_at(const TopicPartition& name, Offset offset) const;
   /// `where` is an Offset or an OffsetReset.
   template <class Where>
   Status seek(const TopicPartition& name, Where where) {
     ONCELOG_TRY_ASSIGN(AssignedPartition* const partition, find(name));
+    discard_prefetched();
     collector_.on_seek();
     partition->seek(where);
     return {};
   }
   Status rewind();
   Status commit(const std::vector<GroupOffset>& offsets);
+  void commit(const Result<std::vector<GroupOffset>>& offsets, std::function<void(Status)> done);
 
  private:
   using Committed = std::map<TopicPartition, GroupOffset>;
-  /// Wakes a waiting `poll`. Shared with the logs' callbacks, which may outlive the consumer.
+  /// Wakes a waiting `poll` or `when`. Shared with the logs' callbacks, which may outlive the
+  /// consumer.
   struct Wakeup {
     std::mutex mutex;
     std::condition_variable changed;
     std::vector<Offset> awaited;  // by partition: the offset of the pending `Log::when`, or -1
     Status failure;               // from a log that can get no more records
     bool signalled = false;
-    bool is_interrupted = false;  // by `wake_up`
+    bool is_interrupted = false;        // by `wake_up`
+    std::function<void(Status)> reply;  // of `when`; only queues its callback
+
+    /// REQUIRES: `mutex` is held.
+    void signal() {
+      signalled = true;
+      changed.notify_all();
+      if (reply) std::exchange(reply, nullptr)(std::exchange(failure, {}));
+    }
   };
 
   Status check_group() const;
   Result<Committed> load_committed() const;
   Result<AssignedPartition*> find(const TopicPartition& name) const;
   bool take_interruption();
+  bool has_prefetched();
+  void discard_prefetched();
+  void watch_logs();
   Status wait(std::int64_t deadline_ns);
+  Shard& shard() const { return StoreCore::of(*backend_.store)->shard(); }
 
   const Backend backend_;
   const ConsumerOptions options_;
@@ -64,12 +84,16 @@ class ConsumerCore {
   std::map<TopicPartition, AssignedPartition*> by_name_;
   std::vector<WaitId> last_waits_;  // by partition
   RecordCollector collector_{partitions_, options_};
+  /// Set while the collector holds records that no `poll` has returned.
+  std::optional<std::vector<GroupOffset>> before_prefetch_;
   std::shared_ptr<Wakeup> wakeup_ = std::make_shared<Wakeup>();
 };
 
 ConsumerCore::~ConsumerCore() {
   for (std::size_t i = 0; i < last_waits_.size(); ++i)
     partitions_[i]->log().cancel_wait(last_waits_[i]);
+  const std::lock_guard lock(wakeup_->mutex);
+  wakeup_->signal();
 }
 
 void ConsumerCore::wake_up() {
@@ -87,8 +111,7 @@ Status ConsumerCore::add(const std::vector<TopicPartition>& partitions) {
   const std::shared_ptr<StoreCore>& store = StoreCore::of(*backend_.store);
   const auto wake = [wakeup = wakeup_] {
     const std::lock_guard lock(wakeup->mutex);
-    wakeup->signalled = true;
-    wakeup->changed.notify_all();
+    wakeup->signal();
   };
   for (const TopicPartition& name : partitions) {
     if (by_name_.contains(name)) continue;
@@ -135,7 +158,8 @@ Result<std::span<const ConsumedRecord>> ConsumerCore::poll(std::int64_t timeout_
   constexpr std::int64_t kNsPerMs = 1'000'000;
   constexpr std::int64_t kForever = std::numeric_limits<std::int64_t>::max();
   const std::shared_ptr<StoreCore>& store = StoreCore::of(*backend_.store);
-  ONCELOG_TRY(collector_.collect());
+  if (!has_prefetched()) ONCELOG_TRY(collector_.collect());
+  before_prefetch_.reset();
   // The simulator has one thread, so no record can arrive while it sleeps.
   if (timeout_ms > 0 && store->shard().io().has_threads()) {
     const std::int64_t now_ns = store->clock().monotonic_ns();
@@ -151,10 +175,44 @@ Result<std::span<const ConsumedRecord>> ConsumerCore::poll(std::int64_t timeout_
   return collector_.records();
 }
 
-/// Sleeps until a log has data past the consumer's position, or until the deadline. Returns an
-/// error if a log has failed and can get no more records.
-Status ConsumerCore::wait(std::int64_t deadline_ns) {
-  constexpr std::int64_t kWaitMaxNs = 3'600'000'000'000;  // a longer wait could overflow
+/// Records that a log may have lost since are discarded.
+bool ConsumerCore::has_prefetched() {
+  const auto was_reloaded = [](const auto& partition) { return partition->was_reloaded(); };
+  if (before_prefetch_ && std::ranges::any_of(partitions_, was_reloaded)) discard_prefetched();
+  return before_prefetch_.has_value();
+}
+
+void ConsumerCore::discard_prefetched() {
+  if (!before_prefetch_) return;
+  for (std::size_t i = 0; i < partitions_.size(); ++i)
+    partitions_[i]->return_to((*before_prefetch_)[i]);
+  before_prefetch_.reset();
+  collector_.on_seek();
+}
+
+Result<bool> ConsumerCore::prefetch() {
+  if (has_prefetched()) return true;
+  {
+    const std::lock_guard lock(wakeup_->mutex);
+    wakeup_->signalled = false;  // this read finds whatever was signalled
+  }
+  std::vector<GroupOffset> before = positions();
+  ONCELOG_TRY(collector_.collect());
+  if (!collector_.records().empty()) before_prefetch_ = std::move(before);
+  return before_prefetch_.has_value();
+}
+
+void ConsumerCore::when(std::function<void(Status)> ready) {
+  watch_logs();
+  const std::lock_guard lock(wakeup_->mutex);
+  if (wakeup_->reply) wakeup_->reply({});
+  wakeup_->reply = make_reply(shard(), std::move(ready));
+  if (wakeup_->signalled || before_prefetch_) wakeup_->signal();
+  wakeup_->signalled = false;
+}
+
+/// Has each log signal `wakeup_` when it has data past the consumer's position.
+void ConsumerCore::watch_logs() {
   for (std::size_t i = 0; i < partitions_.size(); ++i) {
     AssignedPartition& partition = *partitions_[i];
     {
@@ -173,10 +231,16 @@ Status ConsumerCore::wait(std::int64_t deadline_ns) {
                                if (!status.ok() && status.error().code != ErrorCode::kBusy)
                                  wakeup->failure = status;
                                wakeup->awaited[i] = kNoOffset;
-                               wakeup->signalled = true;
-                               wakeup->changed.notify_all();
+                               wakeup->signal();
                              });
   }
+}
+
+/// Sleeps until a log has data past the consumer's position, or until the deadline. Returns an
+/// error if a log has failed and can get no more records.
+Status ConsumerCore::wait(std::int64_t deadline_ns) {
+  constexpr std::int64_t kWaitMaxNs = 3'600'000'000'000;  // a longer wait could overflow
+  watch_logs();
   const std::int64_t left_ns = deadline_ns - StoreCore::of(*backend_.store)->clock().monotonic_ns();
   std::unique_lock lock(wakeup_->mutex);
   wakeup_->changed.wait_for(lock, std::chrono::nanoseconds(std::min(left_ns, kWaitMaxNs)),
@@ -186,6 +250,7 @@ Status ConsumerCore::wait(std::int64_t deadline_ns) {
 }
 
 std::vector<GroupOffset> ConsumerCore::positions() const {
+  if (before_prefetch_) return *before_prefetch_;
   std::vector<GroupOffset> out;
   out.reserve(partitions_.size());
   for (const std::unique_ptr<AssignedPartition>& partition : partitions_)
@@ -206,6 +271,7 @@ Status ConsumerCore::check_group() const {
 Status ConsumerCore::rewind() {
   ONCELOG_TRY(check_group());
   ONCELOG_TRY_ASSIGN(const Committed committed, load_committed());
+  discard_prefetched();
   collector_.on_seek();
   for (const auto& [name, partition] : by_name_) {
     const auto found = committed.find(name);
@@ -217,6 +283,13 @@ Status ConsumerCore::rewind() {
 Status ConsumerCore::commit(const std::vector<GroupOffset>& offsets) {
   ONCELOG_TRY(check_group());
   return backend_.offsets->commit(options_.group, offsets);
+}
+
+void ConsumerCore::commit(const Result<std::vector<GroupOffset>>& offsets,
+                          std::function<void(Status)> done) {
+  const Status allowed = offsets.ok() ? check_group() : offsets.status();
+  if (!allowed.ok()) return make_reply(shard(), std::move(done))(allowed);
+  backend_.offsets->commit(options_.group, *offsets, {}, std::move(done));
 }
 
 Result<std::unique_ptr<Consumer>> Consumer::open(const Backend& backend,
@@ -246,6 +319,12 @@ Result<std::span<const ConsumedRecord>> Consumer::poll(std::int64_t timeout_ms) 
 void Consumer::wake_up() {
   core_->wake_up();
 }
+Result<bool> Consumer::prefetch() {
+  return core_->prefetch();
+}
+void Consumer::when(std::function<void(Status)> ready) {
+  core_->when(std::move(ready));
+}
 std::vector<GroupOffset> Consumer::positions() const {
   return core_->positions();
 }
@@ -267,6 +346,15 @@ Status Consumer::commit() {
 Status Consumer::commit(const TopicPartition& partition, Offset offset) {
   ONCELOG_TRY_ASSIGN(const GroupOffset position, position_at(partition, offset));
   return core_->commit({position});
+}
+void Consumer::commit(std::function<void(Status)> done) {
+  core_->commit(positions(), std::move(done));
+}
+void Consumer::commit(const TopicPartition& partition, Offset offset,
+                      std::function<void(Status)> done) {
+  const Result<GroupOffset> position = position_at(partition, offset);
+  if (!position.ok()) return core_->commit(position.error(), std::move(done));
+  core_->commit(std::vector{*position}, std::move(done));
 }
 
 }  // namespace oncelog

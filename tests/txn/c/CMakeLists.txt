@@ -4,6 +4,7 @@ oncelog_add_tests(oncelog_c_tests unit
   arguments_test.cc
   callbacks_test.cc
   clients_test.cc
+  consumer_async_test.cc
   fork_test.cc
   log_test.cc
   opening_test.cc

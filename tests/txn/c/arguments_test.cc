@@ -338,6 +338,12 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(queue_poll, queue, 0, nullptr);
   ONCELOG_BREAK_EACH(log_on_queue, log_, queue, &out.log);
   ONCELOG_BREAK_EACH(store_on_queue, store_, queue, &out.store);
+  ONCELOG_BREAK_EACH(store_open_on_queue, config(), nullptr, nullptr, queue, &out.store);
+  ONCELOG_BREAK_EACH(config_add_data_dir, config(), "t");
+  ONCELOG_BREAK_EACH(consumer_prefetch, consumer_, &int32);
+  ONCELOG_BREAK_EACH(consumer_wait_async, consumer_, ignore, nullptr);
+  ONCELOG_BREAK_EACH(consumer_commit_async, consumer_, ignore, nullptr);
+  ONCELOG_BREAK_EACH(consumer_commit_offset_async, consumer_, "t", 0, 0, ignore, nullptr);
   oncelog_queue_free(queue);
   ONCELOG_BREAK_EACH(log_fetch_async, log_, &request, page_, ignore, nullptr);
   ONCELOG_BREAK_EACH(page_range, page_, 0U, &int32, &int64, &int64);

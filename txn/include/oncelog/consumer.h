@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -41,7 +42,7 @@ struct ConsumerOptions {
   std::int64_t memory_bytes_max = 50 << 20;
 };
 
-/// Borrows the consumer's memory: valid until its next `poll`, `seek` or `rewind`.
+/// Borrows the consumer's memory: valid until its next `poll`, `prefetch`, `seek` or `rewind`.
 struct ConsumedRecord {
   const TopicPartition* partition = nullptr;
   RecordView record;
@@ -78,6 +79,15 @@ class Consumer {
   Result<std::span<const ConsumedRecord>> poll(std::int64_t timeout_ms = 0);
   /// Ends the wait of the current `poll`, or else of the next one that would wait. Any thread.
   void wake_up();
+  /// Reads and decodes the records of the next `poll`, and returns whether there are any. The
+  /// positions advance only in that `poll`, which does no I/O unless a log was truncated meanwhile.
+  /// An event loop can therefore run this on another thread, and abandon it without losing records.
+  /// Errors: those of `poll`.
+  Result<bool> prefetch();
+  /// Calls `ready` once, as a callback of the store, when `poll` may have records or an error. Does
+  /// not block. A further call and the destructor complete it early.
+  /// Errors: those of Log::when. That log gets no more records, but may still have unread ones.
+  void when(std::function<void(Status)> ready);
 
   /// The next offset of each partition, for Producer::send_offsets or OffsetStore::commit.
   std::vector<GroupOffset> positions() const;
@@ -106,9 +116,11 @@ class Consumer {
   /// - kInvalidArgument: the consumer has no group.
   /// - Those of OffsetStore::commit.
   Status commit();
+  void commit(std::function<void(Status)> done);
   /// Commits `offset`, the next one to process, for one partition. Keeps the position.
   /// Errors: those of `position_at` and `commit`.
   Status commit(const TopicPartition& partition, Offset offset);
+  void commit(const TopicPartition& partition, Offset offset, std::function<void(Status)> done);
 
  private:
   std::unique_ptr<ConsumerCore> core_;
