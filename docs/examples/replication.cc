@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdio>
+#include <ctime>
 #include <functional>
 #include <future>
 #include <memory>
@@ -11,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include <oncelog/store.h>
+#include <oncelog/oncelog.h>
 
 namespace {
 
@@ -166,7 +167,7 @@ Status follow(Log& log, Log& leader, LeaderEpoch epoch) {
 Result<std::future<Status>> send(Log& leader, LeaderEpoch epoch, const std::string& letters) {
   oncelog::RecordBatchBuilder batch;
   for (const char letter : letters)
-    batch.add({.timestamp_ms = 1'700'000'000'000, .value = std::string(1, letter)});
+    batch.add({.timestamp_ms = std::time(nullptr) * 1000, .value = std::string(1, letter)});
   const auto reply = std::make_shared<std::promise<Status>>();
   auto received = reply->get_future();
   const Offset first = leader.offsets().log_end;
@@ -226,9 +227,8 @@ Status run(Log& one, Log& two) {
 }
 
 Status open_and_run() {
-  constexpr auto kJournal = oncelog::CommitStrategy::kSharedJournal;
-  ONCELOG_TRY_ASSIGN(auto first, oncelog::Store::open({.data_dirs = {"one"}, .commit = kJournal}));
-  ONCELOG_TRY_ASSIGN(auto second, oncelog::Store::open({.data_dirs = {"two"}, .commit = kJournal}));
+  ONCELOG_TRY_ASSIGN(auto first, oncelog::Store::open(oncelog::broker_preset({"one"})));
+  ONCELOG_TRY_ASSIGN(auto second, oncelog::Store::open(oncelog::broker_preset({"two"})));
   const oncelog::OpenLogOptions options{.visibility = oncelog::Visibility::kEmbedder};
   ONCELOG_TRY_ASSIGN(const auto one, first->open_log_with({"orders", 0}, options));
   ONCELOG_TRY_ASSIGN(const auto two, second->open_log_with({"orders", 0}, options));
