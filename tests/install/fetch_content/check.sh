@@ -7,13 +7,20 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 cd "$scratch"
 
-# The dependencies of the program and of the tests must not be needed.
+# The dependencies of the program and of the tests must not be needed, nor a build type.
 cmake -S "$here" -B build -G Ninja --no-warn-unused-cli --log-level=WARNING \
   -DURL="file://$repository" -DCOMMIT="$(git -C "$repository" rev-parse HEAD)" \
-  -DCMAKE_UNITY_BUILD=ON -DONCELOG_PRECOMPILE=ON \
+  -DCMAKE_EXPORT_COMPILE_COMMANDS=ON \
   -DCMAKE_DISABLE_FIND_PACKAGE_{CLI11,fmt,nlohmann_json,OpenSSL,GTest}=ON
-cmake --build build -j "$(nproc)" -- --quiet
-build/consumer data
+cmake --build build -j "$(nproc)" -- --quiet | diff /dev/null -
+build/consumer consumer-data
+build/readme_example | grep -x 'tea at offset 0'
+
+# The library is an optimized unity build, and the parent's sources keep their own flags.
+grep '"command".*oncelog\.dir/' build/compile_commands.json >commands
+grep -q Unity/ commands
+sed '/ -O2 /d' commands | diff /dev/null -
+grep '"command".*/consumer\.dir/' build/compile_commands.json | grep -vE ' -(O2|w) ' >/dev/null
 
 # Only the library was compiled, and the parent project installs nothing of it.
 find build/_deps -name '*.o' | grep -oE '[a-z_]+\.dir' | sort -u | diff - <(echo oncelog.dir)
