@@ -12,6 +12,12 @@ foreach(name IN ITEMS liburing-dev libxxhash-dev liblz4-dev libzstd-dev zlib1g-d
 endforeach()
 install(FILES /usr/share/common-licenses/LGPL-2.1 /usr/share/common-licenses/Apache-2.0
   ${licence_rule})
+# So does the static C library, for these.
+foreach(name IN ITEMS liburing-dev libxxhash-dev liblz4-dev libzstd-dev zlib1g-dev libsnappy-dev)
+  install(FILES /usr/share/doc/${name}/copyright RENAME ${name} OPTIONAL
+    DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/liboncelog-dev/third-party
+    COMPONENT bindings EXCLUDE_FROM_ALL)
+endforeach()
 
 set(CPACK_GENERATOR DEB TGZ)
 set(CPACK_SOURCE_GENERATOR "")

@@ -50,6 +50,10 @@ example_c_static() {
     expect_recovery "$program"
     expect_self_contained "$program"
   done
+  # Any other global symbol could clash with a library of the program.
+  nm --extern-only --defined-only "$(pkg-config --variable=libdir oncelog-c-static)/liboncelog_c_static.a" |
+    awk 'NF == 3 { print $3 }' | sort |
+    diff - <(grep -ohE '\boncelog_[a-z_]+\(' "$prefix"/include/oncelog/c/*.h | tr -d '(' | sort)
 }
 
 for example in "${@:2}"; do
