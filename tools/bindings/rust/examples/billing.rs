@@ -1,10 +1,10 @@
 //! Appends an order, and writes exactly one invoice for each order that has none yet.
 
-use oncelog::{Batch, Consumer, Coordinator, OffsetStore, Producer, Record, Store};
+use oncelog::{Batch, Consumer, Coordinator, Log, OffsetStore, Producer, Record, Store};
 use std::time::Duration;
 
 fn main() -> oncelog::Result<()> {
-    let store = Store::open(&[("log.dirs", "data")])?;
+    let store = Store::open_paths(&["data"], &[])?;
     let orders = store.open_log("orders", 0, &[])?;
     let invoices = store.open_log("invoices", 0, &[])?;
     let offsets = OffsetStore::open(&store, &[])?;
@@ -18,14 +18,20 @@ fn main() -> oncelog::Result<()> {
     let mut consumer = Consumer::open(&store, Some(&offsets), &[("orders", 0)], &settings)?;
 
     producer.begin()?;
+    let billed = bill(&mut consumer, &mut producer, &invoices);
+    if billed.is_err() {
+        producer.abort()?;
+        consumer.rewind()?; // a further attempt then reads the same orders
+    }
+    billed
+} // dropping the last handle closes the store
+
+fn bill(consumer: &mut Consumer, producer: &mut Producer, invoices: &Log) -> oncelog::Result<()> {
     for order in consumer.poll(Duration::ZERO)? {
         let invoice = format!("invoice for order {}", order.record.offset);
-        producer.send(&invoices, &Record::new(&invoice))?;
+        producer.send(invoices, &Record::new(&invoice))?;
         println!("{invoice}");
     }
-    producer.send_positions(&consumer)?;
-    producer.commit()?; // invoices and offsets, or neither
-
-    coordinator.close()?;
-    store.close()
+    producer.send_positions(consumer)?;
+    producer.commit() // invoices and offsets, or neither
 }

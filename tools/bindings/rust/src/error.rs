@@ -1,19 +1,18 @@
 //! Errors of the library.
 
 use crate::{ffi, handle::owned_string};
-use std::fmt;
+use std::{fmt, io};
 
 /// The result of a call.
 pub type Result<T> = std::result::Result<T, Error>;
 
 macro_rules! error_kinds {
-    ($($name:ident = $code:literal,)*) => {
-        /// The cause of an [`Error`]. oncelog/result.h describes each.
+    ($($(#[$doc:meta])+ $name:ident = $code:literal,)*) => {
+        /// The cause of an [`Error`].
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
         #[non_exhaustive]
-        #[allow(missing_docs)]
         pub enum ErrorKind {
-            $($name,)*
+            $($(#[$doc])+ $name,)*
             /// A code of a newer library.
             Other(i32),
         }
@@ -28,46 +27,87 @@ macro_rules! error_kinds {
 }
 
 error_kinds! {
+    /// An unexpected exception inside the library.
     Internal = -2,
+    /// An allocation failed. After a call that modifies a store, restart the process.
     NoMemory = -1,
+    /// A system call failed. After EMFILE, ENFILE or ENOMEM retry; otherwise reopen the log.
     Io = 1,
+    /// The disk is full. Free space and retry.
     DiskFull = 2,
+    /// Stored data is corrupt or missing.
     Damaged = 3,
+    /// A batch has an invalid size, magic byte, CRC or compression.
     CorruptBatch = 4,
+    /// A batch header or a record is malformed.
     InvalidRecord = 5,
+    /// A timestamp is outside the log's allowed range.
     InvalidTimestamp = 6,
+    /// A batch exceeds max.message.bytes or a decoding limit.
     MessageTooLarge = 7,
+    /// An append exceeds segment.bytes.
     RecordListTooLarge = 8,
+    /// A batch has a legacy format, or is transactional where that is not allowed.
     UnsupportedFormat = 9,
+    /// The codec is unknown or not allowed here.
     UnsupportedCompression = 10,
+    /// A batch is neither the producer's next one nor a duplicate.
     OutOfOrderSequence = 11,
+    /// The producer was replaced or its transaction timed out. Open a new one.
     InvalidProducerEpoch = 12,
+    /// The state of the transaction forbids the call.
     InvalidTxnState = 13,
+    /// A transaction marker has an old coordinator epoch.
     CoordinatorFenced = 14,
+    /// The offset is below the log start or past the log end, or a consumer lost records.
     OffsetOutOfRange = 15,
+    /// The offsets of a replica's append do not increase.
     OffsetsOutOfOrder = 16,
+    /// A segment is missing. The error's offset is the next available one.
     OffsetGap = 17,
+    /// The leader epoch is older than the log's.
     FencedLeaderEpoch = 18,
+    /// The leader epoch is newer than the log's.
     UnknownLeaderEpoch = 19,
+    /// The log's settings forbid the call.
     PolicyViolation = 20,
+    /// Another store or process uses the data directory.
     Locked = 21,
+    /// A queue is full or a conflicting operation is running. Retry.
     Busy = 22,
+    /// The log or store is closed, deleted or was never opened.
     NotOpen = 23,
+    /// There is no such log, file or assigned partition.
     NotFound = 24,
+    /// The log is already open, or the file exists.
     AlreadyExists = 25,
+    /// An argument or setting is invalid. The message names it.
     InvalidArgument = 26,
+    /// This platform or library does not support the call.
     Unsupported = 27,
+    /// A newer producer has the same transactional.id. Stop, or open a new producer.
     ProducerFenced = 28,
+    /// The transactional id is unknown or has another producer id.
     InvalidProducerIdMapping = 29,
+    /// The previous transaction is still completing. Retry.
     ConcurrentTransactions = 30,
+    /// The partition is not in the transaction. Abort and retry.
     TransactionAbortable = 31,
+    /// transaction.timeout.ms exceeds the coordinator's maximum.
     InvalidTransactionTimeout = 32,
+    /// The transactional id is unknown.
     TransactionalIdNotFound = 33,
+    /// The coordinator is not ready yet. Retry.
     CoordinatorLoading = 34,
+    /// The coordinator cannot write its state now. Retry.
     CoordinatorNotAvailable = 35,
+    /// The coordinator is closed, or its log has failed.
     NotCoordinator = 36,
+    /// An open transaction has offsets of the group. Open its producer first, or end it.
     UnstableOffsetCommit = 37,
+    /// The metadata of an offset exceeds offset.metadata.max.bytes.
     OffsetMetadataTooLarge = 38,
+    /// The log has resigned its leadership.
     NotLeader = 39,
 }
 
@@ -91,6 +131,11 @@ impl Error {
     pub(crate) fn invalid(message: String) -> Self {
         let kind = ErrorKind::InvalidArgument;
         Self { kind, errno: None, offset: None, path: None, position: None, message }
+    }
+
+    pub(crate) fn io(action: &str, cause: &io::Error) -> Self {
+        let message = format!("{action}: {cause}");
+        Self { kind: ErrorKind::Io, errno: cause.raw_os_error(), ..Self::invalid(message) }
     }
 
     /// # Safety

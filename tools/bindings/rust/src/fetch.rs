@@ -1,7 +1,9 @@
 //! Reading a log.
 
+use crate::exclusive::{Exclusive, Lease};
 use crate::handle::{timeout_ms, Handle};
-use crate::{error::check, ffi, Log, Record, Result};
+use crate::pending::{on_value, Pending};
+use crate::{error::check, ffi, workers::Work, Log, Record, Result};
 use std::time::Duration;
 
 /// The records that a fetch can see.
@@ -28,12 +30,14 @@ pub struct FetchRequest {
 
 /// Memory that fetches reuse.
 #[derive(Debug)]
-pub struct FetchBuffer(Handle<ffi::Page>);
+pub struct FetchBuffer(Exclusive<ffi::Page>);
 
 impl FetchBuffer {
     /// An empty buffer.
     pub fn new() -> Result<Self> {
-        unsafe { Handle::open(ffi::oncelog_page_free, |out| ffi::oncelog_page_new(out)) }.map(Self)
+        let page =
+            unsafe { Handle::open(ffi::oncelog_page_free, |out| ffi::oncelog_page_new(out)) };
+        Ok(Self(Exclusive::new(page?)))
     }
 }
 
@@ -62,13 +66,35 @@ impl Log {
         request: FetchRequest,
         buffer: &'a mut FetchBuffer,
     ) -> Result<Page<'a>> {
+        unsafe { self.fetch_into(request, buffer.0.lease()) }
+    }
+
+    /// The asynchronous form of [`fetch`](Self::fetch).
+    pub async fn fetch_async<'a>(
+        &self,
+        request: FetchRequest,
+        buffer: &'a mut FetchBuffer,
+    ) -> Result<Page<'a>> {
+        let (page, log) = (buffer.0.lease_async().await, self.clone());
+        // SAFETY: only this future, which borrows the buffer, can reach the records.
+        let fetch = move || unsafe { log.fetch_into(request, page) };
+        self.store.workers.run(Work::Read, fetch).await
+    }
+
+    /// # Safety
+    /// The records are used only until the page is fetched into again or freed.
+    unsafe fn fetch_into<'a>(
+        &self,
+        request: FetchRequest,
+        page: Lease<ffi::Page>,
+    ) -> Result<Page<'a>> {
         let request = ffi::FetchRequest {
             offset: request.offset,
             bytes_max: request.bytes_max.into(),
             isolation: request.isolation as i32,
             ..Default::default()
         };
-        let (page, mut result) = (buffer.0.get(), ffi::FetchResult::default());
+        let (page, mut result) = (page.get(), ffi::FetchResult::default());
         unsafe { check(ffi::oncelog_log_fetch(self.handle.get(), &request, page, &mut result)) }?;
         let mut records = Vec::new();
         loop {
@@ -77,7 +103,6 @@ impl Log {
             if found == 0 {
                 return Ok(Page { records, next_offset: result.next_offset });
             }
-            // SAFETY: the bytes are valid until the next fetch, which the borrow prevents.
             records.push(unsafe { Record::from_raw(&raw) });
         }
     }
@@ -89,5 +114,33 @@ impl Log {
             check(ffi::oncelog_log_timed_wait(log, offset, isolation as i32, timeout, &mut outcome))
         }?;
         Ok(outcome == ffi::WAIT_READY)
+    }
+
+    /// Waits until `offset` is readable, or the log is closed. Dropping the future ends the wait.
+    /// A log holds 10,000 waits; beyond that, the oldest fails with
+    /// [`Busy`](crate::ErrorKind::Busy).
+    pub async fn wait_async(&self, offset: i64, isolation: Isolation) -> Result<()> {
+        let mut wait = Wait { log: self, id: 0 };
+        let start = |context| unsafe {
+            let (log, level, id) = (self.handle.get(), isolation as i32, &mut wait.id);
+            ffi::oncelog_log_timed_wait_async(log, offset, level, -1, on_value, context, id)
+        };
+        let outcome = unsafe { Pending::start(start) }.await;
+        wait.id = 0;
+        outcome
+    }
+}
+
+/// Cancels a long poll when it is dropped, unless `id` is 0.
+struct Wait<'a> {
+    log: &'a Log,
+    id: u64,
+}
+
+impl Drop for Wait<'_> {
+    fn drop(&mut self) {
+        if self.id != 0 {
+            let _ = unsafe { check(ffi::oncelog_log_cancel_wait(self.log.handle.get(), self.id)) };
+        }
     }
 }

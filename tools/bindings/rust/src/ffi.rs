@@ -3,6 +3,7 @@
 use std::os::raw::{c_char, c_void};
 use std::{mem, ptr, slice};
 
+pub const APPEND_VALIDATE_IN_BACKGROUND: u32 = 4;
 pub const BATCH_IDEMPOTENT: u32 = 1;
 pub const WAIT_READY: i32 = 0;
 pub const SEEK_LATEST: i64 = -1;
@@ -15,7 +16,7 @@ macro_rules! opaque {
         pub struct $name([u8; 0]);
     )*};
 }
-opaque!(AppendOptions Buffer Builder Config Consumer Coordinator Error Log Offsets Page Producer Store);
+opaque!(Buffer Builder Config Consumer Coordinator Error Log Offsets Page Producer Store);
 
 macro_rules! sized {
     ($($name:ident)*) => {$(
@@ -27,7 +28,17 @@ macro_rules! sized {
         }
     )*};
 }
-sized!(AppendResult BatchOptions FetchRequest FetchResult Record Watermarks);
+sized!(AppendOptions AppendResult BatchOptions FetchRequest FetchResult Record Watermarks);
+
+#[repr(C)]
+pub struct AppendOptions {
+    pub struct_size: usize,
+    pub flags: u32,
+    pub origin: i32,
+    pub leader_epoch: i32,
+    pub transaction_version: i32,
+    pub guard: i64,
+}
 
 #[repr(C)]
 pub struct AppendResult {
@@ -134,6 +145,8 @@ impl Bytes {
 type Listener = unsafe extern "C" fn(*mut c_void, i32, *const c_char, i32, *const c_char);
 type LogVisitor = unsafe extern "C" fn(*mut c_void, *const c_char, i32);
 type AppendCallback = unsafe extern "C" fn(*mut c_void, *const Error, *const AppendResult);
+type StatusCallback = unsafe extern "C" fn(*mut c_void, *const Error);
+type ValueCallback = unsafe extern "C" fn(*mut c_void, *const Error, i64);
 
 extern "C" {
     pub fn oncelog_buffer_bytes(buffer: *const Buffer, bytes: *mut Bytes) -> *mut Error;
@@ -150,6 +163,7 @@ extern "C" {
         options: *const BatchOptions,
         builder: *mut *mut Builder,
     ) -> *mut Error;
+    pub fn oncelog_config_add_data_dir(config: *mut Config, path: *const c_char) -> *mut Error;
     pub fn oncelog_config_free(config: *mut Config);
     pub fn oncelog_config_new(config: *mut *mut Config) -> *mut Error;
     pub fn oncelog_config_set(
@@ -158,6 +172,25 @@ extern "C" {
         value: *const c_char,
     ) -> *mut Error;
     pub fn oncelog_consumer_commit(consumer: *mut Consumer) -> *mut Error;
+    pub fn oncelog_consumer_commit_async(
+        consumer: *mut Consumer,
+        done: StatusCallback,
+        context: *mut c_void,
+    ) -> *mut Error;
+    pub fn oncelog_consumer_commit_offset(
+        consumer: *mut Consumer,
+        topic: *const c_char,
+        partition: i32,
+        offset: i64,
+    ) -> *mut Error;
+    pub fn oncelog_consumer_commit_offset_async(
+        consumer: *mut Consumer,
+        topic: *const c_char,
+        partition: i32,
+        offset: i64,
+        done: StatusCallback,
+        context: *mut c_void,
+    ) -> *mut Error;
     pub fn oncelog_consumer_free(consumer: *mut Consumer);
     pub fn oncelog_consumer_open(
         store: *mut Store,
@@ -178,17 +211,24 @@ extern "C" {
         partition: i32,
         offset: *mut i64,
     ) -> *mut Error;
+    pub fn oncelog_consumer_prefetch(consumer: *mut Consumer, ready: *mut i32) -> *mut Error;
     pub fn oncelog_consumer_record(
         consumer: *mut Consumer,
         index: usize,
         record: *mut Record,
         name: *mut Partition,
     ) -> *mut Error;
+    pub fn oncelog_consumer_rewind(consumer: *mut Consumer) -> *mut Error;
     pub fn oncelog_consumer_seek(
         consumer: *mut Consumer,
         topic: *const c_char,
         partition: i32,
         offset: i64,
+    ) -> *mut Error;
+    pub fn oncelog_consumer_wait_async(
+        consumer: *mut Consumer,
+        done: StatusCallback,
+        context: *mut c_void,
     ) -> *mut Error;
     pub fn oncelog_consumer_wake_up(consumer: *mut Consumer) -> *mut Error;
     pub fn oncelog_coordinator_close(coordinator: *mut Coordinator) -> *mut Error;
@@ -218,6 +258,7 @@ extern "C" {
         done: AppendCallback,
         context: *mut c_void,
     ) -> *mut Error;
+    pub fn oncelog_log_cancel_wait(log: *mut Log, id: u64) -> *mut Error;
     pub fn oncelog_log_close(log: *mut Log) -> *mut Error;
     pub fn oncelog_log_configure(log: *mut Log, config: *const Config) -> *mut Error;
     pub fn oncelog_log_delete_records(
@@ -232,6 +273,11 @@ extern "C" {
         result: *mut FetchResult,
     ) -> *mut Error;
     pub fn oncelog_log_flush(log: *mut Log) -> *mut Error;
+    pub fn oncelog_log_flush_async(
+        log: *mut Log,
+        done: StatusCallback,
+        context: *mut c_void,
+    ) -> *mut Error;
     pub fn oncelog_log_free(log: *mut Log);
     pub fn oncelog_log_timed_wait(
         log: *mut Log,
@@ -239,6 +285,15 @@ extern "C" {
         isolation: i32,
         timeout_ms: i64,
         outcome: *mut i32,
+    ) -> *mut Error;
+    pub fn oncelog_log_timed_wait_async(
+        log: *mut Log,
+        offset: i64,
+        isolation: i32,
+        timeout_ms: i64,
+        done: ValueCallback,
+        context: *mut c_void,
+        id: *mut u64,
     ) -> *mut Error;
     pub fn oncelog_log_truncate(log: *mut Log, offset: i64) -> *mut Error;
     pub fn oncelog_log_watermarks(log: *mut Log, watermarks: *mut Watermarks) -> *mut Error;
@@ -286,6 +341,13 @@ extern "C" {
         log: *mut Log,
         record: *const Record,
         offset: *mut i64,
+    ) -> *mut Error;
+    pub fn oncelog_producer_send_position_at(
+        producer: *mut Producer,
+        consumer: *mut Consumer,
+        topic: *const c_char,
+        partition: i32,
+        offset: i64,
     ) -> *mut Error;
     pub fn oncelog_producer_send_positions(
         producer: *mut Producer,

@@ -2,11 +2,11 @@
 //!
 //! Every `unsafe` call in this crate relies on the rules of oncelog/c.h: handles are live while
 //! their owner is borrowed, inputs are used only during the call, and handles that are not
-//! thread-safe are modified only through `&mut self`.
+//! thread-safe are used only through a `Lease` or by their only owner.
 
-use crate::{error::check, ffi, Error, Result, Settings};
+use crate::{callback, error::check, ffi, Error, Result, Settings};
 use std::ffi::{CStr, CString};
-use std::{mem, os::raw::c_char, ptr, time::Duration};
+use std::{mem, os::raw::c_char, ptr, sync::Arc, thread, time::Duration};
 
 /// Frees a C handle when it is dropped.
 #[derive(Debug)]
@@ -43,6 +43,28 @@ impl<T> Handle<T> {
 impl<T> Drop for Handle<T> {
     fn drop(&mut self) {
         unsafe { (self.free)(self.raw) }
+    }
+}
+
+/// Closes a handle that is about to be dropped, and keeps `parent` alive until then. Closing blocks,
+/// so inside a callback it happens on a new thread.
+///
+/// # Safety
+/// `close` accepts the handle, and returns null or an owned error.
+pub(crate) unsafe fn close_on_drop<T: 'static>(
+    handle: &Arc<Handle<T>>,
+    close: unsafe extern "C" fn(*mut T) -> *mut ffi::Error,
+    parent: impl Send + 'static,
+) {
+    let handle = handle.clone();
+    let finish = move || {
+        let _ = unsafe { check(close(handle.get())) }; // the next open recovers from a failure
+        drop((handle, parent));
+    };
+    if callback::is_running() {
+        let _ = thread::Builder::new().spawn(finish);
+    } else {
+        finish();
     }
 }
 

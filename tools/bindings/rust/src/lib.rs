@@ -1,11 +1,26 @@
 //! An embedded log with transactions, stored as Apache Kafka partition directories.
 //!
 //! Open a [`Store`] and its [`Log`]s. Append and fetch batches there, or use a [`Producer`] and a
-//! [`Consumer`]. Calls block unless they return a future. Values can be dropped in any order.
+//! [`Consumer`]. [`Settings`] lists the settings, and [`ErrorKind`] the errors.
+//!
+//! Values can be dropped in any order. Dropping the last one that came from a store closes the
+//! store cleanly, which blocks.
+//!
+//! # Asynchronous calls
+//!
+//! The functions that end in `_async` work with any executor, and do not block it. Waiting for
+//! records or for an append occupies no thread. Reads, and the calls of a producer, share a few
+//! threads of the store while they do I/O.
+//!
+//! Dropping a future cancels a wait or a poll, and loses no record. Any other call that has
+//! started continues, so it may still take effect. The next call on a producer waits for it.
 #![deny(missing_docs, unsafe_op_in_unsafe_fn)]
 
+mod append;
+mod callback;
 mod consumer;
 mod error;
+mod exclusive;
 mod fetch;
 mod ffi;
 mod handle;
@@ -14,15 +29,16 @@ mod pending;
 mod producer;
 mod record;
 mod store;
+mod workers;
 
+pub use append::{Appended, PendingAppend};
 pub use consumer::{ConsumedRecord, Consumer, ConsumerWaker, OffsetStore, Position};
 pub use error::{Error, ErrorKind, Result};
 pub use fetch::{FetchBuffer, FetchRequest, Isolation, Page};
-pub use log::{Appended, Log, Watermarks};
-pub use pending::PendingAppend;
+pub use log::{Log, Watermarks};
 pub use producer::{Coordinator, PreparedToken, Producer};
 pub use record::{Batch, BatchOptions, Codec, Header, Record, Sequence};
 pub use store::Store;
 
-/// Names and values, as listed in docs/c-api.md#configuration. An unknown name is an error.
+#[doc = include_str!("settings.md")]
 pub type Settings<'a> = &'a [(&'a str, &'a str)];

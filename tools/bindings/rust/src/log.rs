@@ -1,33 +1,9 @@
 //! Changing a log.
 
 use crate::handle::{config, Handle};
-use crate::{error::check, ffi, Batch, Result, Settings};
-use std::{os::raw::c_void, ptr};
-
-/// The acknowledgement of an append.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Appended {
-    /// Of the batch's first record.
-    pub first_offset: i64,
-    /// Of its last record.
-    pub last_offset: i64,
-    /// The append was a retry, and the offsets are those of the original.
-    pub duplicate: bool,
-    /// The batch was synced before the acknowledgement.
-    pub durable: bool,
-}
-
-impl Appended {
-    pub(crate) fn from_raw(raw: &ffi::AppendResult) -> Self {
-        Self {
-            first_offset: raw.first_offset,
-            last_offset: raw.last_offset,
-            duplicate: raw.duplicate != 0,
-            durable: raw.durable != 0,
-        }
-    }
-}
+use crate::pending::{on_status, Pending};
+use crate::{error::check, ffi, store::OpenStore, Result, Settings};
+use std::{os::raw::c_void, ptr, sync::Arc};
 
 /// A consistent snapshot of a log's offsets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,23 +21,25 @@ pub struct Watermarks {
     pub log_end: i64,
 }
 
-/// The log of one partition. Threads can share it, and their appends share syncs.
-#[derive(Debug)]
+/// The log of one partition. Threads can share or clone it, and their appends share syncs.
+#[derive(Clone, Debug)]
 pub struct Log {
-    pub(crate) handle: Handle<ffi::Log>,
+    pub(crate) handle: Arc<Handle<ffi::Log>>,
+    pub(crate) store: Arc<OpenStore>,
 }
 
 impl Log {
-    /// Appends a batch and waits until it has the log's durability.
-    pub fn append(&self, batch: Batch) -> Result<Appended> {
-        let (log, mut raw) = (self.handle.get(), ffi::AppendResult::default());
-        unsafe { check(ffi::oncelog_log_append(log, batch.0.into_raw(), ptr::null(), &mut raw)) }?;
-        Ok(Appended::from_raw(&raw))
-    }
-
     /// Makes all accepted appends durable.
     pub fn flush(&self) -> Result<()> {
         unsafe { check(ffi::oncelog_log_flush(self.handle.get())) }
+    }
+
+    /// The asynchronous form of [`flush`](Self::flush).
+    pub async fn flush_async(&self) -> Result<()> {
+        let start = |context| unsafe {
+            ffi::oncelog_log_flush_async(self.handle.get(), on_status, context)
+        };
+        unsafe { Pending::start(start) }.await
     }
 
     /// The current offsets. It does not block.

@@ -1,25 +1,49 @@
-//! Appends as futures.
+//! The future of an outcome that another thread delivers.
 
-use crate::{error::check, ffi, store::abort_on_panic, Appended, Batch, Error, Log, Result};
+use crate::{callback, error::check, ffi, Error, Result};
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
-use std::{future::Future, os::raw::c_void, pin::Pin, ptr};
+use std::{future::Future, os::raw::c_void, pin::Pin};
 
-#[derive(Debug, Default)]
-struct State {
-    outcome: Option<Result<Appended>>,
+#[derive(Debug)]
+struct State<T> {
+    outcome: Option<T>,
     waker: Option<Waker>,
 }
 
-/// The outcome of [`Log::append_async`], for any executor. Dropping it does not cancel the append.
 #[derive(Debug)]
-#[must_use = "an append is acknowledged only when its future succeeds"]
-pub struct PendingAppend(Arc<Mutex<State>>);
+pub(crate) struct Pending<T>(Arc<Mutex<State<T>>>);
 
-impl Future for PendingAppend {
-    type Output = Result<Appended>;
+/// The sending side of a [`Pending`].
+pub(crate) struct Completion<T>(Arc<Mutex<State<T>>>);
 
-    fn poll(self: Pin<&mut Self>, context: &mut Context) -> Poll<Self::Output> {
+impl<T> Pending<T> {
+    pub fn new() -> (Self, Completion<T>) {
+        let state = Arc::new(Mutex::new(State { outcome: None, waker: None }));
+        (Self(state.clone()), Completion(state))
+    }
+}
+
+impl<T> Pending<Result<T>> {
+    /// Starts an `_async` function of the C API, which receives the context of its callback.
+    ///
+    /// # Safety
+    /// Either `start` returns an owned error, or the callback passes the context to [`complete`]
+    /// exactly once.
+    pub unsafe fn start(start: impl FnOnce(*mut c_void) -> *mut ffi::Error) -> Self {
+        let (pending, completion) = Self::new();
+        let context = Arc::into_raw(completion.0) as *mut c_void;
+        if let Err(error) = unsafe { check(start(context)) } {
+            unsafe { complete::<T>(context, Err(error)) };
+        }
+        pending
+    }
+}
+
+impl<T> Future for Pending<T> {
+    type Output = T;
+
+    fn poll(self: Pin<&mut Self>, context: &mut Context) -> Poll<T> {
         let mut state = self.0.lock().unwrap();
         if let Some(outcome) = state.outcome.take() {
             return Poll::Ready(outcome);
@@ -29,45 +53,40 @@ impl Future for PendingAppend {
     }
 }
 
-/// # Safety
-/// `context` comes from `Arc::into_raw`, and is used once.
-unsafe fn complete(context: *mut c_void, outcome: Result<Appended>) {
-    let shared = unsafe { Arc::from_raw(context as *const Mutex<State>) };
-    let waker = {
-        let mut state = shared.lock().unwrap();
-        state.outcome = Some(outcome);
-        state.waker.take()
-    };
-    if let Some(waker) = waker {
-        waker.wake();
+impl<T> Drop for Pending<T> {
+    /// The waker would otherwise keep its task alive until the outcome arrives.
+    fn drop(&mut self) {
+        let _waker = self.0.lock().unwrap().waker.take();
     }
 }
 
-unsafe extern "C" fn on_append(
-    context: *mut c_void,
-    error: *const ffi::Error,
-    result: *const ffi::AppendResult,
-) {
-    abort_on_panic(|| unsafe {
-        let outcome = result.as_ref().map(Appended::from_raw).ok_or_else(|| Error::copy_of(error));
-        complete(context, outcome);
+impl<T> Completion<T> {
+    pub fn send(self, outcome: T) {
+        let waker = {
+            let mut state = self.0.lock().unwrap();
+            state.outcome = Some(outcome);
+            state.waker.take()
+        };
+        if let Some(waker) = waker {
+            waker.wake();
+        }
+    }
+}
+
+/// # Safety
+/// `context` comes from [`Pending::start`] with the same `T`, and is used once.
+pub(crate) unsafe fn complete<T>(context: *mut c_void, outcome: Result<T>) {
+    Completion(unsafe { Arc::from_raw(context as *const Mutex<State<Result<T>>>) }).send(outcome);
+}
+
+/// The callback for a `Pending<Result<()>>`.
+pub(crate) unsafe extern "C" fn on_status(context: *mut c_void, error: *const ffi::Error) {
+    callback::run(|| unsafe {
+        complete(context, if error.is_null() { Ok(()) } else { Err(Error::copy_of(error)) });
     });
 }
 
-impl Log {
-    /// Starts an append at once, without blocking. Appends are stored in call order. A full queue
-    /// fails with [`Busy`](crate::ErrorKind::Busy).
-    pub fn append_async(&self, batch: Batch) -> PendingAppend {
-        let state = Arc::new(Mutex::new(State::default()));
-        let context = Arc::into_raw(state.clone()) as *mut c_void;
-        let (log, buffer) = (self.handle.get(), batch.0.into_raw());
-        // SAFETY: the callback runs exactly once, unless the call fails.
-        unsafe {
-            let error = ffi::oncelog_log_append_async(log, buffer, ptr::null(), on_append, context);
-            if let Err(error) = check(error) {
-                complete(context, Err(error));
-            }
-        }
-        PendingAppend(state)
-    }
+/// The same for a function that also reports a number.
+pub(crate) unsafe extern "C" fn on_value(context: *mut c_void, error: *const ffi::Error, _: i64) {
+    unsafe { on_status(context, error) }
 }

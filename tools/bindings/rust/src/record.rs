@@ -64,6 +64,37 @@ impl<'a> Record<'a> {
     }
 }
 
+/// A record to write, for a call that can outlive its arguments.
+pub(crate) struct OwnedRecord {
+    timestamp_ms: i64,
+    key: Option<Vec<u8>>,
+    value: Option<Vec<u8>>,
+    headers: Vec<(Vec<u8>, Option<Vec<u8>>)>,
+}
+
+impl OwnedRecord {
+    pub fn copy_of(record: &Record) -> Self {
+        let copy = |bytes: Option<&[u8]>| bytes.map(<[u8]>::to_vec);
+        Self {
+            timestamp_ms: record.timestamp_ms,
+            key: copy(record.key),
+            value: copy(record.value),
+            headers: record.headers.iter().map(|h| (h.key.to_vec(), copy(h.value))).collect(),
+        }
+    }
+
+    pub fn borrow(&self) -> Record<'_> {
+        let headers = self.headers.iter().map(|h| Header { key: &h.0, value: h.1.as_deref() });
+        Record {
+            offset: 0,
+            timestamp_ms: self.timestamp_ms,
+            key: self.key.as_deref(),
+            value: self.value.as_deref(),
+            headers: headers.collect(),
+        }
+    }
+}
+
 /// The compression of a batch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[allow(missing_docs)]

@@ -1,11 +1,11 @@
 //! Stores and their events.
 
-use crate::handle::{c_string, config, owned_string, Handle};
-use crate::{error::check, ffi, Error, Log, Result, Settings};
+use crate::handle::{c_string, close_on_drop, config, owned_string, Handle};
+use crate::{callback, error::check, ffi, workers::Workers, Error, Log, Result, Settings};
 use std::os::raw::{c_char, c_void};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
-use std::{panic, process};
+use std::{ffi::CString, os::unix::ffi::OsStrExt, path::Path};
 
 type Listener = Arc<dyn Fn(&str) + Send + Sync>;
 
@@ -36,11 +36,6 @@ fn find_listener(id: usize) -> Option<Listener> {
     LISTENERS.lock().unwrap().iter().find(|entry| entry.0 == id).map(|entry| entry.1.clone())
 }
 
-/// A panic must not unwind into C.
-pub(crate) fn abort_on_panic(callback: impl FnOnce()) {
-    panic::catch_unwind(panic::AssertUnwindSafe(callback)).unwrap_or_else(|_| process::abort());
-}
-
 unsafe extern "C" fn on_event(
     id: *mut c_void,
     _: i32,
@@ -48,7 +43,7 @@ unsafe extern "C" fn on_event(
     _: i32,
     line: *const c_char,
 ) {
-    abort_on_panic(|| {
+    callback::run(|| {
         if let Some(listener) = find_listener(id as usize) {
             listener(&unsafe { owned_string(line) });
         }
@@ -59,14 +54,34 @@ unsafe extern "C" fn on_log(names: *mut c_void, topic: *const c_char, partition:
     unsafe { (*names.cast::<Vec<(String, i32)>>()).push((owned_string(topic), partition)) }
 }
 
-/// A set of data directories.
-///
-/// Without [`close`](Self::close), it runs until every value that came from it is dropped, and is
-/// then recovered as after a crash.
+/// The part of a store that all its values share. Each declares it after its own handle, so that
+/// the handle is freed first.
 #[derive(Debug)]
+pub(crate) struct OpenStore {
+    handle: Arc<Handle<ffi::Store>>,
+    pub workers: Workers,
+}
+
+impl OpenStore {
+    pub fn get(&self) -> *mut ffi::Store {
+        self.handle.get()
+    }
+}
+
+impl Drop for OpenStore {
+    fn drop(&mut self) {
+        unsafe { close_on_drop(&self.handle, ffi::oncelog_store_close, ()) }
+    }
+}
+
+/// A set of data directories. Clones refer to the same store.
+///
+/// It closes when it and every value that came from it are dropped. [`close`](Self::close) does so
+/// at once, and reports errors.
+#[derive(Clone, Debug)]
 pub struct Store {
-    pub(crate) handle: Handle<ffi::Store>,
-    _listener: Registration,
+    pub(crate) shared: Arc<OpenStore>,
+    _listener: Arc<Registration>,
 }
 
 impl Store {
@@ -75,9 +90,25 @@ impl Store {
         Self::open_with_listener(settings, |_| {})
     }
 
+    /// The same with `paths` in place of `log.dirs`. A comma or a space is part of its path.
+    pub fn open_paths(paths: &[impl AsRef<Path>], settings: Settings) -> Result<Self> {
+        Self::open_paths_with_listener(paths, settings, |_| {})
+    }
+
     /// Also passes each event to `listener` as a logfmt line, on the store's thread, until the
-    /// `Store` is closed or dropped. The listener must not block. A panic aborts the process.
+    /// `Store` and its clones are closed or dropped. The listener must not block. A panic aborts
+    /// the process.
     pub fn open_with_listener(
+        settings: Settings,
+        listener: impl Fn(&str) + Send + Sync + 'static,
+    ) -> Result<Self> {
+        Self::open_paths_with_listener(&[""; 0], settings, listener)
+    }
+
+    /// Combines [`open_paths`](Self::open_paths) and
+    /// [`open_with_listener`](Self::open_with_listener).
+    pub fn open_paths_with_listener(
+        paths: &[impl AsRef<Path>],
         settings: Settings,
         listener: impl Fn(&str) + Send + Sync + 'static,
     ) -> Result<Self> {
@@ -85,25 +116,32 @@ impl Store {
             return Err(Error::invalid("driver=caller is only available in C and C++".into()));
         }
         let config = config(settings)?;
+        for path in paths.iter().map(AsRef::as_ref) {
+            let path = CString::new(path.as_os_str().as_bytes())
+                .map_err(|_| Error::invalid(format!("{path:?} contains a NUL byte")))?;
+            unsafe { check(ffi::oncelog_config_add_data_dir(config.get(), path.as_ptr())) }?;
+        }
+        let workers = Workers::new()?;
         let listener = Registration::new(Arc::new(listener));
         let handle = unsafe {
             Handle::open(ffi::oncelog_store_free, |out| {
                 ffi::oncelog_store_open(config.get(), on_event, listener.0 as *mut c_void, out)
             })
         }?;
-        Ok(Self { handle, _listener: listener })
+        let shared = Arc::new(OpenStore { handle: Arc::new(handle), workers });
+        Ok(Self { shared, _listener: Arc::new(listener) })
     }
 
     /// Recovers or creates a log. It keeps the stored settings that `settings` does not name, and
     /// stays open until the store closes, even if the [`Log`] is dropped.
     pub fn open_log(&self, topic: &str, partition: i32, settings: Settings) -> Result<Log> {
-        let (store, topic, config) = (self.handle.get(), c_string(topic)?, config(settings)?);
+        let (store, topic, config) = (self.shared.get(), c_string(topic)?, config(settings)?);
         let handle = unsafe {
             Handle::open(ffi::oncelog_log_free, |out| {
                 ffi::oncelog_store_open_log(store, topic.as_ptr(), partition, config.get(), out)
             })
         }?;
-        Ok(Log { handle })
+        Ok(Log { handle: Arc::new(handle), store: self.shared.clone() })
     }
 
     /// Returns another handle to a log that is open.
@@ -111,23 +149,23 @@ impl Store {
         let topic = c_string(topic)?;
         let handle = unsafe {
             Handle::open(ffi::oncelog_log_free, |out| {
-                ffi::oncelog_store_find_log(self.handle.get(), topic.as_ptr(), partition, out)
+                ffi::oncelog_store_find_log(self.shared.get(), topic.as_ptr(), partition, out)
             })
         }?;
-        Ok(Log { handle })
+        Ok(Log { handle: Arc::new(handle), store: self.shared.clone() })
     }
 
     /// The topic and partition of every log, open or not, in order.
     pub fn logs(&self) -> Result<Vec<(String, i32)>> {
         let mut names = Vec::<(String, i32)>::new();
         let context = std::ptr::addr_of_mut!(names).cast();
-        unsafe { check(ffi::oncelog_store_list_logs(self.handle.get(), on_log, context)) }?;
+        unsafe { check(ffi::oncelog_store_list_logs(self.shared.get(), on_log, context)) }?;
         Ok(names)
     }
 
     /// Closes a log and deletes its directory.
     pub fn delete_log(&self, topic: &str, partition: i32) -> Result<()> {
-        let (store, topic) = (self.handle.get(), c_string(topic)?);
+        let (store, topic) = (self.shared.get(), c_string(topic)?);
         unsafe { check(ffi::oncelog_store_delete_log(store, topic.as_ptr(), partition)) }
     }
 
@@ -136,7 +174,7 @@ impl Store {
         let mut bytes = ffi::Bytes::from(None);
         unsafe {
             let text = Handle::open(ffi::oncelog_buffer_free, |out| {
-                ffi::oncelog_store_metrics(self.handle.get(), out)
+                ffi::oncelog_store_metrics(self.shared.get(), out)
             })?;
             check(ffi::oncelog_buffer_bytes(text.get(), &mut bytes))?;
             Ok(String::from_utf8_lossy(bytes.borrow().unwrap_or_default()).into_owned())
@@ -146,11 +184,11 @@ impl Store {
     /// Shuts down cleanly and unlocks the directories. Close the coordinator first. Later calls on
     /// the store's logs fail with [`NotOpen`](crate::ErrorKind::NotOpen).
     pub fn close(self) -> Result<()> {
-        unsafe { check(ffi::oncelog_store_close(self.handle.get())) }
+        unsafe { check(ffi::oncelog_store_close(self.shared.get())) }
     }
 
     /// The `oncelog_store*`, for C functions that this crate does not wrap. Do not free it.
     pub fn as_raw(&self) -> *mut c_void {
-        self.handle.get().cast()
+        self.shared.get().cast()
     }
 }
