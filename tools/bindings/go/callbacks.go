@@ -3,26 +3,14 @@ package oncelog
 // #include <oncelog/c.h>
 import "C"
 
-import (
-	"runtime/cgo"
-	"sync"
-	"sync/atomic"
-)
+import "runtime/cgo"
 
 // C calls these functions with an integer as the context. Go forbids converting an integer to a
 // pointer, so the C wrappers next to each caller do that.
 
-// Listeners have ids and not a cgo.Handle, because an event can arrive after the removal.
-var (
-	listeners      sync.Map
-	lastListenerID atomic.Uintptr
-)
-
 //export oncelogGoEvent
-func oncelogGoEvent(id C.uintptr_t, line *C.char) {
-	if listener, found := listeners.Load(uintptr(id)); found {
-		listener.(func(string))(C.GoString(line))
-	}
+func oncelogGoEvent(context C.uintptr_t, line *C.char) {
+	cgo.Handle(context).Value().(func(string))(C.GoString(line))
 }
 
 //export oncelogGoLog
@@ -40,8 +28,8 @@ func oncelogGoAppended(context C.uintptr_t, err *C.oncelog_error, result *C.once
 	finishAppend(cgo.Handle(context), outcome)
 }
 
-//export oncelogGoWaited
-func oncelogGoWaited(context C.uintptr_t, err *C.oncelog_error) {
+//export oncelogGoDone
+func oncelogGoDone(context C.uintptr_t, err *C.oncelog_error) {
 	done := cgo.Handle(context)
 	done.Value().(chan error) <- copyError(err)
 	done.Delete()

@@ -2,9 +2,24 @@
 // directories.
 //
 // Open a [Store] and its logs. Append and fetch on a [Log], or use a [Producer] and a [Consumer].
+// [Settings] lists the settings, and [Code] the errors.
 //
 // All methods are safe for concurrent use. Returned records are copies, and arguments are not
-// retained. Close can be repeated; other calls after it fail with [ErrNotOpen].
+// retained. Close returns when everything is released, also when it is repeated or called
+// concurrently. Other calls after it fail with [ErrNotOpen].
 //
-// The package links the static C library, or liboncelog_c.so with the build tag oncelog_shared.
+// # Contexts
+//
+// A call that takes a context returns the context's error as soon as that ends. A wait or a poll is
+// then cancelled and loses no record, and an open is undone. Any other call that has started
+// continues, so it may still take effect; the next call on its producer or consumer waits for it.
+//
+// Waiting for records, for an append or for a consumer's commit occupies no thread. The other
+// calls with a context share a few threads for each store while they do I/O. A call without a
+// context occupies a thread until it returns.
+//
+// # Linking
+//
+// The package needs cgo. It links the static C library, or liboncelog_c.so with the build tag
+// oncelog_shared.
 package oncelog

@@ -11,52 +11,143 @@ import (
 // Code is the cause of an [Error]. Test for one with errors.Is.
 type Code int32
 
-// The codes are described in oncelog/result.h.
+// The causes of errors.
 const (
-	ErrInternal                  Code = C.ONCELOG_ERR_INTERNAL
-	ErrNoMemory                  Code = C.ONCELOG_ERR_NO_MEMORY
-	ErrIO                        Code = C.ONCELOG_ERR_IO
-	ErrDiskFull                  Code = C.ONCELOG_ERR_DISK_FULL
-	ErrDamaged                   Code = C.ONCELOG_ERR_DAMAGED
-	ErrCorruptBatch              Code = C.ONCELOG_ERR_CORRUPT_BATCH
-	ErrInvalidRecord             Code = C.ONCELOG_ERR_INVALID_RECORD
-	ErrInvalidTimestamp          Code = C.ONCELOG_ERR_INVALID_TIMESTAMP
-	ErrMessageTooLarge           Code = C.ONCELOG_ERR_MESSAGE_TOO_LARGE
-	ErrRecordListTooLarge        Code = C.ONCELOG_ERR_RECORD_LIST_TOO_LARGE
-	ErrUnsupportedFormat         Code = C.ONCELOG_ERR_UNSUPPORTED_FORMAT
-	ErrUnsupportedCompression    Code = C.ONCELOG_ERR_UNSUPPORTED_COMPRESSION
-	ErrOutOfOrderSequence        Code = C.ONCELOG_ERR_OUT_OF_ORDER_SEQUENCE
-	ErrInvalidProducerEpoch      Code = C.ONCELOG_ERR_INVALID_PRODUCER_EPOCH
-	ErrInvalidTxnState           Code = C.ONCELOG_ERR_INVALID_TXN_STATE
-	ErrCoordinatorFenced         Code = C.ONCELOG_ERR_COORDINATOR_FENCED
-	ErrOffsetOutOfRange          Code = C.ONCELOG_ERR_OFFSET_OUT_OF_RANGE
-	ErrOffsetsOutOfOrder         Code = C.ONCELOG_ERR_OFFSETS_OUT_OF_ORDER
-	ErrOffsetGap                 Code = C.ONCELOG_ERR_OFFSET_GAP
-	ErrFencedLeaderEpoch         Code = C.ONCELOG_ERR_FENCED_LEADER_EPOCH
-	ErrUnknownLeaderEpoch        Code = C.ONCELOG_ERR_UNKNOWN_LEADER_EPOCH
-	ErrPolicyViolation           Code = C.ONCELOG_ERR_POLICY_VIOLATION
-	ErrLocked                    Code = C.ONCELOG_ERR_LOCKED
-	ErrBusy                      Code = C.ONCELOG_ERR_BUSY
-	ErrNotOpen                   Code = C.ONCELOG_ERR_NOT_OPEN
-	ErrNotFound                  Code = C.ONCELOG_ERR_NOT_FOUND
-	ErrAlreadyExists             Code = C.ONCELOG_ERR_ALREADY_EXISTS
-	ErrInvalidArgument           Code = C.ONCELOG_ERR_INVALID_ARGUMENT
-	ErrUnsupported               Code = C.ONCELOG_ERR_UNSUPPORTED
-	ErrProducerFenced            Code = C.ONCELOG_ERR_PRODUCER_FENCED
-	ErrInvalidProducerIDMapping  Code = C.ONCELOG_ERR_INVALID_PRODUCER_ID_MAPPING
-	ErrConcurrentTransactions    Code = C.ONCELOG_ERR_CONCURRENT_TRANSACTIONS
-	ErrTransactionAbortable      Code = C.ONCELOG_ERR_TRANSACTION_ABORTABLE
+	// An unexpected exception inside the library.
+	ErrInternal Code = C.ONCELOG_ERR_INTERNAL
+	// An allocation failed. After a call that modifies a store, restart the process.
+	ErrNoMemory Code = C.ONCELOG_ERR_NO_MEMORY
+	// A system call failed. After EMFILE, ENFILE or ENOMEM retry; otherwise reopen the log.
+	ErrIO Code = C.ONCELOG_ERR_IO
+	// The disk is full. Free space and retry.
+	ErrDiskFull Code = C.ONCELOG_ERR_DISK_FULL
+	// Stored data is corrupt or missing.
+	ErrDamaged Code = C.ONCELOG_ERR_DAMAGED
+	// A batch has an invalid size, magic byte, CRC or compression.
+	ErrCorruptBatch Code = C.ONCELOG_ERR_CORRUPT_BATCH
+	// A batch header or a record is malformed.
+	ErrInvalidRecord Code = C.ONCELOG_ERR_INVALID_RECORD
+	// A timestamp is outside the log's allowed range.
+	ErrInvalidTimestamp Code = C.ONCELOG_ERR_INVALID_TIMESTAMP
+	// A batch exceeds max.message.bytes or a decoding limit.
+	ErrMessageTooLarge Code = C.ONCELOG_ERR_MESSAGE_TOO_LARGE
+	// An append exceeds segment.bytes.
+	ErrRecordListTooLarge Code = C.ONCELOG_ERR_RECORD_LIST_TOO_LARGE
+	// A batch has a legacy format, or is transactional where that is not allowed.
+	ErrUnsupportedFormat Code = C.ONCELOG_ERR_UNSUPPORTED_FORMAT
+	// The codec is unknown or not allowed here.
+	ErrUnsupportedCompression Code = C.ONCELOG_ERR_UNSUPPORTED_COMPRESSION
+	// A batch is neither the producer's next one nor a duplicate.
+	ErrOutOfOrderSequence Code = C.ONCELOG_ERR_OUT_OF_ORDER_SEQUENCE
+	// The producer was replaced or its transaction timed out. Open a new one.
+	ErrInvalidProducerEpoch Code = C.ONCELOG_ERR_INVALID_PRODUCER_EPOCH
+	// The state of the transaction forbids the call.
+	ErrInvalidTxnState Code = C.ONCELOG_ERR_INVALID_TXN_STATE
+	// A transaction marker has an old coordinator epoch.
+	ErrCoordinatorFenced Code = C.ONCELOG_ERR_COORDINATOR_FENCED
+	// The offset is below the log start or past the log end, or a consumer lost records.
+	ErrOffsetOutOfRange Code = C.ONCELOG_ERR_OFFSET_OUT_OF_RANGE
+	// The offsets of a replica's append do not increase.
+	ErrOffsetsOutOfOrder Code = C.ONCELOG_ERR_OFFSETS_OUT_OF_ORDER
+	// A segment is missing. The error's offset is the next available one.
+	ErrOffsetGap Code = C.ONCELOG_ERR_OFFSET_GAP
+	// The leader epoch is older than the log's.
+	ErrFencedLeaderEpoch Code = C.ONCELOG_ERR_FENCED_LEADER_EPOCH
+	// The leader epoch is newer than the log's.
+	ErrUnknownLeaderEpoch Code = C.ONCELOG_ERR_UNKNOWN_LEADER_EPOCH
+	// The log's settings forbid the call.
+	ErrPolicyViolation Code = C.ONCELOG_ERR_POLICY_VIOLATION
+	// Another store or process uses the data directory.
+	ErrLocked Code = C.ONCELOG_ERR_LOCKED
+	// A queue is full or a conflicting operation is running. Retry.
+	ErrBusy Code = C.ONCELOG_ERR_BUSY
+	// The log or store is closed, deleted or was never opened.
+	ErrNotOpen Code = C.ONCELOG_ERR_NOT_OPEN
+	// There is no such log, file or assigned partition.
+	ErrNotFound Code = C.ONCELOG_ERR_NOT_FOUND
+	// The log is already open, or the file exists.
+	ErrAlreadyExists Code = C.ONCELOG_ERR_ALREADY_EXISTS
+	// An argument or setting is invalid. The message names it.
+	ErrInvalidArgument Code = C.ONCELOG_ERR_INVALID_ARGUMENT
+	// This platform or library does not support the call.
+	ErrUnsupported Code = C.ONCELOG_ERR_UNSUPPORTED
+	// A newer producer has the same transactional.id. Stop, or open a new producer.
+	ErrProducerFenced Code = C.ONCELOG_ERR_PRODUCER_FENCED
+	// The transactional id is unknown or has another producer id.
+	ErrInvalidProducerIDMapping Code = C.ONCELOG_ERR_INVALID_PRODUCER_ID_MAPPING
+	// The previous transaction is still completing. Retry.
+	ErrConcurrentTransactions Code = C.ONCELOG_ERR_CONCURRENT_TRANSACTIONS
+	// The partition is not in the transaction. Abort and retry.
+	ErrTransactionAbortable Code = C.ONCELOG_ERR_TRANSACTION_ABORTABLE
+	// transaction.timeout.ms exceeds the coordinator's maximum.
 	ErrInvalidTransactionTimeout Code = C.ONCELOG_ERR_INVALID_TRANSACTION_TIMEOUT
-	ErrTransactionalIDNotFound   Code = C.ONCELOG_ERR_TRANSACTIONAL_ID_NOT_FOUND
-	ErrCoordinatorLoading        Code = C.ONCELOG_ERR_COORDINATOR_LOADING
-	ErrCoordinatorNotAvailable   Code = C.ONCELOG_ERR_COORDINATOR_NOT_AVAILABLE
-	ErrNotCoordinator            Code = C.ONCELOG_ERR_NOT_COORDINATOR
-	ErrUnstableOffsetCommit      Code = C.ONCELOG_ERR_UNSTABLE_OFFSET_COMMIT
-	ErrOffsetMetadataTooLarge    Code = C.ONCELOG_ERR_OFFSET_METADATA_TOO_LARGE
-	ErrNotLeader                 Code = C.ONCELOG_ERR_NOT_LEADER
+	// The transactional id is unknown.
+	ErrTransactionalIDNotFound Code = C.ONCELOG_ERR_TRANSACTIONAL_ID_NOT_FOUND
+	// The coordinator is not ready yet. Retry.
+	ErrCoordinatorLoading Code = C.ONCELOG_ERR_COORDINATOR_LOADING
+	// The coordinator cannot write its state now. Retry.
+	ErrCoordinatorNotAvailable Code = C.ONCELOG_ERR_COORDINATOR_NOT_AVAILABLE
+	// The coordinator is closed, or its log has failed.
+	ErrNotCoordinator Code = C.ONCELOG_ERR_NOT_COORDINATOR
+	// An open transaction has offsets of the group. Open its producer first, or end it.
+	ErrUnstableOffsetCommit Code = C.ONCELOG_ERR_UNSTABLE_OFFSET_COMMIT
+	// The metadata of an offset exceeds offset.metadata.max.bytes.
+	ErrOffsetMetadataTooLarge Code = C.ONCELOG_ERR_OFFSET_METADATA_TOO_LARGE
+	// The log has resigned its leadership.
+	ErrNotLeader Code = C.ONCELOG_ERR_NOT_LEADER
 )
 
-func (c Code) Error() string { return fmt.Sprintf("oncelog: error code %d", int32(c)) }
+var codeNames = map[Code]string{
+	ErrInternal:                  "internal error",
+	ErrNoMemory:                  "out of memory",
+	ErrIO:                        "I/O error",
+	ErrDiskFull:                  "disk full",
+	ErrDamaged:                   "corrupt data",
+	ErrCorruptBatch:              "corrupt batch",
+	ErrInvalidRecord:             "invalid record",
+	ErrInvalidTimestamp:          "invalid timestamp",
+	ErrMessageTooLarge:           "message too large",
+	ErrRecordListTooLarge:        "record list too large",
+	ErrUnsupportedFormat:         "unsupported format",
+	ErrUnsupportedCompression:    "unsupported compression",
+	ErrOutOfOrderSequence:        "out of order sequence",
+	ErrInvalidProducerEpoch:      "invalid producer epoch",
+	ErrInvalidTxnState:           "invalid transaction state",
+	ErrCoordinatorFenced:         "coordinator fenced",
+	ErrOffsetOutOfRange:          "offset out of range",
+	ErrOffsetsOutOfOrder:         "offsets out of order",
+	ErrOffsetGap:                 "offset gap",
+	ErrFencedLeaderEpoch:         "fenced leader epoch",
+	ErrUnknownLeaderEpoch:        "unknown leader epoch",
+	ErrPolicyViolation:           "policy violation",
+	ErrLocked:                    "locked",
+	ErrBusy:                      "busy",
+	ErrNotOpen:                   "not open",
+	ErrNotFound:                  "not found",
+	ErrAlreadyExists:             "already exists",
+	ErrInvalidArgument:           "invalid argument",
+	ErrUnsupported:               "unsupported",
+	ErrProducerFenced:            "producer fenced",
+	ErrInvalidProducerIDMapping:  "invalid producer id mapping",
+	ErrConcurrentTransactions:    "concurrent transactions",
+	ErrTransactionAbortable:      "transaction abortable",
+	ErrInvalidTransactionTimeout: "invalid transaction timeout",
+	ErrTransactionalIDNotFound:   "transactional id not found",
+	ErrCoordinatorLoading:        "coordinator loading",
+	ErrCoordinatorNotAvailable:   "coordinator not available",
+	ErrNotCoordinator:            "not coordinator",
+	ErrUnstableOffsetCommit:      "unstable offset commit",
+	ErrOffsetMetadataTooLarge:    "offset metadata too large",
+	ErrNotLeader:                 "not leader",
+}
+
+// Error returns the code's name, as in "oncelog: disk full".
+func (c Code) Error() string {
+	if name, found := codeNames[c]; found {
+		return "oncelog: " + name
+	}
+	return fmt.Sprintf("oncelog: error code %d", int32(c))
+}
 
 // Error describes a failed call.
 type Error struct {

@@ -3,10 +3,10 @@ package oncelog
 /*
 #include <oncelog/c.h>
 
-void oncelogGoWaited(uintptr_t, oncelog_error*);
+void oncelogGoDone(uintptr_t, oncelog_error*);
 
 static void on_wait(void* context, const oncelog_error* error, int64_t outcome) {
-  oncelogGoWaited((uintptr_t)context, (oncelog_error*)error);
+  oncelogGoDone((uintptr_t)context, (oncelog_error*)error);
 }
 static oncelog_error* wait_async(oncelog_log* log, int64_t offset, int32_t isolation,
                                  uintptr_t context, uint64_t* id) {
@@ -17,7 +17,6 @@ import "C"
 
 import (
 	"context"
-	"runtime/cgo"
 	"sync"
 )
 
@@ -56,20 +55,23 @@ var fetchBuffers sync.Pool
 
 // Fetch reads records and verifies their CRCs. It does not wait for new ones.
 func (l *Log) Fetch(request FetchRequest) (page Page, err error) {
-	buffer, found := fetchBuffers.Get().(*handle[*C.oncelog_page])
-	if !found {
-		var raw *C.oncelog_page
-		if err := check(C.oncelog_page_new(&raw)); err != nil {
-			return Page{}, err
+	return l.FetchContext(blocking, request)
+}
+
+// FetchContext is Fetch with a context.
+func (l *Log) FetchContext(ctx context.Context, request FetchRequest) (Page, error) {
+	return get(ctx, l.handle, readers, func(log *C.oncelog_log) (Page, error) {
+		buffer, found := fetchBuffers.Get().(*handle[*C.oncelog_page])
+		if !found {
+			var raw *C.oncelog_page
+			if err := check(C.oncelog_page_new(&raw)); err != nil {
+				return Page{}, err
+			}
+			buffer = own(raw, func(raw *C.oncelog_page) { C.oncelog_page_free(raw) }, nil)
 		}
-		buffer = own(raw, func(raw *C.oncelog_page) { C.oncelog_page_free(raw) })
-	}
-	defer fetchBuffers.Put(buffer) // also keeps it alive
-	err = l.handle.use(func(log *C.oncelog_log) (err error) {
-		page, err = fetch(log, request, buffer.raw)
-		return err
+		defer fetchBuffers.Put(buffer) // also keeps it alive
+		return fetch(log, request, buffer.raw)
 	})
-	return page, err
 }
 
 func fetch(log *C.oncelog_log, request FetchRequest, buffer *C.oncelog_page) (Page, error) {
@@ -100,20 +102,13 @@ func fetch(log *C.oncelog_log, request FetchRequest, buffer *C.oncelog_page) (Pa
 // Wait returns once offset is readable, the log is closed or ctx ends. It occupies no thread.
 func (l *Log) Wait(ctx context.Context, offset int64, isolation Isolation) error {
 	return l.handle.use(func(log *C.oncelog_log) error {
-		done := make(chan error, 1)
-		pending := cgo.NewHandle(done)
 		var id C.uint64_t
-		err := check(C.wait_async(log, C.int64_t(offset), isolation.raw(), C.uintptr_t(pending), &id))
-		if err != nil {
-			pending.Delete()
-			return err
-		}
-		select {
-		case err := <-done:
-			return err
-		case <-ctx.Done():
+		err := await(ctx, startAsync(func(pending C.uintptr_t) error {
+			return check(C.wait_async(log, C.int64_t(offset), isolation.raw(), pending, &id))
+		}))
+		if id != 0 && ctx.Err() != nil {
 			C.oncelog_error_free(C.oncelog_log_cancel_wait(log, id))
-			return ctx.Err()
 		}
+		return err
 	})
 }

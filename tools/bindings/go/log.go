@@ -9,12 +9,16 @@ static void on_append(void* context, const oncelog_error* error, const oncelog_a
   oncelogGoAppended((uintptr_t)context, (oncelog_error*)error, (oncelog_append_result*)result);
 }
 static oncelog_error* append_async(oncelog_log* log, oncelog_buffer* batch, uintptr_t context) {
-  return oncelog_log_append_async(log, batch, NULL, on_append, (void*)context);
+  const oncelog_append_options options = {sizeof options, ONCELOG_APPEND_VALIDATE_IN_BACKGROUND};
+  return oncelog_log_append_async(log, batch, &options, on_append, (void*)context);
 }
 */
 import "C"
 
 import (
+	"context"
+	"errors"
+	"runtime"
 	"runtime/cgo"
 	"unsafe"
 )
@@ -22,7 +26,6 @@ import (
 // Log is the log of one partition. Concurrent appends share their syncs.
 type Log struct {
 	handle *handle[*C.oncelog_log]
-	store  *Store // keeps its listener from being finalized
 }
 
 // Appended is the acknowledgement of an append.
@@ -38,7 +41,7 @@ func appendedFrom(raw *C.oncelog_append_result) Appended {
 }
 
 // Append appends a batch and waits until it has the log's durability. It occupies an operating
-// system thread meanwhile, so use AppendAsync for thousands of concurrent appends.
+// system thread meanwhile, so use AppendContext for thousands of concurrent appends.
 func (l *Log) Append(batch Appendable) (Appended, error) {
 	result := C.oncelog_append_result{struct_size: C.sizeof_oncelog_append_result}
 	err := l.handle.use(func(log *C.oncelog_log) error {
@@ -49,6 +52,25 @@ func (l *Log) Append(batch Appendable) (Appended, error) {
 		return check(C.oncelog_log_append(log, buffer, nil, &result))
 	})
 	return appendedFrom(&result), err
+}
+
+// AppendContext is Append with a context. It occupies no thread, unless it has to wait for room in
+// the queue. The batch may still be stored after ctx has ended.
+func (l *Log) AppendContext(ctx context.Context, batch Appendable) (Appended, error) {
+	if err := ctx.Err(); err != nil {
+		return Appended{}, err
+	}
+	select {
+	case outcome := <-l.AppendAsync(batch):
+		if !errors.Is(outcome.Err, ErrBusy) {
+			return outcome.Appended, outcome.Err
+		}
+	case <-ctx.Done():
+		return Appended{}, ctx.Err()
+	}
+	// Only the blocking form waits for room.
+	batch = batch.clone()
+	return get(ctx, l.handle, writers, func(*C.oncelog_log) (Appended, error) { return l.Append(batch) })
 }
 
 // AppendOutcome is the result of AppendAsync.
@@ -86,8 +108,11 @@ func (l *Log) AppendAsync(batch Appendable) <-chan AppendOutcome {
 }
 
 // Flush makes all accepted appends durable.
-func (l *Log) Flush() error {
-	return l.handle.use(func(log *C.oncelog_log) error { return check(C.oncelog_log_flush(log)) })
+func (l *Log) Flush() error { return l.FlushContext(blocking) }
+
+// FlushContext is Flush with a context.
+func (l *Log) FlushContext(ctx context.Context) error {
+	return do(ctx, l.handle, writers, func(log *C.oncelog_log) error { return check(C.oncelog_log_flush(log)) })
 }
 
 // Watermarks is a consistent snapshot of a log's offsets.
@@ -112,27 +137,38 @@ func (l *Log) Watermarks() (Watermarks, error) {
 }
 
 // Configure durably changes the given settings and keeps the others.
-func (l *Log) Configure(settings Settings) error {
-	return useWithSettings(l.handle, settings, func(log *C.oncelog_log, config *C.oncelog_config) error {
-		return check(C.oncelog_log_configure(log, config))
+func (l *Log) Configure(settings Settings) error { return l.ConfigureContext(blocking, settings) }
+
+// ConfigureContext is Configure with a context.
+func (l *Log) ConfigureContext(ctx context.Context, settings Settings) error {
+	_, err := getWithSettings(ctx, l.handle, settings, func(log *C.oncelog_log, config *C.oncelog_config) (any, error) {
+		return nil, check(C.oncelog_log_configure(log, config))
 	})
+	return err
 }
 
 // DeleteRecords durably deletes the records below offset, or below the high watermark if it is -1.
-func (l *Log) DeleteRecords(offset int64) error {
-	return l.handle.use(func(log *C.oncelog_log) error {
+func (l *Log) DeleteRecords(offset int64) error { return l.DeleteRecordsContext(blocking, offset) }
+
+// DeleteRecordsContext is DeleteRecords with a context.
+func (l *Log) DeleteRecordsContext(ctx context.Context, offset int64) error {
+	return do(ctx, l.handle, others, func(log *C.oncelog_log) error {
 		return check(C.oncelog_log_delete_records(log, C.int64_t(offset), nil))
 	})
 }
 
 // Truncate durably removes the batch that contains offset and all later ones.
-func (l *Log) Truncate(offset int64) error {
-	return l.handle.use(func(log *C.oncelog_log) error {
+func (l *Log) Truncate(offset int64) error { return l.TruncateContext(blocking, offset) }
+
+// TruncateContext is Truncate with a context.
+func (l *Log) TruncateContext(ctx context.Context, offset int64) error {
+	return do(ctx, l.handle, others, func(log *C.oncelog_log) error {
 		return check(C.oncelog_log_truncate(log, C.int64_t(offset)))
 	})
 }
 
-// Raw lends the oncelog_log* to call, for C functions that this package does not wrap.
+// Raw lends the oncelog_log* to call, for C functions that this package does not wrap. Close
+// waits for call.
 func (l *Log) Raw(call func(log unsafe.Pointer) error) error {
 	return l.handle.use(func(log *C.oncelog_log) error { return call(unsafe.Pointer(log)) })
 }
@@ -140,5 +176,9 @@ func (l *Log) Raw(call func(log unsafe.Pointer) error) error {
 // Close closes the log for all its users, so that it can be reopened, as after an I/O error.
 // Closing the store also closes it.
 func (l *Log) Close() error {
-	return l.handle.close(func(log *C.oncelog_log) error { return check(C.oncelog_log_close(log)) })
+	if l.handle == nil {
+		return nil
+	}
+	defer runtime.KeepAlive(l)
+	return l.handle.resource.close(func() error { return check(C.oncelog_log_close(l.handle.raw)) })
 }

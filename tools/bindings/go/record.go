@@ -57,6 +57,22 @@ func (r *Record) use(call func(*C.oncelog_record) error) error {
 	return call(&raw)
 }
 
+func cloneBytes(bytes []byte) []byte {
+	if bytes == nil {
+		return nil
+	}
+	return append([]byte{}, bytes...)
+}
+
+// clone is for a call that can outlive its arguments.
+func (r Record) clone() Record {
+	r.Key, r.Value, r.Headers = cloneBytes(r.Key), cloneBytes(r.Value), append([]Header(nil), r.Headers...)
+	for i := range r.Headers {
+		r.Headers[i].Value = cloneBytes(r.Headers[i].Value)
+	}
+	return r
+}
+
 func copyBytes(bytes C.oncelog_bytes) []byte {
 	if bytes.data == nil {
 		return nil
@@ -109,7 +125,22 @@ type EncodedBatch []byte
 // Appendable is a [Batch] or an [EncodedBatch].
 type Appendable interface {
 	encode(buffer **C.oncelog_buffer) error
+	clone() Appendable
 }
+
+func (b Batch) clone() Appendable {
+	b.Records = append([]Record(nil), b.Records...)
+	for i, record := range b.Records {
+		b.Records[i] = record.clone()
+	}
+	if b.Sequence != nil {
+		sequence := *b.Sequence
+		b.Sequence = &sequence
+	}
+	return b
+}
+
+func (b EncodedBatch) clone() Appendable { return EncodedBatch(cloneBytes(b)) }
 
 func (b Batch) encode(buffer **C.oncelog_buffer) error {
 	options := C.oncelog_batch_options{struct_size: C.sizeof_oncelog_batch_options, codec: C.int32_t(b.Codec)}

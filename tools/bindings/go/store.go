@@ -6,11 +6,12 @@ package oncelog
 void oncelogGoEvent(uintptr_t, char*);
 void oncelogGoLog(uintptr_t, char*, int32_t);
 
-static void on_event(void* id, int32_t kind, const char* topic, int32_t number, const char* line) {
-  oncelogGoEvent((uintptr_t)id, (char*)line);
+static void on_event(void* context, int32_t kind, const char* topic, int32_t number, const char* line) {
+  oncelogGoEvent((uintptr_t)context, (char*)line);
 }
-static oncelog_error* open_store(oncelog_config* config, uintptr_t id, oncelog_store** store) {
-  return oncelog_store_open(config, id ? on_event : NULL, (void*)id, store);
+static oncelog_error* open_store(oncelog_config* config, uintptr_t listener, oncelog_queue* queue,
+                                 oncelog_store** store) {
+  return oncelog_store_open_on_queue(config, listener ? on_event : NULL, (void*)listener, queue, store);
 }
 static void on_log(void* context, const char* topic, int32_t partition) {
   oncelogGoLog((uintptr_t)context, (char*)topic, partition);
@@ -22,6 +23,7 @@ static oncelog_error* list_logs(oncelog_store* store, uintptr_t context) {
 import "C"
 
 import (
+	"context"
 	"runtime/cgo"
 	"unsafe"
 )
@@ -32,49 +34,113 @@ type TopicPartition struct {
 	Partition int32
 }
 
-// Store is a set of data directories. One that is not closed is recovered as after a crash.
+// Store is a set of data directories. If a program exits without closing it, the next Open
+// recovers it as after a crash.
 type Store struct {
 	handle *handle[*C.oncelog_store]
+}
+
+// StoreOptions has the arguments of OpenContext.
+type StoreOptions struct {
+	// Paths are the data directories, in place of the setting log.dirs. A comma or a space is part
+	// of its path.
+	Paths    []string
+	Settings Settings
+	// Listener, if set, receives each event as a logfmt line until Close returns. It must not block
+	// or call this package.
+	Listener func(line string)
 }
 
 // Open creates or locks the directories in the setting log.dirs. It opens no log.
 func Open(settings Settings) (*Store, error) { return OpenWithListener(settings, nil) }
 
-// OpenWithListener also passes each event to listener as a logfmt line, on the store's thread,
-// until the store is closed. The listener must not block or call this package.
+// OpenPaths is Open with [StoreOptions.Paths].
+func OpenPaths(paths []string, settings Settings) (*Store, error) {
+	return OpenContext(blocking, StoreOptions{Paths: paths, Settings: settings})
+}
+
+// OpenWithListener is Open with [StoreOptions.Listener].
 func OpenWithListener(settings Settings, listener func(line string)) (*Store, error) {
-	if settings["driver"] == "caller" {
-		return nil, newError(ErrInvalidArgument, "driver=caller is only available in C and C++")
-	}
-	var id uintptr
-	if listener != nil {
-		id = lastListenerID.Add(1)
-		listeners.Store(id, listener)
-	}
-	var raw *C.oncelog_store
-	err := settings.use(func(config *C.oncelog_config) error {
-		return check(C.open_store(config, C.uintptr_t(id), &raw))
-	})
-	if err != nil {
-		listeners.Delete(id)
+	return OpenContext(blocking, StoreOptions{Settings: settings, Listener: listener})
+}
+
+// OpenContext is Open with a context and all options.
+func OpenContext(ctx context.Context, options StoreOptions) (*Store, error) {
+	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	return &Store{own(raw, func(raw *C.oncelog_store) {
+	if options.Settings["driver"] == "caller" {
+		return nil, newError(ErrInvalidArgument, "driver=caller is only available in C and C++")
+	}
+	if err := checkText(options.Paths...); err != nil {
+		return nil, err
+	}
+	options.Paths, options.Settings = append([]string(nil), options.Paths...), options.Settings.clone()
+	return run(ctx, needs{}, func() (*Store, error) { return openStore(options) })
+}
+
+func openStore(options StoreOptions) (*Store, error) {
+	queue, err := startQueue()
+	if err != nil {
+		return nil, err
+	}
+	var listener cgo.Handle
+	if options.Listener != nil {
+		listener = cgo.NewHandle(options.Listener)
+	}
+	stopCallbacks := func() {
+		queue.stop()
+		if listener != 0 {
+			listener.Delete()
+		}
+	}
+	var raw *C.oncelog_store
+	err = options.Settings.use(func(config *C.oncelog_config) error {
+		for _, path := range options.Paths {
+			if err := check(C.oncelog_config_add_data_dir(config, cText(path))); err != nil {
+				return err
+			}
+		}
+		return check(C.open_store(config, C.uintptr_t(listener), queue.raw, &raw))
+	})
+	if err != nil {
+		stopCallbacks()
+		return nil, err
+	}
+	family := newFamily(queue)
+	free := func(raw *C.oncelog_store) {
+		family.releaseChildren()
 		C.oncelog_store_free(raw)
-		listeners.Delete(id)
-	})}, nil
+		stopCallbacks()
+	}
+	h := own(raw, free, func() error {
+		first := family.stopChildren()
+		if err := check(C.oncelog_store_close(raw)); first == nil {
+			first = err
+		}
+		return first
+	})
+	h.family = family
+	return &Store{h}, nil
 }
 
 // OpenLog recovers or creates a log. It keeps the stored settings that settings does not name.
 func (s *Store) OpenLog(topic string, partition int32, settings Settings) (*Log, error) {
+	return s.OpenLogContext(blocking, topic, partition, settings)
+}
+
+// OpenLogContext is OpenLog with a context. A log that it created is kept, but closed, if ctx ends.
+func (s *Store) OpenLogContext(ctx context.Context, topic string, partition int32, settings Settings) (*Log, error) {
 	if err := checkText(topic); err != nil {
 		return nil, err
 	}
-	var raw *C.oncelog_log
-	err := useWithSettings(s.handle, settings, func(store *C.oncelog_store, config *C.oncelog_config) error {
-		return check(C.oncelog_store_open_log(store, cText(topic), C.int32_t(partition), config, &raw))
+	return getWithSettings(ctx, s.handle, settings, func(store *C.oncelog_store, config *C.oncelog_config) (*Log, error) {
+		var raw *C.oncelog_log
+		if err := check(C.oncelog_store_open_log(store, cText(topic), C.int32_t(partition), config, &raw)); err != nil {
+			return nil, err
+		}
+		return s.newLog(raw)
 	})
-	return s.newLog(raw, err)
 }
 
 // FindLog returns a log that is open.
@@ -82,18 +148,23 @@ func (s *Store) FindLog(topic string, partition int32) (*Log, error) {
 	if err := checkText(topic); err != nil {
 		return nil, err
 	}
-	var raw *C.oncelog_log
-	err := s.handle.use(func(store *C.oncelog_store) error {
-		return check(C.oncelog_store_find_log(store, cText(topic), C.int32_t(partition), &raw))
+	return get(blocking, s.handle, others, func(store *C.oncelog_store) (*Log, error) {
+		var raw *C.oncelog_log
+		if err := check(C.oncelog_store_find_log(store, cText(topic), C.int32_t(partition), &raw)); err != nil {
+			return nil, err
+		}
+		return s.newLog(raw)
 	})
-	return s.newLog(raw, err)
 }
 
-func (s *Store) newLog(raw *C.oncelog_log, err error) (*Log, error) {
-	if err != nil {
+// newLog replaces unbound with a handle whose callbacks run on the store's queue.
+func (s *Store) newLog(unbound *C.oncelog_log) (*Log, error) {
+	defer C.oncelog_log_free(unbound)
+	var raw *C.oncelog_log
+	if err := check(C.oncelog_log_on_queue(unbound, s.handle.family.queue.raw, &raw)); err != nil {
 		return nil, err
 	}
-	return &Log{own(raw, func(raw *C.oncelog_log) { C.oncelog_log_free(raw) }), s}, nil
+	return &Log{ownChild(s.handle, raw, func(raw *C.oncelog_log) { C.oncelog_log_free(raw) }, nil)}, nil
 }
 
 // Logs returns the names of all logs, open or not, in order.
@@ -108,10 +179,15 @@ func (s *Store) Logs() (names []TopicPartition, err error) {
 
 // DeleteLog closes a log and deletes its directory.
 func (s *Store) DeleteLog(topic string, partition int32) error {
+	return s.DeleteLogContext(blocking, topic, partition)
+}
+
+// DeleteLogContext is DeleteLog with a context.
+func (s *Store) DeleteLogContext(ctx context.Context, topic string, partition int32) error {
 	if err := checkText(topic); err != nil {
 		return err
 	}
-	return s.handle.use(func(store *C.oncelog_store) error {
+	return do(ctx, s.handle, others, func(store *C.oncelog_store) error {
 		return check(C.oncelog_store_delete_log(store, cText(topic), C.int32_t(partition)))
 	})
 }
@@ -131,15 +207,12 @@ func (s *Store) Metrics() (string, error) {
 	return string(copyBytes(text)), err
 }
 
-// Raw lends the oncelog_store* to call, for C functions that this package does not wrap.
+// Raw lends the oncelog_store* to call, for C functions that this package does not wrap. Close
+// waits for call.
 func (s *Store) Raw(call func(store unsafe.Pointer) error) error {
 	return s.handle.use(func(store *C.oncelog_store) error { return call(unsafe.Pointer(store)) })
 }
 
-// Close completes pending calls, closes all logs and unlocks the directories. Close the
-// coordinator first.
-func (s *Store) Close() error {
-	return s.handle.close(func(store *C.oncelog_store) error {
-		return check(C.oncelog_store_close(store))
-	})
-}
+// Close completes pending appends, unlocks the directories, and closes everything that came from
+// the store: its logs, coordinator, offset store, producers and consumers.
+func (s *Store) Close() error { return s.handle.close() }

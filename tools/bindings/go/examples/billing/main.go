@@ -21,7 +21,7 @@ func must[T any](value T, err error) T {
 }
 
 func main() {
-	store := must(oncelog.Open(oncelog.Settings{"log.dirs": "data"}))
+	store := must(oncelog.OpenPaths([]string{"data"}, nil))
 	orders := must(store.OpenLog("orders", 0, nil))
 	invoices := must(store.OpenLog("invoices", 0, nil))
 	offsets := must(store.OpenOffsets(nil))
@@ -34,14 +34,25 @@ func main() {
 	consumer := must(store.OpenConsumer(offsets, input, oncelog.Settings{"group.id": "billing"}))
 
 	check(producer.Begin())
+	err := bill(consumer, producer, invoices)
+	if err != nil {
+		check(producer.Abort())
+		check(consumer.Rewind()) // a further attempt then reads the same orders
+	}
+	check(store.Close())
+	check(err)
+}
+
+func bill(consumer *oncelog.Consumer, producer *oncelog.Producer, invoices *oncelog.Log) error {
 	for _, order := range must(consumer.Poll(context.Background())) {
 		invoice := fmt.Sprint("invoice for order ", order.Offset)
-		check(producer.Send(invoices, oncelog.Record{Value: []byte(invoice)}))
+		if err := producer.Send(invoices, oncelog.Record{Value: []byte(invoice)}); err != nil {
+			return err
+		}
 		fmt.Println(invoice)
 	}
-	check(producer.SendPositions(consumer))
-	check(producer.Commit()) // invoices and offsets, or neither
-
-	check(coordinator.Close())
-	check(store.Close())
+	if err := producer.SendPositions(consumer); err != nil {
+		return err
+	}
+	return producer.Commit() // invoices and offsets, or neither
 }

@@ -1,0 +1,131 @@
+//go:build cgo
+
+package oncelog
+
+import (
+	"context"
+	"io"
+)
+
+type noContext struct{ context.Context }
+
+// blocking stands for the context of a method that takes none. Its call runs on the caller's thread.
+var blocking context.Context = noContext{context.Background()}
+
+// slots is a semaphore. With one slot, it is a mutex whose wait can end early.
+type slots chan struct{}
+
+func (s slots) acquire(ctx context.Context, closing <-chan struct{}) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	select {
+	case s <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-closing:
+		return errClosed()
+	}
+}
+
+func (s slots) release() { <-s }
+
+// handOver runs work on another goroutine, and returns its result unless ctx ends first. The
+// optional discard then receives the result.
+func handOver[T any](ctx context.Context, work func() T, discard func(T)) (result T, err error) {
+	if ctx.Done() == nil {
+		return work(), nil
+	}
+	results := make(chan T)
+	go func() {
+		result := work()
+		select {
+		case results <- result:
+		case <-ctx.Done():
+			if discard != nil {
+				discard(result)
+			}
+		}
+	}()
+	select {
+	case result = <-results:
+		return result, nil
+	case <-ctx.Done():
+		return result, ctx.Err()
+	}
+}
+
+// needs is what a call holds while it runs.
+type needs struct {
+	turns   []slots // of a consumer and of a producer, in this order
+	threads slots   // optional; not needed without a context
+	closing <-chan struct{}
+}
+
+type outcome[T any] struct {
+	value T
+	err   error
+}
+
+// run calls work once it has what it needs. If ctx ends while work is running, that continues, so
+// it must not refer to the caller's arguments. A result that has a Close method is then closed.
+func run[T any](ctx context.Context, n needs, work func() (T, error)) (none T, err error) {
+	held := n.turns
+	if n.threads != nil && ctx != blocking {
+		held = append(held, n.threads)
+	}
+	for i, s := range held {
+		if err := s.acquire(ctx, n.closing); err != nil {
+			releaseAll(held[:i])
+			return none, err
+		}
+	}
+	finish := func() outcome[T] {
+		defer releaseAll(held)
+		value, err := work()
+		return outcome[T]{value, err}
+	}
+	result, err := handOver(ctx, finish, func(result outcome[T]) {
+		if opened, found := any(result.value).(io.Closer); found && result.err == nil {
+			_ = opened.Close() // nobody is left to report an error to
+		}
+	})
+	if err != nil {
+		return none, err
+	}
+	return result.value, result.err
+}
+
+func releaseAll(held []slots) {
+	for _, s := range held {
+		s.release()
+	}
+}
+
+// The kinds of threads in a family.
+func readers(f *family) slots { return f.readers }
+func writers(f *family) slots { return f.writers }
+func others(f *family) slots  { return f.others }
+
+// get is run for a call that uses h and has a result.
+func get[P, T any](ctx context.Context, h *handle[P], threads func(*family) slots, call func(P) (T, error),
+	turns ...slots) (none T, err error) {
+	if h == nil {
+		return none, errClosed()
+	}
+	return run(ctx, needs{turns, threads(h.family), h.closing}, func() (value T, err error) {
+		err = h.use(func(raw P) (err error) {
+			value, err = call(raw)
+			return err
+		})
+		return value, err
+	})
+}
+
+// do is get without a result.
+func do[P any](ctx context.Context, h *handle[P], threads func(*family) slots, call func(P) error,
+	turns ...slots) error {
+	_, err := get(ctx, h, threads, func(raw P) (struct{}, error) { return struct{}{}, call(raw) }, turns...)
+	return err
+}

@@ -1,0 +1,116 @@
+// A job queue with a tailing worker: `job_queue COUNT` runs the jobs 0 to COUNT - 1, then prints all
+// results. Kill it at any time and start it again: each job gets exactly one result.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"strconv"
+
+	"oncelog"
+)
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}
+
+func main() {
+	if len(os.Args) != 2 {
+		log.Fatal("usage: job_queue COUNT")
+	}
+	count := must(strconv.ParseInt(os.Args[1], 10, 64))
+	ctx := context.Background()
+
+	store := must(oncelog.OpenPaths([]string{"data"}, nil))
+	jobs := must(store.OpenLog("jobs", 0, nil))
+	w := worker{results: must(store.OpenLog("results", 0, nil)), tried: map[int64]bool{}}
+	offsets := must(store.OpenOffsets(nil))
+	coordinator := must(store.OpenCoordinator(nil))
+	// Open the producer first: that aborts any transaction left by an earlier run.
+	w.producer = must(coordinator.OpenProducer(offsets, oncelog.Settings{"transactional.id": "worker"}))
+	settings := oncelog.Settings{"group.id": "workers", "max.poll.records": "4", "fail.on.data.loss": "true"}
+	w.consumer = must(store.OpenConsumer(offsets, []oncelog.TopicPartition{{Topic: "jobs"}}, settings))
+
+	submitted := make(chan struct{})
+	go func() {
+		defer close(submitted)
+		submit(ctx, jobs, count)
+	}()
+	w.run(ctx, count)
+	<-submitted
+	printResults(store)
+	check(store.Close())
+}
+
+// A job's number is its offset, so a restart continues at the end of the log.
+func submit(ctx context.Context, jobs *oncelog.Log, count int64) {
+	for number := must(jobs.Watermarks()).LogEnd; number < count; number++ {
+		job := oncelog.Record{Value: []byte(fmt.Sprint("job ", number))}
+		must(jobs.AppendContext(ctx, oncelog.Batch{Records: []oncelog.Record{job}}))
+		fmt.Println("queued", number)
+	}
+}
+
+type worker struct {
+	consumer *oncelog.Consumer
+	producer *oncelog.Producer
+	results  *oncelog.Log
+	tried    map[int64]bool
+}
+
+func (w *worker) run(ctx context.Context, count int64) {
+	for must(w.consumer.Position("jobs", 0)) < count {
+		if err := w.runNextJobs(ctx); err != nil {
+			fmt.Println("retrying:", err)
+			check(w.producer.AbortContext(ctx))
+			check(w.consumer.RewindContext(ctx)) // or the aborted jobs would be skipped
+		}
+	}
+}
+
+// runNextJobs commits the results and the consumer's position together, unless a job fails.
+func (w *worker) runNextJobs(ctx context.Context) error {
+	jobs := must(w.consumer.Poll(ctx))
+	check(w.producer.Begin())
+	for _, job := range jobs {
+		result, err := w.execute(job.Record)
+		if err != nil {
+			return err
+		}
+		check(w.producer.SendContext(ctx, w.results, oncelog.Record{Value: []byte(result)}))
+	}
+	check(w.producer.SendPositionsContext(ctx, w.consumer))
+	check(w.producer.CommitContext(ctx))
+	for _, job := range jobs {
+		fmt.Println("finished", job.Offset)
+	}
+	return nil
+}
+
+// execute stands for the real work. Every seventh job fails at its first attempt.
+func (w *worker) execute(job oncelog.Record) (string, error) {
+	if job.Offset%7 == 6 && !w.tried[job.Offset] {
+		w.tried[job.Offset] = true
+		return "", errors.New(string(job.Value) + " failed")
+	}
+	return "result of " + string(job.Value), nil
+}
+
+func printResults(store *oncelog.Store) {
+	reader := must(store.OpenConsumer(nil, []oncelog.TopicPartition{{Topic: "results"}}, nil))
+	for results := must(reader.TryPoll()); len(results) > 0; results = must(reader.TryPoll()) {
+		for _, result := range results {
+			fmt.Println(string(result.Value))
+		}
+	}
+}
