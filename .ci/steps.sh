@@ -72,7 +72,7 @@ step_example_lint() {
   local root=$PWD
   cd "$root/tools/bindings/rust" || return
   cargo fmt --check
-  rustfmt --check --edition 2021 "$root/bench/raft-engine/src/main.rs"
+  rustfmt --check --edition 2021 "$root/bench/raft-engine/src/main.rs" examples/job_queue/src/main.rs
   # The linters need only the headers, not an installed library.
   export PKG_CONFIG=true
   cargo clippy --quiet --locked --offline --all-targets --target-dir "$root/build/cargo" -- -D warnings
@@ -317,6 +317,12 @@ step_aarch64() {
 
 step_fetch_content() {
   tests/install/fetch_content/check.sh
+}
+
+step_cargo_git() {
+  install_packages make
+  command -v cargo >/dev/null || install_packages cargo
+  tests/install/cargo_git.sh
 }
 
 step_debian() {

@@ -1,5 +1,5 @@
-# The installed library and program, used from outside the project. packages.sh, debian.sh and
-# fetch_content/check.sh are steps of .ci/run.
+# The installed library and program, used from outside the project. packages.sh, debian.sh,
+# cargo_git.sh and fetch_content/check.sh are steps of .ci/run.
 if(NOT ONCELOG_INSTALL OR ONCELOG_SANITIZE OR CMAKE_CROSSCOMPILING)
   return()
 endif()

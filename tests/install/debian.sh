@@ -65,7 +65,7 @@ install_package liboncelog-c1
 install_package liboncelog-dev g++ pkg-config cmake ninja-build cargo golang-go
 as_user /opt/tests/examples.sh /usr c c_static outbox epoll
 install_package oncelog librdkafka1
-as_user /opt/tests/guides.sh /usr broker latency rust rust_shared go go_shared
+as_user /opt/tests/guides.sh /usr broker latency rust rust_shared go go_shared go_queue
 as_user /opt/tests/calls/check.sh /usr
 as_user sh -ec 'cd; cmake -S /opt/tests/consumer -B build -G Ninja >/dev/null
   cmake --build build -- --quiet; build/consumer data; build/simulated'

@@ -15,12 +15,12 @@ bindings=$prefix/share/oncelog
 # Go caches the output of pkg-config unless the flags change.
 export CGO_CPPFLAGS=-I$prefix/include
 
-# commands PAGE [SECTION]: prints its `sh` blocks.
+# commands PAGE [SECTION [NUMBER]]: prints its `sh` blocks, or one of the section's.
 commands() {
-  awk -v wanted="${2:-}" '
-    /^## / { section = substr($0, 4) }
-    /^```/ { inside = $0 == "```sh"; next }
-    inside && (wanted == "" || wanted == section)
+  awk -v wanted="${2:-}" -v number="${3:-0}" '
+    /^## / { section = substr($0, 4); block = 0 }
+    /^```/ { inside = $0 == "```sh"; block += inside; next }
+    inside && (wanted == "" || wanted == section) && (number == 0 || number == block)
   ' "$prefix/share/doc/liboncelog-dev/$1" | sed "s|/usr/share|$prefix/share|g"
 }
 
@@ -31,6 +31,11 @@ follow() {
 # The error codes of the C API, as in DISKFULL=2.
 error_codes() {
   sed -n 's/^ *ONCELOG_ERR_\([^,]*\),.*/\1/p' "$prefix/include/oncelog/c/error.h" | tr -d '_ '
+}
+
+# The settings that the crate's reference lists, in order.
+documented_settings() {
+  grep -oP '^\| \x60\K[a-z.]+' "$bindings/rust/src/settings.md"
 }
 
 guide_broker() {
@@ -54,9 +59,23 @@ guide_rust() {
   target/debug/billing | diff - <(echo 'invoice for order 1')
   expect_self_contained target/debug/billing
   cp -r "$bindings/rust/tests" .
-  timeout 1200 cargo test --test api
+  timeout 1200 cargo test --test api --test asynchronous
   cargo test --doc -p oncelog
   sed -nE 's/^ *(\w+) = (-?[0-9]+),$/\U\1=\2/p' "$bindings/rust/src/error.rs" | diff - <(error_codes)
+  comm -23 <(documented_settings | sort -u) \
+    <(grep -ohP '\x60\K[a-z.]+(?=\x60)' "$prefix"/share/doc/liboncelog-dev/{c-api,configuration}.md | sort -u) |
+    diff /dev/null -
+}
+
+expect_job_queue() {
+  commands bindings.md 'A job queue' "$1" | follow | grep '^result ' |
+    diff - <(seq -f 'result of job %.0f' 0 19)
+}
+
+# Only this guide needs a registry, for tokio.
+guide_rust_queue() {
+  CARGO_NET_OFFLINE=false expect_job_queue 1
+  "$here/job_queue.sh" job_queue/target/debug/job_queue
 }
 
 guide_rust_shared() {
@@ -77,6 +96,14 @@ guide_go() {
   cp "$bindings"/go/*_test.go api
   go test -vet=off ./api
   sed -n 's/.*= C.ONCELOG_ERR_//p' "$bindings/go/error.go" | tr -d _ | diff - <(error_codes | cut -d= -f1)
+  go doc oncelog.Settings | grep -oP '^ +- \K[a-z.]+' | diff - <(documented_settings)
+}
+
+guide_go_queue() {
+  export GOFLAGS=-race
+  expect_job_queue 2
+  (cd job_queue && go build)
+  "$here/job_queue.sh" job_queue/job_queue
 }
 
 guide_go_shared() {

@@ -32,7 +32,7 @@ for package in ./*.deb; do dpkg-deb --fsys-tarfile "$package" | tar -t; done | s
 # The packages work together.
 for package in ./*.deb; do dpkg-deb --extract "$package" "$scratch/packages"; done
 "$here/examples.sh" "$scratch/packages/usr" c_static
-"$here/guides.sh" "$scratch/packages/usr" broker latency_briefly rust go
+"$here/guides.sh" "$scratch/packages/usr" broker latency_briefly rust go rust_queue go_queue
 
 tar -xzf oncelog-*.tar.gz -C "$scratch" --strip-components=1
 readelf --dynamic "$scratch"/bin/* "$scratch"/libexec/oncelog/* | grep -E 'NEEDED|PATH' |
