@@ -62,7 +62,7 @@ void break_argument(oncelog_error* (*function)(Parameter...), const Make& make) 
 
 TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   open_producer();
-  open_consumer();
+  open_consumer({{"group.id", "g"}});
   std::set<std::string> covered;
   std::string memory(100, 'x');
   std::int32_t int32 = 0;
