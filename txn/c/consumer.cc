@@ -23,7 +23,7 @@ oncelog_error* oncelog_consumer_open(oncelog_store* store, oncelog_offsets* offs
     if (offsets == nullptr && !options.group.empty())
       return invalid("offsets", "is null, but group.id is set");
     ONCELOG_TRY_ASSIGN(auto opened, Consumer::open(backend, partitions, options));
-    *consumer = new oncelog_consumer{store->owner, std::move(opened), options.group};
+    *consumer = new oncelog_consumer{store->owner, std::move(opened), options.group, store->queue};
     return {};
   });
 }
@@ -90,11 +90,28 @@ oncelog_error* oncelog_consumer_seek(oncelog_consumer* consumer, const char* top
   });
 }
 
+oncelog_error* oncelog_consumer_rewind(oncelog_consumer* consumer) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(consumer);
+    consumer->records = {};
+    return consumer->consumer->rewind();
+  });
+}
+
 oncelog_error* oncelog_consumer_commit(oncelog_consumer* consumer) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(consumer);
     consumer->records = {};
     return consumer->consumer->commit();
+  });
+}
+
+oncelog_error* oncelog_consumer_commit_offset(oncelog_consumer* consumer, const char* topic,
+                                              int32_t partition, int64_t offset) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(consumer);
+    ONCELOG_TRY_ASSIGN(const TopicPartition name, import_name(topic, partition));
+    return consumer->consumer->commit(name, offset);
   });
 }
 

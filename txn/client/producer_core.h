@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <map>
 #include <memory>
@@ -89,6 +90,7 @@ class ProducerCore {
   }
   std::int64_t now_ns() const { return store().clock().monotonic_ns(); }
 
+  void forget_deleted();
   Result<Partition*> partition_of(const TopicPartition& name);
   Result<ProducerIdentity> new_identity();
   Status take_over();
@@ -105,6 +107,8 @@ class ProducerCore {
   Status sync_offsets();
   void start_syncs(const Done& done);
   void on_stored(PendingBatch& pending, const AppendResult& result);
+  void report(const Callback& callback, Result<Offset> outcome);
+  void rethrow();
   void fail_batch(Partition& partition, const Error& why);
   Status try_to_send_offsets(const std::string& group, const std::vector<GroupOffset>& offsets,
                              AppendSync sync);
@@ -125,6 +129,11 @@ class ProducerCore {
   const ProducerOptions options_;
   ProducerIdentity identity_;
   std::map<TopicPartition, Partition> partitions_;
+  std::size_t forget_at_ = 0;         // the size of `partitions_` at the next `forget_deleted`
+  std::vector<Partition*> batching_;  // those with an open batch, oldest first
+  std::vector<Partition*> sending_;   // those with a batch in flight
+  bool has_full_batch_ = false;
+  std::size_t retained_bytes_ = 0;          // of all unsynced batches
   std::set<TopicPartition> unsynced_logs_;  // written by the transaction since the last `sync`
   std::vector<UnsyncedOffsets> unsynced_offsets_;
   bool may_be_decided_ = false;  // a commit without a sync was attempted
@@ -133,8 +142,9 @@ class ProducerCore {
   bool needs_end_ = false;                 // the coordinator may have begun the transaction
   std::optional<PreparedToken> prepared_;  // the coordinator may have stored this token
   PreparedToken committed_;
-  Status failure_;     // fails the transaction until `abort`
-  Status send_error_;  // the first batch failure that no call has returned yet
+  Status failure_;             // fails the transaction until `abort`
+  Status send_error_;          // the first batch failure that no call has returned yet
+  std::exception_ptr thrown_;  // by a callback
 };
 
 }  // namespace oncelog

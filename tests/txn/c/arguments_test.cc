@@ -62,7 +62,7 @@ void break_argument(oncelog_error* (*function)(Parameter...), const Make& make) 
 
 TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   open_producer();
-  open_consumer();
+  open_consumer({{"group.id", "g"}});
   std::set<std::string> covered;
   std::string memory(100, 'x');
   std::int32_t int32 = 0;
@@ -297,6 +297,7 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(producer_send_and_wait, producer_, log_, &record, &int64);
   ONCELOG_BREAK_EACH(producer_send_offsets, producer_, "t", &position, 1U);
   ONCELOG_BREAK_EACH(producer_send_positions, producer_, consumer_);
+  ONCELOG_BREAK_EACH(producer_send_position_at, producer_, consumer_, "t", 0, 0);
   ONCELOG_BREAK_EACH(producer_identity, producer_, &identity);
   ONCELOG_BREAK_EACH(consumer_open, store_, nullptr, &name, 1U, nullptr, &out.consumer);
   ONCELOG_BREAK_EACH(consumer_poll, consumer_, 0, &count);
@@ -304,6 +305,8 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(consumer_position, consumer_, "t", 0, &int64);
   ONCELOG_BREAK_EACH(consumer_seek, consumer_, "t", 0, 0);
   ONCELOG_BREAK_EACH(consumer_commit, consumer_);
+  ONCELOG_BREAK_EACH(consumer_commit_offset, consumer_, "t", 0, 0);
+  ONCELOG_BREAK_EACH(consumer_rewind, consumer_);
   ONCELOG_BREAK_EACH(consumer_wake_up, consumer_);
   ONCELOG_BREAK_EACH(store_list_log_settings, store_, "t", 0, ignore, nullptr);
   ONCELOG_BREAK_EACH(store_metrics_with_flags, store_, 0U, &out.buffer);
@@ -335,6 +338,12 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(queue_poll, queue, 0, nullptr);
   ONCELOG_BREAK_EACH(log_on_queue, log_, queue, &out.log);
   ONCELOG_BREAK_EACH(store_on_queue, store_, queue, &out.store);
+  ONCELOG_BREAK_EACH(store_open_on_queue, config(), nullptr, nullptr, queue, &out.store);
+  ONCELOG_BREAK_EACH(config_add_data_dir, config(), "t");
+  ONCELOG_BREAK_EACH(consumer_prefetch, consumer_, &int32);
+  ONCELOG_BREAK_EACH(consumer_wait_async, consumer_, ignore, nullptr);
+  ONCELOG_BREAK_EACH(consumer_commit_async, consumer_, ignore, nullptr);
+  ONCELOG_BREAK_EACH(consumer_commit_offset_async, consumer_, "t", 0, 0, ignore, nullptr);
   oncelog_queue_free(queue);
   ONCELOG_BREAK_EACH(log_fetch_async, log_, &request, page_, ignore, nullptr);
   ONCELOG_BREAK_EACH(page_range, page_, 0U, &int32, &int64, &int64);

@@ -14,6 +14,7 @@
 #include "storage/io/pause.h"
 #include "storage/scheduler/scheduled_files.h"
 #include "txn/engine/copy/log_backup.h"
+#include "txn/engine/log/blocking_poll.h"
 #include "txn/engine/log/log_core.h"
 #include "txn/engine/log/open_log_source.h"
 #include "txn/engine/maintenance/log_scrub.h"
@@ -59,6 +60,9 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
   static void operator delete(void* block) { BlockCache<CallbackAppend>::release(block); }
 
   static void post(std::unique_ptr<CallbackAppend> append) {
+    append->budget_bytes_ = append->memory_bytes();
+    if (!append->shard_.append_budget().acquire(append->budget_bytes_))
+      return append.release()->refuse();
     ShardRoute& route = append->log_->route();
     route.post([op = append.release()] {
       const std::shared_ptr<LogCore> log = std::move(op->log_);
@@ -70,6 +74,7 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
     if (outcome.ok()) result = *outcome;
     failure_ = std::move(outcome).failure();
     if (!bytes.empty()) bytes = Buffer();  // released before the callback
+    shard_.append_budget().release(budget_bytes_);
     if (has_own_queue(done_))
       return Shard::forward([this] {
         const std::unique_ptr<CallbackAppend> owner(this);
@@ -84,11 +89,20 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
   }
 
  private:
+  [[gnu::cold]] void refuse() {
+    complete(make_error(ErrorCode::kBusy, "the store's append queue is full: the log's shard has " +
+                                              std::to_string(shard_.append_budget().limit()) +
+                                              " bytes of queue_memory_bytes (queue.memory.bytes)")
+                 .at(log_->directory()));
+  }
+
   Shard& shard_;
   std::shared_ptr<LogCore> log_;  // held until the log receives the append
   AppendCallback done_;
   Failure failure_;
+  std::int64_t budget_bytes_ = 0;
 };
+static_assert(sizeof(CallbackAppend) <= kAppendOverheadBytes - 32);
 
 Result<ScrubReport> scrub_on_this_thread(LogCore& core, const ScrubOptions& options) {
   const LogOptions log = core.options();
@@ -259,9 +273,7 @@ WaitId Log::when(Offset offset, Isolation isolation, std::int64_t timeout_ms,
 
 Result<WaitOutcome> Log::wait(Offset offset, Isolation isolation, std::int64_t timeout_ms) {
   const std::int64_t deadline_ns = poll_deadline_ns(*core_, timeout_ms);
-  return wait_for<WaitOutcome>(core_->route(), [&](std::function<void(Result<WaitOutcome>)> done) {
-    core_->when({offset, isolation, std::move(done), core_->next_wait_id(), deadline_ns});
-  });
+  return wait_for_poll(core_, {offset, isolation, nullptr, core_->next_wait_id(), deadline_ns});
 }
 
 WaitId Log::when_replicated(Offset offset, LeaderEpoch epoch, std::int64_t timeout_ms,
@@ -475,10 +487,6 @@ Status Log::set_options(const LogOptions& options) {
 void Log::set_options(const LogOptions& options, std::function<void(Status)> done) {
   post_call(core_, std::move(done),
             [options](LogCore& log, const Done& reply) { log.set_options(options, reply); });
-}
-
-Status Log::close() {
-  return core_->close_and_wait();
 }
 
 }  // namespace oncelog

@@ -232,6 +232,11 @@ void Shard::wake_finished() {
   finished_.clear();
 }
 
+std::uint64_t Shard::callback_run() {
+  const std::lock_guard lock(token_mutex_);
+  return callback_runs_ % 2 == 1 ? callback_runs_ : 0;
+}
+
 Status Shard::drain_callbacks() {
   // Twice, because a callback may make another call, which takes one more message and callback.
   for (int i = 0; i < 2; ++i) {
@@ -241,9 +246,19 @@ Status Shard::drain_callbacks() {
   return {};
 }
 
+/// On a thread of the embedder, which gets the exception of a callback.
+std::size_t Shard::run_callbacks() {
+  try {
+    return callbacks_.run_all();
+  } catch (...) {
+    if (!callbacks_.empty()) notify_callback_runner();
+    throw;
+  }
+}
+
 void Shard::drain_callbacks_once() {
   if (!has_thread_) {
-    callbacks_.run_all();
+    run_callbacks();
     return;
   }
   Parker reached;
@@ -266,7 +281,7 @@ std::size_t Shard::poll(std::int64_t timeout_ns) {
   if (interleaver_ != nullptr) {
     const std::size_t count =
         interleaver_->poll(timeout_ns, [this] { return !callbacks_.empty(); });
-    callbacks_.run_all();
+    run_callbacks();
     return count;
   }
   bool has_token = false;
@@ -292,7 +307,7 @@ std::size_t Shard::poll(std::int64_t timeout_ns) {
     wake(next);
   }
   // If this shard handled nothing, count the callbacks: they result from other shards' completions.
-  const std::size_t called = has_thread_ ? 0 : callbacks_.run_all();
+  const std::size_t called = has_thread_ ? 0 : run_callbacks();
   return handled > 0 ? handled : called;
 }
 
@@ -461,9 +476,11 @@ void Shard::thread_main() {
       }
     }
     if (!callbacks_.empty()) {
+      ++callback_runs_;
       lock.unlock();
       callbacks_.run_all();
       lock.lock();
+      ++callback_runs_;
     }
     if (stopping_ && !has_work() && callbacks_.empty()) return;
   }

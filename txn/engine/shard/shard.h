@@ -53,6 +53,7 @@
 #include "storage/base/thread_annotations.h"
 #include "storage/io/event_handle.h"
 #include "storage/io/parker.h"
+#include "txn/engine/shard/append_budget.h"
 #include "txn/engine/shard/callback_queue.h"
 #include "txn/engine/shard/in_flight_io.h"
 #include "txn/engine/shard/metrics_recorder.h"
@@ -86,6 +87,11 @@ class Shard {
   /// Posts `start` and blocks until it, or work that it started, calls `Waiter::finish`. Drives the
   /// shard meanwhile if the token is free. kInvalidArgument inside a callback. Any thread.
   Status run_blocking(const std::function<void(Waiter&)>& start);
+
+  bool has_thread() const { return has_thread_; }
+  /// Identifies the callbacks that the shard's thread is running; 0 if there are none. Meanwhile it
+  /// cannot drive. Any thread.
+  std::uint64_t callback_run();
 
   /// Waits for the callbacks queued so far, and for those of the calls that they make. They run on
   /// the shard's thread, or on the caller's if there is none. kInvalidArgument inside a callback.
@@ -155,6 +161,7 @@ class Shard {
 
   Io& io() { return *io_; }
   MetricsRecorder& metrics() { return metrics_; }
+  AppendBudget& append_budget() { return append_budget_; }
   /// Whether the calling thread is running callbacks or driving any shard, and so must not block.
   static bool in_callback();
 
@@ -173,6 +180,7 @@ class Shard {
   void sleep(Waiter& waiter, std::unique_lock<std::mutex> lock);
   void wake(Waiter* waiter);
   void wake_finished();
+  std::size_t run_callbacks();
   void drain_callbacks_once();
   void thread_main();
   bool has_work() const;
@@ -183,6 +191,7 @@ class Shard {
   void set_alarm(std::int64_t at_ns);
   void publish_round();
 
+  AppendBudget append_budget_;
   std::shared_ptr<Io> io_;
   std::unique_ptr<IoQueue> queue_;
   Shard& control_;
@@ -224,6 +233,7 @@ class Shard {
 
   ShardTimers timers_;
   std::int64_t thread_waits_until_ns_ = 0;  // guarded by token_mutex_; 0 if it is not waiting
+  std::uint64_t callback_runs_ = 0;         // guarded by token_mutex_; odd during a run
   std::atomic<bool> has_thread_{false};
   std::thread thread_;
 };

@@ -18,6 +18,7 @@
 #include "txn/engine/log/visit_logs.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/state/settings_file.h"
+#include "txn/engine/store/closing_maintenance.h"
 #include "txn/engine/store/directory_retirement.h"
 #include "txn/engine/store/log_deletion.h"
 #include "txn/engine/store/log_move.h"
@@ -61,6 +62,9 @@ Status check_store_options(const StoreOptions& options) {
   ONCELOG_TRY(check_store_option("compaction_interval_ms", options.compaction_interval_ms, 0));
   if (options.journal_memory_bytes != 0)
     ONCELOG_TRY(check_store_option("journal_memory_bytes", options.journal_memory_bytes, 16 << 10));
+  ONCELOG_TRY(check_store_option("queue_memory_bytes", options.queue_memory_bytes, 4096));
+  ONCELOG_TRY(check_store_option("index_memory_bytes", options.index_memory_bytes, 0));
+  ONCELOG_TRY(check_store_option("close_maintenance_ms", options.close_maintenance_ms, 0));
   ONCELOG_TRY(check_store_option("reserve_bytes", options.reserve_bytes, 0));
   ONCELOG_TRY(check_store_option("shards_per_directory", options.shards_per_directory, 1, 64));
   return check_store_option("recovery_threads", options.recovery_threads, 1, 64);
@@ -101,7 +105,8 @@ StoreCore::StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io,
       events_(options_, control_),
       warnings_(options_, events_),
       directories_(options_, *io_, events_),
-      cache_(std::make_shared<SegmentCache>(io_->files(), options_.open_files_max)),
+      cache_(std::make_shared<SegmentCache>(io_->files(), options_.open_files_max,
+                                            static_cast<std::size_t>(options_.index_memory_bytes))),
       shared_sync_(io_->files()),
       registry_(control_),
       opener_(*io_, log_environment(), directories_, registry_, events_, options_),
@@ -114,6 +119,10 @@ StoreCore::StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io,
 
 Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options) {
   ONCELOG_TRY(check_store_options(options));
+  const bool has_threads = options.io == nullptr || options.io->has_threads();
+  ONCELOG_TRY_ASSIGN(const ThreadOrigin origin,
+                     has_threads ? ThreadOrigin::of_calling_thread() : ThreadOrigin());
+  const ThreadOrigin::Scope scope(origin);
   ONCELOG_TRY_ASSIGN(std::shared_ptr<Io> inner, options.io ? options.io : make_system_io());
   ONCELOG_TRY_ASSIGN(std::shared_ptr<StoreIo> io,
                      StoreIo::create(std::move(inner), options.data_dirs));
@@ -411,10 +420,16 @@ Result<std::string> StoreCore::metrics_text(const MetricsTextOptions& options) {
   return encode_metrics(page);
 }
 
+Status StoreCore::close_log(const std::shared_ptr<LogCore>& log) {
+  if (!log->is_closed()) maintain_before_close(options_, control_, {log});
+  return log->close_and_wait();
+}
+
 /// Returns the first error in the order of the logs' names.
 Status StoreCore::close_logs() {
   const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
   if (cores.empty()) return shards_->drain_callbacks();
+  maintain_before_close(options_, control_, cores);
   std::vector<Status> results(cores.size());
   std::size_t closing = cores.size() + directories_.shards().size();
   Shard::Waiter* caller = nullptr;
@@ -454,9 +469,17 @@ Status StoreCore::close(std::int64_t broker_epoch) {
   // marker.
   static_cast<void>(
       delete_together(*io_, directories_, registry_, registry_.unfinished_deletions()));
-  const Status logs_closed = close_logs();
-  const Status directories_closed =
-      directories_.close(registry_.unclean_directories(), broker_epoch);
+  const auto close_directories = [&] {
+    return directories_.close(registry_.unclean_directories(), broker_epoch);
+  };
+  Status logs_closed;
+  try {
+    logs_closed = close_logs();
+  } catch (...) {  // from a callback; a second call would not finish the shutdown
+    static_cast<void>(close_directories());
+    throw;
+  }
+  const Status directories_closed = close_directories();
   return logs_closed.ok() ? directories_closed : logs_closed;
 }
 

@@ -82,7 +82,8 @@ struct StoreOptions {
   bool background = true;
   /// With `background`, the intervals at which `Log::apply_retention`, `expire_producers` and
   /// `compact` run on every open log; 0 disables one. Kafka's defaults are 300000, 600000 and
-  /// 15000. Each shard compacts its logs one at a time, the dirtiest first.
+  /// 15000. The first run is after at most 30 s. Each shard compacts its logs one at a time, the
+  /// dirtiest first.
   std::int64_t retention_interval_ms = 0;
   std::int64_t producer_expiry_interval_ms = 0;
   std::int64_t compaction_interval_ms = 0;
@@ -133,6 +134,16 @@ struct StoreOptions {
   /// For replicated logs: a journal whose header is corrupt is renamed to `oncelog-damaged-*` and
   /// recorded as lost. Otherwise its data directory is offline.
   bool sets_aside_corrupt_journal = false;
+  /// The memory for appends with a callback that have not completed, >= 4096. Each counts with its
+  /// batch and 512 bytes. The shards have equal parts, so a stalled disk does not block the others.
+  /// Beyond that, appends fail with kBusy.
+  std::int64_t queue_memory_bytes = 256 << 20;
+  /// The memory for cached indexes of sealed segments, >= 0. Those of one segment may exceed it.
+  std::int64_t index_memory_bytes = 256 << 20;
+  /// With `background`, how long `close` and `Log::close` may spend on periodic work that is due:
+  /// freeing deleted records, retention and compaction. A program that runs only briefly depends on
+  /// it. 0 disables it.
+  std::int64_t close_maintenance_ms = 5000;
 };
 
 /// What opening a log does if the log does not exist.
@@ -365,7 +376,8 @@ class Store : public std::enable_shared_from_this<Store> {
                          std::function<void(std::vector<Status>)> done);
 
   /// For Driver::kCaller: processes ready work and runs callbacks. Returns the number of
-  /// completions and messages handled. `timeout_ns` is as for `IoQueue::poll`.
+  /// completions and messages handled. `timeout_ns` is as for `IoQueue::poll`. If a callback
+  /// throws, the exception propagates, and the next call runs the later callbacks.
   std::size_t poll(std::int64_t timeout_ns = 0);
   /// A descriptor that is readable when `poll` has work, including timers; -1 in the simulator.
   int native_handle() const;
