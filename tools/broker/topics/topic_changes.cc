@@ -6,13 +6,18 @@
 
 #include "storage/base/assert.h"
 #include "tools/broker/net/ask.h"
+#include "tools/broker/net/countdown.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/topics/topic_config.h"
+#include "tools/broker/topics/topic_log_options.h"
 #include "tools/common/text.h"
 #include "tools/metadata/metadata_record.h"
 
 namespace oncelog::tools::broker {
 namespace {
+
+/// Bounds the time for which a batch delays other changes and a shutdown.
+constexpr int kBatchChangesMax = 1000;
 
 Error refused(std::string why) {
   return make_error(ErrorCode::kInvalidArgument, std::move(why));
@@ -92,7 +97,7 @@ Status TopicChanges::check_changeable(const std::string& name) const {
 
 // Each log holds a descriptor, so a broker with too many of them could not start again.
 Status TopicChanges::check_room(std::int32_t partitions) const {
-  const std::int64_t logs = topics_.log_count() + partitions;
+  const std::int64_t logs = topics_.log_count() + new_logs_ + partitions;
   if (logs <= options_.logs_max) return {};
   return make_error(
       ErrorCode::kPolicyViolation,
@@ -142,118 +147,192 @@ Result<TopicConfig> TopicChanges::check_config(const std::string& name,
   return config;
 }
 
-void TopicChanges::enqueue(std::function<Status()> start, Done done) {
-  changes_.push_back({std::move(start), std::move(done)});
-  if (changes_.size() == 1) start_change();
+void TopicChanges::enqueue(Change change) {
+  waiting_.push_back(std::move(change));
+  // Posted, so that the other changes of the request join the batch.
+  if (!std::exchange(is_busy_, true)) loop_.post([this] { start_batch(); });
 }
 
-void TopicChanges::start_change() {
-  ONCELOG_ASSERT(!changes_.empty());
-  if (const Status started = changes_.front().start(); !started.ok()) finish_change(started);
+void TopicChanges::start_batch() {
+  ONCELOG_ASSERT(!waiting_.empty() && running_.empty());
+  const Kind kind = waiting_.front().kind;
+  const TopicEntries batch = take_batch(kind);
+  if (batch.empty()) return finish_batch({});
+  switch (kind) {
+    case Kind::kAddPartitions:
+      return add_partitions(batch);
+    case Kind::kConfigure:
+      return configure_topics(batch);
+    case Kind::kConfigureGroup:
+      return configure_groups(batch);
+    case Kind::kRemove:
+      return remove_topics(names_in(batch));
+  }
 }
 
-void TopicChanges::finish_change(const Status& status) {
-  ONCELOG_ASSERT(!changes_.empty());
-  const Done done = std::move(changes_.front().done);
-  changes_.pop_front();
-  // Posted, so that a long run of refused changes does not recurse.
-  if (!changes_.empty()) loop_.post([this] { start_change(); });
-  done(status);
+/// Completes the changes that fail their checks, and moves the others to `running_`. A change waits
+/// if an earlier one has a similar name, because its checks depend on that one's outcome.
+TopicEntries TopicChanges::take_batch(Kind kind) {
+  TopicEntries batch;
+  std::set<std::string> earlier;
+  auto next = waiting_.begin();
+  for (int seen = 0; seen < kBatchChangesMax && next != waiting_.end(); ++seen) {
+    const auto change = next++;
+    const auto [key, is_first] = earlier.insert(collision_key(change->name));
+    if (!is_first || change->kind != kind) continue;
+    if (Result<TopicEntry> planned = change->plan(); planned.ok()) {
+      batch.emplace(change->name, std::move(*planned));
+      running_.splice(running_.end(), waiting_, change);
+    } else {
+      earlier.erase(key);
+      change->done(planned.error());
+      waiting_.erase(change);
+    }
+  }
+  return batch;
 }
 
-void TopicChanges::add_partitions(const std::string& name, const TopicEntry& entry) {
-  ask(
-      loop_, [storage = storage_, name, entry] { return storage->add_partitions(name, entry); },
-      [this, name](const Result<std::vector<OpenOutcome>>& logs) {
-        if (logs.ok()) {
-          publish_change(name);
-          serve(*logs);
-          image_.update(topics_, name);
-        }
-        finish_change(logs.status());
-      });
+void TopicChanges::finish_batch(const TopicFailures& failures) {
+  for (const Change& change : std::exchange(running_, {})) {
+    const auto failure = failures.find(change.name);
+    change.done(failure == failures.end() ? Status() : failure->second);
+  }
+  is_busy_ = !waiting_.empty();
+  if (is_busy_) loop_.post([this] { start_batch(); });
 }
 
 void TopicChanges::create(const std::string& name, const TopicEntry& entry, Done done) {
-  const auto start = [this, name, entry]() -> Status {
+  const auto plan = [this, name, entry]() -> Result<TopicEntry> {
     ONCELOG_TRY(check_new(name, entry));
     ONCELOG_TRY(check_conflicts(name));
     ONCELOG_TRY(check_room(entry.partitions));
-    add_partitions(name, entry);
-    return {};
+    new_logs_ += entry.partitions;
+    return entry;
   };
-  enqueue(start, std::move(done));
+  enqueue({Kind::kAddPartitions, name, plan, std::move(done)});
 }
 
 void TopicChanges::extend(const std::string& name, std::int32_t partitions, Done done) {
-  const auto start = [this, name, partitions]() -> Status {
+  const auto plan = [this, name, partitions]() -> Result<TopicEntry> {
     ONCELOG_TRY(check_extension(name, partitions));
-    add_partitions(name, {partitions});
-    return {};
+    new_logs_ += partitions - std::ssize(topics_.all().at(name).partitions);
+    return TopicEntry{partitions};
   };
-  enqueue(start, std::move(done));
+  enqueue({Kind::kAddPartitions, name, plan, std::move(done)});
+}
+
+void TopicChanges::add_partitions(const TopicEntries& batch) {
+  ask(
+      loop_, [storage = storage_, batch] { return storage->add_partitions(batch); },
+      [this, requested = names_in(batch)](const AddedPartitions& added) {
+        TopicNames names = requested;
+        std::erase_if(names,
+                      [&](const std::string& name) { return added.failures.contains(name); });
+        for (const std::string& name : names)
+          publish_change(name);
+        serve(added.logs);
+        new_logs_ = 0;
+        for (const std::string& name : names)
+          image_.update(topics_, name);
+        finish_batch(added.failures);
+      });
 }
 
 void TopicChanges::configure(const std::string& name, const ConfigChange& change, Done done) {
-  const auto start = [this, name, change]() -> Status {
-    ONCELOG_TRY_ASSIGN(const TopicConfig config, check_config(name, change));
-    ask(
-        loop_, [storage = storage_, name, config] { return storage->configure(name, config); },
-        [this, name](const Status& configured) {
-          publish_change(name);
-          image_.update(topics_, name);
-          finish_change(configured);
-        });
-    return {};
+  const auto plan = [this, name, change]() -> Result<TopicEntry> {
+    ONCELOG_TRY_ASSIGN(TopicConfig config, check_config(name, change));
+    return TopicEntry{.config = std::move(config)};
   };
-  enqueue(start, std::move(done));
+  enqueue({Kind::kConfigure, name, plan, std::move(done)});
+}
+
+void TopicChanges::configure_topics(const TopicEntries& batch) {
+  ask(
+      loop_, [storage = storage_, batch] { return storage->configure(batch); },
+      [this, batch](const Status& stored) {
+        if (stored.ok()) return apply_configs(batch);
+        finish_batch(for_all(names_in(batch), stored));
+      });
+}
+
+/// Reconfigures all open logs at once. The others get their options at the next start.
+void TopicChanges::apply_configs(const TopicEntries& batch) {
+  const auto failures = std::make_shared<TopicFailures>();
+  const Countdown applied([this, failures] { finish_batch(*failures); });
+  for (const auto& [name, entry] : batch) {
+    publish_change(name);
+    image_.update(topics_, name);
+    LogOptions options = topic_log_options(name, options_.log, entry.config, {options_.defaults});
+    for (const std::shared_ptr<Partition>& partition : topics_.all().at(name).partitions) {
+      if (!partition->log) continue;
+      // An open log would refuse all the options if this one differed.
+      options.segment_index_bytes = partition->log->options().segment_index_bytes;
+      const auto done = [failures, topic = name, end = applied.add()](const Status& status) {
+        if (!status.ok()) failures->emplace(topic, status.error());
+        end();
+      };
+      partition->log->set_options(options, on_loop<Status>(loop_, done));
+    }
+  }
+  applied.start();
 }
 
 void TopicChanges::configure_group(const std::string& group, const ConfigChange& change,
                                    Done done) {
-  const auto start = [this, group, change]() -> Status {
-    ONCELOG_TRY_ASSIGN(const TopicConfig config, change(image_.get().group_config(group)));
-    ask(
-        loop_,
-        [storage = storage_, group, config] { return storage->configure_group(group, config); },
-        [this](const Status& configured) {
-          image_.set_groups(storage_->groups());
-          finish_change(configured);
-        });
-    return {};
+  const auto plan = [this, group, change]() -> Result<TopicEntry> {
+    ONCELOG_TRY_ASSIGN(TopicConfig config, change(image_.get().group_config(group)));
+    return TopicEntry{.config = std::move(config)};
   };
-  enqueue(start, std::move(done));
+  enqueue({Kind::kConfigureGroup, group, plan, std::move(done)});
+}
+
+void TopicChanges::configure_groups(const TopicEntries& batch) {
+  ask(
+      loop_, [storage = storage_, batch] { return storage->configure_groups(batch); },
+      [this, names = names_in(batch)](const Status& stored) {
+        image_.set_groups(storage_->groups());
+        finish_batch(for_all(names, stored));
+      });
 }
 
 void TopicChanges::remove(const std::string& name, Done done) {
   const TopicId id = topics_.all().contains(name) ? topics_.all().at(name).id : kNoTopicId;
-  const auto start = [this, name, id]() -> Status {
+  const auto plan = [this, name, id]() -> Result<TopicEntry> {
     // A queued change may have replaced the topic with another of the same name.
     if (topics_.name_of(id) == nullptr)
       return make_error(ErrorCode::kNotFound, text("topic {} does not exist", name));
     ONCELOG_TRY(check_changeable(name));
-    ask(
-        loop_, [storage = storage_, name] { return storage->mark_deleted(name); },
-        [this, name](const Status& marked) {
-          if (!storage_->entries().at(name).deleting) return finish_change(marked);
-          const std::weak_ptr<const void> commits = topics_.all().at(name).commit_pin;
-          unpublish(name);
-          clean_up(name, commits, marked);
-        });
-    return {};
+    return TopicEntry();
   };
-  enqueue(start, std::move(done));
+  enqueue({Kind::kRemove, name, plan, std::move(done)});
 }
 
-void TopicChanges::clean_up(const std::string& name, const std::weak_ptr<const void>& commits,
-                            const Status& outcome) {
-  if (!commits.expired()) {
-    loop_.after(1, [this, name, commits, outcome] { clean_up(name, commits, outcome); });
+void TopicChanges::remove_topics(const TopicNames& names) {
+  ask(
+      loop_, [storage = storage_, names] { return storage->mark_deleted(names); },
+      [this, names](const Status& marked) {
+        TopicNames deleted;
+        CommitPins commits;
+        for (const std::string& name : names) {
+          if (!storage_->entries().at(name).deleting) continue;
+          deleted.insert(name);
+          commits.emplace_back(topics_.all().at(name).commit_pin);
+          unpublish(name);
+        }
+        clean_up(deleted, commits, for_all(names, marked));
+      });
+}
+
+/// First waits for the offset commits that are in progress.
+void TopicChanges::clean_up(const TopicNames& names, const CommitPins& commits,
+                            const TopicFailures& failures) {
+  if (!std::ranges::all_of(commits, [](const auto& pin) { return pin.expired(); })) {
+    loop_.after(1, [this, names, commits, failures] { clean_up(names, commits, failures); });
     return;
   }
   ask(
-      loop_, [storage = storage_, name] { return storage->clean_up(name); },
-      [this, outcome](const Status&) { finish_change(outcome); });
+      loop_, [storage = storage_, names] { return storage->clean_up(names); },
+      [this, failures](const TopicFailures&) { finish_batch(failures); });
 }
 
 }  // namespace oncelog::tools::broker

@@ -2,8 +2,8 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <set>
@@ -43,9 +43,10 @@ class TopicChanges {
 
   LocalImage& image() { return image_; }
 
-  // Changes run one at a time, and are durable when `done` reports success. Each first makes the
-  // checks listed after it. kInvalidArgument means that a name, count or setting breaks Kafka's
-  // rules, or that the topic is internal.
+  // The changes of one name run in order. Waiting changes of one kind run as a batch, which shares
+  // its flushes. A change first makes the checks listed after it, and is durable when `done`
+  // reports success. kInvalidArgument means that a name, count or setting breaks Kafka's rules, or
+  // that the topic is internal.
   void create(const std::string& name, const TopicEntry& entry, Done done);
   /// Errors: kAlreadyExists.
   Status check_new(const std::string& name, const TopicEntry& entry) const;
@@ -70,17 +71,27 @@ class TopicChanges {
   void remove(const std::string& name, Done done);
 
  private:
+  enum class Kind : std::uint8_t { kAddPartitions, kConfigure, kConfigureGroup, kRemove };
   struct Change {
-    std::function<Status()> start;  ///< after success, leads to a later `finish_change`
+    Kind kind = Kind::kAddPartitions;
+    std::string name;
+    std::function<Result<TopicEntry>()> plan;  ///< makes the checks, and returns the wanted state
     Done done;
   };
-  void enqueue(std::function<Status()> start, Done done);
-  void start_change();
-  void finish_change(const Status& status);
+  using CommitPins = std::vector<std::weak_ptr<const void>>;
+
+  void enqueue(Change change);
+  void start_batch();
+  TopicEntries take_batch(Kind kind);
+  void finish_batch(const TopicFailures& failures);
   Status check_changeable(const std::string& name) const;
-  void add_partitions(const std::string& name, const TopicEntry& entry);
-  void clean_up(const std::string& name, const std::weak_ptr<const void>& commits,
-                const Status& outcome);
+  // Each of these four leads to a later `finish_batch`.
+  void add_partitions(const TopicEntries& batch);
+  void configure_topics(const TopicEntries& batch);
+  void configure_groups(const TopicEntries& batch);
+  void remove_topics(const TopicNames& names);
+  void apply_configs(const TopicEntries& batch);
+  void clean_up(const TopicNames& names, const CommitPins& commits, const TopicFailures& failures);
   void publish(const std::string& name);
   void publish_change(const std::string& name);
   void unpublish(const std::string& name);
@@ -94,7 +105,10 @@ class TopicChanges {
   const std::shared_ptr<TopicStorage> storage_;  // used only by the running change
   /// By name with '_' for '.'. Topics found at startup may collide.
   std::map<std::string, std::set<std::string>> by_collision_key_;
-  std::deque<Change> changes_;  // the first one is running
+  std::list<Change> waiting_;
+  std::list<Change> running_;
+  std::int64_t new_logs_ = 0;  // that the running batch creates
+  bool is_busy_ = false;       // a batch is running, or its start is posted
 };
 
 }  // namespace oncelog::tools::broker

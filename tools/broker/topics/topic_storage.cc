@@ -2,6 +2,7 @@
 #include "tools/broker/topics/topic_storage.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <random>
 #include <set>
@@ -43,12 +44,27 @@ void make_ids_unique(TopicEntries& topics, const TopicEntries& stored) {
   }
 }
 
-/// Kafka's leaders begin with epoch 0, and clients take -1 to mean that epochs are unsupported.
-Status begin_leading(Log& log) {
-  return log.leader_epoch() == kNoLeaderEpoch ? log.assign_leader_epoch(0) : Status();
+void list_partitions(const std::string& topic, std::int32_t begin, std::int32_t end,
+                     std::vector<TopicPartition>& names) {
+  for (std::int32_t i = begin; i < end; ++i)
+    names.push_back({topic, i});
+}
+
+void log_deleted_offsets(const std::string& topic, const Result<std::size_t>& count) {
+  if (!count.ok() || *count == 0) return;
+  log_event(Level::kInfo, "offsets_deleted", topic,
+            text("group offsets deleted with the topic: {}", *count));
 }
 
 }  // namespace
+
+TopicFailures for_all(const TopicNames& names, const Status& status) {
+  TopicFailures failures;
+  if (status.ok()) return failures;
+  for (const std::string& name : names)
+    failures.emplace(name, status.error());
+  return failures;
+}
 
 Result<std::vector<OpenOutcome>> TopicStorage::load() {
   ONCELOG_TRY_ASSIGN(StartupPlan plan, plan_startup(options_, *store_));
@@ -63,18 +79,17 @@ Result<std::vector<OpenOutcome>> TopicStorage::load() {
                 return std::ranges::count(plan.stored.current_in, data_dir) > 0 &&
                        options_.io->files().sync_directory(data_dir).ok();
               });
-  for (const auto& [name, count] : std::map(file_.creating))
-    static_cast<void>(clean_up(name));
+  clean_up(names_in(file_.creating));
   std::vector<OpenOutcome> logs = open_logs();
   for (const auto& [name, entry] : plan.to_add) {
-    const Result<std::vector<OpenOutcome>> added = add_partitions(name, entry);
-    if (added.ok()) {
-      logs.insert(logs.end(), added->begin(), added->end());
-      if (options_.internal.contains(name)) gather_internal(*added);
+    const AddedPartitions added = add_partitions({{name, entry}});
+    if (added.failures.empty()) {
+      logs.insert(logs.end(), added.logs.begin(), added.logs.end());
+      if (options_.internal.contains(name)) gather_internal(added.logs);
     } else if (options_.internal.contains(name) && directories.offline.empty()) {
-      return added.error();
+      return added.failures.at(name);
     } else {
-      log_event(Level::kWarn, "creation_undone", name, to_string(added.error()));
+      log_event(Level::kWarn, "creation_undone", name, to_string(added.failures.at(name)));
     }
   }
   // On a full disk the next start derives the same topics, and only a running broker frees space.
@@ -114,19 +129,37 @@ std::vector<OpenOutcome> TopicStorage::open_logs() {
   std::erase_if(logs, [&](const OpenOutcome& opened) { return !is_partition(opened.name); });
   for (OpenOutcome& opened : logs) {
     if (excess.contains(opened.name)) opened.log = descriptor_limit_error(options_.logs_max);
-    if (!opened.log.ok() || options_.internal.contains(opened.name.topic)) continue;
-    if (const Status led = begin_leading(**opened.log); !led.ok())
-      log_event(Level::kWarn, "no_leader_epoch", to_string(opened.name), to_string(led.error()));
   }
+  for (const auto& [name, error] : begin_leading(logs))
+    log_event(Level::kWarn, "no_leader_epoch", to_string(name), to_string(error));
   return logs;
+}
+
+/// Kafka's leaders begin with epoch 0, and clients take -1 to mean that epochs are unsupported.
+std::map<TopicPartition, Error> TopicStorage::begin_leading(
+    const std::vector<OpenOutcome>& logs) const {
+  std::vector<Log*> leaderless;
+  for (const auto& [name, log] : logs) {
+    if (!log.ok() || options_.internal.contains(name.topic)) continue;
+    if ((*log)->leader_epoch() == kNoLeaderEpoch) leaderless.push_back(log->get());
+  }
+  // Calls that run together share their flushes. Repeating one only waits for it, or retries it.
+  for (std::size_t i = 1; i < leaderless.size(); ++i)
+    leaderless[i]->assign_leader_epoch(0, nullptr);
+  std::map<TopicPartition, Error> failures;
+  for (Log* const log : leaderless) {
+    if (const Status led = log->assign_leader_epoch(0); !led.ok())
+      failures.emplace(log->name(), led.error());
+  }
+  return failures;
 }
 
 void TopicStorage::attach(std::shared_ptr<OffsetStore> offsets) {
   offsets_ = std::move(offsets);
   is_attached_ = true;
-  for (const auto& [name, entry] : TopicEntries(file_.topics)) {
-    if (entry.deleting) static_cast<void>(clean_up(name));
-  }
+  TopicEntries deleting = file_.topics;
+  std::erase_if(deleting, [](const auto& topic) { return !topic.second.deleting; });
+  clean_up(names_in(deleting));
 }
 
 LogOptions TopicStorage::options_of(const std::string& name, const TopicConfig& config) const {
@@ -196,83 +229,104 @@ std::vector<LogSummary> TopicStorage::logs_between(const std::string& name, std:
   return logs;
 }
 
-Result<std::vector<OpenOutcome>> TopicStorage::add_partitions(const std::string& name,
-                                                              const TopicEntry& wanted) {
-  ONCELOG_TRY(clean_up(name));
+std::int32_t TopicStorage::partitions_of(const std::string& name) const {
+  return file_.topics.contains(name) ? file_.topics.at(name).partitions : 0;
+}
+
+Result<TopicEntry> TopicStorage::plan_addition(const std::string& name,
+                                               const TopicEntry& wanted) const {
   TopicEntry entry = file_.topics.contains(name)
                          ? file_.topics.at(name)
                          : TopicEntry{.config = wanted.config, .id = random_topic_id()};
   const std::int32_t begin = std::exchange(entry.partitions, wanted.partitions);
-  if (const auto foreign = logs_between(name, begin, entry.partitions); !foreign.empty()) {
-    return make_error(
-        ErrorCode::kPolicyViolation,
-        text("the directory {} exists and is not part of the topic; move it away and restart",
-             to_string(foreign.front().name)));
-  }
-  TopicFile next = file_;
-  next.creating[name] = entry.partitions;
-  ONCELOG_TRY(commit(next));
-  Result<std::vector<OpenOutcome>> logs = create_logs(name, entry, begin);
-  next.creating.erase(name);
-  next.topics[name] = entry;
-  const Status committed = logs.ok() ? commit(std::move(next)) : logs.status();
-  if (committed.ok()) return logs;
-  static_cast<void>(clean_up(name));
-  return committed.error();
+  const std::vector<LogSummary> foreign = logs_between(name, begin, entry.partitions);
+  if (foreign.empty()) return entry;
+  return make_error(
+      ErrorCode::kPolicyViolation,
+      text("the directory {} exists and is not part of the topic; move it away and restart",
+           to_string(foreign.front().name)));
 }
 
-Result<std::vector<OpenOutcome>> TopicStorage::create_logs(const std::string& name,
-                                                           const TopicEntry& entry,
-                                                           std::int32_t begin) {
-  std::vector<NewLog> wanted(
-      static_cast<std::size_t>(entry.partitions - begin),
-      {{name, 0}, options_of(name, entry.config), format_topic_id(entry.id)});
-  for (NewLog& log : wanted)
-    log.name.partition = begin++;
-  std::vector<OpenOutcome> logs = store_->create_logs(wanted);
-  for (const OpenOutcome& created : logs) {
-    ONCELOG_TRY(created.log.status());
+AddedPartitions TopicStorage::add_partitions(const TopicEntries& wanted) {
+  TopicFailures refused = clean_up(names_in(wanted));
+  TopicEntries planned;
+  TopicFile next = file_;
+  for (const auto& [name, one] : wanted) {
+    if (refused.contains(name)) continue;
+    if (const Result<TopicEntry> entry = plan_addition(name, one); entry.ok()) {
+      planned[name] = *entry;
+      next.creating[name] = entry->partitions;
+    } else {
+      refused.emplace(name, entry.error());
+    }
+  }
+  if (!planned.empty()) refused.merge(for_all(names_in(planned), commit(next)));
+  if (refused.size() == wanted.size()) return {.failures = std::move(refused)};
+
+  AddedPartitions added = create_logs(planned);
+  std::erase_if(planned, [&](const auto& topic) { return added.failures.contains(topic.first); });
+  for (const auto& [name, entry] : planned) {
+    next.creating.erase(name);
+    next.topics[name] = entry;
+  }
+  if (!planned.empty()) added.failures.merge(for_all(names_in(planned), commit(std::move(next))));
+  clean_up(names_in(added.failures));
+  std::erase_if(added.logs,
+                [&](const OpenOutcome& one) { return added.failures.contains(one.name.topic); });
+  added.failures.merge(refused);
+  return added;
+}
+
+AddedPartitions TopicStorage::create_logs(const TopicEntries& planned) {
+  std::vector<NewLog> wanted;
+  for (const auto& [name, entry] : planned) {
+    const LogOptions options = options_of(name, entry.config);
+    for (std::int32_t i = partitions_of(name); i < entry.partitions; ++i)
+      wanted.push_back({{name, i}, options, format_topic_id(entry.id)});
+  }
+  AddedPartitions added{store_->create_logs(wanted)};
+  for (const auto& [name, log] : added.logs) {
+    if (!log.ok()) {
+      added.failures.emplace(name.topic, log.error());
+      continue;
+    }
     // An outdated copy could still call an earlier topic of this name deleted.
-    const auto outdated = outdated_.find(data_dir_of((*created.log)->directory()));
-    if (outdated != outdated_.end()) return outdated->second;
-    if (!options_.internal.contains(name)) ONCELOG_TRY(begin_leading(**created.log));
+    const auto outdated = outdated_.find(data_dir_of((*log)->directory()));
+    if (outdated != outdated_.end()) added.failures.emplace(name.topic, outdated->second);
   }
-  return logs;
+  std::erase_if(added.logs,
+                [&](const OpenOutcome& one) { return added.failures.contains(one.name.topic); });
+  for (const auto& [name, error] : begin_leading(added.logs))
+    added.failures.emplace(name.topic, error);
+  return added;
 }
 
-Status TopicStorage::configure(const std::string& name, const TopicConfig& config) {
+Status TopicStorage::configure(const TopicEntries& wanted) {
   TopicFile next = file_;
-  next.topics.at(name).config = config;
-  ONCELOG_TRY(commit(std::move(next)));
-  LogOptions options = options_of(name, config);
-  Status first_failure;
-  for (std::int32_t i = 0; i < file_.topics.at(name).partitions; ++i) {
-    const Result<std::shared_ptr<Log>> log = store_->find_log({name, i});
-    if (!log.ok()) continue;  // offline until the next start
-    // An open log would refuse all the options if this one differed. It applies at the next start.
-    options.segment_index_bytes = (*log)->options().segment_index_bytes;
-    Status applied = (*log)->set_options(options);
-    if (first_failure.ok()) first_failure = std::move(applied);
-  }
-  return first_failure;
-}
-
-Status TopicStorage::configure_group(const std::string& group, const TopicConfig& config) {
-  TopicFile next = file_;
-  next.groups[group] = config;
-  if (config.empty()) next.groups.erase(group);
+  for (const auto& [name, entry] : wanted)
+    next.topics.at(name).config = entry.config;
   return commit(std::move(next));
 }
 
-Status TopicStorage::mark_deleted(const std::string& name) {
+Status TopicStorage::configure_groups(const TopicEntries& wanted) {
   TopicFile next = file_;
-  next.topics.at(name).deleting = true;
+  for (const auto& [group, entry] : wanted) {
+    next.groups[group] = entry.config;
+    if (entry.config.empty()) next.groups.erase(group);
+  }
+  return commit(std::move(next));
+}
+
+Status TopicStorage::mark_deleted(const TopicNames& names) {
+  TopicFile next = file_;
+  for (const std::string& name : names)
+    next.topics.at(name).deleting = true;
   Status committed = commit(next);
   if (is_saved_ && !failed_with(committed, ErrorCode::kDiskFull)) return committed;
   if (failed_with(committed, ErrorCode::kDiskFull)) {
     file_ = std::move(next);
     is_saved_ = false;
-    return save_deletion(name);
+    return save_deletions(names);
   }
   // A topic that the next start may delete must not accept more records.
   const Result<TopicCopies> on_disk = load_topic_copies(options_.io->files(), options_.data_dirs);
@@ -280,12 +334,13 @@ Status TopicStorage::mark_deleted(const std::string& name) {
   return committed;
 }
 
-/// Makes `deleting` durable: in the topics file or, on a full disk, as an empty file.
-Status TopicStorage::save_deletion(const std::string& name) {
+/// Makes `deleting` durable: in the topics file or, on a full disk, as empty files.
+Status TopicStorage::save_deletions(const TopicNames& names) {
   if (Status saved = save(); !failed_with(saved, ErrorCode::kDiskFull)) return saved;
   FileSystem& files = options_.io->files();
   const Status marked = in_any_directory([&](const std::string& data_dir) -> Status {
-    ONCELOG_TRY(files.open(marker_path(data_dir, name), OpenMode::kCreate).status());
+    for (const std::string& name : names)
+      ONCELOG_TRY(files.open(marker_path(data_dir, name), OpenMode::kCreate).status());
     return files.sync_directory(data_dir);
   });
   // Without room even for an empty file, deleting the logs is the only way to get any.
@@ -296,43 +351,70 @@ std::string TopicStorage::marker_path(const std::string& data_dir, const std::st
   return text("{}/{}", data_dir, deletion_marker(file_, file_.topics.at(name)));
 }
 
-Status TopicStorage::clean_up(const std::string& name) {
-  Status cleaned = undo_creation(name);
-  if (cleaned.ok()) cleaned = finish_deletion(name);
-  if (!cleaned.ok()) {
-    log_event(
-        Level::kWarn, "cleanup_failed", name,
-        text("{}; retrying at the next start or use of the name", to_string(cleaned.error())));
+TopicFailures TopicStorage::clean_up(const TopicNames& names) {
+  TopicFailures failures = undo_creations(names);
+  TopicNames rest = names;
+  std::erase_if(rest, [&](const std::string& name) { return failures.contains(name); });
+  failures.merge(finish_deletions(std::move(rest)));
+  for (const auto& [name, error] : failures) {
+    log_event(Level::kWarn, "cleanup_failed", name,
+              text("{}; retrying at the next start or use of the name", to_string(error)));
   }
-  return cleaned;
+  return failures;
 }
 
-/// Logs that the store no longer lists are included: it may have steps of their deletion to retry.
-Status TopicStorage::delete_logs(const std::string& name, std::int32_t begin, std::int32_t end,
-                                 std::string_view reason) {
-  std::vector<TopicPartition> names(static_cast<std::size_t>(std::max(end - begin, 0)), {name, 0});
-  for (TopicPartition& partition : names)
-    partition.partition = begin++;
+/// Pass also the logs that the store no longer lists: it may have steps of their deletion to retry.
+TopicFailures TopicStorage::delete_logs(const std::vector<TopicPartition>& names,
+                                        std::string_view reason) {
   const std::vector<Status> outcomes = store_->delete_logs(names);
-  Status first_failure;
+  TopicFailures failures;
   for (std::size_t i = 0; i < names.size(); ++i) {
-    if (outcomes[i].ok()) log_event(Level::kInfo, "partition_deleted", to_string(names[i]), reason);
-    if (first_failure.ok() && !failed_with(outcomes[i], ErrorCode::kNotFound))
-      first_failure = outcomes[i];
+    if (outcomes[i].ok()) {
+      log_event(Level::kInfo, "partition_deleted", to_string(names[i]), reason);
+    } else if (!failed_with(outcomes[i], ErrorCode::kNotFound)) {
+      failures.emplace(names[i].topic, outcomes[i].error());
+    }
   }
-  return first_failure;
+  return failures;
 }
 
-Status TopicStorage::undo_creation(const std::string& name) {
-  if (!file_.creating.contains(name)) return {};
-  const std::int32_t begin = file_.topics.contains(name) ? file_.topics.at(name).partitions : 0;
+TopicFailures TopicStorage::delete_offsets(const TopicNames& names) {
+  if (!offsets_) {
+    return for_all(names, make_error(ErrorCode::kIo,
+                                     "cannot delete the topic's group offsets while the "
+                                     "coordinators are offline"));
+  }
+  // The removals share a flush in the same way as the calls of `begin_leading`.
+  for (const std::string& name : names) {
+    if (name == *names.begin()) continue;
+    offsets_->remove_topic(name, std::bind_front(log_deleted_offsets, name));
+  }
+  TopicFailures failures;
+  for (const std::string& name : names) {
+    const Result<std::size_t> removed = offsets_->remove_topic(name);
+    log_deleted_offsets(name, removed);
+    if (!removed.ok()) failures.emplace(name, removed.error());
+  }
+  return failures;
+}
+
+TopicFailures TopicStorage::undo_creations(TopicNames names) {
+  std::erase_if(names, [this](const std::string& name) { return !file_.creating.contains(name); });
+  if (names.empty()) return {};
   // The file on disk must not list the logs as live. A full disk fails a save before its rename.
-  if (const Status saved = save(); !failed_with(saved, ErrorCode::kDiskFull)) ONCELOG_TRY(saved);
-  ONCELOG_TRY(delete_logs(name, begin, file_.creating.at(name), "its creation did not finish"));
-  file_.creating.erase(name);
-  is_saved_ = false;
+  if (const Status saved = save(); !saved.ok() && !failed_with(saved, ErrorCode::kDiskFull))
+    return for_all(names, saved);
+  std::vector<TopicPartition> logs;
+  for (const std::string& name : names)
+    list_partitions(name, partitions_of(name), file_.creating.at(name), logs);
+  TopicFailures failures = delete_logs(logs, "its creation did not finish");
+  for (const std::string& name : names) {
+    if (failures.contains(name)) continue;
+    file_.creating.erase(name);
+    is_saved_ = false;
+  }
   static_cast<void>(save());  // an announcement without logs is harmless
-  return {};
+  return failures;
 }
 
 /// The topic's id, and the readable ids of its partitions.
@@ -346,33 +428,42 @@ std::set<TopicId> TopicStorage::ids_of(const std::string& name) const {
   return ids;
 }
 
-Status TopicStorage::finish_deletion(const std::string& name) {
-  if (!is_attached_ || !file_.topics.contains(name) || !file_.topics.at(name).deleting) return {};
-  ONCELOG_TRY(save_deletion(name));
-  const std::set<TopicId> ids = ids_of(name);
-  const Status deleted =
-      delete_logs(name, 0, file_.topics.at(name).partitions, "the topic was deleted");
-  if (!offsets_) {
-    return make_error(ErrorCode::kIo,
-                      "cannot delete the topic's group offsets while the coordinators are offline");
+TopicFailures TopicStorage::finish_deletions(TopicNames names) {
+  std::erase_if(names, [this](const std::string& name) {
+    return !file_.topics.contains(name) || !file_.topics.at(name).deleting;
+  });
+  if (!is_attached_ || names.empty()) return {};
+  if (const Status saved = save_deletions(names); !saved.ok()) return for_all(names, saved);
+  std::map<std::string, std::set<TopicId>> ids;
+  std::vector<TopicPartition> logs;
+  for (const std::string& name : names) {
+    ids[name] = ids_of(name);
+    list_partitions(name, 0, partitions_of(name), logs);
   }
-  ONCELOG_TRY_ASSIGN(const std::size_t removed, offsets_->remove_topic(name));
-  if (removed > 0)
-    log_event(Level::kInfo, "offsets_deleted", name,
-              text("group offsets deleted with the topic: {}", removed));
-  ONCELOG_TRY(deleted);
-  // A restored backup of the topic would have the id in the marker's name, so the marker must not
+  TopicFailures failures = delete_logs(logs, "the topic was deleted");
+  failures.merge(delete_offsets(names));
+  std::erase_if(ids, [&](const auto& topic) { return failures.contains(topic.first); });
+  if (!ids.empty()) failures.merge(for_all(names_in(ids), forget_deleted(ids)));
+  return failures;
+}
+
+Status TopicStorage::forget_deleted(const std::map<std::string, std::set<TopicId>>& ids) {
+  // A restored backup of a topic would have the id in the marker's name, so the marker must not
   // outlive the entry that makes a later start remove it.
   ONCELOG_TRY(save());
   ONCELOG_TRY(in_any_directory([&](const std::string& data_dir) -> Status {
-    Status unmarked = options_.io->files().unlink(marker_path(data_dir, name));
-    if (!unmarked.ok() && !failed_with(unmarked, ErrorCode::kNotFound)) return unmarked;
+    for (const auto& topic : ids) {
+      Status unmarked = options_.io->files().unlink(marker_path(data_dir, topic.first));
+      if (!unmarked.ok() && !failed_with(unmarked, ErrorCode::kNotFound)) return unmarked;
+    }
     return options_.io->files().sync_directory(data_dir);
   }));
   TopicFile next = file_;
-  next.topics.erase(name);
-  for (const TopicId& id : ids)
-    remember_deleted(next, {name, id});
+  for (const auto& [name, of_topic] : ids) {
+    next.topics.erase(name);
+    for (const TopicId& id : of_topic)
+      remember_deleted(next, {name, id});
+  }
   return commit(std::move(next));
 }
 

@@ -6,6 +6,7 @@
 //   The file announces new partitions before their logs exist, and keeps a deleted topic until its
 //   logs and offsets are gone. Leftovers are therefore never adopted, and are removed before the
 //   name is used again.
+//   The topics of one call share their flushes.
 // THREADS  one call at a time; calls block.
 #pragma once
 
@@ -29,6 +30,25 @@
 
 namespace oncelog::tools::broker {
 
+using TopicNames = std::set<std::string>;
+using TopicFailures = std::map<std::string, Error>;  ///< by topic
+
+template <class Value>
+TopicNames names_in(const std::map<std::string, Value>& by_topic) {
+  TopicNames names;
+  for (const auto& [name, value] : by_topic)
+    names.insert(names.end(), name);
+  return names;
+}
+
+/// Empty if `status` is a success.
+TopicFailures for_all(const TopicNames& names, const Status& status);
+
+struct AddedPartitions {
+  std::vector<OpenOutcome> logs = {};  ///< of the topics that did not fail
+  TopicFailures failures = {};
+};
+
 class TopicStorage {
  public:
   TopicStorage(std::shared_ptr<Store> store, TopicOptions options)
@@ -43,36 +63,39 @@ class TopicStorage {
   const TopicEntries& entries() const { return file_.topics; }
   const GroupConfigs& groups() const { return file_.groups; }
 
-  /// Creates a topic, or extends it if it exists, to `wanted.partitions`. Returns the new logs.
-  Result<std::vector<OpenOutcome>> add_partitions(const std::string& name,
-                                                  const TopicEntry& wanted);
-  /// After an error, `entries` shows whether the change was committed.
-  Status configure(const std::string& name, const TopicConfig& config);
-  Status configure_group(const std::string& group, const TopicConfig& config);
-  /// Commits a deletion. After an error, `entries` shows whether the topic may still be served.
-  Status mark_deleted(const std::string& name);
-  /// Removes what a deletion or a failed creation left of a topic. Failures are also logged.
-  Status clean_up(const std::string& name);
+  /// Creates each topic, or extends it if it exists, to its `partitions`.
+  AddedPartitions add_partitions(const TopicEntries& wanted);
+  /// Stores the `config` of each topic. The caller applies it to the open logs.
+  Status configure(const TopicEntries& wanted);
+  /// The same for groups.
+  Status configure_groups(const TopicEntries& wanted);
+  /// Commits deletions. After an error, `entries` shows whether the topics may still be served.
+  Status mark_deleted(const TopicNames& names);
+  /// Removes what deletions or failed creations left of these topics. Failures are also logged.
+  TopicFailures clean_up(const TopicNames& names);
 
  private:
   Status in_any_directory(const std::function<Status(const std::string&)>& step);
   Status write_copies(TopicFile contents);
   Status save();
-  Status save_deletion(const std::string& name);
+  Status save_deletions(const TopicNames& names);
   Status commit(TopicFile next);
   std::vector<OpenOutcome> open_logs();
   std::string marker_path(const std::string& data_dir, const std::string& name) const;
   void gather_internal(const std::vector<OpenOutcome>& logs);
   LogOptions options_of(const std::string& name, const TopicConfig& config) const;
-  Result<std::vector<OpenOutcome>> create_logs(const std::string& name, const TopicEntry& entry,
-                                               std::int32_t begin);
+  std::int32_t partitions_of(const std::string& name) const;
+  Result<TopicEntry> plan_addition(const std::string& name, const TopicEntry& wanted) const;
+  AddedPartitions create_logs(const TopicEntries& planned);
+  std::map<TopicPartition, Error> begin_leading(const std::vector<OpenOutcome>& logs) const;
   std::vector<LogSummary> logs_between(const std::string& name, std::int32_t begin,
                                        std::int32_t end) const;
-  Status delete_logs(const std::string& name, std::int32_t begin, std::int32_t end,
-                     std::string_view reason);
-  Status undo_creation(const std::string& name);
+  TopicFailures delete_logs(const std::vector<TopicPartition>& names, std::string_view reason);
+  TopicFailures delete_offsets(const TopicNames& names);
+  TopicFailures undo_creations(TopicNames names);
   std::set<TopicId> ids_of(const std::string& name) const;
-  Status finish_deletion(const std::string& name);
+  TopicFailures finish_deletions(TopicNames names);
+  Status forget_deleted(const std::map<std::string, std::set<TopicId>>& ids);
 
   const std::shared_ptr<Store> store_;
   const TopicOptions options_;

@@ -8,6 +8,7 @@
 #include "tools/broker/handlers/admin/cluster_handlers.h"
 #include "tools/broker/handlers/admin/handlers.h"
 #include "tools/broker/handlers/admin/services.h"
+#include "tools/broker/net/countdown.h"
 #include "tools/broker/requests/refusal.h"
 #include "tools/broker/requests/repeated.h"
 #include "tools/broker/settings/broker_settings.h"
@@ -108,25 +109,17 @@ Refusal check_resource(const ChangeConfigsRequest::Resource& resource) {
 /// With `replace`, overrides that the request does not set are deleted.
 void alter_resources(AdminServices& broker, const ChangeConfigsRequest& request, bool replace,
                      const Reply<AlterConfigsResponse>& reply) {
-  struct Pending {
-    AlterConfigsResponse response;
-    std::size_t left = 1;
-  };
-  const auto pending = std::make_shared<Pending>();
-  const auto finish_one = [pending, reply] {
-    if (--pending->left == 0) reply(std::move(pending->response));
-  };
-  pending->response = check_request_form(request);
+  const auto response = std::make_shared<AlterConfigsResponse>(check_request_form(request));
+  const Countdown altered([response, reply] { reply(std::move(*response)); });
   for (std::size_t i = 0; i < request.resources.size(); ++i) {
     const ChangeConfigsRequest::Resource& resource = request.resources[i];
-    AlterConfigsResponse::Result& result = pending->response.results[i];
+    AlterConfigsResponse::Result& result = response->results[i];
     if (result.error == KafkaError::kNone) report(result, check_resource(resource));
     if (result.error != KafkaError::kNone) continue;
-    const auto respond = [&result, finish_one](const Status& status) {
+    const auto respond = [&result, end = altered.add()](const Status& status) {
       report(result, refusal_of(status, KafkaError::kInvalidConfig));
-      finish_one();
+      end();
     };
-    ++pending->left;
     const bool is_group = static_cast<ConfigResource>(resource.type) == ConfigResource::kGroup;
     const auto change = [&broker, replace, is_group,
                          resource](TopicConfig config) -> Result<TopicConfig> {
@@ -145,7 +138,7 @@ void alter_resources(AdminServices& broker, const ChangeConfigsRequest& request,
       broker.topic_changes().configure(resource.name, change, respond);
     }
   }
-  finish_one();
+  altered.start();
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 // Metadata, DescribeTopicPartitions and DescribeCluster, from the metadata image and for the
 // listener that received the request.
 #include <algorithm>
-#include <memory>
+#include <functional>
 #include <set>
 #include <utility>
 
@@ -9,6 +9,7 @@
 #include "tools/broker/handlers/admin/cluster_handlers.h"
 #include "tools/broker/handlers/admin/handlers.h"
 #include "tools/broker/handlers/admin/services.h"
+#include "tools/broker/net/countdown.h"
 #include "tools/broker/requests/repeated.h"
 #include "tools/broker/topics/topic_changes.h"
 #include "tools/metadata/metadata_record.h"
@@ -139,26 +140,16 @@ std::vector<std::string> creatable_topics(const ClusterMetadata& image,
   return missing;
 }
 
-struct AutoCreation {
-  RequestContext context;
-  MetadataRequest request;
-  /// When the request was authorized. A topic that is deleted later is not created again.
-  std::vector<std::string> missing;
-};
-
-/// A single node creates the missing topics one at a time, starting at index `from`, and then
-/// responds.
-void create_missing(AdminServices& broker, const std::shared_ptr<const AutoCreation>& job,
-                    std::size_t from, const Reply<MetadataResponse>& reply) {
-  const std::vector<std::string>& names = job->missing;
-  const TopicEntry entry{broker.options().partitions, {}, false};
-  while (from < names.size() && !broker.topic_changes().check_new(names[from], entry).ok())
-    ++from;
-  if (from == names.size()) return reply(collect_metadata(broker, job->context, job->request));
-  // After a failure the topic is reported as unknown, and the client retries.
-  broker.topic_changes().create(names[from], entry, [&broker, job, from, reply](const Status&) {
-    create_missing(broker, job, from + 1, reply);
-  });
+/// A single node responds once it has created the missing topics. After a failure a topic is
+/// reported as unknown, and the client retries.
+void create_missing(AdminServices& broker, const std::vector<std::string>& names,
+                    std::function<void()> respond) {
+  const Countdown created(std::move(respond));
+  for (const std::string& name : names) {
+    broker.topic_changes().create(name, {broker.options().partitions},
+                                  [end = created.add()](const Status&) { end(); });
+  }
+  created.start();
 }
 
 void describe_brokers(AdminServices& broker, const std::string& listener, bool include_fenced,
@@ -213,9 +204,9 @@ void metadata(AdminServices& broker, const RequestContext& context, MetadataRequ
       missing = creatable_topics(broker.image(), *request.topics);
   }
   if (!missing.empty() && !broker.is_member()) {
-    const auto job = std::make_shared<const AutoCreation>(
-        AutoCreation{context, std::move(request), std::move(missing)});
-    return create_missing(broker, job, 0, reply);
+    return create_missing(broker, missing, [&broker, context, reply, asked = std::move(request)] {
+      reply(collect_metadata(broker, context, asked));
+    });
   }
   for (const std::string& name : missing)
     start_creation(broker, context, name);

@@ -11,6 +11,7 @@
 
 #include "tools/broker/handlers/admin/handlers.h"
 #include "tools/broker/handlers/admin/services.h"
+#include "tools/broker/net/countdown.h"
 #include "tools/broker/requests/refusal.h"
 #include "tools/broker/requests/repeated.h"
 #include "tools/broker/settings/broker_settings.h"
@@ -23,38 +24,26 @@ namespace {
 
 using Continue = std::function<void()>;
 
-/// Calls `each(i, next)` for `i` from `from` to `count` - 1, each after the previous one has
-/// called `next`, and then `end`.
-void one_by_one(Loop& loop, std::size_t count,
-                const std::function<void(std::size_t, const Continue&)>& each, const Continue& end,
-                std::size_t from = 0) {
-  if (from == count) return end();
-  // Posted, so that immediate responses do not recurse.
-  each(from,
-       [=, &loop] { loop.post([=, &loop] { one_by_one(loop, count, each, end, from + 1); }); });
-}
-
-/// Refuses names that occur twice, and calls `handle` for the other topics of the request.
+/// Refuses names that occur twice, and calls `handle` for all other topics of the request at once.
 template <class Request, class Response, class Handle>
 void for_each_topic(AdminServices& broker, Request request, const Reply<Response>& reply,
                     Handle handle) {
   const auto name_of = [](const auto& topic) { return topic.name; };
   const std::set<std::string> repeated = repeated_keys(request.topics, name_of);
   drop_repeated(request.topics, name_of);
-  const auto asked = std::make_shared<const Request>(std::move(request));
   const auto response = std::make_shared<Response>();
-  for (const auto& topic : asked->topics) {
+  for (const auto& topic : request.topics) {
     auto& result = response->topics.emplace_back();
     result.name = topic.name;
     if (repeated.contains(topic.name))
       report(result, {KafkaError::kInvalidRequest, "duplicate topic name"});
   }
-  const auto each = [&broker, asked, response, handle](std::size_t i, const Continue& next) {
-    if (response->topics[i].error != KafkaError::kNone) return next();
-    handle(broker, asked->topics[i], asked->validate_only, response->topics[i], next);
-  };
-  one_by_one(broker.loop(), asked->topics.size(), each,
-             [response, reply] { reply(std::move(*response)); });
+  const Countdown handled([response, reply] { reply(std::move(*response)); });
+  for (std::size_t i = 0; i < request.topics.size(); ++i) {
+    if (response->topics[i].error != KafkaError::kNone) continue;
+    handle(broker, request.topics[i], request.validate_only, response->topics[i], handled.add());
+  }
+  handled.start();
 }
 
 Refusal invalid_assignment(const BrokerOptions& options) {
@@ -111,35 +100,35 @@ Refusal check_creation(AdminServices& broker, const CreateTopicsRequest::Topic& 
 }
 
 void create_one(AdminServices& broker, const CreateTopicsRequest::Topic& topic, bool validate_only,
-                CreateTopicsResponse::Topic& result, const Continue& next) {
+                CreateTopicsResponse::Topic& result, const Continue& end) {
   TopicEntry entry{topic.partitions == -1 ? broker.options().partitions : topic.partitions};
   if (!topic.assignments.empty())
     entry.partitions = static_cast<std::int32_t>(topic.assignments.size());
   for (const NamedValue& config : topic.configs)
     entry.config[config.name] = config.value.value_or("");
   report(result, check_creation(broker, topic, entry));
-  if (result.error != KafkaError::kNone) return next();
-  const auto respond = [&broker, &result, entry, next](const Status& created) {
+  if (result.error != KafkaError::kNone) return end();
+  const auto respond = [&broker, &result, entry, end](const Status& created) {
     report(result, refusal_of(created, KafkaError::kInvalidTopic));
-    if (!created.ok()) return next();
+    if (!created.ok()) return end();
     if (const Topic* const found = broker.topics().find(result.name)) result.id = found->id;
     result.partitions = entry.partitions;
     result.replicas = 1;
     // Unlike DescribeConfigs, this response has the values as they were given.
     for (const auto& config : describe_topic_config(broker.options(), entry.config))
       result.configs.push_back({config.name, config.synonyms.at(0).value, false, config.source});
-    next();
+    end();
   };
   if (validate_only) return respond({});
   broker.topic_changes().create(topic.name, entry, respond);
 }
 
 void extend_one(AdminServices& broker, const CreatePartitionsRequest::Topic& topic,
-                bool validate_only, CreatePartitionsResponse::Topic& result, const Continue& next) {
+                bool validate_only, CreatePartitionsResponse::Topic& result, const Continue& end) {
   TopicChanges& topics = broker.topic_changes();
-  const auto respond = [&result, next](const Status& status) {
+  const auto respond = [&result, end](const Status& status) {
     report(result, refusal_of(status, KafkaError::kInvalidPartitions));
-    next();
+    end();
   };
   if (const Status valid = topics.check_extension(topic.name, topic.partitions); !valid.ok())
     return respond(valid);
@@ -148,7 +137,7 @@ void extend_one(AdminServices& broker, const CreatePartitionsRequest::Topic& top
   if (topic.assignments &&
       *topic.assignments != std::vector(added, std::vector{broker.options().node_id})) {
     report(result, invalid_assignment(broker.options()));
-    return next();
+    return end();
   }
   if (validate_only) return respond({});
   topics.extend(topic.name, topic.partitions, respond);
@@ -211,9 +200,9 @@ void create_topics(AdminServices& broker, const RequestContext&, CreateTopicsReq
                        text("a request can create at most {} partitions, got {}",
                             options.partitions_max, partitions)};
   for_each_topic(broker, std::move(request), reply,
-                 [excess](AdminServices&, const auto&, bool, auto& result, const Continue& next) {
+                 [excess](AdminServices&, const auto&, bool, auto& result, const Continue& end) {
                    report(result, excess);
-                   next();
+                   end();
                  });
 }
 
@@ -238,20 +227,18 @@ void delete_topics(AdminServices& broker, const RequestContext& context,
     return reply(std::move(*response));
   }
   response->topics = resolve_targets(broker.topics(), std::move(request.targets));
-  const auto each = [&broker, response](std::size_t i, const Continue& next) {
-    DeleteTopicsResponse::Topic& result = response->topics[i];
-    if (result.error == KafkaError::kNone && broker.topics().name_of(result.id) == nullptr)
-      report(result, {KafkaError::kUnknownTopicOrPartition, "the topic was deleted concurrently"});
-    if (result.error != KafkaError::kNone) return next();
-    broker.topic_changes().remove(result.name, [&broker, &result, next](const Status& status) {
+  const Countdown removed([response, reply] { reply(std::move(*response)); });
+  for (DeleteTopicsResponse::Topic& result : response->topics) {
+    if (result.error != KafkaError::kNone) continue;
+    const auto respond = [&broker, &result, end = removed.add()](const Status& status) {
       if (broker.topics().find(result.name) == nullptr && broker.coordination().has_coordinators())
         broker.coordination().transactions()->forget_absent(result.name);
       report(result, refusal_of(status, KafkaError::kInvalidTopic));
-      next();
-    });
-  };
-  one_by_one(broker.loop(), response->topics.size(), each,
-             [response, reply] { reply(std::move(*response)); });
+      end();
+    };
+    broker.topic_changes().remove(result.name, respond);
+  }
+  removed.start();
 }
 
 // NOLINTEND(performance-unnecessary-value-param)
