@@ -167,16 +167,15 @@ void Group::wait_for_join(Member& member, const RequestContext& context,
                             [this, id = member.id, join = member.join] { caller_gone(id, join); }));
 }
 
-/// Nobody waits for the answer. Who knows its id may come back with it.
+/// The client has closed its side of the connection. A member that knows its id can join again.
 void Group::caller_gone(const std::string& id, std::uint64_t join) {
   const auto found = members_.find(id);
   if (found == members_.end() || !found->second.joining || found->second.join != join) return;
-  found->second.joining = nullptr;
-  if (found->second.knows_its_id) {
-    keep_alive(found->second);
-  } else {
-    remove(id);
-  }
+  if (!found->second.knows_its_id) return remove(id);
+  JoinGroupResponse again;
+  again.error = KafkaError::kRebalanceInProgress;
+  again.member = id;
+  answer_join(found->second, again);
 }
 
 void Group::rebalance() {

@@ -24,7 +24,8 @@ class Caller {
 
   /// Lets the next request start before `request` has a response. Responses stay in request order.
   virtual void allow_next_request(std::uint64_t request) = 0;
-  /// Calls `on_close` if the connection closes before `request` has a response.
+  /// Calls `on_close` if the client closes its side before `request` has a response. The handler
+  /// should then respond without waiting: the client may be gone, or may still read.
   virtual void when_closed(std::uint64_t request, std::function<void()> on_close) = 0;
   /// Ends the connection, with a log line that says why.
   virtual void disconnect(const std::string& why) = 0;

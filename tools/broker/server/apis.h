@@ -55,7 +55,6 @@ const Api* find_api(std::int16_t key);
 /// As `find_api`, for a member of a cluster.
 const Api* find_member_api(std::int16_t key);
 
-inline constexpr std::int16_t kProduceKey = 0;
 inline constexpr std::int16_t kFetchKey = 1;
 /// The response to an unsupported version of ApiVersions: version 0, with the supported ranges.
 Encoded refuse_api_versions(const RequestHeader& request);

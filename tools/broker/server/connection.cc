@@ -70,7 +70,6 @@ void Connection::on_events(std::uint32_t events) {
   if ((events & (EPOLLERR | EPOLLHUP)) != 0) return close("");
   if ((events & EPOLLOUT) != 0) flush();
   run();
-  if (is_abandoned()) close("");
 }
 
 /// Continues the TLS handshake, and creates the session when it is complete.
@@ -106,8 +105,8 @@ void Connection::check_authenticated() {
   std::exchange(callbacks_.authenticated, nullptr)();
 }
 
-/// Whether the client has disconnected and has no unread request.
-bool Connection::is_abandoned() {
+/// Whether the client has closed its side and has no unread request.
+bool Connection::is_exhausted() {
   return stream_ && stream_->has_hung_up() && reader_.is_empty() && stream_->is_exhausted();
 }
 
@@ -119,7 +118,9 @@ void Connection::run() {
   bool has_more = true;
   for (int steps = 0; has_more && steps < kStepsMax && turn_bytes_ < kTurnBytesMax; ++steps)
     has_more = step();
+  if (!session_->has_input_ended() && is_exhausted()) session_->end_input();
   running_ = false;
+  if (session_->has_input_ended() && is_idle()) return close("");
   if (has_more) loop_.post([self] { self->run(); });
 }
 
@@ -127,7 +128,7 @@ void Connection::run() {
 bool Connection::step() {
   check_authenticated();
   const bool wanted = stream_ && output_.is_empty() && session_->is_ready();
-  if (!wanted || finishing_ || waits_for_memory_) return false;
+  if (!wanted || finishing_ || waits_for_memory_ || session_->has_input_ended()) return false;
   Frame frame;
   switch (reader_.next(frame)) {
     case FrameReader::Next::kFrame:
@@ -174,7 +175,11 @@ bool Connection::receive() {
   if (!stream_->is_readable()) return false;
   const Result<std::size_t> count = stream_->read(reader_.room());
   if (!count.ok()) {
-    fail(count.error());
+    if (count.error().code == ErrorCode::kIo) {
+      session_->end_input();
+    } else {
+      fail(count.error());
+    }
     return false;
   }
   if (*count == 0) return true;
@@ -232,9 +237,12 @@ void Connection::check_time() {
   if (silence_ms >= kShrinkAfterMs) reader_.shrink();
   const bool waits_for_rest = !reader_.is_empty() && session_->is_ready() && !waits_for_memory_;
   const bool waits_for_client = session_->is_idle() || !output_.is_empty();
-  if (waits_for_rest && (silence_ms > limits_.silence_ms || is_in_the_way())) {
+  // Nothing is read while a response is unsent, so the next request may well be complete.
+  const bool is_silent = output_.is_empty() && silence_ms > limits_.silence_ms;
+  if (waits_for_rest && (is_silent || is_in_the_way())) {
     close("timed out waiting for the rest of a request");
-  } else if (waits_for_client && silence_ms > limits_.idle_ms) {
+  } else if ((waits_for_client && silence_ms > limits_.idle_ms) ||
+             (session_->has_input_ended() && is_silent)) {
     close("");
   }
 }

@@ -21,6 +21,7 @@ class TlsContext;
 /// Reads no further while the session is busy, memory is short, or the client does not take its
 /// responses: then the client's sends wait in the kernel. Until the client has completed the TLS
 /// handshake and the SASL exchange of its listener, it has one deadline and only small requests.
+/// A client that closes its sending side still gets its responses.
 ///
 /// THREADS  its network loop's.
 class Connection final : public Transport, public std::enable_shared_from_this<Connection> {
@@ -28,7 +29,7 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
   struct Limits {
     std::size_t request_bytes_max = std::size_t{100} << 20;
     std::int64_t idle_ms = 600'000;    ///< without a request, or with responses that are not taken
-    std::int64_t silence_ms = 30'000;  ///< in the middle of a request
+    std::int64_t silence_ms = 30'000;  ///< in the middle of a request, or after a half-close
     /// The same while others wait for the memory that the request holds. It also has to come at
     /// `hurry_bytes_per_ms` from then on.
     std::int64_t hurry_ms = 2'000;
@@ -76,7 +77,7 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
   void wait_for_memory();
   void flush();
   void flush_later();
-  bool is_abandoned();
+  bool is_exhausted();
   bool is_in_the_way() const;
 
   EventLoop& loop_;

@@ -9,6 +9,7 @@
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/handlers/admin/cluster_handlers.h"
 #include "tools/broker/net/lifetime.h"
+#include "tools/broker/protocol/messages/produce.h"
 #include "tools/broker/server/apis.h"
 #include "tools/broker/server/authenticator.h"
 #include "tools/broker/server/remote_caller.h"
@@ -166,7 +167,7 @@ void Session::respond(std::uint64_t number, Encoded response) {
   send_responses();
   if (is_closing_ && requests_.empty()) return disconnect("");
   if (held_ && transport_ != nullptr) return begin(*std::exchange(held_, std::nullopt));
-  if (!was_ready && is_ready()) transport_->ready();
+  if ((!was_ready || has_input_ended_) && is_ready()) transport_->ready();
 }
 
 void Session::measure(const Request& request) {
@@ -194,7 +195,7 @@ void Session::allow_next_request(std::uint64_t request) {
 }
 
 void Session::when_closed(std::uint64_t request, std::function<void()> on_close) {
-  if (transport_ == nullptr) return loop_.post(std::move(on_close));
+  if (has_input_ended_) return loop_.post(std::move(on_close));
   Request* const waiting = find(request);
   if (waiting != nullptr && !waiting->has_response) waiting->on_close = std::move(on_close);
 }
@@ -207,6 +208,11 @@ void Session::end() {
   fetch_session_ = nullptr;
   transport_ = nullptr;
   if (authenticator_) authenticator_->stop();
+  end_input();
+}
+
+void Session::end_input() {
+  has_input_ended_ = true;
   // A callback may respond and so change `requests_`.
   std::vector<std::function<void()>> waiting;
   for (Request& request : requests_) {

@@ -65,6 +65,10 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
   bool is_idle() const { return requests_.empty() && !held_; }
   /// REQUIRES: is_ready().
   void begin(const Frame& frame);
+  /// Call when the client sends no more. Notifies the waiting handlers; responses are still sent,
+  /// and `Transport::ready` follows the last.
+  void end_input();
+  bool has_input_ended() const { return has_input_ended_; }
   /// Call when the connection has closed. Stops sending, and notifies the waiting handlers.
   void end();
 
@@ -101,6 +105,7 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
   std::deque<Request> requests_;  // begun and not sent; the first is number `first_`
   std::uint64_t first_ = 0;
   bool next_may_begin_ = true;
+  bool has_input_ended_ = false;
   bool is_closing_ = false;  // the connection is closed after the last response
   // A request that waits for earlier Produce requests. No later request begins before it.
   std::optional<Frame> held_;

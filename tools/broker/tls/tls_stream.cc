@@ -147,7 +147,8 @@ int TlsStream::on_verified(int is_valid, X509_STORE_CTX* verification) {
 }
 
 TlsStream::~TlsStream() {
-  if (!is_established_ || !failure_.ok() || !unsent_.empty()) return;
+  const bool is_usable = failure_.ok() || failure_.error().code == ErrorCode::kIo;  // see `write`
+  if (!is_established_ || !is_usable || !unsent_.empty()) return;
   SSL_shutdown(ssl_.get());  // close_notify
   ERR_clear_error();
   transmit(false);

@@ -16,6 +16,7 @@
 #include "tests/tools/broker/requests.h"
 #include "tests/tools/broker/tls/certificates.h"
 #include "tests/tools/broker/tls/messages.h"
+#include "tools/broker/protocol/messages/group_membership.h"
 #include "tools/broker/requests/peer.h"
 #include "tools/broker/sasl/sasl_network.h"
 #include "tools/broker/server/server.h"
@@ -118,6 +119,38 @@ class TlsServer : public ::testing::Test {
     EXPECT_EQ(::send(socket.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL), std::ssize(bytes));
     return socket;
   }
+  template <class Request>
+  static std::string frame_of(std::int16_t key, std::int16_t version, Request request) {
+    const std::vector<std::byte> bytes =
+        encode_request({key, version, 1, "test"}, std::move(request));
+    return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+  }
+  /// Closes the sending side, and counts the whole responses until the broker closes too.
+  int responses_after_half_close(const Descriptor& socket) {
+    EXPECT_EQ(::shutdown(socket.get(), SHUT_WR), 0);
+    std::vector<std::byte> bytes;
+    std::vector<std::byte> room(1 << 20);
+    run_until([&] {
+      ssize_t count = 0;
+      while ((count = ::recv(socket.get(), room.data(), room.size(), MSG_DONTWAIT)) > 0)
+        bytes.insert(bytes.end(), room.begin(), room.begin() + count);
+      return count == 0;
+    });
+    int responses = 0;
+    for (std::span<std::byte> rest = bytes; rest.size() >= kLengthBytes; ++responses) {
+      std::int32_t length = 0;
+      Wire(rest, {}).int32(length);
+      if (rest.size() < kLengthBytes + static_cast<std::size_t>(length)) break;
+      rest = rest.subspan(kLengthBytes + static_cast<std::size_t>(length));
+    }
+    return responses;
+  }
+  void start_open_with_topic() {
+    options_.security.authorizer = {};
+    start();
+    ASSERT_EQ(create(peer(std::make_shared<SocketNetwork>(*loop_), "PLAINTEXT"), "orders"),
+              "allowed");
+  }
   void await_log(std::string_view part) {
     run_until([&] { return static_cast<bool>(has_text(log_, part)); });
   }
@@ -180,6 +213,47 @@ TEST_F(TlsServer, AClientThatLeavesDuringALongPollIsNoticed) {
   peers_.clear();
   run_until([this] { return server_->connection_count() == 0; });
   EXPECT_FALSE(has_text(log_, "hung_up"));
+}
+
+TEST_F(TlsServer, AHalfClosedClientGetsItsResponsesAndIsThenClosed) {
+  limits_.connection.silence_ms = limits_.connection.idle_ms = INT32_MAX;
+  options_.group.initial_delay_ms = INT32_MAX;
+  start_open_with_topic();
+  Buffer batch = batch_of({"v"});
+  ProduceRequest request = produce_to("orders", 0, batch);
+  const std::string produce = frame_of(kProduce, 7, request);
+  request.acks = 0;
+  FetchPartitionsRequest waiting = fetch_from("orders", 0, INT32_MAX);
+  waiting.bytes_min = 1 << 20;
+  const std::string fetch = frame_of(kFetch, 11, waiting);
+  const std::string join = frame_of(
+      11, 5, JoinGroupRequest{"g", 60'000, INT32_MAX, "", "pod", "consumer", {{"range", ""}}});
+  const std::vector<std::pair<std::string, int>> cases{{produce + produce, 2},
+                                                       {frame_of(kProduce, 7, request), 0},
+                                                       {produce + produce.substr(0, 9), 1},
+                                                       {fetch, 1},
+                                                       {produce + fetch, 2},
+                                                       {join, 1}};
+  for (const auto& [bytes, responses] : cases)
+    EXPECT_EQ(responses_after_half_close(connect_and_send("PLAINTEXT", bytes)), responses);
+}
+
+TEST_F(TlsServer, ASlowReaderIsNotTakenForASlowSender) {
+  limits_.connection.silence_ms = 0;
+  start_open_with_topic();
+  for (int i = 0; i < 12; ++i)
+    ASSERT_OK(
+        broker_->topics().find("orders", 0)->log->append(batch_of({std::string(900'000, 'x')})));
+  ASSERT_OK(broker_->topics().find("orders", 0)->log->flush());
+  FetchPartitionsRequest fetch = fetch_from("orders", 0);
+  fetch.topics.at(0).partitions.at(0).bytes_max = 16 << 20;
+  const Descriptor reader = connect_and_send(
+      "PLAINTEXT", frame_of(kFetch, 11, fetch) + frame_of(kMetadata, 8, MetadataRequest{}));
+  char first = 0;
+  run_until([&] { return ::recv(reader.get(), &first, 1, MSG_PEEK | MSG_DONTWAIT) == 1; });
+  const Descriptor sender = connect_and_send("PLAINTEXT", std::string(1, '\0'));
+  await_log("timed out waiting for the rest of a request");
+  EXPECT_EQ(responses_after_half_close(reader), 2);
 }
 
 TEST_F(TlsServer, AWrongSecurityProtocolIsLoggedAtBothEnds) {

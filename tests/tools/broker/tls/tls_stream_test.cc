@@ -260,6 +260,19 @@ TEST_F(ForeignClient, CannotRenegotiate) {
   EXPECT_EQ(reason_, SSL_R_NO_RENEGOTIATION);
 }
 
+TEST_F(ForeignClient, GetsALastResponseAndACloseNotifyForItsOwn) {
+  for (const int version : {TLS1_2_VERSION, TLS1_3_VERSION}) {
+    handshake(root_.issue({"client"}), version);
+    ASSERT_EQ(SSL_shutdown(ssl_.get()), 0);
+    EXPECT_EQ(drain(*server_), "the peer closed the connection");
+    ASSERT_OK(server_->write(std::as_bytes(std::span("last", 4)), false));
+    server_ = nullptr;
+    std::array<char, 8> answer{};
+    EXPECT_EQ(SSL_read(ssl_.get(), answer.data(), 7), 4);
+    EXPECT_EQ(SSL_shutdown(ssl_.get()), 1);
+  }
+}
+
 TEST_F(ForeignClient, CanUpdateItsKeys) {
   handshake(root_.issue({"client"}), TLS1_3_VERSION);
   ASSERT_EQ(SSL_key_update(ssl_.get(), SSL_KEY_UPDATE_REQUESTED), 1);

@@ -2,7 +2,8 @@
 //
 // Only the partitions that the session lists as changed are examined. A partition stays listed
 // while it has an error or records to send, or while a follower is outside its ISR. The others are
-// watched. THREADS  the connection's loop.
+// watched. While a request waits for more bytes, it reads only the new batches, to count them.
+// THREADS  the connection's loop.
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -45,6 +46,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
  private:
   void read_from(std::size_t first);
   void on_read(FetchItem& item);
+  void count(FetchItem& item);
   void watch(const FetchItem& item);
   void wait(std::int64_t pause_ms);
   Loop::Timer expire_after(std::int64_t ms);
@@ -71,6 +73,8 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   FetchPartitionsResponse response_;
   Loop::Timer deadline_ = 0;  // its task owns this while it waits
   Loop::Timer offsets_deadline_ = 0;
+  std::int64_t counted_bytes_ = 0;  // the sum over the items
+  bool only_counts_ = false;        // `reader_` skips the counted records
   bool is_finished_ = false;
 };
 
@@ -88,7 +92,9 @@ void FetchCall::try_fetch() {
     }
     unwatched_.push_back(entry->item);
     FetchItem& item = items_[entry->item];
+    const FetchItem::Counted counted = item.counted;
     item = examiner_.examine(std::move(entry), deadline_ == 0);
+    item.counted = counted;
     if (item.is_denied()) ++denied;  // as in Kafka, the other partitions still wait
     is_due_ = is_due_ || (item.has_failed() && !item.is_denied());
     has_records = has_records || item.has_records();
@@ -97,8 +103,9 @@ void FetchCall::try_fetch() {
   // A follower gets any batch at once, whatever it asks for, because producers wait for it.
   is_due_ = is_due_ || denied == session_->size() || (has_records && examiner_.is_follower());
   if (is_due_ || has_records) {
+    only_counts_ = !is_due_ && counted_bytes_ > 0;
     reader_ = std::make_unique<PartitionReader>(
-        loop_, examiner_.isolation(), bytes_max_, broker_.held_files(),
+        loop_, examiner_.isolation(), bytes_min_, bytes_max_, broker_.held_files(),
         examiner_.is_follower() ? session_->copied_records() : broker_.copied_records());
     return read_from(0);
   }
@@ -112,25 +119,37 @@ void FetchCall::read_from(std::size_t first) {
   if (is_finished_) return;
   for (std::size_t i = first; i < items_.size(); ++i) {
     FetchItem& item = items_[i];
-    if (!item.has_records()) continue;
+    WantedPartition asked = item.asked;
+    if (only_counts_) asked.offset = std::max(asked.offset, item.counted.end);
+    if (!item.has_records() || asked.offset >= item.end) continue;
     const auto resume = [self = shared_from_this(), i] {
       self->on_read(self->items_[i]);
       self->read_from(i + 1);
     };
-    if (!reader_->read(item.source, item.asked, item.out, resume)) return;
+    if (!reader_->read(item.source, asked, item.out, resume)) return;
     on_read(item);
   }
-  if (is_due_ || reader_->failed() || reader_->is_full() ||
-      reader_->available_bytes() >= bytes_min_)
-    return add_leader_hints();
+  is_due_ = is_due_ || reader_->failed() || reader_->is_full() ||
+            std::max(counted_bytes_, reader_->available_bytes()) >= bytes_min_;
+  if (is_due_ && !only_counts_) return add_leader_hints();
   reader_ = nullptr;
   for (FetchItem& item : items_)
     item.out.records = {};
+  if (is_due_) return try_fetch();
   wait(bytes_min_ > 1 ? kRetryPauseMs : 0);
 }
 
+void FetchCall::count(FetchItem& item) {
+  const std::int64_t room = std::max(item.asked.bytes_max, 0) - item.counted.bytes;
+  const std::int64_t added = std::min(reader_->last_available_bytes(), room);
+  counted_bytes_ += added;
+  const bool is_stable_only = examiner_.isolation() == Isolation::kReadCommitted;
+  item.counted = {is_stable_only ? item.out.last_stable : item.out.high_watermark,
+                  item.counted.bytes + added};
+}
+
 void FetchCall::on_read(FetchItem& item) {
-  if (!examiner_.is_follower()) return;
+  if (!examiner_.is_follower()) return count(item);
   FetchExaminer::confirm(item);
   // The first batch of a response has no byte limit, so there is none.
   if (reader_->bytes() == 0 && !item.has_failed()) item.entry->empty_until = item.end;
@@ -164,7 +183,9 @@ void FetchCall::wait(std::int64_t pause_ms) {
   });
   if (deadline_ != 0) return;
   deadline_ = expire_after(wait_ms_);
-  context_.caller->when_closed(context_.number, guard(weak_from_this(), [this] { finish(); }));
+  context_.caller->when_closed(context_.number, guard(weak_from_this(), [this] {
+                                 loop_.cancel(std::exchange(deadline_, expire_after(0)));
+                               }));
 }
 
 /// Only the main loop has the cluster's metadata. This loop does not use the items meanwhile.

@@ -12,6 +12,12 @@ namespace oncelog::tools::broker {
 
 /// The state of one partition in one request.
 struct FetchItem {
+  /// The records that a waiting request has counted towards fetch.min.bytes.
+  struct Counted {
+    Offset end = kNoOffset;
+    std::int64_t bytes = 0;
+  };
+
   FetchSession::Entry entry;
   FetchSource source = {};
   WantedPartition asked = {};  ///< as it is read
@@ -20,6 +26,7 @@ struct FetchItem {
   Offset end = kNoOffset;                     ///< the visible end, if there are records to read
   LeaderEpoch leader_epoch = kNoLeaderEpoch;  ///< for a follower
   bool is_outside_isr = false;                ///< for a follower
+  Counted counted = {};
 
   bool is_denied() const { return out.error == KafkaError::kTopicAuthorizationFailed; }
   bool has_failed() const { return out.error != KafkaError::kNone || out.diverging_end >= 0; }

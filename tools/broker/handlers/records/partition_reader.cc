@@ -54,7 +54,8 @@ FetchRequest PartitionReader::choose_form(const Log& log, FetchRequest wanted) c
     if (wanted.bytes_max == 0 && !wanted.at_least_one) return wanted;
     const std::int64_t in_files = estimate_bytes(log, wanted, file_end);
     if (in_files > std::min({kCopiedFileBytesMax, wanted.bytes_max, copy_bytes_left_})) {
-      wanted.bytes_max = std::min(wanted.bytes_max, in_files);
+      // A shortened page counts as a backlog, so there must be fetch.min.bytes behind it.
+      wanted.bytes_max = std::min(wanted.bytes_max, std::max(in_files, bytes_min_));
       return wanted;
     }
   }
@@ -122,8 +123,9 @@ bool PartitionReader::accept(const Result<FetchPage>& page, const FetchSource& s
   }
   const Offset end =
       isolation_ == Isolation::kReadCommitted ? page->last_stable_offset : page->high_watermark;
-  available_bytes_ +=
+  last_available_bytes_ =
       page->next_offset < end ? std::max(page->bytes, limit_for(asked)) : page->bytes;
+  available_bytes_ += last_available_bytes_;
   out.high_watermark = page->high_watermark;
   out.last_stable = page->last_stable_offset;
   out.log_start = page->log_start;
@@ -136,6 +138,7 @@ bool PartitionReader::accept(const Result<FetchPage>& page, const FetchSource& s
 
 bool PartitionReader::read(const FetchSource& source, WantedPartition asked, FetchedPartition& out,
                            const Loop::Task& resume) {
+  last_available_bytes_ = 0;
   if (bytes_ > 0 && limit_for(asked) == 0) return true;
   const Log& log = *source.partition->log;
   while (true) {

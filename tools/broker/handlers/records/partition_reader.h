@@ -29,13 +29,14 @@ struct FetchSource {
 /// THREADS  `loop`, which it never blocks. LIFETIME  borrows `held` and `copied`.
 class PartitionReader {
  public:
-  PartitionReader(Loop& loop, Isolation isolation, std::int64_t bytes_max, const HeldFiles& held,
-                  const CopiedRecords& copied)
+  PartitionReader(Loop& loop, Isolation isolation, std::int64_t bytes_min, std::int64_t bytes_max,
+                  const HeldFiles& held, const CopiedRecords& copied)
       : held_(held),
         copied_(copied),
         copy_bytes_left_(copied.allowance()),
         loop_(loop),
         isolation_(isolation),
+        bytes_min_(bytes_min),
         bytes_max_(bytes_max) {}
 
   /// Replaces `out`. Returns false if that needs the disk: it then calls `resume` when it is done.
@@ -46,6 +47,8 @@ class PartitionReader {
   /// The bytes that count towards fetch.min.bytes. Responses hold whole batches and so rarely reach
   /// a limit exactly; a partition with a backlog counts as having reached its limit.
   std::int64_t available_bytes() const { return available_bytes_; }
+  /// The share of the last `read` in that.
+  std::int64_t last_available_bytes() const { return last_available_bytes_; }
   bool failed() const { return failed_; }
   bool is_full() const;
 
@@ -62,9 +65,11 @@ class PartitionReader {
   std::int64_t copy_bytes_left_;
   Loop& loop_;
   const Isolation isolation_;
+  const std::int64_t bytes_min_;
   const std::int64_t bytes_max_;
   std::int64_t bytes_ = 0;
   std::int64_t available_bytes_ = 0;
+  std::int64_t last_available_bytes_ = 0;
   std::size_t sealed_files_ = 0;
   bool failed_ = false;
   FetchBuffer cold_buffer_;

@@ -14,6 +14,8 @@
 
 namespace oncelog::tools::broker {
 
+inline constexpr std::int16_t kProduceKey = 0;
+
 struct ProduceRequest {
   struct Partition {
     std::int32_t partition = 0;
