@@ -165,6 +165,48 @@ TEST_F(ConsumerProtocol, AClassicGroupIsConvertedAndConvertedBackThroughCrashes)
   EXPECT_EQ(*sim_.broker().offsets()->group_type("g"), GroupType::kClassic);
 }
 
+TEST_F(ConsumerProtocol, AJoinReplacesTheWholeSubscriptionOfAStaticMember) {
+  create("b");
+  for (const std::string successor : {"m", "n"}) {
+    ConsumerHeartbeatRequest m = member("m", "a|b");
+    m.instance = "pod";
+    ASSERT_EQ(beat(m), 4U);
+    send({"g", "m", kStaticLeaveEpoch, "pod"});
+    ConsumerHeartbeatRequest next = member(successor);
+    next.instance = "pod";
+    next.pattern.reset();
+    next.topics = std::vector<std::string>{"b"};
+    EXPECT_EQ(beat(next), 2U);
+    send({"g", successor, kStaticLeaveEpoch, "pod"});
+    m = member("m", "a");
+    m.instance = "pod";
+    EXPECT_EQ(beat(m), 2U);
+    leave("m");
+  }
+}
+
+TEST_F(ConsumerProtocol, AStaticMemberReturnsToTheClassicProtocolWithoutARebalance) {
+  ConsumerHeartbeatRequest m = member("m");
+  m.instance = "pod";
+  m.pattern.reset();
+  m.topics = std::vector<std::string>{"a"};
+  beat(m);
+  send({"g", "m", kStaticLeaveEpoch, "pod"});
+  sim_.kill();
+  JoinGroupRequest join{"g", 60'000, 60'000, "", "pod", "consumer", {}};
+  join.protocols = {{"range", encode_embedded(EmbeddedSubscription{.topics = {"a"}})}};
+  const auto classic = call<JoinGroupResponse>(11, 5, join);
+  EXPECT_EQ(sync_classic(classic).size(), 2U);
+  EXPECT_EQ(classic_beat(classic), KafkaError::kNone);
+
+  sim_.broker().topic_changes().extend("a", 3, [](const Status&) {});
+  sim_.run_for(100);
+  EXPECT_EQ(classic_beat(classic), KafkaError::kRebalanceInProgress);
+  join.member = classic.member;
+  call<JoinGroupResponse>(11, 5, join);
+  EXPECT_EQ(listed_type(), "classic");
+}
+
 TEST_F(ConsumerProtocol, AConversionDuringARebalanceKeepsACooperativeMembersPartitions) {
   const JoinGroupResponse classic = join_classic("");
   sync_classic(classic);

@@ -55,6 +55,7 @@ ConsumerGroup::ConsumerGroup(ConsumerWorld& world, std::string name, ConsumerSta
                 std::bind_front(&ConsumerGroup::watch, this), [this] { downgrade_if_classic(); }}) {
   for (const auto& [id, member] : state_.members())
     watch(id);
+  if (!is_all_classic()) mixed_epoch_ = state_.epochs().epoch;
 }
 
 RuleInput ConsumerGroup::rule_input() const {
@@ -70,14 +71,12 @@ void ConsumerGroup::submit(const std::string& id, const Reply<Response>& reply, 
     // A member is not silent while its request is being stored.
     if (response.error == KafkaError::kNone) sessions_.clear(id);
     return [this, id, reply, response = std::move(response)] {
-      retrying_.erase(id);
       watch(id);
       loop_.post([reply, response] { reply(response); });
     };
   };
   const auto fail = [this, id, reply](const Refusal& refusal) {
     keep_alive(id);
-    if (state_.find(id) != nullptr) retrying_.insert(id);
     Response response;
     response.error = refusal.error;
     if constexpr (requires { response.message; }) response.message = refusal.message;
@@ -89,7 +88,6 @@ void ConsumerGroup::submit(const std::string& id, const Reply<Response>& reply, 
 void ConsumerGroup::consumer_heartbeat(ConsumerHeartbeat beat,
                                        const Reply<ConsumerHeartbeatResponse>& reply) {
   const std::string id = beat.request.member;
-  beat.is_retry = retrying_.contains(id);
   submit(id, reply, [this, id, beat = std::move(beat)](const RuleInput& input) {
     ConsumerHeartbeatResponse response = apply_heartbeat(state_, input, beat);
     if (state_.replaced().reassigned.contains(id))
@@ -204,7 +202,6 @@ void ConsumerGroup::keep_alive(const std::string& id) {
 void ConsumerGroup::watch(const std::string& id) {
   const ConsumerMember* const member = state_.find(id);
   if (member == nullptr) {
-    retrying_.erase(id);
     sessions_.clear(id);
     return rebalances_.clear(id);
   }
@@ -232,7 +229,13 @@ void ConsumerGroup::expire(MemberDeadlines& deadlines, const std::string& id, co
 /// The records stay valid until the classic group's first rebalance replaces them. A conversion to
 /// this protocol that could not be stored is reversed in the same way.
 void ConsumerGroup::downgrade_if_classic() {
-  if (state_.classic_members() < std::ssize(state_.members())) return;
+  if (!is_all_classic()) {
+    mixed_epoch_ = state_.epochs().epoch;
+    return;
+  }
+  // A classic group needs a rebalance to get a leader that watches the topics. If a static member
+  // only changed its protocol, the conversion waits until one is due.
+  if (changes_.is_stored() && mixed_epoch_ == state_.epochs().epoch) return;
   if (changes_.is_stored() &&
       (state_.members().empty() || !world_.common.options.consumer.can_downgrade))
     return;

@@ -60,6 +60,7 @@ class ConsumerGroup final : public CoordinatedGroup,
   void keep_alive(const std::string& id);
   void watch(const std::string& id);
   void expire(MemberDeadlines& deadlines, const std::string& id, const char* reason);
+  bool is_all_classic() const { return state_.classic_members() == std::ssize(state_.members()); }
   void downgrade_if_classic();
 
   ConsumerWorld& world_;
@@ -68,8 +69,8 @@ class ConsumerGroup final : public CoordinatedGroup,
   ConsumerState state_;
   MemberDeadlines sessions_;
   MemberDeadlines rebalances_;  // for a revocation, or for a classic member's next join or sync
-  ScopedTimer target_pause_{loop_};  // pending after a target was too large to store
-  std::set<std::string> retrying_;   // members whose last request failed with the write
+  ScopedTimer target_pause_{loop_};          // pending after a target was too large to store
+  std::optional<std::int32_t> mixed_epoch_;  // the last in which a member was not classic
   ChangeQueue changes_;
 };
 

@@ -35,7 +35,7 @@ class ConsumerGroupTest : public ::testing::Test {
                                      .epoch = epoch.value_or(epochs_[id]),
                                      .rebalance_timeout_ms = 10'000,
                                      .topics = std::vector<std::string>{"t"}};
-    if (id == "s") request.instance = "static";
+    if (id == "s" || id == "S") request.instance = "static";
     if (request.epoch <= 0) assigned_[id].clear();
     if (releases || request.epoch <= 0) owned_[id] = assigned_[id];
     request.owned = grouped_by_id(owned_[id]);
@@ -180,8 +180,16 @@ TEST_F(ConsumerGroupTest, AStaticMemberCanRepeatAJoinThatFailed) {
   finish_write(make_error(ErrorCode::kDiskFull, "full"), false);
   beat("s");
   EXPECT_EQ(assigned_["s"].size(), 6U);
+}
+
+TEST_F(ConsumerGroupTest, AStaticMemberCanRepeatAJoinWhoseResponseWasLost) {
+  beat("s");
+  reload();
   send("s", true, kJoinEpoch);
-  EXPECT_EQ(errors_.at("s"), KafkaError::kUnreleasedInstanceId);
+  finish_writes();
+  EXPECT_EQ(assigned_["s"].size(), 6U);
+  send("S");
+  EXPECT_EQ(errors_.at("S"), KafkaError::kUnreleasedInstanceId);
 }
 
 TEST_F(ConsumerGroupTest, RefusesOnlyTheRequestThatMakesABatchTooLarge) {

@@ -36,7 +36,32 @@ TEST(TopicPattern, NamesASyntaxError) {
 }
 
 TEST(TopicPattern, RefusesAPatternOverTheMemoryLimit) {
-  expect_refusal(wide_pattern(1000), {}, "too large");  // RE2's default limit accepts it
+  std::string pattern;
+  for (int i = 0; i < 200; ++i)
+    pattern += "(.{10}){100}";
+  expect_refusal(pattern, {}, "compile failed");  // RE2's default limit accepts it
+}
+
+TEST(TopicPattern, IsBoundedBeforeItIsParsed) {
+  for (const char* const piece :
+       {"\\pL", "[^\\P{L}]", "a{0,999}", "(?i:[a-\\x{1ffff}])", "\u0101"}) {
+    std::string pattern = ")";  // the parser would stop here, with another error
+    while (pattern.size() < 30'000)
+      pattern += piece;
+    expect_refusal(pattern, {}, "bytes is too large");
+  }
+  std::string names = "t";
+  while (names.size() < 30'000)
+    names += "|topic-" + std::to_string(names.size());
+  EXPECT_EQ(match_topics(names, {"t", "u"}).value(), Names{"t"});
+}
+
+TEST(TopicPattern, AcceptsBothFormsOfANamedGroup) {
+  EXPECT_EQ(match_topics("(?<x>a|b)(?P<y>c)", {"ac", "c"}).value(), Names{"ac"});
+  for (const char* const pattern : {"[(?<x>]", "[](?<x>]", "[[:digit:](?<x>]", "x|\\Q(?<x>"})
+    EXPECT_EQ(match_topics(pattern, {"x", ":", "(?:"}).value(), Names{"x"}) << pattern;
+  expect_refusal("(?<=a)b", {}, "(?<");
+  expect_refusal("(?<x>a", {}, "missing ): (?<x>a");
 }
 
 TEST(TopicPattern, StopsAtTheCpuLimit) {

@@ -43,6 +43,8 @@ MemberReport report_of(const ConsumerMember* known, const ConsumerHeartbeat& hea
   const ConsumerHeartbeatRequest& request = heartbeat.request;
   MemberReport out{known != nullptr ? known->profile : MemberProfile()};
   MemberProfile& profile = out.profile;
+  // A join has every field, so null means none. Later it means unchanged.
+  if (request.epoch == kJoinEpoch) profile = {.instance = profile.instance};
   if (request.instance) profile.instance = request.instance;
   if (request.rack) profile.rack = request.rack;
   if (request.rebalance_timeout_ms != -1)
@@ -92,9 +94,10 @@ Refusal check_heartbeat(const ConsumerState& state, const RuleInput& input,
         text("a group's subscriptions can have {} topic names, {} of them different; use a pattern",
              ConsumerState::kNamesMax, ConsumerState::kDistinctNamesMax)};
   if (request.epoch == kJoinEpoch) {
+    // The holder itself joins again if it has lost the response.
     const std::string* const holder =
         request.instance ? state.id_of_instance(*request.instance) : nullptr;
-    if (holder == nullptr || (heartbeat.is_retry && *holder == request.member)) return {};
+    if (holder == nullptr || *holder == request.member) return {};
     const ConsumerMember& member = state.members().at(*holder);
     if (member.profile.classic || member.current.epoch == kStaticLeaveEpoch) return {};
     return {KafkaError::kUnreleasedInstanceId,

@@ -16,9 +16,6 @@ struct ConsumerHeartbeat {
   GroupClient client = {};
   std::string resolved_pattern = {};  ///< the pattern of `matches`; empty: none
   PatternMatches matches = {};
-  /// The member was told to retry. If it is static, its first attempt must not block the instance
-  /// id.
-  bool is_retry = false;
   bool may_be_replaced = false;  ///< the coordinator would not know if it had a successor
 };
 

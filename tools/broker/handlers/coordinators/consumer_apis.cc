@@ -33,7 +33,8 @@ std::string stale_pattern(const ConsumerState* state, const ConsumerHeartbeatReq
   if (request.epoch < kJoinEpoch) return {};
   const ConsumerMember* const member = state == nullptr ? nullptr : state->find(request.member);
   if (member == nullptr) return request.pattern.value_or("");
-  const std::string pattern = request.pattern.value_or(member->profile.pattern);
+  const std::string pattern =
+      request.pattern.value_or(request.epoch == kJoinEpoch ? "" : member->profile.pattern);
   const auto matches = state->patterns().find(pattern);
   return matches != state->patterns().end() && matches->second.checked_version == version
              ? std::string()
