@@ -184,6 +184,7 @@ add_library(oncelog_broker STATIC
   tls/client_hello_limit.cc
   tls/distinguished_name.cc
   tls/java_pattern.cc
+  tls/java_syntax.cc
   tls/openssl.cc
   tls/pem.cc
   tls/pkcs12.cc

@@ -28,24 +28,6 @@ SaslStep refuse_authorization_id(std::string_view user, std::string_view id) {
       "username");
 }
 
-/// 130 bits of `digest` in base 36, which is the form of the salts that Kafka's tools generate.
-std::string java_style_salt(std::string digest) {
-  constexpr std::string_view kDigits = "0123456789abcdefghijklmnopqrstuvwxyz";
-  digest.resize(17);
-  digest.front() = static_cast<char>(digest.front() & 3);
-  std::string salt;
-  while (digest.find_first_not_of('\0') != std::string::npos) {
-    std::size_t remainder = 0;
-    for (char& byte : digest) {
-      const std::size_t value = remainder << 8 | static_cast<unsigned char>(byte);
-      byte = static_cast<char>(value / kDigits.size());
-      remainder = value % kDigits.size();
-    }
-    salt.insert(salt.begin(), kDigits[remainder]);
-  }
-  return salt;
-}
-
 }  // namespace
 
 SaslStep check_plain_token(const SaslOptions& options, std::string_view token) {
@@ -104,6 +86,7 @@ SaslStep ScramServer::read_first(std::string_view token) {
     return refuse_authorization_id(first->user, first->authorization_id);
   if (server_nonce_.empty()) return failed_step("OpenSSL cannot generate a nonce");
   user_ = first->user;
+  header_ = first->header;
   client_nonce_ = first->nonce;
   const ScramCredential* const found = find_user_(user_);
   const ScramCredential made_up = decoy();
@@ -118,6 +101,10 @@ SaslStep ScramServer::read_first(std::string_view token) {
 SaslStep ScramServer::read_final(std::string_view token) const {
   const std::optional<ScramClientFinal> last = parse_client_final(token);
   if (!last) return failed_step("malformed client-final message");
+  if (last->binding != header_) {
+    return failed_step(text("the channel binding of user {} does not repeat its GS2 header",
+                            quote_peer_text(user_)));
+  }
   // librdkafka before 2.6.1 repeats its own nonce in front, which Kafka 4 refuses. That form cannot
   // be replayed either: it contains this exchange's nonce, and the proof covers all of it.
   const std::string nonce = client_nonce_ + server_nonce_;
@@ -144,7 +131,7 @@ SaslStep ScramServer::read_final(std::string_view token) const {
 /// Also computed for known users, so that both take the same time.
 ScramCredential ScramServer::decoy() const {
   const std::string digest = scram_hmac(mechanism_, "decoy " + decoy_key_, user_);
-  return {java_style_salt(digest), digest, digest, kScramIterationsMin};
+  return {scram_salt_from(digest), digest, digest, kScramIterationsMin};
 }
 
 }  // namespace oncelog::tools::broker

@@ -51,6 +51,7 @@ class ScramServer {
   std::string server_nonce_;
   State state_ = State::kClientFirst;
   std::string user_;
+  std::string header_;  // GS2
   std::string client_nonce_;
   std::string first_messages_;  // the beginning of the text that the proof covers
 };

@@ -82,9 +82,26 @@ ScramKeys derive_scram_keys(SaslMechanism mechanism, std::string_view salted_pas
   return {scram_hash(mechanism, client_key), scram_hmac(mechanism, salted_password, "Server Key")};
 }
 
+std::string scram_salt_from(std::string digest) {
+  constexpr std::string_view kDigits = "0123456789abcdefghijklmnopqrstuvwxyz";
+  digest.resize(17);
+  digest.front() = static_cast<char>(digest.front() & 3);
+  std::string salt;
+  while (digest.find_first_not_of('\0') != std::string::npos) {
+    std::size_t remainder = 0;
+    for (char& byte : digest) {
+      const std::size_t value = remainder << 8 | static_cast<unsigned char>(byte);
+      byte = static_cast<char>(value / kDigits.size());
+      remainder = value % kDigits.size();
+    }
+    salt.insert(salt.begin(), kDigits[remainder]);
+  }
+  return salt;
+}
+
 ScramCredential make_scram_credential(SaslMechanism mechanism, std::string_view password,
                                       std::int32_t iterations) {
-  std::string salt = random_scram_text();
+  std::string salt = scram_salt_from(scram_hmac(mechanism, random_scram_text(), "salt"));
   if (salt.empty()) return {};
   ScramKeys keys =
       derive_scram_keys(mechanism, salt_password(mechanism, password, salt, iterations));

@@ -25,6 +25,9 @@ struct ScramKeys {
 std::string salt_password(SaslMechanism mechanism, std::string_view password, std::string_view salt,
                           std::int32_t iterations);
 ScramKeys derive_scram_keys(SaslMechanism mechanism, std::string_view salted_password);
+/// 130 bits of `digest` in base 36, as Kafka's tools write a salt. Real and made-up salts share
+/// this form, so that it does not reveal which users exist.
+std::string scram_salt_from(std::string digest);
 /// With a random salt. Takes as long as `salt_password`.
 ScramCredential make_scram_credential(SaslMechanism mechanism, std::string_view password,
                                       std::int32_t iterations = kScramIterationsMin);
@@ -38,7 +41,7 @@ bool verify_scram_proof(SaslMechanism mechanism, std::string_view stored_key,
 /// Compares digests of both, so the time reveals neither a common prefix nor equal lengths.
 bool equal_secrets(std::string_view first, std::string_view second);
 
-/// Printable characters with 192 random bits, for a nonce or a salt.
+/// Printable characters with 192 random bits, as for a nonce.
 std::string random_scram_text();
 
 }  // namespace oncelog::tools::broker

@@ -51,6 +51,7 @@ class ScramFields {
       const std::string_view name = field->substr(0, equals);
       const std::string_view value = field->substr(equals + 1);
       if (!std::ranges::all_of(name, is_ascii_letter) || !is_scram_text(value)) return false;
+      if (name == "m") return false;  // a mandatory extension, of which none is defined
       const auto same_letter = [](char given, char lower) { return (given | 0x20) == lower; };
       if (name == "tokenauth" && std::ranges::equal(value, std::string_view("true"), same_letter))
         uses_token_ = true;
@@ -97,7 +98,8 @@ std::optional<std::string> decode_scram_base64(std::optional<std::string_view> f
 std::optional<ScramClientFirst> parse_client_first(std::string_view message) {
   ScramFields fields(message);
   ScramClientFirst parsed;
-  if (fields.take("") != "n") return std::nullopt;
+  // With "y", the client supports channel binding and has seen that this server does not.
+  if (const auto flag = fields.take(""); flag != "n" && flag != "y") return std::nullopt;
   if (const std::optional<std::string_view> given = fields.take("a=")) {
     std::optional<std::string> id = unescape_scram_name(given);
     if (!id) return std::nullopt;
@@ -106,7 +108,7 @@ std::optional<ScramClientFirst> parse_client_first(std::string_view message) {
     return std::nullopt;
   }
   parsed.bare = fields.rest();
-  // A mandatory extension ("m=") would come first, and the RFC demands that it fails.
+  parsed.header = message.substr(0, message.size() - parsed.bare.size());
   std::optional<std::string> user = unescape_scram_name(fields.take("n="));
   parsed.nonce = fields.take("r=").value_or("");
   if (!user || !is_scram_nonce(parsed.nonce) || !fields.take_extensions()) return std::nullopt;
@@ -134,15 +136,13 @@ std::optional<ScramClientFinal> parse_client_final(std::string_view message) {
   if (last_comma == std::string_view::npos) return std::nullopt;
   const std::string_view without_proof = message.substr(0, last_comma);
   ScramFields fields(without_proof);
-  // Like Kafka, this does not compare "c=" with the GS2 header. That header cannot request channel
-  // binding or another identity, so changing it in transit gains nothing.
-  const bool has_binding = decode_scram_base64(fields.take("c=")).has_value();
+  std::optional<std::string> binding = decode_scram_base64(fields.take("c="));
   const std::string_view nonce = fields.take("r=").value_or("");
   std::optional<std::string> proof =
       decode_scram_base64(ScramFields(message.substr(last_comma + 1)).take("p="));
-  if (!has_binding || !is_scram_nonce(nonce) || !proof || !fields.take_extensions())
+  if (!binding || !is_scram_nonce(nonce) || !proof || !fields.take_extensions())
     return std::nullopt;
-  return ScramClientFinal{nonce, std::move(*proof), without_proof};
+  return ScramClientFinal{std::move(*binding), nonce, std::move(*proof), without_proof};
 }
 
 std::optional<std::string> parse_server_final(std::string_view message) {

@@ -1,4 +1,4 @@
-// The syntax of SCRAM's messages (RFC 5802, section 7), as far as Kafka accepts it.
+// The syntax of SCRAM's messages (RFC 5802, section 7).
 //
 // A parser returns nothing for a malformed message. Its views borrow the message.
 #pragma once
@@ -15,9 +15,10 @@ struct ScramClientFirst {
   std::string user;
   std::string_view nonce;
   bool uses_token = false;  ///< the extension tokenauth=true: `user` is a delegation token's id
+  std::string_view header;  ///< the GS2 header, which precedes `bare`
   std::string_view bare;    ///< the part that the proof covers
 };
-/// Channel binding (a GS2 flag other than "n") counts as malformed. Names must be ASCII.
+/// A demand for channel binding (the GS2 flag "p") counts as malformed. Names must be ASCII.
 std::optional<ScramClientFirst> parse_client_first(std::string_view message);
 
 struct ScramServerFirst {
@@ -28,6 +29,7 @@ struct ScramServerFirst {
 std::optional<ScramServerFirst> parse_server_first(std::string_view message);
 
 struct ScramClientFinal {
+  std::string binding;  ///< must repeat the GS2 header
   std::string_view nonce;
   std::string proof;
   std::string_view without_proof;  ///< the part that the proof covers

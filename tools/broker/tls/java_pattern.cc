@@ -8,18 +8,13 @@
 
 #include <pcre2.h>
 
+#include "tools/broker/tls/java_syntax.h"
 #include "tools/broker/tls/openssl.h"
 #include "tools/broker/tls/unicode.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
-
-constexpr std::size_t kNowhere = std::wstring_view::npos;
-
-bool is_one_of(wchar_t character, std::wstring_view set) {
-  return set.find(character) != kNowhere;
-}
 
 bool is_ascii_digit(wchar_t character) {
   return character >= L'0' && character <= L'9';
@@ -44,8 +39,16 @@ std::wstring_view take_until(std::wstring_view& rest, std::wstring_view end) {
   return taken;
 }
 
-Error unsupported_syntax(std::string_view syntax) {
-  return invalid_tls_setting(text("{} is not supported in patterns", syntax));
+/// Java has two UTF-16 units for such a character. It steps between them when it looks behind, and
+/// after an empty match.
+bool is_supplementary(wchar_t character) {
+  return character > 0xffff;
+}
+
+Error splits_character() {
+  return invalid_tls_setting(
+      "ssl.principal.mapping.rules: Java would split a character above U+FFFF; write the rule "
+      "without a lookbehind, and between ^ and $");
 }
 
 using CodePoints = std::vector<PCRE2_UCHAR32>;
@@ -61,42 +64,6 @@ std::string pcre_message(int error) {
   std::array<PCRE2_UCHAR32, 256> message{};
   const int length = pcre2_get_error_message(error, message.data(), message.size());
   return encode_utf8(std::wstring(message.begin(), message.begin() + std::max(length, 0)));
-}
-
-/// Handles the few places where the two dialects disagree.
-Result<std::wstring> to_pcre_syntax(std::wstring_view rest) {
-  std::wstring out;
-  bool is_in_class = false;
-  while (!rest.empty()) {
-    const std::wstring_view token = rest;
-    std::wstring_view suffix;
-    if (take_prefix(rest, L"\\Q")) {
-      take_until(rest, L"\\E");
-    } else if (take_prefix(rest, L"\\")) {
-      if (rest.starts_with(L"x{") || rest.starts_with(L'0') || rest.starts_with(L'U'))
-        return unsupported_syntax(encode_utf8(token.substr(0, 3)));
-      // Java reads [\w-.] as three items.
-      const bool is_set = !rest.empty() && is_one_of(take_character(rest), L"dDsSwW");
-      if (is_in_class && is_set && rest.starts_with(L'-')) suffix = L"\\";
-    } else if (is_in_class) {
-      if (rest.starts_with(L'[') || rest.starts_with(L"&&"))
-        return unsupported_syntax("a union or intersection of character classes");
-      is_in_class = take_character(rest) != L']';
-    } else if (take_prefix(rest, L"[")) {
-      is_in_class = true;
-      if (rest.find_first_of(L":.=") == 0) suffix = L"\\";  // not a POSIX class
-      take_prefix(rest, L"^");
-      take_prefix(rest, L"]");
-    } else if (take_prefix(rest, L"(?")) {
-      const std::wstring_view flags = rest.substr(0, rest.find_first_not_of(L"idmsuxU-"));
-      if (flags.find_first_of(L"xU") != kNowhere)
-        return unsupported_syntax("(?" + encode_utf8(flags));
-    } else {
-      take_character(rest);
-    }
-    out.append(token.substr(0, token.size() - rest.size())).append(suffix);
-  }
-  return out;
 }
 
 /// Takes as many digits as form the number of a group, which may be none.
@@ -118,20 +85,20 @@ Result<JavaPattern> JavaPattern::compile(std::wstring_view pattern, std::wstring
   ONCELOG_TRY_ASSIGN(const std::wstring adapted, to_pcre_syntax(pattern));
   // Without UTF mode each code point is one unit, and only ASCII letters ignore case, as in Java.
   constexpr std::uint32_t kOptions =
-      PCRE2_NEVER_UTF | PCRE2_NEVER_UCP | PCRE2_ALT_BSUX | PCRE2_DOLLAR_ENDONLY;
+      PCRE2_NEVER_UTF | PCRE2_NEVER_UCP | PCRE2_NO_AUTO_POSSESS | PCRE2_NO_START_OPTIMIZE;
   const std::unique_ptr<pcre2_compile_context, decltype(&pcre2_compile_context_free)> context(
       pcre2_compile_context_create(nullptr), &pcre2_compile_context_free);
   if (!context) throw std::bad_alloc();
-  pcre2_set_newline(context.get(), PCRE2_NEWLINE_ANY);
+  pcre2_set_newline(context.get(), PCRE2_NEWLINE_LF);
   int error = 0;
   std::size_t position = 0;
   JavaPattern compiled;
+  compiled.looks_behind_ = pattern.find(L"(?<=") != std::wstring_view::npos ||
+                           pattern.find(L"(?<!") != std::wstring_view::npos;
   compiled.code_.reset(pcre2_compile(code_points(adapted).data(), adapted.size(), kOptions, &error,
                                      &position, context.get()),
                        &pcre2_code_free);
-  if (!compiled.code_)
-    return invalid_tls_setting(
-        text("invalid pattern: {} at position {}", pcre_message(error), position));
+  if (!compiled.code_) return invalid_tls_setting(text("invalid pattern: {}", pcre_message(error)));
   ONCELOG_TRY(compiled.parse_replacement(replacement));
   return compiled;
 }
@@ -165,6 +132,7 @@ Status JavaPattern::parse_replacement(std::wstring_view rest) {
 }
 
 Result<std::optional<std::wstring>> JavaPattern::replace(const std::wstring& input) const {
+  if (looks_behind_ && std::ranges::any_of(input, is_supplementary)) return splits_character();
   const CodePoints subject = code_points(input);
   const std::unique_ptr<pcre2_match_data, decltype(&pcre2_match_data_free)> match(
       pcre2_match_data_create_from_pattern(code_.get(), nullptr), &pcre2_match_data_free);
@@ -191,6 +159,7 @@ Result<std::optional<std::wstring>> JavaPattern::replace(const std::wstring& inp
         result.append(input, group[0], group[1] - group[0]);
     }
     copied = bounds[1];
+    if (bounds[0] == copied && is_supplementary(input[copied])) return splits_character();
     from = copied + (bounds[0] == copied ? 1 : 0);  // Java skips a character after an empty match
   }
   return std::optional(result.append(input, copied));

@@ -14,8 +14,7 @@ struct pcre2_real_code_32;
 
 namespace oncelog::tools::broker {
 
-/// A pattern with its replacement. Syntax that PCRE2 would read differently from Java is refused:
-/// nested classes, intersections, and the flags `U` and `x`.
+/// A pattern with its replacement. It matches as in Java, or is refused; see java_syntax.h.
 class JavaPattern {
  public:
   /// Bounds the work of a match, which can backtrack.
@@ -26,7 +25,7 @@ class JavaPattern {
   static Result<JavaPattern> compile(std::wstring_view pattern, std::wstring_view replacement);
 
   /// String.replaceAll if the pattern matches all of `input`, and otherwise unset.
-  /// kInvalidArgument: the match exceeded a resource limit, so its result is unknown.
+  /// kInvalidArgument: the match exceeded a resource limit, or Java's result is unknown.
   Result<std::optional<std::wstring>> replace(const std::wstring& input) const;
 
  private:
@@ -40,6 +39,7 @@ class JavaPattern {
 
   std::shared_ptr<pcre2_real_code_32> code_;
   std::vector<Part> replacement_;
+  bool looks_behind_ = false;
 };
 
 }  // namespace oncelog::tools::broker

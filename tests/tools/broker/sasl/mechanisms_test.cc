@@ -89,7 +89,7 @@ TEST(ScramMessages, AreRefusedIfMalformed) {
                                                              "n",
                                                              "n,",
                                                              "n,,",
-                                                             "y,,n=a,r=1",
+                                                             "n,,n=a,r=1,m=must",
                                                              "p=tls-unique,,n=a,r=1",
                                                              "n,x,n=a,r=1",
                                                              "n,a=,n=a,r=1",
@@ -110,7 +110,8 @@ TEST(ScramMessages, AreRefusedIfMalformed) {
     EXPECT_FALSE(parse_client_first(message)) << message;
   for (const char* const message :
        {"", "p=AAAA", "c=biws,r=1", "r=1,p=AAAA", "c=biw,r=1,p=AAAA", "c=biws,r=,p=AAAA",
-        "c=biws,r=1,p=A===", "c=biws,r=1,p=AA A", "c=biws,r=1,p=====", "c=biws,r=1,p=AAAA,x=1"})
+        "c=biws,r=1,p=A===", "c=biws,r=1,p=AA A", "c=biws,r=1,p=====", "c=biws,r=1,p=AAAA,x=1",
+        "c=biws,r=1,m=x,p=AAAA"})
     EXPECT_FALSE(parse_client_final(message)) << message;
   for (const char* const message :
        {"", "e=other-error", "m=x,r=1,s=AAAA,i=1", "r=1,s=AAAA", "r=1,s=!!!!,i=1", "r=1,s=AAAA,i=0",
@@ -187,9 +188,29 @@ TEST_F(ScramExchange, MakesUpAStableSaltForEachUnknownUser) {
   EXPECT_EQ(start("n=bob,r=C").token, challenge);
   EXPECT_NE(start("n=carol,r=C").token, challenge);
   EXPECT_NE(new_server("other key").step("n,,n=bob,r=C").token, challenge);
-  const std::string salt = parse_server_first(challenge).value_or(ScramServerFirst()).salt;
-  EXPECT_GE(salt.size(), 24U);
-  EXPECT_EQ(salt.find_first_not_of("0123456789abcdefghijklmnopqrstuvwxyz"), std::string::npos);
+}
+
+TEST_F(ScramExchange, GivesRealAndMadeUpSaltsTheSameForm) {
+  credential_ = make_scram_credential(kSha256, "pencil");
+  for (const std::string user : {"alice", "bob"}) {
+    const std::string challenge = start("n=" + user + ",r=C").token;
+    const std::string salt = parse_server_first(challenge).value_or(ScramServerFirst()).salt;
+    EXPECT_GE(salt.size(), 18U);
+    EXPECT_LE(salt.size(), 26U);
+    EXPECT_EQ(salt.find_first_not_of("0123456789abcdefghijklmnopqrstuvwxyz"), std::string::npos);
+  }
+}
+
+TEST_F(ScramExchange, NeedsTheChannelBindingToRepeatTheHeader) {
+  const std::vector<std::string> headers{"n,,", "y,,", "n,a=alice,"};
+  for (const std::string& header : headers) {
+    for (const std::string& binding : headers) {
+      start("n=alice,r=C", header);
+      EXPECT_EQ(finish("c=" + encode_scram_base64(binding) + ",r=CS").outcome == Outcome::kSuccess,
+                binding == header)
+          << header << " and " << binding;
+    }
+  }
 }
 
 TEST_F(ScramExchange, AcceptsOnlyTheUserAsAuthorizationId) {

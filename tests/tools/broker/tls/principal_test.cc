@@ -96,12 +96,34 @@ TEST(PrincipalMapper, ReplacesAsJavaDoes) {
             "i\u0307\u00fc\u03c3\u03c2");
 }
 
+TEST(PrincipalMapper, ReadsClassesAsJavaDoes) {
+  struct Case {
+    std::string pattern;
+    std::string matching;
+    std::string other;
+  };
+  const std::vector<Case> cases{
+      {R"(\p{Lower})", "a", "\u0430"},    {R"(\p{Upper})", "A", "\u00dc"},
+      {R"([\p{Alpha}-])", "-", "\u00fc"}, {R"(\P{Alnum})", "\u0661", "1"},
+      {R"(\p{Punct})", "$", "\u00a1"},    {R"((?i)\p{Lower})", "A", "\u212a"},
+      {R"((?i)\P{Lower})", "1", "A"},     {R"((?i)\p{Lu})", "\u00fc", "1"},
+      {R"([^\W\d])", "_", "\u0430"},      {".", "\v", "\u2028"},
+      {"(?s:.).", "\na", "\n\n"},         {"a$\\s", "a\n", "a\t"}};
+  for (const Case& each : cases) {
+    const std::string rules = "RULE:" + each.pattern + "/x/,DEFAULT";
+    EXPECT_EQ(mapped(rules, each.matching), "x") << each.pattern;
+    EXPECT_EQ(mapped(rules, each.other), each.other) << each.pattern;
+  }
+}
+
 TEST(PrincipalMapper, RefusesASubjectWithoutARule) {
   EXPECT_EQ(mapped("RULE:^CN=a$/b/", "CN=x\n"),
             "no rule of ssl.principal.mapping.rules matches the subject 'CN=x\\n'");
   EXPECT_TRUE(has_text(mapped("", "CN=a"), "no rule"));
   // An unfinished match must not fall through to the next rule.
   EXPECT_TRUE(has_text(mapped("RULE:^(a+)+$/x/,DEFAULT", std::string(60, 'a') + "b"), "limit"));
+  for (const char* const rules : {"RULE:.*?/x/,DEFAULT", "RULE:^.(?<=.)$/x/,DEFAULT"})
+    EXPECT_TRUE(has_text(mapped(rules, "\U0001f600"), "would split a character"));
   EXPECT_EQ(mapped("RULE:^((.)*)$/x/", std::string(1024, 'a')), "x");
   EXPECT_TRUE(has_text(mapped("RULE:^(.*)$/x/,DEFAULT", std::string(1025, 'a')), "too long"));
 }
@@ -118,9 +140,15 @@ TEST(PrincipalMapper, RefusesRulesThatItWouldMisread) {
       {"RULE:[a-z&&[^b]]/c/", "intersection"},
       {"RULE:(?U)a/c/", "(?U is not supported"},
       {R"(RULE:\x{41}/c/)", "is not supported"},
-      {R"(RULE:\p{javaLetter}/c/)", "invalid pattern"}};
+      {R"(RULE:CN=\p{javaLetter}/c/)", R"(\p{javaLetter} is not supported at position 3; use)"}};
   for (const auto& [rules, message] : cases)
     EXPECT_TRUE(has_text(outcome_of(PrincipalMapper::parse(rules)), message));
+  for (const std::string pattern :
+       {"\\b",     "\\K",   "\\N",   "(a)\\1",   "\\p{Greek}", "\\xZZ",      "\\ud83d",
+        "(*FAIL)", "(?m)a", "(?|a)", "(?P<n>a)", "(?#a)",      "a{,2}",      "a{2}{3}",
+        "[a-\\d]", "[a",    "a)",    "(?=(a))a", "(?:(a))*",   "(?:a+){2}+", "(?:a|){2}"})
+    EXPECT_TRUE(
+        has_text(outcome_of(PrincipalMapper::parse("RULE:" + pattern + "/c/")), "at position"));
 }
 
 }  // namespace
