@@ -26,6 +26,7 @@ if(ONCELOG_BUILD_TOOLS)
     reading/verdict_test.cc
     script/expect_test.cc
     script/fault_rules_test.cc
+    script/refusal_test.cc
     script/script_parser_test.cc
     common/html_chart_test.cc
     view/view_page_test.cc)

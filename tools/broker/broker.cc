@@ -2,6 +2,7 @@
 #include "tools/broker/broker.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <functional>
 #include <string_view>
 #include <utility>
@@ -21,6 +22,7 @@
 #include "tools/broker/topics/topic_changes.h"
 #include "tools/common/text.h"
 #include "tools/metadata/member_marker.h"
+#include "tools/metadata/metadata_record.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -90,15 +92,30 @@ StoreOptions store_options(const BrokerOptions& options,
   return store;
 }
 
-void log_store_startup(const Store& store, const std::vector<std::string>& had_journal,
+/// The store ignores Kafka's metadata log, but a single node reads its topics from it.
+bool is_about_read_metadata(const std::string& note, const BrokerOptions& options) {
+  const std::string suffix = text("/{}-0: ", kMetadataTopic);
+  const std::size_t end = note.find(suffix);
+  if (options.cluster || options.metadata_dir.empty() || end == std::string::npos) return false;
+  const auto normal = [](const std::string& directory) {
+    std::error_code error;
+    return std::filesystem::absolute(directory + '/', error).lexically_normal();
+  };
+  return normal(note.substr(0, end)) == normal(options.metadata_dir);
+}
+
+void log_store_startup(const Store& store, const BrokerOptions& options,
+                       const std::vector<std::string>& had_journal,
                        const DataDirectories& directories) {
   for (const std::string& data_dir : had_journal) {
     if (std::ranges::count(directories.offline, data_dir) > 0) continue;
     log_event(Level::kInfo, "journal_replayed", "broker",
               text("replayed the journal that an unclean shutdown left in {}", data_dir));
   }
-  for (const std::string& note : store.notes())
-    log_event(Level::kWarn, "startup_note", "broker", note);
+  for (const std::string& note : store.notes()) {
+    if (!is_about_read_metadata(note, options))
+      log_event(Level::kWarn, "startup_note", "broker", note);
+  }
 }
 
 TopicOptions topic_options(const BrokerOptions& options) {
@@ -176,7 +193,7 @@ Status Broker::open_store() {
   ONCELOG_TRY_ASSIGN(store_, Store::open(store_options(options_, failed)));
   const DataDirectories directories = data_directories_of(*store_);
   offline_directories_ = directories.offline;
-  log_store_startup(*store_, crashed, directories);
+  log_store_startup(*store_, options_, crashed, directories);
   for (const std::string& data_dir : directories.online) {
     if (cluster_id_.empty())
       cluster_id_ = read_meta_property(options_.io->files(), data_dir, "cluster.id");

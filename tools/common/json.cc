@@ -48,16 +48,22 @@ void append_number(Number number, std::string& out) {
 
 struct Printer {
   std::string& out;
+  bool keeps_point = false;
   void operator()(std::monostate) const { out += "null"; }
   void operator()(bool value) const { out += value ? "true" : "false"; }
   void operator()(std::int64_t value) const { append_number(value, out); }
-  void operator()(double value) const { append_number(value, out); }
+  void operator()(double value) const {
+    const std::size_t begin = out.size();
+    append_number(value, out);
+    if (keeps_point && out.find_first_not_of("-0123456789", begin) == std::string::npos)
+      out += ".0";
+  }
   void operator()(const std::string& value) const { append_quoted(value, out); }
   void operator()(const Json::Array& items) const {
     out += '[';
     for (std::size_t i = 0; i < items.size(); ++i) {
       if (i != 0) out += ',';
-      append_text(items[i], out);
+      items[i].visit(*this);
     }
     out += ']';
   }
@@ -67,7 +73,7 @@ struct Printer {
       if (i != 0) out += ',';
       append_quoted(members[i].first, out);
       out += ':';
-      append_text(members[i].second, out);
+      members[i].second.visit(*this);
     }
     out += '}';
   }
@@ -238,6 +244,12 @@ void append_text(const Json& value, std::string& out) {
 std::string to_text(const Json& value) {
   std::string out;
   append_text(value, out);
+  return out;
+}
+
+std::string to_exact_text(const Json& value) {
+  std::string out;
+  value.visit(Printer{out, true});
   return out;
 }
 

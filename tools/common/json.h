@@ -90,6 +90,8 @@ class Json {
 
 /// One line, no spaces. Bytes that are no UTF-8 become U+FFFD.
 std::string to_text(const Json& value);
+/// As `to_text`, for messages about input: 1.0 is not shortened to the integer 1.
+std::string to_exact_text(const Json& value);
 void append_text(const Json& value, std::string& out);
 /// `text` as a JSON string with its quotes.
 void append_quoted(std::string_view text, std::string& out);

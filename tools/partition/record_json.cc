@@ -61,8 +61,8 @@ Result<std::optional<std::string>> bytes_from_json(const Json& json, BytesForm f
                                                    std::string_view name) {
   if (json.is_null()) return std::optional<std::string>();
   if (!json.is_string()) {
-    return invalid_member(name,
-                          text("needs a string or null, not {}", to_text(json).substr(0, 40)));
+    return invalid_member(
+        name, text("needs a string or null, not {}", to_exact_text(json).substr(0, 40)));
   }
   if (form == BytesForm::kText) return std::optional<std::string>(json.as_string());
   const auto decoded = decode_base64(json.as_string());
@@ -150,7 +150,7 @@ Result<ParsedRecord> record_from_json(const Json& json) {
     if (!timestamp.is_integer() || timestamp.as_integer() < kNoTimestamp) {
       return invalid_member("timestamp",
                             text("needs whole milliseconds since 1970, or -1 for none, not {}",
-                                 to_text(timestamp).substr(0, 40)));
+                                 to_exact_text(timestamp).substr(0, 40)));
     }
     record.timestamp_ms = timestamp.as_integer();
   }

@@ -58,6 +58,26 @@ bool has_kind(const Json& value, const FieldRule& rule) {
   return false;
 }
 
+std::string describe_kind(const FieldRule& rule) {
+  switch (rule.kind) {
+    case FieldKind::kInteger:
+      return "an integer";
+    case FieldKind::kBoolean:
+      return "true or false";
+    case FieldKind::kString:
+      return "a string";
+    case FieldKind::kWord:
+      return "one of " + std::string(rule.words);
+    case FieldKind::kObject:
+      return "an object";
+    case FieldKind::kIntegers:
+      return "an array of integers";
+    case FieldKind::kStringsOrNull:
+      return "an array of strings and nulls";
+  }
+  return {};
+}
+
 /// {"g": "guard"} becomes (g, guard).
 Status parse_save(const Json& save, Step& step) {
   if (!save.is_object()) return line_error(step.line, "\"save\" must be an object");
@@ -101,8 +121,10 @@ Status check_fields(const Step& step) {
                                     [&](const FieldRule& one) { return one.name == name; });
     if (field == rule->fields.end())
       return line_error(step.line, "\"" + step.op + "\" has no field \"" + name + "\"");
-    if (!has_kind(value, *field))
-      return line_error(step.line, "\"" + name + "\" cannot be " + to_text(value));
+    if (!has_kind(value, *field)) {
+      return line_error(step.line, "\"" + name + "\" cannot be " + to_exact_text(value) +
+                                       "; write " + describe_kind(*field));
+    }
   }
   for (const FieldRule& field : rule->fields) {
     if (field.required && step.fields.find(field.name) == nullptr)

@@ -103,7 +103,7 @@ void Runner::check(const Step& step, const Json& expect, const Json& result) {
   }
   ++failed_;
   std::string line = "line " + std::to_string(step.line) + ": " + mismatch->where + ": wanted " +
-                     to_text(mismatch->wanted) + ", got " + to_text(mismatch->got);
+                     to_exact_text(mismatch->wanted) + ", got " + to_text(mismatch->got);
   if (const Json* message = result.find("message"); message != nullptr)
     line += " (" + std::string(message->as_string()) + ")";
   print_line(errors_, line);

@@ -1,4 +1,5 @@
 // Broker and topic settings under Kafka's names.
+#include <algorithm>
 #include <array>
 #include <string>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "tests/support/assert_ok.h"
 #include "tests/tools/broker/requests.h"
 #include "tools/broker/settings/broker_settings.h"
+#include "tools/broker/settings/cluster_settings.h"
 #include "tools/broker/topics/topic_config.h"
 
 namespace oncelog::tools::broker {
@@ -37,6 +39,32 @@ TEST(BrokerSettings, AcceptTheDefaultsThatKafkaPrints) {
   EXPECT_EQ(options.metadata_dir, "");
   EXPECT_EQ(options.topic_defaults,
             (TopicConfig{{"cleanup.policy", "compact, delete"}, {"retention.ms", "604800000"}}));
+}
+
+TEST(BrokerSettings, AreAllDescribedUnderTheirOwnNames) {
+  BrokerOptions options;
+  ASSERT_OK(apply_settings(
+      options, {{"log.retention.hours", "36"}, {"max.connections.per.ip.overrides", "host:5"}}));
+  EXPECT_EQ(described_value(options, "log.retention.hours"), "36");
+  EXPECT_EQ(described_value(options, "log.retention.ms"), "129600000");
+  EXPECT_EQ(described_value(options, "log.roll.hours"), "168");
+  EXPECT_EQ(described_value(options, "max.connections.per.ip.overrides"), "host:5");
+  for (const char* const unset :
+       {"log.retention.minutes", "metadata.log.dir", "controller.listener.names"})
+    EXPECT_EQ(described_value(options, unset), "null") << unset;
+  EXPECT_EQ(described_value(options, "broker.rack"), "missing");
+  options.cluster.emplace();
+  for (const auto& [name, type] : cluster_setting_types())
+    EXPECT_EQ(std::ranges::count(describe_broker_config(options), name,
+                                 &DescribeConfigsResponse::Config::name),
+              1)
+        << name;
+}
+
+TEST(BrokerSettings, AreRefusedInTheUnitInWhichTheyWereGiven) {
+  BrokerOptions options;
+  EXPECT_EQ(apply_settings(options, {{"log.roll.hours", "-2"}}).error().message,
+            "invalid value \"-2\" for log.roll.hours: expected a positive integer");
 }
 
 TEST(BrokerSettings, AcceptKafkasRangesAndDescribeTheEffectiveValue) {

@@ -43,7 +43,7 @@ TEST(ScriptParser, NamesTheLineOfEveryMistake) {
   EXPECT_EQ(error_of("{\"op\":\"open\",\"dir\":1}"), "line 1: \"open\" has no field \"dir\"");
   EXPECT_EQ(error_of("\n{\"op\":\"truncate\"}"), "line 2: \"truncate\" needs \"offset\"");
   EXPECT_EQ(error_of("{\"op\":\"truncate\",\"offset\":\"x\"}"),
-            "line 1: \"offset\" cannot be \"x\"");
+            "line 1: \"offset\" cannot be \"x\"; write an integer");
   EXPECT_EQ(error_of("# comment\r{}\r"),
             "line 1: carriage return inside a comment; use LF or CRLF line endings");
   EXPECT_EQ(error_of("{}"), "line 1: \"op\" is missing");

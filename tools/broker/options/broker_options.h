@@ -71,8 +71,8 @@ struct BrokerOptions {
   SecurityOptions security = {};
   /// Of a single node. A request from any other listener is given `host` and `port`.
   std::vector<Listener> listeners = {};
-  /// The security settings that were given, for DescribeConfigs. Secrets have empty values.
-  BrokerSettings security_settings = {};
+  /// The settings that were given, for DescribeConfigs. Secrets have empty values.
+  BrokerSettings given_settings = {};
   std::int32_t network_threads = 0;  ///< num.network.threads; 0: not set
   /// The loops that run Produce, Fetch and replication, and outlive the broker. Empty: the main
   /// loop.

@@ -74,8 +74,30 @@ std::vector<BoundSetting> bind_settings(BrokerOptions& options) {
   return bound;
 }
 
+/// Leaves out listeners and security.
+std::map<std::string, ConfigType> supported_settings(bool in_cluster) {
+  std::map<std::string, ConfigType> types{
+      {kProcessRoles, ConfigType::kList},     {kHostLimits, ConfigType::kString},
+      {kGroupAssignors, ConfigType::kList},   {kGroupMigrationPolicy, ConfigType::kString},
+      {kMetadataLogDir, ConfigType::kString}, {kLogDirs, ConfigType::kString},
+      {kLogDir, ConfigType::kString}};
+  BrokerOptions options;
+  for (const BoundSetting& setting : bind_settings(options))
+    types.emplace(setting.name, setting.type());
+  for (const BrokerSynonym& synonym : kBrokerSynonyms) {
+    const Setting* const setting = find_topic_setting(synonym.topic_name);
+    types.emplace(synonym.broker_name,
+                  setting != nullptr && synonym.factor == 1 ? setting->type : ConfigType::kInt);
+  }
+  if (!in_cluster) return types;
+  types.merge(cluster_setting_types());
+  types.emplace(kCordonedLogDirs, ConfigType::kList);
+  return types;
+}
+
 /// Converts a broker setting's value to that of its topic setting.
-Result<std::string> topic_default_of(const BrokerSynonym& synonym, std::string value) {
+Result<std::string> topic_default_of(const BrokerSynonym& synonym, const std::string& given) {
+  std::string value = given;
   if (synonym.factor != 1)
     value = std::to_string(parse_integer(value).value_or(0) * synonym.factor);
   if (synonym.topic_name == "retention.ms") {
@@ -88,6 +110,12 @@ Result<std::string> topic_default_of(const BrokerSynonym& synonym, std::string v
   }
   const Status valid = check_topic_config({{std::string(synonym.topic_name), value}}, {}, {});
   if (valid.ok()) return value;
+  if (synonym.factor != 1) {
+    return make_error(
+        ErrorCode::kInvalidArgument,
+        text("invalid value \"{}\" for {}: expected {} integer", given, synonym.broker_name,
+             synonym.topic_name == "segment.ms" ? "a positive" : "a non-negative"));
+  }
   return make_error(ErrorCode::kInvalidArgument,
                     text("{}: {}", synonym.broker_name, valid.error().message));
 }
@@ -176,7 +204,7 @@ Status apply_listeners_and_security(BrokerOptions& options, SettingsReader& sett
   ONCELOG_TRY_ASSIGN(ListenerLayout layout, options.cluster ? read_member_listeners(settings)
                                                             : read_single_node_listeners(settings));
   ONCELOG_TRY_ASSIGN(options.security, read_security(settings, layout));
-  options.security_settings = security_settings_without_secrets(settings);
+  options.given_settings = security_settings_without_secrets(settings);
   if (options.cluster) {
     options.cluster->listeners = std::move(layout.served);
     options.cluster->inter_broker_listener = layout.inter_broker;
@@ -187,13 +215,19 @@ Status apply_listeners_and_security(BrokerOptions& options, SettingsReader& sett
   return {};
 }
 
-DescribedConfig describe_security_setting(const std::string& name, const SecuritySetting& setting,
-                                          const BrokerSettings& given) {
-  DescribedConfig out = describe_setting({name, setting.type, setting.default_value}, {}, given);
+/// The value is null if the setting was not given and has no default.
+DescribedConfig describe_as_given(const Setting& setting, const BrokerSettings& given) {
+  DescribedConfig out = describe_setting(setting, {}, given);
   if (out.synonyms.empty()) {
     out.source = static_cast<std::int8_t>(ConfigSource::kDefault);
     out.is_default = true;
   }
+  return out;
+}
+
+DescribedConfig describe_security_setting(const std::string& name, const SecuritySetting& setting,
+                                          const BrokerSettings& given) {
+  DescribedConfig out = describe_as_given({name, setting.type, setting.default_value}, given);
   out.sensitive = setting.type == ConfigType::kPassword;
   if (!out.sensitive) return out;
   out.value.reset();
@@ -211,6 +245,27 @@ void describe_security(const BrokerSettings& given, std::vector<DescribedConfig>
     const std::optional<SecuritySettingName> parsed = parse_security_name(name);
     if (parsed && !parsed->listener.empty())
       out.push_back(describe_security_setting(name, *parsed->setting, given));
+  }
+}
+
+/// Adds the supported settings that `out` lacks, because the options have no effective value for
+/// them.
+void describe_remaining(const BrokerOptions& options, std::vector<DescribedConfig>& out) {
+  const std::map<std::string, std::string_view> defaults{
+      {"log.retention.hours", "168"},
+      {"log.roll.hours", "168"},
+      {"log.roll.jitter.hours", "0"},
+      {"remote.log.storage.system.enable", "false"}};
+  std::map<std::string, ConfigType> remaining = supported_settings(options.cluster.has_value());
+  for (const SecuritySetting& setting : security_settings()) {
+    if (setting.support == SettingSupport::kAddress) remaining.emplace(setting.name, setting.type);
+  }
+  for (const DescribedConfig& config : out)
+    remaining.erase(config.name);
+  for (const auto& [name, type] : remaining) {
+    Setting setting{name, type};
+    if (defaults.contains(name)) setting.default_value = defaults.at(name);
+    out.push_back(describe_as_given(setting, options.given_settings));
   }
 }
 
@@ -248,13 +303,7 @@ bool selects_cluster(const BrokerSettings& given) {
 }
 
 bool is_broker_setting(std::string_view name, bool in_cluster) {
-  if (in_cluster && (is_cluster_setting(name) || name == kCordonedLogDirs)) return true;
-  BrokerOptions options;
-  return name == kProcessRoles || name == kHostLimits || name == kGroupAssignors ||
-         name == kGroupMigrationPolicy || name == kMetadataLogDir || name == kLogDirs ||
-         name == kLogDir ||
-         std::ranges::count(kBrokerSynonyms, name, &BrokerSynonym::broker_name) > 0 ||
-         std::ranges::count(bind_settings(options), name, &BoundSetting::name) > 0;
+  return supported_settings(in_cluster).contains(std::string(name));
 }
 
 Result<std::vector<SettingWarning>> apply_settings(BrokerOptions& options,
@@ -295,6 +344,9 @@ Result<std::vector<SettingWarning>> apply_settings(BrokerOptions& options,
     ONCELOG_TRY(check_single_node_roles(settings));
   }
   ONCELOG_TRY(apply_listeners_and_security(options, reader));
+  for (const auto& [name, type] : supported_settings(in_cluster)) {
+    if (settings.contains(name)) options.given_settings.emplace(name, settings.at(name));
+  }
   ONCELOG_TRY_ASSIGN(std::vector<SettingWarning> warnings,
                      apply_group_settings(options.group.consumer, settings));
   std::ranges::copy(reader.warnings(), std::back_inserter(warnings));
@@ -345,7 +397,7 @@ std::vector<DescribedConfig> describe_broker_config(const BrokerOptions& options
            options.cluster ? options.cluster->listeners : options.listeners, options.security)) {
     add(name, ConfigType::kString, value);
   }
-  describe_security(options.security_settings, out);
+  describe_security(options.given_settings, out);
   std::string directories;
   for (const std::string& path : options.data_dirs)
     directories += text("{}{}", directories.empty() ? "" : ",", path);
@@ -356,6 +408,7 @@ std::vector<DescribedConfig> describe_broker_config(const BrokerOptions& options
     out.push_back(describe_setting(*setting, {}, options.topic_defaults));
     out.back().name = synonym.broker_name;
   }
+  describe_remaining(options, out);
   for (DescribedConfig& config : out)
     config.read_only = true;
   return out;

@@ -23,7 +23,6 @@ constexpr const char* kRemoteStorage = "remote.log.storage.system.enable";
 
 constexpr auto kListSettings =
     std::to_array<std::string_view>({kProcessRoles, kVoters, kBootstrapServers});
-constexpr auto kTextSettings = std::to_array<std::string_view>({kClusterId, kRack, kRemoteStorage});
 
 std::string setting_or(const BrokerSettings& settings, const char* name, const char* unset = "") {
   const auto found = settings.find(name);
@@ -113,10 +112,16 @@ bool is_cluster_list(std::string_view name) {
   return std::ranges::count(kListSettings, name) > 0;
 }
 
-bool is_cluster_setting(std::string_view name) {
+std::map<std::string, ConfigType> cluster_setting_types() {
+  std::map<std::string, ConfigType> types{{kClusterId, ConfigType::kString},
+                                          {kRack, ConfigType::kString},
+                                          {kRemoteStorage, ConfigType::kBoolean}};
+  for (const std::string_view name : kListSettings)
+    types.emplace(name, ConfigType::kList);
   ClusterOptions options;
-  return is_cluster_list(name) || std::ranges::count(kTextSettings, name) > 0 ||
-         std::ranges::count(bind_cluster_settings(options), name, &BoundSetting::name) > 0;
+  for (const BoundSetting& setting : bind_cluster_settings(options))
+    types.emplace(setting.name, setting.type());
+  return types;
 }
 
 Result<ClusterOptions> cluster_options_of(const BrokerSettings& settings) {

@@ -16,8 +16,8 @@ namespace oncelog::tools::broker {
 
 inline constexpr const char* kProcessRoles = "process.roles";
 
-/// Whether only a member of a cluster reads the setting.
-bool is_cluster_setting(std::string_view name);
+/// The settings that only a member of a cluster reads.
+std::map<std::string, ConfigType> cluster_setting_types();
 /// Whether Kafka prints the setting in brackets.
 bool is_cluster_list(std::string_view name);
 

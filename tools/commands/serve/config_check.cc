@@ -3,6 +3,9 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
+#include <optional>
+#include <utility>
 
 #include "tools/broker/settings/dynamic_setting_names.h"
 #include "tools/broker/settings/security_setting_names.h"
@@ -43,6 +46,24 @@ CheckSection section_of(std::string_view event, const std::string& name) {
              : kOtherSettings;
 }
 
+/// Whether the message names one of the settings, with or without the prefix of a listener.
+bool names_any(std::string_view message, const std::set<std::string>& settings) {
+  std::set<std::string> words;
+  std::string word;
+  for (const char letter : std::string(message) + ' ') {
+    if (std::isalnum(static_cast<unsigned char>(letter)) != 0 || letter == '.' || letter == '-' ||
+        letter == '_') {
+      word += letter;
+    } else {
+      words.insert(std::exchange(word, {}));
+    }
+  }
+  return std::ranges::any_of(settings, [&](const std::string& name) {
+    const std::optional<broker::SecuritySettingName> parsed = broker::parse_security_name(name);
+    return words.contains(name) || (parsed && words.contains(std::string(parsed->setting->name)));
+  });
+}
+
 }  // namespace
 
 bool is_kafka_setting(const std::string& name) {
@@ -53,6 +74,7 @@ void ConfigCheck::warn(std::string_view event, const std::string& name,
                        const std::string& message) {
   // Without its listeners, every security setting would seem unused.
   if (refused_.contains("listeners") && broker::parse_security_name(name)) return;
+  if (names_any(message, left_out_)) return;
   findings_[section_of(event, name)].push_back(message);
 }
 
@@ -60,11 +82,12 @@ bool ConfigCheck::run(const std::function<Status()>& attempt) {
   std::vector<std::string> errors;
   for (bool has_progress = true; has_progress;) {
     findings_.clear();
-    const std::size_t before = refused_.size();
+    left_out_ = refused_;
     const Status outcome = attempt();
-    if (!outcome.ok() && std::ranges::count(errors, to_string(outcome.error())) == 0)
+    if (!outcome.ok() && !names_any(outcome.error().message, left_out_) &&
+        std::ranges::count(errors, to_string(outcome.error())) == 0)
       errors.push_back(to_string(outcome.error()));
-    has_progress = refused_.size() > before;
+    has_progress = refused_.size() > left_out_.size();
   }
   if (!errors.empty()) findings_[kRefusedSettings] = errors;
   for (const auto& [section, messages] : findings_) {

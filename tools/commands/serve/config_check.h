@@ -26,6 +26,8 @@ class ConfigCheck {
 
  private:
   std::set<std::string> refused_;
+  // Those that the running attempt lacks. A finding about one of them is not true of the file.
+  std::set<std::string> left_out_;
   std::map<std::size_t, std::vector<std::string>> findings_;  // by section
 };
 

@@ -124,7 +124,7 @@ Result<broker::TlsContexts> load_tls_contexts(const broker::BrokerOptions& optio
     const auto context = broker::TlsContext::load(listener.tls, name);
     if (!context.ok()) {
       return settings.locate(
-          broker::setting_error(setting_behind(context.error(), name, options.security_settings),
+          broker::setting_error(setting_behind(context.error(), name, options.given_settings),
                                 text("listener {}: {}", name, to_string(context.error()))));
     }
     contexts.emplace(name, *context);

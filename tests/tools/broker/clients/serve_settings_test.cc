@@ -1,4 +1,5 @@
 // How `serve` reports its listeners and problems with security settings.
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -162,6 +163,20 @@ TEST_F(ServeSettings, AreCheckedAllAtOnceAndInOrderOfImportance) {
               HasSubstr("check its spelling"));
   EXPECT_THAT(attempt("log.dirs=a,a\n", "--check-config", ""), HasSubstr("listed twice"));
   EXPECT_FALSE(std::filesystem::exists(directory_.path("new")));
+}
+
+TEST_F(ServeSettings, AreNotReportedAsMissingAfterTheCheckHasRefusedThem) {
+  const std::vector<std::array<std::string, 3>> cases{
+      {"listeners=SASL_PLAINTEXT://127.0.0.1:0\nsasl.enabled.mechanisms=PLAIN\n", "has no users",
+       "GSSAPI"},
+      {"listeners=SSL://127.0.0.1:0\nlistener.name.ssl.ssl.keystore.location=absent.pem\n",
+       "absent.pem", "needs a certificate"},
+      {"authorizer.class.name=Own\nsuper.users=User:a\n", "supports only", "is not set"}};
+  for (const auto& [file, real, invented] : cases) {
+    const std::string report = attempt(file, "--check-config", "new");
+    EXPECT_THAT(report, HasSubstr(real));
+    EXPECT_THAT(report, Not(HasSubstr(invented)));
+  }
 }
 
 TEST(ServeProcess, ListensOnEveryAddressOfItsNameAndStopsOnHangup) {
