@@ -23,6 +23,13 @@ groups:
         annotations:
           summary: "{{ $labels.directory }} is offline"
           runbook: docs/operations.md#failed-disk
+      - alert: OncelogDiskStalled
+        expr: oncelog_directory_stalled_seconds > 10
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.directory }} completes no writes"
+          runbook: docs/operations.md#failed-disk
       - alert: OncelogPartitionsOffline
         expr: oncelog_offline_partitions > 0 or oncelog_log_failed > 0
         for: 1m

@@ -62,7 +62,7 @@ class Broker final : public RecordServices,
   Access access(const RequestContext& context) override {
     return {*this, security_, denials_, context};
   }
-  RequestMetrics& request_metrics() { return request_metrics_; }
+  RequestMetrics& request_metrics() override { return request_metrics_; }
   DenialLog& denials() { return denials_; }
   AuthenticationLog& authentication_log() { return authentication_log_; }
 

@@ -71,9 +71,13 @@ void authorize_produce(const Access& access, ProduceRequest request,
   const KafkaError error = is_id_allowed ? KafkaError::kTopicAuthorizationFailed
                                          : KafkaError::kTransactionalIdAuthorizationFailed;
   auto report = [denied = deny_partitions<ProduceResponse>(refused, error),
-                 caller = next.context.caller](std::optional<ProduceResponse>& response) {
+                 caller = next.context.caller, error, &metrics = access.broker().request_metrics()](
+                    std::optional<ProduceResponse>& response) {
     // With acks=0, closing the connection is the only way to report an error. The denial is logged.
-    if (!response) return caller->disconnect("");
+    if (!response) {
+      metrics.count_error(kProduceKey, error);
+      return caller->disconnect("");
+    }
     response->topics.insert(response->topics.end(), denied.begin(), denied.end());
   };
   if (!is_id_allowed) request.transactional_id.reset();

@@ -9,6 +9,7 @@
 #include "tools/broker/net/loop.h"
 #include "tools/broker/options/broker_options.h"
 #include "tools/broker/protocol/messages/metadata.h"
+#include "tools/broker/requests/request_metrics.h"
 #include "tools/broker/topics/topics.h"
 #include "tools/metadata/cluster_metadata.h"
 
@@ -32,6 +33,8 @@ class Node {
   virtual const ClusterMetadata& image() const = 0;
   /// The data directories whose failure has reached the loop.
   virtual const std::vector<std::string>& offline_directories() const = 0;
+  /// From any thread.
+  virtual RequestMetrics& request_metrics() = 0;
 
   bool is_member() const { return options().cluster.has_value(); }
 };

@@ -51,6 +51,7 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   const TopicPartition& name() const { return log_->name(); }
   /// Offsets that the log lacks below the leader's last known high watermark.
   Offset lag() const;
+  bool knows_lag() const { return leader_.high_watermark != kNoOffset; }
   /// Whether the log has all that earlier leaders committed, and this one as of its last response.
   bool is_caught_up() const;
   bool is_failing() const { return failures_ > 0; }

@@ -315,7 +315,7 @@ ReplicaStatus Replica::status() const {
   ReplicaStatus status{is_leader(),    state.leader, state.leader_epoch,
                        state.replicas, state.isr,    effective_min_isr(state)};
   if (leader_) status.followers = leader_->followers();
-  if (follower_) status.lag = follower_->lag();
+  if (!leader_) status.lag = follower_ && follower_->knows_lag() ? follower_->lag() : kNoOffset;
   status.health = health();
   return status;
 }

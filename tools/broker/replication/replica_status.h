@@ -26,7 +26,8 @@ struct ReplicaStatus {
   std::vector<std::int32_t> isr = {};
   std::int32_t min_isr = 1;                    ///< capped by the number of replicas
   std::vector<FollowerStatus> followers = {};  ///< on the leader
-  Offset lag = 0;  ///< on a follower: offsets that it lacks below the leader's high watermark
+  /// On a follower: offsets that it lacks below the leader's high watermark; -1 if that is unknown.
+  Offset lag = 0;
   ReplicaHealth health = {};
 };
 

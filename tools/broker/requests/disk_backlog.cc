@@ -1,6 +1,7 @@
 // A disk that is merely slow makes progress, and passes its backpressure to the clients.
 #include "tools/broker/requests/disk_backlog.h"
 
+#include <algorithm>
 #include <string_view>
 
 namespace oncelog::tools::broker {
@@ -15,6 +16,11 @@ void DiskBacklog::Disk::remove(std::int64_t bytes, std::int64_t now_ms) {
   const std::lock_guard lock(mutex_);
   bytes_ -= bytes;
   progress_ms_ = now_ms;
+}
+
+std::int64_t DiskBacklog::Disk::waiting_ms(std::int64_t now_ms) const {
+  const std::lock_guard lock(mutex_);
+  return bytes_ > 0 ? std::max<std::int64_t>(now_ms - progress_ms_, 0) : 0;
 }
 
 std::int64_t DiskBacklog::Disk::stalled_bytes(std::int64_t now_ms) const {

@@ -23,6 +23,8 @@ class DiskBacklog {
     const std::string& path() const { return path_; }
     void add(std::int64_t bytes, std::int64_t now_ms);
     void remove(std::int64_t bytes, std::int64_t now_ms);
+    /// For how long requests have waited without any progress; 0 if none waits.
+    std::int64_t waiting_ms(std::int64_t now_ms) const;
     /// 0 unless it is stalled.
     std::int64_t stalled_bytes(std::int64_t now_ms) const;
 
@@ -36,6 +38,7 @@ class DiskBacklog {
 
   explicit DiskBacklog(const std::vector<std::string>& data_dirs);
 
+  const std::deque<Disk>& disks() const { return disks_; }
   /// The disk with that partition directory.
   Disk& of(const std::string& directory);
   std::int64_t stalled_bytes(std::int64_t now_ms) const;

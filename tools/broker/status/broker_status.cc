@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "tools/broker/broker.h"
@@ -19,6 +20,7 @@ namespace {
 struct Known {
   BrokerStatus status;
   std::map<TopicPartition, std::shared_ptr<Log>> logs;
+  std::set<TopicPartition> out_of_sync;  // their high watermarks may be far behind
   std::shared_ptr<OffsetStore> offsets;
   std::shared_ptr<Store> store;
 };
@@ -52,6 +54,8 @@ std::shared_ptr<Known> look_around(Broker& broker) {
   known->status.store = broker.store().metrics();
   known->status.offline_directories = broker.offline_directories();
   known->status.has_coordinators = broker.has_coordinators();
+  for (const DiskBacklog::Disk& disk : broker.backlog().disks())
+    known->status.stalled_ms[disk.path()] = disk.waiting_ms(known->status.now_ms);
   if (ClusterMember* const member = broker.cluster())
     known->status.member = member_status(*member, broker.options().node_id);
   for (const auto& [name, topic] : broker.topics().all()) {
@@ -59,6 +63,8 @@ std::shared_ptr<Known> look_around(Broker& broker) {
       if (known->status.member && !partition->log && !partition->trouble) continue;
       PartitionStatus status{.name = partition->name};
       if (partition->replica) status.replica = partition->replica->status();
+      if (status.replica && std::ranges::count(status.replica->isr, broker.options().node_id) == 0)
+        known->out_of_sync.insert(partition->name);
       if (partition->log) {
         known->logs.emplace(partition->name, partition->log);
       } else {
@@ -130,9 +136,11 @@ void look_at_offsets(Known& known) {
     group->places.reserve(offsets->size());
     for (const GroupOffset& one : *offsets) {
       const auto log = known.logs.find(one.partition);
-      const Offset end =
-          log == known.logs.end() ? kNoOffset : log->second->offsets().high_watermark;
-      group->places.push_back({one.partition, one.offset, end, one.pending});
+      LogOffsets ends{.log_start = kNoOffset, .high_watermark = kNoOffset};
+      if (log != known.logs.end() && !known.out_of_sync.contains(one.partition))
+        ends = log->second->offsets();
+      group->places.push_back(
+          {one.partition, one.offset, ends.log_start, ends.high_watermark, one.pending});
     }
   }
   std::ranges::inplace_merge(groups, groups.begin() + sorted, {}, &GroupStatus::name);

@@ -1,9 +1,11 @@
 // What the broker is doing now, as a value: for the status page and for Prometheus.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -60,11 +62,14 @@ struct GroupStatus {
   struct Place {
     TopicPartition partition;
     Offset committed = kNoOffset;
-    Offset end = kNoOffset;  ///< the high watermark; -1: the broker has no such log
+    Offset start = kNoOffset;
+    Offset end = kNoOffset;  ///< the high watermark; -1: the broker has no replica that is in sync
     bool pending = false;    ///< an open transaction has a newer offset
 
+    /// Leaves out deleted records; -1 if it is unknown.
     std::int64_t lag() const {
-      return committed < 0 || end < 0 ? 0 : std::max<std::int64_t>(end - committed, 0);
+      if (committed < 0 || end < 0) return -1;
+      return std::max<std::int64_t>(end - std::max(committed, start), 0);
     }
   };
   std::string name;
@@ -85,6 +90,8 @@ struct BrokerStatus {
   bool has_coordinators = true;
   std::optional<MemberStatus> member = {};
   std::vector<DataDirSummary> directories = {};
+  /// By data directory: for how long Produce requests have waited without any completing.
+  std::map<std::string, std::int64_t> stalled_ms = {};
 };
 
 /// Looks at everything; what waits does so apart from the loop. Nothing of it is one instant.

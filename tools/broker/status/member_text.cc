@@ -29,7 +29,8 @@ std::string replica_metrics(const std::vector<PartitionStatus>& partitions) {
     const std::string labels = partition_labels(partition.name);
     roles += text("oncelog_replica_is_leader{{{}}} {}\n", labels, replica.is_leader ? 1 : 0);
     if (!replica.is_leader) {
-      own += text("oncelog_replica_lag_records{{{}}} {}\n", labels, replica.lag);
+      if (replica.lag >= 0)
+        own += text("oncelog_replica_lag_records{{{}}} {}\n", labels, replica.lag);
       continue;
     }
     ++leaders;

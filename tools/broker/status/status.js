@@ -70,6 +70,7 @@ function heldText(partition, nowMs) {
 }
 
 function lagText(replica) {
+  if (replica.lag < 0) return 'unknown';
   if (replica.role !== 'leader') return replica.lag ? count(replica.lag) + ' records' : 'none';
   return replica.followers.map(one => 'broker ' + one.node + ': ' +
                                (one.lag < 0 ? 'no fetch yet' : count(one.lag))).join(', ');
@@ -160,17 +161,18 @@ function remember(name, open) {
 
 function drawGroups(status) {
   const parts = status.groups.filter(group => matches(group.name)).map(group => {
-    const lag = group.places.reduce((sum, place) => sum + place.lag, 0);
+    const lag = group.places.reduce((sum, place) => sum + Math.max(place.lag, 0), 0);
+    const isPartial = group.places.some(place => place.lag < 0);
     const details = element('details', opened.has(group.name) ? {open: ''} : {},
         element('summary', {}, element('b', {}, group.name), ' · ' + group.state + ' · ' +
                 count(group.members) + (group.members === 1 ? ' member' : ' members') + ' · ' +
-                count(lag) + ' records behind'),
+                (isPartial ? 'at least ' : '') + count(lag) + ' records behind'),
         table('offsets of ' + group.name,
               ['partition', ['committed', 'number'], ['end', 'number'], ['behind', 'number'], ''],
               group.places.map(place => [
                 nameOf(place), place.committed < 0 ? 'none' : place.committed,
-                place.end >= 0 ? place.end : status.member ? 'no local replica' : 'gone',
-                place.lag,
+                place.end >= 0 ? place.end : status.member ? 'no local replica in sync' : 'gone',
+                place.lag < 0 ? 'unknown' : place.lag,
                 place.pending ? 'a transaction has a newer one' : ''])));
     details.addEventListener('toggle', () => remember(group.name, details.open));
     return details;

@@ -151,6 +151,12 @@ std::string metrics_text(const BrokerStatus& status) {
       "# TYPE oncelog_offline_partitions gauge\n"
       "oncelog_offline_partitions {}\n",
       offline);
+  out += metric_header("directory_stalled_seconds",
+                       "Time for which Produce requests have waited without any completing.");
+  for (const auto& [path, ms] : status.stalled_ms) {
+    out += text("oncelog_directory_stalled_seconds{{directory={}}} {}\n", quoted_label(path),
+                ms / 1000);
+  }
   out +=
       "# HELP oncelog_group_members Members of a consumer group.\n"
       "# TYPE oncelog_group_members gauge\n";
@@ -163,6 +169,7 @@ std::string metrics_text(const BrokerStatus& status) {
       "# TYPE oncelog_group_lag_records gauge\n";
   for (const GroupStatus& group : status.groups) {
     for (const GroupStatus::Place& place : group.places) {
+      if (place.lag() < 0) continue;
       out += text("oncelog_group_lag_records{{group={},topic={},partition=\"{}\"}} {}\n",
                   quoted_label(group.name), quoted_label(place.partition.topic),
                   place.partition.partition, place.lag());

@@ -220,7 +220,7 @@ struct DirectoryGauge {
 };
 
 constexpr std::array<DirectoryGauge, 4> kDirectoryGauges{{
-    {"directory_free_bytes", "Free space on the file system of a data directory; -1 if unknown.",
+    {"directory_free_bytes", "Free space on the file system of a data directory.",
      [](const DataDirSummary& directory) { return directory.free_bytes; }},
     {"directory_reserve_bytes", "Space reserved for markers and checkpoints on a full disk.",
      [](const DataDirSummary& directory) { return directory.reserve_bytes; }},
@@ -237,8 +237,10 @@ constexpr std::array<DirectoryGauge, 4> kDirectoryGauges{{
 void add_directories(Page& page, const MetricsPage& metrics) {
   for (const DirectoryGauge& gauge : kDirectoryGauges) {
     page.metric(gauge.name, "gauge", gauge.help);
-    for (const DataDirSummary& directory : metrics.directories)
-      page.sample(label("directory", directory.path), gauge.value(directory));
+    for (const DataDirSummary& directory : metrics.directories) {
+      const std::int64_t value = gauge.value(directory);  // -1 if it is unknown
+      if (value >= 0) page.sample(label("directory", directory.path), value);
+    }
   }
   page.metric("damaged_logs", "gauge",
               "Logs with known corruption or an unacknowledged loss, open or not.");

@@ -2,6 +2,7 @@
 #include "tests/tools/broker/coordination/coordinated_cluster.h"
 #include "tools/broker/protocol/messages/consumer_group.h"
 #include "tools/broker/protocol/messages/topics.h"
+#include "tools/broker/status/broker_status.h"
 
 namespace oncelog::tools::broker::simulation {
 namespace {
@@ -77,6 +78,24 @@ class ClusterGroups : public CoordinatedCluster {
         .error;
   }
 };
+
+TEST_F(ClusterGroups, LagIsUnknownWhileTheCoordinatorsReplicaIsOutOfSync) {
+  const auto lag = [this] {
+    std::optional<std::int64_t> found;
+    collect_status(*cluster().machine(2).broker(), [&](const BrokerStatus& status) {
+      found = status.groups.at(0).places.at(0).lag();
+    });
+    cluster().run_until([&] { return found.has_value(); });
+    return found;
+  };
+  ASSERT_EQ(commit_at(2, 0), KafkaError::kNone);
+  EXPECT_EQ(lag(), 0);
+  const ProducerIdentity producer = init();
+  cluster().network().block(2, 3);
+  ASSERT_EQ(produce(producer, 0), KafkaError::kNone);
+  cluster().run_for(400);
+  EXPECT_EQ(lag(), -1);
+}
 
 TEST_F(ClusterGroups, OnlyTheLeaderOfTheirPartitionServesThem) {
   ASSERT_EQ(commit_at(2, 5), KafkaError::kNone);

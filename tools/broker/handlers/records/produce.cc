@@ -381,6 +381,7 @@ void ProduceCall::respond() {
   for (const ByTopic<Outcome>& topic : response_.topics) {
     for (const Outcome& partition : topic.partitions) {
       if (partition.error == KafkaError::kNone) continue;
+      broker_.request_metrics().count_error(kProduceKey, partition.error);
       context_.caller->disconnect(text("Produce with acks=0 failed for {}-{}: {}", topic.topic,
                                        partition.partition, error_name(partition.error)));
       return;
