@@ -33,4 +33,12 @@ if(ONCELOG_BUILD_TOOLS)
     topic_atomicity_test.cc
     topic_startup_test.cc)
   target_link_libraries(oncelog_topics_tests PRIVATE oncelog_broker oncelog_sim oncelog_test_support)
+  oncelog_add_tests(oncelog_requests_tests unit
+    monitoring_test.cc
+    request_cost_test.cc
+    sim_broker.cc
+    topic_batch_test.cc
+    waiting_fetch_test.cc)
+  target_link_libraries(oncelog_requests_tests PRIVATE
+    oncelog_tools oncelog_test_support GTest::gmock)
 endif()
