@@ -17,6 +17,7 @@ import oncelog.support.RawClient;
 import oncelog.support.Sandbox;
 import oncelog.support.Serve;
 import oncelog.support.Settings;
+import oncelog.support.WarmUp;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -71,6 +72,7 @@ public final class BrokerBenchmark {
       new Workload("Fetch, plaintext", Load.FETCH, 8, false, 0),
       new Workload("Fetch, TLS", Load.FETCH, 8, true, 0));
   private static final String CIPHER_SUITE = "TLS_AES_128_GCM_SHA256";
+  private static final long WARM_UP_RUN_NS = 1_500_000_000;
   private static final int RECORD_BYTES = 1000;
   private static final int FETCHED_RECORDS = 256_000;
   private static final int SLOW_CONSUMERS = 500;
@@ -160,10 +162,11 @@ public final class BrokerBenchmark {
         fill(broker, workload);
       }
     }
-    for (Broker broker : brokers) {
-      // The JVMs must also compile each new path: produce, fetch, encryption and decryption.
-      measure(broker, workload, (position == 0 || authority != null ? 6 : 2) * runNs);
+    // Each workload has paths that the JVMs have not compiled. This warms the client's too.
+    for (Broker kafka : brokers.subList(1, brokers.size())) {
+      WarmUp.untilSteady(workload.name(), () -> measure(kafka, workload, WARM_UP_RUN_NS).rate());
     }
+    measure(brokers.get(0), workload, 2 * runNs);
     Run[][] runs = new Run[brokers.size()][rounds];
     for (int round = 0; round < rounds; round++) {
       for (int turn = 0; turn < brokers.size(); turn++) {

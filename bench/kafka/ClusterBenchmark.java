@@ -17,6 +17,7 @@ import oncelog.cluster.Node;
 import oncelog.support.Env;
 import oncelog.support.Sandbox;
 import oncelog.support.Settings;
+import oncelog.support.WarmUp;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -47,6 +48,7 @@ public final class ClusterBenchmark {
     double take(Side side, long durationNs) throws Exception;
   }
 
+  private static final long WARM_UP_RUN_NS = 2_000_000_000;
   private static final int PARTITIONS = 64;
   private static final int PARTITIONS_PER_TRANSACTION = 4;
   private static final int MANY_PARTITIONS = 3000;
@@ -98,14 +100,14 @@ public final class ClusterBenchmark {
     System.out.println("|---".repeat(6) + "|");
 
     createTopics("records");
-    report("produce, 64 partitions (records/s)", sides, 12,
+    reportRate("produce, 64 partitions (records/s)",
         (side, duration) -> produce(side, "records", PARTITIONS, duration));
     deleteTopics("records");
     createTopics("transactions");
-    report("transactions, 8 producers (1/s)", sides, 12, (side, ns) -> transact(side, 8, ns));
-    report("transactions, 1 producer (1/s)", sides, 1, (side, ns) -> transact(side, 1, ns));
+    reportRate("transactions, 8 producers (1/s)", (side, ns) -> transact(side, 8, ns));
+    reportRate("transactions, 1 producer (1/s)", (side, ns) -> transact(side, 1, ns));
     report("coordinator killed, until the next commit (ms; session " + SESSION_TIMEOUT_MS + ")",
-        sides.subList(0, 2), 0, this::failOver);
+        sides.subList(0, 2), this::failOver);
     Sandbox.discard(kafka.nodes());
     reportMemory(sides.get(0));
     Sandbox.discard(sides.get(0).cluster.nodes());
@@ -130,13 +132,17 @@ public final class ClusterBenchmark {
     }
   }
 
-  /** Default Kafka warms up for {@code warmUpRuns}, the others for at most two. */
-  private void report(String name, List<Side> measured, int warmUpRuns, Measurement measurement)
-      throws Exception {
-    for (int index = 0; index < measured.size() && warmUpRuns > 0; index++) {
-      long runs = index == 1 ? warmUpRuns : Math.min(2, warmUpRuns);
-      measurement.take(prepare(measured.get(index)), runs * runNs);
+  /** Warms the JVMs, including the client's, and then oncelog, which needs only two runs. */
+  private void reportRate(String name, Measurement rate) throws Exception {
+    for (Side kafka : sides.subList(1, sides.size())) {
+      prepare(kafka);
+      WarmUp.untilSteady(name, () -> rate.take(kafka, WARM_UP_RUN_NS));
     }
+    rate.take(prepare(sides.get(0)), 2 * runNs);
+    report(name, sides, rate);
+  }
+
+  private void report(String name, List<Side> measured, Measurement measurement) throws Exception {
     double[][] figures = new double[measured.size()][rounds];
     for (int round = 0; round < rounds; round++) {
       for (int turn = 0; turn < measured.size(); turn++) {

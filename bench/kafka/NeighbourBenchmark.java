@@ -13,6 +13,7 @@ import oncelog.support.Kafka;
 import oncelog.support.RawClient;
 import oncelog.support.Sandbox;
 import oncelog.support.Serve;
+import oncelog.support.WarmUp;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -123,10 +124,16 @@ public final class NeighbourBenchmark {
       for (int index = 0; index < 100 * BULK_PARTITIONS; index++) {
         produce(client, "bulk", index % BULK_PARTITIONS, batch);
       }
-      for (int index = 0; index < 15_000; index++) { // The JVMs compile this path.
-        produce(client, "small", 0, small);
-      }
+      WarmUp.untilSteady("small requests", () -> smallRate(client));
     }
+  }
+
+  private double smallRate(RawClient client) throws Exception {
+    long start = System.nanoTime();
+    for (int index = 0; index < 2 * REQUESTS; index++) {
+      produce(client, "small", 0, small);
+    }
+    return 2 * REQUESTS * 1e9 / (System.nanoTime() - start);
   }
 
   private void readUncached(Broker broker, RawClient client) throws Exception {

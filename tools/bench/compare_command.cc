@@ -124,19 +124,35 @@ Result<RunFigures> run_kafka(bench::KafkaPeer& kafka, const std::string& directo
   return figures_in(answer);
 }
 
-/// Repeats short runs for the JIT compiler. Durable appends alternate with buffered ones, because a
-/// slow disk allows too few of them to trigger compilation.
+/// Whether the median of the last third of the rates is at most 3% above that of the third before.
+bool is_steady(const std::vector<double>& rates) {
+  constexpr std::ptrdiff_t kThirdMin = 5;
+  const std::ptrdiff_t third = std::ssize(rates) / 3;
+  if (third < kThirdMin) return false;
+  const auto median_before = [third](std::vector<double>::const_iterator end) {
+    std::vector<double> part(end - third, end);
+    std::ranges::sort(part);
+    return part[part.size() / 2];
+  };
+  return median_before(rates.end()) <= 1.03 * median_before(rates.end() - third);
+}
+
+/// Repeats short runs for the JIT compiler until their rate is steady. Durable appends alternate
+/// with buffered ones, because a slow disk allows too few of them to trigger compilation.
 Status warm_up_kafka(bench::KafkaPeer& kafka, const std::string& scratch,
                      const CompareArguments& arguments) {
+  if (arguments.warm_up_ms == 0) return {};
   CompareArguments brief = arguments;
   brief.run_ms = std::min<std::int64_t>(arguments.run_ms, 250);
   brief.log_mib = std::min<std::int64_t>(arguments.log_mib, 32);
   const std::int64_t end_ns = bench::real_clock().now_ns() + arguments.warm_up_ms * 1'000'000;
-  for (int turn = 0; bench::real_clock().now_ns() < end_ns; ++turn) {
+  std::vector<double> rates;
+  for (int turn = 0; bench::real_clock().now_ns() < end_ns || !is_steady(rates); ++turn) {
     if (arguments.is_durable_append())
       brief.workload = turn % 2 == 0 ? "append" : "buffered-append";
     ONCELOG_TRY_ASSIGN(const TemporaryDirectory own, TemporaryDirectory::make_in(scratch, "run"));
-    ONCELOG_TRY(run_kafka(kafka, own.path(), brief).status());
+    ONCELOG_TRY_ASSIGN(const RunFigures run, run_kafka(kafka, own.path(), brief));
+    if (!brief.is_durable_append()) rates.push_back(run.per_second);
   }
   return {};
 }
@@ -370,8 +386,10 @@ void add_bench_compare(Command& bench) {
               "append and many-logs are durable; the others run only on oncelog and Kafka")
       .text("--kafka-classpath", arguments->kafka_class_path,
             "Java class path with Kafka 4.4, such as '/opt/kafka/libs/*'; needs a JDK")
-      .seconds("--warm-up", arguments->warm_up_ms, "seconds of unmeasured runs for Kafka's JVM", 0,
-               3'600'000)
+      .seconds("--warm-up", arguments->warm_up_ms,
+               "minimum seconds of warm-up for Kafka's JVM, which lasts until its rate is steady; "
+               "0: none",
+               0, 3'600'000)
       .number("--log-mib", arguments->log_mib, "size of the log to fetch or recover", 1, 1000)
       .number("--threads", arguments->threads, "committing threads", 1, 1024)
       .number("--record-bytes", arguments->record_bytes, "size of each record value", 1, 1 << 20)

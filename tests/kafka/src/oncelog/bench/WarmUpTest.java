@@ -1,0 +1,25 @@
+package oncelog.bench;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.util.concurrent.atomic.AtomicInteger;
+import oncelog.support.WarmUp;
+import org.junit.jupiter.api.Test;
+
+class WarmUpTest {
+  private final AtomicInteger runs = new AtomicInteger();
+
+  @Test
+  void lastsUntilTheRateHasStoppedRising() throws Exception {
+    WarmUp.untilSteady("plateau", () -> (double) Math.min(runs.incrementAndGet(), 20));
+
+    assertEquals(37, runs.get());
+  }
+
+  @Test
+  void failsIfTheRateKeepsRising() {
+    assertThrows(IllegalStateException.class,
+        () -> WarmUp.untilSteady("slope", () -> (double) runs.incrementAndGet()));
+  }
+}

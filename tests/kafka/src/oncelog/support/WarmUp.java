@@ -1,0 +1,39 @@
+package oncelog.support;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+
+/** Repeats a benchmark's run until the JIT compiler no longer improves its rate. */
+public final class WarmUp {
+  private static final int RUNS_MIN = 15;
+  private static final int RUNS_MAX = 90;
+  private static final double GAIN_MAX = 1.03;
+
+  private WarmUp() {}
+
+  /** {@code run} returns a rate. Reports the first and the last one on standard error. */
+  public static void untilSteady(String name, Callable<Double> run) throws Exception {
+    List<Double> rates = new ArrayList<>();
+    while (!isSteady(rates)) {
+      if (rates.size() == RUNS_MAX) {
+        throw new IllegalStateException(name + ": the rate is still rising: " + rates);
+      }
+      rates.add(run.call());
+    }
+    System.err.printf("%s: warm after %d runs, from %,.0f/s to %,.0f/s%n", name, rates.size(),
+        rates.get(0), rates.get(rates.size() - 1));
+  }
+
+  /** Compares the medians of the last third of the runs and of the third before it. */
+  public static boolean isSteady(List<Double> rates) {
+    int end = rates.size();
+    int third = end / 3;
+    return end >= RUNS_MIN && median(rates.subList(end - third, end))
+        <= GAIN_MAX * median(rates.subList(end - 2 * third, end - third));
+  }
+
+  private static double median(List<Double> rates) {
+    return rates.stream().sorted().toList().get(rates.size() / 2);
+  }
+}
