@@ -58,6 +58,9 @@ enum class Mutant : std::uint8_t {
   kMovedPathsKept,        ///< after a failed load, a moved log reads its old directory
   kMarkerRetriedForEver,  ///< a marker retries while the reserve is refilled
   kHiddenAbortIgnored,    ///< a truncation shows records whose abort marker it hides
+  kDiscardKeepsEpoch,     ///< a leader continues its epoch after it has discarded a fetched batch
+  kWatermarkSkipsLeader,  ///< the high watermark ignores the leader's own flush
+  kSearchSkipped,         ///< a retry that has left the producer's window is rejected
 };
 
 /// The fault that is switched on. THREADS  set once, before anything runs.

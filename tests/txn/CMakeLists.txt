@@ -77,8 +77,10 @@ target_link_libraries(oncelog_cost_tests PRIVATE oncelog_test_support oncelog_si
 
 # The calls of a broker that replicates.
 oncelog_add_tests(oncelog_log_replication_tests unit
+  log/duplicate_search_test.cc
   log/failover_test.cc
   log/log_replication_test.cc
+  log/unsynced_fetch_test.cc
   store/store_identity_test.cc)
 target_link_libraries(oncelog_log_replication_tests PRIVATE oncelog_test_support oncelog_sim)
 

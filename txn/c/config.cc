@@ -146,6 +146,7 @@ Status read_unstored_options(Settings& settings, Options& options) {
                   {{"cut", OnHoledTail::kCut}, {"fail", OnHoledTail::kFail}});
   settings.flag("transaction.partition.verification.enable", options.txn_verification);
   settings.flag("sole.writer", options.sole_writer);
+  settings.flag("duplicate.search", options.duplicate_search);
   ONCELOG_TRY(settings.status());
   // `apply_config` would ignore these, although they do take effect in the right place.
   for (const char* const name :

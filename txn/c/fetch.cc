@@ -29,7 +29,7 @@ namespace oncelog::c {
 namespace {
 
 Result<Isolation> import_isolation(std::int32_t isolation) {
-  return import_enum("isolation", isolation, Isolation::kAcknowledged);
+  return import_enum("isolation", isolation, Isolation::kUnsynced);
 }
 
 Result<FetchRequest> import_fetch_request(const oncelog_fetch_request* request) {

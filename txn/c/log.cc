@@ -108,7 +108,8 @@ oncelog_error* oncelog_log_watermarks(oncelog_log* log, oncelog_watermarks* wate
                    .high_watermark = offsets.high_watermark,
                    .durable_end = offsets.durable_end,
                    .log_end = offsets.log_end,
-                   .acknowledged_end = offsets.acknowledged_end},
+                   .acknowledged_end = offsets.acknowledged_end,
+                   .unsynced_end = offsets.unsynced_end},
                   watermarks);
     return {};
   });

@@ -88,7 +88,8 @@ oncelog_error* oncelog_read_only_log_watermarks(oncelog_read_only_log* log,
                    .high_watermark = offsets.high_watermark,
                    .durable_end = kNoOffset,
                    .log_end = offsets.log_end,
-                   .acknowledged_end = offsets.log_end},
+                   .acknowledged_end = offsets.log_end,
+                   .unsynced_end = offsets.log_end},
                   watermarks);
     return {};
   });
@@ -111,7 +112,7 @@ oncelog_error* oncelog_read_only_log_read(oncelog_read_only_log* log, int64_t of
     RecordReadOptions options;
     if (offset != kNoOffset) options.from = offset;
     ONCELOG_TRY_ASSIGN(options.isolation,
-                       import_enum("isolation", isolation, Isolation::kAcknowledged));
+                       import_enum("isolation", isolation, Isolation::kUnsynced));
     std::vector<oncelog_header> headers;
     const auto on_record = [&](const RecordView& record) {
       const oncelog_record exported = export_record(record, headers);

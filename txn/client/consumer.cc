@@ -146,6 +146,8 @@ Offset ConsumerCore::start_of(const Partition& partition, OffsetReset where) con
       return offsets.last_stable;
     case Isolation::kAcknowledged:
       return offsets.acknowledged_end;
+    case Isolation::kUnsynced:
+      return offsets.unsynced_end;
     case Isolation::kLogEnd:
       break;
   }

@@ -83,6 +83,10 @@ enum class Isolation : std::uint8_t {
   kReadCommitted,    ///< up to the last stable offset
   kLogEnd,           ///< up to the log end, including appends that can still fail
   kAcknowledged,     ///< up to `LogOffsets::acknowledged_end`: for the fetches of followers
+  /// Up to `LogOffsets::unsynced_end`, so that followers flush concurrently with their leader. A
+  /// log that discards a batch that was fetched at this level resigns its leadership; see
+  /// docs/library.md#flushing-concurrently.
+  kUnsynced,
 };
 
 /// How recovery handles corruption of durable data; see docs/recovery.md#verdicts.

@@ -60,8 +60,8 @@ TEST(CAbi, StructsKeepTheirLayout) {
     using S = oncelog_watermarks;
     EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, log_start), offsetof(S, last_stable),
                        offsetof(S, high_watermark), offsetof(S, durable_end), offsetof(S, log_end),
-                       offsetof(S, acknowledged_end), sizeof(S)}),
-              (Numbers{0, 8, 16, 24, 32, 40, 48, 56}));
+                       offsetof(S, acknowledged_end), offsetof(S, unsynced_end), sizeof(S)}),
+              (Numbers{0, 8, 16, 24, 32, 40, 48, 56, 64}));
   }
   {
     using S = oncelog_fetch_request;
@@ -322,7 +322,7 @@ TEST(CAbi, ConstantsKeepTheirValues) {
                      {ONCELOG_ORIGIN_CLIENT, ONCELOG_ORIGIN_COORDINATOR, ONCELOG_ORIGIN_REPLICA});
   expect_consecutive(1, {ONCELOG_APPEND_DURABLE, ONCELOG_APPEND_CHECK_LEADER_EPOCH});
   expect_consecutive(0, {ONCELOG_READ_UNCOMMITTED, ONCELOG_READ_COMMITTED, ONCELOG_READ_LOG_END,
-                         ONCELOG_READ_ACKNOWLEDGED});
+                         ONCELOG_READ_ACKNOWLEDGED, ONCELOG_READ_UNSYNCED});
   expect_consecutive(1, {ONCELOG_FETCH_STRICT_SIZE, ONCELOG_FETCH_SKIP_CRC});
   expect_consecutive(1, {ONCELOG_ABORT, ONCELOG_COMMIT});
   expect_consecutive(0, {ONCELOG_GROUP_NONE, ONCELOG_GROUP_CLASSIC, ONCELOG_GROUP_CONSUMER,

@@ -90,7 +90,7 @@ void add_written(const AppendOp& op, const std::shared_ptr<SegmentIndexes>& inde
 }  // namespace
 
 Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
-                   LogTail& tail, SegmentRoller& roller)
+                   LogTail& tail, SegmentRoller& roller, const LogReader& reader)
     : env_(log.env),
       metadata_(log.metadata),
       lifecycle_(log.lifecycle),
@@ -99,7 +99,8 @@ Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, Side
       derived_files_(derived_files),
       sidecar_(sidecar),
       tail_(tail),
-      roller_(roller) {}
+      roller_(roller),
+      searches_(log, tail, reader) {}
 
 void Appender::load(SegmentWriter::End end, ProducerState producers) {
   const auto submit = [this](IoRequest request, Shard::IoDone done) {
@@ -280,8 +281,13 @@ void Appender::check_and_store(AppendOp& op, std::int64_t bytes) {
   context.transaction_version = op.options.transaction_version;
   Result<ProducerDecision> decision = tail_.producers().check(op.input.batches, context);
   if (!decision.ok()) {
-    op.complete(std::move(decision).error());
-    return;
+    const bool searches = metadata_.options().duplicate_search &&
+                          context.origin == AppendOrigin::kClient &&
+                          !ONCELOG_MUTANT(kSearchSkipped);
+    const std::optional<BatchSearch> search =
+        searches ? searches_.plan(op.input.batches.front().header) : std::nullopt;
+    if (search) return search_duplicate(op, *search, std::move(decision).error());
+    return op.complete(std::move(decision).error());
   }
   if (const auto* duplicate = std::get_if<DuplicateBatch>(&*decision)) {
     accept_duplicate(op, *duplicate);
@@ -312,6 +318,21 @@ void Appender::accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate) {
   tail_.acks().add_duplicate(op);
   tail_.publish();
   tail_.writer().pump();
+}
+
+void Appender::search_duplicate(AppendOp& op, const BatchSearch& search, Error rejection) {
+  const auto searched = [this, &op, rejection = std::move(rejection)](
+                            const Result<std::optional<BatchHeader>>& original) {
+    if (!lifecycle_.is_open()) return admit(op);  // starts over after the reload, or fails
+    // The leadership may have ended meanwhile.
+    if (const Result<std::int64_t> valid = assign_offsets(op); !valid.ok())
+      return op.complete(valid.error());
+    if (!original.ok()) return op.complete(original.error());
+    const std::optional<BatchHeader>& header = *original;
+    if (!header) return op.complete(rejection);
+    accept_duplicate(op, {header->base_offset, header->last_offset(), header->max_timestamp});
+  };
+  searches_.start(search, searched);
 }
 
 /// Records the leader epochs that begin with these batches.
@@ -387,6 +408,15 @@ void Appender::resign_leadership(const Done& done) {
   // An earlier `assign_leader_epoch` may be waiting for the reload too.
   if (!lifecycle_.is_open()) return lifecycle_.defer([this, done] { resign_leadership(done); });
   tail_.when_settled(tail_.ends().accepted_end(), done);
+}
+
+/// Followers compare only epochs and offsets, so they would not notice other batches in their
+/// place.
+void Appender::on_exposed_discarded() {
+  if (leadership_.has_resigned() || ONCELOG_MUTANT(kDiscardKeepsEpoch)) return;
+  leadership_.assign(std::max(leadership_.assigned_epoch(), metadata_.latest_epoch()));
+  leadership_.resign();
+  tail_.polls().fail_leader_polls(resigned_error());
 }
 
 void Appender::when_replicated(LongPoll poll, LeaderEpoch epoch) {
@@ -479,6 +509,7 @@ void Appender::on_writes_done(bool staged) {
   });
   sidecar_.on_written(segment.summary().size - bytes_before);
   if (is_timed) metrics.index.record(metrics.now_ns() - begin_ns);
+  tail_.on_readable(segment.summary().last_offset + 1, staged);
 }
 
 void Appender::on_progress() {

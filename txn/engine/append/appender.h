@@ -3,6 +3,8 @@
 // INVARIANTS
 //   I4  an index entry's position is the start of a batch below the staged end.
 //   I7  after a failed write or sync nothing is acknowledged until the log is reloaded.
+//   A leader epoch has one history: an offset that a follower may have fetched in it is never
+//   assigned to another batch.
 // THREADS  the shard's driver; `validate` from any thread.
 #pragma once
 
@@ -18,6 +20,7 @@
 #include "index/producer_state.h"
 #include "storage/writer/segment_writer.h"
 #include "txn/engine/append/append_op.h"
+#include "txn/engine/append/duplicate_searches.h"
 #include "txn/engine/append/leadership.h"
 #include "txn/engine/append/log_tail.h"
 #include "txn/engine/append/segment_roller.h"
@@ -35,7 +38,7 @@ namespace oncelog {
 class Appender final : public SegmentWriter::Owner {
  public:
   Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
-           LogTail& tail, SegmentRoller& roller);
+           LogTail& tail, SegmentRoller& roller, const LogReader& reader);
 
   /// Continues at the end of a recovered log. REQUIRES: the segment set is loaded.
   void load(SegmentWriter::End end, ProducerState producers);
@@ -50,6 +53,8 @@ class Appender final : public SegmentWriter::Owner {
   void append(AppendOp& op);
   void assign_leader_epoch(LeaderEpoch epoch, Done done);
   void resign_leadership(const Done& done);
+  /// Batches that were fetched with Isolation::kUnsynced are being discarded.
+  void on_exposed_discarded();
   /// Adds a long poll that fails unless the log remains the leader that it was in `epoch`.
   void when_replicated(LongPoll poll, LeaderEpoch epoch);
   const Leadership& leadership() const { return leadership_; }
@@ -89,6 +94,7 @@ class Appender final : public SegmentWriter::Owner {
   void admit(AppendOp& op);
   void accept(AppendOp& op);
   void accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate);
+  void search_duplicate(AppendOp& op, const BatchSearch& search, Error rejection);
   void add_epochs(const AppendOp& op);
   void store_accepted(AppendOp& op, std::int64_t bytes);
   void check_and_store(AppendOp& op, std::int64_t bytes);
@@ -110,6 +116,7 @@ class Appender final : public SegmentWriter::Owner {
   std::int64_t last_append_ns_ = 0;
   Leadership leadership_;
   bool reload_requested_ = false;  // for the current writer
+  DuplicateSearches searches_;
 };
 
 }  // namespace oncelog

@@ -51,6 +51,11 @@ class LogTail {
   void publish_generation();
   /// Publishes a list from which segments were removed.
   void publish_list(const std::shared_ptr<SegmentList>& list);
+  /// The batches below `end` are indexed, and are in a file or in the tail.
+  void on_readable(Offset end, bool is_staged);
+  /// From now on, Isolation::kUnsynced shows a batch only once it is acknowledged. For a log whose
+  /// batches depend on other logs' entries in the journal, as a marker does on its decision.
+  void withhold_unsynced() { withholds_unsynced_ = true; }
   /// Advances the high watermark as the visibility option allows, unless the embedder sets it.
   void update_high_watermark();
   Result<Offset> set_high_watermark(Offset offset);
@@ -72,6 +77,8 @@ class LogTail {
 
   std::unique_ptr<SegmentWriter> writer_;
   Offset acknowledged_end_ = 0;  // as published; never above `retained_end`
+  Offset unsynced_end_ = 0;      // only a reload lowers it
+  bool withholds_unsynced_ = false;
   LongPolls polls_;
   AckQueue acks_{0};
   ProducerState producers_;

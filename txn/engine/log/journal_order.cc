@@ -26,7 +26,7 @@ bool append_in_order(LogCore& log, Buffer record, const LogCores& others, Append
   SegmentWriter& writer = *log.stage_appends();
   FrameQueue& journal = writer.journal()->frames();
   journal.add_fence(nullptr);
-  writer.follow_journal();  // in case the record is written directly
+  log.follow_journal();  // in case the record is written directly
   const Offset end = writer.watermarks().accepted_end();
   const auto appended = std::make_shared<Status>();
   ShardAppend::start(

@@ -284,7 +284,8 @@ void Log::cancel_waits() {
 LogOffsets Log::offsets() const {
   const OffsetSnapshot offsets = core_->view().offsets();
   return {offsets.log_start,   offsets.last_stable, offsets.high_watermark,
-          offsets.durable_end, offsets.written_end, offsets.acknowledged_end};
+          offsets.durable_end, offsets.written_end, offsets.acknowledged_end,
+          offsets.unsynced_end};
 }
 
 Result<Offset> Log::set_high_watermark(Offset offset) {
@@ -330,7 +331,8 @@ LeaderEpoch Log::leader_epoch() const {
 Result<LeaderEpochEnd> Log::end_offset_for_epoch(LeaderEpoch epoch) const {
   const OffsetSnapshot offsets = core_->view().offsets();
   if (!offsets.open) return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
-  const EpochEnd end = core_->epochs().end_offset_for(epoch, offsets.written_end);
+  const EpochEnd end =
+      core_->epochs().end_offset_for(epoch, std::max(offsets.written_end, offsets.unsynced_end));
   return LeaderEpochEnd{end.epoch, end.end_offset};
 }
 

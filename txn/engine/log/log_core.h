@@ -138,7 +138,10 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// Returns the writer if the log is open and `SegmentWriter::stage_queued` succeeds, or else
   /// null.
   SegmentWriter* stage_appends();
-  void follow_journal() { tail_.writer().follow_journal(); }
+  void follow_journal() {
+    tail_.withhold_unsynced();
+    tail_.writer().follow_journal();
+  }
   void roll(std::function<void(Result<Offset>)> done);
   void when(LongPoll poll) { tail_.when(std::move(poll)); }
   void cancel_waits(WaitId first, WaitId last) { tail_.polls().cancel(first, last); }

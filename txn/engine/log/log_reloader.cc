@@ -479,6 +479,7 @@ void LogReloader::hide_segments_from(Offset offset) {
   segments_.publish_for_readers(
       list_below(offset, *segments_.list(), *env_.cache, metadata_.directory()));
   tail_.publish_generation();
+  if (segments_.take_exposed_end() > offset) appender_.on_exposed_discarded();
 }
 
 }  // namespace oncelog

@@ -38,7 +38,8 @@ std::int64_t batch_position_before(FileSystem& files, const std::string& directo
 
 /// A log that is not open has no appends in flight, so its acknowledged end is its log end.
 bool reads_to_log_end(Isolation isolation) {
-  return isolation == Isolation::kLogEnd || isolation == Isolation::kAcknowledged;
+  return isolation == Isolation::kLogEnd || isolation == Isolation::kAcknowledged ||
+         isolation == Isolation::kUnsynced;
 }
 
 Offset visible_end(const PartitionOffsets& offsets, Isolation isolation) {

@@ -226,6 +226,9 @@ Result<FetchPage> LogReader::fetch(const FetchRequest& request, FetchBuffer& buf
     }
     Result<FetchPage> page = fetch_once(request, buffer, attempt);
     if (access.has_missed) return access.miss();
+    if (request.isolation == Isolation::kUnsynced && page.ok() &&
+        page->next_offset > std::max(offsets.acknowledged_end, request.offset))
+      view_.note_exposed(page->next_offset);
     if (view_.generation() != offsets.generation && i < kTriesMax) continue;
     if (!page.ok()) return report_failure("fetch", offsets, std::move(page).error());
     bool has_learned = false;
@@ -242,10 +245,11 @@ Result<FetchPage> LogReader::fetch_once(FetchRequest request, FetchBuffer& buffe
                                         Attempt& attempt) const {
   const OffsetSnapshot& offsets = attempt.offsets;
   const SegmentList& list = *attempt.list;
-  if (request.offset < offsets.log_start || request.offset > offsets.written_end) {
+  const Offset visible_end = limit_of(request.isolation, offsets);
+  if (request.offset < offsets.log_start ||
+      request.offset > std::max(offsets.written_end, visible_end))
     return out_of_range(offsets, request.offset, directory());
-  }
-  const Offset limit = std::min(limit_of(request.isolation, offsets), attempt.end);
+  const Offset limit = std::min(visible_end, attempt.end);
   FetchPageBuilder builder(buffer, request, attempt.access);
   Gathered gathered{request.offset, 0};
   std::size_t first = 0;

@@ -38,6 +38,8 @@ Offset limit_of(Isolation isolation, const OffsetSnapshot& offsets) {
       return offsets.written_end;
     case Isolation::kAcknowledged:
       return offsets.acknowledged_end;
+    case Isolation::kUnsynced:
+      return offsets.unsynced_end;
   }
   return offsets.last_stable;
 }
@@ -68,10 +70,17 @@ OffsetSnapshot ReadView::offsets() const {
     offsets.written_end = written_end_.load(std::memory_order_acquire);
     offsets.file_end = file_end_.load(std::memory_order_acquire);
     offsets.acknowledged_end = acknowledged_end_.load(std::memory_order_acquire);
+    offsets.unsynced_end = unsynced_end_.load(std::memory_order_acquire);
     offsets.generation = generation_.load(std::memory_order_acquire);
     offsets.open = open_.load(std::memory_order_acquire);
     offsets.reloading = reloading_.load(std::memory_order_acquire);
     if (sequence_.load(std::memory_order_acquire) == before) return offsets;
+  }
+}
+
+void ReadView::note_exposed(Offset end) const {
+  Offset known = exposed_end_.load(std::memory_order_acquire);
+  while (known < end && !exposed_end_.compare_exchange_weak(known, end)) {
   }
 }
 
@@ -88,6 +97,7 @@ void ReadView::publish(const OffsetSnapshot& offsets) {
   written_end_.store(offsets.written_end, std::memory_order_release);
   file_end_.store(offsets.file_end, std::memory_order_release);
   acknowledged_end_.store(offsets.acknowledged_end, std::memory_order_release);
+  unsynced_end_.store(offsets.unsynced_end, std::memory_order_release);
   generation_.store(offsets.generation, std::memory_order_release);
   open_.store(offsets.open, std::memory_order_release);
   reloading_.store(offsets.reloading, std::memory_order_release);

@@ -29,6 +29,7 @@ struct OffsetSnapshot {
   Offset written_end = 0;
   Offset file_end = 0;
   Offset acknowledged_end = 0;
+  Offset unsynced_end = 0;
   std::uint64_t generation = 0;
   bool open = false;       ///< false: closed, deleted, failed or not loaded
   bool reloading = false;  ///< files may be truncated, so read errors are not conclusive
@@ -74,6 +75,13 @@ class ReadView {
   /// Unique among the views of this process.
   std::uint64_t id() const { return id_; }
 
+  /// Records that a reader has batches below `end` that a failure can discard. The reader must
+  /// check the generation afterwards.
+  void note_exposed(Offset end) const;
+  /// Returns the highest such end since the last call. A reader that it misses sees every
+  /// generation that was published before this call.
+  Offset take_exposed_end() { return exposed_end_.exchange(0, std::memory_order_acq_rel); }
+
   void publish(const OffsetSnapshot& offsets);
   void publish_segments(const std::shared_ptr<SegmentList>& list);
 
@@ -88,12 +96,14 @@ class ReadView {
   std::atomic<Offset> written_end_{0};
   std::atomic<Offset> file_end_{0};
   std::atomic<Offset> acknowledged_end_{0};
+  std::atomic<Offset> unsynced_end_{0};
   std::atomic<std::uint64_t> generation_{0};
   std::atomic<bool> open_{false};
   std::atomic<bool> reloading_{false};
 
   SharedSlot<const SegmentList> list_;
   const std::uint64_t id_;
+  mutable std::atomic<Offset> exposed_end_{0};
 };
 
 }  // namespace oncelog

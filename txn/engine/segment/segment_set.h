@@ -55,6 +55,8 @@ class SegmentSet {
   void disable_embedder_high_watermark() { embedder_sets_high_watermark_ = false; }
   /// Hides offsets from `end` on until the next `load`.
   void limit_reads(Offset end);
+  Offset readable_end() const { return readable_end_; }
+  Offset take_exposed_end() { return view_.take_exposed_end(); }
   /// New readers find the log closed.
   void stop_reads();
   /// Makes reads in progress start over.

@@ -63,6 +63,7 @@ Result<LogOptions> changed_options(LogOptions options, const OpenLogOptions& cha
   options.on_holed_tail = changes.on_holed_tail;
   options.txn_verification = changes.txn_verification;
   options.sole_writer = changes.sole_writer;
+  options.duplicate_search = changes.duplicate_search;
   ONCELOG_TRY(apply_config(options, changes.config));
   return options;
 }

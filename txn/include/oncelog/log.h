@@ -50,6 +50,9 @@ struct LogOffsets {
   /// full disk or a shortage discards the batches above it. With Durability::kDurable it also
   /// survives a power loss.
   Offset acknowledged_end = 0;
+  /// The end for Isolation::kUnsynced, at or above `acknowledged_end`. With a shared journal it can
+  /// be above `log_end`.
+  Offset unsynced_end = 0;
 };
 
 /// How a long poll ended.
@@ -95,7 +98,7 @@ class Log {
   /// - kOffsetsOutOfOrder: a replica's offsets do not increase.
   /// - kInvalidArgument: a replica's batches span more offsets than a segment can hold.
   /// - kOffsetOutOfRange: the offset would overflow.
-  /// - kBusy: the append queue is full.
+  /// - kBusy: the append queue is full, or 256 retries wait for a `duplicate_search`.
   void append(Buffer bytes, const AppendOptions& options, AppendCallback done);
   /// The blocking form, which also waits for room in the queue.
   Result<AppendResult> append(Buffer bytes, const AppendOptions& options = {});
@@ -103,7 +106,8 @@ class Log {
   /// Reads batches on the calling thread, without blocking appends.
   ///
   /// Errors:
-  /// - kOffsetOutOfRange: the offset is below the log start or above the log end.
+  /// - kOffsetOutOfRange: the offset is below the log start or above the log end, which is
+  ///   `unsynced_end` for Isolation::kUnsynced.
   /// - kDamaged: the data at the offset is corrupt.
   /// - kOffsetGap: a segment is missing; `Error::offset` is the next available offset.
   /// - kBusy: a concurrent truncation interfered; retry.

@@ -69,6 +69,9 @@ struct LogOptions {
   /// OnDamage::kCut cannot repair that, and fails. For replicas; see
   /// docs/library.md#damaged-replicas.
   bool sole_writer = false;
+  /// A retry of a batch before the producer's last five is looked up in the log, instead of being
+  /// rejected as out of order. Other appends continue meanwhile, and may complete before it.
+  bool duplicate_search = false;
 
   Visibility effective_visibility() const {
     if (visibility) return *visibility;
@@ -91,7 +94,7 @@ Status apply_config(LogOptions& options, const std::map<std::string, std::string
 
 /// The settings that are stored with a log, by the names of `apply_config`. These options belong to
 /// one opening and are not stored: durability, visibility, on_damage, on_holed_tail,
-/// txn_verification and sole_writer.
+/// txn_verification, sole_writer and duplicate_search.
 std::map<std::string, std::string> stored_config(const LogOptions& options);
 
 }  // namespace oncelog

@@ -149,6 +149,7 @@ struct OpenLogOptions {
   /// The settings to change and store, by the names of `apply_config`.
   std::map<std::string, std::string> config = {};
   bool sole_writer = false;
+  bool duplicate_search = false;
 };
 
 struct LogSummary {
