@@ -69,6 +69,8 @@ struct ClusterBroker {
   ClusterEndpoints endpoints = {};
   std::optional<std::string> rack = {};
   std::vector<TopicId> directories = {};  ///< the ids of its online log directories
+  /// The highest level that it supports of each feature, by name.
+  std::map<std::string, std::int16_t> features = {};
   friend bool operator==(const ClusterBroker&, const ClusterBroker&) = default;
 };
 

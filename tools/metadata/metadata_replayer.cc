@@ -62,6 +62,10 @@ ClusterBroker registered_broker(const Json& fields) {
                        endpoints_of(fields)};
   if (fields["rack"].is_string()) broker.rack = fields["rack"].as_string();
   assign_directories(broker.directories, fields["logDirs"]);
+  for (const Json& feature : fields["features"].items()) {
+    broker.features[std::string(feature["name"].as_string())] =
+        static_cast<std::int16_t>(feature["maxSupportedVersion"].as_integer());
+  }
   return broker;
 }
 

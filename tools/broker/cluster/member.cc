@@ -167,6 +167,8 @@ void ClusterMember::register_broker() {
                                       static_cast<std::int16_t>(protocol)});
   }
   registration.features = features_;
+  if (options_.replication.searches_duplicates)
+    registration.features.push_back({kDuplicateSearchFeature, 0, 1});
   registration.rack = options_.rack;
   online_directories_ = identity.directory_ids;
   for (const std::string& id : online_directories_)

@@ -11,6 +11,10 @@
 
 namespace oncelog::tools::broker {
 
+/// Registered by a broker that finds a retried batch in its log. The controller stores a feature
+/// that it does not know, and never raises its level, so this only informs the other brokers.
+inline constexpr const char* kDuplicateSearchFeature = "oncelog.duplicate.search";
+
 /// The kinds of groups that the broker does not prevent.
 struct JavaGroups {
   bool streams = false;

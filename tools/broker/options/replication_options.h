@@ -17,6 +17,9 @@ struct ReplicationOptions {
   std::int32_t fetchers = 1;                ///< num.replica.fetchers: connections to each leader
   /// A leader holds a new high watermark back this long, in case it can send records with it.
   std::int32_t watermark_delay_ms = 10;
+  /// Whether the member searches its logs for retried batches. A simulation of an earlier release
+  /// turns it off.
+  bool searches_duplicates = true;
   // oncelog's own; see docs/repair.md.
   std::int64_t repair_bytes_per_second = 128 << 20;  ///< replica.repair.bytes.per.second
   std::int64_t survey_timeout_ms = 9'000;            ///< replica.survey.timeout.ms

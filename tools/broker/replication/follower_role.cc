@@ -32,6 +32,7 @@ FollowerRole::FollowerRole(std::shared_ptr<ReplicationContext> context, std::sha
 }
 
 void FollowerRole::start(std::int32_t leader) {
+  ONCELOG_ASSERT(leader != context_->options.node_id && fetcher_ == nullptr && !is_retired_);
   if (leader >= 0) {
     fetcher_ =
         &context_->fetchers->of(leader, ReplicationContext::slot_of(topic_id_, name().partition));
@@ -70,6 +71,7 @@ bool FollowerRole::is_caught_up() const {
 std::optional<FetchPosition> FollowerRole::position() const {
   if (phase_ != Phase::kReady) return std::nullopt;
   const LogOffsets offsets = log_->offsets();
+  ONCELOG_ASSERT(offsets.acknowledged_end <= offsets.durable_end);
   const std::int64_t bytes_max =
       std::min<std::int64_t>(context_->options.replication.fetch_bytes_max, segment_bytes_);
   return FetchPosition{epoch_, offsets.acknowledged_end, log_->leader_epoch(), offsets.log_start,
@@ -89,6 +91,7 @@ void FollowerRole::become(Phase phase) {
 }
 
 void FollowerRole::settle() {
+  ONCELOG_ASSERT(!is_retired_);  // its successor may have started an epoch
   become(Phase::kBusy);
   log_->resign_leadership(
       on_loop<Status>(*loop_, context_->guard(weak_from_this(), [this](const Status& status) {
@@ -284,6 +287,7 @@ void FollowerRole::append(std::span<std::byte> batches, const ResponseFrame& fra
     if (!end_operation(result.status())) return;
     if (result->last_offset == kNoOffset)
       return back_off("the leader sent a batch of a later epoch");
+    ONCELOG_ASSERT(result->durable);
     context_->counters.replicated_bytes += bytes;
     failures_ = 0;
     adopt_leader_offsets();
@@ -321,11 +325,13 @@ void FollowerRole::adopt_leader_offsets() {
                            std::max(offsets.high_watermark, requested_watermark_)};
   const AdoptedOffsets adopted = adopt_offsets(own, leader_, offsets.acknowledged_end);
   if (adopted.high_watermark > own.high_watermark) {
+    ONCELOG_ASSERT(adopted.high_watermark <= std::min(leader_.high_watermark, offsets.durable_end));
     requested_watermark_ = adopted.high_watermark;
     log_->set_high_watermark(adopted.high_watermark, nullptr);
   }
   // This waits for a checkpoint, so fetching continues meanwhile.
   if (adopted.log_start > own.log_start && !std::exchange(is_deleting_, true)) {
+    ONCELOG_ASSERT(adopted.log_start <= std::min(leader_.log_start, adopted.high_watermark));
     log_->delete_records(
         adopted.log_start,
         on_loop<Result<Offset>>(

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "storage/base/assert.h"
 #include "tools/broker/net/lifetime.h"
 
 namespace oncelog::tools::broker {
@@ -35,6 +36,7 @@ void IsrUpdater::schedule(std::int64_t delay_ms) {
 }
 
 void IsrUpdater::send() {
+  ONCELOG_ASSERT(sent_.empty());  // a second request could overtake the first
   std::map<TopicId, std::vector<AlterPartitionRequest::Partition>> topics;
   for (std::weak_ptr<IsrProposer>& queued : std::exchange(queued_, {})) {
     const std::shared_ptr<IsrProposer> role = queued.lock();

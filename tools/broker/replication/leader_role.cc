@@ -1,5 +1,5 @@
 // Producers, markers and coordinators all append to the log directly, so the role learns of new
-// records from one long poll.
+// records from long polls. The rules count only the leader's durable end.
 #include "tools/broker/replication/leader_role.h"
 
 #include <algorithm>
@@ -17,6 +17,16 @@
 
 namespace oncelog::tools::broker {
 namespace {
+
+/// Whether a batch stays in the log until its producer has given up, which takes two minutes by
+/// default.
+bool keeps_recent_batches(const LogOptions& options) {
+  constexpr std::int64_t kRetentionMinMs = 600'000;
+  constexpr std::int64_t kRetentionMinBytes = std::int64_t{16} << 30;
+  return !options.cleanup_compact &&
+         (options.retention_ms < 0 || options.retention_ms >= kRetentionMinMs) &&
+         (options.retention_bytes < 0 || options.retention_bytes >= kRetentionMinBytes);
+}
 
 LeaderState initial_rules(const ReplicationContext& context, const Log& log, PartitionState state) {
   ONCELOG_ASSERT(state.leader == context.options.node_id);
@@ -40,16 +50,24 @@ LeaderRole::LeaderRole(std::shared_ptr<ReplicationContext> context, std::shared_
       loop_(context_->network_loop(ReplicationContext::slot_of(topic_id, log_->name().partition))),
       changed_(std::move(changed)),
       rules_(initial_rules(*context_, *log_, std::move(state))),
-      segment_bytes_(log_->options().segment_bytes),
       committed_end_(rules_.high_watermark()),
-      requested_end_(committed_end_) {}
+      requested_end_(committed_end_) {
+  read_options();
+}
 
 LeaderRole::~LeaderRole() {
   log_->cancel_wait(poll_);
+  log_->cancel_wait(unsynced_poll_);
+}
+
+void LeaderRole::read_options() {
+  const LogOptions options = log_->options();
+  segment_bytes_ = options.segment_bytes;
+  keeps_recent_batches_ = keeps_recent_batches(options);
 }
 
 void LeaderRole::apply(const PartitionState& state) {
-  segment_bytes_ = log_->options().segment_bytes;
+  read_options();
   const std::vector<std::int32_t> before = rules_.partition().isr;
   const bool has_proposed = rules_.proposal().has_value();
   rules_.on_metadata(state);
@@ -60,6 +78,7 @@ void LeaderRole::apply(const PartitionState& state) {
 
 void LeaderRole::tick() {
   if (poll_ == 0) watch_log();
+  if (unsynced_poll_ == 0) watch_unsynced();
   decide(context_->now_ms());
   // Retention moves the log start without a notification.
   const Offset log_start = log_->offsets().log_start;
@@ -73,6 +92,21 @@ void LeaderRole::watch_log() {
           loop_, context_->guard(weak_from_this(), [this](const Result<WaitOutcome>& result) {
             on_log_grew(result);
           })));
+}
+
+/// Wakes the followers' fetches before the flush. After a failed write this poll can be past the
+/// end for a while, and `watch_log` wakes them instead.
+void LeaderRole::watch_unsynced() {
+  if (rules_.followers().empty()) return;
+  const auto grew = [this](const Result<WaitOutcome>& outcome) {
+    unsynced_poll_ = 0;
+    if (!outcome.ok()) return;
+    watch_unsynced();
+    changed_();
+  };
+  unsynced_poll_ =
+      log_->when(log_->offsets().unsynced_end, Isolation::kUnsynced, -1,
+                 on_loop<Result<WaitOutcome>>(loop_, context_->guard(weak_from_this(), grew)));
 }
 
 void LeaderRole::on_log_grew(const Result<WaitOutcome>& outcome) {
@@ -135,6 +169,7 @@ void LeaderRole::on_watermark_set(const Result<Offset>& watermark) {
     requested_end_ = committed_end_;
     return;
   }
+  ONCELOG_ASSERT(*watermark <= rules_.log_end());  // followers may have flushed more
   committed_end_ = std::max(committed_end_, *watermark);
   changed_();
 }
@@ -145,6 +180,14 @@ void LeaderRole::notify_later() {
     is_notifying_ = false;
     changed_();
   }));
+}
+
+/// A client limits its requests per connection. If a successor has all that the client sent to a
+/// failed leader, it accepts the client's next batches, which evict the older ones from the
+/// producer's last five. It must then find their retries in its log. Without overlap it has at most
+/// the first, and the gap in the sequence holds the client back.
+bool LeaderRole::may_overlap_requests() const {
+  return keeps_recent_batches_ && rules_.do_all_search_duplicates();
 }
 
 bool LeaderRole::is_throttled(std::int32_t follower) const {
@@ -167,7 +210,8 @@ std::vector<FollowerStatus> LeaderRole::followers() const {
     status.node = position.node;
     status.is_in_sync = rules_.is_in_isr(position.node);
     status.log_end = position.log_end;
-    if (position.log_end != kNoOffset) status.lag = rules_.log_end() - position.log_end;
+    if (position.log_end != kNoOffset)
+      status.lag = std::max<Offset>(rules_.log_end() - position.log_end, 0);
     if (follower.caught_up_ms) status.lag_ms = now_ms - *follower.caught_up_ms;
     if (status.lag == 0) status.lag_ms = 0;
   }

@@ -33,7 +33,7 @@ class LeaderRole final : public IsrProposer, public std::enable_shared_from_this
   /// Applies the rules that depend on time or on the brokers, and retries failed calls to the log.
   /// Call it first to start the role.
   void tick();
-  /// REQUIRES: as for LeaderState::on_fetch, with the log's acknowledged end.
+  /// REQUIRES: as for LeaderState::on_fetch.
   void record_fetch(const FollowerPosition& position);
   IsrOutcome on_isr_response(std::int32_t partition_epoch, const IsrResponse& response) override;
   const std::optional<IsrProposal>& proposal() const override { return rules_.proposal(); }
@@ -46,6 +46,8 @@ class LeaderRole final : public IsrProposer, public std::enable_shared_from_this
   Offset low_watermark() const { return rules_.low_watermark(log_->offsets().log_start); }
   /// A follower cannot append more than this at once.
   std::int64_t segment_bytes() const { return segment_bytes_; }
+  /// Whether an idempotent producer's next request may start before its last one is committed.
+  bool may_overlap_requests() const;
   /// Whether `follower` must get no batches for now.
   bool is_throttled(std::int32_t follower) const;
   /// Counts the bytes of a response against the throttle.
@@ -53,7 +55,9 @@ class LeaderRole final : public IsrProposer, public std::enable_shared_from_this
   std::vector<FollowerStatus> followers() const;
 
  private:
+  void read_options();
   void watch_log();
+  void watch_unsynced();
   void on_log_grew(const Result<WaitOutcome>& outcome);
   void report_isr_change(const std::vector<std::int32_t>& before);
   void decide(std::int64_t now_ms);
@@ -66,11 +70,13 @@ class LeaderRole final : public IsrProposer, public std::enable_shared_from_this
   Loop& loop_;  // receives the log's callbacks
   const std::function<void()> changed_;
   LeaderState rules_;
-  std::int64_t segment_bytes_;
+  std::int64_t segment_bytes_ = 0;
+  bool keeps_recent_batches_ = false;
   Offset committed_end_;
   Offset requested_end_;  // the highest watermark passed to the log
   Offset log_start_ = kNoOffset;
   WaitId poll_ = 0;
+  WaitId unsynced_poll_ = 0;
   bool is_notifying_ = false;
 };
 

@@ -35,6 +35,7 @@ void Replica::apply(PartitionState state) {
   const auto lock = context_->lock();
   if (is_stopped_ || state.leader_epoch < state_.leader_epoch) return;
   const bool is_new_epoch = state.leader_epoch != state_.leader_epoch;
+  const bool is_first_state = state_.leader_epoch == kNoLeaderEpoch;
   state_ = std::move(state);
   update_health();
   update_age();
@@ -50,8 +51,34 @@ void Replica::apply(PartitionState state) {
     elected_since_ = state_.leader_epoch;
     elected_ms_ = context_->now_ms();
   }
+  // A starting broker is fenced, and so cannot have been elected.
+  const auto self = context_->brokers.find(state_.leader);
+  if (is_first_state && is_elected() && self != context_->brokers.end() && self->second.is_fenced)
+    return resign("an earlier process led in it, and its followers may have batches that it lost");
   end_role();
   start_role();
+}
+
+void Replica::resign(std::string_view reason) {
+  ONCELOG_ASSERT(is_elected());
+  resigned_epoch_ = state_.leader_epoch;
+  log_event(Level::kWarn, "replica_withdrawn", to_string(name()),
+            text("giving up leader epoch {}, because {}", resigned_epoch_, reason));
+  abandon_waiters();
+  end_role();
+}
+
+/// The high watermark never passes this offset, so the poll ends only with an error or the role.
+void Replica::watch_resignation() {
+  const auto ended = [this](const Result<WaitOutcome>& outcome) {
+    if (outcome.ok()) return;
+    if (outcome.error().code == ErrorCode::kBusy) return watch_resignation();
+    if (outcome.error().code == ErrorCode::kNotLeader)
+      resign("a failed write has discarded batches that followers may have");
+  };
+  resignation_poll_ = log_->when_replicated(
+      kUnlimited, state_.leader_epoch, -1,
+      on_loop<Result<WaitOutcome>>(context_->loop, context_->guard(std::weak_ptr(leader_), ended)));
 }
 
 void Replica::stop() {
@@ -77,7 +104,7 @@ bool Replica::tick() {
   if (leader_ && !deletion_waiters_.empty())
     context_->loop.post(context_->guard(weak_from_this(), [this] { on_leader_changed(); }));
   return !health().is_sound() || health() != reported_health_ || is_full_ || is_withdrawn_ ||
-         stall_->is_stalled() || must_repeat_directory();
+         stall_->is_stalled() || has_resigned() || must_repeat_directory();
 }
 
 void Replica::update_health() {
@@ -111,7 +138,7 @@ bool Replica::update_withdrawal(bool is_full) {
       context_->now_ms() - elected_ms_ < context_->options.replication.fetch_backoff_ms;
   const bool withdraws =
       should_withdraw({context_->options.node_id, health(), is_full, survey_ != nullptr,
-                       is_just_elected, stall_->is_stalled()},
+                       is_just_elected, stall_->is_stalled(), has_resigned()},
                       state_, context_->brokers);
   if (!std::exchange(is_withdrawn_, withdraws) && withdraws && is_leader()) {
     const char* const disk = is_full ? "the disk is full" : "the disk is stalled";
@@ -152,6 +179,7 @@ void Replica::end_role() {
   survey_ = nullptr;
   if (leader_) {
     leader_ = nullptr;
+    log_->cancel_wait(std::exchange(resignation_poll_, 0));
     if (context_->leadership_changed)
       context_->leadership_changed(name(), log_, state_.leader_epoch, false);
   }
@@ -171,6 +199,7 @@ void Replica::on_log_idle() {
 void Replica::start_role() {
   if (is_stopped_ || is_log_busy_ || leader_ || follower_ || survey_) return;
   if (!is_elected()) {
+    ONCELOG_ASSERT(commit_waiters_.empty());  // a follower may truncate their records
     follower_ = std::make_shared<FollowerRole>(context_, log_, condition_, topic_id_, state_);
     return follower_->start(condition_->is_read_only() ? -1 : state_.leader);
   }
@@ -221,6 +250,9 @@ bool Replica::admit_follower(std::int32_t node, const Survey::Report& report) {
 }
 
 void Replica::start_leading() {
+  ONCELOG_ASSERT(is_elected() && !is_log_busy_ && !leader_ && !follower_ && !survey_);
+  ONCELOG_ASSERT(health().completeness == Completeness::kComplete || condition_->is_read_only());
+  if (has_resigned()) return;
   const LeaderEpoch epoch = state_.leader_epoch;
   is_log_busy_ = true;
   if (condition_->is_read_only())
@@ -237,6 +269,9 @@ void Replica::on_epoch_assigned(LeaderEpoch epoch, const Status& status) {
   ONCELOG_ASSERT(is_log_busy_ && !leader_ && !follower_);
   if (is_stopped_ || epoch != state_.leader_epoch) return on_log_idle();
   is_log_busy_ = false;
+  if (!status.ok() && status.error().code == ErrorCode::kFencedLeaderEpoch &&
+      log_->leader_epoch() <= epoch)
+    return resign("the log has resigned from it");
   if (!status.ok()) {
     if (failures_ == 0) {
       log_event(Level::kError, "leadership_delayed", to_string(name()),
@@ -247,10 +282,12 @@ void Replica::on_epoch_assigned(LeaderEpoch epoch, const Status& status) {
                          context_->guard(weak_from_this(), [this] { start_role(); }));
     return;
   }
+  ONCELOG_ASSERT(is_elected() && !has_resigned());
   leader_ = std::make_shared<LeaderRole>(
       context_, log_, topic_id_, state_,
       context_->guard(weak_from_this(), [this] { on_leader_changed(); }));
   leader_->tick();
+  if (!condition_->is_read_only()) watch_resignation();
   if (context_->leadership_changed) context_->leadership_changed(name(), log_, epoch, true);
   on_leader_changed();
 }
@@ -280,9 +317,9 @@ LeaderEpoch Replica::leader_epoch() const {
   return state_.leader_epoch;
 }
 
-bool Replica::is_replicated() const {
+bool Replica::may_overlap_requests() const {
   const auto lock = context_->lock();
-  return state_.replicas.size() > 1;
+  return !is_replicated() || (leader_ && leader_->may_overlap_requests());
 }
 
 ReplicaHealth Replica::health() const {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "oncelog/log.h"
@@ -59,7 +60,8 @@ class Replica : public std::enable_shared_from_this<Replica> {
   KafkaError check_leader(LeaderEpoch client_epoch) const;
   /// False if this is the leader and its ISR is too small for `acks=all`.
   bool has_min_isr() const;
-  bool is_replicated() const;
+  /// Whether an idempotent producer's next request may start before its last one is committed.
+  bool may_overlap_requests() const;
   ReplicaStatus status() const;
 
   ReplicaHealth health() const;
@@ -105,6 +107,10 @@ class Replica : public std::enable_shared_from_this<Replica> {
 
  private:
   bool is_elected() const;
+  bool is_replicated() const { return state_.replicas.size() > 1; }
+  bool has_resigned() const { return is_elected() && resigned_epoch_ == state_.leader_epoch; }
+  void resign(std::string_view reason);
+  void watch_resignation();
   void end_role();
   void abandon_waiters();
   void on_log_idle();
@@ -132,6 +138,8 @@ class Replica : public std::enable_shared_from_this<Replica> {
   bool is_full_ = false;
   bool is_withdrawn_ = false;
   LeaderEpoch elected_since_ = kNoLeaderEpoch;  // -1 unless the metadata names this broker
+  LeaderEpoch resigned_epoch_ = kNoLeaderEpoch;
+  WaitId resignation_poll_ = 0;
   std::shared_ptr<LeaderRole> leader_;
   std::shared_ptr<FollowerRole> follower_;
   bool is_log_busy_ = false;  // with an epoch change, or the last operation of a follower

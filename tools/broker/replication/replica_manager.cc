@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "tools/broker/controller_client/controller_channel.h"
+#include "tools/broker/controller_client/features.h"
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/fetcher.h"
 #include "tools/broker/replication/in_sync_times.h"
@@ -75,7 +76,8 @@ void ReplicaManager::brokers_changed(const ClusterMetadata& image) {
   context_->brokers.clear();
   std::map<std::int32_t, Endpoint> endpoints;
   for (const auto& [node, broker] : image.brokers) {
-    context_->brokers[node] = {broker.epoch, broker.is_fenced, broker.in_controlled_shutdown};
+    context_->brokers[node] = {broker.epoch, broker.is_fenced, broker.in_controlled_shutdown,
+                               broker.features.contains(kDuplicateSearchFeature)};
     const auto found = broker.endpoints.find(context_->options.listener);
     if (found != broker.endpoints.end()) endpoints[node] = {found->second.host, found->second.port};
   }

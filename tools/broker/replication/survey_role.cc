@@ -5,6 +5,7 @@
 
 #include <fmt/ranges.h>
 
+#include "storage/base/assert.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/isr_updater.h"
@@ -40,6 +41,8 @@ bool SurveyRole::decide(const PartitionState& partition) {
 }
 
 void SurveyRole::propose(std::int32_t successor, const PartitionState& partition) {
+  ONCELOG_ASSERT(!proposal_ && successor != partition.leader);
+  ONCELOG_ASSERT(has_node(partition.replicas, successor) && is_live(context_->brokers, successor));
   const Survey::Report& report = survey_.reports.at(successor);
   log_event(Level::kInfo, "leadership_passed", to_string(name_),
             text("broker {} takes over: its log ends at offset {}, and this one at {}", successor,

@@ -54,6 +54,7 @@ LogOptions ReplicaConfig::log_options(const std::string& name, const ClusterTopi
   options.visibility = Visibility::kEmbedder;
   options.txn_verification = true;
   options.on_damage = OnDamage::kReadOnly;
+  options.duplicate_search = options_.cluster && options_.cluster->replication.searches_duplicates;
   return topic_log_options(name, options, topic.config, defaults_);
 }
 

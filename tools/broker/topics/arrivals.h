@@ -49,6 +49,7 @@ class Arrivals : public std::enable_shared_from_this<Arrivals> {
 /// The end of the records that a reader may see.
 inline Offset visible_end(const LogOffsets& offsets, Isolation isolation) {
   if (isolation == Isolation::kAcknowledged) return offsets.acknowledged_end;
+  if (isolation == Isolation::kUnsynced) return offsets.unsynced_end;
   return isolation == Isolation::kReadCommitted ? offsets.last_stable : offsets.high_watermark;
 }
 

@@ -43,7 +43,7 @@ bool is_retriable_error(KafkaError error) {
 
 ProduceRequest produce_request(const TopicPartition& name, std::vector<std::byte> batch) {
   ProduceRequest request;
-  request.timeout_ms = 500;
+  request.timeout_ms = kProduceTimeoutMs;
   request.topics = {{name.topic, {{name.partition, {.copied = std::move(batch)}}}}};
   return request;
 }

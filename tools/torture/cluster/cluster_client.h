@@ -45,6 +45,7 @@ inline Route leader_route(const TopicPartition& name) {
 
 /// Whether a client repeats the request unchanged after this error.
 bool is_retriable_error(KafkaError error);
+inline constexpr std::int32_t kProduceTimeoutMs = 500;
 ProduceRequest produce_request(const TopicPartition& name, std::vector<std::byte> batch);
 /// The error of the only partition of a response, or kUnknownServerError if it has none.
 template <class Response>

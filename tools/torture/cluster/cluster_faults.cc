@@ -2,6 +2,7 @@
 #include "tools/torture/cluster/cluster_faults.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 #include "tools/torture/cluster/file_damage.h"
@@ -32,6 +33,7 @@ std::vector<ClusterFaults::Kind> ClusterFaults::machine_kinds() {
           {"clean_restart", 2, stop},
           {"pause", 2, [this] { return pause(choose_broker()); }},
           {"full_disk", 2, [this] { return fill_disk(choose_broker()); }},
+          {"refused_writes", 3, [this] { return refuse_writes(choose_broker()); }},
           {"failed_directory", 1, [this] { return fail_directory(choose_broker()); }},
           {"slow_disk", 1, [this] { return slow_disk(choose_broker()); }},
           {"stalled_disk", 1, [this] { return stall_disk(choose_broker()); }}};
@@ -170,7 +172,8 @@ Fate ClusterFaults::filter(const Packet& packet) {
   const bool is_ambiguous =
       packet.api == kBrokerRegistrationApi.key ||
       (packet.api == kBrokerHeartbeatApi.key && hosts_[packet.from].was_wiped) ||
-      (packet.api == api::kWriteTxnMarkers && has_version_1_);
+      (packet.api == api::kWriteTxnMarkers && has_version_1_) ||
+      (packet.api == api::kProduce && !run_.cluster().older_members().empty());
   return packet.is_abandoned && is_ambiguous ? Fate::kLost : Fate::kDelivered;
 }
 
@@ -236,6 +239,15 @@ void ClusterFaults::free_disk(NodeId node) {
   machine.disk().set_capacity(-1);
   hosts_[node].is_full = false;
   hosts_[node].start_with_disk_fault = machine.starts();
+}
+
+/// Unlike a full disk, a quota or a lack of memory also stops the journal, which is preallocated.
+bool ClusterFaults::refuse_writes(NodeId node) {
+  BrokerMachine& machine = run_.cluster().machine(node);
+  if (!machine.is_serving() || node == run_.victim()) return false;
+  machine.fail_writes(run_.random().percent(50) ? ENOSPC : ENOMEM, run_.between(1, 20));
+  hosts_[node].start_with_disk_fault = machine.starts();
+  return true;
 }
 
 /// An operator later repairs the disk and restarts the broker.

@@ -66,6 +66,7 @@ class ClusterFaults {
   bool pause(NodeId node);
   bool fill_disk(NodeId node);
   void free_disk(NodeId node);
+  bool refuse_writes(NodeId node);
   bool fail_directory(NodeId node);
   bool slow_disk(NodeId node);
   bool stall_disk(NodeId node);

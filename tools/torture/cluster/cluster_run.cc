@@ -95,6 +95,7 @@ class ClusterRun {
     for (const TopicPartition& name : all) {
       auto producer = std::make_unique<IdempotentProducer>(run_, ledger_, name, pause_ms);
       deletions_.add_producer(*producer);
+      producers_.push_back(producer.get());
       actors_.push_back(std::move(producer));
       actors_.push_back(std::make_unique<PartitionReader>(run_, ledger_, name, false));
     }
@@ -120,6 +121,12 @@ class ClusterRun {
       steps_.aim();
       return !scenario_.transaction_versions.empty();
     };
+    const auto aim_at_window = [this] {
+      run_.any_of(producers_)->interrupt_next_window([this](const TopicPartition& name) {
+        faults_.replace_leader(name);
+      });
+      return true;
+    };
     const auto start = [this](Operation operation) {
       return [this, operation] { return operations_.start_anywhere(operation); };
     };
@@ -130,6 +137,7 @@ class ClusterRun {
             {"truncation", 2, start(Operation::kTruncation)},
             {"directory_move", 3, start(Operation::kMove)},
             {"backup", 2, start(Operation::kBackup)},
+            {"aimed_at_window", 6, aim_at_window},
             {"aimed_at_commit", 6, aim},
             {"aimed_at_commit", 6, aim}};
   }
@@ -205,6 +213,7 @@ class ClusterRun {
   RecordDeletions deletions_;
   LogOperations operations_;
   std::vector<std::unique_ptr<Actor>> actors_;
+  std::vector<IdempotentProducer*> producers_;  // among the actors
   std::map<TopicPartition, ModelPartition> previous_;
 };
 

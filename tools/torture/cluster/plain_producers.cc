@@ -5,8 +5,14 @@
 #include <utility>
 
 #include "tools/broker/protocol/messages/transactions.h"
+#include "tools/broker/replication/replica.h"
 
 namespace oncelog::tools::broker::simulation {
+namespace {
+
+constexpr std::int64_t kInFlightMax = 5;
+
+}  // namespace
 
 IdempotentProducer::IdempotentProducer(RunContext& run, Ledger& ledger, TopicPartition partition,
                                        std::int64_t pause_ms_max)
@@ -30,30 +36,83 @@ void IdempotentProducer::init() {
 }
 
 void IdempotentProducer::add_batches() {
-  constexpr std::int64_t kInFlightMax = 5;
   is_last_window_ = run_.is_calm();
   // A partition accepts any sequence from an unknown producer, so the first batch goes alone.
-  const bool may_pipeline = last_acknowledged_ != kNoOffset && run_.random().percent(30);
-  for (std::int64_t left = may_pipeline ? run_.between(2, kInFlightMax) : 1; left > 0; --left) {
-    auto [id, bytes] = ledger_.new_batch(partition_.topic,
-                                         {.producer = identity_, .base_sequence = next_sequence_});
-    next_sequence_ += RecordBatchView::parse(bytes)->header().record_count;
-    sent_.push_back(id);
-    window_.push_back({id, std::move(bytes)});
+  const bool is_known = last_acknowledged_ != kNoOffset;
+  std::int64_t count = is_known && run_.random().percent(30) ? run_.between(2, kInFlightMax) : 1;
+  if (is_known && fault_) {
+    count = kInFlightMax;
+    run_.after(0, 3, [this, fault = std::exchange(fault_, nullptr)] {
+      if (!run_.is_calm()) fault(partition_);
+    });
   }
-  send_window();
+  for (; count > 0; --count)
+    add_batch();
+  send_window(true);
 }
 
-void IdempotentProducer::send_window() {
-  client_.locate(leader_route(partition_), [this](ClusterClient::Location at) {
-    awaited_ = window_.size();
+void IdempotentProducer::add_batch() {
+  auto [id, bytes] =
+      ledger_.new_batch(partition_.topic, {.producer = identity_, .base_sequence = next_sequence_});
+  next_sequence_ += RecordBatchView::parse(bytes)->header().record_count;
+  sent_.push_back(id);
+  window_.push_back({id, std::move(bytes)});
+}
+
+void IdempotentProducer::send_window(bool is_first) {
+  client_.locate(leader_route(partition_), [this, is_first](ClusterClient::Location at) {
     window_error_ = KafkaError::kNone;
-    for (std::size_t i = 0; i < window_.size(); ++i) {
-      client_.wire().send<ProduceResponse>(
-          {at.node, api::kProduce, 12}, produce_request(partition_, window_[i].bytes),
-          [this, i](const std::optional<ProduceResponse>& response) { on_response(i, response); });
+    for (std::size_t i = 0; i < std::min<std::size_t>(window_.size(), kInFlightMax); ++i) {
+      if (window_[i].offset == kNoOffset) send_batch(at.node, i);
     }
+    if (last_acknowledged_ == kNoOffset || std::ssize(window_) > kInFlightMax) return;
+    watch_leader({attempts_, run_.controller().at(partition_), at.node, run_.cluster().elapsed_ms(),
+                  is_first});
   });
+}
+
+void IdempotentProducer::send_batch(NodeId node, std::size_t index) {
+  ++awaited_;
+  client_.wire().send<ProduceResponse>(
+      {node, api::kProduce, 12}, produce_request(partition_, window_[index].bytes),
+      [this, index](const std::optional<ProduceResponse>& response) {
+        on_response(index, response);
+      });
+}
+
+void IdempotentProducer::watch_leader(const Attempt& attempt) {
+  if (attempt.number != attempts_ || run_.is_calm()) return;
+  const NodeId leader = run_.controller().leader_of(partition_);
+  if (!may_run_ahead(attempt, leader))
+    return run_.after(5, 10, [this, attempt] { watch_leader(attempt); });
+  run_.trace().line("{}: sends its next batches to broker {}", client_.name(), leader);
+  run_.note("windows_sent_ahead");
+  for (std::int64_t left = kInFlightMax; left > 0; --left) {
+    add_batch();
+    send_batch(leader, window_.size() - 1);
+  }
+}
+
+/// An older member forgets the window if it accepts five more batches. So with such members, the
+/// producer continues only where Kafka's order of requests leaves a gap: the former leader cannot
+/// have started the second request, because it has neither committed nor failed the first.
+bool IdempotentProducer::may_run_ahead(const Attempt& attempt, NodeId leader) {
+  SimCluster& cluster = run_.cluster();
+  if (leader == kNoNode || leader == attempt.node || !cluster.log(leader, partition_)) return false;
+  const std::shared_ptr<Replica> replica = cluster.machine(leader)
+                                               .broker()
+                                               ->topics()
+                                               .find(partition_.topic, partition_.partition)
+                                               ->replica;
+  const LeaderEpoch epoch = run_.controller().at(partition_).leader_epoch;
+  if (replica->check_leader(epoch) != KafkaError::kNone) return false;
+  if (cluster.older_members().empty()) return true;
+  const ModelPartition& before = attempt.partition;
+  const bool had_older_member = without_nodes(before.isr, cluster.older_members()) != before.isr;
+  return had_older_member && attempt.is_first && window_.size() > 1 &&
+         attempt.node == before.leader && epoch == before.leader_epoch + 1 &&
+         cluster.elapsed_ms() - attempt.sent_ms < kProduceTimeoutMs &&
+         !ledger_.of(partition_).offsets.contains(window_.front().id);
 }
 
 void IdempotentProducer::on_response(std::size_t index,
@@ -63,19 +122,23 @@ void IdempotentProducer::on_response(std::size_t index,
   client_.check_error(api::kProduce, error,
                       is_retriable_error(error) || error == KafkaError::kOutOfOrderSequenceNumber);
   if (response && error == KafkaError::kNone) {
-    const Offset offset = response->topics.front().partitions.front().base_offset;
-    ledger_.acknowledge(partition_, window_[index].id, offset);
-    window_[index].is_done = true;
-    // An earlier batch that is still unacknowledged must stay in the partition's producer state.
-    if (window_error_ == KafkaError::kNone) last_acknowledged_ = offset;
+    window_[index].offset = response->topics.front().partitions.front().base_offset;
+    ledger_.acknowledge(partition_, window_[index].id, window_[index].offset);
   } else if (window_error_ == KafkaError::kNone) {
     window_error_ = error;
   }
-  if (--awaited_ > 0) return;
-  std::erase_if(window_, [](const Unacknowledged& batch) { return batch.is_done; });
+  if (--awaited_ == 0) end_attempt();
+}
+
+void IdempotentProducer::end_attempt() {
+  ++attempts_;
+  while (!window_.empty() && window_.front().offset != kNoOffset) {
+    last_acknowledged_ = window_.front().offset;
+    window_.erase(window_.begin());
+  }
   if (!window_.empty()) {
     run_.note("batches_retried", window_.size());
-    client_.back_off(leader_route(partition_), window_error_, [this] { send_window(); });
+    client_.back_off(leader_route(partition_), window_error_, [this] { send_window(false); });
   } else if (!is_last_window_) {
     run_.after(0, pause_ms_max_, [this] { add_batches(); });
   }

@@ -4,12 +4,14 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <numeric>
 #include <utility>
 
 #include "oncelog/fault_io.h"
 
 #include "storage/base/crc32c.h"
 #include "storage/base/endian.h"
+#include "tools/broker/controller_client/features.h"
 #include "tools/broker/protocol/messages/consumer_group.h"
 #include "tools/broker/protocol/messages/fetch.h"
 #include "tools/broker/protocol/messages/group_offsets.h"
@@ -127,6 +129,17 @@ void skip_revocations(Packet& packet) {
                                             [](auto& request) { request.owned.emplace(); });
 }
 
+void announce_search(Packet& packet) {
+  rewrite_request<BrokerRegistrationRequest>(packet, kBrokerRegistrationApi.key, [](auto& request) {
+    request.features.push_back({kDuplicateSearchFeature, 0, 1});
+  });
+}
+
+void run_older_members(SimClusterOptions& options) {
+  options.older_members.resize(static_cast<std::size_t>(options.brokers));
+  std::iota(options.older_members.begin(), options.older_members.end(), 1);
+}
+
 void elect_any_replica(SimClusterOptions& options) {
   options.controller.unclean_election = true;
 }
@@ -148,6 +161,8 @@ constexpr auto kClusterFaults = std::to_array<PlantedClusterFault>({
      Invariant::kAcknowledgedLost, nullptr, ignore_data_syncs},
     {"duplicate-accepted", "a leader appends a retried batch again", Invariant::kSequenceTwice,
      accept_duplicates},
+    {"overlap-unannounced", "requests overlap although a replica cannot search for duplicates",
+     Invariant::kClusterStuck, announce_search, run_older_members},
     {"divergence-ignored", "a leader ignores its followers' last epoch", Invariant::kReplicasDiffer,
      ignore_divergence},
     {"unclean-election", "a replica outside the ISR and ELR is elected",

@@ -67,6 +67,11 @@ Scenario draw_scenario(sim::Random& random) {
     controller.has_elr = true;
     controller.min_isr = 2;
   }
+  if (!scenario.damages_files && random.percent(40)) {
+    for (NodeId node = 1; node <= scenario.cluster.brokers; ++node) {
+      if (random.percent(50)) scenario.cluster.older_members.push_back(node);
+    }
+  }
   scenario.event_partitions = one_of(random, {1, 1, 2});
   scenario.order_partitions = one_of(random, {1, 2, 2});
   const std::int32_t segment_bytes = one_of(random, {1000, 3000, 10'000, 1 << 20});
@@ -85,6 +90,8 @@ Scenario draw_scenario(sim::Random& random) {
            scenario.cluster.brokers, scenario.cluster.controllers, scenario.replicas,
            controller.min_isr, controller.has_elr ? "on" : "off", segment_bytes,
            scenario.compacts_orders ? ", orders compacted" : "");
+  if (!scenario.cluster.older_members.empty())
+    scenario.description += ", older members " + list_text(scenario.cluster.older_members);
   draw_broker_options(random, scenario);
   return scenario;
 }

@@ -61,6 +61,9 @@ constexpr Named kMutants[] = {
     {"log-start-trusted", Mutant::kLogStartTrusted},
     {"survey-skipped", Mutant::kSurveySkipped},
     {"damaged-leader-stays", Mutant::kDamagedLeaderStays},
+    {"discard-keeps-epoch", Mutant::kDiscardKeepsEpoch},
+    {"watermark-skips-leader", Mutant::kWatermarkSkipsLeader},
+    {"search-skipped", Mutant::kSearchSkipped},
 };
 
 bool turn_on(std::string_view fault) {

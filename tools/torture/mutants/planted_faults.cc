@@ -126,6 +126,21 @@ constexpr std::array kFaults{
                  true,
                  {},
                  TortureMode::kCluster},
+    PlantedFault{"discard-keeps-epoch",
+                 "a leader continues its epoch after it has discarded a fetched batch",
+                 true,
+                 {},
+                 TortureMode::kCluster},
+    PlantedFault{"watermark-skips-leader",
+                 "the high watermark ignores the leader's own flush",
+                 true,
+                 {},
+                 TortureMode::kCluster},
+    PlantedFault{"search-skipped",
+                 "a retry that has left the producer's window is rejected",
+                 true,
+                 {},
+                 TortureMode::kCluster},
 };
 
 EngineSwitch& the_switch() {

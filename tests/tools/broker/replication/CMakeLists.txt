@@ -1,8 +1,10 @@
 # Partition replication: its rules alone, and whole brokers in the simulator.
 if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_replication_tests unit
+    concurrent_flush_test.cc
     follower_rules_test.cc
     leader_state_test.cc
+    overlap_test.cc
     repair_cost_test.cc
     repair_test.cc
     replica_health_test.cc

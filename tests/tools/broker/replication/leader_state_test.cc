@@ -80,6 +80,18 @@ TEST(LeaderWatermark, IsTheLowestEndInTheIsr) {
   EXPECT_EQ(it.watermark(), 7);
 }
 
+TEST(LeaderWatermark, WaitsForALeaderWhoseFollowersAreAhead) {
+  Leadership it({1, 2, 3});
+  it.append_until(10);
+  it.fetch(2, 20);
+  it.fetch(3, 15);
+  EXPECT_EQ(it.watermark(), 10);
+  it.now_ms += 1'000'000;
+  EXPECT_EQ(it.propose(), Nodes{});
+  it.append_until(20);
+  EXPECT_EQ(it.watermark(), 15);
+}
+
 TEST(LeaderWatermark, WaitsForEveryMemberToFetchInTheNewEpoch) {
   Leadership it({1, 2, 3}, {10, 10, 4});
   it.fetch(2, 10);

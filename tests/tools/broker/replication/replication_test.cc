@@ -236,23 +236,5 @@ TEST_P(ThrottledReplication, LimitsAReplicaThatCatchesUpButNotTheIsr) {
 
 INSTANTIATE_TEST_SUITE_P(Sides, ThrottledReplication, ::testing::Values("leader", "follower"));
 
-TEST_F(Replication, AppendsOneRequestOfAnIdempotentProducerAtATime) {
-  separate(1, 3);
-  const auto client = cluster_.new_client();
-  int acknowledged = 0;
-  for (Sequence sequence = 0; sequence < 5; ++sequence) {
-    Buffer batch = batch_of({"a"}, {.producer = {7, 0}, .base_sequence = sequence});
-    ProduceRequest request = produce_to(name_.topic, 0, batch);
-    request.acks = -1;
-    request.timeout_ms = 10'000;
-    client->send<ProduceResponse>({1, kProduce, 12}, request, [&](const auto&) { ++acknowledged; });
-  }
-  cluster_.run_for(200);
-  EXPECT_EQ(offsets(2).log_end, 2);
-
-  ASSERT_TRUE(cluster_.run_until([&] { return acknowledged == 5; }));
-  EXPECT_EQ(offsets(2).log_end, 6);
-}
-
 }  // namespace
 }  // namespace oncelog::tools::broker

@@ -26,6 +26,7 @@ TEST(ClusterTorture, InjectsEveryFaultAndFindsNoViolation) {
   for (const PlantedClusterFault& fault : planted_cluster_faults())
     EXPECT_GT(all.checks.of(fault.found_by), 0U) << to_string(fault.found_by);
   EXPECT_GT(all.events["transactions_committed"], 100U);
+  EXPECT_GT(all.events["windows_sent_ahead"], 10U);
   EXPECT_GT(all.events["elections"], 100U);
 }
 

@@ -133,7 +133,7 @@ void FetchCall::on_read(FetchItem& item) {
   if (!examiner_.is_follower()) return;
   FetchExaminer::confirm(item);
   // The first batch of a response has no byte limit, so there is none.
-  if (reader_->bytes() == 0 && !item.has_failed()) item.entry->empty_until = item.end;
+  if (reader_->bytes() == 0 && !item.has_failed()) item.entry->empty_until = item.settled_end;
 }
 
 void FetchCall::watch(const FetchItem& item) {

@@ -124,7 +124,7 @@ KafkaError FetchExaminer::examine_for_follower(FetchItem& item, bool is_new) con
   if (error == KafkaError::kNone) error = check_divergence(log, asked, item.out);
   if (error != KafkaError::kNone || item.has_failed()) return error;
   const LogOffsets offsets = log.offsets();
-  if (asked.offset < offsets.log_start || asked.offset > offsets.acknowledged_end)
+  if (asked.offset < offsets.log_start || asked.offset > offsets.unsynced_end)
     return KafkaError::kOffsetOutOfRange;
   if (is_new)
     leader.record_fetch({replica_, broker_epoch_, asked.offset, asked.follower_log_start});
@@ -136,9 +136,12 @@ KafkaError FetchExaminer::examine_for_follower(FetchItem& item, bool is_new) con
   item.leader_epoch = leader.rules().partition().leader_epoch;
   item.is_outside_isr = !leader.rules().is_in_isr(replica_);
   if (item.is_outside_isr) item.source.range_check = RangeCheck::kAlways;
-  if (std::max(asked.offset, entry.empty_until) < offsets.acknowledged_end &&
-      !leader.is_throttled(replica_)) {
-    item.end = offsets.acknowledged_end;
+  // Discarding such a batch costs the leadership, which is worth it only if a commit waits.
+  item.source.reads_unsynced = !item.is_outside_isr;
+  const Offset end = item.is_outside_isr ? offsets.acknowledged_end : offsets.unsynced_end;
+  if (std::max(asked.offset, entry.empty_until) < end && !leader.is_throttled(replica_)) {
+    item.end = end;
+    item.settled_end = offsets.acknowledged_end;
     item.asked.bytes_max =
         static_cast<std::int32_t>(std::min<std::int64_t>(asked.bytes_max, leader.segment_bytes()));
   }

@@ -18,6 +18,7 @@ struct FetchItem {
   FetchedPartition out = {};
   std::uint64_t seen_version = 0;             ///< of the partition's arrivals
   Offset end = kNoOffset;                     ///< the visible end, if there are records to read
+  Offset settled_end = kNoOffset;             ///< for a follower: a failed write cannot lower it
   LeaderEpoch leader_epoch = kNoLeaderEpoch;  ///< for a follower
   bool is_outside_isr = false;                ///< for a follower
 

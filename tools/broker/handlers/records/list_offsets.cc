@@ -91,7 +91,7 @@ void list_offsets(RecordServices& broker, const RequestContext& context, ListOff
                   Reply<ListOffsetsResponse> reply) {
   const auto all = std::make_shared<OffsetSearches>();
   if (request.isolation == 1) all->isolation = Isolation::kReadCommitted;
-  if (request.replica != -1 && broker.is_member()) all->isolation = Isolation::kAcknowledged;
+  if (request.replica != -1 && broker.is_member()) all->isolation = Isolation::kUnsynced;
   if (context.version < 5) all->not_available = KafkaError::kLeaderNotAvailable;
   all->response.topics =
       answer_each(request.topics, [](const std::string&, const ListOffsetsRequest::Partition& it) {

@@ -50,7 +50,7 @@ bool PartitionReader::is_full() const {
 FetchRequest PartitionReader::choose_form(const Log& log, FetchRequest wanted) const {
   const Offset file_end = log.file_end();
   if (wanted.offset < file_end) {
-    if (visible_end(log.offsets(), isolation_) <= file_end) return wanted;
+    if (visible_end(log.offsets(), wanted.isolation) <= file_end) return wanted;
     if (wanted.bytes_max == 0 && !wanted.at_least_one) return wanted;
     const std::int64_t in_files = estimate_bytes(log, wanted, file_end);
     if (in_files > std::min({kCopiedFileBytesMax, wanted.bytes_max, copy_bytes_left_})) {
@@ -99,7 +99,7 @@ FetchRequest PartitionReader::request_for(const FetchSource& source,
   wanted.offset = asked.offset;
   wanted.bytes_max = limit_for(asked);
   wanted.at_least_one = bytes_ == 0;  // else a batch larger than both limits could never be read
-  wanted.isolation = isolation_;
+  wanted.isolation = source.reads_unsynced ? Isolation::kUnsynced : isolation_;
   wanted.file_ranges_only = true;
   wanted.verify_epochs = source.partition->replica != nullptr && asked.offset < log.file_end();
   wanted.range_check = source.range_check;

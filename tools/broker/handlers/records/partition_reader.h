@@ -22,6 +22,7 @@ struct FetchSource {
   std::shared_ptr<Partition> partition;
 
   RangeCheck range_check = RangeCheck::kWhenInDoubt;
+  bool reads_unsynced = false;  ///< with Isolation::kUnsynced instead of the reader's level
 };
 
 /// Reads partitions in the order of the calls, until it has `bytes_max`.

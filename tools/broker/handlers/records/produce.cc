@@ -264,15 +264,12 @@ void ProduceCall::append_all() {
   if (!must_run_alone()) context_.caller->allow_next_request(context_.number);
 }
 
-/// A client limits its requests per connection. If a successor had all that it sent to a failed
-/// leader, it would accept the client's next batches, forget the older ones, and reject their
-/// retries. Like Kafka, the leader therefore appends one request at a time, which leaves a gap in
-/// the sequence.
+/// As in Kafka, unless the next leader would recognize the retries of overlapping requests.
 bool ProduceCall::must_run_alone() const {
   return std::ranges::any_of(slots_, [](const Slot& slot) {
     const Replica* const replica = slot.partition->replica.get();
-    return replica != nullptr && replica->is_replicated() && slot.header &&
-           slot.header->has_producer();
+    return replica != nullptr && slot.header && slot.header->has_producer() &&
+           !replica->may_overlap_requests();
   });
 }
 

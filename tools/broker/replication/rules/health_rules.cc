@@ -55,6 +55,8 @@ bool may_succeed(const Survey& survey, std::int32_t node, const LogEnd& end,
 
 bool should_withdraw(const Candidate& self, const PartitionState& partition,
                      const BrokerStates& brokers) {
+  // Only an election starts a new epoch, even if it elects this replica again.
+  if (self.has_resigned) return true;
   if (self.is_surveying && partition.isr.size() > 1) return true;
   const bool lacks_records = self.health.is_damaged || self.health.is_incomplete();
   const bool is_unfit = lacks_records || self.is_full;

@@ -20,7 +20,8 @@ struct Candidate {
   bool is_surveying = false;
   /// The other replicas may not have withdrawn yet. Two bad ones would take turns for ever.
   bool is_just_elected = false;
-  bool is_stalled = false;  ///< its disk completes no write
+  bool is_stalled = false;    ///< its disk completes no write
+  bool has_resigned = false;  ///< it is the leader, but must not append in the current epoch
 };
 
 /// Rule 1: whether the controller must not elect this replica.

@@ -43,6 +43,7 @@ LeaderState::LeaderState(Settings settings, const BrokerStates& brokers, Partiti
       partition_(std::move(partition)),
       log_end_(start.log_end),
       high_watermark_(start.high_watermark) {
+  ONCELOG_ASSERT(partition_.leader == settings_.node);
   // Positions are never carried over, even from this broker's previous epoch: the metadata can skip
   // an epoch in which another leader had the followers truncate.
   match_followers();
@@ -88,7 +89,7 @@ void LeaderState::on_log_end(Offset end, std::int64_t now_ms) {
   if (end <= log_end_) return;
   // A fetch session does not repeat an idle partition, so its lag counts from now.
   for (Follower& follower : followers_) {
-    if (follower.position.log_end == log_end_) follower.caught_up_ms = now_ms;
+    if (follower.position.log_end >= log_end_) follower.caught_up_ms = now_ms;
   }
   log_end_ = end;
 }
@@ -104,7 +105,7 @@ KafkaError LeaderState::check_follower(std::int32_t node, std::int64_t broker_ep
 }
 
 void LeaderState::on_fetch(const FollowerPosition& position, std::int64_t now_ms) {
-  ONCELOG_ASSERT(position.log_end <= log_end_);
+  ONCELOG_ASSERT(position.node != settings_.node && position.log_end >= 0);
   const auto found = std::ranges::find(followers_, position.node, node_of);
   if (found == followers_.end()) return;
   Follower& follower = *found;
@@ -161,8 +162,15 @@ bool LeaderState::has_min_isr() const {
   return std::ssize(partition_.isr) >= effective_min_isr(partition_);
 }
 
+bool LeaderState::do_all_search_duplicates() const {
+  return std::ranges::all_of(partition_.replicas, [this](std::int32_t node) {
+    const auto broker = brokers_.find(node);
+    return broker != brokers_.end() && broker->second.searches_duplicates;
+  });
+}
+
 bool LeaderState::is_caught_up(const Follower& follower, std::int64_t now_ms) const {
-  return follower.position.log_end == log_end_ ||
+  return follower.position.log_end >= log_end_ ||
          (follower.caught_up_ms && now_ms - *follower.caught_up_ms <= settings_.lag_time_max_ms);
 }
 
@@ -173,18 +181,23 @@ bool LeaderState::is_eligible(const Follower& follower) const {
   return fetched == kUnknownBrokerEpoch || fetched == found->second.epoch;
 }
 
-/// Checks the ISR itself, and so also that each of its members has an entry in `followers_`.
+/// Checks the committed and the proposed ISR themselves, and so also that each of their members has
+/// an entry in `followers_`.
 bool LeaderState::is_replicated_to_isr(Offset end) const {
-  return end <= log_end_ && std::ranges::all_of(partition_.isr, [&](std::int32_t node) {
-           const auto follower = std::ranges::find(followers_, node, node_of);
-           return node == settings_.node ||
-                  (follower != followers_.end() && follower->position.log_end >= end);
-         });
+  const auto has_flushed = [&](std::int32_t node) {
+    if (node == settings_.node) return log_end_ >= end || ONCELOG_MUTANT(kWatermarkSkipsLeader);
+    const auto follower = std::ranges::find(followers_, node, node_of);
+    return follower != followers_.end() && follower->position.log_end >= end;
+  };
+  return std::ranges::all_of(partition_.isr, has_flushed) &&
+         (!proposal_ || ONCELOG_MUTANT(kWatermarkSkipsJoiner) ||
+          std::ranges::all_of(proposal_->isr, has_flushed, &IsrProposal::Member::node));
 }
 
 bool LeaderState::advance_high_watermark(std::int64_t now_ms) {
   if (!has_min_isr() && !ONCELOG_MUTANT(kWatermarkUnderMinIsr)) return false;
   Offset lowest = log_end_;
+  if (ONCELOG_MUTANT(kWatermarkSkipsLeader) && partition_.isr.size() > 1) lowest = INT64_MAX;
   for (const Follower& follower : followers_) {
     if (ONCELOG_MUTANT(kWatermarkSkipsJoiner) && !is_in_isr(node_of(follower))) continue;
     // Without waiting for a follower that is about to join, it could chase the mark for ever.
@@ -223,7 +236,10 @@ bool LeaderState::propose(std::int64_t now_ms) {
                        {{settings_.node, settings_.broker_epoch}}};
   for (const Follower& follower : followers_) {
     if (!belongs_in_isr(follower, now_ms) || (shrinks && !is_in_isr(node_of(follower)))) continue;
-    ONCELOG_ASSERT(is_in_isr(node_of(follower)) || follower.position.log_end >= high_watermark_);
+    if (!is_in_isr(node_of(follower))) {
+      ONCELOG_ASSERT(follower.position.log_end >= std::max(high_watermark_, epoch_start_));
+      ONCELOG_ASSERT(is_live(brokers_, node_of(follower)) && !partition_.is_recovering);
+    }
     proposal.isr.push_back({node_of(follower), follower.position.broker_epoch});
   }
   proposal_ = std::move(proposal);

@@ -83,7 +83,8 @@ class LeaderState {
   void on_log_end(Offset end, std::int64_t now_ms);
   /// NOT_LEADER_OR_FOLLOWER if `node` has no replica, or a later process has replaced the sender.
   KafkaError check_follower(std::int32_t node, std::int64_t broker_epoch) const;
-  /// REQUIRES: `check_follower` accepts it, and its end is not past the leader's.
+  /// REQUIRES: `check_follower` accepts it, and it does not diverge. Its end can be past `log_end`,
+  /// because followers fetch while the leader flushes.
   void on_fetch(const FollowerPosition& position, std::int64_t now_ms);
   /// `partition_epoch` is that of the proposal that was sent.
   IsrOutcome on_isr_response(std::int32_t partition_epoch, const IsrResponse& response,
@@ -103,6 +104,8 @@ class LeaderState {
   /// Whether `node` is in the committed ISR.
   bool is_in_isr(std::int32_t node) const;
   bool has_min_isr() const;
+  /// Whether every assigned replica would find a retried batch in its log.
+  bool do_all_search_duplicates() const;
   /// The lowest log start of the live replicas; -1 while one of them has not reported its own.
   Offset low_watermark(Offset own_log_start) const;
 

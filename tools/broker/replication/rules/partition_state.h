@@ -35,6 +35,7 @@ struct BrokerState {
   std::int64_t epoch = kUnknownBrokerEpoch;
   bool is_fenced = true;
   bool is_stopping = false;  ///< in controlled shutdown
+  bool searches_duplicates = false;
 };
 /// The registered brokers, by node id.
 using BrokerStates = std::map<std::int32_t, BrokerState>;

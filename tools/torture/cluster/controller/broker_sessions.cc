@@ -47,6 +47,7 @@ BrokerRegistrationResponse BrokerSessions::register_broker(
   broker.incarnation = request.incarnation;
   broker.rack = request.rack;
   broker.directories = request.directories;
+  broker.features = request.features;
   broker.listeners.clear();
   for (const BrokerRegistrationRequest::Listener& listener : request.listeners)
     broker.listeners.push_back(

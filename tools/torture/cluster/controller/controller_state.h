@@ -10,6 +10,7 @@
 
 #include "oncelog/types.h"
 
+#include "tools/broker/protocol/messages/controller.h"
 #include "tools/broker/protocol/wire.h"
 #include "tools/metadata/acl.h"
 #include "tools/metadata/scram_credential.h"
@@ -65,6 +66,7 @@ struct ModelBroker {
   std::vector<Listener> listeners = {};
   std::optional<std::string> rack = {};
   std::vector<TopicId> directories = {};  ///< those that are online
+  std::vector<FeatureRange> features = {};
   bool is_fenced = true;
   bool is_stopping = false;  ///< in controlled shutdown
 

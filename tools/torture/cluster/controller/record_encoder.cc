@@ -104,8 +104,9 @@ RecordValue registration_record(NodeId node, const ModelBroker& broker) {
                listener.security_protocol);
     item.tags();
   });
-  const NodeIds no_features;
-  put_fields(wire, no_features, broker.rack, broker.is_fenced, broker.is_stopping);
+  std::vector<FeatureRange> features = broker.features;
+  wire.array(features);
+  put_fields(wire, broker.rack, broker.is_fenced, broker.is_stopping);
   return end_record(std::move(wire), {tagged_if(0, true, broker.directories)});
 }
 

@@ -159,6 +159,13 @@ void BrokerMachine::fail_directory(const std::string& data_dir) {
   ONCELOG_ASSERT(added.ok());
 }
 
+void BrokerMachine::fail_writes(int sys_errno, std::int64_t count) {
+  if (!is_running()) return;
+  context_.trace.line("broker {}: {} writes fail with errno {}", id(), count, sys_errno);
+  const Status added = io_faults_->add({.times = count, .sys_errno = sys_errno});
+  ONCELOG_ASSERT(added.ok());
+}
+
 void BrokerMachine::set_disk_stalled(bool is_stalled) {
   if (timed_io_) timed_io_->set_stalled(is_stalled);
 }

@@ -70,6 +70,8 @@ class BrokerMachine {
   void set_paused(bool paused);
   /// Every change in that data directory fails with EIO until the process ends.
   void fail_directory(const std::string& data_dir);
+  /// The next `count` writes of this process fail with `sys_errno`.
+  void fail_writes(int sys_errno, std::int64_t count);
   /// Replaces the disk by an empty one. REQUIRES: !is_running().
   void wipe();
   /// Of queued writes and syncs; each takes up to twice as long.

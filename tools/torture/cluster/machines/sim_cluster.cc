@@ -45,6 +45,7 @@ BrokerOptions simulated_broker_options(NodeId node, const SimClusterOptions& clu
   cluster.replication.fetch_backoff_ms = 200;
   cluster.replication.survey_timeout_ms = 900;
   cluster.replication.socket_timeout_ms = 800;
+  cluster.replication.searches_duplicates = !has_node(cluster_options.older_members, node);
   if (cluster_options.adjust) cluster_options.adjust(options);
   return options;
 }
@@ -64,6 +65,7 @@ SimCluster::SimCluster(const SimClusterOptions& options)
       quorum_(std::make_unique<ControllerNodes>(
           controller_, network_, loop_, options.controllers,
           [this](const std::string& what) { report(kFirstControllerNode, what); })),
+      older_members_(options.older_members),
       client_(new_client()) {
   for (NodeId node = 1; node <= options.brokers; ++node) {
     nodes_.push_back(node);

@@ -30,6 +30,9 @@ struct SimClusterOptions {
   std::int32_t brokers = 3;
   std::int32_t controllers = 1;
   ControllerOptions controller = {};
+  /// Brokers that, like Java brokers and earlier releases, know only a producer's last five
+  /// batches.
+  NodeIds older_members = {};
   /// Changes each broker's options, whose timeouts are about a tenth of Kafka's defaults.
   std::function<void(BrokerOptions&)> adjust = nullptr;
   std::function<std::shared_ptr<Io>(NodeId node, std::shared_ptr<Io>)> wrap_io = nullptr;
@@ -59,6 +62,7 @@ class SimCluster {
   BrokerMachine& machine(NodeId node) { return *machines_.at(static_cast<std::size_t>(node - 1)); }
   /// 1 to the number of brokers.
   const NodeIds& nodes() const { return nodes_; }
+  const NodeIds& older_members() const { return older_members_; }
   /// The open log of a broker's replica. Null if it has none, or if the topic was deleted.
   std::shared_ptr<Log> log(NodeId node, const TopicPartition& name);
   /// REQUIRES: the replica has a `log`.
@@ -110,6 +114,7 @@ class SimCluster {
   const MachineContext context_;
   std::unique_ptr<ControllerNodes> quorum_;
   NodeIds nodes_;
+  const NodeIds older_members_;
   std::vector<std::unique_ptr<BrokerMachine>> machines_;
   std::unique_ptr<WireClient> client_;
   std::function<void(NodeId)> on_logs_;
