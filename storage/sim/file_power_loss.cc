@@ -151,19 +151,19 @@ void FileNode::power_cut(const PowerLossPlan& plan) {
 void FileNode::lose_changes(std::span<const LostChange> lost) {
   FileImage image = durable_;
   std::map<std::int64_t, SectorSet> stale;  // by page: the sectors that no later change reaches
-  std::optional<std::int64_t> stale_size;
+  std::int64_t stale_size = -1;             // negative while the size is current
   for (const FileChange& change : pending_) {
     auto loss = std::ranges::lower_bound(lost, change.stamp.sequence, {}, &LostChange::sequence);
     for (; loss != lost.end() && loss->sequence == change.stamp.sequence; ++loss) {
       for (const PageVersion& version : change.pages)
         stale[version.index] |= lost_sectors(version.index, *loss);
-      if (stale_size || loss->keeps_size || change.size_after == change.size_before) continue;
+      if (stale_size >= 0 || loss->keeps_size || change.size_after == change.size_before) continue;
       stale_size = change.truncation
                        ? change.size_before
                        : std::clamp(loss->begin, change.size_before, change.size_after);
     }
-    if (change.committed) stale_size.reset();
-    image.size = stale_size.value_or(change.size_after);
+    if (change.committed) stale_size = -1;
+    image.size = stale_size >= 0 ? stale_size : change.size_after;
     if (change.lost) continue;
     for (const PageVersion& version : change.pages) {
       if (change.committed) stale.erase(version.index);
