@@ -5,5 +5,5 @@ if(ONCELOG_BUILD_TOOLS)
     cluster_transactions_test.cc
     mode_test.cc
     refused_peer_test.cc)
-  target_link_libraries(oncelog_coordination_tests PRIVATE oncelog_torture)
+  target_link_libraries(oncelog_coordination_tests PRIVATE oncelog_tools)
 endif()
