@@ -149,6 +149,7 @@ void ClusterFaults::end() {
     machine.set_disk_latency_us(BrokerMachine::kDiskLatencyUs);
     machine.set_disk_stalled(false);
     machine.cancel_crash();
+    machine.allow_writes();
     free_disk(node);
   }
 }
@@ -245,7 +246,10 @@ void ClusterFaults::free_disk(NodeId node) {
 bool ClusterFaults::refuse_writes(NodeId node) {
   BrokerMachine& machine = run_.cluster().machine(node);
   if (!machine.is_serving() || node == run_.victim()) return false;
-  machine.fail_writes(run_.random().percent(50) ? ENOSPC : ENOMEM, run_.between(1, 20));
+  // Only a failure that outlasts all retries makes a log discard its batches.
+  const bool is_shortage = run_.random().percent(50);
+  machine.fail_writes(is_shortage ? ENOMEM : ENOSPC, run_.between(1, is_shortage ? 1500 : 60));
+  undo_later([&machine] { machine.allow_writes(); });
   hosts_[node].start_with_disk_fault = machine.starts();
   return true;
 }

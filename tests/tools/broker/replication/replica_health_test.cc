@@ -219,7 +219,7 @@ TEST_F(StalledDisk, ItsLeaderWithdrawsUntilTheWriteCompletes) {
 
   cluster_.machine(1).set_disk_stalled(false);
   ASSERT_TRUE(cluster_.await_stable()) << cluster_.instability();
-  EXPECT_EQ(stored(1), (Values{"first", "second"}));
+  EXPECT_EQ(stored(1), (Values{"first", "stalled", "second"}));
   EXPECT_TRUE(cluster_.controller().move_leader(name_, 1));
 }
 

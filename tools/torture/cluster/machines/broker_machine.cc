@@ -93,6 +93,8 @@ void BrokerMachine::start(std::optional<std::uint64_t> crash_after, Crash how) {
   if (crash_after) crash_soon(*crash_after, how);
   io_faults_ = std::make_shared<FaultPlan>();
   std::shared_ptr<Io> io = std::make_shared<FaultIo>(io_, io_faults_);
+  write_faults_ = std::make_shared<FaultPlan>();
+  io = std::make_shared<FaultIo>(std::move(io), write_faults_);
   if (context_.wrap_io) io = context_.wrap_io(id(), std::move(io));
   const auto latency_ns = [this] {
     return static_cast<std::int64_t>(
@@ -162,8 +164,12 @@ void BrokerMachine::fail_directory(const std::string& data_dir) {
 void BrokerMachine::fail_writes(int sys_errno, std::int64_t count) {
   if (!is_running()) return;
   context_.trace.line("broker {}: {} writes fail with errno {}", id(), count, sys_errno);
-  const Status added = io_faults_->add({.times = count, .sys_errno = sys_errno});
+  const Status added = write_faults_->add({.times = count, .sys_errno = sys_errno});
   ONCELOG_ASSERT(added.ok());
+}
+
+void BrokerMachine::allow_writes() {
+  if (write_faults_) write_faults_->clear();
 }
 
 void BrokerMachine::set_disk_stalled(bool is_stalled) {

@@ -70,8 +70,9 @@ class BrokerMachine {
   void set_paused(bool paused);
   /// Every change in that data directory fails with EIO until the process ends.
   void fail_directory(const std::string& data_dir);
-  /// The next `count` writes of this process fail with `sys_errno`.
+  /// The next `count` writes of this process fail with `sys_errno`, unless `allow_writes` is first.
   void fail_writes(int sys_errno, std::int64_t count);
+  void allow_writes();
   /// Replaces the disk by an empty one. REQUIRES: !is_running().
   void wipe();
   /// Of queued writes and syncs; each takes up to twice as long.
@@ -127,6 +128,7 @@ class BrokerMachine {
   std::uint64_t allowed_cold_reads_ = 0;
   std::shared_ptr<SimIo> io_;
   std::shared_ptr<FaultPlan> io_faults_;
+  std::shared_ptr<FaultPlan> write_faults_;
   std::shared_ptr<TimedIo> timed_io_;
   std::unique_ptr<Broker> broker_;
   Crash pending_crash_ = Crash::kKill;
