@@ -9,6 +9,7 @@ if(ONCELOG_BUILD_TOOLS)
     repair_test.cc
     replica_health_test.cc
     replication_test.cc
+    survey_rules_test.cc
     throttle_test.cc)
   target_link_libraries(oncelog_replication_tests PRIVATE
     oncelog_torture oncelog_test_support)

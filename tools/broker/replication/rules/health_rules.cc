@@ -40,7 +40,8 @@ bool is_awaited(const Survey& survey, std::int32_t node, const PartitionState& p
 }
 
 /// A replica without a known loss may have committed records that a log of a later epoch lacks. So
-/// it accepts only an eligible successor, or one whose log continues its own.
+/// it accepts only an eligible successor, or one whose log continues its own. Every log continues
+/// an empty one.
 bool may_succeed(const Survey& survey, std::int32_t node, const LogEnd& end,
                  const PartitionState& partition) {
   if (survey.is_unusable)  // above the minimum ISR of 1, each committed record has a second copy
@@ -48,7 +49,8 @@ bool may_succeed(const Survey& survey, std::int32_t node, const LogEnd& end,
            (effective_min_isr(partition) > 1 ? survey.high_watermark : survey.own.offset);
   return is_ahead(end, survey.own, partition.leader_epoch) &&
          (survey.completeness == Completeness::kIncomplete ||
-          has_node(partition.eligible_leaders, node) || end.epoch == survey.own.epoch);
+          has_node(partition.eligible_leaders, node) || end.epoch == survey.own.epoch ||
+          survey.own.offset == 0);
 }
 
 }  // namespace
