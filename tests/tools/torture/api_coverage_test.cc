@@ -83,7 +83,7 @@ Names read_only_functions() {
     OffsetStore::start_verification OffsetStore::offsets OffsetStore::stable_offsets
     OffsetStore::groups OffsetStore::stored_groups Consumer::open Consumer::poll Consumer::seek
     OffsetStore::group_type OffsetStore::other_groups OffsetStore::consumer_groups
-    coordinator_partition
+    coordinator_partition Consumer::prefetch Consumer::rewind Consumer::when broker_preset
 
     PartitionInspector::open BatchScanner::open BatchScanner::next BatchScanner::skip_invalid
     find_partition list_partitions list_partition_files identify_file find_absent_partitions

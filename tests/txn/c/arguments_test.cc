@@ -44,7 +44,7 @@ void break_argument(oncelog_error* (*function)(Parameter...), const Make& make) 
   if constexpr (SizedStruct<Argument>) {
     std::remove_cvref_t<decltype(*Argument())> value{};
     constexpr bool kHasGrown = std::is_same_v<Argument, oncelog_watermarks*>;
-    const std::size_t too_small = sizeof(value) - (kHasGrown ? 16 : 8);
+    const std::size_t too_small = sizeof(value) - (kHasGrown ? 24 : 8);
     for (const std::size_t size : {std::size_t{0}, too_small, SIZE_MAX - 7}) {
       value.struct_size = size;
       expect_rejected(&value, "struct_size");
@@ -510,7 +510,7 @@ TEST_F(CApi, LogFunctionsRejectValuesOutOfRange) {
   ONCELOG_EXPECT_INVALID(oncelog_store_poll(store_, -2));
   ONCELOG_EXPECT_INVALID(oncelog_page_batch(page_, 0, &batch));
   ONCELOG_EXPECT_INVALID(oncelog_page_aborted(page_, SIZE_MAX, &value, &value));
-  ONCELOG_EXPECT_INVALID(oncelog_log_wait_async(log_, 0, 4, Completions::on_status, nullptr));
+  ONCELOG_EXPECT_INVALID(oncelog_log_wait_async(log_, 0, 5, Completions::on_status, nullptr));
   ONCELOG_EXPECT_INVALID(oncelog_log_offset_for_timestamp(log_, -9, 0, &value, nullptr));
   ONCELOG_EXPECT_INVALID(oncelog_log_assign_leader_epoch(log_, -1));
   ONCELOG_EXPECT_INVALID(oncelog_log_set_high_watermark(log_, -1, nullptr));

@@ -28,31 +28,30 @@ class UnsyncedFetch : public ::testing::TestWithParam<CommitStrategy> {
   }
   void TearDown() override { machine_.on_operation(nullptr); }
 
-  /// Before each I/O operation, fetches what has not been synced. A disk read would be one too.
-  void follow() {
-    machine_.on_operation([this](const SimOperation&) {
-      const LogOffsets offsets = log_->offsets();
-      if (offsets.unsynced_end <= std::max(offsets.durable_end, fetched_end_)) return;
-      const Offset from = std::exchange(fetched_end_, offsets.unsynced_end);
-      const Result<FetchPage> page =
-          log_->fetch({.offset = from, .isolation = Isolation::kUnsynced}, buffer_);
-      ASSERT_OK(page);
-      EXPECT_EQ(page->next_offset, fetched_end_);
-      EXPECT_EQ(log_->end_offset_for_epoch(3)->end_offset, fetched_end_);
-    });
+  void fetch_unsynced() {
+    const LogOffsets offsets = log_->offsets();
+    if (offsets.unsynced_end <= std::max(offsets.durable_end, fetched_end_)) return;
+    const Offset from = std::exchange(fetched_end_, offsets.unsynced_end);
+    const Result<FetchPage> page =
+        log_->fetch({.offset = from, .isolation = Isolation::kUnsynced}, buffer_);
+    ASSERT_OK(page);
+    EXPECT_EQ(page->next_offset, fetched_end_);
+    EXPECT_EQ(log_->end_offset_for_epoch(3)->end_offset, fetched_end_);
   }
-  /// Loses a batch that was staged or written, but not synced.
-  void discard_batch(int sys_errno) {
-    const bool is_journaled = GetParam() == CommitStrategy::kSharedJournal;
-    ASSERT_OK(
-        machine_.faults().add({.nth = is_journaled ? 1 : 2, .times = -1, .sys_errno = sys_errno}));
-    int pending = 2;
-    for (int i = 0; i < 2; ++i) {
-      log_->append(make_batch({.value = std::string(is_journaled ? 10 : 600'000, 'a')}), {},
-                   [&pending](const Result<AppendResult>&) { --pending; });
-    }
-    while (pending > 0)
+  /// Fetches before each I/O operation. A disk read would be one too.
+  void follow() {
+    machine_.on_operation([this](const SimOperation&) { fetch_unsynced(); });
+  }
+  /// Fails every write of a batch. With the journal, the batch is readable until then.
+  void discard_batch(bool is_followed) {
+    ASSERT_OK(machine_.faults().add({.times = -1, .sys_errno = ENOMEM}));
+    std::optional<Result<AppendResult>> appended;
+    log_->append(make_batch({}), {}, [&](Result<AppendResult> result) { appended = result; });
+    while (!appended) {
       machine_.store().poll(1'000'000);
+      if (is_followed) fetch_unsynced();
+    }
+    ASSERT_FALSE(appended->ok());
     machine_.faults().clear();
     ASSERT_OK(log_->flush());
   }
@@ -72,12 +71,15 @@ TEST_P(UnsyncedFetch, ShowsABatchBeforeItIsDurable) {
   EXPECT_EQ(fetched_end_, 3);
 }
 
-TEST_P(UnsyncedFetch, ALogThatDiscardsAFetchedBatchResignsUntilANewEpoch) {
+/// Without a journal, a batch whose write fails is never readable.
+using JournaledUnsyncedFetch = UnsyncedFetch;
+INSTANTIATE_TEST_SUITE_P(Commits, JournaledUnsyncedFetch,
+                         ::testing::Values(CommitStrategy::kSharedJournal));
+
+TEST_P(JournaledUnsyncedFetch, ALogThatDiscardsAFetchedBatchResignsUntilANewEpoch) {
   std::optional<Result<WaitOutcome>> polled;
   log_->when_replicated(0, 3, -1, [&](Result<WaitOutcome> outcome) { polled = outcome; });
-  follow();
-  discard_batch(ENOMEM);
-  machine_.on_operation(nullptr);
+  discard_batch(true);
   machine_.run_until_idle();
   ASSERT_GT(fetched_end_, log_->offsets().unsynced_end);
 
@@ -91,7 +93,7 @@ TEST_P(UnsyncedFetch, ALogThatDiscardsAFetchedBatchResignsUntilANewEpoch) {
 }
 
 TEST_P(UnsyncedFetch, ALogKeepsItsEpochIfNobodyFetchedWhatItDiscards) {
-  discard_batch(ENOMEM);
+  discard_batch(false);
   EXPECT_EQ(must_append(*log_, make_batch({})), 1);
 }
 
