@@ -38,7 +38,27 @@ void ReplicaWatch::inspect_replica(NodeId node, const Replica& replica) {
     return text("broker {} takes its intact replica of {} for damaged", node,
                 to_string(replica.name()));
   });
+  if (replica.is_leader()) check_epoch_history(node, replica);
   advance(node, replica.log(), 0);
+}
+
+/// A follower that is past the leader has batches that the leader has discarded. It cannot tell
+/// them from later ones of the same epoch.
+void ReplicaWatch::check_epoch_history(NodeId node, const Replica& leader) {
+  const LeaderEpoch epoch = leader.leader_epoch();
+  const Offset end = leader.log()->offsets().unsynced_end;
+  const std::tuple key(leader.topic_id(), leader.name().partition, epoch);
+  for (const NodeId other : without_nodes(run_.cluster().nodes(), {node, run_.victim()})) {
+    const std::shared_ptr<Log> log = run_.cluster().log(other, leader.name());
+    if (log && log->leader_epoch() == epoch && log->offsets().log_end > end)
+      final_ends_.emplace(key, end);
+  }
+  const auto last = final_ends_.find(key);
+  if (last == final_ends_.end()) return;
+  run_.check(Invariant::kReplicasDiffer, end <= last->second, [&] {
+    return text("broker {} reuses offset {} of {} in epoch {}, although a follower had it", node,
+                last->second, to_string(leader.name()), epoch);
+  });
 }
 
 Invariant ReplicaWatch::guarantee_for(NodeId node, const TopicPartition& name) {

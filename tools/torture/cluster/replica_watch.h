@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "tools/torture/cluster/ledger.h"
@@ -38,6 +39,7 @@ class ReplicaWatch {
   void inspect_replica(NodeId node, const Replica& replica);
   Offset read(const Log& log, Offset from, Isolation isolation, const Visit& visit);
   Invariant guarantee_for(NodeId node, const TopicPartition& name);
+  void check_epoch_history(NodeId node, const Replica& leader);
   void check_isr(const TopicPartition& name);
   void verify_replica(NodeId node, const Log& log);
   void verify_acknowledged(NodeId node, const Log& log);
@@ -45,6 +47,8 @@ class ReplicaWatch {
   RunContext& run_;
   Ledger& ledger_;
   std::map<std::pair<NodeId, const Log*>, Cursor> cursors_;  // never iterated
+  /// By topic, partition and leader epoch: the leader's end once a follower was past it.
+  std::map<std::tuple<TopicId, std::int32_t, LeaderEpoch>, Offset> final_ends_;
   FetchBuffer buffer_;
 };
 
