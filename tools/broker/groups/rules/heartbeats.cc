@@ -43,8 +43,11 @@ MemberReport report_of(const ConsumerMember* known, const ConsumerHeartbeat& hea
   const ConsumerHeartbeatRequest& request = heartbeat.request;
   MemberReport out{known != nullptr ? known->profile : MemberProfile()};
   MemberProfile& profile = out.profile;
-  // A join has every field, so null means none. Later it means unchanged.
-  if (request.epoch == kJoinEpoch) profile = {.instance = profile.instance};
+  // A join has the whole subscription, so null means none. Later it means unchanged.
+  if (request.epoch == kJoinEpoch) {
+    profile.topics.clear();
+    profile.pattern.clear();
+  }
   if (request.instance) profile.instance = request.instance;
   if (request.rack) profile.rack = request.rack;
   if (request.rebalance_timeout_ms != -1)

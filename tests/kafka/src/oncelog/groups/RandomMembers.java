@@ -175,8 +175,16 @@ final class RandomMembers {
     }
   }
 
-  private String heartbeat(Member member) throws IOException {
+  /** The holder of an instance id leaves instead of joining again, which only oncelog allows. */
+  private int heartbeatEpoch(Member member) throws IOException {
     int epoch = epochOf(member, 4);
+    boolean repeatsJoin = epoch == 0 && member.instance != null && described().members().stream()
+        .anyMatch(known -> known.memberId().equals(member.id) && known.memberEpoch() != -2);
+    return repeatsJoin ? -2 : epoch;
+  }
+
+  private String heartbeat(Member member) throws IOException {
+    int epoch = heartbeatEpoch(member);
     List<TopicPartitions> owned = new ArrayList<>();
     names.forEach((id, name) -> owned.add(new TopicPartitions().setTopicId(id).setPartitions(
         member.owned.stream().filter(partition -> partition.topic().equals(name))
