@@ -317,11 +317,11 @@ void SegmentWriter::finish_write(IoCompletion&& completion) {
 // ---- 4 sync
 
 bool SegmentWriter::sync_wanted() const {
+  const bool is_behind = std::min(sync_wanted_end_, stored_.offset) > watermarks_.synced_end();
+  if (!is_behind && !has_unsynced_piece()) return false;
   // A sync waits for the write that it should cover, so that one sync serves the whole group.
   if (runs(FileTask::kWrite) || runs(FileTask::kTailWrite) || syncs_in_flight_ > 0) return false;
-  if (has_writable_tail() && stored_.offset < sync_wanted_end_) return false;
-  const Offset synced_end = watermarks_.synced_end();
-  return has_unsynced_piece() || (sync_wanted_end_ > synced_end && stored_.offset > synced_end);
+  return !has_writable_tail() || stored_.offset >= sync_wanted_end_;
 }
 
 void SegmentWriter::start_sync() {

@@ -100,7 +100,7 @@ Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, Side
       sidecar_(sidecar),
       tail_(tail),
       roller_(roller),
-      searches_(log, tail, reader) {}
+      searches_(std::make_unique<DuplicateSearches>(log, tail, reader)) {}
 
 void Appender::load(SegmentWriter::End end, ProducerState producers) {
   const auto submit = [this](IoRequest request, Shard::IoDone done) {
@@ -291,7 +291,7 @@ void Appender::check_and_store(AppendOp& op, std::int64_t bytes) {
                           context.origin == AppendOrigin::kClient &&
                           !ONCELOG_MUTANT(kSearchSkipped);
     const std::optional<BatchSearch> search =
-        searches ? searches_.plan(op.input.batches.front().header) : std::nullopt;
+        searches ? searches_->plan(op.input.batches.front().header) : std::nullopt;
     if (search) return search_duplicate(op, *search, std::move(decision).error());
     return op.complete(std::move(decision).error());
   }
@@ -338,7 +338,7 @@ void Appender::search_duplicate(AppendOp& op, const BatchSearch& search, Error r
     if (!header) return op.complete(rejection);
     accept_duplicate(op, {header->base_offset, header->last_offset(), header->max_timestamp});
   };
-  searches_.start(search, searched);
+  searches_->start(search, searched);
 }
 
 /// Records the leader epochs that begin with these batches.

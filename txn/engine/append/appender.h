@@ -116,8 +116,8 @@ class Appender final : public SegmentWriter::Owner {
   std::int64_t deferred_bytes_ = 0;  // of appends that wait for a reload
   std::int64_t last_append_ns_ = 0;
   Leadership leadership_;
-  bool reload_requested_ = false;  // for the current writer
-  DuplicateSearches searches_;
+  bool reload_requested_ = false;                      // for the current writer
+  const std::unique_ptr<DuplicateSearches> searches_;  // apart from the hot cache lines
 };
 
 }  // namespace oncelog

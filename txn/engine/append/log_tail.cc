@@ -55,7 +55,8 @@ void LogTail::load(std::unique_ptr<SegmentWriter> writer, ProducerState producer
   producers_.set_options(producer_options_of(metadata_.options()));
   producers_.txns().on_high_watermark(segments_.high_watermark());
   acks_.restart(ends().accepted_end());
-  acknowledged_end_ = unsynced_end_ = ends().accepted_end();
+  acknowledged_end_ = ends().accepted_end();
+  segments_.set_unsynced_end(acknowledged_end_);
 }
 
 /// A deferred append that was only staged when the journal failed is lost, which its caller
@@ -70,8 +71,7 @@ OffsetSnapshot LogTail::current_offsets() const {
   OffsetSnapshot offsets = segments_.offsets(ends(), producers_.txns());
   offsets.acknowledged_end = std::min(acknowledged_end_, offsets.written_end);
   if (ONCELOG_MUTANT(kUnacknowledgedShown)) offsets.acknowledged_end = offsets.written_end;
-  offsets.unsynced_end =
-      std::max(offsets.acknowledged_end, std::min(unsynced_end_, segments_.readable_end()));
+  offsets.unsynced_end = std::max(offsets.acknowledged_end, segments_.unsynced_end());
   offsets.open = offsets.open && !lifecycle_.is(LogPhase::kClosed);
   offsets.reloading = lifecycle_.is(LogPhase::kReloading);
   return offsets;
@@ -105,8 +105,8 @@ void LogTail::publish() {
 
 /// Nothing else is published until the frame is durable, which only followers would notice.
 void LogTail::on_readable(Offset end, bool is_staged) {
-  if (withholds_unsynced_) return;
-  unsynced_end_ = end;
+  if (segments_.withholds_unsynced()) return;
+  segments_.set_unsynced_end(end);
   if (!is_staged || !segments_.embedder_sets_high_watermark()) return;
   const OffsetSnapshot offsets = current_offsets();
   segments_.publish(offsets);

@@ -53,9 +53,6 @@ class LogTail {
   void publish_list(const std::shared_ptr<SegmentList>& list);
   /// The batches below `end` are indexed, and are in a file or in the tail.
   void on_readable(Offset end, bool is_staged);
-  /// From now on, Isolation::kUnsynced shows a batch only once it is acknowledged. For a log whose
-  /// batches depend on other logs' entries in the journal, as a marker does on its decision.
-  void withhold_unsynced() { withholds_unsynced_ = true; }
   /// Advances the high watermark as the visibility option allows, unless the embedder sets it.
   void update_high_watermark();
   Result<Offset> set_high_watermark(Offset offset);
@@ -77,8 +74,6 @@ class LogTail {
 
   std::unique_ptr<SegmentWriter> writer_;
   Offset acknowledged_end_ = 0;  // as published; never above `retained_end`
-  Offset unsynced_end_ = 0;      // only a reload lowers it
-  bool withholds_unsynced_ = false;
   LongPolls polls_;
   AckQueue acks_{0};
   ProducerState producers_;

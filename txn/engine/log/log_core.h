@@ -139,7 +139,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// null.
   SegmentWriter* stage_appends();
   void follow_journal() {
-    tail_.withhold_unsynced();
+    segments_.withhold_unsynced();
     tail_.writer().follow_journal();
   }
   void roll(std::function<void(Result<Offset>)> done);

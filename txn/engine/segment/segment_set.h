@@ -3,6 +3,7 @@
 // THREADS  the shard's driver; `view` from any thread.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <vector>
@@ -55,7 +56,13 @@ class SegmentSet {
   void disable_embedder_high_watermark() { embedder_sets_high_watermark_ = false; }
   /// Hides offsets from `end` on until the next `load`.
   void limit_reads(Offset end);
-  Offset readable_end() const { return readable_end_; }
+  /// The end for Isolation::kUnsynced, unless more is acknowledged. Only a reload lowers it.
+  Offset unsynced_end() const { return std::min(unsynced_end_, readable_end_); }
+  void set_unsynced_end(Offset end) { unsynced_end_ = end; }
+  /// From now on, Isolation::kUnsynced shows a batch only once it is acknowledged. For a log whose
+  /// batches depend on other logs' entries in the journal, as a marker does on its decision.
+  void withhold_unsynced() { withholds_unsynced_ = true; }
+  bool withholds_unsynced() const { return withholds_unsynced_; }
   Offset take_exposed_end() { return view_.take_exposed_end(); }
   /// New readers find the log closed.
   void stop_reads();
@@ -72,6 +79,8 @@ class SegmentSet {
   Offset stable_end_ = kUnlimited;  // limits the last stable offset, like `readable_end_`
   Offset log_start_ = 0;
   Offset high_watermark_ = 0;
+  Offset unsynced_end_ = 0;
+  bool withholds_unsynced_ = false;
   bool embedder_sets_high_watermark_ = false;
   bool reads_stopped_ = false;
   ReadView view_;

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <typeinfo>
 #include <utility>
 
 #include "oncelog/completion_queue.h"
@@ -57,7 +58,10 @@ Result<T> run_and_wait(Target& shard, Read read) {
 /// Whether `callback` comes from `on_queue`.
 template <class Outcome>
 bool has_own_queue(const std::function<void(Outcome)>& callback) {
-  return callback.template target<QueuedCallback<Outcome>>() != nullptr;
+  // Types are compared by name, and that of a lambda already differs in its first character.
+  const std::type_info& queued = typeid(QueuedCallback<Outcome>);
+  const std::type_info& type = callback.target_type();
+  return *type.name() == *queued.name() && type == queued;
 }
 
 /// Returns a function, to be called once, that queues `callback(outcome)`. It moves the callback
