@@ -121,7 +121,11 @@ class SystemCallRun {
     ++session_.result().workloads;
     RecordOptions options = record_options(options_.workload);
     options.fault = fault;
-    return record(options);
+    ONCELOG_TRY_ASSIGN(Recording recording, record(options));
+    if (!recording.exit_code && session_.result().workloads == 1)
+      session_.warn(
+          "the workload was stopped before its end; raise --workload-seconds to test more");
+    return recording;
   }
 
   Status search_all(Trace trace) {

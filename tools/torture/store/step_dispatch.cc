@@ -56,8 +56,13 @@ void fail_journal(Machine& machine, sim::Random& random) {
 
 void crash_in_step(StoreWorld& world, sim::Random& random) {
   world.machine.crash_after(random.below(4U << random.below(7)));
-  for (int i = 0; i < 3 && world.is_running() && !world.session.needs_restart; ++i) {
-    const Step step = draw_step(world.swarm, random);
+  // With bulk data, most crashes are aimed at the order of direct groups and decisions.
+  const bool hits_commit = world.swarm.has_bulk && random.percent(75);
+  if (hits_commit) world.machine.crash_after(random.below(16));
+  for (int i = 0; i < (hits_commit ? 8 : 3) && world.is_running() && !world.session.needs_restart;
+       ++i) {
+    Step step = draw_step(world.swarm, random);
+    if (hits_commit) step.kind = StepKind::kTransaction;
     if (step.kind != StepKind::kCrash) perform(world, step);
   }
   crash(world, random);

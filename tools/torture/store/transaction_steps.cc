@@ -15,7 +15,9 @@ std::string transactional_id(std::size_t client) {
 }
 
 std::size_t draw_record_bytes(const StoreWorld& world, sim::Random& random) {
-  return world.swarm.has_bulk ? draw_bulk_bytes(random) : 20 + random.below(99);
+  constexpr std::size_t kDirectBytes = 270'000;  // never journaled
+  if (!world.swarm.has_bulk) return 20 + random.below(99);
+  return random.percent(40) ? kDirectBytes : draw_bulk_bytes(random);
 }
 
 /// A transaction may fail in many ways once one of its partitions was closed or deleted.
@@ -78,6 +80,9 @@ bool send_record(StoreWorld& world, Client& client, std::size_t log, sim::Random
   // With a journal, the batch may be only in memory until the producer syncs it.
   if (world.swarm.commit == CommitStrategy::kPerLog)
     world.incarnation(log).acknowledge(record.id, kNoOffset, false);
+  // A direct group is then in its file, but not synced, when the transaction commits.
+  for (int i = 0; world.swarm.has_bulk && i < 4 && world.is_running(); ++i)
+    world.session.backend.store->poll(1'000'000);
   if (random.percent(85)) return true;
   if (!transactional_call(world, "Producer::flush", client.producer->flush())) return false;
   settle_sends(world);
