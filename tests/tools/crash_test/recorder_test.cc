@@ -62,6 +62,8 @@ TEST_F(CallRecorder, EndsAnEndlessWorkloadAndItsDaemons) {
 
   EXPECT_TRUE(has_text(report, "\npassed"));
   EXPECT_TRUE(std::filesystem::is_empty(root_.path()));
+  ASSERT_EQ(result_.warnings.size(), 1U);
+  EXPECT_TRUE(has_text(result_.warnings[0], "raise --workload-seconds"));
 }
 
 TEST_F(CallRecorder, StartsTheTimeLimitAtTheFirstLine) {
