@@ -1,7 +1,7 @@
 // Tracks a partition's open and recently completed transactions to compute the last stable offset.
 //
 // INVARIANTS  I3: last_stable <= high watermark. A transaction holds back the last stable offset
-// until its marker is below the high watermark (docs/kafka-compatibility.md#fetch).
+// until its marker is below the high watermark (docs/reference/kafka-compatibility.md#fetch).
 // THREADS  Not thread-safe.
 #pragma once
 

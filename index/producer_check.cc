@@ -1,8 +1,9 @@
 // Checks an append against producer state: duplicates, epochs, sequences, transactions and markers.
 //
-// The rules are in docs/kafka-compatibility.md#producers. A data batch is checked for being a
-// duplicate, then for its epoch, verification guard, sequence and transaction. A marker is checked
-// for its producer epoch, then its coordinator epoch. The checks modify only working copies.
+// The rules are in docs/reference/kafka-compatibility.md#producers. A data batch is checked for
+// being a duplicate, then for its epoch, verification guard, sequence and transaction. A marker is
+// checked for its producer epoch, then its coordinator epoch. The checks modify only working
+// copies.
 
 #include "index/producer_state.h"
 #include "storage/format/sequence.h"

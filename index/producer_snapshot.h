@@ -1,7 +1,7 @@
 // Producer state snapshots, format version 1.
 //
 // FORMAT  Version, CRC-32C, count, then a 46-byte entry per producer with its last batch
-// (docs/file-formats.md#kafkas-files). A snapshot named N covers the offsets below N.
+// (docs/internals/file-formats.md#kafkas-files). A snapshot named N covers the offsets below N.
 #pragma once
 
 #include <cstddef>

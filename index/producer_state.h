@@ -1,8 +1,9 @@
 // The producer state of a partition: epochs, each producer's last five batches, open transactions.
 //
 // An append is checked, queued and then applied. Only `apply` mutates the state, so an append that
-// is rejected or fails before that has no effect. Rules: docs/kafka-compatibility.md#producers.
-// THREADS  Not thread-safe. Owned by a shard or by recovery.
+// is rejected or fails before that has no effect. Rules:
+// docs/reference/kafka-compatibility.md#producers. THREADS  Not thread-safe. Owned by a shard or by
+// recovery.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Encodes and decodes oncelog.sidecar; see docs/file-formats.md#sidecar.
+// Encodes and decodes oncelog.sidecar; see docs/internals/file-formats.md#sidecar.
 #include "index/sidecar.h"
 
 #include <algorithm>

@@ -1,8 +1,9 @@
 // oncelog.sidecar: a verified summary of a partition, which lets the log open without a scan.
 //
 // The segments take precedence: every position in the sidecar is checked against them on open
-// (docs/recovery.md#the-sidecar). Deleting it only slows the next open, reduces the duplicate
-// window, and widens what counts as a torn or holed tail. Format: docs/file-formats.md#sidecar.
+// (docs/internals/recovery.md#the-sidecar). Deleting it only slows the next open, reduces the
+// duplicate window, and widens what counts as a torn or holed tail. Format:
+// docs/internals/file-formats.md#sidecar.
 #pragma once
 
 #include <array>
@@ -57,7 +58,8 @@ struct SidecarCheckpoint {
   SidecarSegment segment;  ///< summary of the segment up to the checkpoint
   Offset offset = 0;       ///< next offset at the checkpoint
   Offset last_stable_offset = 0;
-  std::int64_t unsynced_bytes_max = kUnsyncedUnlimited;  ///< the window W of docs/recovery.md
+  std::int64_t unsynced_bytes_max =
+      kUnsyncedUnlimited;     ///< the window W of docs/internals/recovery.md
   Offset recovery_point = 0;  ///< as last written to the data directory's checkpoint file
   friend bool operator==(const SidecarCheckpoint&, const SidecarCheckpoint&) = default;
 };

@@ -1,7 +1,7 @@
 // The small text files of a data directory and of a partition: checkpoints and metadata.
 //
-// FORMAT  See docs/file-formats.md#kafkas-files. These functions do no I/O; `derived_file.h` writes
-// the files atomically.
+// FORMAT  See docs/internals/file-formats.md#kafkas-files. These functions do no I/O;
+// `derived_file.h` writes the files atomically.
 #pragma once
 
 #include <array>

@@ -1,8 +1,8 @@
 // The index of the transactions that were aborted in one segment.
 //
-// FORMAT  34-byte entries in marker order (docs/file-formats.md#kafkas-files). An entry belongs to
-// the segment of its marker; its first offset may be in an earlier segment.
-// THREADS  One writer, any number of readers.
+// FORMAT  34-byte entries in marker order (docs/internals/file-formats.md#kafkas-files). An entry
+// belongs to the segment of its marker; its first offset may be in an earlier segment. THREADS  One
+// writer, any number of readers.
 #pragma once
 
 #include <array>

@@ -1,6 +1,6 @@
 # The target `packages`: three Debian packages and a tarball in <build>/packages. Unlike CPack's own
 # target `package`, it builds the tarball's programs and does not build the tests.
-add_subdirectory(tools/standalone)
+add_subdirectory(tools/common/standalone)
 oncelog_install_program(_standalone COMPONENT standalone EXCLUDE_FROM_ALL)
 
 # The tarball contains these libraries, so it carries their licences.

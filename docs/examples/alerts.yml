@@ -8,116 +8,116 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The broker is stopped or recovering"
-          runbook: docs/operations.md#crash-or-power-loss
+          runbook: docs/guides/operations.md#crash-or-power-loss
       - alert: OncelogCorruptLog
         expr: oncelog_damaged_logs > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "A log is corrupt or has lost records"
-          runbook: docs/operations.md#corrupt-segment
+          runbook: docs/guides/operations.md#corrupt-segment
       - alert: OncelogDiskFailed
         expr: oncelog_directory_failed > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.directory }} is offline"
-          runbook: docs/operations.md#failed-disk
+          runbook: docs/guides/operations.md#failed-disk
       - alert: OncelogDiskStalled
         expr: oncelog_directory_stalled_seconds > 10
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.directory }} completes no writes"
-          runbook: docs/operations.md#failed-disk
+          runbook: docs/guides/operations.md#failed-disk
       - alert: OncelogPartitionsOffline
         expr: oncelog_offline_partitions > 0 or oncelog_log_failed > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "Partitions are not served"
-          runbook: docs/operations.md#symptoms
+          runbook: docs/guides/operations.md#symptoms
       - alert: OncelogDiskFull
         expr: oncelog_directory_full > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.directory }} refuses appends"
-          runbook: docs/operations.md#full-disk
+          runbook: docs/guides/operations.md#full-disk
       - alert: OncelogDiskFilling
         expr: predict_linear(oncelog_directory_free_bytes[1h], 14400) < 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.directory }} will be full within four hours"
-          runbook: docs/operations.md#full-disk
+          runbook: docs/guides/operations.md#full-disk
       - alert: OncelogHangingTransaction
         expr: oncelog_log_oldest_open_transaction_seconds > 900
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "A transaction blocks consumers of {{ $labels.topic }}-{{ $labels.partition }}"
-          runbook: docs/operations.md#hanging-transaction
+          runbook: docs/guides/operations.md#hanging-transaction
       - alert: OncelogProduceErrors
         expr: rate(oncelog_request_errors_total{api="Produce"}[5m]) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "Produce fails with {{ $labels.error }}"
-          runbook: docs/broker.md#limits-and-errors
+          runbook: docs/reference/broker.md#limits-and-errors
       - alert: OncelogConnectionsRefused
         expr: rate(oncelog_refused_connections_total[5m]) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "A connection limit is reached"
-          runbook: docs/broker.md#limits-and-errors
+          runbook: docs/reference/broker.md#limits-and-errors
       - alert: OncelogLoopLag
         expr: histogram_quantile(0.9, rate(oncelog_loop_lag_seconds_bucket[5m])) > 0.1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The network loops are overloaded"
-          runbook: docs/broker.md#threads
+          runbook: docs/reference/broker.md#threads
       - alert: OncelogConsumerLagGrowing
         expr: deriv(oncelog_group_lag_records[15m]) > 0 and oncelog_group_lag_records > 1000
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.group }} is falling behind"
-          runbook: docs/operations.md#symptoms
+          runbook: docs/guides/operations.md#symptoms
       - alert: OncelogCertificateExpiring
         expr: oncelog_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The certificate of {{ $labels.listener }} expires within two weeks"
-          runbook: docs/security.md#rotating-certificates
+          runbook: docs/guides/security.md#rotating-certificates
       - alert: OncelogUnderMinIsr
         expr: oncelog_under_min_isr_partitions > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "Partitions refuse acks=all"
-          runbook: docs/cluster.md#failures
+          runbook: docs/guides/cluster.md#failures
       - alert: OncelogUnderReplicated
         expr: oncelog_under_replicated_partitions > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "Replicas are out of sync"
-          runbook: docs/cluster.md#failures
+          runbook: docs/guides/cluster.md#failures
       - alert: OncelogNoController
         expr: oncelog_broker_fenced > 0 or oncelog_controller_contact_age_seconds > 30
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "The broker is fenced or cannot reach a controller"
-          runbook: docs/cluster.md#failures
+          runbook: docs/guides/cluster.md#failures
       - alert: OncelogRepairUnfinished
         expr: oncelog_damaged_replicas + oncelog_incomplete_replicas > 0
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: "Replicas are waiting for repair"
-          runbook: docs/repair.md
+          runbook: docs/reference/repair.md

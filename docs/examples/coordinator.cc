@@ -1,5 +1,5 @@
 // The calls of a single broker for one transaction, from startup to a fetch with sendfile.
-// It writes the fetched batches to standard output. docs/building-a-broker.md explains it.
+// It writes the fetched batches to standard output. docs/guides/building-a-broker.md explains it.
 #include <sys/sendfile.h>
 #include <unistd.h>
 

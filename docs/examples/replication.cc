@@ -1,4 +1,5 @@
-// Replicates one log between two stores, through failovers. docs/building-a-broker.md explains it.
+// Replicates one log between two stores, through failovers. docs/guides/building-a-broker.md
+// explains it.
 //
 // The leader uses callbacks, as a server does. The follower blocks, as on a fetcher thread.
 #include <algorithm>

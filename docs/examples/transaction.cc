@@ -1,4 +1,4 @@
-// The example of docs/library.md: compiled, run, and compared by readme_test.cc.
+// The example of docs/reference/library.md: compiled, run, and compared by readme_test.cc.
 // [example]
 #include <cstdio>
 #include <span>

@@ -1,5 +1,6 @@
 // A partition's files together with the batches that are only in a journal. Every offline reader
-// goes through it, whether a store is running or has crashed. See docs/operations.md#journal.
+// goes through it, whether a store is running or has crashed. See
+// docs/guides/operations.md#journal.
 //
 // A view has all batches that were acknowledged before it was opened. The partition's checkpoints
 // must be read first, because a later high watermark can be ahead of the view.

@@ -6,7 +6,7 @@
 // appears to be there, because a failed sync may have left it only in the page cache. The files are
 // then synced, here or by the caller. The journal's bytes do not change, so replay can restart
 // after a crash at any step; the caller removes it once everything is durable. See
-// docs/journal.md#failure-cases.
+// docs/internals/journal.md#failure-cases.
 //
 // Only the log's content decides whether an entry is written. A different valid batch is never
 // overwritten, whoever wrote it.

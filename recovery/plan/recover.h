@@ -1,7 +1,7 @@
 // Recovers a partition directory and returns it as a LoadedLog.
 //
 // `analyse` only reads, and builds a plan. `apply` executes the plan durably and returns the loaded
-// log. Read-only tools stop after the analysis. See docs/recovery.md#opening-a-log.
+// log. Read-only tools stop after the analysis. See docs/internals/recovery.md#opening-a-log.
 //
 // INVARIANTS  I8, I10. A truncation is durable before `apply` returns, unless the caller takes over
 // the sync (RecoveryEffects::synced_later). After a crash at any step of `apply`, the directory

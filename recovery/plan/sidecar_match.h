@@ -1,5 +1,5 @@
 // Decides how far a partition's sidecar can be trusted, by comparing each position that it records
-// with the log. See docs/recovery.md#the-sidecar.
+// with the log. See docs/internals/recovery.md#the-sidecar.
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // The decision table that classifies the end of a segment's chain of valid batches.
 //
 // Recovery and the read-only tools share it. TailClassifier gathers the evidence, and only this
-// table interprets it. See docs/recovery.md#verdicts.
+// table interprets it. See docs/internals/recovery.md#verdicts.
 //
 // D, the durable floor, is the offset below which all data is known to have been synced.
 // W, the window, is the most bytes that the writer of this tail could have left unsynced.

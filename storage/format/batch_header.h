@@ -1,8 +1,8 @@
 // The 61-byte header of a v2 record batch: layout, decoding, encoding and in-place updates.
 //
-// FORMAT  See docs/file-formats.md#record-batch. The CRC-32C covers the bytes from `kAttributes` to
-// the end of the batch. It does not cover the base offset, length, leader epoch or magic, so
-// offsets and leader epochs can be assigned without recomputing it.
+// FORMAT  See docs/internals/file-formats.md#record-batch. The CRC-32C covers the bytes from
+// `kAttributes` to the end of the batch. It does not cover the base offset, length, leader epoch or
+// magic, so offsets and leader epochs can be assigned without recomputing it.
 #pragma once
 
 #include <cstddef>

@@ -4,9 +4,8 @@
 // Frames become durable in order, so a fence costs nothing while the journal works. After a failure
 // the logs write and sync their own segments instead, and only the fences keep that order.
 //
-// INVARIANTS  J10 (docs/journal.md#invariants): nothing after a fence is written to a segment until
-// everything before it is durable.
-// THREADS  the shard's driver only.
+// INVARIANTS  J10 (docs/internals/journal.md#invariants): nothing after a fence is written to a
+// segment until everything before it is durable. THREADS  the shard's driver only.
 #pragma once
 
 #include <cstdint>

@@ -1,10 +1,10 @@
 // The on-disk format of oncelog.journal: header blocks, frames and entries.
 //
-// FORMAT  See docs/journal.md#format. Two header blocks are followed by a ring of frames. A frame
-// is a whole number of blocks and has the journal's generation, a sequence number and a checksum,
-// so a stale frame from an earlier pass over the ring or an earlier file is never accepted. An
-// entry is self-contained: it gives the location of its batches and identifies the batch before
-// them.
+// FORMAT  See docs/internals/journal.md#format. Two header blocks are followed by a ring of frames.
+// A frame is a whole number of blocks and has the journal's generation, a sequence number and a
+// checksum, so a stale frame from an earlier pass over the ring or an earlier file is never
+// accepted. An entry is self-contained: it gives the location of its batches and identifies the
+// batch before them.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // Searches for valid batches after an invalid one, which distinguishes a torn tail from a holed
-// tail or corruption. The rules are in docs/recovery.md#verdicts.
+// tail or corruption. The rules are in docs/internals/recovery.md#verdicts.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // Formats and parses the names of partition directories and their files.
 //
-// FORMAT  See docs/file-formats.md#kafkas-files. A base offset has 20 digits, so that names sort
-// numerically. Files with unrecognized names are left alone.
+// FORMAT  See docs/internals/file-formats.md#kafkas-files. A base offset has 20 digits, so that
+// names sort numerically. Files with unrecognized names are left alone.
 #pragma once
 
 #include <cstddef>

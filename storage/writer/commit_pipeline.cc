@@ -11,7 +11,7 @@
 //                  they share the file system's commits.
 //   5 acknowledge  The log's ends advance, and its owner completes the appends below them.
 //
-// INVARIANTS  I2 (watermarks.h), and J2 and J9 (docs/journal.md#invariants).
+// INVARIANTS  I2 (watermarks.h), and J2 and J9 (docs/internals/journal.md#invariants).
 //   A direct group is written only after the log's tail, so a file never has a hole, and after the
 //   frames that the log follows, so a marker cannot outlive its decision.
 //   In a durable log, written batches that are not yet durable never exceed `unsynced_bytes_max`.

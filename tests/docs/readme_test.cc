@@ -38,7 +38,7 @@ class Manual : public ::testing::Test {
 TEST_F(Manual, ShowsTheExamplesThatAreCompiled) {
   for (const auto& [page, source] :
        {std::pair{"README.md", "docs/examples/append_and_fetch.cc"},
-        std::pair{"docs/library.md", "docs/examples/transaction.cc"}}) {
+        std::pair{"docs/reference/library.md", "docs/examples/transaction.cc"}}) {
     const std::string compiled = between(text_of(source), "// [example]\n", "// [example]");
 
     ASSERT_FALSE(compiled.empty()) << source;
@@ -60,18 +60,19 @@ TEST_F(Manual, TransactionExampleReadsEachRecordOnce) {
 
 TEST_F(Manual, ReplicationExampleDivergesAndReconciles) {
   EXPECT_EQ(run(ONCELOG_README_REPLICAS),
-            between(text_of("docs/building-a-broker.md"), "```text\n", "```"));
+            between(text_of("docs/guides/building-a-broker.md"), "```text\n", "```"));
 }
 
 TEST_F(Manual, QuotesTheReplicationExample) {
-  const std::string quoted = between(text_of("docs/building-a-broker.md"), "```cpp\n", "```");
+  const std::string quoted =
+      between(text_of("docs/guides/building-a-broker.md"), "```cpp\n", "```");
 
   ASSERT_FALSE(quoted.empty());
   EXPECT_NE(text_of("docs/examples/replication.cc").find(quoted), std::string::npos);
 }
 
 TEST_F(Manual, ListsEveryLogAndStoreOption) {
-  const std::string page = text_of("docs/configuration.md");
+  const std::string page = text_of("docs/reference/configuration.md");
   for (const char* header : {"txn/include/oncelog/log_options.h", "txn/include/oncelog/store.h"}) {
     const auto lines =
         all_between(between(text_of(header), "Options {", "\n};") + '\n', "\n", "\n");
@@ -104,7 +105,7 @@ std::string commands_of(const char* page) {
 }
 
 TEST_F(Manual, RunbooksRunAsWritten) {
-  const std::string output = shell("set -v\n" + commands_of("docs/operations.md"));
+  const std::string output = shell("set -v\n" + commands_of("docs/guides/operations.md"));
 
   EXPECT_NE(output.find("\nblocked\n"), std::string::npos) << output;
   EXPECT_EQ(shell("'" ONCELOG_PROGRAM "' consume restored/orders-0"), shell("seq 1000"));
@@ -112,12 +113,13 @@ TEST_F(Manual, RunbooksRunAsWritten) {
 }
 
 TEST_F(Manual, ShowsTheOutputOfItsCommandLineExample) {
-  EXPECT_EQ(shell("{\n" + commands_of("docs/cli.md") + "} | sed \"s|$(pwd -P)|/srv|\""),
-            between(text_of("docs/cli.md"), "```text\n", "```"));
+  EXPECT_EQ(shell("{\n" + commands_of("docs/reference/cli.md") + "} | sed \"s|$(pwd -P)|/srv|\""),
+            between(text_of("docs/reference/cli.md"), "```text\n", "```"));
 }
 
 TEST_F(Manual, ScriptExampleMeetsItsExpectations) {
-  EXPECT_NE(shell(commands_of("docs/scripting.md")).find("\"duplicate\":true"), std::string::npos);
+  EXPECT_NE(shell(commands_of("docs/reference/scripting.md")).find("\"duplicate\":true"),
+            std::string::npos);
 }
 
 /// The word after each occurrence of `prefix`.
@@ -133,7 +135,8 @@ TEST_F(Manual, ListsTheCommandsOfTheProgram) {
   const std::string help = shell("'" ONCELOG_PROGRAM "' --help");
 
   const auto offered = words_after(between(help, "Subcommands:", "\nExit codes"), "\n  ");
-  const auto listed = words_after(between(text_of("docs/cli.md"), "| Command |", "\n\n"), "\n| `");
+  const auto listed =
+      words_after(between(text_of("docs/reference/cli.md"), "| Command |", "\n\n"), "\n| `");
 
   EXPECT_FALSE(offered.empty());
   EXPECT_EQ(listed, offered);

@@ -134,8 +134,7 @@ Names outside_citations(const std::string& text) {
   for (const std::string& word : words_of(text)) {
     const bool is_page =
         fs::path(word.substr(0, word.find('#'))).extension() == ".md" && names_a_file(word);
-    if (has_outside_number(word) || (is_page && !resolves({}, word) && !resolves("docs", word)))
-      cited.push_back(word);
+    if (has_outside_number(word) || (is_page && !resolves({}, word))) cited.push_back(word);
   }
   return cited;
 }
@@ -153,15 +152,16 @@ Names sources_under(const fs::path& folder) {
 }
 
 TEST(References, ToMissingFilesAndSectionsAreDetected) {
-  EXPECT_EQ(dead_references("docs/cli.md",
-                            "[a](#nowhere) [b](none.png) [c](docs/cli.md) (FETCH.md 4) `txn/none` "
-                            "oncelog/none.h, docs/recovery.md#nowhere."),
-            (Names{"#nowhere", "none.png", "docs/cli.md", "FETCH.md", "txn/none", "oncelog/none.h",
-                   "docs/recovery.md#nowhere"}));
+  EXPECT_EQ(dead_references(
+                "docs/reference/cli.md",
+                "[a](#nowhere) [b](none.png) [c](docs/reference/cli.md) (FETCH.md 4) `txn/none` "
+                "oncelog/none.h, docs/internals/recovery.md#nowhere."),
+            (Names{"#nowhere", "none.png", "docs/reference/cli.md", "FETCH.md", "txn/none",
+                   "oncelog/none.h", "docs/internals/recovery.md#nowhere"}));
 }
 
 TEST(References, InPagesExist) {
-  for (const char* folder : {"", "docs"}) {
+  for (const char* folder : {"", "docs/guides", "docs/reference", "docs/internals"}) {
     for (const fs::path& page : files_in(folder, ".md"))
       expect_no_dead_references(page);
   }
@@ -186,9 +186,10 @@ TEST(References, InPublicHeadersExist) {
 }
 
 TEST(References, ToOutsideDocumentsAreDetected) {
-  EXPECT_EQ(outside_citations("// See FETCH.md 4 (H-076), H-001/H-002 and docs/cli.md#nowhere."),
-            (Names{"FETCH.md", "H-076", "H-001/H-002", "docs/cli.md#nowhere"}));
-  EXPECT_EQ(outside_citations("// See README.md, cli.md and docs/cli.md. XXH-128, H-1, *.md"),
+  EXPECT_EQ(outside_citations(
+                "// See FETCH.md 4 (H-076), H-001/H-002 and docs/reference/cli.md#nowhere."),
+            (Names{"FETCH.md", "H-076", "H-001/H-002", "docs/reference/cli.md#nowhere"}));
+  EXPECT_EQ(outside_citations("// See README.md and docs/reference/cli.md. XXH-128, H-1, *.md"),
             Names{});
 }
 
@@ -211,8 +212,9 @@ TEST(References, InTestsStayInTheRepository) {
 
 TEST(References, InTheReadmeCoverEveryPage) {
   const std::string readme = text_of("README.md");
-  for (const fs::path& page : files_in("docs", ".md")) {
-    EXPECT_NE(readme.find("](" + page.string() + ")"), std::string::npos) << page;
+  for (const char* folder : {"docs/guides", "docs/reference", "docs/internals"}) {
+    for (const fs::path& page : files_in(folder, ".md"))
+      EXPECT_NE(readme.find("](" + page.string() + ")"), std::string::npos) << page;
   }
 }
 

@@ -104,7 +104,7 @@ TEST(Sidecar, RoundTripsAnEmptyLog) {
   EXPECT_EQ(*decode_sidecar(encode_sidecar({})), Sidecar{});
 }
 
-// The places that docs/file-formats.md gives.
+// The places that docs/internals/file-formats.md gives.
 TEST(Sidecar, HasTheBytesOfItsTable) {
   const Sidecar sidecar = example();
   const auto bytes = encode_sidecar(sidecar);

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Follows docs/crash-testing.md with the installed files: crash_guide.sh PREFIX PART
+# Follows docs/guides/crash-testing.md with the installed files: crash_guide.sh PREFIX PART
 # Exits with 77 if the part needs SQLite or the block recorder, and this machine lacks it.
 set -euo pipefail
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")

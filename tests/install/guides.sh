@@ -21,7 +21,7 @@ commands() {
     /^## / { section = substr($0, 4); block = 0 }
     /^```/ { inside = $0 == "```sh"; block += inside; next }
     inside && (wanted == "" || wanted == section) && (number == 0 || number == block)
-  ' "$prefix/share/doc/liboncelog-dev/$1" | sed "s|/usr/share|$prefix/share|g"
+  ' "$prefix/share/doc/liboncelog-dev/guides/$1" | sed "s|/usr/share|$prefix/share|g"
 }
 
 follow() {

@@ -1,4 +1,5 @@
-// The fixtures in tests/golden/data, which Apache Kafka wrote. docs/testing.md describes them.
+// The fixtures in tests/golden/data, which Apache Kafka wrote. docs/internals/testing.md describes
+// them.
 #pragma once
 
 #include <cstdint>

@@ -13,8 +13,8 @@
 #include "tools/bench/report/report.h"
 #include "tools/bench/workloads/append_load.h"
 #include "tools/common/cli.h"
+#include "tools/common/partition/partition_writer.h"
 #include "tools/common/text.h"
-#include "tools/partition/partition_writer.h"
 
 namespace oncelog::tools {
 namespace {

@@ -19,8 +19,8 @@
 #include "tools/bench/workloads/fetch_load.h"
 #include "tools/common/cli.h"
 #include "tools/common/io_files.h"
+#include "tools/common/partition/partition_writer.h"
 #include "tools/common/text.h"
-#include "tools/partition/partition_writer.h"
 
 namespace oncelog::tools {
 namespace {

@@ -12,22 +12,22 @@ add_subdirectory(${PROJECT_SOURCE_DIR}/tools/common common)
 
 add_library(oncelog_broker STATIC
   ../common/terminal.cc
-  ../metadata/checked_text.cc
-  ../metadata/cluster_metadata.cc
-  ../metadata/expected_partitions.cc
-  ../metadata/member_file.cc
-  ../metadata/member_marker.cc
-  ../metadata/metadata_layouts.cc
-  ../metadata/metadata_record.cc
-  ../metadata/metadata_replayer.cc
-  ../metadata/security_encoding.cc
-  ../metadata/security_file.cc
-  ../metadata/security_storage.cc
-  ../metadata/stored_topic_config.cc
-  ../metadata/topic_catalog.cc
-  ../metadata/topic_copies.cc
-  ../metadata/topic_file.cc
-  ../metadata/topic_id.cc
+  ../common/metadata/checked_text.cc
+  ../common/metadata/cluster_metadata.cc
+  ../common/metadata/expected_partitions.cc
+  ../common/metadata/member_file.cc
+  ../common/metadata/member_marker.cc
+  ../common/metadata/metadata_layouts.cc
+  ../common/metadata/metadata_record.cc
+  ../common/metadata/metadata_replayer.cc
+  ../common/metadata/security_encoding.cc
+  ../common/metadata/security_file.cc
+  ../common/metadata/security_storage.cc
+  ../common/metadata/stored_topic_config.cc
+  ../common/metadata/topic_catalog.cc
+  ../common/metadata/topic_copies.cc
+  ../common/metadata/topic_file.cc
+  ../common/metadata/topic_id.cc
   authorization/access.cc
   authorization/config_rules.cc
   authorization/group_rules.cc

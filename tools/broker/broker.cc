@@ -20,9 +20,9 @@
 #include "tools/broker/topics/data_directories.h"
 #include "tools/broker/topics/stray_partitions.h"
 #include "tools/broker/topics/topic_changes.h"
+#include "tools/common/metadata/member_marker.h"
+#include "tools/common/metadata/metadata_record.h"
 #include "tools/common/text.h"
-#include "tools/metadata/member_marker.h"
-#include "tools/metadata/metadata_record.h"
 
 namespace oncelog::tools::broker {
 namespace {

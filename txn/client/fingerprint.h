@@ -1,7 +1,7 @@
 // Identifies the data below a consumer's position. It is committed with the offset, which alone
 // does not show that a log was recreated, or lost records and has grown again.
 //
-// FORMAT  see docs/file-formats.md#committed-offset.
+// FORMAT  see docs/internals/file-formats.md#committed-offset.
 #pragma once
 
 #include <cstdint>

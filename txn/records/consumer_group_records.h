@@ -1,6 +1,6 @@
 // Keys and values of the records of KIP-848 groups in __consumer_offsets.
 //
-// FORMAT  docs/file-formats.md#consumer-groups.
+// FORMAT  docs/internals/file-formats.md#consumer-groups.
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // The records of __transaction_state. The key is a transactional id, and the value is its state.
 //
 // FORMAT  Values of version 0 are plain. Those of version 1 are flexible, with four tagged fields
-// of Kafka's and three of oncelog's (docs/file-formats.md). A tombstone deletes the id.
+// of Kafka's and three of oncelog's (docs/internals/file-formats.md). A tombstone deletes the id.
 #pragma once
 
 #include <cstddef>

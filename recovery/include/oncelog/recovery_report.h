@@ -10,7 +10,7 @@
 
 namespace oncelog {
 
-/// Classifies the bytes after the last valid batch; see docs/recovery.md#verdicts.
+/// Classifies the bytes after the last valid batch; see docs/internals/recovery.md#verdicts.
 enum class Verdict : std::uint8_t {
   kNone,       ///< the log ends with its last batch, or with zeros
   kTornTail,   ///< an incomplete unsynced write with nothing valid after it; truncated

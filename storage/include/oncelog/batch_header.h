@@ -1,6 +1,6 @@
 // The decoded header of a v2 record batch.
 //
-// FORMAT  61 big-endian bytes; see docs/file-formats.md#record-batch.
+// FORMAT  61 big-endian bytes; see docs/internals/file-formats.md#record-batch.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // Control records, such as transaction markers. They are never delivered to applications.
 //
-// FORMAT  the type is stored in the record's key; see docs/file-formats.md#record-batch.
+// FORMAT  the type is stored in the record's key; see docs/internals/file-formats.md#record-batch.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The kinds of background I/O. Each device has one scheduler, which lets them use what commits
-// leave of it. See docs/architecture.md#the-io-scheduler.
+// leave of it. See docs/internals/architecture.md#the-io-scheduler.
 #pragma once
 
 #include <cstddef>

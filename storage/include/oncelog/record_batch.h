@@ -1,6 +1,6 @@
 // Record batches, format v2 (magic 2): a zero-copy view, record decoding and a builder.
 //
-// FORMAT  see docs/file-formats.md#record-batch.
+// FORMAT  see docs/internals/file-formats.md#record-batch.
 #pragma once
 
 #include <cstddef>

@@ -57,7 +57,8 @@ std::string_view to_string(Codec codec) noexcept;
 
 enum class TimestampType : std::uint8_t { kCreateTime = 0, kLogAppendTime = 1 };
 
-/// The source of an append, which selects its checks; see docs/kafka-compatibility.md#append.
+/// The source of an append, which selects its checks; see
+/// docs/reference/kafka-compatibility.md#append.
 enum class AppendOrigin : std::uint8_t {
   kClient,       ///< full validation and duplicate detection; offsets are assigned
   kCoordinator,  ///< markers and offset commits: epoch checks, offsets assigned
@@ -85,11 +86,11 @@ enum class Isolation : std::uint8_t {
   kAcknowledged,     ///< up to `LogOffsets::acknowledged_end`: for the fetches of followers
   /// Up to `LogOffsets::unsynced_end`, so that followers flush concurrently with their leader. A
   /// log that discards a batch that was fetched at this level resigns its leadership; see
-  /// docs/library.md#flushing-concurrently.
+  /// docs/reference/library.md#flushing-concurrently.
   kUnsynced,
 };
 
-/// How recovery handles corruption of durable data; see docs/recovery.md#verdicts.
+/// How recovery handles corruption of durable data; see docs/internals/recovery.md#verdicts.
 enum class OnDamage : std::uint8_t {
   kFail,      ///< opening the log fails with kDamaged
   kReadOnly,  ///< serve valid batches; fetching corrupt offsets returns kDamaged

@@ -13,8 +13,8 @@
 #include "tests/tools/broker/requests.h"
 #include "tools/broker/handlers/coordinators/group_apis.h"
 #include "tools/broker/status/broker_status.h"
+#include "tools/common/metadata/expected_partitions.h"
 #include "tools/common/text.h"
-#include "tools/metadata/expected_partitions.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -8,9 +8,9 @@
 #include "tests/tools/run_program.h"
 #include "tools/broker/sasl/scram.h"
 #include "tools/common/io_files.h"
+#include "tools/common/metadata/security_file.h"
+#include "tools/common/partition/partition_writer.h"
 #include "tools/common/system_files.h"
-#include "tools/metadata/security_file.h"
-#include "tools/partition/partition_writer.h"
 
 namespace oncelog::tools {
 namespace {

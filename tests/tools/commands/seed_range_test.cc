@@ -1,5 +1,5 @@
 // The seed options that all torture modes share.
-#include "tools/commands/torture/seed_range.h"
+#include "tools/torture/commands/seed_range.h"
 
 #include <set>
 #include <string>

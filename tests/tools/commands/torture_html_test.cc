@@ -1,5 +1,5 @@
 // What the pages of the torture modes show.
-#include "tools/commands/torture/torture_html.h"
+#include "tools/torture/commands/torture_html.h"
 
 #include <algorithm>
 #include <filesystem>

@@ -8,8 +8,8 @@
 #include <gtest/gtest.h>
 
 #include "tests/support/golden.h"
-#include "tools/crash_test/crash_test.h"
-#include "tools/crash_test/report/report.h"
+#include "tools/torture/crash_test/crash_test.h"
+#include "tools/torture/crash_test/report/report.h"
 
 namespace oncelog::crash_test {
 

@@ -7,9 +7,9 @@
 #include "oncelog/control_record.h"
 #include "oncelog/store.h"
 
+#include "tools/cli/demo/check.h"
+#include "tools/cli/demo/workload.h"
 #include "tools/common/io_files.h"
-#include "tools/demo/check.h"
-#include "tools/demo/workload.h"
 
 namespace oncelog::tools::demo {
 namespace {

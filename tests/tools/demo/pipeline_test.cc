@@ -1,5 +1,5 @@
 // The demo's pipeline: a few kills, and the check that must see what went wrong.
-#include "tools/demo/pipeline.h"
+#include "tools/cli/demo/pipeline.h"
 
 #include <string>
 

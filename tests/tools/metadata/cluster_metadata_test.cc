@@ -1,5 +1,5 @@
 // Replaying Kafka's metadata log.
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 #include <filesystem>
 
@@ -8,8 +8,8 @@
 
 #include "tests/support/golden.h"
 #include "tests/tools/metadata/metadata_log.h"
+#include "tools/common/metadata/topic_catalog.h"
 #include "tools/common/system_files.h"
-#include "tools/metadata/topic_catalog.h"
 
 namespace oncelog::tools {
 namespace {

@@ -15,9 +15,9 @@
 #include "oncelog/sim.h"
 
 #include "tools/broker/protocol/wire.h"
+#include "tools/common/metadata/metadata_record.h"
+#include "tools/common/metadata/topic_id.h"
 #include "tools/common/text.h"
-#include "tools/metadata/metadata_record.h"
-#include "tools/metadata/topic_id.h"
 
 namespace oncelog::tools {
 

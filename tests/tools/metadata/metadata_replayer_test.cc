@@ -1,5 +1,5 @@
 // The effect of metadata records on the image and its delta.
-#include "tools/metadata/metadata_replayer.h"
+#include "tools/common/metadata/metadata_replayer.h"
 
 #include <filesystem>
 #include <fstream>

@@ -1,5 +1,5 @@
 // The choice among copies of oncelog.topics.
-#include "tools/metadata/topic_copies.h"
+#include "tools/common/metadata/topic_copies.h"
 
 #include <memory>
 #include <string>

@@ -2,8 +2,8 @@
 #include <random>
 
 #include "tests/tools/migrate/source_fixture.h"
+#include "tools/cli/migrate/compression_choice.h"
 #include "tools/common/system_files.h"
-#include "tools/migrate/compression_choice.h"
 
 namespace oncelog::tools::migrate {
 namespace {

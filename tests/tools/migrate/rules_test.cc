@@ -5,9 +5,9 @@
 
 #include <gtest/gtest.h>
 
-#include "tools/migrate/group_checks.h"
-#include "tools/migrate/send_window.h"
-#include "tools/migrate/topic_rules.h"
+#include "tools/cli/migrate/group_checks.h"
+#include "tools/cli/migrate/send_window.h"
+#include "tools/cli/migrate/topic_rules.h"
 
 namespace oncelog::tools::migrate {
 namespace {

@@ -11,9 +11,9 @@
 
 #include "tests/source_dir.h"
 #include "tests/tools/run_program.h"
+#include "tools/cli/script/expect.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
-#include "tools/script/expect.h"
 
 namespace oncelog::tools {
 namespace {

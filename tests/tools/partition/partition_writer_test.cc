@@ -1,5 +1,5 @@
 // Stores that commands open for one partition.
-#include "tools/partition/partition_writer.h"
+#include "tools/common/partition/partition_writer.h"
 
 #include <filesystem>
 #include <string>

@@ -5,7 +5,7 @@
 #include "oncelog/store.h"
 
 #include "tests/tools/reading/reading_fixture.h"
-#include "tools/metadata/topic_catalog.h"
+#include "tools/common/metadata/topic_catalog.h"
 
 namespace oncelog::tools {
 namespace {

@@ -1,5 +1,5 @@
 // Expectations of scripts.
-#include "tools/script/expect.h"
+#include "tools/cli/script/expect.h"
 
 #include <string>
 

@@ -1,5 +1,5 @@
 // Fault rules as script fields, and what is left of them after some hits.
-#include "tools/script/fault_rules.h"
+#include "tools/cli/script/fault_rules.h"
 
 #include <string>
 

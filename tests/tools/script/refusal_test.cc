@@ -1,7 +1,7 @@
 // A refusal of a script's line quotes the value as it was written, and says what to write.
 #include <gtest/gtest.h>
 
-#include "tools/script/parser.h"
+#include "tools/cli/script/parser.h"
 
 namespace oncelog::tools::script {
 namespace {

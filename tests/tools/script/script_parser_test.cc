@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "tools/script/parser.h"
-#include "tools/script/runner.h"
+#include "tools/cli/script/parser.h"
+#include "tools/cli/script/runner.h"
 
 namespace oncelog::tools::script {
 namespace {

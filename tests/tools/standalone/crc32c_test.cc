@@ -1,5 +1,5 @@
 // The tarball's CRC-32C equals isa-l's.
-#include "tools/standalone/crc32c.h"
+#include "tools/common/standalone/crc32c.h"
 
 #include <cstddef>
 #include <random>

@@ -8,7 +8,7 @@
 #include "tests/recovery/log_image.h"
 #include "tests/support/golden.h"
 #include "tests/tools/run_program.h"
-#include "tools/view/picture.h"
+#include "tools/cli/view/picture.h"
 
 namespace oncelog::tools {
 namespace {

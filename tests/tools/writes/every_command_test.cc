@@ -7,7 +7,7 @@
 #include <sstream>
 
 #include "tests/tools/writes/broker_directory.h"
-#include "tools/partition/partition_writer.h"
+#include "tools/common/partition/partition_writer.h"
 
 namespace oncelog::tools {
 namespace {

@@ -12,7 +12,7 @@
 
 #include "tests/support/assert_ok.h"
 #include "tests/tools/writes/broker_directory.h"
-#include "tools/partition/record_parser.h"
+#include "tools/common/partition/record_parser.h"
 
 namespace oncelog::tools {
 namespace {

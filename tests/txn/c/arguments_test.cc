@@ -445,7 +445,7 @@ TEST_F(CApi, SettingsAreRejectedByName) {
 }
 
 TEST(CSettings, AreAllDocumented) {
-  const std::string page = docs::text_of("docs/c-api.md");
+  const std::string page = docs::text_of("docs/reference/c-api.md");
   const auto calls = docs::all_between(docs::text_of("txn/c/config.cc"), "\n  settings.", ",");
   ASSERT_FALSE(calls.empty());
   for (const std::string& call : calls) {

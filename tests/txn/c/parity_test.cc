@@ -21,7 +21,8 @@ struct Omission {
   const char* reason;
 };
 
-/// The parts of the C++ API that C deliberately lacks. docs/c-api.md#only-in-c summarises them.
+/// The parts of the C++ API that C deliberately lacks. docs/reference/c-api.md#only-in-c summarises
+/// them.
 std::vector<Omission> omissions() {
   return {
       {{"file_overlay.h", "file_system.h", "forwarding_io.h", "io.h", "io_queue.h",

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "tools/cli/migrate/admin.h"
 #include "tools/common/text.h"
-#include "tools/migrate/admin.h"
 
 namespace oncelog::tools::bench {
 namespace {

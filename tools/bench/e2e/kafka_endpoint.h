@@ -6,7 +6,7 @@
 
 #include "tools/bench/e2e/endpoint.h"
 #include "tools/bench/e2e/serve_process.h"
-#include "tools/migrate/client.h"
+#include "tools/cli/migrate/client.h"
 
 namespace oncelog::tools::bench {
 

@@ -14,7 +14,7 @@ import (
 // false.
 //
 // A log stores its settings and keeps them when it is opened again. Settings for brokers and for
-// tuning are in c-api.md and configuration.md of the manual, in /usr/share/doc/liboncelog-dev.
+// tuning are in c-api.md and configuration.md, in /usr/share/doc/liboncelog-dev/reference.
 //
 // # Store settings
 //

@@ -52,7 +52,7 @@ fn repository() -> Option<PathBuf> {
 
 /// Always optimized, whatever Cargo's profile.
 fn build(repository: &Path) -> Result<Vec<String>, String> {
-    let inputs = "CMakeLists.txt cmake storage index recovery txn tools/standalone \
+    let inputs = "CMakeLists.txt cmake storage index recovery txn tools/common/standalone \
         tools/bindings/CMakeLists.txt tools/bindings/hide_symbols.sh";
     inputs.split(' ').for_each(|input| watch(&repository.join(input)));
     let folder = Path::new(&env::var_os("OUT_DIR").expect("Cargo sets it")).join("engine");

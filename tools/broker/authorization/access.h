@@ -6,7 +6,7 @@
 
 #include "tools/broker/node/node.h"
 #include "tools/broker/requests/request.h"
-#include "tools/metadata/acl.h"
+#include "tools/common/metadata/acl.h"
 
 namespace oncelog::tools::broker {
 

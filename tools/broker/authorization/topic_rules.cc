@@ -10,7 +10,7 @@
 #include "tools/broker/node/node.h"
 #include "tools/broker/requests/refusal.h"
 #include "tools/broker/requests/repeated.h"
-#include "tools/metadata/metadata_record.h"
+#include "tools/common/metadata/metadata_record.h"
 
 namespace oncelog::tools::broker {
 namespace {

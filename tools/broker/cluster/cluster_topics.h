@@ -33,7 +33,7 @@
 #include "tools/broker/settings/replica_config.h"
 #include "tools/broker/topics/topic_activity.h"
 #include "tools/broker/topics/topics.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

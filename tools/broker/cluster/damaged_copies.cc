@@ -14,8 +14,8 @@
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/replication/kept_records.h"
 #include "tools/broker/topics/data_directories.h"
+#include "tools/common/metadata/topic_file.h"
 #include "tools/common/text.h"
-#include "tools/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
 

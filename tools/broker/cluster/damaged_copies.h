@@ -17,7 +17,7 @@
 
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/topics/scrubber.h"
-#include "tools/metadata/topic_id.h"
+#include "tools/common/metadata/topic_id.h"
 
 namespace oncelog::tools::broker {
 

@@ -1,5 +1,5 @@
-// FORMAT  docs/file-formats.md#a-members-files. An outdated entry only repeats a survey or a
-// repair.
+// FORMAT  docs/internals/file-formats.md#a-members-files. An outdated entry only repeats a survey
+// or a repair.
 #include "tools/broker/cluster/health_table.h"
 
 #include <algorithm>
@@ -8,8 +8,8 @@
 
 #include "oncelog/partition_directory.h"
 
+#include "tools/common/metadata/topic_file.h"
 #include "tools/common/text.h"
-#include "tools/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
 

@@ -30,7 +30,7 @@
 #include "tools/broker/protocol/messages/metadata.h"
 #include "tools/broker/security/security_state.h"
 #include "tools/broker/security/unenforced_warnings.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

@@ -1,8 +1,8 @@
 // Recognises single-node and unformatted directories by their files.
 #include "tools/broker/cluster/member_directories.h"
 
+#include "tools/common/metadata/topic_file.h"
 #include "tools/common/text.h"
-#include "tools/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -7,8 +7,8 @@
 #include "oncelog/partition_directory.h"
 
 #include "tools/broker/net/event_log.h"
+#include "tools/common/metadata/topic_file.h"
 #include "tools/common/text.h"
-#include "tools/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
 

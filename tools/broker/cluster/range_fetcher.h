@@ -20,7 +20,7 @@
 #include "tools/broker/options/broker_options.h"
 #include "tools/broker/replication/rules/throttle.h"
 #include "tools/broker/requests/peer.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

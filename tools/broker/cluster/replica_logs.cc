@@ -9,9 +9,9 @@
 #include "tools/broker/replication/kept_records.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/broker/topics/descriptor_budget.h"
+#include "tools/common/metadata/member_marker.h"
+#include "tools/common/metadata/topic_file.h"
 #include "tools/common/text.h"
-#include "tools/metadata/member_marker.h"
-#include "tools/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
 namespace {

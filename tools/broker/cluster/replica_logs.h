@@ -20,7 +20,7 @@
 
 #include "tools/broker/cluster/damaged_copies.h"
 #include "tools/broker/cluster/repair_budget.h"
-#include "tools/metadata/topic_id.h"
+#include "tools/common/metadata/topic_id.h"
 
 namespace oncelog::tools::broker {
 

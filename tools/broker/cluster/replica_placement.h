@@ -16,7 +16,7 @@
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/options/broker_options.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

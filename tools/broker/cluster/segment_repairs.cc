@@ -18,8 +18,8 @@
 #include "tools/broker/net/ask.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/topics/scrubber.h"
+#include "tools/common/metadata/topic_file.h"
 #include "tools/common/text.h"
-#include "tools/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -1,5 +1,5 @@
 // Repairs damaged replicas in place: checks each segment against its summary, and replaces those
-// that fail with the same batches from another replica. See docs/repair.md#rules.
+// that fail with the same batches from another replica. See docs/reference/repair.md#rules.
 //
 // The replicas take turns, one segment at a time, so they share one rate and one connection, and a
 // large replica or one that must wait does not delay the others.
@@ -20,7 +20,7 @@
 #include "tools/broker/cluster/replica_logs.h"
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/options/broker_options.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

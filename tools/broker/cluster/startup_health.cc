@@ -11,7 +11,7 @@
 #include "tools/broker/replication/replica_condition.h"
 #include "tools/broker/replication/rules/partition_state.h"
 #include "tools/broker/topics/data_directories.h"
-#include "tools/metadata/member_file.h"
+#include "tools/common/metadata/member_file.h"
 
 namespace oncelog::tools::broker {
 

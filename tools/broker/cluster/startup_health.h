@@ -12,7 +12,7 @@
 
 #include "tools/broker/cluster/health_table.h"
 #include "tools/broker/cluster/replica_logs.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

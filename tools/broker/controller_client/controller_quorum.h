@@ -27,7 +27,7 @@
 #include "tools/broker/net/network.h"
 #include "tools/broker/options/cluster_options.h"
 #include "tools/broker/protocol/messages/quorum.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

@@ -8,7 +8,7 @@
 #include "tools/broker/controller_client/controller_channel.h"
 #include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/protocol/messages/controller.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

@@ -7,7 +7,7 @@
 
 #include "tools/broker/net/network.h"
 #include "tools/broker/protocol/messages/controller.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

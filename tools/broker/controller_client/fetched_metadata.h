@@ -12,7 +12,7 @@
 #include "oncelog/result.h"
 
 #include "tools/broker/protocol/messages/quorum.h"
-#include "tools/metadata/metadata_replayer.h"
+#include "tools/common/metadata/metadata_replayer.h"
 
 namespace oncelog::tools::broker {
 

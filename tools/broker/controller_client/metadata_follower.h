@@ -9,7 +9,7 @@
 
 #include "tools/broker/controller_client/controller_quorum.h"
 #include "tools/broker/controller_client/subscribers.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

@@ -9,7 +9,7 @@
 
 #include "tools/broker/coordination/coordination.h"
 #include "tools/broker/node/node.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

@@ -9,7 +9,7 @@
 #include "tools/broker/controller_client/features.h"
 #include "tools/broker/coordination/coordination.h"
 #include "tools/broker/options/coordination_options.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

@@ -1,6 +1,6 @@
 // One thread of events. A broker has a main loop and network loops; see
-// docs/architecture.md#the-brokers-threads. "The loop" of a class is the main one unless it says
-// more.
+// docs/internals/architecture.md#the-brokers-threads. "The loop" of a class is the main one unless
+// it says more.
 #pragma once
 
 #include <cstdint>

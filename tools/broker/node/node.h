@@ -11,7 +11,7 @@
 #include "tools/broker/protocol/messages/metadata.h"
 #include "tools/broker/requests/request_metrics.h"
 #include "tools/broker/topics/topics.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

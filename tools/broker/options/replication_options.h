@@ -20,7 +20,7 @@ struct ReplicationOptions {
   /// Whether the member searches its logs for retried batches. A simulation of an earlier release
   /// turns it off.
   bool searches_duplicates = true;
-  // oncelog's own; see docs/repair.md.
+  // oncelog's own; see docs/reference/repair.md.
   std::int64_t repair_bytes_per_second = 128 << 20;  ///< replica.repair.bytes.per.second
   std::int64_t survey_timeout_ms = 9'000;            ///< replica.survey.timeout.ms
   bool is_eligible_after_crash = true;               ///< broker.eligible.after.crash

@@ -10,7 +10,7 @@
 #include "oncelog/io.h"
 #include "oncelog/log_options.h"
 
-#include "tools/metadata/topic_file.h"
+#include "tools/common/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
 

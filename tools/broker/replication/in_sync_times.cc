@@ -1,4 +1,5 @@
-// FORMAT  docs/file-formats.md#a-members-files. Entries that arrive during a write share the next.
+// FORMAT  docs/internals/file-formats.md#a-members-files. Entries that arrive during a write share
+// the next.
 #include "tools/broker/replication/in_sync_times.h"
 
 #include <sstream>
@@ -6,9 +7,9 @@
 
 #include "tools/broker/net/ask.h"
 #include "tools/broker/topics/data_directories.h"
+#include "tools/common/metadata/checked_text.h"
+#include "tools/common/metadata/topic_file.h"
 #include "tools/common/text.h"
-#include "tools/metadata/checked_text.h"
-#include "tools/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -17,7 +17,7 @@
 #include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/options/replication_options.h"
 #include "tools/broker/replication/replica.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

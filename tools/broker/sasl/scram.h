@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "tools/broker/options/security_options.h"
-#include "tools/metadata/scram_credential.h"
+#include "tools/common/metadata/scram_credential.h"
 
 namespace oncelog::tools::broker {
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "tools/broker/security/acl_host.h"
-#include "tools/metadata/acl.h"
+#include "tools/common/metadata/acl.h"
 
 namespace oncelog::tools::broker {
 

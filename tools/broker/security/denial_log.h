@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "tools/broker/net/log_rate_limit.h"
-#include "tools/metadata/acl.h"
+#include "tools/common/metadata/acl.h"
 
 namespace oncelog::tools::broker {
 

@@ -12,7 +12,7 @@
 
 #include "tools/broker/net/loop.h"
 #include "tools/broker/security/security_state.h"
-#include "tools/metadata/security_storage.h"
+#include "tools/common/metadata/security_storage.h"
 
 namespace oncelog::tools::broker {
 

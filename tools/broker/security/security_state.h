@@ -10,9 +10,9 @@
 
 #include "tools/broker/options/security_options.h"
 #include "tools/broker/security/acl_set.h"
-#include "tools/metadata/acl.h"
-#include "tools/metadata/scram_credential.h"
-#include "tools/metadata/security_change.h"
+#include "tools/common/metadata/acl.h"
+#include "tools/common/metadata/scram_credential.h"
+#include "tools/common/metadata/security_change.h"
 
 namespace oncelog::tools::broker {
 

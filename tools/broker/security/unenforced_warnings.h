@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "tools/broker/net/event_log.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

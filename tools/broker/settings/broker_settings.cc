@@ -14,8 +14,8 @@
 #include "tools/broker/settings/security_setting_names.h"
 #include "tools/broker/settings/security_settings.h"
 #include "tools/broker/topics/topic_config.h"
+#include "tools/common/metadata/broker_synonyms.h"
 #include "tools/common/text.h"
-#include "tools/metadata/broker_synonyms.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -5,8 +5,8 @@
 #include <array>
 #include <span>
 
+#include "tools/common/metadata/broker_synonyms.h"
 #include "tools/common/text.h"
-#include "tools/metadata/broker_synonyms.h"
 
 namespace oncelog::tools::broker {
 namespace {

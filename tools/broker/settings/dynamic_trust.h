@@ -5,7 +5,7 @@
 #include <string>
 
 #include "tools/broker/options/security_options.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

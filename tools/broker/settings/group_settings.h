@@ -10,7 +10,7 @@
 #include "tools/broker/protocol/messages/configs.h"
 #include "tools/broker/settings/bound_setting.h"
 #include "tools/broker/settings/settings_reader.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "tools/common/metadata/metadata_record.h"
 #include "tools/common/text.h"
-#include "tools/metadata/metadata_record.h"
 
 namespace oncelog::tools::broker {
 

@@ -8,7 +8,7 @@
 
 #include "tools/broker/options/broker_options.h"
 #include "tools/broker/topics/topics.h"
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "tools/broker/net/event_log.h"
+#include "tools/common/metadata/topic_catalog.h"
+#include "tools/common/metadata/topic_copies.h"
 #include "tools/common/text.h"
-#include "tools/metadata/topic_catalog.h"
-#include "tools/metadata/topic_copies.h"
 
 namespace oncelog::tools::broker {
 namespace {

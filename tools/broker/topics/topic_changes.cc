@@ -10,8 +10,8 @@
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/topics/topic_config.h"
 #include "tools/broker/topics/topic_log_options.h"
+#include "tools/common/metadata/metadata_record.h"
 #include "tools/common/text.h"
-#include "tools/metadata/metadata_record.h"
 
 namespace oncelog::tools::broker {
 namespace {

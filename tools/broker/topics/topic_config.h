@@ -11,7 +11,7 @@
 #include "oncelog/log_options.h"
 #include "oncelog/result.h"
 
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

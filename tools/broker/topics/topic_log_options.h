@@ -6,7 +6,7 @@
 
 #include "oncelog/log_options.h"
 
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

@@ -10,8 +10,8 @@
 
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/topics/data_directories.h"
+#include "tools/common/metadata/topic_catalog.h"
 #include "tools/common/text.h"
-#include "tools/metadata/topic_catalog.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -8,8 +8,8 @@
 #include "oncelog/store.h"
 
 #include "tools/broker/options/topic_options.h"
-#include "tools/metadata/topic_copies.h"
-#include "tools/metadata/topic_file.h"
+#include "tools/common/metadata/topic_copies.h"
+#include "tools/common/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
 

@@ -26,7 +26,7 @@
 #include "oncelog/store.h"
 
 #include "tools/broker/options/topic_options.h"
-#include "tools/metadata/topic_file.h"
+#include "tools/common/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
 

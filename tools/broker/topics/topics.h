@@ -18,7 +18,7 @@
 
 #include "tools/broker/protocol/errors.h"
 #include "tools/broker/topics/arrivals.h"
-#include "tools/metadata/topic_file.h"
+#include "tools/common/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
 

@@ -1,4 +1,5 @@
-// Writes the history of a run as JSON lines. docs/torture.md#histories describes the format.
+// Writes the history of a run as JSON lines. docs/reference/torture.md#histories describes the
+// format.
 #pragma once
 
 #include <cstdint>

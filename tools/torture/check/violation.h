@@ -12,7 +12,7 @@
 namespace oncelog::torture {
 
 /// The guarantees, named after their violation. violation.cc describes each, and
-/// docs/recovery.md#crash-cases explains why they hold.
+/// docs/internals/recovery.md#crash-cases explains why they hold.
 enum class Invariant : std::uint8_t {
   kAcknowledgedLost,
   kHole,

@@ -145,7 +145,7 @@ void check_reads(World& world, std::size_t log) {
   std::map<Offset, Error> errors = read_log(world.handle(log), *model, reading);
   const std::vector<FileFault> faults = world.present_faults(log);
   // Fetches check the offsets of a compacted segment once; after that only a scrub finds one that
-  // moves within a gap (docs/repair.md#limits).
+  // moves within a gap (docs/reference/repair.md#limits).
   if (world.known.logs[log].options.cleanup_compact && model->check_shown(reading) &&
       std::ranges::count(faults, FileFault::Kind::kBaseOffset, &FileFault::kind) > 0) {
     static_cast<void>(world.handle(log).scrub());

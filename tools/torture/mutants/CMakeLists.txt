@@ -3,7 +3,7 @@
 set(marked ${ONCELOG_MARKED_FILES})
 list(TRANSFORM marked PREPEND ${PROJECT_SOURCE_DIR}/)
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-Og -DNDEBUG")
-add_executable(oncelog_mutants ${PROJECT_SOURCE_DIR}/tools/main.cc engine_switch.cc ${marked})
+add_executable(oncelog_mutants ${PROJECT_SOURCE_DIR}/tools/cli/main.cc engine_switch.cc ${marked})
 target_compile_definitions(oncelog_mutants PRIVATE ONCELOG_MUTANTS)
 target_include_directories(oncelog_mutants PRIVATE $<TARGET_PROPERTY:oncelog,INCLUDE_DIRECTORIES>)
 target_link_libraries(oncelog_mutants PRIVATE oncelog_tools oncelog_build_flags)

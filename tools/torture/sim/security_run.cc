@@ -14,8 +14,8 @@
 #include "oncelog/sim.h"
 
 #include "storage/sim/random.h"
+#include "tools/common/metadata/security_storage.h"
 #include "tools/common/text.h"
-#include "tools/metadata/security_storage.h"
 #include "tools/torture/sim/describe.h"
 
 namespace oncelog::torture {

@@ -3,7 +3,7 @@
 // Every data directory has a copy. Each member and entry carries the generation of its last change,
 // so copies of different ages merge into the newest state.
 //
-// FORMAT  docs/file-formats.md#catalog
+// FORMAT  docs/internals/file-formats.md#catalog
 #pragma once
 
 #include <cstdint>

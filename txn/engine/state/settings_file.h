@@ -1,6 +1,6 @@
 // `oncelog.settings`, the settings that are stored with a log.
 //
-// FORMAT  docs/file-formats.md#settings
+// FORMAT  docs/internals/file-formats.md#settings
 #pragma once
 
 #include <cstddef>

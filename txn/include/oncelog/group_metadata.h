@@ -63,8 +63,8 @@ struct GroupRecord {
   friend bool operator==(const GroupRecord&, const GroupRecord&) = default;
 };
 
-/// A KIP-848 group, or a change of one. docs/file-formats.md#consumer-groups has the values, and
-/// the order of records that Kafka requires.
+/// A KIP-848 group, or a change of one. docs/internals/file-formats.md#consumer-groups has the
+/// values, and the order of records that Kafka requires.
 struct ConsumerGroupRecords {
   std::string group;
   std::vector<GroupRecord> records = {};

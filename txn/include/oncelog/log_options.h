@@ -1,5 +1,5 @@
-// Per-log options, modelled on Kafka's topic configuration; see docs/configuration.md#log-options.
-// Most are stored with the log; see `stored_config`.
+// Per-log options, modelled on Kafka's topic configuration; see
+// docs/reference/configuration.md#log-options. Most are stored with the log; see `stored_config`.
 #pragma once
 
 #include <cstddef>
@@ -67,7 +67,7 @@ struct LogOptions {
   /// Declares that only this store has changed the log since it was last open. Opening then reports
   /// as corruption what Kafka could otherwise have done, such as a missing first segment.
   /// OnDamage::kCut cannot repair that, and fails. For replicas; see
-  /// docs/library.md#damaged-replicas.
+  /// docs/reference/library.md#damaged-replicas.
   bool sole_writer = false;
   /// A retry of a batch before the producer's last five is looked up in the log, instead of being
   /// rejected as out of order. Other appends continue meanwhile, and may complete before it.
@@ -86,7 +86,7 @@ struct LogOptions {
 Status validate(const LogOptions& options);
 
 /// Sets options by their Kafka names, e.g. "segment.bytes" -> "1500". After an error `options` is
-/// unchanged. Some names have no effect; see docs/configuration.md#ignored-names.
+/// unchanged. Some names have no effect; see docs/reference/configuration.md#ignored-names.
 ///
 /// Errors:
 /// - kInvalidArgument: a name is unknown or a value is invalid.

@@ -42,7 +42,7 @@ struct StoreMetrics {
 
   // The stages of an append, in order. `validate`, `queue` and `wake_up` sample one append in
   // sixteen, because reading the clock costs more than some stages. For their meaning with the
-  // journal, see docs/monitoring.md#steps-of-an-append.
+  // journal, see docs/reference/monitoring.md#steps-of-an-append.
   LatencyHistogram validate;  ///< format and CRC checks and recompression, on the caller's thread
   LatencyHistogram queue;     ///< from the end of validation to the start of the write
   LatencyHistogram write;     ///< each write, which may contain several appends

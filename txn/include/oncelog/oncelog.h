@@ -1,5 +1,5 @@
 // The C++ API for a program that embeds a store: logs, batches, clients and transactions.
-// The offline tools and the simulator have their own headers; see docs/library.md.
+// The offline tools and the simulator have their own headers; see docs/reference/library.md.
 #pragma once
 
 // IWYU pragma: begin_exports

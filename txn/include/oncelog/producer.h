@@ -43,7 +43,8 @@ struct ProducerOptions {
   std::function<Result<Backend>(const Error& why)> reopen = nullptr;
   /// Inside a transaction, a `send` without a callback waits for the write but not for the sync.
   /// `flush` and `commit` sync all partitions concurrently. After a power loss, open the logs and
-  /// the coordinator with oncelog before Kafka uses the directory; see docs/transactions.md.
+  /// the coordinator with oncelog before Kafka uses the directory; see
+  /// docs/reference/transactions.md.
   bool defer_sync = true;
   /// transaction.two.phase.commit.enable: allows `prepare`. The producer's transactions never time
   /// out, so `transaction_timeout_ms` is ignored. Requires `transactional_id`.
@@ -117,7 +118,7 @@ class Producer {
   /// The first phase of a commit together with a database. Makes the transaction durable without
   /// deciding it, and refuses further sends. It then survives restarts until `complete`, `commit`
   /// or `abort`. Store the token in the database's transaction. After an error, repeat or abort.
-  /// See docs/transactions.md#prepared-transactions.
+  /// See docs/reference/transactions.md#prepared-transactions.
   /// Errors:
   /// - kInvalidArgument: `two_phase` is not set.
   /// - kInvalidTxnState: no transaction is open.

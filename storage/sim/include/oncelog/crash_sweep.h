@@ -1,5 +1,5 @@
 // Crashes a workload at each of its I/O operations, and checks every result.
-// docs/crash-testing.md#the-simulator has an example.
+// docs/guides/crash-testing.md#the-simulator has an example.
 //
 // THREADS  one thread.
 #pragma once

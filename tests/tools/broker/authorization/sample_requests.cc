@@ -16,7 +16,7 @@
 #include "tools/broker/protocol/messages/quotas.h"
 #include "tools/broker/protocol/messages/scram.h"
 #include "tools/broker/protocol/messages/share.h"
-#include "tools/metadata/metadata_record.h"
+#include "tools/common/metadata/metadata_record.h"
 
 namespace oncelog::tools::broker::samples {
 namespace {

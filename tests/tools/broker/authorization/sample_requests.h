@@ -12,7 +12,7 @@
 
 #include "tools/broker/protocol/messages/consumer_group.h"
 #include "tools/broker/server/apis.h"
-#include "tools/metadata/acl.h"
+#include "tools/common/metadata/acl.h"
 
 namespace oncelog::tools::broker::samples {
 

@@ -113,7 +113,7 @@ TEST_F(StatusPage, CountsRequestsAndLogsActivity) {
         "response_bytes_total{api=\"Fetch\"}"})
     EXPECT_NE(metrics.find(sample), std::string::npos) << sample;
   EXPECT_EQ(metrics.find("\noncelog_connections 0"), std::string::npos);
-  const std::string manual = test::docs::text_of("docs/monitoring.md");
+  const std::string manual = test::docs::text_of("docs/reference/monitoring.md");
   for (const std::string& name : test::docs::all_between(metrics, "# TYPE oncelog_", " "))
     EXPECT_NE(manual.find('`' + name + '`'), std::string::npos) << name;
   ASSERT_EQ(broker_.stop(), 0);

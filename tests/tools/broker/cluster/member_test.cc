@@ -11,7 +11,7 @@
 #include "tests/support/assert_ok.h"
 #include "tools/broker/handlers/admin/cluster_handlers.h"
 #include "tools/broker/handlers/admin/handlers.h"
-#include "tools/metadata/member_marker.h"
+#include "tools/common/metadata/member_marker.h"
 #include "tools/torture/cluster/machines/sim_cluster.h"
 
 namespace oncelog::tools::broker::simulation {

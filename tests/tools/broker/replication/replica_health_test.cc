@@ -7,8 +7,8 @@
 #include "tests/support/assert_ok.h"
 #include "tests/tools/broker/replication/replicated_partition.h"
 #include "tools/broker/cluster/startup_health.h"
-#include "tools/metadata/member_file.h"
-#include "tools/metadata/member_marker.h"
+#include "tools/common/metadata/member_file.h"
+#include "tools/common/metadata/member_marker.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "tools/metadata/acl.h"
-#include "tools/metadata/scram_credential.h"
+#include "tools/common/metadata/acl.h"
+#include "tools/common/metadata/scram_credential.h"
 
 namespace oncelog::tools {
 

@@ -1,6 +1,6 @@
 // oncelog.security: its format, its copies in several directories, and Kafka's metadata log.
 // `torture sim` covers crashes and I/O errors.
-#include "tools/metadata/security_storage.h"
+#include "tools/common/metadata/security_storage.h"
 
 #include <memory>
 #include <string>

@@ -1,6 +1,6 @@
 // Converts between the state of a KIP-848 group and Kafka's records.
 //
-// FORMAT  docs/file-formats.md#consumer-groups.
+// FORMAT  docs/internals/file-formats.md#consumer-groups.
 #pragma once
 
 #include <vector>

@@ -1,4 +1,4 @@
-// Kafka's metadata hash. FORMAT  docs/file-formats.md#consumer-groups.
+// Kafka's metadata hash. FORMAT  docs/internals/file-formats.md#consumer-groups.
 #include "tools/broker/groups/rules/topic_hashes.h"
 
 #include <algorithm>

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/metadata/cluster_metadata.h"
+#include "tools/common/metadata/cluster_metadata.h"
 
 namespace oncelog::tools::broker {
 

@@ -12,7 +12,7 @@
 #include "tools/broker/net/countdown.h"
 #include "tools/broker/requests/repeated.h"
 #include "tools/broker/topics/topic_changes.h"
-#include "tools/metadata/metadata_record.h"
+#include "tools/common/metadata/metadata_record.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -16,8 +16,8 @@
 #include "tools/broker/requests/repeated.h"
 #include "tools/broker/settings/broker_settings.h"
 #include "tools/broker/topics/topic_changes.h"
+#include "tools/common/metadata/metadata_record.h"
 #include "tools/common/text.h"
-#include "tools/metadata/metadata_record.h"
 
 namespace oncelog::tools::broker {
 namespace {

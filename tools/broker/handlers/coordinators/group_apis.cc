@@ -12,8 +12,8 @@
 #include "tools/broker/handlers/coordinators/services.h"
 #include "tools/broker/requests/repeated.h"
 #include "tools/broker/topics/topic_config.h"
+#include "tools/common/metadata/topic_id.h"
 #include "tools/common/text.h"
-#include "tools/metadata/topic_id.h"
 
 namespace oncelog::tools::broker {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "tools/broker/protocol/wire.h"
-#include "tools/metadata/acl.h"
+#include "tools/common/metadata/acl.h"
 
 namespace oncelog::tools::broker {
 

@@ -1,4 +1,4 @@
-// What a broker knows about the contents of its own replica; see docs/repair.md#rules.
+// What a broker knows about the contents of its own replica; see docs/reference/repair.md#rules.
 #pragma once
 
 #include <cstdint>

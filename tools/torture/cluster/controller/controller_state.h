@@ -12,8 +12,8 @@
 
 #include "tools/broker/protocol/messages/controller.h"
 #include "tools/broker/protocol/wire.h"
-#include "tools/metadata/acl.h"
-#include "tools/metadata/scram_credential.h"
+#include "tools/common/metadata/acl.h"
+#include "tools/common/metadata/scram_credential.h"
 
 namespace oncelog::tools::broker::simulation {
 

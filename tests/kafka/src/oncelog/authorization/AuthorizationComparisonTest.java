@@ -120,7 +120,7 @@ class AuthorizationComparisonTest {
     assertEquals(servedApis(), refused, "refused at least once");
   }
 
-  /** Whether oncelog lacks the feature behind the rule, as docs/broker.md says. */
+  /** Whether oncelog lacks the feature behind the rule, as docs/reference/broker.md says. */
   private static boolean isUnsupported(ApiMessage request) {
     List<Byte> types = new ArrayList<>();
     if (request instanceof DescribeConfigsRequestData describe) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Produces the table of docs/repair.md. Each kind of damage has a topic, which broker 1 leads. */
+/** Produces the table of docs/reference/repair.md. Each kind of damage has a topic, which broker 1 leads. */
 class DamageTest {
   private static final List<String> KEYS = IntStream.range(0, 25).mapToObj(i -> "k" + i).toList();
 
@@ -62,7 +62,7 @@ class DamageTest {
   }
 
   private static Map<String, String> documented(int column) throws IOException {
-    List<String> lines = Files.readAllLines(Env.source().resolve("docs/repair.md"));
+    List<String> lines = Files.readAllLines(Env.source().resolve("docs/reference/repair.md"));
     Map<String, String> cells = new LinkedHashMap<>();
     for (Damage damage : Damage.ALL) {
       lines.stream().filter(line -> line.startsWith("| " + damage.name() + " |"))

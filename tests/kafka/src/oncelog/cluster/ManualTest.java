@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Runs the commands of docs/cluster.md, and the program behind {@code ./run cluster}. */
+/** Runs the commands of docs/guides/cluster.md, and the program behind {@code ./run cluster}. */
 class ManualTest {
   @RegisterExtension final Sandbox box = new Sandbox();
 
@@ -42,7 +42,7 @@ class ManualTest {
     single.stop();
 
     List<String> addresses = List.of(address(), address(), address());
-    Manual manual = new Manual(box, "cluster.md", "CONTROLLER=" + address(),
+    Manual manual = new Manual(box, "guides/cluster.md", "CONTROLLER=" + address(),
         "BOOTSTRAP=" + String.join(",", addresses));
     String clusterId = "CLUSTER_ID=" + manual.run("1. Choose a cluster id").out().strip();
     manual.start("2. Start a controller", clusterId, "DATA=" + box.path("controller"));
@@ -71,7 +71,7 @@ class ManualTest {
     Cluster.startAll(cluster.withoutProxies().nodes());
     cluster.createTopic("orders", cluster.spread(1));
     cluster.clients().produce("orders", "a");
-    Manual manual = new Manual(box, "cluster.md", "BOOTSTRAP=" + cluster.broker(2).address(),
+    Manual manual = new Manual(box, "guides/cluster.md", "BOOTSTRAP=" + cluster.broker(2).address(),
         "CONTROLLER=" + cluster.controllers().get(0).address());
     Child broker = startBroker(manual, "CLUSTER_ID=" + Kafka.CLUSTER_ID, 4, address());
     broker.awaitOutput("event=serving");

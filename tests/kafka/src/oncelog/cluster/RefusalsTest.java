@@ -35,7 +35,7 @@ class RefusalsTest {
     Cluster cluster = new Cluster(box, Mode.DATA_ONLY, ONCELOG);
     Node controller = cluster.controllers().get(0).format("--release-version", "3.7-IV0").start();
     Node broker = cluster.broker(1).set("initial.broker.registration.timeout.ms=2000");
-    Manual manual = new Manual(box, "cluster.md");
+    Manual manual = new Manual(box, "guides/cluster.md");
 
     String features = refusal(broker.startAndAwaitExit(), "metadata.version=17");
     manual.shell(find("run: (kafka-features.sh [^\"\n]*)", features)).await().ok();

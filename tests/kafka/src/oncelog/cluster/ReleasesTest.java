@@ -37,7 +37,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks the table of releases and the upgrade steps in docs/cluster.md. */
+/** Checks the table of releases and the upgrade steps in docs/guides/cluster.md. */
 @Tag("long")
 class ReleasesTest {
   private static final TopicPartition ON_JAVA = new TopicPartition("on-java", 0);
@@ -70,7 +70,7 @@ class ReleasesTest {
       node.use(Release.newest()).start();
       awaitProgress(load);
     }
-    Manual manual = new Manual(box, "cluster.md", "BOOTSTRAP=" + cluster.broker(2).address());
+    Manual manual = new Manual(box, "guides/cluster.md", "BOOTSTRAP=" + cluster.broker(2).address());
     manual.run("Upgrading Kafka");
     awaitProgress(load);
     load.finish();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Runs the commands of docs/security.md. */
+/** Runs the commands of docs/guides/security.md. */
 class SecurityManualTest {
   private static final String CONNECT = "5. Connect";
   private static final String EXPIRY = "oncelog_certificate_expiry_timestamp_seconds";
@@ -35,7 +35,7 @@ class SecurityManualTest {
   @BeforeEach
   void createCertificates() throws Exception {
     port = box.port();
-    manual = new Manual(box, "security.md", "HOST=localhost", "PORT=" + port,
+    manual = new Manual(box, "guides/security.md", "HOST=localhost", "PORT=" + port,
         "ADMIN_PASSWORD=hunter2admin", "ALICE_PASSWORD=hunter2alice", "CONTROLLER=" + address(),
         "CLUSTER_ID=" + Kafka.CLUSTER_ID);
     manual.addScript("kafka-acls.sh", Jvm.command(), "org.apache.kafka.tools.AclCommand");
@@ -47,21 +47,21 @@ class SecurityManualTest {
   @Test
   void singleNodeAdmitsOnlyWhatItsAclsAllow() throws Exception {
     int statusPort = box.port();
-    Child broker = manual.shell(Manual.block("security.md", "3. Start the broker").strip()
+    Child broker = manual.shell(Manual.block("guides/security.md", "3. Start the broker").strip()
         + " --status-port " + statusPort);
     broker.awaitOutput("event=serving");
     assertFalse(broker.err().contains("level=warn"), broker.err());
     manual.run("4. Add a user and ACLs");
     long expiry = metric(statusPort, EXPIRY);
     assertEquals(365, (expiry - Instant.now().getEpochSecond()) / 86_400.0, 1);
-    manual.shell(Manual.block("security.md", "2. Issue a certificate").replace("365", "400"))
+    manual.shell(Manual.block("guides/security.md", "2. Issue a certificate").replace("365", "400"))
         .await().ok();
     broker.awaitOutput("event=tls_reloaded");
     assertTrue(metric(statusPort, EXPIRY) > expiry);
 
     assertEquals("1\n2\n3\n", manual.run(CONNECT).out());
     Outcome other = manual.shell(
-        Manual.block("security.md", CONNECT).replace("-t orders", "-t other")).await();
+        Manual.block("guides/security.md", CONNECT).replace("-t orders", "-t other")).await();
     assertTrue(other.err().contains("Topic authorization failed"), other.err());
     assertTrue(broker.err().contains("event=access_denied"), broker.err());
     assertTrue(metric(statusPort, "oncelog_authorization_denials_total") > 0);
@@ -88,7 +88,7 @@ class SecurityManualTest {
     }
     manual.run("4. Add a user and ACLs", "MECHANISM=SCRAM-SHA-512",
         "MODULE=scram.ScramLoginModule");
-    String alice = Manual.block("security.md", CONNECT).replaceAll("(?s)seq 3.*", "");
+    String alice = Manual.block("guides/security.md", CONNECT).replaceAll("(?s)seq 3.*", "");
     Wait.until("the topic", () -> manual.shell(alice + "kcat \"${alice[@]}\" -L -t orders")
         .await().out().matches("(?s).*isrs: .,.,..*"));
 

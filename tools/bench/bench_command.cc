@@ -1,0 +1,24 @@
+// `oncelog bench`: what appends, fetches and openings cost; its sub-commands are in tools/bench.
+#include "tools/bench/commands.h"
+#include "tools/common/commands.h"
+
+namespace oncelog::tools {
+
+void add_bench(Cli& cli) {
+  Command bench = cli.add("bench", "Measure the engine and the disk under it.",
+                          "oncelog bench append --callers 8");
+  add_bench_append(bench);
+  add_bench_fetch(bench);
+  add_bench_txn(bench);
+  add_bench_coordinator(bench);
+  add_bench_recover(bench);
+  add_bench_disk(bench);
+  add_bench_slow_disk(bench);
+  add_bench_compare(bench);
+  add_bench_targets(bench);
+  add_bench_broker(bench);
+  add_bench_e2e(bench);
+  add_bench_report(bench);
+}
+
+}  // namespace oncelog::tools

@@ -1,0 +1,251 @@
+// `oncelog checkpoint`: copies a partition or data directory, which may be in use.
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/journal_view.h"
+#include "oncelog/partition_copy.h"
+#include "oncelog/recorded_loss.h"
+
+#include "tools/common/commands.h"
+#include "tools/common/json.h"
+#include "tools/common/links.h"
+#include "tools/common/metadata/expected_partitions.h"
+#include "tools/common/metadata/member_marker.h"
+#include "tools/common/metadata/security_file.h"
+#include "tools/common/metadata/topic_catalog.h"
+#include "tools/common/partition/partition.h"
+#include "tools/common/partition/repair_advice.h"
+#include "tools/common/system_files.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools {
+namespace {
+
+struct CheckpointArguments {
+  std::string directory;
+  std::string destination;
+  bool hard_links = false;
+  bool json = false;
+};
+
+Status print_source_notes(FileSystem& files, const PartitionListing& listing) {
+  if (listing.partitions.empty()) return {};
+  ONCELOG_TRY_ASSIGN(PartitionDirectory first, find_partition(files, listing.partitions.front()));
+  if (first.in_use && listing.is_data_dir)
+    print_error("the source is in use, so its partitions are copied at different moments");
+  first.has_journal = false;  // the copy needs no replay
+  print_notes(first);
+  return {};
+}
+
+/// Reports missing or corrupt data in a partition that has checkpoints. This is safe during
+/// appends, because the inspector reads the checkpoints before the segments.
+bool report_source_loss(FileSystem& files, const std::string& path) {
+  const auto log = PartitionInspector::open(files, path);
+  if (!log.ok()) {
+    print_error(text("cannot check the source for missing data: {}", to_string(log.error())));
+    return exit_code_of(log.error()) == kExitDamaged;
+  }
+  const PartitionCheckpoints& known = log->directory().checkpoints;
+  if (std::max(known.high_watermark.value_or(0), known.recovery_point.value_or(0)) == 0)
+    return false;
+  const std::vector<std::string> losses = damage_lines(log->recovery_report());
+  for (const std::string& loss : losses)
+    print_error(text("{}: {}", path, loss));
+  return !losses.empty();
+}
+
+/// Reports the losses that a store recorded and that have not been acknowledged.
+bool report_recorded_losses(FileSystem& files, const std::string& path) {
+  const auto losses = list_recorded_losses(files, path);
+  // Copying reports a directory that cannot be listed.
+  if (!losses.ok() || losses->empty()) return false;
+  for (const RecordedLoss& loss : *losses)
+    print_error(text("{}: {}", path, to_string(loss)));
+  print_error(text("next: {}", step_for_recorded_loss(path)));
+  return true;
+}
+
+/// `serve` finishes an interrupted topic deletion at startup, which would delete the restored copy.
+Status require_no_pending_deletion(FileSystem& files, const std::string& partition,
+                                   const std::string& destination) {
+  const auto name = parse_partition_name(partition.substr(partition.rfind('/') + 1));
+  // If the catalog is unreadable, `serve` does not start.
+  const Result<TopicCatalog> catalog = read_topic_catalog(files, destination);
+  if (!name || !catalog.ok()) return {};
+  const auto topic = catalog->topics.find(name->topic);
+  if (topic == catalog->topics.end() || !topic->second.deleting) return {};
+  return make_error(ErrorCode::kAlreadyExists,
+                    text("the deletion of an earlier topic {} is unfinished and would remove the "
+                         "copy; start and stop `oncelog serve` on this directory, then retry",
+                         name->topic))
+      .at(destination);
+}
+
+/// A corrupt or lost file is so in the copy too, so that no broker starts on the copy without the
+/// ACLs.
+Status copy_security_file(FileSystem& files, const std::string& data_dir,
+                          const std::string& destination, bool& has_loss) {
+  const std::string path = text("{}/{}", data_dir, kSecurityFileName);
+  const bool is_expected = has_security_marker(files, data_dir);
+  const Result<std::string> bytes = read_text(files, path);
+  if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) {
+    if (!is_expected) return {};
+    print_error(lost_security_file(data_dir));
+    has_loss = true;
+    return create_security_marker(files, destination);
+  }
+  ONCELOG_TRY(bytes.status());
+  if (const Result<SecurityFile> contents = decode_security_file(*bytes, path); !contents.ok()) {
+    print_error(contents.error());
+    has_loss = true;
+  }
+  return save_security_file(files, destination, *bytes);
+}
+
+Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listing,
+                                          const CheckpointArguments& arguments, bool& has_loss) {
+  ONCELOG_TRY(print_source_notes(io.files(), listing));
+  const std::shared_ptr<FileSystem> source_files = with_journal_cache(io.files());
+  const CopyOptions options{arguments.hard_links, source_files.get()};
+  const std::string destination = absolute_path(arguments.destination);
+  ONCELOG_TRY(require_outside_data_dir(destination, listing.data_dir));
+  ONCELOG_TRY(
+      refuse_member_directory(io.files(), destination,
+                              "start the broker, which copies a missing replica from its leader, "
+                              "or add a replica with kafka-reassign-partitions.sh"));
+  const Progress progress(text("copying {}", arguments.directory));
+  for (const std::string& path : listing.partitions) {
+    if (report_source_loss(*source_files, path)) has_loss = true;
+    if (report_recorded_losses(io.files(), path)) has_loss = true;
+  }
+  if (report_recorded_losses(io.files(), listing.data_dir)) has_loss = true;
+  if (!listing.is_data_dir) {
+    const std::string& path = listing.partitions.front();
+    ONCELOG_TRY(require_no_pending_deletion(io.files(), path, destination));
+    ONCELOG_TRY_ASSIGN(const auto copy, copy_partition_directory(io, path, destination, options));
+    return DataDirectoryCopy{{copy}, {}};
+  }
+  const ExpectedPartitions expected = read_expected_partitions(io.files(), listing.data_dir);
+  if (!expected.status.ok()) {
+    const Error& error = expected.status.error();
+    print_error(text("cannot check the source for missing partitions: {}", to_string(error)));
+    if (exit_code_of(error) == kExitDamaged) has_loss = true;
+  }
+  ONCELOG_TRY_ASSIGN(
+      DataDirectoryCopy copy,
+      back_up_data_directory(io, listing.data_dir, destination, options, expected.partitions));
+  ONCELOG_TRY(copy_security_file(io.files(), listing.data_dir, destination, has_loss));
+  // The copy has the broker's identity, so it can take the original's place.
+  if (is_member_directory(io.files(), listing.data_dir))
+    ONCELOG_TRY(mark_member_directory(io.files(), destination));
+  return copy;
+}
+
+/// Names the next step for a partition that is listed but has no directory.
+void print_step_for_missing(const MissingPartition& missing, const std::string& data_dir) {
+  const std::string& reason = missing.reason.message;
+  if (!reason.starts_with("it has no directory")) return;
+  const std::string name = to_string(missing.name);
+  if (reason.ends_with("-offset-checkpoint")) {
+    print_error(
+        text("next: restore {} from a replica or backup, or forget it with "
+             "`oncelog recover {} --accept-loss`",
+             name, as_shell_argument(data_dir)));
+  } else {
+    print_error(
+        text("next: move {} back, restore it from a replica or backup, or create it empty "
+             "with `oncelog produce {} </dev/null`",
+             name, as_shell_argument(missing.reason.path)));
+  }
+}
+
+/// Prints what the copy lacks, and returns the exit code.
+int report_faults(const DataDirectoryCopy& result, const std::string& data_dir, bool has_loss) {
+  for (const PartitionCopy& copy : result.partitions) {
+    if (!copy.corruption) continue;
+    print_error(text("copied with the source's corruption: {}", to_string(*copy.corruption)));
+    has_loss = true;
+  }
+  if (has_loss) print_error("the copy is incomplete: records are missing or corrupt in the source");
+  int code = has_loss ? kExitDamaged : kExitFine;
+  for (const MissingPartition& missing : result.missing) {
+    print_error(text("the copy is incomplete; left out {} ({})", to_string(missing.name),
+                     to_string(missing.reason)));
+    print_step_for_missing(missing, data_dir);
+    code = std::max(code, exit_code_of(missing.reason));
+  }
+  return code;
+}
+
+Json checkpoint_json(const DataDirectoryCopy& result, bool is_data_dir, bool has_loss, bool ok) {
+  Json partitions = Json::array();
+  for (const PartitionCopy& copy : result.partitions) {
+    partitions.push(Json::object(
+        {{"ok", !has_loss && !copy.corruption},
+         {"directory", copy.path},
+         {"logStartOffset", copy.log_start},
+         {"logEndOffset", copy.log_end},
+         {"segments", copy.segments},
+         {"corruption", copy.corruption ? Json(to_string(*copy.corruption)) : Json()}}));
+  }
+  if (!is_data_dir) return partitions.items().front();
+  Json missing = Json::array();
+  for (const MissingPartition& partition : result.missing) {
+    missing.push(Json::object({{"topic", partition.name.topic},
+                               {"partition", partition.name.partition},
+                               {"reason", to_string(partition.reason)}}));
+  }
+  return Json::object({{"ok", ok}, {"partitions", partitions}, {"missing", missing}});
+}
+
+int run(const CheckpointArguments& arguments) {
+  const auto io = system_io();
+  if (!io.ok()) return fail(io.error());
+  const auto listing = list_partitions((*io)->files(), arguments.directory);
+  if (!listing.ok()) return fail(listing.error());
+  for (const auto& [path, reason] : listing->skipped) {
+    if (!path.ends_with("/__cluster_metadata-0") &&
+        std::ranges::count(listing->journal_guards, path) == 0)
+      print_error(text("{}: not copied: {}", path, reason));
+  }
+  bool has_loss = false;
+  const auto result = make_checkpoint(**io, *listing, arguments, has_loss);
+  if (!result.ok()) return fail(result.error());
+  for (const PartitionCopy& copy : result->partitions) {
+    if (arguments.json) continue;
+    print_line("{}: copied {}, log end offset {}", copy.path, count_text(copy.segments, "segment"),
+               copy.log_end);
+  }
+  const int code = report_faults(*result, listing->data_dir, has_loss);
+  if (arguments.json) {
+    print_line(
+        "{}", to_text(checkpoint_json(*result, listing->is_data_dir, has_loss, code == kExitFine)));
+  }
+  return code;
+}
+
+}  // namespace
+
+void add_checkpoint(Cli& cli) {
+  const auto arguments = std::make_shared<CheckpointArguments>();
+  cli.add("checkpoint",
+          "Make a durable copy of a partition or data directory.\n"
+          "A broker may be writing to the source, which is not modified. The copy is\n"
+          "independent, and uses reflinks where possible. DEST is created if missing and\n"
+          "must not be in use. To copy a whole data directory, DEST must be empty.\n"
+          "Every batch is checked. Corruption, and any partition that the copy lacks, is\n"
+          "reported and makes the command fail after it has copied the rest.",
+          "oncelog checkpoint /var/lib/kafka/data/orders-0 /var/lib/kafka/backup")
+      .path("DIR", arguments->directory, "partition directory or data directory")
+      .path("DEST", arguments->destination, "destination data directory")
+      .flag("--hard-links", arguments->hard_links,
+            "hard-link sealed segments; a truncation by Kafka then affects both copies")
+      .flag("--json", arguments->json, "print a JSON object")
+      .action([arguments] { return run(*arguments); });
+}
+
+}  // namespace oncelog::tools

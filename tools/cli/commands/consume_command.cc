@@ -1,0 +1,215 @@
+// `oncelog consume`: the records of a partition as lines, read from its files.
+#include <charconv>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "oncelog/inspect.h"
+
+#include "tools/common/commands.h"
+#include "tools/common/json.h"
+#include "tools/common/partition/partition.h"
+#include "tools/common/partition/reader_io.h"
+#include "tools/common/partition/record_json.h"
+#include "tools/common/text.h"
+#include "tools/common/times.h"
+
+namespace oncelog::tools {
+namespace {
+
+constexpr std::chrono::milliseconds kFollowInterval{200};
+constexpr int kReopensMax = 1000;
+
+struct ConsumeArguments {
+  std::string directory;
+  std::string from = "earliest";
+  std::string from_time;
+  std::optional<std::int64_t> last;
+  std::optional<std::int64_t> count_max;
+  std::optional<std::int64_t> high_watermark;
+  bool read_committed = false;
+  bool follow = false;
+  bool keys = false;
+  bool offsets = false;
+  bool json = false;
+
+  Isolation isolation() const {
+    return read_committed ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
+  }
+};
+
+std::string as_text(const OptionalBytes& bytes) {
+  std::string out;
+  if (!bytes) return out;
+  out.reserve(bytes->size());
+  for (const std::byte byte : *bytes)
+    out += static_cast<char>(byte);
+  return out;
+}
+
+void print_record(const RecordView& record, const ConsumeArguments& options) {
+  std::string line;
+  if (options.json) {
+    line = to_text(record_to_json(record));
+  } else {
+    if (options.offsets) line += std::to_string(record.offset) + '\t';
+    if (options.keys) line += (record.key ? as_text(record.key) : "null") + '\t';
+    line += record.value ? as_text(record.value) : "null";
+  }
+  line += '\n';
+  std::fwrite(line.data(), 1, line.size(), stdout);
+}
+
+Result<Offset> start_of(const PartitionInspector& reader, const ConsumeArguments& options) {
+  if (options.last) return reader.offset_of_last(*options.last, options.isolation());
+  if (const auto time = parse_time(options.from_time)) {
+    ONCELOG_TRY_ASSIGN(const auto found, reader.offset_for_time(*time));
+    return found.value_or(reader.offsets().log_end);
+  }
+  if (options.from == "earliest") return reader.offsets().log_start;
+  if (options.from == "latest")
+    return options.read_committed ? reader.offsets().last_stable : reader.offsets().high_watermark;
+  std::int64_t offset = 0;
+  const char* const end = options.from.data() + options.from.size();
+  const auto parsed = std::from_chars(options.from.data(), end, offset);
+  if (parsed.ec != std::errc{} || parsed.ptr != end || offset < 0)
+    return make_error(ErrorCode::kInvalidArgument,
+                      "--from must be an offset, earliest or latest, not " + options.from);
+  return offset;
+}
+
+struct ConsumePosition {
+  Offset next = kNoOffset;
+  std::int64_t records = 0;
+};
+
+/// Prints what there is from `progress.next` on. True when --max is reached, or nobody reads on.
+Result<bool> print_new(const PartitionInspector& reader, const ConsumeArguments& options,
+                       ConsumePosition& progress, Progress& meter) {
+  const auto wanted = [&] {
+    const bool more = !options.count_max || progress.records < *options.count_max;
+    return more && std::ferror(stdout) == 0;
+  };
+  if (!wanted()) return true;
+  const auto next =
+      reader.read({progress.next, options.isolation()}, [&](const RecordView& record) {
+        print_record(record, options);
+        if (record.value) meter.advance(std::ssize(*record.value));
+        ++progress.records;
+        progress.next = record.offset + 1;
+        return wanted();
+      });
+  if (!next.ok()) return next.error();
+  progress.next = *next;
+  return !wanted();
+}
+
+void explain_early_stop(const PartitionInspector& reader, const ConsumeArguments& options,
+                        Offset next) {
+  const PartitionOffsets& offsets = reader.offsets();
+  const std::string& path = reader.directory().path;
+  if (next < offsets.log_end) {
+    const bool unstable = options.read_committed && offsets.last_stable < offsets.high_watermark;
+    print_error(
+        text("{}: stopped at the {} {}; not read: {}; {}", path,
+             unstable ? "last stable offset" : "high watermark",
+             unstable ? offsets.last_stable : offsets.high_watermark,
+             offset_range_text(next, offsets.log_end - 1),
+             unstable ? "see `oncelog explain-lso`"
+                      : text("use --high-watermark {} to read to the log end", offsets.log_end)));
+  }
+  // A running broker is often in the middle of a write.
+  const Verdict verdict = reader.recovery_report().verdict;
+  if (verdict != Verdict::kNone && (verdict != Verdict::kTornTail || !reader.directory().in_use))
+    print_error(text(
+        "{}: the log has invalid or missing data that was not read; see `oncelog verify`", path));
+}
+
+int consume(FileSystem& files, const ConsumeArguments& options) {
+  Progress meter("consuming", 0, Progress::Output::kStream);
+  ConsumePosition progress;
+  for (int reopened = 0;;) {
+    std::optional<Progress> loading;
+    if (progress.next == kNoOffset) loading.emplace(text("loading {}", options.directory));
+    auto reader = PartitionInspector::open(files, options.directory, {options.high_watermark});
+    if (!reader.ok()) return fail(reader.error());
+    if (progress.next == kNoOffset) {
+      const auto start = start_of(*reader, options);
+      if (!start.ok()) return fail(start.error());
+      progress.next = *start;
+      print_notes(reader->directory());
+    }
+    loading.reset();
+    const auto done = print_new(*reader, options, progress, meter);
+    std::fflush(stdout);
+    if (!done.ok()) {
+      const bool deleted = done.error().code == ErrorCode::kNotFound;
+      if (!deleted || ++reopened > kReopensMax) return fail(done.error());
+      // Its writer deleted a segment meanwhile: on with what is there now.
+      if (progress.records == 0) progress.next = kNoOffset;
+      continue;
+    }
+    if (stdout_reader_is_gone()) return kExitFine;
+    if (*done || !options.follow) {
+      if (!*done) explain_early_stop(*reader, options, progress.next);
+      if (options.json)
+        print_line("{}", to_text(Json::object({{"records", progress.records},
+                                               {"nextOffset", progress.next},
+                                               {"facts", facts_json(*reader)}})));
+      return kExitFine;
+    }
+    std::this_thread::sleep_for(kFollowInterval);
+  }
+}
+
+int run(const ConsumeArguments& options) {
+  const bool by_time = !options.from_time.empty();
+  if ((by_time && options.last) || (options.from != "earliest" && (by_time || options.last))) {
+    print_error("--from, --from-time and --last are mutually exclusive");
+    return kExitTrouble;
+  }
+  if (by_time && !parse_time(options.from_time)) {
+    print_error(
+        text("--from-time must be ms since 1970 or a time like 2024-05-01T12:00:00Z, not {}",
+             options.from_time));
+    return kExitTrouble;
+  }
+  const auto io = reader_io();
+  if (!io.ok()) return fail(io.error());
+  return consume(*io->files, options);
+}
+
+}  // namespace
+
+void add_consume(Cli& cli) {
+  const auto options = std::make_shared<ConsumeArguments>();
+  cli.add("consume",
+          "Print a partition's records, one per line.\n"
+          "Reads the files without a lock, so a broker may be running. Stops at the\n"
+          "checkpointed high watermark, which can lag by a few seconds, or longer if\n"
+          "Kafka left it and a single node now serves the directory. Without a\n"
+          "checkpoint it reads to the log end, which may include unacknowledged records.\n"
+          "--follow polls five times a second. --json adds base64 for bytes that are not\n"
+          "UTF-8, and `produce --input-format json` reads it back.",
+          "oncelog consume data/orders-0 --read-committed --from 1200 --max 10")
+      .path("DIR", options->directory, "partition directory")
+      .text("--from", options->from, "first offset, or earliest (default) or latest")
+      .text("--from-time", options->from_time,
+            "start at this timestamp: ms since 1970, or 2024-05-01T12:00:00Z")
+      .number("--last", options->last, "start this many records before the end", 0)
+      .number("--max", options->count_max, "stop after this many records", 0)
+      .flag("--read-committed", options->read_committed,
+            "skip aborted records and stop at the last stable offset")
+      .flag("--follow", options->follow, "wait for more records at the end")
+      .flag("--keys", options->keys, "print the key and a tab before the value")
+      .flag("--offsets", options->offsets, "print the offset and a tab first")
+      .flag("--json", options->json, "print a JSON object per record, then a summary")
+      .number("--high-watermark", options->high_watermark,
+              "override the checkpointed high watermark", 0)
+      .action([options] { return run(*options); });
+}
+
+}  // namespace oncelog::tools

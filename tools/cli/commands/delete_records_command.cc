@@ -1,0 +1,78 @@
+// `oncelog delete-records`: moves the log start of a partition up.
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "tools/common/commands.h"
+#include "tools/common/json.h"
+#include "tools/common/partition/log_edit.h"
+#include "tools/common/partition/partition.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools {
+namespace {
+
+struct DeleteArguments : WriteFlags {
+  std::string directory;
+  std::int64_t before = 0;
+  bool force = false;
+};
+
+struct Deleted {
+  Offset previous_log_start = 0;
+  Offset log_start = 0;
+  std::size_t segments = 0;
+};
+
+int run(const DeleteArguments& arguments) {
+  arguments.announce();
+  Deleted deleted;
+  const auto delete_records = [&](const EditedLog& edited) -> Status {
+    deleted.previous_log_start = edited.before.log_start;
+    ONCELOG_TRY_ASSIGN(deleted.log_start, edited.log.delete_records(arguments.before));
+    ONCELOG_TRY_ASSIGN(deleted.segments, edited.log.apply_retention());
+    return edited.remove_deleted_files();
+  };
+  const Status status = edit_log({.directory = arguments.directory,
+                                  .dry_run = arguments.dry_run,
+                                  .refuses_internal_topics = !arguments.force,
+                                  .cluster_alternative = "use kafka-delete-records.sh"},
+                                 delete_records);
+  if (!status.ok()) {
+    Error error = status.error();
+    if (error.code == ErrorCode::kOffsetOutOfRange) error.offset = kNoOffset;  // in the message
+    return fail(error);
+  }
+  const std::string directory = absolute_path(arguments.directory);
+  if (arguments.json) {
+    arguments.print_json(Json::object({{"ok", true},
+                                       {"directory", directory},
+                                       {"previousLogStartOffset", deleted.previous_log_start},
+                                       {"logStartOffset", deleted.log_start},
+                                       {"segmentsDeleted", deleted.segments}}));
+  } else {
+    print_line("{}: deleted {} and {}; log start offset {}", directory,
+               offset_range_text(deleted.previous_log_start, deleted.log_start - 1),
+               count_text(deleted.segments, "segment"), deleted.log_start);
+  }
+  return kExitFine;
+}
+
+}  // namespace
+
+void add_delete_records(Cli& cli) {
+  const auto arguments = std::make_shared<DeleteArguments>();
+  Command command =
+      cli.add("delete-records",
+              "Delete the records below an offset.\n"
+              "Advances the log start offset and deletes the segments that are entirely below\n"
+              "it. Locks the data directory, so the broker must be stopped.",
+              "oncelog delete-records /var/lib/kafka/data/orders-0 120000");
+  command.path("DIR", arguments->directory, "partition directory")
+      .required_number("OFFSET", arguments->before,
+                       "new log start offset, or -1 for the high watermark", -1)
+      .flag("--force", arguments->force, "allow an internal topic");
+  arguments->declare(command).action([arguments] { return run(*arguments); });
+}
+
+}  // namespace oncelog::tools

@@ -1,0 +1,292 @@
+// `oncelog recover`: opens logs as a writer would, reports what recovery did, closes them cleanly.
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <sstream>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/recorded_loss.h"
+#include "oncelog/recovery_report.h"
+
+#include "tools/common/commands.h"
+#include "tools/common/io_files.h"
+#include "tools/common/metadata/member_marker.h"
+#include "tools/common/partition/each_partition.h"
+#include "tools/common/partition/log_edit.h"
+#include "tools/common/partition/partition.h"
+#include "tools/common/partition/repair_advice.h"
+#include "tools/common/partition/report_json.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools {
+namespace {
+
+struct RecoverArguments : WriteFlags {
+  std::string path;
+  std::string on_damage;
+  std::string on_holed_tail;
+  bool accept_loss = false;
+};
+
+LogOptions log_options(const RecoverArguments& options, LogOptions out) {
+  if (options.on_damage == "cut") out.on_damage = OnDamage::kCut;
+  if (options.on_damage == "read_only") out.on_damage = OnDamage::kReadOnly;
+  if (options.on_holed_tail == "fail") out.on_holed_tail = OnHoledTail::kFail;
+  return out;
+}
+
+/// Truncating corrupt data may have removed the markers of transactions that had ended.
+Result<std::vector<std::string>> steps_after_recovery(const Log& log, FileSystem& files,
+                                                      const std::string& data_dir) {
+  std::vector<TruncatedTxn> open;
+  if (log.recovery_report().verdict == Verdict::kDamage &&
+      log.options().on_damage == OnDamage::kCut) {
+    if (is_member_directory(files, data_dir)) return std::vector<std::string>{kCatchUpReplica};
+    ONCELOG_TRY_ASSIGN(const LogState state, log.state());
+    open.reserve(state.open_txns.size());
+    for (const OpenTxnInfo& txn : state.open_txns)
+      open.push_back({txn.producer_id, txn.first_offset});
+  }
+  return steps_for_open_transactions(files, data_dir, log.directory(), open);
+}
+
+Json losses_json(const std::vector<RecordedLoss>& losses, bool accepted) {
+  Json list = Json::array();
+  for (const RecordedLoss& loss : losses) {
+    list.push(Json::object({{"firstOffset", loss.first_offset},
+                            {"lastOffset", loss.last_offset},
+                            {"accepted", accepted}}));
+  }
+  return list;
+}
+
+/// The partitions that need attention, for the end of a long report.
+struct RecoverSummary {
+  void print(std::size_t partitions) const {
+    print_line("summary: {} partitions, {} with a truncated tail, problems: {}", partitions,
+               truncated, problems.size());
+    for (const std::string& problem : problems)
+      print_line("  {}", problem);
+  }
+
+  std::size_t truncated = 0;
+  std::vector<std::string> problems;
+};
+
+/// Opens one log and describes it.
+Result<Json> recover_one(Store& store, FileSystem& files, const std::string& directory,
+                         const RecoverArguments& options, RecoverSummary& summary) {
+  ONCELOG_TRY_ASSIGN(const PartitionPlace place, partition_place(directory));
+  ONCELOG_TRY_ASSIGN(const auto log,
+                     open_for_maintenance(store, files, place,
+                                          log_options(options, settings_of(store, place.name))));
+  ONCELOG_TRY_ASSIGN(auto steps, steps_after_recovery(*log, files, place.root));
+  ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
+                     options.accept_loss ? accept_recorded_losses(files, log->directory())
+                                         : list_recorded_losses(files, log->directory()));
+  if (!losses.empty() && !options.accept_loss) {
+    steps.push_back(is_member_directory(files, place.root) ? kCopyReplicaAgain
+                                                           : step_for_recorded_loss(directory));
+  }
+  const RecoveryReport& report = log->recovery_report();
+  const LogOffsets offsets = log->offsets();
+  if (!options.json) {
+    print_line("{}: {}", directory, log_range_text(offsets.log_start, offsets.log_end));
+    print_lines(to_string(report));
+    if (!losses.empty() && options.accept_loss) print_line("the loss is acknowledged");
+    for (const std::string& step : steps)
+      print_line("next: {}", step);
+  }
+  ONCELOG_TRY(log->close());
+  if (report.verdict == Verdict::kDamage) {
+    summary.problems.push_back(directory + ": corrupt");
+  } else if (!losses.empty() && !options.accept_loss) {
+    summary.problems.push_back(directory + ": lost records");
+  } else if (report.verdict != Verdict::kNone) {
+    ++summary.truncated;
+  }
+  return Json::object({{"directory", directory},
+                       {"logStartOffset", offsets.log_start},
+                       {"logEndOffset", offsets.log_end},
+                       {"highWatermark", offsets.high_watermark},
+                       {"lastStableOffset", offsets.last_stable},
+                       {"nextSteps", Json::Array(steps.begin(), steps.end())},
+                       {"report", report_json(report)},
+                       {"losses", losses_json(losses, options.accept_loss)}});
+}
+
+/// The partitions that the offset checkpoints list but that have no directory. Unlike
+/// `find_absent_partitions` it includes entries at offset 0, which also make a backup fail.
+std::set<TopicPartition> find_missing_partitions(const PartitionListing& listing) {
+  std::set<TopicPartition> missing;
+  if (!listing.is_data_dir) return missing;
+  for (const char* const kind : {"recovery-point", "replication", "log-start"}) {
+    const auto content = read_text_file(text("{}/{}-offset-checkpoint", listing.data_dir, kind));
+    if (!content.ok()) continue;  // the store reports an unreadable file
+    std::istringstream fields(*content);
+    std::string topic;
+    std::string partition;
+    Offset number = 0;
+    fields >> number >> number;  // the version and the number of entries
+    while (fields >> topic >> partition >> number) {
+      if (auto name = parse_partition_name(text("{}-{}", topic, partition)))
+        missing.insert(*std::move(name));
+    }
+  }
+  std::erase_if(missing, [&](const TopicPartition& name) {
+    const std::string path = text("{}/{}", listing.data_dir, to_string(name));
+    // An unreadable directory, or one of an unfinished move or deletion, is not a loss.
+    const auto is_its_directory = [&](const PartitionListing::Skipped& other) {
+      return other.path == path ||
+             (other.path.starts_with(path + ".") && !other.path.ends_with("-stray"));
+    };
+    return std::ranges::count(listing.partitions, path) > 0 ||
+           std::ranges::any_of(listing.skipped, is_its_directory);
+  });
+  return missing;
+}
+
+/// Deleting a log removes its checkpoint entries. Creation fails if the log exists anywhere, so
+/// this cannot delete records.
+Status forget_partition(Store& store, const TopicPartition& name) {
+  ONCELOG_TRY(store.create_logs({NewLog{name}}).front().log.status());
+  return store.delete_log(name);
+}
+
+/// Warns of each missing partition, or forgets it with --accept-loss. Returns the exit code.
+int recover_missing(Store& store, const PartitionListing& listing, const RecoverArguments& options,
+                    Json::Array& reports) {
+  int code = kExitFine;
+  const std::vector<LogSummary> logs = store.logs();
+  for (const TopicPartition& name : find_missing_partitions(listing)) {
+    const std::string path = text("{}/{}", listing.data_dir, to_string(name));
+    const auto known = std::ranges::find(logs, name, &LogSummary::name);
+    if (known != logs.end()) {
+      if (known->directory != path)
+        print_error(
+            text("{}: has a checkpoint entry, but the log is in {}", path, known->directory));
+      continue;
+    }
+    bool is_forgotten = false;
+    if (options.accept_loss) {
+      const Status forgotten = forget_partition(store, name);
+      is_forgotten = forgotten.ok();
+      if (!is_forgotten) code = std::max(code, fail(forgotten.error()));
+    } else {
+      print_error(
+          text("{}: has a checkpoint entry but no directory; restore it from a replica or "
+               "backup, or forget it with `oncelog recover {} --accept-loss`",
+               path, as_shell_argument(listing.data_dir)));
+    }
+    if (is_forgotten && !options.json)
+      print_line("{}: has no directory; its checkpoint entries are removed", path);
+    reports.push_back(Json::object({{"directory", path}, {"accepted", is_forgotten}}));
+  }
+  return code;
+}
+
+/// Returns the losses of the data directory's journals. Opening the store has printed them.
+Result<std::vector<RecordedLoss>> recover_journal_losses(FileSystem& files,
+                                                         const PartitionListing& listing,
+                                                         bool accept, bool json) {
+  ONCELOG_TRY_ASSIGN(std::vector<RecordedLoss> losses,
+                     accept ? accept_recorded_losses(files, listing.data_dir)
+                            : list_recorded_losses(files, listing.data_dir));
+  if (losses.empty() || json) return losses;
+  if (accept) {
+    print_line("{}: the loss of journal records is acknowledged", listing.data_dir);
+  } else {
+    print_line("next: {}", step_for_recorded_loss(listing.data_dir));
+  }
+  return losses;
+}
+
+Result<int> recover_all(const RecoverArguments& options) {
+  ONCELOG_TRY_ASSIGN(const auto io, writer_io(options.dry_run));
+  ONCELOG_TRY_ASSIGN(const PartitionListing listing, list_partitions(io->files(), options.path));
+  for (const std::string& directory : listing.partitions) {
+    ONCELOG_TRY(partition_place(directory));
+    ONCELOG_TRY(check_may_modify(directory));
+  }
+  std::shared_ptr<Store> store;
+  // A journal of deleted logs would prevent their restoration from a backup.
+  if (!listing.partitions.empty() || listing.has_journal ||
+      !find_missing_partitions(listing).empty()) {
+    ONCELOG_TRY_ASSIGN(store, open_store({listing.data_dir}, io));
+  }
+  if (listing.partitions.empty() && !options.json) print_line("{}: no partitions", options.path);
+  int code = report_unreadable(listing);
+  Json::Array logs;
+  RecoverSummary summary;
+  for (const std::string& directory : listing.partitions) {
+    auto recovered = recover_one(*store, io->files(), directory, options, summary);
+    if (recovered.ok()) {
+      logs.push_back(std::move(recovered).value());
+      continue;
+    }
+    code = std::max(code, fail(recovered.error()));
+    summary.problems.push_back(text("{}: not recovered: {}", directory, recovered.error().message));
+    logs.push_back(Json::object({{"directory", directory},
+                                 {"error", to_string(recovered.error().code)},
+                                 {"message", to_string(recovered.error())}}));
+  }
+  Json::Array missing;
+  if (store) code = std::max(code, recover_missing(*store, listing, options, missing));
+  const Status closed = store ? store->close() : Status{};
+  if (!closed.ok()) code = std::max(code, fail(closed.error()));
+  const bool accepts = options.accept_loss && listing.is_data_dir;
+  ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
+                     recover_journal_losses(io->files(), listing, accepts, options.json));
+  if (options.accept_loss) ONCELOG_TRY(revoke_clean_shutdown(io->files(), listing.data_dir));
+  if (!losses.empty() && !accepts) code = std::max<int>(code, kExitDamaged);
+  if (!losses.empty() && !accepts)
+    summary.problems.push_back(listing.data_dir + ": lost journal records");
+  if (!missing.empty() && !accepts)
+    summary.problems.push_back(listing.data_dir + ": missing partitions");
+  if (code != kExitFine && summary.problems.empty())
+    summary.problems.push_back(listing.data_dir + ": see the errors above");
+  if (!options.json && listing.partitions.size() > 1) summary.print(listing.partitions.size());
+  Json::Array journal_losses;
+  for (const RecordedLoss& loss : losses)
+    journal_losses.push_back(Json::object({{"file", loss.file}, {"accepted", accepts}}));
+  if (options.json) {
+    options.print_json(Json::object({{"ok", code == kExitFine},
+                                     {"logs", std::move(logs)},
+                                     {"missing", std::move(missing)},
+                                     {"journalLosses", std::move(journal_losses)}}));
+  }
+  return code;
+}
+
+int run(const RecoverArguments& options) {
+  options.announce();
+  const Result<int> code = recover_all(options);
+  return code.ok() ? *code : fail(code.error());
+}
+
+}  // namespace
+
+void add_recover(Cli& cli) {
+  const auto options = std::make_shared<RecoverArguments>();
+  Command command =
+      cli.add("recover",
+              "Run crash recovery and close the logs cleanly.\n"
+              "Opens one partition, or every partition of a data directory, prints the recovery\n"
+              "report and updates the data directory's checkpoints. Corrupt data is not\n"
+              "modified unless --on-damage says so. Data covered by oncelog.sidecar is not read\n"
+              "again; use `verify` to check every batch. Locks the data directory, so the\n"
+              "broker must be stopped.",
+              "oncelog recover /var/lib/kafka/data/orders-0");
+  command.path("PATH", options->path, "partition directory or data directory")
+      .choice("--on-damage", options->on_damage, {"fail", "read_only", "cut"},
+              "on corrupt durable data: fail, leave it in place, or truncate and keep a copy")
+      .choice("--on-holed-tail", options->on_holed_tail, {"cut", "fail"},
+              "on a hole in unacknowledged data: truncate and keep a copy, or fail")
+      .flag("--accept-loss", options->accept_loss,
+            "acknowledge recorded losses, and forget a data directory's missing partitions");
+  options->declare(command).action([options] { return run(*options); });
+}
+
+}  // namespace oncelog::tools

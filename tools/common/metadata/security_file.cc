@@ -1,0 +1,109 @@
+// Reading and replacing oncelog.security.
+#include "tools/common/metadata/security_file.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <memory>
+#include <span>
+#include <system_error>
+#include <utility>
+
+#include "tools/common/text.h"
+
+namespace oncelog::tools {
+namespace {
+
+constexpr std::size_t kSecurityBytesMax = std::size_t{256} << 20;  // as much as `read_text` reads
+
+Error private_file_error(const std::string& path) {
+  const int code = errno;
+  Error error = make_error(
+      code == ENOSPC || code == EDQUOT ? ErrorCode::kDiskFull : ErrorCode::kIo,
+      text("cannot create a file with mode 0600: {}", std::generic_category().message(code)));
+  error.sys_errno = code;
+  return std::move(error).at(path);
+}
+
+/// The I/O interface chooses a new file's owner but takes no mode. After a chmod, a user who had
+/// opened the file before could still read it, so a real file is created again.
+Result<std::shared_ptr<File>> create_private(FileSystem& files, const std::string& path) {
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kCreate));
+  if (file->native_handle() < 0) {
+    ONCELOG_TRY(file->truncate(0));
+    return file;
+  }
+  struct stat model {};
+  if (::fstat(file->native_handle(), &model) != 0) return private_file_error(path);
+  ONCELOG_TRY(files.unlink(path));
+  const int created = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  if (created < 0) return private_file_error(path);
+  Status owned;
+  if (model.st_uid != ::geteuid() && ::fchown(created, model.st_uid, model.st_gid) != 0 &&
+      errno != EPERM)
+    owned = private_file_error(path);
+  ::close(created);
+  ONCELOG_TRY(owned);
+  return files.open(path, OpenMode::kReadWrite);
+}
+
+}  // namespace
+
+void SecurityFile::apply(const SecurityChange& change) {
+  for (const AclChange& one : change.acls) {
+    if (one.is_added) {
+      acls.insert(one.acl);
+    } else {
+      acls.erase(one.acl);
+    }
+  }
+  apply_credentials(change, credentials);
+}
+
+Result<std::optional<SecurityFile>> load_security_file(FileSystem& files,
+                                                       const std::string& data_dir) {
+  const std::string path = text("{}/{}", data_dir, kSecurityFileName);
+  const Result<std::string> bytes = read_text(files, path);
+  if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound)
+    return std::optional<SecurityFile>();
+  ONCELOG_TRY(bytes.status());
+  ONCELOG_TRY_ASSIGN(SecurityFile contents, decode_security_file(*bytes, path));
+  return std::optional(std::move(contents));
+}
+
+Status save_security_file(FileSystem& files, const std::string& data_dir,
+                          std::string_view encoded) {
+  if (encoded.size() > kSecurityBytesMax) {
+    return make_error(ErrorCode::kPolicyViolation,
+                      text("the ACLs and SCRAM credentials would take {} bytes; the limit is {}",
+                           encoded.size(), kSecurityBytesMax));
+  }
+  const std::string unfinished = text("{}/oncelog.tmp.{}", data_dir, kSecurityFileName);
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, create_private(files, unfinished));
+  ONCELOG_TRY(file->write_at(0, std::as_bytes(std::span(encoded))));
+  ONCELOG_TRY(file->sync());
+  ONCELOG_TRY(file->close());
+  ONCELOG_TRY(files.rename(unfinished, text("{}/{}", data_dir, kSecurityFileName)));
+  ONCELOG_TRY(files.sync_directory(data_dir));
+  return has_security_marker(files, data_dir) ? Status() : create_security_marker(files, data_dir);
+}
+
+Status create_security_marker(FileSystem& files, const std::string& data_dir) {
+  ONCELOG_TRY(files.open(text("{}/{}", data_dir, kSecurityMarkerName), OpenMode::kCreate).status());
+  return files.sync_directory(data_dir);
+}
+
+bool has_security_marker(FileSystem& files, const std::string& data_dir) {
+  return files.stat(text("{}/{}", data_dir, kSecurityMarkerName)).ok();
+}
+
+Error lost_security_file(const std::string& data_dir) {
+  return make_error(ErrorCode::kNotFound,
+                    text("the file with the ACLs and SCRAM credentials is missing; {}",
+                         kSecurityFileRemedy))
+      .at(text("{}/{}", data_dir, kSecurityFileName));
+}
+
+}  // namespace oncelog::tools

@@ -1,0 +1,94 @@
+// The batches and records of a partition for `dump`, read in a stream.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "oncelog/io.h"
+#include "oncelog/partition_files.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "tools/common/json.h"
+#include "tools/common/partition/partition.h"
+#include "tools/common/terminal.h"
+
+namespace oncelog::tools {
+
+/// What `dump` leaves out.
+struct DumpFilter {
+  std::optional<ProducerId> producer_id;
+  std::optional<Offset> from, to;                 ///< offsets, `to` exclusive
+  std::optional<TimestampMs> from_time, to_time;  ///< record timestamps, `to_time` exclusive
+
+  bool takes_batch(const BatchHeader& header) const;
+  bool takes_record(const BatchHeader& header, const RecordView& record) const;
+};
+
+/// What was seen of one segment.
+struct SegmentSummary {
+  Offset base_offset = 0;
+  std::int64_t size = 0;
+  std::int64_t batches = 0;
+  Offset next_offset = 0;
+  TimestampMs largest_timestamp = kNoTimestamp;
+};
+
+/// A place where reading had to stop or a batch that does not open.
+struct UnreadablePlace {
+  std::string file;
+  std::int64_t position = 0;
+  std::string what;
+  Offset offset = 0;  ///< smallest offset that may have stood there
+  bool zero_filled = false;
+};
+
+/// A partition directory, or one file in `directory`.
+struct DumpSource {
+  std::string directory;
+  std::optional<IdentifiedFile> only = {};
+
+  Result<std::vector<PartitionFile>> list(FileSystem& files, PartitionFileKind kind) const;
+};
+
+struct RecordFormat {
+  std::string topic;  ///< selects the decoder; empty: the directory's topic
+  bool text = false;  ///< keys, values and header values as text instead of base64
+};
+
+class BatchDump {
+ public:
+  /// Returns whether more is wanted.
+  using Visit = std::function<bool(const Json&)>;
+  BatchDump(FileSystem& files, DumpSource source, DumpFilter filter, RecordFormat format,
+            Progress& progress);
+
+  /// Calls `on_batch` for each batch and, when it is set, `on_record` for its records. Continues
+  /// after invalid bytes, I/O errors and batches that are too large to decode, and returns the
+  /// first such error. Skips a segment that a concurrent writer deletes.
+  Status walk(const Visit& on_batch, const Visit& on_record);
+
+  /// Of the last walk.
+  const std::vector<SegmentSummary>& segments() const { return segments_; }
+  const std::vector<UnreadablePlace>& unreadable() const { return unreadable_; }
+
+ private:
+  Status walk_segment(const PartitionFile& log, const Visit& on_batch, const Visit& on_record);
+  bool visit_batch(const PartitionFile& log, const SegmentBatch& batch, const Visit& on_batch,
+                   const Visit& on_record);
+
+  FileSystem& files_;
+  DumpSource source_;
+  RecordFormat format_;
+  Progress& progress_;
+  DumpFilter filter_;
+  std::vector<SegmentSummary> segments_;
+  std::vector<UnreadablePlace> unreadable_;
+  Status over_limit_;  // of the first batch that was too large to decode
+  bool wanted_ = true;
+};
+
+}  // namespace oncelog::tools

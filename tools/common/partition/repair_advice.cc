@@ -1,0 +1,188 @@
+// Chooses a next step for each kind of remaining problem.
+#include "tools/common/partition/repair_advice.h"
+
+#include <algorithm>
+#include <cctype>
+#include <string_view>
+#include <utility>
+
+#include "oncelog/transaction_log.h"
+
+#include "tools/common/metadata/member_marker.h"
+#include "tools/common/partition/overlap_advice.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools {
+namespace {
+
+bool is_overlap(const VerifyFinding& finding) {
+  return finding.what.starts_with("segments overlap");
+}
+
+/// Whether all damage is whole batches missing between two segments. Truncating there would also
+/// remove every later segment.
+bool has_only_gaps(FileSystem& files, const VerifyReport& report) {
+  const auto is_gap = [&](const DamageFinding& damage) {
+    const auto segment = files.stat(text("{}/{}", report.directory.path, damage.file));
+    return damage.kind == DamageFinding::Kind::kBad && segment.ok() &&
+           damage.position == segment->size && damage.last_offset >= damage.first_offset &&
+           damage.last_offset + 1 < report.log_end;
+  };
+  return !report.recovery.damage.empty() && std::ranges::all_of(report.recovery.damage, is_gap);
+}
+
+std::string step_for_file(FileSystem& files, const std::string& directory,
+                          const std::string& file) {
+  const std::string path = text("{}/{}", directory, file);
+  const auto found = files.stat(path);
+  if (found.ok() && found->type == FileType::kDirectory) {
+    return text("rename the directory {0} with `mv {1} {1}.moved`, and repair again", file,
+                as_shell_argument(path));
+  }
+  if (!file.ends_with(".log"))
+    return text("repair cannot correct {}: restore it from a replica or backup", file);
+  if (!found.ok() || found->type != FileType::kRegular) {
+    return text(
+        "{} is not a regular file: mount the disk that it links to, or restore the segment from a "
+        "replica or backup",
+        file);
+  }
+  return text(
+      "repair cannot correct {}: keep the file, whose other records are intact, or restore the "
+      "partition from a replica or backup",
+      file);
+}
+
+std::string step_for_finding(FileSystem& files, const VerifyFinding& finding,
+                             const PartitionRepair& repair) {
+  const std::string& directory = repair.before.directory.path;
+  const std::string path = as_shell_argument(directory);
+  if (finding.file == "partition.metadata") {
+    return text(
+        "look up the topic id in another partition's partition.metadata or with "
+        "kafka-topics.sh --describe, and run `oncelog repair {} --topic-id ID`",
+        path);
+  }
+  if (finding.file.starts_with("oncelog-lost-")) return step_for_recorded_loss(directory);
+  if (repair.needs_truncation && has_only_gaps(files, repair.before)) {
+    return text(
+        "restore the missing segments from a replica or backup, or accept the gaps and keep all "
+        "other records with `rm {0}/oncelog.sidecar && oncelog recover {0} --accept-loss`",
+        path);
+  }
+  if (repair.needs_truncation) {
+    return text(
+        "restore the partition from a replica or backup if you can; otherwise `oncelog "
+        "repair {} --cut` truncates the log and keeps a copy of the removed bytes",
+        path);
+  }
+  if (!finding.file.empty()) return step_for_file(files, directory, finding.file);
+  if (finding.offset < 0) return "restore the partition from a replica or backup";
+  return text(
+      "restore the segment with offset {} from a replica or backup, or accept the gap with "
+      "`oncelog recover {} --accept-loss`",
+      finding.offset, path);
+}
+
+std::vector<std::string> steps_for_overlapping_log(FileSystem& files,
+                                                   const std::string& directory) {
+  Result<std::vector<std::string>> steps = steps_for_overlaps(files, directory);
+  if (steps.ok() && !steps->empty()) return std::move(steps).value();
+  return {text("keep all segments, and restore the partition from a replica or backup{}",
+               steps.ok() ? "" : "; comparing them failed: " + to_string(steps.error()))};
+}
+
+/// Accepting a gap or ending a transaction locally would make the replica diverge.
+std::vector<std::string> steps_for_replica(const PartitionRepair& repair) {
+  std::vector<std::string> steps;
+  if (repair.truncation) steps.emplace_back(kCatchUpReplica);
+  if (!repair.remaining.empty()) steps.emplace_back(kCopyReplicaAgain);
+  if (repair.needs_truncation) {
+    steps.push_back(
+        text("`oncelog repair {} --cut` truncates the log and keeps a copy of the removed bytes; "
+             "the broker then copies the rest from the leader, if another replica has it",
+             as_shell_argument(repair.before.directory.path)));
+  }
+  return steps;
+}
+
+}  // namespace
+
+std::string as_shell_argument(const std::string& path) {
+  const auto is_plain = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
+           std::string_view("/._-").find(c) != std::string_view::npos;
+  };
+  if (std::ranges::all_of(path, is_plain)) return path;
+  std::string quoted(1, '\'');
+  for (const char c : path)
+    quoted.append(c == '\'' ? std::string_view("'\\''") : std::string_view(&c, 1));
+  return quoted.append(1, '\'');
+}
+
+std::string step_for_recorded_loss(const std::string& directory) {
+  return text(
+      "restore the partition from a replica or backup, or reset the consumers that had read the "
+      "lost offsets and acknowledge the loss with `oncelog recover {} --accept-loss`",
+      as_shell_argument(directory));
+}
+
+std::vector<std::string> steps_for_open_transactions(
+    FileSystem& files, const std::string& data_dir, const std::string& directory,
+    const std::vector<TruncatedTxn>& transactions) {
+  std::vector<std::string> steps;
+  if (transactions.empty()) return steps;
+  const auto coordinator = read_transaction_log(files, {data_dir});
+  for (const TruncatedTxn& txn : transactions) {
+    const auto* const entry = coordinator.ok() ? coordinator->find(txn.producer_id) : nullptr;
+    const std::string subject =
+        text("the transaction of producer {}{} from offset {}", txn.producer_id,
+             entry == nullptr ? "" : text(" (transactional id {})", entry->transactional_id),
+             txn.first_offset);
+    const std::string command =
+        text("oncelog abort-txn {} {}", as_shell_argument(directory), txn.first_offset);
+    if (!txn.marker) {
+      steps.push_back(
+          text("{} is open, and its marker may be in the removed bytes; unless it is still "
+               "running, end it with `{}`, adding --commit if it had committed",
+               subject, command));
+      continue;
+    }
+    const bool commits = txn.marker == ControlType::kCommit;
+    steps.push_back(
+        text("{} is open again: the producer's next readable marker was {} at offset {}; "
+             "end it with `{}{}`, unless the corrupt bytes held an earlier marker",
+             subject, commits ? "COMMIT" : "ABORT", txn.marker_offset, command,
+             commits ? " --commit" : ""));
+  }
+  return steps;
+}
+
+std::vector<std::string> steps_after_repair(FileSystem& files, const PartitionRepair& repair) {
+  const PartitionDirectory& directory = repair.before.directory;
+  if (is_member_directory(files, directory.data_dir)) return steps_for_replica(repair);
+  if (std::ranges::any_of(repair.remaining, is_overlap))
+    return steps_for_overlapping_log(files, directory.path);
+  std::vector<std::string> steps;
+  if (const auto& truncation = repair.truncation) {
+    steps = steps_for_open_transactions(files, directory.data_dir, directory.path,
+                                        truncation->open_transactions);
+    if (truncation->previous_end > truncation->log_end) {
+      steps.push_back(
+          text("reset consumers that are past offset {}, because the removed offsets will be "
+               "assigned again",
+               truncation->log_end));
+    }
+  }
+  if (repair.needs_truncation && repair.remaining.empty()) {
+    steps.push_back(text("the log ends in an interrupted write; `oncelog recover {}` truncates it",
+                         as_shell_argument(directory.path)));
+  }
+  for (const VerifyFinding& finding : repair.remaining) {
+    std::string step = step_for_finding(files, finding, repair);
+    if (std::ranges::find(steps, step) == steps.end()) steps.push_back(std::move(step));
+  }
+  return steps;
+}
+
+}  // namespace oncelog::tools

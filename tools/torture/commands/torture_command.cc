@@ -1,0 +1,198 @@
+// `oncelog torture`: tries to make the engine lose data.
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tools/common/commands.h"
+#include "tools/common/text.h"
+#include "tools/torture/commands/guarantee_report.h"
+#include "tools/torture/commands/history_option.h"
+#include "tools/torture/commands/seed_range.h"
+#include "tools/torture/commands/torture_html.h"
+#include "tools/torture/commands/torture_parts.h"
+#include "tools/torture/commands/torture_report.h"
+#include "tools/torture/sim/describe.h"
+#include "tools/torture/sim/seeds.h"
+#include "tools/torture/sim/shrink.h"
+
+namespace oncelog::tools {
+namespace {
+
+struct TortureArguments {
+  std::optional<std::int64_t> seconds;
+  std::optional<std::int64_t> states;
+  std::string seeds;
+  std::int64_t threads = 2;
+  std::string html;
+  std::string workload;
+  std::string history;
+  bool json = false;
+};
+
+struct TortureSeedArguments {
+  std::int64_t seed = 1;
+  std::string workload;
+  std::string history;
+};
+
+constexpr const char* kWorkloadHelp = "run only this workload: log, store, security or corruption";
+
+Result<torture::Workloads> parse_workload(const std::string& name) {
+  if (name.empty()) return torture::Workloads::kBoth;
+  if (name == "log") return torture::Workloads::kLog;
+  if (name == "store") return torture::Workloads::kStore;
+  if (name == "security") return torture::Workloads::kSecurity;
+  if (name == "corruption") return torture::Workloads::kCorruption;
+  return make_error(ErrorCode::kInvalidArgument,
+                    "--workload must be log, store, security or corruption, got '" + name + "'");
+}
+
+Status export_seed_history(const std::string& path, const torture::RunOptions& run) {
+  return export_history(path, [&run](std::ostream& out) { write_seed_history(run, out); });
+}
+
+int run_sim(const TortureArguments& options) {
+  const Result<SeedRange> range = choose_seeds(options.seeds);
+  if (!range.ok()) return fail(range.error());
+  const Result<torture::Workloads> workloads = parse_workload(options.workload);
+  if (!workloads.ok()) return fail(workloads.error());
+  if (const Status cleared = clear_history(options.history); !cleared.ok())
+    return fail(cleared.error());
+  torture::SeedsOptions seeds;
+  seeds.workloads = *workloads;
+  name_seed_on_crash("sim", seeds);
+  seeds.first = range->first;
+  seeds.last = range->last;
+  seeds.states = static_cast<std::uint64_t>(options.states.value_or(0));
+  if (options.seconds || !options.states) seeds.seconds = range->seconds(options.seconds);
+  seeds.threads = static_cast<std::uint32_t>(options.threads);
+  ProgressLine line;
+  std::vector<std::pair<double, double>> curve{{0, 0}};
+  seeds.progress = [&](const torture::Tally& tally, double seconds) {
+    curve.emplace_back(seconds, static_cast<double>(tally.states));
+    line.show(text("{:.0f} s: {} crash states, {} recoveries, {} violations", seconds, tally.states,
+                   tally.recoveries, tally.violations));
+  };
+  const torture::SeedsResult result = run_seeds(seeds);
+  line.show("");
+  for (const torture::Failure& failure : result.tally.failures)
+    print_failure("sim", failure);
+  if (!options.html.empty()) {
+    const Status written = write_html(sim_html(result, std::move(curve)), options.html);
+    if (!written.ok()) return fail(written.error());
+  }
+  if (options.json) {
+    print_line("{}", to_text(summary_json("sim", result)));
+  } else {
+    print_summary(result);
+  }
+  if (result.tally.violations == 0) return kExitFine;
+  const Status exported = export_seed_history(
+      options.history, {.seed = result.tally.failures.front().seed, .workloads = *workloads});
+  return exported.ok() ? kExitDamaged : fail(exported.error());
+}
+
+int run_replay(const TortureSeedArguments& options) {
+  const Result<torture::Workloads> workloads = parse_workload(options.workload);
+  if (!workloads.ok()) return fail(workloads.error());
+  torture::RunOptions run;
+  run.seed = static_cast<std::uint64_t>(options.seed);
+  run.workloads = *workloads;
+  const Status exported = export_seed_history(options.history, run);
+  if (!exported.ok()) return fail(exported.error());
+  run.trace = [](const std::string& lines) { print_lines(lines); };
+  const torture::RunResult result = run_seed(run);
+  for (const torture::Failure& failure : result.tally.failures)
+    print_failure("replay", failure);
+  print_guarantees(result.tally.checks);
+  print_line("seed {}: {} crash states, {} violations, trace hash {:016x}", run.seed,
+             result.tally.states, result.tally.violations, result.trace_hash);
+  return result.tally.violations == 0 ? kExitFine : kExitDamaged;
+}
+
+int run_shrink(const TortureSeedArguments& options) {
+  if (const Status cleared = clear_history(options.history); !cleared.ok())
+    return fail(cleared.error());
+  const Result<torture::Workloads> workloads = parse_workload(options.workload);
+  if (!workloads.ok()) return fail(workloads.error());
+  torture::RunOptions run;
+  run.seed = static_cast<std::uint64_t>(options.seed);
+  run.workloads = *workloads;
+  ProgressLine line;
+  const std::optional<torture::Shrunk> shrunk =
+      shrink(run, [&](std::size_t left) { line.show(text("{} operations left", left)); });
+  line.show("");
+  if (!shrunk) {
+    print_guarantees(run_seed(run).tally.checks);
+    print_line("seed {} has no violation", run.seed);
+    return kExitFine;
+  }
+  print_line("{} of {} operations reproduce the violation ({} runs):", shrunk->operations,
+             shrunk->operations_before, shrunk->runs);
+  run = shrunk->run;
+  run.trace = [](const std::string& lines) { print_lines(lines); };
+  print_guarantees(run_seed(run).tally.checks);
+  print_failure("shrink", shrunk->failure);
+  const Status exported = export_seed_history(options.history, shrunk->run);
+  return exported.ok() ? kExitDamaged : fail(exported.error());
+}
+
+}  // namespace
+
+void add_torture(Cli& cli) {
+  Command command =
+      cli.add("torture",
+              "Run crash and fault-injection tests.\n"
+              "Each mode crashes a workload, recovers it and checks the engine's guarantees.",
+              "oncelog torture sim --seconds 60");
+
+  const auto options = std::make_shared<TortureArguments>();
+  command
+      .add("sim",
+           "Crash seeded workloads on a simulated disk.\n"
+           "Each crash state is recovered and checked. A violation is printed as one JSON line\n"
+           "with its seed, and sets exit code 1.",
+           "oncelog torture sim --seeds 1..100 --json")
+      .number("--seconds", options->seconds, kSecondsHelp, 1, 86400)
+      .number("--states", options->states,
+              "stop after this many crash states instead of 60 seconds", 1)
+      .text("--seeds", options->seeds, kSeedsHelp)
+      .number("--threads", options->threads, "number of seeds to run concurrently", 1, 64)
+      .text("--workload", options->workload, kWorkloadHelp)
+      .text("--history", options->history, kFailingHistoryHelp)
+      .text("--html", options->html, "write a report to this file")
+      .flag("--json", options->json, "print the summary as a JSON object")
+      .action([options] { return run_sim(*options); });
+
+  const auto seed = std::make_shared<TortureSeedArguments>();
+  command
+      .add("replay",
+           "Replay one seed of `torture sim`.\n"
+           "Prints its operations, I/O, requests, responses and violations.",
+           "oncelog torture replay 17")
+      .required_number("SEED", seed->seed, "a seed of `torture sim`", 0)
+      .text("--workload", seed->workload, kWorkloadHelp)
+      .text("--history", seed->history, kHistoryHelp)
+      .action([seed] { return run_replay(*seed); });
+  command
+      .add("shrink",
+           "Minimize a failing seed of `torture sim`.\n"
+           "Removes operations while the same violation occurs, and prints the remaining ones.",
+           "oncelog torture shrink 17")
+      .required_number("SEED", seed->seed, "a seed of `torture sim`", 0)
+      .text("--workload", seed->workload, kWorkloadHelp)
+      .text("--history", seed->history, "write the minimized history to this file as JSON lines")
+      .action([seed] { return run_shrink(*seed); });
+  add_torture_run(command);
+  add_torture_txn(command);
+  add_torture_cluster(command);
+  add_torture_self_test(command);
+  add_torture_disk(command);
+  add_torture_full(command);
+  add_torture_kill(command);
+  add_torture_power(command);
+}
+
+}  // namespace oncelog::tools

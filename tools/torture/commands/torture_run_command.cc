@@ -1,0 +1,153 @@
+// `oncelog torture run`: crash tests of the user's own program.
+#include <limits>
+#include <memory>
+#include <optional>
+#include <random>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "tools/common/html/page.h"
+#include "tools/common/text.h"
+#include "tools/torture/commands/torture_parts.h"
+#include "tools/torture/commands/torture_report.h"
+#include "tools/torture/crash_test/crash_test.h"
+#include "tools/torture/crash_test/report/report.h"
+
+namespace oncelog::tools {
+namespace {
+
+struct TortureRunArguments {
+  crash_test::TestOptions program;
+  std::string crash;
+  std::string file_system;
+  std::string faults;
+  std::optional<std::int64_t> seconds;
+  std::optional<std::int64_t> states;
+  std::optional<std::int64_t> seed;
+  std::string html;
+  bool json = false;
+};
+
+Result<std::vector<crash_test::FaultKind>> parse_fault_kinds(const std::string& list) {
+  std::vector<crash_test::FaultKind> kinds;
+  std::istringstream words(list);
+  for (std::string word; std::getline(words, word, ',');) {
+    if (word != "sync" && word != "space") {
+      return make_error(ErrorCode::kInvalidArgument,
+                        text("--faults: unknown fault '{}'; expected sync or space", word));
+    }
+    kinds.push_back(word == "sync" ? crash_test::FaultKind::kSync : crash_test::FaultKind::kSpace);
+  }
+  return kinds;
+}
+
+Status choose_crash_method(const TortureRunArguments& arguments, crash_test::TestOptions& options) {
+  const auto real = torture::disk::file_system_of(arguments.file_system);
+  if (arguments.file_system == "journaled") options.ordering = MetadataMode::kJournalled;
+  if (arguments.crash != "kill" && !real) return {};
+  if (!options.faults.empty() || !options.recover.empty()) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "--faults and --recover need power loss with --fs posix or --fs journaled");
+  }
+  if (arguments.crash == "kill") {
+    options.method = crash_test::Method::kKill;
+    return {};
+  }
+  const std::optional<std::string> why = crash_test::why_no_block_recorder(*real);
+  if (!why) {
+    options.method = crash_test::Method::kBlocks;
+    options.file_system = *real;
+    return {};
+  }
+  const std::string problem =
+      text("cannot simulate power loss on {}: {}", arguments.file_system, *why);
+  if (arguments.crash == "power") return make_error(ErrorCode::kIo, problem);
+  options.on_warning(problem + "; using --fs journaled");
+  options.ordering = MetadataMode::kJournalled;
+  return {};
+}
+
+Result<crash_test::TestOptions> plan_program(const TortureRunArguments& arguments) {
+  crash_test::TestOptions options = arguments.program;
+  options.on_warning = [](const std::string& warning) { print_error("WARNING: " + warning); };
+  if (options.check.empty() || options.workload.empty() == options.replay.empty())
+    return make_error(ErrorCode::kInvalidArgument,
+                      "give --check, and either --workload or --replay");
+  if (!options.replay.empty()) {
+    options.method = crash_test::Method::kReplay;
+    return options;
+  }
+  if (arguments.states) {
+    options.states = static_cast<std::uint64_t>(*arguments.states);
+    options.seconds = std::numeric_limits<double>::infinity();
+  }
+  if (arguments.seconds) options.seconds = static_cast<double>(*arguments.seconds);
+  options.seed =
+      arguments.seed ? static_cast<std::uint64_t>(*arguments.seed) : std::random_device()();
+  ONCELOG_TRY_ASSIGN(options.faults, parse_fault_kinds(arguments.faults));
+  ONCELOG_TRY(choose_crash_method(arguments, options));
+  return options;
+}
+
+int run_users_program(const TortureRunArguments& arguments) {
+  Result<crash_test::TestOptions> options = plan_program(arguments);
+  if (!options.ok()) return fail(options.error());
+  ProgressLine line;
+  options->on_progress = [&](std::string_view progress) { line.show(progress); };
+  const Result<crash_test::TestResult> result = run_crash_test(*options);
+  line.show("");
+  if (!result.ok()) return fail(result.error());
+  const crash_test::Report report{*options, *result};
+  print_lines(arguments.json ? to_text(report.json()) : report.text());
+  if (!arguments.html.empty()) {
+    const Status written = html::write_page(html_page(report), arguments.html);
+    if (!written.ok()) return fail(written.error());
+  }
+  if (result->failure) return kExitDamaged;
+  return result->interrupted ? kExitTrouble : kExitFine;
+}
+
+}  // namespace
+
+void add_torture_run(Command& torture) {
+  constexpr std::int64_t kDayMs = 86'400'000;
+  const auto arguments = std::make_shared<TortureRunArguments>();
+  auto& program = arguments->program;
+  torture
+      .add("run",
+           "Crash-test your own program.\n"
+           "The workload starts in an empty directory and prints a line for everything that it\n"
+           "considers acknowledged. The check runs in that directory after each crash, reads the\n"
+           "lines printed before the crash, and exits with 0 if all is well. Exits with 1 at\n"
+           "the first failed check, names the missing sync, and keeps the state. Exits with 2 if\n"
+           "nothing was tested.",
+           "oncelog torture run --workload \"$PWD/app write\" --check \"$PWD/app check\"")
+      .text("--workload", program.workload, "shell command that writes")
+      .text("--check", program.check, "shell command that recovers and verifies")
+      .text("--setup", program.setup, "shell command that prepares the directory, durably")
+      .text("--recover", program.recover, "shell command that recovers; it is crashed too")
+      .text("--faults", arguments->faults, "also fail one sync or fill the disk: sync,space")
+      .choice("--crash", arguments->crash, {"auto", "power", "kill"},
+              "kind of crash; auto is power loss, and simulates an unavailable --fs")
+      .choice("--fs", arguments->file_system, {"posix", "journaled", "ext4", "xfs", "btrfs"},
+              "file system that loses power; the first two are simulated, and the others need root")
+      .number("--disk-mib", program.disk_mib, "size of a real file system", 300, 65536)
+      .number("--recording-mib", program.recording_mib, "limit of a recording of system calls", 1,
+              1 << 20)
+      .number("--seconds", arguments->seconds, "time limit (default: 60, or none with --states)", 1,
+              86400)
+      .number("--states", arguments->states, "stop after this many crash states", 1)
+      .seconds("--workload-seconds", program.workload_ms,
+               "crash a workload this long after its first line", 1, kDayMs)
+      .seconds("--check-seconds", program.check_ms, "fail a check that runs this long", 1, kDayMs)
+      .number("--seed", arguments->seed, "seed of the crash points (default: random)", 0)
+      .text("--keep", program.keep,
+            "directory for a failing state (default: the temporary directory)")
+      .text("--replay", program.replay, "run the check on a copy of this kept state")
+      .text("--html", arguments->html, "write a report to this file")
+      .flag("--json", arguments->json, "print the summary as a JSON object")
+      .action([arguments] { return run_users_program(*arguments); });
+}
+
+}  // namespace oncelog::tools

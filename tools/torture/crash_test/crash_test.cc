@@ -1,0 +1,78 @@
+// Creates the run's directory, selects the method, and removes everything but a failing state.
+#include "tools/torture/crash_test/crash_test.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <utility>
+
+#include "storage/io/os_error.h"
+#include "tools/torture/crash_test/methods.h"
+#include "tools/torture/crash_test/trace/directory.h"
+#include "tools/torture/disk/folder.h"
+#include "tools/torture/disk/stop.h"
+
+namespace oncelog::crash_test {
+namespace {
+
+Result<std::string> make_home(const std::string& keep) {
+  std::error_code error;
+  std::filesystem::path parent = keep.empty() ? std::filesystem::temp_directory_path(error)
+                                              : std::filesystem::absolute(keep, error);
+  if (!error) std::filesystem::create_directories(parent, error);
+  if (!error) parent = std::filesystem::canonical(parent, error);
+  if (error) return os_error(error.value(), "cannot create a directory", keep);
+  std::string home = parent / "oncelog-run-XXXXXX";
+  if (::mkdtemp(home.data()) == nullptr) return os_error(errno, "cannot create a directory", home);
+  if (::geteuid() == 0) ::chmod(home.c_str(), 0711);  // a command may switch to another user
+  return home;
+}
+
+Status replay_kept_state(Session& session) {
+  const std::string& kept = session.options().replay;
+  const std::optional<std::string> lines = torture::disk::Folder(kept).read("acknowledged");
+  if (!lines) return os_error(errno, "cannot read a kept state", kept + "/acknowledged");
+  ONCELOG_TRY(copy_directory(kept + "/state", session.work()));
+  ONCELOG_TRY_ASSIGN(const Verdict verdict, session.check(*lines));
+  session.count_state(verdict, *lines, "a kept state");
+  if (session.result().failure) session.result().failure->kept = kept;
+  return {};
+}
+
+Status run_method(Session& session) {
+  const Method& method = session.result().method;
+  if (method == Method::kReplay) return replay_kept_state(session);
+  if (method == Method::kKill) return test_kills(session);
+  if (method == Method::kSystemCalls) ONCELOG_TRY(test_system_calls(session));
+  return method == Method::kBlocks ? test_blocks(session) : Status();
+}
+
+}  // namespace
+
+Result<TestResult> run_crash_test(const TestOptions& options) {
+  ONCELOG_TRY_ASSIGN(const std::string home, make_home(options.keep));
+  torture::disk::stop_on_signals();
+  Session session(options, home);
+  TestResult& result = session.result();
+  result.method = options.method;
+  const Status status = run_method(session);
+  result.seconds = session.elapsed();
+  result.interrupted = torture::disk::stop_wanted();
+  const bool keeps = result.failure && result.failure->kept == home;
+  const Status removed = remove_directory(keeps ? home + "/work" : home);
+  if (!removed.ok()) session.warn(to_string(removed.error()));
+  if (result.interrupted) {
+    session.warn("the run was interrupted");
+  } else if (!status.ok()) {
+    if (!result.failure) return status.error();
+    session.warn("cannot keep or explain the failure: " + to_string(status.error()));
+  } else if (!result.failure && result.workloads > 0 && result.states_with_lines == 0) {
+    session.warn("the workload printed no line before any crash; flush its output after each line");
+  }
+  return std::move(result);
+}
+
+}  // namespace oncelog::crash_test

@@ -1,0 +1,93 @@
+// `torture run`: crashes a user's workload, and runs the user's check on each crash state.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "oncelog/result.h"
+#include "oncelog/sim_disk.h"
+
+#include "tools/torture/crash_test/search/diagnosis.h"
+#include "tools/torture/crash_test/search/timeline.h"
+#include "tools/torture/disk/file_system.h"
+
+namespace oncelog::crash_test {
+
+enum class Method : std::uint8_t {
+  kSystemCalls,  ///< power loss on the simulated disk
+  kBlocks,       ///< power loss on a real file system
+  kKill,
+  kReplay,
+};
+
+struct TestOptions {
+  std::string workload;
+  std::string check;
+  std::string setup;
+  std::string recover;  ///< requires kSystemCalls, as `faults` do
+  std::vector<FaultKind> faults;
+  Method method = Method::kSystemCalls;
+  MetadataMode ordering = MetadataMode::kStrict;
+  torture::disk::FileSystemKind file_system = torture::disk::FileSystemKind::kExt4;
+  std::int64_t disk_mib = 512;
+  std::int64_t recording_mib = 1024;
+  std::int64_t workload_ms = 2000;
+  std::int64_t check_ms = 60'000;
+  double seconds = 60;
+  std::uint64_t states = UINT64_MAX;
+  std::uint64_t seed = 1;
+  std::string keep;    ///< the parent of the run's directory; empty: the temporary directory
+  std::string replay;  ///< the kept state for kReplay
+  std::function<void(std::string_view)> on_progress;
+  std::function<void(const std::string&)> on_warning;
+};
+
+struct CheckFailure {
+  std::string crash;
+  std::string what;
+  std::string output;     ///< the end of what the check printed
+  std::string kept = {};  ///< a directory for `TestOptions::replay`
+  std::optional<Diagnosis> diagnosis = {};
+};
+
+struct Share {
+  std::uint64_t covered = 0;
+  std::uint64_t total = 0;
+};
+
+/// A state that equals a checked one counts as covered.
+struct Coverage {
+  Share call_sites;
+  Share acknowledgements;
+  Share single_operations;
+  Share prefixes;
+  Share faults;
+  std::uint64_t random_subsets = 0;
+  std::uint64_t recovery_states = 0;
+};
+
+struct TestResult {
+  Method method = Method::kSystemCalls;  ///< kBlocks for a workload that needs asynchronous I/O
+  double seconds = 0;
+  std::uint64_t workloads = 0;
+  std::uint64_t states = 0;
+  std::uint64_t states_with_lines = 0;
+  std::optional<Coverage> coverage;     ///< of kSystemCalls
+  std::vector<TimelineEvent> timeline;  ///< up to the failure, or to the end of the first recording
+  std::vector<std::string> warnings;
+  std::optional<CheckFailure> failure;  ///< the first one ends the run
+  bool interrupted = false;
+};
+
+/// Checks at least one state. Fails if the workload does, if a command cannot be executed, or if
+/// the run could not have found a bug. REQUIRES: this process has one thread.
+Result<TestResult> run_crash_test(const TestOptions& options);
+
+/// Why the block recorder cannot test this file system here, or nothing.
+std::optional<std::string> why_no_block_recorder(torture::disk::FileSystemKind kind);
+
+}  // namespace oncelog::crash_test

@@ -1,0 +1,173 @@
+// The text and JSON reports.
+#include "tools/torture/crash_test/report/report.h"
+
+#include <array>
+#include <cmath>
+#include <string_view>
+
+#include "tools/common/shell_word.h"
+#include "tools/common/text.h"
+
+namespace oncelog::crash_test {
+namespace {
+
+using tools::Json;
+
+struct ConfirmationText {
+  std::string_view key;
+  std::string_view line;
+};
+
+const ConfirmationText& confirmation_text(Confirmation confirmation) {
+  static constexpr auto kTexts = std::to_array<ConfirmationText>(
+      {{"not_tried", ""},
+       {"passes", "confirmed: the check passes in a replay with that sync\n"},
+       {"other_losses_fail",
+        "confirmed: this state passes in a replay with that sync; other lost operations still "
+        "fail\n"},
+       {"still_fails", "not confirmed: the check still fails in a replay with that sync\n"}});
+  return kTexts.at(static_cast<std::size_t>(confirmation));
+}
+
+std::string share_text(const Share& share, std::string_view noun) {
+  return tools::text("{}/{} {}", share.covered, share.total, noun);
+}
+
+Json share_json(const Share& share) {
+  return Json::object({{"covered", share.covered}, {"total", share.total}});
+}
+
+Json coverage_json(const Coverage& coverage) {
+  return Json::object({{"call_sites", share_json(coverage.call_sites)},
+                       {"acknowledgements", share_json(coverage.acknowledgements)},
+                       {"single_operations", share_json(coverage.single_operations)},
+                       {"prefixes", share_json(coverage.prefixes)},
+                       {"faults", share_json(coverage.faults)},
+                       {"random_subsets", coverage.random_subsets},
+                       {"recovery_states", coverage.recovery_states}});
+}
+
+Json diagnosis_json(const Diagnosis& diagnosis) {
+  Json causes = Json::array();
+  for (const Cause& cause : diagnosis.causes) {
+    causes.push(Json::object(
+        {{"operation", cause.operation},
+         {"file", cause.file},
+         {"problem", cause.problem},
+         {"missing_sync", cause.missing_sync.empty() ? Json() : Json(cause.missing_sync)},
+         {"stack", Json::array_of(cause.stack)}}));
+  }
+  return Json::object({{"causes", std::move(causes)},
+                       {"lost_operations", diagnosis.state.losses.size()},
+                       {"minimal", diagnosis.is_minimal},
+                       {"confirmation", confirmation_text(diagnosis.confirmation).key},
+                       {"fails_when_journaled", diagnosis.fails_when_journaled}});
+}
+
+std::string_view simulated_file_system(MetadataMode ordering) {
+  return ordering == MetadataMode::kStrict ? "posix" : "journaled";
+}
+
+}  // namespace
+
+std::string Report::method() const {
+  if (result.method == Method::kReplay) return "replay";
+  if (result.method == Method::kKill) return "kills only, no power loss";
+  if (result.method == Method::kBlocks)
+    return tools::text("power loss on {}", to_string(options.file_system));
+  return options.ordering == MetadataMode::kStrict ? "power loss, POSIX ordering"
+                                                   : "power loss, journaled ordering";
+}
+
+std::string Report::diagnosis() const {
+  if (!result.failure || !result.failure->diagnosis) return {};
+  const Diagnosis& found = *result.failure->diagnosis;
+  if (found.causes.empty()) return "cause: the check fails before the first operation\n";
+  std::string out;
+  if (!found.is_minimal) {
+    out = tools::text("the search for the cause reached its limit, with {}\n",
+                      count_text(found.state.losses.size(), "lost operation"));
+  }
+  for (const Cause& cause : found.causes) {
+    out += escape_controls("cause: " + cause.operation + ' ' + cause.problem) + '\n';
+    for (const std::string& frame : cause.stack)
+      out += "    at " + frame + '\n';
+  }
+  out += confirmation_text(found.confirmation).line;
+  if (options.ordering != MetadataMode::kStrict) return out;
+  return out + (found.fails_when_journaled
+                    ? "ordering: also fails with the ordering of a journaling file system\n"
+                    : "ordering: POSIX allows this state; a journaling file system does not\n");
+}
+
+std::string Report::coverage() const {
+  if (!result.coverage) return {};
+  const Coverage& covered = *result.coverage;
+  std::string out = tools::text("{}, {}, {}, {}, {}", share_text(covered.call_sites, "call sites"),
+                                share_text(covered.acknowledgements, "acknowledgements"),
+                                share_text(covered.single_operations, "single losses"),
+                                share_text(covered.prefixes, "prefixes"),
+                                count_text(covered.random_subsets, "random subset"));
+  if (!options.faults.empty()) out += ", " + share_text(covered.faults, "faults");
+  if (!options.recover.empty()) out += ", " + count_text(covered.recovery_states, "recovery state");
+  return out;
+}
+
+std::string Report::repeat_command() const {
+  if (!result.failure || result.failure->kept.empty()) return {};
+  std::string command =
+      tools::text("oncelog torture run --replay {} --check {}",
+                  tools::shell_word(result.failure->kept), tools::shell_word(options.check));
+  if (options.check_ms != TestOptions().check_ms)
+    command += tools::text(" --check-seconds {}", static_cast<double>(options.check_ms) / 1000);
+  return command;
+}
+
+std::string Report::text() const {
+  std::string out;
+  if (result.failure) {
+    out = result.failure->what + ": " + result.failure->crash + '\n' + result.failure->output;
+    if (!out.ends_with('\n')) out += '\n';
+    out += diagnosis();
+    if (!result.failure->kept.empty()) out += "repeat it with: " + repeat_command() + '\n';
+  } else if (result.coverage) {
+    out = "covered: " + coverage() + '\n';
+  }
+  const char* const verdict = result.interrupted ? "interrupted" : "passed";
+  return out + tools::text("{} ({}): {}, {} with acknowledged lines, from {} in {:.1f} s\n",
+                           result.failure ? "FAILED" : verdict, method(),
+                           count_text(result.states, "crash state"), result.states_with_lines,
+                           count_text(result.workloads, "workload run"), result.seconds);
+}
+
+Json Report::json() const {
+  Json failure;
+  if (result.failure) {
+    const std::optional<Diagnosis>& found = result.failure->diagnosis;
+    failure = Json::object({{"crash", result.failure->crash},
+                            {"what", result.failure->what},
+                            {"output", result.failure->output},
+                            {"kept", result.failure->kept},
+                            {"repeat", repeat_command()},
+                            {"diagnosis", found ? diagnosis_json(*found) : Json()}});
+  }
+  Json file_system;
+  if (result.method == Method::kBlocks) file_system = to_string(options.file_system);
+  if (result.method == Method::kSystemCalls) file_system = simulated_file_system(options.ordering);
+  const char* const other_crash = result.method == Method::kKill ? "kill" : "replay";
+  return Json::object({{"mode", "run"},
+                       {"crash", file_system.is_null() ? other_crash : "power"},
+                       {"file_system", file_system},
+                       {"seed", options.seed},
+                       {"seconds", std::round(result.seconds * 100) / 100},
+                       {"workloads", result.workloads},
+                       {"states", result.states},
+                       {"states_with_lines", result.states_with_lines},
+                       {"coverage", result.coverage ? coverage_json(*result.coverage) : Json()},
+                       {"interrupted", result.interrupted},
+                       {"warnings", Json::array_of(result.warnings)},
+                       {"violations", result.failure ? 1 : 0},
+                       {"failure", std::move(failure)}});
+}
+
+}  // namespace oncelog::crash_test

@@ -1,0 +1,31 @@
+// The result of `torture run` as text, JSON and HTML.
+#pragma once
+
+#include <string>
+
+#include "tools/common/json.h"
+#include "tools/torture/crash_test/crash_test.h"
+
+namespace oncelog::crash_test {
+
+struct Report {
+  const TestOptions& options;
+  const TestResult& result;
+
+  /// For example "power loss on ext4".
+  std::string method() const;
+  /// The causes with their stacks, and the results of the replays. Lines end with a newline.
+  std::string diagnosis() const;
+  /// Empty for methods other than kSystemCalls.
+  std::string coverage() const;
+  /// Empty if no state was kept.
+  std::string repeat_command() const;
+
+  std::string text() const;
+  tools::Json json() const;
+};
+
+/// One page that needs no script or network.
+std::string html_page(const Report& report);
+
+}  // namespace oncelog::crash_test

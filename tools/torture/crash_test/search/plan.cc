@@ -1,0 +1,190 @@
+// Enumerates crash states. Their number is linear in the length of the trace.
+#include "tools/torture/crash_test/search/plan.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <tuple>
+#include <unordered_map>
+#include <utility>
+
+namespace oncelog::crash_test {
+namespace {
+
+/// A lost operation is also combined with this many of the crash points that follow it.
+constexpr std::size_t kFollowingPoints = 16;
+/// Random file names can give every acknowledgement its own group. Only this many precede the other
+/// strategies.
+constexpr std::size_t kFirstAcknowledgementsMax = 25;
+
+std::size_t first_point(const Trace& trace) {
+  return trace.fault ? *trace.fault + 1 : trace.begin;
+}
+
+/// The boundary of a page, or else of a sector, that is `percent` of the way through a write.
+std::optional<std::int64_t> tear_boundary(const Operation& write, std::uint64_t percent) {
+  for (const std::int64_t unit : {sim::kPageBytes, sim::kSectorBytes}) {
+    const std::int64_t first = write.position / unit + 1;
+    const std::int64_t count = (write.position + std::ssize(write.data) - 1) / unit - first + 1;
+    if (count > 0) return (first + count * static_cast<std::int64_t>(percent) / 100) * unit;
+  }
+  return std::nullopt;
+}
+
+std::vector<Loss> possible_losses(const Trace& trace, std::size_t index, std::uint64_t percent) {
+  const Operation& change = trace.operations[index];
+  std::vector<Loss> losses{{index}};
+  if (change.kind != OperationKind::kWrite) return losses;
+  if (change.grows_file) losses.push_back({index, LossKind::kData});
+  if (const std::optional<std::int64_t> boundary = tear_boundary(change, percent)) {
+    losses.push_back({index, LossKind::kTail, *boundary});
+    // Zeros in a part of a new page need two faults: a torn page, and a size that overtook it.
+    if (change.grows_file && *boundary % sim::kPageBytes != 0) return losses;
+    if (change.grows_file) losses.push_back({index, LossKind::kDataOfTail, *boundary});
+    losses.push_back({index, LossKind::kDataOfHead, *boundary});
+  }
+  return losses;
+}
+
+class Planner {
+ public:
+  Planner(const Trace& trace, const Durability& durability)
+      : trace_(trace), operations_(trace.operations), durability_(durability) {}
+
+  std::vector<PlannedState> plan(sim::Random& random) {
+    add_acknowledgements();
+    // The last state of a group represents it, because the check has the most lines to verify.
+    for (std::size_t index = operations_.size(); index-- > trace_.begin;) {
+      if (is_change(operations_[index])) add_losses_of(index);
+    }
+    for (std::size_t index = operations_.size(); index-- > trace_.begin;) {
+      if (is_change(operations_[index]))
+        add({Strategy::kPrefix, index + 1, {}, operations_[index].site});
+    }
+    for (std::size_t index = operations_.size(); index-- > trace_.begin;) {
+      if (is_change(operations_[index])) add_following_points(index);
+    }
+    random.shuffle(later_);
+    for (PlannedState& state : later_)
+      state.rank = group_sizes_[state.group]++;
+    std::ranges::stable_sort(later_, {}, [](const PlannedState& state) {
+      return std::tuple(state.rank, state.strategy);
+    });
+    first_.insert(first_.end(), later_.begin(), later_.end());
+    return std::move(first_);
+  }
+
+ private:
+  void add(const PlannedState& state) {
+    if (state.point < first_point(trace_)) return;
+    const bool is_postponed =
+        state.strategy == Strategy::kAcknowledgement && first_.size() >= kFirstAcknowledgementsMax;
+    const bool is_new = group_sizes_.try_emplace(state.group, 1).second;
+    (is_new && !is_postponed ? first_ : later_).push_back(state);
+  }
+
+  /// The group of an acknowledgement is the set of sites with unsynced changes.
+  void add_acknowledgements() {
+    std::multimap<std::size_t, std::uint64_t> sites_by_last_point;
+    std::unordered_map<std::uint64_t, std::size_t> changes_by_site;
+    std::uint64_t group = 0;
+    std::vector<PlannedState> states;
+    for (std::size_t point = trace_.begin + 1; point <= operations_.size(); ++point) {
+      const Operation& last = operations_[point - 1];
+      if (is_change(last)) {
+        sites_by_last_point.emplace(durability_.last_unsynced_point(point - 1), last.site);
+        if (changes_by_site[last.site]++ == 0) group ^= combine_hashes(last.site, 0);
+      }
+      while (!sites_by_last_point.empty() && sites_by_last_point.begin()->first < point) {
+        const std::uint64_t site = sites_by_last_point.begin()->second;
+        sites_by_last_point.erase(sites_by_last_point.begin());
+        if (--changes_by_site[site] == 0) group ^= combine_hashes(site, 0);
+      }
+      if (point == operations_.size() ||
+          (last.kind == OperationKind::kLine && operations_[point].kind != OperationKind::kLine))
+        states.push_back({Strategy::kAcknowledgement, point, {}, group});
+    }
+    std::ranges::reverse(states);
+    std::stable_partition(states.begin(), states.end(),
+                          [](const PlannedState& state) { return state.group != 0; });
+    for (const PlannedState& state : states)
+      add(state);
+  }
+
+  std::uint64_t group_of(const Loss& loss, std::uint64_t later_site) const {
+    return combine_hashes(combine_hashes(operations_[loss.operation].site, later_site),
+                          static_cast<std::uint64_t>(loss.kind));
+  }
+
+  /// At the last point that can lose a change, the most operations have overtaken it.
+  void add_losses_of(std::size_t index) {
+    const std::size_t point = durability_.last_unsynced_point(index);
+    for (const Loss& loss : possible_losses(trace_, index, 50))
+      add({Strategy::kSingleOperation, point, loss, group_of(loss, 0)});
+  }
+
+  /// Later operations can hide a loss. These states are added once for each pair of sites.
+  void add_following_points(std::size_t index) {
+    const std::size_t end =
+        std::min(durability_.last_unsynced_point(index), index + 1 + kFollowingPoints);
+    const std::vector<Loss> losses = possible_losses(trace_, index, 50);
+    for (std::size_t point = index + 1; point < end; ++point) {
+      for (const Loss& loss : losses) {
+        const std::uint64_t group = group_of(loss, operations_[point - 1].site);
+        if (!group_sizes_.contains(group)) add({Strategy::kSingleOperation, point, loss, group});
+      }
+    }
+  }
+
+  const Trace& trace_;
+  const std::vector<Operation>& operations_;
+  const Durability& durability_;
+  std::unordered_map<std::uint64_t, std::size_t> group_sizes_;
+  std::vector<PlannedState> first_;  // of their groups
+  std::vector<PlannedState> later_;
+};
+
+}  // namespace
+
+std::vector<PlannedState> plan_states(const Trace& trace, const Durability& durability,
+                                      sim::Random& random) {
+  return Planner(trace, durability).plan(random);
+}
+
+CrashState crash_state_of(const PlannedState& planned, const Durability& durability) {
+  if (planned.strategy == Strategy::kAcknowledgement)
+    return durability.losing_everything(planned.point);
+  CrashState state{planned.point};
+  if (planned.loss) state.losses.push_back(*planned.loss);
+  return state;
+}
+
+CrashState draw_subset(const Trace& trace, const Durability& durability, sim::Random& random) {
+  const std::size_t first = first_point(trace);
+  CrashState state{first + random.below(trace.operations.size() - first + 1)};
+  const std::vector<Loss> unsynced = durability.losing_everything(state.point).losses;
+  // Losing half of many changes usually loses a whole directory, so most states lose a few.
+  const std::uint64_t one_in = random.percent(30) ? 2 : unsynced.size() / 3 + 1;
+  for (const Loss& change : unsynced) {
+    if (random.below(one_in) != 0) continue;
+    const std::vector<Loss> losses = possible_losses(trace, change.operation, random.below(100));
+    state.losses.push_back(losses[random.below(losses.size())]);
+  }
+  return state;
+}
+
+PlannedFaults plan_faults(const Trace& trace, const std::vector<FaultKind>& kinds,
+                          sim::Random& random) {
+  PlannedFaults faults;
+  std::set<std::pair<FaultKind, std::uint64_t>> sites;
+  for (const Fault& fault : trace.possible_faults) {
+    if (std::ranges::count(kinds, fault.kind) == 0) continue;
+    const bool is_first = sites.emplace(fault.kind, fault.site).second;
+    (is_first ? faults.first_of_each_site : faults.others).push_back(fault);
+  }
+  random.shuffle(faults.first_of_each_site);
+  random.shuffle(faults.others);
+  return faults;
+}
+
+}  // namespace oncelog::crash_test

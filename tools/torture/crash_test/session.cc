@@ -1,0 +1,164 @@
+// Runs the user's commands, and counts crash states.
+#include "tools/torture/crash_test/session.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <vector>
+
+#include "storage/io/os_error.h"
+#include "tools/common/shell_word.h"
+#include "tools/common/text.h"
+#include "tools/torture/crash_test/trace/directory.h"
+#include "tools/torture/disk/folder.h"
+#include "tools/torture/disk/stop.h"
+
+namespace oncelog::crash_test {
+namespace {
+
+Error interrupt_error() {
+  return make_error(ErrorCode::kBusy, "interrupted");
+}
+
+Status run_to_end(const std::string& name, const ShellCommand& command) {
+  ONCELOG_TRY_ASSIGN(const OutputFile out, OutputFile::make());
+  ONCELOG_TRY_ASSIGN(const auto job, ShellJob::start(command, out, out));
+  const int exit_code = job->wait([] { return false; }).value_or(-1);
+  return exit_code == 0 ? Status()
+                        : command_error(name, exit_code, out.tail(OutputFile::kShownBytes));
+}
+
+/// Changes with any name, size or modification time in the directory.
+std::uint64_t fingerprint(const std::string& directory) {
+  Result<std::vector<std::string>> listed = list_directory(directory);
+  std::vector<std::string> paths = listed.ok() ? *listed : std::vector<std::string>();
+  paths.emplace_back(".");
+  std::uint64_t hash = 0;
+  for (const std::string& path : paths) {
+    struct stat file {};
+    ::lstat((directory + '/' + path).c_str(), &file);
+    hash = combine_hashes(hash, hash_of(tools::text("{} {} {} {}", path, file.st_size,
+                                                    file.st_mtim.tv_sec, file.st_mtim.tv_nsec)));
+  }
+  return hash;
+}
+
+}  // namespace
+
+std::string_view complete_lines(std::string_view output) {
+  return output.substr(0, output.rfind('\n') + 1);
+}
+
+std::string crash_text(const std::string& crash, std::string_view lines) {
+  return tools::text("{}; lines acknowledged: {}", crash, std::ranges::count(lines, '\n'));
+}
+
+bool is_exec_failure(int exit_code) {
+  return exit_code == 126 || exit_code == 127;
+}
+
+Error command_error(const std::string& name, int exit_code, std::string output) {
+  if (output.ends_with('\n')) output.pop_back();
+  if (is_exec_failure(exit_code)) output += "; it runs in another directory, so use absolute paths";
+  return make_error(
+      ErrorCode::kInvalidArgument,
+      name + " exited with " + std::to_string(exit_code) + (output.empty() ? "" : ": " + output));
+}
+
+Error no_changes_error() {
+  return make_error(ErrorCode::kInvalidArgument,
+                    "nothing was tested: the workload changed no file in its working directory");
+}
+
+Status copy_directory(const std::string& from, const std::string& to) {
+  ONCELOG_TRY(remove_directory(to));
+  const std::string command =
+      "cp -a -- " + tools::shell_word(from + "/.") + ' ' + tools::shell_word(to);
+  return run_to_end(command, {command, "."});
+}
+
+double Session::elapsed() const {
+  return std::chrono::duration<double>(std::chrono::steady_clock::now() - start_).count();
+}
+
+bool Session::is_over() const {
+  return result_.failure || torture::disk::stop_wanted() || result_.states >= options_.states ||
+         (result_.states > 0 && elapsed() >= options_.seconds);
+}
+
+Status Session::prepare_work() {
+  ONCELOG_TRY(remove_directory(work_));
+  if (::mkdir(work_.c_str(), 0755) != 0) return os_error(errno, "cannot create a directory", work_);
+  return options_.setup.empty() ? Status() : run_to_end("the setup", {options_.setup, work_});
+}
+
+Status Session::run_workload(const OutputFile& out, const Deadline& deadline,
+                             const std::function<Status()>& before_kill) {
+  ++result_.workloads;
+  const std::uint64_t before = fingerprint(work_);
+  ONCELOG_TRY_ASSIGN(const OutputFile errors, OutputFile::make());
+  ONCELOG_TRY_ASSIGN(auto job, ShellJob::start({options_.workload, work_}, out, errors));
+  const int exit_code = job->wait(deadline).value_or(0);
+  ONCELOG_TRY(before_kill());
+  job.reset();
+  if (fingerprint(work_) != before) has_changed_file_ = true;
+  if (exit_code == 0) return {};
+  return command_error("the workload", exit_code, errors.tail(OutputFile::kShownBytes));
+}
+
+Status Session::require_changes() const {
+  return has_changed_file_ ? Status() : no_changes_error();
+}
+
+Result<Verdict> Session::check(std::string_view lines) const {
+  ONCELOG_TRY_ASSIGN(const OutputFile out, OutputFile::make());
+  ONCELOG_TRY_ASSIGN(const auto job, ShellJob::start({options_.check, work_, lines}, out, out));
+  const std::optional<int> exit_code =
+      job->wait(deadline_after(static_cast<double>(options_.check_ms) / 1000));
+  if (torture::disk::stop_wanted()) return interrupt_error();
+  if (exit_code == 0) return Verdict();
+  std::string output = out.tail(OutputFile::kShownBytes);
+  if (!exit_code) {
+    return Verdict{tools::text("the check exceeded {} ms or its output limit", options_.check_ms),
+                   std::move(output)};
+  }
+  if (is_exec_failure(*exit_code)) return command_error("the check", *exit_code, std::move(output));
+  return Verdict{tools::text("the check exited with {}", *exit_code), std::move(output)};
+}
+
+void Session::count_state(const Verdict& verdict, std::string_view lines,
+                          const std::string& crash) {
+  ++result_.states;
+  if (!lines.empty()) ++result_.states_with_lines;
+  show_progress([&] { return count_text(result_.states, "crash state"); });
+  if (!verdict.failure.empty())
+    result_.failure = {crash_text(crash, lines), verdict.failure, verdict.output};
+}
+
+Status Session::keep(std::string_view lines, std::string_view operations) {
+  for (const auto& [name, content] :
+       {std::pair("acknowledged", lines), {"operations", operations}}) {
+    torture::disk::Folder folder(home_);
+    folder.write(name, content);
+    folder.truncate(name, content.size());
+    ONCELOG_TRY(folder.status());
+  }
+  result_.failure->kept = home_;
+  return {};
+}
+
+void Session::warn(const std::string& warning) {
+  if (std::ranges::count(result_.warnings, warning) > 0) return;
+  result_.warnings.push_back(warning);
+  options_.on_progress("");
+  options_.on_warning(warning);
+}
+
+void Session::show_progress(const std::function<std::string()>& stage) {
+  if (elapsed() < progress_seconds_ + 0.5) return;
+  progress_seconds_ = elapsed();
+  options_.on_progress(tools::text("{:.0f} s: {}", progress_seconds_, stage()));
+}
+
+}  // namespace oncelog::crash_test
