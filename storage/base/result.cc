@@ -17,7 +17,7 @@ struct CodeRow {
   std::int16_t kafka;  // Kafka protocol guide, "Error codes"
 };
 
-constexpr std::array<CodeRow, 39> kCodes{{
+constexpr std::array<CodeRow, 41> kCodes{{
     {ErrorCode::kIo, "KAFKA_STORAGE_ERROR", 56},
     {ErrorCode::kDiskFull, "DISK_FULL", 56},
     {ErrorCode::kDamaged, "DAMAGED", 56},
@@ -57,13 +57,15 @@ constexpr std::array<CodeRow, 39> kCodes{{
     {ErrorCode::kUnstableOffsetCommit, "UNSTABLE_OFFSET_COMMIT", 88},
     {ErrorCode::kOffsetMetadataTooLarge, "OFFSET_METADATA_TOO_LARGE", 12},
     {ErrorCode::kNotLeader, "NOT_LEADER_OR_FOLLOWER", 6},
+    {ErrorCode::kRemoteUnavailable, "REMOTE_UNAVAILABLE", 56},
+    {ErrorCode::kRemoteCorrupt, "REMOTE_CORRUPT", 56},
 }};
 
 constexpr bool rows_are_in_enum_order() {
   for (std::size_t i = 0; i < kCodes.size(); ++i) {
     if (static_cast<std::size_t>(kCodes[i].code) != i) return false;
   }
-  return static_cast<std::size_t>(ErrorCode::kNotLeader) + 1 == kCodes.size();
+  return static_cast<std::size_t>(ErrorCode::kRemoteCorrupt) + 1 == kCodes.size();
 }
 static_assert(rows_are_in_enum_order());
 

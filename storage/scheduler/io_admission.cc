@@ -25,7 +25,8 @@ constexpr std::array<ClassRules, kIoClassesMax> kClassRules{{{"tails", 4, false}
                                                              {"scrub"},
                                                              {"copy"},
                                                              {"repair"},
-                                                             {"removal"}}};
+                                                             {"removal"},
+                                                             {"upload"}}};
 
 /// A pause is at most this many times as long as its request took.
 constexpr std::int64_t kPauseFactorMax = 5;

@@ -148,6 +148,7 @@ int exit_code_of(const Error& error) {
     case ErrorCode::kInvalidRecord:
     case ErrorCode::kOffsetGap:
     case ErrorCode::kOffsetsOutOfOrder:
+    case ErrorCode::kRemoteCorrupt:
       return kExitDamaged;
     case ErrorCode::kIo:
     case ErrorCode::kDiskFull:
@@ -183,6 +184,7 @@ int exit_code_of(const Error& error) {
     case ErrorCode::kUnstableOffsetCommit:
     case ErrorCode::kOffsetMetadataTooLarge:
     case ErrorCode::kNotLeader:
+    case ErrorCode::kRemoteUnavailable:
       return kExitTrouble;
   }
   return kExitTrouble;

@@ -105,6 +105,10 @@ std::int32_t c_code_of(ErrorCode code) {
       return ONCELOG_ERR_OFFSET_METADATA_TOO_LARGE;
     case ErrorCode::kNotLeader:
       return ONCELOG_ERR_NOT_LEADER;
+    case ErrorCode::kRemoteUnavailable:
+      return ONCELOG_ERR_REMOTE_UNAVAILABLE;
+    case ErrorCode::kRemoteCorrupt:
+      return ONCELOG_ERR_REMOTE_CORRUPT;
   }
   return ONCELOG_ERR_INTERNAL;
 }

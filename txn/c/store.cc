@@ -42,6 +42,12 @@ std::int32_t c_kind_of(StoreEvent::Kind kind) {
       return ONCELOG_EVENT_COMPACTED;
     case StoreEvent::Kind::kWarning:
       return ONCELOG_EVENT_WARNING;
+    case StoreEvent::Kind::kUploaded:
+      return ONCELOG_EVENT_UPLOADED;
+    case StoreEvent::Kind::kRemoteFailed:
+      return ONCELOG_EVENT_REMOTE_FAILED;
+    case StoreEvent::Kind::kRemoteDiverged:
+      return ONCELOG_EVENT_REMOTE_DIVERGED;
   }
   return -1;
 }

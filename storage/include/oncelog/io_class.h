@@ -20,6 +20,7 @@ enum class IoClass : std::uint8_t {
   kCopy,     ///< moves, backups and restores
   kRepair,   ///< `SegmentRepair`
   kRemoval,  ///< deleted segments
+  kUpload,   ///< segments on their way to a bucket
 };
 /// The size of arrays that are indexed by IoClass. Later releases may use the spare elements.
 inline constexpr std::size_t kIoClassesMax = 16;

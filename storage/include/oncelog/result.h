@@ -57,6 +57,9 @@ enum class ErrorCode : std::uint8_t {
   kOffsetMetadataTooLarge,     ///< longer than offset.metadata.max.bytes
   // Errors of replication.
   kNotLeader,  ///< the log has resigned its leadership, or did not lead in the given epoch
+  // Errors of tiered storage. They say nothing about the local files.
+  kRemoteUnavailable,  ///< a request to the bucket failed, or there is no bucket; retry
+  kRemoteCorrupt,      ///< an object is missing or wrong, or the manifest contradicts the log
 };
 
 /// The name that tools print: Kafka's where one exists, such as "OUT_OF_ORDER_SEQUENCE_NUMBER", and

@@ -15,7 +15,7 @@
 namespace oncelog {
 
 /// The number of StoreEvent::Kind values, which index the event counters.
-inline constexpr std::size_t kStoreEventKinds = 13;
+inline constexpr std::size_t kStoreEventKinds = 16;
 
 class LatencyRecorder {
  public:

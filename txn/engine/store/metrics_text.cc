@@ -20,7 +20,8 @@ constexpr std::array<std::string_view, kStoreEventKinds> kEventNames{
     "damaged",          "disk_full",        "failed",
     "space_returned",   "directory_failed", "moved",
     "segments_deleted", "journal_failed",   "compacted",
-    "warning"};
+    "warning",          "uploaded",         "remote_failed",
+    "remote_diverged"};
 /// Histogram bounds: powers of two of nanoseconds, from about 1 us to 17 s.
 constexpr int kFirstBound = 10;
 constexpr int kLastBound = 34;

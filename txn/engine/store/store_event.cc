@@ -41,6 +41,12 @@ EventNames names_of(StoreEvent::Kind kind) {
       return {"info", "compacted"};
     case StoreEvent::Kind::kWarning:
       return {"warn", "warning"};
+    case StoreEvent::Kind::kUploaded:
+      return {"info", "uploaded"};
+    case StoreEvent::Kind::kRemoteFailed:
+      return {"warn", "remote_failed"};
+    case StoreEvent::Kind::kRemoteDiverged:
+      return {"error", "remote_diverged"};
   }
   return {"info", "unknown"};
 }

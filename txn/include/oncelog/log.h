@@ -15,6 +15,7 @@
 #include "oncelog/log_options.h"
 #include "oncelog/log_state.h"
 #include "oncelog/recovery_report.h"
+#include "oncelog/remote.h"
 #include "oncelog/result.h"
 #include "oncelog/scrub.h"
 #include "oncelog/types.h"
@@ -33,6 +34,9 @@ struct TimestampOffset {
 inline constexpr TimestampMs kLatestTimestamp = -1;
 inline constexpr TimestampMs kEarliestTimestamp = -2;
 inline constexpr TimestampMs kMaxTimestamp = -3;
+inline constexpr TimestampMs kEarliestLocalTimestamp = -4;    ///< `LogOffsets::local_start`
+inline constexpr TimestampMs kLatestTieredTimestamp = -5;     ///< the last uploaded offset
+inline constexpr TimestampMs kEarliestPendingTimestamp = -6;  ///< the next offset to upload
 
 struct LeaderEpochEnd {
   LeaderEpoch epoch = kNoLeaderEpoch;
@@ -53,6 +57,12 @@ struct LogOffsets {
   /// The end for Isolation::kUnsynced, at or above `acknowledged_end`. With a shared journal it can
   /// be above `log_end`.
   Offset unsynced_end = 0;
+  /// The first offset that is served from the disk. Those from `log_start` up to it are in the
+  /// bucket.
+  Offset local_start = 0;
+  /// The end of the records that this replica knows to be uploaded, or `log_start` if there are
+  /// none; -1 without tiered storage.
+  Offset remote_end = kNoOffset;
 };
 
 /// How a long poll ended.
@@ -100,11 +110,13 @@ class Log {
   /// - kOffsetOutOfRange: the offset would overflow.
   /// - kBusy: the append queue of the log or the store is full, or 256 retries wait for a
   ///   `duplicate_search`.
+  /// - kRemoteUnavailable: see `RemoteState::needs_restart`.
   void append(Buffer bytes, const AppendOptions& options, AppendCallback done);
   /// The blocking form, which also waits for room in the queue.
   Result<AppendResult> append(Buffer bytes, const AppendOptions& options = {});
 
-  /// Reads batches on the calling thread, without blocking appends.
+  /// Reads batches on the calling thread, without blocking appends. Below
+  /// `LogOffsets::local_start` it waits for the bucket, and a page ends with its block.
   ///
   /// Errors:
   /// - kOffsetOutOfRange: the offset is below the log start or above the log end, which is
@@ -112,8 +124,10 @@ class Log {
   /// - kDamaged: the data at the offset is corrupt.
   /// - kOffsetGap: a segment is missing; `Error::offset` is the next available offset.
   /// - kBusy: a concurrent truncation interfered; retry.
+  /// - kRemoteUnavailable, kRemoteCorrupt: the block could not be downloaded, or was wrong twice.
   Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer) const;
-  /// As `fetch`, but returns nothing where that might wait for the disk or the log's shard.
+  /// As `fetch`, but returns nothing where that might wait for the disk, the bucket or the log's
+  /// shard.
   std::optional<Result<FetchPage>> try_fetch(const FetchRequest& request,
                                              FetchBuffer& buffer) const;
   /// Never blocks. Returns the result of `try_fetch` if there is one, and drops `done`. Otherwise
@@ -121,12 +135,13 @@ class Log {
   /// `done` runs. `Store::close` waits for that; `Log::close` does not. Errors: those of `fetch`.
   std::optional<Result<FetchPage>> fetch_async(const FetchRequest& request, FetchBuffer& buffer,
                                                std::function<void(Result<FetchPage>)> done) const;
-  /// Finds the first record at or after `timestamp`, which can also be kLatestTimestamp,
-  /// kEarliestTimestamp or kMaxTimestamp.
+  /// Finds the first record at or after `timestamp`, in either tier. `timestamp` can also be one
+  /// of the constants from kLatestTimestamp to kEarliestPendingTimestamp.
   ///
   /// Errors:
   /// - kInvalidArgument: any other negative timestamp.
   /// - kDamaged: the search reached a corrupt batch.
+  /// - kRemoteUnavailable, kRemoteCorrupt: as for `fetch`.
   Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const;
   /// Long poll: calls `ready` as soon as `offset` is readable at `isolation`.
   ///
@@ -199,7 +214,8 @@ class Log {
   ///   log is offline until it is reopened.
   Status truncate(Offset offset);
   void truncate(Offset offset, std::function<void(Status)> done);
-  /// Durably removes all records and restarts the log at `offset`.
+  /// Durably removes all records and restarts the log at `offset`. In a tiered log, this deletes
+  /// the records below `offset` as `delete_records` does.
   ///
   /// Errors:
   /// - kOffsetOutOfRange: `offset` is negative.
@@ -230,8 +246,44 @@ class Log {
   /// Expires idle producers and returns their number.
   Result<std::size_t> expire_producers();
   /// Deletes segments by age, size and log start offset, and returns their number. Also removes
-  /// files whose file.delete.delay.ms has passed.
+  /// files whose file.delete.delay.ms has passed. A tiered log also applies its local limits to
+  /// the uploaded segments, and rolls an idle segment so that it can be uploaded.
   Result<std::size_t> apply_retention();
+
+  /// Does the periodic work of a tiered log now. Every replica reads the bucket's manifest, and
+  /// copies it if it agrees with the log. The leader also publishes its log start offset, uploads
+  /// the sealed segments below the last stable offset, and deletes unlisted objects. With
+  /// Visibility::kEmbedder, only `assign_leader_epoch` makes a leader.
+  ///
+  /// Errors:
+  /// - kRemoteUnavailable: a request failed.
+  /// - kRemoteCorrupt: the manifest is invalid, lost or outdated, or contradicts the log.
+  /// - kFencedLeaderEpoch: a leader of a later epoch has written the manifest.
+  /// - kBusy: a truncation, resignation or other writer interfered, or the high watermark is below
+  ///   the manifest's end; retry.
+  /// - kDamaged, kOffsetGap: the next segment to upload is corrupt or missing.
+  Status sync_remote();
+  void sync_remote(std::function<void(Status)> done);
+  /// Downloads what a fetch at `offset` needs, if anything, so that `try_fetch` finds it. The
+  /// download is shared with other readers. Errors: those of `fetch` that concern the bucket.
+  Status load_remote(Offset offset);
+  void load_remote(Offset offset, std::function<void(Status)> done);
+  /// Makes a tiered log continue the bucket's history. If the log lacks or contradicts the last
+  /// uploaded batch, all its local records are removed, and it restarts at the manifest's end with
+  /// the producer state and leader epochs of that offset.
+  ///
+  /// A follower passes -1. With an `epoch`, the call first fences earlier leaders in the bucket.
+  /// Afterwards it assigns the epoch, and writes the markers that uploaded transactions lack, with
+  /// the outcomes that the bucket records. After an error or a crash, repeat it.
+  ///
+  /// Errors:
+  /// - kRemoteUnavailable, kFencedLeaderEpoch, kBusy: as for `sync_remote`.
+  /// - kRemoteCorrupt: the manifest is invalid, lost or outdated. The log is unchanged.
+  /// - kInvalidArgument: the log is not tiered.
+  Status restart_from_remote(LeaderEpoch epoch = kNoLeaderEpoch);
+  void restart_from_remote(LeaderEpoch epoch, std::function<void(Status)> done);
+  /// Does no I/O and is allowed in a callback.
+  RemoteState remote_state() const;
 
   /// Durably copies the log to `data_dir`/<topic>-<partition> while appends continue, and returns
   /// the copy's end offset. Rolls first. The copy is independent of the log, and uses reflinks
@@ -284,6 +336,8 @@ class Log {
   ///
   /// Errors:
   /// - kInvalidArgument: an option is out of range, or segment.index.bytes differs.
+  ///   Tiered storage cannot be enabled without a bucket or a topic id, or for an internal topic.
+  /// - kPolicyViolation: it would be turned off without remote.log.delete.on.disable.
   Status set_options(const LogOptions& options);
   void set_options(const LogOptions& options, std::function<void(Status)> done);
 

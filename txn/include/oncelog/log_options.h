@@ -73,6 +73,18 @@ struct LogOptions {
   /// rejected as out of order. Other appends continue meanwhile, and may complete before it.
   bool duplicate_search = false;
 
+  /// remote.storage.enable: upload sealed segments to `StoreOptions::remote`. retention.ms and
+  /// retention.bytes then apply to both tiers together. Not for compacted or internal topics.
+  bool remote_storage_enable = false;
+  /// local.retention.ms: when to delete an uploaded segment locally; -1: never; -2: retention.ms
+  std::int64_t local_retention_ms = -2;
+  std::int64_t local_retention_bytes = -2;  ///< local.retention.bytes, likewise
+  /// remote.log.copy.disable: upload nothing more, and ignore the local limits
+  bool remote_copy_disable = false;
+  /// remote.log.delete.on.disable: allows turning remote.storage.enable off, which deletes the
+  /// records that are only in the bucket
+  bool remote_delete_on_disable = false;
+
   Visibility effective_visibility() const {
     if (visibility) return *visibility;
     return durability == Durability::kDurable ? Visibility::kDurable : Visibility::kWritten;
@@ -94,7 +106,8 @@ Status apply_config(LogOptions& options, const std::map<std::string, std::string
 
 /// The settings that are stored with a log, by the names of `apply_config`. These options belong to
 /// one opening and are not stored: durability, visibility, on_damage, on_holed_tail,
-/// txn_verification, sole_writer and duplicate_search.
+/// txn_verification, sole_writer and duplicate_search. The five settings of tiered storage are
+/// included only if they differ from their defaults.
 std::map<std::string, std::string> stored_config(const LogOptions& options);
 
 }  // namespace oncelog

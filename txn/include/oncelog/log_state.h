@@ -42,6 +42,7 @@ struct AbortedTxnInfo {
 struct LeaderEpochInfo {
   LeaderEpoch epoch = kNoLeaderEpoch;
   Offset start_offset = 0;
+  friend bool operator==(const LeaderEpochInfo&, const LeaderEpochInfo&) = default;
 };
 
 struct SegmentInfo {

@@ -34,6 +34,20 @@ struct IoPathCounts {
   std::uint64_t blocking = 0;  ///< system calls on the thread that drives the store
 };
 
+/// The use of the bucket of tiered storage.
+struct RemoteCounts {
+  std::uint64_t gets = 0;
+  std::uint64_t puts = 0;
+  std::uint64_t lists = 0;
+  std::uint64_t removes = 0;
+  std::uint64_t errors = 0;  ///< requests that failed or returned wrong bytes
+  std::uint64_t downloaded_bytes = 0;
+  std::uint64_t uploaded_bytes = 0;
+  std::uint64_t cache_hits = 0;    ///< reads of a block that was in memory
+  std::uint64_t cache_misses = 0;  ///< reads that waited for a block
+  std::uint64_t cache_bytes = 0;   ///< the current size, which `since` keeps
+};
+
 /// Totals over all logs since the store was opened. Each counter is exact, but the snapshot as a
 /// whole is not atomic.
 struct StoreMetrics {
@@ -65,6 +79,8 @@ struct StoreMetrics {
   /// By IoClass, for the devices of the data directories. It includes the work of other stores in
   /// this process on the same devices, and stays 0 in the simulator.
   std::array<IoClassCounts, kIoClassesMax> background = {};
+
+  RemoteCounts remote = {};
 
   /// The difference from `earlier`, an older snapshot of the same store.
   StoreMetrics since(const StoreMetrics& earlier) const;

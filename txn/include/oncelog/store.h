@@ -17,6 +17,7 @@
 #include "oncelog/log.h"
 #include "oncelog/log_options.h"
 #include "oncelog/metrics.h"
+#include "oncelog/remote.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
@@ -61,6 +62,11 @@ struct StoreEvent {
     /// A transaction timed out, or a setting has no effect, was not stored, or shortens retention.
     /// Also reported once if many busy logs use `CommitStrategy::kPerLog`.
     kWarning,
+    kUploaded,      ///< segments were added to the bucket; the message gives their offsets and size
+    kRemoteFailed,  ///< an upload or download failed, and is retried
+    /// The bucket's manifest contradicts the log, which therefore uploads nothing and keeps its
+    /// local segments.
+    kRemoteDiverged,
   };
   Kind kind = Kind::kRecovered;
   TopicPartition log;  ///< the topic is empty for a data directory, which the message names
@@ -144,6 +150,7 @@ struct StoreOptions {
   /// freeing deleted records, retention and compaction. A program that runs only briefly depends on
   /// it. 0 disables it.
   std::int64_t close_maintenance_ms = 5000;
+  RemoteOptions remote = {};  ///< tiered storage
 };
 
 /// What opening a log does if the log does not exist.
@@ -266,6 +273,8 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kAlreadyExists: the log is open, or is being opened or deleted.
   /// - kDamaged: recovery found corruption (see `LogOptions::on_damage`), or the stored settings
   ///   are corrupt.
+  /// - kPolicyViolation: the options would turn tiered storage off without
+  ///   remote.log.delete.on.disable.
   /// - kIo, kDiskFull: I/O failed, or the log or its data directory is offline.
   /// - kNotOpen: the store is closed.
   Result<std::shared_ptr<Log>> open_log(const TopicPartition& name,
@@ -357,6 +366,7 @@ class Store : public std::enable_shared_from_this<Store> {
   Status move_log(const TopicPartition& name, const std::string& data_dir);
   /// Closes a log and deletes its directory. Pages that were already fetched remain readable. If
   /// its data directory was left out of `data_dirs`, the files are set aside when that returns.
+  /// Its objects in the bucket are kept for other replicas; see `delete_remote`.
   ///
   /// Errors:
   /// - kInvalidArgument: the caller is a callback.
@@ -375,6 +385,15 @@ class Store : public std::enable_shared_from_this<Store> {
   /// The form with a callback; see `create_logs_async`.
   void delete_logs_async(std::vector<TopicPartition> names,
                          std::function<void(std::vector<Status>)> done);
+
+  /// `delete_remote_log` on the store's bucket. `close` interrupts it.
+  ///
+  /// Errors:
+  /// - those of `delete_remote_log`.
+  /// - kBusy: a log with this name and topic id is open.
+  /// - kNotOpen: the store is closed.
+  Status delete_remote(const RemoteLogId& log);
+  void delete_remote(const RemoteLogId& log, std::function<void(Status)> done);
 
   /// For Driver::kCaller: processes ready work and runs callbacks. Returns the number of
   /// completions and messages handled. `timeout_ns` is as for `IoQueue::poll`. If a callback

@@ -1,0 +1,129 @@
+// Tiered storage: options, manifests, and functions that work on a bucket without a Store.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "oncelog/file_system.h"
+#include "oncelog/log_state.h"
+#include "oncelog/object_store.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+namespace oncelog {
+
+struct RemoteOptions {
+  /// The bucket of the logs that set remote.storage.enable. Without one, no log can enable it, and
+  /// a log that has it serves only its local part.
+  std::shared_ptr<ObjectStore> store = nullptr;
+  std::int64_t cache_bytes = 256 << 20;  ///< memory for downloaded blocks, >= 0
+  std::uint32_t copier_threads = 10;     ///< logs that upload concurrently, 1..256
+  std::uint32_t reader_threads = 10;     ///< concurrent downloads, 1..256
+  /// With `StoreOptions::background`, the interval at which `Log::sync_remote` runs on the logs
+  /// that need it; 0 disables it.
+  std::int64_t interval_ms = 30000;
+  /// New uploads are divided into blocks of about this size, 1..2^26. A block is the unit that is
+  /// verified and cached.
+  std::int64_t block_bytes = 1 << 20;
+};
+
+/// Names a log in a bucket. Its objects are under `TOPIC-PARTITION/TOPIC_ID/`.
+struct RemoteLogId {
+  TopicPartition name;
+  std::string topic_id;  ///< as `Log::topic_id`
+  friend bool operator==(const RemoteLogId&, const RemoteLogId&) = default;
+};
+
+struct RemoteSegment {
+  std::string name;  ///< its objects are NAME.log, NAME.blocks and NAME.snapshot
+  Offset base_offset = 0;
+  Offset end_offset = 0;
+  std::int64_t bytes = 0;
+  TimestampMs largest_timestamp = kNoTimestamp;
+  TimestampMs upload_ms = 0;
+  std::uint64_t table_hash = 0;     ///< XXH3 of NAME.blocks, which has the hash of each block
+  std::uint64_t snapshot_hash = 0;  ///< XXH3 of NAME.snapshot
+  friend bool operator==(const RemoteSegment&, const RemoteSegment&) = default;
+};
+
+/// The list of a log's uploaded segments. Each replica also keeps a durable copy.
+struct RemoteManifest {
+  struct LastBatch {
+    Offset last_offset = kNoOffset;  ///< -1 if it is unknown, or there is none
+    LeaderEpoch leader_epoch = kNoLeaderEpoch;
+    std::uint32_t crc = 0;
+    friend bool operator==(const LastBatch&, const LastBatch&) = default;
+  };
+
+  RemoteLogId log;
+  std::int64_t serial = 0;  ///< counts the writes of the manifest
+  LeaderEpoch writer_epoch = kNoLeaderEpoch;
+  Offset start = 0;  ///< the log start offset
+  Offset end = 0;    ///< of the last segment; `start` if there is none
+  LastBatch last_batch = {};
+  std::vector<LeaderEpochInfo> leader_epochs = {};
+  std::map<std::string, std::string> settings = {};  ///< the writer's `stored_config`
+  std::vector<RemoteSegment> segments = {};          ///< consecutive
+  friend bool operator==(const RemoteManifest&, const RemoteManifest&) = default;
+};
+
+/// See `Log::remote_state`.
+struct RemoteState {
+  std::shared_ptr<const RemoteManifest> manifest;  ///< the log's copy; null if it is not tiered
+  /// The log is empty, and its copy does not reach it: `Log::restart_from_remote` was interrupted,
+  /// or the copy was lost. Appends fail until that call succeeds.
+  bool needs_restart = false;
+  Status last_sync;  ///< the result of the last `Log::sync_remote`, also of a periodic one
+};
+
+struct RemoteLog {
+  RemoteLogId id;
+  /// kNotFound if the log has objects but no manifest; kRemoteCorrupt if that is invalid.
+  Result<RemoteManifest> manifest;
+};
+
+/// Called with the work that is done, and with all of it.
+using RemoteProgress = std::function<void(std::int64_t done, std::int64_t total)>;
+
+/// The logs in a bucket, in the order of their keys. Objects of other programs are ignored.
+///
+/// Errors:
+/// - kRemoteUnavailable: a request failed.
+Result<std::vector<RemoteLog>> list_remote_logs(ObjectStore& store,
+                                                const std::stop_token& stop = {});
+
+/// Downloads and checks every object that `manifest` lists. Returns a kRemoteCorrupt error for each
+/// one that is missing or wrong, unless it has expired meanwhile. Progress is in bytes.
+///
+/// Errors:
+/// - kRemoteUnavailable: a request failed.
+Result<std::vector<Error>> verify_remote_log(ObjectStore& store, const RemoteManifest& manifest,
+                                             const RemoteProgress& progress = nullptr,
+                                             const std::stop_token& stop = {});
+
+/// Deletes all objects of a log, the manifest first. Progress is in objects. No replica may use the
+/// log any more.
+///
+/// Errors:
+/// - kInvalidArgument: the name or the topic id is malformed.
+/// - kRemoteUnavailable: a request failed; repeat the call.
+Status delete_remote_log(ObjectStore& store, const RemoteLogId& log,
+                         const RemoteProgress& progress = nullptr,
+                         const std::stop_token& stop = {});
+
+/// Reads `oncelog.manifest`, the copy in a partition directory. Returns nothing if there is none.
+///
+/// Errors:
+/// - kDamaged: the file is invalid.
+/// - kIo: it cannot be read.
+Result<std::optional<RemoteManifest>> read_manifest_copy(FileSystem& files,
+                                                         const std::string& directory);
+
+}  // namespace oncelog
