@@ -9,6 +9,7 @@ set(ONCELOG_UNITY_GROUPS
   "storage=storage|index"
   "recovery=recovery"
   "store=txn/engine/(log|store|offline)"
+  "remote=txn/engine/(remote|tiering)"
   "engine=txn/engine"
   "transactions=txn"
   "commands=tools/(cli/commands|cli/view|common/partition|broker/status|(broker|torture)/commands)"

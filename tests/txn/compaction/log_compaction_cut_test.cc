@@ -36,7 +36,7 @@ TEST(LogCompactionCut, H093ACutMeetsTheSegmentThatIsThere) {
       if (operation.index != at || met) return;
       met = true;
       core->shard().post([&] {
-        core->truncate(kCut, false, [&](const Status& cut) {
+        core->truncate({kCut}, [&](const Status& cut) {
           EXPECT_TRUE(cut.ok()) << to_string(cut.error());
           ++answers;
         });

@@ -39,7 +39,7 @@ TEST(LogLimits, AppendsThatWaitForATruncationAreBoundedToo) {
   must_append(*log, make_batch({}));
   const std::shared_ptr<LogCore> core = StoreCore::of(store.store())->find({"t", 0}).open;
   bool cut = false;
-  core->shard().post([&] { core->truncate(0, false, [&](const Status&) { cut = true; }); });
+  core->shard().post([&] { core->truncate({0}, [&](const Status&) { cut = true; }); });
   int stored = 0;
   int refused = 0;
   bool refused_before_the_cut = false;

@@ -27,7 +27,7 @@ void AckQueue::restart(Offset acked_end) {
 void AckQueue::acknowledge(AppendOp& append, const Watermarks& watermarks, Offset log_start) {
   acked_end_ = std::max(acked_end_, append.end);
   append.result.durable = append.end <= watermarks.durable_end() || ONCELOG_MUTANT(kAckBeforeSync);
-  append.result.log_start = log_start;
+  append.result.log_start = std::min(log_start, remote_start_);
   append.timer.end_frame_wait();
   append.complete(append.result);
 }

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "oncelog/append.h"
+#include "oncelog/log_options.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
@@ -39,6 +40,9 @@ class AckQueue {
     flushes_.push_back({end, kind, std::move(done)});
   }
 
+  /// The log start offset to report for a tiered log; kUnlimited for any other.
+  void set_remote_start(Offset start) { remote_start_ = start; }
+
   /// Completes every call that `watermarks` and `offsets` satisfy.
   void advance(AppendList& appends, const Watermarks& watermarks, const OffsetSnapshot& offsets);
   /// Fails all appends, retries and flushes.
@@ -58,6 +62,7 @@ class AckQueue {
   void acknowledge(AppendOp& append, const Watermarks& watermarks, Offset log_start);
 
   Offset acked_end_;
+  Offset remote_start_ = kUnlimited;
   std::multimap<Offset, AppendOp*> duplicates_;
   std::vector<Flush> flushes_;
 };

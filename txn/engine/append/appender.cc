@@ -165,7 +165,7 @@ std::int64_t Appender::queue_memory_bytes() const {
 
 /// Refuses, defers or accepts an append to a log that is busy or not open.
 void Appender::admit(AppendOp& op) {
-  if (const Status open = lifecycle_.check_writable(); !open.ok()) {
+  if (const Status open = lifecycle_.check_appendable(); !open.ok()) {
     op.complete(open.error());
     return;
   }

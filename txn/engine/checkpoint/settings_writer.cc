@@ -39,7 +39,10 @@ void SettingsWriter::start_next() {
       },
       [this](const Status& status) {
         has_failed_ = !status.ok();
-        if (status.ok() || status.error().code != ErrorCode::kDiskFull) return finish(status);
+        const bool changes_tiering = requests_.front().options.remote_storage_enable !=
+                                     metadata_.options().remote_storage_enable;
+        if (status.ok() || status.error().code != ErrorCode::kDiskFull || changes_tiering)
+          return finish(status);
         env_.notify(StoreEvent::Kind::kWarning, metadata_.name(),
                     describe_unstored_settings(status.error()));
         finish({});

@@ -22,7 +22,8 @@ class SettingsWriter {
   explicit SettingsWriter(const LogContext& log);
 
   /// Calls `done` when the settings are durable. On a full disk it warns and succeeds, because a
-  /// shorter retention is how space is freed. A read-only log stores nothing.
+  /// shorter retention is how space is freed, unless they turn tiered storage on or off. A
+  /// read-only log stores nothing.
   void save(const LogOptions& options, Done done);
 
  private:

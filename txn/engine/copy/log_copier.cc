@@ -12,6 +12,7 @@
 #include "storage/segment/copy_bytes.h"
 #include "storage/segment/file_names.h"
 #include "txn/engine/checkpoint/derived_file_writer.h"
+#include "txn/engine/remote/manifest.h"
 #include "txn/engine/segment/segment_files.h"
 #include "txn/engine/state/settings_file.h"
 
@@ -170,8 +171,9 @@ Status LogCopier::copy_other_files(const SourceFiles& source) {
       std::exchange(other_files_version_, source.other_files_version) == source.other_files_version;
   const std::set<std::string> wanted(source.other_files.begin(), source.other_files.end());
   for (auto name = other_files_.begin(); name != other_files_.end();) {
-    // The settings can be replaced at any time.
-    if (are_current && wanted.contains(*name) && *name != kSettingsFile) {
+    // The settings and the manifest can be replaced at any time.
+    if (are_current && wanted.contains(*name) && *name != kSettingsFile &&
+        *name != kManifestCopyFile) {
       ++name;
       continue;
     }

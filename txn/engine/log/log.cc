@@ -294,10 +294,7 @@ void Log::cancel_waits() {
 }
 
 LogOffsets Log::offsets() const {
-  const OffsetSnapshot offsets = core_->view().offsets();
-  return {offsets.log_start,   offsets.last_stable, offsets.high_watermark,
-          offsets.durable_end, offsets.written_end, offsets.acknowledged_end,
-          offsets.unsynced_end};
+  return core_->tiers().offsets();
 }
 
 Result<Offset> Log::set_high_watermark(Offset offset) {
@@ -331,20 +328,20 @@ void Log::resign_leadership(std::function<void(Status)> done) {
 }
 
 Offset Log::leader_epoch_start() const {
-  const std::optional<EpochEntry> latest = core_->epochs().latest();
+  const std::optional<EpochEntry> latest = core_->tiers().epochs().latest();
   return latest ? latest->start_offset : kNoOffset;
 }
 
 LeaderEpoch Log::leader_epoch() const {
-  const std::optional<EpochEntry> latest = core_->epochs().latest();
+  const std::optional<EpochEntry> latest = core_->tiers().epochs().latest();
   return latest ? latest->epoch : kNoLeaderEpoch;
 }
 
 Result<LeaderEpochEnd> Log::end_offset_for_epoch(LeaderEpoch epoch) const {
   const OffsetSnapshot offsets = core_->view().offsets();
   if (!offsets.open) return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
-  const EpochEnd end =
-      core_->epochs().end_offset_for(epoch, std::max(offsets.written_end, offsets.unsynced_end));
+  const EpochEnd end = core_->tiers().epochs().end_offset_for(
+      epoch, std::max(offsets.written_end, offsets.unsynced_end));
   return LeaderEpochEnd{end.epoch, end.end_offset};
 }
 
@@ -361,22 +358,24 @@ void Log::delete_records(Offset offset, std::function<void(Result<Offset>)> done
 
 Status Log::truncate(Offset offset) {
   return wait_for_status(core_->route(),
-                         [&](Done done) { core_->truncate(offset, false, std::move(done)); });
+                         [&](Done done) { core_->truncate({offset}, std::move(done)); });
 }
 
 void Log::truncate(Offset offset, std::function<void(Status)> done) {
   post_call(core_, std::move(done),
-            [offset](LogCore& log, const Done& reply) { log.truncate(offset, false, reply); });
+            [offset](LogCore& log, const Done& reply) { log.truncate({offset}, reply); });
 }
 
 Status Log::truncate_fully(Offset offset) {
-  return wait_for_status(core_->route(),
-                         [&](Done done) { core_->truncate(offset, true, std::move(done)); });
+  return wait_for_status(core_->route(), [&](Done done) {
+    core_->truncate({offset, TruncationTarget::Kind::kAll}, std::move(done));
+  });
 }
 
 void Log::truncate_fully(Offset offset, std::function<void(Status)> done) {
-  post_call(core_, std::move(done),
-            [offset](LogCore& log, const Done& reply) { log.truncate(offset, true, reply); });
+  post_call(core_, std::move(done), [offset](LogCore& log, const Done& reply) {
+    log.truncate({offset, TruncationTarget::Kind::kAll}, reply);
+  });
 }
 
 Result<Offset> Log::roll() {

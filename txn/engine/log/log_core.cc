@@ -7,6 +7,7 @@
 #include "storage/base/assert.h"
 #include "txn/engine/append/log_journal.h"
 #include "txn/engine/log/log_description.h"
+#include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/segment/segment_files.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/state/recovery_options.h"
@@ -37,12 +38,14 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
       appender_(context(), derived_files_, sidecar_, tail_, roller_, reader_),
       preparer_(context(), derived_files_, tail_, appender_),
       checkpoint_scheduler_(context(), derived_files_, sidecar_, tail_),
+      copy_(context(), [this] { on_copy_changed(); }),
+      tiers_(context(), reader_, copy_),
       reaper_(context()),
-      retention_(context(), derived_files_, sidecar_, tail_, roller_, reaper_),
+      retention_(context(), derived_files_, sidecar_, tail_, roller_, reaper_, copy_),
       swapper_(context(),
                {derived_files_, sidecar_, tail_, appender_, checkpoint_scheduler_, reaper_}),
       compactor_(context(), derived_files_, tail_, checkpoint_scheduler_, swapper_),
-      reloader_(context(), derived_files_, tail_, appender_, checkpoint_scheduler_,
+      reloader_(context(), {derived_files_, tail_, appender_, checkpoint_scheduler_, copy_},
                 [this](LoadedLog loaded) { return install(std::move(loaded)); }) {
   env_.route = &route_;
 }
@@ -96,8 +99,8 @@ Status LogCore::install(LoadedLog loaded) {
   metadata_.set_epochs(loaded.epochs);
   lifecycle_.set_read_only(loaded.read_only);
   reload_watchers_.notify(loaded.log_end);
-  segments_.load(list, loaded.log_start,
-                 std::clamp(high_watermark, loaded.log_start, loaded.log_end));
+  const Offset start = std::max(loaded.log_start, copy_.on_load(loaded));
+  segments_.load(list, loaded.log_start, std::clamp(high_watermark, start, loaded.log_end));
   appender_.load({file, active.summary.size, loaded.log_end, std::move(journal)},
                  std::move(loaded.producers));
   sidecar_.mark_stale();
@@ -106,6 +109,12 @@ Status LogCore::install(LoadedLog loaded) {
   if (const std::optional<SegmentFault>& fault = loaded.unindexed_corruption)
     damage_.on_read_error("recovery", fault->error, fault->unconfirmed_end);
   return {};
+}
+
+void LogCore::on_copy_changed() {
+  const ManifestCopy::Ptr copy = copy_.get();
+  tail_.acks().set_remote_start(copy ? copy->start : kUnlimited);
+  lifecycle_.set_needs_restart(copy_.needs_restart());
 }
 
 void LogCore::set_loaded_clean() {
@@ -123,13 +132,25 @@ std::int64_t LogCore::tick() {
 
 Result<LogState> LogCore::state() const {
   ONCELOG_TRY(lifecycle_.check_open());
-  return describe_log(metadata_, segments_, tail_, derived_files_);
+  Result<LogState> state = describe_log(metadata_, segments_, tail_, derived_files_);
+  if (!state.ok() || !copy_.is_tiered()) return state;
+  const LogOffsets offsets = tiers_.offsets();
+  state->log_start = offsets.log_start;
+  state->last_stable_offset = offsets.last_stable;
+  state->leader_epochs.clear();
+  const LeaderEpochCache all = tiers_.epochs();
+  for (const EpochEntry& entry : all.entries())
+    state->leader_epochs.push_back({entry.epoch, entry.start_offset});
+  return state;
 }
 
 LogGauges LogCore::gauges() const {
   LogGauges gauges = measure_log(metadata_, lifecycle_, segments_, tail_, compactor_);
   gauges.corrupt_reads = damage_.corrupt_reads();
   gauges.lost_offsets = damage_.lost_offsets();
+  if (copy_.is_tiered())
+    measure_tiers(copy_, segments_, leading_epoch() && !metadata_.options().remote_copy_disable,
+                  gauges);
   return gauges;
 }
 
@@ -147,11 +168,14 @@ void LogCore::roll(std::function<void(Result<Offset>)> done) {
 }
 
 void LogCore::assign_leader_epoch(LeaderEpoch epoch, Done done) {
+  copy_.sync()->cancel();
+  copy_.sync()->invalidate();
   preparer_.in_order(
       [this, epoch, done = std::move(done)] { appender_.assign_leader_epoch(epoch, done); });
 }
 
 void LogCore::resign_leadership(const Done& done) {
+  copy_.sync()->cancel();
   preparer_.in_order([this, done] { appender_.resign_leadership(done); });
 }
 
@@ -159,9 +183,32 @@ void LogCore::when_replicated(LongPoll poll, LeaderEpoch epoch) {
   appender_.when_replicated(std::move(poll), epoch);
 }
 
-void LogCore::truncate(Offset offset, bool fully, Done done) {
-  preparer_.in_order(
-      [this, offset, fully, done = std::move(done)] { reloader_.truncate(offset, fully, done); });
+void LogCore::truncate(const TruncationTarget& target, Done done) {
+  copy_.sync()->cancel();
+  truncate_for_restart(target, std::move(done));
+}
+
+void LogCore::truncate_for_restart(const TruncationTarget& target, Done done) {
+  preparer_.in_order([this, target, done = std::move(done)] { reloader_.truncate(target, done); });
+}
+
+/// Recovery drops an epoch that has no batch, so a log without replicas also has that of its copy.
+std::optional<LeaderEpoch> LogCore::leading_epoch() const {
+  const Leadership& leadership = appender_.leadership();
+  const LeaderEpoch assigned = leadership.assigned_epoch();
+  if (leadership.has_resigned()) return std::nullopt;
+  if (segments_.embedder_sets_high_watermark()) {
+    if (assigned < 0 || assigned < metadata_.latest_epoch()) return std::nullopt;
+    return assigned;
+  }
+  const ManifestCopy::Ptr copy = copy_.stored();
+  return std::max({assigned, metadata_.latest_epoch(), copy ? copy->writer_epoch : kNoLeaderEpoch});
+}
+
+Status LogCore::check_writable_now() const {
+  ONCELOG_TRY(lifecycle_.check_writable());
+  if (lifecycle_.is_open()) return {};
+  return make_error(ErrorCode::kBusy, "the log is being reloaded; retry").at(directory());
 }
 
 SegmentWriter* LogCore::stage_appends() {
@@ -241,9 +288,16 @@ void LogCore::save_indexes(const ScrubbedSegment& sealed, std::shared_ptr<Segmen
       });
 }
 
+Status LogCore::check_tiering(const LogOptions& options) const {
+  if (copy_.is_tiered()) return check_keeps_history(name(), options);
+  if (!options.remote_storage_enable) return {};
+  return check_can_enable_tiering(name(), !topic_id().empty(), env_.remote->options());
+}
+
 void LogCore::set_options(const LogOptions& options, Done done) {
   Status status = lifecycle_.check_open();
   if (status.ok()) status = oncelog::validate(options);
+  if (status.ok()) status = check_tiering(options);
   if (status.ok() && options.segment_index_bytes != metadata_.options().segment_index_bytes) {
     status = make_error(ErrorCode::kInvalidArgument,
                         "segment.index.bytes cannot change while the log is open");
@@ -255,7 +309,9 @@ void LogCore::set_options(const LogOptions& options, Done done) {
   settings_.save(options, [this, options, done = std::move(done)](const Status& saved) {
     if (!saved.ok()) return done(saved);
     env_.check_settings(name(), options);
-    reconfigure(options, done);
+    copy_.apply(options, [this, options, done](const Status& applied) {
+      applied.ok() ? reconfigure(options, done) : done(applied);
+    });
   });
 }
 
@@ -289,6 +345,7 @@ void LogCore::reconfigure(const LogOptions& options, Done done) {
 
 void LogCore::apply_options(const LogOptions& options) {
   timer_.wake();
+  copy_.sync()->invalidate();
   if (metadata_.options().effective_visibility() == Visibility::kEmbedder)
     segments_
         .disable_embedder_high_watermark();  // enabled again below if the new options also use it
@@ -340,6 +397,7 @@ Status LogCore::close_and_wait() {
 }
 
 void LogCore::close(Done done, const std::shared_ptr<CloseGroup>& group) {
+  copy_.sync()->cancel();
   preparer_.in_order([this, group, done = std::move(done)] { start_close(done, group); });
 }
 
@@ -451,6 +509,7 @@ Status LogCore::abandon_and_wait(const std::string& reason) {
 void LogCore::abandon(const Error& why) {
   if (lifecycle_.is(LogPhase::kClosed)) return;
   const std::shared_ptr<void> self = tasks_.keep_alive();
+  copy_.sync()->cancel();
   tasks_.stop_retrying();
   appender_.stop(why);
   lifecycle_.transition(LogPhase::kClosed);

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -48,6 +49,8 @@
 #include "txn/engine/maintenance/segment_swapper.h"
 #include "txn/engine/read/log_reader.h"
 #include "txn/engine/read/resident_file.h"
+#include "txn/engine/remote/manifest_copy.h"
+#include "txn/engine/remote/tiered_reader.h"
 #include "txn/engine/segment/read_view.h"
 #include "txn/engine/segment/segment_claims.h"
 #include "txn/engine/segment/segment_set.h"
@@ -74,6 +77,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   Shard& shard() const { return route_.shard(); }
   const ReadView& view() const { return segments_.view(); }
   LogOptions options() const { return metadata_.copy_options(); }
+  /// Of the local segments; see `tiers`.
   LeaderEpochCache epochs() const { return metadata_.copy_epochs(); }
   const RecoveryReport& report() const { return metadata_.report(); }
   std::string topic_id() const { return metadata_.topic_id(); }
@@ -86,6 +90,13 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void keep_small() { is_kept_small_ = true; }
   bool is_kept_small() const { return is_kept_small_; }
   DamageMonitor& damage() { return damage_; }
+  const TieredReader& tiers() const { return tiers_; }
+  RemoteServices& remote_services() const { return *env_.remote; }
+  ManifestCopy& manifest_copy() { return copy_; }
+  const ManifestCopy& manifest_copy() const { return copy_; }
+  void notify(StoreEvent::Kind kind, std::string message) const {
+    env_.notify(kind, name(), std::move(message));
+  }
   [[gnu::always_inline]] void prefetch_for_caller() const {
     prefetch_lines<5>(&metadata_);
     prefetch_lines<1>(&env_);
@@ -98,6 +109,10 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   }
   Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer,
                           DiskAccess& access) const {
+    return tiers_.fetch(request, buffer, access);
+  }
+  Result<FetchPage> fetch_local(const FetchRequest& request, FetchBuffer& buffer) const {
+    DiskAccess access;
     return reader_.fetch(request, buffer, access);
   }
   Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer) const {
@@ -105,7 +120,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
     return fetch(request, buffer, access);
   }
   Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const {
-    return reader_.offset_for_timestamp(timestamp, isolation);
+    return tiers_.offset_for_timestamp(timestamp, isolation);
   }
   /// Closes the log, and returns once the callbacks queued so far have run.
   Status close_and_wait();
@@ -152,7 +167,13 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void assign_leader_epoch(LeaderEpoch epoch, Done done);
   void resign_leadership(const Done& done);
   void when_replicated(LongPoll poll, LeaderEpoch epoch);
-  void truncate(Offset offset, bool fully, Done done);
+  void truncate(const TruncationTarget& target, Done done);
+  /// As `truncate`, but does not cancel the calls of tiered storage, one of which is the caller.
+  void truncate_for_restart(const TruncationTarget& target, Done done);
+  /// The epoch in which the log may write to its bucket; none on a follower.
+  std::optional<LeaderEpoch> leading_epoch() const;
+  /// As `LogLifecycle::check_writable`, and kBusy during a reload.
+  Status check_writable_now() const;
 
   // ---- producers
   const ProducerState& producers() const { return tail_.producers(); }
@@ -178,6 +199,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void catch_up_on_retention(bool applies_limits, const Retention::SegmentsDone& done) {
     retention_.catch_up(applies_limits, done);
   }
+  bool awaits_upload() const { return retention_.awaits_upload(); }
   void compact(const std::shared_ptr<CompactionRun>& run, const CompactionStepDone& done) {
     compactor_.compact(run, done);
   }
@@ -219,6 +241,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   FinalFiles final_files() { return checkpoint_scheduler_.final_files(retention_.left_deleted()); }
   /// Returns the next deadline.
   std::int64_t tick();
+  void on_copy_changed();
+  Status check_tiering(const LogOptions& options) const;
   void reconfigure(const LogOptions& options, Done done);
   void apply_options(const LogOptions& options);
   void flush(Done done, FlushKind kind);
@@ -247,6 +271,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   Appender appender_;
   AppendPreparer preparer_;
   CheckpointScheduler checkpoint_scheduler_;
+  ManifestCopy copy_;
+  TieredReader tiers_;
   FileReaper reaper_;
   Retention retention_;
   SegmentSwapper swapper_;

@@ -87,4 +87,20 @@ LogGauges measure_log(const LogMetadata& metadata, const LogLifecycle& lifecycle
   return out;
 }
 
+void measure_tiers(const ManifestCopy& copy, const SegmentSet& segments, bool uploads,
+                   LogGauges& gauges) {
+  const ManifestCopy::Ptr manifest = copy.get();
+  gauges.local_start = std::max(gauges.log_start, manifest->start);
+  gauges.log_start = manifest->start;
+  gauges.remote_end = manifest->end;
+  for (const RemoteSegment& segment : manifest->segments)
+    gauges.remote_bytes += segment.bytes;
+  for (const std::shared_ptr<LogSegment>& segment : segments.all()) {
+    if (uploads && segment != segments.active() && segment->next_offset() > manifest->end)
+      gauges.unuploaded_bytes += segment->size();
+  }
+  const Status last = copy.sync()->last_result();
+  gauges.has_diverged = !last.ok() && last.error().code == ErrorCode::kRemoteCorrupt;
+}
+
 }  // namespace oncelog

@@ -10,6 +10,7 @@
 #include "txn/engine/checkpoint/derived_file_writer.h"
 #include "txn/engine/log/log_gauges.h"
 #include "txn/engine/maintenance/compactor.h"
+#include "txn/engine/remote/manifest_copy.h"
 #include "txn/engine/segment/segment_set.h"
 #include "txn/engine/state/log_lifecycle.h"
 #include "txn/engine/state/log_metadata.h"
@@ -21,5 +22,9 @@ Result<LogState> describe_log(const LogMetadata& metadata, const SegmentSet& seg
                               const LogTail& tail, const DerivedFileWriter& derived_files);
 LogGauges measure_log(const LogMetadata& metadata, const LogLifecycle& lifecycle,
                       const SegmentSet& segments, const LogTail& tail, const Compactor& compactor);
+
+/// For a tiered log.
+void measure_tiers(const ManifestCopy& copy, const SegmentSet& segments, bool uploads,
+                   LogGauges& gauges);
 
 }  // namespace oncelog

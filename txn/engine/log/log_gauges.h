@@ -27,6 +27,11 @@ struct LogGauges {
   bool is_failed = false;                  ///< offline until it is reopened
   std::int64_t corrupt_reads = 0;          ///< since it was opened
   std::int64_t lost_offsets = 0;           ///< in recorded losses
+  Offset local_start = 0;
+  Offset remote_end = kNoOffset;  ///< -1 without tiered storage
+  std::int64_t remote_bytes = 0;
+  std::int64_t unuploaded_bytes = 0;  ///< of the sealed segments, on a leader that uploads
+  bool has_diverged = false;
 };
 
 }  // namespace oncelog

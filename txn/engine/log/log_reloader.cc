@@ -65,22 +65,22 @@ std::shared_ptr<SegmentList> list_below(Offset offset, const SegmentList& all, S
 
 }  // namespace
 
-LogReloader::LogReloader(const LogContext& log, DerivedFileWriter& derived_files, LogTail& tail,
-                         Appender& appender, CheckpointScheduler& checkpoint_scheduler,
-                         Install install)
+LogReloader::LogReloader(const LogContext& log, const Parts& parts, Install install)
     : env_(log.env),
       metadata_(log.metadata),
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
       segments_(log.segments),
       damage_(log.damage),
-      derived_files_(derived_files),
-      tail_(tail),
-      appender_(appender),
-      checkpoint_scheduler_(checkpoint_scheduler),
+      derived_files_(parts.derived_files),
+      tail_(parts.tail),
+      appender_(parts.appender),
+      checkpoint_scheduler_(parts.checkpoint_scheduler),
+      copy_(parts.copy),
       install_(std::move(install)) {}
 
-void LogReloader::truncate(Offset offset, bool fully, Done done) {
+void LogReloader::truncate(const TruncationTarget& target, Done done) {
+  const Offset offset = target.offset;
   if (const Status open = lifecycle_.check_writable(); !open.ok()) {
     done(open);
     return;
@@ -91,11 +91,10 @@ void LogReloader::truncate(Offset offset, bool fully, Done done) {
     return;
   }
   if (!lifecycle_.is_open()) {
-    lifecycle_.defer(
-        [this, offset, fully, done = std::move(done)] { truncate(offset, fully, done); });
+    lifecycle_.defer([this, target, done = std::move(done)] { truncate(target, done); });
     return;
   }
-  if (!fully && offset >= tail_.ends().accepted_end()) {
+  if (target.kind == TruncationTarget::Kind::kSuffix && offset >= tail_.ends().accepted_end()) {
     LeaderEpochCache epochs = metadata_.epochs();
     if (!epochs.truncate_from_end(tail_.ends().accepted_end())) {
       derived_files_.ensure_epochs_saved(std::move(done));
@@ -109,17 +108,16 @@ void LogReloader::truncate(Offset offset, bool fully, Done done) {
   // Truncation removes the sidecar, which is needed to detect batches lost in a power loss, so sync
   // first.
   tail_.start_sync();
-  tasks_.when_idle(
-      [this, offset, fully, done = std::move(done)] { truncate_and_reload(offset, fully, done); });
+  tasks_.when_idle([this, target, done = std::move(done)] { truncate_and_reload(target, done); });
 }
 
-void LogReloader::truncate_and_reload(Offset offset, bool fully, const Done& done) {
+void LogReloader::truncate_and_reload(const TruncationTarget& target, const Done& done) {
   if (!lifecycle_.is(LogPhase::kReloading)) {
     done(lifecycle_.is(LogPhase::kFailed) ? Status(lifecycle_.failure()) : lifecycle_.check_open());
     return;
   }
   if (tail_.writer().failed()) {  // first reload to the acknowledged end
-    lifecycle_.defer([this, offset, fully, done] { truncate(offset, fully, done); });
+    lifecycle_.defer([this, target, done] { truncate(target, done); });
     return;
   }
   // A replay would undo the truncation.
@@ -128,9 +126,9 @@ void LogReloader::truncate_and_reload(Offset offset, bool fully, const Done& don
         [data_dir = env_.data_dir, name = metadata_.name()] {
           return data_dir->replayed_journal().sync_and_release(name);
         },
-        [this, offset, fully, done](const Status& synced) {
+        [this, target, done](const Status& synced) {
           if (synced.ok() || !lifecycle_.is(LogPhase::kReloading))
-            return truncate_and_reload(offset, fully, done);
+            return truncate_and_reload(target, done);
           // Nothing has changed, so the log resumes.
           end_reload({}, [synced, done](const Status&) { done(synced); });
         });
@@ -139,8 +137,9 @@ void LogReloader::truncate_and_reload(Offset offset, bool fully, const Done& don
   Truncation::Request request;
   request.name = metadata_.name();
   request.directory = metadata_.directory();
-  request.offset = offset;
-  request.restarts = fully || offset < segments_.all().front()->base_offset();
+  request.target = target;
+  request.restarts = target.kind != TruncationTarget::Kind::kSuffix ||
+                     target.offset < segments_.all().front()->base_offset();
   request.state = idle_state();
   request.indexes = segments_.active()->pinned_indexes();
   request.epochs = metadata_.epochs();
@@ -171,6 +170,10 @@ void LogReloader::continue_truncation(const Done& done) {
   segments_.limit_reads(std::max(hidden, segments_.log_start()));
   hide_segments_from(hidden);
 
+  const Step reset_copy = [this, truncation](const Done& next) {
+    if (truncation->kind() != TruncationTarget::Kind::kAll) return next({});
+    copy_.reset(truncation->offset(), next);
+  };
   const Step plan = [this, truncation](Done next) {
     tasks_.run_retrying([&files = *env_.files, truncation] { return truncation->plan(files); },
                         std::move(next));
@@ -191,7 +194,8 @@ void LogReloader::continue_truncation(const Done& done) {
   const auto load = [&files = *env_.files, device = env_.data_dir->device(), truncation] {
     return truncation->load(files, device);
   };
-  reload(load, offset, done, {plan, prepare_checkpoints, change_files, lower_log_start});
+  reload(load, offset, done,
+         {reset_copy, plan, prepare_checkpoints, change_files, lower_log_start});
 }
 
 /// Stops at the first failure.
@@ -391,12 +395,18 @@ void LogReloader::finish_reload(Result<LoadedLog> loaded, Offset log_end, const 
     if (status.ok() && !covered) {
       // I11: without a sidecar, the next open would treat the log as written by Kafka.
       derived_files_.save_sidecar(checkpoint_scheduler_.make_sidecar(), nullptr,
-                                  [this, done](const Status& saved) { end_reload(saved, done); });
+                                  [this, done](const Status& saved) { resume(saved, done); });
       derived_files_.expedite_sidecar();
       return;
     }
   }
-  end_reload(status, done);
+  resume(status, done);
+}
+
+/// New batches must not get offsets that the stored copy of the manifest still lists.
+void LogReloader::resume(const Status& installed, const Done& done) {
+  if (!installed.ok() || lifecycle_.is(LogPhase::kClosed)) return end_reload(installed, done);
+  copy_.ensure_saved([this, done](const Status& saved) { end_reload(saved, done); });
 }
 
 /// Recovery takes a missing first segment for the work of retention.

@@ -28,6 +28,7 @@
 #include "txn/engine/log/log_destination.h"
 #include "txn/engine/log/truncation.h"
 #include "txn/engine/maintenance/checkpoint_scheduler.h"
+#include "txn/engine/remote/manifest_copy.h"
 #include "txn/engine/segment/segment_set.h"
 #include "txn/engine/state/log_context.h"
 #include "txn/engine/state/log_environment.h"
@@ -42,10 +43,17 @@ class LogReloader {
   /// Gives the recovered state to all parts of the log.
   using Install = std::function<Status(LoadedLog)>;
 
-  LogReloader(const LogContext& log, DerivedFileWriter& derived_files, LogTail& tail,
-              Appender& appender, CheckpointScheduler& checkpoint_scheduler, Install install);
+  struct Parts {
+    DerivedFileWriter& derived_files;
+    LogTail& tail;
+    Appender& appender;
+    CheckpointScheduler& checkpoint_scheduler;
+    ManifestCopy& copy;
+  };
 
-  void truncate(Offset offset, bool fully, Done done);
+  LogReloader(const LogContext& log, const Parts& parts, Install install);
+
+  void truncate(const TruncationTarget& target, Done done);
   /// Completes an interrupted truncation, or else discards unacknowledged data, and reloads.
   /// REQUIRES: the writer is idle.
   void recover();
@@ -69,7 +77,7 @@ class LogReloader {
   /// Starts work that keeps the log busy until it calls its argument.
   using Step = std::function<void(Done)>;
 
-  void truncate_and_reload(Offset offset, bool fully, const Done& done);
+  void truncate_and_reload(const TruncationTarget& target, const Done& done);
   void continue_truncation(const Done& done);
   void run_steps(std::vector<Step> steps, const Done& done);
   Sidecar idle_state();
@@ -80,6 +88,7 @@ class LogReloader {
   Status check_first_segment(const LoadedLog& loaded) const;
   bool restore_assigned_epoch(LoadedLog& loaded) const;
   void switch_shard(const std::function<void()>& then);
+  void resume(const Status& installed, const Done& done);
   void end_reload(const Status& status, const Done& done);
   void hide_segments_from(Offset offset);
 
@@ -93,6 +102,7 @@ class LogReloader {
   LogTail& tail_;
   Appender& appender_;
   CheckpointScheduler& checkpoint_scheduler_;
+  ManifestCopy& copy_;
 
   const Install install_;
   std::shared_ptr<Truncation> unfinished_truncation_;  // running or interrupted

@@ -44,6 +44,8 @@ void Truncation::plan_restart() {
   result_->active.unsynced_bytes_max = request_.state.active.unsynced_bytes_max;
   result_->active.segment.base_offset = result_->active.offset = offset();
   result_->log_start = result_->active.last_stable_offset = offset();
+  result_->producers = request_.target.producers;
+  if (!request_.target.snapshot.empty()) result_->snapshots = {offset()};
 }
 
 Status Truncation::plan(FileSystem& files) {
@@ -123,6 +125,8 @@ FileUpdate Truncation::file_update(TailReaders readers) const {
   add_segment_removals(update);
   if (restarts()) {
     stages.emplace_back().push_back({log, std::vector<std::byte>()});
+    if (!result_->snapshots.empty())
+      stages.back().push_back({file_name(FileKind::kSnapshot, offset()), request_.target.snapshot});
   } else {
     const SegmentTruncation kept{.size = active.size, .readers = readers, .is_synced = true};
     stages.emplace_back().push_back({log, std::nullopt, kept});

@@ -7,6 +7,7 @@
 // THREADS  one at a time; the steps that take a FileSystem block.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -28,13 +29,25 @@
 
 namespace oncelog {
 
+struct TruncationTarget {
+  enum class Kind : std::uint8_t {
+    kSuffix,   ///< remove the batches from `offset` on
+    kAll,      ///< remove all records, and restart at `offset`
+    kRestore,  ///< as kAll, but keep the copy of the manifest
+  };
+  Offset offset = 0;
+  Kind kind = Kind::kSuffix;
+  ProducerList producers = {};           ///< for kRestore, at `offset`
+  std::vector<std::byte> snapshot = {};  ///< the same, encoded; empty if there is none
+};
+
 class Truncation {
  public:
   /// The request, and the state of the log, which is idle and synced.
   struct Request {
     TopicPartition name;
     std::string directory;
-    Offset offset = 0;
+    TruncationTarget target;
     bool restarts = false;  ///< delete all segments and start an empty one
     Sidecar state;
     std::shared_ptr<const SegmentIndexes> indexes;  ///< of the active segment
@@ -46,7 +59,8 @@ class Truncation {
 
   explicit Truncation(Request request) : request_(std::move(request)) {}
 
-  Offset offset() const { return request_.offset; }
+  Offset offset() const { return request_.target.offset; }
+  TruncationTarget::Kind kind() const { return request_.target.kind; }
   /// `plan` also sets this if the files are corrupt and only deleted records would be kept.
   bool restarts() const { return request_.restarts; }
 

@@ -10,7 +10,7 @@
 #include "storage/base/assert.h"
 #include "storage/base/mutant.h"
 #include "storage/segment/file_names.h"
-#include "txn/engine/maintenance/retention_rules.h"
+#include "txn/engine/remote/manifest.h"
 #include "txn/engine/segment/segment_files.h"
 #include "txn/records/txn_log_records.h"
 
@@ -30,12 +30,18 @@ std::string describe_deletion(const std::vector<std::shared_ptr<LogSegment>>& de
   std::int64_t bytes = 0;
   for (const std::shared_ptr<LogSegment>& segment : deleted)
     bytes += segment->size();
+  const bool is_tiered = options.remote_storage_enable;
+  const RetentionSettings limits =
+      is_tiered ? local_retention_of(options)
+                : RetentionSettings{options.retention_ms, options.retention_bytes};
+  const std::string prefix = is_tiered ? "local." : "";
   return "deleted " + std::to_string(deleted.size()) +
          (deleted.size() == 1 ? " segment" : " segments") + " (offsets " +
          std::to_string(deleted.front()->base_offset()) + " to " + std::to_string(end - 1) + ", " +
-         std::to_string(bytes) + " bytes); log start offset is " + std::to_string(log_start) +
-         ", retention.ms=" + std::to_string(options.retention_ms) +
-         ", retention.bytes=" + std::to_string(options.retention_bytes);
+         std::to_string(bytes) + " bytes); " + (is_tiered ? "local" : "log") + " start offset is " +
+         std::to_string(log_start) + ", " + prefix +
+         "retention.ms=" + std::to_string(limits.age_ms) + ", " + prefix +
+         "retention.bytes=" + std::to_string(limits.bytes);
 }
 
 /// An open transaction of the store's own coordinator may be prepared, so its records are kept. The
@@ -65,7 +71,7 @@ Status mark_segments_deleted(FileSystem& files, const std::string& directory,
 
 Retention::Retention(const LogContext& log, DerivedFileWriter& derived_files,
                      SidecarBuilder& sidecar, LogTail& tail, SegmentRoller& roller,
-                     FileReaper& reaper)
+                     FileReaper& reaper, ManifestCopy& copy)
     : env_(log.env),
       metadata_(log.metadata),
       lifecycle_(log.lifecycle),
@@ -76,10 +82,12 @@ Retention::Retention(const LogContext& log, DerivedFileWriter& derived_files,
       sidecar_(sidecar),
       tail_(tail),
       roller_(roller),
-      reaper_(reaper) {}
+      reaper_(reaper),
+      copy_(copy) {}
 
-bool Retention::is_expired(const LogSegment& segment, TimestampMs now_ms) const {
-  if (!metadata_.options().cleanup_delete || metadata_.options().retention_ms < 0) return false;
+bool Retention::is_expired(const LogSegment& segment, std::int64_t age_max_ms) const {
+  if (age_max_ms < 0) return false;
+  const TimestampMs now_ms = env_.clock->wall_ms();
   TimestampMs newest = segment.largest_timestamp();
   if (newest < 0 || newest > now_ms) {
     // No timestamp, or one in the future: use the file's modification time, so that the segment
@@ -89,7 +97,7 @@ bool Retention::is_expired(const LogSegment& segment, TimestampMs now_ms) const 
     if (!stat.ok()) return false;
     newest = stat->modified_ms;
   }
-  return now_ms - newest > metadata_.options().retention_ms;
+  return now_ms - newest > age_max_ms;
 }
 
 /// Only segments that end at or below this offset may be deleted.
@@ -99,18 +107,91 @@ Offset Retention::deletable_end() const {
       claims_.available_end(SegmentUse::kDeletion, segments_.all().front()->base_offset()));
 }
 
-std::size_t Retention::deletable_segments() const {
+/// While tiered storage is being turned off, the options still have it on.
+RetentionSettings Retention::local_limits() const {
+  const LogOptions& options = metadata_.options();
+  return copy_.is_tiered() ? local_retention_of(options) : total_retention_of(options);
+}
+
+/// Counts only segments that end at or below `end`.
+std::size_t Retention::deletable_segments(Offset end) const {
   const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
-  const TimestampMs now_ms = env_.clock->wall_ms();
   std::vector<RetentionSegment> sealed;
   for (std::size_t i = 0; i + 1 < segments.size(); ++i)
     sealed.push_back({segments[i + 1]->base_offset(), segments[i]->size()});
-  RetentionLimits limits;
-  limits.log_start = segments_.log_start();
-  limits.safe_end = std::min(expirable_end(segments_, tail_), deletable_end());
-  if (metadata_.options().cleanup_delete) limits.bytes_max = metadata_.options().retention_bytes;
-  return count_deletable(sealed, segments.back()->size(), limits,
-                         [&](std::size_t index) { return is_expired(*segments[index], now_ms); });
+  const RetentionSettings settings = local_limits();
+  const RetentionLimits limits{segments_.log_start(),
+                               std::min({expirable_end(segments_, tail_), deletable_end(), end}),
+                               settings.bytes};
+  return count_deletable(sealed, segments.back()->size(), limits, [&](std::size_t index) {
+    return is_expired(*segments[index], settings.age_ms);
+  });
+}
+
+bool Retention::awaits_upload() const {
+  return copy_.is_tiered() && deletable_segments(kUnlimited) > deletable_segments(copy_.get()->end);
+}
+
+/// The log start offset that retention.ms and retention.bytes allow for both tiers together.
+Offset Retention::retained_start(const RemoteManifest& copy) const {
+  if (copy.end < segments_.log_start()) return copy.start;  // the ages in between are unknown
+  const std::vector<std::shared_ptr<LogSegment>>& local = segments_.all();
+  // A segment that is partly uploaded counts with that part only.
+  const auto own_bytes = [&copy](const LogSegment& segment) {
+    return copy.segments.empty() || segment.base_offset() >= copy.end ? segment.size() : 0;
+  };
+  std::vector<RetentionSegment> all;
+  for (const RemoteSegment& segment : copy.segments)
+    all.push_back({segment.end_offset, segment.bytes});
+  const std::size_t first_local = segments_.list()->floor(copy.end);
+  for (std::size_t i = first_local; i + 1 < local.size(); ++i)
+    all.push_back({local[i + 1]->base_offset(), own_bytes(*local[i])});
+  const RetentionSettings settings = total_retention_of(metadata_.options());
+  const TimestampMs now_ms = env_.clock->wall_ms();
+  const auto has_expired = [&](std::size_t index) {
+    if (index >= copy.segments.size())
+      return is_expired(*local[first_local + index - copy.segments.size()], settings.age_ms);
+    const RemoteSegment& segment = copy.segments[index];
+    const bool is_timed = segment.largest_timestamp >= 0 && segment.largest_timestamp <= now_ms;
+    const TimestampMs newest = is_timed ? segment.largest_timestamp : segment.upload_ms;
+    return settings.age_ms >= 0 && now_ms - newest > settings.age_ms;
+  };
+  const RetentionLimits limits{copy.start, expirable_end(segments_, tail_), settings.bytes};
+  const std::size_t count = count_deletable(all, own_bytes(*local.back()), limits, has_expired);
+  return count == 0 ? copy.start : all[count - 1].next_base;
+}
+
+/// The active segment is rolled so that it can be deleted with all others, or uploaded.
+bool Retention::should_roll_expired() const {
+  const LogSegment& active = *segments_.active();
+  if (active.size() == 0 || !tail_.writer().idle()) return false;
+  const std::int64_t age_ms = local_limits().age_ms;
+  if (copy_.is_tiered()) {
+    const std::int64_t segment_ms = metadata_.options().segment_ms;
+    return is_expired(active, age_ms < 0 ? segment_ms : std::min(age_ms, segment_ms));
+  }
+  return deletable_segments(kUnlimited) + 1 == segments_.all().size() &&
+         active.next_offset() <= expirable_end(segments_, tail_) && is_expired(active, age_ms);
+}
+
+void Retention::delete_expired(const SegmentsDone& done) {
+  const auto drop_local = [this, self = tasks_.keep_alive(), done](const Result<Offset>& raised) {
+    if (!raised.ok()) return done(raised.error());
+    if (!lifecycle_.is_open()) return done(std::size_t{0});  // closed or being truncated meanwhile
+    const ManifestCopy::Ptr copy = copy_.get();
+    drop_segments(deletable_segments(copy ? copy->end : kUnlimited), done);
+  };
+  const ManifestCopy::Ptr copy = lifecycle_.is_open() ? copy_.get() : nullptr;
+  if (copy == nullptr) return drop_local(segments_.log_start());
+  const Offset start = retained_start(*copy);
+  if (start > copy->start) {
+    env_.notify(
+        StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
+        "deleting offsets " + std::to_string(copy->start) + " to " + std::to_string(start - 1) +
+            " in both tiers; retention.ms=" + std::to_string(metadata_.options().retention_ms) +
+            ", retention.bytes=" + std::to_string(metadata_.options().retention_bytes));
+  }
+  delete_records(start, drop_local);
 }
 
 void Retention::apply_retention(SegmentsDone done) {
@@ -128,7 +209,6 @@ void Retention::apply_retention(SegmentsDone done) {
   }
   // A full disk refuses the appends that would retry it, and the segment could never be deleted.
   derived_files_.retry_seal();
-  const TimestampMs now_ms = env_.clock->wall_ms();
   reaper_.begin_removal();
   if (reaper_.is_removing()) {
     reaper_.when_removed([this, done](const Status& removed) {
@@ -140,26 +220,14 @@ void Retention::apply_retention(SegmentsDone done) {
     });
     return;
   }
-  // If all segments have expired, roll first, so that the active one can be deleted too.
-  const std::size_t deletable = deletable_segments();
-  const LogSegment& active = *segments_.active();
-  const bool all_old =
-      deletable + 1 == segments_.all().size() && active.size() > 0 && tail_.writer().idle() &&
-      active.next_offset() <= expirable_end(segments_, tail_) && is_expired(active, now_ms);
-  if (!all_old) {
-    drop_segments(deletable, std::move(done));
-    return;
-  }
+  if (!should_roll_expired()) return delete_expired(done);
   roller_.roll([this, self = tasks_.keep_alive(), done](const Result<Offset>& rolled) {
     if (!rolled.ok()) {
       done(rolled.error());
       return;
     }
     // Wait until its derived files are saved and the recovery point has passed it.
-    tasks_.when_idle([this, self, done] {
-      const bool open = lifecycle_.is_open();  // not closed or being truncated meanwhile
-      drop_segments(open ? deletable_segments() : 0, done);
-    });
+    tasks_.when_idle([this, self, done] { delete_expired(done); });
   });
 }
 
@@ -305,10 +373,10 @@ void Retention::delete_records(Offset offset, std::function<void(Result<Offset>)
              .with_offset(start));
     return;
   }
-  if (start <= segments_.log_start()) {
-    done(segments_.log_start());
-    return;
-  }
+  const ManifestCopy::Ptr copy = copy_.get();
+  if (copy != nullptr && start > copy->start) return raise_remote_start(start, std::move(done));
+  if (copy != nullptr && start < copy->start) return delete_records(copy->start, std::move(done));
+  if (start <= segments_.log_start()) return done(copy ? start : segments_.log_start());
   if (ONCELOG_MUTANT(kDeleteUnsaved)) {
     env_.data_dir->set_log_start(metadata_.name(), start);
     raise_log_start(start);
@@ -324,6 +392,20 @@ void Retention::delete_records(Offset offset, std::function<void(Result<Offset>)
           done(std::move(saved).error());
         }
       });
+}
+
+/// The copy comes first, because the local start must not pass its end. The leader's next sync
+/// deletes the objects.
+void Retention::raise_remote_start(Offset start, std::function<void(Result<Offset>)> done) {
+  const auto raise = [this, start](RemoteManifest& copy) {
+    // Otherwise the log was truncated meanwhile, which the repeated call reports.
+    if (start <= segments_.high_watermark()) raise_manifest_start(copy, start);
+    return Status();
+  };
+  copy_.update(raise, [this, start, done = std::move(done)](const Status& saved) {
+    copy_.sync()->invalidate();
+    saved.ok() ? delete_records(start, done) : done(saved.error());
+  });
 }
 
 /// REQUIRES: `start` is durable, so that the records hidden from readers cannot reappear.

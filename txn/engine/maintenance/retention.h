@@ -4,6 +4,7 @@
 //   Nothing at or above the high watermark or the recovery point is deleted, and no segment whose
 //   indexes and snapshot are still to be written.
 //   The log start is durable before the first file is renamed, so it never moves back.
+//   A tiered log keeps every segment that its copy of the manifest does not cover.
 // THREADS  the shard's driver.
 #pragma once
 
@@ -19,6 +20,8 @@
 #include "txn/engine/checkpoint/derived_file_writer.h"
 #include "txn/engine/checkpoint/sidecar_builder.h"
 #include "txn/engine/maintenance/file_reaper.h"
+#include "txn/engine/maintenance/retention_rules.h"
+#include "txn/engine/remote/manifest_copy.h"
 #include "txn/engine/segment/segment_claims.h"
 #include "txn/engine/segment/segment_set.h"
 #include "txn/engine/state/log_context.h"
@@ -34,7 +37,7 @@ class Retention {
   using SegmentsDone = std::function<void(Result<std::size_t>)>;
 
   Retention(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
-            LogTail& tail, SegmentRoller& roller, FileReaper& reaper);
+            LogTail& tail, SegmentRoller& roller, FileReaper& reaper, ManifestCopy& copy);
 
   /// Returns the number of deleted segments.
   void apply_retention(SegmentsDone done);
@@ -47,16 +50,23 @@ class Retention {
   void catch_up(bool applies_limits, const SegmentsDone& done);
   /// Whether a failed deletion may have left segments below the log start on disk.
   bool left_deleted() const { return left_deleted_; }
+  /// Whether a segment is kept only because the copy of the manifest does not cover it.
+  bool awaits_upload() const;
 
  private:
-  bool is_expired(const LogSegment& segment, TimestampMs now_ms) const;
+  bool is_expired(const LogSegment& segment, std::int64_t age_max_ms) const;
   bool has_deleted_segments() const;
   bool should_roll_deleted() const;
   Offset deletable_end() const;
-  std::size_t deletable_segments() const;
+  std::size_t deletable_segments(Offset end) const;
+  RetentionSettings local_limits() const;
+  bool should_roll_expired() const;
+  Offset retained_start(const RemoteManifest& copy) const;
+  void delete_expired(const SegmentsDone& done);
   void drop_segments(std::size_t count, SegmentsDone done);
   void drop_segments_below(Offset start, std::size_t dropped, const SegmentsDone& done);
   void raise_log_start(Offset start);
+  void raise_remote_start(Offset start, std::function<void(Result<Offset>)> done);
 
   const LogEnvironment& env_;
   LogMetadata& metadata_;
@@ -69,6 +79,7 @@ class Retention {
   LogTail& tail_;
   SegmentRoller& roller_;
   FileReaper& reaper_;
+  ManifestCopy& copy_;
 
   bool left_deleted_ = false;
   std::int64_t free_at_ns_ = kNoDeadline;

@@ -3,6 +3,21 @@
 
 namespace oncelog {
 
+RetentionSettings total_retention_of(const LogOptions& options) {
+  if (!options.cleanup_delete) return {};
+  return {options.retention_ms, options.retention_bytes};
+}
+
+RetentionSettings local_retention_of(const LogOptions& options) {
+  const RetentionSettings total = total_retention_of(options);
+  if (!options.remote_storage_enable || options.remote_copy_disable) return total;
+  const auto lower = [](std::int64_t local, std::int64_t both) {
+    return local >= 0 && (both < 0 || local < both) ? local : both;
+  };
+  return {lower(options.local_retention_ms, total.age_ms),
+          lower(options.local_retention_bytes, total.bytes)};
+}
+
 std::size_t count_deletable(const std::vector<RetentionSegment>& segments,
                             std::int64_t active_bytes, const RetentionLimits& limits,
                             const std::function<bool(std::size_t)>& is_expired) {

@@ -6,9 +6,20 @@
 #include <functional>
 #include <vector>
 
+#include "oncelog/log_options.h"
 #include "oncelog/types.h"
 
 namespace oncelog {
+
+/// -1 is unlimited.
+struct RetentionSettings {
+  std::int64_t age_ms = -1;
+  std::int64_t bytes = -1;
+};
+
+RetentionSettings total_retention_of(const LogOptions& options);
+/// Differs only for a log that uploads its segments.
+RetentionSettings local_retention_of(const LogOptions& options);
 
 struct RetentionSegment {
   Offset next_base = 0;  ///< base offset of the next segment

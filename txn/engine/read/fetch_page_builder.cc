@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <functional>
+#include <limits>
+#include <unordered_map>
 #include <utility>
 
 #include "storage/base/assert.h"
@@ -120,6 +122,35 @@ std::optional<std::int64_t> FetchPageBuilder::position_of(const Place& wanted) c
   const bool same = end.view == wanted.view && end.generation == wanted.generation &&
                     end.offset == wanted.offset && end.segment_base == wanted.segment_base;
   return same ? std::optional(end.position) : std::nullopt;
+}
+
+void FetchPageBuilder::assign_verdicts(const std::vector<OngoingTxn>& undecided) {
+  struct Transactions {
+    Offset aborted_until = kNoOffset;  // the last abort marker of those begun so far
+    Offset open_from = std::numeric_limits<Offset>::max();
+  };
+  std::unordered_map<ProducerId, Transactions> producers;
+  for (const OngoingTxn& txn : undecided) {
+    Offset& from = producers[txn.producer_id].open_from;
+    from = std::min(from, txn.first_offset);
+  }
+  const auto verdict_of = [&producers](const BatchHeader& batch) {
+    if (batch.is_control()) return BatchVerdict::kControl;
+    if (!batch.is_transactional()) return BatchVerdict::kNonTransactional;
+    const auto found = producers.find(batch.producer_id);
+    if (found == producers.end()) return BatchVerdict::kCommitted;
+    if (batch.last_offset() < found->second.aborted_until) return BatchVerdict::kAborted;
+    return batch.base_offset >= found->second.open_from ? BatchVerdict::kOpen
+                                                        : BatchVerdict::kCommitted;
+  };
+  auto next = aborted().begin();
+  for (std::size_t i = 0; i < count(); ++i) {
+    for (; next != aborted().end() && next->first_offset <= header(i).base_offset; ++next) {
+      Offset& until = producers[next->producer_id].aborted_until;
+      until = std::max(until, next->last_offset);
+    }
+    verdicts().push_back(verdict_of(header(i)));
+  }
 }
 
 FetchPage FetchPageBuilder::finish() {

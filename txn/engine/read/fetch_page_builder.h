@@ -13,6 +13,7 @@
 
 #include "oncelog/fetch.h"
 
+#include "index/ongoing_txns.h"
 #include "storage/base/assert.h"
 #include "storage/segment/segment_scanner.h"
 #include "txn/engine/read/resident_file.h"
@@ -59,6 +60,8 @@ class FetchPageBuilder {
 
   std::vector<AbortedRange>& aborted() { return buffer_.aborted_; }
   std::vector<BatchVerdict>& verdicts() { return buffer_.verdicts_; }
+  /// Gives each batch its verdict in one pass. REQUIRES: `aborted` is complete and sorted.
+  void assign_verdicts(const std::vector<OngoingTxn>& undecided);
 
   using Place = FetchBuffer::Place;
   /// Returns the file position at which to read `wanted.offset`, if the buffer's previous page

@@ -6,8 +6,6 @@
 #include "txn/engine/read/log_reader.h"
 
 #include <algorithm>
-#include <limits>
-#include <unordered_map>
 #include <utility>
 
 #include "storage/base/mutant.h"
@@ -142,37 +140,6 @@ Status collect_aborted(const SegmentList& list, std::size_t first_segment, Offse
     return a.first_offset < b.first_offset;
   });
   return {};
-}
-
-/// Gives each batch its verdict in one pass over the page and its aborted transactions.
-void assign_verdicts(const std::vector<OngoingTxn>& undecided, FetchPageBuilder& page) {
-  struct Transactions {
-    Offset aborted_until = kNoOffset;  // the last abort marker of those begun so far
-    Offset open_from = std::numeric_limits<Offset>::max();
-  };
-  std::unordered_map<ProducerId, Transactions> producers;
-  for (const OngoingTxn& txn : undecided) {
-    Offset& from = producers[txn.producer_id].open_from;
-    from = std::min(from, txn.first_offset);
-  }
-  const auto verdict_of = [&producers](const BatchHeader& header) {
-    if (header.is_control()) return BatchVerdict::kControl;
-    if (!header.is_transactional()) return BatchVerdict::kNonTransactional;
-    const auto found = producers.find(header.producer_id);
-    if (found == producers.end()) return BatchVerdict::kCommitted;
-    if (header.last_offset() < found->second.aborted_until) return BatchVerdict::kAborted;
-    return header.base_offset >= found->second.open_from ? BatchVerdict::kOpen
-                                                         : BatchVerdict::kCommitted;
-  };
-  auto next = page.aborted().begin();
-  for (std::size_t i = 0; i < page.count(); ++i) {
-    for (; next != page.aborted().end() && next->first_offset <= page.header(i).base_offset;
-         ++next) {
-      Offset& until = producers[next->producer_id].aborted_until;
-      until = std::max(until, next->last_offset);
-    }
-    page.verdicts().push_back(verdict_of(page.header(i)));
-  }
 }
 
 /// Where the log lists no epoch, any is accepted unless the segment is known to be corrupt.
@@ -318,13 +285,14 @@ Status LogReader::add_verdicts(const OffsetSnapshot& offsets, Offset from,
     return make_error(ErrorCode::kBusy, "the log was truncated during the fetch; retry")
         .at(directory());
   ONCELOG_TRY(collect_aborted(*list, first, from, page));
-  assign_verdicts(undecided, page);
+  page.assign_verdicts(undecided);
   return {};
 }
 
-Result<TimestampOffset> LogReader::offset_for_timestamp(TimestampMs timestamp,
-                                                        Isolation isolation) const {
+Result<TimestampOffset> LogReader::offset_for_timestamp(TimestampMs timestamp, Isolation isolation,
+                                                        Offset from) const {
   const OffsetSnapshot offsets = view_.offsets();
+  const Offset start = std::max(from, offsets.log_start);
   const std::shared_ptr<const SegmentList> list = view_.segments();
   if (!offsets.open || !list)
     return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());
@@ -334,23 +302,23 @@ Result<TimestampOffset> LogReader::offset_for_timestamp(TimestampMs timestamp,
     const std::optional<EpochEntry> latest = epochs.latest();
     return TimestampOffset{limit, kNoTimestamp, latest ? latest->epoch : kNoLeaderEpoch};
   }
-  if (timestamp == kEarliestTimestamp) {
-    return TimestampOffset{offsets.log_start, kNoTimestamp,
-                           epochs.epoch_at(offsets.log_start).value_or(kNoLeaderEpoch)};
-  }
+  if (timestamp == kEarliestTimestamp || timestamp == kEarliestLocalTimestamp)
+    return TimestampOffset{start, kNoTimestamp, epochs.epoch_at(start).value_or(kNoLeaderEpoch)};
+  if (timestamp == kLatestTieredTimestamp || timestamp == kEarliestPendingTimestamp)
+    return TimestampOffset{};
   if (timestamp < 0 && timestamp != kMaxTimestamp) {
     return make_error(ErrorCode::kInvalidArgument,
                       "unknown special timestamp: " + std::to_string(timestamp));
   }
   DecompressLimits limits;
   limits.batch_bytes_max = metadata_.copy_options().decompressed_bytes_max;
-  Result<TimestampOffset> found =
-      timestamp == kMaxTimestamp ? find_maximum(*list, offsets.log_start, limits)
-                                 : find_at_or_after(*list, timestamp, offsets.log_start, limits);
+  Result<TimestampOffset> found = timestamp == kMaxTimestamp
+                                      ? find_maximum(*list, start, limits)
+                                      : find_at_or_after(*list, timestamp, start, limits);
   if (!found.ok()) {
     // A segment may have been removed during the read. Search the remaining ones.
     if (view_.offsets().generation != offsets.generation)
-      return offset_for_timestamp(timestamp, isolation);
+      return offset_for_timestamp(timestamp, isolation, from);
     return report_failure("timestamp lookup", offsets, std::move(found).error());
   }
   if (found->offset >= limit) return TimestampOffset{};  // not visible at this isolation level

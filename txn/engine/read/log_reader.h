@@ -37,7 +37,9 @@ class LogReader {
 
   Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer,
                           DiskAccess& access) const;
-  Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const;
+  /// Ignores the records below `from`.
+  Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation,
+                                               Offset from = 0) const;
 
  private:
   const std::string& directory() const { return metadata_.directory(); }

@@ -76,6 +76,12 @@ StoreMetrics StoreMetrics::since(const StoreMetrics& earlier) const {
   later.compaction_skips = compaction_skips - earlier.compaction_skips;
   later.writes = paths_since(writes, earlier.writes);
   later.syncs = paths_since(syncs, earlier.syncs);
+  later.remote = remote;
+  for (const auto counter :
+       {&RemoteCounts::gets, &RemoteCounts::puts, &RemoteCounts::lists, &RemoteCounts::removes,
+        &RemoteCounts::errors, &RemoteCounts::downloaded_bytes, &RemoteCounts::uploaded_bytes,
+        &RemoteCounts::cache_hits, &RemoteCounts::cache_misses})
+    later.remote.*counter -= earlier.remote.*counter;
   for (std::size_t i = 0; i < background.size(); ++i) {
     const IoClassCounts& now = background.at(i);
     const IoClassCounts& before = earlier.background.at(i);

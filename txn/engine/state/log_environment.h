@@ -21,6 +21,7 @@
 namespace oncelog {
 
 class CodecWorkers;
+class RemoteServices;
 
 /// A log's data directory and shard. They change together when the log is moved.
 struct LogPlacement {
@@ -44,6 +45,7 @@ struct LogEnvironment : LogPlacement {
   SharedSync* shared_sync = nullptr;
   FileSystem* files = nullptr;
   CodecWorkers* codecs = nullptr;
+  RemoteServices* remote = nullptr;
   bool saves_epochs_first = false;  ///< see AppendPreparer
   std::function<void(StoreEvent::Kind, const TopicPartition&, std::string)> notify;
   /// Called with the options of a log that was opened or reconfigured.

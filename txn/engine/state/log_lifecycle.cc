@@ -58,6 +58,14 @@ Status LogLifecycle::check_writable() const {
       .at(metadata_.directory());
 }
 
+Status LogLifecycle::check_appendable() const {
+  if (Status writable = check_writable(); !writable.ok() || !needs_restart_) return writable;
+  return make_error(ErrorCode::kRemoteUnavailable,
+                    "the log is empty and lacks its copy of the bucket's manifest; call "
+                    "restart_from_remote, or run `oncelog remote restore`")
+      .at(metadata_.directory());
+}
+
 void LogLifecycle::defer(std::function<void()> call) {
   deferred_.push_back(std::move(call));
   if (is(LogPhase::kSuspended)) request_reload();

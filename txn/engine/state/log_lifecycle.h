@@ -47,12 +47,16 @@ class LogLifecycle {
   const Error& failure() const { return failure_; }
   bool read_only() const { return read_only_; }
   void set_read_only(bool read_only) { read_only_ = read_only; }
+  /// A tiered log refuses appends, but not truncations, until it is restarted from the bucket.
+  void set_needs_restart(bool needs_restart) { needs_restart_ = needs_restart; }
 
   /// Succeeds if the log can serve a call now or after a reload.
   Status check_open() const;
-  bool is_writable_now() const { return is_open() && !read_only_; }
+  bool is_writable_now() const { return is_open() && !read_only_ && !needs_restart_; }
   /// As `check_open`, and kDamaged for a read-only log.
   Status check_writable() const;
+  /// As `check_writable`, and kRemoteUnavailable for a log that needs a restart.
+  Status check_appendable() const;
 
   /// Holds a call until the reload ends. A suspended log makes another attempt.
   void defer(std::function<void()> call);
@@ -70,6 +74,7 @@ class LogLifecycle {
  private:
   LogPhase phase_ = LogPhase::kClosed;
   bool read_only_ = false;
+  bool needs_restart_ = false;
   const LogMetadata& metadata_;
   const std::function<void()> reload_;
   Error failure_;

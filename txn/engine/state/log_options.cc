@@ -21,6 +21,7 @@ struct NumberOption {
   std::int64_t LogOptions::*member;
   std::int64_t min;
   std::int64_t max;
+  bool omits_default = false;  // so that earlier releases can read the settings of other logs
 };
 
 constexpr std::int64_t kInt32Max = 2147483647;
@@ -52,7 +53,14 @@ constexpr std::array kNumbers{
     NumberOption{"zero.ahead.commits", &LogOptions::zero_ahead_commits, 0, kUnlimited},
     NumberOption{"queue.bytes.max", &LogOptions::queue_bytes_max, 4096, kUnlimited},
     NumberOption{"decompressed.bytes.max", &LogOptions::decompressed_bytes_max, 1, kUnlimited},
+    NumberOption{"local.retention.ms", &LogOptions::local_retention_ms, -2, kUnlimited, true},
+    NumberOption{"local.retention.bytes", &LogOptions::local_retention_bytes, -2, kUnlimited, true},
 };
+/// These are stored only if they are true.
+constexpr std::array<std::pair<std::string_view, bool LogOptions::*>, 3> kTieringSwitches{
+    {{"remote.storage.enable", &LogOptions::remote_storage_enable},
+     {"remote.log.copy.disable", &LogOptions::remote_copy_disable},
+     {"remote.log.delete.on.disable", &LogOptions::remote_delete_on_disable}}};
 
 constexpr std::string_view kDirtyRatio = "min.cleanable.dirty.ratio";
 constexpr std::string_view kCompressionLevel = "compression.level";
@@ -177,6 +185,11 @@ Status set_option(LogOptions& options, const std::string& name, const std::strin
     ONCELOG_TRY_ASSIGN(options.txn_verification, parse_bool(name, value));
     return {};
   }
+  for (const auto& [setting, member] : kTieringSwitches) {
+    if (name != setting) continue;
+    ONCELOG_TRY_ASSIGN(options.*member, parse_bool(name, value));
+    return {};
+  }
   for (const std::string_view ignored : kIgnored) {
     if (name == ignored) return {};
   }
@@ -222,6 +235,8 @@ Status validate(const LogOptions& options) {
   if (!options.cleanup_delete && !options.cleanup_compact) {
     return bad_option("cleanup.policy", "empty", "a list of delete and compact");
   }
+  if (options.remote_storage_enable && options.cleanup_compact)
+    return bad_option("cleanup.policy", "compact", "delete, which remote.storage.enable needs");
   return check_choices(options);
 }
 
@@ -236,8 +251,14 @@ Status apply_config(LogOptions& options, const std::map<std::string, std::string
 
 std::map<std::string, std::string> stored_config(const LogOptions& options) {
   std::map<std::string, std::string> config;
-  for (const NumberOption& option : kNumbers)
-    config.emplace(option.name, std::to_string(options.*option.member));
+  const LogOptions defaults;
+  for (const NumberOption& option : kNumbers) {
+    if (!option.omits_default || options.*option.member != defaults.*option.member)
+      config.emplace(option.name, std::to_string(options.*option.member));
+  }
+  for (const auto& [name, member] : kTieringSwitches) {
+    if (options.*member) config.emplace(name, "true");
+  }
   config.emplace(kDirtyRatio, ratio_text(options.min_cleanable_dirty_ratio));
   config.emplace(kCompressionLevel, std::to_string(options.compression_level));
   config.emplace(kProducersMax, std::to_string(options.producers_max));

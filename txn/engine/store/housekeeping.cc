@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "txn/engine/tiering/remote_calls.h"
 #include "txn/records/offset_records.h"
 #include "txn/records/txn_log_records.h"
 
@@ -13,7 +14,7 @@ namespace {
 
 constexpr std::int64_t kNsPerMs = 1'000'000;
 constexpr std::size_t kLogsPerTick = 16;
-constexpr std::size_t kCompactionChecksPerTick = 256;  // a check does no I/O
+constexpr std::size_t kChecksPerTick = 256;  // a check does no I/O
 constexpr std::int64_t kShrinkRetryNs = 5'000'000'000;
 /// Kafka's log.initial.task.delay.ms.
 constexpr std::int64_t kFirstRoundMsMax = 30'000;
@@ -36,12 +37,15 @@ Housekeeping::Housekeeping(const StoreOptions& options, Clock& clock, Shard& sha
       maintenance_(shard),
       retention_{options.retention_interval_ms, kLogsPerTick, clock.monotonic_ns()},
       expiry_{options.producer_expiry_interval_ms, kLogsPerTick, clock.monotonic_ns()},
-      compaction_{options.compaction_interval_ms, kCompactionChecksPerTick, clock.monotonic_ns()} {}
+      compaction_{options.compaction_interval_ms, kChecksPerTick, clock.monotonic_ns()},
+      uploads_{options.remote.store ? options.remote.interval_ms : 0, kChecksPerTick,
+               clock.monotonic_ns()} {}
 
 void Housekeeping::tick(const LogRegistry& logs) {
   advance(retention_, logs,
           [](LogCore& log) { log.apply_retention([](const Result<std::size_t>&) {}); });
   advance(expiry_, logs, [](LogCore& log) { static_cast<void>(log.expire_producers()); });
+  advance(uploads_, logs, sync_if_due);
   if (!run_) shrink_internal_log(logs);
   if (!run_) {
     advance(compaction_, logs, [this](LogCore& log) {

@@ -1,4 +1,4 @@
-// A shard's optional periodic maintenance: retention, producer expiry and compaction.
+// A shard's optional periodic maintenance: retention, producer expiry, compaction and uploads.
 //
 // A round over all logs is spread over many ticks, a few logs at a time. One round queues all
 // logs that are due for compaction. They are compacted one at a time, the dirtiest first.
@@ -54,6 +54,7 @@ class Housekeeping {
   Round retention_;
   Round expiry_;
   Round compaction_;
+  Round uploads_;
   std::multimap<double, std::weak_ptr<LogCore>, std::greater<>> due_;  // by priority
   std::shared_ptr<LogCore> log_;                                       // being compacted
   std::shared_ptr<CompactionRun> run_;

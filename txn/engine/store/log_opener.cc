@@ -16,6 +16,7 @@
 #include "storage/segment/file_names.h"
 #include "txn/engine/checkpoint/settings_writer.h"
 #include "txn/engine/datadir/legacy_move_markers.h"
+#include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/state/settings_file.h"
 #include "txn/engine/store/log_creation.h"
 #include "txn/engine/store/log_deletion.h"
@@ -40,6 +41,11 @@ Status check_log_name(const TopicPartition& name) {
   return make_error(ErrorCode::kInvalidArgument,
                     "the partition directory name has " + std::to_string(bytes) +
                         " bytes; the maximum is " + std::to_string(kFileNameBytesMax));
+}
+
+Status check_new_log(const TopicPartition& name, const LogOptions& options,
+                     const RemoteOptions& remote) {
+  return options.remote_storage_enable ? check_can_enable_tiering(name, true, remote) : Status();
 }
 
 Error appeared_after_startup(const std::string& path) {
@@ -104,6 +110,7 @@ struct LogOpener::Opening {
   bool has_renamed_files = false;
   std::int64_t lost_offsets = 0;
   Status status = {};
+  CopyOpener manifest = {};
 };
 
 LogOpener::LogOpener(Io& io, LogEnvironment environment, DataDirSet& directories,
@@ -246,6 +253,7 @@ Status LogOpener::choose_directory(Opening& opening, Mode mode,
     return make_error(ErrorCode::kNotFound, "the log was deleted concurrently")
         .at(to_string(opening.name));
   }
+  ONCELOG_TRY(check_new_log(opening.name, opening.options, options_.remote));
   ONCELOG_TRY_ASSIGN(DataDir* const data_dir,
                      directories_.choose_for_new_log(log_counts, opening.allowed_dirs));
   const std::string path = data_dir->path() + '/' + to_string(opening.name);
@@ -292,13 +300,20 @@ Status LogOpener::check_and_load(Opening& opening) const {
   ONCELOG_TRY(resolve_legacy_move_source(
       *environment_.files, opening.log.location.directory,
       [this](const std::string& path) { return directories_.find_online(path).ok(); }));
-  ONCELOG_TRY(read_settings(opening));
+  ONCELOG_TRY_ASSIGN(const std::optional<LogOptions> stored, read_settings(opening));
+  ONCELOG_TRY(opening.manifest.read(*environment_.files, opening.log.location.directory,
+                                    opening.name, stored, options_.maintenance, opening.options));
+  if (const Status& fault = opening.manifest.fault(); !fault.ok()) {
+    events_.emit(StoreEvent::Kind::kWarning, opening.name,
+                 "the manifest will be read from the bucket: " + to_string(fault.error()));
+  }
   // Recovery is restartable at every step, so it can be repeated with space from the reserve.
   ONCELOG_TRY(data_dir.reserve().run(Reserve::Use::kLog, [&] { return load(opening); }));
   return opening.log.is_damaged ? Status{} : save_settings(opening);
 }
 
 Status LogOpener::create(Opening& opening) const {
+  ONCELOG_TRY(check_new_log(opening.name, opening.options, options_.remote));
   std::map<const DataDir*, std::size_t> log_counts;
   if (directories_.data_dirs().size() > 1) log_counts = registry_.count_by_directory();
   ONCELOG_TRY_ASSIGN(DataDir* const data_dir,
@@ -324,25 +339,25 @@ Status LogOpener::create(Opening& opening) const {
 }
 
 /// Combines the stored settings with the given ones, and finds out whether they have changed.
-Status LogOpener::read_settings(Opening& opening) const {
+/// Returns the stored ones, unless they are missing, or are invalid and replaced.
+Result<std::optional<LogOptions>> LogOpener::read_settings(Opening& opening) const {
   const bool keeps_stored = opening.changes != nullptr;
-  if (!keeps_stored && options_.maintenance) return {};
   const Result<std::optional<LogOptions>> read =
       load_settings(*environment_.files, opening.log.location.directory);
   const bool is_replaced = !read.ok() && read.error().code == ErrorCode::kDamaged && !keeps_stored;
   if (!is_replaced) ONCELOG_TRY(read.status());
-  const std::optional<LogOptions> stored = read.ok() ? *read : std::nullopt;
+  std::optional<LogOptions> stored = read.ok() ? *read : std::nullopt;
   if (keeps_stored) {
     ONCELOG_TRY_ASSIGN(opening.options,
                        changed_options(stored.value_or(LogOptions()), *opening.changes));
-    if (opening.changes->config.empty() || options_.maintenance) return {};
-  } else if (stored) {
-    warn_of_shorter_retention(events_, opening.name, *stored, opening.options);
   }
+  if (options_.maintenance || (keeps_stored && opening.changes->config.empty())) return stored;
+  if (!keeps_stored && stored)
+    warn_of_shorter_retention(events_, opening.name, *stored, opening.options);
   opening.has_new_settings = !stored || stored_config(*stored) != stored_config(opening.options);
   // An earlier attempt may have renamed the file without making that durable.
   opening.has_new_settings = opening.has_new_settings || opening.log.has_unsynced_settings;
-  return {};
+  return stored;
 }
 
 /// A full disk does not fail the open, because a shorter retention is how space is freed.
@@ -367,7 +382,9 @@ Status LogOpener::save_settings(Opening& opening) const {
     opening.temporary_files.push_back(kSettingsFile);
     opening.is_unsynced = true;
   }
-  if (saved.ok() || saved.error().code != ErrorCode::kDiskFull) return saved;
+  if (saved.ok() || saved.error().code != ErrorCode::kDiskFull ||
+      opening.manifest.changes_tiering())
+    return saved;
   events_.emit(StoreEvent::Kind::kWarning, opening.name, describe_unstored_settings(saved.error()));
   return {};
 }
@@ -461,6 +478,10 @@ Status LogOpener::load(Opening& opening) const {
   opening.log.core =
       std::make_shared<LogCore>(environment, opening.name, directory, opening.options);
   LogCore& core = *opening.log.core;
+  ONCELOG_TRY_ASSIGN(std::optional<RemoteManifest> copy,
+                     opening.manifest.fit(opening.name, options_.remote, loaded));
+  if (!is_read_only) ONCELOG_TRY(opening.manifest.save(*environment_.files, directory));
+  core.manifest_copy().open(std::move(copy));
   ONCELOG_TRY(core.install(std::move(loaded)));
   core.damage().set_lost_offsets(opening.lost_offsets);
   if (is_read_only || opening.lost_offsets > 0)

@@ -62,7 +62,7 @@ class LogOpener {
   void create_all_in(DataDir& data_dir, std::span<Opening> openings) const;
   Status check_and_load(Opening& opening) const;
   Status create(Opening& opening) const;
-  Status read_settings(Opening& opening) const;
+  Result<std::optional<LogOptions>> read_settings(Opening& opening) const;
   Status save_settings(Opening& opening) const;
   Result<LoadedLog> recover(Opening& opening) const;
   Status load(Opening& opening) const;

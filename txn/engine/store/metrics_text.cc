@@ -124,6 +124,25 @@ void add_background(Page& page, const StoreMetrics& counters) {
   });
 }
 
+void add_remote(Page& page, const RemoteCounts& remote) {
+  page.metric("remote_requests_total", "counter", "Requests to the bucket, by operation.");
+  page.sample(label("operation", "get"), remote.gets);
+  page.sample(label("operation", "put"), remote.puts);
+  page.sample(label("operation", "list"), remote.lists);
+  page.sample(label("operation", "remove"), remote.removes);
+  page.metric("remote_errors_total", "counter", "Requests that failed or returned wrong bytes.");
+  page.sample({}, remote.errors);
+  page.metric("remote_bytes_total", "counter", "Bytes of objects, by direction.");
+  page.sample(label("direction", "download"), remote.downloaded_bytes);
+  page.sample(label("direction", "upload"), remote.uploaded_bytes);
+  page.metric("remote_cache_hits_total", "counter", "Reads of a remote block that was in memory.");
+  page.sample({}, remote.cache_hits);
+  page.metric("remote_cache_misses_total", "counter", "Downloads that a reader waited for.");
+  page.sample({}, remote.cache_misses);
+  page.metric("remote_cache_bytes", "gauge", "Memory of the downloaded blocks.");
+  page.sample({}, remote.cache_bytes);
+}
+
 void add_counters(Page& page, const MetricsPage& metrics) {
   const StoreMetrics& counters = metrics.counters;
   page.metric("appends_total", "counter", "Appends that were accepted.");
@@ -134,6 +153,7 @@ void add_counters(Page& page, const MetricsPage& metrics) {
   add_io_paths(page, "write", counters.writes);
   add_io_paths(page, "sync", counters.syncs);
   add_background(page, counters);
+  add_remote(page, counters.remote);
   page.metric("events_total", "counter", "Store events, by kind.");
   for (std::size_t i = 0; i < kEventNames.size(); ++i)
     page.sample(label("event", kEventNames[i]), metrics.events[i]);
@@ -187,6 +207,19 @@ constexpr std::array<LogGauge, 14> kLogGauges{{
      [](const LogGauges& log) { return std::int64_t{log.is_failed}; }},
 }};
 
+constexpr std::array<LogGauge, 5> kTieredLogGauges{{
+    {"log_local_start_offset", "First offset of a tiered log that is served from the disk.",
+     [](const LogGauges& log) { return log.local_start; }},
+    {"log_remote_end_offset", "End of the records that are known to be in the bucket.",
+     [](const LogGauges& log) { return log.remote_end; }},
+    {"log_remote_bytes", "Size of the segments in the bucket.",
+     [](const LogGauges& log) { return log.remote_bytes; }},
+    {"log_unuploaded_bytes", "Size of the sealed segments that this leader has not uploaded.",
+     [](const LogGauges& log) { return log.unuploaded_bytes; }},
+    {"log_remote_diverged", "1 for a log that its manifest in the bucket contradicts.",
+     [](const LogGauges& log) { return std::int64_t{log.has_diverged}; }},
+}};
+
 void add_logs(Page& page, const MetricsPage& metrics) {
   std::vector<std::string> labels;
   labels.reserve(metrics.logs.size());
@@ -200,6 +233,13 @@ void add_logs(Page& page, const MetricsPage& metrics) {
     for (std::size_t i = 0; i < labels.size(); ++i) {
       if (gauge.is_offset && metrics.logs[i].name.partition == kAllPartitions) continue;
       page.sample(labels[i], gauge.value(metrics.logs[i]));
+    }
+  }
+  for (const LogGauge& gauge : kTieredLogGauges) {
+    page.metric(gauge.name, "gauge", gauge.help);
+    for (std::size_t i = 0; i < labels.size(); ++i) {
+      if (metrics.logs[i].remote_end != kNoOffset)
+        page.sample(labels[i], gauge.value(metrics.logs[i]));
     }
   }
   page.metric("log_corrupt_reads_total", "counter", "Reads that found corruption.");

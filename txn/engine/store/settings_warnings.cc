@@ -39,7 +39,10 @@ void SettingsWarnings::check(const TopicPartition& name, const LogOptions& log) 
   const bool is_internal = name.topic == kOffsetsLogTopic || name.topic == kTransactionLogTopic;
   if (options_.maintenance || is_internal) return;
   const bool sets_time = log.retention_ms >= 0 && log.retention_ms != LogOptions().retention_ms;
-  const bool sets_retention = log.cleanup_delete && (sets_time || log.retention_bytes >= 0);
+  const bool sets_local =
+      log.remote_storage_enable && (log.local_retention_ms >= 0 || log.local_retention_bytes >= 0);
+  const bool sets_retention =
+      log.cleanup_delete && (sets_time || log.retention_bytes >= 0 || sets_local);
   const bool runs_retention = options_.background && options_.retention_interval_ms > 0;
   if (sets_retention && !runs_retention && !warned_of_retention_.exchange(true)) {
     events_.emit(StoreEvent::Kind::kWarning, name,

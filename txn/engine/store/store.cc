@@ -7,6 +7,22 @@
 #include "txn/engine/store/store_core.h"
 
 namespace oncelog {
+namespace {
+
+/// The data directory's reader then finds the block in the cache, so it never waits for the bucket.
+void fetch_after_download(StoreCore& store, PendingFetch fetch) {
+  const std::shared_ptr<LogCore> log = fetch.log;
+  const Offset offset = fetch.request.offset;
+  const auto held = std::make_shared<PendingFetch>(std::move(fetch));
+  log->tiers().load(offset, [&store, held](const Status& loaded) {
+    store.shard().post([&store, pending = std::exchange(*held, {}), loaded] {
+      const Status started = loaded.ok() ? store.async().fetch(pending) : loaded;
+      if (!started.ok()) pending.reply(started.error());
+    });
+  });
+}
+
+}  // namespace
 
 Store::Store(std::shared_ptr<StoreCore> core) : core_(std::move(core)) {}
 
@@ -89,8 +105,12 @@ std::optional<Result<FetchPage>> Log::fetch_async(
     std::function<void(Result<FetchPage>)> done) const {
   if (std::optional<Result<FetchPage>> page = try_fetch(request, buffer)) return page;
   const std::shared_ptr<StoreCore> store = store_;  // the callback may drop this handle
-  const Status started =
-      store->async().fetch({core_, request, &buffer, make_reply(store->shard(), std::move(done))});
+  PendingFetch pending{core_, request, &buffer, make_reply(store->shard(), std::move(done))};
+  if (core_->tiers().is_remote(request.offset)) {
+    fetch_after_download(*store, std::move(pending));
+    return std::nullopt;
+  }
+  const Status started = store->async().fetch(std::move(pending));
   if (!started.ok()) return Result<FetchPage>(started.error());
   return std::nullopt;
 }

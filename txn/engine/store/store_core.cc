@@ -39,6 +39,14 @@ Status check_store_option(const std::string& name, Number value, std::type_ident
                     name + " must be " + bound + ", got " + std::to_string(value));
 }
 
+Status check_remote_options(const RemoteOptions& remote) {
+  ONCELOG_TRY(check_store_option("remote.cache_bytes", remote.cache_bytes, 0));
+  ONCELOG_TRY(check_store_option("remote.copier_threads", remote.copier_threads, 1, 256));
+  ONCELOG_TRY(check_store_option("remote.reader_threads", remote.reader_threads, 1, 256));
+  ONCELOG_TRY(check_store_option("remote.interval_ms", remote.interval_ms, 0));
+  return check_store_option("remote.block_bytes", remote.block_bytes, 1, 1 << 26);
+}
+
 Status check_store_options(const StoreOptions& options) {
   if (options.data_dirs.empty()) {
     return make_error(ErrorCode::kInvalidArgument, "data_dirs is empty");
@@ -67,6 +75,7 @@ Status check_store_options(const StoreOptions& options) {
   ONCELOG_TRY(check_store_option("close_maintenance_ms", options.close_maintenance_ms, 0));
   ONCELOG_TRY(check_store_option("reserve_bytes", options.reserve_bytes, 0));
   ONCELOG_TRY(check_store_option("shards_per_directory", options.shards_per_directory, 1, 64));
+  ONCELOG_TRY(check_remote_options(options.remote));
   return check_store_option("recovery_threads", options.recovery_threads, 1, 64);
 }
 
@@ -108,6 +117,8 @@ StoreCore::StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io,
       cache_(std::make_shared<SegmentCache>(io_->files(), options_.open_files_max,
                                             static_cast<std::size_t>(options_.index_memory_bytes))),
       shared_sync_(io_->files()),
+      remote_(options_.remote, control_, std::bind_front(&AsyncCalls::run_in_order, &async_),
+              std::bind_front(&EventSink::emit, &events_)),
       registry_(control_),
       opener_(*io_, log_environment(), directories_, registry_, events_, options_),
       shards_(std::move(shards)) {
@@ -155,6 +166,7 @@ LogEnvironment StoreCore::log_environment() {
   environment.shared_sync = &shared_sync_;
   environment.files = &io_->files();
   environment.codecs = &codecs_;
+  environment.remote = &remote_;
   environment.saves_epochs_first = options_.verify_identity;
   environment.clock = &io_->clock();
   environment.notify = std::bind_front(&EventSink::emit, &events_);
@@ -164,6 +176,7 @@ LogEnvironment StoreCore::log_environment() {
 
 StoreMetrics StoreCore::metrics() {
   StoreMetrics total = shards_->metrics();
+  total.remote = remote_.counts();
   std::set<const IoScheduler*> counted;
   for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
     if (counted.insert(data_dir->scheduler()).second) data_dir->add_background_io(total.background);
@@ -463,6 +476,7 @@ Status StoreCore::close_logs() {
 Status StoreCore::close(std::int64_t broker_epoch) {
   ONCELOG_TRY(check_not_in_callback());
   const MutexLock lock(close_mutex_);
+  remote_.stop();
   async_.stop();
   if (!calls_.close()) return {};
   // A deletion that fails again only keeps its data directory from getting the clean-shutdown
@@ -485,6 +499,7 @@ Status StoreCore::close(std::int64_t broker_epoch) {
 
 void StoreCore::shut_down() {
   const MutexLock lock(close_mutex_);
+  remote_.stop();
   async_.stop();
   const bool was_open = calls_.close();
   directories_.abandon_replays();

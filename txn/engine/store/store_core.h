@@ -20,6 +20,7 @@
 #include "txn/engine/datadir/call_gate.h"
 #include "txn/engine/datadir/store_io.h"
 #include "txn/engine/log/log_core.h"
+#include "txn/engine/remote/remote_services.h"
 #include "txn/engine/segment/log_segment.h"
 #include "txn/engine/shard/shard.h"
 #include "txn/engine/shard/shard_group.h"
@@ -71,6 +72,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
     return handled + async_.poll();
   }
   AsyncCalls& async() { return async_; }
+  RemoteServices& remote() { return remote_; }
   bool uses_journal() const { return options_.commit == CommitStrategy::kSharedJournal; }
   int native_handle() { return shard().native_handle(); }
   Status checkpoint();
@@ -125,6 +127,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   SharedSync shared_sync_;
   CodecWorkers codecs_{*io_};
   AsyncCalls async_{io_, control_};
+  RemoteServices remote_;
   LogRegistry registry_;
   const LogOpener opener_;
   CallGate calls_;                          // the calls that use the directories

@@ -274,7 +274,8 @@ class Log {
   ///
   /// A follower passes -1. With an `epoch`, the call first fences earlier leaders in the bucket.
   /// Afterwards it assigns the epoch, and writes the markers that uploaded transactions lack, with
-  /// the outcomes that the bucket records. After an error or a crash, repeat it.
+  /// the outcomes that the bucket records. After an error or a crash, repeat it. A later
+  /// `resign_leadership`, `assign_leader_epoch` or truncation ends it promptly with kBusy.
   ///
   /// Errors:
   /// - kRemoteUnavailable, kFencedLeaderEpoch, kBusy: as for `sync_remote`.

@@ -76,7 +76,7 @@ struct LogOptions {
   /// remote.storage.enable: upload sealed segments to `StoreOptions::remote`. retention.ms and
   /// retention.bytes then apply to both tiers together. Not for compacted or internal topics.
   bool remote_storage_enable = false;
-  /// local.retention.ms: when to delete an uploaded segment locally; -1: never; -2: retention.ms
+  /// local.retention.ms: when to delete an uploaded segment locally; -1, -2: retention.ms
   std::int64_t local_retention_ms = -2;
   std::int64_t local_retention_bytes = -2;  ///< local.retention.bytes, likewise
   /// remote.log.copy.disable: upload nothing more, and ignore the local limits

@@ -44,7 +44,7 @@ struct RemoteCounts {
   std::uint64_t downloaded_bytes = 0;
   std::uint64_t uploaded_bytes = 0;
   std::uint64_t cache_hits = 0;    ///< reads of a block that was in memory
-  std::uint64_t cache_misses = 0;  ///< reads that waited for a block
+  std::uint64_t cache_misses = 0;  ///< downloads that a reader waited for
   std::uint64_t cache_bytes = 0;   ///< the current size, which `since` keeps
 };
 

@@ -1,0 +1,255 @@
+// Replicas that share a bucket, and logs that start from it.
+#include <optional>
+
+#include <gtest/gtest.h>
+
+#include "tests/txn/remote/tiered_node.h"
+
+namespace oncelog::testing {
+namespace {
+
+LogOptions replica_options() {
+  LogOptions options = tiered_options();
+  options.visibility = Visibility::kEmbedder;
+  return options;
+}
+
+class RemoteReplica : public ::testing::Test {
+ protected:
+  void SetUp() override { ASSERT_OK(leader_.log->assign_leader_epoch(1)); }
+  void commit() { ASSERT_OK(leader_.log->set_high_watermark(leader_.log->offsets().log_end)); }
+  /// Uploads offsets 0 to 2. The markers of their two transactions stay local.
+  void upload_transactions() {
+    leader_.append_in_transaction(7, "aborted");
+    leader_.append_in_transaction(8, "a");
+    ASSERT_OK(leader_.log->append(batch_of("b", {{9, 0}, 0})));
+    leader_.roll();
+    leader_.end_transaction(7, ControlType::kAbort);
+    leader_.end_transaction(8, ControlType::kCommit);
+    commit();
+    leader_.tier();
+  }
+
+  std::shared_ptr<SimBucket> bucket_ = std::make_shared<SimBucket>();
+  TieredNode leader_{bucket_, replica_options()};
+  TieredNode other_{bucket_, replica_options()};
+};
+
+TEST_F(RemoteReplica, AFollowerDeletesWhatIsUploadedAndWritesNothing) {
+  leader_.append_segments(2);
+  other_.follow(leader_, 4);
+  other_.roll();
+  other_.tier();
+  EXPECT_EQ(bucket_->keys(), Values{});
+  EXPECT_EQ(other_.log->offsets().local_start, 0);
+
+  leader_.tier();
+  other_.tier();
+
+  EXPECT_EQ(other_.log->offsets().local_start, 4);
+  EXPECT_EQ(other_.machine.store().metrics().remote.puts, 0U);
+}
+
+TEST_F(RemoteReplica, UncommittedRecordsAreNotUploaded) {
+  leader_.append_segments(2);
+  ASSERT_OK(leader_.log->set_high_watermark(3));
+
+  leader_.tier();
+
+  EXPECT_EQ(leader_.log->offsets().remote_end, 2);
+}
+
+TEST_F(RemoteReplica, ANewOneStartsAtTheRemoteEndWithTheProducers) {
+  upload_transactions();
+
+  ASSERT_OK(other_.log->restart_from_remote());
+  EXPECT_EQ(other_.log->offsets().local_start, 3);
+  EXPECT_EQ(other_.log->leader_epoch(), 1);
+  other_.machine.lose_power();
+  ASSERT_OK(other_.reopen());
+  other_.follow(leader_, 5);
+  ASSERT_OK(other_.log->assign_leader_epoch(2));
+
+  EXPECT_EQ(read_values(*other_.log, 0), (Values{"1:a", "2:b"}));
+  EXPECT_TRUE(other_.log->append(batch_of("b", {{9, 0}, 0})).value().duplicate);
+}
+
+TEST_F(RemoteReplica, AMissingSnapshotIsRebuilt) {
+  ASSERT_OK(leader_.log->append(batch_of("b", {{9, 0}, 0})));
+  leader_.append_segments(1);
+  leader_.append_segments(1);
+  for (const std::string& path : leader_.machine.paths_with(".snapshot"))
+    ASSERT_OK(leader_.machine.disk().remove_file(path));
+  ASSERT_OK(leader_.log->set_high_watermark(3));
+  leader_.tier();
+
+  ASSERT_OK(other_.log->restart_from_remote(2));
+
+  EXPECT_TRUE(other_.log->append(batch_of("b", {{9, 0}, 0})).value().duplicate);
+}
+
+TEST_F(RemoteReplica, ARestoreEndsUploadedTransactionsAsTheyWereDecided) {
+  upload_transactions();
+
+  ASSERT_OK(other_.log->restart_from_remote(2));
+  other_.append("c");
+  ASSERT_OK(other_.log->set_high_watermark(6));
+
+  EXPECT_EQ(read_values(*other_.log, 0), (Values{"1:a", "2:b", "5:c"}));
+  const std::vector<AbortedTxnInfo> aborted = other_.log->state().value().aborted_txns;
+  ASSERT_EQ(aborted.size(), 1U);
+  EXPECT_EQ(aborted[0].producer_id, 7);
+  EXPECT_ERROR(ErrorCode::kFencedLeaderEpoch, leader_.log->sync_remote());
+}
+
+TEST_F(RemoteReplica, ARestoredSingleNodeUploadsAfterARestart) {
+  upload_transactions();
+  TieredNode restored(bucket_);
+  ASSERT_OK(restored.log->restart_from_remote(2));
+  ASSERT_OK(restored.reopen());
+
+  restored.append_segments(1);
+  restored.tier();
+
+  EXPECT_EQ(restored.log->offsets().local_start, 7);
+  EXPECT_EQ(read_values(*restored.log, 0), (Values{"1:a", "2:b", "5:5", "6:6"}));
+}
+
+TEST_F(RemoteReplica, ACrashDuringARestartNeverLosesTheProducers) {
+  upload_transactions();
+  ASSERT_OK(other_.log->assign_leader_epoch(0));
+  other_.append_segments(2);
+
+  other_.machine.for_each_crash_state(
+      [&] { ASSERT_OK(other_.log->restart_from_remote()); },
+      [&](SimMachine& crashed) {
+        ASSERT_OK(crashed.start({"/data"}));
+        const auto opened = crashed.store().open_log(kTieredLog.name);
+        ASSERT_OK(opened);
+        Log& log = **opened;
+        if (log.remote_state().needs_restart) {
+          EXPECT_ERROR(ErrorCode::kRemoteUnavailable, log.append(batch_of("x")));
+        }
+        ASSERT_OK(log.restart_from_remote());
+        EXPECT_EQ(read_values(log, 0), (Values{"1:a", "2:b"}));
+        EXPECT_TRUE(log.append(batch_of("b", {{9, 0}, 0})).value().duplicate);
+      });
+}
+
+TEST_F(RemoteReplica, ALogThatAgreesKeepsItsRecords) {
+  leader_.append_segments(1);
+  leader_.append("2");
+  other_.follow(leader_, 3);
+  leader_.tier();
+
+  ASSERT_OK(other_.log->restart_from_remote(2));
+
+  EXPECT_EQ(other_.log->offsets().local_start, 0);
+  EXPECT_EQ(read_values(*other_.log, 0), (Values{"0:0", "1:1", "2:2"}));
+}
+
+TEST_F(RemoteReplica, ALeaderWithOtherRecordsNeitherUploadsNorDeletes) {
+  leader_.append_segments(1);
+  commit();
+  leader_.tier();
+  ASSERT_OK(other_.log->assign_leader_epoch(2));
+  other_.append_segments(2);
+  ASSERT_OK(other_.log->set_high_watermark(4));
+
+  EXPECT_ERROR(ErrorCode::kRemoteCorrupt, other_.log->sync_remote());
+
+  EXPECT_EQ(other_.log->apply_retention().value(), 0U);
+  EXPECT_EQ(count_objects(*bucket_, ".log"), 1U);
+}
+
+TEST_F(RemoteReplica, LeadershipMovesMidUploadBetweenReplicasThatRolledDifferently) {
+  leader_.append_segments(1);
+  commit();
+  ASSERT_OK(leader_.log->sync_remote());
+  leader_.append_segments(2);
+  for (const Offset end : {3, 5}) {
+    other_.follow(leader_, end);
+    other_.roll();
+  }
+  other_.follow(leader_, 6);
+  bool has_moved = false;
+  bucket_->on_request([&](const BucketRequest& request) {
+    if (request.key.ends_with(".snapshot") && !std::exchange(has_moved, true)) {
+      EXPECT_OK(other_.log->assign_leader_epoch(2));
+      other_.tier();
+    }
+    return BucketFault::kNone;
+  });
+
+  EXPECT_FALSE(leader_.log->sync_remote().ok());
+  ASSERT_OK(leader_.log->resign_leadership());
+  leader_.tier();
+  ASSERT_OK(other_.log->assign_leader_epoch(3));
+  other_.tier();
+
+  const Values all{"0:0", "1:1", "2:2", "3:3", "4:4", "5:5"};
+  EXPECT_EQ(read_values(*other_.log, 0), all);
+  EXPECT_EQ(read_values(*leader_.log, 0), all);
+  EXPECT_EQ(leader_.log->offsets().local_start, 4);
+  EXPECT_EQ(other_.log->remote_state().manifest->segments.size(), 3U);
+  EXPECT_EQ(bucket_->keys().size(), 1U + 3 * 3);
+}
+
+TEST_F(RemoteReplica, EpochQueriesIncludeTheUploadedEpochs) {
+  for (const LeaderEpoch epoch : {1, 3, 5}) {
+    ASSERT_OK(leader_.log->assign_leader_epoch(epoch));
+    leader_.append_segments(1);
+  }
+  leader_.append("6");
+  commit();
+  leader_.tier();
+  ASSERT_OK(leader_.reopen());
+
+  const LeaderEpochEnd end = leader_.log->end_offset_for_epoch(2).value();
+
+  EXPECT_EQ(std::pair(end.epoch, end.end_offset), std::pair(1, Offset{2}));
+  EXPECT_EQ(leader_.log->leader_epoch_start(), 4);
+}
+
+TEST_F(RemoteReplica, AnOutdatedCopyIsRetriedAndThenOutOfRange) {
+  leader_.append_segments(2);
+  commit();
+  leader_.tier();
+  ASSERT_OK(other_.log->restart_from_remote());
+  ASSERT_OK(leader_.log->delete_records(2));
+  leader_.tier();
+
+  EXPECT_EQ(read_values(*other_.log, 0), Values{"REMOTE_UNAVAILABLE"});
+  other_.tier();
+  EXPECT_EQ(read_values(*other_.log, 0), Values{"OFFSET_OUT_OF_RANGE"});
+}
+
+TEST_F(RemoteReplica, AnElectionCancelsAQueuedRestart) {
+  upload_transactions();
+  std::optional<Status> restarted;
+
+  other_.log->restart_from_remote(kNoLeaderEpoch,
+                                  [&](const Status& status) { restarted = status; });
+  ASSERT_OK(other_.log->assign_leader_epoch(2));
+  other_.machine.run_until_idle();
+
+  EXPECT_ERROR(ErrorCode::kBusy, restarted.value());
+  EXPECT_EQ(other_.log->offsets().log_end, 0);
+}
+
+TEST_F(RemoteReplica, AFullTruncationOfAFollowerDeletesNoHistory) {
+  upload_transactions();
+  ASSERT_OK(other_.log->restart_from_remote());
+
+  other_.machine.for_each_crash_state([&] { ASSERT_OK(other_.log->truncate_fully(0)); },
+                                      [&](SimMachine& crashed) {
+                                        ASSERT_OK(crashed.start({"/data"}));
+                                        const auto log = crashed.store().open_log(kTieredLog.name);
+                                        ASSERT_OK(log);
+                                        ASSERT_OK((*log)->restart_from_remote());
+                                        EXPECT_EQ(read_values(**log, 0), (Values{"1:a", "2:b"}));
+                                      });
+}
+
+}  // namespace
+}  // namespace oncelog::testing

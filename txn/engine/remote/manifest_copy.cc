@@ -1,0 +1,132 @@
+// Every change is durable before readers see it, except a truncation, which a load would repeat.
+#include "txn/engine/remote/manifest_copy.h"
+
+#include <string>
+#include <utility>
+
+#include "txn/engine/remote/manifest.h"
+#include "txn/engine/remote/manifest_file.h"
+
+namespace oncelog {
+
+ManifestCopy::ManifestCopy(const LogContext& log, std::function<void()> on_change)
+    : env_(log.env),
+      metadata_(log.metadata),
+      lifecycle_(log.lifecycle),
+      tasks_(log.tasks),
+      segments_(log.segments),
+      on_change_(std::move(on_change)) {}
+
+ManifestCopy::Ptr ManifestCopy::stored() const {
+  const MutexLock lock(mutex_);
+  return copy_;
+}
+
+void ManifestCopy::publish(Ptr copy, bool is_tiered) {
+  if (!is_tiered || (needs_restart_ && copy->end >= segments_.log_start())) needs_restart_ = false;
+  if (!is_tiered) is_tiered_ = false;
+  {
+    const MutexLock lock(mutex_);
+    copy_.swap(copy);
+  }
+  is_tiered_ = is_tiered;
+  on_change_();
+}
+
+void ManifestCopy::open(std::optional<RemoteManifest> copy) {
+  if (!copy) return;
+  publish(std::make_shared<const RemoteManifest>(*std::move(copy)),
+          metadata_.options().remote_storage_enable);
+}
+
+Offset ManifestCopy::on_load(const LoadedLog& loaded) {
+  Ptr copy = get();
+  if (copy == nullptr) return 0;
+  sync_->invalidate();
+  if (copy->end > loaded.log_end) {
+    const auto truncated = std::make_shared<RemoteManifest>(*copy);
+    truncate_manifest(*truncated, loaded.log_end);
+    copy = truncated;
+    is_saved_ = false;
+    publish(copy, true);
+  }
+  // An interrupted restart leaves this state, perhaps without the producers.
+  needs_restart_ = copy->end < loaded.log_start && loaded.log_end == loaded.log_start;
+  on_change_();
+  return copy->start;
+}
+
+void ManifestCopy::ensure_saved(const Done& done) {
+  is_saved_ ? done({}) : save(stored(), is_tiered(), done);
+}
+
+void ManifestCopy::reset(Offset offset, const Done& done) {
+  if (!is_tiered()) return done({});
+  const auto copy = std::make_shared<RemoteManifest>(*stored());
+  reset_manifest(*copy, offset);
+  save(copy, true, done);
+}
+
+/// A null `copy` removes the file.
+void ManifestCopy::save(const Ptr& copy, bool is_tiered, const Done& done) {
+  const auto plan = [directory = metadata_.directory(), copy] {
+    FileChange change{std::string(kManifestCopyFile), std::nullopt};
+    if (copy != nullptr) change.bytes = encode_manifest(*copy);
+    return FileUpdate{directory, {{std::move(change)}}};
+  };
+  tasks_.save(plan, [this, copy, is_tiered, done](const Status& saved) {
+    is_saved_ = saved.ok();
+    if (saved.ok()) publish(copy, is_tiered);
+    done(saved);
+  });
+}
+
+void ManifestCopy::update(Change change, Done done) {
+  const auto start = [this, change = std::move(change)](const Done& end) {
+    const Ptr before = get();
+    if (before == nullptr) return end(make_error(ErrorCode::kBusy, "tiered storage was disabled"));
+    const auto copy = std::make_shared<RemoteManifest>(*before);
+    if (const Status changed = change(*copy); !changed.ok()) return end(changed);
+    is_saved_&&* copy == *before ? end({}) : save(copy, true, end);
+  };
+  enqueue(start, std::move(done));
+}
+
+void ManifestCopy::apply(const LogOptions& options, Done done) {
+  if (requests_.empty() && options.remote_storage_enable == is_tiered()) return done({});
+  const auto start = [this, options](const Done& end) {
+    if (options.remote_storage_enable == is_tiered()) return end({});
+    if (const Status kept = check_keeps_history(metadata_.name(), options); !kept.ok())
+      return end(kept);
+    const Ptr before = stored();
+    const auto copy = std::make_shared<RemoteManifest>(
+        before ? *before : RemoteManifest{.log = {metadata_.name(), metadata_.topic_id()}});
+    reset_manifest(*copy, segments_.log_start());
+    save(copy, options.remote_storage_enable, end);
+  };
+  enqueue(start, std::move(done));
+}
+
+void ManifestCopy::remove(Done done) {
+  enqueue([this](const Done& end) { is_tiered() ? end({}) : save(nullptr, false, end); },
+          std::move(done));
+}
+
+void ManifestCopy::enqueue(Start start, Done done) {
+  requests_.push_back({std::move(start), std::move(done)});
+  if (requests_.size() == 1) start_next();
+}
+
+void ManifestCopy::start_next() {
+  const Done finish = [this, self = tasks_.keep_alive()](const Status& status) {
+    requests_.front().done(status);  // still queued, so that a call from `done` waits for its turn
+    requests_.pop_front();
+    if (!requests_.empty()) start_next();
+  };
+  if (const Status open = lifecycle_.check_writable(); !open.ok()) return finish(open);
+  if (!lifecycle_.is_open()) return lifecycle_.defer([this] { start_next(); });
+  const Start start = std::move(requests_.front().start);
+  start(finish);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,95 @@
+// Reads a log's copy of its manifest, and reconciles it with the settings and the recovered log.
+#include "txn/engine/remote/manifest_file.h"
+
+#include <utility>
+#include <vector>
+
+#include "index/derived_file.h"
+#include "txn/engine/remote/manifest.h"
+#include "txn/records/offset_records.h"
+#include "txn/records/txn_log_records.h"
+
+namespace oncelog {
+
+Result<std::optional<RemoteManifest>> read_manifest_copy(FileSystem& files,
+                                                         const std::string& directory) {
+  const std::string path = directory + '/' + std::string(kManifestCopyFile);
+  const Result<std::vector<std::byte>> bytes = read_whole_file(files, path, kWholeObjectBytesMax);
+  if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound)
+    return std::optional<RemoteManifest>();
+  ONCELOG_TRY(bytes.status());
+  Result<RemoteManifest> manifest = decode_manifest(*bytes);
+  if (!manifest.ok()) return std::move(manifest).error().at(path);
+  return std::optional(std::move(manifest).value());
+}
+
+Status check_can_enable_tiering(const TopicPartition& name, bool has_topic_id,
+                                const RemoteOptions& remote) {
+  const auto refuse = [&name](const std::string& reason) {
+    return make_error(ErrorCode::kInvalidArgument, "cannot set remote.storage.enable: " + reason)
+        .at(to_string(name));
+  };
+  if (name.topic == kOffsetsLogTopic || name.topic == kTransactionLogTopic)
+    return refuse("it is an internal topic");
+  if (remote.store == nullptr)
+    return refuse("the store has no bucket; set remote.storage.url (StoreOptions::remote)");
+  if (!has_topic_id) return refuse("the log has no topic id in partition.metadata");
+  return {};
+}
+
+Status check_keeps_history(const TopicPartition& name, const LogOptions& next) {
+  if (next.remote_storage_enable || next.remote_delete_on_disable) return {};
+  return make_error(ErrorCode::kPolicyViolation,
+                    "the log is tiered, but the options have remote.storage.enable=false; set "
+                    "remote.log.copy.disable=true to stop uploads, or "
+                    "remote.log.delete.on.disable=true to delete its records in the bucket")
+      .at(to_string(name));
+}
+
+Status CopyOpener::read(FileSystem& files, const std::string& directory, const TopicPartition& name,
+                        const std::optional<LogOptions>& stored, bool is_tool,
+                        LogOptions& options) {
+  was_on_ = stored && stored->remote_storage_enable;
+  was_off_ = stored && !stored->remote_storage_enable;
+  if (!was_off_ || stored->remote_delete_on_disable || options.remote_storage_enable) {
+    Result<std::optional<RemoteManifest>> file = read_manifest_copy(files, directory);
+    if (!file.ok() && file.error().code != ErrorCode::kDamaged) return file.error();
+    fault_ = file.status();
+    if (file.ok()) stored_ = std::move(file).value();
+  }
+  const bool was_tiered =
+      stored ? was_on_ : !fault_.ok() || (stored_ && !stored_->segments.empty());
+  if (was_tiered && is_tool && !options.remote_storage_enable) {
+    options.remote_storage_enable = options.remote_copy_disable = true;
+    ONCELOG_TRY(validate(options));
+  }
+  if (was_tiered) ONCELOG_TRY(check_keeps_history(name, options));
+  is_wanted_ = options.remote_storage_enable;
+  return {};
+}
+
+Result<std::optional<RemoteManifest>> CopyOpener::fit(const TopicPartition& name,
+                                                      const RemoteOptions& remote,
+                                                      const LoadedLog& loaded) {
+  if (is_wanted_ && (was_off_ || !loaded.topic_id))
+    ONCELOG_TRY(check_can_enable_tiering(name, loaded.topic_id.has_value(), remote));
+  const RemoteLogId log{name, loaded.topic_id ? to_string(*loaded.topic_id) : std::string()};
+  // The log may be a backup under another name, which must not use the original's objects.
+  const bool is_usable = stored_ && stored_->log == log;
+  if (!is_wanted_ && !is_usable) return std::optional<RemoteManifest>();
+  // Without a copy, any offset may be in the bucket.
+  const RemoteManifest before = is_usable ? *stored_ : RemoteManifest{.log = log};
+  RemoteManifest copy = before;
+  if (was_off_ || !is_wanted_) reset_manifest(copy, loaded.log_start);
+  truncate_manifest(copy, loaded.log_end);
+  const bool is_changed = is_wanted_ ? copy != before : !before.segments.empty();
+  changed_ = is_changed ? std::optional(copy) : std::nullopt;
+  return std::optional(std::move(copy));
+}
+
+Status CopyOpener::save(FileSystem& files, const std::string& directory) const {
+  if (!changed_) return {};
+  return replace_file(files, directory, std::string(kManifestCopyFile), encode_manifest(*changed_));
+}
+
+}  // namespace oncelog

@@ -1,0 +1,54 @@
+// `oncelog.manifest`: decides from it and from the settings whether a log is tiered when it opens.
+//
+// INVARIANTS  A copy that lists segments exists only while the stored settings enable tiered
+// storage or its deletion. So other logs need not look for the file.
+// THREADS  any thread; calls block.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "oncelog/file_system.h"
+#include "oncelog/log_options.h"
+#include "oncelog/remote.h"
+
+#include "recovery/plan/recover.h"
+
+namespace oncelog {
+
+/// kInvalidArgument unless tiered storage can be turned on for this log.
+Status check_can_enable_tiering(const TopicPartition& name, bool has_topic_id,
+                                const RemoteOptions& remote);
+/// kPolicyViolation if `next` would turn tiered storage off without allowing the deletion.
+Status check_keeps_history(const TopicPartition& name, const LogOptions& next);
+
+/// The steps of opening a log that concern its copy, in their order.
+class CopyOpener {
+ public:
+  /// `stored` are the log's settings so far, if they are known. A tool that does not store its
+  /// `options` gets them with tiered storage turned on, if the log has a history in the bucket.
+  /// Errors: kPolicyViolation, I/O errors.
+  Status read(FileSystem& files, const std::string& directory, const TopicPartition& name,
+              const std::optional<LogOptions>& stored, bool is_tool, LogOptions& options);
+  /// Makes the copy fit the recovered log. Returns nothing if it has none. Errors:
+  /// kInvalidArgument.
+  Result<std::optional<RemoteManifest>> fit(const TopicPartition& name, const RemoteOptions& remote,
+                                            const LoadedLog& loaded);
+  /// Stores the result of `fit` if the file differs.
+  Status save(FileSystem& files, const std::string& directory) const;
+
+  /// Whether the log may not open unless its new settings are stored.
+  bool changes_tiering() const { return is_wanted_ != was_on_; }
+  /// Why the file was ignored, if it was.
+  const Status& fault() const { return fault_; }
+
+ private:
+  bool is_wanted_ = false;
+  bool was_on_ = false;  // neither is set if the stored settings are unknown
+  bool was_off_ = false;
+  Status fault_;
+  std::optional<RemoteManifest> stored_;
+  std::optional<RemoteManifest> changed_;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,77 @@
+// The downloaded blocks and block tables of a store, and the readers that wait for them.
+//
+// An item that nobody has read yet is evicted last, for ten seconds, so that many readers do not
+// evict each other's downloads. Read-ahead stops while such items fill half of the cache.
+// THREADS  any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/io.h"
+#include "oncelog/result.h"
+
+#include "storage/base/thread_annotations.h"
+#include "txn/engine/remote/block_table.h"
+
+namespace oncelog {
+
+class RemoteCache {
+ public:
+  /// A segment's name, and the index of a block or kTable.
+  using Key = std::pair<std::string, std::size_t>;
+  static constexpr std::size_t kTable = SIZE_MAX;
+  struct Item {
+    BlockTable table;
+    std::vector<std::byte> block;
+  };
+  using ItemPtr = std::shared_ptr<const Item>;
+  using Waiter = std::function<void(const Result<ItemPtr>&)>;
+
+  RemoteCache(Clock& clock, std::int64_t bytes_max) : clock_(clock), bytes_max_(bytes_max) {}
+
+  /// Returns the item if it has arrived, and marks it as read.
+  ItemPtr read(const Key& key) ONCELOG_EXCLUDES(mutex_);
+  /// Whether the item has arrived or is expected.
+  bool has(const Key& key) const ONCELOG_EXCLUDES(mutex_);
+  /// Calls `waiter` with the item, now or when it arrives. Returns true if the caller must download
+  /// it, and then call `finish`.
+  bool wait(const Key& key, std::int64_t bytes, Waiter waiter) ONCELOG_EXCLUDES(mutex_);
+  /// For read-ahead. Returns true, with the same meaning, if the item is new and there is room.
+  bool expect(const Key& key, std::int64_t bytes) ONCELOG_EXCLUDES(mutex_);
+  void finish(const Key& key, const Result<ItemPtr>& item) ONCELOG_EXCLUDES(mutex_);
+  std::int64_t bytes() const ONCELOG_EXCLUDES(mutex_);
+
+ private:
+  struct Entry {
+    ItemPtr item;  // null while it is expected
+    std::int64_t bytes = 0;
+    std::vector<Waiter> waiters;
+    bool is_pinned = true;
+    std::int64_t arrival_ns = 0;
+    std::list<Key>::iterator position;  // in `pinned_` or `unpinned_`, once it has arrived
+  };
+
+  Entry& add(const Key& key, std::int64_t bytes) ONCELOG_REQUIRES(mutex_);
+  void resize(Entry& entry, std::int64_t bytes) ONCELOG_REQUIRES(mutex_);
+  void touch(Entry& entry) ONCELOG_REQUIRES(mutex_);
+  void evict() ONCELOG_REQUIRES(mutex_);
+
+  Clock& clock_;
+  const std::int64_t bytes_max_;
+  mutable Mutex mutex_;
+  std::map<Key, Entry> entries_ ONCELOG_GUARDED_BY(mutex_);
+  std::list<Key> pinned_ ONCELOG_GUARDED_BY(mutex_);    // oldest first
+  std::list<Key> unpinned_ ONCELOG_GUARDED_BY(mutex_);  // least recently used first
+  std::int64_t bytes_ ONCELOG_GUARDED_BY(mutex_) = 0;   // includes the expected items
+  std::int64_t pinned_bytes_ ONCELOG_GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,134 @@
+// Listing, verifying and deleting the logs in a bucket.
+#include "txn/engine/remote/remote_logs.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "index/text_files.h"
+#include "storage/segment/file_names.h"
+#include "txn/engine/remote/manifest.h"
+
+namespace oncelog {
+namespace {
+
+/// The log that a key belongs to, if it has the form TOPIC-PARTITION/TOPIC_ID/NAME.
+std::optional<RemoteLogId> log_of_key(const std::string& key) {
+  const std::size_t first = key.find('/');
+  const std::size_t second = first == std::string::npos ? first : key.find('/', first + 1);
+  if (second == std::string::npos) return std::nullopt;
+  const std::string directory = key.substr(0, first);
+  const std::optional<PartitionDirectoryName> name = parse_directory_name(directory);
+  std::string topic_id = key.substr(first + 1, second - first - 1);
+  if (!name || to_string(name->partition) != directory || !parse_uuid(topic_id).ok())
+    return std::nullopt;
+  return RemoteLogId{name->partition, std::move(topic_id)};
+}
+
+Result<RemoteManifest> read_listed_manifest(const Bucket& bucket) {
+  ONCELOG_TRY_ASSIGN(StoredManifest stored, bucket.read_manifest());
+  if (!stored.version.empty()) return std::move(stored.manifest);
+  return make_error(ErrorCode::kNotFound, "the log has objects, but no manifest")
+      .at(bucket.url_of(kManifestObject));
+}
+
+/// Adds one fault for each wrong object. `on_read` gets the size of each block.
+Status verify_remote_segment(const Bucket& bucket, const RemoteSegment& segment,
+                             const std::function<void(std::int64_t)>& on_read,
+                             std::vector<Error>& faults) {
+  const auto note = [&faults](Status status) {
+    if (status.ok() || status.error().code != ErrorCode::kRemoteCorrupt) return status;
+    faults.push_back(std::move(status).error());
+    return Status();
+  };
+  ONCELOG_TRY(note(bucket.read_snapshot(segment).status()));
+  const Result<BlockTable> table = bucket.read_table(segment);
+  if (!table.ok()) return note(table.status());
+  const auto on_block = [&](std::size_t, const std::vector<std::byte>& bytes) {
+    on_read(std::ssize(bytes));
+  };
+  return note(bucket.read_blocks(segment, *table, 0, table->blocks.size(), on_block));
+}
+
+}  // namespace
+
+Result<std::vector<RemoteLog>> list_remote_logs(ObjectStore& store, const std::stop_token& stop) {
+  RemoteCounters counters;
+  std::vector<RemoteLog> logs;
+  for (std::string last;;) {
+    const Result<ObjectList> page = store.list({}, last, stop);
+    if (!page.ok()) return request_failure(store, {}, page.error(), stop);
+    const std::string before = last;
+    for (const ObjectEntry& entry : page->entries) {
+      if (entry.key <= last) continue;
+      const std::optional<RemoteLogId> id = log_of_key(entry.key);
+      // The tilde sorts after every name, so the log's other objects are skipped.
+      last = id ? std::max(entry.key, to_string(id->name) + '/' + id->topic_id + "/~") : entry.key;
+      if (!id || (!logs.empty() && logs.back().id == *id)) continue;
+      Result<RemoteManifest> manifest = read_listed_manifest(Bucket(store, counters, *id, stop));
+      if (!manifest.ok() && manifest.error().code != ErrorCode::kNotFound &&
+          manifest.error().code != ErrorCode::kRemoteCorrupt)
+        return manifest.error();
+      logs.push_back({*id, std::move(manifest)});
+    }
+    if (!page->is_truncated || last == before) return logs;
+  }
+}
+
+Result<std::vector<Error>> verify_remote_log(ObjectStore& store, const RemoteManifest& manifest,
+                                             const RemoteProgress& progress,
+                                             const std::stop_token& stop) {
+  RemoteCounters counters;
+  const Bucket bucket(store, counters, manifest.log, stop);
+  std::int64_t total = 0;
+  for (const RemoteSegment& segment : manifest.segments)
+    total += segment.bytes;
+  std::int64_t done = 0;
+  const auto advance = [&](std::int64_t bytes) {
+    done += bytes;
+    if (progress) progress(done, total);
+  };
+  std::vector<Error> all;
+  for (const RemoteSegment& segment : manifest.segments) {
+    const std::int64_t end = done + segment.bytes;
+    std::vector<Error> faults;
+    ONCELOG_TRY(verify_remote_segment(bucket, segment, advance, faults));
+    if (faults.empty()) continue;
+    advance(end - done);
+    const Result<StoredManifest> now = bucket.read_manifest();
+    if (!now.ok() || now->manifest.start < segment.end_offset)
+      all.insert(all.end(), faults.begin(), faults.end());
+  }
+  return all;
+}
+
+Status delete_remote_objects(ObjectStore& store, RemoteCounters& counters, const RemoteLogId& log,
+                             const RemoteProgress& progress, const std::stop_token& stop) {
+  ONCELOG_TRY(check_topic_name(log.name.topic));
+  if (!parse_uuid(log.topic_id).ok()) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "the topic id must be 22 characters of URL-safe base64, got " + log.topic_id);
+  }
+  const Bucket bucket(store, counters, log, stop);
+  ONCELOG_TRY(bucket.remove(kManifestObject));
+  ONCELOG_TRY_ASSIGN(const std::vector<ObjectEntry> objects, bucket.list());
+  std::int64_t done = 0;
+  for (const ObjectEntry& object : objects) {
+    ONCELOG_TRY(bucket.remove(object.key));
+    if (progress) progress(++done, std::ssize(objects));
+  }
+  if (objects.empty()) return {};
+  ONCELOG_TRY_ASSIGN(const std::vector<ObjectEntry> left, bucket.list());
+  if (left.empty()) return {};
+  return make_error(ErrorCode::kRemoteUnavailable, "an object was added or not deleted; retry")
+      .at(bucket.url_of(left.front().key));
+}
+
+Status delete_remote_log(ObjectStore& store, const RemoteLogId& log, const RemoteProgress& progress,
+                         const std::stop_token& stop) {
+  RemoteCounters counters;
+  return delete_remote_objects(store, counters, log, progress, stop);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,62 @@
+// Exclusion, cancellation and backoff of steps.
+#include "txn/engine/remote/sync_state.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace oncelog {
+
+Status SyncState::begin_step(bool may_wait) {
+  MutexLock lock(mutex_);
+  while (is_running_) {
+    if (!may_wait) return make_error(ErrorCode::kBusy, "the log is being uploaded; retry");
+    lock.wait(idle_);
+  }
+  is_current_ = true;  // before the step looks at the log, so that no change is missed
+  is_running_ = true;
+  return {};
+}
+
+Status SyncState::end_step(const Status& result, std::int64_t now_ns) {
+  constexpr std::int64_t kBackoffMinNs = 500'000'000;
+  constexpr std::int64_t kBackoffMaxNs = 30'000'000'000;
+  const MutexLock lock(mutex_);
+  is_running_ = false;
+  idle_.notify_all();
+  if (!result.ok()) {
+    is_current_ = false;
+    needs_sweep = true;
+  }
+  // An interrupted step says nothing about the bucket.
+  if (!result.ok() && result.error().code == ErrorCode::kBusy) return last_result_;
+  backoff_ns_ = result.ok() ? 0 : std::clamp(2 * backoff_ns_, kBackoffMinNs, kBackoffMaxNs);
+  retry_at_ns_ = now_ns + backoff_ns_;
+  return std::exchange(last_result_, result);
+}
+
+std::stop_source SyncState::stop_source() {
+  const MutexLock lock(mutex_);
+  if (!calls_.stop_possible()) calls_ = std::stop_source();
+  return calls_;
+}
+
+void SyncState::cancel() {
+  std::stop_source cancelled(std::nostopstate);
+  {
+    const MutexLock lock(mutex_);
+    cancelled.swap(calls_);
+  }
+  cancelled.request_stop();
+}
+
+Status SyncState::last_result() const {
+  const MutexLock lock(mutex_);
+  return last_result_;
+}
+
+bool SyncState::schedule(std::int64_t now_ns) {
+  const MutexLock lock(mutex_);
+  return now_ns >= retry_at_ns_ && !is_scheduled_.exchange(true);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,50 @@
+// The progress of one log's synchronization with the bucket, whose steps run one at a time.
+//
+// THREADS  any thread.
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <cstdint>
+#include <stop_token>
+
+#include "oncelog/result.h"
+
+#include "storage/base/thread_annotations.h"
+
+namespace oncelog {
+
+class SyncState {
+ public:
+  /// Waits for the running step. Errors: kBusy if it may not.
+  Status begin_step(bool may_wait) ONCELOG_EXCLUDES(mutex_);
+  /// Returns the result of the previous step.
+  Status end_step(const Status& result, std::int64_t now_ns) ONCELOG_EXCLUDES(mutex_);
+  /// For a new call, which the next `cancel` stops.
+  std::stop_source stop_source() ONCELOG_EXCLUDES(mutex_);
+  void cancel() ONCELOG_EXCLUDES(mutex_);
+  Status last_result() const ONCELOG_EXCLUDES(mutex_);
+
+  /// The manifest may differ from the log, so a step is due.
+  void invalidate() { is_current_ = false; }
+  bool is_current() const { return is_current_; }
+  /// Returns false if a periodic step is queued already, or must wait after failures.
+  bool schedule(std::int64_t now_ns) ONCELOG_EXCLUDES(mutex_);
+  void unschedule() { is_scheduled_ = false; }
+
+  /// The bucket may have objects that no manifest lists.
+  std::atomic<bool> needs_sweep{true};
+
+ private:
+  std::atomic<bool> is_current_{false};
+  std::atomic<bool> is_scheduled_{false};
+  mutable Mutex mutex_;
+  std::condition_variable idle_;
+  bool is_running_ ONCELOG_GUARDED_BY(mutex_) = false;
+  std::stop_source calls_ ONCELOG_GUARDED_BY(mutex_){std::nostopstate};
+  Status last_result_ ONCELOG_GUARDED_BY(mutex_);
+  std::int64_t backoff_ns_ ONCELOG_GUARDED_BY(mutex_) = 0;
+  std::int64_t retry_at_ns_ ONCELOG_GUARDED_BY(mutex_) = 0;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,69 @@
+// Logs that have the same batch, in the same leader epoch, also have the same earlier ones.
+#include "txn/engine/tiering/manifest_agreement.h"
+
+#include <algorithm>
+#include <vector>
+
+namespace oncelog {
+namespace {
+
+Result<Agreement> compare_last_batch(const LogCore& log, const TierState& state,
+                                     const RemoteManifest& manifest, Offset start) {
+  const RemoteManifest::LastBatch& last = manifest.last_batch;
+  if (state.needs_restart && manifest.end > start) {
+    return Agreement{
+        Agreement::Kind::kLogDiffers,
+        "the log is empty and lacks its copy of the manifest; call restart_from_remote"};
+  }
+  if (manifest.end > start && last.last_offset >= state.local.log_start &&
+      last != state.copy->last_batch) {
+    ONCELOG_TRY_ASSIGN(const RemoteManifest::LastBatch own, read_last_batch(log, last.last_offset));
+    if (own != last) {
+      return Agreement{Agreement::Kind::kLogDiffers,
+                       "the last uploaded batch, of offset " + std::to_string(last.last_offset) +
+                           " and leader epoch " + std::to_string(last.leader_epoch) +
+                           ", differs from the log's"};
+    }
+  }
+  return Agreement{.start = start};
+}
+
+}  // namespace
+
+Result<Agreement> compare_with_manifest(const LogCore& log, const TierState& state,
+                                        const StoredManifest& stored, const Bucket& bucket) {
+  const RemoteManifest& manifest = stored.manifest;
+  const RemoteManifest& copy = *state.copy;
+  const bool is_missing = stored.version.empty();
+  if (!copy.segments.empty() && (is_missing || manifest.serial < copy.serial)) {
+    return Agreement{
+        Agreement::Kind::kManifestIsOld,
+        (is_missing ? "the manifest is missing"
+                    : "the manifest has serial number " + std::to_string(manifest.serial)) +
+            ", but the log's copy has serial number " + std::to_string(copy.serial) +
+            "; check remote.storage.url"};
+  }
+  const Offset local_start = state.local.log_start;
+  Offset start = std::max(manifest.start, copy.start);
+  if (start < local_start && copy.segments.empty() && manifest.segments.empty()) {
+    // Nothing was uploaded, unless both the manifest and the copy were lost.
+    ONCELOG_TRY_ASSIGN(const std::vector<ObjectEntry> objects,
+                       is_missing ? bucket.list() : std::vector<ObjectEntry>());
+    if (!objects.empty())
+      return Agreement{Agreement::Kind::kManifestIsOld, "the log has objects, but no manifest"};
+    start = local_start;
+  }
+  const Offset end = std::max(start, manifest.end);
+  const std::string ends_at = "the manifest ends at offset " + std::to_string(end);
+  if (end < local_start) {
+    return Agreement{Agreement::Kind::kManifestIsShort,
+                     ends_at + ", but the local segments start at " + std::to_string(local_start)};
+  }
+  if (end > state.local.written_end) {
+    return Agreement{Agreement::Kind::kLogIsShort,
+                     ends_at + ", but the log at " + std::to_string(state.local.written_end)};
+  }
+  return compare_last_batch(log, state, manifest, start);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,56 @@
+// Takes the state of a log on its shard.
+#include "txn/engine/tiering/tier_state.h"
+
+#include <vector>
+
+namespace oncelog {
+
+std::optional<std::size_t> TierState::next_upload(Offset from) const {
+  const std::vector<std::shared_ptr<LogSegment>>& segments = list->segments;
+  for (std::size_t i = list->floor(from); i + 1 < segments.size(); ++i) {
+    if (segments[i + 1]->base_offset() > local.last_stable) break;
+    if (segments[i]->size() > 0 && segments[i]->next_offset() > from) return i;
+  }
+  return std::nullopt;
+}
+
+Result<TierState> observe_tiers(const LogCore& log) {
+  ONCELOG_TRY(log.check_writable_now());
+  const ManifestCopy& copy = log.manifest_copy();
+  return TierState{copy.stored(), copy.is_tiered(),     copy.needs_restart(),  log.leading_epoch(),
+                   log.loads(),   log.view().offsets(), log.view().segments(), log.options()};
+}
+
+Status check_not_reloaded(const LogCore& log, const TierState& state) {
+  ONCELOG_TRY(log.check_writable_now());
+  if (log.loads() == state.loads) return {};
+  return make_error(ErrorCode::kBusy, "the log was truncated or moved meanwhile; retry")
+      .at(log.directory());
+}
+
+bool is_sync_due(const LogCore& log) {
+  if (log.manifest_copy().stored() == nullptr) return false;
+  const Result<TierState> state = observe_tiers(log);
+  if (!state.ok()) return false;
+  if (!state->is_tiered || !log.manifest_copy().sync()->is_current() ||
+      state->copy->end < state->local.log_start)
+    return true;
+  if (!state->leader_epoch) return log.awaits_upload();
+  return state->may_upload() && state->next_upload(state->copy->end);
+}
+
+Result<RemoteManifest::LastBatch> read_last_batch(const LogCore& log, Offset last_offset) {
+  FetchBuffer buffer;
+  const FetchRequest request{
+      .offset = last_offset, .bytes_max = 0, .isolation = Isolation::kLogEnd};
+  const Result<FetchPage> page = log.fetch_local(request, buffer);
+  if (!page.ok() && page.error().code == ErrorCode::kOffsetOutOfRange)
+    return make_error(ErrorCode::kBusy, "records were deleted meanwhile; retry")
+        .at(log.directory());
+  ONCELOG_TRY(page.status());
+  if (page->batches().empty()) return RemoteManifest::LastBatch{};
+  const BatchHeader& header = page->batches().front().header();
+  return RemoteManifest::LastBatch{header.last_offset(), header.leader_epoch, header.crc};
+}
+
+}  // namespace oncelog

@@ -1,0 +1,42 @@
+// What a step of tiered storage knows about its log.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "txn/engine/log/log_core.h"
+
+namespace oncelog {
+
+struct TierState {
+  ManifestCopy::Ptr copy;  ///< null if there is nothing to do
+  bool is_tiered = false;
+  bool needs_restart = false;
+  std::optional<LeaderEpoch> leader_epoch;  ///< none on a follower
+  std::uint64_t loads = 0;
+  OffsetSnapshot local;
+  std::shared_ptr<const SegmentList> list;
+  LogOptions options;
+
+  bool may_upload() const {
+    return is_tiered && leader_epoch && options.remote_storage_enable &&
+           !options.remote_copy_disable;
+  }
+  /// The sealed segment with the first batch at or after `from`, if all its records are decided.
+  std::optional<std::size_t> next_upload(Offset from) const;
+};
+
+// These three are for the shard's driver.
+/// Errors: kBusy during a reload; those of a log that is closed, offline or read-only.
+Result<TierState> observe_tiers(const LogCore& log);
+/// As above, and kBusy if the log was reloaded after `state` was taken.
+Status check_not_reloaded(const LogCore& log, const TierState& state);
+/// Does no I/O, and so costs an idle log no request.
+bool is_sync_due(const LogCore& log);
+
+/// The batch that ends at `last_offset`; none if there is no such batch. Blocks.
+Result<RemoteManifest::LastBatch> read_last_batch(const LogCore& log, Offset last_offset);
+
+}  // namespace oncelog
