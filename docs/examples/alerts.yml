@@ -93,7 +93,21 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.listener }} expires within two weeks"
           runbook: docs/guides/security.md#rotating-certificates
-      - alert: OncelogUnderMinIsr
+      - alert: OncelogUploadsBehind
+        # A busy log always has a segment to upload, so a backlog counts only if it never shrinks.
+        expr: oncelog_log_unuploaded_bytes > 0 and resets(oncelog_log_unuploaded_bytes[15m]) == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Uploads of {{ $labels.topic }}-{{ $labels.partition }} are falling behind"
+          runbook: docs/guides/tiered-storage.md#uploads-fall-behind
+      - alert: OncelogRemoteDiverged
+        expr: oncelog_log_remote_diverged > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The bucket contradicts {{ $labels.topic }}-{{ $labels.partition }}"
+          runbook: docs/guides/tiered-storage.md#a-log-has-diverged
         expr: oncelog_under_min_isr_partitions > 0
         for: 1m
         labels: {severity: critical}

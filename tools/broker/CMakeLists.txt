@@ -176,6 +176,7 @@ add_library(oncelog_broker STATIC
   settings/listener_security.cc
   settings/listener_settings.cc
   settings/other_voters.cc
+  settings/remote_settings.cc
   settings/replica_config.cc
   settings/security_setting_names.cc
   settings/security_settings.cc
@@ -200,8 +201,10 @@ add_library(oncelog_broker STATIC
   topics/data_directories.cc
   topics/descriptor_budget.cc
   topics/local_image.cc
+  topics/remote_deletions.cc
   topics/scrubber.cc
   topics/stray_partitions.cc
+  topics/tiered_config.cc
   topics/topic_changes.cc
   topics/topic_config.cc
   topics/topic_log_options.cc
@@ -209,6 +212,6 @@ add_library(oncelog_broker STATIC
   topics/topic_storage.cc
   topics/topics.cc)
 target_include_directories(oncelog_broker PUBLIC ${PROJECT_SOURCE_DIR})
-target_link_libraries(oncelog_broker PUBLIC oncelog oncelog_json oncelog_build_flags fmt::fmt
+target_link_libraries(oncelog_broker PUBLIC oncelog oncelog_s3 oncelog_json oncelog_build_flags fmt::fmt
   OpenSSL::SSL OpenSSL::Crypto PRIVATE PkgConfig::oncelog_pcre2 PkgConfig::oncelog_re2 oncelog::dependencies)
 target_compile_definitions(oncelog_broker PRIVATE PCRE2_CODE_UNIT_WIDTH=32)

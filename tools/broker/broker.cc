@@ -71,7 +71,9 @@ StoreOptions store_options(const BrokerOptions& options,
   // Active segments may take half of the descriptors, and connections a third.
   store.open_files_max =
       std::clamp<std::size_t>(options.io->files().descriptor_limit() / 16, 8, store.open_files_max);
+  store.remote = options.remote;
   if (options.is_trial) {
+    store.remote = {};
     store.reserve_bytes = 0;
     store.commit = CommitStrategy::kPerLog;
     store.shards_per_directory = 1;
@@ -85,11 +87,7 @@ StoreOptions store_options(const BrokerOptions& options,
       failed(event.kind);
     const bool routine =
         event.kind == StoreEvent::Kind::kRecovered || event.kind == StoreEvent::Kind::kRolled;
-    // The broker moves only the internal topics, into the first directory, when it creates them.
-    const bool is_placement = event.kind == StoreEvent::Kind::kMoved &&
-                              is_internal(event.log.topic) &&
-                              event.message.starts_with("moved to ");
-    if (!routine && !is_placement) log_line(to_string(event));
+    if (!routine) log_line(to_string(event));
   };
   return store;
 }
@@ -130,6 +128,7 @@ TopicOptions topic_options(const BrokerOptions& options) {
   topics.partitions_max = options.partitions_max;
   topics.logs_max = options.logs_max;
   topics.is_trial = options.is_trial;
+  topics.has_bucket = options.remote.store != nullptr;
   topics.log.txn_verification = true;  // the coordinator asks for it anyway
   const TopicConfig config{{"cleanup.policy", "compact"}, {"segment.bytes", "104857600"}};
   topics.internal.emplace(kOffsetsTopic, TopicEntry{options.offsets_partitions, config});
@@ -177,12 +176,22 @@ Result<std::unique_ptr<Broker>> Broker::open(Loop& loop, BrokerOptions options) 
   auto broker = std::make_unique<Broker>(loop, std::move(options));
   const std::optional<ClusterOptions>& cluster = broker->options_.cluster;
   const Status started = cluster ? broker->start_member(*cluster) : broker->start_single_node();
-  if (started.ok() && broker->options_.scrub_bytes_per_second > 0)
-    broker->scrub_ = std::make_unique<PeriodicScrub>(loop, broker->options_, broker->topics_);
-  if (started.ok()) return broker;
+  if (started.ok()) {
+    broker->start_background_work();
+    return broker;
+  }
   // A refused directory gets its clean-shutdown marker back.
   if (broker->store_) static_cast<void>(broker->store_->close());
   return started.error();
+}
+
+void Broker::start_background_work() {
+  if (options_.scrub_bytes_per_second > 0)
+    scrub_ = std::make_unique<PeriodicScrub>(loop_, options_, topics_);
+  if (options_.remote.store && !options_.is_trial) {
+    remote_deletions_ =
+        std::make_unique<RemoteDeletions>(loop_, store_, options_.io, options_.remote.interval_ms);
+  }
 }
 
 Status Broker::open_store() {
@@ -279,6 +288,7 @@ void Broker::check_directories() {
 
 Status Broker::close() {
   scrub_ = nullptr;
+  remote_deletions_ = nullptr;
   const Status decided = coordination_ ? coordination_->close() : Status();
   const Status closed = store_->close(cluster_ ? cluster_->epoch_for_marker() : -1);
   return decided.ok() ? closed : decided;

@@ -18,6 +18,7 @@
 #include "tools/broker/sasl/authentication_log.h"
 #include "tools/broker/security/denial_log.h"
 #include "tools/broker/topics/local_image.h"
+#include "tools/broker/topics/remote_deletions.h"
 #include "tools/broker/topics/scrubber.h"
 
 namespace oncelog::tools::broker {
@@ -55,6 +56,7 @@ class Broker final : public RecordServices,
   SecurityChanges& security_changes() override;
   const HeldFiles& held_files() const override { return held_files_; }
   const CopiedRecords& copied_records() const override { return copied_records_; }
+  const CopiedRecords& remote_records() const override { return remote_records_; }
   RejectionLog& rejections() override { return rejections_; }
 
   bool has_lost_controller() const override;
@@ -71,6 +73,7 @@ class Broker final : public RecordServices,
 
  private:
   Status open_store();
+  void start_background_work();
   Status start_single_node();
   Status start_member(const ClusterOptions& cluster);
   void on_failure(StoreEvent::Kind kind);
@@ -80,6 +83,7 @@ class Broker final : public RecordServices,
   const BrokerOptions options_;
   const HeldFiles held_files_;
   const CopiedRecords copied_records_;
+  const CopiedRecords remote_records_{CopiedRecords::kRemoteBudgetBytes};
   DiskBacklog backlog_{options_.data_dirs};
   FetchSessions fetch_sessions_{options_.fetch_sessions_max};
   Lifetime lifetime_;
@@ -94,6 +98,7 @@ class Broker final : public RecordServices,
   std::unique_ptr<ClusterMember> cluster_;
   std::unique_ptr<Coordination> coordination_;  // refers to `cluster_`
   std::unique_ptr<PeriodicScrub> scrub_;
+  std::unique_ptr<RemoteDeletions> remote_deletions_;
   RequestMetrics request_metrics_;
   DenialLog denials_;
   RejectionLog rejections_;

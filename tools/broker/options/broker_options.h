@@ -10,6 +10,7 @@
 
 #include "oncelog/io.h"
 #include "oncelog/log_options.h"
+#include "oncelog/remote.h"
 #include "oncelog/store.h"
 #include "oncelog/transaction_coordinator.h"
 
@@ -82,6 +83,8 @@ struct BrokerOptions {
   std::int32_t connections_per_ip_max = INT32_MAX;
   std::map<std::string, std::int32_t> connections_by_host = {};  ///< exceptions to that limit
   std::string cordoned_dirs = {};  ///< the static cordoned.log.dirs of a member
+  /// Tiered storage. `remote.store` is set if remote.log.storage.system.enable is true.
+  RemoteOptions remote = {};
 };
 
 }  // namespace oncelog::tools::broker

@@ -1,4 +1,5 @@
-// Counts the record bytes that unsent Fetch responses have copied from the logs' memory.
+// Counts the record bytes that unsent Fetch responses have copied from the logs' memory, or from
+// downloaded blocks.
 #pragma once
 
 #include <algorithm>
@@ -12,13 +13,17 @@ namespace oncelog::tools::broker {
 class CopiedRecords {
  public:
   static constexpr std::int64_t kBudgetBytes = 8 << 20;
+  static constexpr std::int64_t kRemoteBudgetBytes = 24 << 20;
   static constexpr std::int64_t kResponseBytesMax = 2 << 20;
   /// Allowed even when consumers that do not read their responses have used up the budget.
   static constexpr std::int64_t kResponseBytesMin = 16 << 10;
 
+  CopiedRecords() = default;
+  explicit CopiedRecords(std::int64_t budget_bytes) : budget_bytes_(budget_bytes) {}
+
   /// The bytes that the next response may copy.
   std::int64_t allowance() const {
-    return std::clamp(kBudgetBytes - count_->load(), kResponseBytesMin, kResponseBytesMax);
+    return std::clamp(budget_bytes_ - count_->load(), kResponseBytesMin, kResponseBytesMax);
   }
   /// Counts `bytes` until the last copy of the result is destroyed.
   std::shared_ptr<void> charge(std::int64_t bytes) const {
@@ -27,6 +32,7 @@ class CopiedRecords {
   }
 
  private:
+  std::int64_t budget_bytes_ = kBudgetBytes;
   std::shared_ptr<std::atomic<std::int64_t>> count_ =
       std::make_shared<std::atomic<std::int64_t>>(0);
 };

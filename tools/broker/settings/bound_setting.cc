@@ -28,7 +28,7 @@ Result<std::int64_t> parse_bound(const BoundSetting& setting, std::string_view g
 ConfigType BoundSetting::type() const {
   if (is_double) return ConfigType::kDouble;
   if (std::holds_alternative<bool*>(member)) return ConfigType::kBoolean;
-  return std::holds_alternative<std::int32_t*>(member) ? ConfigType::kInt : ConfigType::kLong;
+  return std::holds_alternative<std::int64_t*>(member) ? ConfigType::kLong : ConfigType::kInt;
 }
 
 std::string BoundSetting::value() const {

@@ -21,7 +21,7 @@ struct ValueRange {
 
 struct BoundSetting {
   std::string name;
-  std::variant<bool*, std::int32_t*, std::int64_t*> member;
+  std::variant<bool*, std::int32_t*, std::uint32_t*, std::int64_t*> member;
   ValueRange accepted = {0};
   ValueRange effective = {};  ///< an accepted value is clamped to this range
   bool is_double = false;     ///< in Kafka; the fraction is dropped

@@ -11,8 +11,10 @@
 #include "tools/broker/settings/directory_settings.h"
 #include "tools/broker/settings/group_settings.h"
 #include "tools/broker/settings/listener_settings.h"
+#include "tools/broker/settings/remote_settings.h"
 #include "tools/broker/settings/security_setting_names.h"
 #include "tools/broker/settings/security_settings.h"
+#include "tools/broker/topics/tiered_config.h"
 #include "tools/broker/topics/topic_config.h"
 #include "tools/common/metadata/broker_synonyms.h"
 #include "tools/common/text.h"
@@ -71,6 +73,7 @@ std::vector<BoundSetting> bind_settings(BrokerOptions& options) {
       {"transactional.id.expiration.ms", &options.coordinator.id_expiration_ms, {1, INT32_MAX}},
   };
   std::ranges::move(bind_group_settings(options.group.consumer), std::back_inserter(bound));
+  std::ranges::move(bind_remote_settings(options.remote), std::back_inserter(bound));
   return bound;
 }
 
@@ -81,6 +84,7 @@ std::map<std::string, ConfigType> supported_settings(bool in_cluster) {
       {kGroupAssignors, ConfigType::kList},   {kGroupMigrationPolicy, ConfigType::kString},
       {kMetadataLogDir, ConfigType::kString}, {kLogDirs, ConfigType::kString},
       {kLogDir, ConfigType::kString}};
+  types.merge(bucket_setting_types());
   BrokerOptions options;
   for (const BoundSetting& setting : bind_settings(options))
     types.emplace(setting.name, setting.type());
@@ -199,6 +203,12 @@ Status apply_topic_defaults(TopicConfig& defaults, const BrokerSettings& setting
   return check_topic_config({}, {}, defaults);
 }
 
+Status check_local_defaults(const TopicConfig& defaults) {
+  for (const std::string unit : {"bytes", "ms"})
+    ONCELOG_TRY(of_setting("log.local.retention." + unit, check_local_limit(defaults, unit)));
+  return {};
+}
+
 /// Requires `options.cluster` to be set if this is a member.
 Status apply_listeners_and_security(BrokerOptions& options, SettingsReader& settings) {
   ONCELOG_TRY_ASSIGN(ListenerLayout layout, options.cluster ? read_member_listeners(settings)
@@ -255,7 +265,7 @@ void describe_remaining(const BrokerOptions& options, std::vector<DescribedConfi
       {"log.retention.hours", "168"},
       {"log.roll.hours", "168"},
       {"log.roll.jitter.hours", "0"},
-      {"remote.log.storage.system.enable", "false"}};
+      {kRemoteSystemEnable, "false"}};
   std::map<std::string, ConfigType> remaining = supported_settings(options.cluster.has_value());
   for (const SecuritySetting& setting : security_settings()) {
     if (setting.support == SettingSupport::kAddress) remaining.emplace(setting.name, setting.type);
@@ -335,6 +345,8 @@ Result<std::vector<SettingWarning>> apply_settings(BrokerOptions& options,
   }
   ONCELOG_TRY(apply_host_limits(options, settings));
   ONCELOG_TRY(apply_topic_defaults(options.topic_defaults, settings));
+  ONCELOG_TRY(apply_bucket_settings(options.remote, reader, in_cluster));
+  if (options.remote.store) ONCELOG_TRY(check_local_defaults(options.topic_defaults));
   if (in_cluster) {
     ONCELOG_TRY_ASSIGN(ClusterOptions cluster, cluster_options_of(settings));
     if (settings.contains("num.partitions")) cluster.partitions = options.partitions;

@@ -19,7 +19,6 @@ constexpr const char* kVoters = "controller.quorum.voters";
 constexpr const char* kBootstrapServers = "controller.quorum.bootstrap.servers";
 constexpr const char* kClusterId = "cluster.id";
 constexpr const char* kRack = "broker.rack";
-constexpr const char* kRemoteStorage = "remote.log.storage.system.enable";
 
 constexpr auto kListSettings =
     std::to_array<std::string_view>({kProcessRoles, kVoters, kBootstrapServers});
@@ -43,17 +42,6 @@ Result<std::vector<ControllerAddress>> parse_controllers(const BrokerSettings& s
   if (const std::string servers = setting_or(settings, kBootstrapServers); !servers.empty())
     return of_setting(kBootstrapServers, parse_bootstrap_controllers(servers));
   return missing_setting(text("{} or {}", kBootstrapServers, kVoters));
-}
-
-Status check_remote_storage(const BrokerSettings& settings) {
-  ONCELOG_TRY_ASSIGN(const std::string is_remote,
-                     check_value({kRemoteStorage, ConfigType::kBoolean},
-                                 setting_or(settings, kRemoteStorage, "false")));
-  if (is_remote == "false") return {};
-  return make_error(ErrorCode::kUnsupported,
-                    text("{} is true, but oncelog supports no remote storage; set it to false, and "
-                         "move such topics to other brokers with kafka-reassign-partitions.sh",
-                         kRemoteStorage));
 }
 
 Status check_fetch_wait(const ReplicationOptions& options) {
@@ -114,8 +102,7 @@ bool is_cluster_list(std::string_view name) {
 
 std::map<std::string, ConfigType> cluster_setting_types() {
   std::map<std::string, ConfigType> types{{kClusterId, ConfigType::kString},
-                                          {kRack, ConfigType::kString},
-                                          {kRemoteStorage, ConfigType::kBoolean}};
+                                          {kRack, ConfigType::kString}};
   for (const std::string_view name : kListSettings)
     types.emplace(name, ConfigType::kList);
   ClusterOptions options;
@@ -127,7 +114,6 @@ std::map<std::string, ConfigType> cluster_setting_types() {
 Result<ClusterOptions> cluster_options_of(const BrokerSettings& settings) {
   ClusterOptions options;
   ONCELOG_TRY(assign_settings(bind_cluster_settings(options), settings));
-  ONCELOG_TRY(of_setting(kRemoteStorage, check_remote_storage(settings)));
   ONCELOG_TRY(check_fetch_wait(options.replication));
   if (!settings.contains("node.id") && !settings.contains("broker.id"))
     return missing_setting("node.id");

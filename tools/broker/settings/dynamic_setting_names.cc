@@ -33,8 +33,6 @@ constexpr auto kClusterWideSettings = std::to_array<Setting>({
     {"log.cleaner.io.buffer.size", ConfigType::kInt, {}, 0},
     {"log.cleaner.io.max.bytes.per.second", ConfigType::kDouble},
     {"log.cleaner.threads", ConfigType::kInt, {}, 0},
-    {"log.local.retention.bytes", ConfigType::kLong, {}, -2},
-    {"log.local.retention.ms", ConfigType::kLong, {}, -2},
     {"log.remote.copy.lag.bytes", ConfigType::kLong, {}, -1},
     {"log.remote.copy.lag.ms", ConfigType::kLong, {}, -1},
     {"max.connection.creation.rate", ConfigType::kInt, {}, 0},

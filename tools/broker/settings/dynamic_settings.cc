@@ -120,9 +120,11 @@ Status check_combination(const BrokerOptions& options, std::map<std::string, Top
   TopicConfig& settings = stored[std::to_string(options.node_id)];
   settings.merge(stored[""]);
   for (const std::string unit : {"ms", "bytes"}) {
-    const auto fixed = options.topic_defaults.find("retention." + unit);
-    if (fixed != options.topic_defaults.end())
-      settings.emplace("log." + fixed->first, fixed->second);
+    for (const std::string limit : {"retention.", "local.retention."}) {
+      const auto fixed = options.topic_defaults.find(limit + unit);
+      if (fixed != options.topic_defaults.end())
+        settings.emplace("log." + fixed->first, fixed->second);
+    }
     ONCELOG_TRY(check_retention_limits(settings, unit));
   }
   if (parse_integer(settings["max.connections.per.ip"]) == 0 &&

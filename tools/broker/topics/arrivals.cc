@@ -43,6 +43,41 @@ void Arrivals::poll(Loop& loop, Isolation isolation, Offset seen) {
              }));
 }
 
+bool Arrivals::download(Loop& loop, Offset offset) {
+  constexpr std::size_t kDownloadsMax = 1024;
+  {
+    const std::lock_guard lock(mutex_);
+    auto known = downloads_.find(offset);
+    if (known == downloads_.end() && downloads_.size() >= kDownloadsMax) known = downloads_.begin();
+    if (known != downloads_.end()) {
+      known->second.is_wanted = true;
+      return !known->second.has_failed;
+    }
+    downloads_[offset] = {};
+  }
+  const auto ended = guard(weak_from_this(), [this, &loop, offset](const Status& loaded) {
+    end_download(loop, offset, !loaded.ok());
+  });
+  log_->load_remote(offset, on_loop<Status>(loop, ended));
+  return true;
+}
+
+void Arrivals::end_download(Loop& loop, Offset offset, bool has_failed) {
+  constexpr std::int64_t kPauseMs = 10;
+  constexpr std::int64_t kFailurePauseMs = 1000;
+  {
+    const std::lock_guard lock(mutex_);
+    downloads_.at(offset) = {has_failed};
+  }
+  notify();
+  loop.after(has_failed ? kFailurePauseMs : kPauseMs, guard(weak_from_this(), [this, offset] {
+               std::unique_lock lock(mutex_);
+               const bool is_wanted = downloads_.extract(offset).mapped().is_wanted;
+               lock.unlock();
+               if (is_wanted) notify();
+             }));
+}
+
 void Arrivals::notify() {
   const std::lock_guard lock(mutex_);
   ++version_;

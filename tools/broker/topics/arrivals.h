@@ -30,10 +30,21 @@ class Arrivals : public std::enable_shared_from_this<Arrivals> {
   /// Causes a `notify` when the visible end passes `seen` or the log closes. All consumers of an
   /// isolation level share one long poll. `loop` is the caller's.
   void poll(Loop& loop, Isolation isolation, Offset seen);
+  /// Downloads the remote block at `offset`, and causes a `notify` when that has ended or can be
+  /// repeated. Fetches share the download, which outlives them. Returns false if the last attempt
+  /// has failed.
+  bool download(Loop& loop, Offset offset);
   /// Call when a fetch could have a new result.
   void notify();
 
  private:
+  /// It is kept for a pause after its end, so that no fetch can repeat it in a tight loop.
+  struct Download {
+    bool has_failed = false;
+    bool is_wanted = false;  // a fetch has asked for it since its end
+  };
+
+  void end_download(Loop& loop, Offset offset, bool has_failed);
   std::optional<Offset>& polled(Isolation isolation) {
     return polled_.at(isolation == Isolation::kReadCommitted ? 1 : 0);
   }
@@ -44,6 +55,7 @@ class Arrivals : public std::enable_shared_from_this<Arrivals> {
   std::map<std::uint64_t, std::pair<Loop*, Loop::Task>> watchers_;
   std::uint64_t last_ticket_ = 0;
   std::array<std::optional<Offset>, 2> polled_;
+  std::map<Offset, Download> downloads_;
 };
 
 /// The end of the records that a reader may see.

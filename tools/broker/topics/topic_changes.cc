@@ -2,12 +2,14 @@
 #include "tools/broker/topics/topic_changes.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "storage/base/assert.h"
 #include "tools/broker/net/ask.h"
 #include "tools/broker/net/countdown.h"
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/topics/tiered_config.h"
 #include "tools/broker/topics/topic_config.h"
 #include "tools/broker/topics/topic_log_options.h"
 #include "tools/common/metadata/metadata_record.h"
@@ -26,6 +28,17 @@ Error refused(std::string why) {
 std::string collision_key(std::string name) {
   std::ranges::replace(name, '.', '_');
   return name;
+}
+
+void set_log_options(Loop& loop, const std::shared_ptr<Log>& log, const LogOptions& options,
+                     const TopicChanges::Done& done) {
+  const auto retry = [&loop, log, options, done](const Status& status) {
+    const std::optional<LogOptions> fallback =
+        status.ok() ? std::nullopt : tiering_fallback(log->name(), options, status.error());
+    if (!fallback) return done(status);
+    log->set_options(*fallback, on_loop(loop, done));
+  };
+  log->set_options(options, on_loop<Status>(loop, retry));
 }
 
 }  // namespace
@@ -124,7 +137,8 @@ Status TopicChanges::check_new(const std::string& name, const TopicEntry& entry)
     return refused(text("partition count must be in 1..{}, got {}", options_.partitions_max,
                         entry.partitions));
   }
-  return check_topic_config(entry.config, {}, options_.defaults);
+  ONCELOG_TRY(check_topic_config(entry.config, {}, options_.defaults));
+  return check_tiered_config(entry.config, {}, options_.defaults, options_.has_bucket);
 }
 
 Status TopicChanges::check_extension(const std::string& name, std::int32_t partitions) const {
@@ -143,6 +157,7 @@ Result<TopicConfig> TopicChanges::check_config(const std::string& name,
       topics_.all().contains(name) ? topics_.all().at(name).config : TopicConfig();
   ONCELOG_TRY_ASSIGN(TopicConfig config, change(previous));
   ONCELOG_TRY(check_topic_config(config, previous, options_.defaults));
+  ONCELOG_TRY(check_tiered_config(config, previous, options_.defaults, options_.has_bucket));
   ONCELOG_TRY(check_changeable(name));
   return config;
 }
@@ -271,7 +286,7 @@ void TopicChanges::apply_configs(const TopicEntries& batch) {
         if (!status.ok()) failures->emplace(topic, status.error());
         end();
       };
-      partition->log->set_options(options, on_loop<Status>(loop_, done));
+      set_log_options(loop_, partition->log, options, done);
     }
   }
   applied.start();

@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "tools/broker/topics/tiered_config.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -62,7 +63,7 @@ constexpr auto kTopicSettings = std::to_array<Setting>({
     {"zero.ahead.commits", ConfigType::kLong},
 });
 
-/// Whether `apply_config` implements a setting of the table.
+/// Whether a setting of the table is passed to `apply_config`.
 bool is_log_option(std::string_view name) {
   constexpr auto kOthers = std::to_array<std::string_view>(
       {"errors.", "follower.", "leader.", "local.", "max.decompressed.", "min.insync.",
@@ -120,8 +121,6 @@ Status check_topic_value(const std::string& name, const std::string& given) {
   ONCELOG_TRY_ASSIGN(const std::string value, check_value(*setting, given));
   if (name == "compression.gzip.level" && value == "0")
     return invalid_value(name, given, "1..9 or -1");
-  if (name == "remote.storage.enable" && value == "true")
-    return invalid_value(name, given, "false, because tiered storage is not supported");
   if (name == "cleanup.policy" && std::ranges::count(split_list(given), "") > 0)
     return invalid_value(name, given, "a list of delete and compact");
   if (name.ends_with(".throttled.replicas") && value != "*" &&
@@ -259,6 +258,7 @@ Result<LogOptions> log_options_of(LogOptions base, TopicConfig config,
     values["retention.ms"] = values["retention.bytes"] = "-1";
   }
   ONCELOG_TRY(apply_config(base, values));
+  ONCELOG_TRY(apply_tiered_config(base, config));
   if (base.compression) {
     const std::string name = text("compression.{}.level", to_string(*base.compression));
     const bool is_default = base.compression == Codec::kGzip && number(name) == -1;
@@ -280,6 +280,7 @@ LogOptions for_internal_topic(LogOptions options) {
   options.timestamp_before_max_ms = defaults.timestamp_before_max_ms;
   options.timestamp_after_max_ms = defaults.timestamp_after_max_ms;
   options.queue_bytes_max = defaults.queue_bytes_max;
+  options.remote_storage_enable = false;
   return options;
 }
 

@@ -52,7 +52,8 @@ std::optional<std::string> canonical_value(ConfigType type, std::string_view val
 Result<std::string> check_value(const Setting& setting, std::string_view value);
 
 /// Applies Kafka's rules to a topic's new overrides. Values that are unchanged from `previous` may
-/// have been stored under older rules, and are kept. Errors: kInvalidArgument.
+/// have been stored under older rules, and are kept. See also `check_tiered_config`.
+/// Errors: kInvalidArgument.
 Status check_topic_config(const TopicConfig& config, const TopicConfig& previous,
                           const TopicConfig& defaults);
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/topics/tiered_config.h"
 #include "tools/broker/topics/topic_config.h"
 #include "tools/broker/topics/topics.h"
 #include "tools/common/text.h"
@@ -57,15 +58,13 @@ LogOptions topic_log_options(const std::string& topic, const LogOptions& base,
   std::string errors = configured.ok() ? "" : configured.error().message;
   for (const auto& [name, error] : settings.invalid)
     errors += text("{}{}", errors.empty() ? "" : "; ", error);
+  if (options.remote_storage_enable && options.cleanup_compact)
+    errors += text("{}a tiered topic cannot be compacted", errors.empty() ? "" : "; ");
   if (errors.empty()) return options;
   log_event(Level::kWarn, "retention_disabled", topic,
             text("keeping all records until an invalid stored setting is changed or deleted: {}",
                  errors));
-  options.retention_ms = -1;
-  options.retention_bytes = -1;
-  // This stops compaction, but a compacted topic still requires keys.
-  options.min_compaction_lag_ms = kUnlimited;
-  options.max_compaction_lag_ms = kUnlimited;
+  keep_all_records(options);
   return options;
 }
 

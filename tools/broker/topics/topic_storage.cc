@@ -10,6 +10,8 @@
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/broker/topics/descriptor_budget.h"
+#include "tools/broker/topics/remote_deletions.h"
+#include "tools/broker/topics/tiered_config.h"
 #include "tools/broker/topics/topic_log_options.h"
 #include "tools/broker/topics/topic_startup.h"
 #include "tools/common/text.h"
@@ -85,7 +87,6 @@ Result<std::vector<OpenOutcome>> TopicStorage::load() {
     const AddedPartitions added = add_partitions({{name, entry}});
     if (added.failures.empty()) {
       logs.insert(logs.end(), added.logs.begin(), added.logs.end());
-      if (options_.internal.contains(name)) gather_internal(added.logs);
     } else if (options_.internal.contains(name) && directories.offline.empty()) {
       return added.failures.at(name);
     } else {
@@ -98,13 +99,12 @@ Result<std::vector<OpenOutcome>> TopicStorage::load() {
 }
 
 /// The coordinators need all their partitions to start, so these should depend on only one disk.
-void TopicStorage::gather_internal(const std::vector<OpenOutcome>& logs) {
-  const std::vector<std::string> online = data_directories_of(*store_).online;
-  if (online.size() < 2 || options_.is_trial) return;
-  for (const OpenOutcome& created : logs) {
-    if (const Status moved = store_->move_log(created.name, online.front()); !moved.ok())
-      log_event(Level::kWarn, "move_failed", to_string(created.name), to_string(moved.error()));
+std::vector<std::string> TopicStorage::directories_for(const std::string& name) const {
+  if (!options_.internal.contains(name)) return {};
+  for (const DataDirSummary& directory : store_->data_dirs()) {
+    if (directory.state == DataDirSummary::State::kUsable) return {directory.path};
   }
+  return {};
 }
 
 std::vector<OpenOutcome> TopicStorage::open_logs() {
@@ -127,8 +127,20 @@ std::vector<OpenOutcome> TopicStorage::open_logs() {
                                                         : LogOptions{.segment_bytes = 0};
   });
   std::erase_if(logs, [&](const OpenOutcome& opened) { return !is_partition(opened.name); });
+  TopicNames without_bucket;
   for (OpenOutcome& opened : logs) {
-    if (excess.contains(opened.name)) opened.log = descriptor_limit_error(options_.logs_max);
+    if (excess.contains(opened.name)) {
+      opened.log = descriptor_limit_error(options_.logs_max);
+    } else {
+      retry_with_tiering_fallback(*store_, options.at(opened.name.topic), opened);
+    }
+    if (opened.log.ok() && !options_.has_bucket && (*opened.log)->remote_state().manifest)
+      without_bucket.insert(opened.name.topic);
+  }
+  for (const std::string& name : without_bucket) {
+    log_event(Level::kError, "remote_failed", name,
+              "the topic is tiered, but the broker has no bucket, and serves only local records; "
+              "set remote.log.storage.system.enable=true and remote.storage.url");
   }
   for (const auto& [name, error] : begin_leading(logs))
     log_event(Level::kWarn, "no_leader_epoch", to_string(name), to_string(error));
@@ -281,8 +293,9 @@ AddedPartitions TopicStorage::create_logs(const TopicEntries& planned) {
   std::vector<NewLog> wanted;
   for (const auto& [name, entry] : planned) {
     const LogOptions options = options_of(name, entry.config);
+    const std::vector<std::string> data_dirs = directories_for(name);
     for (std::int32_t i = partitions_of(name); i < entry.partitions; ++i)
-      wanted.push_back({{name, i}, options, format_topic_id(entry.id)});
+      wanted.push_back({{name, i}, options, format_topic_id(entry.id), data_dirs});
   }
   AddedPartitions added{store_->create_logs(wanted)};
   for (const auto& [name, log] : added.logs) {
@@ -365,8 +378,8 @@ TopicFailures TopicStorage::clean_up(const TopicNames& names) {
 
 /// Pass also the logs that the store no longer lists: it may have steps of their deletion to retry.
 TopicFailures TopicStorage::delete_logs(const std::vector<TopicPartition>& names,
-                                        std::string_view reason) {
-  const std::vector<Status> outcomes = store_->delete_logs(names);
+                                        std::string_view reason, const std::vector<RemoteLogId>& remote) {
+  const std::vector<Status> outcomes = note_and_delete_logs(*store_, options_.io->files(), remote, names);
   TopicFailures failures;
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (outcomes[i].ok()) {
@@ -428,6 +441,20 @@ std::set<TopicId> TopicStorage::ids_of(const std::string& name) const {
   return ids;
 }
 
+/// A partition's own id can differ from its topic's. The latter stands in for a lost directory.
+std::vector<RemoteLogId> TopicStorage::remote_logs_of(const std::vector<TopicPartition>& names) const {
+  std::vector<RemoteLogId> logs = find_tiered_logs(*store_, options_.io->files(), names);
+  std::set<TopicPartition> found;
+  for (const RemoteLogId& log : logs)
+    found.insert(log.name);
+  for (const TopicPartition& name : names) {
+    const TopicEntry& entry = file_.topics.at(name.topic);
+    if (is_tiered(entry.config) && !found.contains(name))
+      logs.push_back({name, format_topic_id(entry.id)});
+  }
+  return logs;
+}
+
 TopicFailures TopicStorage::finish_deletions(TopicNames names) {
   std::erase_if(names, [this](const std::string& name) {
     return !file_.topics.contains(name) || !file_.topics.at(name).deleting;
@@ -440,7 +467,7 @@ TopicFailures TopicStorage::finish_deletions(TopicNames names) {
     ids[name] = ids_of(name);
     list_partitions(name, 0, partitions_of(name), logs);
   }
-  TopicFailures failures = delete_logs(logs, "the topic was deleted");
+  TopicFailures failures = delete_logs(logs, "the topic was deleted", remote_logs_of(logs));
   failures.merge(delete_offsets(names));
   std::erase_if(ids, [&](const auto& topic) { return failures.contains(topic.first); });
   if (!ids.empty()) failures.merge(for_all(names_in(ids), forget_deleted(ids)));

@@ -82,7 +82,7 @@ class TopicStorage {
   Status commit(TopicFile next);
   std::vector<OpenOutcome> open_logs();
   std::string marker_path(const std::string& data_dir, const std::string& name) const;
-  void gather_internal(const std::vector<OpenOutcome>& logs);
+  std::vector<std::string> directories_for(const std::string& name) const;
   LogOptions options_of(const std::string& name, const TopicConfig& config) const;
   std::int32_t partitions_of(const std::string& name) const;
   Result<TopicEntry> plan_addition(const std::string& name, const TopicEntry& wanted) const;
@@ -90,10 +90,12 @@ class TopicStorage {
   std::map<TopicPartition, Error> begin_leading(const std::vector<OpenOutcome>& logs) const;
   std::vector<LogSummary> logs_between(const std::string& name, std::int32_t begin,
                                        std::int32_t end) const;
-  TopicFailures delete_logs(const std::vector<TopicPartition>& names, std::string_view reason);
+  TopicFailures delete_logs(const std::vector<TopicPartition>& names, std::string_view reason,
+ const std::vector<RemoteLogId>& remote = {});
   TopicFailures delete_offsets(const TopicNames& names);
   TopicFailures undo_creations(TopicNames names);
   std::set<TopicId> ids_of(const std::string& name) const;
+  std::vector<RemoteLogId> remote_logs_of(const std::vector<TopicPartition>& names) const;
   TopicFailures finish_deletions(TopicNames names);
   Status forget_deleted(const std::map<std::string, std::set<TopicId>>& ids);
 

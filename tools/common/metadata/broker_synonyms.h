@@ -25,6 +25,8 @@ inline constexpr auto kBrokerSynonyms = std::to_array<BrokerSynonym>({
     {"flush.messages", "log.flush.interval.messages"},
     {"flush.ms", "log.flush.interval.ms"},
     {"index.interval.bytes", "log.index.interval.bytes"},
+    {"local.retention.bytes", "log.local.retention.bytes"},
+    {"local.retention.ms", "log.local.retention.ms"},
     {"max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms"},
     {"max.message.bytes", "message.max.bytes"},
     {"message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms"},

@@ -27,6 +27,9 @@ constexpr std::array kOtherTopicSettings{"compression.type",
                                          "segment.bytes",
                                          "segment.index.bytes",
                                          "segment.ms"};
+/// These are stored only if they differ from their defaults.
+constexpr std::array kTieredSettings{"local.retention.bytes", "local.retention.ms",
+                                     "remote.log.copy.disable", "remote.storage.enable"};
 
 TopicConfig topic_config_of(const LogOptions& options) {
   const TopicConfig stored = stored_config(options);
@@ -35,6 +38,9 @@ TopicConfig topic_config_of(const LogOptions& options) {
   TopicConfig config;
   for (const char* const name : kOtherTopicSettings) {
     if (is_chosen(name)) config[name] = stored.at(name);
+  }
+  for (const char* const name : kTieredSettings) {
+    if (stored.contains(name)) config[name] = stored.at(name);
   }
   if (std::ranges::none_of(kCleanupSettings, is_chosen)) return config;
   config["cleanup.policy"] = stored.at("cleanup.policy");

@@ -3,6 +3,7 @@
 // Only the partitions that the session lists as changed are examined. A partition stays listed
 // while it has an error or records to send, or while a follower is outside its ISR. The others are
 // watched. While a request waits for more bytes, it reads only the new batches, to count them.
+// A partition whose records are in the bucket has none until its download causes a change.
 // THREADS  the connection's loop.
 #include <algorithm>
 #include <memory>
@@ -93,8 +94,10 @@ void FetchCall::try_fetch() {
     unwatched_.push_back(entry->item);
     FetchItem& item = items_[entry->item];
     const FetchItem::Counted counted = item.counted;
+    const bool lacks_remote_block = item.lacks_remote_block;
     item = examiner_.examine(std::move(entry), deadline_ == 0);
     item.counted = counted;
+    item.lacks_remote_block = lacks_remote_block && item.has_records();
     if (item.is_denied()) ++denied;  // as in Kafka, the other partitions still wait
     is_due_ = is_due_ || (item.has_failed() && !item.is_denied());
     has_records = has_records || item.has_records();
@@ -104,9 +107,9 @@ void FetchCall::try_fetch() {
   is_due_ = is_due_ || denied == session_->size() || (has_records && examiner_.is_follower());
   if (is_due_ || has_records) {
     only_counts_ = !is_due_ && counted_bytes_ > 0;
-    reader_ = std::make_unique<PartitionReader>(
-        loop_, examiner_.isolation(), bytes_min_, bytes_max_, broker_.held_files(),
-        examiner_.is_follower() ? session_->copied_records() : broker_.copied_records());
+    const FetchBudgets budgets{broker_.held_files(),
+        examiner_.is_follower() ? session_->copied_records() : broker_.copied_records(), broker_.remote_records()};
+    reader_ = std::make_unique<PartitionReader>(loop_, examiner_.isolation(), bytes_min_, bytes_max_, budgets);
     return read_from(0);
   }
   const std::optional<ClusterOptions>& cluster = broker_.options().cluster;
@@ -149,6 +152,11 @@ void FetchCall::count(FetchItem& item) {
 }
 
 void FetchCall::on_read(FetchItem& item) {
+  if (const std::optional<Offset> missing = reader_->missing_offset()) {
+    if (!item.source.partition->arrivals->download(loop_, *missing)) item.lacks_remote_block = true;
+    return;
+  }
+  item.lacks_remote_block = false;
   if (!examiner_.is_follower()) return count(item);
   FetchExaminer::confirm(item);
   // The first batch of a response has no byte limit, so there is none.
@@ -222,6 +230,12 @@ void FetchCall::add_to_response(FetchItem& item) {
 
 void FetchCall::respond() {
   if (is_finished_) return;
+  for (FetchItem& item : items_) {
+    if (!item.lacks_remote_block) continue;
+    item.out = {};
+    item.out.partition = item.asked.partition;
+    item.out.error = KafkaError::kKafkaStorageError;
+  }
   response_.session = session_->id();
   if (session_->id() != 0) {
     const auto stays_listed = [](const FetchItem& item) {

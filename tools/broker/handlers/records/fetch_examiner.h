@@ -28,6 +28,7 @@ struct FetchItem {
   LeaderEpoch leader_epoch = kNoLeaderEpoch;  ///< for a follower
   bool is_outside_isr = false;                ///< for a follower
   Counted counted = {};
+  bool lacks_remote_block = false;  ///< its download has failed during this request
 
   bool is_denied() const { return out.error == KafkaError::kTopicAuthorizationFailed; }
   bool has_failed() const { return out.error != KafkaError::kNone || out.diverging_end >= 0; }

@@ -1,25 +1,29 @@
 // ListOffsets and OffsetForLeaderEpoch: questions about a log's offsets.
+#include <algorithm>
+#include <atomic>
 #include <memory>
 #include <utility>
 #include <vector>
 
 #include "tools/broker/handlers/records/handlers.h"
 #include "tools/broker/handlers/records/services.h"
+#include "tools/broker/net/ask.h"
+#include "tools/broker/net/countdown.h"
 #include "tools/broker/replication/leader_role.h"
 #include "tools/broker/replication/leadership.h"
 #include "tools/broker/replication/replica.h"
 #include "tools/broker/topics/disk_work.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 namespace {
 
-constexpr TimestampMs kEarliestLocalTimestamp = -4;
-constexpr TimestampMs kLatestTieredTimestamp = -5;
-constexpr TimestampMs kEarliestPendingUploadTimestamp = -6;
+/// For versions before 10, which have no timeout. It is Kafka's default.
+constexpr std::int32_t kRemoteSearchTimeoutMs = 30'000;
 
 /// Versions 7, 8, 9 and 11 of ListOffsets each add one negative timestamp with a special meaning.
 TimestampMs lowest_timestamp_of(std::int16_t version) {
-  if (version >= 11) return kEarliestPendingUploadTimestamp;
+  if (version >= 11) return kEarliestPendingTimestamp;
   if (version >= 9) return kLatestTieredTimestamp;
   if (version == 8) return kEarliestLocalTimestamp;
   return version == 7 ? kMaxTimestamp : kEarliestTimestamp;
@@ -42,30 +46,85 @@ struct OffsetSearches {
   KafkaError not_available = KafkaError::kOffsetNotAvailable;
 };
 
-/// May read from the disk, except for the earliest and the latest offset.
-void run_search(const OffsetSearch& search, const OffsetSearches& all) {
-  ListOffsetsResponse::Partition& out = *search.out;
+bool reads_records(const OffsetSearch& search) {
+  return search.timestamp >= 0 || search.timestamp == kMaxTimestamp;
+}
+
+bool may_reach_bucket(const OffsetSearch& search) {
+  const auto manifest = search.partition->log->remote_state().manifest;
+  return manifest && std::ranges::any_of(manifest->segments, [&](const RemoteSegment& segment) {
+           return segment.largest_timestamp >= search.timestamp;
+         });
+}
+
+/// Blocks if `reads_records`.
+ListOffsetsResponse::Partition run_search(const OffsetSearch& search, const OffsetSearches& all) {
+  const std::int32_t index = search.partition->name.partition;
   const Result<TimestampOffset> found =
       search.partition->log->offset_for_timestamp(search.timestamp, all.isolation);
-  if (!found.ok()) {
-    out.error = log_error(*search.partition, found.error());
-    return;
-  }
+  if (!found.ok()) return {index, log_error(*search.partition, found.error())};
   const bool depends_on_end = search.timestamp == kLatestTimestamp ||
-                              search.timestamp == kMaxTimestamp || found->offset == kNoOffset;
-  if (search.is_watermark_behind && depends_on_end) {
-    out.error = all.not_available;
-    return;
+                              search.timestamp == kMaxTimestamp ||
+                              (search.timestamp >= 0 && found->offset == kNoOffset);
+  if (search.is_watermark_behind && depends_on_end) return {index, all.not_available};
+  return {index, KafkaError::kNone, found->timestamp, found->offset, found->leader_epoch};
+}
+
+/// Runs `searches` on workers of their own, so that a slow bucket delays no work for a disk. Calls
+/// `done` after the last one, or after `timeout_ms` with REQUEST_TIMED_OUT for the unfinished ones.
+void search_remote(Node& broker, const std::shared_ptr<OffsetSearches>& all,
+                   const std::vector<const OffsetSearch*>& searches, std::int32_t timeout_ms,
+                   const Loop::Task& done) {
+  Loop& loop = broker.loop();
+  const auto is_over = std::make_shared<std::atomic<bool>>(false);
+  const auto finish = [is_over, done] {
+    if (!is_over->exchange(true)) done();
+  };
+  const Countdown searched([&loop, finish, timer = loop.after(timeout_ms, finish)] {
+    loop.cancel(timer);
+    finish();
+  });
+  // A pool has two threads.
+  const std::size_t pools = (broker.options().remote.reader_threads + 1) / 2;
+  for (std::size_t i = 0; i < searches.size(); ++i) {
+    const OffsetSearch* const search = searches[i];
+    search->out->error = KafkaError::kRequestTimedOut;
+    ask_on(
+        loop, text("<remote search {}>", i % pools),
+        [all, search, is_over] {
+          return *is_over ? ListOffsetsResponse::Partition() : run_search(*search, *all);
+        },
+        [all, search, is_over, end = searched.add()](const ListOffsetsResponse::Partition& found) {
+          if (!*is_over) *search->out = found;
+          end();
+        });
   }
-  out.timestamp = found->timestamp;
-  out.offset = found->offset;
-  out.leader_epoch = found->leader_epoch;
+  searched.start();
+}
+
+/// Runs each search on the loop, on the workers of its disk, or on those for the bucket.
+void run_searches(Node& broker, const std::shared_ptr<OffsetSearches>& all, std::int32_t timeout_ms,
+                  Loop::Task done) {
+  const Countdown searched(std::move(done));
+  DiskWork work;
+  std::vector<const OffsetSearch*> remote;
+  for (const OffsetSearch& search : all->searches) {
+    if (!reads_records(search)) {
+      *search.out = run_search(search, *all);
+    } else if (may_reach_bucket(search)) {
+      remote.push_back(&search);
+    } else {
+      work.add(*search.partition->log, [all, &search] { *search.out = run_search(search, *all); });
+    }
+  }
+  if (!remote.empty()) search_remote(broker, all, remote, timeout_ms, searched.add());
+  std::move(work).run(broker.loop(), searched.add());
+  searched.start();
 }
 
 OffsetSearch plan_search(std::shared_ptr<Partition> partition, TimestampMs timestamp,
                          std::int32_t replica_id) {
-  OffsetSearch search{std::move(partition),
-                      timestamp == kEarliestLocalTimestamp ? kEarliestTimestamp : timestamp};
+  OffsetSearch search{std::move(partition), timestamp};
   if (const Replica* const replica = search.partition->replica.get()) {
     const auto lock = replica->lock();
     const LeaderRole* const leader = replica->leader();
@@ -107,21 +166,13 @@ void list_offsets(RecordServices& broker, const RequestContext& context, ListOff
       out.error = asked.timestamp < lowest_timestamp_of(context.version)
                       ? KafkaError::kUnsupportedVersion
                       : check(partition.get(), asked.current_leader_epoch);
-      // There is no tiered storage, so the whole log is local and nothing waits for an upload.
-      if (out.error != KafkaError::kNone || asked.timestamp <= kLatestTieredTimestamp) continue;
+      if (out.error != KafkaError::kNone) continue;
       all->searches.push_back(plan_search(std::move(partition), asked.timestamp, request.replica));
       all->searches.back().out = &out;
     }
   }
-  DiskWork work;
-  for (const OffsetSearch& search : all->searches) {
-    if (search.timestamp == kLatestTimestamp || search.timestamp == kEarliestTimestamp) {
-      run_search(search, *all);
-    } else {
-      work.add(*search.partition->log, [all, &search] { run_search(search, *all); });
-    }
-  }
-  std::move(work).run(broker.loop(), [all, reply = std::move(reply)] {
+  const std::int32_t timeout_ms = request.timeout_ms > 0 ? request.timeout_ms : kRemoteSearchTimeoutMs;
+  run_searches(broker, all, timeout_ms, [all, reply = std::move(reply)] {
     for (const OffsetSearch& search : all->searches)
       discard_outdated(search);
     reply(std::move(all->response));

@@ -1,5 +1,5 @@
 // Batches in segment files are sent with sendfile. The newest batches are only in the log's memory:
-// they are copied into the response, without a system call.
+// they are copied into the response, without a system call. So are those of downloaded blocks.
 #include "tools/broker/handlers/records/partition_reader.h"
 
 #include <algorithm>
@@ -39,6 +39,10 @@ std::int64_t estimate_bytes(const Log& log, FetchRequest wanted, Offset end) {
   return static_cast<std::int64_t>(std::min(bytes, static_cast<double>(INT32_MAX)));
 }
 
+bool is_bucket_failure(const Error& error) {
+  return error.code == ErrorCode::kRemoteUnavailable || error.code == ErrorCode::kRemoteCorrupt;
+}
+
 }  // namespace
 
 bool PartitionReader::is_full() const {
@@ -53,7 +57,7 @@ FetchRequest PartitionReader::choose_form(const Log& log, FetchRequest wanted) c
     if (visible_end(log.offsets(), wanted.isolation) <= file_end) return wanted;
     if (wanted.bytes_max == 0 && !wanted.at_least_one) return wanted;
     const std::int64_t in_files = estimate_bytes(log, wanted, file_end);
-    if (in_files > std::min({kCopiedFileBytesMax, wanted.bytes_max, copy_bytes_left_})) {
+    if (in_files > std::min({kCopiedFileBytesMax, wanted.bytes_max, local_.bytes_left})) {
       // A shortened page counts as a backlog, so there must be fetch.min.bytes behind it.
       wanted.bytes_max = std::min(wanted.bytes_max, std::max(in_files, bytes_min_));
       return wanted;
@@ -62,7 +66,7 @@ FetchRequest PartitionReader::choose_form(const Log& log, FetchRequest wanted) c
   wanted.file_ranges_only = false;
   wanted.range_check = RangeCheck::kNever;
   wanted.verify_crc = wanted.offset < file_end;
-  wanted.bytes_max = std::min(wanted.bytes_max, copy_bytes_left_);
+  wanted.bytes_max = std::min(wanted.bytes_max, local_.bytes_left);
   return wanted;
 }
 
@@ -72,8 +76,9 @@ void PartitionReader::take_records(const Log& log, const FetchPage& page, Record
     out.copied.reserve(static_cast<std::size_t>(page.bytes));
     for (const RecordBatchView& batch : page.batches())
       out.copied.insert(out.copied.end(), batch.bytes().begin(), batch.bytes().end());
-    out.charge = copied_.charge(page.bytes);
-    copy_bytes_left_ = std::max<std::int64_t>(copy_bytes_left_ - page.bytes, 0);
+    CopyAllowance& allowance = is_remote_ ? remote_ : local_;
+    out.charge = allowance.budget.charge(page.bytes);
+    allowance.bytes_left = std::max<std::int64_t>(allowance.bytes_left - page.bytes, 0);
     if (page.bytes > CopiedRecords::kResponseBytesMax) thread_buffer() = FetchBuffer();
     return;
   }
@@ -91,6 +96,15 @@ void PartitionReader::take_records(const Log& log, const FetchPage& page, Record
 std::int64_t PartitionReader::limit_for(const WantedPartition& asked) const {
   const std::int64_t left = is_full() ? 0 : bytes_max_ - bytes_;
   return std::max<std::int64_t>(0, std::min<std::int64_t>(asked.bytes_max, left));
+}
+
+FetchRequest PartitionReader::remote_request_for(const WantedPartition& asked) const {
+  FetchRequest wanted;
+  wanted.offset = asked.offset;
+  wanted.bytes_max = std::min(limit_for(asked), remote_.bytes_left);
+  wanted.at_least_one = bytes_ == 0;
+  wanted.isolation = isolation_;
+  return wanted;
 }
 
 FetchRequest PartitionReader::request_for(const FetchSource& source,
@@ -113,6 +127,10 @@ bool PartitionReader::accept(const Result<FetchPage>& page, const FetchSource& s
   if (!page.ok() && page.error().code == ErrorCode::kOffsetGap) {
     asked.offset = page.error().offset;  // clients do not expect gaps, so skip it
     return false;
+  }
+  if (!page.ok() && is_bucket_failure(page.error())) {
+    missing_offset_ = asked.offset;  // the download reports the failure, or overcomes it
+    return true;
   }
   out = {};
   out.partition = asked.partition;
@@ -139,12 +157,19 @@ bool PartitionReader::accept(const Result<FetchPage>& page, const FetchSource& s
 bool PartitionReader::read(const FetchSource& source, WantedPartition asked, FetchedPartition& out,
                            const Loop::Task& resume) {
   last_available_bytes_ = 0;
-  if (bytes_ > 0 && limit_for(asked) == 0) return true;
+  missing_offset_.reset();
   const Log& log = *source.partition->log;
   while (true) {
-    const FetchRequest request = request_for(source, asked);
+    is_remote_ = asked.offset < log.offsets().local_start;
+    // A full response still finds out whether a remote block has to be downloaded.
+    if (!is_remote_ && bytes_ > 0 && limit_for(asked) == 0) return true;
+    const FetchRequest request = is_remote_ ? remote_request_for(asked) : request_for(source, asked);
     std::optional<Result<FetchPage>> page;
     if (!request.file_ranges_only) page = log.try_fetch(request, thread_buffer());
+    if (!page && is_remote_) {
+      missing_offset_ = asked.offset;
+      return true;
+    }
     if (!page) {
       page = log.fetch_async(
           request, cold_buffer_,

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "oncelog/log.h"
 
@@ -25,16 +26,23 @@ struct FetchSource {
   bool reads_unsynced = false;  ///< with Isolation::kUnsynced instead of the reader's level
 };
 
+/// The limits that a response shares with others. They outlive its reader.
+struct FetchBudgets {
+  const HeldFiles& held;
+  const CopiedRecords& copied;
+  const CopiedRecords& remote;
+};
+
 /// Reads partitions in the order of the calls, until it has `bytes_max`.
 ///
-/// THREADS  `loop`, which it never blocks. LIFETIME  borrows `held` and `copied`.
+/// THREADS  `loop`, which it never blocks.
 class PartitionReader {
  public:
   PartitionReader(Loop& loop, Isolation isolation, std::int64_t bytes_min, std::int64_t bytes_max,
-                  const HeldFiles& held, const CopiedRecords& copied)
-      : held_(held),
-        copied_(copied),
-        copy_bytes_left_(copied.allowance()),
+                  const FetchBudgets& budgets)
+      : held_(budgets.held),
+        local_{budgets.copied, budgets.copied.allowance()},
+        remote_{budgets.remote, budgets.remote.allowance()},
         loop_(loop),
         isolation_(isolation),
         bytes_min_(bytes_min),
@@ -44,6 +52,8 @@ class PartitionReader {
   /// `resume` keeps this reader, `source` and `out` alive.
   bool read(const FetchSource& source, WantedPartition asked, FetchedPartition& out,
             const Loop::Task& resume);
+  /// Set if the last `read` left `out` unchanged, because the block at this offset is not in memory.
+  std::optional<Offset> missing_offset() const { return missing_offset_; }
   std::int64_t bytes() const { return bytes_; }
   /// The bytes that count towards fetch.min.bytes. Responses hold whole batches and so rarely reach
   /// a limit exactly; a partition with a backlog counts as having reached its limit.
@@ -54,6 +64,12 @@ class PartitionReader {
   bool is_full() const;
 
  private:
+  struct CopyAllowance {
+    const CopiedRecords& budget;
+    std::int64_t bytes_left = 0;
+  };
+
+  FetchRequest remote_request_for(const WantedPartition& asked) const;
   FetchRequest request_for(const FetchSource& source, const WantedPartition& asked) const;
   std::int64_t limit_for(const WantedPartition& asked) const;
   bool accept(const Result<FetchPage>& page, const FetchSource& source, WantedPartition& asked,
@@ -62,8 +78,8 @@ class PartitionReader {
   void take_records(const Log& log, const FetchPage& page, RecordSet& out);
 
   const HeldFiles& held_;
-  const CopiedRecords& copied_;
-  std::int64_t copy_bytes_left_;
+  CopyAllowance local_;
+  CopyAllowance remote_;
   Loop& loop_;
   const Isolation isolation_;
   const std::int64_t bytes_min_;
@@ -73,6 +89,8 @@ class PartitionReader {
   std::int64_t last_available_bytes_ = 0;
   std::size_t sealed_files_ = 0;
   bool failed_ = false;
+  bool is_remote_ = false;  // the running read
+  std::optional<Offset> missing_offset_;
   FetchBuffer cold_buffer_;
 };
 

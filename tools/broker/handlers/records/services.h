@@ -19,6 +19,8 @@ class RecordServices : public virtual Node {
   virtual Coordination& coordination() = 0;
   virtual const HeldFiles& held_files() const = 0;
   virtual const CopiedRecords& copied_records() const = 0;
+  /// A budget of its own, so that readers of the bucket do not shorten the pages of others.
+  virtual const CopiedRecords& remote_records() const = 0;
   virtual RejectionLog& rejections() = 0;
   virtual DiskBacklog& backlog() = 0;
   virtual FetchSessions& fetch_sessions() = 0;

@@ -1,0 +1,77 @@
+// Chooses the bucket, and names the setting that is wrong or has no effect.
+#include "tools/broker/settings/remote_settings.h"
+
+#include <utility>
+
+#include "oncelog/s3.h"
+
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+constexpr const char* kBucketUrl = "remote.storage.url";
+constexpr const char* kBucketEndpoint = "remote.storage.endpoint";
+constexpr const char* kBucketRegion = "remote.storage.region";
+
+/// The first setting that makes `bucket` invalid when it is added to the earlier ones.
+const char* find_malformed_setting(const ObjectStoreSettings& bucket) {
+  if (!make_object_store({bucket.url}).ok()) return kBucketUrl;
+  return make_object_store({bucket.url, bucket.endpoint}).ok() ? kBucketRegion : kBucketEndpoint;
+}
+
+}  // namespace
+
+std::vector<BoundSetting> bind_remote_settings(RemoteOptions& options) {
+  constexpr ValueRange kThreads{1, 256};
+  constexpr ValueRange kTimerMs{1, std::int64_t{1} << 40};
+  return {
+      {"remote.log.manager.copier.thread.pool.size", &options.copier_threads, {1}, kThreads},
+      {"remote.log.manager.task.interval.ms", &options.interval_ms, {1}, kTimerMs},
+      {"remote.log.reader.threads", &options.reader_threads, {1}, kThreads},
+      {"remote.storage.cache.bytes", &options.cache_bytes},
+  };
+}
+
+std::map<std::string, ConfigType> bucket_setting_types() {
+  return {{kRemoteSystemEnable, ConfigType::kBoolean},
+          {kBucketUrl, ConfigType::kString},
+          {kBucketEndpoint, ConfigType::kString},
+          {kBucketRegion, ConfigType::kString}};
+}
+
+Status apply_bucket_settings(RemoteOptions& options, SettingsReader& settings, bool in_cluster) {
+  ONCELOG_TRY_ASSIGN(
+      const std::string is_enabled,
+      of_setting(kRemoteSystemEnable, check_value({kRemoteSystemEnable, ConfigType::kBoolean},
+                                                  settings.read(kRemoteSystemEnable, "false"))));
+  const ObjectStoreSettings bucket{settings.read(kBucketUrl), settings.read(kBucketEndpoint),
+                                   settings.read(kBucketRegion)};
+  if (bucket.url.empty()) {
+    if (is_enabled == "false") return {};
+    std::string message = text(
+        "{}=true needs {}, such as s3://BUCKET/PREFIX; oncelog cannot read the segments that "
+        "Kafka's plugins have uploaded",
+        kRemoteSystemEnable, kBucketUrl);
+    if (in_cluster) {
+      return setting_error(
+          kRemoteSystemEnable,
+          message + ", so move such topics to other brokers with kafka-reassign-partitions.sh");
+    }
+    // Releases before 0.1.4 ran a single node with such a file.
+    settings.warn({kRemoteSystemEnable, std::move(message)});
+    return {};
+  }
+  // Checked also while it is unused, because DescribeConfigs must not show a credential in a URL.
+  Result<std::shared_ptr<ObjectStore>> store = make_object_store(bucket);
+  if (!store.ok()) return setting_error(find_malformed_setting(bucket), store.error().message);
+  if (is_enabled == "true") {
+    options.store = *std::move(store);
+  } else {
+    settings.warn(
+        {kBucketUrl, text("{} has no effect without {}=true", kBucketUrl, kRemoteSystemEnable)});
+  }
+  return {};
+}
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,226 @@
+// The notes are the only state: a pass reads them, and deletes one log at a time.
+#include "tools/broker/topics/remote_deletions.h"
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <sstream>
+#include <string_view>
+#include <utility>
+
+#include "oncelog/inspect.h"
+#include "oncelog/partition_directory.h"
+
+#include "tools/broker/net/ask.h"
+#include "tools/broker/net/event_log.h"
+#include "tools/broker/topics/data_directories.h"
+#include "tools/common/metadata/checked_text.h"
+#include "tools/common/metadata/topic_file.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+constexpr std::string_view kDeletionNotePrefix = "oncelog.remote-deletion.";
+constexpr const char* kRemoteDeletionPool = "<remote deletion>";
+
+using LogDirectories = std::map<TopicPartition, std::string>;
+
+LogDirectories list_log_directories(const Store& store) {
+  LogDirectories directories;
+  for (const LogSummary& log : store.logs())
+    directories.emplace(log.name, log.directory);
+  return directories;
+}
+
+/// Empty if it cannot be read.
+std::string topic_id_in(FileSystem& files, const std::string& directory) {
+  const Result<TopicId> id = read_partition_topic_id(files, directory);
+  return id.ok() && *id != kNoTopicId ? format_topic_id(*id) : "";
+}
+
+/// Either file is enough, because a log that is not open may be corrupt.
+std::optional<RemoteLogId> read_remote_id(FileSystem& files, const TopicPartition& name,
+                                          const std::string& directory) {
+  const Result<std::optional<RemoteManifest>> copy = read_manifest_copy(files, directory);
+  const Result<std::optional<LogOptions>> options = read_stored_options(files, directory);
+  if (!(copy.ok() && copy->has_value()) &&
+      !(options.ok() && options->value_or(LogOptions()).remote_storage_enable))
+    return std::nullopt;
+  std::string id = topic_id_in(files, directory);
+  if (id.empty()) return std::nullopt;
+  return RemoteLogId{name, std::move(id)};
+}
+
+/// Succeeds if one directory has the note. The result is kDiskFull if any of the others is full.
+Status save_deletion_note(const Store& store, FileSystem& files,
+                          const std::vector<RemoteLogId>& logs) {
+  if (logs.empty()) return {};
+  std::string lines;
+  for (const RemoteLogId& log : logs)
+    lines += text("{} {}\n", to_string(log.name), log.topic_id);
+  const std::string name = text("{}{:016x}", kDeletionNotePrefix, std::hash<std::string>()(lines));
+  Status outcome = make_error(ErrorCode::kIo, "all data directories are offline");
+  for (const std::string& data_dir : data_directories_of(store).online) {
+    Status saved = replace_text(files, data_dir, name, with_checksum(lines));
+    if (saved.ok() || (!outcome.ok() && outcome.error().code != ErrorCode::kDiskFull))
+      outcome = std::move(saved);
+  }
+  return outcome;
+}
+
+Result<std::vector<RemoteLogId>> load_deletion_note(FileSystem& files, const std::string& path) {
+  ONCELOG_TRY_ASSIGN(const std::string contents, read_text(files, path));
+  const std::optional<std::string> lines = checked_lines(contents);
+  if (!lines) return make_error(ErrorCode::kDamaged, "the checksum is wrong").at(path);
+  std::vector<RemoteLogId> logs;
+  std::istringstream words(*lines);
+  for (std::string partition, id; words >> partition >> id;) {
+    const std::optional<TopicPartition> name = parse_partition_name(partition);
+    if (!name)
+      return make_error(ErrorCode::kDamaged, text("{} is not a partition", partition)).at(path);
+    logs.push_back({*name, id});
+  }
+  return logs;
+}
+
+/// The paths of the copies of each note, by its file name.
+std::map<std::string, std::vector<std::string>> list_deletion_notes(const Store& store,
+                                                                    FileSystem& files) {
+  std::map<std::string, std::vector<std::string>> notes;
+  for (const std::string& data_dir : data_directories_of(store).online) {
+    const Result<std::vector<DirEntry>> entries = files.list(data_dir);
+    if (!entries.ok()) continue;
+    for (const DirEntry& entry : *entries) {
+      if (entry.type == FileType::kRegular && entry.name.starts_with(kDeletionNotePrefix))
+        notes[entry.name].push_back(text("{}/{}", data_dir, entry.name));
+    }
+  }
+  return notes;
+}
+
+void report_unfinished_deletion(const std::string& about, const Error& error,
+                                std::string_view advice) {
+  log_event(Level::kWarn, "remote_deletion_failed", about,
+            text("{}; {}", to_string(error), advice));
+}
+
+}  // namespace
+
+std::vector<RemoteLogId> find_tiered_logs(Store& store, FileSystem& files,
+                                          const std::vector<TopicPartition>& names) {
+  std::vector<RemoteLogId> found;
+  LogDirectories directories;
+  for (const TopicPartition& name : names) {
+    const Result<std::shared_ptr<Log>> log = store.find_log(name);
+    if (log.ok() && (*log)->remote_state().manifest) found.push_back({name, (*log)->topic_id()});
+    if (log.ok() || log.error().code == ErrorCode::kNotFound) continue;
+    if (directories.empty()) directories = list_log_directories(store);
+    if (!directories.contains(name)) continue;
+    if (std::optional<RemoteLogId> id = read_remote_id(files, name, directories.at(name)))
+      found.push_back(*std::move(id));
+  }
+  return found;
+}
+
+std::vector<Status> note_and_delete_logs(Store& store, FileSystem& files,
+                                         const std::vector<RemoteLogId>& remote,
+                                         const std::vector<TopicPartition>& names) {
+  const Status noted = save_deletion_note(store, files, remote);
+  if (noted.ok()) return store.delete_logs(names);
+  if (noted.error().code != ErrorCode::kDiskFull) return {names.size(), noted};
+  // Deleting the logs may be the only way to get space.
+  std::vector<Status> outcomes = store.delete_logs(names);
+  if (const Status late = save_deletion_note(store, files, remote); !late.ok()) {
+    report_unfinished_deletion(remote.front().name.topic, late.error(),
+                               "delete its objects with `oncelog remote delete`");
+  }
+  return outcomes;
+}
+
+RemoteDeletions::RemoteDeletions(Loop& loop, std::shared_ptr<Store> store, std::shared_ptr<Io> io,
+                                 std::int64_t interval_ms)
+    : loop_(loop),
+      store_(std::move(store)),
+      io_(std::move(io)),
+      interval_ms_(interval_ms > 0 ? interval_ms : RemoteOptions().interval_ms),
+      timer_(loop) {
+  timer_.start(0, [this] { start_pass(); });
+}
+
+/// Skips a log that still has its directory, or has it again because a backup was restored.
+std::vector<RemoteDeletions::Note> RemoteDeletions::load_notes(const Store& store,
+                                                               FileSystem& files) {
+  std::vector<Note> notes;
+  LogDirectories directories;
+  const auto exists = [&](const RemoteLogId& log) {
+    const auto found = directories.find(log.name);
+    return found != directories.end() && topic_id_in(files, found->second) == log.topic_id;
+  };
+  for (const auto& [name, paths] : list_deletion_notes(store, files)) {
+    Result<std::vector<RemoteLogId>> logs = load_deletion_note(files, paths.front());
+    for (std::size_t i = 1; i < paths.size() && !logs.ok(); ++i)
+      logs = load_deletion_note(files, paths[i]);
+    if (!logs.ok()) {
+      report_unfinished_deletion("broker", logs.error(),
+                                 "delete the objects with `oncelog remote delete`, then the file");
+      continue;
+    }
+    if (directories.empty()) directories = list_log_directories(store);
+    const bool is_complete = std::erase_if(*logs, exists) == 0;
+    notes.push_back({paths, *std::move(logs), is_complete});
+  }
+  return notes;
+}
+
+void RemoteDeletions::start_pass() {
+  has_reported_ = false;
+  ask_on(
+      loop_, kRemoteDeletionPool,
+      [store = store_, io = io_] { return load_notes(*store, io->files()); },
+      guard(lifetime_, [this](std::vector<Note> notes) {
+        notes_ = std::move(notes);
+        delete_next();
+      }));
+}
+
+void RemoteDeletions::delete_next() {
+  while (!notes_.empty() && notes_.back().logs.empty() && !notes_.back().is_complete)
+    notes_.pop_back();
+  if (notes_.empty()) return timer_.start(interval_ms_, [this] { start_pass(); });
+  if (notes_.back().logs.empty()) return remove_note();
+  store_->delete_remote(
+      notes_.back().logs.back(),
+      on_loop<Status>(loop_,
+                      guard(lifetime_, [this](const Status& deleted) { on_deleted(deleted); })));
+}
+
+void RemoteDeletions::on_deleted(const Status& deleted) {
+  Note& note = notes_.back();
+  const RemoteLogId& log = note.logs.back();
+  if (deleted.ok()) {
+    log_event(Level::kInfo, "remote_deleted", to_string(log.name),
+              text("deleted the objects of the deleted topic with the id {}", log.topic_id));
+  } else {
+    note.is_complete = false;
+    if (!std::exchange(has_reported_, true))
+      report_unfinished_deletion(to_string(log.name), deleted.error(), "retrying");
+  }
+  note.logs.pop_back();
+  delete_next();
+}
+
+/// A note that remains after a failure is only carried out again.
+void RemoteDeletions::remove_note() {
+  Loop::Task unlink = [io = io_, paths = std::move(notes_.back().paths)] {
+    for (const std::string& path : paths) {
+      if (io->files().unlink(path).ok())
+        static_cast<void>(io->files().sync_directory(data_dir_of(path)));
+    }
+  };
+  notes_.pop_back();
+  loop_.block_on(kRemoteDeletionPool, std::move(unlink),
+                 guard(lifetime_, [this] { delete_next(); }));
+}
+
+}  // namespace oncelog::tools::broker
