@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # alerts.sh PROGRAM: a real Prometheus fires the shipped rules for a hanging transaction, a corrupt
-# log and a full disk. Only their waiting times are shortened. Needs prometheus, kcat and curl.
+# log, a missing bucket, a lost manifest and a full disk. Only their waiting times are shortened.
+# Needs prometheus, kcat and curl.
 set -euo pipefail
 [[ $$ -eq 1 ]] || exec unshare --map-root-user --mount --net --pid --fork "$0" "$@"
 ip link set lo up
@@ -13,7 +14,7 @@ mkdir data
 mount -t tmpfs -o size=96m none data
 
 promtool check rules "$rules"
-sed -E 's/for: .*/for: 1s/; s/> 900/> 3/' "$rules" >rules.yml
+sed -E 's/for: .*/for: 1s/; s/> 900/> 3/; s/\[15m\]/[3s]/' "$rules" >rules.yml
 cat >prometheus.yml <<EOF
 global: {scrape_interval: 1s, evaluation_interval: 1s}
 rule_files: [rules.yml]
@@ -47,16 +48,37 @@ open_transaction() {
 corrupt_log() {
   printf corrupt | dd of=data/orders-0/00000000000000000000.log bs=1 seek=70 conv=notrunc status=none
 }
+lose_bucket() {
+  mv bucket bucket.away
+  echo sealed | kcat -b 127.0.0.1 -P -t tiered
+}
+lose_manifest() {
+  rm bucket.away/tiered-0/*/manifest
+  mv bucket.away bucket
+}
 fill_disk() {
   cat /dev/zero >data/filler 2>/dev/null || true
   seq 500000 | kcat -b 127.0.0.1 -P -t slow &>/dev/null &
 }
 
 seq 100 | "$program" produce data/orders-0 >/dev/null
-"$program" serve data --monitoring 127.0.0.1:9404 --override log.scrub.interval.ms=1000 2>serve.log &
+mkdir bucket
+cat >data/oncelog.topics <<EOF
+{"version": 1, "retention_known": true, "topics": [{"name": "tiered", "partitions": 1,
+ "config": {"remote.storage.enable": "true", "segment.ms": "1"}}]}
+EOF
+echo first | "$program" produce data/tiered-0 >/dev/null
+"$program" serve data --monitoring 127.0.0.1:9404 --override log.scrub.interval.ms=1000 \
+  --override remote.log.storage.system.enable=true --override "remote.storage.url=file://$work/bucket" \
+  --override remote.log.manager.task.interval.ms=200 --override log.retention.check.interval.ms=200 \
+  2>serve.log &
 prometheus --config.file=prometheus.yml --storage.tsdb.path=tsdb \
   --web.listen-address=127.0.0.1:9090 2>prometheus.log &
 await 'oncelog_damaged_logs == 0'
 expect_alert OncelogHangingTransaction open_transaction
 expect_alert OncelogCorruptLog corrupt_log
+await 'oncelog_log_remote_end_offset > 0'
+await 'absent(ALERTS{alertname="OncelogUploadsBehind"})'
+expect_alert OncelogUploadsBehind lose_bucket
+expect_alert OncelogRemoteDiverged lose_manifest
 expect_alert OncelogDiskFull fill_disk

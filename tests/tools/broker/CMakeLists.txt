@@ -41,4 +41,10 @@ if(ONCELOG_BUILD_TOOLS)
     waiting_fetch_test.cc)
   target_link_libraries(oncelog_requests_tests PRIVATE
     oncelog_tools oncelog_test_support GTest::gmock)
+  oncelog_add_tests(oncelog_tiered_broker_tests unit
+    sim_broker.cc
+    slow_bucket_test.cc
+    tiered_storage_test.cc)
+  target_link_libraries(oncelog_tiered_broker_tests PRIVATE
+    oncelog_broker oncelog_sim oncelog_test_support GTest::gmock)
 endif()

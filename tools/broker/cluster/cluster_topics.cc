@@ -382,7 +382,7 @@ void ClusterTopics::discard(const TopicPartition& name) {
   if (is_reassigned) {
     removals_.push_back({name, false, "the replica was reassigned to another broker", required_id});
   } else if (deleted_ids_.contains(id)) {
-    removals_.push_back({name, false, "the topic was deleted", required_id});
+    removals_.push_back({name, false, "the topic was deleted", required_id, {}, true});
   } else {
     removals_.push_back(
         {name, true,

@@ -9,6 +9,7 @@
 #include "tools/broker/replication/kept_records.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/broker/topics/descriptor_budget.h"
+#include "tools/broker/topics/remote_deletions.h"
 #include "tools/common/metadata/member_marker.h"
 #include "tools/common/metadata/topic_file.h"
 #include "tools/common/text.h"
@@ -170,6 +171,7 @@ void ReplicaLogs::remove(const std::vector<LogRemoval>& removals) {
   std::map<TopicPartition, std::string> reasons;
   std::map<std::string, std::vector<TopicPartition>> emptied;  // by data directory
   std::vector<TopicPartition> names;
+  std::vector<TopicPartition> of_deleted_topics;
   for (const LogRemoval& removal : removals) {
     const TopicPartition& name = removal.name;
     if (logs.empty() && (removal.keeps_files || removal.required_id)) logs = list();
@@ -180,6 +182,7 @@ void ReplicaLogs::remove(const std::vector<LogRemoval>& removals) {
     if (removal.required_id && !logs.contains(name)) continue;
     if (!removal.keeps_files && !(removal.required_id && lacks_id(*removal.required_id))) {
       names.push_back(name);
+      if (removal.is_topic_deleted) of_deleted_topics.push_back(name);
       reasons.emplace(name, removal.reason);
       continue;
     }
@@ -191,7 +194,7 @@ void ReplicaLogs::remove(const std::vector<LogRemoval>& removals) {
       names.insert(names.end(), in_directory.begin(), in_directory.end());
   }
   if (names.empty()) return;
-  const std::vector<Status> outcomes = store_->delete_logs(names);
+  const std::vector<Status> outcomes = note_and_delete_logs(*store_, io_->files(), find_tiered_logs(*store_, io_->files(), of_deleted_topics), names);
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (report(names[i], outcomes[i]) && reasons.contains(names[i]))
       log_event(Level::kInfo, "partition_deleted", to_string(names[i]), reasons.at(names[i]));

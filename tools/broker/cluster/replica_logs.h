@@ -55,6 +55,7 @@ struct LogRemoval {
   std::optional<TopicId> required_id = {};
   /// The topic that has the name now. The directory may be its replica, with a corrupt topic id.
   std::optional<TopicId> current_id = {};
+  bool is_topic_deleted = false;  ///< the objects of a tiered log are deleted too
 };
 
 /// Carried out in the order of the members.
