@@ -92,16 +92,15 @@ StoreOptions store_options(const BrokerOptions& options,
   return store;
 }
 
-/// The store ignores Kafka's metadata log, but a single node reads its topics from it.
-bool is_about_read_metadata(const std::string& note, const BrokerOptions& options) {
-  const std::string suffix = text("/{}-0: ", kMetadataTopic);
-  const std::size_t end = note.find(suffix);
-  if (options.cluster || options.metadata_dir.empty() || end == std::string::npos) return false;
+/// The store ignores Kafka's metadata log. Only a single node reads one, for its topics.
+bool has_unread_metadata(const std::string& data_dir, const BrokerOptions& options) {
+  if (!options.io->files().stat(text("{}/{}-0", data_dir, kMetadataTopic)).ok()) return false;
   const auto normal = [](const std::string& directory) {
     std::error_code error;
     return std::filesystem::absolute(directory + '/', error).lexically_normal();
   };
-  return normal(note.substr(0, end)) == normal(options.metadata_dir);
+  return options.cluster || options.metadata_dir.empty() ||
+         normal(data_dir) != normal(options.metadata_dir);
 }
 
 void log_store_startup(const Store& store, const BrokerOptions& options,
@@ -112,9 +111,12 @@ void log_store_startup(const Store& store, const BrokerOptions& options,
     log_event(Level::kInfo, "journal_replayed", "broker",
               text("replayed the journal that an unclean shutdown left in {}", data_dir));
   }
-  for (const std::string& note : store.notes()) {
-    if (!is_about_read_metadata(note, options))
-      log_event(Level::kWarn, "startup_note", "broker", note);
+  for (const std::string& note : store.notes())
+    log_event(Level::kWarn, "startup_note", "broker", note);
+  for (const std::string& data_dir : directories.online) {
+    if (!has_unread_metadata(data_dir, options)) continue;
+    log_event(Level::kWarn, "startup_note", "broker",
+              text("{}/{}-0: not a partition directory; ignored", data_dir, kMetadataTopic));
   }
 }
 

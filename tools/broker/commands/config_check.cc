@@ -3,11 +3,10 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <optional>
-#include <utility>
 
 #include "tools/broker/settings/dynamic_setting_names.h"
+#include "tools/broker/settings/remote_settings.h"
 #include "tools/broker/settings/security_setting_names.h"
 #include "tools/common/cli.h"
 #include "tools/common/terminal.h"
@@ -46,22 +45,30 @@ CheckSection section_of(std::string_view event, const std::string& name) {
              : kOtherSettings;
 }
 
-/// Whether the message names one of the settings, with or without the prefix of a listener.
-bool names_any(std::string_view message, const std::set<std::string>& settings) {
-  std::set<std::string> words;
-  std::string word;
-  for (const char letter : std::string(message) + ' ') {
-    if (std::isalnum(static_cast<unsigned char>(letter)) != 0 || letter == '.' || letter == '-' ||
-        letter == '_') {
-      word += letter;
-    } else {
-      words.insert(std::exchange(word, {}));
-    }
-  }
-  return std::ranges::any_of(settings, [&](const std::string& name) {
-    const std::optional<broker::SecuritySettingName> parsed = broker::parse_security_name(name);
-    return words.contains(name) || (parsed && words.contains(std::string(parsed->setting->name)));
-  });
+/// Settings that require or complete each other. Those after kListeners also depend on it.
+enum class SettingFamily : std::uint8_t { kNone, kBucket, kQuorum, kListeners, kTls, kSasl, kAuthorizer };
+
+SettingFamily family_of(const std::string& name) {
+  if (broker::bucket_setting_types().contains(name)) return SettingFamily::kBucket;
+  if (name == "controller.quorum.voters" || name == "controller.quorum.bootstrap.servers")
+    return SettingFamily::kQuorum;
+  const std::optional<broker::SecuritySettingName> parsed = broker::parse_security_name(name);
+  if (!parsed) return SettingFamily::kNone;
+  if (parsed->setting->support == broker::SettingSupport::kAddress)
+    return SettingFamily::kListeners;
+  if (parsed->setting->name.starts_with("ssl.")) return SettingFamily::kTls;
+  return parsed->setting->name.starts_with("sasl.") ? SettingFamily::kSasl
+                                                    : SettingFamily::kAuthorizer;
+}
+
+/// Whether a finding about `name` can be caused by leaving out the setting `absent`.
+bool may_follow_from(const std::string& name, const std::string& absent) {
+  if (name == absent || absent == "process.roles") return true;
+  const SettingFamily own = family_of(name);
+  const SettingFamily other = family_of(absent);
+  if (own < SettingFamily::kListeners || other < SettingFamily::kListeners)
+    return own == other && own != SettingFamily::kNone;
+  return own == other || own == SettingFamily::kListeners || other == SettingFamily::kListeners;
 }
 
 }  // namespace
@@ -70,11 +77,19 @@ bool is_kafka_setting(const std::string& name) {
   return broker::is_read_only_setting(name) || broker::find_dynamic_setting(name);
 }
 
+bool ConfigCheck::is_consequence(const std::string& name) const {
+  return std::ranges::any_of(
+      left_out_, [&name](const std::string& absent) { return may_follow_from(name, absent); });
+}
+
+void ConfigCheck::blame(const std::string& name, bool is_given) {
+  if (!name.empty()) blamed_ = name;
+  if (is_given) refused_.insert(name);
+}
+
 void ConfigCheck::warn(std::string_view event, const std::string& name,
                        const std::string& message) {
-  // Without its listeners, every security setting would seem unused.
-  if (refused_.contains("listeners") && broker::parse_security_name(name)) return;
-  if (names_any(message, left_out_)) return;
+  if (is_consequence(name)) return;
   findings_[section_of(event, name)].push_back(message);
 }
 
@@ -83,8 +98,9 @@ bool ConfigCheck::run(const std::function<Status()>& attempt) {
   for (bool has_progress = true; has_progress;) {
     findings_.clear();
     left_out_ = refused_;
+    blamed_.clear();
     const Status outcome = attempt();
-    if (!outcome.ok() && !names_any(outcome.error().message, left_out_) &&
+    if (!outcome.ok() && !is_consequence(blamed_) &&
         std::ranges::count(errors, to_string(outcome.error())) == 0)
       errors.push_back(to_string(outcome.error()));
     has_progress = refused_.size() > left_out_.size();

@@ -20,13 +20,17 @@ class ConfigCheck {
   /// whether there is no error.
   bool run(const std::function<Status()>& attempt);
 
-  void refuse(const std::string& name) { refused_.insert(name); }
+  /// Names the setting of the attempt's error. If it was given, later attempts leave it out.
+  void blame(const std::string& name, bool is_given);
   const std::set<std::string>& refused() const { return refused_; }
   void warn(std::string_view event, const std::string& name, const std::string& message);
 
  private:
+  bool is_consequence(const std::string& name) const;
+
+  std::string blamed_;
   std::set<std::string> refused_;
-  // Those that the running attempt lacks. A finding about one of them is not true of the file.
+  // Those that the running attempt lacks. A finding that depends on one may be untrue of the file.
   std::set<std::string> left_out_;
   std::map<std::size_t, std::vector<std::string>> findings_;  // by section
 };

@@ -215,7 +215,7 @@ Status GivenSettings::apply(broker::BrokerOptions& options) const {
 
 Error GivenSettings::locate(Error error) const {
   const std::string name = std::exchange(error.path, "");
-  if (check_ != nullptr && values_.contains(name)) check_->refuse(name);
+  if (check_ != nullptr) check_->blame(name, values_.contains(name));
   if (!file_.values.contains(name)) return error;
   error.message = text("line {}: {}", file_.lines.at(name), error.message);
   return std::move(error).at(path_);

@@ -32,8 +32,9 @@ Error invalid_setting(std::string message) {
   return make_error(ErrorCode::kInvalidArgument, std::move(message));
 }
 
-Error missing_setting(std::string_view name) {
-  return invalid_setting(text("process.roles=broker requires {}", name));
+Error missing_setting(std::string_view name, std::string_view alternative = {}) {
+  return setting_error(name, text("process.roles=broker requires {}{}{}", name,
+                                  alternative.empty() ? "" : " or ", alternative));
 }
 
 Result<std::vector<ControllerAddress>> parse_controllers(const BrokerSettings& settings) {
@@ -41,7 +42,7 @@ Result<std::vector<ControllerAddress>> parse_controllers(const BrokerSettings& s
     return of_setting(kVoters, parse_quorum_voters(voters));
   if (const std::string servers = setting_or(settings, kBootstrapServers); !servers.empty())
     return of_setting(kBootstrapServers, parse_bootstrap_controllers(servers));
-  return missing_setting(text("{} or {}", kBootstrapServers, kVoters));
+  return missing_setting(kBootstrapServers, kVoters);
 }
 
 Status check_fetch_wait(const ReplicationOptions& options) {

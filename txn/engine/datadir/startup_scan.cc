@@ -43,7 +43,8 @@ void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
     if (entry.type != FileType::kDirectory || entry.name.starts_with(kJournalGuard)) continue;
     const std::optional<PartitionDirectoryName> name = parse_directory_name(entry.name);
     if (name) names_[&data_dir].insert(name->partition);
-    if (!name || is_broker_directory(entry.name)) {
+    if (is_broker_directory(entry.name)) continue;  // only a broker knows whether it is in use
+    if (!name) {
       notes_.push_back(path + ": not a partition directory; ignored");
     } else if (name->state == DirectoryState::kLive) {
       partitions_[name->partition].push_back(&data_dir);
