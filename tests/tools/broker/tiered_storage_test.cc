@@ -333,7 +333,7 @@ TEST_F(TieredBroker, DeletesTheObjectsWhereverAPowerLossInterruptsTheDeletion) {
     const auto bucket = std::make_shared<SimBucket>();
     for (const std::string& key : bucket_->keys())
       bucket->write(key, bucket_->read(key));
-    disk->power_cut(PowerCut::kLoseAll, 1);
+    disk->power_cut(PowerCut::kNoneKept, 1);
     SimBroker again([&](BrokerOptions& options) { options.remote.store = bucket; }, disk);
     again.run_for(20);
     const bool is_deleted = again.broker().topics().find("t") == nullptr;

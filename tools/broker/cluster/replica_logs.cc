@@ -194,7 +194,8 @@ void ReplicaLogs::remove(const std::vector<LogRemoval>& removals) {
       names.insert(names.end(), in_directory.begin(), in_directory.end());
   }
   if (names.empty()) return;
-  const std::vector<Status> outcomes = note_and_delete_logs(*store_, io_->files(), find_tiered_logs(*store_, io_->files(), of_deleted_topics), names);
+  const std::vector<Status> outcomes = note_and_delete_logs(
+      *store_, io_->files(), find_tiered_logs(*store_, io_->files(), of_deleted_topics), names);
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (report(names[i], outcomes[i]) && reasons.contains(names[i]))
       log_event(Level::kInfo, "partition_deleted", to_string(names[i]), reasons.at(names[i]));

@@ -46,7 +46,15 @@ CheckSection section_of(std::string_view event, const std::string& name) {
 }
 
 /// Settings that require or complete each other. Those after kListeners also depend on it.
-enum class SettingFamily : std::uint8_t { kNone, kBucket, kQuorum, kListeners, kTls, kSasl, kAuthorizer };
+enum class SettingFamily : std::uint8_t {
+  kNone,
+  kBucket,
+  kQuorum,
+  kListeners,
+  kTls,
+  kSasl,
+  kAuthorizer
+};
 
 SettingFamily family_of(const std::string& name) {
   if (broker::bucket_setting_types().contains(name)) return SettingFamily::kBucket;

@@ -25,8 +25,8 @@ struct TopicOptions {
   TopicEntries internal = {};              ///< created if they do not exist
   std::int32_t partitions_max = 10'000;    ///< of one topic
   std::int32_t logs_max = kUnlimitedLogs;  ///< of all topics; checked only for new partitions
-  bool is_trial = false;  ///< only the internal topics are opened
-  bool has_bucket = false;  ///< topics can enable tiered storage
+  bool is_trial = false;                   ///< only the internal topics are opened
+  bool has_bucket = false;                 ///< topics can enable tiered storage
 };
 
 }  // namespace oncelog::tools::broker

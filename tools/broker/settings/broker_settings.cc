@@ -261,11 +261,10 @@ void describe_security(const BrokerSettings& given, std::vector<DescribedConfig>
 /// Adds the supported settings that `out` lacks, because the options have no effective value for
 /// them.
 void describe_remaining(const BrokerOptions& options, std::vector<DescribedConfig>& out) {
-  const std::map<std::string, std::string_view> defaults{
-      {"log.retention.hours", "168"},
-      {"log.roll.hours", "168"},
-      {"log.roll.jitter.hours", "0"},
-      {kRemoteSystemEnable, "false"}};
+  const std::map<std::string, std::string_view> defaults{{"log.retention.hours", "168"},
+                                                         {"log.roll.hours", "168"},
+                                                         {"log.roll.jitter.hours", "0"},
+                                                         {kRemoteSystemEnable, "false"}};
   std::map<std::string, ConfigType> remaining = supported_settings(options.cluster.has_value());
   for (const SecuritySetting& setting : security_settings()) {
     if (setting.support == SettingSupport::kAddress) remaining.emplace(setting.name, setting.type);

@@ -189,10 +189,10 @@ void RemoteDeletions::delete_next() {
     notes_.pop_back();
   if (notes_.empty()) return timer_.start(interval_ms_, [this] { start_pass(); });
   if (notes_.back().logs.empty()) return remove_note();
-  store_->delete_remote(
-      notes_.back().logs.back(),
-      on_loop<Status>(loop_,
-                      guard(lifetime_, [this](const Status& deleted) { on_deleted(deleted); })));
+  store_->delete_remote(notes_.back().logs.back(),
+                        on_loop<Status>(loop_, guard(lifetime_, [this](const Status& deleted) {
+                                          on_deleted(deleted);
+                                        })));
 }
 
 void RemoteDeletions::on_deleted(const Status& deleted) {

@@ -61,7 +61,7 @@ class RemoteDeletions {
   const std::shared_ptr<Store> store_;
   const std::shared_ptr<Io> io_;
   const std::int64_t interval_ms_;
-  std::vector<Note> notes_;  // of the running pass, which works from the back
+  std::vector<Note> notes_;    // of the running pass, which works from the back
   bool has_reported_ = false;  // a failure in this pass
   ScopedTimer timer_;
   Lifetime lifetime_;

@@ -41,11 +41,10 @@ Status check_local_limit(const TopicConfig& config, const std::string& unit) {
   const std::int64_t total = integer_setting(config, "retention." + unit);
   const std::int64_t local = integer_setting(config, "local.retention." + unit);
   if (exceeds_total(local, total)) {
-    return refused_tiering(
-        text("Invalid value {} for configuration local.retention.{}: Value must not be {}", local,
-             unit,
-             local == -1 ? text("-1 as retention.{} value is set as {}.", unit, total)
-                         : text("more than retention.{} property value: {}", unit, total)));
+    return refused_tiering(text(
+        "Invalid value {} for configuration local.retention.{}: Value must not be {}", local, unit,
+        local == -1 ? text("-1 as retention.{} value is set as {}.", unit, total)
+                    : text("more than retention.{} property value: {}", unit, total)));
   }
   if (!is_set_to_true(config, "remote.log.copy.disable") || local == kSameAsTotalRetention ||
       local == total)
@@ -119,9 +118,9 @@ void keep_all_records(LogOptions& options) {
 std::optional<LogOptions> tiering_fallback(const TopicPartition& name, LogOptions wanted,
                                            const Error& error) {
   if (wanted.remote_storage_enable && error.code == ErrorCode::kInvalidArgument) {
-    log_event(Level::kWarn, "setting_ignored", to_string(name),
-              text("remote.storage.enable has no effect, and the log stays local: {}",
-                   error.message));
+    log_event(
+        Level::kWarn, "setting_ignored", to_string(name),
+        text("remote.storage.enable has no effect, and the log stays local: {}", error.message));
     wanted.remote_storage_enable = false;
     wanted.remote_copy_disable = false;
     wanted.remote_delete_on_disable = false;

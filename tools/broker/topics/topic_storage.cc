@@ -378,8 +378,10 @@ TopicFailures TopicStorage::clean_up(const TopicNames& names) {
 
 /// Pass also the logs that the store no longer lists: it may have steps of their deletion to retry.
 TopicFailures TopicStorage::delete_logs(const std::vector<TopicPartition>& names,
-                                        std::string_view reason, const std::vector<RemoteLogId>& remote) {
-  const std::vector<Status> outcomes = note_and_delete_logs(*store_, options_.io->files(), remote, names);
+                                        std::string_view reason,
+                                        const std::vector<RemoteLogId>& remote) {
+  const std::vector<Status> outcomes =
+      note_and_delete_logs(*store_, options_.io->files(), remote, names);
   TopicFailures failures;
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (outcomes[i].ok()) {
@@ -442,7 +444,8 @@ std::set<TopicId> TopicStorage::ids_of(const std::string& name) const {
 }
 
 /// A partition's own id can differ from its topic's. The latter stands in for a lost directory.
-std::vector<RemoteLogId> TopicStorage::remote_logs_of(const std::vector<TopicPartition>& names) const {
+std::vector<RemoteLogId> TopicStorage::remote_logs_of(
+    const std::vector<TopicPartition>& names) const {
   std::vector<RemoteLogId> logs = find_tiered_logs(*store_, options_.io->files(), names);
   std::set<TopicPartition> found;
   for (const RemoteLogId& log : logs)

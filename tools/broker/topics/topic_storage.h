@@ -91,7 +91,7 @@ class TopicStorage {
   std::vector<LogSummary> logs_between(const std::string& name, std::int32_t begin,
                                        std::int32_t end) const;
   TopicFailures delete_logs(const std::vector<TopicPartition>& names, std::string_view reason,
- const std::vector<RemoteLogId>& remote = {});
+                            const std::vector<RemoteLogId>& remote = {});
   TopicFailures delete_offsets(const TopicNames& names);
   TopicFailures undo_creations(TopicNames names);
   std::set<TopicId> ids_of(const std::string& name) const;

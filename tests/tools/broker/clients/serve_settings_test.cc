@@ -171,7 +171,8 @@ TEST_F(ServeSettings, AreNotReportedAsMissingAfterTheCheckHasRefusedThem) {
        "GSSAPI"},
       {"listeners=SSL://127.0.0.1:0\nlistener.name.ssl.ssl.keystore.location=absent.pem\n",
        "absent.pem", "needs a certificate"},
-      {"authorizer.class.name=Own\nsuper.users=User:a\n", "supports only", "is not set"}};
+      {"authorizer.class.name=Own\nsuper.users=User:a\n", "supports only", "is not set"},
+      {"remote.log.storage.system.enable=true\nremote.storage.url=ftp://b\n", "line 2", "needs"}};
   for (const auto& [file, real, invented] : cases) {
     const std::string report = attempt(file, "--check-config", "new");
     EXPECT_THAT(report, HasSubstr(real));

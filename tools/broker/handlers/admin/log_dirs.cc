@@ -64,9 +64,9 @@ DescribeLogDirsResponse::Directory measure_log_dir(const DataDirSummary& directo
       bytes += segment.size;
     if (out.topics.empty() || out.topics.back().topic != name.topic)
       out.topics.push_back({name.topic, {}});
-    out.topics.back().partitions.push_back({name.partition, is_future ? 0 : bytes,
-                                            is_future ? state->log_end - log->offsets().local_start : 0,
-                                            is_future});
+    out.topics.back().partitions.push_back(
+        {name.partition, is_future ? 0 : bytes,
+         is_future ? state->log_end - log->offsets().local_start : 0, is_future});
   }
   return out;
 }

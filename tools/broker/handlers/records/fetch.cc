@@ -107,9 +107,12 @@ void FetchCall::try_fetch() {
   is_due_ = is_due_ || denied == session_->size() || (has_records && examiner_.is_follower());
   if (is_due_ || has_records) {
     only_counts_ = !is_due_ && counted_bytes_ > 0;
-    const FetchBudgets budgets{broker_.held_files(),
-        examiner_.is_follower() ? session_->copied_records() : broker_.copied_records(), broker_.remote_records()};
-    reader_ = std::make_unique<PartitionReader>(loop_, examiner_.isolation(), bytes_min_, bytes_max_, budgets);
+    const FetchBudgets budgets{
+        broker_.held_files(),
+        examiner_.is_follower() ? session_->copied_records() : broker_.copied_records(),
+        broker_.remote_records()};
+    reader_ = std::make_unique<PartitionReader>(loop_, examiner_.isolation(), bytes_min_,
+                                                bytes_max_, budgets);
     return read_from(0);
   }
   const std::optional<ClusterOptions>& cluster = broker_.options().cluster;

@@ -50,6 +50,7 @@ bool reads_records(const OffsetSearch& search) {
   return search.timestamp >= 0 || search.timestamp == kMaxTimestamp;
 }
 
+/// Every segment qualifies for kMaxTimestamp, which is below all timestamps.
 bool may_reach_bucket(const OffsetSearch& search) {
   const auto manifest = search.partition->log->remote_state().manifest;
   return manifest && std::ranges::any_of(manifest->segments, [&](const RemoteSegment& segment) {
@@ -171,7 +172,8 @@ void list_offsets(RecordServices& broker, const RequestContext& context, ListOff
       all->searches.back().out = &out;
     }
   }
-  const std::int32_t timeout_ms = request.timeout_ms > 0 ? request.timeout_ms : kRemoteSearchTimeoutMs;
+  const std::int32_t timeout_ms =
+      request.timeout_ms > 0 ? request.timeout_ms : kRemoteSearchTimeoutMs;
   run_searches(broker, all, timeout_ms, [all, reply = std::move(reply)] {
     for (const OffsetSearch& search : all->searches)
       discard_outdated(search);

@@ -163,7 +163,8 @@ bool PartitionReader::read(const FetchSource& source, WantedPartition asked, Fet
     is_remote_ = asked.offset < log.offsets().local_start;
     // A full response still finds out whether a remote block has to be downloaded.
     if (!is_remote_ && bytes_ > 0 && limit_for(asked) == 0) return true;
-    const FetchRequest request = is_remote_ ? remote_request_for(asked) : request_for(source, asked);
+    const FetchRequest request =
+        is_remote_ ? remote_request_for(asked) : request_for(source, asked);
     std::optional<Result<FetchPage>> page;
     if (!request.file_ranges_only) page = log.try_fetch(request, thread_buffer());
     if (!page && is_remote_) {

@@ -52,7 +52,8 @@ class PartitionReader {
   /// `resume` keeps this reader, `source` and `out` alive.
   bool read(const FetchSource& source, WantedPartition asked, FetchedPartition& out,
             const Loop::Task& resume);
-  /// Set if the last `read` left `out` unchanged, because the block at this offset is not in memory.
+  /// Set if the last `read` left `out` unchanged, because the block at this offset is not in
+  /// memory.
   std::optional<Offset> missing_offset() const { return missing_offset_; }
   std::int64_t bytes() const { return bytes_; }
   /// The bytes that count towards fetch.min.bytes. Responses hold whole batches and so rarely reach
