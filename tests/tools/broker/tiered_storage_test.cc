@@ -143,7 +143,8 @@ class TieredBroker : public ::testing::Test {
 
 TEST_F(TieredBroker, RefusesTheSettingsThatKafkaRefuses) {
   const std::vector<std::pair<TopicConfig, std::string>> cases{
-      {{{"cleanup.policy", "delete,compact"}}, "unsupported for the compacted topics"},
+      {{{"cleanup.policy", "delete,compact"}}, "only supports topics with cleanup.policy=delete"},
+      {{{"remote.copy.lag.ms", "604800001"}}, "(effective value: 604800000)"},
       {{{"local.retention.ms", "-1"}}, "must not be -1 as retention.ms value is set as 604800000"},
       {{{"local.retention.bytes", "9"}, {"retention.bytes", "8"}},
        "must not be more than retention.bytes property value: 8"},

@@ -46,6 +46,14 @@ Status check_local_limit(const TopicConfig& config, const std::string& unit) {
         local == -1 ? text("-1 as retention.{} value is set as {}.", unit, total)
                     : text("more than retention.{} property value: {}", unit, total)));
   }
+  const std::int64_t effective = local == kSameAsTotalRetention ? total : local;
+  if (const std::int64_t lag = integer_setting(config, "remote.copy.lag." + unit);
+      effective >= 0 && lag > effective) {
+    return refused_tiering(
+        text("Invalid value {0} for configuration remote.copy.lag.{1}: Value must not exceed "
+             "local.retention.{1} (effective value: {2})",
+             lag, unit, effective));
+  }
   if (!is_set_to_true(config, "remote.log.copy.disable") || local == kSameAsTotalRetention ||
       local == total)
     return {};
@@ -79,7 +87,9 @@ Status check_tiered_config(const TopicConfig& config, const TopicConfig& previou
   TopicConfig effective = config;
   effective.insert(defaults.begin(), defaults.end());
   if (std::ranges::count(split_list(effective["cleanup.policy"]), "compact") > 0)
-    return refused_tiering("Remote log storage is unsupported for the compacted topics");
+    return refused_tiering(
+        "Remote log storage only supports topics with cleanup.policy=delete or cleanup.policy "
+        "being an empty list.");
   ONCELOG_TRY(check_local_limit(effective, "bytes"));
   return check_local_limit(effective, "ms");
 }
