@@ -345,6 +345,15 @@ TEST_F(TieredBroker, DeletesTheObjectsWhereverAPowerLossInterruptsTheDeletion) {
   EXPECT_LT(deleted, states.size());
 }
 
+TEST_F(TieredBroker, DeletesTheObjectsThatTheEndOfTieringHasLeft) {
+  fill();
+  set_fault(BucketFault::kOutage);
+  ASSERT_EQ(configure({{"remote.log.delete.on.disable", "true"}}), KafkaError::kNone);
+  remove();
+  set_fault(BucketFault::kNone);
+  EXPECT_TRUE(sim_.run_until([this] { return is_cleaned_up(); }));
+}
+
 TEST_F(TieredBroker, DeletesATopicOnAFullDisk) {
   fill();
   disk_->set_capacity(disk_->used_bytes());

@@ -113,8 +113,14 @@ std::vector<RemoteLogId> find_tiered_logs(Store& store, FileSystem& files,
   LogDirectories directories;
   for (const TopicPartition& name : names) {
     const Result<std::shared_ptr<Log>> log = store.find_log(name);
-    if (log.ok() && (*log)->remote_state().manifest) found.push_back({name, (*log)->topic_id()});
-    if (log.ok() || log.error().code == ErrorCode::kNotFound) continue;
+    if (log.ok() && (*log)->remote_state().manifest) {
+      found.push_back({name, (*log)->topic_id()});
+      continue;
+    }
+    // After tiering has ended, a log keeps its copy of the manifest until the objects are gone.
+    if (log.ok() ? !(*log)->options().remote_delete_on_disable
+                 : log.error().code == ErrorCode::kNotFound)
+      continue;
     if (directories.empty()) directories = list_log_directories(store);
     if (!directories.contains(name)) continue;
     if (std::optional<RemoteLogId> id = read_remote_id(files, name, directories.at(name)))

@@ -25,7 +25,7 @@
 
 namespace oncelog::tools::broker {
 
-/// Those of the store's logs `names` that are tiered, whether or not they are open. Blocks.
+/// Those of the store's logs `names` that may have objects, whether or not they are open. Blocks.
 std::vector<RemoteLogId> find_tiered_logs(Store& store, FileSystem& files,
                                           const std::vector<TopicPartition>& names);
 
