@@ -45,6 +45,5 @@ if(ONCELOG_BUILD_TOOLS)
     sim_broker.cc
     slow_bucket_test.cc
     tiered_storage_test.cc)
-  target_link_libraries(oncelog_tiered_broker_tests PRIVATE
-    oncelog_broker oncelog_sim oncelog_test_support GTest::gmock)
+  target_link_libraries(oncelog_tiered_broker_tests PRIVATE oncelog_broker oncelog_sim GTest::gmock)
 endif()

@@ -11,7 +11,7 @@
 #include "oncelog/sim_bucket.h"
 
 #include "tests/support/assert_ok.h"
-#include "tests/support/golden.h"
+#include "tests/support/temp_directory.h"
 #include "tests/tools/broker/tiered_requests.h"
 #include "tools/broker/net/event_loop.h"
 
