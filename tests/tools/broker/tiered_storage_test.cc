@@ -358,6 +358,9 @@ TEST_F(TieredBroker, DeletesATopicOnAFullDisk) {
   fill();
   disk_->set_capacity(disk_->used_bytes());
   remove();
+  EXPECT_FALSE(has_path("/t-0/"));
+  disk_->set_capacity(-1);
+  restart();
   EXPECT_TRUE(sim_.run_until([this] { return is_cleaned_up(); }));
 }
 

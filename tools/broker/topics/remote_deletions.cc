@@ -137,11 +137,11 @@ std::vector<Status> note_and_delete_logs(Store& store, FileSystem& files,
   if (noted.error().code != ErrorCode::kDiskFull) return {names.size(), noted};
   // Deleting the logs may be the only way to get space.
   std::vector<Status> outcomes = store.delete_logs(names);
-  if (const Status late = save_deletion_note(store, files, remote); !late.ok()) {
-    report_unfinished_deletion(remote.front().name.topic, late.error(),
-                               "delete its objects with `oncelog remote delete`");
-  }
-  return outcomes;
+  const Status late = save_deletion_note(store, files, remote);
+  if (late.ok()) return outcomes;
+  report_unfinished_deletion(remote.front().name.topic, late.error(),
+                             "if its objects remain, delete them with `oncelog remote delete`");
+  return {names.size(), late};
 }
 
 RemoteDeletions::RemoteDeletions(Loop& loop, std::shared_ptr<Store> store, std::shared_ptr<Io> io,

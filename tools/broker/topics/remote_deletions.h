@@ -30,7 +30,8 @@ std::vector<RemoteLogId> find_tiered_logs(Store& store, FileSystem& files,
                                           const std::vector<TopicPartition>& names);
 
 /// `Store::delete_logs`, after noting that `remote` must be deleted from the bucket. `remote` has
-/// only logs of deleted topics. If no note can be written, nothing is deleted. Blocks.
+/// only logs of deleted topics. Without a note every outcome is an error, and the logs are deleted
+/// only if the disk is full. Blocks.
 std::vector<Status> note_and_delete_logs(Store& store, FileSystem& files,
                                          const std::vector<RemoteLogId>& remote,
                                          const std::vector<TopicPartition>& names);
