@@ -108,6 +108,7 @@ groups:
         annotations:
           summary: "The bucket contradicts {{ $labels.topic }}-{{ $labels.partition }}"
           runbook: docs/guides/tiered-storage.md#a-log-has-diverged
+      - alert: OncelogUnderMinIsr
         expr: oncelog_under_min_isr_partitions > 0
         for: 1m
         labels: {severity: critical}
