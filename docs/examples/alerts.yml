@@ -94,8 +94,9 @@ groups:
           summary: "The certificate of {{ $labels.listener }} expires within two weeks"
           runbook: docs/guides/security.md#rotating-certificates
       - alert: OncelogUploadsBehind
-        # A busy log always has a segment to upload, so a backlog counts only if it never shrinks.
-        expr: oncelog_log_unuploaded_bytes > 0 and resets(oncelog_log_unuploaded_bytes[15m]) == 0
+        expr: >-
+          min_over_time(oncelog_log_unuploaded_bytes[15m]) > 0
+          and deriv(oncelog_log_unuploaded_bytes[15m]) >= 0
         for: 15m
         labels: {severity: warning}
         annotations:

@@ -14,7 +14,7 @@ mkdir data
 mount -t tmpfs -o size=96m none data
 
 promtool check rules "$rules"
-sed -E 's/for: .*/for: 1s/; s/> 900/> 3/; s/\[15m\]/[3s]/' "$rules" >rules.yml
+sed -E 's/for: .*/for: 1s/; s/> 900/> 3/; s/\[15m\]/[3s]/g' "$rules" >rules.yml
 cat >prometheus.yml <<EOF
 global: {scrape_interval: 1s, evaluation_interval: 1s}
 rule_files: [rules.yml]
