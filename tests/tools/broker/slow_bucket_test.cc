@@ -58,7 +58,10 @@ class SlowBucket : public ::testing::TestWithParam<Driver> {
           loop_->drive(broker_->store().native_handle(), [this] { broker_->store().poll(); }));
     }
     client_ = std::make_unique<LoopClient>(*broker_);
-    call<CreateTopicsResponse>(kCreateTopics, 4, creation_of("t", kTieredTopic, 3));
+    TopicConfig config = kTieredTopic;
+    // By the real clock the records are old, so the active segment would roll and be uploaded.
+    config["segment.ms"] = "1000000000000000";
+    call<CreateTopicsResponse>(kCreateTopics, 4, creation_of("t", config, 3));
   }
   void TearDown() override {
     release();
