@@ -238,7 +238,7 @@ TEST_F(CompactionPending, TruncationEndsThePass) {
 
 TEST_F(CompactionPending, TruncationBetweenSwapsEndsThePass) {
   --end_;
-  interrupt_first_swap([this] { core()->truncate(end_, false, [](const Status&) {}); });
+  interrupt_first_swap([this] { core()->truncate({end_}, [](const Status&) {}); });
   ASSERT_TRUE(log_->truncate(end_).ok());  // waits for the first one
   expect_intact();
   must_compact(*log_);

@@ -1,3 +1,4 @@
+// The steps that the tests of tiered storage share.
 #include "tests/txn/remote/tiered_node.h"
 
 #include <algorithm>
