@@ -5,7 +5,7 @@
 BUILD_PACKAGES=(cmake ninja-build g++ pkg-config
   liburing-dev libxxhash-dev liblz4-dev libzstd-dev zlib1g-dev libsnappy-dev libisal-dev
   libfmt-dev libcli11-dev nlohmann-json3-dev libfuse3-dev librdkafka-dev libssl-dev libpcre2-dev
-  libre2-dev libseccomp-dev libdw-dev)
+  libre2-dev libseccomp-dev libdw-dev libcurl4-openssl-dev)
 # The mkfs tools are for torture on real file systems; what lacks them skips it.
 TEST_PACKAGES=(libgtest-dev libgmock-dev mold e2fsprogs xfsprogs btrfs-progs sqlite3 libsqlite3-dev)
 # For ./package: CPack's tools, the headers of the peers in `bench compare`, and libbz2 for the

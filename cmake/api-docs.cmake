@@ -8,7 +8,7 @@ if(NOT DOXYGEN_FOUND)
   return()
 endif()
 
-set(public_dirs storage/include storage/sim/include recovery/include txn/include)
+set(public_dirs storage/include storage/s3/include storage/sim/include recovery/include txn/include)
 set(DOXYGEN_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/api)
 set(DOXYGEN_STRIP_FROM_PATH ${public_dirs})
 set(DOXYGEN_STRIP_FROM_INC_PATH ${public_dirs})

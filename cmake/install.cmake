@@ -1,5 +1,6 @@
 # Install rules: the C++ and C libraries with their CMake package and pkg-config files (component
-# dev), the shared C library alone (component runtime), and the simulated disk (component sim).
+# dev), the shared C library alone (component runtime), the S3 client (component s3), and the
+# simulated disk (component sim).
 include(CMakePackageConfigHelpers)
 
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/oncelog)
@@ -14,14 +15,6 @@ install(EXPORT oncelog-targets NAMESPACE oncelog:: DESTINATION ${package_dir} CO
 install(TARGETS oncelog_c LIBRARY COMPONENT runtime EXCLUDE_FROM_ALL NAMELINK_SKIP)
 install(FILES LICENSE RENAME copyright DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/liboncelog-c1
   COMPONENT runtime EXCLUDE_FROM_ALL)
-
-if(TARGET oncelog_sim)
-  set_target_properties(oncelog_sim PROPERTIES EXPORT_NAME sim)
-  install(TARGETS oncelog_sim EXPORT oncelog-sim-targets
-    ARCHIVE COMPONENT sim
-    FILE_SET HEADERS COMPONENT sim)
-  install(EXPORT oncelog-sim-targets NAMESPACE oncelog:: DESTINATION ${package_dir} COMPONENT sim)
-endif()
 
 configure_package_config_file(
   cmake/oncelog-config.cmake.in ${PROJECT_BINARY_DIR}/oncelog-config.cmake
@@ -45,10 +38,17 @@ configure_file(cmake/oncelog-c.pc.in ${PROJECT_BINARY_DIR}/oncelog-c.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/oncelog.pc ${PROJECT_BINARY_DIR}/oncelog-c.pc
   DESTINATION ${pkgconfig_dir} COMPONENT dev)
 
-if(TARGET oncelog_sim)
-  configure_file(cmake/oncelog-sim.pc.in ${PROJECT_BINARY_DIR}/oncelog-sim.pc @ONLY)
-  install(FILES ${PROJECT_BINARY_DIR}/oncelog-sim.pc DESTINATION ${pkgconfig_dir} COMPONENT sim)
-endif()
+foreach(part IN ITEMS s3 sim)
+  set_target_properties(oncelog_${part} PROPERTIES EXPORT_NAME ${part})
+  install(TARGETS oncelog_${part} EXPORT oncelog-${part}-targets
+    ARCHIVE COMPONENT ${part}
+    FILE_SET HEADERS COMPONENT ${part})
+  install(EXPORT oncelog-${part}-targets NAMESPACE oncelog:: DESTINATION ${package_dir}
+    COMPONENT ${part})
+  configure_file(cmake/oncelog-${part}.pc.in ${PROJECT_BINARY_DIR}/oncelog-${part}.pc @ONLY)
+  install(FILES ${PROJECT_BINARY_DIR}/oncelog-${part}.pc DESTINATION ${pkgconfig_dir}
+    COMPONENT ${part})
+endforeach()
 
 set(doc_dir ${CMAKE_INSTALL_DATAROOTDIR}/doc/liboncelog-dev)
 install(FILES LICENSE RENAME copyright DESTINATION ${doc_dir} COMPONENT dev)

@@ -34,9 +34,10 @@ set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_LIST_DIR}/per-generator.cmake)
 set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/compress-man-pages.cmake
   ${CMAKE_CURRENT_LIST_DIR}/split-runtime.cmake)
 
-set(CPACK_COMPONENTS_ALL tools runtime dev sim bindings)
+set(CPACK_COMPONENTS_ALL tools runtime dev s3 sim bindings)
 set(CPACK_COMPONENT_BINDINGS_GROUP library)
 set(CPACK_COMPONENT_DEV_GROUP library)
+set(CPACK_COMPONENT_S3_GROUP library)
 set(CPACK_COMPONENT_SIM_GROUP library)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
@@ -49,7 +50,7 @@ set(CPACK_DEBIAN_TOOLS_PACKAGE_NAME oncelog)
 set(CPACK_DEBIAN_TOOLS_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_TOOLS_DESCRIPTION
   "Verifies, explains and repairs a broker's files without a JVM, and runs a\nsingle-node broker.")
-set(CPACK_DEBIAN_TOOLS_PACKAGE_RECOMMENDS "librdkafka1 (>= 2.0)")
+set(CPACK_DEBIAN_TOOLS_PACKAGE_RECOMMENDS "libcurl4 (>= 7.88), librdkafka1 (>= 2.0)")
 set(CPACK_DEBIAN_TOOLS_PACKAGE_SUGGESTS "bash-completion, librocksdb-dev, libsqlite3-0")
 set(CPACK_DEBIAN_TOOLS_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_LIST_DIR}/prerm)
 
@@ -57,13 +58,14 @@ set(CPACK_DEBIAN_TOOLS_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_LIST_DIR}/prerm)
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_NAME liboncelog-c1)
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_SECTION libs)
 set(CPACK_DEBIAN_RUNTIME_DESCRIPTION "The shared library of the C API, for programs that are linked with it.")
+set(CPACK_DEBIAN_RUNTIME_PACKAGE_SUGGESTS "libcurl4 (>= 7.88)")
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_BREAKS "liboncelog-dev (<< 0.1.2)")
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_REPLACES "liboncelog-dev (<< 0.1.2)")
 
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME liboncelog-dev)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_LIBRARY_DESCRIPTION
-  "The static C and C++ libraries and their headers, the simulator, the Rust crate,\nthe Go module, and examples.")
+  "The static C and C++ libraries and their headers, the S3 client, the simulator,\nthe Rust crate, the Go module, and examples.")
 string(JOIN ", " CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS "liboncelog-c1 (= ${PROJECT_VERSION})"
   "liburing-dev (>= 2.3)" libxxhash-dev liblz4-dev libzstd-dev zlib1g-dev libisal-dev libsnappy-dev)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_RECOMMENDS "pkg-config, g++")

@@ -64,11 +64,11 @@ echo "== the packages liboncelog-c1 and liboncelog-dev"
 install_package liboncelog-c1
 install_package liboncelog-dev g++ pkg-config cmake ninja-build cargo golang-go
 as_user /opt/tests/examples.sh /usr c c_static outbox epoll
-install_package oncelog librdkafka1
+install_package oncelog libcurl4 librdkafka1
 as_user /opt/tests/guides.sh /usr broker latency rust rust_shared go go_shared go_queue
 as_user /opt/tests/calls/check.sh /usr
 as_user sh -ec 'cd; cmake -S /opt/tests/consumer -B build -G Ninja >/dev/null
-  cmake --build build -- --quiet; build/consumer data; build/simulated'
+  cmake --build build -- --quiet; build/consumer data; build/simulated; build/bucket'
 
 echo "== a C program with only the package liboncelog-c1"
 as_user sh -ec 'cd; cc /usr/share/doc/liboncelog-dev/examples/c/recovery.c -loncelog_c -o recovery'

@@ -15,14 +15,14 @@ expect_none() {
 }
 
 sha256sum --check --quiet ./*.sha256
-dpkg-deb --field oncelog_*.deb Recommends | grep librdkafka1
+dpkg-deb --field oncelog_*.deb Recommends | grep 'libcurl4.*librdkafka1'
 dpkg-deb --field oncelog_*.deb Depends |
-  expect_none "an optional library is required" -E 'rdkafka|rocksdb|sqlite|-dev'
+  expect_none "an optional library is required" -E 'curl|rdkafka|rocksdb|sqlite|-dev'
 dpkg-deb --field liboncelog-c1_*.deb Depends |
   expect_none "the runtime package needs a development package" -e -dev
 dpkg-deb --field oncelog_*.deb Depends | grep -o libssl3
 for package in liboncelog-*.deb; do dpkg-deb --field "$package" Depends; done |
-  expect_none "a library package needs OpenSSL" libssl
+  expect_none "a library package needs OpenSSL or libcurl" -E 'libssl|libcurl'
 dpkg-deb --field liboncelog-dev_*.deb Depends | grep -o 'liboncelog-c1 (= '
 dpkg-deb --contents liboncelog-c1_*.deb | grep -o 'liboncelog_c\.so\.1 -> '
 dpkg-deb --info liboncelog-c1_*.deb shlibs | grep '^liboncelog_c 1 liboncelog-c1 '

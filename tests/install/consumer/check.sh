@@ -15,7 +15,9 @@ if cmake -S "$here" -B "$scratch/without" -G Ninja -DCMAKE_PREFIX_PATH="$scratch
   exit 1
 fi
 grep -q "component sim is not installed" "$scratch/without.log"
-cmake --install "$build" --component sim --prefix "$scratch/library" >>"$scratch/install.log"
+for component in s3 sim; do
+  cmake --install "$build" --component "$component" --prefix "$scratch/library" >>"$scratch/install.log"
+done
 diff <(cd "$here/../../.." && find storage recovery txn -path '*/include/oncelog/*.h' -printf '%f\n' | sort) \
   <(find "$scratch/library/include/oncelog" -type f -printf '%f\n' | sort)
 
@@ -35,6 +37,11 @@ cmake -S "$here" -B "$scratch/cmake" -G Ninja -DCMAKE_PREFIX_PATH="$scratch/pref
 cmake --build "$scratch/cmake" -- --quiet
 "$scratch/cmake/consumer" "$scratch/data"
 "$scratch/cmake/simulated"
+"$scratch/cmake/bucket"
+if readelf --dynamic "$scratch/cmake/bucket" "$scratch"/prefix/lib*/liboncelog_c.so | grep libcurl; then
+  echo "libcurl is linked, not loaded at run time"
+  exit 1
+fi
 
 export PKG_CONFIG_PATH=
 PKG_CONFIG_PATH=$(dirname "$(find "$scratch/prefix" -name oncelog.pc)")
@@ -46,3 +53,6 @@ for static in "" --static; do
   g++ "$scratch/consumer.o" -o "$scratch/consumer" $(pkg-config --libs $static oncelog)
   "$scratch/consumer" "$scratch/data"
 done
+# shellcheck disable=SC2046
+g++ -std=c++20 "$here/bucket.cc" -o "$scratch/bucket" $(pkg-config --cflags --libs oncelog-s3)
+"$scratch/bucket"

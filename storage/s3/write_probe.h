@@ -1,0 +1,24 @@
+// Finds out whether a server enforces the checksums and conditions of writes.
+#pragma once
+
+#include <stop_token>
+
+#include "oncelog/result.h"
+
+#include "storage/s3/s3_client.h"
+
+namespace oncelog::s3 {
+
+struct WriteSupport {
+  Checksum checksum = Checksum::kCrc32c;
+  /// Whether If-Match fails if there is no such object. MinIO creates the object instead.
+  bool matches_existing_only = true;
+};
+
+/// Writes and removes a small object with a random name.
+///
+/// Errors:
+/// - kRemoteUnavailable: a request failed, or the server accepted a write that it had to refuse.
+Result<WriteSupport> probe_writes(S3Client& client, const std::stop_token& stop);
+
+}  // namespace oncelog::s3

@@ -1,0 +1,11 @@
+# The S3 client against a mock server, and the contract of every kind of bucket. Under
+# with_minio.sh, the contract also runs on a real server.
+if(ONCELOG_CURL_INCLUDE_DIR AND NOT CMAKE_CROSSCOMPILING)
+  oncelog_add_tests(oncelog_s3_tests unit
+    contract_test.cc
+    credentials_test.cc
+    mock_s3.cc
+    s3_store_test.cc
+    settings_test.cc)
+  target_link_libraries(oncelog_s3_tests PRIVATE oncelog_s3 oncelog_sim)
+endif()
