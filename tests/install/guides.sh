@@ -63,7 +63,7 @@ guide_rust() {
   cargo test --doc -p oncelog
   sed -nE 's/^ *(\w+) = (-?[0-9]+),$/\U\1=\2/p' "$bindings/rust/src/error.rs" | diff - <(error_codes)
   comm -23 <(documented_settings | sort -u) \
-    <(grep -ohP '\x60\K[a-z.]+(?=\x60)' "$prefix"/share/doc/liboncelog-dev/{c-api,configuration}.md | sort -u) |
+    <(grep -ohP '\x60\K[a-z.]+(?=\x60)' "$prefix"/share/doc/liboncelog-dev/reference/{c-api,configuration}.md | sort -u) |
     diff /dev/null -
 }
 

@@ -2,7 +2,7 @@
 # Go module. It is built and installed only on request, and needs neither toolchain.
 #
 # The archive holds one object, in which only the C API is global. A program can therefore link its
-# own copy of a codec, or the C++ library. The object contains both of oncelog's libraries, each
+# own copy of a codec, or the C++ library. The object contains oncelog's libraries, each
 # dependency that has an archive, and a replacement for isa-l, which Debian ships only as a shared
 # library. The archive is not named liboncelog_c.a, because linkers would prefer liboncelog_c.so.
 add_library(oncelog_static_crc OBJECT EXCLUDE_FROM_ALL ../common/standalone/crc32c.cc ../common/standalone/isal.cc)
@@ -11,7 +11,8 @@ target_link_libraries(oncelog_static_crc PRIVATE oncelog_build_flags oncelog::de
 set_target_properties(oncelog_static_crc PROPERTIES UNITY_BUILD OFF
   CXX_EXTENSIONS OFF CXX_VISIBILITY_PRESET hidden POSITION_INDEPENDENT_CODE ON)
 
-set(contents $<TARGET_OBJECTS:oncelog_c> $<TARGET_OBJECTS:oncelog_static_crc> $<TARGET_FILE:oncelog>)
+set(contents $<TARGET_OBJECTS:oncelog_c> $<TARGET_OBJECTS:oncelog_static_crc>
+  $<TARGET_FILE:oncelog_s3> $<TARGET_FILE:oncelog>)
 set(link_flags)
 foreach(name IN ITEMS uring lz4 zstd z snappy xxhash)
   unset(dependency_file)
@@ -27,7 +28,7 @@ foreach(name IN ITEMS uring lz4 zstd z snappy xxhash)
   endif()
   list(APPEND link_flags -l${name})
 endforeach()
-list(APPEND link_flags -lstdc++ -lm -lpthread)
+list(APPEND link_flags -lstdc++ -lm -lpthread -ldl)
 # For the crate's build script, which does not install what it builds.
 list(JOIN link_flags "\n" lines)
 file(CONFIGURE OUTPUT link-flags.txt CONTENT "${lines}\n")

@@ -1,5 +1,6 @@
-# The C API: a shared library that contains liboncelog.a and exports only the names in symbols.map.
-# It is not named liboncelog.so, because -loncelog must keep selecting the C++ archive.
+# The C API: a shared library that contains the C++ library and the S3 client, and exports only the
+# names in symbols.map. It is not named liboncelog.so, because -loncelog must keep selecting the C++
+# archive.
 #
 # These wrappers gain nothing from -O2.
 string(REPLACE "-O2" "-O1" CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_CXX_FLAGS_RELWITHDEBINFO}")
@@ -24,6 +25,7 @@ add_library(oncelog_c SHARED
   queue.cc
   read_only.cc
   records.cc
+  remote.cc
   repair.cc
   replication.cc
   state.cc
@@ -47,6 +49,7 @@ target_sources(oncelog_c PUBLIC FILE_SET HEADERS BASE_DIRS ../include FILES
   ../include/oncelog/c/producer.h
   ../include/oncelog/c/queue.h
   ../include/oncelog/c/read_only.h
+  ../include/oncelog/c/remote.h
   ../include/oncelog/c/replication.h
   ../include/oncelog/c/state.h
   ../include/oncelog/c/store.h
@@ -54,7 +57,7 @@ target_sources(oncelog_c PUBLIC FILE_SET HEADERS BASE_DIRS ../include FILES
 target_include_directories(oncelog_c PRIVATE ${PROJECT_SOURCE_DIR})
 target_compile_definitions(oncelog_c PRIVATE ONCELOG_VERSION="${PROJECT_VERSION}")
 target_compile_options(oncelog_c PRIVATE -fno-semantic-interposition)
-target_link_libraries(oncelog_c PRIVATE oncelog oncelog_build_flags)
+target_link_libraries(oncelog_c PRIVATE oncelog oncelog_s3 oncelog_build_flags)
 
 set(symbols ${CMAKE_CURRENT_SOURCE_DIR}/symbols.map)
 # nodelete: a store that is freed in a callback shuts down on a thread that can outlive dlclose.

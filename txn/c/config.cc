@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "oncelog/s3.h"
+
 #include "txn/c/arguments.h"
 #include "txn/c/error.h"
 
@@ -164,6 +166,30 @@ Status read_unstored_options(Settings& settings, Options& options) {
   return {};
 }
 
+/// Returns the settings of the bucket.
+ObjectStoreSettings read_remote_options(Settings& settings, RemoteOptions& options) {
+  settings.number("remote.storage.cache.bytes", options.cache_bytes, 0);
+  settings.number("remote.storage.block.bytes", options.block_bytes, 1, 1 << 26);
+  settings.number("remote.log.manager.task.interval.ms", options.interval_ms, 0);
+  settings.number("remote.log.manager.copier.thread.pool.size", options.copier_threads, 1, 256);
+  settings.number("remote.log.reader.threads", options.reader_threads, 1, 256);
+  ObjectStoreSettings bucket;
+  settings.text("remote.storage.url", bucket.url);
+  settings.text("remote.storage.endpoint", bucket.endpoint);
+  settings.text("remote.storage.region", bucket.region);
+  return bucket;
+}
+
+Status open_bucket(const ObjectStoreSettings& bucket, RemoteOptions& options) {
+  if (!bucket.url.empty()) {
+    ONCELOG_TRY_ASSIGN(options.store, make_object_store(bucket));
+  } else if (!bucket.endpoint.empty() || !bucket.region.empty()) {
+    return invalid(bucket.region.empty() ? "remote.storage.endpoint" : "remote.storage.region",
+                   "needs remote.storage.url");
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<StoreOptions> store_options(const oncelog_config* config) {
@@ -198,7 +224,9 @@ Result<StoreOptions> store_options(const oncelog_config* config) {
   settings.flag("must.exist", options.must_exist);
   settings.flag("verify.identity", options.verify_identity);
   settings.flag("set.aside.corrupt.journal", options.sets_aside_corrupt_journal);
+  const ObjectStoreSettings bucket = read_remote_options(settings, options.remote);
   ONCELOG_TRY(settings.finish("a store"));
+  ONCELOG_TRY(open_bucket(bucket, options.remote));
   ONCELOG_TRY_ASSIGN(options.data_dirs, split_log_dirs(directories));
   return options;
 }

@@ -39,6 +39,7 @@ struct SharedStore : OwningProcess {
   ~SharedStore();
 
   std::shared_ptr<Store> store;
+  std::shared_ptr<ObjectStore> bucket;  ///< can be null
   bool caller_driven = false;
   std::atomic<bool> polling = false;
   Mutex configure_mutex;  ///< makes reading, changing and setting a log's options atomic

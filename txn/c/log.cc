@@ -109,7 +109,9 @@ oncelog_error* oncelog_log_watermarks(oncelog_log* log, oncelog_watermarks* wate
                    .durable_end = offsets.durable_end,
                    .log_end = offsets.log_end,
                    .acknowledged_end = offsets.acknowledged_end,
-                   .unsynced_end = offsets.unsynced_end},
+                   .unsynced_end = offsets.unsynced_end,
+                   .local_start = offsets.local_start,
+                   .remote_end = offsets.remote_end},
                   watermarks);
     return {};
   });

@@ -89,7 +89,9 @@ oncelog_error* oncelog_read_only_log_watermarks(oncelog_read_only_log* log,
                    .durable_end = kNoOffset,
                    .log_end = offsets.log_end,
                    .acknowledged_end = offsets.log_end,
-                   .unsynced_end = offsets.log_end},
+                   .unsynced_end = offsets.log_end,
+                   .local_start = offsets.log_start,
+                   .remote_end = kNoOffset},
                   watermarks);
     return {};
   });

@@ -77,6 +77,7 @@ Status open_store(const oncelog_config* config, oncelog_listener listener, void*
     };
   }
   ONCELOG_TRY_ASSIGN(owner->store, Store::open(options));
+  owner->bucket = options.remote.store;
   owner->caller_driven = options.driver == Driver::kCaller;
   *store = new oncelog_store{owner, queue};
   return {};

@@ -145,5 +145,6 @@ int main(void) {
   use_coordinator();
   use_cluster();
   use_offline_calls();
+  use_remote();
   return 0;
 }

@@ -9,6 +9,7 @@ oncelog_add_tests(oncelog_c_tests unit
   log_test.cc
   opening_test.cc
   parity_test.cc
+  remote_test.cc
   transactions_test.cc)
 # The tests initialise structs as C programs do.
 add_library(oncelog_c_test_flags INTERFACE)

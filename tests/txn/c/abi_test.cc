@@ -61,7 +61,7 @@ TEST(CAbi, StructsKeepTheirLayout) {
     EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, log_start), offsetof(S, last_stable),
                        offsetof(S, high_watermark), offsetof(S, durable_end), offsetof(S, log_end),
                        offsetof(S, acknowledged_end), offsetof(S, unsynced_end), sizeof(S)}),
-              (Numbers{0, 8, 16, 24, 32, 40, 48, 56, 64}));
+              (Numbers{0, 8, 16, 24, 32, 40, 48, 56, 80}));
   }
   {
     using S = oncelog_fetch_request;
@@ -306,7 +306,9 @@ TEST(CAbi, ConstantsKeepTheirValues) {
                           ONCELOG_ERR_NOT_COORDINATOR,
                           ONCELOG_ERR_UNSTABLE_OFFSET_COMMIT,
                           ONCELOG_ERR_OFFSET_METADATA_TOO_LARGE,
-                          ONCELOG_ERR_NOT_LEADER});
+                          ONCELOG_ERR_NOT_LEADER,
+                          ONCELOG_ERR_REMOTE_UNAVAILABLE,
+                          ONCELOG_ERR_REMOTE_CORRUPT});
   expect_consecutive(0, {ONCELOG_CODEC_NONE, ONCELOG_CODEC_GZIP, ONCELOG_CODEC_SNAPPY,
                          ONCELOG_CODEC_LZ4, ONCELOG_CODEC_ZSTD});
   EXPECT_EQ(ONCELOG_BATCH_IDEMPOTENT, 1);
@@ -344,7 +346,8 @@ TEST(CAbi, ConstantsKeepTheirValues) {
   EXPECT_EQ(ONCELOG_LIST_STABLE, 1);
   expect_consecutive(
       0, {ONCELOG_TAIL_NONE, ONCELOG_TAIL_TORN, ONCELOG_TAIL_HOLED, ONCELOG_TAIL_DAMAGED});
-  EXPECT_EQ(ONCELOG_EVENT_WARNING, 12);
+  expect_consecutive(12, {ONCELOG_EVENT_WARNING, ONCELOG_EVENT_UPLOADED,
+                          ONCELOG_EVENT_REMOTE_FAILED, ONCELOG_EVENT_REMOTE_DIVERGED});
   expect_consecutive(0, {ONCELOG_DATA_DIR_USABLE, ONCELOG_DATA_DIR_FULL, ONCELOG_DATA_DIR_FAILED});
   EXPECT_EQ(ONCELOG_METRICS_SUM_INTERNAL_TOPICS, 1);
 }

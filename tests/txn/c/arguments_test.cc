@@ -44,7 +44,7 @@ void break_argument(oncelog_error* (*function)(Parameter...), const Make& make) 
   if constexpr (SizedStruct<Argument>) {
     std::remove_cvref_t<decltype(*Argument())> value{};
     constexpr bool kHasGrown = std::is_same_v<Argument, oncelog_watermarks*>;
-    const std::size_t too_small = sizeof(value) - (kHasGrown ? 24 : 8);
+    const std::size_t too_small = sizeof(value) - (kHasGrown ? 40 : 8);
     for (const std::size_t size : {std::size_t{0}, too_small, SIZE_MAX - 7}) {
       value.struct_size = size;
       expect_rejected(&value, "struct_size");
@@ -220,6 +220,16 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(store_list_data_dirs, store_, ignore, nullptr);
   ONCELOG_BREAK_EACH(store_retire_data_dir, store_, "t");
   ONCELOG_BREAK_EACH(store_checkpoint, store_);
+  ONCELOG_BREAK_EACH(log_sync_remote, log_);
+  ONCELOG_BREAK_EACH(log_sync_remote_async, log_, on_status, nullptr);
+  ONCELOG_BREAK_EACH(log_load_remote, log_, 0);
+  ONCELOG_BREAK_EACH(log_load_remote_async, log_, 0, on_status, nullptr);
+  ONCELOG_BREAK_EACH(log_restart_from_remote, log_, -1);
+  ONCELOG_BREAK_EACH(log_restart_from_remote_async, log_, -1, on_status, nullptr);
+  ONCELOG_BREAK_EACH(log_remote_state, log_, &int32, nullptr);
+  ONCELOG_BREAK_EACH(store_list_remote, store_, ignore, nullptr);
+  ONCELOG_BREAK_EACH(store_delete_remote, store_, "t", 0, "id");
+  ONCELOG_BREAK_EACH(store_delete_remote_async, store_, "t", 0, "id", on_status, nullptr);
   ONCELOG_BREAK_EACH(store_list_notes, store_, ignore, nullptr);
   ONCELOG_BREAK_EACH(store_io_description, store_, &out.buffer);
   ONCELOG_BREAK_EACH(log_name, log_, &name);

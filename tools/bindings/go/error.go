@@ -95,6 +95,10 @@ const (
 	ErrOffsetMetadataTooLarge Code = C.ONCELOG_ERR_OFFSET_METADATA_TOO_LARGE
 	// The log has resigned its leadership.
 	ErrNotLeader Code = C.ONCELOG_ERR_NOT_LEADER
+	// A request to the bucket failed, or the store has no bucket. Retry.
+	ErrRemoteUnavailable Code = C.ONCELOG_ERR_REMOTE_UNAVAILABLE
+	// An object in the bucket is missing or wrong, or its manifest contradicts the log.
+	ErrRemoteCorrupt Code = C.ONCELOG_ERR_REMOTE_CORRUPT
 )
 
 var codeNames = map[Code]string{
@@ -139,6 +143,8 @@ var codeNames = map[Code]string{
 	ErrUnstableOffsetCommit:      "unstable offset commit",
 	ErrOffsetMetadataTooLarge:    "offset metadata too large",
 	ErrNotLeader:                 "not leader",
+	ErrRemoteUnavailable:         "bucket unavailable",
+	ErrRemoteCorrupt:             "corrupt data in the bucket",
 }
 
 // Error returns the code's name, as in "oncelog: disk full".

@@ -122,6 +122,8 @@ type Watermarks struct {
 	HighWatermark int64 // the end for ReadUncommitted
 	DurableEnd    int64
 	LogEnd        int64
+	LocalStart    int64 // the records below it are only in the bucket
+	RemoteEnd     int64 // the end of the uploaded records; -1 without tiered storage
 }
 
 // Watermarks returns the current offsets.
@@ -132,7 +134,7 @@ func (l *Log) Watermarks() (Watermarks, error) {
 	})
 	return Watermarks{
 		int64(raw.log_start), int64(raw.last_stable), int64(raw.high_watermark),
-		int64(raw.durable_end), int64(raw.log_end),
+		int64(raw.durable_end), int64(raw.log_end), int64(raw.local_start), int64(raw.remote_end),
 	}, err
 }
 

@@ -33,6 +33,13 @@ import (
 //   - open.files.max (default 1024): cached file descriptors
 //   - shards.per.directory (default 1): cores for the appends of each directory
 //   - background (default true): periodic checkpoints, transaction timeouts and freeing of space
+//   - remote.storage.url: the bucket of tiered storage: "s3://BUCKET/PREFIX" or "file:///DIRECTORY"
+//   - remote.storage.endpoint (default Amazon's): the S3 server, such as "https://host:9000"
+//   - remote.storage.region (default AWS_REGION): the bucket's region
+//   - remote.storage.cache.bytes (default 256 MiB): memory for downloaded records
+//   - remote.log.manager.task.interval.ms (default 30000): period of uploads; 0 disables it
+//   - remote.log.manager.copier.thread.pool.size (default 10): concurrent uploads
+//   - remote.log.reader.threads (default 10): concurrent downloads
 //
 // # Log settings
 //
@@ -59,6 +66,11 @@ import (
 //   - flush.messages (default unlimited): sync a "written" log after this many records
 //   - producer.id.expiration.ms (default 1 day): forget idle producers, and so their duplicates
 //   - queue.bytes.max (default 64 MiB): memory for the log's queued appends
+//   - remote.storage.enable (default false): upload sealed segments; retention then covers both tiers
+//   - local.retention.ms (default -2): delete older uploaded segments from the disk; -2 is retention.ms
+//   - local.retention.bytes (default -2): the same by size; -2 is retention.bytes
+//   - remote.log.copy.disable (default false): stop uploads, and ignore the local limits
+//   - remote.log.delete.on.disable (default false): allow turning tiered storage off, which deletes remote records
 //
 // # Producer settings
 //

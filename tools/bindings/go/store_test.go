@@ -6,6 +6,7 @@ import (
 	"runtime/debug"
 	"strings"
 	"testing"
+	"time"
 
 	"oncelog"
 )
@@ -80,8 +81,28 @@ func TestACommaIsPartOfAPath(t *testing.T) {
 	fails(t, errorOf(oncelog.OpenPaths(nil, nil)), oncelog.ErrInvalidArgument)
 }
 
+func TestATieredLogMovesItsRecordsToTheBucket(t *testing.T) {
+	bucket := t.TempDir()
+	store := must(oncelog.Open(oncelog.Settings{
+		"log.dirs":                            t.TempDir(),
+		"log.retention.check.interval.ms":     "10",
+		"remote.log.manager.task.interval.ms": "10",
+		"remote.storage.url":                  "file://" + bucket,
+	}))
+	defer store.Close()
+	log := must(store.OpenLog("t", 0, nil))
+	equal(t, must(log.Watermarks()).RemoteEnd, -1)
+	check(log.Configure(oncelog.Settings{"remote.storage.enable": "true", "local.retention.ms": "1"}))
+	must(log.Append(batch("a")))
+	for must(log.Watermarks()).LocalStart == 0 {
+		time.Sleep(time.Millisecond)
+	}
+	equal(t, must(log.Watermarks()).LogStart, 0)
+	equal(t, must(log.Watermarks()).RemoteEnd, 1)
+}
+
 func TestEveryCodeHasAName(t *testing.T) {
-	for code := oncelog.ErrInternal; code <= oncelog.ErrNotLeader; code++ {
+	for code := oncelog.ErrInternal; code <= oncelog.ErrRemoteCorrupt; code++ {
 		equal(t, strings.Contains(code.Error(), "error code"), code == 0)
 	}
 	equal(t, oncelog.ErrDiskFull.Error(), "oncelog: disk full")

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, process, process::Command};
 
 const PACKAGES: &str = "cmake g++ make pkg-config liburing-dev libxxhash-dev liblz4-dev \
-    libzstd-dev zlib1g-dev libsnappy-dev libisal-dev";
+    libzstd-dev zlib1g-dev libsnappy-dev libisal-dev libcurl4-openssl-dev";
 
 fn main() {
     match link_flags() {

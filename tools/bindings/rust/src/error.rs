@@ -109,6 +109,10 @@ error_kinds! {
     OffsetMetadataTooLarge = 38,
     /// The log has resigned its leadership.
     NotLeader = 39,
+    /// A request to the bucket failed, or the store has no bucket. Retry.
+    RemoteUnavailable = 40,
+    /// An object in the bucket is missing or wrong, or its manifest contradicts the log.
+    RemoteCorrupt = 41,
 }
 
 /// A failed call. It displays as one line with the cause and the values involved.

@@ -104,6 +104,9 @@ pub struct Watermarks {
     pub durable_end: i64,
     pub log_end: i64,
     pub acknowledged_end: i64,
+    pub unsynced_end: i64,
+    pub local_start: i64,
+    pub remote_end: i64,
 }
 
 #[repr(C)]

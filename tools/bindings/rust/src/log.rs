@@ -19,6 +19,10 @@ pub struct Watermarks {
     pub durable_end: i64,
     /// The end of the written records.
     pub log_end: i64,
+    /// The records below it are only in the bucket.
+    pub local_start: i64,
+    /// The end of the uploaded records, or `None` without tiered storage.
+    pub remote_end: Option<i64>,
 }
 
 /// The log of one partition. Threads can share or clone it, and their appends share syncs.
@@ -46,10 +50,15 @@ impl Log {
     pub fn watermarks(&self) -> Result<Watermarks> {
         let mut raw = ffi::Watermarks::default();
         unsafe { check(ffi::oncelog_log_watermarks(self.handle.get(), &mut raw)) }?;
-        let ffi::Watermarks {
-            log_start, last_stable, high_watermark, durable_end, log_end, ..
-        } = raw;
-        Ok(Watermarks { log_start, last_stable, high_watermark, durable_end, log_end })
+        Ok(Watermarks {
+            log_start: raw.log_start,
+            last_stable: raw.last_stable,
+            high_watermark: raw.high_watermark,
+            durable_end: raw.durable_end,
+            log_end: raw.log_end,
+            local_start: raw.local_start,
+            remote_end: Some(raw.remote_end).filter(|&end| end >= 0),
+        })
     }
 
     /// Durably changes the given settings and keeps the others.
