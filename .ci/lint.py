@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
 """Runs clang-tidy on whole files, including tests, except for those in .ci/lint-baseline.
 
-.ci/lint-passed has a digest of each folder's sources and rules from the last time that the folder
-passed. A folder is checked if its digest differs. Only `--record` writes digests, and only those of
-folders that have just passed. A change of a header can also cause a finding in another folder, which
-`--all` finds.
+By default it checks the files that the last 50 commits or the working tree changed. A commit does not
+count for a file that it only moves, or in which it changes only includes or comments. A change of a
+header or of the rules can also cause a finding in another file, which `--all` finds.
 
 Most of clang-tidy's time goes to the standard headers, so related sources are concatenated and
 checked together. Unlike #include, concatenation keeps the checks that look only at the main file.
@@ -12,7 +11,6 @@ checked together. Unlike #include, concatenation keeps the checks that look only
 
 import argparse
 import functools
-import hashlib
 import json
 import os
 import re
@@ -27,10 +25,12 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 BASELINE = ROOT / ".ci/lint-baseline"
-PASSED = ROOT / ".ci/lint-passed"
+RECENT_COMMITS = 50
 EXEMPTIONS_MAX = 250  # only files that predate the check are exempt
 SOURCES = ("*.cc", "*.h")
 GROUP_FILES_MAX = 90
+# String literals are matched too, so that a `//` inside one is not taken for a comment.
+COMMENT = re.compile(r'"(?:\\.|[^"\\\n])*"|//.*')
 DIAGNOSTIC = re.compile(r"^(?:(.+?):(\d+):\d+: )?(?:warning|error): (.*) \[([\w.,-]+)\]$", re.M)
 
 Finding = namedtuple("Finding", "path line message check")
@@ -41,7 +41,7 @@ Command = namedtuple("Command", "target flags")
 def git(*arguments, check=True):
     """Returns git's output. The clone may belong to another user."""
     command = ["git", "-c", "safe.directory=*", *arguments]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
     if check and done.returncode != 0:
         sys.exit(f"git {' '.join(arguments)}: {done.stderr}")
     return done.stdout.strip() if done.returncode == 0 else ""
@@ -52,19 +52,33 @@ def read_pairs(path: Path) -> set[tuple[str, ...]]:
     return {tuple(row.split()) for row in rows if row and row[0] != "#"}
 
 
-def folder_digests(files: set[str], exempt: set[tuple[str, ...]]) -> dict[str, str]:
-    configs = git("ls-files", "--", "*.clang-tidy").splitlines()
-    rules = b"".join(Path(config).read_bytes() for config in configs)
-    digests = defaultdict(lambda: hashlib.sha256(rules))
-    for path in sorted(files):
-        waived = sorted(check for file, check in exempt if file == path)
-        digests[os.path.dirname(path)].update(f"{path} {waived}".encode() + Path(path).read_bytes())
-    return {folder: digest.hexdigest()[:16] for folder, digest in digests.items()}
+def substance(blob: str) -> list[str]:
+    """A file's words, without what moving other files changes: includes and comments."""
+    text = re.sub(r"^#include .*", "", git("cat-file", "blob", blob), flags=re.M)
+    code = COMMENT.sub(lambda found: "" if found[0].startswith("//") else found[0], text)
+    return code.split() + re.findall(r"NOLINT\S*", text)
 
 
-def write_passed(digests: dict[str, str], folders: set[str]) -> None:
-    rows = "".join(f"{folder} {digests[folder]}\n" for folder in sorted(folders))
-    PASSED.write_text("# Folders that passed clang-tidy. Written by `.ci/lint.py --record`.\n" + rows)
+def changes_in(*command):
+    """Yields (old path, new path, whether its code changed) for the sources that a diff lists."""
+    rows = git(*command, "--raw", "--no-abbrev", "--find-renames", "-l0", "--", *SOURCES)
+    for row in rows.splitlines():
+        fields, *paths = row.split("\t")
+        *_, old, new, status = fields.split()
+        is_comparable = status[0] in "MR" and not fields.startswith("::") and new.strip("0")
+        is_same = is_comparable and (old == new or substance(old) == substance(new))
+        yield paths[0], paths[-1], not is_same
+
+
+def recently_changed(files: set[str]) -> set[str]:
+    """The current paths of the files that the last commits or the working tree changed."""
+    commits = git("rev-list", f"--max-count={RECENT_COMMITS}", "--date-order", "HEAD").split()
+    # A commit whose parents a shallow clone lacks appears to add every file.
+    steps = [changes_in("diff-tree", "-r", "--root", "--cc", "--no-commit-id", c) for c in commits]
+    changed = set(git("ls-files", "--others", "--exclude-standard").splitlines())
+    for step in [*reversed(steps), changes_in("diff", "HEAD")]:
+        changed |= {new for old, new, is_edited in step if is_edited or old in changed}
+    return changed & files
 
 
 def read_commands(build):
@@ -194,14 +208,13 @@ def check_groups(groups, checks, jobs):
 
 def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__.split("\n")[0])
-    parser.add_argument("prefixes", nargs="*", help="check only folders that start with these")
+    parser.add_argument("prefixes", nargs="*", help="check only paths that start with these")
     parser.add_argument("--build", default="build/lint", help="folder of compile_commands.json")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
-    parser.add_argument("--all", action="store_true", help="ignore .ci/lint-passed")
+    parser.add_argument("--all", action="store_true", help="also check files without recent changes")
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--analyzer", action="store_true", help="run clang-analyzer-* instead")
     mode.add_argument("--list", action="store_true", help="print the groups without checking them")
-    mode.add_argument("--record", action="store_true", help="record the folders that pass")
     return parser.parse_args()
 
 
@@ -216,11 +229,8 @@ def main():
     if len(exempt) > EXEMPTIONS_MAX:
         sys.exit(f"{BASELINE}: {len(exempt)} entries, limit {EXEMPTIONS_MAX}; fix the new findings")
     checked = {path for path in files if (path, "*") not in exempt}
-    digests = folder_digests(checked, exempt)
-    passed = {folder for folder, _ in read_pairs(PASSED) & set(digests.items())}
-    due = set(digests) if arguments.all or arguments.analyzer else set(digests) - passed
-    due = {folder for folder in due if folder.startswith(tuple(arguments.prefixes) or "")}
-    selected = {path for path in checked if os.path.dirname(path) in due}
+    due = checked if arguments.all or arguments.analyzer else recently_changed(checked)
+    selected = {path for path in due if path.startswith(tuple(arguments.prefixes) or "")}
 
     groups = make_groups(selected, files, read_commands(Path(arguments.build)))
     print(f"clang-tidy: {len(selected)} of {len(checked)} files in {len(groups)} groups", flush=True)
@@ -231,9 +241,6 @@ def main():
     checks = "-*,clang-analyzer-*" if arguments.analyzer else "-clang-analyzer-*"
     findings, failures = check_groups(groups, checks, arguments.jobs)
     findings = {f for f in findings if f.path in selected and (f.path, f.check) not in exempt}
-    if arguments.record:
-        failed = {os.path.dirname(f.path) for f in [*findings, *failures]}
-        write_passed(digests, (passed | due) - failed)
     for failure in failures:
         print(f"{failure.path}: clang-tidy failed\n{failure.output}")
     for f in sorted(findings):

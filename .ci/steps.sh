@@ -42,6 +42,15 @@ build_release() {
   build release "$@"
 }
 
+# conda_create PREFIX PACKAGE...: installs packages from conda-forge.
+conda_create() {
+  command -v micromamba >/dev/null || {
+    echo "this step needs micromamba on PATH; conda-forge has it as the package micromamba" >&2
+    return 1
+  }
+  micromamba create --quiet --yes --prefix "$PWD/$1" --override-channels -c conda-forge "${@:2}"
+}
+
 step_packages() {
   install_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}" "${CHECK_PACKAGES[@]}" \
     "${BENCH_PACKAGES[@]}"
@@ -106,6 +115,19 @@ step_bench() {
   bench/append_counts.sh build/release/bin
 }
 
+# The S3 client and a tiered log against a real server, and the benchmark of both at a tiny size.
+step_minio() {
+  local minio=$PWD/build/minio/bin/minio bin=build/release/bin
+  install_packages curl
+  [[ -x $minio ]] || conda_create build/minio 'minio-server>=2025'
+  configure release -DONCELOG_BUILD_TESTS=ON -DONCELOG_BUILD_BENCH=ON
+  build release oncelog_s3_tests oncelog_bench_tiered
+  tests/storage/s3/with_minio.sh "$minio" "$bin/oncelog_s3_tests" --gtest_filter='*/RealServer' \
+    --gtest_brief=1 | tee build/minio.txt
+  grep -q 'PASSED  ] [1-9]' build/minio.txt
+  MIB=8 ROUNDS=2 bench/tiered_storage.sh "$bin/oncelog-bench-tiered" "$minio"
+}
+
 step_dist() {
   install_packages mandoc openssl
   command -v go >/dev/null || install_packages golang-go ca-certificates
@@ -140,18 +162,36 @@ lint() {
 }
 
 step_tidy() {
+  # Without the parents of the last 50 commits, the linter would check every file.
+  if [[ $(project_git rev-parse --is-shallow-repository) == true ]]; then
+    project_git fetch --quiet --deepen=50 || echo "could not deepen the shallow clone" >&2
+  fi
   lint
 }
 
-# The library's tests under ASan and UBSan. This also compiles the library with clang's warnings,
-# including its lock analysis. The exhaustive crash sweeps are left to asan_all.
+CRASH_SWEEPS='^(MoveLog\.ACrashAtAnyMoment|ToyLog\.|Cuts/LogCompactionCrash\.|JournalTorture\.'
+CRASH_SWEEPS+='|OffsetOverflow\.SurvivesTwo|UnfinishedOperation\.|InterruptedDeletion\.|Cost\.'
+CRASH_SWEEPS+='|RepeatedRecovery\.|CrashInRecovery\.)'
+
+# The quick tests of the library and of the broker's parsers under ASan, unoptimised so that the build
+# is short. This also compiles both with clang's warnings, including its lock analysis.
+step_asan_short() {
+  local area areas=(format index recovery txn store s3 parser) targets=()
+  for area in "${areas[@]}"; do targets+=("oncelog_${area}_tests"); done
+  configure asan-short
+  build asan-short "${targets[@]}"
+  local slow="$CRASH_SWEEPS"'|^(MoveLog|ProducerTable|CrashState|Mutation|DamagedReplica|UnsyncedTail)\.'
+  slow+='|^(LogCompaction(Property|Faults|Cut)|Compaction(Pending|Trap)|FullDisk|Golden)|Scaling|Sweep'
+  run_tests asan-short -L "^($(IFS='|' && echo "${areas[*]}"))\$" -E "$slow"
+}
+
+# The steps of `.ci/run long` follow.
+
+# The library's tests under ASan and UBSan. The exhaustive crash sweeps are left to asan_all.
 step_asan() {
   configure asan
   build asan
-  local sweeps='^(MoveLog\.ACrashAtAnyMoment|ToyLog\.|Cuts/LogCompactionCrash\.|JournalTorture\.'
-  sweeps+='|OffsetOverflow\.SurvivesTwo|UnfinishedOperation\.|InterruptedDeletion\.|Cost\.'
-  sweeps+='|RepeatedRecovery\.|CrashInRecovery\.)'
-  run_tests asan -LE '^(crash|tidy)$' -E "$sweeps"
+  run_tests asan -LE '^(crash|tidy)$' -E "$CRASH_SWEEPS"
 }
 
 # Brokers with several network loops under ThreadSanitizer, in a cluster with faults. Reports go to
@@ -169,8 +209,6 @@ step_tsan_broker() {
   fi
   return "$status"
 }
-
-# The steps of `.ci/run long` follow.
 
 # Shows that the checks of torture can find a fault.
 step_self_test() {
@@ -273,10 +311,8 @@ step_torture_long() {
 # package and no pkg-config file.
 step_current_gcc() {
   if [[ ! -x build/conda/bin/g++ ]]; then
-    command -v micromamba >/dev/null || { echo "this step needs micromamba on PATH" >&2; return 1; }
-    micromamba create --quiet --yes --prefix "$PWD/build/conda" --override-channels -c conda-forge \
-      gxx 'sysroot_linux-64>=2.34' liburing xxhash lz4-c zstd zlib isa-l snappy fmt cli11 \
-      nlohmann_json librdkafka openssl pcre2 re2 libseccomp elfutils
+    conda_create build/conda gxx 'sysroot_linux-64>=2.34' liburing xxhash lz4-c zstd zlib isa-l \
+      snappy fmt cli11 nlohmann_json librdkafka openssl pcre2 re2 libseccomp elfutils libcurl
   fi
   build/conda/bin/g++ --version | sed -n 1p
   # Always through the preset, whose environment hides the system's pkg-config files.
@@ -287,7 +323,8 @@ step_current_gcc() {
 }
 
 ARM64_PACKAGES=(liburing{2,-dev} libxxhash{0,-dev} liblz4-{1,dev} libzstd{1,-dev} zlib1g{,-dev}
-  libsnappy{1v5,-dev} libisal{2,-dev} libgtest-dev libgmock-dev nlohmann-json3-dev)
+  libsnappy{1v5,-dev} libisal{2,-dev} libgtest-dev libgmock-dev nlohmann-json3-dev
+  libcurl4-openssl-dev)
 
 # Unpacks Debian's arm64 libraries into build/arm64/root. apt gets its own package lists, so the
 # system does not gain an architecture.

@@ -41,4 +41,9 @@ if(ONCELOG_BUILD_TOOLS)
     waiting_fetch_test.cc)
   target_link_libraries(oncelog_requests_tests PRIVATE
     oncelog_tools oncelog_test_support GTest::gmock)
+elseif(ONCELOG_BUILD_FUZZ)
+  # The fuzzers bring the broker without the program, which is enough for the tests of its parsers.
+  oncelog_add_tests(oncelog_parser_tests unit
+    captured_test.cc sim_broker.cc stream_test.cc wire_test.cc)
+  target_link_libraries(oncelog_parser_tests PRIVATE oncelog_broker oncelog_sim)
 endif()
