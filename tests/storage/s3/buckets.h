@@ -41,7 +41,7 @@ inline Result<std::shared_ptr<ObjectStore>> open_s3(
 
 /// A source with chunks of an odd size. It borrows `text`.
 inline ObjectSource chunks_of(const std::string& text) {
-  constexpr std::size_t kChunkBytes = 100'003;
+  static constexpr std::size_t kChunkBytes = 100'003;
   const std::span<const std::byte> bytes = std::as_bytes(std::span(text));
   ObjectSource source = ObjectSource::of(bytes);
   source.chunk = [bytes](std::size_t index) -> Result<std::span<const std::byte>> {

@@ -17,6 +17,7 @@
 #include "tests/storage/s3/mock_s3.h"
 #include "tests/support/assert_ok.h"
 #include "tests/support/temp_directory.h"
+#include "tests/support/waiting.h"
 
 namespace oncelog::test {
 namespace {
@@ -205,8 +206,10 @@ TEST_P(ObjectStoreContract, ServesTheHistoryOfATieredLog) {
   }
   ASSERT_OK(log->roll());
   ASSERT_OK(log->sync_remote());
-  ASSERT_OK(log->apply_retention());
-  ASSERT_EQ(log->offsets().local_start, kRecords);
+  ASSERT_EQ(log->offsets().remote_end, kRecords);
+  // A segment is kept until its indexes are written in the background.
+  ASSERT_TRUE(eventually(
+      [&] { return log->apply_retention().ok() && log->offsets().local_start == kRecords; }));
 
   FetchBuffer buffer;
   for (Offset offset = 0; offset < kRecords; ++offset) {

@@ -70,7 +70,8 @@ std::optional<MockRequest> receive_request(int socket) {
       c = static_cast<char>(std::tolower(c));
     request.headers[name] = line.substr(name.size() + 2, line.size() - name.size() - 3);
   }
-  if (request.headers.contains("expect")) send_text(socket, "HTTP/1.1 100 Continue\r\n\r\n");
+  if (request.headers.contains("expect") && !request.path.ends_with("/no-continue"))
+    send_text(socket, "HTTP/1.1 100 Continue\r\n\r\n");
   request.body = input.substr(input.find("\r\n\r\n") + 4);
   while (request.body.size() < std::stoul('0' + request.header("content-length"))) {
     if (!receive_more(socket, request.body)) return std::nullopt;

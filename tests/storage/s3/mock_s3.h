@@ -34,6 +34,8 @@ struct MockResponse {
 
 MockResponse s3_error(int status, const std::string& code, const std::string& more_xml = {});
 
+/// An upload of the key "no-continue" gets no interim response, as from some proxies.
+///
 /// THREADS  thread-safe. Hooks run one at a time, and must not call the server.
 class MockS3 {
  public:

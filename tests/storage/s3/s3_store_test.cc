@@ -161,8 +161,8 @@ TEST_F(S3Requests, RepeatAnUploadIfAnIdleConnectionWasClosed) {
     if (!std::exchange(is_first, false)) return std::nullopt;
     return MockResponse{.delivery = MockResponse::Delivery::kClose};
   });
-  ASSERT_OK(put_text(*store_, "a", varied_text(300'000)));
-  EXPECT_TRUE(mock_.objects().at("p/a") == varied_text(300'000));
+  ASSERT_OK(put_text(*store_, "no-continue", varied_text(300'000)));
+  EXPECT_TRUE(mock_.objects().at("p/no-continue") == varied_text(300'000));
 }
 
 TEST_F(S3Requests, DoNotTakeAnother404ForAMissingObject) {

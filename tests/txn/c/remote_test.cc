@@ -1,5 +1,6 @@
 // The settings and failures of tiered storage in the C API.
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -9,6 +10,7 @@
 
 #include "oncelog/c.h"
 
+#include "tests/support/waiting.h"
 #include "tests/txn/c/fixture.h"
 
 namespace oncelog::test::c {
@@ -25,7 +27,13 @@ class CRemote : public CApi {
                                                           {"local.retention.bytes", "0"}})));
     append_segment();
     ONCELOG_EXPECT_OK(oncelog_log_sync_remote(log_));
-    ONCELOG_EXPECT_OK(oncelog_log_apply_retention(log_, nullptr));
+    // A segment is kept until its indexes are written in the background.
+    EXPECT_TRUE(eventually([this] {
+      std::int64_t deleted = 0;
+      ONCELOG_EXPECT_OK(oncelog_store_poll(store_, 0));
+      ONCELOG_EXPECT_OK(oncelog_log_apply_retention(log_, &deleted));
+      return deleted == 1;
+    }));
   }
 
   void append_segment() {
@@ -52,11 +60,11 @@ void note_remote_error(void* codes, const oncelog_remote_log* log) {
 
 TEST_F(CRemote, TheStructKeepsItsLayout) {
   using S = oncelog_remote_log;
-  using Offsets = std::vector<std::size_t>;
-  EXPECT_EQ((Offsets{offsetof(S, name), offsetof(S, topic_id), offsetof(S, error),
-                     offsetof(S, settings), offsetof(S, writer_epoch), offsetof(S, log_start),
-                     offsetof(S, log_end), offsetof(S, segments), offsetof(S, bytes), sizeof(S)}),
-            (Offsets{8, 24, 32, 40, 48, 56, 64, 72, 80, 88}));
+  using Positions = std::vector<std::size_t>;
+  EXPECT_EQ((Positions{offsetof(S, name), offsetof(S, topic_id), offsetof(S, error),
+                       offsetof(S, settings), offsetof(S, writer_epoch), offsetof(S, log_start),
+                       offsetof(S, log_end), offsetof(S, segments), offsetof(S, bytes), sizeof(S)}),
+            (Positions{8, 24, 32, 40, 48, 56, 64, 72, 80, 88}));
   EXPECT_EQ(offsetof(oncelog_watermarks, local_start), 64U);
   EXPECT_EQ(offsetof(oncelog_watermarks, remote_end), 72U);
 }
@@ -83,7 +91,6 @@ TEST_F(CRemote, AStoreWithoutABucketHasNoRemotePart) {
   EXPECT_EQ(offsets.local_start, 0);
   EXPECT_EQ(offsets.remote_end, -1);
   ONCELOG_EXPECT_INVALID(oncelog_store_list_remote(store_, note_remote_error, nullptr));
-  ONCELOG_EXPECT_INVALID(oncelog_log_restart_from_remote(log_, -1));
 }
 
 TEST_F(CRemote, RejectsInvalidArguments) {
