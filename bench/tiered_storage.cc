@@ -35,7 +35,7 @@ constexpr double kMib = 1 << 20;
 struct Bench {
   Store& store;
   Log& log;
-  std::int64_t mib;
+  std::int64_t mib = 0;
 };
 
 double seconds_since(Time::time_point start) {

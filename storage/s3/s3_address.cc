@@ -56,7 +56,7 @@ bool is_host_and_port(std::string_view text) {
 }
 
 Result<std::string> parse_endpoint(const char* name, const std::string& value) {
-  const std::string endpoint = value.substr(0, value.size() - (value.ends_with('/') ? 1 : 0));
+  std::string endpoint = value.substr(0, value.size() - (value.ends_with('/') ? 1 : 0));
   for (const std::string_view scheme : {"http://", "https://"}) {
     if (endpoint.starts_with(scheme) && is_host_and_port(endpoint.substr(scheme.size())))
       return endpoint;
