@@ -1,3 +1,10 @@
+# The fuzzers bring the broker without the program, which is enough for the tests of its parsers.
+if(ONCELOG_BUILD_FUZZ AND NOT ONCELOG_BUILD_TOOLS)
+  oncelog_add_tests(oncelog_parser_tests unit
+    captured_test.cc sim_broker.cc stream_test.cc wire_test.cc)
+  target_link_libraries(oncelog_parser_tests PRIVATE oncelog_broker oncelog_sim)
+endif()
+
 # The broker of `oncelog serve`, without sockets, on the simulated machine.
 if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_broker_tests unit
@@ -41,9 +48,4 @@ if(ONCELOG_BUILD_TOOLS)
     waiting_fetch_test.cc)
   target_link_libraries(oncelog_requests_tests PRIVATE
     oncelog_tools oncelog_test_support GTest::gmock)
-elseif(ONCELOG_BUILD_FUZZ)
-  # The fuzzers bring the broker without the program, which is enough for the tests of its parsers.
-  oncelog_add_tests(oncelog_parser_tests unit
-    captured_test.cc sim_broker.cc stream_test.cc wire_test.cc)
-  target_link_libraries(oncelog_parser_tests PRIVATE oncelog_broker oncelog_sim)
 endif()
