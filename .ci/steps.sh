@@ -176,7 +176,7 @@ CRASH_SWEEPS+='|RepeatedRecovery\.|CrashInRecovery\.)'
 # The quick tests of the library and of the broker's parsers under ASan, unoptimised so that the build
 # is short. This also compiles both with clang's warnings, including its lock analysis.
 step_asan_short() {
-  local area areas=(format index recovery txn store s3 parser) targets=()
+  local area areas=(format index recovery txn store remote s3 parser) targets=()
   for area in "${areas[@]}"; do targets+=("oncelog_${area}_tests"); done
   configure asan-short
   build asan-short "${targets[@]}"

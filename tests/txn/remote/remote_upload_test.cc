@@ -262,6 +262,8 @@ TEST_F(RemoteUpload, IsRefusedForCompactedAndInternalTopicsAndWithoutABucket) {
   EXPECT_ERROR(ErrorCode::kInvalidArgument,
                node_.machine.store().open_log({"other", 0}, tiered_options()));
   EXPECT_EQ(node_.machine.store().logs().size(), 1U);
+  EXPECT_ERROR(ErrorCode::kInvalidArgument,
+               node_.machine.store().open_log({"plain", 0}).value()->restart_from_remote());
 }
 
 TEST_F(RemoteUpload, ALogWithoutItStoresNothingAboutIt) {

@@ -8,13 +8,16 @@
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/store/store_core.h"
 #include "txn/engine/tiering/remote_calls.h"
+#include "txn/engine/tiering/tier_state.h"
 
 namespace oncelog {
 namespace {
 
-/// A sync of a log that has never been tiered needs no bucket.
-bool has_remote_work(const LogCore& log, std::optional<LeaderEpoch> restart_epoch) {
-  return restart_epoch || log.manifest_copy().stored() != nullptr;
+/// The result of a call on a log that is not tiered, which needs no bucket.
+std::optional<Status> result_without_tiers(const LogCore& log,
+                                           std::optional<LeaderEpoch> restart_epoch) {
+  if (log.manifest_copy().stored() != nullptr) return std::nullopt;
+  return restart_epoch ? Status(not_tiered_error(log)) : Status();
 }
 
 Status run_remote_call(const std::shared_ptr<LogCore>& log,
@@ -22,14 +25,16 @@ Status run_remote_call(const std::shared_ptr<LogCore>& log,
   ONCELOG_TRY_ASSIGN(const RemoteCall call, run_and_wait<RemoteCall>(log->route(), [&] {
                        return RemoteCall(log, restart_epoch);
                      }));
-  return has_remote_work(*log, restart_epoch) ? call.run() : Status();
+  const std::optional<Status> result = result_without_tiers(*log, restart_epoch);
+  return result ? *result : call.run();
 }
 
 void start_remote_call(StoreCore& store, const std::shared_ptr<LogCore>& log,
                        std::optional<LeaderEpoch> restart_epoch, std::function<void(Status)> done) {
   log->route().post(
       [log, restart_epoch, reply = reply_from_any_thread(store.shard(), std::move(done))] {
-        if (!has_remote_work(*log, restart_epoch)) return reply({});
+        if (const std::optional<Status> result = result_without_tiers(*log, restart_epoch))
+          return reply(*result);
         RemoteCall(log, restart_epoch).start(reply);
       });
 }

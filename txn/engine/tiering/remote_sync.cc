@@ -219,10 +219,7 @@ Status RemoteSync::delete_after_disabling() {
 Status RemoteSync::restart(LeaderEpoch epoch) {
   ONCELOG_TRY(log_.flush());
   ONCELOG_TRY(observe());
-  if (!state_.is_tiered) {
-    return make_error(ErrorCode::kInvalidArgument, "the log does not set remote.storage.enable")
-        .at(core_.directory());
-  }
+  if (!state_.is_tiered) return not_tiered_error(core_);
   ONCELOG_TRY(read_manifest());
   if (epoch >= 0) ONCELOG_TRY(check_not_fenced(epoch));
   ONCELOG_TRY_ASSIGN(Agreement agreement, compare_with_manifest(core_, state_, stored_, bucket_));

@@ -14,6 +14,11 @@ std::optional<std::size_t> TierState::next_upload(Offset from) const {
   return std::nullopt;
 }
 
+Error not_tiered_error(const LogCore& log) {
+  return make_error(ErrorCode::kInvalidArgument, "the log does not set remote.storage.enable")
+      .at(log.directory());
+}
+
 Result<TierState> observe_tiers(const LogCore& log) {
   ONCELOG_TRY(log.check_writable_now());
   const ManifestCopy& copy = log.manifest_copy();

@@ -28,6 +28,8 @@ struct TierState {
   std::optional<std::size_t> next_upload(Offset from) const;
 };
 
+Error not_tiered_error(const LogCore& log);
+
 // These three are for the shard's driver.
 /// Errors: kBusy during a reload; those of a log that is closed, offline or read-only.
 Result<TierState> observe_tiers(const LogCore& log);
