@@ -2,6 +2,7 @@
 #include "txn/engine/remote/block_reader.h"
 
 #include <algorithm>
+#include <cstring>
 
 #include "storage/format/legacy_batch.h"
 
@@ -29,7 +30,7 @@ Status copy_batch(const ScannedBatch& batch, std::size_t& used, std::size_t want
   if (batch.header.magic < 2) return page.add(batch, nullptr);
   const std::size_t size = batch.bytes.size();
   const std::span<std::byte> copy = page.memory(used + size, wanted).subspan(used, size);
-  std::ranges::copy(batch.bytes, copy.begin());
+  std::memcpy(copy.data(), batch.bytes.data(), size);  // GCC 12 makes a loop of std::ranges::copy
   used += size;
   page.add(RecordBatchView::parse(copy).value());
   return {};
