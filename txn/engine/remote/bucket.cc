@@ -143,7 +143,7 @@ Result<std::vector<std::byte>> Bucket::read_snapshot(const RemoteSegment& segmen
 }
 
 Status Bucket::read_blocks(const RemoteSegment& segment, const BlockTable& table, std::size_t first,
-                           std::size_t end, const OnBlock& on_block) const {
+                           std::size_t end, BlockPool& pool, const OnBlock& on_block) const {
   const std::string name = segment.name + std::string(kBatchesSuffix);
   const std::int64_t end_position = table.blocks[end - 1].position + table.blocks[end - 1].bytes;
   std::size_t next = first;
@@ -153,7 +153,7 @@ Status Bucket::read_blocks(const RemoteSegment& segment, const BlockTable& table
       const RemoteBlock& block = table.blocks[next];
       const auto size = static_cast<std::size_t>(block.bytes);
       const std::span part = received.first(std::min(received.size(), size - bytes.size()));
-      bytes.reserve(size);
+      if (bytes.capacity() == 0) bytes = pool.take(size);
       bytes.insert(bytes.end(), part.begin(), part.end());
       received = received.subspan(part.size());
       if (bytes.size() < size) break;

@@ -20,6 +20,7 @@
 #include "oncelog/remote.h"
 
 #include "storage/base/thread_annotations.h"
+#include "txn/engine/remote/block_pool.h"
 #include "txn/engine/remote/block_table.h"
 
 namespace oncelog {
@@ -66,7 +67,7 @@ class Bucket {
   Result<std::vector<std::byte>> read_snapshot(const RemoteSegment& segment) const;
   /// Reads the blocks from `first` up to `end` with one request, and reports each as it arrives.
   Status read_blocks(const RemoteSegment& segment, const BlockTable& table, std::size_t first,
-                     std::size_t end, const OnBlock& on_block) const;
+                     std::size_t end, BlockPool& pool, const OnBlock& on_block) const;
   Status put(std::string_view name, const ObjectSource& source,
              const PutCondition& condition = {}) const;
   /// All objects whose names sort after `start_after`.

@@ -9,6 +9,14 @@ constexpr std::int64_t kCacheEntryBytes = 512;  // the bookkeeping of an item
 
 }  // namespace
 
+RemoteCache::ItemPtr RemoteCache::make_block(std::vector<std::byte> bytes) const {
+  const auto recycle = [pool = pool_](Item* item) {
+    pool->give(std::move(item->block));
+    delete item;
+  };
+  return std::shared_ptr<Item>(new Item{{}, std::move(bytes)}, recycle);
+}
+
 RemoteCache::Entry& RemoteCache::add(const Key& key, std::int64_t bytes) {
   Entry& entry = entries_[key];
   resize(entry, bytes + kCacheEntryBytes);
@@ -92,8 +100,8 @@ void RemoteCache::finish(const Key& key, const Result<ItemPtr>& item) {
       entry.item = *item;
       entry.arrival_ns = clock_.monotonic_ns();
       entry.position = pinned_.insert(pinned_.end(), key);
-      resize(entry,
-             entry.item->table.memory_bytes() + std::ssize(entry.item->block) + kCacheEntryBytes);
+      const auto block_bytes = static_cast<std::int64_t>(entry.item->block.capacity());
+      resize(entry, entry.item->table.memory_bytes() + block_bytes + kCacheEntryBytes);
       evict();
     } else {
       resize(entry, 0);

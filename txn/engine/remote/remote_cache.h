@@ -19,6 +19,7 @@
 #include "oncelog/result.h"
 
 #include "storage/base/thread_annotations.h"
+#include "txn/engine/remote/block_pool.h"
 #include "txn/engine/remote/block_table.h"
 
 namespace oncelog {
@@ -36,6 +37,10 @@ class RemoteCache {
   using Waiter = std::function<void(const Result<ItemPtr>&)>;
 
   RemoteCache(Clock& clock, std::int64_t bytes_max) : clock_(clock), bytes_max_(bytes_max) {}
+
+  BlockPool& pool() { return *pool_; }
+  /// Its memory returns to the pool.
+  ItemPtr make_block(std::vector<std::byte> bytes) const;
 
   /// Returns the item if it has arrived, and marks it as read.
   ItemPtr read(const Key& key) ONCELOG_EXCLUDES(mutex_);
@@ -66,6 +71,7 @@ class RemoteCache {
 
   Clock& clock_;
   const std::int64_t bytes_max_;
+  const std::shared_ptr<BlockPool> pool_ = std::make_shared<BlockPool>();
   mutable Mutex mutex_;
   std::map<Key, Entry> entries_ ONCELOG_GUARDED_BY(mutex_);
   std::list<Key> pinned_ ONCELOG_GUARDED_BY(mutex_);    // oldest first

@@ -45,10 +45,12 @@ Status verify_remote_segment(const Bucket& bucket, const RemoteSegment& segment,
   ONCELOG_TRY(note(bucket.read_snapshot(segment).status()));
   const Result<BlockTable> table = bucket.read_table(segment);
   if (!table.ok()) return note(table.status());
-  const auto on_block = [&](std::size_t, const std::vector<std::byte>& bytes) {
+  BlockPool pool;
+  const auto on_block = [&](std::size_t, std::vector<std::byte> bytes) {
     on_read(std::ssize(bytes));
+    pool.give(std::move(bytes));
   };
-  return note(bucket.read_blocks(segment, *table, 0, table->blocks.size(), on_block));
+  return note(bucket.read_blocks(segment, *table, 0, table->blocks.size(), pool, on_block));
 }
 
 }  // namespace

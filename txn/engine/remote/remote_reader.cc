@@ -91,10 +91,10 @@ void RemoteReader::download_blocks(const RemoteSegment& segment, const ItemPtr& 
   const auto next = std::make_shared<std::size_t>(first);
   const auto on_block = [&cache, &segment, next](std::size_t index, std::vector<std::byte> bytes) {
     *next = index + 1;
-    cache.finish({segment.name, index}, ItemPtr(new RemoteCache::Item{{}, std::move(bytes)}));
+    cache.finish({segment.name, index}, cache.make_block(std::move(bytes)));
   };
-  const auto read = [&segment, table, first, end, on_block](const Bucket& bucket) {
-    return bucket.read_blocks(segment, table->table, first, end, on_block);
+  const auto read = [&cache, &segment, table, first, end, on_block](const Bucket& bucket) {
+    return bucket.read_blocks(segment, table->table, first, end, cache.pool(), on_block);
   };
   download(read, segment, [self = *this, &segment, table, next, end](const Error& error) {
     // A wrong block says nothing about the later ones, so their readers try again.
