@@ -14,19 +14,19 @@ add_library(oncelog_torture STATIC
   check/replay.cc
   check/tally.cc
   check/violation.cc
+  harness/channel.cc
+  harness/child.cc
+  harness/machine.cc
   kafka/directory_image.cc
   kafka/journal_guard.cc
   kafka/loader.cc
   kafka/stored_segments.cc
-  kill/channel.cc
-  kill/child.cc
+  kill/client_tracker.cc
   kill/descriptors.cc
-  kill/estate.cc
   kill/kill.cc
-  kill/life.cc
-  kill/messages.cc
+  kill/kill_run.cc
   kill/txn_process.cc
-  kill/world.cc
+  kill/writer_process.cc
   load/clients.cc
   load/fault_rules.cc
   load/operation.cc
@@ -44,9 +44,9 @@ add_library(oncelog_torture STATIC
   power/shared_disk.cc
   report/html_report.cc
   sim/ack_check.cc
+  sim/crash_checker.cc
   sim/describe.cc
   sim/disk_damage.cc
-  sim/examine.cc
   sim/follow_up.cc
   sim/outage.cc
   sim/run.cc
@@ -54,13 +54,12 @@ add_library(oncelog_torture STATIC
   sim/seeds.cc
   sim/shrink.cc
   txn/commit_settings.cc
-  txn/journal_faults.cc
-  txn/local_txn_world.cc
+  txn/local_txn_host.cc
   txn/offsets_run.cc
   txn/producer_run.cc
-  txn/sim_txn_world.cc
-  txn/txn_call.cc
+  txn/sim_txn_host.cc
   txn/txn_history.cc
+  txn/txn_machine.cc
   txn/txn_run.cc
   txn/txn_server.cc)
 target_include_directories(oncelog_torture PUBLIC ${PROJECT_SOURCE_DIR})

@@ -33,7 +33,7 @@ TEST(TortureHtml, TheKillPageShowsTheTraceThatTheBrokenWorldLeft) {
   EXPECT_DOUBLE_EQ(load->percent, 75);
   ASSERT_EQ(page.failures.size(), 1U);
   EXPECT_EQ(page.failures[0].title,
-            "seed 7, life 3, hole: log 2: offset 9 is missing (killed twice)");
+            "seed 7, process 3, hole: log 2: offset 9 is missing (killed twice)");
   EXPECT_EQ(page.failures[0].trace, "life 1\nkilled in load\n");
 }
 

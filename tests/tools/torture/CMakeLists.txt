@@ -20,6 +20,9 @@ if(ONCELOG_BUILD_TOOLS)
     violation_test.cc)
   target_link_libraries(oncelog_torture_tests PRIVATE oncelog_test_support)
   target_compile_definitions(oncelog_torture_tests PRIVATE ONCELOG_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+  oncelog_add_tests(oncelog_torture_harness_tests unit
+    harness_test.cc)
+  target_link_libraries(oncelog_torture_harness_tests PRIVATE oncelog_test_support)
   oncelog_add_tests(oncelog_torture_cluster_tests unit
     cluster/cluster_run_test.cc
     cluster/controller_model_test.cc)

@@ -200,7 +200,7 @@ TEST(TortureReload, OnlyAReloadMayMoveTheLastStableOffsetToATransactionsFirstRem
       record(Kind::kRefused, 4, 0);
     }
     record(Kind::kShown, 0, 1);  // the log starts at 1
-    return history.broken().size();
+    return history.violations().size();
   };
 
   EXPECT_EQ(violations(false, 1), 0U);

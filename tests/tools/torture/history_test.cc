@@ -49,7 +49,7 @@ class TortureHistory : public ::testing::Test {
     event.third = high_watermark;
     history_.record(event);
   }
-  std::size_t promised(Crash crash) const { return history_.promised(0, crash).most(); }
+  std::size_t promised(Crash crash) const { return history_.guaranteed(0, crash).most(); }
   const History::Log& log() const { return history_.log(0); }
 
   History history_{1};
@@ -94,8 +94,8 @@ TEST_F(TortureHistory, PromisesWhatReadersWereShown) {
   submit();
   show(2);
 
-  EXPECT_EQ(history_.promised(0, Crash::kPower).acknowledged, 0U);
-  EXPECT_EQ(history_.promised(0, Crash::kPower).shown, 2U);
+  EXPECT_EQ(history_.guaranteed(0, Crash::kPower).acknowledged, 0U);
+  EXPECT_EQ(history_.guaranteed(0, Crash::kPower).shown, 2U);
 }
 
 TEST_F(TortureHistory, PromisesReadersNothingOfWhatIsOnlyWrittenWhenPowerGoes) {
@@ -181,7 +181,7 @@ TEST_F(TortureHistory, ACopyKeepsItsMoment) {
 
   answer(first, Kind::kAcknowledged, 0);
 
-  EXPECT_EQ(before.promised(0, Crash::kPower).most(), 0U);
+  EXPECT_EQ(before.guaranteed(0, Crash::kPower).most(), 0U);
   EXPECT_EQ(promised(Crash::kPower), 1U);
 }
 
@@ -210,7 +210,7 @@ TEST_F(TortureHistory, ARetryOfASequenceBelowTheLogStartMayHaveOtherBytes) {
 
   history_.record(duplicate);
 
-  EXPECT_TRUE(history_.broken().empty());
+  EXPECT_TRUE(history_.violations().empty());
   EXPECT_EQ(log().batches.size(), 1U);
 }
 
@@ -238,7 +238,7 @@ TEST_F(TortureHistory, KeepsNoLastStableOffsetThatATruncationUnderWayWillLower) 
 
   EXPECT_EQ(log().shown.high_watermark, 1);
   EXPECT_EQ(log().shown.last_stable, 0);
-  EXPECT_TRUE(history_.broken().empty());
+  EXPECT_TRUE(history_.violations().empty());
 }
 
 // A retention pass was told to take what it likes below the high watermark, so one that took more
@@ -258,11 +258,11 @@ TEST_F(TortureHistory, LetsRetentionBySizeTakeNoMoreThanItsLimitAllows) {
   history_.record(retention);
   EXPECT_EQ(log().log_start_asked, 2);
   history_.record(event_of(Kind::kDeleted, 2));
-  EXPECT_TRUE(history_.broken().empty());
+  EXPECT_TRUE(history_.violations().empty());
   history_.record(event_of(Kind::kDeleted, 3));
 
-  ASSERT_EQ(history_.broken().size(), 1U);
-  EXPECT_EQ(history_.broken().front().invariant, Invariant::kAcknowledgedLost);
+  ASSERT_EQ(history_.violations().size(), 1U);
+  EXPECT_EQ(history_.violations().front().invariant, Invariant::kAcknowledgedLost);
 }
 
 // A deletion that failed when its checkpoint had its name already may be what a crash leaves, also
@@ -290,7 +290,7 @@ TEST_F(TortureHistory, PromisesNothingWhileALogBeginsAnewAndKnowsItsNewStart) {
   EXPECT_EQ(log().gone.size(), 4U);
   EXPECT_EQ(log().log_start, 50);
   answer(submit(), Kind::kAcknowledged, 50);
-  EXPECT_TRUE(history_.broken().empty());
+  EXPECT_TRUE(history_.violations().empty());
 }
 
 TEST_F(TortureHistory, TellsWhenAWatermarkGoesBackInARunningLog) {
@@ -298,8 +298,8 @@ TEST_F(TortureHistory, TellsWhenAWatermarkGoesBackInARunningLog) {
   show(1);
   show(0);
 
-  ASSERT_FALSE(history_.broken().empty());
-  EXPECT_EQ(history_.broken().front().invariant, Invariant::kWatermarkBack);
+  ASSERT_FALSE(history_.violations().empty());
+  EXPECT_EQ(history_.violations().front().invariant, Invariant::kWatermarkBack);
 }
 
 }  // namespace

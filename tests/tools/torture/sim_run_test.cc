@@ -192,7 +192,7 @@ TEST(SimReplay, TellsWhatBroke) {
   };
   EXPECT_TRUE(has("#1 "));
   EXPECT_TRUE(has("submitted batch 1 "));
-  EXPECT_TRUE(has("BROKEN "));
+  EXPECT_TRUE(has("VIOLATION "));
 }
 
 TEST(SimShrink, LeavesNoOperationThatIsNotNeeded) {

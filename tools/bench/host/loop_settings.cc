@@ -18,7 +18,7 @@
 #include "storage/io/unique_fd.h"
 #include "tools/bench/host/disk_model.h"
 #include "tools/common/text.h"
-#include "tools/torture/disk/packet.h"
+#include "tools/torture/disk/pass_descriptor.h"
 
 namespace oncelog::tools::bench {
 namespace {
@@ -65,31 +65,25 @@ void wait_until_unmounted(const UniqueFd& device) {
 
 }  // namespace
 
-void keep_loop_settings(int channel) {
-  const UniqueFd device = torture::disk::receive_descriptor(channel);
+void keep_loop_settings(const torture::Channel& channel) {
+  const UniqueFd device = torture::disk::receive_descriptor(channel.descriptor());
   if (!device.valid()) return;
   std::vector<QueueSetting> previous;
-  torture::disk::Message reply;
-  if (const Status changed = change_queue_settings(device, previous); !changed.ok()) {
-    reply.fixed.failed = 1;
-    reply.add(to_string(changed.error()));
-  }
-  torture::disk::send_message(channel, reply);
+  const Status changed = change_queue_settings(device, previous);
+  channel.send(changed.ok() ? std::nullopt : std::optional(to_string(changed.error())));
   wait_until_unmounted(device);
   for (const QueueSetting& setting : previous)
     static_cast<void>(write_queue_setting(setting));  // no process is left to report to
 }
 
-Status disable_write_cache(int channel, const std::string& device) {
+Status disable_write_cache(const torture::Channel& channel, const std::string& device) {
   const UniqueFd file(::open(device.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file.valid()) return os_error(errno, "cannot open the loop device", device);
-  std::optional<torture::disk::Message> reply;
-  if (std::vector<std::byte> buffer; torture::disk::send_descriptor(channel, file.get()))
-    reply = torture::disk::receive_message(channel, buffer);
-  if (reply && reply->fixed.failed == 0) return {};
+  std::optional<std::string> failure = "the helper process has exited";
+  if (torture::disk::send_descriptor(channel.descriptor(), file.get())) channel.receive(failure);
+  if (!failure) return {};
   return make_error(ErrorCode::kIo,
-                    text("cannot disable the write cache of {}: {}", device,
-                         reply ? reply->payload_text() : "the helper process has exited"));
+                    text("cannot disable the write cache of {}: {}", device, *failure));
 }
 
 }  // namespace oncelog::tools::bench

@@ -21,9 +21,9 @@
 #include "tools/common/text.h"
 #include "tools/torture/disk/fuse_server.h"
 #include "tools/torture/disk/loop_device.h"
-#include "tools/torture/disk/packet.h"
-#include "tools/torture/disk/protocol.h"
+#include "tools/torture/disk/pass_descriptor.h"
 #include "tools/torture/disk/sandbox.h"
+#include "tools/torture/harness/channel.h"
 
 namespace oncelog::tools::bench {
 
@@ -54,11 +54,11 @@ Status run_detached(const Function& serve) {
 
 /// Runs `serve` as `run_detached` does, with one end of a new channel. Returns the other end.
 template <class Function>
-Result<UniqueFd> connect_to_detached(const Function& serve) {
-  ONCELOG_TRY_ASSIGN(auto channel, rig::make_channel());
+Result<torture::Channel> connect_to_detached(const Function& serve) {
+  ONCELOG_TRY_ASSIGN(auto channel, torture::Channel::make_pair());
   ONCELOG_TRY(run_detached([&] {
-    channel.first.reset();
-    serve(channel.second.get());
+    channel.first = {};
+    serve(channel.second);
   }));
   return std::move(channel.first);
 }
@@ -115,23 +115,23 @@ Result<std::unique_ptr<SlowDisk>> SlowDisk::create(const SlowDiskOptions& option
   disk->control_ = new (shared) DiskControl;
   ONCELOG_TRY_ASSIGN(TemporaryDirectory root, TemporaryDirectory::make("oncelog-slow-disk"));
   disk->root_ = std::filesystem::absolute(root.path());
-  UniqueFd settings_channel;
+  torture::Channel settings_channel;
   if (!options.volatile_cache) {
     ONCELOG_TRY_ASSIGN(settings_channel, connect_to_detached(keep_loop_settings));
   }
-  const auto serve = [&](int channel) {
-    settings_channel.reset();
-    if (UniqueFd connection = rig::receive_descriptor(channel); connection.valid()) {
+  const auto serve = [&](const torture::Channel& channel) {
+    settings_channel = {};
+    if (UniqueFd connection = rig::receive_descriptor(channel.descriptor()); connection.valid()) {
       serve_disk(std::move(connection), static_cast<std::size_t>(options.size_mib) << 20,
                  options.limits, *disk->control_);
     }
     ::rmdir(disk->root_.c_str());
   };
-  ONCELOG_TRY_ASSIGN(const UniqueFd server_channel, connect_to_detached(serve));
+  ONCELOG_TRY_ASSIGN(const torture::Channel server_channel, connect_to_detached(serve));
   root.keep();
   ONCELOG_TRY_ASSIGN(const std::string device,
-                     disk->mount(options.file_system, server_channel.get()));
-  if (!options.volatile_cache) ONCELOG_TRY(disable_write_cache(settings_channel.get(), device));
+                     disk->mount(options.file_system, server_channel.descriptor()));
+  if (!options.volatile_cache) ONCELOG_TRY(disable_write_cache(settings_channel, device));
   return disk;
 }
 

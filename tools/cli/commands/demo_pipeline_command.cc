@@ -1,5 +1,4 @@
 // `oncelog demo pipeline`: read, process, write, exactly once, however often the process is killed.
-#include <sys/wait.h>
 
 #include <chrono>
 #include <cstdio>
@@ -14,12 +13,14 @@
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
-#include "tools/torture/kill/child.h"
+#include "tools/torture/harness/child.h"
 
 namespace oncelog::tools {
 namespace {
 
+using torture::Channel;
 using torture::Child;
+using torture::Received;
 
 struct PipelineArguments {
   std::string directory;
@@ -70,45 +71,49 @@ class PipelineRun {
     return std::chrono::milliseconds(random_() % ms);
   }
 
+  static Result<Child> start(const demo::PipelineLife& life) {
+    return Child::start([&life](const Channel& parent) {
+      return demo::run_pipeline_life(life, [&parent](char event) { parent.send(event); });
+    });
+  }
+
   /// Every fourth life ends while it opens, the others some time after their first transaction.
   Status live_and_die(std::int64_t number) {
     demo::PipelineLife life = next_life();
     life.two_instances = !options_.at_least_once && number % 2 == 1;
-    ONCELOG_TRY_ASSIGN(Child child,
-                       Child::start([&](int bell) { return demo::run_pipeline_life(life, bell); }));
+    ONCELOG_TRY_ASSIGN(Child child, start(life));
     constexpr std::chrono::seconds kPatience{60};
     const bool early = number % 4 == 3;
     bool started = early;
-    auto deadline = Child::Clock::now() + (early ? up_to_ms(30) : kPatience);
+    auto deadline = Channel::Clock::now() + (early ? up_to_ms(30) : kPatience);
     while (true) {
-      char rung = 0;
-      const Child::Heard heard = child.listen(deadline, rung);
-      if (heard == Child::Heard::kGone) {
+      char event = 0;
+      const Received received = child.channel().receive(event, deadline);
+      if (received == Received::kClosed) {
         return make_error(ErrorCode::kIo, "the pipeline process exited unexpectedly");
       }
-      if (heard == Child::Heard::kSilence) {
+      if (received == Received::kTimeout) {
         if (started) return {};  // `child` is killed as it goes
         return make_error(ErrorCode::kIo, "the pipeline made no progress for a minute");
       }
-      count(rung);
+      count(event);
       if (started) continue;
       started = true;
-      deadline = Child::Clock::now() + up_to_ms(60);
+      deadline = Channel::Clock::now() + up_to_ms(60);
     }
   }
 
-  void count(char rung) { ++(rung == 'f' ? report_.fenced : report_.transactions); }
+  void count(char event) { ++(event == 'f' ? report_.fenced : report_.transactions); }
 
   Status finish() {
     demo::PipelineLife life = next_life();
     life.finish = true;
-    ONCELOG_TRY_ASSIGN(Child child,
-                       Child::start([&](int bell) { return demo::run_pipeline_life(life, bell); }));
-    char rung = 0;
-    while (child.listen(Child::Clock::now() + std::chrono::minutes(5), rung) == Child::Heard::kRing)
-      count(rung);
-    const int status = child.wait();
-    if (WIFEXITED(status) && WEXITSTATUS(status) == kExitFine) return {};
+    ONCELOG_TRY_ASSIGN(Child child, start(life));
+    char event = 0;
+    while (child.channel().receive(event, Channel::Clock::now() + std::chrono::minutes(5)) ==
+           Received::kMessage)
+      count(event);
+    if (child.wait().ok()) return {};
     return make_error(ErrorCode::kIo, "the last pipeline did not reach the end of its input");
   }
 

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -86,8 +87,8 @@ struct PipelineCheck {
 Result<PipelineCheck> check_pipeline(const Backend& backend);
 
 /// The process that is killed: writes input and runs pipelines on it, two at times, that fence each
-/// other. Writes to `bell` 'c' for each transaction, 'f' when a pipeline was fenced. With `finish`
-/// it writes no input, processes the rest, closes everything and returns. Exit code.
+/// other. Calls `notify` with 'c' for each transaction, 'f' when a pipeline was fenced. With
+/// `finish` it writes no input, processes the rest, closes everything and returns. Exit code.
 struct PipelineLife {
   std::string directory;
   Guarantee guarantee = Guarantee::kExactlyOnce;
@@ -96,6 +97,6 @@ struct PipelineLife {
   std::uint64_t seed = 0;
   CommitStrategy commit = CommitStrategy::kSharedJournal;
 };
-int run_pipeline_life(const PipelineLife& life, int bell);
+int run_pipeline_life(const PipelineLife& life, const std::function<void(char)>& notify);
 
 }  // namespace oncelog::tools::demo

@@ -23,11 +23,6 @@ constexpr Offset kLeadMax = 2000;  // input that nobody has read yet
 constexpr int kRecordsAtOnce = 20;
 constexpr std::int64_t kPollMs = 20;
 
-void ring(int bell, char what) {
-  // Nobody may listen any more: then this process is about to be killed.
-  static_cast<void>(::write(bell, &what, 1) == 1);
-}
-
 void sleep_ms(std::uint64_t ms) {
   std::this_thread::sleep_for(std::chrono::milliseconds(ms));
 }
@@ -44,7 +39,8 @@ bool is_fenced(const Error& error) {
 
 class Life {
  public:
-  Life(const PipelineLife& life, int bell) : life_(life), bell_(bell) {}
+  Life(const PipelineLife& life, const std::function<void(char)>& notify)
+      : life_(life), notify_(notify) {}
 
   Status run() {
     ONCELOG_TRY_ASSIGN(backend_, open_backend(life_.directory, life_.commit));
@@ -95,7 +91,7 @@ class Life {
     while (true) {
       const Status ended = run_pipeline();
       if (!ended.ok() && !is_fenced(ended.error())) return ended;
-      ring(bell_, 'f');
+      notify_('f');
       sleep_ms(5 + random() % 30);  // let the other one get somewhere
     }
   }
@@ -107,12 +103,12 @@ class Life {
       if (count == 0 && life_.finish) return {};
       if (count == 0) continue;
       read_ += static_cast<Offset>(count);
-      ring(bell_, 'c');
+      notify_('c');
     }
   }
 
   const PipelineLife& life_;
-  const int bell_;
+  const std::function<void(char)>& notify_;
   Backend backend_;
   std::atomic<Offset> written_ = 0;
   std::atomic<Offset> read_ = 0;
@@ -120,8 +116,8 @@ class Life {
 
 }  // namespace
 
-int run_pipeline_life(const PipelineLife& life, int bell) {
-  const Status status = Life(life, bell).run();
+int run_pipeline_life(const PipelineLife& life, const std::function<void(char)>& notify) {
+  const Status status = Life(life, notify).run();
   return status.ok() ? kExitFine : fail(status.error());
 }
 

@@ -1,4 +1,4 @@
-// A broker's load of each partition against the history.
+// Compares each partition, as Kafka would load it, with the history.
 #include "tools/torture/check/broker_check.h"
 
 #include <algorithm>
@@ -42,35 +42,36 @@ class Comparison {
       : number_(number),
         view_(view),
         log_(history.log(number)),
-        promised_(history.promised(number, crash).most()),
+        guaranteed_(history.guaranteed(number, crash).most()),
         crash_(crash),
         replay_(replay),
         out_(out) {}
 
   void run(CheckCounts& checks) {
     if (view_.torn_base_offset) {
-      if (crash_ == Crash::kNone) broke(Invariant::kBrokerLoses, "finds offsets that decrease");
+      if (crash_ == Crash::kNone)
+        add_violation(Invariant::kBrokerLoses, "finds offsets that decrease");
       return;
     }
     if (in_order() || view_.loaded) checks.count(Invariant::kBrokerLoses);
     if (view_.torn_sealed_segment != kNoOffset && in_order()) {
-      broke(Invariant::kBrokerLoses,
-            "drops the segments after torn segment " + std::to_string(view_.torn_sealed_segment));
+      add_violation(Invariant::kBrokerLoses, "drops the segments after torn segment " +
+                                                 std::to_string(view_.torn_sealed_segment));
     }
     if (!view_.wrong_trusted_file.empty())
-      broke(Invariant::kIndexWrong, "trusts a wrong file: " + view_.wrong_trusted_file);
+      add_violation(Invariant::kIndexWrong, "trusts a wrong file: " + view_.wrong_trusted_file);
     if (!view_.loader_error.empty())
-      broke(Invariant::kBrokerLoses, "cannot be asked: " + view_.loader_error);
+      add_violation(Invariant::kBrokerLoses, "cannot be asked: " + view_.loader_error);
     if (!view_.loaded) return;
-    // A broker reads what lies before a segment without indexes, and expects no torn batch there.
+    // Kafka scans the segments before one without indexes, and expects no torn batch in them.
     if (!view_.refused.empty()) {
-      if (in_order()) broke(Invariant::kBrokerLoses, "refuses the log: " + view_.refused);
+      if (in_order()) add_violation(Invariant::kBrokerLoses, "refuses the log: " + view_.refused);
       return;
     }
     if (view_.log_start < log_.log_start && view_.log_start != log_.restarting) {
-      broke(Invariant::kWatermarkBack, "begins the log at offset " +
-                                           std::to_string(view_.log_start) + ", log start was " +
-                                           std::to_string(log_.log_start));
+      add_violation(Invariant::kWatermarkBack,
+                    "begins the log at offset " + std::to_string(view_.log_start) +
+                        ", log start was " + std::to_string(log_.log_start));
     }
     if (!compare_batches()) return;
     checks.count(Invariant::kBrokerShowsAborted);
@@ -78,7 +79,7 @@ class Comparison {
   }
 
  private:
-  void broke(Invariant invariant, const std::string& what) {
+  void add_violation(Invariant invariant, const std::string& what) {
     out_.push_back({invariant, number_, "a broker " + what});
   }
 
@@ -92,19 +93,19 @@ class Comparison {
   LogNumber number_;
   const BrokerView& view_;
   const History::Log& log_;
-  std::size_t promised_;
+  std::size_t guaranteed_;
   Crash crash_;
   Replay& replay_;
   std::vector<Violation>& out_;
   std::size_t view_first_ = 0;
   std::size_t first_ = 0;
   std::size_t count_ = 0;
-  std::vector<std::size_t> places_;  ///< of the broker's batches in the history
-  bool is_cut_short_ = false;        ///< behind them are batches that the history has behind a hole
+  std::vector<std::size_t> places_;  ///< the index in the history of each batch that Kafka serves
+  bool is_cut_short_ = false;        ///< the history has further batches, after a hole
 };
 
-/// From the log start on, the batches are those of the history. Below it, a segment that a crash
-/// took out of its removal may come back without its neighbours.
+/// From the log start on, the batches must be those of the history. Below it, a crash during a
+/// deletion can restore a segment without its neighbours.
 bool Comparison::compare_batches() {
   const auto below = [this](const auto& last_offset) { return last_offset < view_.log_start; };
   while (view_first_ < view_.batches.size() && below(view_.batches[view_first_].last_offset))
@@ -122,27 +123,27 @@ bool Comparison::compare_batches() {
   for (std::size_t i = view_first_; i < view_.batches.size(); ++i) {
     const BrokerView::Batch& batch = view_.batches[i];
     pass_gone(batch.first_offset);
-    // What has become of the batch's records is held against the running log.
+    // The records of a compacted batch are checked in the running log.
     const bool rewritten = batch.last_offset < log_.compacted && count_ < log_.batches.size() &&
                            log_.batches[count_].last_offset() == batch.last_offset;
     const bool same = count_ < log_.batches.size() &&
                       (log_.batches[count_].sent.content == batch.content || rewritten) &&
                       log_.batches[count_].first_offset == batch.first_offset;
-    if (!same && !in_order() && count_ >= promised_) {
+    if (!same && !in_order() && count_ >= guaranteed_) {
       is_cut_short_ = true;
       return true;
     }
     if (!same) {
-      broke(Invariant::kBrokerLoses,
-            "serves something else than was sent at offset " + std::to_string(batch.first_offset));
+      add_violation(Invariant::kBrokerLoses, "serves a batch that was not sent at offset " +
+                                                 std::to_string(batch.first_offset));
       return false;
     }
     places_.push_back(count_++);
   }
   pass_gone(std::numeric_limits<Offset>::max());
-  if (count_ >= promised_) return true;
-  broke(Invariant::kBrokerLoses,
-        "does not serve offset " + std::to_string(log_.batches[count_].first_offset));
+  if (count_ >= guaranteed_) return true;
+  add_violation(Invariant::kBrokerLoses,
+                "does not serve offset " + std::to_string(log_.batches[count_].first_offset));
   return false;
 }
 
@@ -155,30 +156,31 @@ void Comparison::compare_shown() {
         fate == Fate::kCommitted) {
       continue;
     }
-    // What ends it may stand behind the hole.
+    // Its marker may be after the hole.
     if (is_cut_short_ && fate == Fate::kOpen) continue;
-    broke(Invariant::kBrokerShowsAborted, "shows offset " +
-                                              std::to_string(log_.batches[i].first_offset) +
-                                              " of an aborted or open transaction");
+    add_violation(Invariant::kBrokerShowsAborted, "shows offset " +
+                                                      std::to_string(log_.batches[i].first_offset) +
+                                                      " of an aborted or open transaction");
     return;
   }
 }
 
 }  // namespace
 
-/// The configuration is the same over a run but for the time of day, on which what is looked at
-/// here does not depend: only producers without an open transaction expire.
-const BrokerView& BrokerCheck::view_of(const PartitionFiles& partition, const RootFiles& root,
+/// Within a run only the time changes in the configuration. That does not affect this check,
+/// because only producers without an open transaction expire.
+const BrokerView& BrokerCheck::view_of(const PartitionFiles& partition,
+                                       const DataDirFiles& data_dir,
                                        const kafka::LoaderConfig& config, const std::string& name) {
   constexpr std::size_t kSeenMax = 1024;
   const Hash128 hash =
-      partition.hash(root, name + ' ' + std::to_string(config.index_interval_bytes) + ' ' +
-                               std::to_string(config.segment_index_bytes));
+      partition.hash(data_dir, name + ' ' + std::to_string(config.index_interval_bytes) + ' ' +
+                                   std::to_string(config.segment_index_bytes));
   const auto known = seen_.find(hash.high);
   if (known != seen_.end() && known->second.low == hash.low) return known->second.view;
   if (seen_.size() >= kSeenMax) seen_.clear();
   Seen& seen = seen_[hash.high];
-  seen = {hash.low, summary_of(partition.image(root, name), config)};
+  seen = {hash.low, summary_of(partition.image(data_dir, name), config)};
   return seen.view;
 }
 
@@ -187,20 +189,20 @@ std::vector<Violation> BrokerCheck::run(FileSystem& files,
                                         const History& history, const BrokerOptions& options,
                                         CheckCounts& checks) {
   std::vector<Violation> out;
-  std::vector<RootFiles> roots;
+  std::vector<DataDirFiles> data_dir_files;
   for (const std::string& data_dir : data_dirs) {
-    Result<RootFiles> root = RootFiles::read(files, data_dir);
-    if (!root.ok()) {
-      out.push_back(
-          {Invariant::kBrokerLoses, 0, "a data root cannot be read: " + to_string(root.error())});
+    Result<DataDirFiles> read = DataDirFiles::read(files, data_dir);
+    if (!read.ok()) {
+      out.push_back({Invariant::kBrokerLoses, 0,
+                     "a data directory cannot be read: " + to_string(read.error())});
       return out;
     }
-    roots.push_back(std::move(root).value());
+    data_dir_files.push_back(std::move(read).value());
   }
   for (std::size_t n = 0; n < history.logs(); ++n) {
     const auto number = static_cast<LogNumber>(n);
     const std::string name = "t-" + std::to_string(n);
-    // A log is in one of the data directories, or not yet in any that a crash left.
+    // A log is in one of the data directories, or in none if a crash undid its creation.
     std::size_t place = 0;
     Status read;
     for (std::size_t i = 0; i < data_dirs.size() && read.ok(); ++i) {
@@ -214,11 +216,20 @@ std::vector<Violation> BrokerCheck::run(FileSystem& files,
       continue;
     }
     const kafka::LoaderConfig& config = options.configs.at(std::min(n, options.configs.size() - 1));
-    Comparison(number, view_of(partition_, roots.at(place), config, name), history, options.crash,
-               replay_, out)
+    Comparison(number, view_of(partition_, data_dir_files.at(place), config, name), history,
+               options.crash, replay_, out)
         .run(checks);
   }
   return out;
+}
+
+BrokerOptions broker_options_of(const std::vector<LogOptions>& logs, Crash crash,
+                                TimestampMs now_ms) {
+  BrokerOptions options{crash, {}};
+  for (const LogOptions& log : logs)
+    options.configs.push_back(
+        {log.index_interval_bytes, log.segment_index_bytes, now_ms, log.producer_expiration_ms});
+  return options;
 }
 
 std::vector<Violation> check_broker(FileSystem& files, const std::vector<std::string>& data_dirs,

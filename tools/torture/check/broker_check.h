@@ -1,4 +1,4 @@
-// What a broker would make of the directories, held against the history.
+// Checks the data directories as Kafka would load them.
 #pragma once
 
 #include <cstddef>
@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "oncelog/file_system.h"
+#include "oncelog/log_options.h"
 
 #include "tools/torture/check/broker_files.h"
 #include "tools/torture/check/history.h"
@@ -19,11 +20,15 @@ namespace oncelog::torture {
 
 struct BrokerOptions {
   Crash crash = Crash::kPower;
-  /// Of the logs, by number; the last one counts for those behind it.
+  /// By log number. The last one also applies to all further logs.
   std::vector<kafka::LoaderConfig> configs = {kafka::LoaderConfig{}};
 };
 
-/// What matters of a broker's load of one partition directory.
+/// Has Kafka load each log with the log's own settings.
+BrokerOptions broker_options_of(const std::vector<LogOptions>& logs, Crash crash,
+                                TimestampMs now_ms);
+
+/// The result of loading one partition directory as Kafka does.
 struct BrokerView {
   struct Batch {
     Offset first_offset = 0;
@@ -61,7 +66,7 @@ class BrokerCheck {
     std::uint64_t low = 0;
     BrokerView view;
   };
-  const BrokerView& view_of(const PartitionFiles& partition, const RootFiles& root,
+  const BrokerView& view_of(const PartitionFiles& partition, const DataDirFiles& data_dir,
                             const kafka::LoaderConfig& config, const std::string& name);
 
   Replay replay_;

@@ -1,4 +1,4 @@
-// Reading what a broker would look at.
+// Reads the files that Kafka would load.
 #include "tools/torture/check/broker_files.h"
 
 #include <algorithm>
@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t kReadBytes = 4096;
 
-/// Appends the whole file to `out`; how many bytes it has.
+/// Appends the whole file to `out`, and returns its size.
 Result<std::size_t> append_file(FileSystem& files, const std::string& path,
                                 std::vector<std::byte>& out) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
@@ -38,12 +38,12 @@ bool concerns_a_broker(const std::string& name) {
 
 }  // namespace
 
-Result<RootFiles> RootFiles::read(FileSystem& files, const std::string& root) {
-  RootFiles out;
+Result<DataDirFiles> DataDirFiles::read(FileSystem& files, const std::string& data_dir) {
+  DataDirFiles out;
   for (const char* const name : {".kafka_cleanshutdown", "recovery-point-offset-checkpoint",
                                  "log-start-offset-checkpoint"}) {
     std::vector<std::byte> bytes;
-    const Result<std::size_t> count = append_file(files, root + "/" + name, bytes);
+    const Result<std::size_t> count = append_file(files, data_dir + "/" + name, bytes);
     if (count.ok()) {
       out.files.emplace(name, std::move(bytes));
     } else if (count.error().code != ErrorCode::kNotFound) {
@@ -72,7 +72,7 @@ Status PartitionFiles::read(FileSystem& files, const std::string& directory) {
   return {};
 }
 
-Hash128 PartitionFiles::hash(const RootFiles& root, std::string_view facts) const {
+Hash128 PartitionFiles::hash(const DataDirFiles& data_dir, std::string_view facts) const {
   std::vector<std::byte> all;
   const auto add = [&all](std::string_view name, std::uint64_t number) {
     const auto text = std::as_bytes(std::span(name));
@@ -85,17 +85,18 @@ Hash128 PartitionFiles::hash(const RootFiles& root, std::string_view facts) cons
     add(entry.name, entry.bytes);
     add({}, xxh3_64(std::span(bytes_).subspan(entry.begin, entry.bytes)));
   }
-  for (const auto& [name, bytes] : root.files) {
+  for (const auto& [name, bytes] : data_dir.files) {
     add(name, bytes.size());
     all.insert(all.end(), bytes.begin(), bytes.end());
   }
   return xxh3_128(all);
 }
 
-kafka::DirectoryImage PartitionFiles::image(const RootFiles& root, const std::string& name) const {
+kafka::DirectoryImage PartitionFiles::image(const DataDirFiles& data_dir,
+                                            const std::string& name) const {
   kafka::DirectoryImage out;
   out.partition_directory = name;
-  out.root_files = root.files;
+  out.root_files = data_dir.files;
   for (const Entry& entry : entries_) {
     const auto bytes = std::span(bytes_).subspan(entry.begin, entry.bytes);
     out.files.emplace_hint(out.files.end(), entry.name,

@@ -1,4 +1,4 @@
-// The bytes of a partition directory that a broker's load looks at.
+// The files of a partition directory that Kafka loads.
 #pragma once
 
 #include <cstddef>
@@ -13,10 +13,10 @@
 
 namespace oncelog::torture {
 
-/// Files of a data root: those that say how a partition is loaded.
-struct RootFiles {
+/// The files of a data directory that affect how its partitions are loaded.
+struct DataDirFiles {
   kafka::FileMap files;
-  static Result<RootFiles> read(FileSystem& files, const std::string& root);
+  static Result<DataDirFiles> read(FileSystem& files, const std::string& data_dir);
 };
 
 /// Files of a partition directory in one piece of memory, so that reading and hashing them is
@@ -26,9 +26,9 @@ class PartitionFiles {
   /// Replaces the content. An absent directory has no files.
   Status read(FileSystem& files, const std::string& directory);
   bool empty() const { return entries_.empty(); }
-  /// Of names, bytes and `root`, and of `facts`: what a load depends on.
-  Hash128 hash(const RootFiles& root, std::string_view facts) const;
-  kafka::DirectoryImage image(const RootFiles& root, const std::string& name) const;
+  /// Covers everything that a load depends on: names, bytes, `data_dir` and `facts`.
+  Hash128 hash(const DataDirFiles& data_dir, std::string_view facts) const;
+  kafka::DirectoryImage image(const DataDirFiles& data_dir, const std::string& name) const;
 
  private:
   struct Entry {

@@ -1,4 +1,4 @@
-// The checks of a recovered world, log by log.
+// Checks the recovered logs one by one.
 #include "tools/torture/check/check.h"
 
 #include "tools/torture/check/log_check.h"
@@ -9,7 +9,7 @@ CheckResult RecoveryCheck::run(const std::vector<std::shared_ptr<Log>>& logs,
                                const std::vector<Error>& errors, const History& history,
                                const CheckOptions& options) {
   CheckResult out;
-  out.violations = history.broken();
+  out.violations = history.violations();
   out.logs.resize(history.logs());
   for (std::size_t n = 0; n < history.logs(); ++n) {
     const auto number = static_cast<LogNumber>(n);

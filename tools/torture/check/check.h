@@ -1,4 +1,4 @@
-// What must hold of a world after a crash; every broken promise is a Violation.
+// Checks all guarantees of a store's logs after a crash.
 #pragma once
 
 #include <cstddef>
@@ -17,13 +17,12 @@ namespace oncelog::torture {
 
 struct CheckOptions {
   Crash crash = Crash::kPower;
-  /// Logs (bit 0: log 0) of which an injected fault damaged bytes on the disk. One of them may be
-  /// refused with kDamaged, or open with a report that names the damage; silently it may do
-  /// neither: then all that is promised holds.
+  /// One bit for each log that an injected fault corrupted. Such a log may fail to open with
+  /// kDamaged, or report the corruption. If it does neither, all guarantees apply.
   std::uint32_t damaged = 0;
-  /// Snapshots, indexes or the sidecar were lost or spoiled: what they alone told is forgotten.
+  /// Snapshots, indexes or the sidecar were lost or corrupted, with any state that only they held.
   bool derived_lost = false;
-  /// The logs are as a running store has them, with nothing in flight; none was recovered.
+  /// The logs belong to a running store with nothing in flight, and were not just recovered.
   bool running = false;
 };
 
@@ -31,7 +30,7 @@ struct CheckResult {
   std::vector<Violation> violations;
   CheckCounts checks;
   std::vector<RecoveredLog> logs;          ///< by log number
-  std::uint64_t acknowledged_checked = 0;  ///< records that had to be there, and are
+  std::uint64_t acknowledged_checked = 0;  ///< records that had to survive, and did
   bool open_txn = false;                   ///< coverage: some log had an open transaction
   std::size_t segments_most = 0;           ///< coverage: of the log with the most
 };

@@ -1,9 +1,9 @@
-// Events as bytes, and the names of contents.
+// Encodes events, and hashes the content of batches.
 //
 // FORMAT  little-endian: kind, log, batch kind, flags (1 byte each), epoch 2, mark 2, coordinator
 // epoch 4, base sequence 4, records 4, bytes 4, then 8 bytes each: batch, content, producer id,
-// offset, second, third, timestamp, XXH3 of all before it. Flags: 1 transactional, 2 duplicate,
-// 4 durability kDurable, 8 and 16 visibility.
+// offset, second, third, timestamp, XXH3 of all before it. Flags: 1 transactional, 2 duplicate, 4
+// durability kDurable, 8 and 16 visibility.
 #include "tools/torture/check/event.h"
 
 #include <bit>
@@ -94,23 +94,23 @@ std::optional<Event> decode(std::span<const std::byte> bytes) {
   std::uint8_t batch_kind = 0;
   std::uint8_t flags = 0;
   std::uint16_t mark = 0;
-  reader.read(kind);
-  reader.read(event.log);
-  reader.read(batch_kind);
-  reader.read(flags);
-  reader.read(event.epoch);
-  reader.read(mark);
-  reader.read(event.coordinator_epoch);
-  reader.read(event.base_sequence);
-  reader.read(event.records);
-  reader.read(event.bytes);
-  reader.read(event.batch);
-  reader.read(event.content);
-  reader.read(event.producer_id);
-  reader.read(event.offset);
-  reader.read(event.second);
-  reader.read(event.third);
-  reader.read(event.timestamp);
+  reader.get(kind);
+  reader.get(event.log);
+  reader.get(batch_kind);
+  reader.get(flags);
+  reader.get(event.epoch);
+  reader.get(mark);
+  reader.get(event.coordinator_epoch);
+  reader.get(event.base_sequence);
+  reader.get(event.records);
+  reader.get(event.bytes);
+  reader.get(event.batch);
+  reader.get(event.content);
+  reader.get(event.producer_id);
+  reader.get(event.offset);
+  reader.get(event.second);
+  reader.get(event.third);
+  reader.get(event.timestamp);
   const unsigned visibility = flags >> 3U;
   if (mark != kMark || kind > kLastKind || event.log >= kLogsMax ||
       batch_kind > static_cast<std::uint8_t>(BatchKind::kAbort) ||

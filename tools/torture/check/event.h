@@ -1,10 +1,9 @@
-// One thing that a torture world was asked or that it answered; the oracle knows nothing else.
+// A request to a log or its response. The model of the log workload learns only from these.
 //
-// A workload reports events in the order in which they happened. In one process they go straight to
-// a History; a writer that will be killed, or whose disk loses power, sends them encoded to where
-// they survive. A submission is reported before the engine sees it and an answer when the caller
-// has it, so that a history cut anywhere never promises too little of what was submitted nor too
-// much of what was answered.
+// A workload reports events in order, either to a History or through a channel or file that
+// survives its crash. A request is reported before the engine sees it, and a response after the
+// caller has it. So any prefix of the events has every request that may have taken effect, and no
+// acknowledgement that was not given.
 #pragma once
 
 #include <array>
@@ -18,35 +17,34 @@
 
 namespace oncelog::torture {
 
-/// Which partition of the world: "t-<number>".
+/// Identifies the partition "t-<number>".
 using LogNumber = std::uint8_t;
 inline constexpr LogNumber kLogsMax = 16;
 
-/// Names one submission; rises by one in a world, also over its lives. A retry is a submission of
-/// its own.
+/// Identifies one submission, across all processes of a run. A retry gets a new number.
 using BatchNumber = std::uint64_t;
 
 enum class BatchKind : std::uint8_t { kData, kCommit, kAbort };
 
 struct Event {
   enum class Kind : std::uint8_t {
-    kOpened,        ///< a life began: `log` was opened with `durability` and `visibility`
+    kOpened,        ///< a process has opened `log` with `durability` and `visibility`
     kSubmitted,     ///< `batch` is handed to the log
-    kAcknowledged,  ///< `batch` is at `offset`; `durability` says what was promised of it
-    kRefused,       ///< `batch` was answered with an error that promises it was not stored
-    kFailed,        ///< `batch` was answered with an error that promises nothing
-    kTruncating,    ///< everything from `offset` on is to go; unanswered. Not below the log start
+    kAcknowledged,  ///< `batch` is at `offset`, with this `durability`
+    kRefused,       ///< `batch` was rejected, and is certainly not stored
+    kFailed,        ///< `batch` failed, and may or may not be stored
+    kTruncating,    ///< request to truncate to `offset`, which is not below the log start
     kTruncated,
-    /// The log start is to move up to `offset` at most; unanswered. Retention too: then at least
-    /// the last `second` bytes of batches stay.
+    /// Request to raise the log start to at most `offset`. For retention, at least the last
+    /// `second` bytes of batches are kept.
     kDeleting,
     kDeleted,     ///< the log start is at `offset`
     kFlushed,     ///< everything acknowledged so far is durable
     kShown,       ///< readers saw: log start `offset`, high watermark `second`, LSO `third`
     kClosed,      ///< the log was closed cleanly
-    kRestarting,  ///< everything is to go, and the log to begin anew at `offset`; unanswered
+    kRestarting,  ///< request to delete all records and continue at `offset`
     kRestarted,
-    /// From now on what aborted or later batches made useless below `offset` may be gone.
+    /// From now on, aborted and superseded records below `offset` may be removed.
     kCompacting,
     kCompacted,
   };
@@ -76,22 +74,20 @@ struct Event {
 inline constexpr std::size_t kEventBytes = 88;
 using EncodedEvent = std::array<std::byte, kEventBytes>;
 EncodedEvent encode(const Event& event);
-/// The event at the front of `bytes`. Nothing for what is no whole event: a writer may die in the
-/// middle of one.
+/// Decodes the first event. Returns nothing if it is incomplete, as after a crash of its writer.
 std::optional<Event> decode(std::span<const std::byte> bytes);
 
-/// Names what a batch says, wherever it is stored: its bytes from the CRC (byte 17) on, so without
-/// base offset, length, leader epoch and magic. Every batch of a world is different in it, so that
-/// stale bytes never look right; only a retry is the same. A log that changes batches (log append
-/// time, a codec of its own) cannot be checked. 0 for bytes that are too short to be a batch.
+/// A hash of a batch from its CRC (byte 17) on, which does not depend on where it is stored. Only
+/// retries share a hash, so stale bytes never look right. A log that rewrites batches, for log
+/// append time or another codec, cannot be checked. Returns 0 if the bytes are too short for a
+/// batch.
 std::uint64_t content_of(std::span<const std::byte> batch);
 
-/// The event of handing `batch`, a whole valid one, to a log: everything but `log` and `batch` is
-/// read from its bytes.
+/// The kSubmitted event of a valid batch. The caller sets its members `log` and `batch`.
 Event submission_of(std::span<const std::byte> batch);
 
-/// The key of all records of a producer's batches, or of those without producer: few for a log, so
-/// that compaction finds something to do, and known from an event.
+/// The key of all records of a producer. There are few keys, so that compaction has work, and the
+/// model can derive the key from an event.
 constexpr int key_of(ProducerId producer) noexcept {
   return static_cast<int>((producer + 1) % 3);
 }

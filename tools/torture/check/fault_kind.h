@@ -1,4 +1,4 @@
-// The kinds of disk trouble that a simulated run meets, for drawing and for counting them.
+// The kinds of faults that a simulated run injects and counts.
 #pragma once
 
 #include <cstddef>
@@ -10,18 +10,18 @@ namespace oncelog::torture {
 enum class FaultKind : std::uint8_t {
   kWriteError,  ///< EIO
   kReadError,
-  kSyncError,        ///< EIO once, and the pages are clean and gone
+  kSyncError,        ///< EIO once; the dirty pages are marked clean and never written
   kShortWrite,       ///< the rest is written by another call
   kDiskFull,         ///< ENOSPC, until space returns
-  kReadOnly,         ///< EROFS for good
-  kRetried,          ///< EINTR and EAGAIN, seen by nobody
+  kReadOnly,         ///< EROFS from then on
+  kRetried,          ///< EINTR and EAGAIN, which are retried internally
   kCancelled,        ///< ECANCELED, as of a broken link
-  kSlowSync,         ///< a sync hangs while time goes on
+  kSlowSync,         ///< a sync takes a long time
   kClockStep,        ///< the wall clock jumps
-  kBitFlip,          ///< one bit on the disk is another
+  kBitFlip,          ///< one bit on the disk is flipped
   kMisdirected,      ///< a block was written to another place
-  kStaleBlock,       ///< a block is what it was earlier
-  kDerivedLost,      ///< snapshots, indexes or the sidecar are missing, damaged or older
+  kStaleBlock,       ///< a block has its earlier content
+  kDerivedLost,      ///< snapshots, indexes or the sidecar are missing, corrupt or older
   kNoDescriptors,    ///< EMFILE for a while
   kDirectoryFailed,  ///< EIO in one data directory of two
   kStoreDropped,     ///< destroyed without close and reopened in the same process

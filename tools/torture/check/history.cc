@@ -1,4 +1,4 @@
-// Folding events into what the logs owe.
+// Applies events to the model.
 #include "tools/torture/check/history.h"
 
 #include <algorithm>
@@ -14,7 +14,7 @@ void forget(Values& values, std::uint64_t content) {
   values.erase(std::remove(values.begin(), values.end(), content), values.end());
 }
 
-/// From the end: answers concern the last batches.
+/// Searches from the end, because responses are usually for the last batches.
 std::size_t place_of(const std::vector<SentBatch>& batches, BatchNumber number) {
   std::size_t at = batches.size();
   while (at > 0 && batches[at - 1].sent.batch != number)
@@ -22,7 +22,7 @@ std::size_t place_of(const std::vector<SentBatch>& batches, BatchNumber number) 
   return at == 0 ? batches.size() : at - 1;
 }
 
-/// Removes the batches from `count` on as they are known not to be there.
+/// Removes the batches from index `count` on, which are known not to be stored.
 void cut(History::Log& log, std::size_t count) {
   const std::vector<bool> taken = log.taken_by_compaction(log.replay);
   for (std::size_t i = 0; i < taken.size(); ++i)
@@ -33,8 +33,8 @@ void cut(History::Log& log, std::size_t count) {
   log.replay_to(log.batches.size(), log.replay);
 }
 
-/// Whether a duplicate's answer is right although the producer's part below the log start, or all
-/// but its last batch, need not be known: the log holds the same batch there.
+/// Whether the log holds the same batch at the offset of a duplicate's response. The engine may
+/// have forgotten the producer's state below the log start, or all but its last batch.
 bool is_retry_of(const History::Log& log, const Event& sent, Offset original) {
   return std::any_of(log.batches.begin(), log.batches.end(), [&](const SentBatch& batch) {
     return batch.first_offset == original && batch.sent.content == sent.content &&
@@ -42,8 +42,8 @@ bool is_retry_of(const History::Log& log, const Event& sent, Offset original) {
   });
 }
 
-/// What readers are shown while a truncation is unanswered need not stay: a transaction whose
-/// marker goes is open again, so the LSO may fall far below the cut once the log is loaded anew.
+/// Offsets that readers see during a truncation need not survive. A transaction that loses its
+/// marker is open again, so after a reload the LSO may be far below the truncation point.
 void keep_shown_below_truncation(History::Log& log) {
   std::size_t count = log.batches.size();
   while (count > 0 && log.batches[count - 1].last_offset() >= log.truncating)
@@ -61,8 +61,8 @@ void keep_shown_below_truncation(History::Log& log) {
                 kept.open().empty() ? log.shown.last_stable : kept.last_stable()});
 }
 
-/// Where the last `bytes` of batches begin, as a log that deletes whole ones may leave them: the
-/// highest start that retention by size may give it.
+/// The highest log start that retention by size may set if it keeps the last `bytes` in whole
+/// batches.
 Offset kept_from(const History::Log& log, std::int64_t bytes) {
   if (bytes < 0) return log.end;
   for (std::size_t i = log.batches.size(); i-- > 0;) {
@@ -89,13 +89,13 @@ History::Log& History::own(LogNumber number) {
   return *log;
 }
 
-void History::broke(Invariant invariant, LogNumber log, std::string what) {
-  broken_.push_back({invariant, log, std::move(what)});
+void History::add_violation(Invariant invariant, LogNumber log, std::string what) {
+  violations_.push_back({invariant, log, std::move(what)});
 }
 
 void History::count_illegal(const SentBatch& batch) {
-  checks_.count(batch.breach == Breach::kFenced ? Invariant::kFencedWrote
-                                                : Invariant::kSequenceTwice);
+  checks_.count(batch.broken_rule == BrokenRule::kFenced ? Invariant::kFencedWrote
+                                                         : Invariant::kSequenceTwice);
 }
 
 void History::record(const Event& event) {
@@ -122,10 +122,10 @@ void History::record(const Event& event) {
     case Kind::kTruncated:
       return truncated(log, event);
     case Kind::kDeleting:
-      if (log.deleting) log.log_start_doubtful = log.log_start_asked;
+      if (log.deleting) log.log_start_doubtful = log.log_start_requested;
       log.deleting = true;
-      log.log_start_asked =
-          std::max(log.log_start_asked, std::min(event.offset, kept_from(log, event.second)));
+      log.log_start_requested =
+          std::max(log.log_start_requested, std::min(event.offset, kept_from(log, event.second)));
       return;
     case Kind::kDeleted:
       return deleted(log, event);
@@ -151,15 +151,15 @@ void History::record(const Event& event) {
 
 void History::submitted(Log& log, const Event& event) {
   const auto original = log.replay.original_of(event);
-  if (original && original->last_offset >= log.log_start_asked) {
+  if (original && original->last_offset >= log.log_start_requested) {
     log.retries.push_back({event.batch, original->first_offset});
     return;
   }
   SentBatch batch;
   batch.sent = event;
   if (original) batch.original = original->first_offset;
-  if (!original) batch.breach = log.replay.judge(event, log.log_start_asked);
-  if (batch.breach != Breach::kNone) {
+  if (!original) batch.broken_rule = log.replay.rule_broken_by(event, log.log_start_requested);
+  if (batch.broken_rule != BrokenRule::kNone) {
     log.illegal.push_back(batch);
     return;
   }
@@ -173,9 +173,9 @@ void History::submitted(Log& log, const Event& event) {
 
 void History::acknowledged(Log& log, const Event& event) {
   if (log.failed) {
-    broke(Invariant::kAckAfterError, event.log,
-          "batch " + std::to_string(event.batch) + " is acknowledged at offset " +
-              number(event.offset) + " after an append failed");
+    add_violation(Invariant::kAckAfterError, event.log,
+                  "batch " + std::to_string(event.batch) + " is acknowledged at offset " +
+                      number(event.offset) + " after an append failed");
   }
   const auto retry = std::find_if(log.retries.begin(), log.retries.end(),
                                   [&](const Retry& r) { return r.batch == event.batch; });
@@ -190,7 +190,7 @@ void History::acknowledged(Log& log, const Event& event) {
     return;
   }
   const std::size_t at = place_of(log.batches, event.batch);
-  if (at == log.batches.size()) return;  // truncated before its answer came
+  if (at == log.batches.size()) return;  // truncated before its response
   SentBatch& batch = log.batches[at];
   checks_.count(event.duplicate ? Invariant::kRetryMoved : Invariant::kHole);
   const bool is_original = event.offset == batch.original && batch.original != kNoOffset;
@@ -199,13 +199,14 @@ void History::acknowledged(Log& log, const Event& event) {
     return;
   }
   if (event.duplicate) {
-    broke(Invariant::kRetryMoved, event.log,
-          "batch " + std::to_string(event.batch) + " is answered as a duplicate of offset " +
-              number(event.offset) + ", but the log does not hold it");
+    add_violation(Invariant::kRetryMoved, event.log,
+                  "batch " + std::to_string(event.batch) +
+                      " is acknowledged as a duplicate of offset " + number(event.offset) +
+                      ", but the log does not hold it");
   } else if (event.offset != batch.first_offset) {
-    broke(Invariant::kHole, event.log,
-          "batch " + std::to_string(event.batch) + " is acknowledged at offset " +
-              number(event.offset) + ", the next one was " + number(batch.first_offset));
+    add_violation(Invariant::kHole, event.log,
+                  "batch " + std::to_string(event.batch) + " is acknowledged at offset " +
+                      number(event.offset) + ", the next one was " + number(batch.first_offset));
   }
   batch.state = BatchState::kAcknowledged;
   batch.durability = event.durability;
@@ -215,13 +216,13 @@ void History::acknowledged_retry(Log& log, const Event& event, const Retry& retr
   checks_.count(Invariant::kSequenceTwice);
   checks_.count(Invariant::kRetryMoved);
   if (!event.duplicate) {
-    broke(Invariant::kSequenceTwice, event.log,
-          "a retry of offset " + number(retry.original) + " is stored again at offset " +
-              number(event.offset));
+    add_violation(Invariant::kSequenceTwice, event.log,
+                  "a retry of offset " + number(retry.original) + " is stored again at offset " +
+                      number(event.offset));
   } else if (event.offset != retry.original) {
-    broke(Invariant::kRetryMoved, event.log,
-          "a retry of offset " + number(retry.original) + " is answered with offset " +
-              number(event.offset));
+    add_violation(Invariant::kRetryMoved, event.log,
+                  "a retry of offset " + number(retry.original) + " is acknowledged with offset " +
+                      number(event.offset));
   }
   const auto original =
       std::lower_bound(log.batches.begin(), log.batches.end(), retry.original,
@@ -241,12 +242,13 @@ void History::acknowledged_illegal(Log& log, const Event& event, std::size_t at)
   const std::string what = "producer " + number(batch.sent.producer_id) + ", epoch " +
                            number(batch.sent.epoch) + ", sequence " +
                            number(batch.sent.base_sequence);
-  if (batch.breach == Breach::kFenced) {
-    broke(Invariant::kFencedWrote, event.log,
-          what + " is acknowledged at offset " + number(event.offset) + " although it is fenced");
+  if (batch.broken_rule == BrokenRule::kFenced) {
+    add_violation(
+        Invariant::kFencedWrote, event.log,
+        what + " is acknowledged at offset " + number(event.offset) + " although it is fenced");
   } else {
-    broke(Invariant::kSequenceTwice, event.log,
-          what + " is acknowledged at offset " + number(event.offset) + " out of order");
+    add_violation(Invariant::kSequenceTwice, event.log,
+                  what + " is acknowledged at offset " + number(event.offset) + " out of order");
   }
   if (event.duplicate) return;
   batch.state = BatchState::kAcknowledged;
@@ -276,7 +278,7 @@ void History::refused(Log& log, const Event& event) {
   remove(log, at);
 }
 
-/// A batch is not stored after all: those behind it come earlier.
+/// A batch is not stored after all, so the later ones get lower offsets.
 void History::remove(Log& log, std::size_t at) {
   const std::int32_t records = log.batches[at].sent.records;
   log.batches.erase(log.batches.begin() + static_cast<std::ptrdiff_t>(at));
@@ -299,13 +301,13 @@ void History::failed(Log& log, const Event& event) {
 }
 
 void History::deleted(Log& log, const Event& event) {
-  if (event.offset > log.log_start_asked) {
-    broke(Invariant::kAcknowledgedLost, event.log,
-          "the log start was moved to " + number(event.offset) + ", " +
-              number(log.log_start_asked) + " at most was asked for");
+  if (event.offset > log.log_start_requested) {
+    add_violation(Invariant::kAcknowledgedLost, event.log,
+                  "the log start was moved to " + number(event.offset) + ", " +
+                      number(log.log_start_requested) + " at most was asked for");
   }
   log.log_start = std::max(log.log_start, event.offset);
-  log.log_start_asked = std::max(log.log_start, log.log_start_doubtful);
+  log.log_start_requested = std::max(log.log_start, log.log_start_doubtful);
   log.deleting = false;
 }
 
@@ -325,18 +327,19 @@ void History::truncated(Log& log, const Event& event) {
     --count;
   cut(log, count);
   log.raised = std::min(log.raised, event.offset);
-  // A batch that reached over the cut went whole: the next offset is the one asked for.
+  // A batch that spanned the truncation point is removed whole, but the next offset is the
+  // requested one.
   log.end = std::max(event.offset, log.log_start);
 }
 
-/// Until it is answered, any part of the old log may be there from its front on, or nothing; and
-/// the log start is the old one or the new one.
+/// Until the response, any prefix of the old log may remain, and the log start may be the old or
+/// the new one.
 void History::restarting(Log& log, const Event& event) {
   log.restarting = event.offset;
   log.truncating = 0;
   log.truncated = true;
   log.reloaded = true;
-  log.log_start_asked = std::max(log.log_start_asked, event.offset);
+  log.log_start_requested = std::max(log.log_start_requested, event.offset);
   keep_shown_below_truncation(log);
 }
 
@@ -348,7 +351,7 @@ void History::restarted(Log& log, const Event& event) {
   cut(log, 0);
   log.end = event.offset;
   log.log_start = event.offset;
-  log.log_start_asked = event.offset;
+  log.log_start_requested = event.offset;
   log.log_start_doubtful = 0;
   log.deleting = false;
   log.shown = {event.offset, event.offset, event.offset};
@@ -358,9 +361,9 @@ void History::restarted(Log& log, const Event& event) {
 void History::shown(Log& log, const Event& event) {
   const Shown now{event.offset, event.second, event.third};
   const auto back = [&](const char* what, Offset from, Offset to) {
-    broke(Invariant::kWatermarkBack, event.log,
-          std::string(what) + " went back from " + number(from) + " to " + number(to) +
-              " in a running log");
+    add_violation(Invariant::kWatermarkBack, event.log,
+                  std::string(what) + " went back from " + number(from) + " to " + number(to) +
+                      " in a running log");
   };
   checks_.count(Invariant::kWatermarkBack);
   if (now.log_start < log.shown.log_start) back("log start", log.shown.log_start, now.log_start);
@@ -370,14 +373,14 @@ void History::shown(Log& log, const Event& event) {
   if (now.last_stable < log.shown.last_stable) {
     back("last stable offset", log.shown.last_stable, now.last_stable);
   }
-  // Batches that were submitted and not answered count in the log's own view, or not yet.
+  // The log's offsets may or may not include batches without a response.
   const bool settled =
       log.truncating == kNoOffset && !log.failed &&
       (log.batches.empty() || log.batches.back().state == BatchState::kAcknowledged);
   const Offset floor = std::min(now.log_start, now.high_watermark);
   const Offset stable = std::max(log.replay.last_stable(now.high_watermark), floor);
-  // What an embedder has not let through is known to be replayed only as far as the log was
-  // written in this life.
+  // Above the embedder's high watermark, batches are known to be replayed only if this process
+  // wrote them.
   Offset stable_max = stable;
   if (log.visibility == Visibility::kEmbedder) {
     stable_max = std::max(std::min(log.replay.last_stable(), now.high_watermark), floor);
@@ -389,9 +392,9 @@ void History::shown(Log& log, const Event& event) {
   }
   if (settled) checks_.count(Invariant::kLsoWrong);
   if (settled && (now.last_stable < stable || now.last_stable > stable_max)) {
-    broke(Invariant::kLsoWrong, event.log,
-          "last stable offset is " + number(now.last_stable) + ", not " + number(stable) +
-              ", with high watermark " + number(now.high_watermark));
+    add_violation(Invariant::kLsoWrong, event.log,
+                  "last stable offset is " + number(now.last_stable) + ", not " + number(stable) +
+                      ", with high watermark " + number(now.high_watermark));
   }
   log.shown.log_start = std::max(log.shown.log_start, now.log_start);
   log.shown.high_watermark = std::max(log.shown.high_watermark, now.high_watermark);
@@ -410,7 +413,7 @@ void History::all_durable(Log& log) {
   }
 }
 
-History::Promise History::promised(LogNumber number, Crash crash) const {
+History::Guaranteed History::guaranteed(LogNumber number, Crash crash) const {
   const Log& log = *logs_[number];
   const bool power = crash == Crash::kPower;
   std::size_t count = log.batches.size();
@@ -418,18 +421,18 @@ History::Promise History::promised(LogNumber number, Crash crash) const {
     while (count > 0 && log.batches[count - 1].last_offset() >= log.truncating)
       --count;
   }
-  Promise promise;
-  for (promise.acknowledged = count; promise.acknowledged > 0; --promise.acknowledged) {
-    const SentBatch& last = log.batches[promise.acknowledged - 1];
+  Guaranteed guarantee;
+  for (guarantee.acknowledged = count; guarantee.acknowledged > 0; --guarantee.acknowledged) {
+    const SentBatch& last = log.batches[guarantee.acknowledged - 1];
     if (last.state != BatchState::kAcknowledged) continue;
     if (!power || last.durability == Durability::kDurable) break;
   }
-  // Nothing is shown before it is written, so the end of a process takes nothing from readers.
-  if (power && !log.keeps_shown(crash)) return promise;
-  for (promise.shown = count; promise.shown > promise.acknowledged; --promise.shown) {
-    if (log.batches[promise.shown - 1].last_offset() < log.shown.high_watermark) break;
+  // Readers see only written batches, so a kill cannot take anything from them.
+  if (power && !log.keeps_shown(crash)) return guarantee;
+  for (guarantee.shown = count; guarantee.shown > guarantee.acknowledged; --guarantee.shown) {
+    if (log.batches[guarantee.shown - 1].last_offset() < log.shown.high_watermark) break;
   }
-  return promise;
+  return guarantee;
 }
 
 void History::settle(const std::vector<RecoveredLog>& recovered, Crash crash) {
@@ -450,8 +453,8 @@ void History::settle(const std::vector<RecoveredLog>& recovered, Crash crash) {
     log.forgotten = now.forgotten;
     log.forgot = log.forgot || !now.forgotten.empty() || now.index_forgot;
     if (is_known_otherwise) log.replay_to(log.batches.size(), log.replay);
-    // What power left is on the disk. What a dead process left may be in the page cache only, if
-    // the log is one that may serve it from there.
+    // Whatever survives a power loss is durable. After a kill it may be only in the page cache, if
+    // the log may serve it from there.
     const bool durable = crash == Crash::kPower || log.visibility == Visibility::kDurable;
     for (SentBatch& batch : log.batches) {
       const bool known =
@@ -462,7 +465,7 @@ void History::settle(const std::vector<RecoveredLog>& recovered, Crash crash) {
     log.end = now.log_end;
     log.compacted = std::min(log.compacted, now.log_end);
     log.log_start = now.log_start;
-    log.log_start_asked = now.log_start;
+    log.log_start_requested = now.log_start;
     log.log_start_doubtful = 0;
     log.deleting = false;
     log.truncating = kNoOffset;

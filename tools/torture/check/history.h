@@ -1,13 +1,14 @@
-// What the logs of a world were asked for and what they promised: the oracle's memory.
+// The model of the log workload: what each log was sent, and what it must therefore hold.
 //
-// It is folded from events alone and shares no code with the engine. A copy shares the logs that
-// did not change since, so that each crash state can keep the history of its moment.
+// It is built from events alone and shares no code with the engine. A copy shares the unchanged
+// logs with its original, so that each crash state can keep its own history.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "tools/torture/check/event.h"
@@ -16,55 +17,59 @@
 
 namespace oncelog::torture {
 
-/// What happened to the world before it is looked at.
+/// How the previous process ended.
 enum class Crash : std::uint8_t {
   kNone,     ///< closed cleanly
-  kProcess,  ///< the process died, the page cache lived
+  kProcess,  ///< the process was killed, and the page cache survived
   kPower,    ///< power was lost
 };
 
-/// What lies below an offset, which is not above the log start, does not count for this producer:
-/// when the log was loaded no snapshot told of it any more.
+/// The batches of a producer below an offset, at most the log start, that the log has forgotten
+/// because no snapshot covered them when it was loaded.
 struct Forgotten {
   ProducerId producer = kNoProducerId;
   Offset below = 0;
   std::vector<Offset> compacted = {};  ///< last offsets of later batches that no file shows
+  static auto fields(auto& self) { return std::tie(self.producer, self.below, self.compacted); }
   friend bool operator==(const Forgotten&, const Forgotten&) = default;
 };
 
-/// What the recovery of one state left of a log, to be carried into the history when the world goes
-/// on from it, and to be compared with the recovery of the same state crashed again.
+/// A log after recovery. The history continues from it, and a second recovery must reproduce it.
 struct RecoveredLog {
-  bool open = false;  ///< false: refused, as it had to
+  bool open = false;  ///< false if it failed to open, as expected
   Offset log_start = 0;
   Offset log_end = 0;
   Offset high_watermark = 0;
   Offset last_stable = 0;
   std::size_t batches = 0;                ///< how many of History::Log::batches survived
-  std::vector<Forgotten> forgotten = {};  ///< what it does not know any more, and need not
-  bool index_forgot = false;  ///< an aborted index was built of no more than what is left
+  std::vector<Forgotten> forgotten = {};  ///< producer state that it was allowed to lose, and lost
+  bool index_forgot = false;  ///< a transaction index was rebuilt from the remaining batches
+  static auto fields(auto& self) {
+    return std::tie(self.open, self.log_start, self.log_end, self.high_watermark, self.last_stable,
+                    self.batches, self.forgotten, self.index_forgot);
+  }
   friend bool operator==(const RecoveredLog&, const RecoveredLog&) = default;
 };
 
 enum class BatchState : std::uint8_t {
-  kPending,       ///< no answer yet: may be there after a crash or not
-  kAcknowledged,  ///< promised, as `durability` says
-  kUnknown,       ///< answered by an error that promises nothing
+  kPending,       ///< no response yet, so it may or may not survive a crash
+  kAcknowledged,  ///< guaranteed, as `durability` says
+  kUnknown,       ///< failed, and may or may not be stored
 };
 
-/// A batch that may be in the log. Refused ones are not kept: they must not be.
+/// A batch that may be in the log. Rejected ones are not listed, because they must not be.
 struct SentBatch {
   Event sent;  ///< of kind kSubmitted
   BatchState state = BatchState::kPending;
-  Durability durability = Durability::kWritten;  ///< of the answer
-  Breach breach = Breach::kNone;                 ///< the rule that it breaks if it is there
+  Durability durability = Durability::kWritten;  ///< of the acknowledgement
+  BrokenRule broken_rule = BrokenRule::kNone;    ///< the rule that storing it would break
   Offset original = kNoOffset;      ///< it may be a retry of this one below the log start, if known
-  Offset first_offset = kNoOffset;  ///< where it is if all before it are
-  bool superseded = false;  ///< compacted away for the sake of a batch that was truncated since
+  Offset first_offset = kNoOffset;  ///< its offset if all earlier batches are stored
+  bool superseded = false;  ///< compacted away in favour of a batch that was later truncated
   Offset last_offset() const { return first_offset + sent.records - 1; }
 };
 
-/// What readers were shown, the most of each; after a crash what recovery serves.
+/// The highest offsets that readers saw; after a crash, the recovered ones.
 struct Shown {
   Offset log_start = 0;
   Offset high_watermark = 0;
@@ -82,62 +87,63 @@ class History final : public EventSink {
     Durability durability = Durability::kDurable;
     Visibility visibility = Visibility::kDurable;
     bool truncated = false;  ///< ever
-    Offset compacted = 0;    ///< below it data that nobody needs may be gone
-    bool reloaded = false;   ///< by a truncation or a failed append, in this life
-    bool failed = false;     ///< an error that promises nothing was answered in this life
-    /// What readers were shown was only written: the log became one that shows durable offsets
-    /// while it was open, and nothing has synced it since.
+    Offset compacted = 0;    ///< compaction may have removed records below it
+    bool reloaded = false;   ///< by a truncation or a failed append, in this process
+    bool failed = false;     ///< an append failed with an unknown outcome in this process
+    /// Readers saw batches that are only written: the log's visibility was changed to durable while
+    /// it was open, and it was not synced since.
     bool shown_unsynced = false;
-    std::vector<SentBatch> batches;  ///< by offset, from the first on; truncated ones are gone
-    std::vector<SentBatch> illegal;  ///< unanswered and against the rules: to be refused
-    std::vector<Retry> retries;      ///< unanswered; they store nothing
-    Offset end = 0;                  ///< what the next batch gets
-    Offset log_start = 0;            ///< answered
-    Offset log_start_asked = 0;      ///< asked for, maybe unanswered; >= log_start
-    Offset log_start_doubtful = 0;   ///< asked for, and failed: it may be on the disk
-    bool deleting = false;           ///< the last one that was asked for is unanswered
-    Offset truncating = kNoOffset;   ///< an unanswered truncation: any end from there on is right
-    Offset restarting = kNoOffset;   ///< an unanswered new beginning there; truncating to 0, too
+    std::vector<SentBatch> batches;  ///< by offset, without truncated ones
+    std::vector<SentBatch> illegal;  ///< pending batches that must be rejected
+    std::vector<Retry> retries;      ///< pending; they store nothing
+    Offset end = 0;                  ///< the offset of the next batch
+    Offset log_start = 0;            ///< acknowledged
+    Offset log_start_requested = 0;  ///< may still be pending; >= log_start
+    Offset log_start_doubtful = 0;   ///< requested and failed, but possibly stored
+    bool deleting = false;           ///< the last deletion is pending
+    Offset truncating = kNoOffset;   ///< of a pending truncation; any end from here on is valid
+    /// Of a pending truncate_fully, which also sets `truncating` to 0.
+    Offset restarting = kNoOffset;
     Shown shown;
-    /// The highest that the high watermark was shown at; a cut lowers it when it is answered.
+    /// The highest high watermark that readers saw. A truncation lowers it once it is acknowledged.
     Offset raised = 0;
-    std::vector<Forgotten> forgotten;    ///< by what the last recovery left
-    bool forgot = false;                 ///< any recovery left something so
-    Replay replay;                       ///< of `batches`
-    std::vector<std::uint64_t> gone;     ///< contents that were cut or truncated, not sent again
-    std::vector<std::uint64_t> refused;  ///< contents that were refused, not sent again
+    std::vector<Forgotten> forgotten;  ///< by the last recovery
+    bool forgot = false;               ///< some recovery has forgotten producer state
+    Replay replay;                     ///< of `batches`
+    std::vector<std::uint64_t> gone;   ///< hashes of lost or truncated batches that were not resent
+    std::vector<std::uint64_t> refused;  ///< hashes of rejected batches that were not resent
 
-    /// Replays the first `count` batches anew, as far as they count.
+    /// Replays the first `count` batches, except the forgotten ones.
     void replay_to(std::size_t count, Replay& out) const;
-    /// The same with other things forgotten; of kNoProducerId: by everybody.
+    /// The same with another list of forgotten batches, in which kNoProducerId means all producers.
     void replay_to(std::size_t count, const std::vector<Forgotten>& unknown, Replay& out) const;
-    /// For each batch, whether compaction may have taken it, or its records: aborted ones, and
-    /// those with a later one of their key. Empty when the log was never compacted. Uses `memory`.
+    /// For each batch, whether compaction may have removed it or its records, because it is aborted
+    /// or its key has a later record. Empty if the log was never compacted. Overwrites `memory`.
     std::vector<bool> taken_by_compaction(Replay& memory) const;
-    /// Whether the offsets that readers were shown stay over `crash`, by the log's visibility.
+    /// Whether the log's visibility guarantees that the offsets that readers saw survive `crash`.
     bool keeps_shown(Crash crash) const;
-    /// Behind the last of the first `count` batches, and not below `start`.
+    /// The end offset of the first `count` batches, but at least `start`.
     Offset end_of(std::size_t count, Offset start) const;
   };
-  /// How many batches at the front of a log are promised.
-  struct Promise {
-    std::size_t acknowledged = 0;  ///< by answers
-    std::size_t shown = 0;         ///< by what readers saw
+  /// How many of a log's first batches must survive.
+  struct Guaranteed {
+    std::size_t acknowledged = 0;  ///< because they were acknowledged
+    std::size_t shown = 0;         ///< because readers saw them
     std::size_t most() const { return acknowledged > shown ? acknowledged : shown; }
   };
 
   explicit History(std::size_t logs);
-  /// Folds one event. An answer that breaks a promise by itself goes to `broken`.
+  /// A response that violates a guarantee by itself is added to `violations`.
   void record(const Event& event) override;
   const Log& log(LogNumber number) const { return *logs_[number]; }
   std::size_t logs() const { return logs_.size(); }
   /// What must survive `crash`.
-  Promise promised(LogNumber number, Crash crash) const;
-  /// The world goes on from what recovery left: what was unknown is decided for good. Logs that did
-  /// not open stay as they are.
+  Guaranteed guaranteed(LogNumber number, Crash crash) const;
+  /// Continues from the recovered logs, which decide all unknown outcomes. Logs that did not open
+  /// are unchanged.
   void settle(const std::vector<RecoveredLog>& recovered, Crash crash);
-  /// Promises that answers themselves broke, without any crash.
-  const std::vector<Violation>& broken() const { return broken_; }
+  /// Violations by responses alone, without a crash.
+  const std::vector<Violation>& violations() const { return violations_; }
   /// The checks that `record` has made of responses.
   const CheckCounts& checks() const { return checks_; }
 
@@ -158,10 +164,10 @@ class History final : public EventSink {
   void shown(Log& log, const Event& event);
   void all_durable(Log& log);
   void count_illegal(const SentBatch& batch);
-  void broke(Invariant invariant, LogNumber log, std::string what);
+  void add_violation(Invariant invariant, LogNumber log, std::string what);
 
   std::vector<std::shared_ptr<Log>> logs_;
-  std::vector<Violation> broken_;
+  std::vector<Violation> violations_;
   CheckCounts checks_;
 };
 

@@ -1,4 +1,4 @@
-// What the batches of one log amount to, and what may have become of them.
+// Replays the model's batches of one log, and predicts their compaction.
 #include <algorithm>
 #include <array>
 

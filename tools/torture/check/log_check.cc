@@ -1,4 +1,4 @@
-// Reading a recovered log: what is there, in which order, and who may see it.
+// Checks a recovered log's batches, their order and their visibility.
 #include "tools/torture/check/log_check.h"
 
 #include <algorithm>
@@ -18,14 +18,14 @@ LogCheck::LogCheck(LogNumber number, const Log& log, const History& history,
     : number_(number),
       log_(log),
       history_(history.log(number)),
-      promise_(history.promised(number, options.crash)),
+      guarantee_(history.guaranteed(number, options.crash)),
       options_(options),
       buffer_(memory.buffer),
       replay_(memory.replay),
       shorter_(memory.shorter),
       out_(out) {}
 
-void LogCheck::broke(Invariant invariant, std::string what) {
+void LogCheck::add_violation(Invariant invariant, std::string what) {
   out_.violations.push_back({invariant, number_, std::move(what)});
 }
 
@@ -34,7 +34,7 @@ void LogCheck::count_check(Invariant invariant) {
   if (!is_damaged()) out_.checks.count(invariant);
 }
 
-bool LogCheck::damage_is_loud() const {
+bool LogCheck::is_damage_reported() const {
   return is_damaged() && !log_.recovery_report().damage.empty();
 }
 
@@ -49,8 +49,8 @@ void LogCheck::run() {
   check_offsets();
   const bool right = check_batches();
   recovered.batches = count_;
-  // Damage that was reported excuses what is missing, but nothing that is wrong.
-  if (!right || damage_is_loud()) return;
+  // Reported corruption excuses missing data, but not wrong data.
+  if (!right || is_damage_reported()) return;
   check_count();
   check_watermarks();
   check_state();
@@ -62,11 +62,11 @@ void LogCheck::run() {
 void LogCheck::check_offsets() {
   if (offsets_.log_start > offsets_.last_stable || offsets_.last_stable > offsets_.high_watermark ||
       offsets_.high_watermark > offsets_.log_end) {
-    broke(Invariant::kLsoWrong, "log start " + std::to_string(offsets_.log_start) +
-                                    ", last stable offset " + std::to_string(offsets_.last_stable) +
-                                    ", high watermark " + std::to_string(offsets_.high_watermark) +
-                                    " and log end " + std::to_string(offsets_.log_end) +
-                                    " are not in order");
+    add_violation(Invariant::kLsoWrong,
+                  "log start " + std::to_string(offsets_.log_start) + ", last stable offset " +
+                      std::to_string(offsets_.last_stable) + ", high watermark " +
+                      std::to_string(offsets_.high_watermark) + " and log end " +
+                      std::to_string(offsets_.log_end) + " are not in order");
   }
 }
 
@@ -108,9 +108,10 @@ bool LogCheck::read(Isolation isolation, Offset from, Offset end) {
         request.offset = error.offset;
         continue;
       }
-      if (error.code == ErrorCode::kDamaged && damage_is_loud()) return true;
-      broke(Invariant::kAcknowledgedLost,
-            "a fetch at offset " + std::to_string(request.offset) + " fails: " + to_string(error));
+      if (error.code == ErrorCode::kDamaged && is_damage_reported()) return true;
+      add_violation(
+          Invariant::kAcknowledgedLost,
+          "a fetch at offset " + std::to_string(request.offset) + " fails: " + to_string(error));
       return false;
     }
     aborting_.clear();
@@ -118,7 +119,7 @@ bool LogCheck::read(Isolation isolation, Offset from, Offset end) {
     for (const RecordBatchView& batch : page->batches()) {
       if (!take(batch)) return false;
       if (isolation != Isolation::kReadCommitted) continue;
-      // What a consumer does with the list of aborted transactions.
+      // Applies the list of aborted transactions as a consumer does.
       const BatchHeader& header = batch.header();
       for (; aborted < page->aborted().size() &&
              page->aborted()[aborted].first_offset <= header.last_offset();
@@ -135,12 +136,12 @@ bool LogCheck::read(Isolation isolation, Offset from, Offset end) {
       visible_.push_back(count_ - 1);
     }
     if (page->next_offset <= request.offset) {
-      // An embedder may let through a part of a batch: nobody is shown that one.
+      // The embedder's high watermark may be inside a batch, which is then invisible.
       const bool ends_behind =
           count_ < history_.batches.size() && history_.batches[count_].last_offset() >= end;
       if (isolation == Isolation::kReadCommitted && ends_behind) return true;
-      broke(Invariant::kAcknowledgedLost,
-            "a fetch at offset " + std::to_string(request.offset) + " does not move on");
+      add_violation(Invariant::kAcknowledgedLost,
+                    "a fetch at offset " + std::to_string(request.offset) + " makes no progress");
       return false;
     }
     request.offset = page->next_offset;
@@ -148,8 +149,8 @@ bool LogCheck::read(Isolation isolation, Offset from, Offset end) {
   return true;
 }
 
-/// Offsets, producer and sequence never change. Of several records of one key the last stays, of
-/// the batch that a producer wrote last its header at least; a marker without data gets a deadline.
+/// Offsets, producer and sequence never change. Compaction keeps the last record of a key and at
+/// least the header of a producer's last batch, and gives a marker without data a delete horizon.
 bool LogCheck::is_rewritten(const BatchHeader& header) const {
   if (count_ == history_.batches.size()) return false;
   const SentBatch& batch = history_.batches[count_];
@@ -164,7 +165,7 @@ bool LogCheck::is_rewritten(const BatchHeader& header) const {
                                   : header.record_count == 1 && sent.records > 1;
 }
 
-/// The next batch that the log serves; false when it is not the next one of the history.
+/// Returns false if the log's next batch is not the history's next one.
 bool LogCheck::take(const RecordBatchView& batch) {
   const Offset offset = batch.header().base_offset;
   const std::uint64_t content = content_of(batch.bytes());
@@ -186,12 +187,13 @@ bool LogCheck::take(const RecordBatchView& batch) {
     return sent.sent.content == content;
   });
   if (same != batches.end() && same->first_offset == offset) {
-    broke(Invariant::kHole, "offset " + std::to_string(offset) +
-                                " is served, but not what lies before it: " +
-                                std::to_string(batches[count_].first_offset) + " is missing");
+    add_violation(Invariant::kHole,
+                  "offset " + std::to_string(offset) + " is served, but not what lies before it: " +
+                      std::to_string(batches[count_].first_offset) + " is missing");
   } else if (same != batches.end()) {
-    broke(Invariant::kHole, "what was sent as offset " + std::to_string(same->first_offset) +
-                                " is served at offset " + std::to_string(offset));
+    add_violation(Invariant::kHole, "what was sent as offset " +
+                                        std::to_string(same->first_offset) +
+                                        " is served at offset " + std::to_string(offset));
   } else {
     explain_extra(content, offset);
   }
@@ -204,45 +206,48 @@ void LogCheck::explain_extra(std::uint64_t content, Offset offset) {
       std::find_if(history_.illegal.begin(), history_.illegal.end(),
                    [&](const SentBatch& sent) { return sent.sent.content == content; });
   if (illegal != history_.illegal.end()) {
-    const bool fenced = illegal->breach == Breach::kFenced;
-    broke(fenced ? Invariant::kFencedWrote : Invariant::kSequenceTwice,
-          "offset " + std::to_string(offset) + " is from producer " +
-              std::to_string(illegal->sent.producer_id) + ", epoch " +
-              std::to_string(illegal->sent.epoch) + ", sequence " +
-              std::to_string(illegal->sent.base_sequence) +
-              (fenced ? ", which is fenced" : ", out of order"));
+    const bool fenced = illegal->broken_rule == BrokenRule::kFenced;
+    add_violation(fenced ? Invariant::kFencedWrote : Invariant::kSequenceTwice,
+                  "offset " + std::to_string(offset) + " is from producer " +
+                      std::to_string(illegal->sent.producer_id) + ", epoch " +
+                      std::to_string(illegal->sent.epoch) + ", sequence " +
+                      std::to_string(illegal->sent.base_sequence) +
+                      (fenced ? ", which is fenced" : ", out of order"));
   } else if (holds(history_.gone, content)) {
-    broke(Invariant::kCameBack,
-          "offset " + std::to_string(offset) + " holds what was cut away before");
+    add_violation(Invariant::kCameBack,
+                  "offset " + std::to_string(offset) + " holds a batch that was truncated");
   } else if (holds(history_.refused, content)) {
-    broke(Invariant::kCameBack, "offset " + std::to_string(offset) + " holds what was refused");
+    add_violation(Invariant::kCameBack,
+                  "offset " + std::to_string(offset) + " holds a batch that was rejected");
   } else {
-    broke(Invariant::kValueChanged,
-          "offset " + std::to_string(offset) + " holds something else than was sent");
+    add_violation(Invariant::kValueChanged,
+                  "offset " + std::to_string(offset) + " holds a batch that was not sent there");
   }
 }
 
 void LogCheck::check_count() {
   const std::vector<SentBatch>& batches = history_.batches;
-  if (promise_.acknowledged > first_) count_check(Invariant::kAcknowledgedLost);
-  if (promise_.shown > std::max(first_, promise_.acknowledged)) count_check(Invariant::kReadLost);
+  if (guarantee_.acknowledged > first_) count_check(Invariant::kAcknowledgedLost);
+  if (guarantee_.shown > std::max(first_, guarantee_.acknowledged))
+    count_check(Invariant::kReadLost);
   count_check(Invariant::kHole);
-  if (count_ < promise_.acknowledged) {
-    broke(is_damaged() ? Invariant::kDamageSilent : Invariant::kAcknowledgedLost,
-          "acknowledged offset " + std::to_string(batches[count_].first_offset) +
-              " is lost, the log ends at " + std::to_string(offsets_.log_end));
-  } else if (count_ < promise_.shown) {
-    broke(Invariant::kReadLost, "offset " + std::to_string(batches[count_].first_offset) +
-                                    ", which readers were shown, is lost, the log ends at " +
-                                    std::to_string(offsets_.log_end));
+  if (count_ < guarantee_.acknowledged) {
+    add_violation(is_damaged() ? Invariant::kDamageSilent : Invariant::kAcknowledgedLost,
+                  "acknowledged offset " + std::to_string(batches[count_].first_offset) +
+                      " is lost, the log ends at " + std::to_string(offsets_.log_end));
+  } else if (count_ < guarantee_.shown) {
+    add_violation(Invariant::kReadLost,
+                  "offset " + std::to_string(batches[count_].first_offset) +
+                      ", which was visible to readers, is lost, the log ends at " +
+                      std::to_string(offsets_.log_end));
   }
-  for (std::size_t i = first_; i < std::min(count_, promise_.acknowledged); ++i)
+  for (std::size_t i = first_; i < std::min(count_, guarantee_.acknowledged); ++i)
     out_.acknowledged_checked += static_cast<std::uint64_t>(batches[i].sent.records);
   const Offset end = history_.end_of(count_, offsets_.log_start);
   const Offset next = count_ < batches.size() ? batches[count_].first_offset : history_.end;
   if (offsets_.log_end != end && offsets_.log_end != std::max(end, next)) {
-    broke(Invariant::kHole, "the log end is " + std::to_string(offsets_.log_end) +
-                                ", the last batch ends at " + std::to_string(end));
+    add_violation(Invariant::kHole, "the log end is " + std::to_string(offsets_.log_end) +
+                                        ", the last batch ends at " + std::to_string(end));
   }
 }
 
@@ -251,16 +256,17 @@ void LogCheck::check_watermarks() {
   const Shown& shown = history_.shown;
   const auto back = [&](const char* what, Offset from, Offset to) {
     if (to >= from) return;
-    broke(Invariant::kWatermarkBack, std::string(what) + " went back from " + std::to_string(from) +
-                                         " to " + std::to_string(to));
+    add_violation(Invariant::kWatermarkBack, std::string(what) + " went back from " +
+                                                 std::to_string(from) + " to " +
+                                                 std::to_string(to));
   };
-  // A log that begins anew may do so below its start, but what was deleted does not come back.
-  const bool begins_anew = history_.restarting == offsets_.log_start && count_ == first_;
-  if (!begins_anew) back("log start", history_.log_start, offsets_.log_start);
-  if (offsets_.log_start > history_.log_start_asked) {
-    broke(Invariant::kAcknowledgedLost, "log start is " + std::to_string(offsets_.log_start) +
-                                            ", it was moved to " +
-                                            std::to_string(history_.log_start_asked) + " at most");
+  // A truncate_fully may lower the log start, but deleted records must not reappear.
+  const bool restarts = history_.restarting == offsets_.log_start && count_ == first_;
+  if (!restarts) back("log start", history_.log_start, offsets_.log_start);
+  if (offsets_.log_start > history_.log_start_requested) {
+    add_violation(Invariant::kAcknowledgedLost,
+                  "log start is " + std::to_string(offsets_.log_start) + ", it was moved to " +
+                      std::to_string(history_.log_start_requested) + " at most");
   }
   if (history_.keeps_shown(options_.crash)) {
     back("log start", shown.log_start, offsets_.log_start);
@@ -270,21 +276,21 @@ void LogCheck::check_watermarks() {
   if (history_.visibility == Visibility::kEmbedder) {
     const Offset most = std::max(history_.raised, offsets_.log_start);
     if (offsets_.high_watermark > most) {
-      broke(Invariant::kWatermarkBack,
-            "high watermark is " + std::to_string(offsets_.high_watermark) +
-                ", the embedder never raised it above " + std::to_string(most));
+      add_violation(Invariant::kWatermarkBack,
+                    "high watermark is " + std::to_string(offsets_.high_watermark) +
+                        ", the embedder never raised it above " + std::to_string(most));
     }
     return;
   }
-  // It has become a durable log, and what readers had seen before is being synced.
+  // The log has become durable, and batches that readers saw earlier are still being synced.
   if (options_.running && history_.shown_unsynced) return;
   const bool only_durable = options_.running && history_.visibility == Visibility::kDurable;
   const Offset visible = only_durable ? offsets_.durable_end : offsets_.log_end;
   if (offsets_.high_watermark != visible) {
-    broke(Invariant::kLsoWrong,
-          "high watermark is " + std::to_string(offsets_.high_watermark) +
-              (options_.running ? " with nothing in flight" : " behind recovery") +
-              ", the visible end " + std::to_string(visible));
+    add_violation(Invariant::kLsoWrong,
+                  "high watermark is " + std::to_string(offsets_.high_watermark) +
+                      (options_.running ? " with nothing in flight" : " after recovery") +
+                      ", the visible end " + std::to_string(visible));
   }
 }
 
@@ -298,18 +304,18 @@ void LogCheck::check_visible() {
     if (shown) ++at;
     if (batch.last_offset() >= offsets_.last_stable) {
       if (!shown) continue;
-      broke(Invariant::kAbortedVisible, "offset " + std::to_string(batch.first_offset) +
-                                            " is shown above the last stable offset " +
-                                            std::to_string(offsets_.last_stable));
+      add_violation(Invariant::kAbortedVisible, "offset " + std::to_string(batch.first_offset) +
+                                                    " is visible above the last stable offset " +
+                                                    std::to_string(offsets_.last_stable));
       return;
     }
     const Fate fate = replay_.fates()[i].fate;
     if (shown == (fate == Fate::kPlain || fate == Fate::kCommitted)) continue;
     if (!shown && may_be_gone(i)) continue;
-    broke(Invariant::kAbortedVisible,
-          "offset " + std::to_string(batch.first_offset) +
-              (shown ? " of an aborted or open transaction is shown to read-committed"
-                     : " is committed and not shown to read-committed"));
+    add_violation(Invariant::kAbortedVisible,
+                  "offset " + std::to_string(batch.first_offset) +
+                      (shown ? " of an aborted or open transaction is visible to read_committed"
+                             : " is committed and not visible to read_committed"));
     return;
   }
 }
@@ -335,8 +341,8 @@ void LogCheck::check_lookups() {
       continue;
     }
     const std::string what = page.ok() ? "finds another batch" : to_string(page.error());
-    broke(Invariant::kIndexWrong,
-          "a fetch at offset " + std::to_string(request.offset) + ": " + what);
+    add_violation(Invariant::kIndexWrong,
+                  "a fetch at offset " + std::to_string(request.offset) + ": " + what);
     return;
   }
 }
@@ -354,7 +360,7 @@ void LogCheck::check_timestamps() {
     std::size_t expected = first_;
     while (batches[expected].sent.timestamp < wanted)
       ++expected;
-    // Which of its records has the largest timestamp is not known, nor whether it is still there.
+    // The model knows neither which record has the largest timestamp nor whether it remains.
     if (batches[expected].first_offset < offsets_.log_start) continue;
     count_check(Invariant::kIndexWrong);
     const Result<TimestampOffset> found = log_.offset_for_timestamp(wanted, Isolation::kLogEnd);
@@ -362,10 +368,10 @@ void LogCheck::check_timestamps() {
         found->offset <= batches[expected].last_offset() && found->timestamp >= wanted) {
       continue;
     }
-    broke(Invariant::kIndexWrong,
-          "timestamp " + std::to_string(wanted) + " is at offset " +
-              std::to_string(batches[expected].first_offset) + " or just behind, found " +
-              (found.ok() ? std::to_string(found->offset) : to_string(found.error())));
+    add_violation(Invariant::kIndexWrong,
+                  "timestamp " + std::to_string(wanted) + " is at offset " +
+                      std::to_string(batches[expected].first_offset) + " or just after it, found " +
+                      (found.ok() ? std::to_string(found->offset) : to_string(found.error())));
     return;
   }
 }

@@ -1,70 +1,140 @@
-// Values side by side, as they are in memory: for processes of one program that talk to each other.
+// Serializes values as they are laid out in memory, for another process of the same program.
+//
+// It handles trivially copyable types, strings, vectors, optionals, variants, Error and Result.
+// Any other struct lists its members:
+//
+//   static auto fields(auto& self) { return std::tie(self.name, self.values); }
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <cstring>
+#include <optional>
 #include <span>
 #include <string>
-#include <string_view>
+#include <tuple>
 #include <type_traits>
 #include <utility>
+#include <variant>
 #include <vector>
 
+#include "oncelog/result.h"
+
 #include "storage/base/assert.h"
-#include "tools/common/byte_reader.h"
 
 namespace oncelog::torture {
 
 class PackWriter {
  public:
   template <class T>
-  void value(const T& value) {
-    static_assert(std::is_trivially_copyable_v<T>);
-    raw(std::as_bytes(std::span(&value, 1)));
+  void put(const T& value) {
+    if constexpr (std::is_trivially_copyable_v<T>) {
+      const auto raw = std::as_bytes(std::span(&value, 1));
+      bytes_.insert(bytes_.end(), raw.begin(), raw.end());
+    } else {
+      std::apply([this](const auto&... field) { (this->put(field), ...); }, T::fields(value));
+    }
   }
-  void text(std::string_view text) {
-    value(static_cast<std::uint32_t>(text.size()));
-    raw(std::as_bytes(std::span(text)));
+  void put(const std::string& text) { put_range(text); }
+  template <class T>
+  void put(const std::vector<T>& values) {
+    put_range(values);
   }
-  /// Without its length: at the end.
-  void raw(std::span<const std::byte> bytes) {
-    bytes_.insert(bytes_.end(), bytes.begin(), bytes.end());
+  template <class T>
+  void put(const std::optional<T>& value) {
+    put(value.has_value());
+    if (value) put(*value);
   }
+  template <class... T>
+  void put(const std::variant<T...>& value) {
+    put(value.index());
+    std::visit([this](const auto& alternative) { this->put(alternative); }, value);
+  }
+  void put(const Error& error) {
+    put(error.code);
+    put(error.message);
+    put(error.sys_errno);
+    put(error.path);
+    put(error.position);
+    put(error.offset);
+  }
+  template <class T>
+  void put(const Result<T>& result) {
+    put(result.ok());
+    if (result.ok()) return put(*result);
+    put(result.error());
+  }
+
   std::vector<std::byte> take() { return std::exchange(bytes_, {}); }
 
  private:
+  template <class Range>
+  void put_range(const Range& values) {
+    put(values.size());
+    for (const auto& value : values)
+      put(value);
+  }
+
   std::vector<std::byte> bytes_;
 };
 
-/// Takes them in the same order. REQUIRES: they are all there, since the writer was this program.
+/// REQUIRES: the values are read with the types and in the order in which they were written.
 class PackReader {
  public:
-  explicit PackReader(std::span<const std::byte> bytes) : in_(bytes) {}
+  explicit PackReader(std::span<const std::byte> bytes) : bytes_(bytes) {}
+
   template <class T>
-  T value() {
-    static_assert(std::is_trivially_copyable_v<T>);
-    T out{};
-    std::memcpy(&out, take(sizeof(out)).data(), sizeof(out));
-    return out;
+  void get(T& value) {
+    if constexpr (std::is_trivially_copyable_v<T>) {
+      ONCELOG_ASSERT(bytes_.size() >= sizeof value);
+      std::memcpy(&value, bytes_.data(), sizeof value);
+      bytes_ = bytes_.subspan(sizeof value);
+    } else {
+      std::apply([this](auto&... field) { (this->get(field), ...); }, T::fields(value));
+    }
+  }
+  void get(std::string& text) { get_range(text); }
+  template <class T>
+  void get(std::vector<T>& values) {
+    get_range(values);
   }
   template <class T>
-  void read(T& into) {
-    into = value<T>();
+  void get(std::optional<T>& value) {
+    value.reset();
+    if (next<bool>()) value = next<T>();
   }
-  std::string text() {
-    const std::span<const std::byte> bytes = take(value<std::uint32_t>());
-    return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
+  template <class... T>
+  void get(std::variant<T...>& value) {
+    auto index = next<std::size_t>();
+    ((index-- == 0 ? void(value = next<T>()) : void()), ...);
   }
-  std::span<const std::byte> rest() const { return in_.rest(); }
+  void get(Error& error) {
+    get(error.code);
+    get(error.message);
+    get(error.sys_errno);
+    get(error.path);
+    get(error.position);
+    get(error.offset);
+  }
+  template <class T>
+  void get(Result<T>& result) {
+    result = next<bool>() ? Result<T>(next<T>()) : Result<T>(next<Error>());
+  }
 
  private:
-  std::span<const std::byte> take(std::size_t count) {
-    const std::span<const std::byte> taken = in_.bytes(count);
-    ONCELOG_ASSERT(in_.ok());
-    return taken;
+  template <class T>
+  T next() {
+    T value{};
+    get(value);
+    return value;
   }
-  tools::ByteReader in_;
+  template <class Range>
+  void get_range(Range& values) {
+    values.resize(next<std::size_t>());
+    for (auto& value : values)
+      get(value);
+  }
+
+  std::span<const std::byte> bytes_;
 };
 
 }  // namespace oncelog::torture

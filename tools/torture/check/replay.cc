@@ -1,4 +1,4 @@
-// The oracle's replay of batches.
+// The model's replay of batches.
 #include "tools/torture/check/replay.h"
 
 #include <algorithm>
@@ -116,25 +116,25 @@ std::optional<ReplayedBatch> Replay::original_of(const Event& batch) const {
   return std::nullopt;
 }
 
-Breach Replay::judge(const Event& batch, Offset known_from) const {
+BrokenRule Replay::rule_broken_by(const Event& batch, Offset known_from) const {
   const ReplayedProducer* const known = find(batch.producer_id);
-  if (known == nullptr) return Breach::kNone;
+  if (known == nullptr) return BrokenRule::kNone;
   if (batch.batch_kind != BatchKind::kData) {
     const bool known_by_marker = known->marker_offset >= known_from;
     if (known_by_marker && batch.coordinator_epoch < known->coordinator_epoch) {
-      return Breach::kFenced;
+      return BrokenRule::kFenced;
     }
   }
-  if (std::max(known->data_offset, known->marker_offset) < known_from) return Breach::kNone;
-  if (batch.epoch < known->epoch) return Breach::kFenced;
-  if (batch.batch_kind != BatchKind::kData) return Breach::kNone;
+  if (std::max(known->data_offset, known->marker_offset) < known_from) return BrokenRule::kNone;
+  if (batch.epoch < known->epoch) return BrokenRule::kFenced;
+  if (batch.batch_kind != BatchKind::kData) return BrokenRule::kNone;
   if (batch.epoch > known->epoch) {
-    return batch.base_sequence == 0 ? Breach::kNone : Breach::kSequence;
+    return batch.base_sequence == 0 ? BrokenRule::kNone : BrokenRule::kSequence;
   }
-  if (known->batch_count == 0 || known->data_offset < known_from) return Breach::kNone;
+  if (known->batch_count == 0 || known->data_offset < known_from) return BrokenRule::kNone;
   const Sequence last = known->cached().back().last_sequence;
   const auto next = static_cast<Sequence>((std::int64_t{last} + 1) % kSequences);
-  return batch.base_sequence == next ? Breach::kNone : Breach::kSequence;
+  return batch.base_sequence == next ? BrokenRule::kNone : BrokenRule::kSequence;
 }
 
 }  // namespace oncelog::torture

@@ -1,7 +1,7 @@
-// What a log's batches amount to: producers, transactions, last stable offset.
+// Derives producers, transactions and the last stable offset from a log's batches.
 //
-// The oracle's own reading of the rules of replication and replay, which knows batches only as
-// events; it shares nothing with the engine.
+// This is an independent implementation of Kafka's rules. It knows batches only as events, and
+// shares no code with the engine.
 #pragma once
 
 #include <array>
@@ -41,7 +41,7 @@ struct ReplayedTxn {
   ProducerId producer_id = kNoProducerId;
   Offset first_offset = 0;
   Offset last_offset = kNoOffset;  ///< of the marker; none: open
-  Offset last_stable = kNoOffset;  ///< of the marker's moment, as an abort is indexed
+  Offset last_stable = kNoOffset;  ///< when the marker was appended, as in the transaction index
 };
 
 enum class Fate : std::uint8_t { kPlain, kOpen, kCommitted, kAborted, kMarker };
@@ -49,17 +49,17 @@ enum class Fate : std::uint8_t { kPlain, kOpen, kCommitted, kAborted, kMarker };
 /// One per replayed batch; batches of an open transaction are chained from the last to the first.
 struct BatchFate {
   Fate fate = Fate::kPlain;
-  std::int32_t before = -1;  ///< place of the transaction's batch before this one
+  std::int32_t before = -1;  ///< the index of the transaction's previous batch
 };
 
 /// Which rule a batch would break where it is appended.
-enum class Breach : std::uint8_t { kNone, kFenced, kSequence };
+enum class BrokenRule : std::uint8_t { kNone, kFenced, kSequence };
 
 class Replay {
  public:
   /// Forgets everything and keeps the memory.
   void clear();
-  /// The next batch of the log, at its offset. `remembered`: whether it counts for its producer.
+  /// Applies the log's next batch. It changes its producer's state only if it is `remembered`.
   void apply(const Event& batch, Offset first_offset, bool remembered = true);
 
   const std::vector<ReplayedProducer>& producers() const { return producers_; }
@@ -70,13 +70,13 @@ class Replay {
   Offset end() const { return end_; }
   /// The highest possible one: first offset of the oldest open transaction, or the end.
   Offset last_stable() const { return open_.empty() ? end_ : open_.front().first_offset; }
-  /// The same bounded by a high watermark, behind which a marker does not count yet.
+  /// The same with a high watermark, above which markers do not count yet.
   Offset last_stable(Offset high_watermark) const;
 
   /// The batch that `batch` is a retry of, among the last five of its producer.
   std::optional<ReplayedBatch> original_of(const Event& batch) const;
-  /// Judged by what was appended from `known_from` on: what lies below may be forgotten.
-  Breach judge(const Event& batch, Offset known_from) const;
+  /// Considers only batches from `known_from` on, because earlier ones may be forgotten.
+  BrokenRule rule_broken_by(const Event& batch, Offset known_from) const;
 
  private:
   ReplayedProducer& producer(ProducerId id);

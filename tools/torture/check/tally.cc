@@ -1,4 +1,4 @@
-// Adding up.
+// Sums of counts.
 #include "tools/torture/check/tally.h"
 
 #include <utility>

@@ -1,4 +1,4 @@
-// What a run has examined and found: counts, coverage, failures. Adds up over seeds.
+// The counts, coverage and failures of a run. They can be added over seeds.
 #pragma once
 
 #include <array>
@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "tools/torture/check/fault_kind.h"
@@ -14,19 +15,23 @@
 
 namespace oncelog::torture {
 
-/// One broken promise, with what finds it again.
+/// A violation, with the information to reproduce it.
 struct Failure {
   std::uint64_t seed = 0;
   std::uint64_t state = 0;  ///< number of the crash state in the run
-  std::string how;          ///< the cut and what else happened to the disk
+  std::string how;          ///< the crash, and any faults of the disk
   Violation violation;
+
+  static auto fields(auto& self) {
+    return std::tie(self.seed, self.state, self.how, self.violation);
+  }
 };
 
 struct Tally {
-  static constexpr std::size_t kOperationsMax = 512;  ///< more count as so many
+  static constexpr std::size_t kOperationsMax = 512;  ///< higher counts are capped
   static constexpr std::size_t kFailuresMax = 20;     ///< after that, only the first of each seed
 
-  std::uint64_t states = 0;      ///< recovered, and every promise checked
+  std::uint64_t states = 0;      ///< recovered and checked
   std::uint64_t recoveries = 0;  ///< times that the engine opened what a crash left
   std::uint64_t acknowledged_checked = 0;
   std::uint64_t violations = 0;

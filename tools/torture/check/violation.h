@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <tuple>
 
 #include "tools/torture/check/event.h"
 
@@ -83,6 +84,8 @@ struct Violation {
   Invariant invariant = Invariant::kAcknowledgedLost;
   LogNumber log = 0;
   std::string what;  ///< a sentence with the offsets
+
+  static auto fields(auto& self) { return std::tie(self.invariant, self.log, self.what); }
 };
 
 }  // namespace oncelog::torture

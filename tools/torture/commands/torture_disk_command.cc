@@ -1,4 +1,4 @@
-// `oncelog torture disk`: real file systems under power cuts.
+// `oncelog torture disk`: power loss on real file systems.
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -27,7 +27,7 @@ struct TortureDiskArguments {
   std::optional<std::int64_t> seconds;
   std::optional<std::int64_t> seed;
   std::string seeds;
-  std::int64_t lanes = 4;
+  std::int64_t workers = 4;
   bool lie = false;
   bool json = false;
   bool table = false;
@@ -58,8 +58,8 @@ std::optional<DiskReport> plan_of(const std::string& names) {
 }
 
 int exit_code_of(const disk::RunResult& result) {
-  if (!result.trouble.empty()) {
-    print_error(result.trouble);
+  if (!result.problem.empty()) {
+    print_error(result.problem);
     return kExitTrouble;
   }
   const Counts total = result.total();
@@ -76,7 +76,7 @@ Result<disk::RunResult> run_plan(const TortureDiskArguments& options, const Seed
   run.seconds = range.seconds(options.seconds);
   run.seed = range.first;
   run.last_seed = range.last.value_or(run.last_seed);
-  run.lanes = static_cast<std::size_t>(options.lanes);
+  run.workers = static_cast<std::size_t>(options.workers);
   run.lie = options.lie;
   run.table = options.table;
   run.keep = options.keep;
@@ -94,7 +94,7 @@ Result<disk::RunResult> run_plan(const TortureDiskArguments& options, const Seed
       plan.curves[n].emplace_back(seconds,
                                   static_cast<double>(now.of(plan.file_systems[n]).states));
   };
-  return run_lanes(run);
+  return run_workers(run);
 }
 
 void print_report(const TortureDiskArguments& options, const DiskReport& report) {
@@ -102,7 +102,7 @@ void print_report(const TortureDiskArguments& options, const DiskReport& report)
   if (options.json) {
     print_line("{}", to_text(options.table ? disk_table_json(report) : disk_summary_json(report)));
   } else if (report.file_systems.empty()) {
-    return;  // what is skipped was said
+    return;  // the skipped file systems were already reported
   } else if (options.table) {
     print_disk_table(report);
   } else {
@@ -160,7 +160,7 @@ void add_torture_disk(Command& torture) {
             "make the disk ignore its last flushes; data loss must be detected")
       .text("--seeds", options->seeds, kSeedsHelp)
       .number("--seed", options->seed, "seed of the workload and the crash points", 0)
-      .number("--lanes", options->lanes, "number of file systems to test concurrently", 1, 16)
+      .number("--lanes", options->workers, "number of file systems to test concurrently", 1, 16)
       .text("--keep", options->keep,
             "directory for recordings of failures (default: the temporary directory)")
       .text("--replay", options->replay, "check the crash states of a recorded disk")

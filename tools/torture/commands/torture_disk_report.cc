@@ -1,4 +1,4 @@
-// Printing what `torture disk` did.
+// Prints the results of `torture disk`.
 #include "tools/torture/commands/torture_disk_report.h"
 
 #include <string>
@@ -20,8 +20,8 @@ using disk::FileSystemKind;
 
 Json counts_json(const Counts& counts) {
   Json modes = Json::object();
-  for (std::size_t mode = 0; mode < disk::kCutModes; ++mode)
-    modes.set(to_string(static_cast<disk::CutMode>(mode)), counts.by_mode[mode]);
+  for (std::size_t mode = 0; mode < disk::kPowerLossModes; ++mode)
+    modes.set(to_string(static_cast<disk::PowerLossMode>(mode)), counts.by_mode[mode]);
   return Json::object({{"disks", counts.rounds},
                        {"crash_states", counts.states},
                        {"in_recovery", counts.in_recovery},
@@ -217,10 +217,10 @@ torture::HtmlReport disk_html(const DiskReport& report) {
   if (result.cells.empty()) page.tables = {guarantees_table(total.checks), std::move(counts)};
   for (const DiskReport::Skipped& skipped : report.skipped)
     page.facts.push_back({std::string(to_string(skipped.kind)), "skipped: " + skipped.why});
-  for (std::size_t mode = 0; mode < disk::kCutModes; ++mode) {
+  for (std::size_t mode = 0; mode < disk::kPowerLossModes; ++mode) {
     if (total.by_mode[mode] == 0) continue;
     page.faults.push_back(
-        {"power loss: " + std::string(to_string(static_cast<disk::CutMode>(mode))),
+        {"power loss: " + std::string(to_string(static_cast<disk::PowerLossMode>(mode))),
          100.0 * static_cast<double>(total.by_mode[mode]) / static_cast<double>(total.states)});
   }
   if (!result.cells.empty()) page.tables.push_back(kept_table(report));

@@ -13,7 +13,7 @@
 
 namespace oncelog::tools {
 
-/// What was asked for, as far as it can be done here, and what came of it.
+/// The requested file systems that are available here, and the results.
 struct DiskReport {
   struct Skipped {
     torture::disk::FileSystemKind kind;

@@ -55,7 +55,7 @@ void print(const full::Tally& tally) {
 }
 
 int run(const TortureFullArguments& arguments) {
-  if (const auto why = full::why_not_here()) {
+  if (const auto why = full::why_unavailable_here()) {
     print_error("skipped: " + *why);
     if (arguments.json)
       print_line("{}", to_text(Json::object({{"mode", "full"}, {"skipped", true}})));

@@ -70,16 +70,16 @@ std::string title_of(const torture::Failure& failure, std::string_view count) {
               failure.how);
 }
 
-std::vector<HtmlReport::Trouble> failures_of(const Tally& tally) {
-  std::vector<HtmlReport::Trouble> out;
+std::vector<HtmlReport::FailureRow> failures_of(const Tally& tally) {
+  std::vector<HtmlReport::FailureRow> out;
   std::set<std::uint64_t> traced;
   for (const torture::Failure& failure : tally.failures) {
-    HtmlReport::Trouble trouble;
-    trouble.title = title_of(failure, "state");
+    HtmlReport::FailureRow problem;
+    problem.title = title_of(failure, "state");
     if (traced.size() < kTracesMax && traced.insert(failure.seed).second) {
-      trouble.trace = trace_of(failure.seed);
+      problem.trace = trace_of(failure.seed);
     }
-    out.push_back(std::move(trouble));
+    out.push_back(std::move(problem));
   }
   return out;
 }
@@ -130,7 +130,7 @@ HtmlReport kill_html(const torture::KillResult& result,
       {"version", std::string(kVersion)},
       {"kills", text("{} in {:.1f} s, {} per minute", tally.kills, result.seconds,
                      per_minute(tally.kills, result.seconds))},
-      {"crash states", text("{}, in {} directories", tally.states, tally.worlds)},
+      {"crash states", text("{}, in {} directories", tally.states, tally.directories)},
       {"recoveries", text("{}", tally.recoveries)},
       {"acknowledged records checked", text("{}", tally.acknowledged_checked)},
       {"violations", text("{}", tally.violations)},
@@ -140,7 +140,7 @@ HtmlReport kill_html(const torture::KillResult& result,
       {"with the shared journal", percent_text(tally.shared_journal, tally.states)},
       {"closed cleanly in between", text("{}", tally.clean_closes)},
       {"coordinators killed", text("{} times in {} directories, in {} transactions",
-                                   tally.txn_kills, tally.txn_worlds, tally.transactions)}};
+                                   tally.txn_kills, tally.txn_directories, tally.transactions)}};
   curve.emplace_back(result.seconds, static_cast<double>(tally.states));
   report.states = {{"kill", std::move(curve)}};
   report.faults = {{"killed in recovery", percent(tally.in_recovery, tally.kills)},
@@ -148,11 +148,11 @@ HtmlReport kill_html(const torture::KillResult& result,
                    {"killed in close", percent(tally.in_close, tally.kills)}};
   report.tables.push_back(guarantees_table(tally.checks));
   for (const torture::Failure& failure : result.failures) {
-    HtmlReport::Trouble trouble;
-    trouble.title = title_of(failure, "life");
+    HtmlReport::FailureRow problem;
+    problem.title = title_of(failure, "process");
     if (report.failures.size() < kTracesMax)
-      trouble.trace = trace_in(text("{}/seed-{}/trace", directory, failure.seed));
-    report.failures.push_back(std::move(trouble));
+      problem.trace = trace_in(text("{}/seed-{}/trace", directory, failure.seed));
+    report.failures.push_back(std::move(problem));
   }
   return report;
 }

@@ -14,7 +14,7 @@ namespace oncelog::tools {
 /// Failing seeds are run once more for the end of their traces. `curve`: seconds, crash states.
 torture::HtmlReport sim_html(const torture::SeedsResult& result,
                              std::vector<std::pair<double, double>> curve);
-/// `directory`: where the worlds were killed; those that failed left their traces there.
+/// Each failing seed has left its trace under `directory`.
 torture::HtmlReport kill_html(const torture::KillResult& result,
                               std::vector<std::pair<double, double>> curve,
                               const std::string& directory);

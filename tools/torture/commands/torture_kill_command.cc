@@ -54,9 +54,9 @@ Json kill_json(const KillResult& result) {
                                 {"in_load", tally.in_load},
                                 {"in_close", tally.in_close}})},
        {"clean_closes", tally.clean_closes},
-       {"worlds", tally.worlds},
+       {"worlds", tally.directories},
        {"guarantees", guarantees_json(tally.checks)},
-       {"coordinator", Json::object({{"worlds", tally.txn_worlds},
+       {"coordinator", Json::object({{"worlds", tally.txn_directories},
                                      {"kills", tally.txn_kills},
                                      {"shared_journal_kills", tally.txn_journal_kills},
                                      {"transactions", tally.transactions}})},
@@ -76,7 +76,7 @@ void print_kills(const KillResult& result) {
   print_line("kills:                 {} in {:.1f} s: {} in recovery, {} in load, {} in close",
              tally.kills, result.seconds, tally.in_recovery, tally.in_load, tally.in_close);
   print_line("crash states:          {} ({} per minute), in {} directories", tally.states,
-             per_minute(tally.states, result.seconds), tally.worlds);
+             per_minute(tally.states, result.seconds), tally.directories);
   print_line("acknowledged checked:  {} records, same offset, same bytes",
              tally.acknowledged_checked);
   print_line("with open transaction: {:.1f} %, three segments or more: {:.1f} %",
@@ -85,7 +85,7 @@ void print_kills(const KillResult& result) {
              percent(tally.states_after_recovery, tally.states),
              percent(tally.own_thread, tally.states));
   print_line("coordinators killed:   {} times in {} directories, in {} transactions",
-             tally.txn_kills, tally.txn_worlds, tally.transactions);
+             tally.txn_kills, tally.txn_directories, tally.transactions);
   print_line(
       "shared journal:        {:.1f} % of the crash states, {:.1f} % of the coordinator kills",
       percent(tally.shared_journal, tally.states),
@@ -145,7 +145,7 @@ int run_in(const std::string& directory, const TortureKillArguments& options) {
 }
 
 int run(const TortureKillArguments& options) {
-  // The processes that are to use it could only say that they ended.
+  // Fails early, because a child process could not report why io_uring is missing.
   SystemIoOptions ring;
   ring.backend = IoBackend::kUring;
   if (const auto io = make_system_io(ring); !io.ok()) return fail(io.error());

@@ -1,4 +1,4 @@
-// `oncelog torture power`: for those who can pull a real plug.
+// `oncelog torture power`: a test with a real power loss.
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -38,7 +38,7 @@ struct TorturePowerArguments {
   bool json = false;
 };
 
-/// The writer cannot go on: what it would ask of a log could be on the disk and in no record.
+/// The writer must stop, because a further request could reach the disk without being recorded.
 void stop_writing(const Error& error) {
   print_error(error);
   print_error("cannot record acknowledgements; stopped");
@@ -116,7 +116,7 @@ Json verdict_json(const PowerVerdict& verdict, const torture::AckRecord& record)
   for (const PowerVerdict::LogVerdict& log : verdict.logs) {
     lost += log.lost;
     logs.push(Json::object({{"submitted", log.submitted},
-                            {"promised", log.promised},
+                            {"promised", log.guaranteed},
                             {"recovered", log.recovered.batches},
                             {"lost", log.lost},
                             {"log_start", log.recovered.log_start},
@@ -147,7 +147,7 @@ void print_verdict(const PowerVerdict& verdict, const torture::AckRecord& record
     print_line(
         "t-{}:          {} batches sent, {} guaranteed durable, {} recovered, {} durable batches "
         "lost",
-        n, log.submitted, log.promised, log.recovered.batches, log.lost);
+        n, log.submitted, log.guaranteed, log.recovered.batches, log.lost);
   }
   print_line("acknowledged: {} checked, same offset, same bytes", verdict.acknowledged_checked);
   print_line("violations:   {}", verdict.violations.size());

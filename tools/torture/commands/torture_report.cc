@@ -1,4 +1,4 @@
-// Printing what torture did.
+// Prints the results of the simulated modes.
 #include "tools/torture/commands/torture_report.h"
 
 #include <unistd.h>

@@ -10,7 +10,7 @@
 
 namespace oncelog::tools {
 
-/// 0 of nothing.
+/// Returns 0 if `whole` is 0.
 double percent(std::uint64_t part, std::uint64_t whole);
 std::int64_t per_minute(std::uint64_t count, double seconds);
 /// To two decimals.
@@ -23,7 +23,7 @@ void name_seed_on_crash(std::string_view mode, torture::SeedsOptions& seeds);
 Json summary_json(std::string_view mode, const torture::SeedsResult& result);
 void print_summary(const torture::SeedsResult& result);
 
-/// Progress of a long run in one line of a terminal; nothing when stderr is none.
+/// Shows progress in one line on stderr, if that is a terminal.
 class ProgressLine {
  public:
   ProgressLine();

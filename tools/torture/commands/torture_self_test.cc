@@ -34,7 +34,7 @@ struct TortureSelfTestArguments {
   bool json = false;
 };
 
-/// Becomes the program with planted faults; returns only when that fails.
+/// Executes the program with planted faults. Returns only if that fails.
 int run_beside(const TortureSelfTestArguments& options) {
   const std::string program = program_beside(kMutantsProgram);
   std::vector<std::string> words{program,

@@ -1,5 +1,4 @@
 // `oncelog torture txn`: transactions through the coordinator on a simulated machine.
-#include <chrono>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,6 +9,7 @@
 #include "tools/torture/commands/seed_range.h"
 #include "tools/torture/commands/torture_parts.h"
 #include "tools/torture/commands/torture_report.h"
+#include "tools/torture/harness/seed_sequence.h"
 #include "tools/torture/txn/txn_run.h"
 
 namespace oncelog::tools {
@@ -50,27 +50,24 @@ int run(const TortureTxnArguments& arguments) {
   if (!range.ok()) return fail(range.error());
   if (const Status cleared = clear_history(arguments.history); !cleared.ok())
     return fail(cleared.error());
-  using Clock = std::chrono::steady_clock;
-  const auto begin = Clock::now();
-  const auto end = begin + std::chrono::duration<double>(range->seconds(arguments.seconds));
   torture::TxnRunResult all;
   torture::TxnRunOptions options;
   if (arguments.only) options.trace = [](const std::string& line) { print_lines(line); };
-  const std::int64_t count = arguments.only ? 1 : range->count_or(INT64_MAX);
-  std::uint64_t seed = range->first;
-  std::int64_t runs = 0;
-  std::uint64_t first_failing = seed;
-  for (; runs == 0 || (runs < count && Clock::now() < end); ++runs, ++seed) {
-    options.seed = seed;
+  torture::SeedSequence seeds(range->first,
+                              arguments.only ? range->first : range->last.value_or(UINT64_MAX),
+                              range->seconds(arguments.seconds));
+  std::uint64_t first_failing = range->first;
+  while (const std::optional<std::uint64_t> seed = seeds.next()) {
+    options.seed = *seed;
     const torture::TxnRunResult result = torture::run_txn_seed(options);
-    if (all.violations.empty()) first_failing = seed;
+    if (all.violations.empty()) first_failing = *seed;
     all.add(result);
     for (const std::string& what : result.violations)
-      print_error(text("torture txn: seed {}: {}", seed, what));
+      print_error(text("torture txn: seed {}: {}", *seed, what));
   }
   if (arguments.json) {
     print_line("{}", to_text(Json::object({{"mode", "txn"},
-                                           {"seeds", runs},
+                                           {"seeds", seeds.taken()},
                                            {"first_seed", range->first},
                                            {"transactions", all.transactions},
                                            {"commits", all.commits},
@@ -85,7 +82,8 @@ int run(const TortureTxnArguments& arguments) {
     print_line(
         "{} seeds: {} transactions, {} committed; {} crashes; {} late or fenced calls; {} "
         "violations",
-        runs, all.transactions, all.commits, all.crashes, all.refused, all.violations.size());
+        seeds.taken(), all.transactions, all.commits, all.crashes, all.refused,
+        all.violations.size());
     print_line("{} transactions were prepared for a two-phase commit", all.prepared);
     print_line("{} seeds with the shared journal", all.journal_seeds);
     print_journal_use("coordinator", all.by_coordinator);

@@ -114,7 +114,7 @@ void check_without_faults(World& world, sim::Random& random) {
     check_verify(world, log, directories[log]);
 }
 
-store_level::Machine clone_machine(const World& world) {
+Machine clone_machine(const World& world) {
   return {world.machine.disk().clone(), world.machine.clock().wall_ms(), world.run.wrap_io};
 }
 

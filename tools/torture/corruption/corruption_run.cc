@@ -219,12 +219,10 @@ RunResult run_corruption_workload(const RunOptions& options) {
   const RepeatableNumbers repeatable_ids;
   sim::Random random(sim::Random(options.seed ^ 0x726F74U).next());
   const corruption::Setup setup = corruption::draw_setup(random);
-  const MetadataMode metadata =
-      random.percent(40) ? MetadataMode::kJournalled : MetadataMode::kStrict;
+  const bool journalled = random.percent(40);
   Tally tally;
-  corruption::World world(
-      options, setup, tally, corruption::draw_logs(setup, random),
-      {std::make_shared<SimDisk>(metadata), SimClock::kStartMs, options.wrap_io});
+  corruption::World world(options, setup, tally, corruption::draw_logs(setup, random),
+                          Machine(options.wrap_io, journalled));
   world.trace(corruption::describe_setup(setup, options.seed));
   world.history = "the first start";
   corruption::start_and_resume(world, random);

@@ -13,6 +13,9 @@
 namespace oncelog::torture::corruption {
 namespace {
 
+/// The index of the pseudo-operation that a scrub reports between two reads.
+constexpr std::uint64_t kBetweenScrubReads = UINT64_MAX;
+
 /// One call of an operation. Its checks apply to the faults that are present before and after it.
 class Call {
  public:
@@ -173,7 +176,7 @@ void Call::back_up() {
 
 void Call::scrub() {
   const auto on_read = [this](std::int64_t) {
-    if (const auto hook = world_.interference) hook({.path = "scrub"});
+    if (const auto hook = world_.interference) hook({.index = kBetweenScrubReads, .path = {}});
     return true;
   };
   const Result<ScrubReport> report = handle_.scrub({.on_read = on_read});
@@ -219,7 +222,7 @@ bool Call::start(Maintenance operation) {
 bool allows_blocking_call(World& world, std::size_t log, const SimOperation& operation) {
   const bool is_copying =
       operation.path.ends_with(".log") && operation.path.find("-delete/") != std::string::npos;
-  return (is_copying || operation.path == "scrub") &&
+  return (is_copying || operation.index == kBetweenScrubReads) &&
          world.handle(log).wait(0, Isolation::kLogEnd, 0).ok();
 }
 

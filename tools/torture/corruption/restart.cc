@@ -1,5 +1,6 @@
 // Stops the store, and starts it again with or without the corruption.
 #include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "storage/journal/journal_format.h"
 #include "storage/segment/file_names.h"
 #include "tools/torture/corruption/steps.h"
+#include "tools/torture/harness/sim_crash.h"
 
 namespace oncelog::torture::corruption {
 namespace {
@@ -144,7 +146,7 @@ bool open_log(World& world, std::size_t log, sim::Random& random) {
 
 /// Returns false if corruption prevents the start.
 bool try_start(World& world, sim::Random& random) {
-  world.machine.start_process(random.next(), "");
+  world.machine.start_process(random.next());
   const auto store = Store::open(store_options(world));
   if (!store.ok()) {
     world.fail(Invariant::kDoesNotOpen, 0, "the store: " + to_string(store.error()));
@@ -166,16 +168,12 @@ bool try_start(World& world, sim::Random& random) {
 }  // namespace
 
 void crash(World& world, sim::Random& random) {
+  constexpr std::array kModes{PowerCut::kNoneKept, PowerCut::kSubset, PowerCut::kPrefix,
+                              PowerCut::kTorn};
   world.machine.reboot();
-  if (random.percent(40)) {
-    world.trace("  kill");
-    world.machine.disk().kill(random.next());
-  } else {
-    const PowerCut mode = one_of(
-        random, {PowerCut::kNoneKept, PowerCut::kSubset, PowerCut::kPrefix, PowerCut::kTorn});
-    world.trace("  power " + std::string(to_string(mode)));
-    world.machine.disk().power_cut(mode, random.next());
-  }
+  const SimCrash drawn = SimCrash::draw(random, 40, kModes);
+  world.trace("  " + drawn.describe());
+  drawn.apply(world.machine.disk());
   drop_session(world);
 }
 
@@ -209,14 +207,14 @@ void stop_store(World& world, sim::Random& random) {
 
 void run_tool(World& world, sim::Random& random, const std::function<void(FileSystem&)>& tool) {
   if (random.percent(40)) {
-    world.machine.start_process(random.next(), "");
+    world.machine.start_process(random.next());
     world.machine.crash_after(random.below(25U << random.below(5)));
     tool(world.machine.io()->files());
     const bool was_interrupted = world.machine.has_crashed();
     crash(world, random);
     if (!was_interrupted) return;
   }
-  world.machine.start_process(random.next(), "");
+  world.machine.start_process(random.next());
   tool(world.machine.io()->files());
 }
 

@@ -15,7 +15,7 @@ constexpr std::int64_t kResponseMsMax = 60'000;
 }  // namespace
 
 World::World(const RunOptions& options, const Setup& run_setup, Tally& run_tally,
-             Knowledge knowledge, store_level::Machine host)
+             Knowledge knowledge, Machine host)
     : run(options),
       setup(run_setup),
       tally(run_tally),
@@ -59,7 +59,7 @@ void World::expect(bool holds, Invariant invariant, std::size_t log, const std::
 void World::fail(Invariant invariant, std::size_t log, const std::string& what) {
   if (tally.violations > 0) return;  // the models are void after the first
   const std::string text = to_string(known.logs[log].name) + ": " + what;
-  trace("    BROKEN " + std::string(to_string(invariant)) + ' ' + text + " (" + history + ")");
+  trace("    VIOLATION " + std::string(to_string(invariant)) + ' ' + text + " (" + history + ")");
   tally.fail({run.seed,
               tally.corruption_states,
               "corruption workload, " + history,

@@ -17,8 +17,8 @@
 
 #include "tools/torture/corruption/file_faults.h"
 #include "tools/torture/corruption/log_model.h"
+#include "tools/torture/harness/machine.h"
 #include "tools/torture/sim/run.h"
-#include "tools/torture/store/machine.h"
 
 namespace oncelog::torture::corruption {
 
@@ -82,7 +82,7 @@ struct Session {
 class World {
  public:
   World(const RunOptions& options, const Setup& run_setup, Tally& run_tally, Knowledge knowledge,
-        store_level::Machine host);
+        Machine host);
   World(const World&) = delete;
   World& operator=(const World&) = delete;
   ~World();
@@ -115,7 +115,7 @@ class World {
   const Setup& setup;
   Tally& tally;
   Knowledge known;
-  store_level::Machine machine;
+  Machine machine;
   Session session;
   std::vector<std::string> data_dirs{kDataDirs.begin(), kDataDirs.end()};
   std::string history;  ///< how this state came about, for reports

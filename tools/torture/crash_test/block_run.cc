@@ -11,8 +11,8 @@
 #include "tools/torture/crash_test/methods.h"
 #include "tools/torture/disk/folder.h"
 #include "tools/torture/disk/recording.h"
-#include "tools/torture/disk/rig.h"
 #include "tools/torture/disk/sandbox.h"
+#include "tools/torture/disk/test_bed.h"
 
 namespace oncelog::crash_test {
 namespace {
@@ -47,8 +47,8 @@ struct RecordedOutput {
 
 class BlockRun {
  public:
-  BlockRun(Session& session, disk::Rig& rig)
-      : session_(session), options_(session.options()), rig_(rig) {}
+  BlockRun(Session& session, disk::TestBed& bed)
+      : session_(session), options_(session.options()), bed_(bed) {}
 
   /// A quiet file system writes only what the program syncs, so every other one is disturbed.
   Status run() {
@@ -61,8 +61,8 @@ class BlockRun {
                                       "--workload-seconds",
                                       disk::kRecordedBytesMax >> 20U));
       }
-      for (const disk::Cut& cut : draw_cuts(recorded, is_quiet)) {
-        if (!session_.is_over()) ONCELOG_TRY(check_cut(recorded, cut));
+      for (const disk::PowerLoss& loss : draw_power_losses(recorded, is_quiet)) {
+        if (!session_.is_over()) ONCELOG_TRY(check_power_loss(recorded, loss));
       }
     }
     return {};
@@ -71,69 +71,69 @@ class BlockRun {
  private:
   Result<RecordedOutput> record(bool is_quiet) {
     ONCELOG_TRY_ASSIGN(disk::Mounted live,
-                       rig_.mount_new(options_.file_system, rig_.state_directory(),
+                       bed_.mount_new(options_.file_system, bed_.state_directory(),
                                       static_cast<std::uint64_t>(options_.disk_mib) << 20U));
     ONCELOG_TRY(session_.prepare_work());
     disk::Folder root(live.directory());
     root.sync_all();
     ONCELOG_TRY(root.status());
     ONCELOG_TRY_ASSIGN(const OutputFile out, OutputFile::make());
-    ONCELOG_TRY(rig_.control().record_with_output(out.descriptor()));
+    ONCELOG_TRY(bed_.control().record_with_output(out.descriptor()));
     const Deadline expired = deadline_after_first_line(session_.workload_seconds(), out);
     const auto deadline = [&] {
       if (!is_quiet) write_back_randomly(session_.work(), live.directory(), session_.random());
       return expired();
     };
-    ONCELOG_TRY(session_.run_workload(out, deadline, [&] { return rig_.control().stop(); }));
+    ONCELOG_TRY(session_.run_workload(out, deadline, [&] { return bed_.control().stop(); }));
     ONCELOG_TRY(live.unmount());
-    ONCELOG_TRY_ASSIGN(const disk::LogOutline outline, rig_.control().outline(disk::Which::kLive));
+    ONCELOG_TRY_ASSIGN(const disk::LogOutline outline, bed_.control().outline(disk::Which::kLive));
     return RecordedOutput(outline, out.read());
   }
 
   /// The first state has all lines and no unflushed write, which reveals most missing syncs.
-  std::vector<disk::Cut> draw_cuts(const RecordedOutput& recorded, bool is_quiet) {
-    std::vector<disk::Cut> cuts{{recorded.entries(), disk::CutMode::kDrop}};
+  std::vector<disk::PowerLoss> draw_power_losses(const RecordedOutput& recorded, bool is_quiet) {
+    std::vector<disk::PowerLoss> losses{{recorded.entries(), disk::PowerLossMode::kDrop}};
     const std::uint64_t left = options_.states - session_.result().states;
     const std::size_t count = std::min<std::uint64_t>(
         {kStatesPerRecording, 3 * recorded.entries(), is_quiet ? left / 2 : left});
-    while (cuts.size() < count) {
-      const std::ptrdiff_t begin = std::ssize(cuts);
-      for (std::size_t i = 0; i < kStatesPerPass && cuts.size() < count; ++i) {
-        cuts.push_back(
-            disk::draw_cut(recorded.entries(), recorded.flushes, session_.random(), false));
+    while (losses.size() < count) {
+      const std::ptrdiff_t begin = std::ssize(losses);
+      for (std::size_t i = 0; i < kStatesPerPass && losses.size() < count; ++i) {
+        losses.push_back(
+            disk::draw_power_loss(recorded.entries(), recorded.flushes, session_.random(), false));
       }
-      std::ranges::sort(cuts.begin() + begin, cuts.end(), {}, &disk::Cut::at);
+      std::ranges::sort(losses.begin() + begin, losses.end(), {}, &disk::PowerLoss::at);
     }
-    return cuts;
+    return losses;
   }
 
   /// File systems rely on atomic 4 KiB writes for their superblocks.
-  Result<disk::Mounted> mount(disk::Cut cut) const {
-    Result<disk::Mounted> mounted = rig_.mount_crashed(options_.file_system, cut);
+  Result<disk::Mounted> mount(disk::PowerLoss loss) const {
+    Result<disk::Mounted> mounted = bed_.mount_crashed(options_.file_system, loss);
     if (mounted.ok()) return mounted;
-    cut.sector_bytes = disk::kSectorBytesMax;
-    return rig_.mount_crashed(options_.file_system, cut);
+    loss.sector_bytes = disk::kSectorBytesMax;
+    return bed_.mount_crashed(options_.file_system, loss);
   }
 
-  Status check_cut(const RecordedOutput& recorded, const disk::Cut& cut) {
-    const std::string_view lines = recorded.lines_at(cut.at);
+  Status check_power_loss(const RecordedOutput& recorded, const disk::PowerLoss& loss) {
+    const std::string_view lines = recorded.lines_at(loss.at);
     {
-      ONCELOG_TRY_ASSIGN(disk::Mounted state, mount(cut));
+      ONCELOG_TRY_ASSIGN(disk::Mounted state, mount(loss));
       ONCELOG_TRY_ASSIGN(const Verdict verdict, session_.check(lines));
       session_.count_state(verdict, lines,
-                           tools::text("power loss ({}) at event {} of {}", to_string(cut.mode),
-                                       cut.at, recorded.entries()));
+                           tools::text("power loss ({}) at event {} of {}", to_string(loss.mode),
+                                       loss.at, recorded.entries()));
       ONCELOG_TRY(state.unmount());
     }
     if (!session_.result().failure) return {};
-    ONCELOG_TRY_ASSIGN(const disk::Mounted before_check, mount(cut));
+    ONCELOG_TRY_ASSIGN(const disk::Mounted before_check, mount(loss));
     ONCELOG_TRY(copy_directory(session_.work(), session_.kept_state()));
     return session_.keep(lines);
   }
 
   Session& session_;
   const TestOptions& options_;
-  disk::Rig& rig_;
+  disk::TestBed& bed_;
 };
 
 }  // namespace
@@ -145,10 +145,10 @@ std::optional<std::string> why_no_block_recorder(disk::FileSystemKind kind) {
 
 Status test_blocks(Session& session) {
   ONCELOG_TRY_ASSIGN(const disk::ScratchDirectory scratch, disk::ScratchDirectory::make());
-  ONCELOG_TRY_ASSIGN(const auto rig, disk::Rig::make(scratch.path()));
+  ONCELOG_TRY_ASSIGN(const auto bed, disk::TestBed::make(scratch.path()));
   ::chmod(scratch.path().c_str(), 0711);                // a command may switch to another user
-  session.move_work(rig->state_directory() + "/work");  // the root directory has lost+found
-  return BlockRun(session, *rig).run();
+  session.move_work(bed->state_directory() + "/work");  // the root directory has lost+found
+  return BlockRun(session, *bed).run();
 }
 
 }  // namespace oncelog::crash_test

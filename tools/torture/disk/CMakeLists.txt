@@ -3,30 +3,29 @@ pkg_check_modules(oncelog_fuse IMPORTED_TARGET GLOBAL fuse3>=3.12)
 
 target_sources(oncelog_torture PRIVATE
   block_log.cc
-  cut.cc
+  crash_checker.cc
   disks.cc
-  examiner.cc
   failure_history.cc
   file_system.cc
   folder.cc
-  lane.cc
   log_file.cc
   loop_device.cc
-  packet.cc
-  protocol_client.cc
-  protocol_server.cc
+  pass_descriptor.cc
+  power_loss.cc
+  protocol.cc
   recorder.cc
   recording.cc
   report.cc
-  rig.cc
   run.cc
   sandbox.cc
   sparse_disk.cc
   stop.cc
   table.cc
   table_cases.cc
+  test_bed.cc
   txn_rounds.cc
-  world.cc
+  worker.cc
+  workload_settings.cc
   writer.cc)
 if(oncelog_fuse_FOUND)
   target_sources(oncelog_torture PRIVATE fuse_server.cc)

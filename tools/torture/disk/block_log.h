@@ -1,9 +1,8 @@
-// What a disk was asked for, in order: writes with their data, flushes, and marks between them.
+// The requests to a disk in order: writes with their data, flushes, and marks between them.
 //
-// INVARIANTS
-//   A write is here before its completion is seen, and a flush after all writes that were completed
-//   before it was asked for. So of the entries before a moment, the writes before the last flush
-//   are on the disk whatever happens, and each later one may be there, wholly or in part.
+// INVARIANTS  A write is logged before it completes, and a flush after all writes that had
+// completed when it was requested. So after a power loss at any entry, the writes before the last
+// flush are on the disk, and each later one may be there wholly or in part.
 #pragma once
 
 #include <cstddef>
@@ -19,7 +18,7 @@ class BlockLog {
     enum class Kind : std::uint8_t { kWrite, kFlush, kMark };
     Kind kind = Kind::kFlush;
     std::uint64_t offset = 0;      ///< of a write
-    std::vector<std::byte> bytes;  ///< what was written, or what the mark says
+    std::vector<std::byte> bytes;  ///< the written data, or the content of the mark
   };
 
   void add_write(std::uint64_t offset, std::span<const std::byte> bytes);
@@ -31,8 +30,8 @@ class BlockLog {
   const Entry& operator[](std::size_t at) const { return entries_[at]; }
   /// Positions of the flushes, rising.
   const std::vector<std::size_t>& flushes() const { return flushes_; }
-  /// Entries before this one are durable for a disk that stops after `at` entries, and that did
-  /// nothing on the last `ignored` flushes.
+  /// The number of durable entries if power is lost after `at` entries and the disk has ignored its
+  /// last `ignored` flushes.
   std::size_t durable_before(std::size_t at, std::size_t ignored = 0) const;
 
  private:

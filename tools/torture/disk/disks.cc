@@ -13,21 +13,22 @@
 #include "storage/io/os_error.h"
 #include "tools/common/child_process.h"
 #include "tools/torture/disk/fuse_server.h"
-#include "tools/torture/disk/packet.h"
+#include "tools/torture/disk/pass_descriptor.h"
 
 namespace oncelog::torture::disk {
 namespace {
 
 using namespace std::chrono_literals;
 
-/// How long the disks of a process that died are served on, so that the kernel can unmount them.
+/// How long the disks are still served after their client died, so that the kernel can unmount
+/// them.
 constexpr auto kOrphanGrace = 10s;
 
-[[noreturn]] void be_disks(const UniqueFd& connections, std::vector<UniqueFd> channels) {
-  // Ended by its channel: an interrupt from the terminal reaches it before whoever unmounts.
+[[noreturn]] void run_disk_server(const Channel& connections, std::vector<Channel> channels) {
+  // It ends when its channel closes, because Ctrl-C arrives before the client has unmounted.
   std::signal(SIGINT, SIG_IGN);
   std::signal(SIGTERM, SIG_IGN);
-  UniqueFd connection = receive_descriptor(connections.get());
+  UniqueFd connection = receive_descriptor(connections.descriptor());
   if (!connection.valid()) ::_exit(0);
   Recorder recorder;
   const auto unmounted = serve_fuse(std::move(connection), recorder);
@@ -40,17 +41,17 @@ constexpr auto kOrphanGrace = 10s;
 }  // namespace
 
 Result<std::unique_ptr<Disks>> Disks::start() {
-  ONCELOG_TRY_ASSIGN(auto control, make_channel());
-  ONCELOG_TRY_ASSIGN(auto marks, make_channel());
-  ONCELOG_TRY_ASSIGN(auto connections, make_channel());
+  ONCELOG_TRY_ASSIGN(auto control, Channel::make_pair());
+  ONCELOG_TRY_ASSIGN(auto marks, Channel::make_pair());
+  ONCELOG_TRY_ASSIGN(auto connections, Channel::make_pair());
   const auto serve = [&]() -> int {
-    control.first.reset();
-    marks.first.reset();
-    connections.first.reset();
-    std::vector<UniqueFd> channels;
+    control.first = {};
+    marks.first = {};
+    connections.first = {};
+    std::vector<Channel> channels;
     channels.push_back(std::move(control.second));
     channels.push_back(std::move(marks.second));
-    be_disks(connections.second, std::move(channels));
+    run_disk_server(connections.second, std::move(channels));
   };
   ONCELOG_TRY_ASSIGN(const pid_t child,
                      tools::start_child(tools::ChildLifetime::kIndependent, serve));
@@ -61,7 +62,7 @@ Result<std::unique_ptr<Disks>> Disks::start() {
 Status Disks::mount(const std::string& directory) {
   ONCELOG_TRY_ASSIGN(const UniqueFd connection, mount_fuse(directory));
   directory_ = directory;
-  if (!send_descriptor(connections_.get(), connection.get()))
+  if (!send_descriptor(connections_.descriptor(), connection.get()))
     return os_error(errno, "cannot pass a descriptor on", {});
   return {};
 }
@@ -69,9 +70,9 @@ Status Disks::mount(const std::string& directory) {
 Disks::~Disks() {
   static_cast<void>(control_.done().ok());
   if (!directory_.empty()) ::umount2(directory_.c_str(), MNT_DETACH);
-  connections_.reset();
-  control_ = DiskClient(UniqueFd());
-  marks_.reset();
+  connections_ = {};
+  control_ = DiskClient(Channel());
+  marks_ = {};
   tools::wait_for_child(child_);
 }
 

@@ -1,4 +1,4 @@
-// Lanes are separate processes, so a file lock decides which failure is the first.
+// Workers are separate processes, so a file lock decides which failure is the first.
 #include "tools/torture/disk/failure_history.h"
 
 #include <fcntl.h>
@@ -22,8 +22,7 @@ Status export_first_history(const std::string& path, const Recording& recording,
   if (file.st_size > 0) return {};
   std::ofstream out(path);
   HistoryWriter history(out, "disk", failure.seed);
-  const auto cuts = parse_cuts(failure.state);
-  recording.write_events(cuts ? cuts->front().at : recording.size(), history);
+  recording.write_events(failure.log_entries, history);
   history.add("violation", Json::object({{"invariant", failure.invariant},
                                          {"what", failure.what},
                                          {"how", failure.state},

@@ -18,7 +18,7 @@ class Folder {
   /// Creates the file or overwrites it from its start on.
   void write(std::string_view name, std::string_view bytes);
   void append(std::string_view name, std::string_view bytes);
-  /// Past the page cache; sizes and places are whole blocks.
+  /// With O_DIRECT, so sizes and offsets are whole blocks.
   void write_direct(std::string_view name, std::string_view bytes, std::size_t offset, bool synced);
   void allocate(std::string_view name, std::size_t bytes);
   void truncate(std::string_view name, std::size_t bytes);

@@ -1,9 +1,9 @@
-// A recorded disk as a file, so that a crash state that broke a promise can be looked at again.
+// A recorded disk as a file, so that a failing crash state can be examined later.
 //
-// FORMAT  integers are 64 bits, little-endian
-//   magic "oncelog block log 1\n", length and bytes of a note, bytes of a sector and of the disk,
-//   number of pages; each page: its offset, 4,096 bytes; number of entries; each entry: its kind
-//   (0 write, 1 flush, 2 mark), offset, length, bytes; XXH3-64 of everything before.
+// FORMAT  little-endian 64-bit integers. In order: the magic "oncelog block log 1\n"; the length
+// and bytes of a note; the sizes of a sector and of the disk; the number of pages, and the offset
+// and 4,096 bytes of each; the number of entries, and the kind (0 write, 1 flush, 2 mark), offset,
+// length and bytes of each; the XXH3-64 of everything before it.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@
 #include "oncelog/result.h"
 
 #include "tools/torture/disk/block_log.h"
-#include "tools/torture/disk/cut.h"
+#include "tools/torture/disk/power_loss.h"
 #include "tools/torture/disk/sparse_disk.h"
 
 namespace oncelog::torture::disk {
@@ -25,7 +25,7 @@ struct SavedLog {
 };
 
 Status save_log(const std::string& path, const SavedLog& saved);
-/// kCorruptBatch for a file that is no such thing or not all of it.
+/// Fails with kCorruptBatch if the file is invalid or truncated.
 Result<SavedLog> load_log(const std::string& path);
 
 }  // namespace oncelog::torture::disk

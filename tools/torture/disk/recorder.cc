@@ -13,7 +13,7 @@
 
 namespace oncelog::torture::disk {
 
-void Recorder::start_anew(std::uint64_t size_bytes, std::size_t sector_bytes) {
+void Recorder::reset(std::uint64_t size_bytes, std::size_t sector_bytes) {
   const std::lock_guard lock(mutex_);
   sector_bytes_ = sector_bytes;
   recording_ = false;
@@ -23,8 +23,8 @@ void Recorder::start_anew(std::uint64_t size_bytes, std::size_t sector_bytes) {
   base_ = SparseDisk(size_bytes);
   rolled_ = SparseDisk(size_bytes);
   rolled_end_ = 0;
-  cut_ = SparseDisk::over(rolled_);
-  state_ = SparseDisk::over(cut_);
+  loss_ = SparseDisk::over(rolled_);
+  state_ = SparseDisk::over(loss_);
 }
 
 void Recorder::record(UniqueFd output) {
@@ -94,12 +94,13 @@ void Recorder::mark(Which which, std::span<const std::byte> bytes) {
   }
 }
 
-void Recorder::apply(const BlockLog& log, const CutPlan::Piece& piece, SparseDisk& disk) const {
+void Recorder::apply(const BlockLog& log, const PowerLossPlan::Piece& piece,
+                     SparseDisk& disk) const {
   const BlockLog::Entry& entry = log[piece.entry];
   disk.write(entry.offset + piece.begin, std::span(entry.bytes).subspan(piece.begin, piece.bytes));
 }
 
-/// Crash states are visited in the order of the log, mostly: going back starts from the base.
+/// Crash states are mostly visited in log order. Going back restarts from the base.
 void Recorder::roll_to(std::size_t durable) {
   if (durable < rolled_end_) {
     rolled_ = base_.clone();
@@ -111,19 +112,19 @@ void Recorder::roll_to(std::size_t durable) {
   }
 }
 
-void Recorder::crash(const Cut& cut) {
+void Recorder::crash(const PowerLoss& loss) {
   const std::lock_guard lock(mutex_);
-  const CutPlan plan = plan_cut(log_, cut, sector_bytes_);
+  const PowerLossPlan plan = plan_power_loss(log_, loss, sector_bytes_);
   roll_to(plan.durable);
-  cut_ = SparseDisk::over(rolled_);
-  for (const CutPlan::Piece& piece : plan.pieces)
-    apply(log_, piece, cut_);
-  state_ = SparseDisk::over(cut_);
+  loss_ = SparseDisk::over(rolled_);
+  for (const PowerLossPlan::Piece& piece : plan.pieces)
+    apply(log_, piece, loss_);
+  state_ = SparseDisk::over(loss_);
   state_log_.clear();
 }
 
-Status Recorder::crash_into(const Cut& cut, int file) {
-  crash(cut);
+Status Recorder::crash_into(const PowerLoss& loss, int file) {
+  crash(loss);
   const std::lock_guard lock(mutex_);
   if (::ftruncate(file, static_cast<off_t>(live_.size_bytes())) != 0)
     return os_error(errno, "cannot create a state's file", {});
@@ -134,35 +135,35 @@ Status Recorder::crash_into(const Cut& cut, int file) {
       failed = errno == 0 ? EIO : errno;
   };
   rolled_.for_each_page(put);
-  cut_.for_each_page(put);
+  loss_.for_each_page(put);
   if (failed != 0) return os_error(failed, "cannot write a state's file", {});
   return {};
 }
 
-void Recorder::crash_again(const Cut& cut) {
+void Recorder::crash_again(const PowerLoss& loss) {
   const std::lock_guard lock(mutex_);
-  cut_before_ = cut_.clone();
+  cut_before_ = loss_.clone();
   log_before_ = std::exchange(state_log_, {});
-  cut_state(cut);
+  cut_state(loss);
 }
 
-void Recorder::crash_again_otherwise(const Cut& cut) {
+void Recorder::redo_crash_again(const PowerLoss& loss) {
   const std::lock_guard lock(mutex_);
-  cut_ = cut_before_.clone();
+  loss_ = cut_before_.clone();
   state_log_.clear();
-  cut_state(cut);
+  cut_state(loss);
 }
 
-/// Applies what the cut leaves of log_before_.
-void Recorder::cut_state(const Cut& cut) {
-  const CutPlan plan = plan_cut(log_before_, cut, sector_bytes_);
+/// Applies the writes of log_before_ that survive.
+void Recorder::cut_state(const PowerLoss& loss) {
+  const PowerLossPlan plan = plan_power_loss(log_before_, loss, sector_bytes_);
   for (std::size_t entry = 0; entry < plan.durable; ++entry) {
     if (log_before_[entry].kind != BlockLog::Entry::Kind::kWrite) continue;
-    apply(log_before_, {entry, 0, log_before_[entry].bytes.size()}, cut_);
+    apply(log_before_, {entry, 0, log_before_[entry].bytes.size()}, loss_);
   }
-  for (const CutPlan::Piece& piece : plan.pieces)
-    apply(log_before_, piece, cut_);
-  state_ = SparseDisk::over(cut_);
+  for (const PowerLossPlan::Piece& piece : plan.pieces)
+    apply(log_before_, piece, loss_);
+  state_ = SparseDisk::over(loss_);
 }
 
 std::size_t Recorder::log_size(Which which) const {
@@ -193,7 +194,7 @@ Status Recorder::save(const std::string& path, const std::string& note) const {
 
 Result<std::string> Recorder::load(const std::string& path) {
   ONCELOG_TRY_ASSIGN(SavedLog saved, load_log(path));
-  start_anew(saved.base.size_bytes(), saved.sector_bytes);
+  reset(saved.base.size_bytes(), saved.sector_bytes);
   const std::lock_guard lock(mutex_);
   base_ = std::move(saved.base);
   rolled_ = base_.clone();

@@ -1,7 +1,7 @@
-// The two disks that the recording process serves: the live one, whose every write and flush is
-// kept, and the state, which is the live one after a power cut.
+// The two disks of the disk server: the live disk, whose writes and flushes are recorded, and the
+// state, which is the live disk after a power loss.
 //
-// The state is recorded as well, so that the power can go again while something recovers on it.
+// The state is recorded too, so that power can be lost again during a recovery on it.
 //
 // THREADS  any thread; one lock for all.
 #pragma once
@@ -12,13 +12,14 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "oncelog/result.h"
 
 #include "storage/io/unique_fd.h"
 #include "tools/torture/disk/block_log.h"
-#include "tools/torture/disk/cut.h"
+#include "tools/torture/disk/power_loss.h"
 #include "tools/torture/disk/served_disks.h"
 #include "tools/torture/disk/sparse_disk.h"
 
@@ -32,15 +33,16 @@ struct LogOutline {
     BlockLog::Entry::Kind kind = BlockLog::Entry::Kind::kFlush;
     std::uint32_t bytes = 0;  ///< of a write
     std::vector<std::byte> mark;
+
+    static auto fields(auto& self) { return std::tie(self.kind, self.bytes, self.mark); }
   };
   std::vector<Entry> entries;
 };
 
 class Recorder final : public ServedDisks {
  public:
-  /// Both disks are empty and of this size, and write sectors of that size wholly or not at all;
-  /// nothing is recorded yet.
-  void start_anew(std::uint64_t size_bytes, std::size_t sector_bytes);
+  /// Empties both disks and stops recording. Sectors are written atomically.
+  void reset(std::uint64_t size_bytes, std::size_t sector_bytes);
   /// From now on the live disk is recorded, over what it holds now.
   /// If `output` has grown, its size is marked before the next write or flush, and at `stop`.
   /// Such a recording ends by itself once it has `kRecordedBytesMax` of writes.
@@ -52,32 +54,32 @@ class Recorder final : public ServedDisks {
   std::size_t read(Which which, std::uint64_t offset, std::span<std::byte> into) override;
   std::size_t write(Which which, std::uint64_t offset, std::span<const std::byte> from) override;
   void flush(Which which) override;
-  /// A mark stands behind everything that was completed before, and before all that follows.
+  /// Logs a mark after all completed requests and before all later ones.
   void mark(Which which, std::span<const std::byte> bytes);
 
-  /// The state becomes that of the live disk after the cut; its own log is empty again.
-  void crash(const Cut& cut);
+  /// Sets the state to the live disk after the power loss, and clears the state's log.
+  void crash(const PowerLoss& loss);
   /// The same, and the state is written to an empty file, to be used without being recorded.
-  Status crash_into(const Cut& cut, int file);
-  /// The state becomes what a cut of its own log leaves; its log is empty again.
-  void crash_again(const Cut& cut);
-  /// The last `crash_again` is taken back and done with this cut.
-  void crash_again_otherwise(const Cut& cut);
+  Status crash_into(const PowerLoss& loss, int file);
+  /// Applies a power loss to the state's own log, and clears that log.
+  void crash_again(const PowerLoss& loss);
+  /// Undoes the last `crash_again`, and applies this power loss instead.
+  void redo_crash_again(const PowerLoss& loss);
 
   std::size_t log_size(Which which) const;
   /// At most `count` entries from `from` on.
   LogOutline outline(Which which, std::size_t from, std::size_t count) const;
 
-  /// The recording of the live disk as a file, with a note about how it came about; see log_file.h.
+  /// Saves the recording of the live disk with a description; see log_file.h.
   Status save(const std::string& path, const std::string& note) const;
   /// Returns the note. The recording is stopped.
   Result<std::string> load(const std::string& path);
 
  private:
-  void apply(const BlockLog& log, const CutPlan::Piece& piece, SparseDisk& disk) const;
+  void apply(const BlockLog& log, const PowerLossPlan::Piece& piece, SparseDisk& disk) const;
   void mark_output();
   void roll_to(std::size_t durable);
-  void cut_state(const Cut& cut);
+  void cut_state(const PowerLoss& loss);
   const BlockLog& log_of(Which which) const { return which == Which::kLive ? log_ : state_log_; }
 
   mutable std::mutex mutex_;
@@ -91,10 +93,10 @@ class Recorder final : public ServedDisks {
   BlockLog log_;       // since then
   SparseDisk rolled_;  // base_ with the writes of log_ before rolled_end_
   std::size_t rolled_end_ = 0;
-  SparseDisk cut_;    // over rolled_: the pieces that the cut kept behind it
-  SparseDisk state_;  // over cut_: what was written to the state since
+  SparseDisk loss_;   // over rolled_: the later pieces that survived
+  SparseDisk state_;  // over loss_: what was written to the state since
   BlockLog state_log_;
-  SparseDisk cut_before_;  // cut_ and state_log_ before the last crash_again
+  SparseDisk cut_before_;  // loss_ and state_log_ before the last crash_again
   BlockLog log_before_;
 };
 

@@ -29,7 +29,7 @@ void Recording::add(std::size_t at, const LogOutline::Entry& entry) {
       } else if (mark.txn_event) {
         txns_.add(at, *std::move(mark.txn_event));
       } else {
-        complaints_.push_back(std::move(mark.complaint));
+        violations_.push_back(std::move(mark.violation));
       }
       break;
     }
@@ -45,29 +45,30 @@ void Recording::write_events(std::size_t at, HistoryWriter& history) const {
   }
 }
 
-CutMode draw_mode(sim::Random& random) {
-  constexpr std::array<CutMode, 8> kModes{CutMode::kDrop,   CutMode::kPrefix, CutMode::kTorn,
-                                          CutMode::kTorn,   CutMode::kSubset, CutMode::kSubset,
-                                          CutMode::kSubset, CutMode::kSubset};
+PowerLossMode draw_mode(sim::Random& random) {
+  constexpr std::array<PowerLossMode, 8> kModes{PowerLossMode::kDrop,   PowerLossMode::kPrefix,
+                                                PowerLossMode::kTorn,   PowerLossMode::kTorn,
+                                                PowerLossMode::kSubset, PowerLossMode::kSubset,
+                                                PowerLossMode::kSubset, PowerLossMode::kSubset};
   return kModes[random.below(kModes.size())];
 }
 
-Cut Recording::draw_cut(sim::Random& random, bool lie) const {
-  return disk::draw_cut(entries_, flushes_, random, lie);
+PowerLoss Recording::draw_power_loss(sim::Random& random, bool lie) const {
+  return disk::draw_power_loss(entries_, flushes_, random, lie);
 }
 
-Cut draw_cut(std::size_t entries, const std::vector<std::size_t>& flushes, sim::Random& random,
-             bool lie) {
-  Cut cut;
-  cut.mode = lie ? CutMode::kLie : draw_mode(random);
-  cut.seed = random.below(1'000'000);
-  cut.at = random.below(entries + 1);
+PowerLoss draw_power_loss(std::size_t entries, const std::vector<std::size_t>& flushes,
+                          sim::Random& random, bool lie) {
+  PowerLoss loss;
+  loss.mode = lie ? PowerLossMode::kLie : draw_mode(random);
+  loss.seed = random.below(1'000'000);
+  loss.at = random.below(entries + 1);
   if (!flushes.empty() && random.percent(40)) {
-    // Just before a flush everything since the last one is at stake, just behind it nothing.
+    // Just before a flush, all writes since the previous one can be lost; just after it, none.
     const std::size_t flush = flushes[random.below(flushes.size())];
-    cut.at = std::min(entries, flush + random.below(3));
+    loss.at = std::min(entries, flush + random.below(3));
   }
-  return cut;
+  return loss;
 }
 
 }  // namespace oncelog::torture::disk

@@ -1,4 +1,4 @@
-// A finished recording of a writer: where its block log may be cut, and what was promised there.
+// A finished recording of a writer: its crash points, and the model at each of them.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +9,7 @@
 
 #include "storage/sim/random.h"
 #include "tools/torture/check/history.h"
-#include "tools/torture/disk/cut.h"
+#include "tools/torture/disk/power_loss.h"
 #include "tools/torture/disk/recorder.h"
 #include "tools/torture/txn/txn_history.h"
 
@@ -22,8 +22,8 @@ class Timeline {
   explicit Timeline(HistoryOf empty) : empty_(std::move(empty)), history_(empty_) {}
   void add(std::size_t at, EventOf event) { events_.emplace_back(at, std::move(event)); }
   const std::vector<std::pair<std::size_t, EventOf>>& events() const { return events_; }
-  /// What the events before `at` amount to. Cheap when `at` rises from call to call. Valid until
-  /// the next call.
+  /// The history of the events before `at`, valid until the next call. Cheap if `at` does not
+  /// decrease.
   const HistoryOf& at(std::size_t at) {
     if (folded_ > 0 && events_[folded_ - 1].first >= at) {
       history_ = empty_;
@@ -49,14 +49,14 @@ class Recording {
   std::size_t size() const { return entries_; }
   std::size_t writes() const { return writes_; }
   std::size_t flushes() const { return flushes_.size(); }
-  const std::vector<std::string>& complaints() const { return complaints_; }
-  /// What the marks before `at` amount to, as Timeline::at. One of the two is empty.
+  const std::vector<std::string>& violations() const { return violations_; }
+  /// The history of the marks before `at`, as in Timeline::at. One of the two is empty.
   const History& history_at(std::size_t at) { return logs_.at(at); }
   const TxnHistory& txns_at(std::size_t at) { return txns_.at(at); }
   /// Writes the events that were recorded before `at`.
   void write_events(std::size_t at, HistoryWriter& history) const;
-  /// A place to cut: around a flush, or anywhere; `lie` allows no other mode.
-  Cut draw_cut(sim::Random& random, bool lie) const;
+  /// Draws a crash point, often next to a flush. With `lie`, its mode is kLie.
+  PowerLoss draw_power_loss(sim::Random& random, bool lie) const;
 
  private:
   void add(std::size_t at, const LogOutline::Entry& entry);
@@ -64,15 +64,15 @@ class Recording {
   std::size_t entries_ = 0;
   std::size_t writes_ = 0;
   std::vector<std::size_t> flushes_;
-  std::vector<std::string> complaints_;
+  std::vector<std::string> violations_;
   Timeline<History, Event> logs_;
   Timeline<TxnHistory, TxnEvent> txns_{TxnHistory()};
 };
 
-/// One of those that real disks do.
-CutMode draw_mode(sim::Random& random);
-/// As `Recording::draw_cut`, for a block log with flushes at these positions.
-Cut draw_cut(std::size_t entries, const std::vector<std::size_t>& flushes, sim::Random& random,
-             bool lie);
+/// Any mode but kLie.
+PowerLossMode draw_mode(sim::Random& random);
+/// As `Recording::draw_power_loss`, for a block log with flushes at these positions.
+PowerLoss draw_power_loss(std::size_t entries, const std::vector<std::size_t>& flushes,
+                          sim::Random& random, bool lie);
 
 }  // namespace oncelog::torture::disk

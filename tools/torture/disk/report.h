@@ -1,4 +1,4 @@
-// What the lanes of a run find out, and how it gets to the process that started them.
+// The results that the workers of a run send to their parent.
 #pragma once
 
 #include <array>
@@ -6,11 +6,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "tools/torture/check/violation.h"
-#include "tools/torture/disk/cut.h"
 #include "tools/torture/disk/file_system.h"
+#include "tools/torture/disk/power_loss.h"
 #include "tools/torture/disk/table.h"
 
 namespace oncelog::torture::disk {
@@ -18,10 +19,10 @@ namespace oncelog::torture::disk {
 struct Counts {
   std::uint64_t rounds = 0;       ///< disks that were written and then crashed
   std::uint64_t states = 0;       ///< recovered and checked
-  std::uint64_t in_recovery = 0;  ///< of them, with a power cut inside an earlier recovery
+  std::uint64_t in_recovery = 0;  ///< of those, with a power loss during a recovery
   std::uint64_t recoveries = 0;
   std::uint64_t unmountable = 0;
-  std::uint64_t torn_unmountable = 0;  ///< unless what is torn is torn at 4 KiB, not at 512 bytes
+  std::uint64_t torn_unmountable = 0;  ///< mountable only if 4 KiB writes are atomic
   std::uint64_t acked_checked = 0;
   std::uint64_t txn_states = 0;          ///< states of transactions over several logs
   std::uint64_t journal_states = 0;      ///< states of disks written with the shared journal
@@ -30,7 +31,7 @@ struct Counts {
   std::uint64_t violations = 0;
   std::uint64_t writes = 0;  ///< recorded
   std::uint64_t flushes = 0;
-  std::array<std::uint64_t, kCutModes> by_mode{};
+  std::array<std::uint64_t, kPowerLossModes> by_mode{};
   CheckCounts checks;
 
   void add(const Counts& other);
@@ -39,29 +40,36 @@ struct Counts {
 struct Failure {
   FileSystemKind file_system = FileSystemKind::kExt4;
   std::uint64_t seed = 0;
-  std::string state;      ///< "at 812 subset 5512, then at 40 drop 9": the cuts in turn
+  std::string state;      ///< its power losses: "at 812 subset 5512, then at 40 drop 9"
   std::string invariant;  ///< its name, or "unmountable", "crashed", "stuck"
   std::string what;
-  std::string saved;  ///< the recorded disk, if it was kept
+  std::string saved;                   ///< the recorded disk, if it was kept
+  std::size_t log_entries = SIZE_MAX;  ///< of the block log before the first power loss
+
+  static auto fields(auto& self) {
+    return std::tie(self.file_system, self.seed, self.state, self.invariant, self.what, self.saved,
+                    self.log_entries);
+  }
 };
 
-/// One packet from a lane.
+/// One message from a worker.
 struct Report {
   FileSystemKind file_system = FileSystemKind::kExt4;
   Counts counts;  ///< since the last report
   std::optional<Failure> failure;
   std::optional<TableCell> cell;
-  std::string trouble;        ///< the lane cannot go on
+  std::string problem;        ///< why the worker cannot continue
   std::uint64_t at_seed = 0;  ///< with `at_state`
-  std::string at_state;       ///< what it does next; empty: as before
+  std::string at_state;       ///< the state that it checks next; empty: unchanged
+
+  static auto fields(auto& self) {
+    return std::tie(self.file_system, self.counts, self.failure, self.cell, self.problem,
+                    self.at_seed, self.at_state);
+  }
 };
 
-bool send_report(int channel, const Report& report);
-/// Nothing when the lane is gone.
-std::optional<Report> receive_report(int channel);
-
-std::string describe(const Cut& cut);
+std::string describe(const PowerLoss& loss);
 /// The reverse, for several: "at 812 subset 5512, then at 40 drop 9".
-std::optional<std::vector<Cut>> parse_cuts(const std::string& text);
+std::optional<std::vector<PowerLoss>> parse_power_losses(const std::string& text);
 
 }  // namespace oncelog::torture::disk

@@ -1,24 +1,17 @@
-// Starting lanes, listening to them, and starting them again when they die over a state.
+// Starts the workers, collects their reports, and restarts one that dies in a crash state.
 #include "tools/torture/disk/run.h"
-
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <csignal>
-#include <filesystem>
 #include <optional>
-#include <system_error>
 #include <utility>
 
-#include <poll.h>
-
-#include "tools/common/child_process.h"
-#include "tools/torture/disk/lane.h"
-#include "tools/torture/disk/protocol.h"
 #include "tools/torture/disk/sandbox.h"
 #include "tools/torture/disk/stop.h"
+#include "tools/torture/disk/worker.h"
+#include "tools/torture/harness/child.h"
+#include "tools/torture/harness/seed_sequence.h"
 
 namespace oncelog::torture::disk {
 namespace {
@@ -26,14 +19,9 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using namespace std::chrono_literals;
 
-constexpr auto kSilenceMax = 60s;  // of a lane; then it is stuck
-constexpr auto kProgressEvery = 500ms;
+constexpr auto kSilenceMax = 60s;  // after which a worker counts as stuck
 constexpr std::size_t kFailuresKept = 50;
-constexpr int kDeathsMax = 20;
-
-double seconds_since(Clock::time_point start) {
-  return std::chrono::duration<double>(Clock::now() - start).count();
-}
+constexpr int kRestartsMax = 20;
 
 class Run {
  public:
@@ -41,143 +29,100 @@ class Run {
 
   Result<RunResult> run() {
     ONCELOG_TRY_ASSIGN(const ScratchDirectory scratch, ScratchDirectory::make());
-    start_ = Clock::now();
-    const std::size_t lanes = options_.replay.empty() ? options_.lanes : 1;
-    lanes_.resize(lanes);
-    for (std::size_t n = 0; n < lanes; ++n) {
-      ONCELOG_TRY_ASSIGN(lanes_[n].directory,
-                         make_directory(scratch.path(), "lane-" + std::to_string(n)));
-      start_lane(n);
+    const std::size_t workers = options_.replay.empty() ? options_.workers : 1;
+    states_.resize(workers);
+    for (std::size_t n = 0; n < workers; ++n) {
+      ONCELOG_TRY_ASSIGN(states_[n].directory,
+                         make_directory(scratch.path(), "worker-" + std::to_string(n)));
+      start_worker(n);
     }
     listen();
-    result_.seconds = seconds_since(start_);
+    result_.seconds = stopwatch_.seconds();
     result_.interrupted = stop_wanted();
     return std::move(result_);
   }
 
  private:
-  struct Lane {
+  struct Worker {
     std::string directory;
-    pid_t child = -1;
-    UniqueFd channel;
-    Clock::time_point heard;
+    Clock::time_point last_report;
     FileSystemKind kind = FileSystemKind::kExt4;
     std::uint64_t seed = 0;
     std::string state;
-    std::uint64_t lives = 0;
+    std::uint64_t starts = 0;
     bool stuck = false;
   };
 
-  void start_lane(std::size_t number) {
-    Lane& lane = lanes_[number];
-    LaneOptions options;
-    options.directory = lane.directory;
-    options.file_systems = options_.file_systems;
-    options.first = number + lane.lives;
-    // Another life must not do the same again.
-    options.seed = options_.seed + number + 1000 * lane.lives;
-    options.last_seed = options_.last_seed;
-    options.seed_step = lanes_.size();
-    options.seconds = options_.seconds - seconds_since(start_);
+  void start_worker(std::size_t number) {
+    Worker& worker = states_[number];
+    WorkerOptions share;
+    share.directory = worker.directory;
+    share.first = number + worker.starts;
+    // A restarted worker must not repeat its seeds.
+    share.seed = options_.seed + number + 1000 * worker.starts;
+    share.step = states_.size();
+    share.seconds = options_.seconds - stopwatch_.seconds();
     const double turns = 2 * static_cast<double>(options_.file_systems.size());
-    options.round_seconds =
-        std::clamp(options_.seconds * static_cast<double>(lanes_.size()) / turns, 2.0, 15.0);
-    options.lie = options_.lie;
-    options.table = options_.table;
-    options.keep =
-        options_.keep.empty() ? std::filesystem::temp_directory_path().string() : options_.keep;
-    options.replay = options_.replay;
-    options.state = options_.state;
-    options.copy = options_.copy;
-    options.history = options_.history;
-    ++lane.lives;
-    lane.heard = Clock::now();
-    lane.state.clear();
-    lane.stuck = false;
-    auto channel = make_channel();
-    if (!channel.ok()) {
-      result_.trouble = to_string(channel.error());
-      return;
-    }
-    const Result<pid_t> child = tools::start_child(tools::ChildLifetime::kIndependent, [&] {
-      for (Lane& other : lanes_)
-        other.channel.reset();
-      channel->first.reset();
-      return run_lane(options, std::move(channel->second));
-    });
-    lane.child = child.ok() ? *child : -1;
-    if (!child.ok()) {
-      result_.trouble = to_string(child.error());
-      return;
-    }
-    lane.channel = std::move(channel->first);
+    share.round_seconds =
+        std::clamp(options_.seconds * static_cast<double>(states_.size()) / turns, 2.0, 15.0);
+    ++worker.starts;
+    worker.last_report = Clock::now();
+    worker.state.clear();
+    worker.stuck = false;
+    const Status started = workers_.start(
+        number, [&](const Channel& parent) { return run_worker(options_, share, parent); });
+    if (!started.ok()) result_.problem = to_string(started.error());
   }
 
   void listen() {
-    auto shown = Clock::now();
-    while (true) {
-      std::vector<pollfd> waiting;
-      for (const Lane& lane : lanes_)
-        waiting.push_back({lane.channel.get(), POLLIN, 0});
-      const bool any = std::any_of(lanes_.begin(), lanes_.end(),
-                                   [](const Lane& lane) { return lane.channel.valid(); });
-      if (!any) return;
-      ::poll(waiting.data(), waiting.size(), 200);
+    while (!workers_.empty()) {
+      workers_.poll<Report>(
+          [this](std::size_t number, const Report& report) { on_report(states_[number], report); },
+          [this](std::size_t number, ExitStatus status) { on_exit(number, status); });
       if (stop_wanted()) ask_to_stop();
-      for (std::size_t n = 0; n < lanes_.size(); ++n) {
-        if (waiting[n].fd >= 0 && waiting[n].revents != 0) hear(n);
-        end_if_stuck(lanes_[n]);
-      }
-      if (Clock::now() - shown < kProgressEvery) continue;
-      shown = Clock::now();
-      if (options_.progress) options_.progress(result_, seconds_since(start_));
+      for (std::size_t number = 0; number < states_.size(); ++number)
+        end_if_stuck(number);
+      if (options_.progress && stopwatch_.is_progress_due())
+        options_.progress(result_, stopwatch_.seconds());
     }
   }
 
-  void hear(std::size_t number) {
-    Lane& lane = lanes_[number];
-    const auto report = receive_report(lane.channel.get());
-    if (!report) {
-      lane_ended(number);
-      return;
-    }
-    lane.heard = Clock::now();
-    lane.kind = report->file_system;
-    result_.of(report->file_system).add(report->counts);
-    if (report->failure) keep(*report->failure);
-    if (report->cell) result_.cells.push_back(*report->cell);
-    if (!report->trouble.empty()) result_.trouble = report->trouble;
-    if (!report->at_state.empty()) {
-      lane.state = report->at_state;
-      lane.seed = report->at_seed;
+  void on_report(Worker& worker, const Report& report) {
+    worker.last_report = Clock::now();
+    worker.kind = report.file_system;
+    result_.of(report.file_system).add(report.counts);
+    if (report.failure) keep(*report.failure);
+    if (report.cell) result_.cells.push_back(*report.cell);
+    if (!report.problem.empty()) result_.problem = report.problem;
+    if (!report.at_state.empty()) {
+      worker.state = report.at_state;
+      worker.seed = report.at_seed;
     }
   }
 
-  void lane_ended(std::size_t number) {
-    Lane& lane = lanes_[number];
-    lane.channel.reset();
-    const int status = tools::wait_for_child(lane.child);
-    if (!WIFSIGNALED(status) || stop_wanted()) return;
-    ++result_.of(lane.kind).violations;
-    const std::string what =
-        lane.stuck ? "the checker process stopped responding"
-                   : "the checker process was killed by signal " + std::to_string(WTERMSIG(status));
-    keep({lane.kind, lane.seed, lane.state, lane.stuck ? "stuck" : "crashed", what, {}});
-    const bool time_left = options_.seconds - seconds_since(start_) > 1;
-    if (options_.replay.empty() && time_left && ++deaths_ < kDeathsMax) start_lane(number);
+  void on_exit(std::size_t number, ExitStatus status) {
+    const Worker& worker = states_[number];
+    if (status.signal == 0 || stop_wanted()) return;
+    ++result_.of(worker.kind).violations;
+    const std::string what = worker.stuck ? "the checker process stopped responding"
+                                          : "the checker process " + status.describe();
+    keep({worker.kind, worker.seed, worker.state, worker.stuck ? "stuck" : "crashed", what, {}});
+    const bool time_left = options_.seconds - stopwatch_.seconds() > 1;
+    if (options_.replay.empty() && time_left && ++restarts_ < kRestartsMax) start_worker(number);
   }
 
-  void end_if_stuck(Lane& lane) {
-    if (!lane.channel.valid() || lane.stuck || Clock::now() - lane.heard < kSilenceMax) return;
-    lane.stuck = true;
-    ::kill(lane.child, SIGKILL);
+  void end_if_stuck(std::size_t number) {
+    Worker& worker = states_[number];
+    if (worker.stuck || Clock::now() - worker.last_report < kSilenceMax) return;
+    worker.stuck = true;
+    workers_.kill(number, SIGKILL);
   }
 
   void ask_to_stop() {
     if (asked_to_stop_) return;
     asked_to_stop_ = true;
-    for (const Lane& lane : lanes_)
-      if (lane.channel.valid()) ::kill(lane.child, SIGTERM);
+    for (std::size_t number = 0; number < states_.size(); ++number)
+      workers_.kill(number, SIGTERM);
   }
 
   void keep(Failure failure) {
@@ -185,10 +130,11 @@ class Run {
   }
 
   const RunOptions& options_;
-  Clock::time_point start_;
-  std::vector<Lane> lanes_;
+  Stopwatch stopwatch_;
+  WorkerPool workers_;
+  std::vector<Worker> states_;
   RunResult result_;
-  int deaths_ = 0;
+  int restarts_ = 0;
   bool asked_to_stop_ = false;
 };
 
@@ -201,7 +147,7 @@ Counts RunResult::total() const {
   return total;
 }
 
-Result<RunResult> run_lanes(const RunOptions& options) {
+Result<RunResult> run_workers(const RunOptions& options) {
   stop_on_signals();
   return Run(options).run();
 }

@@ -1,4 +1,4 @@
-// A whole run: its lanes as child processes, what they report, and the end of all of it.
+// Runs `torture disk` in several worker processes.
 #pragma once
 
 #include <array>
@@ -21,7 +21,7 @@ struct RunResult {
   std::vector<Failure> failures;  ///< the first ones
   std::vector<TableCell> cells;   ///< in no order
   bool interrupted = false;
-  std::string trouble;  ///< the machinery failed; empty: it did not
+  std::string problem;  ///< an error of the test setup, or empty
 
   Counts& of(FileSystemKind kind) { return by_file_system[static_cast<std::size_t>(kind)]; }
   const Counts& of(FileSystemKind kind) const {
@@ -35,18 +35,18 @@ struct RunOptions {
   double seconds = 60;
   std::uint64_t seed = 1;
   std::uint64_t last_seed = UINT64_MAX;
-  std::size_t lanes = 4;  ///< more than processors: mounts wait for the disk
+  std::size_t workers = 4;  ///< more than CPUs, because mounts wait for the disk
   bool lie = false;
-  bool table = false;  ///< only RunResult::cells
-  std::string keep;    ///< a directory for recorded disks; empty: that of temporary files
-  std::string replay;  ///< see LaneOptions
-  std::string state;
-  std::string copy;
-  std::string history;
+  bool table = false;   ///< only RunResult::cells
+  std::string keep;     ///< for recordings of failures; empty: the temporary directory
+  std::string replay;   ///< a recorded disk to check instead of new ones
+  std::string state;    ///< with `replay`: the only state to check, as in `Failure::state`
+  std::string copy;     ///< with `state`: receives its files before recovery
+  std::string history;  ///< an empty file for the history of the first failure
   std::function<void(const RunResult&, double)> progress;  ///< now and then; may be empty
 };
 
-/// REQUIRES: this process has one thread, and why_no_disks() has nothing to say.
-Result<RunResult> run_lanes(const RunOptions& options);
+/// REQUIRES: this process has one thread, and why_no_disks() returns nothing.
+Result<RunResult> run_workers(const RunOptions& options);
 
 }  // namespace oncelog::torture::disk

@@ -11,9 +11,9 @@
 
 namespace oncelog::torture::disk {
 
-/// Reads what was never written here from the disk below, where there is one, else as zeros.
+/// A layer of written pages. Other pages are read from the layer below, or as zeros.
 ///
-/// LIFETIME  borrows the disk below. THREADS  none of its own: the caller locks.
+/// LIFETIME  borrows the layer below. THREADS  the caller locks.
 class SparseDisk {
  public:
   static constexpr std::size_t kPageBytes = 4096;
@@ -31,7 +31,7 @@ class SparseDisk {
   /// A copy of this layer, over the same disk below.
   SparseDisk clone() const;
   std::uint64_t size_bytes() const { return size_bytes_; }
-  /// Both stop at the end of the disk and return how many bytes they did.
+  /// Both stop at the end of the disk and return the number of bytes transferred.
   std::size_t read(std::uint64_t offset, std::span<std::byte> into) const;
   std::size_t write(std::uint64_t offset, std::span<const std::byte> from);
   std::size_t pages() const { return pages_.size(); }

@@ -13,7 +13,7 @@ void set_wanted(int /*number*/) {
 }
 
 void handle(void (*handler)(int)) {
-  // Without SA_RESTART: what waits must look at the flag.
+  // Without SA_RESTART, so that a blocked call returns and its caller checks the flag.
   struct sigaction action {};
   action.sa_handler = handler;
   ::sigemptyset(&action.sa_mask);

@@ -12,16 +12,17 @@
 namespace oncelog::torture::disk {
 namespace {
 
-/// Every state is of the moment at which the program's last call had returned.
-std::vector<Cut> cuts_at(std::size_t end) {
+/// In every state, power is lost just after the program's last call has returned.
+std::vector<PowerLoss> cuts_at(std::size_t end) {
   constexpr std::uint64_t kTorn = 6;
   constexpr std::uint64_t kSubset = 12;
-  std::vector<Cut> cuts{{end, CutMode::kDrop, 0, 0}, {end, CutMode::kPrefix, 0, 0}};
+  std::vector<PowerLoss> losses{{end, PowerLossMode::kDrop, 0, 0},
+                                {end, PowerLossMode::kPrefix, 0, 0}};
   for (std::uint64_t seed = 0; seed < kTorn; ++seed)
-    cuts.push_back({end, CutMode::kTorn, seed, 0});
+    losses.push_back({end, PowerLossMode::kTorn, seed, 0});
   for (std::uint64_t seed = 0; seed < kSubset; ++seed)
-    cuts.push_back({end, CutMode::kSubset, seed, 0});
-  return cuts;
+    losses.push_back({end, PowerLossMode::kSubset, seed, 0});
+  return losses;
 }
 
 std::string describe_outcomes(const std::map<std::string, int>& outcomes) {
@@ -37,21 +38,21 @@ std::string describe_outcomes(const std::map<std::string, int>& outcomes) {
   return out;
 }
 
-Status run_program(Rig& rig, FileSystemKind kind, const TableCase& what) {
-  ONCELOG_TRY_ASSIGN(Mounted live, rig.mount_new(kind));
+Status run_program(TestBed& bed, FileSystemKind kind, const TableCase& what) {
+  ONCELOG_TRY_ASSIGN(Mounted live, bed.mount_new(kind));
   Folder folder(live.directory());
   what.prepare(folder);
   folder.sync_all();
-  ONCELOG_TRY(rig.control().record());
+  ONCELOG_TRY(bed.control().record());
   what.act(folder);
-  ONCELOG_TRY(rig.control().stop());
+  ONCELOG_TRY(bed.control().stop());
   ONCELOG_TRY(live.unmount());
   return folder.status();
 }
 
-Result<TableCell> measure(Rig& rig, FileSystemKind kind, const TableCase& what) {
-  ONCELOG_TRY(run_program(rig, kind, what));
-  ONCELOG_TRY_ASSIGN(const LogOutline outline, rig.control().outline(Which::kLive));
+Result<TableCell> measure(TestBed& bed, FileSystemKind kind, const TableCase& what) {
+  ONCELOG_TRY(run_program(bed, kind, what));
+  ONCELOG_TRY_ASSIGN(const LogOutline outline, bed.control().outline(Which::kLive));
   TableCell cell;
   cell.file_system = kind;
   for (const LogOutline::Entry& entry : outline.entries) {
@@ -59,9 +60,9 @@ Result<TableCell> measure(Rig& rig, FileSystemKind kind, const TableCase& what) 
     if (entry.kind == BlockLog::Entry::Kind::kFlush) ++cell.flushes;
   }
   std::map<std::string, int> outcomes;
-  for (const Cut& cut : cuts_at(outline.entries.size())) {
+  for (const PowerLoss& loss : cuts_at(outline.entries.size())) {
     if (stop_wanted()) break;
-    Result<Mounted> state = rig.mount_unrecorded(kind, cut);
+    Result<Mounted> state = bed.mount_unrecorded(kind, loss);
     if (!state.ok()) {
       ++outcomes["does not mount"];
       continue;
@@ -75,12 +76,12 @@ Result<TableCell> measure(Rig& rig, FileSystemKind kind, const TableCase& what) 
 
 }  // namespace
 
-Status measure_table(Rig& rig, FileSystemKind kind,
+Status measure_table(TestBed& bed, FileSystemKind kind,
                      const std::function<void(const TableCell&)>& sink) {
   std::uint32_t number = 0;
   for (const TableCase& what : table_cases()) {
     if (stop_wanted()) return {};
-    ONCELOG_TRY_ASSIGN(TableCell cell, measure(rig, kind, what));
+    ONCELOG_TRY_ASSIGN(TableCell cell, measure(bed, kind, what));
     cell.number = number++;
     sink(cell);
   }

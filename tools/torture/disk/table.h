@@ -1,14 +1,15 @@
-// What a file system kept of small programs when the power went behind them.
+// Measures what a file system keeps of small programs after a power loss.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <tuple>
 
 #include "oncelog/result.h"
 
 #include "tools/torture/disk/file_system.h"
-#include "tools/torture/disk/rig.h"
+#include "tools/torture/disk/test_bed.h"
 
 namespace oncelog::torture::disk {
 
@@ -18,10 +19,14 @@ struct TableCell {
   std::string outcome;       ///< "new", or with counts "old 12, torn 8", most frequent first
   std::uint32_t writes = 0;  ///< of the device, for the program
   std::uint32_t flushes = 0;
+
+  static auto fields(auto& self) {
+    return std::tie(self.file_system, self.number, self.outcome, self.writes, self.flushes);
+  }
 };
 
 /// Each program on a disk of its own, 20 crash states each.
-Status measure_table(Rig& rig, FileSystemKind kind,
+Status measure_table(TestBed& bed, FileSystemKind kind,
                      const std::function<void(const TableCell&)>& sink);
 
 }  // namespace oncelog::torture::disk

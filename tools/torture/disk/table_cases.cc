@@ -1,4 +1,4 @@
-// The programs of the table and what is made of their files.
+// The programs of the table, and the classification of their files.
 #include "tools/torture/disk/table_cases.h"
 
 #include <algorithm>

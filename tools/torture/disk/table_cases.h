@@ -1,4 +1,4 @@
-// Small programs of file operations that show what a file system keeps over a power cut.
+// Small programs of file operations that show what survives a power loss.
 #pragma once
 
 #include <span>
@@ -9,7 +9,7 @@
 namespace oncelog::torture::disk {
 
 struct TableCase {
-  const char* action;  ///< what is done before the power goes, in words
+  const char* action;  ///< describes the operations before the power loss
   void (*prepare)(Folder& folder);
   void (*act)(Folder& folder);
   std::string (*look)(const Folder& folder);  ///< "new", "old", "EMPTY", ...
@@ -18,8 +18,8 @@ struct TableCase {
 /// In the order of the table.
 std::span<const TableCase> table_cases();
 
-/// How what is in a file relates to what was there and what was written: "new", "old", "EMPTY",
-/// "absent", "zeros", "torn" (sectors of both), "old + zeros", "new + zeros", else "other".
+/// Compares a file with its old and new content: "new", "old", "EMPTY", "absent", "zeros", "torn"
+/// (sectors of both), "old + zeros", "new + zeros" or "other".
 std::string classify(const std::optional<std::string>& found, const std::string& before,
                      const std::string& after);
 

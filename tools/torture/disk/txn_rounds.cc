@@ -1,12 +1,12 @@
-// Transaction runs that nothing ends but a cut of their disk.
+// Transaction runs that only a power loss of their disk ends.
 #include "tools/torture/disk/txn_rounds.h"
 
 #include <utility>
 
 #include "storage/sim/random.h"
-#include "tools/torture/disk/world.h"
+#include "tools/torture/disk/workload_settings.h"
 #include "tools/torture/txn/commit_settings.h"
-#include "tools/torture/txn/local_txn_world.h"
+#include "tools/torture/txn/local_txn_host.h"
 #include "tools/torture/txn/txn_run.h"
 
 namespace oncelog::torture::disk {
@@ -26,28 +26,28 @@ bool has_transactions(std::uint64_t seed) {
 }
 
 std::vector<std::string> write_transactions(const std::string& directory, std::uint64_t seed,
-                                            TxnHistory::Tell tell) {
+                                            TxnHistory::Listener notify) {
   const auto io = small_io(IoBackend::kAutomatic);
   if (!io.ok()) return {to_string(io.error())};
   const Driver driver = sim::Random(seed).percent(50) ? Driver::kOwnThread : Driver::kCaller;
-  LocalTxnWorld world({*io, data_dir_in(directory), driver, 0, commit_strategy_of(seed)});
-  TxnHistory history(std::move(tell));
+  LocalTxnHost host({*io, data_dir_in(directory), driver, 0, commit_strategy_of(seed)});
+  TxnHistory history(std::move(notify));
   TxnRunOptions run;
   run.seed = seed;
   run.steps = static_cast<int>(operations_of(seed) / 2);
-  return run_txns(run, world, history).violations;
+  return run_txns(run, host, history).violations;
 }
 
 TxnRunResult recover_transactions(const TxnRecovery& recovery, TxnHistory& history) {
-  // What nobody decided ends because its time is over, or when somebody takes the id.
+  // An undecided transaction ends by its timeout, or when a new producer takes its id.
   const std::int64_t ahead_ms = sim::Random(recovery.seed).percent(50) ? kDayMs : 0;
   // The commit strategy need not be the writer's.
-  LocalTxnWorld world({recovery.io, data_dir_in(recovery.directory), Driver::kCaller, ahead_ms,
-                       commit_strategy_of(recovery.seed)});
+  LocalTxnHost host({recovery.io, data_dir_in(recovery.directory), Driver::kCaller, ahead_ms,
+                     commit_strategy_of(recovery.seed)});
   TxnRunOptions run;
   run.seed = recovery.seed;
   run.steps = recovery.steps;
-  return run_txns(run, world, history);
+  return run_txns(run, host, history);
 }
 
 }  // namespace oncelog::torture::disk

@@ -13,20 +13,21 @@
 
 namespace oncelog::torture::disk {
 
-/// Whether those of this seed are.
+/// Whether the disk of this seed gets transactions.
 bool has_transactions(std::uint64_t seed);
 
-/// Writes them below `directory`. `tell`: as TxnHistory has it. Returns broken promises.
+/// Writes them under `directory`, and passes their events to `notify`. Returns any violations.
 std::vector<std::string> write_transactions(const std::string& directory, std::uint64_t seed,
-                                            TxnHistory::Tell tell);
+                                            TxnHistory::Listener notify);
 
 struct TxnRecovery {
   std::shared_ptr<Io> io;
   std::string directory;
   std::uint64_t seed = 0;
-  int steps = 0;  ///< what is done then with the ids, besides taking all of them over
+  int steps = 0;  ///< further steps after recovery, before all ids get new producers
 };
-/// Opens what a power cut left, holds it against `history`, and goes on. `history` is settled then.
+/// Recovers, compares the logs with `history`, and continues. That decides all unknown outcomes in
+/// `history`.
 TxnRunResult recover_transactions(const TxnRecovery& recovery, TxnHistory& history);
 
 }  // namespace oncelog::torture::disk

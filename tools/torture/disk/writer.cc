@@ -21,7 +21,8 @@
 #include "tools/common/child_process.h"
 #include "tools/torture/disk/stop.h"
 #include "tools/torture/disk/txn_rounds.h"
-#include "tools/torture/disk/world.h"
+#include "tools/torture/disk/workload_settings.h"
+#include "tools/torture/harness/child.h"
 #include "tools/torture/load/workload.h"
 
 namespace oncelog::torture::disk {
@@ -29,33 +30,33 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view kComplaint = "complaint: ";
+constexpr std::string_view kViolationTag = "complaint: ";
 
 class MarkSink final : public EventSink {
  public:
   explicit MarkSink(DiskClient client) : client_(std::move(client)) {}
   void record(const Event& event) override { put(encode(event)); }
   void record(const TxnEvent& event) { put(to_string(event)); }
-  void complain(const std::string& what) { put(std::string(kComplaint) + what); }
+  void report_violation(const std::string& what) { put(std::string(kViolationTag) + what); }
 
  private:
   void put(const std::string& line) { put(std::as_bytes(std::span(line))); }
-  /// Without its marks nobody could say what was promised.
+  /// Without its marks the model would be incomplete.
   void put(std::span<const std::byte> bytes) {
     if (!client_.mark(Which::kLive, bytes).ok()) ::_exit(3);
   }
   DiskClient client_;
 };
 
-/// Asks for the writeback of files at random times, so that what is on the disk without having been
-/// synced is not only what the engine wrote last.
-class Stirrer {
+/// Starts the writeback of random files, so that the unsynced data on the disk is not only the
+/// newest.
+class RandomWriteback {
  public:
-  Stirrer(const std::vector<std::string>& directories, std::uint64_t seed)
+  RandomWriteback(const std::vector<std::string>& directories, std::uint64_t seed)
       : thread_([this, directories, seed] { run(directories, seed); }) {}
-  Stirrer(const Stirrer&) = delete;
-  Stirrer& operator=(const Stirrer&) = delete;
-  ~Stirrer() {
+  RandomWriteback(const RandomWriteback&) = delete;
+  RandomWriteback& operator=(const RandomWriteback&) = delete;
+  ~RandomWriteback() {
     end_ = true;
     thread_.join();
   }
@@ -83,15 +84,15 @@ class Stirrer {
 };
 
 void write_txns(const std::string& directory, std::uint64_t seed, MarkSink& sink) {
-  const Stirrer stirrer({directory}, seed);
-  const auto tell = [&sink](const TxnEvent& event) { sink.record(event); };
-  for (const std::string& what : write_transactions(directory, seed, tell))
-    sink.complain(what);
+  const RandomWriteback writeback({directory}, seed);
+  const auto notify = [&sink](const TxnEvent& event) { sink.record(event); };
+  for (const std::string& what : write_transactions(directory, seed, notify))
+    sink.report_violation(what);
 }
 
 Status write_all(const std::string& directory, std::uint64_t seed, MarkSink& sink) {
   const Swarm swarm = draw_disk_swarm(seed, directory);
-  const Stirrer stirrer(swarm.data_dirs, seed);
+  const RandomWriteback writeback(swarm.data_dirs, seed);
   Workload workload(swarm, sink, {});
   sim::Random random(seed + 1);
   const std::size_t operations = operations_of(seed);
@@ -102,15 +103,16 @@ Status write_all(const std::string& directory, std::uint64_t seed, MarkSink& sin
       workload.begin();
     }
     workload.perform(draw_operation(swarm.weights, random.next()));
-    for (const Violation& violation : workload.take_complaints())
-      sink.complain(std::string(to_string(violation.invariant)) + ": " + violation.what);
+    for (const Violation& violation : workload.take_violations())
+      sink.report_violation(std::string(to_string(violation.invariant)) + ": " + violation.what);
   }
-  // A process that is killed is the usual end; some close.
+  // Most writers exit without closing the store.
   if (random.percent(30)) workload.close();
   return {};
 }
 
-[[noreturn]] void be_writer(DiskClient marks, const std::string& directory, std::uint64_t seed) {
+[[noreturn]] void run_writer_process(DiskClient marks, const std::string& directory,
+                                     std::uint64_t seed) {
   end_on_signals();
   MarkSink sink(std::move(marks));
   if (has_transactions(seed)) {
@@ -118,7 +120,7 @@ Status write_all(const std::string& directory, std::uint64_t seed, MarkSink& sin
     ::_exit(0);
   }
   const Status written = write_all(directory, seed, sink);
-  if (!written.ok()) sink.complain(to_string(written.error()));
+  if (!written.ok()) sink.report_violation(to_string(written.error()));
   ::_exit(0);
 }
 
@@ -129,14 +131,16 @@ Mark read_mark(std::span<const std::byte> bytes) {
   mark.event = torture::decode(bytes);
   if (mark.event) return mark;
   for (const std::byte one : bytes)
-    mark.complaint += static_cast<char>(one);
-  mark.txn_event = txn_event_of(mark.complaint);
-  if (mark.complaint.starts_with(kComplaint)) mark.complaint.erase(0, kComplaint.size());
+    mark.violation += static_cast<char>(one);
+  mark.txn_event = txn_event_of(mark.violation);
+  if (mark.violation.starts_with(kViolationTag)) mark.violation.erase(0, kViolationTag.size());
   return mark;
 }
 
 Status run_writer(Disks& disks, const std::string& directory, std::uint64_t seed) {
-  const auto body = [&]() -> int { be_writer(disks.take_mark_channel(), directory, seed); };
+  const auto body = [&]() -> int {
+    run_writer_process(disks.take_mark_channel(), directory, seed);
+  };
   ONCELOG_TRY_ASSIGN(const pid_t child,
                      tools::start_child(tools::ChildLifetime::kDiesWithParent, body));
   int status = 0;
@@ -144,12 +148,9 @@ Status run_writer(Disks& disks, const std::string& directory, std::uint64_t seed
     if (errno != EINTR) return os_error(errno, "cannot wait for a process", {});
     if (stop_wanted()) ::kill(child, SIGKILL);
   }
-  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
-  return make_error(
-      ErrorCode::kIo,
-      WIFSIGNALED(status)
-          ? "the writing process was killed by signal " + std::to_string(WTERMSIG(status))
-          : "the writing process ended with " + std::to_string(WEXITSTATUS(status)));
+  const ExitStatus exit = ExitStatus::from_waitpid(status);
+  if (exit.ok()) return {};
+  return make_error(ErrorCode::kIo, "the writing process " + exit.describe());
 }
 
 }  // namespace oncelog::torture::disk

@@ -1,4 +1,4 @@
-// The process that writes to the live file system and marks in its block log what it was promised.
+// The process that writes to the live file system and records its events as marks in the block log.
 #pragma once
 
 #include <sys/types.h>
@@ -18,11 +18,11 @@
 
 namespace oncelog::torture::disk {
 
-/// What a mark says: an event, or in words what the writer complains about.
+/// The content of a mark: an event, or a violation that the writer found.
 struct Mark {
   std::optional<Event> event;
   std::optional<TxnEvent> txn_event;
-  std::string complaint;
+  std::string violation;
 };
 Mark read_mark(std::span<const std::byte> bytes);
 

@@ -14,7 +14,7 @@
 namespace oncelog::torture::full {
 
 Status Ballast::fill() {
-  constexpr int kTries = 5;  // what the file system has freed comes with its next commit
+  constexpr int kTries = 5;  // freed blocks become usable at the file system's next commit
   if (!file_.valid()) file_.reset(::open(path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
   if (!file_.valid() && errno != ENOSPC) return os_error(errno, "cannot open", path_);
   const std::vector<char> bytes(1 << 20, 'b');
@@ -26,7 +26,7 @@ Status Ballast::fill() {
       if (errno != ENOSPC) return os_error(errno, "cannot write", path_);
       piece = piece > 4096 ? piece / 16 : piece / 64;
     }
-    ::fsync(file_.get());  // it may find no space either; then there is none
+    ::fsync(file_.get());  // may fail with ENOSPC, which is the goal
     std::this_thread::sleep_for(std::chrono::milliseconds(2));
   }
   return {};
@@ -34,7 +34,7 @@ Status Ballast::fill() {
 
 void Ballast::free() {
   if (!file_.valid()) return;
-  // A process that was forked meanwhile has the file open, too. What fails shows as missing space.
+  // A forked process may have the file open too. A failure shows as missing space.
   static_cast<void>(::ftruncate(file_.get(), 0) == 0);
   ::unlink(path_.c_str());
   file_.reset();

@@ -1,4 +1,4 @@
-// Another program that takes all the space there is, to the last byte, and gives it back.
+// A file that takes all free space, as another program could.
 #pragma once
 
 #include <string>
@@ -11,13 +11,13 @@ namespace oncelog::torture::full {
 
 class Ballast {
  public:
-  /// A file of its own; removed with this object.
+  /// The file is removed with this object.
   explicit Ballast(std::string path) : path_(std::move(path)) {}
   Ballast(const Ballast&) = delete;
   Ballast& operator=(const Ballast&) = delete;
   ~Ballast() { free(); }
 
-  /// Writes until not even one byte finds space, several times over.
+  /// Writes until not even one byte fits, and repeats that a few times.
   Status fill();
   void free();
 

@@ -23,9 +23,10 @@
 #include "tools/torture/disk/sandbox.h"
 #include "tools/torture/disk/stop.h"
 #include "tools/torture/full/ballast.h"
-#include "tools/torture/full/board.h"
-#include "tools/torture/full/life.h"
-#include "tools/torture/kill/child.h"
+#include "tools/torture/full/shared_state.h"
+#include "tools/torture/full/writer_process.h"
+#include "tools/torture/harness/child.h"
+#include "tools/torture/harness/seed_sequence.h"
 #include "tools/torture/txn/commit_settings.h"
 
 namespace oncelog::torture::full {
@@ -35,7 +36,7 @@ using Clock = std::chrono::steady_clock;
 using disk::FileSystemKind;
 
 constexpr std::int64_t kDiskBytes = 64 << 20;
-constexpr auto kPatience = std::chrono::seconds(90);  // more than the writer has for a step
+constexpr auto kStepTimeout = std::chrono::seconds(90);  // longer than the writer's own timeout
 constexpr std::size_t kHistoryStepsMax = 1000;
 
 /// A small ext4 in memory that only this process and its children see.
@@ -65,28 +66,28 @@ class SmallDisk {
   disk::Mount mount_;
 };
 
-/// The board in shared memory.
-class SharedBoard {
+/// Maps a SharedState into this process and its later children.
+class SharedMapping {
  public:
-  static Result<SharedBoard> make() {
-    void* const memory =
-        ::mmap(nullptr, sizeof(Board), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  static Result<SharedMapping> make() {
+    void* const memory = ::mmap(nullptr, sizeof(SharedState), PROT_READ | PROT_WRITE,
+                                MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (memory == MAP_FAILED) return os_error(errno, "no shared memory", {});
-    return SharedBoard(new (memory) Board);
+    return SharedMapping(new (memory) SharedState);
   }
-  SharedBoard(const SharedBoard&) = delete;
-  SharedBoard& operator=(const SharedBoard&) = delete;
-  SharedBoard(SharedBoard&& other) noexcept : board_(std::exchange(other.board_, nullptr)) {}
-  SharedBoard& operator=(SharedBoard&&) = delete;
-  ~SharedBoard() {
-    if (board_ != nullptr) ::munmap(board_, sizeof(Board));
+  SharedMapping(const SharedMapping&) = delete;
+  SharedMapping& operator=(const SharedMapping&) = delete;
+  SharedMapping(SharedMapping&& other) noexcept : shared_(std::exchange(other.shared_, nullptr)) {}
+  SharedMapping& operator=(SharedMapping&&) = delete;
+  ~SharedMapping() {
+    if (shared_ != nullptr) ::munmap(shared_, sizeof(SharedState));
   }
-  Board& operator*() const { return *board_; }
-  Board* operator->() const { return board_; }
+  SharedState& operator*() const { return *shared_; }
+  SharedState* operator->() const { return shared_; }
 
  private:
-  explicit SharedBoard(Board* board) : board_(board) {}
-  Board* board_;
+  explicit SharedMapping(SharedState* shared) : shared_(shared) {}
+  SharedState* shared_;
 };
 
 /// The largest journals and their reserve take a quarter of the disk.
@@ -103,31 +104,33 @@ StoreOptions draw_settings(CommitStrategy commit, sim::Random& random) {
 
 class Rounds {
  public:
-  Rounds(const SmallDisk& disk, SharedBoard& board)
-      : data_(disk.directory() + "/data"), ballast_(disk.directory() + "/ballast"), board_(board) {}
+  Rounds(const SmallDisk& disk, SharedMapping& shared)
+      : data_(disk.directory() + "/data"),
+        ballast_(disk.directory() + "/ballast"),
+        shared_(shared) {}
 
-  /// One time full, and one time with space. False when a promise was broken.
+  /// Fills and frees the disk once. Returns false after a violation.
   Result<bool> run(std::uint64_t seed) {
     random_ = sim::Random(seed);
     seed_ = seed;
     const CommitStrategy commit = commit_strategy_of(seed);
     if (writer_ && settings_.commit != commit) kill_under_load();
     if (!writer_) settings_ = draw_settings(commit, random_);
-    ONCELOG_TRY(live());
-    if (!comes_true([this] { return board_->is_ready.load(); })) return false;
+    ONCELOG_TRY(ensure_writer());
+    if (!wait_until([this] { return shared_->is_ready.load(); })) return false;
     pause(random_.below(60));
     // The disk then fills while the tails are only in the journal, so replay needs the reserve.
     if (random_.percent(25)) kill_under_load();
     ONCELOG_TRY(fill());
-    ONCELOG_TRY(live());
+    ONCELOG_TRY(ensure_writer());
     if (!reach(Step::kFull)) return false;
     if (random_.percent(50)) {
-      // The next life opens on the full disk, and does the same there.
+      // The next writer opens the store on the full disk and repeats the checks.
       writer_.reset();
       remember("writer_killed");
       ++tally_.kills_on_full_disk;
       ONCELOG_TRY(fill());
-      ONCELOG_TRY(live());
+      ONCELOG_TRY(ensure_writer());
       if (!reach(Step::kFull)) return false;
     }
     if (random_.percent(20)) {
@@ -135,7 +138,7 @@ class Rounds {
       if (!reach(Step::kClose)) return false;
       writer_.reset();
       ++tally_.closes_on_full_disk;
-      ONCELOG_TRY(live());
+      ONCELOG_TRY(ensure_writer());
     }
     ballast_.free();
     remember("disk_freed");
@@ -149,11 +152,11 @@ class Rounds {
   Tally tally() const {
     Tally now = tally_;
     for (std::size_t i = 0; i < kLogs; ++i) {
-      now.acknowledged += board_->acknowledged.at(i);
-      now.refused += board_->refused.at(i);
+      now.acknowledged += shared_->acknowledged.at(i);
+      now.refused += shared_->refused.at(i);
     }
-    now.transactions_ended = board_->transactions_ended;
-    now.segments_deleted = board_->segments_deleted;
+    now.transactions_ended = shared_->transactions_ended;
+    now.segments_deleted = shared_->segments_deleted;
     now.violation = violation_;
     return now;
   }
@@ -161,7 +164,7 @@ class Rounds {
   /// Kills the writer, so that its counts can be read.
   CheckCounts finish() {
     writer_.reset();
-    return board_->checks;
+    return shared_->checks;
   }
 
   void write_history(std::ostream& out) const {
@@ -176,8 +179,8 @@ class Rounds {
     Json acknowledged = Json::array();
     Json rejected = Json::array();
     for (std::size_t i = 0; i < kLogs; ++i) {
-      acknowledged.push(board_->acknowledged.at(i).load());
-      rejected.push(board_->refused.at(i).load());
+      acknowledged.push(shared_->acknowledged.at(i).load());
+      rejected.push(shared_->refused.at(i).load());
     }
     if (steps_.size() == kHistoryStepsMax) steps_.pop_front();
     steps_.push_back(Json::object(
@@ -200,15 +203,16 @@ class Rounds {
     ++tally_.kills_under_load;
   }
 
-  Status live() {
+  Status ensure_writer() {
     if (writer_) return {};
-    board_->wanted = Step::kLoad;
-    board_->reached = Step::kLoad;
-    board_->is_ready = false;
-    Board& board = *board_;
+    shared_->wanted = Step::kLoad;
+    shared_->reached = Step::kLoad;
+    shared_->is_ready = false;
+    SharedState& shared = *shared_;
     settings_.data_dirs = {data_};
-    ONCELOG_TRY_ASSIGN(Child child,
-                       Child::start([&](int) { return full::live(board, settings_); }));
+    ONCELOG_TRY_ASSIGN(Child child, Child::start([&](const Channel&) {
+                         return run_writer_process(shared, settings_);
+                       }));
     writer_.emplace(std::move(child));
     remember("writer_started");
     return {};
@@ -217,45 +221,45 @@ class Rounds {
   bool reach(Step step) {
     constexpr std::array kNames{"load", "check_full_disk", "check_free_space", "close"};
     remember(kNames.at(static_cast<std::size_t>(step)));
-    board_->wanted = step;
+    shared_->wanted = step;
     // The journal gives space back, which may suffice for all that retention keeps.
     constexpr auto kRefillAfter = std::chrono::seconds(3);
     auto refill_at = Clock::now() + kRefillAfter;
     std::int64_t refused = tally().refused;
-    return comes_true([&] {
+    return wait_until([&] {
       if (step == Step::kFull && Clock::now() >= refill_at) {
         const std::int64_t before = std::exchange(refused, tally().refused);
         if (const Status filled = before == refused ? fill() : Status(); !filled.ok())
-          board_->complain(to_string(filled.error()));
+          shared_->report_violation(to_string(filled.error()));
         refill_at = Clock::now() + kRefillAfter;
       }
-      return board_->reached == step;
+      return shared_->reached == step;
     });
   }
 
-  /// False when the writer complains, ends by itself or does not get there.
-  bool comes_true(const std::function<bool()>& condition) {
-    const auto deadline = Clock::now() + kPatience;
-    while (!condition() && board_->complaint[0] == '\0') {
-      char ring = 0;
+  /// Returns false if the writer reports a violation, exits or times out.
+  bool wait_until(const std::function<bool()>& condition) {
+    const auto deadline = Clock::now() + kStepTimeout;
+    while (!condition() && shared_->violation[0] == '\0') {
+      char unused = 0;  // the writer sends nothing
       const auto until = std::min(deadline, Clock::now() + std::chrono::milliseconds(5));
-      const bool is_gone = writer_->listen(until, ring) == Child::Heard::kGone;
-      if (is_gone && !condition() && board_->complaint[0] == '\0') {
-        board_->complain("the writing process exited unexpectedly");
+      const bool is_gone = writer_->channel().receive(unused, until) == Received::kClosed;
+      if (is_gone && !condition() && shared_->violation[0] == '\0') {
+        shared_->report_violation("the writing process exited unexpectedly");
       } else if (Clock::now() >= deadline) {
-        board_->complain("the writing process hangs");
+        shared_->report_violation("the writing process hangs");
       }
     }
-    violation_ = board_->complaint.data();
+    violation_ = shared_->violation.data();
     return violation_.empty();
   }
 
   const std::string data_;
   Ballast ballast_;
-  SharedBoard& board_;
+  SharedMapping& shared_;
   sim::Random random_{0};
   StoreOptions settings_;        // of the writer
-  std::optional<Child> writer_;  // killed when it goes
+  std::optional<Child> writer_;  // killed on destruction
   Tally tally_;
   std::uint64_t seed_ = 0;
   std::deque<Json> steps_;
@@ -264,7 +268,7 @@ class Rounds {
 
 }  // namespace
 
-std::optional<std::string> why_not_here() {
+std::optional<std::string> why_unavailable_here() {
   if (::geteuid() != 0) return "mounting needs root";
   if (!UniqueFd(::open("/dev/loop-control", O_RDWR | O_CLOEXEC)).valid())
     return "/dev/loop-control cannot be opened";
@@ -276,28 +280,30 @@ Result<Tally> run_rounds(const Options& options) {
   disk::stop_on_signals();
   ONCELOG_TRY_ASSIGN(const disk::ScratchDirectory scratch, disk::ScratchDirectory::make());
   ONCELOG_TRY_ASSIGN(const SmallDisk disk, SmallDisk::make(scratch.path()));
-  ONCELOG_TRY_ASSIGN(SharedBoard board, SharedBoard::make());
-  const auto begun = Clock::now();
-  const auto told = [&](const Rounds& rounds) {
+  ONCELOG_TRY_ASSIGN(SharedMapping shared, SharedMapping::make());
+  const Stopwatch stopwatch;
+  const auto timed_tally = [&](const Rounds& rounds) {
     Tally tally = rounds.tally();
-    tally.seconds = std::chrono::duration<double>(Clock::now() - begun).count();
+    tally.seconds = stopwatch.seconds();
     return tally;
   };
-  Rounds rounds(disk, board);
-  for (std::int64_t i = 0; i < options.rounds; ++i) {
-    Tally completed = told(rounds);
-    Result<bool> outcome = rounds.run(options.seed + static_cast<std::uint64_t>(i));
+  Rounds rounds(disk, shared);
+  SeedSequence seeds =
+      SeedSequence::of_count(options.seed, static_cast<std::uint64_t>(options.rounds));
+  while (const std::optional<std::uint64_t> seed = seeds.next()) {
+    Tally completed = timed_tally(rounds);
+    Result<bool> outcome = rounds.run(*seed);
     if (disk::stop_wanted()) {  // the signal may have disturbed this round
       completed.checks = rounds.finish();
       return completed;
     }
     ONCELOG_TRY_ASSIGN(const bool is_right, std::move(outcome));
-    if (options.progress) options.progress(told(rounds));
+    if (options.progress) options.progress(timed_tally(rounds));
     if (is_right) continue;
     if (options.history != nullptr) rounds.write_history(*options.history);
     break;
   }
-  Tally tally = told(rounds);
+  Tally tally = timed_tally(rounds);
   tally.checks = rounds.finish();
   return tally;
 }

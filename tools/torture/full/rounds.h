@@ -26,7 +26,7 @@ struct Tally {
   std::int64_t segments_deleted = 0;    ///< the same
   double seconds = 0;
   CheckCounts checks;     ///< only in the final tally
-  std::string violation;  ///< what broke, and in which round; empty: nothing
+  std::string violation;  ///< empty if there was none
 };
 
 struct Options {
@@ -38,8 +38,8 @@ struct Options {
 };
 
 /// Why it cannot be done here, or nothing: not root, no loop devices, no ext4.
-std::optional<std::string> why_not_here();
-/// REQUIRES: this process has one thread. Errors are of the surroundings.
+std::optional<std::string> why_unavailable_here();
+/// REQUIRES: this process has one thread. Returns only errors of the test setup.
 Result<Tally> run_rounds(const Options& options);
 
 }  // namespace oncelog::torture::full

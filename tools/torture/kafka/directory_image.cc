@@ -1,4 +1,4 @@
-// Reading directory images through the seam.
+// Reads directory images through a FileSystem.
 #include "tools/torture/kafka/directory_image.h"
 
 #include <algorithm>

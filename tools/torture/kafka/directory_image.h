@@ -1,4 +1,4 @@
-// The files of one partition and of its data root as values in memory.
+// The files of one partition and of its data directory as values in memory.
 //
 // What a crash left on a simulated disk and what lies in a golden directory take the same form, so
 // that the same checks work on both.
@@ -19,14 +19,14 @@ namespace oncelog::torture::kafka {
 using FileMap = std::map<std::string, std::vector<std::byte>>;
 
 struct DirectoryImage {
-  FileMap root_files;  ///< regular files of the data root, by name
+  FileMap root_files;  ///< regular files of the data directory, by name
   FileMap files;       ///< regular files of the partition directory, by name
-  /// Names the partition in the root's checkpoints: "<topic>-<partition>".
+  /// Names the partition in the checkpoint files: "<topic>-<partition>".
   std::string partition_directory;
 };
 
-/// The image of `root`/`partition_directory` through the seam, so that a simulated disk's surviving
-/// state can be looked at.
+/// The image of `root`/`partition_directory` through a FileSystem, so that a simulated disk's
+/// surviving state can be looked at.
 Result<DirectoryImage> image_of(FileSystem& files, const std::string& root,
                                 const std::string& partition_directory);
 

@@ -1,4 +1,4 @@
-// Worlds of many seeds, killed again and again by several processes at the same time.
+// `torture kill`: runs seeds in several worker processes, and kills their writers repeatedly.
 #pragma once
 
 #include <cstdint>
@@ -9,24 +9,25 @@
 #include "oncelog/result.h"
 
 #include "tools/torture/check/tally.h"
-#include "tools/torture/kill/world.h"
+#include "tools/torture/kill/kill_run.h"
 
 namespace oncelog::torture {
 
 struct KillOptions {
-  double seconds = 60;      ///< after which no life is begun
+  double seconds = 60;      ///< after which no process starts
   std::uint64_t first = 1;  ///< seed
   std::uint64_t last = UINT64_MAX;
-  std::string directory;      ///< is there; each world has a folder in it, which goes when all held
-  std::uint32_t workers = 2;  ///< processes that each kill one world at a time; 1..64
+  /// Must exist; each seed has a subdirectory, which is kept after a violation.
+  std::string directory;
+  std::uint32_t workers = 2;  ///< processes that each run one seed at a time; 1..64
   /// Called a few times a second.
   std::function<void(const KillTally& so_far, double seconds)> progress = nullptr;
-  Tell tell = nullptr;  ///< for tests, see life.h
+  EventFilter filter = nullptr;  ///< for tests
 };
 
 struct KillResult {
   KillTally tally;
-  std::vector<Failure> failures;  ///< `state`: the life; `how` names the folder that was kept
+  std::vector<Failure> failures;  ///< `state` numbers the process; `how` names the kept directory
   double seconds = 0;
 };
 

@@ -1,4 +1,4 @@
-// Opening what a process held that was just killed.
+// Opens a store whose previous process was just killed.
 #pragma once
 
 #include <chrono>
@@ -9,8 +9,8 @@
 
 namespace oncelog::torture {
 
-/// Tries again for a while where it is locked: the ring of a dead process lets go of its files a
-/// little after the process.
+/// Retries while the store is locked, because io_uring releases a dead process's files a little
+/// later.
 inline Status open_when_free(const std::function<Status()>& open) {
   const auto give_up = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   Status opened = open();

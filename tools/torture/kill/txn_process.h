@@ -1,4 +1,4 @@
-// A server of transactions in a process of its own, which SIGKILL ends at any moment.
+// A transaction server in a process of its own, which is killed at random times.
 #pragma once
 
 #include <chrono>
@@ -8,42 +8,37 @@
 
 #include "oncelog/store.h"
 
-#include "storage/io/unique_fd.h"
 #include "storage/sim/random.h"
-#include "tools/torture/kill/channel.h"
-#include "tools/torture/kill/child.h"
-#include "tools/torture/txn/txn_world.h"
+#include "tools/torture/harness/child.h"
+#include "tools/torture/txn/txn_host.h"
 
 namespace oncelog::torture {
 
-/// The clients live on in this process. Forks, so the calling process has no thread.
-class TxnProcess final : public TxnWorld {
+/// The clients stay in this process. REQUIRES: it has one thread.
+class TxnProcess final : public TxnHost {
  public:
-  /// `seed`: of its commit strategy and of when it is killed. Borrows the channel, for nothing else
-  /// meanwhile.
-  TxnProcess(std::uint64_t seed, std::string data_dir, Channel& channel);
+  /// The seed determines the commit strategy and the times of the kills.
+  TxnProcess(std::uint64_t seed, std::string data_dir);
 
   Status open() override;
-  Result<TxnAnswer> ask(const TxnCall& call) override;
+  Result<TxnResponse> request(const TxnCall& call) override;
   void crash_soon() override;
-  bool dead() const override { return killed_; }
-  void bury() override;
+  bool has_crashed() const override { return killed_; }
+  void end_process() override;
 
  private:
   /// Runs in the child.
-  int serve(int calls, int bell);
-  Result<TxnAnswer> hear();
+  int serve(const Channel& parent);
+  Result<TxnResponse> await_response();
   Error kill();
 
   sim::Random random_;
   std::string data_dir_;
-  Channel& channel_;
   Driver driver_;
   CommitStrategy commit_;
   std::int64_t ahead_ms_ = 0;  // of the processes' clock
   std::optional<Child> child_;
-  UniqueFd calls_;  // a byte for each
-  std::optional<Child::Clock::time_point> doom_;
+  std::optional<Channel::Clock::time_point> kill_time_;
   bool killed_ = false;
 };
 

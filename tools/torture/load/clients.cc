@@ -104,9 +104,9 @@ Buffer Clients::marker(const Producer& producer, const MarkerFields& fields, Tim
   return make_end_txn_marker({producer.id, fields.epoch}, marker, last_marker_ms_);
 }
 
-void Clients::carry_on(std::uint64_t life, CoordinatorEpoch coordinator_epoch,
-                       TimestampMs last_marker_ms) {
-  counter_ = life << 32U;
+void Clients::restore(std::uint64_t generation, CoordinatorEpoch coordinator_epoch,
+                      TimestampMs last_marker_ms) {
+  counter_ = generation << 32U;
   coordinator_epoch_ = std::max(coordinator_epoch_, coordinator_epoch);
   last_marker_ms_ = std::max(last_marker_ms_, last_marker_ms);
 }
@@ -132,7 +132,7 @@ void Clients::resume(LogNumber log, const LogState& state) {
       stream.next = info.batches.empty() ? 0 : after(info.batches.back().last_sequence, 1);
       stream.open_txn = info.txn_first_offset != kNoOffset;
     }
-    // What was answered and is lost, or was truncated, is no batch that a retry would find.
+    // A batch that was lost or truncated is no longer a duplicate when it is retried.
     for (SentCopy& copy : stream.recent) {
       if (copy.offset > last_known) copy.offset = kNoOffset;
     }

@@ -1,10 +1,12 @@
-// What the clients of a torture run know: producers, where each stands on each log, what they sent.
+// The clients of the log workload: producers, their sequences on each log, and their recent
+// batches.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "oncelog/buffer.h"
@@ -23,7 +25,11 @@ struct SentCopy {
   BatchNumber batch = 0;
   ProducerEpoch epoch = kNoProducerEpoch;
   Sequence base_sequence = kNoSequence;
-  Offset offset = kNoOffset;  ///< of the answer; none: not answered, or with an error
+  Offset offset = kNoOffset;  ///< kNoOffset unless it was acknowledged
+
+  static auto fields(auto& self) {
+    return std::tie(self.bytes, self.batch, self.epoch, self.base_sequence, self.offset);
+  }
 };
 
 /// One producer on one log.
@@ -49,7 +55,7 @@ struct Producer {
 struct MarkerFields {
   ProducerEpoch epoch = 0;
   bool commit = false;
-  CoordinatorEpoch coordinators_back = 0;  ///< 0: of the present one
+  CoordinatorEpoch coordinators_back = 0;  ///< 0: the current coordinator
 };
 
 class Clients {
@@ -59,23 +65,23 @@ class Clients {
   std::vector<Producer>& producers() { return producers_; }
   /// REQUIRES: the swarm has producers.
   Producer& any(sim::Random& random) { return producers_[random.below(producers_.size())]; }
-  /// A data batch that is like no other. It moves the producer on as if it were stored.
+  /// A unique data batch. Advances the producer's sequence as if it were stored.
   Buffer next_batch(Producer& producer, LogNumber log, sim::Random& random, TimestampMs now_ms);
-  /// The same with epoch and sequence as given; it moves nothing.
+  /// The same with the given epoch and sequence. Advances nothing.
   Buffer batch_of(const Producer& producer, ProducerEpoch epoch, Sequence sequence,
                   sim::Random& random, TimestampMs now_ms);
   Buffer plain_batch(sim::Random& random, TimestampMs now_ms);
-  /// A marker that is like no other.
+  /// A unique marker.
   Buffer marker(const Producer& producer, const MarkerFields& fields, TimestampMs now_ms);
   CoordinatorEpoch coordinator_epoch() const { return coordinator_epoch_; }
   /// Another coordinator takes over.
   void next_coordinator() { ++coordinator_epoch_; }
-  /// Takes over where `state` says that the producers stand.
+  /// Adopts the producers' epochs and sequences from `state`.
   void resume(LogNumber log, const LogState& state);
-  /// Takes over from clients that died: what is sent is like nothing that they sent in lives with
-  /// other numbers.
-  void carry_on(std::uint64_t life, CoordinatorEpoch coordinator_epoch, TimestampMs last_marker_ms);
-  /// Null for a stranger.
+  /// Continues after the clients of a killed process. Batches differ between generations.
+  void restore(std::uint64_t generation, CoordinatorEpoch coordinator_epoch,
+               TimestampMs last_marker_ms);
+  /// Null for an unknown producer.
   Producer* find(ProducerId id);
 
  private:

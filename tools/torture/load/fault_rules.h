@@ -12,10 +12,10 @@ namespace oncelog::torture {
 
 struct AddedFault {
   FaultKind kind = FaultKind::kWriteError;
-  bool is_enospc = false;  ///< the engine takes the disk for full; a sync error can do that too
+  bool is_enospc = false;  ///< the engine treats the disk as full, also after a sync error
 };
 
-/// Adds one fault to `plan`, within about the next `operations` of its kind, once or for good.
+/// Adds one temporary or permanent fault to `plan`, within about the next `operations` of its kind.
 AddedFault add_fault(FaultPlan& plan, sim::Random& random, std::uint64_t operations);
 
 }  // namespace oncelog::torture

@@ -1,8 +1,7 @@
-// One thing that a torture run does; a run is a list of them.
+// One step of the log workload. A run is a list of them.
 //
-// Each carries its own seed, from which everything about it is drawn. So operations can be taken
-// out of a list without changing what the others do, as far as the logs allow: that is how a
-// failing run is made small.
+// Each has its own seed, so removing one changes the others as little as possible. That is how a
+// failing run is minimized.
 #pragma once
 
 #include <array>
@@ -17,22 +16,22 @@ namespace oncelog::torture {
 enum class OperationKind : std::uint8_t {
   kAppend,      ///< several appends at once, to one or more logs
   kMarkers,     ///< commits or aborts transactions
-  kRetry,       ///< sends batches again that were answered, or whose answer is unknown
+  kRetry,       ///< resends batches, with or without a known outcome
   kFenced,      ///< sends with an epoch that was replaced
   kOutOfOrder,  ///< sends with a sequence that is not the next one
   kBumpEpoch,   ///< a producer gets a new epoch, by its next batch or by an abort marker
   kRoll,
-  kTruncate,  ///< to a batch's begin; now and then everything goes and the log begins elsewhere
+  kTruncate,  ///< to the start of a batch, or sometimes fully
   kDeleteRecords,
   kRetention,
-  kCheckpoint,  ///< the roots' checkpoint files are written
+  kCheckpoint,  ///< writes the checkpoint files of the data directories
   kFlush,
   kHighWatermark,  ///< the embedder raises it
-  kClock,          ///< time goes on, or the wall clock jumps
+  kClock,          ///< time passes, or the wall clock jumps
   kOptions,        ///< durability is raised or lowered, limits change
   kReopen,         ///< everything is closed cleanly and opened again
-  kFault,          ///< the disk will do something wrong; for the simulator
-  kCrash,          ///< the life ends; for the simulator
+  kFault,          ///< injects a disk fault; simulator only
+  kCrash,          ///< crashes the process; simulator only
   kCompact,
   kShortage,       ///< a few operations run without free descriptors; simulator only
   kFailDirectory,  ///< one data directory fails until the store is reopened; simulator only

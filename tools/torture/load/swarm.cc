@@ -79,7 +79,7 @@ void add_upkeep(Swarm& swarm, sim::Random& random) {
     if (random.percent(25)) log.retention_ms = 3'600'000;
     if (random.percent(60)) continue;
     log.cleanup_compact = true;
-    log.delete_retention_ms = kNeverMs;  // markers stay, which tell whose data is gone
+    log.delete_retention_ms = kNeverMs;  // the model needs the markers
     swarm.weights[static_cast<std::size_t>(OperationKind::kCompact)] = 8;
   }
 }
@@ -120,6 +120,27 @@ Swarm draw_swarm(std::uint64_t seed) {
   return swarm;
 }
 
+Swarm draw_swarm(std::uint64_t seed, const std::string& directory) {
+  Swarm swarm = draw_swarm(seed);
+  for (std::string& data_dir : swarm.data_dirs)
+    data_dir.insert(0, directory + '/');
+  return swarm;
+}
+
+Event opened_event(LogNumber log, const LogOptions& options) {
+  return {.kind = Event::Kind::kOpened,
+          .log = log,
+          .durability = options.durability,
+          .visibility = options.effective_visibility()};
+}
+
+History initial_history(const Swarm& swarm) {
+  History history(swarm.logs.size());
+  for (std::size_t log = 0; log < swarm.logs.size(); ++log)
+    history.record(opened_event(static_cast<LogNumber>(log), swarm.logs[log]));
+  return history;
+}
+
 TopicPartition log_name(LogNumber number) {
   return {"t", number};
 }
@@ -133,7 +154,7 @@ StoreOptions store_options_of(const Swarm& swarm, std::shared_ptr<Io> io, std::u
   options.recovery_threads = 1;
   options.cluster_id = "torture";
   options.commit = swarm.commit;
-  options.journal_bytes_max = 64 << 10;  // it begins anew all the time
+  options.journal_bytes_max = 64 << 10;  // so that it wraps often
   options.journal_memory_bytes = swarm.seed % 3 == 0 ? 16 << 10 : 64 << 10;
   options.shards_per_directory = 1 + (swarm.seed + start) % swarm.shards_max;
   options.reserve_bytes = 64 << 10;

@@ -1,8 +1,7 @@
 // The configuration of one torture run, drawn from its seed.
 //
-// Swarm testing: each seed switches on a random part of all features, so that what one feature
-// hides another run shows. Limits are tiny, so that rolls, index growth and cuts happen all the
-// time.
+// Swarm testing: each seed enables a random subset of the features, so that no feature can hide a
+// bug in all runs. Limits are tiny, so that rolls, index growth and truncations are frequent.
 #pragma once
 
 #include <cstddef>
@@ -16,6 +15,7 @@
 #include "oncelog/store.h"
 
 #include "tools/torture/check/event.h"
+#include "tools/torture/check/history.h"
 #include "tools/torture/load/operation.h"
 
 namespace oncelog::torture {
@@ -40,12 +40,19 @@ struct Swarm {
   Driver driver = Driver::kCaller;
   std::int32_t records_max = 3;  ///< of one batch
   std::size_t value_bytes_max = 40;
-  std::size_t batches_kept = 40;  ///< of a log, about: the rest is deleted from its start
+  std::size_t batches_kept = 40;  ///< per log, roughly; older ones are deleted
   std::size_t shards_max = 1;     ///< per data directory
 };
 
 /// Equal for equal seeds, on every platform.
 Swarm draw_swarm(std::uint64_t seed);
+
+/// The same with its data directories in `directory`.
+Swarm draw_swarm(std::uint64_t seed, const std::string& directory);
+
+Event opened_event(LogNumber log, const LogOptions& options);
+/// The history of a run whose logs have just been created.
+History initial_history(const Swarm& swarm);
 
 /// "t-0" is log 0.
 TopicPartition log_name(LogNumber number);

@@ -1,4 +1,4 @@
-// A workload's lives: opening, going on where the logs stand, waiting, closing.
+// Opens the store of a workload, resumes its clients, waits for responses and closes it.
 #include "tools/torture/load/workload.h"
 
 #include <algorithm>
@@ -12,35 +12,35 @@
 namespace oncelog::torture {
 namespace {
 
-/// Rounds after which answers are no longer waited for; on a real disk about ten seconds.
+/// The polls after which a response counts as missing; about ten seconds on a real disk.
 constexpr int kPollsMax = 10'000;
 constexpr std::int64_t kPollNs = 1'000'000;
 
 }  // namespace
 
-Workload::Workload(const Swarm& swarm, EventSink& events, Surroundings surroundings)
+Workload::Workload(const Swarm& swarm, EventSink& events, Environment environment)
     : swarm_(swarm),
       events_(events),
-      surroundings_(std::move(surroundings)),
+      environment_(std::move(environment)),
       clients_(swarm),
       options_(swarm.logs),
       logs_(swarm.logs.size()),
       errors_(swarm.logs.size()),
-      facts_(swarm.logs.size()),
+      statuses_(swarm.logs.size()),
       compacted_(swarm.logs.size()) {}
 
 Workload::~Workload() {
   abandon();
 }
 
-void Workload::carry_on(const Carried& carried) {
-  leader_epoch_ = static_cast<LeaderEpoch>(carried.life);
-  last_batch_ = carried.last_batch;
-  options_ = carried.options;
+void Workload::restore(const ClientState& clients) {
+  leader_epoch_ = static_cast<LeaderEpoch>(clients.generation);
+  last_batch_ = clients.last_batch;
+  options_ = clients.options;
   for (std::size_t log = 0; log < options_.size(); ++log)
     if (options_[log].cleanup_compact) compacted_[log] = std::numeric_limits<Offset>::max();
-  clients_.carry_on(carried.life, carried.coordinator_epoch, carried.last_marker_ms);
-  for (const Carried::Copy& copy : carried.copies) {
+  clients_.restore(clients.generation, clients.coordinator_epoch, clients.last_marker_ms);
+  for (const ClientState::Copy& copy : clients.copies) {
     const auto view = RecordBatchView::parse(copy.sent.bytes);
     if (!view.ok()) continue;
     if (Producer* const producer = clients_.find(view->header().producer_id))
@@ -50,8 +50,8 @@ void Workload::carry_on(const Carried& carried) {
 
 Status Workload::open(std::shared_ptr<Io> io) {
   io_ = std::move(io);
-  inbox_ = swarm_.driver == Driver::kOwnThread ? std::make_shared<Inbox>() : nullptr;
-  facts_.assign(swarm_.logs.size(), {});
+  responses_ = swarm_.driver == Driver::kOwnThread ? std::make_shared<ResponseQueue>() : nullptr;
+  statuses_.assign(swarm_.logs.size(), {});
   in_flight_.clear();
   closed_clean_ = false;
   const auto start = static_cast<std::uint64_t>(leader_epoch_);  // each start raises it
@@ -71,10 +71,10 @@ void Workload::begin() {
     if (logs_[n] == nullptr) continue;
     const auto log = static_cast<LogNumber>(n);
     report_opened(log);
-    facts_[log].acked_end = logs_[log]->offsets().log_end;
+    statuses_[log].acked_end = logs_[log]->offsets().log_end;
     compacted_[log] = std::min(compacted_[log], logs_[log]->offsets().log_end);
-    facts_[log].failed = !check(logs_[log]->assign_leader_epoch(leader_epoch_), log, "epoch");
-    if (!facts_[log].failed) resume_clients(log);
+    statuses_[log].failed = !check(logs_[log]->assign_leader_epoch(leader_epoch_), log, "epoch");
+    if (!statuses_[log].failed) resume_clients(log);
   }
   begun_ = true;
   show();
@@ -112,12 +112,12 @@ bool Workload::is_settled() const {
 
 bool Workload::is_in_doubt() const {
   // The log can reload between two operations. Their failed appends then had the same offsets.
-  const auto overlap = [](const LogFacts& facts) {
+  const auto overlap = [](const LogStatus& facts) {
     return !facts.full.empty() && facts.full_since != facts.full_until;
   };
-  if (std::any_of(facts_.begin(), facts_.end(), overlap)) return true;
+  if (std::any_of(statuses_.begin(), statuses_.end(), overlap)) return true;
   return std::any_of(in_flight_.begin(), in_flight_.end(),
-                     [&](const auto& entry) { return !facts_[entry.second.log].full.empty(); });
+                     [&](const auto& entry) { return !statuses_[entry.second.log].full.empty(); });
 }
 
 bool Workload::has_pipelined_appends() const {
@@ -135,8 +135,8 @@ void Workload::abandon() {
   io_ = nullptr;
 }
 
-std::vector<Violation> Workload::take_complaints() {
-  return std::exchange(complaints_, {});
+std::vector<Violation> Workload::take_violations() {
+  return std::exchange(violations_, {});
 }
 
 std::optional<LogNumber> Workload::any_log(sim::Random& random) const {
@@ -203,12 +203,12 @@ void Workload::perform(const Operation& operation) {
 }
 
 void Workload::poll(std::int64_t timeout_ns) {
-  if (inbox_ == nullptr) {
+  if (responses_ == nullptr) {
     store_->poll(timeout_ns);
     return;
   }
-  for (const Inbox::Answer& answer : inbox_->wait(timeout_ns))
-    on_answer(answer.batch, answer.result);
+  for (const ResponseQueue::Response& response : responses_->wait(timeout_ns))
+    on_response(response.batch, response.result);
 }
 
 void Workload::poll_some(std::size_t polls) {
@@ -225,18 +225,19 @@ void Workload::drain() {
     }
   }
   if (in_flight_.empty() || ended()) return;
-  complain(Invariant::kAckAfterError, in_flight_.begin()->second.log, "an append is not answered");
+  report_violation(Invariant::kAckAfterError, in_flight_.begin()->second.log,
+                   "an append gets no response");
   in_flight_.clear();
 }
 
-/// What a full disk refused may still be in the file. Once the log was loaded anew it is cut,
-/// unless readers had seen it.
+/// A batch that failed on a full disk may still be in the file. The reload truncates it, unless
+/// readers saw it.
 void Workload::retry_full_logs() {
   for (std::size_t n = 0; n < logs_.size() && !ended(); ++n) {
-    LogFacts& facts = facts_[n];
+    LogStatus& facts = statuses_[n];
     if (logs_[n] == nullptr || facts.full.empty() || facts.failed) continue;
     drain();
-    // Waits for the log to be loaded anew, or fails as that did.
+    // Waits for the reload, and returns its error if it fails.
     const Status rolled = logs_[n]->roll().status();
     if (ended()) return;
     if (!rolled.ok()) {
@@ -252,25 +253,25 @@ void Workload::retry_full_logs() {
   }
 }
 
-/// The log ends at `end`, or is known to go on there: what it refused and would lie above is gone.
+/// The log ends at `end` or continues there, so failed batches above that are not stored.
 void Workload::settle_refused(LogNumber log, Offset end) {
-  LogFacts& facts = facts_[log];
+  LogStatus& facts = statuses_[log];
   Offset at = facts.acked_end;
   for (const auto& [batch, records] : std::exchange(facts.full, {})) {
     at += records;
-    if (at > end) report_answer(Event::Kind::kRefused, log, batch);
+    if (at > end) report_response(Event::Kind::kRefused, log, batch);
   }
 }
 
 /// A reload hides the batches that it discards before it does any I/O, so this check sees it.
 void Workload::check_acknowledged_end(LogNumber log, const LogOffsets& offsets) {
-  LogFacts& facts = facts_[log];
+  LogStatus& facts = statuses_[log];
   const Offset end = facts.is_truncating ? kNoOffset : offsets.acknowledged_end;
   const Offset before = std::exchange(facts.shown_acknowledged, end);
   if (facts.is_truncating || end >= before) return;
-  complain(Invariant::kWatermarkBack, log,
-           "the acknowledged end fell from " + std::to_string(before) + " to " +
-               std::to_string(end) + " without a truncation");
+  report_violation(Invariant::kWatermarkBack, log,
+                   "the acknowledged end fell from " + std::to_string(before) + " to " +
+                       std::to_string(end) + " without a truncation");
 }
 
 void Workload::show() {
@@ -278,7 +279,7 @@ void Workload::show() {
     if (logs_[n] == nullptr) continue;
     const LogOffsets offsets = logs_[n]->offsets();
     check_acknowledged_end(static_cast<LogNumber>(n), offsets);
-    LogFacts& facts = facts_[n];
+    LogStatus& facts = statuses_[n];
     if (offsets.log_start == facts.shown_start && offsets.high_watermark == facts.shown_high &&
         offsets.last_stable == facts.shown_stable) {
       continue;
@@ -298,7 +299,7 @@ void Workload::show() {
 
 void Workload::resume_clients(LogNumber log) {
   const Result<LogState> state = logs_[log]->state();
-  facts_[log].stale = !state.ok();
+  statuses_[log].stale = !state.ok();
   if (state.ok()) clients_.resume(log, *state);
 }
 
@@ -310,7 +311,7 @@ void Workload::report(Event::Kind kind, LogNumber log, Offset offset) {
   events_.record(event);
 }
 
-void Workload::report_answer(Event::Kind kind, LogNumber log, BatchNumber batch) {
+void Workload::report_response(Event::Kind kind, LogNumber log, BatchNumber batch) {
   Event event;
   event.kind = kind;
   event.log = log;
@@ -319,16 +320,11 @@ void Workload::report_answer(Event::Kind kind, LogNumber log, BatchNumber batch)
 }
 
 void Workload::report_opened(LogNumber log) {
-  Event event;
-  event.kind = Event::Kind::kOpened;
-  event.log = log;
-  event.durability = options_[log].durability;
-  event.visibility = options_[log].effective_visibility();
-  events_.record(event);
+  events_.record(opened_event(log, options_[log]));
 }
 
-void Workload::complain(Invariant invariant, LogNumber log, std::string what) {
-  if (!ended()) complaints_.push_back({invariant, log, std::move(what)});
+void Workload::report_violation(Invariant invariant, LogNumber log, std::string what) {
+  if (!ended()) violations_.push_back({invariant, log, std::move(what)});
 }
 
 bool Workload::is_temporary(const Error& error) {
@@ -338,19 +334,19 @@ bool Workload::is_temporary(const Error& error) {
 void Workload::check_resumed() {
   constexpr int kRounds = 4;
   for (int round = 0; round < kRounds; ++round) {
-    surroundings_.pass_ms(1000);
+    environment_.pass_ms(1000);
     poll_some(8);
   }
   retry_full_logs();
   if (disturbed()) return;
   for (const LogSummary& log : store_->logs()) {
     if (!log.failed) continue;
-    complain(Invariant::kDoesNotOpen, static_cast<LogNumber>(log.name.partition),
-             "the log is offline after a shortage");
+    report_violation(Invariant::kDoesNotOpen, static_cast<LogNumber>(log.name.partition),
+                     "the log is offline after a shortage");
   }
   for (const DataDirSummary& directory : store_->data_dirs()) {
     if (directory.state != DataDirSummary::State::kFailed) continue;
-    complain(Invariant::kDoesNotOpen, 0, directory.path + " is offline after a shortage");
+    report_violation(Invariant::kDoesNotOpen, 0, directory.path + " is offline after a shortage");
   }
 }
 
@@ -361,8 +357,8 @@ bool Workload::check_store(const Status& status, const char* what) {
 bool Workload::check(const Status& status, LogNumber log, const char* what) {
   if (status.ok()) return true;
   if (!may_fail(log)) {
-    complain(Invariant::kDoesNotOpen, log,
-             std::string(what) + " failed for no reason: " + to_string(status.error()));
+    report_violation(Invariant::kDoesNotOpen, log,
+                     std::string(what) + " failed for no reason: " + to_string(status.error()));
   }
   return false;
 }

@@ -1,9 +1,9 @@
-// Drives a store with many kinds of operations and reports everything as events.
+// The log workload, which runs many kinds of operations on a store and reports them as events.
 //
-// It stands where a broker with its clients stands: it sends, retries, fences, commits and aborts,
-// cuts and closes. It runs on any implementation of the seam; whoever made that ends its lives.
+// It acts as a broker with its clients: it appends, retries, fences, commits, aborts, truncates and
+// closes. It runs on any Io, and its caller injects the crashes.
 //
-// THREADS  one thread. Answers that come on the store's own thread wait until it looks.
+// THREADS  one thread. Responses from the store's own thread are queued until it polls.
 #pragma once
 
 #include <cstddef>
@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -22,30 +23,32 @@
 #include "tools/torture/check/event.h"
 #include "tools/torture/check/violation.h"
 #include "tools/torture/load/clients.h"
-#include "tools/torture/load/inbox.h"
 #include "tools/torture/load/operation.h"
+#include "tools/torture/load/response_queue.h"
 #include "tools/torture/load/swarm.h"
 
 namespace oncelog::torture {
 
-/// What surrounds a workload. Empty functions: the real machine, left alone.
-struct Surroundings {
-  std::function<void(std::int64_t)> pass_ms;  ///< lets time go on
+/// A workload's access to the simulator. On a real machine the functions may be empty.
+struct Environment {
+  std::function<void(std::int64_t)> pass_ms;  ///< advances both clocks
   std::function<void(std::int64_t)> jump_ms;  ///< moves the wall clock alone
-  std::function<bool()> ended;                ///< the process is dead: answers mean nothing
-  std::function<bool()> disturbed;            ///< I/O errors were caused in this life
+  std::function<bool()> ended;                ///< the process is dead, so responses are ignored
+  std::function<bool()> disturbed;            ///< I/O errors were injected into this process
   std::function<bool(LogNumber)> spared;      ///< none of those errors may affect this log
   /// A client keeps a copy of what it is about to send.
   std::function<void(LogNumber, const SentCopy&)> keep_copy;
 };
 
-/// What clients must know that go on in another process than the one that died.
-struct Carried {
+/// What the clients need in order to continue in a new process.
+struct ClientState {
   struct Copy {
     LogNumber log = 0;
     SentCopy sent;
+
+    static auto fields(auto& self) { return std::tie(self.log, self.sent); }
   };
-  std::uint64_t life = 0;          ///< higher than of any life before
+  std::uint64_t generation = 0;    ///< higher than that of any earlier process
   BatchNumber last_batch = 0;      ///< as seen in events
   TimestampMs last_marker_ms = 0;  ///< as seen in events
   CoordinatorEpoch coordinator_epoch = 0;
@@ -56,33 +59,33 @@ struct Carried {
 class Workload {
  public:
   /// `swarm` and `events` outlive it.
-  Workload(const Swarm& swarm, EventSink& events, Surroundings surroundings);
+  Workload(const Swarm& swarm, EventSink& events, Environment environment);
   Workload(const Workload&) = delete;
   Workload& operator=(const Workload&) = delete;
   ~Workload();
 
   /// REQUIRES: not open.
-  void carry_on(const Carried& carried);
-  /// A life begins: opens the store and each log, which changes the disk and reports nothing. A log
-  /// that is refused leaves null in `logs` and its error in `errors`.
+  void restore(const ClientState& clients);
+  /// Opens the store and each log, and reports no event. A log that fails to open leaves null in
+  /// `logs` and its error in `errors`.
   Status open(std::shared_ptr<Io> io);
   const std::vector<std::shared_ptr<Log>>& logs() const { return logs_; }
   const std::vector<Error>& errors() const { return errors_; }
   /// As the logs have them now.
   const std::vector<LogOptions>& options() const { return options_; }
-  /// Reports what is open and lets the clients go on from there.
+  /// Reports the open logs, and resumes the clients from their state.
   void begin();
 
-  /// Reports what readers see now, where that is something new. Also from within an I/O operation.
+  /// Reports the offsets that readers see, if they changed. May be called during an I/O operation.
   void show();
 
-  /// kFault and kCrash are nothing here; kReopen only closes and says so by `is_open`.
+  /// Ignores kFault and kCrash. kReopen only closes the store, which `is_open` then shows.
   void perform(const Operation& operation);
   bool is_open() const { return store_ != nullptr; }
   /// Whether all logs take appends and nothing is in flight.
   bool is_settled() const;
-  /// Whether a log that met a full disk may have stored something later in the place of what it
-  /// refused: only the answers will tell.
+  /// Whether a log that met a full disk may have reused the offsets of a failed batch. Only the
+  /// pending responses can resolve that.
   bool is_in_doubt() const;
   /// True when some log has several appends without a response.
   bool has_pipelined_appends() const;
@@ -90,15 +93,15 @@ class Workload {
   void drain();
   /// After a shortage: lets retries run, then reports every log and directory that is offline.
   void check_resumed();
-  /// Waits for what is in flight, closes cleanly, and lets go of the store.
+  /// Waits for pending appends, closes cleanly, and releases the store.
   void close();
-  /// Whether the last life ended by a close that promises everything.
+  /// Whether the last process ended with a clean close.
   bool closed_clean() const { return closed_clean_; }
-  /// The life has ended: lets go of the store, whose answers mean nothing any more.
+  /// Releases the store without closing it, and ignores its further responses.
   void abandon();
 
-  /// Answers that no promise allows, since the last call.
-  std::vector<Violation> take_complaints();
+  /// The violations by responses since the last call.
+  std::vector<Violation> take_violations();
 
  private:
   enum class Expected : std::uint8_t { kStored, kDuplicate, kRefused, kAnything };
@@ -110,15 +113,16 @@ class Workload {
     std::int32_t records = 0;
     std::uint64_t operation = 0;  // that sent it
   };
-  struct LogFacts {
-    bool failed = false;  // an I/O error was answered: nothing is acknowledged any more
-    /// Answered with a full disk, in order; they may be there until the log was loaded anew.
+  struct LogStatus {
+    bool failed = false;  // after an I/O error, nothing more may be acknowledged
+    /// The batches that failed with a full disk, in order. They may be stored until the log
+    /// reloads.
     std::vector<std::pair<BatchNumber, std::int32_t>> full;
     std::uint64_t full_since = 0;       // the operation that sent the first of them
     std::uint64_t full_until = 0;       // and the last
     std::vector<BatchNumber> rejected;  // by a full directory on arrival, so never written
-    Offset acked_end = 0;               // as far as answers tell
-    bool stale = false;                 // the clients must look where they stand
+    Offset acked_end = 0;               // according to the responses
+    bool stale = false;                 // the clients must reread their producer state
     std::vector<Offset> starts;         // of the last acknowledged batches
     Offset shown_start = kNoOffset;
     Offset shown_high = kNoOffset;
@@ -129,14 +133,14 @@ class Workload {
 
   // workload.cc
   bool usable(LogNumber log) const {
-    return logs_[log] != nullptr && !facts_[log].failed && facts_[log].full.empty();
+    return logs_[log] != nullptr && !statuses_[log].failed && statuses_[log].full.empty();
   }
   std::optional<LogNumber> any_log(sim::Random& random) const;
-  bool ended() const { return surroundings_.ended && surroundings_.ended(); }
+  bool ended() const { return environment_.ended && environment_.ended(); }
   void poll(std::int64_t timeout_ns);
-  bool disturbed() const { return surroundings_.disturbed && surroundings_.disturbed(); }
+  bool disturbed() const { return environment_.disturbed && environment_.disturbed(); }
   bool may_fail(LogNumber log) const {
-    return disturbed() && !(surroundings_.spared && surroundings_.spared(log));
+    return disturbed() && !(environment_.spared && environment_.spared(log));
   }
   TimestampMs now_ms() const { return io_->clock().wall_ms(); }
   void retry_full_logs();
@@ -144,10 +148,10 @@ class Workload {
   void poll_some(std::size_t polls);
   void resume_clients(LogNumber log);
   void report(Event::Kind kind, LogNumber log, Offset offset = kNoOffset);
-  void report_answer(Event::Kind kind, LogNumber log, BatchNumber batch);
+  void report_response(Event::Kind kind, LogNumber log, BatchNumber batch);
   void report_opened(LogNumber log);
   void check_acknowledged_end(LogNumber log, const LogOffsets& offsets);
-  void complain(Invariant invariant, LogNumber log, std::string what);
+  void report_violation(Invariant invariant, LogNumber log, std::string what);
   /// For a call that has no reason to fail.
   bool check(const Status& status, LogNumber log, const char* what);
   /// The same for a call that involves every data directory.
@@ -165,7 +169,7 @@ class Workload {
   void send_marker(LogNumber log, Producer& producer, const MarkerFields& fields,
                    Expected expected);
   void send(InFlight what, Buffer bytes, AppendOptions options, bool keep);
-  void on_answer(BatchNumber batch, const Result<AppendResult>& result);
+  void on_response(BatchNumber batch, const Result<AppendResult>& result);
   void on_success(const InFlight& what, BatchNumber batch, const AppendResult& result);
   void refuse_rejected(LogNumber log);
   void on_error(const InFlight& what, BatchNumber batch, const Error& error);
@@ -184,23 +188,23 @@ class Workload {
 
   const Swarm& swarm_;
   EventSink& events_;
-  Surroundings surroundings_;
+  Environment environment_;
   Clients clients_;
   std::vector<LogOptions> options_;
   std::shared_ptr<Io> io_;
   std::shared_ptr<Store> store_;
   std::vector<std::shared_ptr<Log>> logs_;
   std::vector<Error> errors_;
-  std::vector<LogFacts> facts_;
-  std::vector<Offset> compacted_;  // high watermark at the last compaction, over all lives
+  std::vector<LogStatus> statuses_;
+  std::vector<Offset> compacted_;  // high watermark at the last compaction, in any process
   std::map<BatchNumber, InFlight> in_flight_;
-  std::shared_ptr<Inbox> inbox_;  // of this life; null when answers come on this thread
+  std::shared_ptr<ResponseQueue> responses_;  // null if responses arrive on this thread
   BatchNumber last_batch_ = 0;
   std::uint64_t operations_ = 0;
   LeaderEpoch leader_epoch_ = 0;
   bool begun_ = false;
   bool closed_clean_ = false;
-  std::vector<Violation> complaints_;
+  std::vector<Violation> violations_;
 };
 
 }  // namespace oncelog::torture

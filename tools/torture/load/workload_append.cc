@@ -1,4 +1,4 @@
-// What the clients of a workload send, and what they make of the answers.
+// The batches that the clients send, and the checks of their responses.
 #include <algorithm>
 #include <utility>
 
@@ -10,7 +10,7 @@ namespace {
 constexpr std::uint64_t kAppendsMax = 5;  // of one operation
 constexpr std::size_t kStartsKept = 24;
 
-/// Errors that promise that nothing was stored.
+/// Errors that guarantee that nothing was stored.
 bool is_refusal(ErrorCode code) {
   return code != ErrorCode::kIo && code != ErrorCode::kDiskFull && code != ErrorCode::kNotOpen;
 }
@@ -25,11 +25,11 @@ void Workload::append(sim::Random& random) {
   for (std::uint64_t i = 0; i < count; ++i) {
     const std::optional<LogNumber> log = one_log ? first : any_log(random);
     if (!log || !usable(*log)) continue;
-    if (facts_[*log].stale) resume_clients(*log);
+    if (statuses_[*log].stale) resume_clients(*log);
     send_data(*log, random);
     if (random.percent(20)) poll_some(1);
   }
-  // Some stay in flight: what comes next meets them.
+  // Some stay in flight during the next operation.
   if (random.percent(70)) {
     drain();
     keep_small(*first);
@@ -63,8 +63,8 @@ void Workload::markers(sim::Random& random) {
   for (std::size_t n = 0; n < logs_.size(); ++n) {
     const auto log = static_cast<LogNumber>(n);
     Stream& stream = producer.streams[log];
-    if (!usable(log) || facts_[log].stale) continue;
-    // A marker for what is not open is stored too; now and then, as coordinators do.
+    if (!usable(log) || statuses_[log].stale) continue;
+    // Coordinators sometimes write a marker without an open transaction, and it is stored too.
     if (!stream.open_txn && (stream.epoch == kNoProducerEpoch || !random.percent(5))) continue;
     send_marker(log, producer, {stream.epoch, commit}, Expected::kStored);
     stream.open_txn = false;
@@ -111,14 +111,14 @@ void Workload::fenced(sim::Random& random) {
   if (!log || clients_.producers().empty()) return;
   Producer& producer = clients_.any(random);
   Stream& stream = producer.streams[*log];
-  if (producer.transactional && stream.epoch >= 0 && !facts_[*log].stale && random.percent(30)) {
-    // A coordinator that was replaced and does not know it. Logs that know of none refuse nothing.
+  if (producer.transactional && stream.epoch >= 0 && !statuses_[*log].stale && random.percent(30)) {
+    // A deposed coordinator. A log that knows no newer one accepts its marker.
     send_marker(*log, producer, {stream.epoch, random.percent(50), 1}, Expected::kAnything);
     drain();
     resume_clients(*log);
     return;
   }
-  if (stream.epoch < 1 || facts_[*log].stale) return;
+  if (stream.epoch < 1 || statuses_[*log].stale) return;
   const auto epoch =
       static_cast<ProducerEpoch>(random.below(static_cast<std::uint64_t>(stream.epoch)));
   if (producer.transactional && random.percent(30)) {
@@ -139,7 +139,7 @@ void Workload::out_of_order(sim::Random& random) {
   if (!log || clients_.producers().empty()) return;
   Producer& producer = clients_.any(random);
   const Stream& stream = producer.streams[*log];
-  if (stream.epoch == kNoProducerEpoch || stream.epoch != producer.epoch || facts_[*log].stale)
+  if (stream.epoch == kNoProducerEpoch || stream.epoch != producer.epoch || statuses_[*log].stale)
     return;
   InFlight what;
   what.log = *log;
@@ -159,7 +159,7 @@ void Workload::bump_epoch(sim::Random& random) {
   for (std::size_t n = 0; n < logs_.size(); ++n) {
     const auto log = static_cast<LogNumber>(n);
     Stream& stream = producer.streams[log];
-    if (!usable(log) || facts_[log].stale || stream.epoch == kNoProducerEpoch) continue;
+    if (!usable(log) || statuses_[log].stale || stream.epoch == kNoProducerEpoch) continue;
     if (!stream.open_txn && random.percent(80)) continue;
     send_marker(log, producer, {producer.epoch, false}, Expected::kStored);
     stream.open_txn = false;
@@ -181,7 +181,7 @@ void Workload::send(InFlight what, Buffer bytes, AppendOptions options, bool kee
     copy.batch = event.batch;
     copy.epoch = event.epoch;
     copy.base_sequence = event.base_sequence;
-    if (surroundings_.keep_copy) surroundings_.keep_copy(what.log, copy);
+    if (environment_.keep_copy) environment_.keep_copy(what.log, copy);
     what.stream->remember(std::move(copy));
   }
   events_.record(event);
@@ -190,16 +190,16 @@ void Workload::send(InFlight what, Buffer bytes, AppendOptions options, bool kee
   chosen.validate_in_background = event.batch % 3 == 0;
   logs_[what.log]->append(
       std::move(bytes), chosen,
-      [this, inbox = inbox_, batch = event.batch](const Result<AppendResult>& result) {
-        if (inbox != nullptr) {
-          inbox->put({batch, result});
+      [this, responses = responses_, batch = event.batch](const Result<AppendResult>& result) {
+        if (responses != nullptr) {
+          responses->put({batch, result});
         } else {
-          on_answer(batch, result);
+          on_response(batch, result);
         }
       });
 }
 
-void Workload::on_answer(BatchNumber batch, const Result<AppendResult>& result) {
+void Workload::on_response(BatchNumber batch, const Result<AppendResult>& result) {
   const auto found = in_flight_.find(batch);
   if (found == in_flight_.end() || ended()) return;
   const InFlight what = found->second;
@@ -212,8 +212,8 @@ void Workload::on_answer(BatchNumber batch, const Result<AppendResult>& result) 
 }
 
 void Workload::on_success(const InFlight& what, BatchNumber batch, const AppendResult& result) {
-  LogFacts& facts = facts_[what.log];
-  // What is stored after a full disk was met is stored by the log that was loaded anew.
+  LogStatus& facts = statuses_[what.log];
+  // A batch that is stored after a full disk is stored by the reloaded log.
   if (!result.duplicate) settle_refused(what.log, result.first_offset);
   Event event;
   event.kind = Event::Kind::kAcknowledged;
@@ -224,9 +224,10 @@ void Workload::on_success(const InFlight& what, BatchNumber batch, const AppendR
   event.durability = result.durable ? Durability::kDurable : Durability::kWritten;
   events_.record(event);
   if (result.last_offset != result.first_offset + what.records - 1) {
-    complain(result.duplicate ? Invariant::kRetryMoved : Invariant::kHole, what.log,
-             std::to_string(what.records) + " records are answered with offsets " +
-                 std::to_string(result.first_offset) + " to " + std::to_string(result.last_offset));
+    report_violation(result.duplicate ? Invariant::kRetryMoved : Invariant::kHole, what.log,
+                     std::to_string(what.records) + " records are acknowledged with offsets " +
+                         std::to_string(result.first_offset) + " to " +
+                         std::to_string(result.last_offset));
   }
   facts.acked_end = std::max(facts.acked_end, result.last_offset + 1);
   if (result.duplicate) return;
@@ -239,17 +240,18 @@ void Workload::on_success(const InFlight& what, BatchNumber batch, const AppendR
 
 /// A later append failed in its I/O. If it survives a crash, it has the rejected appends' offsets.
 void Workload::refuse_rejected(LogNumber log) {
-  LogFacts& facts = facts_[log];
+  LogStatus& facts = statuses_[log];
   for (const BatchNumber batch : std::exchange(facts.rejected, {})) {
     const auto is_it = [batch](const auto& entry) { return entry.first == batch; };
-    if (std::erase_if(facts.full, is_it) > 0) report_answer(Event::Kind::kRefused, log, batch);
+    if (std::erase_if(facts.full, is_it) > 0) report_response(Event::Kind::kRefused, log, batch);
   }
 }
 
 void Workload::on_error(const InFlight& what, BatchNumber batch, const Error& error) {
-  LogFacts& facts = facts_[what.log];
+  LogStatus& facts = statuses_[what.log];
   const bool explained = facts.stale || facts.failed || may_fail(what.log);
-  // What follows an error in flight is refused too: its sequence does not fit any more.
+  // Appends that follow a failed one in flight are rejected too, because their sequences no longer
+  // fit.
   facts.stale = facts.stale || what.expected == Expected::kStored;
   if (is_temporary(error) && !facts.failed) {
     if (error.sys_errno == 0) {
@@ -265,11 +267,12 @@ void Workload::on_error(const InFlight& what, BatchNumber batch, const Error& er
   const bool refused = is_refusal(error.code);
   if (!refused) refuse_rejected(what.log);
   facts.failed = facts.failed || !refused;
-  report_answer(refused ? Event::Kind::kRefused : Event::Kind::kFailed, what.log, batch);
+  report_response(refused ? Event::Kind::kRefused : Event::Kind::kFailed, what.log, batch);
   if (explained || what.expected == Expected::kAnything) return;
   if (what.expected == Expected::kRefused && refused) return;
-  complain(what.expected == Expected::kDuplicate ? Invariant::kRetryMoved : Invariant::kDoesNotOpen,
-           what.log, "an append failed for no reason: " + to_string(error));
+  report_violation(
+      what.expected == Expected::kDuplicate ? Invariant::kRetryMoved : Invariant::kDoesNotOpen,
+      what.log, "an append failed for no reason: " + to_string(error));
 }
 
 }  // namespace oncelog::torture

@@ -1,4 +1,4 @@
-// What a workload does to logs besides appending: rolls, cuts, deletions, options, the clock.
+// The operations other than appends: rolls, truncations, deletions, options and the clock.
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -49,7 +49,7 @@ void Workload::compact(LogNumber log) {
   Result<CompactionResult> done = logs_[log]->compact();
   // A pending reload interrupts the first attempt.
   if (!done.ok() && done.error().code == ErrorCode::kBusy && !ended()) done = logs_[log]->compact();
-  if (!done.ok() && done.error().code == ErrorCode::kDiskFull) return;  // refused, as appends are
+  if (!done.ok() && done.error().code == ErrorCode::kDiskFull) return;  // rejected, as appends are
   if (!ended() && check(done.status(), log, "compact")) report(Event::Kind::kCompacted, log);
 }
 
@@ -58,7 +58,7 @@ void Workload::raise_high_watermark(LogNumber log, sim::Random& random) {
   const LogOffsets offsets = logs_[log]->offsets();
   Offset to = offsets.log_end;
   if (random.percent(60)) {
-    for (const Offset start : facts_[log].starts) {
+    for (const Offset start : statuses_[log].starts) {
       if (start > offsets.high_watermark) to = std::min(to, start);
     }
   }
@@ -68,32 +68,31 @@ void Workload::raise_high_watermark(LogNumber log, sim::Random& random) {
 void Workload::truncate(LogNumber log, sim::Random& random) {
   drain();
   if (random.percent(20)) return restart(log, random);
-  std::vector<Offset>& starts = facts_[log].starts;
+  std::vector<Offset>& starts = statuses_[log].starts;
   if (!usable(log) || starts.size() < 4) return;
-  // Now and then over segments, and to below where this life began.
+  // Sometimes across segments, and below the log end at this process's start.
   const std::size_t back = 1 + random.below(random.percent(65) ? 3 : starts.size() - 1);
   const Offset end = starts[starts.size() - back];
-  // A cut that takes an abort marker would open its transaction again, whose data may be gone; one
-  // that takes a key's last record would bring nothing back. Leaders' replicas never ask for that.
+  // Truncating an abort marker would reopen a transaction whose data may be compacted away, and
+  // truncating a key's last record would not restore older ones. Followers never request that.
   if (end < std::max(logs_[log]->offsets().log_start + 1, compacted_[log])) return;
   report(Event::Kind::kTruncating, log, end);
-  facts_[log].is_truncating = true;
+  statuses_[log].is_truncating = true;
   const Status cut = logs_[log]->truncate(end);
   if (ended()) return;
   if (!check(cut, log, "truncate")) {
-    facts_[log].failed = true;
+    statuses_[log].failed = true;
     return;
   }
   report(Event::Kind::kTruncated, log, end);
-  facts_[log].is_truncating = false;
-  facts_[log].shown_acknowledged = kNoOffset;
+  statuses_[log].is_truncating = false;
+  statuses_[log].shown_acknowledged = kNoOffset;
   starts.resize(starts.size() - back);
-  facts_[log].acked_end = end;
+  statuses_[log].acked_end = end;
   resume_clients(log);
 }
 
-/// As a replica does that finds nothing of its own at its leader any more: behind the end, most of
-/// the time.
+/// As a follower does that shares no record with its leader. The new start is usually past the end.
 void Workload::restart(LogNumber log, sim::Random& random) {
   if (!usable(log)) return;
   const LogOffsets offsets = logs_[log]->offsets();
@@ -102,18 +101,18 @@ void Workload::restart(LogNumber log, sim::Random& random) {
     start = static_cast<Offset>(random.below(static_cast<std::uint64_t>(offsets.log_end) + 1));
   }
   report(Event::Kind::kRestarting, log, start);
-  facts_[log].is_truncating = true;
+  statuses_[log].is_truncating = true;
   const Status restarted = logs_[log]->truncate_fully(start);
   if (ended()) return;
   if (!check(restarted, log, "truncate_fully")) {
-    facts_[log].failed = true;
+    statuses_[log].failed = true;
     return;
   }
   report(Event::Kind::kRestarted, log, start);
-  facts_[log].is_truncating = false;
-  facts_[log].shown_acknowledged = kNoOffset;
-  facts_[log].starts.clear();
-  facts_[log].acked_end = start;
+  statuses_[log].is_truncating = false;
+  statuses_[log].shown_acknowledged = kNoOffset;
+  statuses_[log].starts.clear();
+  statuses_[log].acked_end = start;
   compacted_[log] = 0;
   resume_clients(log);
 }
@@ -131,8 +130,8 @@ void Workload::delete_records(LogNumber log, sim::Random& random) {
 }
 
 void Workload::apply_retention(LogNumber log) {
-  // It says how many segments went, not where the log begins then.
-  const bool by_time = options_[log].retention_ms >= 0;  // then all may go
+  // The call returns the number of deleted segments, not the new log start.
+  const bool by_time = options_[log].retention_ms >= 0;  // may delete everything
   const std::int64_t bytes_kept = by_time ? -1 : options_[log].retention_bytes;
   Event deleting;
   deleting.kind = Event::Kind::kDeleting;
@@ -164,11 +163,11 @@ void Workload::keep_small(LogNumber log) {
 }
 
 void Workload::move_clock(sim::Random& random) {
-  if (random.percent(40) && surroundings_.jump_ms) {
+  if (random.percent(40) && environment_.jump_ms) {
     const auto by = static_cast<std::int64_t>(random.below(7'200'000));
-    surroundings_.jump_ms(random.percent(50) ? by : -by);
-  } else if (surroundings_.pass_ms) {
-    surroundings_.pass_ms(static_cast<std::int64_t>(random.below(15'000)));
+    environment_.jump_ms(random.percent(50) ? by : -by);
+  } else if (environment_.pass_ms) {
+    environment_.pass_ms(static_cast<std::int64_t>(random.below(15'000)));
   }
   poll_some(3);
 }

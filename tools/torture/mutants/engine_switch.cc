@@ -75,7 +75,7 @@ bool turn_on(std::string_view fault) {
   return false;
 }
 
-/// Before main: the program is the ordinary one but for this.
+/// Registers the switch before main. Otherwise this is the ordinary program.
 struct Registered {
   Registered() { set_engine_switch(turn_on); }
 } const kRegistered;

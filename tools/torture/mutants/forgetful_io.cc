@@ -1,4 +1,4 @@
-// The file system of the forgetful seam: passes everything on but some directory fsyncs.
+// Forwards all file operations except some directory syncs.
 #include "tools/torture/mutants/forgetful_io.h"
 
 #include <set>

@@ -1,4 +1,4 @@
-// A seam that leaves out directory fsyncs, as an engine would that does not know it needs them.
+// An Io that omits directory syncs, as an engine with that bug would.
 #pragma once
 
 #include <cstdint>

@@ -156,7 +156,7 @@ WrapIo lying_about(std::string_view files) {
     lie.times = -1;
     lie.lie = true;
     auto plan = std::make_shared<FaultPlan>();
-    static_cast<void>(plan->add(lie));  // the rule makes sense
+    static_cast<void>(plan->add(lie));  // the rule is valid
     return std::make_shared<FaultIo>(std::move(io), std::move(plan));
   };
 }

@@ -1,8 +1,7 @@
 // The faults that the torture tool must find, by name.
 //
-// Those that a disk could have, or that a missing call amounts to, are wrappers of the seam; the
-// others are marked lines of the engine (storage/base/mutant.h), which only the program
-// oncelog-mutants has.
+// Faults of the disk and missing syncs are wrappers of the Io. The others are marked lines of the
+// engine (storage/base/mutant.h), which only the program oncelog-mutants has.
 #pragma once
 
 #include <functional>
@@ -12,6 +11,7 @@
 
 #include "oncelog/io.h"
 
+#include "tools/torture/harness/machine.h"
 #include "tools/torture/sim/run.h"
 
 namespace oncelog::torture {
@@ -27,13 +27,12 @@ struct PlantedFault {
 };
 std::span<const PlantedFault> planted_faults();
 
-using WrapIo = std::function<std::shared_ptr<Io>(std::shared_ptr<Io>)>;
 /// What to put between the engine and its disk; empty for faults of the engine and unknown names.
 WrapIo wrapper_of(std::string_view fault);
 
 /// Switches a fault of the engine on; false for a name that it does not have.
 using EngineSwitch = bool (*)(std::string_view fault);
-/// The program oncelog-mutants says how. Others have none: null.
+/// Only oncelog-mutants sets a switch. In other programs it is null.
 void set_engine_switch(EngineSwitch turn_on);
 EngineSwitch engine_switch();
 

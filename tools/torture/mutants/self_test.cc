@@ -1,19 +1,16 @@
 // Processes that look for planted faults, and what they report.
 #include "tools/torture/mutants/self_test.h"
 
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <fstream>
 #include <utility>
 
-#include <poll.h>
-
-#include "tools/common/child_process.h"
 #include "tools/torture/check/check.h"
 #include "tools/torture/check/history_writer.h"
 #include "tools/torture/cluster/cluster_run.h"
+#include "tools/torture/harness/child.h"
 #include "tools/torture/mutants/planted_faults.h"
 #include "tools/torture/sim/run.h"
 #include "tools/torture/txn/txn_run.h"
@@ -21,7 +18,7 @@
 namespace oncelog::torture {
 namespace {
 
-/// What a searching process writes at each seed; small enough that a pipe takes it whole.
+/// A searching process sends this before each seed and at its end.
 struct Progress {
   std::uint64_t seed = 0;
   std::uint64_t states = 0;
@@ -29,7 +26,6 @@ struct Progress {
   std::optional<Invariant> by;  ///< `torture txn` does not name the guarantee
   CheckCounts checks;
 };
-static_assert(sizeof(Progress) <= 512);
 
 namespace simulation = tools::broker::simulation;
 
@@ -66,6 +62,10 @@ struct Trial {
   friend bool operator==(const Trial&, const Trial&) = default;
 };
 
+RunOptions run_options_of(const Trial& trial, const PlantedFault& fault) {
+  return {.seed = trial.seed, .wrap_io = wrapper_of(fault.name), .workloads = trial.workloads};
+}
+
 void write_cluster_history(std::uint64_t seed, const PlantedFault& fault, std::ostream& out) {
   HistoryWriter history(out, "cluster", seed);
   const simulation::Findings findings =
@@ -75,92 +75,49 @@ void write_cluster_history(std::uint64_t seed, const PlantedFault& fault, std::o
     history.violation({violation.invariant, 0, violation.what}, fault.what);
 }
 
-/// Runs in a process of its own, which ends with it. Runs `trials` if there are any, and otherwise
-/// the range of seeds.
-[[noreturn]] void search(const PlantedFault& fault, const SelfTestOptions& options,
-                         const std::vector<Trial>& trials, int report) {
-  // An assertion of a broken engine is a finding, not something for the reader's screen.
+bool export_trial(const Trial& trial, const PlantedFault& fault, const std::string& path) {
+  std::ofstream out(path);
+  if (trial.mode == TortureMode::kCluster) {
+    write_cluster_history(trial.seed, fault, out);
+  } else if (trial.mode == TortureMode::kTxn) {
+    write_txn_history(trial.seed, out);
+  } else {
+    write_seed_history(run_options_of(trial, fault), out);
+  }
+  return static_cast<bool>(out.flush());
+}
+
+/// Runs in a process of its own, and returns its exit code. Runs `trials` if there are any, and
+/// otherwise the range of seeds.
+int search(const PlantedFault& fault, const SelfTestOptions& options,
+           const std::vector<Trial>& trials, const Channel& parent) {
+  // An assertion of an engine with a planted bug is a finding, and need not be printed.
   ::close(STDERR_FILENO);
-  if (fault.in_engine && !engine_switch()(fault.name)) ::_exit(2);
-  RunOptions run;
-  run.wrap_io = wrapper_of(fault.name);
-  const auto* const in_cluster = simulation::find_planted_cluster_fault(fault.name);
+  if (fault.in_engine && !engine_switch()(fault.name)) return 2;
   Progress progress;
   Trial trial;
   const std::uint64_t count = trials.empty() ? options.seeds_max : trials.size();
   for (std::uint64_t i = 0; i < count && !progress.found; ++i) {
     trial = trials.empty() ? Trial{fault.mode, fault.found_by, options.first_seed + i} : trials[i];
     progress.seed = trial.seed;
-    // Told before, so that an abort is known to belong to this seed.
-    if (::write(report, &progress, sizeof(progress)) != sizeof(progress)) ::_exit(2);
-    run.seed = progress.seed;
-    run.workloads = trial.workloads;
+    // Sent first, so that the parent knows the seed of an abort.
+    if (!parent.send(progress)) return 2;
     if (trial.mode == TortureMode::kCluster) {
-      search_cluster_seed(in_cluster, progress);
+      search_cluster_seed(simulation::find_planted_cluster_fault(fault.name), progress);
     } else if (trial.mode == TortureMode::kTxn) {
       search_txn_seed(progress);
     } else {
-      search_store_seed(run, progress);
+      search_store_seed(run_options_of(trial, fault), progress);
     }
   }
-  if (::write(report, &progress, sizeof(progress)) != sizeof(progress)) ::_exit(2);
+  if (!parent.send(progress)) return 2;
   const std::string_view exported = options.only.empty() ? kControlName : options.only.front();
-  if (progress.found && !options.history.empty() && fault.name == exported) {
-    std::ofstream out(options.history);
-    if (trial.mode == TortureMode::kCluster) {
-      write_cluster_history(progress.seed, fault, out);
-    } else if (trial.mode == TortureMode::kTxn) {
-      write_txn_history(progress.seed, out);
-    } else {
-      write_seed_history(run, out);
-    }
-    if (!out.flush()) ::_exit(2);
-  }
-  ::_exit(0);
+  if (!progress.found || options.history.empty() || fault.name != exported) return 0;
+  return export_trial(trial, fault, options.history) ? 0 : 2;
 }
 
-/// A searching process and what it has said so far.
-struct Search {
-  std::size_t row = 0;  ///< of its fault
-  ::pid_t process = -1;
-  int reports = -1;
-  Progress last;
-};
-
-Result<Search> start(const PlantedFault& fault, std::size_t row, const SelfTestOptions& options,
-                     const std::vector<Trial>& trials = {}) {
-  const auto body = [&](int report) -> int { search(fault, options, trials, report); };
-  ONCELOG_TRY_ASSIGN(const tools::PipedChild child,
-                     tools::start_piped_child(tools::ChildLifetime::kIndependent, body));
-  Search search_process;
-  search_process.row = row;
-  search_process.process = child.pid;
-  search_process.reports = child.read_end;
-  return search_process;
-}
-
-/// Takes the reports of all until one has ended; which. REQUIRES: there is one.
-std::size_t wait_for_one(std::vector<Search>& running) {
-  std::vector<::pollfd> pipes;
-  pipes.reserve(running.size());
-  for (const Search& search_process : running)
-    pipes.push_back({search_process.reports, POLLIN, 0});
-  while (true) {
-    if (::poll(pipes.data(), pipes.size(), -1) < 0) continue;  // a signal
-    for (std::size_t i = 0; i < running.size(); ++i) {
-      if (pipes[i].revents == 0) continue;
-      Progress next;
-      if (::read(running[i].reports, &next, sizeof(next)) != sizeof(next)) return i;
-      running[i].last = next;
-    }
-  }
-}
-
-/// An error where it was not searched. REQUIRES: its reports have ended.
-Result<FoundFault> finish(const Search& search_process, const PlantedFault& fault) {
-  const Progress& last = search_process.last;
-  ::close(search_process.reports);
-  const int status = tools::wait_for_child(search_process.process);
+/// Fails if the search did not run to its end.
+Result<FoundFault> outcome_of(const PlantedFault& fault, const Progress& last, ExitStatus status) {
   FoundFault out;
   out.name = fault.name;
   out.what = fault.what;
@@ -169,10 +126,10 @@ Result<FoundFault> finish(const Search& search_process, const PlantedFault& faul
   out.checks = last.checks;
   out.found = last.found;
   if (last.found) out.by = last.by ? to_string(*last.by) : "transaction model";
-  if (WIFSIGNALED(status)) {
+  if (status.signal != 0) {
     out.found = true;
-    out.by = "the engine stopped by signal " + std::to_string(WTERMSIG(status));
-  } else if (WEXITSTATUS(status) != 0) {
+    out.by = "the engine stopped by signal " + std::to_string(status.signal);
+  } else if (status.code != 0) {
     return make_error(ErrorCode::kIo,
                       "the search for '" + std::string(fault.name) + "' was aborted");
   }
@@ -204,57 +161,54 @@ Result<std::vector<PlantedFault>> chosen(const SelfTestOptions& options) {
   return out;
 }
 
-/// Repeats the last seed of each search without the fault, to show that the fault caused the
-/// violation.
-Result<FoundFault> run_control(const std::vector<PlantedFault>& faults,
-                               const std::vector<FoundFault>& results,
-                               const SelfTestOptions& options) {
-  std::vector<Trial> trials;
-  for (std::size_t i = 0; i < faults.size(); ++i) {
-    const Trial trial{faults[i].mode, faults[i].found_by, results[i].seed};
-    if (std::ranges::count(trials, trial) == 0) trials.push_back(trial);
+/// Searches for each fault in a process of its own, `options.jobs` at a time.
+Result<std::vector<FoundFault>> search_all(const std::vector<PlantedFault>& faults,
+                                           const SelfTestOptions& options,
+                                           const std::vector<Trial>& trials,
+                                           const std::function<void(const FoundFault&)>& each) {
+  std::vector<FoundFault> out(faults.size());
+  std::vector<Progress> progress(faults.size());
+  Status status;
+  const auto on_exit = [&](std::size_t row, ExitStatus exit) {
+    Result<FoundFault> found = outcome_of(faults[row], progress[row], exit);
+    if (found.ok()) {
+      each(out[row] = std::move(found).value());
+    } else {
+      status = found.error();
+    }
+  };
+  WorkerPool workers;
+  for (std::size_t next = 0; status.ok() && (next < faults.size() || !workers.empty());) {
+    if (next < faults.size() && workers.size() < std::max<std::size_t>(options.jobs, 1)) {
+      const std::size_t row = next++;
+      status = workers.start(
+          row, [&](const Channel& parent) { return search(faults[row], options, trials, parent); });
+    } else {
+      workers.poll<Progress>([&](std::size_t row, const Progress& now) { progress[row] = now; },
+                             on_exit);
+    }
   }
-  const PlantedFault control{kControlName, "no planted fault; no violation is expected"};
-  ONCELOG_TRY_ASSIGN(const Search started, start(control, 0, options, trials));
-  std::vector<Search> running{started};
-  return finish(running[wait_for_one(running)], control);
+  if (!status.ok()) return status.error();
+  return out;
 }
 
 }  // namespace
 
 Result<std::vector<FoundFault>> run_self_test(const SelfTestOptions& options,
                                               const std::function<void(const FoundFault&)>& each) {
-  ONCELOG_TRY_ASSIGN(std::vector<PlantedFault> faults, chosen(options));
-  std::vector<FoundFault> out(faults.size());
-  std::vector<Search> running;
-  Status trouble;
-  for (std::size_t next = 0; next < faults.size() || !running.empty();) {
-    if (next < faults.size() && running.size() < std::max<std::size_t>(options.jobs, 1)) {
-      const std::size_t row = next++;
-      Result<Search> started = start(faults[row], row, options);
-      if (started.ok()) {
-        running.push_back(*started);
-      } else {
-        trouble = started.error();
-        next = faults.size();
-      }
-      continue;
-    }
-    const std::size_t ended = wait_for_one(running);
-    const std::size_t row = running[ended].row;
-    Result<FoundFault> found = finish(running[ended], faults[row]);
-    running.erase(running.begin() + static_cast<std::ptrdiff_t>(ended));
-    if (found.ok()) {
-      out[row] = std::move(found).value();
-      each(out[row]);
-    } else {
-      trouble = found.error();
-      next = faults.size();
-    }
+  ONCELOG_TRY_ASSIGN(const std::vector<PlantedFault> faults, chosen(options));
+  ONCELOG_TRY_ASSIGN(std::vector<FoundFault> out, search_all(faults, options, {}, each));
+  // The control repeats the last seed of each search without the fault, to show that the fault
+  // caused the violation.
+  std::vector<Trial> trials;
+  for (std::size_t i = 0; i < faults.size(); ++i) {
+    const Trial trial{faults[i].mode, faults[i].found_by, out[i].seed};
+    if (std::ranges::count(trials, trial) == 0) trials.push_back(trial);
   }
-  if (!trouble.ok()) return trouble.error();
-  ONCELOG_TRY_ASSIGN(FoundFault control, run_control(faults, out, options));
-  each(out.emplace_back(std::move(control)));
+  const PlantedFault control{kControlName, "no planted fault; no violation is expected"};
+  ONCELOG_TRY_ASSIGN(const std::vector<FoundFault> row,
+                     search_all({control}, options, trials, each));
+  out.push_back(row.front());
   return out;
 }
 

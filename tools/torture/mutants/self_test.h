@@ -33,14 +33,14 @@ struct FoundFault {
   bool found = false;
   std::uint64_t seed = 0;    ///< of the run that found it, or the last one
   std::uint64_t states = 0;  ///< crash states until then
-  std::string by;            ///< the promise that was broken, or "assertion"
+  std::string by;            ///< the violated guarantee, or the signal that ended the engine
   CheckCounts checks;
 };
 
-/// One row per fault, in the order of `planted_faults`; the last is the control: it repeats the
-/// detecting seeds with nothing planted, and nothing may be found. Each is told to `each` when it
-/// ends, the control at last. Each runs in a process of its own, because a broken engine may abort.
-/// kInvalidArgument for unknown names and where the engine of this program has no faults.
+/// Returns one row per fault, in the order of `planted_faults`, and then the control, which repeats
+/// the detecting seeds without a fault and must find nothing. Passes each row to `each` when it is
+/// complete. Each search has its own process, because a faulty engine may abort. Fails with
+/// kInvalidArgument for an unknown name, or if this program's engine has no planted faults.
 Result<std::vector<FoundFault>> run_self_test(const SelfTestOptions& options,
                                               const std::function<void(const FoundFault&)>& each);
 

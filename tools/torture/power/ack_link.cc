@@ -73,8 +73,8 @@ Result<int> connect_to(const std::string& host, const std::string& port) {
   return descriptor;
 }
 
-/// Until these are safe, the log must not see what they ask.
-bool asks(Event::Kind kind) {
+/// These events must be recorded before the log sees the request.
+bool is_request(Event::Kind kind) {
   return kind == Event::Kind::kOpened || kind == Event::Kind::kSubmitted ||
          kind == Event::Kind::kTruncating || kind == Event::Kind::kDeleting ||
          kind == Event::Kind::kRestarting;
@@ -112,7 +112,7 @@ void AckLink::record(const Event& event) {
   const EncodedEvent bytes = encode(event);
   pending_.insert(pending_.end(), bytes.begin(), bytes.end());
   ++events_;
-  if (asks(event.kind)) push();
+  if (is_request(event.kind)) push();
 }
 
 void AckLink::push() {
@@ -120,7 +120,7 @@ void AckLink::push() {
   const Status sent = send();
   if (sent.ok()) return;
   failed_(sent.error());
-  std::abort();  // it must not return: what was asked is not safe
+  std::abort();  // the request was not recorded, so this must not return
 }
 
 Status AckLink::send() {
@@ -141,7 +141,7 @@ Status AckLink::send() {
 Status AckLink::wait_for_peer() const {
   const auto give_up = std::chrono::steady_clock::now() + kPeerTimeout;
   while (true) {
-    // A collector answers each piece, so that the acknowledgement does not wait for more.
+    // A collector replies to each piece, which avoids TCP's delayed acknowledgement.
     std::array<char, 256> ignored{};
     while (::recv(descriptor_, ignored.data(), ignored.size(), MSG_DONTWAIT) > 0) {
     }

@@ -1,8 +1,8 @@
-// Where a writer records its events so that they outlive the power: a file or another machine.
+// Records a writer's events where they survive its power loss: on another disk or machine.
 //
-// What is asked of a log is safe before the log sees it, else a batch on the disk could be one that
-// the record does not know. What was answered is sent along with the next question, and by `push`:
-// an answer that is lost makes the check weaker, never wrong.
+// A request is recorded before the log sees it, so the disk never has a batch that the record
+// lacks. A response is sent with the next request or by `push`. Losing one weakens the check, but
+// cannot cause a false alarm.
 #pragma once
 
 #include <cstdint>
@@ -20,10 +20,9 @@ namespace oncelog::torture {
 /// THREADS  one thread.
 class AckLink : public EventSink {
  public:
-  /// "host:port", a TCP connection: safe is what the other machine has acknowledged, be it netcat
-  /// or `torture power --collect`. Else a file, on another disk, that is missing or empty: safe is
-  /// what fdatasync has returned for. `failed` is called, and must not return, when that fails
-  /// later: the writer cannot go on.
+  /// `where` is "host:port" or a missing or empty file. An event counts as recorded once the peer's
+  /// TCP has acknowledged it, or once fdatasync has returned. The peer may be netcat or `torture
+  /// power --collect`. If recording fails later, `failed` is called and must not return.
   static Result<std::unique_ptr<AckLink>> open(const std::string& where, std::uint64_t seed,
                                                std::function<void(const Error&)> failed);
   /// Whether `open` takes `where` as "host:port" rather than as a path.
@@ -33,7 +32,7 @@ class AckLink : public EventSink {
   ~AckLink() override;
 
   void record(const Event& event) override;
-  /// Everything that was recorded is safe when it returns.
+  /// Records all buffered events before it returns.
   void push();
   std::uint64_t events() const { return events_; }
 

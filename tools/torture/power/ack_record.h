@@ -1,7 +1,7 @@
-// What a writer asked and was answered, recorded where the power stays on.
+// The file of a writer's requests and responses.
 //
-// FORMAT  a line of text of 64 bytes with the seed, then encoded events (event.h), each with a
-// checksum. What follows the last whole event is what was on its way when the power went.
+// FORMAT  a text line of 64 bytes with the seed, then encoded events (event.h), each with a
+// checksum. A power loss can leave an incomplete event at the end.
 #pragma once
 
 #include <cstddef>
@@ -21,11 +21,11 @@ inline constexpr std::size_t kAckHeaderBytes = 64;
 struct AckRecord {
   std::uint64_t seed = 0;
   std::vector<Event> events;
-  std::size_t ignored_bytes = 0;  ///< behind the last whole event
+  std::size_t ignored_bytes = 0;  ///< after the last whole event
 };
 
 std::string ack_header(std::uint64_t seed);
-/// kInvalidArgument when the header is missing, cut short or of something else.
+/// Fails with kInvalidArgument if the header is missing, truncated or invalid.
 Result<AckRecord> parse_ack_record(std::string_view bytes);
 
 }  // namespace oncelog::torture

@@ -18,7 +18,7 @@
 namespace oncelog::torture {
 namespace {
 
-/// A writer whose machine lost power says nothing: it is asked for after some silence.
+/// A machine that lost power sends nothing, so keepalive probes detect it.
 constexpr int kSilenceSeconds = 10;
 constexpr int kProbes = 3;
 
@@ -86,12 +86,12 @@ Result<std::uint64_t> Collector::collect(const std::string& path) const {
     std::array<char, 65536> chunk{};
     const ssize_t n = ::read(connection.get(), chunk.data(), chunk.size());
     if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) return total;  // closed, reset, or silent for too long: the power went
+    if (n <= 0) return total;  // closed, reset or timed out
     if (!write_all(file.get(), chunk.data(), static_cast<std::size_t>(n)))
       return os_error(errno, "cannot write the acknowledgements", path);
     total += static_cast<std::uint64_t>(n);
-    const char answer = '.';
-    static_cast<void>(::send(connection.get(), &answer, 1, MSG_NOSIGNAL | MSG_DONTWAIT));
+    const char response = '.';
+    static_cast<void>(::send(connection.get(), &response, 1, MSG_NOSIGNAL | MSG_DONTWAIT));
   }
 }
 

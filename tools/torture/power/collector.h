@@ -1,4 +1,4 @@
-// The other end of a writer's link: appends what comes to a file and answers each piece.
+// The peer of an AckLink, which appends the received events to a file.
 #pragma once
 
 #include <cstdint>
@@ -21,8 +21,8 @@ class Collector {
   ~Collector();
 
   std::uint16_t port() const { return port_; }
-  /// Takes one writer and returns when it is gone: how many bytes came. The file, which is missing
-  /// or empty, has everything that was answered even if this process is killed.
+  /// Serves one writer until it disconnects, and returns the number of bytes. The file must be
+  /// missing or empty. It has every piece that got a reply, even if this process is killed.
   Result<std::uint64_t> collect(const std::string& path) const;
 
  private:

@@ -1,8 +1,7 @@
-// Writing until the power goes, and what must be there then.
+// Writes until power is lost, and checks the logs afterwards.
 #include "tools/torture/power/power.h"
 
 #include <algorithm>
-#include <chrono>
 #include <filesystem>
 #include <iterator>
 #include <memory>
@@ -11,31 +10,28 @@
 
 #include "storage/sim/random.h"
 #include "tools/torture/check/broker_check.h"
+#include "tools/torture/harness/seed_sequence.h"
 #include "tools/torture/kafka/journal_guard.h"
 #include "tools/torture/load/workload.h"
-#include "tools/torture/sim/examine.h"
+#include "tools/torture/sim/crash_checker.h"
 
 namespace oncelog::torture {
 namespace {
 
 namespace fs = std::filesystem;
-using SteadyClock = std::chrono::steady_clock;
 
 constexpr std::uint64_t kDurablePercent = 90;
-constexpr auto kProgressEvery = std::chrono::milliseconds(250);
 
-/// The same for the writer and for the check. Half of the worlds have segments of a size at which
-/// the log writes zeros ahead.
+/// The same for the writer and the check. Half of the seeds have segments that are large enough for
+/// zero-fill.
 Swarm draw_power_swarm(std::uint64_t seed, const std::string& directory) {
-  Swarm swarm = draw_swarm(seed);
+  Swarm swarm = draw_swarm(seed, directory);
   sim::Random random(seed ^ 0x706F776572U);
   const bool large = random.percent(50);
   for (LogOptions& log : swarm.logs) {
     if (random.percent(kDurablePercent)) log.durability = Durability::kDurable;
     if (large) log.segment_bytes = 1 << 20;
   }
-  for (std::string& root : swarm.data_dirs)
-    root = directory + "/" + root;
   // The check opens the logs with the options that they were made with.
   for (const OperationKind kind : {OperationKind::kFault, OperationKind::kCrash,
                                    OperationKind::kReopen, OperationKind::kOptions})
@@ -44,38 +40,20 @@ Swarm draw_power_swarm(std::uint64_t seed, const std::string& directory) {
 }
 
 History fold(const Swarm& swarm, const std::vector<Event>& events) {
-  History history(swarm.logs.size());
-  for (std::size_t n = 0; n < swarm.logs.size(); ++n) {
-    Event opened;
-    opened.kind = Event::Kind::kOpened;
-    opened.log = static_cast<LogNumber>(n);
-    opened.durability = swarm.logs[n].durability;
-    opened.visibility = swarm.logs[n].effective_visibility();
-    history.record(opened);
-  }
+  History history = initial_history(swarm);
   for (const Event& event : events)
     if (event.log < swarm.logs.size()) history.record(event);
   return history;
 }
 
-Error broken(const Violation& violation) {
+Error error_of(const Violation& violation) {
   return make_error(ErrorCode::kIo, std::string(to_string(violation.invariant)) + " t-" +
                                         std::to_string(violation.log) + ": " + violation.what);
 }
 
 std::vector<Violation> check_broker_of(const Swarm& swarm, Io& io, const History& history,
                                        CheckCounts& checks) {
-  BrokerOptions options;
-  options.crash = Crash::kPower;
-  options.configs.clear();
-  for (const LogOptions& log : swarm.logs) {
-    kafka::LoaderConfig config;
-    config.index_interval_bytes = log.index_interval_bytes;
-    config.segment_index_bytes = log.segment_index_bytes;
-    config.producer_expiration_ms = log.producer_expiration_ms;
-    config.now_ms = io.clock().wall_ms();
-    options.configs.push_back(config);
-  }
+  const BrokerOptions options = broker_options_of(swarm.logs, Crash::kPower, io.clock().wall_ms());
   return check_broker(io.files(), swarm.data_dirs, history, options, checks);
 }
 
@@ -95,25 +73,19 @@ Status write_for_power(const PowerWriteOptions& options, AckLink& acks) {
   ONCELOG_TRY(workload.open(io));
   workload.begin();
   sim::Random random(options.seed);
-  const auto start = SteadyClock::now();
-  auto shown = start;
-  while (true) {
-    const auto now = SteadyClock::now();
-    const double seconds = std::chrono::duration<double>(now - start).count();
-    if (options.seconds > 0 && seconds >= options.seconds) break;
+  Stopwatch stopwatch;
+  while (options.seconds <= 0 || stopwatch.seconds() < options.seconds) {
     workload.perform(draw_operation(swarm.weights, random.next()));
     acks.push();
-    if (const auto complaints = workload.take_complaints(); !complaints.empty())
-      return broken(complaints.front());
-    if (options.progress && now - shown >= kProgressEvery) {
-      shown = now;
-      options.progress(acks.events(), seconds);
-    }
+    if (const auto violations = workload.take_violations(); !violations.empty())
+      return error_of(violations.front());
+    if (options.progress && stopwatch.is_progress_due())
+      options.progress(acks.events(), stopwatch.seconds());
   }
   workload.close();
   acks.push();
-  if (const auto complaints = workload.take_complaints(); !complaints.empty())
-    return broken(complaints.front());
+  if (const auto violations = workload.take_violations(); !violations.empty())
+    return error_of(violations.front());
   return {};
 }
 
@@ -132,13 +104,13 @@ Result<PowerVerdict> verify_after_power(const std::string& directory, const AckR
   // Kafka refuses a directory with a guard. Without one, it must find all the data.
   const bool replay_first = kafka::has_journal_guard(io->files(), swarm.data_dirs);
   if (!replay_first) add(check_broker_of(swarm, *io, history, verdict.checks));
-  Result<World> world = open_world(swarm, swarm.logs, io);
-  if (!world.ok()) {
-    add(history.broken());  // otherwise `check_recovered` includes them
-    add({{Invariant::kDoesNotOpen, 0, "the store: " + to_string(world.error())}});
+  Result<OpenStore> opened = open_store_and_logs(swarm, swarm.logs, io);
+  if (!opened.ok()) {
+    add(history.violations());  // otherwise `check_recovered` includes them
+    add({{Invariant::kDoesNotOpen, 0, "the store: " + to_string(opened.error())}});
     return verdict;
   }
-  CheckResult result = check_recovered(world->logs, world->errors, history, {Crash::kPower, 0});
+  CheckResult result = check_recovered(opened->logs, opened->errors, history, {Crash::kPower, 0});
   add(std::move(result.violations));
   verdict.checks.add(result.checks);
   verdict.acknowledged_checked = result.acknowledged_checked;
@@ -146,12 +118,12 @@ Result<PowerVerdict> verify_after_power(const std::string& directory, const AckR
     const auto number = static_cast<LogNumber>(n);
     PowerVerdict::LogVerdict log;
     log.submitted = history.log(number).batches.size();
-    log.promised = history.promised(number, Crash::kPower).most();
+    log.guaranteed = history.guaranteed(number, Crash::kPower).most();
     if (n < result.logs.size()) log.recovered = result.logs[n];
-    log.lost = log.promised - std::min(log.promised, log.recovered.batches);
+    log.lost = log.guaranteed - std::min(log.guaranteed, log.recovered.batches);
     verdict.logs.push_back(std::move(log));
   }
-  *world = {};
+  *opened = {};
   if (replay_first) add(check_broker_of(swarm, *io, history, verdict.checks));
   return verdict;
 }

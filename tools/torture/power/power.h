@@ -1,4 +1,4 @@
-// For those who can pull a plug: a load that records elsewhere, and the check after the reboot.
+// `torture power`: a workload that records its events elsewhere, and the check after the reboot.
 #pragma once
 
 #include <cstddef>
@@ -18,21 +18,21 @@ namespace oncelog::torture {
 struct PowerWriteOptions {
   std::string directory;  ///< missing or empty
   std::uint64_t seed = 1;
-  double seconds = 0;  ///< then it closes cleanly; 0: until the power goes
+  double seconds = 0;  ///< then it closes cleanly; 0: until power is lost
   /// Called a few times a second.
   std::function<void(std::uint64_t events, double seconds)> progress = nullptr;
 };
 
-/// Writes, with every question and answer in `acks`. An error: the load did not begin, or the
-/// engine gave an answer that no promise allows.
+/// Records every request and response in `acks`. Fails if the workload cannot start, or if a
+/// response violates a guarantee.
 Status write_for_power(const PowerWriteOptions& options, AckLink& acks);
 
 struct PowerVerdict {
   struct LogVerdict {
-    std::size_t submitted = 0;  ///< batches in the history
-    std::size_t promised = 0;   ///< that must be there after a power cut, from the first on
+    std::size_t submitted = 0;   ///< batches in the history
+    std::size_t guaranteed = 0;  ///< the first batches, which must survive a power loss
     RecoveredLog recovered;
-    std::size_t lost = 0;  ///< of the promised
+    std::size_t lost = 0;  ///< of the guaranteed ones
   };
   std::vector<Violation> violations;
   std::vector<LogVerdict> logs;
@@ -40,7 +40,7 @@ struct PowerVerdict {
   CheckCounts checks;
 };
 
-/// Recovers `directory` and holds it against the record. An error: there is no directory.
+/// Recovers `directory` and compares it with the record. Fails if there is no such directory.
 Result<PowerVerdict> verify_after_power(const std::string& directory, const AckRecord& record);
 
 }  // namespace oncelog::torture

@@ -65,7 +65,7 @@ std::string to_html(const HtmlReport& report) {
   for (const HtmlReport::Table& table : report.tables)
     out += table_html(table);
   if (!report.failures.empty()) out += element("h2", "Failures");
-  for (const HtmlReport::Trouble& trouble : report.failures) {
+  for (const HtmlReport::FailureRow& trouble : report.failures) {
     out += "<details open>" + element("summary", escaped(trouble.title));
     if (!trouble.trace.empty()) out += element("pre", escaped(trouble.trace));
     out += "</details>";

@@ -25,7 +25,7 @@ struct HtmlReport {
     std::vector<std::string> head;
     std::vector<std::vector<std::string>> rows;
   };
-  struct Trouble {
+  struct FailureRow {
     std::string title;  ///< one line
     std::string trace;  ///< many; may be empty
   };
@@ -37,7 +37,7 @@ struct HtmlReport {
   std::vector<html::Curve> states;
   std::vector<Bar> faults;    ///< share of the states that met each
   std::vector<Table> tables;  ///< file systems, planted faults
-  std::vector<Trouble> failures;
+  std::vector<FailureRow> failures;
 };
 
 /// Text from anywhere is escaped.

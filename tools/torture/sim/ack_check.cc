@@ -1,4 +1,4 @@
-// Finds a batch by the format's own lengths and offsets; no code of the engine is asked.
+// Finds a batch by parsing the files, without the engine's code.
 #include "tools/torture/sim/ack_check.h"
 
 #include <algorithm>
@@ -88,31 +88,31 @@ bool is_in_journal(const SimDisk& disk, const std::string& path, LogNumber log, 
 
 std::optional<Violation> check_synced(const SimDisk& disk,
                                       const std::vector<std::string>& data_dirs,
-                                      const History::Log& log, const Event& answer,
+                                      const History::Log& log, const Event& response,
                                       CheckCounts& checks) {
-  const bool may_be_gone = answer.offset < std::max(log.log_start_asked, log.compacted);
-  if (answer.durability != Durability::kDurable || may_be_gone) return std::nullopt;
+  const bool may_be_gone = response.offset < std::max(log.log_start_requested, log.compacted);
+  if (response.durability != Durability::kDurable || may_be_gone) return std::nullopt;
   checks.count(Invariant::kAckBeforeSync);
-  const std::string offset = std::to_string(answer.offset);
+  const std::string offset = std::to_string(response.offset);
   for (const std::string& data_dir : data_dirs) {
     const std::string path =
-        segment_of(disk, data_dir + "/t-" + std::to_string(answer.log) + '/', answer.offset);
+        segment_of(disk, data_dir + "/t-" + std::to_string(response.log) + '/', response.offset);
     if (path.empty()) continue;
     const auto bytes = disk.read_file(path);
-    const auto place = bytes.ok() ? place_of(*bytes, answer.offset) : std::nullopt;
+    const auto place = bytes.ok() ? place_of(*bytes, response.offset) : std::nullopt;
     if (place && disk.is_durable(path, place->begin, place->end)) return std::nullopt;
     for (JournalNumber number = 0; number < kSwarmShardsMax; ++number) {
-      if (is_in_journal(disk, journal_path(data_dir, number), answer.log, answer.offset))
+      if (is_in_journal(disk, journal_path(data_dir, number), response.log, response.offset))
         return std::nullopt;
     }
     if (!place) break;
-    return Violation{Invariant::kAckBeforeSync, answer.log,
-                     "offset " + offset + " is answered as synced, and " + path +
+    return Violation{Invariant::kAckBeforeSync, response.log,
+                     "offset " + offset + " is acknowledged as synced, and " + path +
                          " is not, bytes " + std::to_string(place->begin) + " to " +
                          std::to_string(place->end)};
   }
-  return Violation{Invariant::kAckBeforeSync, answer.log,
-                   "offset " + offset + " is answered as synced, and no segment holds it"};
+  return Violation{Invariant::kAckBeforeSync, response.log,
+                   "offset " + offset + " is acknowledged as synced, and no segment holds it"};
 }
 
 }  // namespace oncelog::torture

@@ -1,4 +1,4 @@
-// Whether what was answered as synced is on the simulated disk for good.
+// Checks that a batch that was acknowledged as durable is durable on the simulated disk.
 #pragma once
 
 #include <optional>
@@ -11,12 +11,12 @@
 
 namespace oncelog::torture {
 
-/// Looks up the batch of a kAcknowledged event, at the moment of the answer, in the segment files
-/// of its log and the shared journal. kAckBeforeSync when some power cut could still take it. An
-/// answer that promises no sync, and one about what lies below the log start, is right.
+/// Looks up the batch of a kAcknowledged event in its log's segments and the shared journal, at the
+/// time of the response. Returns kAckBeforeSync if a power loss could still remove it. Ignores
+/// acknowledgements that are not durable or are below the log start.
 std::optional<Violation> check_synced(const SimDisk& disk,
                                       const std::vector<std::string>& data_dirs,
-                                      const History::Log& log, const Event& answer,
+                                      const History::Log& log, const Event& response,
                                       CheckCounts& checks);
 
 }  // namespace oncelog::torture

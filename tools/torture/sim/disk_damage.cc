@@ -1,4 +1,4 @@
-// Picks files and spoils them.
+// Selects files and corrupts them.
 #include "tools/torture/sim/disk_damage.h"
 
 #include <algorithm>
@@ -28,7 +28,7 @@ bool is_log(std::string_view path) {
   return extension_of(path) == ".log";
 }
 
-/// A file whose bytes vouch for themselves.
+/// A file that has checksums.
 bool is_checked(std::string_view path) {
   const std::string_view extension = extension_of(path);
   return extension == ".snapshot" || extension == ".sidecar";
@@ -78,8 +78,8 @@ void flip_bit(Bytes& bytes, std::size_t at, sim::Random& random) {
   bytes[at] ^= std::byte{1} << bit;
 }
 
-/// A byte of a log file that the format protects: base offset and leader epoch of a batch are
-/// outside its CRC, and no reader can tell that they changed.
+/// A byte of a segment that the format protects. A batch's base offset and leader epoch are outside
+/// its CRC, so a change there cannot be detected.
 std::size_t any_protected_byte(const Bytes& log, sim::Random& random) {
   constexpr std::size_t kOffsetBytes = 8;
   constexpr std::size_t kEpoch = 12;
@@ -103,8 +103,8 @@ struct Range {
   std::size_t end = 0;
 };
 
-/// Where the batches of a log file are, one behind the other. The last range is what stands behind
-/// the last whole batch, or nothing: there the next one would begin.
+/// The ranges of a segment's batches. The last range, which may be empty, is whatever follows the
+/// last whole batch.
 std::vector<Range> batches_of(const Bytes& log) {
   constexpr std::size_t kOverheadBytes = 12;
   constexpr std::size_t kLengthAt = 8;
@@ -122,9 +122,9 @@ std::vector<Range> batches_of(const Bytes& log) {
   return found;
 }
 
-/// Whether a block of another log, or of an earlier time, would put another whole batch where a
-/// batch of this log begins. Nothing in a batch says to which log it belongs or when it was
-/// written, so above what a sidecar knows no reader can tell.
+/// Whether a foreign or older block would put a whole batch where a batch of this log begins. A
+/// batch identifies neither its log nor its time, so past the sidecar's end that cannot be
+/// detected.
 bool would_pass_for_own(const Bytes& from, std::size_t from_block, const Bytes& to,
                         std::size_t to_block) {
   const std::size_t begin = from_block * kBlockBytes;
@@ -162,8 +162,8 @@ std::size_t any_block(const Bytes& bytes, sim::Random& random) {
   return random.below((bytes.size() + kBlockBytes - 1) / kBlockBytes);
 }
 
-/// Takes one block of the file back to what it was on `earlier`; one that was not written then
-/// reads as zeros. False when no block that was tried is another one.
+/// Reverts one block of the file to its content on `earlier`, or to zeros if it had none. Returns
+/// false if none of the tried blocks differs.
 bool make_block_stale(const std::string& path, const SimDisk* earlier, Bytes& bytes,
                       sim::Random& random) {
   Bytes before(bytes.size());
@@ -210,7 +210,7 @@ std::optional<DiskDamage> corrupt(SimDisk& disk, const SimDisk* earlier, sim::Ra
   } else {
     damage.kind = FaultKind::kStaleBlock;
     bool copied = make_block_stale(path, earlier, *bytes, random);
-    // Most files are as they were: an earlier block of another one, then.
+    // Most files are unchanged, so other files are tried too.
     for (int more = 0; more < 3 && !copied; ++more) {
       path = any_of(files, random);
       bytes = disk.read_file(path);
@@ -228,7 +228,7 @@ std::optional<DiskDamage> lose_derived(SimDisk& disk, const SimDisk& before_cras
                                        const SimDisk* earlier, sim::Random& random) {
   std::vector<std::string> files = files_of(disk, is_derived);
   if (files.empty()) return std::nullopt;
-  DiskDamage damage{FaultKind::kDerivedLost, "lost:"};
+  std::string changes;
   const bool all_snapshots = random.percent(25);
   const bool old_sidecars = earlier != nullptr && !all_snapshots && random.percent(20);
   const std::size_t count = 1 + random.below(3);
@@ -246,18 +246,18 @@ std::optional<DiskDamage> lose_derived(SimDisk& disk, const SimDisk& before_cras
     if (is_checked(path) && dice == 0 && bytes.ok() && !bytes->empty()) {
       flip_bit(*bytes, random.below(bytes->size()), random);
       static_cast<void>(disk.write_file(path, *bytes));
-      damage.what += " damaged " + path;
+      changes += " damaged " + path;
     } else if (dice == 1 && earlier != nullptr && is_checked(path) && old.ok() && bytes.ok() &&
                *old != *bytes) {
       static_cast<void>(disk.write_file(path, *old));
-      damage.what += " older " + path;
+      changes += " older " + path;
     } else if (!old_sidecars) {
       static_cast<void>(disk.remove_file(path));
-      damage.what += " removed " + path;
+      changes += " removed " + path;
     }
   }
-  if (damage.what == "lost:") return std::nullopt;  // what was chosen is as it was
-  return damage;
+  if (changes.empty()) return std::nullopt;
+  return DiskDamage{FaultKind::kDerivedLost, "lost:" + changes};
 }
 
 }  // namespace oncelog::torture

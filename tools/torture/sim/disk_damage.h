@@ -1,5 +1,4 @@
-// Damage to a simulated disk behind the engine's back: what a lying or ageing device does, and what
-// people do to files.
+// Changes a simulated disk without the engine's knowledge, as a faulty device or an operator would.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +12,7 @@
 
 namespace oncelog::torture {
 
-/// What was done.
+/// Describes a change.
 struct DiskDamage {
   FaultKind kind = FaultKind::kBitFlip;
   std::string what;        ///< a few words, with the file
@@ -24,8 +23,7 @@ struct DiskDamage {
 /// place, or a block as it was on `earlier` (may be null). Nothing when there is no such file.
 std::optional<DiskDamage> corrupt(SimDisk& disk, const SimDisk* earlier, sim::Random& random);
 
-/// Takes away, damages or replaces by older ones some of the files that the engine can derive
-/// again: snapshots, the sidecar, indexes.
+/// Removes, corrupts or reverts some derived files: snapshots, the sidecar and indexes.
 ///
 /// Spares the sidecar of a log that had rolled past unsynced data on `before_crash`. A power loss
 /// can leave a gap there, and only the sidecar distinguishes it from a gap that compaction left.

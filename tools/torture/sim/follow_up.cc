@@ -6,7 +6,7 @@
 #include "oncelog/fetch.h"
 #include "oncelog/record_batch.h"
 
-#include "tools/torture/sim/examine.h"
+#include "tools/torture/sim/crash_checker.h"
 
 namespace oncelog::torture {
 namespace {
@@ -38,7 +38,7 @@ std::optional<LastBatch> last_batch_of(const Log& log, const LogState& state) {
   if (!page.ok() || page->batches().empty()) return std::nullopt;
   const RecordBatchView& batch = page->batches().front();
   LastBatch last{{batch.bytes().begin(), batch.bytes().end()}, batch.header()};
-  // As its client had it: the log gives offsets.
+  // As its client sent it, without an offset.
   std::fill_n(last.bytes.begin(), sizeof(Offset), std::byte{0});
   const bool compacted = last.header.record_count != last.header.last_offset_delta + 1;
   if (last.header.is_control() || last.header.producer_id != newest->producer_id || compacted)
@@ -48,10 +48,11 @@ std::optional<LastBatch> last_batch_of(const Log& log, const LogState& state) {
 
 }  // namespace
 
-void Examiner::follow_up(State& state, World& world, History& history, sim::Random& random) {
-  const auto n = static_cast<LogNumber>(random.below(world.logs.size()));
-  if (world.logs[n] == nullptr) return;
-  Log& log = *world.logs[n];
+void CrashChecker::follow_up(State& state, OpenStore& recovered_store, History& history,
+                             sim::Random& random) {
+  const auto n = static_cast<LogNumber>(random.below(recovered_store.logs.size()));
+  if (recovered_store.logs[n] == nullptr) return;
+  Log& log = *recovered_store.logs[n];
   const Result<LogState> before = log.state();
   if (!before.ok()) return;
   BatchNumber batch = kFirstBatch;
@@ -62,17 +63,17 @@ void Examiner::follow_up(State& state, World& world, History& history, sim::Rand
     history.record(event);
     AppendOptions options;
     options.durability = Durability::kDurable;
-    Result<AppendResult> answer = log.append(std::move(bytes), options);
-    Event answered;
-    answered.log = n;
-    answered.batch = batch;
-    answered.kind = answer.ok() ? Event::Kind::kAcknowledged : Event::Kind::kRefused;
-    if (answer.ok()) {
-      answered.offset = answer->first_offset;
-      answered.duplicate = answer->duplicate;
+    Result<AppendResult> response = log.append(std::move(bytes), options);
+    Event outcome;
+    outcome.log = n;
+    outcome.batch = batch;
+    outcome.kind = response.ok() ? Event::Kind::kAcknowledged : Event::Kind::kRefused;
+    if (response.ok()) {
+      outcome.offset = response->first_offset;
+      outcome.duplicate = response->duplicate;
     }
-    history.record(answered);
-    return answer;
+    history.record(outcome);
+    return response;
   };
   if (const std::optional<LastBatch> last = last_batch_of(log, *before)) {
     state.how += ", retry";
@@ -92,7 +93,7 @@ void Examiner::follow_up(State& state, World& world, History& history, sim::Rand
                         static_cast<ProducerEpoch>(last->header.producer_epoch - 1)},
            .base_sequence = 0,
            .transactional = last->header.is_transactional()});
-      old.add({.timestamp_ms = state.moment->wall_ms, .key = "k", .value = "fenced"});
+      old.add({.timestamp_ms = state.point->wall_ms, .key = "k", .value = "fenced"});
       const Result<AppendResult> fenced = submit(std::move(old).finish());
       tally_.checks.count(Invariant::kFencedWrote);
       if (fenced.ok()) {
@@ -106,8 +107,8 @@ void Examiner::follow_up(State& state, World& world, History& history, sim::Rand
   for (std::uint64_t i = 0; i < count; ++i) {
     RecordBatchBuilder plain;
     const std::string value =
-        "after " + std::to_string(state.moment->seed) + ' ' + std::to_string(i);
-    plain.add({.timestamp_ms = state.moment->wall_ms, .key = "k", .value = value});
+        "after " + std::to_string(state.point->seed) + ' ' + std::to_string(i);
+    plain.add({.timestamp_ms = state.point->wall_ms, .key = "k", .value = value});
     const Result<AppendResult> appended = submit(std::move(plain).finish());
     if (!appended.ok()) {
       report({{Invariant::kDoesNotOpen, n,

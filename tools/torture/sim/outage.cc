@@ -10,10 +10,6 @@
 
 namespace oncelog::torture {
 
-std::shared_ptr<Io> Outage::wrap(std::shared_ptr<Io> io) const {
-  return std::make_shared<FaultIo>(std::move(io), plan_);
-}
-
 void Outage::exhaust_descriptors(sim::Random& random, std::uint64_t delay_max) {
   active_ = true;
   kind_ = FaultKind::kNoDescriptors;

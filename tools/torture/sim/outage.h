@@ -21,8 +21,8 @@ namespace oncelog::torture {
 /// Injects at most one outage at a time.
 class Outage {
  public:
-  /// Returns `io`, subject to this object's outages.
-  std::shared_ptr<Io> wrap(std::shared_ptr<Io> io) const;
+  /// For `Machine::start_process_now`.
+  const std::shared_ptr<FaultPlan>& plan() const { return plan_; }
 
   /// Calls that need a descriptor fail with EMFILE, starting within `delay_max` calls of each kind.
   void exhaust_descriptors(sim::Random& random, std::uint64_t delay_max);
@@ -31,7 +31,7 @@ class Outage {
   void end();
 
   bool is_active() const { return active_; }
-  bool has_struck() const { return active_ && plan_->hits() > 0; }
+  bool has_hit() const { return active_ && plan_->hits() > 0; }
   FaultKind kind() const { return kind_; }
   /// True for a log in the healthy directory while the other one fails.
   bool spares(LogNumber log) const { return (spared_ >> log & 1U) != 0; }

@@ -1,4 +1,4 @@
-// The lives of a run, and the moments at which its disk is cloned.
+// Runs the processes of the log workload, and clones its disk at crash points.
 #include "tools/torture/sim/run.h"
 
 #include <algorithm>
@@ -11,12 +11,13 @@
 #include "storage/base/xxh3.h"
 #include "tools/torture/check/check.h"
 #include "tools/torture/check/history_writer.h"
+#include "tools/torture/harness/sim_crash.h"
 #include "tools/torture/load/fault_rules.h"
 #include "tools/torture/load/workload.h"
 #include "tools/torture/sim/ack_check.h"
 #include "tools/torture/sim/corruption_run.h"
+#include "tools/torture/sim/crash_checker.h"
 #include "tools/torture/sim/describe.h"
-#include "tools/torture/sim/examine.h"
 #include "tools/torture/sim/outage.h"
 #include "tools/torture/sim/security_run.h"
 #include "tools/torture/store/store_run.h"
@@ -24,24 +25,18 @@
 namespace oncelog::torture {
 namespace {
 
-constexpr std::uint64_t kLivesMax = 4;
-constexpr std::uint64_t kOperationsOfLifeMin = 18;
-constexpr std::uint64_t kOperationsOfLifeSpread = 24;
-/// Of the points at which the disk changed since the last one taken.
-constexpr std::uint64_t kMomentPercent = 16;
-/// Of the operations behind which the running logs are looked at.
+constexpr std::uint64_t kProcessesMax = 4;
+constexpr std::uint64_t kProcessOperationsMin = 18;
+constexpr std::uint64_t kProcessOperationsSpread = 24;
+/// Of the I/O operations before which the disk has changed since the last crash point.
+constexpr std::uint64_t kCrashPointPercent = 16;
+/// Of the operations, after which the running logs are checked.
 constexpr std::uint64_t kRunningPercent = 15;
-/// After so many moments the disk is kept as that of some time ago.
+/// After this many crash points, a clone is kept as the source of stale blocks and files.
 constexpr std::uint64_t kEarlierEvery = 24;
 constexpr std::uint64_t kOperationsToCrash = 40;
 constexpr std::uint64_t kOperationsToFault = 60;
 constexpr std::int64_t kSlowSyncMs = 31'000;
-
-bool changes_the_disk(SimOperationKind kind) {
-  using Kind = SimOperationKind;
-  return kind != Kind::kOpen && kind != Kind::kRead && kind != Kind::kStat && kind != Kind::kList &&
-         kind != Kind::kFreeBytes && kind != Kind::kClose && kind != Kind::kLock;
-}
 
 /// One seed in 16 has enough logs for them to share the flushes of a checkpoint or a close.
 Swarm draw_sim_swarm(std::uint64_t seed) {
@@ -59,10 +54,10 @@ class Run : private EventSink {
 
  private:
   void record(const Event& event) override;
-  Surroundings surroundings();
-  void notice_cut(Event::Kind kind);
-  /// False when the run cannot go on: nothing opens.
-  bool begin_life();
+  Environment environment();
+  void notice_rewrite(Event::Kind kind);
+  /// Returns false if the run cannot continue.
+  bool start_process();
   void check_nothing_is_left();
   void check_running();
   bool open_logs();
@@ -73,10 +68,10 @@ class Run : private EventSink {
   void run_short_of_descriptors(sim::Random random);
   void drop_store(sim::Random random);
   void on_io(const SimOperation& operation);
-  void examine_moments();
+  void check_crash_points();
   FaultSet faults() const;
   /// Whether the engine has a reason to fail.
-  bool disturbed() const { return outage_.has_struck() || met_disk_fault(); }
+  bool disturbed() const { return outage_.has_hit() || met_disk_fault(); }
   bool met_disk_fault() const;
   bool is_in_doubt() const;
   void trace(const std::string& line) const {
@@ -87,41 +82,38 @@ class Run : private EventSink {
   const Swarm swarm_;
   sim::Random random_;
   Tally tally_;
-  Examiner examiner_;
+  CrashChecker checker_;
   History history_;
   std::shared_ptr<const History> history_shared_;  // as it is now, or null
   std::shared_ptr<const std::vector<LogOptions>> log_options_;
-  std::shared_ptr<SimClock> clock_ = std::make_shared<SimClock>();
-  std::shared_ptr<SimDisk> disk_;
-  std::shared_ptr<const SimDisk> earlier_;  // of no time before a cut, see `notice_cut`
-  bool cutting_ = false;
-  bool died_in_doubt_ = false;  // nobody can say what is right then
-  std::shared_ptr<SimIo> sim_;
-  std::shared_ptr<FaultPlan> plan_ = std::make_shared<FaultPlan>();
+  std::shared_ptr<const SimDisk> earlier_;  // never from before a truncation; see `notice_rewrite`
+  bool is_rewriting_ = false;
+  bool died_in_doubt_ = false;  // the model cannot predict the state after such a crash
+  Machine machine_;
   Outage outage_;
   Workload workload_;
   Crash crashed_ = Crash::kNone;   // and not yet served again
-  std::vector<AddedFault> armed_;  // of each rule of the plan; met once that has hits
+  std::vector<AddedFault> armed_;  // by rule of the plan
   FaultSet met_;
   bool served_ = false;  // ever
   bool is_full_ = false;
-  std::uint64_t full_before_ = 0;  // how often the disk was, when this life began
+  std::uint64_t full_before_ = 0;  // the disk's `times_full` when this process started
   std::uint64_t slow_syncs_ = 0;
   bool changed_ = false;
   std::uint64_t operations_ = 0;
-  std::uint64_t moments_taken_ = 0;
-  std::vector<Moment> moments_;
+  std::uint64_t crash_points_taken_ = 0;
+  std::vector<CrashPoint> crash_points_;
   std::uint64_t hash_ = 0;
 };
 
-Surroundings Run::surroundings() {
-  Surroundings out;
-  out.pass_ms = [this](std::int64_t ms) { clock_->advance_ms(ms); };
+Environment Run::environment() {
+  Environment out;
+  out.pass_ms = [this](std::int64_t ms) { machine_.clock().advance_ms(ms); };
   out.jump_ms = [this](std::int64_t ms) {
     met_.add(FaultKind::kClockStep);
-    clock_->set_wall_ms(clock_->wall_ms() + ms);
+    machine_.clock().set_wall_ms(machine_.clock().wall_ms() + ms);
   };
-  out.ended = [this] { return !sim_ || sim_->dead(); };
+  out.ended = [this] { return machine_.is_process_dead(); };
   out.disturbed = [this] { return disturbed(); };
   out.spared = [this](LogNumber log) { return outage_.spares(log) && !met_disk_fault(); };
   return out;
@@ -131,34 +123,26 @@ Run::Run(const RunOptions& options)
     : options_(options),
       swarm_(draw_sim_swarm(options.seed)),
       random_(options.seed ^ 0x746F72747572U),
-      examiner_(swarm_, tally_, options.wrap_io, options.trace),
-      history_(swarm_.logs.size()),
+      checker_(swarm_, tally_, options.wrap_io, options.trace),
+      history_(initial_history(swarm_)),
       log_options_(std::make_shared<std::vector<LogOptions>>(swarm_.logs)),
-      disk_(std::make_shared<SimDisk>(swarm_.journalled ? MetadataMode::kJournalled
-                                                        : MetadataMode::kStrict)),
-      workload_(swarm_, *this, surroundings()) {
-  for (std::size_t log = 0; log < swarm_.logs.size(); ++log) {
-    Event event;
-    event.kind = Event::Kind::kOpened;
-    event.log = static_cast<LogNumber>(log);
-    event.durability = swarm_.logs[log].durability;
-    event.visibility = swarm_.logs[log].effective_visibility();
-    history_.record(event);
-  }
+      machine_(options.wrap_io, swarm_.journalled),
+      workload_(swarm_, *this, environment()) {
+  machine_.on_operation([this](const SimOperation& operation) { on_io(operation); });
 }
 
 void Run::record(const Event& event) {
-  if (sim_->dead()) return;  // nobody hears the answers of a dead process
+  if (machine_.is_process_dead()) return;  // no client receives a dead process's responses
   history_shared_ = nullptr;
-  const std::size_t broken = history_.broken().size();
+  const std::size_t known = history_.violations().size();
   history_.record(event);
-  notice_cut(event.kind);
-  for (std::size_t i = broken; i < history_.broken().size(); ++i)
-    examiner_.note({history_.broken()[i]}, "answers of the run");
+  notice_rewrite(event.kind);
+  for (std::size_t i = known; i < history_.violations().size(); ++i)
+    checker_.note({history_.violations()[i]}, "responses of the run");
   if (event.kind == Event::Kind::kAcknowledged) {
-    const auto early =
-        check_synced(*disk_, swarm_.data_dirs, history_.log(event.log), event, tally_.checks);
-    if (early) examiner_.note({*early}, "answers of the run");
+    const auto early = check_synced(machine_.disk(), swarm_.data_dirs, history_.log(event.log),
+                                    event, tally_.checks);
+    if (early) checker_.note({*early}, "responses of the run");
   }
   const EncodedEvent bytes = encode(event);
   hash_ = sim::Random(hash_ ^ xxh3_64(bytes)).next();
@@ -169,32 +153,32 @@ void Run::record(const Event& event) {
   }
 }
 
-/// A sidecar of before a cut, or a compaction, vouches for what that took. Put back, it makes the
-/// log one that has lost batches, and nobody can tell the difference.
-void Run::notice_cut(Event::Kind kind) {
+/// A sidecar from before a truncation or compaction covers the removed batches. Restoring it would
+/// be indistinguishable from losing them.
+void Run::notice_rewrite(Event::Kind kind) {
   const bool begins = kind == Event::Kind::kTruncating || kind == Event::Kind::kRestarting ||
                       kind == Event::Kind::kCompacting;
   const bool ends = kind == Event::Kind::kTruncated || kind == Event::Kind::kRestarted ||
                     kind == Event::Kind::kCompacted;
   if (begins || ends) earlier_ = nullptr;
-  cutting_ = (cutting_ || begins) && !ends;
+  is_rewriting_ = (is_rewriting_ || begins) && !ends;
 }
 
 RunResult Run::go() {
   const std::vector<Operation> operations =
       options_.operations ? *options_.operations : draw_operations(swarm_);
   if (options_.trace) trace(describe(swarm_));
-  bool alive = begin_life();
+  bool alive = start_process();
   for (const Operation& operation : operations) {
     if (!alive) break;
     ++operations_;
     trace('#' + std::to_string(operations_) + ' ' + std::string(to_string(operation.kind)));
     perform(operation);
     if (random_.percent(kRunningPercent)) check_running();
-    examine_moments();
-    examiner_.note(workload_.take_complaints(), "answers of the run");
+    check_crash_points();
+    checker_.note(workload_.take_violations(), "responses of the run");
     if (operation.kind == OperationKind::kCrash) {
-      alive = !died_in_doubt_ && begin_life();
+      alive = !died_in_doubt_ && start_process();
     } else if (!workload_.is_open()) {
       if (workload_.closed_clean()) check_nothing_is_left();
       crashed_ = workload_.closed_clean() ? Crash::kNone : Crash::kProcess;
@@ -203,12 +187,12 @@ RunResult Run::go() {
   }
   if (alive) {
     workload_.close();
-    examine_moments();
-    examiner_.note(workload_.take_complaints(), "answers of the run");
+    check_crash_points();
+    checker_.note(workload_.take_violations(), "responses of the run");
     crashed_ = workload_.closed_clean() ? Crash::kNone : Crash::kProcess;
     open_logs();
   }
-  hash_ = sim::Random(hash_ ^ sim_->trace_hash() ^ examiner_.hash()).next();
+  hash_ = sim::Random(hash_ ^ machine_.process().trace_hash() ^ checker_.hash()).next();
   workload_.abandon();
   RunResult result;
   result.tally = std::move(tally_);
@@ -217,7 +201,7 @@ RunResult Run::go() {
   return result;
 }
 
-/// What holds behind a crash holds without one, of indexes and state that are in memory.
+/// The checks after a recovery also apply to the indexes and state in memory.
 void Run::check_running() {
   if (!workload_.is_settled() || disturbed()) return;
   workload_.show();
@@ -226,40 +210,35 @@ void Run::check_running() {
   options.running = true;
   const CheckResult result =
       check_recovered(workload_.logs(), workload_.errors(), history_, options);
-  // A read of ours may have met a fault.
+  // The check's own reads may have hit a fault.
   if (disturbed()) return;
   tally_.checks.add(result.checks);
-  examiner_.note(result.violations, "the running logs");
+  checker_.note(result.violations, "the running logs");
 }
 
 /// After a clean close, with the store gone.
 void Run::check_nothing_is_left() {
   tally_.checks.count(Invariant::kLeak);
   std::vector<Violation> left;
-  if (const std::size_t open = disk_->open_files(); open != 0) {
+  if (const std::size_t open = machine_.disk().open_files(); open != 0) {
     left.push_back({Invariant::kLeak, 0, std::to_string(open) + " files are open after a close"});
   }
-  for (const std::string& path : disk_->paths()) {
+  for (const std::string& path : machine_.disk().paths()) {
     if (path.find("/oncelog.tmp.") == std::string::npos) continue;
     left.push_back({Invariant::kLeak, 0, "a close leaves " + path});
   }
-  examiner_.note(left, "answers of the run");
+  checker_.note(left, "responses of the run");
 }
 
-bool Run::begin_life() {
-  plan_->clear();
-  plan_ = std::make_shared<FaultPlan>();
+bool Run::start_process() {
+  machine_.clear_faults();
   armed_ = {};
   met_ = {};
   is_full_ = false;
-  full_before_ = disk_->times_full();
+  full_before_ = machine_.disk().times_full();
   slow_syncs_ = 0;
-  disk_->set_capacity(-1);
-  SimOptions options;
-  options.seed = random_.next();
-  options.clock = clock_;
-  sim_ = std::make_shared<SimIo>(disk_, options);
-  sim_->on_operation([this](const SimOperation& operation) { on_io(operation); });
+  machine_.disk().set_capacity(-1);
+  machine_.start_process_now(random_.next(), outage_.plan());
   return open_logs();
 }
 
@@ -267,9 +246,9 @@ bool Run::begin_life() {
 void Run::repair_disk() {
   workload_.abandon();
   met_ = faults();
-  plan_->clear();
+  machine_.clear_faults();
   armed_.clear();
-  disk_->set_capacity(-1);
+  machine_.disk().set_capacity(-1);
   is_full_ = false;
 }
 
@@ -277,44 +256,42 @@ bool Run::open_logs() {
   const bool first = !served_;
   served_ = true;
   outage_.end();
-  std::shared_ptr<Io> io = std::make_shared<FaultIo>(sim_, plan_);
-  if (swarm_.outages) io = outage_.wrap(std::move(io));
-  if (options_.wrap_io) io = options_.wrap_io(std::move(io));
-  Status opened = workload_.open(io);
+  Status opened = workload_.open(machine_.io());
   const auto refused = [this] {
     const auto& logs = workload_.logs();
     return std::find(logs.begin(), logs.end(), nullptr) != logs.end();
   };
   if ((!opened.ok() || refused()) && disturbed()) {
     repair_disk();
-    opened = workload_.open(io);
+    opened = workload_.open(machine_.io());
   }
   if (!opened.ok()) {
-    examiner_.note({{Invariant::kDoesNotOpen, 0, "the store: " + to_string(opened.error())}},
-                   "the run itself");
+    checker_.note({{Invariant::kDoesNotOpen, 0, "the store: " + to_string(opened.error())}},
+                  "the run itself");
     return false;
   }
   if (!first) {
-    const std::int64_t hits = plan_->hits();
+    const std::int64_t hits = machine_.fault_hits();
     const CheckResult result =
         check_recovered(workload_.logs(), workload_.errors(), history_, {crashed_, 0});
-    if (!result.violations.empty() && plan_->hits() > hits) {  // the check's own read was failed
+    if (!result.violations.empty() &&
+        machine_.fault_hits() > hits) {  // a fault hit the check's own read
       repair_disk();
       return open_logs();
     }
-    examiner_.note(result.violations, "the run itself");
-    Moment moment;
-    moment.operations = operations_;
-    examiner_.count(result, moment, crashed_, false);
+    checker_.note(result.violations, "the run itself");
+    CrashPoint point;
+    point.operations = operations_;
+    checker_.count(result, point, crashed_, false);
     if (!result.violations.empty()) return false;
     history_.settle(result.logs, crashed_);
     history_shared_ = nullptr;
   }
   crashed_ = Crash::kNone;
-  cutting_ = false;
+  is_rewriting_ = false;
   workload_.begin();
-  examine_moments();
-  examiner_.note(workload_.take_complaints(), "answers of the run");
+  check_crash_points();
+  checker_.note(workload_.take_violations(), "responses of the run");
   return true;
 }
 
@@ -327,7 +304,7 @@ void Run::perform(const Operation& operation) {
     if (!outage_.is_active()) run_short_of_descriptors(sim::Random(operation.seed));
   } else if (operation.kind == OperationKind::kFailDirectory) {
     sim::Random random(operation.seed);
-    if (!outage_.is_active()) outage_.fail_directory(swarm_, *disk_, random);
+    if (!outage_.is_active()) outage_.fail_directory(swarm_, machine_.disk(), random);
   } else if (operation.kind == OperationKind::kDrop) {
     drop_store(sim::Random(operation.seed));
   } else {
@@ -340,49 +317,45 @@ void Run::perform(const Operation& operation) {
 
 void Run::crash(const Operation& operation) {
   sim::Random random(operation.seed);
-  sim_->crash_at(sim_->operation_count() + random.below(kOperationsToCrash));
+  machine_.stop_process_after(random.below(kOperationsToCrash));
   OperationWeights weights = swarm_.weights;
   weights[static_cast<std::size_t>(OperationKind::kFault)] = 0;
-  for (int i = 0; i < 3 && !sim_->dead() && workload_.is_open(); ++i) {
+  for (int i = 0; i < 3 && !machine_.is_process_dead() && workload_.is_open(); ++i) {
     const Operation last = draw_operation(weights, random.next());
-    trace("  dies in " + std::string(to_string(last.kind)));
+    trace("  crash during " + std::string(to_string(last.kind)));
     workload_.perform(last);
   }
   const bool kill = random.percent(35);
   constexpr std::array kModes{PowerCut::kNoneKept, PowerCut::kAllKept, PowerCut::kPrefix,
                               PowerCut::kSubset, PowerCut::kTorn};
   const PowerCut mode = kModes[random.below(kModes.size())];
-  hash_ = sim::Random(hash_ ^ sim_->trace_hash()).next();
-  if (kill) {
-    disk_->kill(random.next());
-    crashed_ = Crash::kProcess;
-  } else {
-    disk_->power_cut(mode, random.next());
-    crashed_ = Crash::kPower;
-  }
+  hash_ = sim::Random(hash_ ^ machine_.process().trace_hash()).next();
+  const SimCrash drawn{kill ? std::nullopt : std::optional(mode), random.next()};
+  drawn.apply(machine_.disk());
+  crashed_ = kill ? Crash::kProcess : Crash::kPower;
   died_in_doubt_ = is_in_doubt();
-  trace(kill ? "  killed" : "  power lost: " + std::string(to_string(mode)));
+  trace("  " + drawn.describe());
   workload_.abandon();
 }
 
 void Run::add_disk_fault(const Operation& operation) {
   sim::Random random(operation.seed);
   if (is_full_) {
-    disk_->set_capacity(-1);
+    machine_.disk().set_capacity(-1);
     is_full_ = false;
   }
   const std::uint64_t dice = random.below(10);
   if (dice == 0) {
     constexpr std::uint64_t kPageBytes = 4096;
-    disk_->set_capacity(disk_->used_bytes() +
-                        static_cast<std::int64_t>(random.below(4) * kPageBytes));
+    machine_.disk().set_capacity(machine_.disk().used_bytes() +
+                                 static_cast<std::int64_t>(random.below(4) * kPageBytes));
     is_full_ = true;
   } else if (dice == 1) {
     slow_syncs_ = 1 + random.below(4);
   } else {
-    const AddedFault fault = add_fault(*plan_, random, kOperationsToFault);
+    const AddedFault fault = add_fault(machine_.faults(), random, kOperationsToFault);
     trace("  " + std::string(to_string(fault.kind)));
-    armed_.resize(plan_->hits_by_rule().size(), fault);
+    armed_.resize(machine_.faults().hits_by_rule().size(), fault);
   }
 }
 
@@ -396,7 +369,7 @@ void Run::run_short_of_descriptors(sim::Random random) {
     perform(operation);
   }
   workload_.drain();
-  if (outage_.has_struck()) met_.add(outage_.kind());
+  if (outage_.has_hit()) met_.add(outage_.kind());
   outage_.end();
   if (workload_.is_open()) workload_.check_resumed();
 }
@@ -407,29 +380,29 @@ void Run::drop_store(sim::Random random) {
   met_.add(FaultKind::kStoreDropped);
   workload_.abandon();
   if (random.percent(50)) return;  // leftover tasks run concurrently with the next store
-  const std::uint64_t digest = disk_->digest();
-  sim_->executor().run_pending();
+  const std::uint64_t digest = machine_.disk().digest();
+  machine_.process().executor().run_pending();
   tally_.checks.count(Invariant::kLeak);
-  if (disk_->digest() == digest) return;
-  examiner_.note({{Invariant::kLeak, 0, "a task changed files after its store was destroyed"}},
-                 "the run itself");
+  if (machine_.disk().digest() == digest) return;
+  checker_.note({{Invariant::kLeak, 0, "a task changed files after its store was destroyed"}},
+                "the run itself");
 }
 
 FaultSet Run::faults() const {
   FaultSet all = met_;
-  const std::vector<std::int64_t> hits = plan_->hits_by_rule();
+  const std::vector<std::int64_t> hits = machine_.faults().hits_by_rule();
   for (std::size_t rule = 0; rule < hits.size(); ++rule) {
     if (hits[rule] > 0) all.add(armed_[rule].kind);
   }
-  if (outage_.has_struck()) all.add(outage_.kind());
-  if (disk_->times_full() > full_before_) all.add(FaultKind::kDiskFull);
+  if (outage_.has_hit()) all.add(outage_.kind());
+  if (machine_.disk().times_full() > full_before_) all.add(FaultKind::kDiskFull);
   return all;
 }
 
 bool Run::met_disk_fault() const {
-  const std::vector<std::int64_t> hits = plan_->hits_by_rule();
+  const std::vector<std::int64_t> hits = machine_.faults().hits_by_rule();
   for (std::size_t rule = 0; rule < hits.size(); ++rule) {
-    // What the kernel does half, or asks for again, nobody sees.
+    // Short writes and retried calls are invisible to callers.
     const FaultKind kind = armed_[rule].kind;
     const bool is_seen = kind != FaultKind::kRetried && kind != FaultKind::kShortWrite;
     if (hits[rule] > 0 && is_seen) return true;
@@ -443,7 +416,7 @@ bool Run::met_disk_fault() const {
 bool Run::is_in_doubt() const {
   if (workload_.is_in_doubt()) return true;
   if (!workload_.has_pipelined_appends()) return false;
-  const std::vector<std::int64_t> hits = plan_->hits_by_rule();
+  const std::vector<std::int64_t> hits = machine_.faults().hits_by_rule();
   for (std::size_t rule = 0; rule < hits.size(); ++rule) {
     if (hits[rule] > 0 && armed_[rule].is_enospc) return true;
   }
@@ -456,34 +429,35 @@ void Run::on_io(const SimOperation& operation) {
   if (slow_syncs_ > 0 && operation.kind == SimOperationKind::kSync) {
     --slow_syncs_;
     met_.add(FaultKind::kSlowSync);
-    clock_->advance_ms(kSlowSyncMs);
+    machine_.clock().advance_ms(kSlowSyncMs);
   }
-  // What the operation before changed is what a cut here may lose. Examined later: this is within
-  // the engine.
-  if (changed_ && !is_in_doubt() && random_.percent(kMomentPercent)) {
+  // A crash here may lose the previous operation. The clone is checked later, because this hook
+  // runs inside the engine.
+  if (changed_ && !is_in_doubt() && random_.percent(kCrashPointPercent)) {
     if (!history_shared_) history_shared_ = std::make_shared<const History>(history_);
-    Moment moment;
-    moment.disk = disk_->clone();
-    moment.history = history_shared_;
-    moment.options = log_options_;
-    moment.earlier = earlier_;
-    moment.crashed = crashed_;
-    moment.wall_ms = clock_->wall_ms();
-    moment.operations = operations_;
-    moment.faults = faults();
-    moment.in_swap = operation.path.ends_with(".swap");
-    moment.seed = random_.next();
-    if (++moments_taken_ % kEarlierEvery == 0 && !cutting_) earlier_ = moment.disk->clone();
-    moments_.push_back(std::move(moment));
+    CrashPoint point;
+    point.disk = machine_.disk().clone();
+    point.history = history_shared_;
+    point.options = log_options_;
+    point.earlier = earlier_;
+    point.crashed = crashed_;
+    point.wall_ms = machine_.clock().wall_ms();
+    point.operations = operations_;
+    point.faults = faults();
+    point.in_swap = operation.path.ends_with(".swap");
+    point.seed = random_.next();
+    if (++crash_points_taken_ % kEarlierEvery == 0 && !is_rewriting_)
+      earlier_ = point.disk->clone();
+    crash_points_.push_back(std::move(point));
     changed_ = false;
   }
-  changed_ = changed_ || changes_the_disk(operation.kind);
+  changed_ = changed_ || changes_disk(operation.kind);
 }
 
-void Run::examine_moments() {
-  // Examining runs other processes on other disks; it takes no moments.
-  for (const Moment& moment : std::exchange(moments_, {}))
-    examiner_.examine(moment);
+void Run::check_crash_points() {
+  // The checks run on other disks, so they add no crash points.
+  for (const CrashPoint& point : std::exchange(crash_points_, {}))
+    checker_.examine(point);
 }
 
 void insert_outages(const Swarm& swarm, sim::Random& random, std::vector<Operation>& operations) {
@@ -503,12 +477,12 @@ void insert_outages(const Swarm& swarm, sim::Random& random, std::vector<Operati
 std::vector<Operation> draw_operations(const Swarm& swarm) {
   sim::Random random(swarm.seed * 3 + 7);
   std::vector<Operation> operations;
-  const std::uint64_t lives = 1 + random.below(kLivesMax);
-  for (std::uint64_t life = 0; life < lives; ++life) {
-    const std::uint64_t count = kOperationsOfLifeMin + random.below(kOperationsOfLifeSpread);
+  const std::uint64_t processes = 1 + random.below(kProcessesMax);
+  for (std::uint64_t generation = 0; generation < processes; ++generation) {
+    const std::uint64_t count = kProcessOperationsMin + random.below(kProcessOperationsSpread);
     for (std::uint64_t i = 0; i < count; ++i)
       operations.push_back(draw_operation(swarm.weights, random.next()));
-    if (life + 1 < lives) operations.push_back({OperationKind::kCrash, random.next()});
+    if (generation + 1 < processes) operations.push_back({OperationKind::kCrash, random.next()});
   }
   if (swarm.outages) insert_outages(swarm, random, operations);
   return operations;

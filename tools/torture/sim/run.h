@@ -1,10 +1,9 @@
-// One seed: the log workload, the store workload (store/store_run.h), sim/security_run.h and
-// corruption_run.h.
+// One seed of `torture sim`: the log, store, security and corruption workloads.
 //
-// A run of the log workload is its swarm configuration and a list of operations, both drawn from
-// the seed. At points of its I/O the disk is cloned, and each clone is made a crash state,
-// recovered and checked. The run itself crashes now and then too and goes on from what its own
-// recovery left, so that what is promised over crashes is checked over several of them.
+// A run of the log workload is a configuration and a list of operations, both drawn from the seed.
+// The disk is cloned at some I/O operations, and each clone is crashed, recovered and checked. The
+// run itself also crashes and continues after its recovery, so the guarantees are checked across
+// several crashes.
 #pragma once
 
 #include <cstdint>
@@ -18,6 +17,7 @@
 #include "oncelog/io.h"
 
 #include "tools/torture/check/tally.h"
+#include "tools/torture/harness/machine.h"
 #include "tools/torture/load/operation.h"
 #include "tools/torture/load/swarm.h"
 #include "tools/torture/store/store_swarm.h"
@@ -32,8 +32,8 @@ struct RunOptions {
   /// Instead of those that the seed draws.
   std::optional<std::vector<Operation>> operations = {};
   /// Put between the engine and the disk, in the run and in every recovery: planted faults.
-  std::function<std::shared_ptr<Io>(std::shared_ptr<Io>)> wrap_io = nullptr;
-  /// Gets a line for each operation, I/O, event and broken promise.
+  WrapIo wrap_io = nullptr;
+  /// Gets a line for each operation, I/O, event and violation.
   std::function<void(const std::string&)> trace = nullptr;
   Workloads workloads = Workloads::kBoth;
   /// For the store workload, instead of those that the seed draws.

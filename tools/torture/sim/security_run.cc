@@ -16,6 +16,7 @@
 #include "storage/sim/random.h"
 #include "tools/common/metadata/security_storage.h"
 #include "tools/common/text.h"
+#include "tools/torture/harness/sim_crash.h"
 #include "tools/torture/sim/describe.h"
 
 namespace oncelog::torture {
@@ -28,20 +29,27 @@ using tools::SecurityStorage;
 class SecurityRun {
  public:
   explicit SecurityRun(const RunOptions& options)
-      : options_(options), random_(options.seed ^ 0x5ec0'71f1'1e00'0001U) {
-    SimIo io(disk_);
+      : options_(options),
+        random_(options.seed ^ 0x5ec0'71f1'1e00'0001U),
+        machine_(options.wrap_io) {
+    SimIo io(machine_.shared_disk());
     for (std::uint64_t count = 1 + random_.below(3); count > 0; --count) {
       data_dirs_.push_back(tools::text("/data{}", count));
       expect(io.files().make_directory(data_dirs_.back()));
     }
     expect(io.files().sync_directory("/"));
+    machine_.on_operation([this](const SimOperation& operation) {
+      trace("    " + describe(operation));
+      if (random_.percent(kCrashStatePercent)) examine(*machine_.disk().clone());
+    });
   }
 
-  Tally go() && {
-    constexpr std::uint64_t kLives = 3;
-    for (std::uint64_t life = 0; life < kLives && tally_.violations == 0; ++life) {
-      live(life);
-      trace("security: " + crash(*disk_));
+  Tally run() && {
+    constexpr std::uint64_t kProcesses = 3;
+    for (std::uint64_t generation = 0; generation < kProcesses && tally_.violations == 0;
+         ++generation) {
+      run_process(generation);
+      trace("security: " + crash(machine_.disk()));
     }
     return std::move(tally_);
   }
@@ -50,15 +58,10 @@ class SecurityRun {
   static constexpr std::uint64_t kCrashStatePercent = 8;  // of the I/O operations
   static constexpr std::uint64_t kOperationsPerCopy = 9;
 
-  void live(std::uint64_t life) {
-    const auto sim = std::make_shared<SimIo>(disk_);
-    const std::shared_ptr<Io> io = options_.wrap_io ? options_.wrap_io(sim) : sim;
-    sim->on_operation([this](const SimOperation& operation) {
-      trace("    " + describe(operation));
-      if (random_.percent(kCrashStatePercent)) examine(*disk_->clone());
-    });
-    SecurityStorage storage(io->files(), std::to_string(life));
-    bool is_faulty = arm_fault(*sim);
+  void run_process(std::uint64_t generation) {
+    machine_.start_process_now(1);
+    SecurityStorage storage(machine_.io()->files(), std::to_string(generation));
+    bool is_faulty = arm_fault(machine_.process());
     const Status loaded = storage.load({data_dirs_}).status();
     if (!is_faulty) expect(loaded);
     if (!loaded.ok()) return;
@@ -66,8 +69,9 @@ class SecurityRun {
     const Status repaired = storage.repair();
     // A fault may have hidden a copy, which is then not repaired.
     if (!is_faulty && expect(repaired)) allowed_ = {storage.contents()};
-    for (std::uint64_t left = 1 + random_.below(3); left > 0 && !sim->dead(); --left) {
-      is_faulty = arm_fault(*sim) || is_faulty;
+    for (std::uint64_t left = 1 + random_.below(3); left > 0 && !machine_.is_process_dead();
+         --left) {
+      is_faulty = arm_fault(machine_.process()) || is_faulty;
       const Status committed = change(storage);
       if (!is_faulty) expect(committed);
     }
@@ -96,7 +100,7 @@ class SecurityRun {
     trace("security: change " + (committed.ok() ? "acknowledged" : to_string(committed.error())));
     if (!committed.ok()) return committed;
     allowed_ = {std::move(next)};
-    examine(*disk_->clone());
+    examine(*machine_.disk().clone());
     return {};
   }
 
@@ -118,15 +122,9 @@ class SecurityRun {
   }
 
   std::string crash(SimDisk& disk) {
-    if (random_.percent(25)) {
-      disk.kill(random_.next());
-      return "kill";
-    }
-    constexpr std::array kModes{PowerCut::kNoneKept, PowerCut::kPrefix, PowerCut::kSubset,
-                                PowerCut::kTorn};
-    const PowerCut mode = kModes.at(random_.below(kModes.size()));
-    disk.power_cut(mode, random_.next());
-    return tools::text("power loss, {}", to_string(mode));
+    const SimCrash drawn = SimCrash::draw(random_, 25, kLossyPowerCuts);
+    drawn.apply(disk);
+    return drawn.describe();
   }
 
   void examine(SimDisk& copy) {
@@ -177,7 +175,7 @@ class SecurityRun {
 
   const RunOptions& options_;
   sim::Random random_;
-  const std::shared_ptr<SimDisk> disk_ = std::make_shared<SimDisk>();
+  Machine machine_;
   std::vector<std::string> data_dirs_;
   std::vector<SecurityFile> allowed_{SecurityFile()};
   Tally tally_;
@@ -186,7 +184,7 @@ class SecurityRun {
 }  // namespace
 
 Tally run_security_workload(const RunOptions& options) {
-  return SecurityRun(options).go();
+  return SecurityRun(options).run();
 }
 
 }  // namespace oncelog::torture

@@ -14,21 +14,16 @@
 #include <pthread.h>
 
 #include "storage/sim/random.h"
+#include "tools/torture/harness/seed_sequence.h"
 #include "tools/torture/sim/run.h"
 
 namespace oncelog::torture {
 namespace {
 
-using SteadyClock = std::chrono::steady_clock;
-constexpr double kProgressSeconds = 0.25;
-
 thread_local std::uint64_t running_seed = 0;
 
-double seconds_since(SteadyClock::time_point start) {
-  return std::chrono::duration<double>(SteadyClock::now() - start).count();
-}
-
-/// Tells a seed that loops or is deadlocked from one whose process is paused or gets little CPU.
+/// Distinguishes a seed that loops or is deadlocked from one whose process is paused or gets little
+/// CPU.
 class StuckDetector {
  public:
   /// Watches the calling thread.
@@ -58,7 +53,10 @@ class StuckDetector {
 
 class Pool {
  public:
-  explicit Pool(const SeedsOptions& options) : options_(options), next_(options.first) {}
+  explicit Pool(const SeedsOptions& options)
+      : options_(options),
+        seeds_(options.first, options.last.value_or(UINT64_MAX),
+               options.seconds > 0 ? options.seconds : SeedSequence::kNoTimeLimit) {}
 
   SeedsResult run() {
     std::vector<std::thread> threads;
@@ -71,7 +69,7 @@ class Pool {
     SeedsResult result;
     result.first = options_.first;
     result.last = options_.first + results_.size() - 1;
-    result.seconds = seconds_since(start_);
+    result.seconds = stopwatch_.seconds();
     for (auto& [seed, run] : results_) {
       result.tally.add(run.tally);
       result.trace_hash = sim::Random(result.trace_hash ^ run.trace_hash).next();
@@ -82,11 +80,10 @@ class Pool {
  private:
   std::optional<std::uint64_t> take() {
     const std::lock_guard lock(mutex_);
-    if (options_.seconds > 0 && seconds_since(start_) >= options_.seconds) return std::nullopt;
-    if (options_.last && next_ > *options_.last) return std::nullopt;
     if (options_.states > 0 && so_far_.states >= options_.states) return std::nullopt;
-    started_.try_emplace(next_);
-    return next_++;
+    const std::optional<std::uint64_t> seed = seeds_.next();
+    if (seed) started_.try_emplace(*seed);
+    return seed;
   }
 
   /// Returns when all threads have finished.
@@ -111,10 +108,8 @@ class Pool {
       started_.erase(*seed);
       so_far_.add(result.tally);
       results_.emplace(*seed, std::move(result));
-      const double now = seconds_since(start_);
-      if (!options_.progress || now - shown_at_ < kProgressSeconds) continue;
-      shown_at_ = now;
-      options_.progress(so_far_, now);
+      if (options_.progress && stopwatch_.is_progress_due())
+        options_.progress(so_far_, stopwatch_.seconds());
     }
     const std::lock_guard lock(mutex_);
     ++finished_threads_;
@@ -122,13 +117,12 @@ class Pool {
   }
 
   const SeedsOptions& options_;
-  const SteadyClock::time_point start_ = SteadyClock::now();
+  Stopwatch stopwatch_;
   std::mutex mutex_;
   std::condition_variable thread_finished_;
   std::uint32_t finished_threads_ = 0;
   std::map<std::uint64_t, StuckDetector> started_;  // the seeds that are running
-  std::uint64_t next_;
-  double shown_at_ = 0;
+  SeedSequence seeds_;
   Tally so_far_;
   std::map<std::uint64_t, RunResult> results_;
 };

@@ -15,11 +15,11 @@ namespace oncelog::torture {
 
 struct SeedsOptions {
   std::uint64_t first = 1;
-  std::optional<std::uint64_t> last = {};  ///< nothing: until the time is over
+  std::optional<std::uint64_t> last = {};  ///< nothing: until another limit is reached
   double seconds = 0;                      ///< after which no seed is begun; 0: no limit
   std::uint64_t states = 0;                ///< crash states after which no seed starts; 0: no limit
   std::uint32_t threads = 2;               ///< 1..64
-  std::function<std::shared_ptr<Io>(std::shared_ptr<Io>)> wrap_io = nullptr;  ///< any thread
+  WrapIo wrap_io = nullptr;                ///< any thread
   /// Called by one of the threads a few times a second.
   std::function<void(const Tally& so_far, double seconds)> progress = nullptr;
   Workloads workloads = Workloads::kBoth;

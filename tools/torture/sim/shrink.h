@@ -1,4 +1,4 @@
-// Makes a failing run small: takes operations out as long as it still fails.
+// Minimizes a failing run by removing operations as long as it still fails.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@ struct Shrunk {
   std::uint64_t runs = 0;
 };
 
-/// Nothing when the run of `options` breaks no promise. `progress` hears how many are left.
+/// Returns nothing if the run has no violation. `progress` gets the number of remaining operations.
 std::optional<Shrunk> shrink(const RunOptions& options,
                              const std::function<void(std::size_t)>& progress);
 

@@ -6,7 +6,6 @@ set(sources
   disk_steps.cc
   group_steps.cc
   log_steps.cc
-  machine.cc
   reader_steps.cc
   records.cc
   restart_steps.cc

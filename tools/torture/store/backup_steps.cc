@@ -215,7 +215,7 @@ void restore_backup(StoreWorld& world, sim::Random& random) {
     candidate.directory = directory;
   }
   world.known.directories.joined = false;
-  world.machine.start_process(random.next(), "");
+  world.machine.start_process(random.next());
   const auto restored =
       copy_partition_directory(*world.machine.io(), partition_path(backup.path, log), directory,
                                {.hard_links = random.percent(50)});
@@ -227,7 +227,7 @@ void restore_backup(StoreWorld& world, sim::Random& random) {
 
 void work_offline(StoreWorld& world, sim::Random& random) {
   if (world.is_disturbed() || !close_store(world)) return;
-  world.machine.start_process(random.next(), "");
+  world.machine.start_process(random.next());
   check_recorded_losses(world);
   const std::uint64_t choice = random.below(5);
   if (choice < 2) {

@@ -1,9 +1,12 @@
 // Stops the store in every way, starts it again and compares it with the model.
 #include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "recovery/inspect/recorded_loss.h"
+#include "storage/journal/journal_loss.h"
 #include "tools/torture/store/steps.h"
 
 namespace oncelog::torture::store_level {
@@ -39,6 +42,21 @@ bool hides_retirement(const StoreWorld& world, const Store& store) {
          });
 }
 
+/// Sets `loss` to the name of any file in which the journal's replay records lost data.
+Result<std::shared_ptr<Store>> open_and_watch_losses(StoreWorld& world, const StoreOptions& options,
+                                                     std::string& loss) {
+  const auto interference = world.interference;
+  world.interference = [&](const SimOperation& operation) {
+    if (interference) interference(operation);
+    const std::string name = operation.path.substr(operation.path.rfind('/') + 1);
+    if (changes_disk(operation.kind) && (parse_journal_loss(name) || parse_loss_file_name(name)))
+      loss = operation.path;
+  };
+  auto store = Store::open(options);
+  world.interference = interference;
+  return store;
+}
+
 /// Removes the causes of a refusal, one at a time, until the store opens.
 bool open_store(StoreWorld& world, sim::Random& random) {
   const Directories& directories = world.known.directories;
@@ -46,17 +64,15 @@ bool open_store(StoreWorld& world, sim::Random& random) {
     const bool is_unreadable = directories.absence == Absence::kUnreadable;
     world.machine.start_process(random.next(), is_unreadable ? directories.missing : "");
     ++world.report.tally.recoveries;
-    auto store = Store::open(options_of_store(world, random));
+    std::string loss;
+    auto store = open_and_watch_losses(world, options_of_store(world, random), loss);
     world.attempted("Store::open", store.status());
     if (store.ok() && !hides_retirement(world, **store)) {
       world.count_check(Invariant::kDoesNotOpen);
       world.session.backend.store = std::move(store).value();
-      for (const std::string& note : world.session.backend.store->notes()) {
-        // No step loses a journal, or changes a log that has entries in one.
-        if (note.find("oncelog-lost-journal-") != std::string::npos ||
-            note.find("no longer match the log") != std::string::npos)
-          world.fail(Invariant::kUnexpectedError, 0, note);
-      }
+      // No step loses a journal, or changes a log that has entries in one.
+      if (!loss.empty())
+        world.fail(Invariant::kUnexpectedError, 0, "the replay records a loss in " + loss);
       return world.is_running();
     }
     if (world.machine.has_crashed()) return false;
@@ -150,21 +166,16 @@ void check_broker_epoch(StoreWorld& world) {
 }  // namespace
 
 void crash(StoreWorld& world, sim::Random& random) {
+  constexpr std::array kModes{PowerCut::kNoneKept, PowerCut::kNoneKept, PowerCut::kSubset,
+                              PowerCut::kSubset,   PowerCut::kPrefix,   PowerCut::kTorn};
   world.machine.reboot();
-  std::string how = "kill";
-  if (random.percent(35)) {
-    world.machine.disk().kill(random.next());
-  } else {
-    const PowerCut mode =
-        one_of(random, {PowerCut::kNoneKept, PowerCut::kNoneKept, PowerCut::kSubset,
-                        PowerCut::kSubset, PowerCut::kPrefix, PowerCut::kTorn});
-    world.machine.disk().power_cut(mode, random.next());
+  world.last_crash = SimCrash::draw(random, 35, kModes);
+  world.last_crash.apply(world.machine.disk());
+  if (world.last_crash.power_loss) {
     for (NameModel& name : world.known.names)
       name.lose_power();
-    how = "power " + std::string(to_string(mode));
   }
-  world.trace("  " + how);
-  world.last_crash = std::move(how);
+  world.trace("  " + world.last_crash.describe());
   world.drop_session();
 }
 

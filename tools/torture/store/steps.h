@@ -82,7 +82,7 @@ void fail_through_close(StoreWorld& world, std::size_t log, sim::Random& random)
 void link_partition(StoreWorld& world, std::size_t log, sim::Random& random);
 
 // restart_steps.cc
-/// Kills the process or cuts the power.
+/// Kills the process or simulates a power loss.
 void crash(StoreWorld& world, sim::Random& random);
 /// Returns whether the shutdown was clean.
 bool close_store(StoreWorld& world);

@@ -37,10 +37,7 @@ std::uint64_t crash_points_per_mille_after(const SimOperation& operation) {
   if (kind == Kind::kRename && std::ranges::count(operation.path, '/') == 2 &&
       !operation.path.ends_with("checkpoint"))
     return kCriticalCrashPointsPerMille;
-  const bool changes = kind != Kind::kOpen && kind != Kind::kRead && kind != Kind::kStat &&
-                       kind != Kind::kList && kind != Kind::kFreeBytes && kind != Kind::kClose &&
-                       kind != Kind::kLock;
-  return changes ? kCrashPointsPerMille : 0;
+  return changes_disk(kind) ? kCrashPointsPerMille : 0;
 }
 
 void trace_io(const StoreWorld& world, const SimOperation& operation) {
@@ -66,7 +63,7 @@ Knowledge initial_knowledge(const StoreSwarm& swarm, sim::Random& random) {
 
 void crash_again(StoreWorld& world, sim::Random& random, const std::string& when) {
   crash(world, random);
-  world.history += ", " + when + ' ' + world.last_crash;
+  world.history += ", " + when + ' ' + world.last_crash.describe();
 }
 
 /// Recovers a crashed disk, by one of several routes, until all of it has been checked.
@@ -111,9 +108,7 @@ class StoreRun {
         random_(sim::Random(swarm.seed ^ 0x72756EU).next()),
         report_{{}, trace},
         world_(swarm, report_, initial_knowledge(swarm, random_),
-               Machine(std::make_shared<SimDisk>(swarm.journalled ? MetadataMode::kJournalled
-                                                                  : MetadataMode::kStrict),
-                       SimClock::kStartMs, wrap_io)) {
+               Machine(wrap_io, swarm.journalled)) {
     world_.machine.on_operation([this](const SimOperation& operation) { before(operation); });
   }
 
@@ -173,7 +168,7 @@ class StoreRun {
       world.history =
           "step " + std::to_string(steps_done_) +
           (point.operation == 0 ? " done" : " at io " + std::to_string(point.operation)) + ", " +
-          world.last_crash;
+          world.last_crash.describe();
       count(point.faults, world);
       recover(world, random);
       hash_ = sim::Random(hash_ ^ world.machine.trace_hash()).next();
@@ -188,7 +183,7 @@ class StoreRun {
     ++tally.states;
     ++tally.store_states;
     ++tally.operations[std::min(steps_done_, Tally::kOperationsMax)];
-    if (world.last_crash == "kill") ++tally.after_kill;
+    if (!world.last_crash.power_loss) ++tally.after_kill;
     if (world.swarm.commit == CommitStrategy::kSharedJournal) ++tally.shared_journal;
     const auto is_open = [](const Client& client) { return client.transaction != kNoTransaction; };
     if (std::ranges::any_of(world_.session.clients, is_open)) ++tally.open_txn;

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "tools/torture/check/tally.h"
-#include "tools/torture/store/machine.h"
+#include "tools/torture/harness/machine.h"
 #include "tools/torture/store/store_swarm.h"
 
 namespace oncelog::torture::store_level {

@@ -41,7 +41,7 @@ bool StoreWorld::succeeded(std::string_view call, const Status& status,
 void StoreWorld::fail(Invariant invariant, std::size_t log, std::string what) {
   if (report.tally.violations > 0) return;  // the model is void after the first
   if (report.trace) {
-    report.trace("    BROKEN " + std::string(to_string(invariant)) + ' ' +
+    report.trace("    VIOLATION " + std::string(to_string(invariant)) + ' ' +
                  to_string(name_of_log(log)) + ": " + what + " (" + history + ")");
     for (const std::string& path : machine.disk().paths()) {
       const auto bytes = machine.disk().read_file(path);

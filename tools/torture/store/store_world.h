@@ -18,7 +18,8 @@
 #include "oncelog/producer.h"
 
 #include "tools/torture/check/tally.h"
-#include "tools/torture/store/machine.h"
+#include "tools/torture/harness/machine.h"
+#include "tools/torture/harness/sim_crash.h"
 #include "tools/torture/store/store_model.h"
 #include "tools/torture/store/store_swarm.h"
 
@@ -149,7 +150,7 @@ struct StoreWorld {
   Machine machine;
   Session session;
   std::string history = "the run itself";  ///< how this state came about, for reports
-  std::string last_crash;
+  SimCrash last_crash;
   /// Runs before each I/O operation, to play a concurrent caller.
   std::function<void(const SimOperation&)> interference;
   /// Runs before each I/O operation and its crash state, to update the model. It must do no I/O.

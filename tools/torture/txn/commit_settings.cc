@@ -18,10 +18,4 @@ StoreOptions draw_commit_settings(CommitStrategy commit, sim::Random& random) {
   return options;
 }
 
-StoreOptions draw_mixed_commit_settings(CommitStrategy usual, sim::Random& random) {
-  const CommitStrategy other =
-      usual == CommitStrategy::kPerLog ? CommitStrategy::kSharedJournal : CommitStrategy::kPerLog;
-  return draw_commit_settings(random.percent(8) ? other : usual, random);
-}
-
 }  // namespace oncelog::torture

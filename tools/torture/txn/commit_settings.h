@@ -17,8 +17,4 @@ CommitStrategy commit_strategy_of(std::uint64_t seed);
 /// memory.
 StoreOptions draw_commit_settings(CommitStrategy commit, sim::Random& random);
 
-/// For a simulated process of a run with `usual`: a few have the other strategy, so that a store
-/// opens the files of either.
-StoreOptions draw_mixed_commit_settings(CommitStrategy usual, sim::Random& random);
-
 }  // namespace oncelog::torture

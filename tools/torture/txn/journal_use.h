@@ -3,10 +3,6 @@
 
 #include <cstdint>
 
-#include "oncelog/sim.h"
-
-#include "tools/torture/txn/journal_faults.h"
-
 namespace oncelog::torture {
 
 struct JournalUse {
@@ -17,16 +13,6 @@ struct JournalUse {
   std::uint64_t journal_failures = 0;  ///< processes in which a journal write or sync failed
   std::uint64_t segment_failures = 0;  ///< those of them in which a segment failed too
 
-  void count_commit(std::uint64_t syncs) {
-    if (syncs == 1) ++commits_in_one_sync;
-    if (syncs > 1) ++commits_in_several_syncs;
-  }
-  /// Call it once per process, at its end.
-  void count_failures(const JournalFaults& faults) {
-    if (!faults.journal_failed()) return;
-    ++journal_failures;
-    if (faults.segment_failed()) ++segment_failures;
-  }
   void add(const JournalUse& other) {
     commits_in_one_sync += other.commits_in_one_sync;
     commits_in_several_syncs += other.commits_in_several_syncs;
@@ -34,12 +20,5 @@ struct JournalUse {
     segment_failures += other.segment_failures;
   }
 };
-
-/// Adds the process's file syncs to `syncs`, which must outlive its operations.
-inline void count_syncs(SimIo& io, std::uint64_t& syncs) {
-  io.on_operation([&syncs](const SimOperation& operation) {
-    if (operation.kind == SimOperationKind::kSync) ++syncs;
-  });
-}
 
 }  // namespace oncelog::torture

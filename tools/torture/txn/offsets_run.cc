@@ -15,7 +15,9 @@
 #include "oncelog/sim.h"
 
 #include "storage/sim/random.h"
+#include "tools/torture/harness/sim_crash.h"
 #include "tools/torture/txn/commit_settings.h"
+#include "tools/torture/txn/txn_machine.h"
 
 namespace oncelog::torture {
 namespace {
@@ -89,13 +91,13 @@ class OffsetsRun {
     for (int i = 0; i < options_.steps && status.ok() && result_.violations.empty(); ++i) {
       // A restart reloads the offsets, so frequent crashes would hide stale state.
       if (random_.below(400) < options_.crash_percent)
-        io_->crash_at(io_->operation_count() + random_.below(200));
+        machine_.stop_process_after(random_.below(200));
       const OffsetsModel before = model_;
       status = i + 1 == options_.steps ? check() : step();
-      if (io_->dead()) status = recover(status.ok() ? model_ : before);
+      if (machine_.is_process_dead()) status = recover(status.ok() ? model_ : before);
     }
     if (!status.ok()) result_.violations.push_back("offsets: " + to_string(status.error()));
-    result_.trace_hash = io_->trace_hash();
+    result_.trace_hash = machine_.trace_hash();
     return std::move(result_);
   }
 
@@ -105,14 +107,9 @@ class OffsetsRun {
   }
 
   Status open() {
-    SimOptions simulation;
-    simulation.seed = random_.next();
-    simulation.clock = clock_;
-    io_ = std::make_shared<SimIo>(disk_, simulation);
-    StoreOptions store = draw_mixed_commit_settings(commit_strategy_of(options_.seed), random_);
-    store.data_dirs = {"data"};
-    store.io = io_;
-    store.driver = Driver::kCaller;
+    machine_.restart(random_.next());
+    const StoreOptions store =
+        machine_.draw_store_options(commit_strategy_of(options_.seed), random_);
     ONCELOG_TRY_ASSIGN(backend_.store, Store::open(store));
     LogOptions compacted;
     compacted.cleanup_delete = false;
@@ -134,12 +131,11 @@ class OffsetsRun {
   Status recover(OffsetsModel alternative) {
     note("crash");
     ++result_.crashes;
-    if (random_.percent(30)) {
-      disk_->kill(random_.next());
-    } else {
-      const PowerCut loss = random_.percent(50) ? PowerCut::kSubset : PowerCut::kTorn;
-      disk_->power_cut(loss, random_.next());
-    }
+    SimCrash crash;
+    if (!random_.percent(30))
+      crash.power_loss = random_.percent(50) ? PowerCut::kSubset : PowerCut::kTorn;
+    crash.seed = random_.next();
+    crash.apply(machine_.disk());
     producers_.clear();
     in_transaction_.clear();
     log_ = nullptr;
@@ -202,7 +198,7 @@ class OffsetsRun {
     note("compact " + std::to_string(passes) + " times");
     ONCELOG_TRY(log_->roll());
     for (std::uint64_t pass = 0; pass < passes; ++pass) {
-      clock_->advance_ms(kPastDeleteRetentionMs);
+      machine_.clock().advance_ms(kPastDeleteRetentionMs);
       if (random_.percent(50)) ONCELOG_TRY(log_->expire_producers());
       ONCELOG_TRY(log_->compact());
     }
@@ -230,9 +226,7 @@ class OffsetsRun {
 
   const TxnRunOptions& options_;
   sim::Random random_;
-  std::shared_ptr<SimDisk> disk_ = std::make_shared<SimDisk>();
-  std::shared_ptr<SimClock> clock_ = std::make_shared<SimClock>();
-  std::shared_ptr<SimIo> io_;
+  TxnMachine machine_;
   Backend backend_;
   std::shared_ptr<Log> log_;
   std::vector<std::unique_ptr<Producer>> producers_;

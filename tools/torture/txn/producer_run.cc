@@ -15,8 +15,9 @@
 #include "oncelog/sim.h"
 
 #include "storage/sim/random.h"
+#include "tools/torture/harness/sim_crash.h"
 #include "tools/torture/txn/commit_settings.h"
-#include "tools/torture/txn/journal_faults.h"
+#include "tools/torture/txn/txn_machine.h"
 #include "tools/torture/txn/txn_server.h"
 
 namespace oncelog::torture {
@@ -35,10 +36,9 @@ class ProducerRun {
   TxnRunResult run() {
     Status status = replace_producer();
     for (int i = 0; i < options_.steps && status.ok() && result_.violations.empty(); ++i) {
-      if (random_.percent(options_.crash_percent))
-        io_->crash_at(io_->operation_count() + random_.below(30));
+      if (random_.percent(options_.crash_percent)) machine_.stop_process_after(random_.below(30));
       status = step();
-      if (io_->dead() || (!status.ok() && faults_.explains(status.error())))
+      if (machine_.is_process_dead() || (!status.ok() && machine_.explains(status.error())))
         status = replace_producer();
     }
     if (!status.ok()) violated(to_string(status.error()));
@@ -49,7 +49,8 @@ class ProducerRun {
       note(committed ? "the last transaction is committed" : "the last transaction is aborted");
     }
     result_.transactions = history_.size();
-    result_.trace_hash ^= io_->trace_hash();
+    result_.by_producer = machine_.journal_use();
+    result_.trace_hash = machine_.trace_hash();
     return std::move(result_);
   }
 
@@ -64,19 +65,9 @@ class ProducerRun {
   }
 
   void crash() {
-    constexpr std::array kLosses{PowerCut::kNoneKept, PowerCut::kPrefix, PowerCut::kSubset,
-                                 PowerCut::kTorn};
     note("crash");
     ++result_.crashes;
-    result_.by_producer.count_failures(faults_);
-    faults_ = {};
-    result_.trace_hash ^= io_->trace_hash();
-    if (random_.percent(20)) {
-      disk_->kill(random_.next());
-    } else {
-      const PowerCut loss = kLosses[random_.below(kLosses.size())];
-      disk_->power_cut(loss, random_.next());
-    }
+    SimCrash::draw(random_, 20, kLossyPowerCuts).apply(machine_.disk());
     logs_ = {};
     backend_ = {};
   }
@@ -95,22 +86,14 @@ class ProducerRun {
 
   /// Leaves some logs closed.
   Status restart() {
-    if (io_) crash();
-    SimOptions simulation;
-    simulation.seed = random_.next();
-    simulation.clock = clock_;
-    io_ = std::make_shared<SimIo>(disk_, simulation);
-    count_syncs(*io_, syncs_);
-    StoreOptions store = draw_mixed_commit_settings(commit_, random_);
-    store.data_dirs = {"data"};
-    store.io = faults_.wrap(io_);
-    store.driver = Driver::kCaller;
-    has_journal_ = store.commit == CommitStrategy::kSharedJournal;
-    note(std::string(has_journal_ ? "journal" : "per-log syncs") +
+    if (machine_.io()) crash();
+    machine_.restart(random_.next());
+    const StoreOptions store = machine_.draw_store_options(commit_, random_);
+    note(std::string(machine_.has_journal() ? "journal" : "per-log syncs") +
          ", shards: " + std::to_string(store.shards_per_directory));
     ONCELOG_TRY_ASSIGN(backend_.store, Store::open(store));
     ONCELOG_TRY(open_logs(70));
-    if (random_.percent(20)) io_->crash_at(io_->operation_count() + random_.below(150));
+    if (random_.percent(20)) machine_.stop_process_after(random_.below(150));
     ONCELOG_TRY_ASSIGN(backend_.offsets, OffsetStore::open(backend_.store, {.partitions = 1}));
     ONCELOG_TRY_ASSIGN(backend_.coordinator,
                        TransactionCoordinator::open(backend_.store, {.partitions = 1}));
@@ -119,9 +102,9 @@ class ProducerRun {
 
   Result<Backend> reopen(const Error& why) {
     note("retry after " + to_string(why));
-    const bool has_failed = faults_.explains(why);
+    const bool has_failed = machine_.explains(why);
     if (has_failed && random_.percent(40)) return why;  // the producer retries on the failed store
-    if (io_->dead() || has_failed) ONCELOG_TRY(restart());
+    if (machine_.is_process_dead() || has_failed) ONCELOG_TRY(restart());
     ONCELOG_TRY(open_logs(100));
     return backend_;
   }
@@ -153,14 +136,14 @@ class ProducerRun {
   Status replace_producer() {
     while (true) {
       Status replaced = try_to_replace_producer();
-      if (!io_->dead()) return replaced;
+      if (!machine_.is_process_dead()) return replaced;
     }
   }
 
   void maybe_fail_journal(std::uint64_t percent) {
-    if (!has_journal_ || !injects_faults_ || !random_.percent(percent)) return;
+    if (!machine_.has_journal() || !injects_faults_ || !random_.percent(percent)) return;
     note("the journal will fail");
-    faults_.arm(random_);
+    machine_.fail_journal(random_);
   }
 
   Status step() {
@@ -198,10 +181,9 @@ class ProducerRun {
     maybe_fail_journal(15);
     if (!commit) return producer_->abort();
     const std::uint64_t crashes = result_.crashes;
-    const std::uint64_t syncs = syncs_;
+    const std::uint64_t syncs = machine_.syncs();
     ONCELOG_TRY(producer_->commit());
-    if (has_journal_ && result_.crashes == crashes)
-      result_.by_producer.count_commit(syncs_ - syncs);
+    if (machine_.has_journal() && result_.crashes == crashes) machine_.count_commit(syncs);
     history_.set_outcome(txn, TxnOutcome::kCommitted);
     ++result_.commits;
     return random_.percent(20) ? check() : Status();
@@ -220,10 +202,10 @@ class ProducerRun {
     }
     if (random_.percent(20)) {
       note("the longest timeout passes");
-      const TimestampMs now_ms = clock_->wall_ms();
-      clock_->set_wall_ms(now_ms + 2 * std::int64_t{INT32_MAX});
+      const TimestampMs now_ms = machine_.clock().wall_ms();
+      machine_.clock().set_wall_ms(now_ms + 2 * std::int64_t{INT32_MAX});
       const Status swept = backend_.coordinator->abort_timed_out().status();
-      clock_->set_wall_ms(now_ms);  // or records and group offsets would expire
+      machine_.clock().set_wall_ms(now_ms);  // or records and group offsets would expire
       ONCELOG_TRY(swept);
     }
     if (random_.percent(25)) return replace_producer();
@@ -241,15 +223,15 @@ class ProducerRun {
     }
     ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> offsets,
                        backend_.offsets->stable_offsets("g"));
-    if (io_->dead()) return {};
+    if (machine_.is_process_dead()) return {};
     for (const std::shared_ptr<Log>& log : logs_) {
       if (log->offsets().last_stable < log->offsets().high_watermark)
         violated("a transaction hangs in " + to_string(log->name()));
     }
     result_.checks.count(Invariant::kLsoWrong, logs_.size());
     history_.count_checks(shown, result_.checks);
-    for (const std::string& broken : history_.check(shown))
-      violated(broken);
+    for (const std::string& what : history_.check(shown))
+      violated(what);
     history_.settle(shown);
     Offset expected = kNoOffset;
     for (const std::size_t txn : with_offsets_) {
@@ -268,12 +250,7 @@ class ProducerRun {
   CommitStrategy commit_;
   bool has_written_log_;  // t-0 is kWritten, so its transactions cannot commit in one frame
   bool injects_faults_;
-  std::shared_ptr<SimDisk> disk_ = std::make_shared<SimDisk>();
-  std::shared_ptr<SimClock> clock_ = std::make_shared<SimClock>();
-  std::shared_ptr<SimIo> io_;
-  std::uint64_t syncs_ = 0;
-  JournalFaults faults_;
-  bool has_journal_ = false;
+  TxnMachine machine_;
   Backend backend_;
   std::array<std::shared_ptr<Log>, kTxnLogs> logs_;
   std::unique_ptr<Producer> producer_;

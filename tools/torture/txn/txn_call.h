@@ -1,11 +1,10 @@
-// What clients ask of a store with a coordinator and what they are answered, as values: the store
-// may be in another process.
+// The requests and responses of a transaction server, which may run in another process.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <span>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "oncelog/result.h"
@@ -18,17 +17,17 @@ inline constexpr std::size_t kTxnLogs = 4;
 
 struct TxnCall {
   enum class Kind : std::uint8_t {
-    kInit,          ///< `who.transactional_id` gets a new holder; `timeout_ms`
+    kInit,          ///< starts a new producer for `who.transactional_id`; `timeout_ms`
     kAddPartition,  ///< `who`, `log`
     kBeginWrite,    ///< `who`, `log`, `sequence`
     kAppend,        ///< the same, `guard`, `value`
     kEnd,           ///< `who`, `how`
     kDescribe,      ///< `who.transactional_id`
-    kPassTime,      ///< `pass_ms` go by, and transactions whose time is over are aborted
+    kPassTime,      ///< advances the clock by `pass_ms`, and aborts expired transactions
     kComplete,      ///< waits until every transaction that was decided has its markers
     kRead,
-    kIsSettled,  ///< whether nothing is undecided in any log
-    kClose,      ///< everything is closed as it should be; nothing more can be asked
+    kIsSettled,  ///< whether no log has an open transaction
+    kClose,      ///< closes cleanly; no further call is allowed
   };
   Kind kind = Kind::kInit;
   TransactionalProducer who = {};
@@ -39,22 +38,27 @@ struct TxnCall {
   EndTransaction how = {};
   std::int32_t timeout_ms = 0;
   std::int64_t pass_ms = 0;
+
+  static auto fields(auto& self) {
+    return std::tie(self.kind, self.who.transactional_id, self.who.identity,
+                    self.who.transaction_version, self.log, self.sequence, self.guard, self.value,
+                    self.how, self.timeout_ms, self.pass_ms);
+  }
 };
 
 /// Values by log, in its order.
 using TxnValues = std::vector<std::vector<std::string>>;
 
-struct TxnAnswer {
-  ProducerIdentity identity;    ///< kInit: the new one; kEnd: the next one; kDescribe: the present
+struct TxnResponse {
+  ProducerIdentity identity;    ///< kInit: the new one; kEnd: the next one; kDescribe: the current
   VerificationToken guard = 0;  ///< kBeginWrite
   bool duplicate = false;       ///< kAppend
   bool settled = false;         ///< kIsSettled
   TxnValues values;             ///< kRead: of committed transactions, complete or not
-};
 
-std::vector<std::byte> encode(const TxnCall& call);
-TxnCall decode_call(std::span<const std::byte> bytes);
-std::vector<std::byte> encode(const Result<TxnAnswer>& answer);
-Result<TxnAnswer> decode_answer(std::span<const std::byte> bytes);
+  static auto fields(auto& self) {
+    return std::tie(self.identity, self.guard, self.duplicate, self.settled, self.values);
+  }
+};
 
 }  // namespace oncelog::torture

@@ -59,21 +59,21 @@ void write_txn_event(HistoryWriter& history, const TxnEvent& event) {
 std::size_t TxnHistory::begin() {
   TxnEvent event;
   event.txn = txns_.size();
-  tell(event);
+  notify(event);
   return event.txn;
 }
 
 void TxnHistory::add(std::size_t txn, std::size_t log, const std::string& value) {
-  tell({TxnEvent::Kind::kAdded, txn, log, value, TxnOutcome::kOpen});
+  notify({TxnEvent::Kind::kAdded, txn, log, value, TxnOutcome::kOpen});
 }
 
 void TxnHistory::set_outcome(std::size_t txn, TxnOutcome outcome) {
   if (txns_[txn].outcome == TxnOutcome::kCommitted) return;
-  tell({TxnEvent::Kind::kOutcome, txn, 0, {}, outcome});
+  notify({TxnEvent::Kind::kOutcome, txn, 0, {}, outcome});
 }
 
-void TxnHistory::tell(const TxnEvent& event) {
-  if (tell_) tell_(event);
+void TxnHistory::notify(const TxnEvent& event) {
+  if (listener_) listener_(event);
   record(event);
 }
 

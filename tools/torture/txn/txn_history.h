@@ -1,4 +1,4 @@
-// What became of transactions as far as their producers were told, and whether logs show just that.
+// The model of transactions: their outcomes according to the responses, compared with the logs.
 #pragma once
 
 #include <cstddef>
@@ -17,24 +17,24 @@
 namespace oncelog::torture {
 
 enum class TxnOutcome : std::uint8_t {
-  kOpen,       ///< nobody has asked for its end
-  kUnknown,    ///< its commit was asked for, and the answer was lost
-  kCommitted,  ///< it was said so, or readers saw it
-  kAborted,    ///< it was said so, or its producer was fenced before it could commit
+  kOpen,       ///< its end was not requested
+  kUnknown,    ///< its commit was requested, and the response was lost
+  kCommitted,  ///< acknowledged, or seen by readers
+  kAborted,    ///< acknowledged, or its producer was fenced before a commit
 };
 
-/// One thing that became known. An outcome is told before the engine is asked for what could bring
-/// another one, so that a history that is cut anywhere promises neither too little nor too much.
+/// An outcome is reported before any request that could change it, so every prefix of the events is
+/// a correct model.
 struct TxnEvent {
   enum class Kind : std::uint8_t {
     kBegun,
-    kAdded,  ///< the value's append was answered: it belongs to the transaction
+    kAdded,  ///< the value's append was acknowledged
     kOutcome,
   };
   Kind kind = Kind::kBegun;
   std::size_t txn = 0;
   std::size_t log = 0;  ///< kAdded
-  std::string value;    ///< kAdded: that no other record has, without spaces
+  std::string value;    ///< kAdded: unique, and without spaces
   TxnOutcome outcome = TxnOutcome::kOpen;
   friend bool operator==(const TxnEvent&, const TxnEvent&) = default;
 };
@@ -45,10 +45,10 @@ void write_txn_event(HistoryWriter& history, const TxnEvent& event);
 
 class TxnHistory {
  public:
-  using Tell = std::function<void(const TxnEvent&)>;
+  using Listener = std::function<void(const TxnEvent&)>;
   TxnHistory() = default;
-  /// `tell` gets every event of the next three before it counts.
-  explicit TxnHistory(Tell tell) : tell_(std::move(tell)) {}
+  /// `notify` gets each event of `begin`, `add` and `set_outcome` before it is applied.
+  explicit TxnHistory(Listener notify) : listener_(std::move(notify)) {}
 
   /// Returns the number of the new transaction.
   std::size_t begin();
@@ -56,24 +56,24 @@ class TxnHistory {
   /// What is committed stays so.
   void set_outcome(std::size_t txn, TxnOutcome outcome);
 
-  /// Folds an event that another history told of.
+  /// Applies an event of another history.
   void record(const TxnEvent& event);
   TxnOutcome outcome(std::size_t txn) const { return txns_[txn].outcome; }
   std::size_t size() const { return txns_.size(); }
   /// Of committed transactions.
   std::size_t values() const;
 
-  /// Compares with what logs show as committed once everything that was decided is complete. A
-  /// sentence for each broken promise.
+  /// Compares the model with the committed values of the logs, once all decided transactions are
+  /// complete. Returns a sentence for each violation.
   std::vector<std::string> check(const TxnValues& shown) const {
     return compare(shown, true).wrong;
   }
   /// Adds the checks that `check` makes of `shown`.
   void count_checks(const TxnValues& shown, CheckCounts& checks) const;
-  /// Readers saw this, perhaps before every log had its marker. What they saw a part of must be
-  /// committed from now on, and was nothing else before.
+  /// Checks values that readers saw, perhaps before every log had its marker. A transaction that is
+  /// partly visible counts as committed from now on, and must not have been open or aborted.
   std::vector<std::string> see(const TxnValues& shown);
-  /// Nobody will end anything of before any more: what logs show now decides what was unknown.
+  /// Decides all unknown outcomes by the logs. REQUIRES: no earlier transaction can still be ended.
   void settle(const TxnValues& shown);
 
  private:
@@ -84,16 +84,16 @@ class TxnHistory {
   struct Place {
     std::size_t txn = 0;
     std::size_t log = 0;
-    std::size_t number = 0;  ///< among all values, in the order of their answers
+    std::size_t number = 0;  ///< among all values, in the order of their responses
   };
   struct Comparison {
     std::vector<std::string> wrong;
     std::vector<std::size_t> seen;  ///< values, by transaction
   };
   Comparison compare(const TxnValues& shown, bool complete) const;
-  void tell(const TxnEvent& event);
+  void notify(const TxnEvent& event);
 
-  Tell tell_;
+  Listener listener_;
   std::vector<Txn> txns_;
   std::map<std::string, Place> places_;
 };

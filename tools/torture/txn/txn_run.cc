@@ -1,8 +1,7 @@
-// Producers, zombies and late requests; after every crash the logs must tell what was answered.
+// Producers, zombies and delayed requests. After every crash the logs must match the responses.
 //
-// A run keeps for each transactional id its current producer. What an answer did not reach is asked
-// again, as a client does. Producers that were replaced, and copies of requests, come back later:
-// then they may change nothing.
+// A run has one current producer per transactional id, which retries requests whose responses were
+// lost. Replaced producers and copies of old requests return later, and must change nothing.
 #include "tools/torture/txn/txn_run.h"
 
 #include <optional>
@@ -12,7 +11,7 @@
 #include "tools/torture/txn/commit_settings.h"
 #include "tools/torture/txn/offsets_run.h"
 #include "tools/torture/txn/producer_run.h"
-#include "tools/torture/txn/sim_txn_world.h"
+#include "tools/torture/txn/sim_txn_host.h"
 
 namespace oncelog::torture {
 namespace {
@@ -25,11 +24,11 @@ constexpr std::size_t kKeptMax = 10;  // late requests, and zombies
 
 struct TxnClient {
   TransactionalProducer who;
-  bool known = false;  ///< it has an identity that nobody has taken over, as far as was told
+  bool known = false;  ///< it has an identity and is not known to be fenced
   std::optional<std::size_t> txn;
   std::vector<Sequence> next = std::vector<Sequence>(kTxnLogs);
-  std::optional<TxnCall> unanswered;  ///< an append whose answer was lost
-  std::optional<bool> ending;         ///< commit or abort, whose answer was lost
+  std::optional<TxnCall> pending;  ///< an append whose response was lost
+  std::optional<bool> ending;      ///< a commit or abort whose response was lost
 };
 
 TxnCall call_of(CallKind kind, const TransactionalProducer& who, std::size_t log = 0) {
@@ -42,8 +41,8 @@ TxnCall call_of(CallKind kind, const TransactionalProducer& who, std::size_t log
 
 class TxnRun {
  public:
-  TxnRun(const TxnRunOptions& options, TxnWorld& world, TxnHistory& history)
-      : options_(options), random_(options.seed), world_(world), history_(history) {
+  TxnRun(const TxnRunOptions& options, TxnHost& host, TxnHistory& history)
+      : options_(options), random_(options.seed), host_(host), history_(history) {
     for (std::size_t i = 0; i < kIds; ++i) {
       TxnClient producer;
       producer.who.transactional_id = "id" + std::to_string(i);
@@ -58,9 +57,9 @@ class TxnRun {
     const std::size_t before = history_.size();
     open();
     for (int i = 0; i < options_.steps && result_.violations.empty(); ++i) {
-      if (random_.percent(options_.crash_percent)) world_.crash_soon();
+      if (random_.percent(options_.crash_percent)) host_.crash_soon();
       step();
-      live_again();
+      restart_if_crashed();
     }
     if (result_.violations.empty()) finish();
     result_.transactions = history_.size() - before;
@@ -75,69 +74,69 @@ class TxnRun {
     note("VIOLATION: " + what);
     result_.violations.push_back(what);
   }
-  /// An error is right only when the machine has died.
-  bool must_work(const Status& status, const std::string& what) {
-    if (!world_.dead()) result_.checks.count(Invariant::kUnexpectedError);
+  /// An error is a violation unless the host has crashed.
+  bool expect_success(const Status& status, const std::string& what) {
+    if (!host_.has_crashed()) result_.checks.count(Invariant::kUnexpectedError);
     if (status.ok()) return true;
     note(what + ": " + to_string(status.error()));
-    if (!world_.dead()) violated(what + " was refused: " + to_string(status.error()));
+    if (!host_.has_crashed()) violated(what + " was refused: " + to_string(status.error()));
     return false;
   }
-  /// Nothing, too, when the machine died over it.
-  std::optional<TxnAnswer> ask(const TxnCall& call, const std::string& what) {
-    Result<TxnAnswer> answer = world_.ask(call);
-    if (!must_work(answer.status(), what)) return std::nullopt;
-    return std::move(answer).value();
+  /// Returns nothing after an error or a crash.
+  std::optional<TxnResponse> request(const TxnCall& call, const std::string& what) {
+    Result<TxnResponse> response = host_.request(call);
+    if (!expect_success(response.status(), what)) return std::nullopt;
+    return std::move(response).value();
   }
 
-  bool open_world() {
-    const bool opened = must_work(world_.open(), "opening");
-    if (!world_.dead()) result_.checks.count(Invariant::kDoesNotOpen);
+  bool open_host() {
+    const bool opened = expect_success(host_.open(), "opening");
+    if (!host_.has_crashed()) result_.checks.count(Invariant::kDoesNotOpen);
     return opened;
   }
 
   void open() {
-    if (!open_world()) return live_again();
+    if (!open_host()) return restart_if_crashed();
     check();
     notice_time_outs();
-    live_again();
+    restart_if_crashed();
   }
 
-  void live_again() {
-    while (world_.dead() && result_.violations.empty()) {
-      world_.bury();
+  void restart_if_crashed() {
+    while (host_.has_crashed() && result_.violations.empty()) {
+      host_.end_process();
       ++result_.crashes;
       note("crash");
-      if (!open_world()) continue;
+      if (!open_host()) continue;
       check();
       notice_time_outs();
     }
   }
 
-  /// With every marker in its place.
+  /// Waits for all markers first.
   void check() {
-    if (!ask({.kind = CallKind::kComplete}, "completing")) return;
+    if (!request({.kind = CallKind::kComplete}, "completing")) return;
     const std::optional<TxnValues> shown = read();
     if (!shown) return;
     history_.count_checks(*shown, result_.checks);
-    for (const std::string& broken : history_.check(*shown))
-      violated(broken);
-    static_cast<void>(history_.see(*shown));  // says nothing new
+    for (const std::string& what : history_.check(*shown))
+      violated(what);
+    static_cast<void>(history_.see(*shown));  // finds no further violations
   }
 
-  /// What readers see meanwhile binds as an answer does.
-  void look() {
-    note("readers look");
+  /// Whatever readers see is as binding as an acknowledgement.
+  void check_concurrent_read() {
+    note("concurrent read");
     const std::optional<TxnValues> shown = read();
     if (!shown) return;
-    for (const std::string& broken : history_.see(*shown))
-      violated(broken);
+    for (const std::string& what : history_.see(*shown))
+      violated(what);
   }
 
   std::optional<TxnValues> read() {
-    std::optional<TxnAnswer> answer = ask({.kind = CallKind::kRead}, "reading");
-    if (!answer || world_.dead()) return std::nullopt;
-    return std::move(answer->values);
+    std::optional<TxnResponse> response = request({.kind = CallKind::kRead}, "reading");
+    if (!response || host_.has_crashed()) return std::nullopt;
+    return std::move(response->values);
   }
 
   void step() {
@@ -146,23 +145,23 @@ class TxnRun {
     if (dice < 4) {
       pass_time();
     } else if (dice < 16) {
-      disturb();
+      send_stale_request();
     } else if (dice < 18) {
       check();
     } else if (dice < 22) {
-      look();
+      check_concurrent_read();
     } else if (dice < 23) {
       restart();
     } else if (dice < 29 || !producer.known) {
-      take_over(producer);
+      init_producer(producer);
     } else {
-      go_on(producer, dice);
+      continue_transaction(producer, dice);
     }
   }
 
-  void go_on(TxnClient& producer, std::uint64_t dice) {
+  void continue_transaction(TxnClient& producer, std::uint64_t dice) {
     const bool writes_again =
-        producer.unanswered && (producer.who.transaction_version == 1 || dice < 80);
+        producer.pending && (producer.who.transaction_version == 1 || dice < 80);
     const bool ends = producer.ending || (producer.txn && dice < 49);
     if (ends && !writes_again) {
       end(producer, producer.ending.value_or(random_.percent(65)));
@@ -173,83 +172,82 @@ class TxnRun {
 
   void restart() {
     note("closed, and opened again");
-    if (!ask({.kind = CallKind::kClose}, "closing")) return;
-    if (!open_world()) return;
+    if (!request({.kind = CallKind::kClose}, "closing")) return;
+    if (!open_host()) return;
     check();
     notice_time_outs();
   }
 
-  void take_over(TxnClient& producer) {
+  void init_producer(TxnClient& producer) {
     note("init " + producer.who.transactional_id);
     TxnCall call = call_of(CallKind::kInit, producer.who);
     call.timeout_ms = kTimeoutMs;
-    const std::optional<TxnAnswer> answer = ask(call, "init");
-    if (!answer) {
+    const std::optional<TxnResponse> response = request(call, "init");
+    if (!response) {
       producer.known = false;  // perhaps it happened
       return;
     }
     if (producer.known) keep(zombies_, producer.who);
     forget_txn(producer, producer.ending == true ? TxnOutcome::kUnknown : TxnOutcome::kAborted);
-    producer.who.identity = answer->identity;
+    producer.who.identity = response->identity;
     producer.known = true;
   }
 
-  /// The producer begins anew; `outcome` is that of what it was doing.
+  /// Resets the producer. `outcome` is that of its current transaction.
   void forget_txn(TxnClient& producer, TxnOutcome outcome) {
     if (producer.txn) history_.set_outcome(*producer.txn, outcome);
     producer.txn.reset();
-    producer.unanswered.reset();
+    producer.pending.reset();
     producer.ending.reset();
     producer.next.assign(kTxnLogs, 0);
   }
 
   void write(TxnClient& producer) {
-    if (!producer.unanswered) {
+    if (!producer.pending) {
       const std::size_t log = random_.below(kTxnLogs);
-      producer.unanswered = call_of(CallKind::kAppend, producer.who, log);
-      producer.unanswered->sequence = producer.next[log];
-      producer.unanswered->value =
-          std::to_string(options_.seed) + ':' + std::to_string(next_value_++);
+      producer.pending = call_of(CallKind::kAppend, producer.who, log);
+      producer.pending->sequence = producer.next[log];
+      producer.pending->value = std::to_string(options_.seed) + ':' + std::to_string(next_value_++);
     }
-    TxnCall& append = *producer.unanswered;
+    TxnCall& append = *producer.pending;
     note(append.who.transactional_id + " writes " + append.value + " to t-" +
          std::to_string(append.log));
     if (!producer.txn) producer.txn = history_.begin();
     TxnCall call = append;
     call.kind = CallKind::kAddPartition;
-    if (append.who.transaction_version == 1 && !ask(call, "add")) return;
+    if (append.who.transaction_version == 1 && !request(call, "add")) return;
     call.kind = CallKind::kBeginWrite;
-    const std::optional<TxnAnswer> begun = ask(call, "begin_write");
+    const std::optional<TxnResponse> begun = request(call, "begin_write");
     if (!begun) return;
     append.guard = begun->guard;
     if (append.who.transaction_version == 2 && random_.percent(10)) keep(late_writes_, append);
-    if (!ask(append, "append")) return;
+    if (!request(append, "append")) return;
     if (random_.percent(10)) {
-      const std::optional<TxnAnswer> again = ask(append, "append again");
+      const std::optional<TxnResponse> again = request(append, "append again");
       if (!again) return;
       result_.checks.count(Invariant::kSequenceTwice);
       if (!again->duplicate) violated("a batch that was sent again was appended again");
     }
     history_.add(*producer.txn, append.log, append.value);
     ++producer.next[append.log];
-    producer.unanswered.reset();
+    producer.pending.reset();
   }
 
   void end(TxnClient& producer, bool commit) {
-    // Nothing may be committed of which the producer does not know whether it was appended.
-    if (producer.unanswered && !producer.ending) commit = false;
+    // A producer must not commit while the outcome of an append is unknown.
+    if (producer.pending && !producer.ending) commit = false;
     note(producer.who.transactional_id + (commit ? " commits" : " aborts"));
     producer.ending = commit;
     if (commit && producer.txn) history_.set_outcome(*producer.txn, TxnOutcome::kUnknown);
     TxnCall call = call_of(CallKind::kEnd, producer.who);
     call.how.commit = commit;
     call.how.until_complete = random_.percent(50);
-    const std::optional<TxnAnswer> ended = ask(call, "end");
+    const std::optional<TxnResponse> ended = request(call, "end");
     if (!ended) return;
     if (random_.percent(20)) {
-      const std::optional<TxnAnswer> again = ask(call, "end again");
+      const std::optional<TxnResponse> again = request(call, "end again");
       if (again && !(again->identity == ended->identity)) {
-        violated("an end that was asked for again was answered otherwise");
+        violated("a retried end of a transaction got a different response");
       }
     }
     if (producer.who.transaction_version == 2 && random_.percent(20))
@@ -261,21 +259,21 @@ class TxnRun {
     if (producer.who.transaction_version == 1) producer.next = next;
   }
 
-  /// Transactions whose time is over are aborted, and their producers fenced.
+  /// Expired transactions are aborted, and their producers fenced.
   void pass_time() {
     note("time passes");
     TxnCall call;
     call.kind = CallKind::kPassTime;
     call.pass_ms = static_cast<std::int64_t>(random_.below(6000));
-    if (ask(call, "time-outs")) notice_time_outs();
+    if (request(call, "time-outs")) notice_time_outs();
   }
 
   /// A producer's own end raises its epoch by one, or not at all; a fence by one more.
   void notice_time_outs() {
     for (TxnClient& producer : producers_) {
       if (!producer.known || !producer.txn) continue;
-      const std::optional<TxnAnswer> now =
-          ask(call_of(CallKind::kDescribe, producer.who), "describe");
+      const std::optional<TxnResponse> now =
+          request(call_of(CallKind::kDescribe, producer.who), "describe");
       if (!now) return;
       const int own = producer.who.transaction_version == 2 ? 1 : 0;
       if (now->identity.epoch <= producer.who.identity.epoch + own) continue;
@@ -286,70 +284,71 @@ class TxnRun {
     }
   }
 
-  /// Something old comes back. None of it may do anything.
-  void disturb() {
+  /// Sends a request of a zombie, or a delayed one. It must have no effect.
+  void send_stale_request() {
     const std::uint64_t which = random_.below(3);
     if (which == 0 && !zombies_.empty()) {
-      disturb_as(zombies_[random_.below(zombies_.size())]);
+      act_as_zombie(zombies_[random_.below(zombies_.size())]);
     } else if (which == 1 && !late_writes_.empty()) {
       const TxnCall& write = late_writes_[random_.below(late_writes_.size())];
       note("late: " + write.value);
-      // Where its transaction still is open it is the batch itself, or a copy. Else the value shows
-      // up in a transaction that has not got it.
-      static_cast<void>(world_.ask(write));
+      // If its transaction is still open, this is the batch itself or a duplicate. Otherwise
+      // storing it would put the value into another transaction.
+      static_cast<void>(host_.request(write));
       ++result_.refused;
     } else if (which == 2 && !late_ends_.empty()) {
-      // Either the answer of then, or a refusal. That it did nothing is seen by what follows.
+      // It gets its original response or an error. Later checks show that it had no effect.
       TxnCall end = call_of(CallKind::kEnd, late_ends_[random_.below(late_ends_.size())]);
       end.how.commit = random_.percent(50);
       note("late end of " + end.who.transactional_id);
-      static_cast<void>(world_.ask(end));
+      static_cast<void>(host_.request(end));
       ++result_.refused;
     }
   }
 
-  void disturb_as(const TransactionalProducer& zombie) {
+  void act_as_zombie(const TransactionalProducer& zombie) {
     note("a zombie of " + zombie.transactional_id);
     TxnCall call = call_of(CallKind::kAppend, zombie, random_.below(kTxnLogs));
     call.value = "zombie";
-    // A log that has heard of no later epoch may know the batch: then it is told where that one is.
-    const Result<TxnAnswer> appended = world_.ask(call);
+    // A log that has seen no later epoch may acknowledge the batch as a duplicate.
+    const Result<TxnResponse> appended = host_.request(call);
     if (!appended.ok() || !appended->duplicate) refuse(appended.status(), "append");
     call.kind = CallKind::kBeginWrite;
-    refuse(world_.ask(call).status(), "write");
+    refuse(host_.request(call).status(), "write");
     call.kind = CallKind::kAddPartition;
-    refuse(world_.ask(call).status(), "new partition");
+    refuse(host_.request(call).status(), "new partition");
     call.kind = CallKind::kEnd;
     call.how.commit = random_.percent(50);
-    refuse(world_.ask(call).status(), "end");
+    refuse(host_.request(call).status(), "end");
   }
 
   void refuse(const Status& status, const std::string& what) {
     ++result_.refused;
-    if (world_.dead()) return;
+    if (host_.has_crashed()) return;
     result_.checks.count(Invariant::kFencedWrote);
     if (status.ok()) violated("a fenced producer's " + what + " was accepted");
   }
 
-  /// Everybody begins anew: then nothing may be undecided.
+  /// Replaces all producers. No transaction may be open after that.
   void finish() {
     for (TxnClient& producer : producers_) {
       do {
-        live_again();
-        take_over(producer);
-      } while (world_.dead() && result_.violations.empty());
+        restart_if_crashed();
+        init_producer(producer);
+      } while (host_.has_crashed() && result_.violations.empty());
     }
     while (result_.violations.empty()) {
       check();
-      const std::optional<TxnAnswer> answer = ask({.kind = CallKind::kIsSettled}, "looking");
+      const std::optional<TxnResponse> response =
+          request({.kind = CallKind::kIsSettled}, "checking for open transactions");
       const std::optional<TxnValues> shown = read();
-      if (answer && shown) {
+      if (response && shown) {
         history_.settle(*shown);
         result_.checks.count(Invariant::kLsoWrong);
-        if (!answer->settled) violated("a transaction stayed open");
+        if (!response->settled) violated("a transaction stayed open");
         return;
       }
-      live_again();
+      restart_if_crashed();
     }
   }
 
@@ -361,7 +360,7 @@ class TxnRun {
 
   const TxnRunOptions& options_;
   sim::Random random_;
-  TxnWorld& world_;
+  TxnHost& host_;
   TxnHistory& history_;
   std::uint64_t next_value_ = 0;
   std::vector<TxnClient> producers_;
@@ -386,22 +385,22 @@ void TxnRunResult::add(const TxnRunResult& other) {
   violations.insert(violations.end(), other.violations.begin(), other.violations.end());
 }
 
-TxnRunResult run_txns(const TxnRunOptions& options, TxnWorld& world, TxnHistory& history) {
-  return TxnRun(options, world, history).run();
+TxnRunResult run_txns(const TxnRunOptions& options, TxnHost& host, TxnHistory& history) {
+  return TxnRun(options, host, history).run();
 }
 
 TxnRunResult run_txn_seed(const TxnRunOptions& options) {
   const CommitStrategy commit = commit_strategy_of(options.seed);
-  SimTxnWorld world(options.seed * 7919 + 1, commit);
+  SimTxnHost host(options.seed * 7919 + 1, commit);
   TxnHistory history(options.on_event);
-  TxnRunResult result = run_txns(options, world, history);
+  TxnRunResult result = run_txns(options, host, history);
   result.journal_seeds = commit == CommitStrategy::kSharedJournal ? 1 : 0;
-  result.by_coordinator = world.journal_use();
+  result.by_coordinator = host.machine().journal_use();
   const TxnRunResult offsets = run_offsets_seed(options);
   result.add(offsets);
   const TxnRunResult producer = run_producer_seed(options);
   result.add(producer);
-  result.trace_hash = world.trace_hash() ^ offsets.trace_hash ^ producer.trace_hash;
+  result.trace_hash = host.machine().trace_hash() ^ offsets.trace_hash ^ producer.trace_hash;
   return result;
 }
 

@@ -1,5 +1,5 @@
-// One seed of transactions over several logs: producers whose answers get lost, requests that
-// arrive in a later transaction, zombies, time-outs, and crashes at any moment.
+// One seed of transactions over several logs, with lost responses, delayed requests, zombies,
+// timeouts and crashes.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 #include "tools/torture/txn/journal_use.h"
 #include "tools/torture/txn/txn_history.h"
-#include "tools/torture/txn/txn_world.h"
+#include "tools/torture/txn/txn_host.h"
 
 namespace oncelog::torture {
 
@@ -19,12 +19,12 @@ struct TxnRunOptions {
   int steps = 300;
   std::uint64_t crash_percent = 4;                          ///< of the steps
   std::function<void(const std::string&)> trace = nullptr;  ///< a line for each step
-  TxnHistory::Tell on_event = nullptr;  ///< in `run_txn_seed`, gets the events of each history
+  TxnHistory::Listener on_event = nullptr;  ///< in `run_txn_seed`, gets the events of each history
 };
 
 struct TxnRunResult {
   std::uint64_t transactions = 0;
-  std::uint64_t commits = 0;  ///< of which the producer heard
+  std::uint64_t commits = 0;  ///< acknowledged ones
   std::uint64_t crashes = 0;
   std::uint64_t refused = 0;            ///< calls of fenced producers and late requests
   std::vector<std::string> violations;  ///< the run ends with the first step that has some
@@ -39,10 +39,9 @@ struct TxnRunResult {
   void add(const TxnRunResult& other);
 };
 
-/// Opens `world`, whose logs hold what `history` says; nobody remembers the producers of before. At
-/// the end every transactional id has a new holder and nothing is undecided, in the logs and in
-/// `history`.
-TxnRunResult run_txns(const TxnRunOptions& options, TxnWorld& world, TxnHistory& history);
+/// Opens `host`, whose logs must match `history`, and runs new producers on it. At the end every
+/// transactional id has a new producer and all outcomes are decided, in the logs and in `history`.
+TxnRunResult run_txns(const TxnRunOptions& options, TxnHost& host, TxnHistory& history);
 
 /// The same on a simulated machine of its own, followed by `run_offsets_seed` and
 /// `run_producer_seed`.

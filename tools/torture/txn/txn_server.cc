@@ -1,4 +1,4 @@
-// Answering clients' calls.
+// Handles the clients' calls.
 #include "tools/torture/txn/txn_server.h"
 
 #include <algorithm>
@@ -66,35 +66,35 @@ Status TxnServer::close() {
   return {};
 }
 
-Result<TxnAnswer> TxnServer::answer(const TxnCall& call) {
-  TxnAnswer answer;
+Result<TxnResponse> TxnServer::handle(const TxnCall& call) {
+  TxnResponse response;
   switch (call.kind) {
     case TxnCall::Kind::kInit: {
       InitProducer request;
       request.transactional_id = call.who.transactional_id;
       request.timeout_ms = call.timeout_ms;
-      ONCELOG_TRY_ASSIGN(answer.identity, coordinator_->init_producer(request));
+      ONCELOG_TRY_ASSIGN(response.identity, coordinator_->init_producer(request));
       break;
     }
     case TxnCall::Kind::kAddPartition:
       ONCELOG_TRY(coordinator_->add_partitions(call.who, {logs_.at(call.log)->name()}));
       break;
     case TxnCall::Kind::kBeginWrite: {
-      ONCELOG_TRY_ASSIGN(answer.guard, coordinator_->begin_write(
-                                           call.who, logs_.at(call.log)->name(), call.sequence));
+      ONCELOG_TRY_ASSIGN(response.guard, coordinator_->begin_write(
+                                             call.who, logs_.at(call.log)->name(), call.sequence));
       break;
     }
     case TxnCall::Kind::kAppend:
       return append(call);
     case TxnCall::Kind::kEnd: {
       ONCELOG_TRY_ASSIGN(const TransactionEnd end, coordinator_->end(call.who, call.how));
-      answer.identity = end.next;
+      response.identity = end.next;
       break;
     }
     case TxnCall::Kind::kDescribe: {
       ONCELOG_TRY_ASSIGN(const TransactionInfo info,
                          coordinator_->describe(call.who.transactional_id));
-      answer.identity = info.identity;
+      response.identity = info.identity;
       break;
     }
     case TxnCall::Kind::kPassTime:
@@ -105,20 +105,20 @@ Result<TxnAnswer> TxnServer::answer(const TxnCall& call) {
       ONCELOG_TRY(complete());
       break;
     case TxnCall::Kind::kRead: {
-      ONCELOG_TRY_ASSIGN(answer.values, read());
+      ONCELOG_TRY_ASSIGN(response.values, read());
       break;
     }
     case TxnCall::Kind::kIsSettled:
-      answer.settled = is_settled();
+      response.settled = is_settled();
       break;
     case TxnCall::Kind::kClose:
       ONCELOG_TRY(close());
       break;
   }
-  return answer;
+  return response;
 }
 
-Result<TxnAnswer> TxnServer::append(const TxnCall& call) {
+Result<TxnResponse> TxnServer::append(const TxnCall& call) {
   RecordBatchBuilder batch(
       {.producer = call.who.identity, .base_sequence = call.sequence, .transactional = true});
   batch.add({.timestamp_ms = kRecordMs, .value = call.value});
@@ -126,9 +126,9 @@ Result<TxnAnswer> TxnServer::append(const TxnCall& call) {
   options.guard = call.guard;
   ONCELOG_TRY_ASSIGN(const AppendResult result,
                      logs_.at(call.log)->append(std::move(batch).finish(), options));
-  TxnAnswer answer;
-  answer.duplicate = result.duplicate;
-  return answer;
+  TxnResponse response;
+  response.duplicate = result.duplicate;
+  return response;
 }
 
 Status TxnServer::complete() {
@@ -140,7 +140,7 @@ Status TxnServer::complete() {
              info.state == TransactionState::kPrepareAbort;
     };
     if (std::none_of(all.begin(), all.end(), is_decided)) return {};
-    // Background work too, which a call that ends at once leaves alone.
+    // Polling also runs background work, which a call that completes at once does not.
     if (driver_ == Driver::kCaller) {
       store_->poll(io_->has_threads() ? kPauseNs : 0);
     } else {

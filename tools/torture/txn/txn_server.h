@@ -1,4 +1,4 @@
-// A store with some logs and their coordinator, which does what clients ask for.
+// A store with a few logs and a coordinator, which handles TxnCalls.
 #pragma once
 
 #include <cstdint>
@@ -22,19 +22,19 @@ Result<std::vector<std::string>> committed_values(const Log& log);
 /// THREADS  one.
 class TxnServer {
  public:
-  /// `pass_ms` lets time go on.
+  /// `pass_ms` advances the clock.
   explicit TxnServer(std::function<void(std::int64_t)> pass_ms) : pass_ms_(std::move(pass_ms)) {}
 
   /// Opens everything in the data directory; small segments, two logs of the coordinator's state.
   /// REQUIRES: `options.io` is set.
   Status open(const StoreOptions& options);
   /// REQUIRES: open.
-  Result<TxnAnswer> answer(const TxnCall& call);
-  /// Lets go of everything as it is.
+  Result<TxnResponse> handle(const TxnCall& call);
+  /// Releases everything without closing it.
   void abandon();
 
  private:
-  Result<TxnAnswer> append(const TxnCall& call);
+  Result<TxnResponse> append(const TxnCall& call);
   Status complete();
   Result<TxnValues> read() const;
   bool is_settled() const;

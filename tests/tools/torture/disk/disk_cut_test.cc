@@ -8,13 +8,13 @@
 #include <gtest/gtest.h>
 
 #include "tools/torture/disk/block_log.h"
-#include "tools/torture/disk/cut.h"
+#include "tools/torture/disk/power_loss.h"
 #include "tools/torture/disk/report.h"
 
 namespace oncelog::torture::disk {
 namespace {
 
-using Piece = CutPlan::Piece;
+using Piece = PowerLossPlan::Piece;
 
 std::vector<std::byte> bytes(std::size_t count, int value) {
   return std::vector<std::byte>(count, static_cast<std::byte>(value));
@@ -49,14 +49,14 @@ TEST(DiskBlockLog, IsDurableUpToTheLastFlush) {
 }
 
 TEST(DiskCut, DropKeepsNothingBehindTheLastFlush) {
-  const CutPlan plan = plan_cut(sample(), {6, CutMode::kDrop, 1, 0});
+  const PowerLossPlan plan = plan_power_loss(sample(), {6, PowerLossMode::kDrop, 1, 0});
 
   EXPECT_EQ(plan.durable, 2U);
   EXPECT_TRUE(plan.pieces.empty());
 }
 
 TEST(DiskCut, PrefixKeepsEveryWriteBeforeTheCutAndNoOther) {
-  const CutPlan plan = plan_cut(sample(), {6, CutMode::kPrefix, 1, 0});
+  const PowerLossPlan plan = plan_power_loss(sample(), {6, PowerLossMode::kPrefix, 1, 0});
 
   EXPECT_EQ(plan.durable, 2U);
   EXPECT_EQ(plan.pieces, (std::vector<Piece>{{4, 0, 4096}, {5, 0, 4096}}));
@@ -65,15 +65,15 @@ TEST(DiskCut, PrefixKeepsEveryWriteBeforeTheCutAndNoOther) {
 TEST(DiskCut, CutsBehindTheEndAtTheEnd) {
   const BlockLog log = sample();
 
-  EXPECT_EQ(plan_cut(log, {1000, CutMode::kPrefix, 1, 0}).pieces,
-            plan_cut(log, {log.size(), CutMode::kPrefix, 1, 0}).pieces);
+  EXPECT_EQ(plan_power_loss(log, {1000, PowerLossMode::kPrefix, 1, 0}).pieces,
+            plan_power_loss(log, {log.size(), PowerLossMode::kPrefix, 1, 0}).pieces);
 }
 
 TEST(DiskCut, TornKeepsSomeSectorsOfTheLastWriteOnly) {
   const BlockLog log = sample();
   std::set<std::size_t> kept;
   for (std::uint64_t seed = 0; seed < 50; ++seed) {
-    const CutPlan plan = plan_cut(log, {10, CutMode::kTorn, seed, 0});
+    const PowerLossPlan plan = plan_power_loss(log, {10, PowerLossMode::kTorn, seed, 0});
 
     ASSERT_FALSE(plan.pieces.empty());
     EXPECT_EQ(plan.pieces.front(), (Piece{7, 0, 512})) << "whole, since it is not the last one";
@@ -93,7 +93,8 @@ TEST(DiskCut, TornKeepsSomeSectorsOfTheLastWriteOnly) {
 TEST(DiskCut, NeverSplitsASector) {
   const BlockLog log = sample();
   for (std::uint64_t seed = 0; seed < 50; ++seed) {
-    for (const Piece& piece : plan_cut(log, {6, CutMode::kSubset, seed, 0}, 4096).pieces)
+    for (const Piece& piece :
+         plan_power_loss(log, {6, PowerLossMode::kSubset, seed, 0}, 4096).pieces)
       EXPECT_EQ(piece.bytes, 4096U);
   }
 }
@@ -103,7 +104,7 @@ TEST(DiskCut, SubsetKeepsLaterWritesWithoutEarlierOnesButNoneDurableLess) {
   bool later_alone = false;
   bool torn = false;
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
-    const CutPlan plan = plan_cut(log, {6, CutMode::kSubset, seed, 0});
+    const PowerLossPlan plan = plan_power_loss(log, {6, PowerLossMode::kSubset, seed, 0});
 
     EXPECT_EQ(plan.durable, 2U);
     std::set<std::size_t> entries;
@@ -121,14 +122,15 @@ TEST(DiskCut, SubsetKeepsLaterWritesWithoutEarlierOnesButNoneDurableLess) {
 TEST(DiskCut, ALyingDiskLosesWhatWasFlushed) {
   const BlockLog log = sample();
   for (std::uint64_t seed = 0; seed < 20; ++seed)
-    EXPECT_LT(plan_cut(log, {10, CutMode::kLie, seed, 0}).durable, 6U);
+    EXPECT_LT(plan_power_loss(log, {10, PowerLossMode::kLie, seed, 0}).durable, 6U);
 }
 
 TEST(DiskCut, IsTheSameForTheSameSeed) {
   const BlockLog log = sample();
-  for (const CutMode mode : {CutMode::kTorn, CutMode::kSubset, CutMode::kLie}) {
-    const CutPlan one = plan_cut(log, {10, mode, 42, 0});
-    const CutPlan two = plan_cut(log, {10, mode, 42, 0});
+  for (const PowerLossMode mode :
+       {PowerLossMode::kTorn, PowerLossMode::kSubset, PowerLossMode::kLie}) {
+    const PowerLossPlan one = plan_power_loss(log, {10, mode, 42, 0});
+    const PowerLossPlan two = plan_power_loss(log, {10, mode, 42, 0});
 
     EXPECT_EQ(one.durable, two.durable);
     EXPECT_EQ(one.pieces, two.pieces);
@@ -136,14 +138,15 @@ TEST(DiskCut, IsTheSameForTheSameSeed) {
 }
 
 TEST(DiskCut, StatesHaveNamesThatAreReadBack) {
-  const std::vector<Cut> cuts{{812, CutMode::kSubset, 5512, 4096}, {40, CutMode::kDrop, 9, 0}};
+  const std::vector<PowerLoss> cuts{{812, PowerLossMode::kSubset, 5512, 4096},
+                                    {40, PowerLossMode::kDrop, 9, 0}};
 
-  EXPECT_EQ(parse_cuts("at 812 subset 5512 sectors 4096, then at 40 drop 9"), cuts);
-  EXPECT_EQ(parse_cuts("at 812 subset 5512 sectors"), std::nullopt);
+  EXPECT_EQ(parse_power_losses("at 812 subset 5512 sectors 4096, then at 40 drop 9"), cuts);
+  EXPECT_EQ(parse_power_losses("at 812 subset 5512 sectors"), std::nullopt);
   EXPECT_EQ(describe(cuts[0]), "at 812 subset 5512 sectors 4096");
-  EXPECT_EQ(parse_cuts(""), std::nullopt);
-  EXPECT_EQ(parse_cuts("at 812 gone 5512"), std::nullopt);
-  EXPECT_EQ(parse_cuts("at 812 subset"), std::nullopt);
+  EXPECT_EQ(parse_power_losses(""), std::nullopt);
+  EXPECT_EQ(parse_power_losses("at 812 gone 5512"), std::nullopt);
+  EXPECT_EQ(parse_power_losses("at 812 subset"), std::nullopt);
 }
 
 }  // namespace

@@ -70,7 +70,7 @@ TEST(DiskSparse, ALayerKeepsWhatIsBelowAsItWas) {
 class DiskRecorder : public ::testing::Test {
  protected:
   DiskRecorder() {
-    recorder_.start_anew(kDiskBytes, kSectorBytesMin);
+    recorder_.reset(kDiskBytes, kSectorBytesMin);
     recorder_.write(Which::kLive, 0, filled(512, 1));  // before the recording: always there
     recorder_.record();
     recorder_.write(Which::kLive, 4096, filled(512, 2));
@@ -83,39 +83,39 @@ class DiskRecorder : public ::testing::Test {
 };
 
 TEST_F(DiskRecorder, MakesEachStateOfItsLog) {
-  recorder_.crash({5, CutMode::kDrop, 0, 0});
+  recorder_.crash({5, PowerLossMode::kDrop, 0, 0});
   EXPECT_EQ(first_byte(recorder_, Which::kState, 0), 1);
   EXPECT_EQ(first_byte(recorder_, Which::kState, 4096), 2);
   EXPECT_EQ(first_byte(recorder_, Which::kState, 8192), 0);
 
-  recorder_.crash({5, CutMode::kPrefix, 0, 0});
+  recorder_.crash({5, PowerLossMode::kPrefix, 0, 0});
   EXPECT_EQ(first_byte(recorder_, Which::kState, 4096), 4);
   EXPECT_EQ(first_byte(recorder_, Which::kState, 8192), 3);
 
-  recorder_.crash({1, CutMode::kDrop, 0, 0});  // back to before the flush
+  recorder_.crash({1, PowerLossMode::kDrop, 0, 0});  // back to before the flush
   EXPECT_EQ(first_byte(recorder_, Which::kState, 0), 1);
   EXPECT_EQ(first_byte(recorder_, Which::kState, 4096), 0);
 }
 
 TEST_F(DiskRecorder, KeepsTheLiveDiskApartFromItsStates) {
-  recorder_.crash({5, CutMode::kDrop, 0, 0});
+  recorder_.crash({5, PowerLossMode::kDrop, 0, 0});
 
   recorder_.write(Which::kState, 0, filled(512, 8));
 
   EXPECT_EQ(first_byte(recorder_, Which::kLive, 0), 1);
   EXPECT_EQ(first_byte(recorder_, Which::kLive, 8192), 3);
-  recorder_.crash({5, CutMode::kDrop, 0, 0});
+  recorder_.crash({5, PowerLossMode::kDrop, 0, 0});
   EXPECT_EQ(first_byte(recorder_, Which::kState, 0), 1) << "a state starts without the last one";
 }
 
 TEST_F(DiskRecorder, CutsWhatWasWrittenToAState) {
-  recorder_.crash({5, CutMode::kDrop, 0, 0});
+  recorder_.crash({5, PowerLossMode::kDrop, 0, 0});
   recorder_.write(Which::kState, 12288, filled(512, 5));
   recorder_.flush(Which::kState);
   recorder_.write(Which::kState, 16384, filled(512, 6));
   EXPECT_EQ(recorder_.log_size(Which::kState), 3U);
 
-  recorder_.crash_again({3, CutMode::kDrop, 0, 0});
+  recorder_.crash_again({3, PowerLossMode::kDrop, 0, 0});
 
   EXPECT_EQ(first_byte(recorder_, Which::kState, 4096), 2);
   EXPECT_EQ(first_byte(recorder_, Which::kState, 12288), 5);
@@ -124,12 +124,12 @@ TEST_F(DiskRecorder, CutsWhatWasWrittenToAState) {
 }
 
 TEST_F(DiskRecorder, CutsAStateOtherwise) {
-  recorder_.crash({5, CutMode::kDrop, 0, 0});
+  recorder_.crash({5, PowerLossMode::kDrop, 0, 0});
   recorder_.write(Which::kState, 12288, filled(512, 5));
-  recorder_.crash_again({1, CutMode::kPrefix, 0, 0});
+  recorder_.crash_again({1, PowerLossMode::kPrefix, 0, 0});
   EXPECT_EQ(first_byte(recorder_, Which::kState, 12288), 5);
 
-  recorder_.crash_again_otherwise({1, CutMode::kDrop, 0, 0});
+  recorder_.redo_crash_again({1, PowerLossMode::kDrop, 0, 0});
 
   EXPECT_EQ(first_byte(recorder_, Which::kState, 12288), 0);
   EXPECT_EQ(first_byte(recorder_, Which::kState, 4096), 2);
@@ -156,7 +156,7 @@ TEST_F(DiskRecorder, IsTheSameFromAFile) {
   EXPECT_EQ(*note, "ext4 17");
   EXPECT_EQ(loaded.log_size(Which::kLive), 5U);
   EXPECT_EQ(loaded.outline(Which::kLive, 2, 1).entries.at(0).mark, filled(5, 9));
-  loaded.crash({5, CutMode::kPrefix, 0, 0});
+  loaded.crash({5, PowerLossMode::kPrefix, 0, 0});
   EXPECT_EQ(first_byte(loaded, Which::kState, 0), 1);
   EXPECT_EQ(first_byte(loaded, Which::kState, 8192), 3);
 }
@@ -173,16 +173,16 @@ TEST_F(DiskRecorder, RefusesAFileThatIsNotWhole) {
 }
 
 TEST_F(DiskRecorder, IsAskedOverAChannelAsDirectly) {
-  auto channel = make_channel();
+  auto channel = Channel::make_pair();
   ASSERT_TRUE(channel.ok());
-  std::vector<UniqueFd> served;
+  std::vector<Channel> served;
   served.push_back(std::move(channel->second));
   std::thread server([&] { serve_channels(recorder_, std::move(served)); });
   {
     DiskClient client(std::move(channel->first));
 
     EXPECT_TRUE(client.mark(Which::kLive, filled(200, 6)).ok());
-    EXPECT_TRUE(client.crash({5, CutMode::kPrefix, 0, 0}).ok());
+    EXPECT_TRUE(client.crash({5, PowerLossMode::kPrefix, 0, 0}).ok());
     const Result<LogOutline> outline = client.outline(Which::kLive);
 
     ASSERT_TRUE(outline.ok());

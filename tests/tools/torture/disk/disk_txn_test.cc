@@ -7,7 +7,7 @@
 
 #include "tests/support/golden.h"
 #include "tools/torture/disk/txn_rounds.h"
-#include "tools/torture/disk/world.h"
+#include "tools/torture/disk/workload_settings.h"
 
 namespace oncelog::torture::disk {
 namespace {

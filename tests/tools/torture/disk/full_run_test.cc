@@ -19,7 +19,7 @@ using tools::run_program;
 
 // H-081, H-115 on a real file system.
 TEST(FullRun, BreaksNoPromiseOnAFullDisk) {
-  if (const auto why = why_not_here()) GTEST_SKIP() << "no real disk here: " << *why;
+  if (const auto why = why_unavailable_here()) GTEST_SKIP() << "no real disk here: " << *why;
   const OwnTemporaryFiles temporary_files;
 
   const ProgramRun run = run_program("torture full --seed 1 --rounds 6 --json");

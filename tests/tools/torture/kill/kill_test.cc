@@ -1,8 +1,6 @@
 // Killing real processes: nothing is lost, a liar is found, and the parts that make it so.
 #include "tools/torture/kill/kill.h"
 
-#include <sys/wait.h>
-
 #include <csignal>
 #include <filesystem>
 #include <string>
@@ -11,8 +9,6 @@
 
 #include "tests/support/golden.h"
 #include "tests/support/waiting.h"
-#include "tools/torture/kill/child.h"
-#include "tools/torture/kill/messages.h"
 #include "tools/torture/kill/txn_process.h"
 #include "tools/torture/txn/txn_run.h"
 
@@ -93,7 +89,7 @@ TEST(Kill, FindsAWriterThatAcknowledgesWhatNeverWas) {
   KillOptions options;
   options.workers = 1;
   options.directory = folder.string();
-  options.tell = Liar();
+  options.filter = Liar();
 
   const Result<KillResult> result = run_kills_until(options);
 
@@ -111,7 +107,7 @@ TEST(Kill, FindsAProcessThatAborts) {
   KillOptions options;
   options.workers = 1;
   options.directory = folder.string();
-  options.tell = [](const Event& event, EventSink& to) {
+  options.filter = [](const Event& event, EventSink& to) {
     if (event.kind == Event::Kind::kAcknowledged) ::raise(SIGTERM);
     to.record(event);
   };
@@ -124,12 +120,10 @@ TEST(Kill, FindsAProcessThatAborts) {
 }
 
 TEST(KillTransactions, HaveOneOutcomeWheneverTheirCoordinatorIsKilled) {
-  Result<Channel> made = Channel::make(1 << 20);
-  ASSERT_TRUE(made.ok());
   std::uint64_t kills = 0;
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
     const test::TempDirectory folder;
-    TxnProcess process(seed, folder.string() + "/data", made.value());
+    TxnProcess process(seed, folder.string() + "/data");
     TxnHistory history;
     TxnRunOptions options;
     options.seed = seed;
@@ -143,53 +137,6 @@ TEST(KillTransactions, HaveOneOutcomeWheneverTheirCoordinatorIsKilled) {
     kills += run.crashes;
   }
   EXPECT_GT(kills, 10U);
-}
-
-TEST(KillChannel, GivesBackWholeFramesUntilItIsFull) {
-  Result<Channel> made = Channel::make(4096);
-  ASSERT_TRUE(made.ok());
-  Channel& channel = made.value();
-  const Violation violation{Invariant::kLeak, 2, "one too many"};
-
-  ASSERT_TRUE(channel.put(FrameKind::kViolation, encode_violation(violation)));
-  ASSERT_TRUE(channel.put(FrameKind::kClosed, {}));
-  EXPECT_FALSE(channel.put(FrameKind::kCopy, std::vector<std::byte>(4096)));
-
-  const std::vector<Frame> frames = channel.frames();
-  ASSERT_EQ(frames.size(), 2U);
-  EXPECT_EQ(decode_violation(frames[0].payload).what, "one too many");
-  EXPECT_EQ(frames[1].kind, FrameKind::kClosed);
-  channel.clear();
-  EXPECT_TRUE(channel.frames().empty());
-}
-
-TEST(KillChannel, KeepsWhatAKilledProcessSaid) {
-  Result<Channel> made = Channel::make(1 << 20);
-  ASSERT_TRUE(made.ok());
-  Channel& channel = made.value();
-  Event event;
-  event.kind = Event::Kind::kAcknowledged;
-  auto child = Child::start([&](int bell) {
-    for (event.batch = 1; event.batch <= 100; ++event.batch)
-      channel.put(FrameKind::kEvent, encode(event));
-    static_cast<void>(::write(bell, "s", 1));
-    while (true)
-      ::pause();
-    return 0;
-  });
-  ASSERT_TRUE(child.ok());
-  char ring = 0;
-  ASSERT_EQ(
-      child.value().listen(Child::Clock::now() + std::chrono::milliseconds(test::kHangMs), ring),
-      Child::Heard::kRing);
-
-  child.value().kill();
-  const int status = child.value().wait();
-
-  EXPECT_TRUE(WIFSIGNALED(status));
-  const std::vector<Frame> frames = channel.frames();
-  ASSERT_EQ(frames.size(), 100U);
-  EXPECT_EQ(decode(frames.back().payload)->batch, 100U);
 }
 
 }  // namespace
