@@ -84,5 +84,54 @@ TEST(TortureCommand, PowerKeepsTheAcknowledgementsFromBeingOverwritten) {
   EXPECT_EQ(read_and_remove(acks), "evidence");
 }
 
+TEST(TortureCommand, RejectsAnUnwritableReportBeforeItRuns) {
+  const test::TempDirectory folder;
+  const std::string html = " --html " + folder.string() + "/missing/report.html";
+  const std::string ran = folder.string() + "/ran";
+
+  for (const std::string& mode : {"run --states 1 --check true --workload 'touch file " + ran + "'",
+                                  std::string("sim --seeds 1"), std::string("disk --seeds 1")}) {
+    const ProgramRun run = run_program("torture " + mode + html);
+
+    EXPECT_EQ(run.exit_code, 2) << mode;
+    EXPECT_NE(run.errors.find("cannot write the report"), std::string::npos) << run.errors;
+    EXPECT_EQ(run.out, "") << mode;
+  }
+  EXPECT_FALSE(std::filesystem::exists(ran));
+}
+
+TEST(TortureCommand, RunLeavesTheReportAloneIfNothingWasTested) {
+  const test::TempDirectory folder;
+  const std::string earlier = folder.string() + "/earlier.html";
+  std::ofstream(earlier) << "earlier";
+
+  for (const std::string& path : {earlier, folder.string() + "/new.html"})
+    EXPECT_EQ(run_program("torture run --workload false --check true --html " + path).exit_code, 2);
+
+  EXPECT_EQ(read_and_remove(earlier), "earlier");
+  EXPECT_TRUE(std::filesystem::is_empty(folder.path()));
+}
+
+TEST(TortureCommand, RunDistinguishesItsOwnFullDiskFromAFinding) {
+  const test::TempDirectory folder;
+  const std::string on_small_disk =
+      "unshare -rm sh -c 'mount -t tmpfs -o size=1m,nr_inodes=50 none " + folder.string() +
+      " && exec \"$@\"' sh ";
+  if (run_program("--version", on_small_disk).exit_code != 0)
+    GTEST_SKIP() << "cannot mount a tmpfs";
+  const auto run_with = [&](const std::string& check) {
+    return run_program("torture run --states 1 --workload 'echo a >file; echo a' --keep " +
+                           folder.string() + " --check '" + check + "'",
+                       on_small_disk);
+  };
+
+  for (const char* const check : {"head -c 2M /dev/zero >big", "touch $(seq 100)"}) {
+    const ProgramRun full = run_with(check);
+    EXPECT_EQ(full.exit_code, 2) << full.out;
+    EXPECT_NE(full.errors.find("the disk was full"), std::string::npos) << full.errors;
+  }
+  EXPECT_EQ(run_with("false").exit_code, 1);
+}
+
 }  // namespace
 }  // namespace oncelog::tools

@@ -1,4 +1,4 @@
-// The --history option of the torture modes.
+// The files that the torture modes write: --history and --html.
 #pragma once
 
 #include <functional>
@@ -17,6 +17,11 @@ inline constexpr std::string_view kHistoryHelp = "write the history to this file
 /// Replaces the file with the output of `write`. Does nothing for an empty path.
 /// Errors: kIo.
 Status export_history(const std::string& path, const std::function<void(std::ostream&)>& write);
+
+/// Fails if the report cannot be written, so that a wrong path is noticed before a run. Leaves the
+/// file as it was, and does nothing for an empty path.
+/// Errors: kIo.
+Status check_report_path(const std::string& path);
 
 /// Empties the file before a run, so that a wrong path fails at once and a passing run leaves no
 /// history of an earlier one.

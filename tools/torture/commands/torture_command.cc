@@ -58,6 +58,7 @@ int run_sim(const TortureArguments& options) {
   if (!range.ok()) return fail(range.error());
   const Result<torture::Workloads> workloads = parse_workload(options.workload);
   if (!workloads.ok()) return fail(workloads.error());
+  if (const Status path = check_report_path(options.html); !path.ok()) return fail(path.error());
   if (const Status cleared = clear_history(options.history); !cleared.ok())
     return fail(cleared.error());
   torture::SeedsOptions seeds;

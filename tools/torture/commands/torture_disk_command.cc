@@ -121,6 +121,7 @@ int run_disk(const TortureDiskArguments& options) {
   const Result<SeedRange> range = seeded ? choose_seeds(options.seeds, options.seed)
                                          : choose_seeds({}, options.seed.value_or(1));
   if (!range.ok()) return fail(range.error());
+  if (const Status path = check_report_path(options.html); !path.ok()) return fail(path.error());
   if (const Status cleared = clear_history(options.history); !cleared.ok())
     return fail(cleared.error());
   report->seed = static_cast<std::int64_t>(range->first);

@@ -106,6 +106,7 @@ void copy_first_history(const KillResult& result, const std::string& directory, 
 int run_in(const std::string& directory, const TortureKillArguments& options) {
   const Result<SeedRange> range = choose_seeds(options.seeds, options.seed);
   if (!range.ok()) return fail(range.error());
+  if (const Status path = check_report_path(options.html); !path.ok()) return fail(path.error());
   if (const Status cleared = clear_history(options.history); !cleared.ok())
     return fail(cleared.error());
   torture::KillOptions kills;

@@ -9,6 +9,7 @@
 
 #include "tools/common/html/page.h"
 #include "tools/common/text.h"
+#include "tools/torture/commands/history_option.h"
 #include "tools/torture/commands/torture_parts.h"
 #include "tools/torture/commands/torture_report.h"
 #include "tools/torture/crash_test/crash_test.h"
@@ -93,6 +94,7 @@ Result<crash_test::TestOptions> plan_program(const TortureRunArguments& argument
 int run_users_program(const TortureRunArguments& arguments) {
   Result<crash_test::TestOptions> options = plan_program(arguments);
   if (!options.ok()) return fail(options.error());
+  if (const Status path = check_report_path(arguments.html); !path.ok()) return fail(path.error());
   ProgressLine line;
   options->on_progress = [&](std::string_view progress) { line.show(progress); };
   const Result<crash_test::TestResult> result = run_crash_test(*options);
@@ -121,7 +123,7 @@ void add_torture_run(Command& torture) {
            "considers acknowledged. The check runs in that directory after each crash, reads the\n"
            "lines printed before the crash, and exits with 0 if all is well. Exits with 1 at\n"
            "the first failed check, names the missing sync, and keeps the state. Exits with 2 if\n"
-           "nothing was tested.",
+           "nothing was tested, or if a check failed on a full disk.",
            "oncelog torture run --workload \"$PWD/app write\" --check \"$PWD/app check\"")
       .text("--workload", program.workload, "shell command that writes")
       .text("--check", program.check, "shell command that recovers and verifies")
@@ -143,7 +145,8 @@ void add_torture_run(Command& torture) {
       .seconds("--check-seconds", program.check_ms, "fail a check that runs this long", 1, kDayMs)
       .number("--seed", arguments->seed, "seed of the crash points (default: random)", 0)
       .text("--keep", program.keep,
-            "directory for a failing state (default: the temporary directory)")
+            "run the commands under this directory, and keep a failing state there (default: the "
+            "temporary directory)")
       .text("--replay", program.replay, "run the check on a copy of this kept state")
       .text("--html", arguments->html, "write a report to this file")
       .flag("--json", arguments->json, "print the summary as a JSON object")

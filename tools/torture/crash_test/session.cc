@@ -2,6 +2,7 @@
 #include "tools/torture/crash_test/session.h"
 
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -27,6 +28,26 @@ Status run_to_end(const std::string& name, const ShellCommand& command) {
   const int exit_code = job->wait([] { return false; }).value_or(-1);
   return exit_code == 0 ? Status()
                         : command_error(name, exit_code, out.tail(OutputFile::kShownBytes));
+}
+
+/// File systems reject writes shortly before their free space reaches zero.
+bool is_disk_full(const std::string& directory) {
+  constexpr std::uint64_t kSlackBytesMax = 1 << 20;
+  struct statvfs disk {};
+  if (::statvfs(directory.c_str(), &disk) != 0) return false;
+  const std::uint64_t slack_bytes =
+      std::min<std::uint64_t>(kSlackBytesMax, disk.f_blocks * disk.f_frsize / 64);
+  return disk.f_bavail * disk.f_frsize < slack_bytes || (disk.f_files > 0 && disk.f_favail == 0);
+}
+
+Error full_disk_error(const std::string& directory, Method method) {
+  return make_error(
+             ErrorCode::kDiskFull,
+             tools::text("the disk was full while the check ran, so its failure proves nothing; {}",
+                         method == Method::kBlocks
+                             ? "raise --disk-mib"
+                             : "free some space or choose another disk with --keep"))
+      .at(directory);
 }
 
 /// Changes with any name, size or modification time in the directory.
@@ -114,10 +135,16 @@ Status Session::require_changes() const {
 Result<Verdict> Session::check(std::string_view lines) const {
   ONCELOG_TRY_ASSIGN(const OutputFile out, OutputFile::make());
   ONCELOG_TRY_ASSIGN(const auto job, ShellJob::start({options_.check, work_, lines}, out, out));
-  const std::optional<int> exit_code =
-      job->wait(deadline_after(static_cast<double>(options_.check_ms) / 1000));
+  const Deadline expired = deadline_after(static_cast<double>(options_.check_ms) / 1000);
+  // Sampled while the check runs, because it may remove its files when a write fails.
+  bool was_full = false;
+  const std::optional<int> exit_code = job->wait([&] {
+    was_full = was_full || is_disk_full(work_);
+    return expired();
+  });
   if (torture::disk::stop_wanted()) return interrupt_error();
   if (exit_code == 0) return Verdict();
+  if (was_full || is_disk_full(work_)) return full_disk_error(work_, result_.method);
   std::string output = out.tail(OutputFile::kShownBytes);
   if (!exit_code) {
     return Verdict{tools::text("the check exceeded {} ms or its output limit", options_.check_ms),

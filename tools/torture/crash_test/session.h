@@ -49,7 +49,7 @@ class Session {
                       const std::function<Status()>& before_kill);
   /// Fails unless a workload of `run_workload` has changed a file.
   Status require_changes() const;
-  /// Fails at an interrupt, and if the check cannot be executed.
+  /// Fails at an interrupt, if the check cannot be executed, and if it fails on a full disk.
   Result<Verdict> check(std::string_view lines) const;
   /// Counts a crash state, and records its failure if it has one.
   void count_state(const Verdict& verdict, std::string_view lines, const std::string& crash);
