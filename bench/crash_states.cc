@@ -1,7 +1,7 @@
-// What one crash state costs: copying a disk, cutting its power, opening a store on what is left.
+// The cost of one crash state: copying a disk, simulating a power loss and opening a store.
 //
 // A program, not a test: it prints CPU microseconds per state and checks no limit. Machines share
-// cores, so compare two builds by running them in turns:
+// cores, so compare two builds with interleaved runs:
 //   oncelog_bench_crash_states [STATES [SEED]]
 #include <array>
 #include <cstdint>

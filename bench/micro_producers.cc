@@ -1,4 +1,4 @@
-// What an append pays for exactly-once: the check of its producer, and the last stable offset.
+// The cost of exactly-once for an append: the sequence check and the last stable offset.
 #include <cstdint>
 #include <random>
 #include <span>

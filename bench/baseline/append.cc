@@ -1,4 +1,4 @@
-// Durable appends at the floor of the device: one write and one flush, into blocks written before.
+// The fastest durable append: one write and one flush, into prewritten blocks.
 #include <fcntl.h>
 #include <sys/prctl.h>
 #include <sys/uio.h>

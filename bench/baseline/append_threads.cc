@@ -1,5 +1,4 @@
-// Durable appends by several blocking callers: what is appended during a write makes up the next
-// one.
+// Group commit: the appends that blocking callers make during one write form the next write.
 #include <fcntl.h>
 #include <sys/uio.h>
 #include <unistd.h>

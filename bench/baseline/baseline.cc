@@ -1,4 +1,4 @@
-// Command lines, errors and quantiles of the programs that measure without our engine.
+// Command lines, errors and quantiles of the programs that measure without oncelog.
 #include "bench/baseline/baseline.h"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// What a disk and its file system take for a durable write, by the state of the file's blocks.
+// The latency of a durable write, by the state of the file's blocks.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -23,7 +23,7 @@ enum class Layout { kGrowing, kAllocated, kWritten };
 
 struct Way {
   const char* layout;
-  const char* io;  // through the page cache, or around it
+  const char* io;  // buffered or O_DIRECT
   Layout blocks;
   bool direct;
 };
@@ -96,7 +96,7 @@ double flush_after(int file, const AlignedBytes& chunk, std::int64_t mib, int ti
     if (::fdatasync(file) != 0) fail("flush");
     micros.push_back(static_cast<double>(now_ns() - begin) / 1000);
   }
-  return quantile(micros, 0);  // what delays a single one is the machine and not the disk
+  return quantile(micros, 0);  // the minimum, because outliers are scheduling noise
 }
 
 /// A cache that loses its content with the power has to write it out: the more, the longer.

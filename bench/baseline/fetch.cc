@@ -1,4 +1,4 @@
-// Reads from the page cache: in chunks with a CRC over them, and single ones anywhere.
+// Reads from the page cache: sequential with a CRC, and random.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-// Reading a file from the disk: the least that an opening after a crash can take.
+// Reads an uncached file, which is the lower bound for a recovery.
 #include <fcntl.h>
 #include <unistd.h>
 

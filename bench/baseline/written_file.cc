@@ -1,4 +1,4 @@
-// Writing zeros ahead, so that a later write changes no metadata.
+// Prewrites zeros, so that a later write changes no metadata.
 #include "bench/baseline/written_file.h"
 
 #include <fcntl.h>

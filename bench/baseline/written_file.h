@@ -1,4 +1,4 @@
-// Files whose blocks have all been written, and memory for transfers around the page cache.
+// Files whose blocks have all been written, and memory for O_DIRECT transfers.
 #pragma once
 
 #include <cstdint>

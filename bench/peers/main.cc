@@ -1,5 +1,4 @@
-// oncelog-peers ENGINE [--name value]...: threads that each commit durably and wait, again and
-// again.
+// oncelog-peers ENGINE [--name value]...: threads that make blocking, durable commits.
 #include <algorithm>
 #include <atomic>
 #include <cstdio>

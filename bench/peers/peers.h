@@ -1,4 +1,4 @@
-// Engines that an embedder would take instead of oncelog, behind one call: commit durably.
+// Other embeddable engines, reduced to one call: a durable commit.
 #pragma once
 
 #include <cstdint>

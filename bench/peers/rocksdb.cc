@@ -27,7 +27,7 @@ namespace {
 /// `trouble` is what the C interface leaves behind: a text, or null.
 void check(const char* trouble) {
   if (trouble == nullptr) return;
-  errno = 0;  // the text says it all
+  errno = 0;  // the message has the cause
   baseline::fail(std::string("rocksdb: ") + trouble);
 }
 

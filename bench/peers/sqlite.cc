@@ -46,7 +46,7 @@ class Sqlite final : public Engine {
  private:
   void check(int code) const {
     if (code == SQLITE_OK) return;
-    errno = 0;  // the text says it all
+    errno = 0;  // the message has the cause
     baseline::fail(std::string("sqlite: ") + ONCELOG_LOADED(sqlite3_errmsg)(db_));
   }
   void run(const char* statement) {

@@ -33,6 +33,7 @@ add_library(oncelog_bench_commands OBJECT
   host/spinners.cc
   measure/histogram.cc
   measure/load.cc
+  measure/run_figures.cc
   measure/timeline.cc
   peers/baseline.cc
   peers/group_peers.cc
@@ -54,24 +55,22 @@ add_library(oncelog_bench_commands OBJECT
   targets/targets_fetch.cc
   targets/targets_index.cc
   targets/targets_journal.cc
+  targets/targets_maintenance.cc
   targets/targets_many_logs.cc
   targets/targets_open.cc
   targets/targets_shards.cc
   targets/targets_slow_disk.cc
-  targets/targets_upkeep.cc
   targets_command.cc
   txn_command.cc
   workloads/append_load.cc
-  workloads/append_loop.cc
   workloads/append_work.cc
   workloads/cold_work.cc
   workloads/compare_reads.cc
+  workloads/crashed_logs.cc
   workloads/fetch_caller.cc
-  workloads/fetch_load.cc
-  workloads/journal_laps.cc
-  workloads/journal_load.cc
+  workloads/fill_log.cc
+  workloads/journal_progress.cc
   workloads/keyed_log.cc
-  workloads/left_logs.cc
   workloads/many_logs.cc)
 
 pkg_check_modules(oncelog_fuse IMPORTED_TARGET GLOBAL fuse3>=3.12)

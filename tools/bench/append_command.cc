@@ -1,4 +1,4 @@
-// `oncelog bench append`: appends at a given rate, or as fast as callers get their answers.
+// `oncelog bench append`: appends at a given rate, or as fast as they are acknowledged.
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -24,7 +24,7 @@ using bench::Concurrency;
 using bench::LoadResult;
 
 constexpr std::int64_t kInFlightMax = 65536;
-constexpr std::int64_t kBytesInFlightMax = 32 << 20;  // half of what a log's queue takes
+constexpr std::int64_t kBytesInFlightMax = 32 << 20;  // half of a log's queue limit
 
 struct AppendArguments {
   AppendWork work;
@@ -65,10 +65,11 @@ Result<AppendRun> measure_appends(const AppendArguments& arguments,
                                   const Concurrency& concurrency) {
   ONCELOG_TRY_ASSIGN(bench::ScratchStore scratch,
                      bench::ScratchStore::open(arguments.load.directory, arguments.work));
+  bench::AppendLoad appends(scratch.opened(), arguments.work, concurrency);
   bench::Load load(bench::real_clock(), arguments.load.times);
   const std::string& directory = arguments.load.directory;
   auto before = usage_after_warm_up(load, scratch.store(), directory);
-  LoadResult result = run_appends(load, scratch, arguments.work, concurrency);
+  LoadResult result = appends.run(load);
   const bench::DeviceUsage at_begin = before.get();
   AppendRun run{std::move(result),
                 bench::DeviceUsage::read(scratch.store(), directory).since(at_begin),

@@ -1,4 +1,4 @@
-// `oncelog bench`: what appends, fetches and openings cost; its sub-commands are in tools/bench.
+// `oncelog bench`: declares its sub-commands.
 #include "tools/bench/commands.h"
 #include "tools/common/commands.h"
 

@@ -1,4 +1,4 @@
-// `oncelog bench broker`: what clients of a broker wait for.
+// `oncelog bench broker`: the latency of a broker's produce and fetch requests.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -60,9 +60,9 @@ class Sender {
     const auto partition = static_cast<std::int32_t>(ready_.log);
     request.topics = {{topic_, {{partition, {ready_.bytes.mutable_bytes(), {}}}}}};
     ONCELOG_TRY_ASSIGN(
-        const broker::ProduceResponse answer,
+        const broker::ProduceResponse response,
         client_.call<broker::ProduceResponse>(kProduceApi, kProduceVersion, std::move(request)));
-    return kafka_status(answer.topics.at(0).partitions.at(0).error);
+    return kafka_status(response.topics.at(0).partitions.at(0).error);
   }
 
  private:
@@ -72,7 +72,7 @@ class Sender {
   bench::ReadyBatch ready_;
 };
 
-/// One connection that reads a partition, and begins again at its end.
+/// One connection that reads a partition, and restarts at its end.
 class Reader {
  public:
   Reader(Client client, const BrokerArguments& arguments, std::size_t caller)
@@ -84,10 +84,10 @@ class Reader {
   Status run() {
     broker::FetchPartitionsRequest request;
     request.topics = {{topic_, {{partition_, kNoLeaderEpoch, offset_, kNoOffset, 1 << 20}}}};
-    ONCELOG_TRY_ASSIGN(const broker::FetchPartitionsResponse answer,
+    ONCELOG_TRY_ASSIGN(const broker::FetchPartitionsResponse response,
                        client_.call<broker::FetchPartitionsResponse>(kFetchApi, kFetchVersion,
                                                                      std::move(request)));
-    const auto& partition = answer.topics.at(0).partitions.at(0);
+    const auto& partition = response.topics.at(0).partitions.at(0);
     ONCELOG_TRY(kafka_status(partition.error));
     bytes_ += partition.records.size();
     std::span<const std::byte> rest = partition.records.bytes;
@@ -113,16 +113,16 @@ Status create_topic(Client& client, const BrokerArguments& arguments) {
   broker::CreateTopicsRequest request;
   const auto partitions = static_cast<std::int32_t>(arguments.work.partitions);
   request.topics = {{arguments.topic, partitions, 1, {}, {}}};
-  ONCELOG_TRY_ASSIGN(const broker::CreateTopicsResponse answer,
+  ONCELOG_TRY_ASSIGN(const broker::CreateTopicsResponse response,
                      client.call<broker::CreateTopicsResponse>(
                          kCreateTopicsApi, kCreateTopicsVersion, std::move(request)));
-  const broker::KafkaError error = answer.topics.at(0).error;
+  const broker::KafkaError error = response.topics.at(0).error;
   return error == broker::KafkaError::kTopicAlreadyExists ? Status{} : kafka_status(error);
 }
 
 struct BrokerRun {
   bench::LoadResult result;
-  std::size_t bytes = 0;  ///< that were read
+  std::size_t bytes = 0;  ///< fetched
 };
 
 Result<BrokerRun> measure(const BrokerArguments& arguments) {

@@ -11,11 +11,12 @@
 #include "tools/bench/compare_many_logs.h"
 #include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/default_directory.h"
+#include "tools/bench/measure/rounds.h"
+#include "tools/bench/measure/run_figures.h"
 #include "tools/bench/peers/baseline.h"
 #include "tools/bench/peers/kafka_peer.h"
 #include "tools/bench/peers/peer_engines.h"
 #include "tools/bench/report/report.h"
-#include "tools/bench/targets/target.h"
 #include "tools/bench/workloads/append_load.h"
 #include "tools/bench/workloads/compare_reads.h"
 #include "tools/common/cli.h"
@@ -62,30 +63,19 @@ struct CompareArguments {
   bool reads() const { return workload == "fetch" || workload == "recovery"; }
 };
 
-/// Of one run, or the medians of several.
-struct RunFigures {
-  double per_second = 0;  ///< commits, or MB for a workload that reads
-  double p50_us = 0;
-  double p99_us = 0;
-};
+using bench::RunFigures;
 
 struct Contender {
   std::string name;
   std::function<Result<RunFigures>(const std::string& directory)> run;
-  std::vector<RunFigures> runs;
 };
-
-RunFigures figures_in(const Json& answer) {
-  return RunFigures{bench::number_in(answer, "per_second"), bench::number_in(answer, "p50_us"),
-                    bench::number_in(answer, "p99_us")};
-}
 
 Result<RunFigures> run_other(std::string_view program, std::vector<std::string> mode,
                              const CompareArguments& arguments) {
   mode.insert(mode.end(),
               {"--threads", text("{}", arguments.threads), "--ms", text("{}", arguments.run_ms)});
-  ONCELOG_TRY_ASSIGN(const Json answer, bench::run_program(program, mode));
-  return figures_in(answer);
+  ONCELOG_TRY_ASSIGN(const Json output, bench::run_program(program, mode));
+  return bench::figures_in(output);
 }
 
 Result<RunFigures> run_oncelog(const std::string& directory, const CompareArguments& arguments) {
@@ -105,23 +95,19 @@ Result<RunFigures> run_oncelog(const std::string& directory, const CompareArgume
       .durability = arguments.is_durable_append() ? Durability::kDurable : Durability::kWritten,
       .commit = commit};
   ONCELOG_TRY_ASSIGN(bench::ScratchStore scratch, bench::ScratchStore::open(directory, work));
-  bench::Load load(bench::real_clock(), {.run_ms = arguments.run_ms});
-  const bench::LoadResult result = run_appends(load, scratch, work, {.callers = arguments.threads});
-  ONCELOG_TRY(result.status);
+  bench::AppendLoad appends(scratch.opened(), work, {.callers = arguments.threads});
+  ONCELOG_TRY_ASSIGN(const bench::LoadResult result, appends.measure({.run_ms = arguments.run_ms}));
   ONCELOG_TRY(scratch.close());
-  const auto micros = [&](double part) {
-    return static_cast<double>(result.latency.quantile(part)) / 1000;
-  };
-  return RunFigures{result.per_second(), micros(0.5), micros(0.99)};
+  return figures_of(result);
 }
 
 Result<RunFigures> run_kafka(bench::KafkaPeer& kafka, const std::string& directory,
                              const CompareArguments& arguments) {
-  ONCELOG_TRY_ASSIGN(const Json answer,
+  ONCELOG_TRY_ASSIGN(const Json output,
                      kafka.run(text("{} {} {} {} {} {} {}", arguments.workload, arguments.threads,
                                     arguments.records, arguments.record_bytes, arguments.run_ms,
                                     arguments.log_mib << 20, directory)));
-  return figures_in(answer);
+  return bench::figures_in(output);
 }
 
 /// Whether the median of the last third of the rates is at most 3% above that of the third before.
@@ -161,60 +147,32 @@ Status warm_up_kafka(bench::KafkaPeer& kafka, const std::string& scratch,
 std::vector<Contender> contenders(const CompareArguments& arguments,
                                   std::vector<std::string>& missing) {
   std::vector<Contender> all;
-  all.push_back(
-      {"oncelog",
-       [&arguments](const std::string& directory) { return run_oncelog(directory, arguments); },
-       {}});
+  all.push_back({"oncelog", [&arguments](const std::string& directory) {
+                   return run_oncelog(directory, arguments);
+                 }});
   if (!arguments.is_durable_append()) return all;
-  all.insert(all.begin(), {"raw log",
-                           [&arguments](const std::string& directory) {
+  all.insert(all.begin(), {"raw log", [&arguments](const std::string& directory) {
                              const std::int64_t bytes = arguments.record_bytes * arguments.records;
                              return run_other(bench::kBaselineProgram,
                                               {"append-threads", "--file", directory + "/../raw",
                                                "--bytes", text("{}", bytes)},
                                               arguments);
-                           },
-                           {}});
+                           }});
   for (const bench::PeerEngine& peer : {bench::kRocksDb, bench::kSqlite}) {
     if (const Status present = bench::check_peer(peer); !present.ok()) {
       missing.push_back(present.error().message);
       continue;
     }
-    all.push_back({peer.name,
-                   [&arguments, engine = std::string(peer.mode)](const std::string& directory) {
-                     return run_other(bench::kPeersProgram,
-                                      {engine, "--dir", directory, "--record-bytes",
-                                       text("{}", arguments.record_bytes), "--records",
-                                       text("{}", arguments.records)},
-                                      arguments);
-                   },
-                   {}});
+    all.push_back(
+        {peer.name, [&arguments, engine = std::string(peer.mode)](const std::string& directory) {
+           return run_other(
+               bench::kPeersProgram,
+               {engine, "--dir", directory, "--record-bytes", text("{}", arguments.record_bytes),
+                "--records", text("{}", arguments.records)},
+               arguments);
+         }});
   }
   return all;
-}
-
-RunFigures medians(const std::vector<RunFigures>& runs) {
-  const auto of = [&](double RunFigures::*figure) {
-    std::vector<double> values;
-    for (const RunFigures& run : runs)
-      values.push_back(run.*figure);
-    return bench::median(std::move(values));
-  };
-  return {of(&RunFigures::per_second), of(&RunFigures::p50_us), of(&RunFigures::p99_us)};
-}
-
-/// Each round runs all of them, beginning with another one.
-Status run_rounds(std::vector<Contender>& all, const std::string& scratch,
-                  const CompareArguments& arguments) {
-  for (std::size_t round = 0; round < static_cast<std::size_t>(arguments.rounds); ++round) {
-    for (std::size_t i = 0; i < all.size(); ++i) {
-      Contender& contender = all[(round + i) % all.size()];
-      ONCELOG_TRY_ASSIGN(const TemporaryDirectory own, TemporaryDirectory::make_in(scratch, "run"));
-      ONCELOG_TRY_ASSIGN(const RunFigures figures, contender.run(own.path()));
-      contender.runs.push_back(figures);
-    }
-  }
-  return {};
 }
 
 struct EngineComparison {
@@ -245,14 +203,19 @@ Result<EngineComparison> compare_engines(const CompareArguments& arguments) {
     ONCELOG_TRY_ASSIGN(kafka, bench::KafkaPeer::start(arguments.kafka_class_path, scratch.path()));
     ONCELOG_TRY(warm_up_kafka(*kafka, scratch.path(), arguments));
     result.kafka_version = kafka->version();
-    all.push_back(
-        {"Kafka",
-         [&](const std::string& directory) { return run_kafka(*kafka, directory, arguments); },
-         {}});
+    all.push_back({"Kafka", [&](const std::string& directory) {
+                     return run_kafka(*kafka, directory, arguments);
+                   }});
   }
-  ONCELOG_TRY(run_rounds(all, scratch.path(), arguments));
-  for (const Contender& contender : all)
-    result.engines.emplace_back(contender.name, medians(contender.runs));
+  const auto run = [&](std::size_t index, std::size_t /*round*/) -> Result<RunFigures> {
+    ONCELOG_TRY_ASSIGN(const TemporaryDirectory own,
+                       TemporaryDirectory::make_in(scratch.path(), "run"));
+    return all[index].run(own.path());
+  };
+  ONCELOG_TRY_ASSIGN(const auto runs,
+                     bench::run_interleaved<RunFigures>(all.size(), arguments.rounds, run));
+  for (std::size_t i = 0; i < all.size(); ++i)
+    result.engines.emplace_back(all[i].name, median_figures(runs[i]));
   return result;
 }
 

@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "tools/bench/measure/commit_option.h"
+#include "tools/bench/measure/rounds.h"
 #include "tools/bench/peers/group_peers.h"
 #include "tools/bench/peers/peer_engines.h"
 #include "tools/bench/report/report.h"
-#include "tools/bench/targets/target.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
@@ -40,7 +40,7 @@ struct ContenderRow {
   ManyLogsRun summary;
 };
 
-Result<ManyLogsRun> as_run(const Result<AppendFigures>& figures) {
+Result<ManyLogsRun> as_run(const Result<RunFigures>& figures) {
   ONCELOG_TRY(figures.status());
   return ManyLogsRun{.figures = *figures};
 }
@@ -109,34 +109,24 @@ Result<ContenderChoice> choose_contenders(const ManyLogsComparison& comparison) 
 
 ManyLogsRun summarize_runs(const std::vector<ManyLogsRun>& runs) {
   ManyLogsRun summary = runs.front();
-  for (const auto figure : {&AppendFigures::per_second, &AppendFigures::p50_us,
-                            &AppendFigures::p99_us, &AppendFigures::cpu_us, &AppendFigures::read_ms,
-                            &AppendFigures::read_bytes, &AppendFigures::read_device_bytes}) {
-    std::vector<double> values;
-    values.reserve(runs.size());
-    for (const ManyLogsRun& run : runs)
-      values.push_back(run.figures.*figure);
-    summary.figures.*figure = median(std::move(values));
-  }
+  std::vector<RunFigures> figures;
+  figures.reserve(runs.size());
   for (const ManyLogsRun& run : runs) {
+    figures.push_back(run.figures);
     summary.journal_bytes = std::min(summary.journal_bytes, run.journal_bytes);
     summary.journal_laps = std::min(summary.journal_laps, run.journal_laps);
   }
+  summary.figures = median_figures(figures);
   return summary;
 }
 
-/// Each round starts with another contender.
-Result<std::vector<ContenderRow>> run_interleaved(const std::vector<ManyLogsContender>& contenders,
-                                                  const std::string& scratch,
-                                                  const ManyLogsWork& work, std::int64_t rounds) {
-  std::vector<std::vector<ManyLogsRun>> runs(contenders.size());
-  for (std::size_t round = 0; std::cmp_less(round, rounds); ++round) {
-    for (std::size_t turn = 0; turn < contenders.size(); ++turn) {
-      const std::size_t index = (round + turn) % contenders.size();
-      ONCELOG_TRY_ASSIGN(const ManyLogsRun run, contenders[index].run(scratch, work));
-      runs[index].push_back(run);
-    }
-  }
+Result<std::vector<ContenderRow>> run_contenders(const std::vector<ManyLogsContender>& contenders,
+                                                 const std::string& scratch,
+                                                 const ManyLogsWork& work, std::int64_t rounds) {
+  const auto run = [&](std::size_t index, std::size_t /*round*/) {
+    return contenders[index].run(scratch, work);
+  };
+  ONCELOG_TRY_ASSIGN(const auto runs, run_interleaved<ManyLogsRun>(contenders.size(), rounds, run));
   std::vector<ContenderRow> rows;
   rows.reserve(contenders.size());
   for (std::size_t i = 0; i < contenders.size(); ++i)
@@ -182,7 +172,7 @@ void print_contenders(const std::vector<ContenderRow>& rows, const ManyLogsWork&
       const double value = ratio_to(row, rows, id);
       return value > 0 ? text("{:.2f}", value) : std::string("-");
     };
-    const AppendFigures& figures = row.summary.figures;
+    const RunFigures& figures = row.summary.figures;
     const double samples = figures.per_second * static_cast<double>(work.run_ms) / 1000;
     print_line("{:<18} {:>10.0f} {:>9} {:>12} {:>11} {:>9} {:>9} {:>8.2f}{}", row.name,
                figures.per_second, ratio(kLimitId), ratio(kTwoCopyId), ratio(kRocksDb.mode),
@@ -191,7 +181,7 @@ void print_contenders(const std::vector<ContenderRow>& rows, const ManyLogsWork&
                row.id == kJournalStrategy ? text(" {:>6.1f}", row.summary.journal_laps) : "");
   }
   for (const ContenderRow& row : rows) {
-    const AppendFigures& figures = row.summary.figures;
+    const RunFigures& figures = row.summary.figures;
     if (figures.read_ms == 0) continue;
     print_line("{}: cold read of one log, {:.0f} bytes in {:.1f} ms; {:.0f} bytes from the device",
                row.name, figures.read_bytes, figures.read_ms, figures.read_device_bytes);
@@ -207,7 +197,7 @@ Json contenders_json(const std::vector<ContenderRow>& rows, const ManyLogsWork& 
       const double value = ratio_to(row, rows, id);
       return value > 0 ? Json(value) : Json();
     };
-    const AppendFigures& figures = row.summary.figures;
+    const RunFigures& figures = row.summary.figures;
     Json& engine = engines.emplace_back(Json::object({{"name", row.name},
                                                       {"per_second", figures.per_second},
                                                       {"of_limit", ratio(kLimitId)},
@@ -254,7 +244,7 @@ Status compare_many_logs(const ManyLogsComparison& comparison) {
   for (const std::int64_t logs : comparison.log_counts) {
     work.logs = logs;
     ONCELOG_TRY_ASSIGN(const std::vector<ContenderRow> rows,
-                       run_interleaved(choice.running, scratch.path(), work, comparison.rounds));
+                       run_contenders(choice.running, scratch.path(), work, comparison.rounds));
     if (!comparison.json) print_contenders(rows, work);
     results.push_back(contenders_json(rows, work));
   }

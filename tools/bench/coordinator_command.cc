@@ -1,5 +1,4 @@
-// `oncelog bench coordinator`: transactions through the coordinator, many in flight, and what
-// reading its state takes.
+// `oncelog bench coordinator`: concurrent transactions, and the time to load the state.
 #include <algorithm>
 #include <atomic>
 #include <chrono>
@@ -123,13 +122,13 @@ class TxnProducer {
   TransactionalProducer who_;
   std::vector<std::shared_ptr<Log>> logs_;
   std::vector<TopicPartition> partitions_;
-  // Of the transaction that is under way; callbacks run one after another.
+  // The current transaction. Its callbacks never run concurrently.
   Done done_;
   Status status_;
   std::size_t left_ = 0;
 };
 
-/// What it takes to have many transactional ids.
+/// The cost of many transactional ids.
 struct StateCost {
   double load_ms = 0;
   double bytes_per_id = 0;
@@ -146,7 +145,7 @@ Result<StateCost> measure_state(const bench::ScratchStore& scratch,
         make_ids(*coordinator, "transactional-id-", static_cast<std::size_t>(arguments.ids)));
     ONCELOG_TRY(coordinator->close());
   }
-  ONCELOG_TRY(scratch.logs().front()->flush());  // the shard has let go of the first one
+  ONCELOG_TRY(scratch.logs().front()->flush());  // the shard has then released the coordinator
   const auto begin = std::chrono::steady_clock::now();
   ONCELOG_TRY_ASSIGN(const auto coordinator, TransactionCoordinator::open(store, options));
   const std::chrono::duration<double, std::milli> took = std::chrono::steady_clock::now() - begin;

@@ -1,4 +1,4 @@
-// `oncelog bench disk`: what a disk and its file system cost, and what we do about it.
+// `oncelog bench disk`: the write and flush latency of a disk and its file system.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -23,18 +23,18 @@ struct DiskArguments {
   bool json = false;
 };
 
-/// The row of a layout and a way in the baseline's answer; null when it could not be measured.
-const Json& row_of(const Json& answer, std::string_view layout, std::string_view io) {
+/// The baseline's row for a file layout and I/O method; null if it could not be measured.
+const Json& row_of(const Json& output, std::string_view layout, std::string_view io) {
   static const Json none;
-  for (const Json& row : answer["ways"].items()) {
+  for (const Json& row : output["ways"].items()) {
     if (row["layout"].as_string() == layout && row["io"].as_string() == io) return row;
   }
   return none;
 }
 
-std::vector<std::string> flush_sentences(const bench::DiskFacts& facts, const Json& answer) {
-  const Json& flush = answer["flush"];
-  const Json& direct = row_of(answer, "written", "direct");
+std::vector<std::string> flush_sentences(const bench::DiskFacts& facts, const Json& output) {
+  const Json& flush = output["flush"];
+  const Json& direct = row_of(output, "written", "direct");
   if (flush.is_null() || direct.is_null()) {
     return {"flushes cannot be assessed: this file system does not support O_DIRECT"};
   }
@@ -45,21 +45,21 @@ std::vector<std::string> flush_sentences(const bench::DiskFacts& facts, const Js
                                .much_mib = bench::number_in(flush, "much_mib")});
 }
 
-/// What the engine does on this disk.
-std::vector<std::string> settings(const Json& answer) {
+/// Describes the engine's behaviour on this disk.
+std::vector<std::string> settings(const Json& output) {
   const Result<std::shared_ptr<Io>> io = make_system_io();
-  const double growing = bench::number_in(row_of(answer, "growing", "buffered"), "p50_us");
-  const double written = bench::number_in(row_of(answer, "written", "buffered"), "p50_us");
+  const double growing = bench::number_in(row_of(output, "growing", "buffered"), "p50_us");
+  const double written = bench::number_in(row_of(output, "written", "buffered"), "p50_us");
   return {"I/O backend: " + (io.ok() ? (*io)->description() : to_string(io.error())),
           text("prewrites zeros past the end of a busy log: a durable write takes {:.0f} µs "
                "instead of {:.0f} µs in a growing file",
                written, growing)};
 }
 
-void print_disk(const Json& answer) {
+void print_disk(const Json& output) {
   print_line("{:<22} {:>10} {:>10} {:>10} {:>10}", "durable write of 4 KiB", "write, µs",
              "flush, µs", "50 %, µs", "99 %, µs");
-  for (const Json& row : answer["ways"].items()) {
+  for (const Json& row : output["ways"].items()) {
     print_line("{:<10} {:<11} {:>9.1f} {:>9.1f} {:>9.1f} {:>9.1f}", row["layout"].as_string(),
                row["io"].as_string(), bench::number_in(row, "write_us"),
                bench::number_in(row, "flush_us"), bench::number_in(row, "p50_us"),
@@ -71,13 +71,13 @@ int run_disk(const DiskArguments& arguments) {
   const Result<TemporaryDirectory> scratch =
       TemporaryDirectory::make_in(arguments.directory, "oncelog-bench");
   if (!scratch.ok()) return fail(scratch.error());
-  const Result<Json> answer =
+  const Result<Json> output =
       bench::run_program(bench::kBaselineProgram,
                          {"disk", "--dir", scratch->path(), "--ms", text("{}", arguments.run_ms)});
-  if (!answer.ok()) return fail(answer.error());
+  if (!output.ok()) return fail(output.error());
   const bench::DiskFacts facts = bench::facts_of(scratch->path());
-  const std::vector<std::string> flushes = flush_sentences(facts, *answer);
-  const std::vector<std::string> chosen = settings(*answer);
+  const std::vector<std::string> flushes = flush_sentences(facts, *output);
+  const std::vector<std::string> chosen = settings(*output);
   const auto environment = bench::Environment::of_directory(arguments.directory);
   if (arguments.json) {
     const Json summary = Json::object({{"command", "disk"},
@@ -86,15 +86,15 @@ int run_disk(const DiskArguments& arguments) {
                                        {"device", facts.device},
                                        {"write_cache", facts.write_cache},
                                        {"rotational", facts.rotational == "1"},
-                                       {"ways", (*answer)["ways"]},
-                                       {"flush", (*answer)["flush"]},
+                                       {"ways", (*output)["ways"]},
+                                       {"flush", (*output)["flush"]},
                                        {"flushes", Json::array_of(flushes)},
                                        {"settings", Json::array_of(chosen)}});
     print_line("{}", to_text(environment.added_to(summary)));
     return kExitFine;
   }
   environment.print();
-  print_disk(*answer);
+  print_disk(*output);
   print_line("\nflushes:");
   for (const std::string& sentence : flushes)
     print_line("  {}", sentence);

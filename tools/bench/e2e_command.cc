@@ -10,6 +10,7 @@
 #include "tools/bench/commands.h"
 #include "tools/bench/e2e/endpoint_choice.h"
 #include "tools/bench/e2e/pipeline.h"
+#include "tools/bench/measure/rounds.h"
 #include "tools/bench/report/load_arguments.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/text.h"
@@ -108,22 +109,21 @@ class EndToEndRun {
     }
   }
 
-  /// Interleaves the endpoints, and starts each round with a different one.
   Status measure_rate(std::int64_t rate) {
     bench::LoadTimes times = arguments_.load.times;
     times.rate = rate;
     const std::size_t count = pipelines_.size();
-    std::vector<std::vector<bench::LoadResult>> results(count);
     std::vector<double> backlog_rates(count);
-    for (std::size_t turn = 0; turn < count * static_cast<std::size_t>(arguments_.rounds); ++turn) {
-      const std::size_t index = (turn / count + turn) % count;
+    const auto measure = [&](std::size_t index, std::size_t round) -> Result<bench::LoadResult> {
       const std::string& name = endpoints_.all[index].name;
-      const Progress progress(text("{} at {} per second, round {}", name, rate, turn / count + 1));
+      const Progress progress(text("{} at {} per second, round {}", name, rate, round + 1));
       Result<bench::PipelineRun> run = pipelines_[index]->run(times);
       if (!run.ok()) return bench::endpoint_error(name, run.error());
       backlog_rates[index] += run->backlog_mb_per_second / static_cast<double>(arguments_.rounds);
-      results[index].push_back(std::move(run->result));
-    }
+      return std::move(run->result);
+    };
+    ONCELOG_TRY_ASSIGN(const auto results, bench::run_interleaved<bench::LoadResult>(
+                                               count, arguments_.rounds, measure));
     for (const bench::LoadResult& result : results.front())
       output_.latency.merge(result.latency);
     for (std::size_t i = 0; i < count; ++i) {

@@ -1,4 +1,4 @@
-// `oncelog bench fetch`: reads a log in order or anywhere, from one or several threads.
+// `oncelog bench fetch`: reads a log sequentially or at random, from one or several threads.
 #include <algorithm>
 #include <cstdio>
 #include <filesystem>
@@ -16,7 +16,7 @@
 #include "tools/bench/report/load_arguments.h"
 #include "tools/bench/report/report.h"
 #include "tools/bench/workloads/fetch_caller.h"
-#include "tools/bench/workloads/fetch_load.h"
+#include "tools/bench/workloads/fill_log.h"
 #include "tools/common/cli.h"
 #include "tools/common/io_files.h"
 #include "tools/common/partition/partition_writer.h"
@@ -26,7 +26,7 @@ namespace oncelog::tools {
 namespace {
 
 struct FetchArguments {
-  std::string log;  // empty: one is made
+  std::string log;  // empty: a temporary one
   std::int64_t log_mib = 1024;
   bench::FillShape shape;
   std::string order;
@@ -43,7 +43,7 @@ struct FetchArguments {
   bool checks_crc() const { return file_ranges ? verify_crc : !no_verify_crc; }
 };
 
-/// The log that is read. One of our own goes with its directory.
+/// The log to read, and its directory if that is temporary.
 struct LogToRead {
   std::optional<TemporaryDirectory> scratch;
   std::shared_ptr<Store> store;

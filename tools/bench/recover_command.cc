@@ -1,5 +1,4 @@
-// `oncelog bench recover`: leaves logs as a killed process does, opens them, and says what took how
-// long.
+// `oncelog bench recover`: times each phase of the recovery of crashed logs.
 #include <algorithm>
 #include <filesystem>
 #include <memory>
@@ -10,7 +9,7 @@
 #include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/default_directory.h"
 #include "tools/bench/report/environment.h"
-#include "tools/bench/workloads/left_logs.h"
+#include "tools/bench/workloads/crashed_logs.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
@@ -33,16 +32,16 @@ struct RecoverArguments {
   bool json = false;
 };
 
-Status remove_sidecars(const std::string& root) {
+Status remove_sidecars(const std::string& data_dir) {
   std::error_code error;
-  for (const auto& log : std::filesystem::directory_iterator(root, error)) {
+  for (const auto& log : std::filesystem::directory_iterator(data_dir, error)) {
     if (log.is_directory()) std::filesystem::remove(log.path() / "oncelog.sidecar", error);
   }
-  if (error) return make_error(ErrorCode::kIo, error.message()).at(root);
+  if (error) return make_error(ErrorCode::kIo, error.message()).at(data_dir);
   return {};
 }
 
-Json json_of(const bench::Opened& opened) {
+Json json_of(const bench::OpenFigures& opened) {
   Json::Array phases;
   for (const RecoveryPhase& phase : opened.phases) {
     phases.push_back(Json::object({{"name", phase.name},
@@ -58,7 +57,7 @@ Json json_of(const bench::Opened& opened) {
                        {"phases", std::move(phases)}});
 }
 
-void print(const bench::Opened& opened) {
+void print(const bench::OpenFigures& opened) {
   print_line("{} logs opened in {:.1f} ms, {:.1f} MiB scanned; {} descriptors, {:.1f} MiB resident",
              opened.logs, opened.seconds * 1e3,
              static_cast<double>(opened.bytes_scanned) / (1 << 20), opened.descriptors,
@@ -69,20 +68,20 @@ void print(const bench::Opened& opened) {
   }
 }
 
-Status write_crashed_logs(const RecoverArguments& arguments, const std::string& root) {
+Status replace_crashed_logs(const RecoverArguments& arguments, const std::string& data_dir) {
   std::error_code error;
-  std::filesystem::remove_all(root, error);
-  if (error) return make_error(ErrorCode::kIo, error.message()).at(root);
-  return bench::leave_logs({.root = root,
-                            .logs = static_cast<int>(arguments.logs),
-                            .saved_bytes = arguments.saved_mib << 20,
-                            .tail_bytes = arguments.tail_kib << 10,
-                            .batch_bytes = arguments.batch_bytes,
-                            .segment_bytes = arguments.segment_mib << 20,
-                            .commit = bench::strategy_named(arguments.commit)});
+  std::filesystem::remove_all(data_dir, error);
+  if (error) return make_error(ErrorCode::kIo, error.message()).at(data_dir);
+  return bench::write_crashed_logs({.data_dir = data_dir,
+                                    .logs = static_cast<int>(arguments.logs),
+                                    .saved_bytes = arguments.saved_mib << 20,
+                                    .tail_bytes = arguments.tail_kib << 10,
+                                    .batch_bytes = arguments.batch_bytes,
+                                    .segment_bytes = arguments.segment_mib << 20,
+                                    .commit = bench::strategy_named(arguments.commit)});
 }
 
-Status measure(const RecoverArguments& arguments, const std::string& root) {
+Status measure(const RecoverArguments& arguments, const std::string& data_dir) {
   // The store is never closed, so it must not start a journal in an existing directory.
   const std::string strategy =
       arguments.existing.empty() ? arguments.commit : bench::kPerLogStrategy;
@@ -97,10 +96,11 @@ Status measure(const RecoverArguments& arguments, const std::string& root) {
   for (std::int64_t round = 0; round < arguments.rounds; ++round) {
     // Opening replays and removes the journal, so each round needs a new one.
     const bool needs_logs = round == 0 || commit == CommitStrategy::kSharedJournal;
-    if (arguments.existing.empty() && needs_logs) ONCELOG_TRY(write_crashed_logs(arguments, root));
-    if (arguments.no_sidecar) ONCELOG_TRY(remove_sidecars(root));
-    if (arguments.cold) ONCELOG_TRY(bench::drop_cached(root));
-    ONCELOG_TRY_ASSIGN(const bench::Opened opened, bench::open_left_logs(root, commit));
+    if (arguments.existing.empty() && needs_logs)
+      ONCELOG_TRY(replace_crashed_logs(arguments, data_dir));
+    if (arguments.no_sidecar) ONCELOG_TRY(remove_sidecars(data_dir));
+    if (arguments.cold) ONCELOG_TRY(bench::drop_cached(data_dir));
+    ONCELOG_TRY_ASSIGN(const bench::OpenFigures opened, bench::open_crashed_logs(data_dir, commit));
     if (!arguments.json) print(opened);
     rounds.push_back(json_of(opened));
   }
@@ -110,7 +110,7 @@ Status measure(const RecoverArguments& arguments, const std::string& root) {
 }
 
 int run(const RecoverArguments& arguments) {
-  bench::allow_many_files();
+  bench::raise_open_file_limit();
   Status measured;
   if (arguments.existing.empty()) {
     const Result<TemporaryDirectory> scratch =

@@ -36,7 +36,7 @@ std::vector<Target> all_targets() {
   std::vector<Target> all;
   for (auto* area :
        {bench::append_targets, bench::journal_targets, bench::many_logs_targets,
-        bench::fetch_targets, bench::open_targets, bench::index_targets, bench::upkeep_targets,
+        bench::fetch_targets, bench::open_targets, bench::index_targets, bench::maintenance_targets,
         bench::slow_disk_targets, bench::cloud_disk_targets, bench::shard_targets}) {
     for (Target& target : area())
       all.push_back(std::move(target));

@@ -29,7 +29,7 @@ struct TxnArguments {
 
 /// The callback of one of the appends that `calls` waits for.
 AppendCallback expect(bench::PendingCalls& calls) {
-  return [done = calls.expect()](const Result<AppendResult>& answer) { done(answer.status()); };
+  return [done = calls.expect()](const Result<AppendResult>& result) { done(result.status()); };
 }
 
 /// A producer that runs one transaction after the other.
@@ -47,8 +47,7 @@ class TxnCaller {
       ready_.push_back(source_.next());
   }
 
-  /// All batches, then a marker into each log that has one: no log may say "committed" before every
-  /// batch is as durable as was asked.
+  /// Appends the markers only after all batches are acknowledged, as a coordinator does.
   Status run() {
     std::vector<bool> touched(logs_.size());
     bench::PendingCalls data;

@@ -1,6 +1,7 @@
 # The measuring tool. Its tests run each command for a moment and assert no times.
 if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_bench_tests unit
+    append_load_test.cc
     cold_work_test.cc
     command_test.cc
     device_usage_test.cc

@@ -1,4 +1,6 @@
 // The warm-up and the cold read of the many-log workload.
+#include "tools/bench/workloads/many_logs.h"
+
 #include <cstdint>
 #include <string>
 
@@ -7,7 +9,7 @@
 #include "tests/support/assert_ok.h"
 #include "tests/tools/run_program.h"
 #include "tools/bench/peers/baseline.h"
-#include "tools/bench/workloads/journal_load.h"
+#include "tools/bench/workloads/journal_progress.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
 #include "tools/common/text.h"
@@ -39,7 +41,7 @@ TEST(ManyLogs, NewJournalOfAutomaticSizeIsNotWarm) {
   const Result<TemporaryDirectory> directory = TemporaryDirectory::make("oncelog-test");
   ASSERT_OK(directory);
   StoreOptions options = journal_store_options(directory->path(), 1 << 20);
-  const Result<JournalLogs> logs = create_journal_logs(options, 1);
+  const Result<StoreLogs> logs = create_store_logs(options, 1);
   ASSERT_OK(logs);
   ASSERT_OK(fill_journal(*logs, options));
 

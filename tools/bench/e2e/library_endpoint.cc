@@ -10,7 +10,7 @@
 #include "oncelog/producer.h"
 
 #include "tools/bench/workloads/append_work.h"
-#include "tools/bench/workloads/left_logs.h"
+#include "tools/bench/workloads/crashed_logs.h"
 #include "tools/common/io_files.h"
 #include "tools/common/text.h"
 
@@ -125,7 +125,7 @@ class LibraryEndpoint final : public Endpoint {
 Result<std::unique_ptr<Endpoint>> open_library_endpoint(const std::string& parent,
                                                         CommitStrategy commit,
                                                         Durability durability) {
-  allow_many_files();
+  raise_open_file_limit();
   ONCELOG_TRY_ASSIGN(TemporaryDirectory directory,
                      TemporaryDirectory::make_in(parent, "oncelog-bench"));
   Backend backend;

@@ -9,7 +9,7 @@
 #include <thread>
 #include <utility>
 
-#include "tools/bench/workloads/left_logs.h"
+#include "tools/bench/workloads/crashed_logs.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/text.h"
 

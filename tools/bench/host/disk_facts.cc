@@ -1,4 +1,4 @@
-// Reading /proc and /sys, and drawing conclusions.
+// Reads /proc and /sys, and assesses flushes.
 #include "tools/bench/host/disk_facts.h"
 
 #include <sys/stat.h>
@@ -14,7 +14,7 @@
 namespace oncelog::tools::bench {
 namespace {
 
-/// No cache that has to be emptied is emptied faster: 200 GB/s.
+/// No device flushes its cache faster than 200 GB/s.
 constexpr double kUsPerMibMin = 5;
 
 std::string first_line_of(const std::string& path) {

@@ -1,4 +1,4 @@
-// What a disk says about itself, and what its flushes look like from outside.
+// The properties that a disk reports, and an assessment of its flush times.
 #pragma once
 
 #include <string>
@@ -6,7 +6,7 @@
 
 namespace oncelog::tools::bench {
 
-/// Texts are empty where the system does not say.
+/// Unknown properties are empty.
 struct DiskFacts {
   std::string file_system = {};  ///< "ext4"
   std::string options = {};      ///< of the mount
@@ -29,8 +29,7 @@ struct FlushFigures {
   double after_little_us = 0;
   double much_mib = 0;
 };
-/// What these say about whether flushed data survives a power cut, and what they cannot say. One
-/// sentence each, at least one.
+/// Returns at least one sentence about whether flushed data is likely to survive a power loss.
 std::vector<std::string> judge_flushes(const DiskFacts& facts, const FlushFigures& figures);
 
 }  // namespace oncelog::tools::bench

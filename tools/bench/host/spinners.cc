@@ -1,4 +1,4 @@
-// Processes that only compute.
+// Starts and stops CPU-bound processes.
 #include "tools/bench/host/spinners.h"
 
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-// Processes that only compute, as neighbours of what is measured.
+// CPU-bound processes that compete with a benchmark.
 #pragma once
 
 #include <sys/types.h>
@@ -13,7 +13,7 @@ namespace oncelog::tools::bench {
 /// They run while this object lives.
 class Spinners {
  public:
-  /// Starts `count` of them: oncelog-baseline, which must lie beside this program.
+  /// Starts `count` processes of oncelog-baseline.
   static Result<Spinners> start(int count);
   Spinners(const Spinners&) = delete;
   Spinners& operator=(const Spinners&) = delete;

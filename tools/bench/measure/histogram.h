@@ -9,7 +9,7 @@
 
 namespace oncelog::tools::bench {
 
-/// Counts values of 0 .. 2^40 ns (18 minutes; others are counted as the nearest of these) with an
+/// Counts values of 0 .. 2^40 ns (18 minutes; others are clamped to this range) with an
 /// error of at most 0.4 %. 66 KiB each.
 ///
 /// THREADS  one at a time: give each thread its own and merge them.
@@ -27,8 +27,9 @@ class Histogram {
   std::int64_t max() const { return max_; }
   double mean() const;
   double standard_deviation() const;
-  /// The value that the part `p` (0..1) of all values does not exceed.
+  /// The value that the fraction `p` (0..1) of all values does not exceed.
   std::int64_t quantile(double p) const;
+  double quantile_us(double p) const { return static_cast<double>(quantile(p)) / 1000; }
 
   struct Point {
     double part = 0;            ///< 0..1, of all values

@@ -1,4 +1,4 @@
-// Running loads: the schedule, blocking callers, and operations in flight.
+// The schedule of a load, and its three kinds of caller: threads, callbacks and an event loop.
 #include "tools/bench/measure/load.h"
 
 #include <sys/prctl.h>
@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <condition_variable>
 #include <ctime>
+#include <mutex>
+#include <numeric>
 #include <thread>
 #include <utility>
 
@@ -33,23 +35,23 @@ class RealClock final : public LoadClock {
   }
 };
 
-/// Operations in flight: which slots are free to begin the next one.
+/// The indexes of the operations that are not in flight.
 class Slots {
  public:
   explicit Slots(std::size_t count) {
     for (std::size_t i = 0; i < count; ++i)
       free_.push_back(i);
   }
-  /// All that are free, once there are `count`.
+  /// Waits until `count` slots are free, and takes all free ones.
   std::vector<std::size_t> take(std::size_t count) {
     std::unique_lock lock(mutex_);
     wanted_ = count;
     enough_.wait(lock, [&] { return free_.size() >= wanted_; });
     return std::exchange(free_, {});
   }
-  /// Runs `then` alone, and frees the slot.
+  /// Runs `then` under the lock, and frees the slot.
   template <class Function>
-  void give_back(std::size_t slot, const Function& then) {
+  void release(std::size_t slot, const Function& then) {
     const std::lock_guard lock(mutex_);
     then();
     free_.push_back(slot);
@@ -82,9 +84,9 @@ bool LoadResult::overloaded() const {
   constexpr double kInFlightAllowance = 2;
   const auto offered = static_cast<double>(rate);
   const double seconds = static_cast<double>(run_ms) / 1000;
-  const double behind = std::max((offered - per_second()) * seconds, static_cast<double>(unbegun));
+  const double backlog = std::max((offered - per_second()) * seconds, static_cast<double>(unbegun));
   const double held_back = offered * static_cast<double>(grouping_ms) / 1000;
-  return rate > 0 && behind - held_back > std::max(0.05 * offered * seconds, kInFlightAllowance);
+  return rate > 0 && backlog - held_back > std::max(0.05 * offered * seconds, kInFlightAllowance);
 }
 
 void LoadResult::merge(const LoadResult& other) {
@@ -118,6 +120,12 @@ std::optional<std::int64_t> Load::next() {
   if (now >= due) return due;
   clock_.sleep_until(due);
   return clock_.now_ns();
+}
+
+bool Load::must_wait() {
+  if (times_.rate == 0 || stopped_) return false;
+  const std::int64_t due = next_due_ns();
+  return due < end_ns_ && clock_.now_ns() < due;
 }
 
 void Load::count_unbegun(LoadResult& into) {
@@ -177,27 +185,81 @@ LoadResult run_blocking(Load& load, const std::vector<BlockingOperation>& caller
 
 namespace {
 
-/// Its end is written down, and ends the load when it is a failure.
+/// Records a completed operation, or stops the load if it failed.
+void complete_operation(Load& load, LoadResult& result, std::int64_t due_ns, Status status) {
+  if (status.ok()) {
+    load.record(result, due_ns);
+    return;
+  }
+  if (result.status.ok()) result.status = std::move(status);
+  load.stop();
+}
+
 void begin_async(Load& load, const AsyncOperation& operation, std::int64_t due_ns, Slots& slots,
                  std::size_t slot, LoadResult& result) {
   operation.start([&load, &slots, &result, slot, due_ns](Status status) {
-    slots.give_back(slot, [&] {
-      if (status.ok()) {
-        load.record(result, due_ns);
-        return;
-      }
-      if (result.status.ok()) result.status = std::move(status);
-      load.stop();
-    });
+    slots.release(slot, [&] { complete_operation(load, result, due_ns, std::move(status)); });
   });
 }
+
+class PolledLoad {
+ public:
+  PolledLoad(Load& load, const std::vector<AsyncOperation>& operations)
+      : load_(load),
+        operations_(operations),
+        result_(load.empty_result()),
+        due_ns_(operations.size()),
+        idle_(operations.size()) {
+    std::iota(idle_.begin(), idle_.end(), std::size_t{0});
+  }
+
+  LoadResult run(const std::function<void(std::int64_t)>& poll) {
+    constexpr std::int64_t kSchedulePollNs = 20'000;
+    for (start_due(); !ended_ || idle_.size() < operations_.size(); start_due())
+      poll(ended_ || idle_.empty() ? -1 : kSchedulePollNs);
+    load_.count_unbegun(result_);
+    return std::move(result_);
+  }
+
+ private:
+  void start_due() {
+    if (starting_) return;  // an operation completed within its `start`
+    starting_ = true;
+    while (!ended_ && !idle_.empty() && !load_.must_wait())
+      start_next();
+    starting_ = false;
+  }
+
+  void start_next() {
+    const std::size_t slot = idle_.back();
+    operations_[slot].prepare();
+    const std::optional<std::int64_t> due = load_.next();
+    ended_ = !due;
+    if (!due) return;
+    idle_.pop_back();
+    due_ns_[slot] = *due;
+    operations_[slot].start([this, slot](Status status) {
+      complete_operation(load_, result_, due_ns_[slot], std::move(status));
+      idle_.push_back(slot);
+      start_due();
+    });
+  }
+
+  Load& load_;
+  const std::vector<AsyncOperation>& operations_;
+  LoadResult result_;
+  std::vector<std::int64_t> due_ns_;  // by slot
+  std::vector<std::size_t> idle_;
+  bool starting_ = false;
+  bool ended_ = false;
+};
 
 }  // namespace
 
 LoadResult run_async(Load& load, const std::vector<AsyncOperation>& operations) {
   LoadResult result = load.empty_result();
   Slots slots(operations.size());
-  std::size_t idle = 0;  // taken and not begun, because the load has ended
+  std::size_t idle = 0;  // taken but not started, because the load has ended
   while (idle == 0) {
     for (const std::size_t slot : slots.take(1)) {
       if (idle == 0) operations[slot].prepare();
@@ -212,6 +274,30 @@ LoadResult run_async(Load& load, const std::vector<AsyncOperation>& operations) 
   slots.take(operations.size() - idle);
   load.count_unbegun(result);
   return result;
+}
+
+LoadResult run_polled(Load& load, const std::vector<AsyncOperation>& operations,
+                      const std::function<void(std::int64_t timeout_ns)>& poll) {
+  return PolledLoad(load, operations).run(poll);
+}
+
+Result<LoadResult> measure_load(LoadTimes times, const std::function<LoadResult(Load&)>& run) {
+  for (;; times.run_ms *= 2) {
+    const std::clock_t cpu_before = std::clock();
+    Load load(real_clock(), times);
+    LoadResult result = run(load);
+    ONCELOG_TRY(result.status);
+    result.cpu_ms = static_cast<double>(std::clock() - cpu_before) * 1000 / CLOCKS_PER_SEC;
+    if (result.per_second() > 0) return result;
+  }
+}
+
+Result<LoadResult> measure_calls(std::int64_t run_ms, const std::function<Status()>& operation) {
+  return measure_load({.run_ms = run_ms}, [&operation](Load& load) {
+    LoadResult result = load.empty_result();
+    run_caller(load, {[] {}, operation}, result);
+    return result;
+  });
 }
 
 }  // namespace oncelog::tools::bench

@@ -1,17 +1,14 @@
-// Loads: when operations begin, and how long each took.
+// The load generator of all benchmarks: schedules operations and records their latency.
 //
-// Closed loop: a caller begins its next operation when the last one has ended. Open loop: operation
-// i is due at i / rate, whatever became of those before it, and its time counts from then. So a
-// stall is felt by every operation that it held up, and not by one (coordinated omission). But a
-// caller that had nothing to do and was woken too late begins late: that is the machine's doing,
-// and on a virtual one the largest part of the 99th percentile.
+// In a closed loop, a caller starts its next operation when the previous one completes. In an open
+// loop, operation i is due at i / rate and its latency counts from then, so a stall shows in every
+// operation that it delays (no coordinated omission). The exception is an idle caller that the
+// kernel wakes late: on a virtual machine that delay would dominate the p99, so it does not count.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <memory>
-#include <mutex>
 #include <optional>
 #include <vector>
 
@@ -22,7 +19,7 @@
 
 namespace oncelog::tools::bench {
 
-/// Time as a load sees it; a test moves one by hand.
+/// The clock of a load, which tests replace.
 class LoadClock {
  public:
   LoadClock() = default;
@@ -39,11 +36,10 @@ LoadClock& real_clock();
 struct LoadTimes {
   std::int64_t rate = 0;  ///< operations per second that are due; 0: closed loop
   std::int64_t warm_up_ms = 0;
-  std::int64_t run_ms = 1000;  ///< > 0: what is measured, after the warm-up
+  std::int64_t run_ms = 1000;  ///< > 0: the measured time, after the warm-up
 };
 
-/// What the operations of one load took. Counts those that were due between the end of the warm-up
-/// and the end of the load.
+/// Covers the operations that were due between the end of the warm-up and the end of the load.
 struct LoadResult {
   static constexpr std::int64_t kSliceMs = 100;
 
@@ -56,10 +52,11 @@ struct LoadResult {
   std::int64_t rate = 0;  ///< as in LoadTimes
   /// How long operations are held back on purpose, to complete as a group.
   std::int64_t grouping_ms = 0;
-  /// Operations that were due and never began, because the load could not keep up. `latency` has
-  /// them with the time that they had waited at the end: they would have taken longer.
+  /// Operations that were due but never started, because of overload. `latency` includes their
+  /// wait until the end of the load, which is a lower bound.
   std::uint64_t unbegun = 0;
-  /// The first that failed; the load ends with it.
+  double cpu_ms = 0;  ///< of the whole process; only `measure_load` sets it
+  /// The first error, which ends the load.
   Status status;
 
   /// Operations per second that ended within the measured time.
@@ -69,7 +66,7 @@ struct LoadResult {
   void merge(const LoadResult& other);
 };
 
-/// The schedule that all callers of a load share, and the place where they write down their times.
+/// The schedule that all callers of a load share.
 ///
 /// THREADS  `next` from any thread; each thread records into a LoadResult of its own.
 class Load {
@@ -77,9 +74,11 @@ class Load {
   /// The load begins now.
   Load(LoadClock& clock, const LoadTimes& times);
 
-  /// From when the next operation's time counts; nothing once the load has ended. Closed loop: now.
-  /// Open loop: when it was due, if that has passed; else sleeps until then, and it is now again.
+  /// The start time of the next operation, or nothing once the load has ended. In an open loop,
+  /// this is its scheduled time if that has passed; otherwise the call sleeps until then.
   std::optional<std::int64_t> next();
+  /// Whether `next` would sleep.
+  bool must_wait();
   /// The scheduled time of the next operation. REQUIRES: an open loop.
   std::int64_t next_due_ns() const { return due_ns(next_index_); }
   /// An operation that was due at `due_ns` has ended now.
@@ -111,9 +110,9 @@ struct BlockingOperation {
   std::function<void()> prepare;
   std::function<Status()> run;
 };
-/// Runs one thread for each operation until the load ends; returns what all took together.
+/// Runs one thread for each operation until the load ends; returns the merged result.
 LoadResult run_blocking(Load& load, const std::vector<BlockingOperation>& callers);
-/// One of these callers, on the calling thread.
+/// Runs one caller on the calling thread.
 void run_caller(Load& load, const BlockingOperation& operation, LoadResult& result);
 
 /// An operation that calls `done` when it has ended, from any thread, also before `start` returns.
@@ -121,8 +120,17 @@ struct AsyncOperation {
   std::function<void()> prepare;
   std::function<void(std::function<void(Status)> done)> start;
 };
-/// Keeps all operations in flight, each begun again by the calling thread when it has ended, until
-/// the load ends.
+/// Keeps all operations in flight until the load ends. The calling thread restarts each one.
 LoadResult run_async(Load& load, const std::vector<AsyncOperation>& operations);
+/// The same for an event loop, whose operations complete on the calling thread. `poll` runs their
+/// callbacks, which start the next operations. A negative timeout means none.
+LoadResult run_polled(Load& load, const std::vector<AsyncOperation>& operations,
+                      const std::function<void(std::int64_t timeout_ns)>& poll);
+
+/// Runs a load on the real clock, and returns its result or its error. A run in which no operation
+/// completed is repeated for twice as long, so the rate is never 0. REQUIRES: no warm-up time.
+Result<LoadResult> measure_load(LoadTimes times, const std::function<LoadResult(Load&)>& run);
+/// `measure_load` with a closed loop of `operation` on the calling thread.
+Result<LoadResult> measure_calls(std::int64_t run_ms, const std::function<Status()>& operation);
 
 }  // namespace oncelog::tools::bench

@@ -1,4 +1,4 @@
-// Waits for calls that answer by callback.
+// Waits for calls that complete through a callback.
 #pragma once
 
 #include <condition_variable>
@@ -13,17 +13,17 @@ namespace oncelog::tools::bench {
 /// THREADS  `expect` and `wait`: one; the callbacks: any. LIFETIME  outlives the callbacks.
 class PendingCalls {
  public:
-  /// One more call: its callback.
+  /// Returns the callback for one more call.
   std::function<void(const Status&)> expect() {
     const std::lock_guard lock(mutex_);
     ++missing_;
     return [this](const Status& status) {
-      const std::lock_guard answered(mutex_);
+      const std::lock_guard completed(mutex_);
       if (status_.ok()) status_ = status;
       if (--missing_ == 0) none_missing_.notify_one();
     };
   }
-  /// Returns when all are answered: the first error, if there was one.
+  /// Waits for all callbacks, and returns the first error.
   Status wait() {
     std::unique_lock lock(mutex_);
     none_missing_.wait(lock, [&] { return missing_ == 0; });

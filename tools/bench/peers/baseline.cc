@@ -1,4 +1,4 @@
-// Starting the bare-I/O programs and reading their answer.
+// Starts the bare-I/O programs and parses their output.
 #include "tools/bench/peers/baseline.h"
 
 #include <sys/wait.h>
@@ -18,19 +18,19 @@
 namespace oncelog::tools::bench {
 namespace {
 
-constexpr std::size_t kAnswerBytesMax = 1 << 20;
+constexpr std::size_t kOutputBytesMax = 1 << 20;
 
-/// All that can be read until the other side closes.
+/// Reads until end of file.
 std::string read_all(int from) {
-  std::string answer;
+  std::string output;
   std::array<char, 4096> chunk{};
-  while (answer.size() < kAnswerBytesMax) {
+  while (output.size() < kOutputBytesMax) {
     const ::ssize_t count = ::read(from, chunk.data(), chunk.size());
     if (count < 0 && errno == EINTR) continue;
     if (count <= 0) break;
-    answer.append(chunk.data(), static_cast<std::size_t>(count));
+    output.append(chunk.data(), static_cast<std::size_t>(count));
   }
-  return answer;
+  return output;
 }
 
 std::string last_line(std::string text) {
@@ -58,17 +58,17 @@ Result<Json> run_program(std::string_view program, const std::vector<std::string
     return kExecFailedExitCode;
   });
   if (!child.ok()) return Error(child.error()).at(path);
-  const std::string answer = read_all(child->read_end);
+  const std::string output = read_all(child->read_end);
   ::close(child->read_end);
   const int status = wait_for_child(child->pid);
   if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-    return make_error(ErrorCode::kIo, "failed: " + last_line(answer)).at(path);
+    return make_error(ErrorCode::kIo, "failed: " + last_line(output)).at(path);
   }
-  return parse_json(last_line(answer));
+  return parse_json(last_line(output));
 }
 
-double number_in(const Json& answer, std::string_view figure) {
-  return answer[figure].visit([](const auto& held) -> double {
+double number_in(const Json& output, std::string_view figure) {
+  return output[figure].visit([](const auto& held) -> double {
     using Held = std::decay_t<decltype(held)>;
     if constexpr (std::is_same_v<Held, double> || std::is_same_v<Held, std::int64_t>) {
       return static_cast<double>(held);
@@ -77,9 +77,16 @@ double number_in(const Json& answer, std::string_view figure) {
   });
 }
 
+RunFigures figures_in(const Json& output) {
+  return {number_in(output, "per_second"),       number_in(output, "p50_us"),
+          number_in(output, "p99_us"),           number_in(output, "cpu_us"),
+          number_in(output, "read_ms"),          number_in(output, "read_bytes"),
+          number_in(output, "read_device_bytes")};
+}
+
 Result<double> run_baseline(const std::vector<std::string>& arguments, std::string_view figure) {
-  ONCELOG_TRY_ASSIGN(const Json answer, run_program(kBaselineProgram, arguments));
-  if (answer.find(figure) != nullptr) return number_in(answer, figure);
+  ONCELOG_TRY_ASSIGN(const Json output, run_program(kBaselineProgram, arguments));
+  if (output.find(figure) != nullptr) return number_in(output, figure);
   return make_error(ErrorCode::kInvalidArgument,
                     "the output of oncelog-baseline has no field " + std::string(figure));
 }

@@ -7,6 +7,7 @@
 
 #include "oncelog/result.h"
 
+#include "tools/bench/measure/run_figures.h"
 #include "tools/common/json.h"
 
 namespace oncelog::tools::bench {
@@ -17,10 +18,11 @@ inline constexpr std::string_view kBaselineProgram = "oncelog-baseline";
 /// object that is the last line it printed. kNotFound when it is missing, kIo when it fails.
 Result<Json> run_program(std::string_view program, const std::vector<std::string>& arguments);
 
-/// A number among the members of an answer; 0 when there is none of that name.
-double number_in(const Json& answer, std::string_view figure);
+/// The member `figure` of a program's output, or 0 if it is missing.
+double number_in(const Json& output, std::string_view figure);
+RunFigures figures_in(const Json& output);
 
-/// The same for oncelog-baseline, and one number of its answer.
+/// Runs oncelog-baseline and returns one figure of its output.
 Result<double> run_baseline(const std::vector<std::string>& arguments, std::string_view figure);
 
 }  // namespace oncelog::tools::bench

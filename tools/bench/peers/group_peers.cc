@@ -34,21 +34,17 @@ std::vector<std::string> with_engine_options(std::vector<std::string> words,
   return words;
 }
 
-Result<AppendFigures> run_group_peer(std::string_view program, std::vector<std::string> words,
-                                     const std::string& parent, const ManyLogsWork& work) {
+Result<RunFigures> run_group_peer(std::string_view program, std::vector<std::string> words,
+                                  const std::string& parent, const ManyLogsWork& work) {
   ONCELOG_TRY_ASSIGN(const TemporaryDirectory own, TemporaryDirectory::make_in(parent, "peer"));
-  ONCELOG_TRY(settle_file_system(own.path()));
+  ONCELOG_TRY(sync_file_system(own.path()));
   words.insert(words.end(),
                {"--dir", own.path(), "--logs", std::to_string(work.logs), "--group",
                 std::to_string(work.in_flight), "--bytes", std::to_string(work.batch_bytes()),
                 "--journal-mib", std::to_string(peer_journal_mib(work)), "--ms",
                 std::to_string(work.run_ms)});
   ONCELOG_TRY_ASSIGN(const Json output, run_program(program, words));
-  const AppendFigures figures{
-      number_in(output, "per_second"),       number_in(output, "p50_us"),
-      number_in(output, "p99_us"),           number_in(output, "cpu_us"),
-      number_in(output, "read_ms"),          number_in(output, "read_bytes"),
-      number_in(output, "read_device_bytes")};
+  const RunFigures figures = figures_in(output);
   if (figures.per_second > 0) return figures;
   return make_error(ErrorCode::kIo, text("the output of {} has no positive per_second", program));
 }
@@ -60,26 +56,26 @@ bool is_executable_file(const std::string& path) {
 
 }  // namespace
 
-Result<AppendFigures> run_journal_limit(const std::string& parent, const ManyLogsWork& work) {
+Result<RunFigures> run_journal_limit(const std::string& parent, const ManyLogsWork& work) {
   return run_group_peer(kBaselineProgram, {"journal-limit", "--rate", std::to_string(work.rate)},
                         parent, work);
 }
 
-Result<AppendFigures> run_two_copy(const std::string& parent, const ManyLogsWork& work) {
+Result<RunFigures> run_two_copy(const std::string& parent, const ManyLogsWork& work) {
   return run_group_peer(kBaselineProgram, {"two-copy"}, parent, work);
 }
 
-Result<AppendFigures> run_rocksdb_groups(const std::string& parent, const ManyLogsWork& work) {
+Result<RunFigures> run_rocksdb_groups(const std::string& parent, const ManyLogsWork& work) {
   ONCELOG_TRY(check_peer(kRocksDb));
   return run_group_peer(kPeersProgram, with_engine_options({"rocksdb-groups"}, work), parent, work);
 }
 
-Result<AppendFigures> run_raft_engine(const std::string& program, const std::string& parent,
-                                      const ManyLogsWork& work) {
+Result<RunFigures> run_raft_engine(const std::string& program, const std::string& parent,
+                                   const ManyLogsWork& work) {
   // Prefill enough files for a run at the disk's limit, with a margin.
   ManyLogsWork probe = work;
   probe.run_ms = std::min<std::int64_t>(work.run_ms, 100);
-  ONCELOG_TRY_ASSIGN(const AppendFigures limit, run_journal_limit(parent, probe));
+  ONCELOG_TRY_ASSIGN(const RunFigures limit, run_journal_limit(parent, probe));
   const double run_bytes =
       limit.per_second * static_cast<double>(work.batch_bytes() * work.run_ms) / 1000;
   const std::int64_t prefill_mib = (static_cast<std::int64_t>(run_bytes * 1.25) >> 20) +

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <future>
 #include <limits>
 #include <memory>
@@ -18,29 +17,19 @@
 #include "storage/io/unique_fd.h"
 #include "tools/bench/host/slow_disk.h"
 #include "tools/bench/measure/load.h"
-#include "tools/bench/workloads/append_loop.h"
-#include "tools/bench/workloads/append_work.h"
-#include "tools/bench/workloads/journal_load.h"
-#include "tools/bench/workloads/left_logs.h"
+#include "tools/bench/workloads/append_load.h"
+#include "tools/bench/workloads/crashed_logs.h"
+#include "tools/bench/workloads/journal_progress.h"
+#include "tools/bench/workloads/many_logs.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
 namespace {
 
-Buffer batch_with_value(std::int64_t bytes) {
-  return BatchSource({.record_bytes = bytes}, 0).next().bytes;
-}
-
 void poll_store_for(Store& store, std::int64_t ms) {
   const std::int64_t end_ns = real_clock().now_ns() + ms * 1'000'000;
   while (real_clock().now_ns() < end_ns)
     store.poll(1'000'000);
-}
-
-Status sync_file_system_of(const std::string& directory) {
-  const UniqueFd file(::open(directory.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file.valid() || ::syncfs(file.get()) != 0) return os_error(errno, "cannot sync", directory);
-  return {};
 }
 
 /// The p99 of overwriting and syncing one block, which shows the noise of the machine and model.
@@ -53,11 +42,8 @@ Result<double> plain_write_p99_us(const std::string& path, std::int64_t ms) {
     return os_error(errno, "cannot write", path);
   };
   ONCELOG_TRY(write());  // allocates the block
-  Load load(real_clock(), {.run_ms = ms});
-  LoadResult result = load.empty_result();
-  run_caller(load, {[] {}, write}, result);
-  ONCELOG_TRY(result.status);
-  return static_cast<double>(result.latency.quantile(0.99)) / 1000;
+  ONCELOG_TRY_ASSIGN(const LoadResult result, measure_calls(ms, write));
+  return result.latency.quantile_us(0.99);
 }
 
 /// Samples the device's counters during the next `ms`.
@@ -142,7 +128,7 @@ class CloudDiskRound {
   }
 
   Status create_logs() {
-    allow_many_files();
+    raise_open_file_limit();
     ONCELOG_TRY_ASSIGN(store_, Store::open(store_options_));
     std::vector<NewLog> wanted;
     wanted.reserve(static_cast<std::size_t>(work_.logs));
@@ -159,36 +145,43 @@ class CloudDiskRound {
   /// Lets the journal and the reserve reach their size, and leaves nothing to be written back.
   Status reach_steady_state() {
     if (work_.rate > 0 && options_.commit == CommitStrategy::kSharedJournal) {
-      AppendLoop filler(*store_, logs_, batch_with_value(16'000));
+      const StoreLogs target{store_, logs_};
+      AppendLoad filler(target, {.record_bytes = 16'000, .log_choice = LogChoice::kRandom},
+                        {.in_flight = 32, .polls_store = true});
       const std::uint64_t before = store_->metrics().appended_bytes;
-      while (std::cmp_less(store_->metrics().appended_bytes - before, prefill_bytes()))
-        ONCELOG_TRY(filler.run(32, std::chrono::milliseconds(options_.size(10, 0))));
-      ONCELOG_TRY(filler.drain());
+      ONCELOG_TRY(filler.run_until(options_.size(10, 1), [&] {
+        return std::cmp_greater_equal(store_->metrics().appended_bytes - before, prefill_bytes());
+      }));
     }
     poll_store_for(*store_, options_.size(3000, 0));
     for (const std::shared_ptr<Log>& log : cold_.logs)
       ONCELOG_TRY(drop_cached(log->directory()));
-    return sync_file_system_of(disk_->directory());
+    return sync_file_system(disk_->directory());
   }
 
-  Status append_for(AppendLoop& loop, std::int64_t ms) {
-    if (work_.rate > 0 && ms > 0)
-      return loop.run_at_rate(work_.rate, std::chrono::milliseconds(ms)).status();
-    poll_store_for(*store_, ms);
-    return {};
+  /// Returns the latencies. Without a rate, only polls the store.
+  Result<Histogram> append_for(AppendLoad& appends, std::int64_t ms) {
+    if (work_.rate == 0 || ms == 0) {
+      poll_store_for(*store_, ms);
+      return Histogram();
+    }
+    ONCELOG_TRY_ASSIGN(LoadResult result, appends.measure({.rate = work_.rate, .run_ms = ms}));
+    return std::move(result.latency);
   }
 
   Result<CloudDiskRun> measure() {
     const std::string directory = disk_->directory();
-    AppendLoop loop(*store_, logs_, batch_with_value(1024));
-    ONCELOG_TRY(append_for(loop, work_.warm_up_ms));
+    const StoreLogs target{store_, logs_};
+    AppendLoad appends(target, {.log_choice = LogChoice::kRandom},
+                       {.in_flight = kOpenLoopInFlightMax, .polls_store = true});
+    ONCELOG_TRY(append_for(appends, work_.warm_up_ms).status());
     const DeviceUsage before = DeviceUsage::read(*store_, directory);
     auto reads = std::async(std::launch::async,
                             [&] { return least_read_mb_per_second(directory, work_.run_ms); });
     begin_ns_ = real_clock().now_ns();
-    ONCELOG_TRY(append_for(loop, work_.run_ms));
+    ONCELOG_TRY_ASSIGN(Histogram latency, append_for(appends, work_.run_ms));
     end_ns_ = real_clock().now_ns();
-    CloudDiskRun result{loop.latency(), DeviceUsage::read(*store_, directory).since(before)};
+    CloudDiskRun result{std::move(latency), DeviceUsage::read(*store_, directory).since(before)};
     ONCELOG_TRY_ASSIGN(result.least_read_mb_per_second, reads.get());
     return result;
   }

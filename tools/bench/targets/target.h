@@ -1,11 +1,8 @@
-// The performance targets that `oncelog bench targets` checks: what is measured, against what, and
-// the limit. One file of targets per area, each with its own loads.
+// The performance targets of `oncelog bench targets`, in one file per area.
 //
-// A figure counts as a ratio of medians: ours and the baseline run in turns in one call, so that a
-// machine whose speed drifts does so for both.
+// Most targets limit a ratio of medians, from interleaved runs of oncelog and a baseline.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -16,6 +13,7 @@
 
 #include "tools/bench/host/slow_disk.h"
 #include "tools/bench/measure/commit_option.h"
+#include "tools/bench/measure/rounds.h"
 #include "tools/common/json.h"
 
 namespace oncelog::tools::bench {
@@ -32,18 +30,16 @@ struct TargetOptions {
 
   std::int64_t size(std::int64_t full, std::int64_t tiny) const { return smoke ? tiny : full; }
   /// The duration of one timed run. Every run completes at least one operation.
-  std::chrono::milliseconds run_time() const { return std::chrono::milliseconds(size(1000, 20)); }
-  /// The same, as the value of a baseline's `--ms`.
-  std::string run_ms() const { return std::to_string(run_time().count()); }
+  std::int64_t run_ms() const { return size(1000, 20); }
 };
 
-/// One target's outcome. `value` is what the limit bounds: usually ours / baseline.
+/// One target's outcome. The limit applies to `value`, which is usually ours / baseline.
 struct Outcome {
   double ours = 0;      ///< median, in `unit`
   double baseline = 0;  ///< median, in `unit`; 0 when there is none
   double value = 0;
   std::string unit;   ///< "us", "MB/s", "appends/s", "bytes", ...
-  std::string notes;  ///< what else a reader should know; may be empty
+  std::string notes;  ///< may be empty
   bool valid = true;  ///< if false, the target is missed whatever the value; `notes` says why
   Json details = {};  ///< the figures of `notes` for scripts; may be null
 };
@@ -52,7 +48,7 @@ struct Target {
   enum class Bound : std::uint8_t { kAtMost, kAtLeast };
   std::string id;    ///< "P1"
   std::string name;  ///< "append-latency"
-  std::string work;  ///< one line: what runs, against what
+  std::string work;  ///< one line about the workload and the baseline
   Bound bound = Bound::kAtMost;
   double limit = 0;
   std::function<Result<Outcome>(const TargetOptions&)> measure;
@@ -68,10 +64,7 @@ struct Target {
   }
 };
 
-double median(std::vector<double> values);
-
-/// Runs `ours` and `baseline` in turns, `rounds` times each, the first of them changing; medians
-/// and their ratio. Each returns one figure in `unit`.
+/// Interleaves `ours` and `baseline`, which each return one figure in `unit`.
 Result<Outcome> measure_pairs(int rounds, std::string unit,
                               const std::function<Result<double>()>& ours,
                               const std::function<Result<double>()>& baseline);
@@ -87,7 +80,7 @@ std::vector<Target> many_logs_targets();
 std::vector<Target> fetch_targets();
 std::vector<Target> open_targets();
 std::vector<Target> index_targets();
-std::vector<Target> upkeep_targets();
+std::vector<Target> maintenance_targets();
 std::vector<Target> slow_disk_targets();
 std::vector<Target> cloud_disk_targets();
 std::vector<Target> shard_targets();

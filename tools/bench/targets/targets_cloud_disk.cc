@@ -54,14 +54,10 @@ CloudDiskWork adapt_to_disk(CloudDiskWork work, const TargetOptions& options) {
   return work;
 }
 
-double append_quantile_us(const CloudDiskRun& run, double part) {
-  return static_cast<double>(run.latency.quantile(part)) / 1000;
-}
-
 void add_append_notes(Outcome& outcome, const CloudDiskWork& work, const CloudDiskRun& run) {
   outcome.notes += text("; {} appends/s: p50 {:.0f}, p90 {:.0f}, p99 {:.0f}, max {:.0f} us",
-                        work.rate, append_quantile_us(run, 0.5), append_quantile_us(run, 0.9),
-                        append_quantile_us(run, 0.99), append_quantile_us(run, 1));
+                        work.rate, run.latency.quantile_us(0.5), run.latency.quantile_us(0.9),
+                        run.latency.quantile_us(0.99), run.latency.quantile_us(1));
   outcome.notes += text("; plain write p99 {:.0f} us", run.plain_write_p99_us);
   if (run.plain_write_p99_us > kPlainWriteRatioMax * outcome.baseline)
     outcome.notes += " (WARNING: the machine is too noisy)";
@@ -95,7 +91,7 @@ Result<Outcome> measure_cloud_round(const TargetOptions& options, const CloudDis
     outcome.baseline = static_cast<double>(limits.mb_per_second);
   } else {
     outcome.unit = "us";
-    outcome.ours = append_quantile_us(run, figure == CloudFigure::kP90 ? 0.9 : 0.99);
+    outcome.ours = run.latency.quantile_us(figure == CloudFigure::kP90 ? 0.9 : 0.99);
     outcome.baseline = limits.access_us();
   }
   outcome.value = outcome.ours / outcome.baseline;

@@ -12,9 +12,8 @@
 
 #include "tools/bench/peers/baseline.h"
 #include "tools/bench/targets/target.h"
-#include "tools/bench/workloads/append_loop.h"
-#include "tools/bench/workloads/append_work.h"
-#include "tools/bench/workloads/fetch_load.h"
+#include "tools/bench/workloads/append_load.h"
+#include "tools/bench/workloads/fill_log.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
@@ -28,20 +27,20 @@ double seconds_since(ReadClock::time_point begin) {
   return std::chrono::duration<double>(ReadClock::now() - begin).count();
 }
 
-/// A log that acknowledges when written, in one segment.
-struct HotLog {
+/// An unsynced log of one segment.
+struct CachedLog {
   std::shared_ptr<Store> store;
   std::shared_ptr<Log> log;
   std::string first_file() const { return log->directory() + "/00000000000000000000.log"; }
 };
 
-Result<HotLog> open_hot_log(const TargetOptions& target, const std::string& name) {
+Result<CachedLog> open_cached_log(const TargetOptions& target) {
   LogOptions options;
   options.durability = Durability::kWritten;
   options.segment_bytes = 2000 * kReadMiB;
   options.retention_ms = -1;
-  HotLog opened;
-  ONCELOG_TRY_ASSIGN(opened.store, Store::open({.data_dirs = {target.directory + '/' + name},
+  CachedLog opened;
+  ONCELOG_TRY_ASSIGN(opened.store, Store::open({.data_dirs = {target.directory + "/data"},
                                                 .commit = target.commit}));
   ONCELOG_TRY_ASSIGN(opened.log, opened.store->open_log({.topic = "t", .partition = 0}, options));
   return opened;
@@ -53,8 +52,8 @@ double cpu_seconds() {
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
 }
 
-/// Reads a whole log as a consumer would, in pages of the usual size. Megabytes per second of
-/// processor time: a read from the cache waits for nothing else, and others compute here, too.
+/// Reads a whole log as a consumer would, in pages of the default size. Returns MB per second of
+/// CPU time, which other processes do not affect.
 Result<double> read_whole_log(const Log& log, FetchBuffer& buffer) {
   FetchRequest request;
   request.isolation = Isolation::kReadCommitted;
@@ -70,8 +69,8 @@ Result<double> read_whole_log(const Log& log, FetchBuffer& buffer) {
   return static_cast<double>(bytes) / 1e6 / (cpu_seconds() - begin);
 }
 
-Result<Outcome> measure_p6(const TargetOptions& options) {
-  ONCELOG_TRY_ASSIGN(const HotLog opened, open_hot_log(options, "p6"));
+Result<Outcome> measure_fetch_throughput(const TargetOptions& options) {
+  ONCELOG_TRY_ASSIGN(const CachedLog opened, open_cached_log(options));
   ONCELOG_TRY(
       fill_log(*opened.log,
                {.bytes = options.size(1024, 4) * kReadMiB, .records = 10, .value_bytes = 1024}));
@@ -94,20 +93,21 @@ Result<double> fetch_durable_log(const TargetOptions& options, CommitStrategy co
   ONCELOG_TRY_ASSIGN(const TemporaryDirectory own,
                      TemporaryDirectory::make_in(options.directory, "run"));
   ONCELOG_TRY_ASSIGN(
-      const auto store,
-      Store::open({.data_dirs = {own.path()}, .driver = Driver::kCaller, .commit = commit}));
-  ONCELOG_TRY_ASSIGN(const auto log, store->open_log({"t", 0}, {}));
-  AppendLoop loop(*store, {log}, BatchSource({}, 0).next().bytes);
-  while (log->offsets().log_end < options.size(32'768, 64))
-    ONCELOG_TRY(loop.run(32, std::chrono::milliseconds(1)).status());
-  ONCELOG_TRY(loop.drain());
+      const StoreLogs one,
+      create_store_logs({.data_dirs = {own.path()}, .driver = Driver::kCaller, .commit = commit},
+                        1));
+  const Log& log = *one.logs.front();
+  AppendLoad appends(one, {}, {.in_flight = 32, .polls_store = true});
+  ONCELOG_TRY(
+      appends.run_until(1, [&] { return log.offsets().log_end >= options.size(32'768, 64); }));
   FetchBuffer buffer;
   std::vector<double> rates;
-  for (const auto end = ReadClock::now() + options.run_time() / 2;
-       rates.empty() || ReadClock::now() < end;) {
-    ONCELOG_TRY_ASSIGN(const double rate, read_whole_log(*log, buffer));
+  const auto read = [&]() -> Status {
+    ONCELOG_TRY_ASSIGN(const double rate, read_whole_log(log, buffer));
     rates.push_back(rate);
-  }
+    return {};
+  };
+  ONCELOG_TRY(measure_calls(options.run_ms() / 2, read).status());
   return median(std::move(rates));
 }
 
@@ -117,7 +117,7 @@ Result<Outcome> measure_fetch_by_strategy(const TargetOptions& options) {
   });
 }
 
-/// Median time of fetches like `request`, each at an offset that is drawn anew.
+/// Median time of fetches like `request`, at random offsets.
 Result<double> random_fetch_p50(const TargetOptions& options, const Log& log, FetchRequest request,
                                 FetchBuffer& buffer) {
   std::mt19937_64 random(1);
@@ -125,50 +125,46 @@ Result<double> random_fetch_p50(const TargetOptions& options, const Log& log, Fe
                                  ? log.offsets().last_stable
                                  : log.offsets().high_watermark;
   std::uniform_int_distribution<Offset> offsets(0, visible_end - 1);
-  std::vector<double> micros;
-  const auto end = ReadClock::now() + options.run_time();
-  for (auto before = ReadClock::now(); micros.empty() || before < end;) {
+  const auto fetch = [&]() -> Status {
     request.offset = offsets(random);
     ONCELOG_TRY_ASSIGN(const FetchPage page, log.fetch(request, buffer));
-    if (page.batches().empty())
-      return make_error(ErrorCode::kIo,
-                        text("the fetch at offset {} returned no batch", request.offset));
-    const auto after = ReadClock::now();
-    micros.push_back(std::chrono::duration<double, std::micro>(after - before).count());
-    before = after;
-  }
-  return median(std::move(micros));
+    if (!page.batches().empty()) return {};
+    return make_error(ErrorCode::kIo,
+                      text("the fetch at offset {} returned no batch", request.offset));
+  };
+  ONCELOG_TRY_ASSIGN(const LoadResult result, measure_calls(options.run_ms(), fetch));
+  return result.latency.quantile_us(0.5);
 }
 
-Result<Outcome> measure_p7(const TargetOptions& options) {
-  ONCELOG_TRY_ASSIGN(const HotLog opened, open_hot_log(options, "p7"));
+Result<Outcome> measure_fetch_latency(const TargetOptions& options) {
+  ONCELOG_TRY_ASSIGN(const CachedLog opened, open_cached_log(options));
   ONCELOG_TRY(fill_log(
       *opened.log, {.bytes = options.size(256, 1) * kReadMiB, .records = 1, .value_bytes = 950}));
   ONCELOG_TRY(opened.log->flush());
   FetchBuffer buffer;
   FetchRequest request;
   request.bytes_max = 4096;
-  ONCELOG_TRY_ASSIGN(
-      const Outcome outcome,
-      measure_pairs(
-          options.rounds, "us",
-          [&] { return random_fetch_p50(options, *opened.log, request, buffer); },
-          [&] {
-            return run_baseline(
-                {"read-one", "--file", opened.first_file(), "--ms", options.run_ms()}, "p50_us");
-          }));
+  ONCELOG_TRY_ASSIGN(const Outcome outcome,
+                     measure_pairs(
+                         options.rounds, "us",
+                         [&] { return random_fetch_p50(options, *opened.log, request, buffer); },
+                         [&] {
+                           return run_baseline({"read-one", "--file", opened.first_file(), "--ms",
+                                                std::to_string(options.run_ms())},
+                                               "p50_us");
+                         }));
   ONCELOG_TRY(opened.store->close());
   return outcome;
 }
 
-Result<Outcome> measure_p12(const TargetOptions& options) {
-  ONCELOG_TRY_ASSIGN(HotLog opened, open_hot_log(options, "p12"));
+Result<Outcome> measure_fetch_with_aborts(const TargetOptions& options) {
+  ONCELOG_TRY_ASSIGN(CachedLog opened, open_cached_log(options));
   ONCELOG_TRY(fill_aborted(
       *opened.log,
       {.segments = options.size(1000, 4), .per_segment = options.size(1000, 50), .open = 50}));
   ONCELOG_TRY(opened.log->flush());
   FetchBuffer buffer;
-  FetchRequest undecided;  // the first transaction is open, so nothing behind it is committed
+  FetchRequest undecided;  // the first transaction is open, so nothing after it is committed
   undecided.bytes_max = 4096;
   undecided.verdicts = true;
   std::vector<double> while_open;
@@ -179,7 +175,7 @@ Result<Outcome> measure_p12(const TargetOptions& options) {
   ONCELOG_TRY(abort_first(*opened.log));
   ONCELOG_TRY(opened.store->close());
 
-  ONCELOG_TRY_ASSIGN(opened, open_hot_log(options, "p12"));
+  ONCELOG_TRY_ASSIGN(opened, open_cached_log(options));
   FetchRequest committed;
   committed.bytes_max = 4096;
   committed.isolation = Isolation::kReadCommitted;
@@ -212,13 +208,13 @@ std::vector<Target> fetch_targets() {
   using enum Target::Bound;
   return {{"P6", "fetch-throughput",
            "read_committed fetch of 1 GiB with CRC checks, vs. reading and hashing the file",
-           kAtLeast, 0.85, measure_p6},
+           kAtLeast, 0.85, measure_fetch_throughput},
           {"P7", "fetch-latency",
            "p50 of a fetch at a random offset, 1 KiB batches, vs. one 4 KiB read", kAtMost, 3,
-           measure_p7},
+           measure_fetch_latency},
           {"P12", "fetch-with-aborts",
            "p50 of a fetch among 1,000,000 aborted transactions in 1,000 segments", kAtMost, 50,
-           measure_p12},
+           measure_fetch_with_aborts},
           {"J3", "journal-vs-per-log-fetch",
            "fetch of 32,768 durable 1 KiB appends with CRC checks, vs. per-log syncs", kAtLeast,
            0.9, measure_fetch_by_strategy, nullptr, kBothStrategies}};

@@ -1,4 +1,4 @@
-// Targets of what is kept in memory to judge appends: producers and their transactions.
+// Targets of the producer state.
 #include <algorithm>
 #include <chrono>
 #include <random>
@@ -13,7 +13,7 @@
 #include "index/producer_state.h"
 #include "storage/io/huge_pages.h"
 #include "tools/bench/targets/target.h"
-#include "tools/bench/workloads/left_logs.h"
+#include "tools/bench/workloads/crashed_logs.h"
 #include "tools/bench/workloads/producer_batches.h"
 #include "tools/common/text.h"
 
@@ -40,7 +40,7 @@ double nanoseconds(SteadyClock::duration time) {
   return std::chrono::duration<double, std::nano>(time).count();
 }
 
-/// Median time of `work(i)`, what it takes to read the clock included.
+/// Median time of `work(i)`, including the time to read the clock.
 template <class Work>
 double median_ns(Work work) {
   std::vector<double> times;
@@ -80,7 +80,7 @@ class RandomReads {
 
 Result<Outcome> measure_producer_memory(const TargetOptions& options) {
   const std::int64_t producers = options.size(1'000'000, 1000);
-  ::malloc_trim(0);  // what earlier measurements left would hide a part of what is taken now
+  ::malloc_trim(0);  // memory that earlier targets freed would hide part of the growth
   const auto before = static_cast<double>(resident_bytes());
   ProducerState state;
   ONCELOG_TRY(append_one_each(state, producers, 0));
@@ -96,7 +96,7 @@ Result<Outcome> measure_producer_memory(const TargetOptions& options) {
                  .notes = text("highest ratio to a limit; {:.0f} bytes with one batch", with_one)};
 }
 
-Result<Outcome> measure_p11(const TargetOptions& options) {
+Result<Outcome> measure_sequence_check(const TargetOptions& options) {
   const std::int64_t producers = options.size(1'000'000, 1000);
   ProducerState state;
   for (Sequence sequence = 0; sequence < 5; ++sequence)
@@ -128,7 +128,7 @@ Result<Outcome> measure_p11(const TargetOptions& options) {
 std::vector<Target> index_targets() {
   return {{"P11", "producer-state",
            "sequence check of one of 1,000,000 producers, vs. one random memory read",
-           Target::Bound::kAtMost, 2, measure_p11},
+           Target::Bound::kAtMost, 2, measure_sequence_check},
           {"P11b", "producer-memory", "1,000,000 producers: 120 bytes each, 240 with five batches",
            Target::Bound::kAtMost, 1, measure_producer_memory}};
 }

@@ -1,4 +1,4 @@
-// Targets of the shared journal: many logs that commit at once, and what opening costs afterwards.
+// Targets of the shared journal: the throughput of many logs, and the replay after a crash.
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
@@ -17,8 +17,10 @@
 #include "storage/segment/file_names.h"
 #include "tools/bench/peers/baseline.h"
 #include "tools/bench/targets/target.h"
-#include "tools/bench/workloads/journal_load.h"
-#include "tools/bench/workloads/left_logs.h"
+#include "tools/bench/workloads/append_load.h"
+#include "tools/bench/workloads/crashed_logs.h"
+#include "tools/bench/workloads/journal_progress.h"
+#include "tools/bench/workloads/many_logs.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
@@ -29,18 +31,23 @@ using SteadyClock = std::chrono::steady_clock;
 
 constexpr std::int64_t kMiB = 1 << 20;
 
-Result<Outcome> measure_p4(const TargetOptions& options) {
-  const std::string directory = options.directory + "/p4";
+Result<Outcome> measure_journal_throughput(const TargetOptions& options) {
+  const std::string directory = options.directory + "/data";
   const std::int64_t files = options.size(256, 16);
   const std::int64_t journal_mib = options.size(256, 2);
   const StoreOptions store = journal_store_options(directory, journal_mib * kMiB);
-  ONCELOG_TRY_ASSIGN(JournalLogs logs, create_journal_logs(store, files));
-  const auto ours = [&] { return append_closed_loop(logs, 64, options.run_time()); };
+  ONCELOG_TRY_ASSIGN(StoreLogs logs, create_store_logs(store, files));
+  AppendLoad appends(logs, kRandomKibBatches, {.in_flight = 64});
+  const auto ours = [&]() -> Result<double> {
+    ONCELOG_TRY_ASSIGN(const LoadResult result, appends.measure({.run_ms = options.run_ms()}));
+    return result.per_second();
+  };
   ONCELOG_TRY(fill_journal(logs, store));
   const auto baseline = [&] {
-    return run_baseline({"append-files", "--dir", directory + ".raw", "--files",
-                         std::to_string(files), "--outstanding", "64", "--ms", options.run_ms()},
-                        "per_second");
+    return run_baseline(
+        {"append-files", "--dir", directory + ".raw", "--files", std::to_string(files),
+         "--outstanding", "64", "--ms", std::to_string(options.run_ms())},
+        "per_second");
   };
   ONCELOG_TRY_ASSIGN(Outcome outcome, measure_pairs(options.rounds, "appends/s", ours, baseline));
   logs.logs.clear();
@@ -48,18 +55,19 @@ Result<Outcome> measure_p4(const TargetOptions& options) {
   return outcome;
 }
 
-/// A data directory as a killed process leaves it, after 512 MiB went into its journal.
-Status leave_journal(const TargetOptions& options, const std::string& directory) {
+/// Appends 512 MiB through the journal, and does not close the store.
+Status write_crashed_journal(const TargetOptions& options, const std::string& directory) {
   std::error_code ignored;
   fs::remove_all(directory, ignored);
-  // So large that nothing makes room in it.
+  // The journal is so large that no space is reclaimed.
   const StoreOptions store = journal_store_options(directory, options.size(1200, 64) * kMiB);
-  ONCELOG_TRY_ASSIGN(const JournalLogs logs, create_journal_logs(store, options.size(256, 16)));
+  ONCELOG_TRY_ASSIGN(const StoreLogs logs, create_store_logs(store, options.size(256, 16)));
   // Larger groups would be written directly.
-  const int in_flight = 4 * static_cast<int>(logs.logs.size());
-  while (std::cmp_less(logs.store->metrics().appended_bytes, options.size(512, 1) * kMiB))
-    ONCELOG_TRY(append_closed_loop(logs, in_flight, std::chrono::milliseconds(20)).status());
-  return {};
+  AppendLoad appends(logs, kRandomKibBatches, {.in_flight = 4 * std::ssize(logs.logs)});
+  return appends.run_until(20, [&] {
+    return std::cmp_greater_equal(logs.store->metrics().appended_bytes,
+                                  options.size(512, 1) * kMiB);
+  });
 }
 
 Result<JournalReader> open_journal_reader(Io& io, const std::string& directory) {
@@ -80,9 +88,8 @@ Result<std::int64_t> live_journal_bytes(const std::string& directory) {
   }
 }
 
-/// Takes from the logs' files what only the journal makes durable: the last entries of each log
-/// that follow one another.
-Status cut_to_journal(const std::string& directory) {
+/// Simulates a power loss: removes each log's last contiguous run of entries from its segment.
+Status truncate_journaled_bytes(const std::string& directory) {
   struct Run {
     std::int64_t begin = 0;
     std::int64_t end = -1;
@@ -98,7 +105,7 @@ Status cut_to_journal(const std::string& directory) {
     run.end = entry->position + static_cast<std::int64_t>(entry->batches.size());
   }
   for (const auto& [partition, run] : runs) {
-    const std::string log = directory + '/' + to_string(TopicPartition{"t", partition});
+    const std::string log = directory + '/' + to_string(TopicPartition{"bench", partition});
     fs::resize_file(log + '/' + file_name(FileKind::kLog, 0), static_cast<std::size_t>(run.begin));
   }
   return {};
@@ -112,19 +119,19 @@ Result<double> time_to_open(const std::string& directory) {
   return time.count();
 }
 
-Result<Outcome> measure_open(const TargetOptions& options, bool power_cut) {
-  const std::string directory = options.directory + "/p16";
+Result<Outcome> measure_journal_replay(const TargetOptions& options, bool power_loss) {
+  const std::string directory = options.directory + "/data";
   const std::string journal = directory + '/' + std::string(kJournalFile);
   std::int64_t live_bytes = 0;
   const auto baseline = [&]() -> Result<double> {
-    ONCELOG_TRY(leave_journal(options, directory));
+    ONCELOG_TRY(write_crashed_journal(options, directory));
     ONCELOG_TRY_ASSIGN(live_bytes, live_journal_bytes(directory));
     return run_baseline({"read-cold", "--file", journal, "--bytes", std::to_string(live_bytes)},
                         "ms");
   };
   const auto ours = [&]() -> Result<double> {
-    ONCELOG_TRY(leave_journal(options, directory));
-    if (power_cut) ONCELOG_TRY(cut_to_journal(directory));
+    ONCELOG_TRY(write_crashed_journal(options, directory));
+    if (power_loss) ONCELOG_TRY(truncate_journaled_bytes(directory));
     ONCELOG_TRY(run_baseline({"read-cold", "--file", journal, "--bytes", "0"}, "ms").status());
     return time_to_open(directory);
   };
@@ -139,15 +146,15 @@ std::vector<Target> journal_targets() {
   return {
       {"P4", "journal-throughput",
        "durable 1 KiB appends to 256 logs, 64 in flight, vs. one fdatasync per file",
-       Target::Bound::kAtLeast, 5, measure_p4, nullptr, kJournalStrategy},
+       Target::Bound::kAtLeast, 5, measure_journal_throughput, nullptr, kJournalStrategy},
       {"P16a", "journal-replay-kill",
        "open with a 512 MiB journal after a kill, vs. a cold read of it", Target::Bound::kAtMost,
-       1.5, [](const TargetOptions& options) { return measure_open(options, false); }, nullptr,
-       kJournalStrategy},
+       1.5, [](const TargetOptions& options) { return measure_journal_replay(options, false); },
+       nullptr, kJournalStrategy},
       {"P16b", "journal-replay-power-loss",
        "open with a 512 MiB journal after a power loss, vs. a cold read of it",
        Target::Bound::kAtMost, 3.5,
-       [](const TargetOptions& options) { return measure_open(options, true); }, nullptr,
+       [](const TargetOptions& options) { return measure_journal_replay(options, true); }, nullptr,
        kJournalStrategy}};
 }
 

@@ -17,7 +17,7 @@
 namespace oncelog::tools::bench {
 namespace {
 
-using GroupRun = std::function<Result<AppendFigures>()>;
+using GroupRun = std::function<Result<RunFigures>()>;
 
 ManyLogsWork many_logs_work(const TargetOptions& options, std::int64_t logs) {
   return {.logs = options.size(logs, std::min<std::int64_t>(logs, 16)),
@@ -28,7 +28,7 @@ ManyLogsWork many_logs_work(const TargetOptions& options, std::int64_t logs) {
 /// Pairs the journal with `baseline`. Compares rates, or median latencies if `work` fixes the rate.
 Result<Outcome> journal_against(const TargetOptions& options, const ManyLogsWork& work,
                                 const GroupRun& baseline) {
-  const auto figure = work.rate > 0 ? &AppendFigures::p50_us : &AppendFigures::per_second;
+  const auto figure = work.rate > 0 ? &RunFigures::p50_us : &RunFigures::per_second;
   double laps = std::numeric_limits<double>::infinity();
   std::vector<double> cpu_us;
   std::vector<double> p99_us;
@@ -41,7 +41,7 @@ Result<Outcome> journal_against(const TargetOptions& options, const ManyLogsWork
     return run.figures.*figure;
   };
   const auto theirs = [&]() -> Result<double> {
-    ONCELOG_TRY_ASSIGN(const AppendFigures figures, baseline());
+    ONCELOG_TRY_ASSIGN(const RunFigures figures, baseline());
     return figures.*figure;
   };
   const char* const unit = work.rate > 0 ? "us" : "appends/s";
@@ -84,7 +84,7 @@ Result<Outcome> measure_latency_at_rate(const TargetOptions& options) {
 
 Result<Outcome> measure_bulk_by_strategy(const TargetOptions& options) {
   const ManyLogsWork work{
-      .records = 16, .journal_mib = options.size(64, 1), .run_ms = options.run_time().count()};
+      .records = 16, .journal_mib = options.size(64, 1), .run_ms = options.run_ms()};
   const auto megabytes = [&](CommitStrategy commit) -> Result<double> {
     ONCELOG_TRY_ASSIGN(const ManyLogsRun run, append_to_many_logs(options.directory, work, commit));
     return run.figures.per_second * static_cast<double>(work.batch_bytes()) / 1e6;

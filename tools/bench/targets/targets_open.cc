@@ -1,5 +1,5 @@
-// Targets of opening: after a crash, in time that follows the tail and not the log; and what many
-// open logs take. They use per-log syncs, so that no journal replay is part of the time.
+// Targets of recovery, and of the resources of many open logs. They use per-log syncs, so that the
+// times include no journal replay.
 #include <algorithm>
 #include <filesystem>
 #include <string>
@@ -8,7 +8,7 @@
 
 #include "tools/bench/peers/baseline.h"
 #include "tools/bench/targets/target.h"
-#include "tools/bench/workloads/left_logs.h"
+#include "tools/bench/workloads/crashed_logs.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
@@ -16,9 +16,9 @@ namespace {
 
 constexpr std::int64_t kMebibyte = 1 << 20;
 constexpr std::int64_t kGibibyte = 1 << 30;
-constexpr double kAllowedMs = 10;  // P8, besides reading
+constexpr double kAllowedMs = 10;  // the fixed cost of a recovery from a checkpoint
 
-/// Removed with all it holds when the measurement ends.
+/// A directory that is removed when the measurement ends.
 class Scratch {
  public:
   explicit Scratch(std::string path) : path_(std::move(path)) {}
@@ -29,13 +29,13 @@ class Scratch {
     std::filesystem::remove_all(path_, ignored);
   }
   const std::string& path() const { return path_; }
-  std::string log() const { return path_ + "/left-0"; }
+  std::string log() const { return path_ + "/bench-0"; }
 
  private:
   std::string path_;
 };
 
-/// The segment with the highest base: names are offsets of equal length.
+/// Segment names have equal length, so they sort by base offset.
 std::string last_segment(const std::string& log) {
   std::string last;
   for (const auto& entry : std::filesystem::directory_iterator(log)) {
@@ -46,22 +46,24 @@ std::string last_segment(const std::string& log) {
 
 Result<double> open_cold_ms(const Scratch& scratch) {
   ONCELOG_TRY(drop_cached(scratch.path()));
-  ONCELOG_TRY_ASSIGN(const Opened opened, open_left_logs(scratch.path(), CommitStrategy::kPerLog));
+  ONCELOG_TRY_ASSIGN(const OpenFigures opened,
+                     open_crashed_logs(scratch.path(), CommitStrategy::kPerLog));
   return opened.seconds * 1e3;
 }
 
 /// A log just short of `bytes`, with `tail_bytes` after the checkpoint of its last clean close.
-Status leave_log_with_tail(const Scratch& scratch, std::int64_t bytes, std::int64_t tail_bytes) {
-  return leave_logs(
-      {.root = scratch.path(), .saved_bytes = bytes - 2 * tail_bytes, .tail_bytes = tail_bytes});
+Status write_log_with_tail(const Scratch& scratch, std::int64_t bytes, std::int64_t tail_bytes) {
+  return write_crashed_logs({.data_dir = scratch.path(),
+                             .saved_bytes = bytes - 2 * tail_bytes,
+                             .tail_bytes = tail_bytes});
 }
 
-Result<Outcome> measure_p8(const TargetOptions& options) {
-  const Scratch large(options.directory + "/p8");
-  const Scratch small(options.directory + "/p8-small");
+Result<Outcome> measure_recovery_from_checkpoint(const TargetOptions& options) {
+  const Scratch large(options.directory + "/data");
+  const Scratch small(options.directory + "/small");
   const std::int64_t tail_bytes = options.size(64, 1) * kMebibyte;
-  ONCELOG_TRY(leave_log_with_tail(large, options.size(10 * kGibibyte, 8 * kMebibyte), tail_bytes));
-  ONCELOG_TRY(leave_log_with_tail(small, options.size(kGibibyte, 4 * kMebibyte), tail_bytes));
+  ONCELOG_TRY(write_log_with_tail(large, options.size(10 * kGibibyte, 8 * kMebibyte), tail_bytes));
+  ONCELOG_TRY(write_log_with_tail(small, options.size(kGibibyte, 4 * kMebibyte), tail_bytes));
   const std::string file = last_segment(large.log());
   const auto size = static_cast<std::int64_t>(std::filesystem::file_size(file));
   const std::string from = std::to_string(size - tail_bytes);
@@ -84,10 +86,11 @@ Result<Outcome> measure_p8(const TargetOptions& options) {
   return outcome;
 }
 
-Result<Outcome> measure_p9(const TargetOptions& options) {
-  const Scratch scratch(options.directory + "/p9");
-  ONCELOG_TRY(leave_logs(
-      {.root = scratch.path(), .tail_bytes = options.size(kGibibyte - 16 * kMebibyte, kMebibyte)}));
+Result<Outcome> measure_full_scan(const TargetOptions& options) {
+  const Scratch scratch(options.directory + "/data");
+  ONCELOG_TRY(
+      write_crashed_logs({.data_dir = scratch.path(),
+                          .tail_bytes = options.size(kGibibyte - 16 * kMebibyte, kMebibyte)}));
   const std::string file = last_segment(scratch.log());
   const double megabytes = static_cast<double>(std::filesystem::file_size(file)) / 1e6;
   return measure_pairs(
@@ -106,34 +109,34 @@ int many_logs(const TargetOptions& options) {
   return static_cast<int>(options.size(10'000, 10));
 }
 
-/// Opens the logs in a process of their own, whose memory is theirs alone.
+/// Opens the logs in a new process, so that earlier targets do not affect its memory.
 Result<Json> open_many(const Scratch& scratch, int rounds) {
-  ONCELOG_TRY_ASSIGN(const Json answer,
+  ONCELOG_TRY_ASSIGN(const Json output,
                      run_program("oncelog", {"bench", "recover", "--existing", scratch.path(),
                                              "--rounds", std::to_string(rounds), "--json"}));
-  if (answer["rounds"].items().empty()) {
+  if (output["rounds"].items().empty()) {
     return make_error(ErrorCode::kIo, "no round was measured").at(scratch.path());
   }
-  return answer;
+  return output;
 }
 
-Status leave_many_logs(const TargetOptions& options, const Scratch& scratch) {
-  allow_many_files();
-  return leave_logs({.root = scratch.path(),
-                     .logs = many_logs(options),
-                     .tail_bytes = 4096,
-                     .batch_bytes = 1024});
+Status write_many_logs(const TargetOptions& options, const Scratch& scratch) {
+  raise_open_file_limit();
+  return write_crashed_logs({.data_dir = scratch.path(),
+                             .logs = many_logs(options),
+                             .tail_bytes = 4096,
+                             .batch_bytes = 1024});
 }
 
-Result<Outcome> measure_p10(const TargetOptions& options) {
-  const Scratch scratch(options.directory + "/p10");
-  ONCELOG_TRY(leave_many_logs(options, scratch));
+Result<Outcome> measure_open_of_many_logs(const TargetOptions& options) {
+  const Scratch scratch(options.directory + "/data");
+  ONCELOG_TRY(write_many_logs(options, scratch));
   std::vector<double> seconds;
   std::int64_t descriptors = 0;
   std::int64_t resident = 0;
   for (int round = 0; round < options.rounds; ++round) {
-    ONCELOG_TRY_ASSIGN(const Json answer, open_many(scratch, 1));
-    const Json& opened = answer["rounds"].items().front();
+    ONCELOG_TRY_ASSIGN(const Json output, open_many(scratch, 1));
+    const Json& opened = output["rounds"].items().front();
     seconds.push_back(number_in(opened, "ms") / 1e3);
     descriptors = std::max(descriptors, opened["descriptors"].as_integer());
     resident = std::max(resident, opened["residentBytes"].as_integer());
@@ -146,11 +149,11 @@ Result<Outcome> measure_p10(const TargetOptions& options) {
   return outcome;
 }
 
-Result<Outcome> measure_p13(const TargetOptions& options) {
-  const Scratch scratch(options.directory + "/p13");
-  ONCELOG_TRY(leave_many_logs(options, scratch));
-  ONCELOG_TRY_ASSIGN(const Json answer, open_many(scratch, 1));
-  const Json& opened = answer["rounds"].items().front();
+Result<Outcome> measure_memory_per_log(const TargetOptions& options) {
+  const Scratch scratch(options.directory + "/data");
+  ONCELOG_TRY(write_many_logs(options, scratch));
+  ONCELOG_TRY_ASSIGN(const Json output, open_many(scratch, 1));
+  const Json& opened = output["rounds"].items().front();
   Outcome outcome;
   outcome.unit = "KiB";
   outcome.ours =
@@ -166,13 +169,13 @@ std::vector<Target> open_targets() {
   return {
       {"P8", "recovery-from-checkpoint",
        "cold open of 10 GiB with 64 MiB after the checkpoint, vs. reading those 64 MiB",
-       Target::Bound::kAtMost, 1.2, measure_p8, nullptr, kPerLogStrategy},
+       Target::Bound::kAtMost, 1.2, measure_recovery_from_checkpoint, nullptr, kPerLogStrategy},
       {"P9", "recovery-full-scan", "cold open of 1 GiB without a sidecar, vs. reading it",
-       Target::Bound::kAtLeast, 0.85, measure_p9, nullptr, kPerLogStrategy},
+       Target::Bound::kAtLeast, 0.85, measure_full_scan, nullptr, kPerLogStrategy},
       {"P10", "open-many-logs", "open 10,000 small logs after a kill", Target::Bound::kAtMost, 3,
-       measure_p10, nullptr, kPerLogStrategy},
+       measure_open_of_many_logs, nullptr, kPerLogStrategy},
       {"P13", "memory-per-log", "memory per log with 10,000 logs open", Target::Bound::kAtMost, 20,
-       measure_p13, nullptr, kPerLogStrategy},
+       measure_memory_per_log, nullptr, kPerLogStrategy},
   };
 }
 

@@ -1,11 +1,8 @@
 // The target for several shards in one data directory.
-#include <ctime>
-#include <memory>
 #include <vector>
 
-#include "tools/bench/measure/load.h"
 #include "tools/bench/targets/target.h"
-#include "tools/bench/workloads/append_work.h"
+#include "tools/bench/workloads/append_load.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
@@ -22,26 +19,13 @@ Result<ShardRun> append_on_shards(const TargetOptions& options, int shards, int 
                         .record_bytes = 100,
                         .durability = Durability::kWritten,
                         .shards = shards,
-                        .commit = options.commit};
+                        .commit = options.commit,
+                        .log_choice = LogChoice::kPerCaller};
   ONCELOG_TRY_ASSIGN(ScratchStore scratch, ScratchStore::open(options.directory, work));
-  const Buffer batch = BatchSource(work, 0).next().bytes;
-  std::vector<BlockingOperation> operations;
-  for (const std::shared_ptr<Log>& log : scratch.logs()) {
-    operations.push_back(
-        {[] {}, [&batch, log] { return log->append(Buffer::copy_of(batch.bytes())).status(); }});
-  }
-  ShardRun run;
-  // On a busy machine, a smoke run can end before its first append does.
-  for (std::int64_t run_ms = options.run_time().count(); run.per_second == 0; run_ms *= 2) {
-    const std::clock_t cpu_before = std::clock();
-    Load load(real_clock(), {.run_ms = run_ms});
-    const LoadResult result = run_blocking(load, operations);
-    ONCELOG_TRY(result.status);
-    const double cpu_ms = static_cast<double>(std::clock() - cpu_before) * 1000 / CLOCKS_PER_SEC;
-    run = {result.per_second(), cpu_ms / static_cast<double>(run_ms)};
-  }
+  AppendLoad appends(scratch.opened(), work, {.callers = callers});
+  ONCELOG_TRY_ASSIGN(const LoadResult result, appends.measure({.run_ms = options.run_ms()}));
   ONCELOG_TRY(scratch.close());
-  return run;
+  return ShardRun{result.per_second(), result.cpu_ms / static_cast<double>(result.run_ms)};
 }
 
 Result<Outcome> measure_shard_scaling(const TargetOptions& options) {

@@ -22,18 +22,15 @@
 #include "tools/bench/host/slow_disk.h"
 #include "tools/bench/measure/load.h"
 #include "tools/bench/targets/target.h"
-#include "tools/bench/workloads/append_work.h"
-#include "tools/bench/workloads/fetch_load.h"
-#include "tools/bench/workloads/journal_load.h"
-#include "tools/bench/workloads/left_logs.h"
+#include "tools/bench/workloads/append_load.h"
+#include "tools/bench/workloads/crashed_logs.h"
+#include "tools/bench/workloads/fill_log.h"
+#include "tools/bench/workloads/journal_progress.h"
+#include "tools/bench/workloads/many_logs.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
 namespace {
-
-double quantile_us(const Histogram& latency, double part) {
-  return static_cast<double>(latency.quantile(part)) / 1000;
-}
 
 /// Appends until `stop`, rarely enough to take no noticeable CPU time. Returns the longest latency.
 Result<std::chrono::nanoseconds> append_occasionally(Log& log, const std::atomic<bool>& stop) {
@@ -49,17 +46,14 @@ Result<std::chrono::nanoseconds> append_occasionally(Log& log, const std::atomic
 }
 
 /// Runs one blocking caller on `healthy`. Fails unless `other` waited at least `stall` meanwhile.
-Result<LoadResult> append_during_stall(const LoadTimes& times, Log& healthy, Log& other,
+Result<LoadResult> append_during_stall(const LoadTimes& times, const StoreLogs& healthy, Log& other,
                                        std::chrono::milliseconds stall) {
   std::atomic<bool> stop{false};
   auto neighbour = std::async(std::launch::async, [&] { return append_occasionally(other, stop); });
-  BatchSource source({}, 0);
-  Load load(real_clock(), times);
-  LoadResult result =
-      run_blocking(load, {{[] {}, [&] { return healthy.append(source.next().bytes).status(); }}});
+  Result<LoadResult> result = AppendLoad(healthy, {}, {.callers = 1}).measure(times);
   stop = true;
   ONCELOG_TRY_ASSIGN(const std::chrono::nanoseconds longest, neighbour.get());
-  ONCELOG_TRY(result.status);
+  ONCELOG_TRY(result.status());
   if (longest < stall) {
     return make_error(ErrorCode::kIo, text("no append waited for the {} ms stall", stall.count()))
         .at(other.directory());
@@ -75,19 +69,20 @@ Result<Outcome> measure_stalled_disk(const TargetOptions& options) {
       .reserve_bytes = 0};
   ONCELOG_TRY_ASSIGN(const auto store, Store::open(store_options));
   // Each log is created in the first of the directories with the fewest logs.
-  ONCELOG_TRY_ASSIGN(const auto healthy, store->open_log({"healthy", 0}, {}));
+  ONCELOG_TRY_ASSIGN(const auto healthy_log, store->open_log({"healthy", 0}, {}));
+  const StoreLogs healthy{store, {healthy_log}};
   ONCELOG_TRY_ASSIGN(const auto stalled, store->open_log({"stalled", 0}, {}));
   // A rate that overloads the healthy disk would make both sides equally slow and hide the stall.
   LoadTimes times{.run_ms = options.size(2000, 20)};
-  ONCELOG_TRY_ASSIGN(const LoadResult capacity, append_during_stall(times, *healthy, *stalled, {}));
+  ONCELOG_TRY_ASSIGN(const LoadResult capacity, append_during_stall(times, healthy, *stalled, {}));
   times.rate = std::clamp<std::int64_t>(std::llround(capacity.per_second() / 4), 5, 1000);
   const auto run = [&](std::chrono::milliseconds stall) -> Result<double> {
     disk->set_flush_delay(stall);
     ONCELOG_TRY_ASSIGN(const LoadResult result,
-                       append_during_stall(times, *healthy, *stalled, stall));
+                       append_during_stall(times, healthy, *stalled, stall));
     disk->set_flush_delay({});
     std::this_thread::sleep_for(stall);  // a background flush may still be stalled
-    return quantile_us(result.latency, 0.99);
+    return result.latency.quantile_us(0.99);
   };
   const std::chrono::milliseconds stall_time(options.size(500, 20));
   ONCELOG_TRY_ASSIGN(Outcome outcome, measure_pairs(
@@ -109,7 +104,7 @@ Result<double> one_flush_us(const std::string& path) {
       return os_error(errno, "cannot write and sync", path);
     latency.record(real_clock().now_ns() - begin_ns);
   }
-  return quantile_us(latency, 0.5);
+  return latency.quantile_us(0.5);
 }
 
 /// Waits for background work to finish, because it would inflate the baseline.
@@ -133,7 +128,7 @@ std::map<int, Offset> stored_recovery_points(const std::string& data_dir) {
 }
 
 /// Fills the active segments to different levels, so that the logs roll at a steady rate.
-Status stagger_segments(const JournalLogs& logs, std::int64_t segment_bytes) {
+Status stagger_segments(const StoreLogs& logs, std::int64_t segment_bytes) {
   const std::int64_t step = segment_bytes / std::ssize(logs.logs);
   std::int64_t bytes = 0;
   for (const std::shared_ptr<Log>& log : logs.logs) {
@@ -153,18 +148,18 @@ struct RollingRun {
 };
 
 /// Extends the run until it contains both a roll and a checkpoint.
-Result<RollingRun> append_across_rolls(const TargetOptions& options, const JournalLogs& logs,
+Result<RollingRun> append_across_rolls(const TargetOptions& options, const StoreLogs& logs,
                                        const std::atomic<std::int64_t>& rolls) {
   const std::string data_dir = logs.store->data_dirs().front().path;
-  const std::chrono::milliseconds time(options.size(4000, 50));
+  const LoadTimes times{.rate = options.size(5000, 500), .run_ms = options.size(4000, 50)};
+  AppendLoad appends(logs, kRandomKibBatches, {.in_flight = kOpenLoopInFlightMax});
   const auto give_up = std::chrono::steady_clock::now() + std::chrono::minutes(1);
   const std::int64_t rolls_before = rolls;
   std::map<int, Offset> points_before = stored_recovery_points(data_dir);
   RollingRun run;
   do {
-    ONCELOG_TRY_ASSIGN(const Histogram latency,
-                       append_at_rate(logs, options.smoke ? 500 : 5000, time));
-    run.latency.merge(latency);
+    ONCELOG_TRY_ASSIGN(const LoadResult result, appends.measure(times));
+    run.latency.merge(result.latency);
     run.rolls = rolls - rolls_before;
     run.checkpoints = 0;
     for (const auto& [partition, point] : stored_recovery_points(data_dir))
@@ -176,7 +171,7 @@ Result<RollingRun> append_across_rolls(const TargetOptions& options, const Journ
 }
 
 Result<Outcome> measure_slow_journal(const TargetOptions& options) {
-  allow_many_files();
+  raise_open_file_limit();
   ONCELOG_TRY_ASSIGN(const auto disk,
                      SlowDisk::create({.size_mib = options.size(768 + 32 * options.rounds, 128)}));
   std::atomic<std::int64_t> rolls{0};
@@ -186,8 +181,8 @@ Result<Outcome> measure_slow_journal(const TargetOptions& options) {
     if (event.kind == StoreEvent::Kind::kRolled) ++rolls;
   };
   const LogOptions log_options{.segment_bytes = options.size(512, 32) << 10};
-  ONCELOG_TRY_ASSIGN(const JournalLogs logs,
-                     create_journal_logs(store_options, options.size(256, 16), log_options));
+  ONCELOG_TRY_ASSIGN(const StoreLogs logs,
+                     create_store_logs(store_options, options.size(256, 16), log_options));
   ONCELOG_TRY(fill_journal(logs, store_options));
   ONCELOG_TRY(stagger_segments(logs, log_options.segment_bytes));
   await_idle_disk(*disk);
@@ -199,7 +194,7 @@ Result<Outcome> measure_slow_journal(const TargetOptions& options) {
     total.latency.merge(run.latency);
     total.rolls += run.rolls;
     total.checkpoints += run.checkpoints;
-    return quantile_us(run.latency, 0.99);
+    return run.latency.quantile_us(0.99);
   };
   const auto flush = [&] {
     await_idle_disk(*disk);
@@ -210,8 +205,8 @@ Result<Outcome> measure_slow_journal(const TargetOptions& options) {
   outcome.notes = text(
       "{} appends, {} rolls, {} recovery points checkpointed; p50 {:.0f}, p90 {:.0f}, max {:.0f} "
       "us",
-      total.latency.count(), total.rolls, total.checkpoints, quantile_us(total.latency, 0.5),
-      quantile_us(total.latency, 0.9), quantile_us(total.latency, 1));
+      total.latency.count(), total.rolls, total.checkpoints, total.latency.quantile_us(0.5),
+      total.latency.quantile_us(0.9), total.latency.quantile_us(1));
   return outcome;
 }
 

@@ -1,56 +1,78 @@
-// Appends as operations of a load.
+// Appends as the operations of a load.
 #include "tools/bench/workloads/append_load.h"
 
-#include <functional>
-#include <memory>
 #include <utility>
-#include <vector>
 
 namespace oncelog::tools::bench {
-namespace {
 
-/// One append at a time, so that a producer's batches cannot overtake each other.
-class Appender {
+/// Makes one append at a time, so that a producer's batches stay in order.
+class AppendLoad::Appender {
  public:
-  Appender(const ScratchStore& scratch, const AppendWork& work, std::size_t caller)
-      : logs_(scratch.logs()), source_(work, caller) {}
+  Appender(const StoreLogs& target, std::shared_ptr<BatchSource> source)
+      : logs_(target.logs), source_(std::move(source)) {}
 
-  void prepare() { ready_ = source_.next(); }
+  void prepare() { ready_ = source_->next(); }
   Status append() {
     return logs_[ready_.log]->append(std::move(ready_.bytes), ready_.options).status();
   }
   void start(std::function<void(Status)> done) {
+    done_ = std::move(done);  // a callback that captured it would allocate
     logs_[ready_.log]->append(
         std::move(ready_.bytes), ready_.options,
-        [done = std::move(done)](const Result<AppendResult>& answer) { done(answer.status()); });
+        [this](const Result<AppendResult>& result) { std::exchange(done_, {})(result.status()); });
   }
 
  private:
   const std::vector<std::shared_ptr<Log>>& logs_;
-  BatchSource source_;
+  const std::shared_ptr<BatchSource> source_;
   ReadyBatch ready_;
+  std::function<void(Status)> done_;
 };
 
-}  // namespace
+AppendLoad::AppendLoad(const StoreLogs& target, AppendWork work, const Concurrency& concurrency)
+    : store_(*target.store), concurrency_(concurrency) {
+  work.partitions = std::ssize(target.logs);
+  // One thread prepares all asynchronous appends, so those without an order can share a source.
+  const bool shares_source =
+      concurrency.in_flight > 0 && work.log_choice == LogChoice::kRandom && !work.transactional;
+  std::shared_ptr<BatchSource> source;
+  for (std::int64_t i = 0; i < concurrency.callers + concurrency.in_flight; ++i) {
+    if (!source || !shares_source)
+      source = std::make_shared<BatchSource>(work, static_cast<std::size_t>(i));
+    appenders_.push_back(std::make_unique<Appender>(target, source));
+  }
+}
 
-LoadResult run_appends(Load& load, const ScratchStore& scratch, const AppendWork& work,
-                       const Concurrency& concurrency) {
-  std::vector<std::shared_ptr<Appender>> appenders;
-  for (std::int64_t i = 0; i < concurrency.callers + concurrency.in_flight; ++i)
-    appenders.push_back(std::make_shared<Appender>(scratch, work, static_cast<std::size_t>(i)));
-  if (concurrency.callers > 0) {
+AppendLoad::~AppendLoad() = default;
+
+LoadResult AppendLoad::run(Load& load) {
+  if (concurrency_.callers > 0) {
     std::vector<BlockingOperation> operations;
-    for (const std::shared_ptr<Appender>& one : appenders)
-      operations.push_back({[one] { one->prepare(); }, [one] { return one->append(); }});
+    operations.reserve(appenders_.size());
+    for (const std::unique_ptr<Appender>& one : appenders_)
+      operations.push_back({[&one] { one->prepare(); }, [&one] { return one->append(); }});
     return run_blocking(load, operations);
   }
   std::vector<AsyncOperation> operations;
-  for (const std::shared_ptr<Appender>& one : appenders) {
+  operations.reserve(appenders_.size());
+  for (const std::unique_ptr<Appender>& one : appenders_) {
     operations.push_back(
-        {[one] { one->prepare(); },
-         [one](std::function<void(Status)> done) { one->start(std::move(done)); }});
+        {[&one] { one->prepare(); },
+         [&one](std::function<void(Status)> done) { one->start(std::move(done)); }});
   }
-  return run_async(load, operations);
+  if (!concurrency_.polls_store) return run_async(load, operations);
+  return run_polled(load, operations, [this](std::int64_t timeout_ns) { store_.poll(timeout_ns); });
+}
+
+Result<LoadResult> AppendLoad::measure(const LoadTimes& times) {
+  return measure_load(times, [this](Load& load) { return run(load); });
+}
+
+Status AppendLoad::run_until(std::int64_t step_ms, const std::function<bool()>& done) {
+  do {
+    ONCELOG_TRY(measure({.run_ms = step_ms}).status());
+  } while (!done());
+  return {};
 }
 
 }  // namespace oncelog::tools::bench

@@ -8,7 +8,7 @@
 
 #include "oncelog/control_record.h"
 
-#include "tools/bench/workloads/left_logs.h"
+#include "tools/bench/workloads/crashed_logs.h"
 
 namespace oncelog::tools::bench {
 namespace {
@@ -20,7 +20,7 @@ TimestampMs wall_now_ms() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
 }
 
-/// Random bytes and repeated ones, 32 of each in turn.
+/// Alternates 32 random bytes with 32 repeated ones.
 std::string make_value(std::size_t bytes, std::uint64_t seed) {
   std::mt19937_64 random(seed);
   std::string value(bytes, 'x');
@@ -55,16 +55,23 @@ Result<std::vector<std::shared_ptr<Log>>> create_partitions(Store& store, const 
   return logs;
 }
 
+Result<StoreLogs> create_store_logs(const StoreOptions& options, std::int64_t count,
+                                    const LogOptions& log_options) {
+  StoreLogs out;
+  ONCELOG_TRY_ASSIGN(out.store, Store::open(options));
+  ONCELOG_TRY_ASSIGN(out.logs, create_partitions(*out.store, "bench", count, log_options));
+  return out;
+}
+
 Result<ScratchStore> ScratchStore::open(const std::string& parent, const AppendWork& work) {
-  allow_many_files();
+  raise_open_file_limit();
   ONCELOG_TRY_ASSIGN(TemporaryDirectory directory,
                      TemporaryDirectory::make_in(parent, "oncelog-bench"));
   ScratchStore scratch(std::move(directory));
   StoreOptions options{.data_dirs = {scratch.directory_.path()}, .commit = work.commit};
   options.shards_per_directory = static_cast<std::size_t>(work.shards);
-  ONCELOG_TRY_ASSIGN(scratch.store_, Store::open(options));
-  ONCELOG_TRY_ASSIGN(scratch.logs_, create_partitions(*scratch.store_, "bench", work.partitions,
-                                                      {.durability = work.durability}));
+  ONCELOG_TRY_ASSIGN(scratch.opened_,
+                     create_store_logs(options, work.partitions, {.durability = work.durability}));
   return scratch;
 }
 
@@ -80,8 +87,9 @@ BatchSource::BatchSource(const AppendWork& work, std::size_t caller)
     : work_(work),
       producer_(producer_of(caller)),
       next_log_(caller % static_cast<std::size_t>(work.partitions)),
+      random_(static_cast<std::uint32_t>(caller + 1)),
       sequences_(static_cast<std::size_t>(work.partitions)),
-      unended_(static_cast<std::size_t>(work.partitions)) {
+      uncommitted_(static_cast<std::size_t>(work.partitions)) {
   for (std::int64_t i = 0; i < work.records; ++i) {
     values_.push_back(make_value(static_cast<std::size_t>(work.record_bytes),
                                  caller * 1'000'003 + static_cast<std::uint64_t>(i)));
@@ -96,22 +104,27 @@ Buffer BatchSource::data_batch(std::size_t log) {
   options.base_sequence = sequences_[log];
   options.transactional = true;
   options.codec = work_.codec;
-  // Sequences wrap to 0 behind the largest.
+  // Sequences wrap to 0 after the largest.
   const std::int64_t next = std::int64_t{sequences_[log]} + work_.records;
   sequences_[log] =
       static_cast<Sequence>(next % (std::int64_t{std::numeric_limits<Sequence>::max()} + 1));
   return build(options, values_);
 }
 
+std::size_t BatchSource::choose_log() {
+  if (work_.log_choice == LogChoice::kRandom) return random_() % sequences_.size();
+  if (work_.log_choice == LogChoice::kPerCaller) return next_log_;
+  return std::exchange(next_log_, (next_log_ + 1) % sequences_.size());
+}
+
 ReadyBatch BatchSource::next() {
-  const std::size_t log = next_log_;
-  next_log_ = (next_log_ + 1) % sequences_.size();
+  const std::size_t log = choose_log();
   if (!work_.transactional || work_.batches_per_marker == 0) return {log, data_batch(log), {}};
-  if (unended_[log] == work_.batches_per_marker) {
-    unended_[log] = 0;
+  if (uncommitted_[log] == work_.batches_per_marker) {
+    uncommitted_[log] = 0;
     return {log, commit_marker(producer_), {.origin = AppendOrigin::kCoordinator}};
   }
-  ++unended_[log];
+  ++uncommitted_[log];
   return {log, data_batch(log), {}};
 }
 

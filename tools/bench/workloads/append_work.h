@@ -1,9 +1,10 @@
-// What a load appends: the logs, the batches, and the producers that they come from.
+// The logs, batches and producers of an append load.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,12 @@
 
 namespace oncelog::tools::bench {
 
+enum class LogChoice : std::uint8_t {
+  kRoundRobin,
+  kRandom,
+  kPerCaller,  ///< caller i appends only to log i
+};
+
 struct AppendWork {
   std::int64_t partitions = 1;
   std::int64_t record_bytes = 1024;  ///< of each record's value; half of it compresses well
@@ -21,10 +28,11 @@ struct AppendWork {
   Codec codec = Codec::kNone;
   Durability durability = Durability::kDurable;
   bool transactional = false;  ///< from idempotent producers, in transactions
-  /// A log gets a commit marker after so many batches of a producer; 0: whoever appends does that.
+  /// A log gets a commit marker after this many batches of a producer; 0: the caller writes it.
   std::int64_t batches_per_marker = 100;
   std::int64_t shards = 1;  ///< `StoreOptions::shards_per_directory`
   CommitStrategy commit = CommitStrategy::kSharedJournal;
+  LogChoice log_choice = LogChoice::kRoundRobin;
 
   std::int64_t batch_bytes() const { return records * record_bytes; }
 };
@@ -34,20 +42,29 @@ Result<std::vector<std::shared_ptr<Log>>> create_partitions(Store& store, const 
                                                             std::int64_t count,
                                                             const LogOptions& options);
 
-/// A store with fresh logs in a scratch directory, which goes with it.
+struct StoreLogs {
+  std::shared_ptr<Store> store;
+  std::vector<std::shared_ptr<Log>> logs;
+};
+
+/// Opens a store and creates partitions 0..count-1 of the topic "bench".
+Result<StoreLogs> create_store_logs(const StoreOptions& options, std::int64_t count,
+                                    const LogOptions& log_options = {});
+
+/// A store with new logs in a temporary directory.
 class ScratchStore {
  public:
   /// `parent` is on the disk to be measured.
   static Result<ScratchStore> open(const std::string& parent, const AppendWork& work);
-  const std::vector<std::shared_ptr<Log>>& logs() const { return logs_; }
-  Store& store() const { return *store_; }
-  Status close() { return store_->close(); }
+  const std::vector<std::shared_ptr<Log>>& logs() const { return opened_.logs; }
+  Store& store() const { return *opened_.store; }
+  const StoreLogs& opened() const { return opened_; }
+  Status close() const { return opened_.store->close(); }
 
  private:
   explicit ScratchStore(TemporaryDirectory directory) : directory_(std::move(directory)) {}
-  TemporaryDirectory directory_;  // last to go
-  std::shared_ptr<Store> store_;
-  std::vector<std::shared_ptr<Log>> logs_;
+  TemporaryDirectory directory_;  // removed after the store is destroyed
+  StoreLogs opened_;
 };
 
 /// One append, ready to be sent.
@@ -62,24 +79,25 @@ struct ReadyBatch {
 ProducerIdentity producer_of(std::size_t caller);
 Buffer commit_marker(const ProducerIdentity& producer);
 
-/// The batches of one caller, to all logs in turn. Its appends to one log must not overtake each
-/// other.
+/// The batches of one caller. Transactional ones must be appended in order.
 class BatchSource {
  public:
-  /// `caller` decides its producer and the log that it begins with.
+  /// `caller` determines the producer and the first log.
   BatchSource(const AppendWork& work, std::size_t caller);
   ReadyBatch next();
 
  private:
+  std::size_t choose_log();
   Buffer data_batch(std::size_t log);
 
   const AppendWork work_;
   const ProducerIdentity producer_;
   std::vector<std::string> values_;
-  Buffer plain_;  // copied for each append when no producer numbers them
+  Buffer plain_;  // copied for each append if there are no sequence numbers
   std::size_t next_log_;
-  std::vector<Sequence> sequences_;    // by log
-  std::vector<std::int64_t> unended_;  // batches of the open transaction, by log
+  std::mt19937 random_;
+  std::vector<Sequence> sequences_;        // by log
+  std::vector<std::int64_t> uncommitted_;  // batches of the open transaction, by log
 };
 
 }  // namespace oncelog::tools::bench

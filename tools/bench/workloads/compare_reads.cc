@@ -1,32 +1,25 @@
 // Timed fetches and recovery of one log.
 #include "tools/bench/workloads/compare_reads.h"
 
-#include <memory>
-
 #include "oncelog/store.h"
 
 #include "tools/bench/measure/load.h"
-#include "tools/bench/workloads/left_logs.h"
+#include "tools/bench/workloads/append_work.h"
+#include "tools/bench/workloads/crashed_logs.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
 namespace {
 
-struct ComparedLog {
-  std::shared_ptr<Store> store;
-  std::shared_ptr<Log> log;
-};
-
 /// Without background work, no checkpoint shortens a later recovery.
-Result<ComparedLog> write_compared_log(const std::string& directory, const FillShape& shape,
-                                       CommitStrategy commit) {
-  ComparedLog out;
+Result<StoreLogs> write_compared_log(const std::string& directory, const FillShape& shape,
+                                     CommitStrategy commit) {
   ONCELOG_TRY_ASSIGN(
-      out.store, Store::open({.data_dirs = {directory}, .background = false, .commit = commit}));
-  ONCELOG_TRY_ASSIGN(out.log,
-                     out.store->open_log({"bench", 0}, {.durability = Durability::kWritten}));
-  ONCELOG_TRY(fill_log(*out.log, shape));
-  ONCELOG_TRY(out.log->flush());
+      StoreLogs out,
+      create_store_logs({.data_dirs = {directory}, .background = false, .commit = commit}, 1,
+                        {.durability = Durability::kWritten}));
+  ONCELOG_TRY(fill_log(*out.logs.front(), shape));
+  ONCELOG_TRY(out.logs.front()->flush());
   return out;
 }
 
@@ -34,14 +27,14 @@ Result<ComparedLog> write_compared_log(const std::string& directory, const FillS
 
 Result<double> measure_log_fetch(const std::string& directory, const FillShape& shape,
                                  std::int64_t run_ms, CommitStrategy commit) {
-  ONCELOG_TRY_ASSIGN(const ComparedLog written, write_compared_log(directory, shape, commit));
+  ONCELOG_TRY_ASSIGN(const StoreLogs written, write_compared_log(directory, shape, commit));
   FetchBuffer buffer;
   FetchRequest request;
   std::int64_t bytes = 0;
   std::int64_t elapsed_ns = 0;
   const std::int64_t begin_ns = real_clock().now_ns();
   do {
-    ONCELOG_TRY_ASSIGN(const FetchPage page, written.log->fetch(request, buffer));
+    ONCELOG_TRY_ASSIGN(const FetchPage page, written.logs.front()->fetch(request, buffer));
     bytes += page.bytes;
     request.offset = page.next_offset < page.log_end ? page.next_offset : 0;
     elapsed_ns = real_clock().now_ns() - begin_ns;
@@ -52,7 +45,7 @@ Result<double> measure_log_fetch(const std::string& directory, const FillShape& 
 Result<double> measure_log_recovery(const std::string& directory, const FillShape& shape,
                                     CommitStrategy commit) {
   ONCELOG_TRY(write_compared_log(directory, shape, commit).status());
-  ONCELOG_TRY_ASSIGN(const Opened opened, open_left_logs(directory, commit));
+  ONCELOG_TRY_ASSIGN(const OpenFigures opened, open_crashed_logs(directory, commit));
   if (opened.bytes_scanned < shape.bytes) {
     return make_error(ErrorCode::kIo, text("recovery scanned only {} of {} bytes",
                                            opened.bytes_scanned, shape.bytes));

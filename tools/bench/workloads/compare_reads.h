@@ -9,7 +9,7 @@
 #include "oncelog/result.h"
 #include "oncelog/store.h"
 
-#include "tools/bench/workloads/fetch_load.h"
+#include "tools/bench/workloads/fill_log.h"
 
 namespace oncelog::tools::bench {
 

@@ -11,7 +11,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "tools/bench/workloads/left_logs.h"
+#include "tools/bench/workloads/crashed_logs.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {

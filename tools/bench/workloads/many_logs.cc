@@ -6,8 +6,8 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <filesystem>
+#include <optional>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -15,21 +15,20 @@
 #include "storage/io/os_error.h"
 #include "storage/io/unique_fd.h"
 #include "tools/bench/measure/load.h"
-#include "tools/bench/workloads/append_work.h"
+#include "tools/bench/workloads/append_load.h"
+#include "tools/bench/workloads/crashed_logs.h"
 #include "tools/bench/workloads/fetch_caller.h"
-#include "tools/bench/workloads/journal_laps.h"
-#include "tools/bench/workloads/journal_load.h"
-#include "tools/bench/workloads/left_logs.h"
+#include "tools/bench/workloads/journal_progress.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
 namespace {
 
-Result<ManyLogsRun> warm_up_and_measure(const JournalLogs& logs, const StoreOptions& options,
+Result<ManyLogsRun> warm_up_and_measure(const StoreLogs& logs, const StoreOptions& options,
                                         const ManyLogsWork& work) {
-  const AppendWork batches{.record_bytes = work.record_bytes, .records = work.records};
+  const AppendWork batches{
+      .record_bytes = work.record_bytes, .records = work.records, .log_choice = LogChoice::kRandom};
   const Buffer batch = BatchSource(batches, 0).next().bytes;
-  AppendLoop loop(*logs.store, logs.logs, Buffer::copy_of(batch.bytes()));
   const auto is_warm = [&] {
     if (work.warm_up_mib == 0)
       return options.commit != CommitStrategy::kSharedJournal ||
@@ -37,28 +36,26 @@ Result<ManyLogsRun> warm_up_and_measure(const JournalLogs& logs, const StoreOpti
     const std::uint64_t appends = logs.store->metrics().appended_bytes / batch.size();
     return std::cmp_greater_equal(appends, (work.warm_up_mib << 20) / work.batch_bytes());
   };
-  const std::chrono::milliseconds time(work.run_ms);
-  const auto warm_up_step = std::min(time, std::chrono::milliseconds(100));
-  do {
-    ONCELOG_TRY(loop.run(work.in_flight, warm_up_step).status());
-  } while (!is_warm());
+  AppendLoad closed_loop(logs, batches, {.in_flight = work.in_flight, .polls_store = true});
+  std::optional<AppendLoad> open_loop;
+  if (work.rate > 0) open_loop.emplace(logs, batches, Concurrency{0, kOpenLoopInFlightMax, true});
+  ONCELOG_TRY(closed_loop.run_until(std::min<std::int64_t>(work.run_ms, 100), is_warm));
 
   const std::string& data_dir = options.data_dirs.front();
   const JournalProgress before = read_journal_progress(data_dir);
-  ONCELOG_TRY_ASSIGN(const AppendFigures figures, work.rate > 0 ? loop.run_at_rate(work.rate, time)
-                                                                : loop.run(work.in_flight, time));
-  ONCELOG_TRY(loop.drain());
-  return ManyLogsRun{figures, before.file_bytes, journal_laps_since(data_dir, before)};
+  AppendLoad& appends = open_loop ? *open_loop : closed_loop;
+  ONCELOG_TRY_ASSIGN(const LoadResult result,
+                     appends.measure({.rate = work.rate, .run_ms = work.run_ms}));
+  return ManyLogsRun{figures_of(result), before.file_bytes, journal_laps_since(data_dir, before)};
 }
 
 /// Opens the closed store in `data_dir`, evicts the log and fetches all of it.
-Status read_cold_log(const std::string& data_dir, const TopicPartition& name,
-                     AppendFigures& figures) {
+Status read_cold_log(const std::string& data_dir, const TopicPartition& name, RunFigures& figures) {
   ONCELOG_TRY_ASSIGN(
       const std::shared_ptr<Store> store,
       Store::open({.data_dirs = {data_dir}, .background = false, .reserve_bytes = 0}));
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Log> log, store->open_log(name, IfMissing::kFail));
-  ONCELOG_TRY(settle_file_system(data_dir));
+  ONCELOG_TRY(sync_file_system(data_dir));
   ONCELOG_TRY(drop_cached(log->directory()));
   const std::int64_t device_bytes = device_bytes_read();
   const std::int64_t begin_ns = real_clock().now_ns();
@@ -97,14 +94,14 @@ void remove_concurrently(const std::vector<std::string>& directories) {
 
 Result<ManyLogsRun> append_to_many_logs(const std::string& parent, const ManyLogsWork& work,
                                         CommitStrategy commit) {
-  allow_many_files();
+  raise_open_file_limit();
   ONCELOG_TRY_ASSIGN(const TemporaryDirectory own, TemporaryDirectory::make_in(parent, "store"));
   StoreOptions options{.data_dirs = {own.path()}};
   if (work.journal_mib > 0) options = journal_store_options(own.path(), work.journal_mib << 20);
   options.driver = Driver::kCaller;
   options.commit = commit;
-  ONCELOG_TRY_ASSIGN(const JournalLogs logs, create_journal_logs(options, work.logs));
-  ONCELOG_TRY(settle_file_system(own.path()));
+  ONCELOG_TRY_ASSIGN(const StoreLogs logs, create_store_logs(options, work.logs));
+  ONCELOG_TRY(sync_file_system(own.path()));
   ONCELOG_TRY_ASSIGN(ManyLogsRun run, warm_up_and_measure(logs, options, work));
   std::vector<std::string> directories;
   directories.reserve(logs.logs.size());
@@ -117,7 +114,13 @@ Result<ManyLogsRun> append_to_many_logs(const std::string& parent, const ManyLog
   return run;
 }
 
-Status settle_file_system(const std::string& directory) {
+Status fill_journal(const StoreLogs& logs, const StoreOptions& options) {
+  return AppendLoad(logs, kRandomKibBatches, {.in_flight = 64}).run_until(50, [&] {
+    return is_journal_warm(*logs.store, options);
+  });
+}
+
+Status sync_file_system(const std::string& directory) {
   const UniqueFd file(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!file.valid() || ::syncfs(file.get()) != 0)
     return os_error(errno, "cannot sync the file system", directory);

@@ -6,7 +6,8 @@
 
 #include "oncelog/store.h"
 
-#include "tools/bench/workloads/append_loop.h"
+#include "tools/bench/measure/run_figures.h"
+#include "tools/bench/workloads/append_work.h"
 
 namespace oncelog::tools::bench {
 
@@ -14,6 +15,10 @@ namespace oncelog::tools::bench {
 inline constexpr double kJournalLapsMin = 2;
 
 inline constexpr std::int64_t kManyLogsJournalMib = 64;
+
+/// Batches of 1 KiB, including their headers, to random logs.
+inline constexpr AppendWork kRandomKibBatches{.record_bytes = 950,
+                                              .log_choice = LogChoice::kRandom};
 
 struct ManyLogsWork {
   std::int64_t logs = 1;
@@ -30,7 +35,7 @@ struct ManyLogsWork {
 };
 
 struct ManyLogsRun {
-  AppendFigures figures;
+  RunFigures figures;
   /// Only with the shared journal: its size when the warm-up ended, and the laps after that.
   std::int64_t journal_bytes = 0;
   double journal_laps = 0;
@@ -41,7 +46,11 @@ struct ManyLogsRun {
 Result<ManyLogsRun> append_to_many_logs(const std::string& parent, const ManyLogsWork& work,
                                         CommitStrategy commit);
 
+/// Appends until `is_journal_warm`, so that later appends do not wait for the journal to grow.
+/// REQUIRES: the store has its own thread.
+Status fill_journal(const StoreLogs& logs, const StoreOptions& options);
+
 /// Completes the writeback that earlier runs left on the file system of `directory`.
-Status settle_file_system(const std::string& directory);
+Status sync_file_system(const std::string& directory);
 
 }  // namespace oncelog::tools::bench

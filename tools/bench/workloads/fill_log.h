@@ -1,4 +1,4 @@
-// Logs for measuring reads: filled fast, in large appends.
+// Fills logs quickly, with large appends, for the benchmarks that read them.
 #pragma once
 
 #include <cstdint>
@@ -8,12 +8,12 @@
 namespace oncelog::tools::bench {
 
 struct FillShape {
-  std::int64_t bytes = 1 << 30;        ///< of batches to append, about
+  std::int64_t bytes = 1 << 30;        ///< approximate total size
   std::int64_t records = 10;           ///< per batch, >= 1
   std::int64_t value_bytes = 1 << 10;  ///< per record
 };
 
-/// Appends batches as a replica does: many at a time. The log acknowledges best when written.
+/// Appends batches as a replica does: many at a time. Fastest with Durability::kWritten.
 Status fill_log(Log& log, const FillShape& shape);
 
 struct AbortedShape {
@@ -22,10 +22,10 @@ struct AbortedShape {
   std::int64_t open = 50;           ///< transactions that are open at the same time, >= 1
 };
 
-/// Appends transactions of one small batch that are all aborted, rolling as `shape` says. One more
-/// that begins at offset 0 stays open. REQUIRES: an empty log.
+/// Appends transactions of one small batch that are all aborted, rolling as `shape` says. The first
+/// transaction, at offset 0, remains open. REQUIRES: an empty log.
 Status fill_aborted(Log& log, const AbortedShape& shape);
-/// Aborts the one that began at offset 0.
+/// Aborts that first transaction.
 Status abort_first(Log& log);
 
 }  // namespace oncelog::tools::bench

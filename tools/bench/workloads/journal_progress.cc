@@ -1,5 +1,5 @@
 // Journal laps from the file's header and frames.
-#include "tools/bench/workloads/journal_laps.h"
+#include "tools/bench/workloads/journal_progress.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "storage/io/unique_fd.h"
@@ -49,6 +50,14 @@ double mean_frame_bytes(const std::string& data_dir, std::uint64_t generation) {
 
 }  // namespace
 
+StoreOptions journal_store_options(const std::string& directory, std::int64_t journal_bytes) {
+  return {.data_dirs = {directory},
+          .open_files_max = 4096,
+          .commit = CommitStrategy::kSharedJournal,
+          .journal_bytes_max = journal_bytes,
+          .reserve_bytes = 0};
+}
+
 JournalProgress read_journal_progress(const std::string& data_dir) {
   const std::string path = journal_in(data_dir);
   std::error_code missing;
@@ -73,6 +82,18 @@ double journal_laps_since(const std::string& data_dir, const JournalProgress& be
   const auto frames = static_cast<double>(after.first_live_frame - before.first_live_frame);
   return frames * mean_frame_bytes(data_dir, after.generation) /
          static_cast<double>(after.file_bytes);
+}
+
+bool is_journal_warm(const Store& store, const StoreOptions& options) {
+  const std::uint64_t appended = store.metrics().appended_bytes;
+  if (options.journal_bytes_max == 0) {
+    const std::int64_t file_bytes = read_journal_progress(options.data_dirs.front()).file_bytes;
+    return std::cmp_greater_equal(appended,
+                                  bytes_to_wrap(std::max(file_bytes, kFewLogsJournalBytes)));
+  }
+  if (std::cmp_less(appended, options.journal_bytes_max)) return false;
+  return std::cmp_greater_equal(appended, 4 * options.journal_bytes_max) ||
+         read_journal_progress(options.data_dirs.front()).file_bytes >= options.journal_bytes_max;
 }
 
 }  // namespace oncelog::tools::bench

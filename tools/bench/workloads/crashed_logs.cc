@@ -1,5 +1,5 @@
-// Leaving logs behind and opening them.
-#include "tools/bench/workloads/left_logs.h"
+// Writes and recovers crashed logs.
+#include "tools/bench/workloads/crashed_logs.h"
 
 #include <fcntl.h>
 #include <sys/resource.h>
@@ -25,10 +25,10 @@ using SteadyClock = std::chrono::steady_clock;
 constexpr int kProducers = 16;
 constexpr std::int64_t kInFlightBytesMax = 8 << 20;
 
-Result<std::shared_ptr<Store>> open_store(const std::string& root, CommitStrategy commit) {
-  // Without the timers: no checkpoint comes that was not asked for.
+Result<std::shared_ptr<Store>> open_store(const std::string& data_dir, CommitStrategy commit) {
+  // Background work would write checkpoints.
   return Store::open(
-      {.data_dirs = {root}, .background = false, .recovery_threads = 2, .commit = commit});
+      {.data_dirs = {data_dir}, .background = false, .recovery_threads = 2, .commit = commit});
 }
 
 LogOptions log_options(std::int64_t segment_bytes) {
@@ -103,11 +103,11 @@ void add_phases(const std::vector<RecoveryPhase>& from, std::vector<RecoveryPhas
 
 }  // namespace
 
-Status leave_logs(const LeftLogs& wanted) {
+Status write_crashed_logs(const CrashedLogs& wanted) {
   const auto fill = [&](const std::shared_ptr<Store>& store, std::int64_t bytes,
                         std::vector<std::unique_ptr<Filler>>& fillers) -> Status {
     for (int i = 0; i < wanted.logs; ++i) {
-      ONCELOG_TRY_ASSIGN(const auto log, store->open_log({.topic = "left", .partition = i},
+      ONCELOG_TRY_ASSIGN(const auto log, store->open_log({.topic = "bench", .partition = i},
                                                          log_options(wanted.segment_bytes)));
       const auto place = static_cast<std::size_t>(i);
       if (fillers.size() <= place) fillers.resize(place + 1);
@@ -118,19 +118,19 @@ Status leave_logs(const LeftLogs& wanted) {
   };
   std::vector<std::unique_ptr<Filler>> fillers;
   if (wanted.saved_bytes > 0) {
-    ONCELOG_TRY_ASSIGN(const auto store, open_store(wanted.root, wanted.commit));
+    ONCELOG_TRY_ASSIGN(const auto store, open_store(wanted.data_dir, wanted.commit));
     ONCELOG_TRY(fill(store, wanted.saved_bytes, fillers));
-    ONCELOG_TRY(store->close());  // the last thing that a close writes is a checkpoint
+    ONCELOG_TRY(store->close());  // writes a checkpoint
   }
-  ONCELOG_TRY_ASSIGN(const auto store, open_store(wanted.root, wanted.commit));
+  ONCELOG_TRY_ASSIGN(const auto store, open_store(wanted.data_dir, wanted.commit));
   return fill(store, wanted.tail_bytes, fillers);
 }
 
-Result<Opened> open_left_logs(const std::string& root, CommitStrategy commit) {
+Result<OpenFigures> open_crashed_logs(const std::string& data_dir, CommitStrategy commit) {
   const auto begin = SteadyClock::now();
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, open_store(root, commit));
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, open_store(data_dir, commit));
   const std::vector<OpenOutcome> outcomes = store->open_logs({});
-  Opened opened;
+  OpenFigures opened;
   opened.seconds = std::chrono::duration<double>(SteadyClock::now() - begin).count();
   for (const OpenOutcome& outcome : outcomes) {
     ONCELOG_TRY(outcome.log.status());
@@ -151,7 +151,7 @@ Status drop_cached(const std::string& directory) {
     if (!at->is_regular_file(error)) continue;
     const int file = ::open(at->path().c_str(), O_RDONLY | O_CLOEXEC);
     if (file < 0) continue;
-    // Dirty pages stay, so they are written first.
+    // Dirty pages cannot be evicted.
     const bool dropped =
         ::fdatasync(file) == 0 && ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED) == 0;
     ::close(file);
@@ -169,7 +169,7 @@ std::int64_t resident_bytes() {
   return resident * ::sysconf(_SC_PAGESIZE);
 }
 
-void allow_many_files() {
+void raise_open_file_limit() {
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
   limit.rlim_cur = limit.rlim_max;

@@ -1,5 +1,5 @@
-// Filling logs for measurements of reads.
-#include "tools/bench/workloads/fetch_load.h"
+// Builds batches and appends them as a replica.
+#include "tools/bench/workloads/fill_log.h"
 
 #include <string>
 #include <utility>

@@ -1,4 +1,4 @@
-// Logs as a process leaves them that was killed, and what it takes to open them.
+// Writes logs as a killed process leaves them, and measures their recovery.
 #pragma once
 
 #include <cstdint>
@@ -13,21 +13,20 @@
 
 namespace oncelog::tools::bench {
 
-struct LeftLogs {
-  std::string root;              ///< data directory; made when missing
-  int logs = 1;                  ///< topic "left", partitions 0..logs-1
+struct CrashedLogs {
+  std::string data_dir;          ///< data directory; created if missing
+  int logs = 1;                  ///< topic "bench", partitions 0..logs-1
   std::int64_t saved_bytes = 0;  ///< of each log, below its last checkpoint
-  std::int64_t tail_bytes = 0;   ///< of each log, since
+  std::int64_t tail_bytes = 0;   ///< of each log, after it
   std::int64_t batch_bytes = 10240;
   std::int64_t segment_bytes = std::int64_t{1} << 30;
   CommitStrategy commit = CommitStrategy::kPerLog;
 };
 
-/// Writes the logs with durable appends by sixteen idempotent producers and goes away as a killed
-/// process does: nothing is closed.
-Status leave_logs(const LeftLogs& wanted);
+/// Makes durable appends from sixteen idempotent producers, and does not close the store.
+Status write_crashed_logs(const CrashedLogs& wanted);
 
-struct Opened {
+struct OpenFigures {
   double seconds = 0;  ///< `Store::open` and `open_logs`
   std::int64_t logs = 0;
   std::int64_t bytes_scanned = 0;
@@ -36,17 +35,16 @@ struct Opened {
   std::vector<RecoveryPhase> phases;  ///< summed over the logs; several are opened at a time
 };
 
-/// Opens all logs of a data directory and goes away again without closing them, so that they can be
-/// opened once more.
-Result<Opened> open_left_logs(const std::string& root, CommitStrategy commit);
+/// Opens all logs of a data directory and does not close them, so the next open also recovers.
+Result<OpenFigures> open_crashed_logs(const std::string& data_dir, CommitStrategy commit);
 
-/// Writes back and drops what the page cache holds of the files in `directory`, and below.
+/// Syncs the files under `directory` and evicts them from the page cache.
 Status drop_cached(const std::string& directory);
 
-/// Memory of this process that is there, in bytes.
+/// The resident set size of this process.
 std::int64_t resident_bytes();
 
-/// Lifts the limit on open files as far as the process may.
-void allow_many_files();
+/// Raises the soft limit to the hard limit.
+void raise_open_file_limit();
 
 }  // namespace oncelog::tools::bench

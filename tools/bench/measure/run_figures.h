@@ -1,0 +1,26 @@
+// The figures by which `bench compare` and the targets compare oncelog with its peers.
+#pragma once
+
+#include <vector>
+
+#include "tools/bench/measure/load.h"
+
+namespace oncelog::tools::bench {
+
+struct RunFigures {
+  double per_second = 0;  ///< operations, or MB for a workload that reads
+  double p50_us = 0;
+  double p99_us = 0;
+  double cpu_us = 0;  ///< CPU time of the process per operation
+  // The read of one whole, uncached log after the run; 0 if there was none.
+  double read_ms = 0;
+  double read_bytes = 0;
+  double read_device_bytes = 0;
+};
+
+/// REQUIRES: `result` is from `measure_load`.
+RunFigures figures_of(const LoadResult& result);
+/// The median of each figure. REQUIRES: at least one run.
+RunFigures median_figures(const std::vector<RunFigures>& runs);
+
+}  // namespace oncelog::tools::bench
