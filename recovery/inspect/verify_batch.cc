@@ -1,6 +1,7 @@
 // Checks the header and the records of one batch.
 #include "recovery/inspect/verify_batch.h"
 
+#include <cerrno>
 #include <utility>
 #include <vector>
 
@@ -61,8 +62,7 @@ Status check_records(const ScannedBatch& batch) {
 bool exceeds_decode_limit(const Error& error) {
   // The codecs report their limit as kCorruptBatch, because a producer must receive that code.
   return error.code == ErrorCode::kMessageTooLarge ||
-         (error.code == ErrorCode::kCorruptBatch &&
-          error.message.find("decompressed size exceeds") != std::string::npos);
+         (error.code == ErrorCode::kCorruptBatch && error.sys_errno == EMSGSIZE);
 }
 
 void VerifyRecorder::add(VerifyFinding finding) {

@@ -2,6 +2,7 @@
 #include "storage/format/codec.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <string>
 
 #include "storage/format/codec_streams.h"
@@ -27,7 +28,10 @@ Error codec_error(Codec codec, const std::string& what) {
 }
 
 Error codec_overflow(Codec codec, std::int64_t bytes_max) {
-  return codec_error(codec, "decompressed size exceeds " + std::to_string(bytes_max) + " bytes");
+  Error error =
+      codec_error(codec, "decompressed size exceeds " + std::to_string(bytes_max) + " bytes");
+  error.sys_errno = EMSGSIZE;  // distinguishes the limit from corruption, which has the same code
+  return error;
 }
 
 std::optional<Codec> codec_from_bits(int bits) {
