@@ -15,6 +15,12 @@ oncelog_add_install_test(TheExamplesBuildAndRun with_prefix.sh dev ./examples.sh
 oncelog_add_install_test(TheOutboxExampleStaysExactUnderKills with_prefix.sh dev ./examples.sh outbox)
 oncelog_add_install_test(ProgramsUseEveryNewCall with_prefix.sh dev ./calls/check.sh)
 if(ONCELOG_BUILD_TOOLS)
+  # The program as ONCELOG_WITH_BROKER=OFF links it, from the objects of this build.
+  add_executable(oncelog_without_broker
+    ${PROJECT_SOURCE_DIR}/tools/cli/main.cc ${PROJECT_SOURCE_DIR}/tools/cli/omitted_commands.cc)
+  target_link_libraries(oncelog_without_broker PRIVATE oncelog_cli)
+  oncelog_add_install_test(TheProgramBuildsWithoutTheBroker without_broker.sh
+    $<TARGET_FILE:oncelog_without_broker>)
   oncelog_add_install_test(TheCommandsFindTheirHelpers with_prefix.sh tools ./program.sh)
   oncelog_add_install_test(ManPagesAndCompletionMatchTheHelp with_prefix.sh tools ./manual.sh)
   foreach(part IN ITEMS counter sqlite outbox outbox_journal two_phase two_phase_journal lines

@@ -1,16 +1,17 @@
-# `oncelog bench`: what measures must not be slow itself, so it is optimised like the library. Its
-# objects are part of oncelog_tools. One line per source.
+# `oncelog bench`. It is optimized like the library, because its own time is part of each
+# measurement. One line per source.
 #
 # This folder has the sub-commands. They use, lowest first:
-#   measure/    load schedules, latency histograms and shared options
+#   measure/    the load generator, histograms, interleaved rounds and shared options
 #   workloads/  the appends, fetches and recoveries that are timed
 #   peers/      the programs that oncelog is compared with
 #   host/       the disk's properties and counters, a slow disk and competing processes
 #   report/     text, JSON and HTML reports, and rate sweeps
 #   e2e/        producers and consumers of the library and of brokers, for `oncelog bench e2e`
 #   targets/    the performance targets of `oncelog bench targets`
-add_library(oncelog_bench_commands OBJECT
+add_library(oncelog_bench_commands STATIC
   append_command.cc
+  bench_command.cc
   broker_command.cc
   compare_command.cc
   compare_many_logs.cc
@@ -88,10 +89,6 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${kafka_peer})
 configure_file(peers/kafka_peer_source.h.in
   generated/tools/bench/peers/kafka_peer_source.h @ONLY)
 
-target_include_directories(oncelog_bench_commands
-  PRIVATE ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/generated
-    ${PROJECT_BINARY_DIR}/tools/generated)
-target_include_directories(oncelog_bench_commands SYSTEM PRIVATE ${ONCELOG_RDKAFKA_INCLUDE_DIR})
-target_link_libraries(oncelog_bench_commands
-  PRIVATE oncelog oncelog_broker oncelog_sim oncelog_torture oncelog_build_flags
-    fmt::fmt CLI11::CLI11)
+target_include_directories(oncelog_bench_commands PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
+target_link_libraries(oncelog_bench_commands PUBLIC oncelog_broker oncelog_cli oncelog_disk)
+oncelog_use_precompiled(oncelog_optimized_headers oncelog_bench_commands)

@@ -1,5 +1,4 @@
-# `oncelog serve`: the broker. A library of its own, with what it needs of the tools, so that it can be
-# fuzzed without them. One line per source.
+# The broker, without its command line, so that it can be fuzzed alone. One line per source.
 find_package(fmt REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(PkgConfig REQUIRED)
@@ -8,26 +7,7 @@ pkg_check_modules(oncelog_re2 REQUIRED IMPORTED_TARGET GLOBAL re2)
 # Its -pthread would keep the precompiled header from being used.
 set_property(TARGET PkgConfig::oncelog_re2 PROPERTY INTERFACE_COMPILE_OPTIONS)
 
-add_subdirectory(${PROJECT_SOURCE_DIR}/tools/common common)
-
 add_library(oncelog_broker STATIC
-  ../common/terminal.cc
-  ../common/metadata/checked_text.cc
-  ../common/metadata/cluster_metadata.cc
-  ../common/metadata/expected_partitions.cc
-  ../common/metadata/member_file.cc
-  ../common/metadata/member_marker.cc
-  ../common/metadata/metadata_layouts.cc
-  ../common/metadata/metadata_record.cc
-  ../common/metadata/metadata_replayer.cc
-  ../common/metadata/security_encoding.cc
-  ../common/metadata/security_file.cc
-  ../common/metadata/security_storage.cc
-  ../common/metadata/stored_topic_config.cc
-  ../common/metadata/topic_catalog.cc
-  ../common/metadata/topic_copies.cc
-  ../common/metadata/topic_file.cc
-  ../common/metadata/topic_id.cc
   authorization/access.cc
   authorization/config_rules.cc
   authorization/group_rules.cc
@@ -210,5 +190,6 @@ add_library(oncelog_broker STATIC
   topics/topics.cc)
 target_include_directories(oncelog_broker PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(oncelog_broker PUBLIC oncelog oncelog_json oncelog_build_flags fmt::fmt
-  OpenSSL::SSL OpenSSL::Crypto PRIVATE PkgConfig::oncelog_pcre2 PkgConfig::oncelog_re2 oncelog::dependencies)
+  oncelog_metadata OpenSSL::SSL OpenSSL::Crypto
+  PRIVATE PkgConfig::oncelog_pcre2 PkgConfig::oncelog_re2 oncelog::dependencies)
 target_compile_definitions(oncelog_broker PRIVATE PCRE2_CODE_UNIT_WIDTH=32)

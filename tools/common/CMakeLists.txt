@@ -1,4 +1,4 @@
-# JSON values, for the broker, the torture tool and the commands.
+# JSON values and child processes, for all parts of the program.
 find_package(nlohmann_json REQUIRED)
 
 string(REPLACE "-O2" "-O1" CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_CXX_FLAGS_RELWITHDEBINFO}")
@@ -10,3 +10,11 @@ target_link_libraries(oncelog_json
 # GCC takes inlined code of nlohmann's header for a use of null.
 set_source_files_properties(json.cc PROPERTIES
   COMPILE_OPTIONS "$<$<CXX_COMPILER_ID:GNU>:-Wno-null-dereference>")
+
+add_library(oncelog_process STATIC
+  child_process.cc
+  process/channel.cc
+  process/child.cc
+  process/pass_descriptor.cc)
+target_include_directories(oncelog_process PUBLIC ${PROJECT_SOURCE_DIR})
+target_link_libraries(oncelog_process PUBLIC oncelog PRIVATE oncelog_build_flags)

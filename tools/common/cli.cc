@@ -6,6 +6,7 @@
 #include <cmath>
 #include <cstdio>
 #include <exception>
+#include <map>
 #include <utility>
 
 #include <CLI/CLI.hpp>
@@ -27,6 +28,7 @@ struct Command::Impl {
 struct Cli::Impl {
   CLI::App app{"Reads, writes, checks and explains Apache Kafka partition log directories."};
   std::vector<std::shared_ptr<Command::Impl>> commands;
+  std::map<std::string, std::string> unavailable;  // error messages by command
 };
 
 namespace {
@@ -311,12 +313,20 @@ Command Cli::add_hidden(std::string_view name) {
   return Command(command);
 }
 
+void Cli::add_unavailable(std::string name, std::string message) {
+  impl_->unavailable.emplace(std::move(name), std::move(message));
+}
+
 CommandDescription Cli::describe() const {
   return describe_command(impl_->app, "oncelog");
 }
 
 int Cli::run(int argc, const char* const* argv) {
   const std::string first = argc > 1 ? argv[1] : "-";
+  if (const auto found = impl_->unavailable.find(first); found != impl_->unavailable.end()) {
+    print_error(found->second);
+    return kExitTrouble;
+  }
   const auto is_first = [&](const CLI::App* app) { return app->get_name() == first; };
   if (!first.starts_with('-') && impl_->app.get_subcommands(is_first).empty()) {
     print_error("no such command: " + without_secret_values(first, {first}) + " (see --help)");

@@ -77,6 +77,8 @@ class Cli {
   Command add(std::string_view name, std::string_view help, std::string_view example);
   /// A command that is not listed: one process of this program talking to another.
   Command add_hidden(std::string_view name);
+  /// A command that this build lacks. It is not listed, and fails with `message`.
+  void add_unavailable(std::string name, std::string message);
   /// The program and its listed commands.
   CommandDescription describe() const;
   /// Parses and runs; returns the exit code. Wrong usage is one line on stderr.

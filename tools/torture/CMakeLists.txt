@@ -1,6 +1,5 @@
 # The torture tool: everything of it but its command line. One line per source.
 add_library(oncelog_torture STATIC
-  ../common/child_process.cc
   check/broker_check.cc
   check/broker_files.cc
   check/check.cc
@@ -14,8 +13,6 @@ add_library(oncelog_torture STATIC
   check/replay.cc
   check/tally.cc
   check/violation.cc
-  harness/channel.cc
-  harness/child.cc
   harness/machine.cc
   kafka/directory_image.cc
   kafka/journal_guard.cc
@@ -63,9 +60,9 @@ add_library(oncelog_torture STATIC
   txn/txn_run.cc
   txn/txn_server.cc)
 target_include_directories(oncelog_torture PUBLIC ${PROJECT_SOURCE_DIR})
-add_subdirectory(${PROJECT_SOURCE_DIR}/tools/common/html html)
 target_link_libraries(oncelog_torture
-  PUBLIC oncelog oncelog_sim oncelog_html oncelog_json PRIVATE oncelog_build_flags)
+  PUBLIC oncelog oncelog_sim oncelog_disk oncelog_html oncelog_json oncelog_process
+  PRIVATE oncelog_build_flags)
 add_subdirectory(store)
 add_subdirectory(corruption)
 add_subdirectory(cluster)

@@ -13,8 +13,8 @@
 
 #include "tests/support/assert_ok.h"
 #include "tools/torture/check/tally.h"
-#include "tools/torture/harness/child.h"
 #include "tools/torture/harness/machine.h"
+#include "tools/torture/harness/processes.h"
 #include "tools/torture/harness/seed_sequence.h"
 
 namespace oncelog::torture {

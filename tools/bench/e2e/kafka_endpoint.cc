@@ -9,14 +9,14 @@
 #include <utility>
 #include <vector>
 
-#include "tools/cli/migrate/admin.h"
+#include "tools/common/kafka_client/admin.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
 namespace {
 
-using migrate::Owned;
-using migrate::rd;
+using kafka_client::Owned;
+using kafka_client::rd;
 
 /// The settings that determine latency. Each report lists them.
 Properties producer_tuning() {
@@ -33,7 +33,7 @@ Properties consumer_tuning() {
 
 class KafkaSender final : public RecordSender {
  public:
-  KafkaSender(migrate::Client client, bool transactional)
+  KafkaSender(kafka_client::Client client, bool transactional)
       : client_(std::move(client)), transactional_(transactional) {}
 
   static void on_delivery(rd_kafka_t* /*client*/, const rd_kafka_message_t* message,
@@ -99,14 +99,14 @@ class KafkaSender final : public RecordSender {
   }
 
   rd_kafka_resp_err_t delivery_error_ = RD_KAFKA_RESP_ERR_NO_ERROR;
-  migrate::Client client_;
+  kafka_client::Client client_;
   Owned<rd_kafka_topic_t> topic_{nullptr, nullptr};
   bool transactional_;
 };
 
 class KafkaReceiver final : public RecordReceiver {
  public:
-  explicit KafkaReceiver(migrate::Client client)
+  explicit KafkaReceiver(kafka_client::Client client)
       : client_(std::move(client)),
         queue_(rd().rd_kafka_queue_new(client_.get()), rd().rd_kafka_queue_destroy) {}
   KafkaReceiver(const KafkaReceiver&) = delete;
@@ -144,7 +144,7 @@ class KafkaReceiver final : public RecordReceiver {
     if (failure.error().code != ErrorCode::kBusy) self.status_ = std::move(failure);
   }
 
-  migrate::Client client_;
+  kafka_client::Client client_;
   Owned<rd_kafka_topic_t> topic_{nullptr, nullptr};
   Owned<rd_kafka_queue_t> queue_;
   std::int32_t started_ = 0;
@@ -152,7 +152,7 @@ class KafkaReceiver final : public RecordReceiver {
   Status status_;
 };
 
-Status delete_topic(const migrate::Client& client, const std::string& name) {
+Status delete_topic(const kafka_client::Client& client, const std::string& name) {
   const std::string action = text("delete topic {}", name);
   const Owned<rd_kafka_queue_t> queue(rd().rd_kafka_queue_new(client.get()),
                                       rd().rd_kafka_queue_destroy);
@@ -172,17 +172,17 @@ Status delete_topic(const migrate::Client& client, const std::string& name) {
 class KafkaEndpoint final : public Endpoint {
  public:
   KafkaEndpoint(BrokerSettings settings, std::unique_ptr<ServeProcess> process,
-                migrate::Client admin)
+                kafka_client::Client admin)
       : process_(std::move(process)), settings_(std::move(settings)), admin_(std::move(admin)) {}
 
   Status create_topic(const TopicShape& topic) override {
-    ONCELOG_TRY(migrate::create_topic(
+    ONCELOG_TRY(kafka_client::create_topic(
         admin_,
         {.name = topic.name, .partitions = topic.partitions, .config = settings_.topic_config},
         false));
     created_.push_back(topic.name);
-    return migrate::retry_while_busy(admin_.timeout_ms(),
-                                     [&] { return first_leader(topic).status(); });
+    return kafka_client::retry_while_busy(admin_.timeout_ms(),
+                                          [&] { return first_leader(topic).status(); });
   }
 
   Result<std::unique_ptr<RecordSender>> open_sender(const TopicShape& topic) override {
@@ -194,9 +194,9 @@ class KafkaEndpoint final : public Endpoint {
       defaults.insert({{"transactional.id", topic.name},
                        {"transaction.timeout.ms", text("{}", admin_.timeout_ms() + 60'000)}});
     }
-    ONCELOG_TRY_ASSIGN(migrate::Client client,
-                       migrate::Client::open(RD_KAFKA_PRODUCER, settings_.connection, defaults,
-                                             KafkaSender::on_delivery));
+    ONCELOG_TRY_ASSIGN(kafka_client::Client client,
+                       kafka_client::Client::open(RD_KAFKA_PRODUCER, settings_.connection, defaults,
+                                                  KafkaSender::on_delivery));
     auto sender = std::make_unique<KafkaSender>(std::move(client), topic.transactional);
     ONCELOG_TRY(sender->start(topic.name));
     return std::unique_ptr<RecordSender>(std::move(sender));
@@ -213,8 +213,9 @@ class KafkaEndpoint final : public Endpoint {
          {"auto.offset.reset", "error"},
          {"queued.min.messages", "2000000"},
          {"queued.max.messages.kbytes", "524288"}});
-    ONCELOG_TRY_ASSIGN(migrate::Client client,
-                       migrate::Client::open(RD_KAFKA_CONSUMER, settings_.connection, defaults));
+    ONCELOG_TRY_ASSIGN(
+        kafka_client::Client client,
+        kafka_client::Client::open(RD_KAFKA_CONSUMER, settings_.connection, defaults));
     auto receiver = std::make_unique<KafkaReceiver>(std::move(client));
     ONCELOG_TRY(receiver->start(topic));
     return std::unique_ptr<RecordReceiver>(std::move(receiver));
@@ -225,7 +226,7 @@ class KafkaEndpoint final : public Endpoint {
         text("{} at {}", process_ ? "oncelog serve" : "broker", settings_.connection.brokers);
     // oncelog flushes for acks=all whatever flush.messages is.
     if (process_) return out + "; flushes before it acknowledges acks=all";
-    const auto config = migrate::describe_topic(admin_, topic.name);
+    const auto config = kafka_client::describe_topic(admin_, topic.name);
     if (!config.ok()) return out + "; its topic configuration is not readable";
     for (const char* const name : {"flush.messages", "flush.ms", "min.insync.replicas"}) {
       const std::string value = value_of(config->effective, name);
@@ -239,7 +240,7 @@ class KafkaEndpoint final : public Endpoint {
   std::string partition_directory(const TopicShape& topic) override {
     const Result<std::int32_t> leader = first_leader(topic);
     if (!leader.ok()) return {};
-    const auto config = migrate::describe_broker(admin_, *leader);
+    const auto config = kafka_client::describe_broker(admin_, *leader);
     if (!config.ok()) return {};
     std::istringstream directories(text("{},{}", value_of(config->effective, "log.dirs"),
                                         value_of(config->effective, "log.dir")));
@@ -266,7 +267,7 @@ class KafkaEndpoint final : public Endpoint {
  private:
   /// The leader of partition 0. kBusy until every partition has one.
   Result<std::int32_t> first_leader(const TopicShape& topic) const {
-    ONCELOG_TRY_ASSIGN(const migrate::ClusterLayout layout, admin_.layout());
+    ONCELOG_TRY_ASSIGN(const kafka_client::ClusterLayout layout, admin_.layout());
     const auto found = layout.leaders.find(topic.name);
     if (found == layout.leaders.end() || std::ranges::count(found->second, -1) > 0)
       return make_error(ErrorCode::kBusy, text("a partition of {} has no leader", topic.name));
@@ -275,7 +276,7 @@ class KafkaEndpoint final : public Endpoint {
 
   std::unique_ptr<ServeProcess> process_;  // outlives the client
   BrokerSettings settings_;
-  migrate::Client admin_;
+  kafka_client::Client admin_;
   std::vector<std::string> created_;
 };
 
@@ -306,14 +307,14 @@ std::string client_settings_text(const Properties& overrides) {
 
 Result<std::unique_ptr<Endpoint>> open_kafka_endpoint(BrokerSettings settings,
                                                       std::unique_ptr<ServeProcess> process) {
-  if (!migrate::load_rdkafka().ok()) {
+  if (!kafka_client::load_rdkafka().ok()) {
     return make_error(ErrorCode::kUnsupported,
                       "measuring a broker needs librdkafka 2.0 or later (Debian and Ubuntu: apt "
                       "install librdkafka1)");
   }
-  ONCELOG_TRY_ASSIGN(migrate::Client admin,
-                     migrate::Client::open(RD_KAFKA_PRODUCER, settings.connection,
-                                           {{"client.id", "oncelog-bench"}}));
+  ONCELOG_TRY_ASSIGN(kafka_client::Client admin,
+                     kafka_client::Client::open(RD_KAFKA_PRODUCER, settings.connection,
+                                                {{"client.id", "oncelog-bench"}}));
   ONCELOG_TRY(admin.layout());
   return std::unique_ptr<Endpoint>(
       std::make_unique<KafkaEndpoint>(std::move(settings), std::move(process), std::move(admin)));

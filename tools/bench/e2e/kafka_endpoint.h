@@ -6,12 +6,12 @@
 
 #include "tools/bench/e2e/endpoint.h"
 #include "tools/bench/e2e/serve_process.h"
-#include "tools/cli/migrate/client.h"
+#include "tools/common/kafka_client/client.h"
 
 namespace oncelog::tools::bench {
 
 struct BrokerSettings {
-  migrate::Connection connection;
+  kafka_client::Connection connection;
   Properties topic_config = {};
 };
 

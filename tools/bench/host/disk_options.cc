@@ -24,8 +24,7 @@ void add_disk_options(Command& command, DiskArguments& arguments,
 
 SlowDiskOptions disk_options_of(const DiskArguments& arguments) {
   SlowDiskOptions options;
-  options.file_system =
-      torture::disk::file_system_of(arguments.file_system).value_or(options.file_system);
+  options.file_system = file_system_of(arguments.file_system).value_or(options.file_system);
   options.volatile_cache = arguments.preset == kSlowFlushPreset;
   DiskLimits& limits = options.limits;
   if (arguments.preset == kCloudPreset) limits = kCloudVolumeLimits;

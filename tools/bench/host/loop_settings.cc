@@ -17,8 +17,8 @@
 #include "storage/io/os_error.h"
 #include "storage/io/unique_fd.h"
 #include "tools/bench/host/disk_model.h"
+#include "tools/common/process/pass_descriptor.h"
 #include "tools/common/text.h"
-#include "tools/torture/disk/pass_descriptor.h"
 
 namespace oncelog::tools::bench {
 namespace {
@@ -65,8 +65,8 @@ void wait_until_unmounted(const UniqueFd& device) {
 
 }  // namespace
 
-void keep_loop_settings(const torture::Channel& channel) {
-  const UniqueFd device = torture::disk::receive_descriptor(channel.descriptor());
+void keep_loop_settings(const Channel& channel) {
+  const UniqueFd device = receive_descriptor(channel.descriptor());
   if (!device.valid()) return;
   std::vector<QueueSetting> previous;
   const Status changed = change_queue_settings(device, previous);
@@ -76,11 +76,11 @@ void keep_loop_settings(const torture::Channel& channel) {
     static_cast<void>(write_queue_setting(setting));  // no process is left to report to
 }
 
-Status disable_write_cache(const torture::Channel& channel, const std::string& device) {
+Status disable_write_cache(const Channel& channel, const std::string& device) {
   const UniqueFd file(::open(device.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file.valid()) return os_error(errno, "cannot open the loop device", device);
   std::optional<std::string> failure = "the helper process has exited";
-  if (torture::disk::send_descriptor(channel.descriptor(), file.get())) channel.receive(failure);
+  if (send_descriptor(channel.descriptor(), file.get())) channel.receive(failure);
   if (!failure) return {};
   return make_error(ErrorCode::kIo,
                     text("cannot disable the write cache of {}: {}", device, *failure));

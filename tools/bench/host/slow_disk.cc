@@ -16,18 +16,16 @@
 #include "tools/bench/host/disk_server.h"
 #include "tools/bench/host/loop_settings.h"
 #include "tools/common/child_process.h"
+#include "tools/common/disk/fuse_mount.h"
+#include "tools/common/disk/loop_device.h"
+#include "tools/common/disk/sandbox.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/io_files.h"
+#include "tools/common/process/channel.h"
+#include "tools/common/process/pass_descriptor.h"
 #include "tools/common/text.h"
-#include "tools/torture/disk/fuse_server.h"
-#include "tools/torture/disk/loop_device.h"
-#include "tools/torture/disk/pass_descriptor.h"
-#include "tools/torture/disk/sandbox.h"
-#include "tools/torture/harness/channel.h"
 
 namespace oncelog::tools::bench {
-
-namespace rig = torture::disk;
 
 namespace {
 
@@ -54,8 +52,8 @@ Status run_detached(const Function& serve) {
 
 /// Runs `serve` as `run_detached` does, with one end of a new channel. Returns the other end.
 template <class Function>
-Result<torture::Channel> connect_to_detached(const Function& serve) {
-  ONCELOG_TRY_ASSIGN(auto channel, torture::Channel::make_pair());
+Result<Channel> connect_to_detached(const Function& serve) {
+  ONCELOG_TRY_ASSIGN(auto channel, Channel::make_pair());
   ONCELOG_TRY(run_detached([&] {
     channel.first = {};
     serve(channel.second);
@@ -70,7 +68,7 @@ std::int64_t machine_memory_mib() {
 Status check_slow_disk_size(const SlowDiskOptions& options) {
   constexpr std::int64_t kXfsMibMin = 300;
   const std::int64_t size_mib = options.size_mib;
-  if (options.file_system == rig::FileSystemKind::kXfs && size_mib < kXfsMibMin) {
+  if (options.file_system == FileSystemKind::kXfs && size_mib < kXfsMibMin) {
     return make_error(ErrorCode::kInvalidArgument,
                       text("a slow disk of {} MiB is too small for XFS, which needs {} MiB",
                            size_mib, kXfsMibMin));
@@ -82,8 +80,8 @@ Status check_slow_disk_size(const SlowDiskOptions& options) {
 }
 
 Status check_slow_disk_support(const SlowDiskOptions& options) {
-  std::optional<std::string> reason = rig::why_no_disks();
-  if (!reason) reason = rig::why_unavailable(options.file_system);
+  std::optional<std::string> reason = why_no_disks();
+  if (!reason) reason = why_unavailable(options.file_system);
   if (!reason && !options.volatile_cache && ::access("/sys/block", W_OK) != 0)
     reason = "/sys is read-only, so the write cache cannot be disabled";
   if (!reason) return {};
@@ -115,19 +113,19 @@ Result<std::unique_ptr<SlowDisk>> SlowDisk::create(const SlowDiskOptions& option
   disk->control_ = new (shared) DiskControl;
   ONCELOG_TRY_ASSIGN(TemporaryDirectory root, TemporaryDirectory::make("oncelog-slow-disk"));
   disk->root_ = std::filesystem::absolute(root.path());
-  torture::Channel settings_channel;
+  Channel settings_channel;
   if (!options.volatile_cache) {
     ONCELOG_TRY_ASSIGN(settings_channel, connect_to_detached(keep_loop_settings));
   }
-  const auto serve = [&](const torture::Channel& channel) {
+  const auto serve = [&](const Channel& channel) {
     settings_channel = {};
-    if (UniqueFd connection = rig::receive_descriptor(channel.descriptor()); connection.valid()) {
+    if (UniqueFd connection = receive_descriptor(channel.descriptor()); connection.valid()) {
       serve_disk(std::move(connection), static_cast<std::size_t>(options.size_mib) << 20,
                  options.limits, *disk->control_);
     }
     ::rmdir(disk->root_.c_str());
   };
-  ONCELOG_TRY_ASSIGN(const torture::Channel server_channel, connect_to_detached(serve));
+  ONCELOG_TRY_ASSIGN(const Channel server_channel, connect_to_detached(serve));
   root.keep();
   ONCELOG_TRY_ASSIGN(const std::string device,
                      disk->mount(options.file_system, server_channel.descriptor()));
@@ -135,21 +133,21 @@ Result<std::unique_ptr<SlowDisk>> SlowDisk::create(const SlowDiskOptions& option
   return disk;
 }
 
-Result<std::string> SlowDisk::mount(rig::FileSystemKind file_system, int server_channel) {
-  ONCELOG_TRY(rig::enter_private_mounts(root_));
-  ONCELOG_TRY_ASSIGN(const std::string fuse, rig::make_directory(root_, "fuse"));
-  ONCELOG_TRY_ASSIGN(UniqueFd connection, rig::mount_fuse(fuse));
-  if (!rig::send_descriptor(server_channel, connection.get()))
+Result<std::string> SlowDisk::mount(FileSystemKind file_system, int server_channel) {
+  ONCELOG_TRY(enter_private_mounts(root_));
+  ONCELOG_TRY_ASSIGN(const std::string fuse, make_directory(root_, "fuse"));
+  ONCELOG_TRY_ASSIGN(UniqueFd connection, mount_fuse(fuse));
+  if (!send_descriptor(server_channel, connection.get()))
     return os_error(errno, "the slow disk's server did not start", {});
   connection.reset();  // if the server dies, I/O must fail instead of hanging
-  const std::string image = text("{}/{}", fuse, rig::kLiveName);
+  const std::string image = fuse + "/image";
   const UniqueFd file(::open(image.c_str(), O_RDWR | O_CLOEXEC));
   if (!file.valid()) return os_error(errno, "cannot open the slow disk's image", image);
-  ONCELOG_TRY(rig::make_file_system(file_system, image));
+  ONCELOG_TRY(make_file_system(file_system, image));
   // The mount keeps the device attached.
-  ONCELOG_TRY_ASSIGN(const rig::LoopDevice device, rig::LoopDevice::attach(file, {}, root_));
-  ONCELOG_TRY_ASSIGN(const std::string target, rig::make_directory(root_, "disk"));
-  ONCELOG_TRY_ASSIGN(rig::Mount mounted, rig::Mount::mount(file_system, device.path(), target));
+  ONCELOG_TRY_ASSIGN(const LoopDevice device, LoopDevice::attach(file, {}, root_));
+  ONCELOG_TRY_ASSIGN(const std::string target, make_directory(root_, "disk"));
+  ONCELOG_TRY_ASSIGN(Mount mounted, Mount::mount(file_system, device.path(), target));
   mount_.emplace(std::move(mounted));
   return device.path();
 }

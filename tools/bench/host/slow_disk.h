@@ -14,7 +14,7 @@
 #include "oncelog/result.h"
 
 #include "tools/bench/host/disk_model.h"
-#include "tools/torture/disk/file_system.h"
+#include "tools/common/disk/file_system.h"
 
 namespace oncelog::tools::bench {
 
@@ -22,7 +22,7 @@ struct DiskControl;
 
 struct SlowDiskOptions {
   std::int64_t size_mib = 2048;  ///< occupies as much memory
-  torture::disk::FileSystemKind file_system = torture::disk::FileSystemKind::kExt4;
+  FileSystemKind file_system = FileSystemKind::kExt4;
   DiskLimits limits = {};
   bool volatile_cache = true;  ///< if false, the kernel sends no flushes
 };
@@ -60,11 +60,11 @@ class SlowDisk {
  private:
   SlowDisk() = default;
   /// Returns the path of the loop device.
-  Result<std::string> mount(torture::disk::FileSystemKind file_system, int server_channel);
+  Result<std::string> mount(FileSystemKind file_system, int server_channel);
 
   DiskControl* control_ = nullptr;  // a mapping shared with the server
   std::string root_;
-  std::optional<torture::disk::Mount> mount_;
+  std::optional<Mount> mount_;
 };
 
 }  // namespace oncelog::tools::bench

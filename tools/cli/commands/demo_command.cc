@@ -22,8 +22,8 @@
 #include "tools/common/commands.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
+#include "tools/common/process/open_when_free.h"
 #include "tools/common/text.h"
-#include "tools/torture/kill/open_when_free.h"
 
 namespace oncelog::tools {
 namespace {
@@ -165,7 +165,7 @@ Result<Report> recover_and_check(const std::string& directory, CommitStrategy co
     ONCELOG_TRY_ASSIGN(store, Store::open(options));
     return {};
   };
-  ONCELOG_TRY(torture::open_when_free(open));
+  ONCELOG_TRY(open_when_free(open));
   report.io = store->io_description();
   std::vector<std::shared_ptr<Log>> logs;
   for (std::int32_t partition = 0; partition < demo::kPartitions; ++partition) {

@@ -12,15 +12,11 @@
 #include "tools/common/commands.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
+#include "tools/common/process/child.h"
 #include "tools/common/text.h"
-#include "tools/torture/harness/child.h"
 
 namespace oncelog::tools {
 namespace {
-
-using torture::Channel;
-using torture::Child;
-using torture::Received;
 
 struct PipelineArguments {
   std::string directory;

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "tools/cli/migrate/admin.h"
+#include "tools/cli/migrate/kafka_client.h"
 #include "tools/cli/migrate/topic_rules.h"
 
 namespace oncelog::tools::migrate {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "tools/cli/migrate/client.h"
+#include "tools/cli/migrate/kafka_client.h"
 
 namespace oncelog::tools::migrate {
 

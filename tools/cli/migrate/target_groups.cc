@@ -5,7 +5,7 @@
 #include <cstring>
 #include <span>
 
-#include "tools/cli/migrate/admin_request.h"
+#include "tools/cli/migrate/kafka_client.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::migrate {

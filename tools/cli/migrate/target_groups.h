@@ -10,8 +10,8 @@
 #include <string>
 #include <utility>
 
-#include "tools/cli/migrate/client.h"
 #include "tools/cli/migrate/group_offsets.h"
+#include "tools/cli/migrate/kafka_client.h"
 
 namespace oncelog::tools::migrate {
 

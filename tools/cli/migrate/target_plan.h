@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "tools/cli/migrate/admin.h"
 #include "tools/cli/migrate/cluster_limits.h"
 #include "tools/cli/migrate/compression_choice.h"
+#include "tools/cli/migrate/kafka_client.h"
 #include "tools/cli/migrate/partition_progress.h"
 #include "tools/cli/migrate/source.h"
 #include "tools/cli/migrate/target_groups.h"

@@ -7,7 +7,7 @@
 
 #include "oncelog/types.h"
 
-#include "tools/cli/migrate/client.h"
+#include "tools/cli/migrate/kafka_client.h"
 
 namespace oncelog::tools::migrate {
 

@@ -13,7 +13,7 @@
 #include "oncelog/record_batch.h"
 
 #include "storage/base/xxh3.h"
-#include "tools/torture/check/packed.h"
+#include "tools/common/process/packed.h"
 
 namespace oncelog::torture {
 namespace {
@@ -89,7 +89,7 @@ std::optional<Event> decode(std::span<const std::byte> bytes) {
   std::memcpy(&checksum, bytes.data() + kChecksumAt, sizeof(checksum));
   if (checksum != xxh3_64(bytes.first(kChecksumAt))) return std::nullopt;
   Event event;
-  PackReader reader(bytes.first(kChecksumAt));
+  tools::PackReader reader(bytes.first(kChecksumAt));
   std::uint8_t kind = 0;
   std::uint8_t batch_kind = 0;
   std::uint8_t flags = 0;

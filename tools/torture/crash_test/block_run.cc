@@ -9,9 +9,9 @@
 #include "tools/common/text.h"
 #include "tools/torture/crash_test/background_writeback.h"
 #include "tools/torture/crash_test/methods.h"
+#include "tools/torture/disk/devices.h"
 #include "tools/torture/disk/folder.h"
 #include "tools/torture/disk/recording.h"
-#include "tools/torture/disk/sandbox.h"
 #include "tools/torture/disk/test_bed.h"
 
 namespace oncelog::crash_test {

@@ -13,7 +13,7 @@
 
 #include "tools/torture/crash_test/search/diagnosis.h"
 #include "tools/torture/crash_test/search/timeline.h"
-#include "tools/torture/disk/file_system.h"
+#include "tools/torture/disk/devices.h"
 
 namespace oncelog::crash_test {
 

@@ -6,18 +6,14 @@ target_sources(oncelog_torture PRIVATE
   crash_checker.cc
   disks.cc
   failure_history.cc
-  file_system.cc
   folder.cc
   log_file.cc
-  loop_device.cc
-  pass_descriptor.cc
   power_loss.cc
   protocol.cc
   recorder.cc
   recording.cc
   report.cc
   run.cc
-  sandbox.cc
   sparse_disk.cc
   stop.cc
   table.cc

@@ -12,8 +12,8 @@
 
 #include "storage/io/os_error.h"
 #include "tools/common/child_process.h"
+#include "tools/torture/disk/devices.h"
 #include "tools/torture/disk/fuse_server.h"
-#include "tools/torture/disk/pass_descriptor.h"
 
 namespace oncelog::torture::disk {
 namespace {

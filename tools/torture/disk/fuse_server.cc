@@ -3,8 +3,6 @@
 #define FUSE_USE_VERSION 312
 #include "tools/torture/disk/fuse_server.h"
 
-#include <fcntl.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 
 #include <array>
@@ -19,7 +17,6 @@
 
 #include <fuse_lowlevel.h>
 
-#include "storage/io/os_error.h"
 #include "tools/torture/disk/sparse_disk.h"
 
 namespace oncelog::torture::disk {
@@ -154,21 +151,6 @@ void answer_kernel(fuse_session* session) {
 }
 
 }  // namespace
-
-bool fuse_is_built_in() noexcept {
-  return true;
-}
-
-Result<UniqueFd> mount_fuse(const std::string& directory) {
-  UniqueFd connection(::open("/dev/fuse", O_RDWR | O_CLOEXEC));
-  if (!connection.valid()) return os_error(errno, "cannot open", "/dev/fuse");
-  const std::string options =
-      "fd=" + std::to_string(connection.get()) + ",rootmode=40700,user_id=0,group_id=0";
-  if (::mount("oncelog-disk", directory.c_str(), "fuse", MS_NOSUID | MS_NODEV, options.c_str()) !=
-      0)
-    return os_error(errno, "cannot mount a FUSE file system", directory);
-  return connection;
-}
 
 Result<std::future<void>> serve_fuse(UniqueFd connection, ServedDisks& disks) {
   std::array<char, 8> program{"oncelog"};

@@ -17,12 +17,6 @@ inline constexpr const char* kLiveName = "live";
 /// Any number behind it names the one state there is.
 inline constexpr const char* kStatePrefix = "state-";
 
-/// Whether this program was built with libfuse3.
-bool fuse_is_built_in() noexcept;
-
-/// Mounts at `directory`; whichever process gets the connection must `serve_fuse` it.
-Result<UniqueFd> mount_fuse(const std::string& directory);
-
 /// Answers the kernel on threads of its own until the file system is unmounted; then the future is
 /// ready.
 Result<std::future<void>> serve_fuse(UniqueFd connection, ServedDisks& disks);

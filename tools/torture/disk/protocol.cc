@@ -5,7 +5,7 @@
 
 #include <poll.h>
 
-#include "tools/torture/disk/pass_descriptor.h"
+#include "tools/torture/disk/devices.h"
 
 namespace oncelog::torture::disk {
 

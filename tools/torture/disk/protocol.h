@@ -13,7 +13,7 @@
 #include "oncelog/result.h"
 
 #include "tools/torture/disk/recorder.h"
-#include "tools/torture/harness/channel.h"
+#include "tools/torture/harness/processes.h"
 
 namespace oncelog::torture::disk {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "tools/torture/check/violation.h"
-#include "tools/torture/disk/file_system.h"
+#include "tools/torture/disk/devices.h"
 #include "tools/torture/disk/power_loss.h"
 #include "tools/torture/disk/table.h"
 

@@ -7,10 +7,10 @@
 #include <optional>
 #include <utility>
 
-#include "tools/torture/disk/sandbox.h"
+#include "tools/torture/disk/devices.h"
 #include "tools/torture/disk/stop.h"
 #include "tools/torture/disk/worker.h"
-#include "tools/torture/harness/child.h"
+#include "tools/torture/harness/processes.h"
 #include "tools/torture/harness/seed_sequence.h"
 
 namespace oncelog::torture::disk {

@@ -10,7 +10,7 @@
 
 #include "oncelog/result.h"
 
-#include "tools/torture/disk/file_system.h"
+#include "tools/torture/disk/devices.h"
 #include "tools/torture/disk/report.h"
 
 namespace oncelog::torture::disk {

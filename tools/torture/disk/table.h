@@ -8,7 +8,7 @@
 
 #include "oncelog/result.h"
 
-#include "tools/torture/disk/file_system.h"
+#include "tools/torture/disk/devices.h"
 #include "tools/torture/disk/test_bed.h"
 
 namespace oncelog::torture::disk {

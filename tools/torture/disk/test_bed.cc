@@ -7,7 +7,7 @@
 #include <cerrno>
 
 #include "storage/io/os_error.h"
-#include "tools/torture/disk/sandbox.h"
+#include "tools/torture/disk/devices.h"
 
 namespace oncelog::torture::disk {
 

@@ -8,9 +8,8 @@
 
 #include "oncelog/result.h"
 
+#include "tools/torture/disk/devices.h"
 #include "tools/torture/disk/disks.h"
-#include "tools/torture/disk/file_system.h"
-#include "tools/torture/disk/loop_device.h"
 
 namespace oncelog::torture::disk {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "tools/torture/disk/run.h"
-#include "tools/torture/harness/channel.h"
+#include "tools/torture/harness/processes.h"
 
 namespace oncelog::torture::disk {
 

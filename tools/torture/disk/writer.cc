@@ -22,7 +22,7 @@
 #include "tools/torture/disk/stop.h"
 #include "tools/torture/disk/txn_rounds.h"
 #include "tools/torture/disk/workload_settings.h"
-#include "tools/torture/harness/child.h"
+#include "tools/torture/harness/processes.h"
 #include "tools/torture/load/workload.h"
 
 namespace oncelog::torture::disk {

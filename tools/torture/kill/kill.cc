@@ -11,7 +11,7 @@
 #include <variant>
 
 #include "tools/torture/check/history_writer.h"
-#include "tools/torture/harness/child.h"
+#include "tools/torture/harness/processes.h"
 #include "tools/torture/harness/seed_sequence.h"
 #include "tools/torture/kill/descriptors.h"
 #include "tools/torture/kill/txn_process.h"

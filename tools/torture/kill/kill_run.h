@@ -12,7 +12,7 @@
 
 #include "storage/sim/random.h"
 #include "tools/torture/check/tally.h"
-#include "tools/torture/harness/child.h"
+#include "tools/torture/harness/processes.h"
 #include "tools/torture/kill/client_tracker.h"
 #include "tools/torture/kill/writer_process.h"
 

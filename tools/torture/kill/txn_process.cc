@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "tools/torture/kill/open_when_free.h"
+#include "tools/torture/harness/processes.h"
 #include "tools/torture/txn/commit_settings.h"
 #include "tools/torture/txn/local_txn_host.h"
 

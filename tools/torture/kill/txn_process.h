@@ -9,7 +9,7 @@
 #include "oncelog/store.h"
 
 #include "storage/sim/random.h"
-#include "tools/torture/harness/child.h"
+#include "tools/torture/harness/processes.h"
 #include "tools/torture/txn/txn_host.h"
 
 namespace oncelog::torture {

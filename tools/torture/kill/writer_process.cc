@@ -16,9 +16,9 @@
 #include "index/derived_file.h"
 #include "tools/torture/check/broker_check.h"
 #include "tools/torture/check/check.h"
+#include "tools/torture/harness/processes.h"
 #include "tools/torture/kafka/journal_guard.h"
 #include "tools/torture/kill/descriptors.h"
-#include "tools/torture/kill/open_when_free.h"
 
 namespace oncelog::torture {
 namespace {

@@ -11,7 +11,7 @@
 #include "oncelog/io.h"
 
 #include "tools/torture/check/history.h"
-#include "tools/torture/harness/channel.h"
+#include "tools/torture/harness/processes.h"
 #include "tools/torture/load/swarm.h"
 #include "tools/torture/load/workload.h"
 

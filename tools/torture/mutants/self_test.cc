@@ -10,7 +10,7 @@
 #include "tools/torture/check/check.h"
 #include "tools/torture/check/history_writer.h"
 #include "tools/torture/cluster/cluster_run.h"
-#include "tools/torture/harness/child.h"
+#include "tools/torture/harness/processes.h"
 #include "tools/torture/mutants/planted_faults.h"
 #include "tools/torture/sim/run.h"
 #include "tools/torture/txn/txn_run.h"

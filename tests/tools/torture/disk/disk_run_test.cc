@@ -12,7 +12,7 @@
 #include "tests/tools/run_program.h"
 #include "tests/tools/torture/own_temporary_files.h"
 #include "tools/common/json.h"
-#include "tools/torture/disk/file_system.h"
+#include "tools/torture/disk/devices.h"
 
 namespace oncelog::torture::disk {
 namespace {

@@ -1,15 +1,15 @@
 // Blocking wrappers for librdkafka's admin requests.
-#include "tools/cli/migrate/admin.h"
+#include "tools/common/kafka_client/admin.h"
 
 #include <array>
 #include <cstddef>
 #include <span>
 #include <utility>
 
-#include "tools/cli/migrate/admin_request.h"
+#include "tools/common/kafka_client/admin_request.h"
 #include "tools/common/text.h"
 
-namespace oncelog::tools::migrate {
+namespace oncelog::tools::kafka_client {
 namespace {
 
 Result<DescribedConfig> describe_resource(const Client& client, rd_kafka_ResourceType_t type,
@@ -119,4 +119,4 @@ Status alter_topic(const Client& client, const std::string& topic, const Propert
                           [&] { return check_propagated(client, topic, changes); });
 }
 
-}  // namespace oncelog::tools::migrate
+}  // namespace oncelog::tools::kafka_client

@@ -10,7 +10,7 @@
 
 #include "storage/io/unique_fd.h"
 
-namespace oncelog::torture::disk {
+namespace oncelog::tools {
 
 /// Whether reads go through the page cache of the file below. Writes and flushes never wait there,
 /// as long as that file's system writes through.
@@ -37,4 +37,4 @@ class LoopDevice {
   std::string path_;
 };
 
-}  // namespace oncelog::torture::disk
+}  // namespace oncelog::tools

@@ -10,7 +10,7 @@
 
 #include "oncelog/result.h"
 
-namespace oncelog::torture::disk {
+namespace oncelog::tools {
 
 enum class FileSystemKind : std::uint8_t { kExt4, kXfs, kBtrfs };
 inline constexpr std::array<FileSystemKind, 3> kFileSystems{
@@ -52,4 +52,4 @@ class Mount {
   std::string directory_;
 };
 
-}  // namespace oncelog::torture::disk
+}  // namespace oncelog::tools

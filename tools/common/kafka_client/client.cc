@@ -1,5 +1,5 @@
 // Creates clients and classifies their errors.
-#include "tools/cli/migrate/client.h"
+#include "tools/common/kafka_client/client.h"
 
 #include <algorithm>
 #include <array>
@@ -13,7 +13,7 @@
 #include "tools/common/cli.h"
 #include "tools/common/text.h"
 
-namespace oncelog::tools::migrate {
+namespace oncelog::tools::kafka_client {
 namespace {
 
 constexpr std::array kTransientErrors{RD_KAFKA_RESP_ERR__TIMED_OUT,
@@ -256,4 +256,4 @@ Status retry_while_busy(int timeout_ms, const std::function<Status()>& attempt) 
   }
 }
 
-}  // namespace oncelog::tools::migrate
+}  // namespace oncelog::tools::kafka_client

@@ -5,10 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "tools/cli/migrate/client.h"
+#include "tools/common/kafka_client/client.h"
 #include "tools/common/text.h"
 
-namespace oncelog::tools::migrate {
+namespace oncelog::tools::kafka_client {
 
 class AdminRequest {
  public:
@@ -52,4 +52,4 @@ class AdminRequest {
   Owned<rd_kafka_event_t> response_{nullptr, rd().rd_kafka_event_destroy};
 };
 
-}  // namespace oncelog::tools::migrate
+}  // namespace oncelog::tools::kafka_client

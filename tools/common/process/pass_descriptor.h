@@ -3,10 +3,10 @@
 
 #include "storage/io/unique_fd.h"
 
-namespace oncelog::torture::disk {
+namespace oncelog::tools {
 
 bool send_descriptor(int channel, int descriptor);
 /// Returns an invalid descriptor if the other end is closed.
 UniqueFd receive_descriptor(int channel);
 
-}  // namespace oncelog::torture::disk
+}  // namespace oncelog::tools

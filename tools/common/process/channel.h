@@ -14,9 +14,9 @@
 #include "oncelog/result.h"
 
 #include "storage/io/unique_fd.h"
-#include "tools/torture/check/packed.h"
+#include "tools/common/process/packed.h"
 
-namespace oncelog::torture {
+namespace oncelog::tools {
 
 enum class Received : std::uint8_t { kMessage, kTimeout, kClosed };
 
@@ -57,4 +57,4 @@ class Channel {
   UniqueFd socket_;
 };
 
-}  // namespace oncelog::torture
+}  // namespace oncelog::tools

@@ -1,12 +1,12 @@
-// Topic administration in the target cluster.
+// Topic administration through librdkafka.
 #pragma once
 
 #include <cstdint>
 #include <string>
 
-#include "tools/cli/migrate/client.h"
+#include "tools/common/kafka_client/client.h"
 
-namespace oncelog::tools::migrate {
+namespace oncelog::tools::kafka_client {
 
 struct DescribedConfig {
   Properties effective;
@@ -32,4 +32,4 @@ Status validate_overrides(const Client& client, const std::string& topic,
 /// Sets overrides, or removes those with an empty value. Waits until all brokers report them.
 Status alter_topic(const Client& client, const std::string& topic, const Properties& changes);
 
-}  // namespace oncelog::tools::migrate
+}  // namespace oncelog::tools::kafka_client

@@ -7,7 +7,7 @@
 
 #include "oncelog/result.h"
 
-namespace oncelog::torture::disk {
+namespace oncelog::tools {
 
 /// A directory named after this process in the directory for temporary files; removed with this
 /// object. Those of processes that were killed are removed when one is made.
@@ -39,4 +39,4 @@ std::optional<std::string> why_no_private_mounts();
 /// Makes a directory, which must not exist, below such a place.
 Result<std::string> make_directory(const std::string& parent, const std::string& name);
 
-}  // namespace oncelog::torture::disk
+}  // namespace oncelog::tools

@@ -1,5 +1,5 @@
 // Scratch directories and mount namespaces.
-#include "tools/torture/disk/sandbox.h"
+#include "tools/common/disk/sandbox.h"
 
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -18,7 +18,7 @@
 #include "storage/io/os_error.h"
 #include "tools/common/child_process.h"
 
-namespace oncelog::torture::disk {
+namespace oncelog::tools {
 namespace {
 
 namespace fs = std::filesystem;
@@ -78,10 +78,10 @@ Status enter_private_mounts(const std::string& directory) {
 }
 
 std::optional<std::string> why_no_private_mounts() {
-  const Result<pid_t> child = tools::start_child(
-      tools::ChildLifetime::kIndependent, [] { return enter_private_mounts("/tmp").ok() ? 0 : 1; });
+  const Result<pid_t> child = start_child(ChildLifetime::kIndependent,
+                                          [] { return enter_private_mounts("/tmp").ok() ? 0 : 1; });
   if (child.ok()) {
-    const int status = tools::wait_for_child(*child);
+    const int status = wait_for_child(*child);
     if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return std::nullopt;
   }
   return "mounting is not allowed here, not even in a private mount namespace";
@@ -93,4 +93,4 @@ Result<std::string> make_directory(const std::string& parent, const std::string&
   return path;
 }
 
-}  // namespace oncelog::torture::disk
+}  // namespace oncelog::tools

@@ -15,9 +15,9 @@
 
 #include "oncelog/result.h"
 
-#include "tools/torture/harness/channel.h"
+#include "tools/common/process/channel.h"
 
-namespace oncelog::torture {
+namespace oncelog::tools {
 
 struct ExitStatus {
   int code = 0;
@@ -87,4 +87,4 @@ class WorkerPool {
   std::map<std::size_t, Child> workers_;
 };
 
-}  // namespace oncelog::torture
+}  // namespace oncelog::tools

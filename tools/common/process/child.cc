@@ -1,5 +1,5 @@
 // Starts, polls and ends child processes.
-#include "tools/torture/harness/child.h"
+#include "tools/common/process/child.h"
 
 #include <sys/wait.h>
 
@@ -8,7 +8,7 @@
 #include "storage/base/assert.h"
 #include "tools/common/child_process.h"
 
-namespace oncelog::torture {
+namespace oncelog::tools {
 
 ExitStatus ExitStatus::from_waitpid(int status) {
   if (WIFSIGNALED(status)) return {.signal = WTERMSIG(status)};
@@ -26,8 +26,7 @@ Result<Child> Child::start(const Body& body) {
     ends.first = {};
     return body(ends.second);
   };
-  ONCELOG_TRY_ASSIGN(const pid_t pid,
-                     tools::start_child(tools::ChildLifetime::kDiesWithParent, run));
+  ONCELOG_TRY_ASSIGN(const pid_t pid, start_child(ChildLifetime::kDiesWithParent, run));
   return Child(pid, std::move(ends.first));
 }
 
@@ -44,7 +43,7 @@ void Child::kill(int signal) const {
 ExitStatus Child::wait() {
   ONCELOG_ASSERT(pid_ > 0);
   channel_ = {};
-  return ExitStatus::from_waitpid(tools::wait_for_child(std::exchange(pid_, -1)));
+  return ExitStatus::from_waitpid(wait_for_child(std::exchange(pid_, -1)));
 }
 
 Status WorkerPool::start(std::size_t worker, const Child::Body& body) {
@@ -72,4 +71,4 @@ std::vector<std::size_t> WorkerPool::wait_ready() const {
   return ready;
 }
 
-}  // namespace oncelog::torture
+}  // namespace oncelog::tools

@@ -1,5 +1,5 @@
 // Each descriptor is attached to one byte of its own.
-#include "tools/torture/disk/pass_descriptor.h"
+#include "tools/common/process/pass_descriptor.h"
 
 #include <sys/socket.h>
 
@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <cstring>
 
-namespace oncelog::torture::disk {
+namespace oncelog::tools {
 
 bool send_descriptor(int channel, int descriptor) {
   char byte = 0;
@@ -43,4 +43,4 @@ UniqueFd receive_descriptor(int channel) {
   return UniqueFd(descriptor);
 }
 
-}  // namespace oncelog::torture::disk
+}  // namespace oncelog::tools

@@ -1,5 +1,5 @@
 // Attaching loop devices.
-#include "tools/torture/disk/loop_device.h"
+#include "tools/common/disk/loop_device.h"
 
 #include <fcntl.h>
 #include <sys/ioctl.h>
@@ -14,7 +14,7 @@
 
 #include "storage/io/os_error.h"
 
-namespace oncelog::torture::disk {
+namespace oncelog::tools {
 namespace {
 
 constexpr unsigned kLoopMajor = 7;
@@ -64,4 +64,4 @@ Result<LoopDevice> LoopDevice::attach(const UniqueFd& file, const LoopOptions& o
   return os_error(EBUSY, "other processes claimed every free loop device", kControl);
 }
 
-}  // namespace oncelog::torture::disk
+}  // namespace oncelog::tools

@@ -12,10 +12,10 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/cli/migrate/rdkafka.h"
+#include "tools/common/kafka_client/rdkafka.h"
 #include "tools/common/properties.h"
 
-namespace oncelog::tools::migrate {
+namespace oncelog::tools::kafka_client {
 
 struct Connection {
   std::string brokers;
@@ -80,4 +80,4 @@ Status check_connection(const Connection& connection);
 /// Repeats `attempt` while it fails with kBusy, for up to `timeout_ms`.
 Status retry_while_busy(int timeout_ms, const std::function<Status()>& attempt);
 
-}  // namespace oncelog::tools::migrate
+}  // namespace oncelog::tools::kafka_client

@@ -7,7 +7,7 @@
 
 #include "oncelog/result.h"
 
-namespace oncelog::torture {
+namespace oncelog::tools {
 
 /// Retries while the store is locked, because io_uring releases a dead process's files a little
 /// later.
@@ -22,4 +22,4 @@ inline Status open_when_free(const std::function<Status()>& open) {
   return opened;
 }
 
-}  // namespace oncelog::torture
+}  // namespace oncelog::tools

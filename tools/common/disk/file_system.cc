@@ -1,5 +1,5 @@
 // Making, mounting and unmounting file systems, and what is missing for it.
-#include "tools/torture/disk/file_system.h"
+#include "tools/common/disk/file_system.h"
 
 #include <fcntl.h>
 #include <sys/mount.h>
@@ -19,10 +19,9 @@
 
 #include "storage/io/os_error.h"
 #include "storage/io/unique_fd.h"
-#include "tools/torture/disk/fuse_server.h"
-#include "tools/torture/disk/sandbox.h"
+#include "tools/common/disk/sandbox.h"
 
-namespace oncelog::torture::disk {
+namespace oncelog::tools {
 namespace {
 
 constexpr std::uint64_t kMiB = 1 << 20;
@@ -133,7 +132,8 @@ std::optional<std::string> why_unavailable(FileSystemKind kind) {
 }
 
 std::optional<std::string> why_no_disks() {
-  if (!fuse_is_built_in()) return "this program was built without libfuse3 (package libfuse3-dev)";
+  if (ONCELOG_HAS_FUSE == 0)
+    return "this program was built without libfuse3 (package libfuse3-dev)";
   if (::geteuid() != 0) return "mounting needs root";
   if (!is_openable("/dev/fuse")) return "/dev/fuse cannot be opened";
   if (!is_openable("/dev/loop-control")) return "/dev/loop-control cannot be opened";
@@ -177,4 +177,4 @@ Mount::~Mount() {
   ::umount2(directory_.c_str(), MNT_DETACH);
 }
 
-}  // namespace oncelog::torture::disk
+}  // namespace oncelog::tools

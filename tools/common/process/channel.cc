@@ -1,5 +1,5 @@
 // Each frame is preceded by its length.
-#include "tools/torture/harness/channel.h"
+#include "tools/common/process/channel.h"
 
 #include <sys/socket.h>
 
@@ -11,7 +11,7 @@
 
 #include "storage/io/os_error.h"
 
-namespace oncelog::torture {
+namespace oncelog::tools {
 
 Result<std::pair<Channel, Channel>> Channel::make_pair() {
   std::array<int, 2> ends{};
@@ -61,4 +61,4 @@ bool Channel::read_all(std::span<std::byte> bytes) const {
   return true;
 }
 
-}  // namespace oncelog::torture
+}  // namespace oncelog::tools

@@ -1,5 +1,5 @@
 // Loads librdkafka once and never unloads it.
-#include "tools/cli/migrate/rdkafka.h"
+#include "tools/common/kafka_client/rdkafka.h"
 
 #include <cstdlib>
 
@@ -7,7 +7,7 @@
 
 #include "tools/common/text.h"
 
-namespace oncelog::tools::migrate {
+namespace oncelog::tools::kafka_client {
 namespace {
 
 Error library_unusable() {
@@ -47,4 +47,4 @@ const Rdkafka& rd() {
   return *loaded_library();
 }
 
-}  // namespace oncelog::tools::migrate
+}  // namespace oncelog::tools::kafka_client

@@ -21,7 +21,7 @@
 
 #include "storage/base/assert.h"
 
-namespace oncelog::torture {
+namespace oncelog::tools {
 
 class PackWriter {
  public:
@@ -137,4 +137,4 @@ class PackReader {
   std::span<const std::byte> bytes_;
 };
 
-}  // namespace oncelog::torture
+}  // namespace oncelog::tools

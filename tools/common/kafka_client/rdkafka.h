@@ -1,4 +1,4 @@
-// librdkafka's functions, loaded at run time so that only `migrate` needs the library.
+// librdkafka's functions, loaded at run time so that only its users need the library.
 #pragma once
 
 #include <memory>
@@ -112,7 +112,7 @@
   X(rd_kafka_topic_result_error_string)               \
   X(rd_kafka_version)
 
-namespace oncelog::tools::migrate {
+namespace oncelog::tools::kafka_client {
 
 struct Rdkafka {
 #define ONCELOG_RDKAFKA_MEMBER(name) decltype(&::name) name = nullptr;
@@ -130,4 +130,4 @@ const Rdkafka& rd();
 template <class T>
 using Owned = std::unique_ptr<T, void (*)(T*)>;
 
-}  // namespace oncelog::tools::migrate
+}  // namespace oncelog::tools::kafka_client
