@@ -256,7 +256,7 @@ TEST_F(TortureHistory, LetsRetentionBySizeTakeNoMoreThanItsLimitAllows) {
   retention.second = 150;
 
   history_.record(retention);
-  EXPECT_EQ(log().log_start_asked, 2);
+  EXPECT_EQ(log().log_start_requested, 2);
   history_.record(event_of(Kind::kDeleted, 2));
   EXPECT_TRUE(history_.violations().empty());
   history_.record(event_of(Kind::kDeleted, 3));
@@ -275,7 +275,7 @@ TEST_F(TortureHistory, ADeletionThatFailedMayBeOnTheDisk) {
   history_.record(event_of(Kind::kDeleted, 1));
 
   EXPECT_EQ(log().log_start, 1);
-  EXPECT_EQ(log().log_start_asked, 3);
+  EXPECT_EQ(log().log_start_requested, 3);
 }
 
 TEST_F(TortureHistory, PromisesNothingWhileALogBeginsAnewAndKnowsItsNewStart) {

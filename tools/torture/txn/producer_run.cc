@@ -68,8 +68,6 @@ class ProducerRun {
     note("crash");
     ++result_.crashes;
     SimCrash::draw(random_, 20, kLossyPowerCuts).apply(machine_.disk());
-    logs_ = {};
-    backend_ = {};
   }
 
   Status open_logs(std::uint64_t percent) {
@@ -88,6 +86,9 @@ class ProducerRun {
   Status restart() {
     if (machine_.io()) crash();
     machine_.restart(random_.next());
+    // Only now, so that the calls of their destructors do not count as journal failures.
+    logs_ = {};
+    backend_ = {};
     const StoreOptions store = machine_.draw_store_options(commit_, random_);
     note(std::string(machine_.has_journal() ? "journal" : "per-log syncs") +
          ", shards: " + std::to_string(store.shards_per_directory));
