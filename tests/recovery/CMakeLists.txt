@@ -12,6 +12,7 @@ oncelog_add_tests(oncelog_recovery_tests unit
   apply/crash_in_recovery_test.cc
   apply/data_preservation_test.cc
   apply/repeated_recovery_test.cc
+  inspect/decode_limit_test.cc
   inspect/explain_lso_test.cc
   inspect/verify_test.cc
   plan/classify_test.cc
