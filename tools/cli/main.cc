@@ -42,6 +42,7 @@ int main(int argc, char** argv) {
   add_retire_dir(cli);
   add_scram_user(cli);
   add_migrate(cli);
+  add_remote(cli);
   add_view(cli);
   add_compact(cli);
   add_produce(cli);

@@ -20,6 +20,7 @@ void add_move(Cli& cli);
 void add_retire_dir(Cli& cli);
 void add_scram_user(Cli& cli);
 void add_migrate(Cli& cli);
+void add_remote(Cli& cli);
 void add_view(Cli& cli);
 void add_compact(Cli& cli);
 void add_produce(Cli& cli);

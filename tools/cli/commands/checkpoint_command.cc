@@ -7,6 +7,7 @@
 
 #include "oncelog/journal_view.h"
 #include "oncelog/partition_copy.h"
+#include "oncelog/partition_files.h"
 #include "oncelog/recorded_loss.h"
 
 #include "tools/common/commands.h"
@@ -17,6 +18,7 @@
 #include "tools/common/metadata/security_file.h"
 #include "tools/common/metadata/topic_catalog.h"
 #include "tools/common/partition/partition.h"
+#include "tools/common/partition/remote_part.h"
 #include "tools/common/partition/repair_advice.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
@@ -181,6 +183,21 @@ int report_faults(const DataDirectoryCopy& result, const std::string& data_dir, 
   return code;
 }
 
+void warn_of_remote_parts(FileSystem& files, const DataDirectoryCopy& result) {
+  bool is_any_tiered = false;
+  for (const PartitionCopy& copy : result.partitions) {
+    const auto segments = list_partition_files(files, copy.path, PartitionFileKind::kLog);
+    const Offset first = segments.ok() && !segments->empty() ? segments->front().base_offset : 0;
+    const RemotePart remote = RemotePart::read(files, copy.path, std::max(first, copy.log_start));
+    remote.warn();
+    is_any_tiered = is_any_tiered || remote.manifest;
+  }
+  if (!is_any_tiered) return;
+  print_error(
+      "the bucket is not copied; use the copy with it only in place of the source, because the "
+      "retention of either would delete the history of both");
+}
+
 Json checkpoint_json(const DataDirectoryCopy& result, bool is_data_dir, bool has_loss, bool ok) {
   Json partitions = Json::array();
   for (const PartitionCopy& copy : result.partitions) {
@@ -215,6 +232,7 @@ int run(const CheckpointArguments& arguments) {
   bool has_loss = false;
   const auto result = make_checkpoint(**io, *listing, arguments, has_loss);
   if (!result.ok()) return fail(result.error());
+  warn_of_remote_parts((*io)->files(), *result);
   for (const PartitionCopy& copy : result->partitions) {
     if (arguments.json) continue;
     print_line("{}: copied {}, log end offset {}", copy.path, count_text(copy.segments, "segment"),

@@ -12,6 +12,7 @@
 #include "tools/common/metadata/member_marker.h"
 #include "tools/common/metadata/topic_catalog.h"
 #include "tools/common/partition/log_edit.h"
+#include "tools/common/partition/remote_part.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 
@@ -99,6 +100,10 @@ Result<LogOptions> compaction_options(const CompactArguments& arguments) {
   ONCELOG_TRY(refuse_member_directory(
       io->files(), place.root,
       "set cleanup.policy=compact with kafka-configs.sh, and the brokers compact the topic"));
+  if (RemotePart::read(io->files(), arguments.directory, 0).manifest) {
+    return make_error(ErrorCode::kPolicyViolation, "a log with tiered storage cannot be compacted")
+        .at(arguments.directory);
+  }
   const Result<LogOptions> configured = configured_compaction(place, arguments.metadata_dir);
   if (!arguments.force && !configured.ok()) {
     return refuse_compaction(arguments, text("cannot read the topic's configuration: {}",

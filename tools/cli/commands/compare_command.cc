@@ -13,6 +13,7 @@
 #include "tools/common/partition/each_partition.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/partition/reader_io.h"
+#include "tools/common/partition/remote_part.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
@@ -46,6 +47,9 @@ class Side {
     side.start = std::max(side.segments_.empty() ? 0 : side.segments_.front().base_offset,
                           partition.checkpoints.log_start.value_or(0));
     side.end = side.start;
+    const RemotePart remote = RemotePart::read(files, partition.path, side.start);
+    remote.warn();
+    side.log_start = remote.log_start();
     return side;
   }
 
@@ -76,7 +80,8 @@ class Side {
   }
 
   std::string directory;
-  Offset start = 0;
+  Offset start = 0;        ///< of the files
+  Offset log_start = 0;    ///< lower than `start` if a bucket has older records
   Offset end = 0;          ///< behind the last batch read
   std::optional<Seen> at;  ///< nothing: the log has ended
 
@@ -155,7 +160,7 @@ struct Comparison {
 Difference difference_at_end(const Side& a, const Side& b, bool needs_equal_range) {
   if ((a.at && !a.at->bad.empty()) || (b.at && !b.at->bad.empty())) return Difference::kBadBytes;
   if (!needs_equal_range) return Difference::kNone;
-  if (a.start != b.start) return Difference::kLogStart;
+  if (a.log_start != b.log_start) return Difference::kLogStart;
   return a.at || b.at ? Difference::kLogEnd : Difference::kNone;
 }
 
@@ -182,7 +187,8 @@ Result<Comparison> compare(FileSystem& files, const CompareArguments& arguments)
 }
 
 Offset first_difference(const Comparison& result) {
-  if (result.difference == Difference::kLogStart) return std::min(result.a.start, result.b.start);
+  if (result.difference == Difference::kLogStart)
+    return std::min(result.a.log_start, result.b.log_start);
   const auto place = [](const Side& side) {
     return side.at ? side.at->header.base_offset : side.end;
   };
@@ -212,7 +218,7 @@ void print_json(const Comparison& result) {
   if (result.difference != Difference::kNone) {
     const auto side_json = [&result](const Side& side) {
       return result.difference == Difference::kLogStart
-                 ? Json::object({{"logStartOffset", side.start}})
+                 ? Json::object({{"logStartOffset", side.log_start}})
                  : seen_json(side);
     };
     first = Json::object({{"offset", first_difference(result)},
@@ -265,7 +271,7 @@ void print_text(const Comparison& result) {
              description_of(result.difference));
   for (const Side* const side : {&result.a, &result.b}) {
     if (result.difference == Difference::kLogStart) {
-      print_line("  {} starts at offset {}", side->directory, side->start);
+      print_line("  {} starts at offset {}", side->directory, side->log_start);
     } else {
       print_side(*side);
     }

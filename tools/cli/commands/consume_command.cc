@@ -14,6 +14,7 @@
 #include "tools/common/partition/partition.h"
 #include "tools/common/partition/reader_io.h"
 #include "tools/common/partition/record_json.h"
+#include "tools/common/partition/remote_part.h"
 #include "tools/common/text.h"
 #include "tools/common/times.h"
 
@@ -128,6 +129,15 @@ void explain_early_stop(const PartitionInspector& reader, const ConsumeArguments
         "{}: the log has invalid or missing data that was not read; see `oncelog verify`", path));
 }
 
+void print_consume_summary(FileSystem& files, const PartitionInspector& reader,
+                           const ConsumePosition& position) {
+  Json summary = Json::object({{"records", position.records},
+                               {"nextOffset", position.next},
+                               {"facts", facts_json(reader)}});
+  RemotePart::read(files, reader).add_to(summary);
+  print_line("{}", to_text(summary));
+}
+
 int consume(FileSystem& files, const ConsumeArguments& options) {
   Progress meter("consuming", 0, Progress::Output::kStream);
   ConsumePosition progress;
@@ -141,6 +151,7 @@ int consume(FileSystem& files, const ConsumeArguments& options) {
       if (!start.ok()) return fail(start.error());
       progress.next = *start;
       print_notes(reader->directory());
+      if (*start <= reader->offsets().log_start) RemotePart::read(files, *reader).warn();
     }
     loading.reset();
     const auto done = print_new(*reader, options, progress, meter);
@@ -155,10 +166,7 @@ int consume(FileSystem& files, const ConsumeArguments& options) {
     if (stdout_reader_is_gone()) return kExitFine;
     if (*done || !options.follow) {
       if (!*done) explain_early_stop(*reader, options, progress.next);
-      if (options.json)
-        print_line("{}", to_text(Json::object({{"records", progress.records},
-                                               {"nextOffset", progress.next},
-                                               {"facts", facts_json(*reader)}})));
+      if (options.json) print_consume_summary(files, *reader, progress);
       return kExitFine;
     }
     std::this_thread::sleep_for(kFollowInterval);

@@ -1,4 +1,5 @@
 // `oncelog delete-records`: moves the log start of a partition up.
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -22,6 +23,7 @@ struct Deleted {
   Offset previous_log_start = 0;
   Offset log_start = 0;
   std::size_t segments = 0;
+  bool is_uploaded = false;  ///< some of the records are in a bucket
 };
 
 int run(const DeleteArguments& arguments) {
@@ -30,6 +32,8 @@ int run(const DeleteArguments& arguments) {
   const auto delete_records = [&](const EditedLog& edited) -> Status {
     deleted.previous_log_start = edited.before.log_start;
     ONCELOG_TRY_ASSIGN(deleted.log_start, edited.log.delete_records(arguments.before));
+    deleted.is_uploaded =
+        std::min(deleted.log_start, edited.before.remote_end) > edited.before.log_start;
     ONCELOG_TRY_ASSIGN(deleted.segments, edited.log.apply_retention());
     return edited.remove_deleted_files();
   };
@@ -44,6 +48,8 @@ int run(const DeleteArguments& arguments) {
     return fail(error);
   }
   const std::string directory = absolute_path(arguments.directory);
+  if (deleted.is_uploaded)
+    print_error(text("{}: the bucket keeps the records until the broker runs again", directory));
   if (arguments.json) {
     arguments.print_json(Json::object({{"ok", true},
                                        {"directory", directory},

@@ -14,6 +14,7 @@
 #include "tools/common/partition/dump_derived.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/partition/reader_io.h"
+#include "tools/common/partition/remote_part.h"
 #include "tools/common/partition/state_json.h"
 #include "tools/common/text.h"
 
@@ -166,6 +167,9 @@ class Dump {
     writer_.member("recoveryPoint", state.recovery_point);
     writer_.member("producerMapEndOffset", state.log_end);
     writer_.member("facts", facts_json(*loaded_));
+    const RemotePart remote = RemotePart::read(files_, *loaded_);
+    if (remote.manifest) writer_.member("remote", remote.json());
+    if (remote.has_history()) (remote.status.ok() ? notes_ : findings_).push_back(remote.note());
   }
 
   void collect_findings() {

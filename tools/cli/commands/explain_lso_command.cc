@@ -20,6 +20,7 @@
 #include "tools/common/partition/lso_json.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/partition/reader_io.h"
+#include "tools/common/partition/remote_part.h"
 #include "tools/common/shell_word.h"
 #include "tools/common/text.h"
 #include "tools/common/times.h"
@@ -272,6 +273,7 @@ class LsoReport {
     for (const TxnDiagnosis& diagnosis : diagnoses)
       ++counts_[diagnosis.status];
     const TimestampMs now_ms = io_.io->clock().wall_ms();
+    if (!only_if_held) RemotePart::read(*io_.files, *loaded).warn();
     if (options_.json) {
       print_json(*loaded, *lso, diagnoses, now_ms);
     } else if (!only_if_held || !lso->open.empty() || lso->last_stable < lso->high_watermark) {

@@ -94,6 +94,10 @@ Result<Json> recover_one(Store& store, FileSystem& files, const std::string& dir
   const LogOffsets offsets = log->offsets();
   if (!options.json) {
     print_line("{}: {}", directory, log_range_text(offsets.log_start, offsets.log_end));
+    if (offsets.local_start > offsets.log_start) {
+      print_line("in the bucket, and not checked: {}",
+                 offset_range_text(offsets.log_start, offsets.local_start - 1));
+    }
     print_lines(to_string(report));
     if (!losses.empty() && options.accept_loss) print_line("the loss is acknowledged");
     for (const std::string& step : steps)

@@ -13,6 +13,7 @@
 #include "tools/common/partition/each_partition.h"
 #include "tools/common/partition/log_edit.h"
 #include "tools/common/partition/partition.h"
+#include "tools/common/partition/remote_part.h"
 #include "tools/common/partition/repair_advice.h"
 #include "tools/common/partition/verify_json.h"
 #include "tools/common/text.h"
@@ -96,6 +97,7 @@ void print_repairs(FileSystem& files, const RepairReport& report, const RepairAr
     } else {
       print_repair(repair, steps, arguments.dry_run);
     }
+    RemotePart::read(files, repair.before.directory.path, repair.before.log_start).warn();
     for (const VerifyFinding& finding : repair.remaining)
       print_error(repair.before.directory.path + (finding.file.empty() ? ": " : "/") +
                   to_string(finding));
@@ -104,11 +106,27 @@ void print_repairs(FileSystem& files, const RepairReport& report, const RepairAr
     arguments.print_json(Json::object({{"ok", ok}, {"partitions", std::move(partitions)}}));
 }
 
+/// The id is part of the keys of a tiered log's objects.
+Status require_remote_topic_id(FileSystem& files, const PartitionListing& listing,
+                               const std::string& topic_id) {
+  for (const std::string& directory : listing.partitions) {
+    const RemotePart remote = RemotePart::read(files, directory, 0);
+    if (!remote.manifest || remote.manifest->log.topic_id == topic_id) continue;
+    return make_error(
+               ErrorCode::kPolicyViolation,
+               text("the log would lose its history in the bucket, which has the topic id {}",
+                    remote.manifest->log.topic_id))
+        .at(directory);
+  }
+  return {};
+}
+
 Result<RepairReport> repair_listed(const std::shared_ptr<Io>& io, const PartitionListing& listing,
                                    const RepairArguments& arguments, const RepairOptions& options) {
   if (options.topic_id) {
     // The id is all that ties a directory's records to the topic's other replicas.
     ONCELOG_TRY(refuse_member_directory(io->files(), listing.data_dir, kCopyReplicaAgain));
+    ONCELOG_TRY(require_remote_topic_id(io->files(), listing, *options.topic_id));
   }
   for (const std::string& directory : listing.partitions)
     ONCELOG_TRY(check_may_modify(directory));

@@ -11,6 +11,7 @@
 #include "tools/common/partition/each_partition.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/partition/partition_writer.h"
+#include "tools/common/partition/remote_part.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 
@@ -112,6 +113,7 @@ class ScrubRun {
       return fail(report.error());
     }
     print(arguments_, path, *report);
+    if (before.ok()) RemotePart::read(files_, *before).warn();
     stopped_ = !report->finished;
     if (stopped_ && !arguments_.json) {
       print_line("resume with {}--from {}",

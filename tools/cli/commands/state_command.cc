@@ -13,6 +13,7 @@
 #include "tools/common/partition/each_partition.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/partition/reader_io.h"
+#include "tools/common/partition/remote_part.h"
 #include "tools/common/partition/state_json.h"
 #include "tools/common/text.h"
 
@@ -70,7 +71,7 @@ void print_text(const PartitionInspector& loaded, const LogState& state) {
   print_line("{}", describe_facts(loaded));
 }
 
-void print_json(const PartitionInspector& loaded, const LogState& state) {
+void print_json(const PartitionInspector& loaded, const LogState& state, const Json& remote) {
   DocumentWriter json(OutputForm::kJson, stdout);
   print_state_lists(&json, state);
   json.member("logStartOffset", state.log_start);
@@ -80,6 +81,7 @@ void print_json(const PartitionInspector& loaded, const LogState& state) {
   json.member("firstUnstableOffset", state.first_unstable_offset);
   json.member("directory", loaded.directory().path);
   json.member("facts", facts_json(loaded));
+  if (!remote.is_null()) json.member("remote", remote);
   json.member("damage", Json::array_of(damage_lines(loaded.recovery_report())));
   json.finish();
 }
@@ -88,11 +90,13 @@ int print_state_of(FileSystem& files, const std::string& path, const StateArgume
   std::optional<Progress> progress(std::in_place, text("loading {}", path));
   const auto loaded = PartitionInspector::open(files, path, {options.high_watermark});
   if (!loaded.ok()) return fail(loaded.error());
+  const RemotePart remote = RemotePart::read(files, *loaded);
+  remote.warn();
   const auto state = options.at ? loaded->state_at(*options.at) : loaded->state();
   if (!state.ok()) return fail(state.error());
   progress.reset();
   if (options.json) {
-    print_json(*loaded, *state);
+    print_json(*loaded, *state, remote.json());
   } else {
     print_text(*loaded, *state);
   }

@@ -22,6 +22,7 @@
 #include "tools/common/partition/each_partition.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/partition/reader_io.h"
+#include "tools/common/partition/remote_part.h"
 #include "tools/common/partition/report_json.h"
 #include "tools/common/partition/verify_json.h"
 #include "tools/common/text.h"
@@ -175,11 +176,18 @@ class Verification {
       how.segment_index_bytes = log->segment_index_bytes;
     }
     ONCELOG_TRY_ASSIGN(VerifyReport report, verify_partition(files, path, how));
-    if (stored.ok()) return report;
-    const Error& error = stored.error();
-    if (error.code != ErrorCode::kDamaged) return error;
-    report.findings.push_back({error.path.substr(error.path.rfind('/') + 1), error.position,
-                               kNoOffset, Severity::kError, error.message});
+    const RemotePart remote = RemotePart::read(files, path, report.log_start);
+    for (const Status& status : {stored.status(), remote.status}) {
+      if (status.ok()) continue;
+      const Error& error = status.error();
+      if (error.code != ErrorCode::kDamaged) return error;
+      report.findings.push_back({error.path.substr(error.path.rfind('/') + 1), error.position,
+                                 kNoOffset, Severity::kError, error.message});
+    }
+    if (remote.status.ok() && remote.has_history()) {
+      report.findings.push_back({"", -1, kNoOffset, Severity::kNote,
+                                 remote.note() + ", which `oncelog remote verify` checks"});
+    }
     return report;
   }
 

@@ -29,7 +29,8 @@ Result<std::string> render_page(const ReaderIo& io, const std::string& directory
   print_notes(loaded.directory());
   CoordinatorView coordinator(*io.files, {loaded.directory().data_dir});
   return view_page(picture, {loaded, verified, lso, io.io->clock().wall_ms(),
-                             coordinator.diagnose(loaded.directory(), lso)});
+                             coordinator.diagnose(loaded.directory(), lso),
+                             RemotePart::read(*io.files, loaded)});
 }
 
 /// Starts again if a concurrent writer deletes a segment.
@@ -61,7 +62,8 @@ void add_view(Cli& cli) {
   cli.add("view",
           "Render a partition as an interactive HTML page.\n"
           "The self-contained page shows segments, each producer's batches, transactions,\n"
-          "the last stable offset, corruption, snapshots and checkpoints. Read-only.",
+          "the last stable offset, corruption, snapshots and checkpoints, and lists the\n"
+          "segments in the bucket of tiered storage. Read-only.",
           "oncelog view /var/lib/kafka/data/orders-0 -o orders.html")
       .path("DIR", arguments->directory, "partition directory")
       .text("-o,--output", arguments->page, "output file (default: log.html)")

@@ -90,8 +90,6 @@ class SourceReader {
         topic.committed.add(log.committed);
         check_gaps(log, entry);
       }
-      if (value_of(entry.config, "remote.storage.enable") == "true")
-        incomplete(text("{} uses tiered storage, and only its local segments can be read", name));
       if (!topic.logs.empty()) out.topics.push_back(std::move(topic));
     }
     if (out.topics.empty())
@@ -174,6 +172,7 @@ class SourceReader {
         continue;
       }
       check_replica(*replica);
+      check_remote_part(*replica, entry);
       ONCELOG_TRY_ASSIGN(logs.emplace_back(), survey(replica->log));
     }
     if (!missing.empty())
@@ -193,6 +192,19 @@ class SourceReader {
     }
     for (const std::string& loss : replica.losses)
       report_loss(loss);
+  }
+
+  /// A Java broker keeps no manifest, so its directory does not show what the bucket has.
+  void check_remote_part(const Replica& replica, const TopicEntry& entry) {
+    constexpr std::string_view kRemedy = "copy the topic from a running broker with MirrorMaker";
+    const RemotePart& remote = replica.remote;
+    if (remote.has_history()) {
+      incomplete(text("{}: {}", replica.log.path, remote.note()), kRemedy);
+    } else if (!remote.manifest && value_of(entry.config, "remote.storage.enable") == "true") {
+      incomplete(text("{} uses tiered storage, and only its local segments can be read",
+                      to_string(replica.log.name)),
+                 kRemedy);
+    }
   }
 
   Result<SourceLog> survey(const LogFiles& files) {

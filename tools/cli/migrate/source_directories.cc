@@ -139,6 +139,7 @@ Result<Replica> SourceDirectories::load(const std::string& data_dir,
   }
   ONCELOG_TRY_ASSIGN(out.topic_id, read_partition_topic_id(*files_, path));
   ONCELOG_TRY(add_losses(*files_, path, out.losses));
+  out.remote = RemotePart::read(*files_, log);
   if (!topics_.cluster || !topics_.cluster->topics.contains(name.topic)) return out;
   const auto& partitions = topics_.cluster->topics.at(name.topic).partitions;
   if (const auto found = partitions.find(name.partition); found != partitions.end())

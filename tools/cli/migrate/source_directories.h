@@ -13,6 +13,7 @@
 #include "tools/cli/migrate/batch_stream.h"
 #include "tools/cli/migrate/findings.h"
 #include "tools/cli/migrate/source_topics.h"
+#include "tools/common/partition/remote_part.h"
 
 namespace oncelog::tools::migrate {
 
@@ -25,6 +26,7 @@ struct Replica {
   bool has_log_end = true;
   TopicId topic_id = {};
   std::vector<std::string> losses = {};  ///< recorded and not accepted
+  RemotePart remote = {};
 };
 
 class SourceDirectories {

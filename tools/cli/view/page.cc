@@ -20,6 +20,7 @@ using html::escaped;
 
 constexpr std::size_t kFindingsMax = 200;
 constexpr std::size_t kOpenShownMax = 50;
+constexpr std::size_t kRemoteShownMax = 1000;
 
 Json columns_json(std::span<const std::string_view> columns) {
   Json::Array out;
@@ -228,6 +229,44 @@ std::string findings_list(const Picture& picture, const VerifyReport& verified) 
   return element("h2", "Verification findings") + "<ul class=\"list\">" + items + "</ul>";
 }
 
+std::string remote_segment_row(const RemoteSegment& segment, Offset local_start) {
+  const char* const local = segment.end_offset <= local_start   ? "no"
+                            : segment.base_offset < local_start ? "partly"
+                                                                : "yes";
+  std::string cells;
+  for (const std::string& cell :
+       {text("{} to {}", segment.base_offset, segment.end_offset - 1), size_text(segment.bytes),
+        std::string(local),
+        segment.largest_timestamp < 0 ? "none" : utc_text(segment.largest_timestamp),
+        utc_text(segment.upload_ms), segment.name + ".log"})
+    cells += element("td", escaped(cell));
+  return element("tr", cells);
+}
+
+/// From the partition's copy of the manifest, which can be older than the bucket's.
+std::string remote_section(const RemotePart& remote) {
+  if (!remote.manifest) return {};
+  const std::vector<RemoteSegment>& segments = remote.manifest->segments;
+  std::int64_t bytes = 0;
+  std::string rows;
+  for (std::size_t i = 0; i < segments.size(); ++i) {
+    bytes += segments[i].bytes;
+    const std::size_t distance = std::min(i, segments.size() - 1 - i);
+    if (distance < kRemoteShownMax / 2) {
+      rows += remote_segment_row(segments[i], remote.local_start);
+    } else if (i == kRemoteShownMax / 2) {
+      rows += text("<tr><td colspan=\"6\">{} more</td></tr>", segments.size() - kRemoteShownMax);
+    }
+  }
+  const std::string heading = element(
+      "h2", text("{} in the bucket, {}", count_text(segments.size(), "segment"), size_text(bytes)));
+  if (segments.empty()) return heading;
+  return heading + element("table",
+                           "<tr><th>Offsets</th><th>Size</th><th>Also local</th><th>Largest "
+                           "timestamp</th><th>Uploaded</th><th>Object</th></tr>" +
+                               rows);
+}
+
 }  // namespace
 
 std::string view_page(const Picture& picture, const ViewFacts& facts) {
@@ -235,12 +274,14 @@ std::string view_page(const Picture& picture, const ViewFacts& facts) {
   const std::string title = partition.name ? to_string(*partition.name)
                                            : partition.path.substr(partition.path.rfind('/') + 1);
   std::string body = facts_line(picture, facts);
+  if (facts.remote.has_history())
+    body += text("<p class=\"facts\"><b>Note:</b> {}.</p>", escaped(facts.remote.note()));
   body += kChart;
   body +=
       "<div class=\"panels\"><section id=\"details\" aria-live=\"polite\">"
       "<p>Click an item to see its details.</p></section><section>";
   body += open_list(facts.lso, facts.now_ms) + findings_list(picture, facts.verified);
-  body += "</section></div>" + data_script(picture, facts);
+  body += "</section></div>" + remote_section(facts.remote) + data_script(picture, facts);
   body += element("script", kViewScript);
   return html::page(title, body, kViewStyle);
 }

@@ -10,6 +10,7 @@
 
 #include "tools/cli/view/picture.h"
 #include "tools/common/partition/coordinator_view.h"
+#include "tools/common/partition/remote_part.h"
 
 namespace oncelog::tools {
 
@@ -19,6 +20,7 @@ struct ViewFacts {
   const LsoExplanation& lso;
   TimestampMs now_ms = 0;
   std::vector<TxnDiagnosis> diagnoses;  ///< one for each of `lso.open`
+  RemotePart remote;
 };
 
 std::string view_page(const Picture& picture, const ViewFacts& facts);

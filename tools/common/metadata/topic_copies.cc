@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "tools/common/metadata/restore_marker.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
@@ -85,6 +86,7 @@ Result<std::vector<TopicCopy>> read_copies(FileSystem& files,
   std::vector<TopicCopy> copies;
   Status unreadable;
   for (const std::string& data_dir : data_dirs) {
+    ONCELOG_TRY(refuse_unfinished_restore(files, data_dir));
     Result<TopicFile> contents = load_topics(files, data_dir);
     if (contents.ok()) {
       if (*contents != TopicFile{}) copies.push_back({data_dir, std::move(contents).value()});

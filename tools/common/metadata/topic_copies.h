@@ -28,6 +28,7 @@ struct TopicCopies {
 
 /// Skips a copy that cannot be read if another can, or if its directory is in `offline`. Errors:
 /// - those of `load_topics`. An invalid copy is an error, because it may be the newest.
+/// - kPolicyViolation: the restore of a directory is unfinished.
 Result<TopicCopies> load_topic_copies(FileSystem& files, const std::vector<std::string>& data_dirs,
                                       const std::vector<std::string>& offline = {});
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "tools/common/metadata/member_marker.h"
+#include "tools/common/metadata/restore_marker.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 
@@ -61,6 +62,7 @@ Status edit_log(const LogEdit& edit, const std::function<Status(const EditedLog&
   ONCELOG_TRY(place.status());
   ONCELOG_TRY_ASSIGN(const auto io, system_io());
   ONCELOG_TRY(refuse_member_directory(io->files(), place->root, edit.cluster_alternative));
+  ONCELOG_TRY(refuse_unfinished_restore(io->files(), place->root));
   if (edit.refuses_internal_topics && is_coordinator_topic(place->name.topic)) {
     return make_error(ErrorCode::kPolicyViolation,
                       "modifying this internal topic can make Kafka lose groups or transactions; "

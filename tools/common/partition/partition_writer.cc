@@ -115,6 +115,8 @@ Result<std::shared_ptr<Log>> open_for_maintenance(Store& store, FileSystem& file
   if (found.ok() && found->checkpoints.high_watermark) options.visibility = Visibility::kEmbedder;
   options.retention_ms = -1;
   options.retention_bytes = -1;
+  options.local_retention_ms = -1;
+  options.local_retention_bytes = -1;
   options.producer_expiration_ms = kUnlimited;
   options.file_delete_delay_ms = 0;
   auto log = store.open_log(place.name, options);

@@ -1,0 +1,29 @@
+// The file `oncelog.restore`, which exists while `oncelog remote restore` fills a data directory.
+// Until then some logs are missing or empty, and appends to them would contradict the bucket.
+#pragma once
+
+#include <string>
+
+#include "oncelog/file_system.h"
+#include "oncelog/result.h"
+
+namespace oncelog::tools {
+
+inline std::string restore_marker_path(const std::string& data_dir) {
+  return data_dir + "/oncelog.restore";
+}
+
+inline bool has_unfinished_restore(FileSystem& files, const std::string& data_dir) {
+  return files.stat(restore_marker_path(data_dir)).ok();
+}
+
+/// Errors: kPolicyViolation if the directory has the file.
+inline Status refuse_unfinished_restore(FileSystem& files, const std::string& data_dir) {
+  if (!has_unfinished_restore(files, data_dir)) return {};
+  return make_error(
+             ErrorCode::kPolicyViolation,
+             "the restore of this directory is unfinished; run `oncelog remote restore` again")
+      .at(data_dir);
+}
+
+}  // namespace oncelog::tools
