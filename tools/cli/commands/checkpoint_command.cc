@@ -148,11 +148,12 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
 }
 
 /// Names the next step for a partition that is listed but has no directory.
-void print_step_for_missing(const MissingPartition& missing, const std::string& data_dir) {
-  const std::string& reason = missing.reason.message;
-  if (!reason.starts_with("it has no directory")) return;
+void print_step_for_missing(FileSystem& files, const MissingPartition& missing,
+                            const std::string& data_dir, const ExpectedPartitions& expected) {
   const std::string name = to_string(missing.name);
-  if (reason.ends_with("-offset-checkpoint")) {
+  const Result<FileStat> found = files.stat(text("{}/{}", data_dir, name));
+  if (missing.reason.code != ErrorCode::kDamaged || found.ok()) return;
+  if (std::ranges::count(expected.partitions, missing.name, &ExpectedPartition::name) == 0) {
     print_error(
         text("next: restore {} from a replica or backup, or forget it with "
              "`oncelog recover {} --accept-loss`",
@@ -166,7 +167,8 @@ void print_step_for_missing(const MissingPartition& missing, const std::string& 
 }
 
 /// Prints what the copy lacks, and returns the exit code.
-int report_faults(const DataDirectoryCopy& result, const std::string& data_dir, bool has_loss) {
+int report_faults(FileSystem& files, const DataDirectoryCopy& result, const std::string& data_dir,
+                  bool has_loss) {
   for (const PartitionCopy& copy : result.partitions) {
     if (!copy.corruption) continue;
     print_error(text("copied with the source's corruption: {}", to_string(*copy.corruption)));
@@ -174,10 +176,12 @@ int report_faults(const DataDirectoryCopy& result, const std::string& data_dir, 
   }
   if (has_loss) print_error("the copy is incomplete: records are missing or corrupt in the source");
   int code = has_loss ? kExitDamaged : kExitFine;
+  if (result.missing.empty()) return code;
+  const ExpectedPartitions expected = read_expected_partitions(files, data_dir);
   for (const MissingPartition& missing : result.missing) {
     print_error(text("the copy is incomplete; left out {} ({})", to_string(missing.name),
                      to_string(missing.reason)));
-    print_step_for_missing(missing, data_dir);
+    print_step_for_missing(files, missing, data_dir, expected);
     code = std::max(code, exit_code_of(missing.reason));
   }
   return code;
@@ -238,7 +242,7 @@ int run(const CheckpointArguments& arguments) {
     print_line("{}: copied {}, log end offset {}", copy.path, count_text(copy.segments, "segment"),
                copy.log_end);
   }
-  const int code = report_faults(*result, listing->data_dir, has_loss);
+  const int code = report_faults((*io)->files(), *result, listing->data_dir, has_loss);
   if (arguments.json) {
     print_line(
         "{}", to_text(checkpoint_json(*result, listing->is_data_dir, has_loss, code == kExitFine)));

@@ -70,16 +70,15 @@ void destroy_client(rd_kafka_t* handle) {
 
 struct Client::Reports {
   /// librdkafka reports the cause of a failed connection, such as a wrong password, only here.
-  static void on_log(const rd_kafka_t* handle, int level, const char* /*facility*/,
-                     const char* line) {
+  static void on_log(const rd_kafka_t* handle, int level, const char* facility, const char* line) {
     constexpr int kErrorLevel = 3;
     constexpr int kDebugLevel = 7;
     if (level == kDebugLevel) print_error(line);  // enabled by the `debug` property
     if (level > kErrorLevel || handle == nullptr) return;
-    if (std::string_view(line).ends_with("brokers are down")) return;
     auto* const self = static_cast<Reports*>(rd().rd_kafka_opaque(handle));
     const std::lock_guard lock(self->mutex);
-    self->error = line;
+    // The facility ERROR only repeats a cause, or adds that all brokers are down.
+    if (self->error.empty() || std::string_view(facility) != "ERROR") self->error = line;
   }
   /// Runs in a poll, on the client's own thread.
   static void on_throttle(rd_kafka_t* /*handle*/, const char* /*broker*/, std::int32_t /*id*/,

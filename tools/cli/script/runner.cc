@@ -61,16 +61,13 @@ int Runner::run(const std::vector<Step>& steps) {
 
 Result<Json> Runner::run_step(Step step) {
   const auto cannot = [&](const Error& error) {
-    return make_error(error.code, error.message.starts_with("line ")
-                                      ? error.message
-                                      : "line " + std::to_string(step.line) + ": " + error.message);
+    return make_error(error.code, "line " + std::to_string(step.line) + ": " + error.message);
   };
   for (Json* part : {&step.fields, &step.expect}) {
     const Status status = substitute(*part, saved_);
     if (!status.ok()) return cannot(status.error());
   }
-  const Status checked = check_fields(step);
-  if (!checked.ok()) return cannot(checked.error());
+  ONCELOG_TRY(check_fields(step));
   auto result = run_where_it_belongs(step);
   if (!result.ok()) return cannot(result.error());
   print_line(out_, to_text(*result));

@@ -94,7 +94,7 @@ Result<std::shared_ptr<Store>> open_store(const std::vector<std::string>& data_d
   ONCELOG_TRY_ASSIGN(std::shared_ptr<Store> store, Store::open(options));
   // Only the first process after a crash sees the journal or an invalid checkpoint file.
   for (const std::string& note : store->notes()) {
-    if (prints_notes && !note.ends_with("; ignored")) print_error(note);
+    if (prints_notes) print_error(note);
   }
   return store;
 }

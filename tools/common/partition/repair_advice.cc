@@ -15,10 +15,6 @@
 namespace oncelog::tools {
 namespace {
 
-bool is_overlap(const VerifyFinding& finding) {
-  return finding.what.starts_with("segments overlap");
-}
-
 /// Whether all damage is whole batches missing between two segments. Truncating there would also
 /// remove every later segment.
 bool has_only_gaps(FileSystem& files, const VerifyReport& report) {
@@ -84,12 +80,23 @@ std::string step_for_finding(FileSystem& files, const VerifyFinding& finding,
       finding.offset, path);
 }
 
+/// Empty if no segments overlap. The finding of an overlap has the later segment's base offset, so
+/// other logs are not read again.
 std::vector<std::string> steps_for_overlapping_log(FileSystem& files,
-                                                   const std::string& directory) {
+                                                   const PartitionRepair& repair) {
+  const std::string& directory = repair.before.directory.path;
+  const auto reaches_other_segment = [&](const VerifyFinding& finding) {
+    const std::string other = text("{:020}.log", finding.offset);
+    return finding.file.ends_with(".log") && finding.file != other &&
+           files.stat(text("{}/{}", directory, other)).ok();
+  };
+  if (std::ranges::none_of(repair.remaining, reaches_other_segment)) return {};
   Result<std::vector<std::string>> steps = steps_for_overlaps(files, directory);
-  if (steps.ok() && !steps->empty()) return std::move(steps).value();
-  return {text("keep all segments, and restore the partition from a replica or backup{}",
-               steps.ok() ? "" : "; comparing them failed: " + to_string(steps.error()))};
+  if (steps.ok()) return std::move(steps).value();
+  return {
+      text("keep all segments, and restore the partition from a replica or backup; comparing them "
+           "failed: {}",
+           to_string(steps.error()))};
 }
 
 /// Accepting a gap or ending a transaction locally would make the replica diverge.
@@ -161,9 +168,8 @@ std::vector<std::string> steps_for_open_transactions(
 std::vector<std::string> steps_after_repair(FileSystem& files, const PartitionRepair& repair) {
   const PartitionDirectory& directory = repair.before.directory;
   if (is_member_directory(files, directory.data_dir)) return steps_for_replica(repair);
-  if (std::ranges::any_of(repair.remaining, is_overlap))
-    return steps_for_overlapping_log(files, directory.path);
-  std::vector<std::string> steps;
+  std::vector<std::string> steps = steps_for_overlapping_log(files, repair);
+  if (!steps.empty()) return steps;
   if (const auto& truncation = repair.truncation) {
     steps = steps_for_open_transactions(files, directory.data_dir, directory.path,
                                         truncation->open_transactions);

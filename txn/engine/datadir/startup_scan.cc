@@ -35,6 +35,10 @@ Status check_store_exists(FileSystem& files, const std::vector<std::string>& dat
 
 void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
   ++data_dirs_;
+  // A tool that modifies single logs has no use for these notes.
+  const auto note_ignored = [&](const std::string& subject) {
+    if (!data_dir.is_maintenance()) notes_.push_back(subject + "; ignored");
+  };
   for (const DirEntry& entry : entries) {
     const std::string path = data_dir.path() + '/' + entry.name;
     if (entry.type == FileType::kRegular && entry.name.starts_with(kTempPrefix)) {
@@ -44,15 +48,15 @@ void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
     const std::optional<PartitionDirectoryName> name = parse_directory_name(entry.name);
     if (name) names_[&data_dir].insert(name->partition);
     if (!name || is_broker_directory(entry.name)) {
-      notes_.push_back(path + ": not a partition directory; ignored");
+      note_ignored(path + ": not a partition directory");
     } else if (name->state == DirectoryState::kLive) {
       partitions_[name->partition].push_back(&data_dir);
     } else if (data_dir.is_maintenance() && name->state == DirectoryState::kDeleting) {
-      notes_.push_back(path + ": marked for deletion; ignored");
+      continue;
     } else if (is_leftover(name->state, path)) {
       directories_.push_back({&data_dir, path, name->partition});
     } else {
-      notes_.push_back(path + ": stray or future replica; ignored");
+      note_ignored(path + ": stray or future replica");
     }
   }
 }
