@@ -68,6 +68,7 @@ void add_remote_restore(Command& parent) {
              "the id to restore if a topic name has several; repeatable")
       .texts("--partitions", arguments->partition_counts,
              "TOPIC=COUNT; partitions that the bucket lacks start empty; repeatable")
+      .texts("--topic", arguments->topics, "only this topic; repeatable")
       .texts("--skip-topic", choices.skipped_topics, "do not restore this topic; repeatable")
       .flag("--keep-retention", choices.keeps_retention,
             "keep retention.ms and retention.bytes, which may delete history at the next start");

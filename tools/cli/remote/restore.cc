@@ -127,7 +127,7 @@ Status apply_restore(const Bucket& bucket, const RestorePlan& plan, const std::s
 Result<int> restore_node(const RestoreArguments& arguments) {
   if (arguments.data_dir.empty()) return make_error(ErrorCode::kInvalidArgument, "DIR is empty");
   ONCELOG_TRY_ASSIGN(const RestoreChoices choices, parse_choices(arguments));
-  ONCELOG_TRY_ASSIGN(const Bucket bucket, read_bucket(arguments.bucket));
+  ONCELOG_TRY_ASSIGN(const Bucket bucket, read_bucket(arguments.bucket, arguments.topics));
   ONCELOG_TRY(require_logs(bucket));
   arguments.announce();
   const std::string data_dir = absolute_path(arguments.data_dir);

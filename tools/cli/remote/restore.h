@@ -15,6 +15,7 @@ namespace oncelog::tools::remote {
 struct RestoreArguments : WriteFlags {
   ObjectStoreSettings bucket;
   std::string data_dir;
+  std::vector<std::string> topics;  ///< empty: all
   RestoreChoices choices;
   std::vector<std::string> partition_counts;  ///< TOPIC=COUNT
 };

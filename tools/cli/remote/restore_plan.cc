@@ -150,6 +150,12 @@ Result<PlannedTopic> plan_topic(const TopicLogs& candidates, const RestoreChoice
   return topic;
 }
 
+/// Turning tiered storage off leaves an empty manifest.
+bool was_turned_off(const RemoteLog* log) {
+  return log->manifest.ok() && log->manifest->segments.empty() &&
+         !log->manifest->settings.contains("remote.storage.enable");
+}
+
 /// A mistyped choice must not pass as one that was applied.
 void check_choices(const std::map<std::string, TopicLogs>& topics, const RestoreChoices& choices,
                    std::vector<Error>& refusals) {
@@ -181,6 +187,8 @@ RestorePlan plan_restore(const std::vector<RemoteLog>& logs, const RestoreChoice
   for (const auto& [name, candidates] : topics) {
     if (std::ranges::count(choices.skipped_topics, name) > 0) {
       plan.notes.push_back(text("topic {} is not restored, and is left in the bucket", name));
+    } else if (std::ranges::all_of(candidates, was_turned_off)) {
+      plan.notes.push_back(text("topic {} is lost, because its tiered storage was off", name));
     } else if (Result<PlannedTopic> topic = plan_topic(candidates, choices, plan.notes);
                topic.ok()) {
       plan.topics.push_back(std::move(topic).value());

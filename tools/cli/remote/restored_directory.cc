@@ -63,7 +63,7 @@ Status restore_partition(Store& store, const PlannedTopic& topic, std::int32_t p
                          LeaderEpoch epoch) {
   const TopicPartition name{topic.name, partition};
   const Progress progress(text("restoring {}", to_string(name)));
-  // The claim publishes these options. They keep the retention limits for a repeated restore.
+  // A new manifest gets these options, so they still have the retention limits.
   LogOptions options = topic.options;
   const auto remote = topic.logs.find(partition);
   if (remote != topic.logs.end()) {
