@@ -53,7 +53,7 @@ class DemoCheck : public ::testing::Test {
   TemporaryDirectory root_ = TemporaryDirectory::make("oncelog-demo-check").value();
   std::shared_ptr<Store> store_;
   std::shared_ptr<Log> log_;
-  AckBook book_;
+  AckHistory book_;
 };
 
 TEST_F(DemoCheck, AcceptsALogThatKeptItsPromises) {
@@ -69,11 +69,11 @@ TEST_F(DemoCheck, AcceptsALogThatKeptItsPromises) {
 
   const CheckResult result = check();
 
-  EXPECT_TRUE(result.broken.empty()) << result.broken.front();
+  EXPECT_TRUE(result.violations.empty()) << result.violations.front();
   EXPECT_EQ(result.records_found, book_.records());
   EXPECT_GT(result.aborted_hidden, 0);
   EXPECT_GT(result.open_hidden, 0);
-  EXPECT_GT(result.duplicates_answered, 0);
+  EXPECT_GT(result.duplicates_detected, 0);
 }
 
 TEST_F(DemoCheck, FindsARecordThatIsGone) {
@@ -81,7 +81,7 @@ TEST_F(DemoCheck, FindsARecordThatIsGone) {
   append(kPlain, 1);
   ASSERT_TRUE(log_->truncate(1).ok());
 
-  EXPECT_FALSE(check().broken.empty());
+  EXPECT_FALSE(check().violations.empty());
 }
 
 TEST_F(DemoCheck, FindsOtherBytesAtAnAcknowledgedOffset) {
@@ -89,14 +89,14 @@ TEST_F(DemoCheck, FindsOtherBytesAtAnAcknowledgedOffset) {
   ASSERT_TRUE(log_->truncate(0).ok());
   ASSERT_TRUE(log_->append(build_batch(2, planned_batch(kPlain, 0))).ok());
 
-  EXPECT_FALSE(check().broken.empty());
+  EXPECT_FALSE(check().violations.empty());
 }
 
 TEST_F(DemoCheck, FindsAnOffsetThatWasGivenTwice) {
   append(kPlain, 0);
   book_.add(Acknowledgement{1, kTransactional, 0, false, 0, 0});
 
-  EXPECT_FALSE(check().broken.empty());
+  EXPECT_FALSE(check().violations.empty());
 }
 
 TEST_F(DemoCheck, FindsAnAbortedRecordThatIsVisible) {
@@ -107,7 +107,7 @@ TEST_F(DemoCheck, FindsAnAbortedRecordThatIsVisible) {
   book_.add(Acknowledgement{1, kTransactional, 1, true, 50, 50});
   book_.add(Acknowledgement{1, kTransactional, 2, true, 51, 51});
 
-  EXPECT_FALSE(check().broken.empty());
+  EXPECT_FALSE(check().violations.empty());
 }
 
 TEST_F(DemoCheck, FindsACommittedRecordThatIsHidden) {
@@ -115,7 +115,7 @@ TEST_F(DemoCheck, FindsACommittedRecordThatIsHidden) {
     append(kTransactional, number);
   end_transaction(0, ControlType::kAbort);
 
-  EXPECT_FALSE(check().broken.empty());
+  EXPECT_FALSE(check().violations.empty());
 }
 
 TEST_F(DemoCheck, FindsARetryThatIsStoredAgain) {
@@ -127,8 +127,8 @@ TEST_F(DemoCheck, FindsARetryThatIsStoredAgain) {
 
   ASSERT_TRUE(check_retries(*log_, 1, book_, result).ok());
 
-  EXPECT_FALSE(result.broken.empty());
-  EXPECT_EQ(result.duplicates_answered, 0);
+  EXPECT_FALSE(result.violations.empty());
+  EXPECT_EQ(result.duplicates_detected, 0);
 }
 
 TEST(DemoPlan, GoesOnWithoutAGapInTheSequences) {

@@ -54,7 +54,7 @@ TEST(PipelineCheck, SeesRecordsThatWereCountedAgainAndAGroupThatWentBack) {
   EXPECT_EQ(good->inputs, 3);
   EXPECT_EQ(good->words, 2);
   EXPECT_EQ(good->repeated + good->missing, 0);
-  EXPECT_TRUE(good->broken.empty()) << good->broken.front();
+  EXPECT_TRUE(good->violations.empty()) << good->violations.front();
 
   const GroupOffset back{.partition = demo::input_partition(0), .offset = 0};
   ASSERT_TRUE(backend->offsets->commit(demo::kPipelineGroup, {back}).ok());
@@ -63,8 +63,9 @@ TEST(PipelineCheck, SeesRecordsThatWereCountedAgainAndAGroupThatWentBack) {
   const auto bad = demo::check_pipeline(*backend);
   ASSERT_TRUE(bad.ok());
   EXPECT_EQ(bad->repeated, 3);
-  ASSERT_EQ(bad->broken.size(), 1U);
-  EXPECT_NE(bad->broken.front().find("went back"), std::string::npos) << bad->broken.front();
+  ASSERT_EQ(bad->violations.size(), 1U);
+  EXPECT_NE(bad->violations.front().find("went back"), std::string::npos)
+      << bad->violations.front();
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// `oncelog demo`: a transactional load, kill -9, recovery, and the proof that it lost nothing.
+// `oncelog demo`: kills a transactional writer, recovers, and checks that nothing was lost.
 #include <unistd.h>
 
 #include <array>
@@ -28,7 +28,7 @@
 namespace oncelog::tools {
 namespace {
 
-using demo::AckBook;
+using demo::AckHistory;
 using demo::CheckResult;
 using SteadyClock = std::chrono::steady_clock;
 
@@ -69,8 +69,8 @@ class Writer {
     return {};
   }
 
-  /// Collects reports until `deadline` or until the process is gone; true when it still runs.
-  bool collect_until(SteadyClock::time_point deadline, AckBook& book) {
+  /// Collects reports until `deadline` or the process exits. Returns whether it still runs.
+  bool collect_until(SteadyClock::time_point deadline, AckHistory& history) {
     while (true) {
       const auto left =
           std::chrono::duration_cast<std::chrono::milliseconds>(deadline - SteadyClock::now())
@@ -78,23 +78,23 @@ class Writer {
       if (left <= 0) return true;
       pollfd ready{reports_, POLLIN, 0};
       if (::poll(&ready, 1, static_cast<int>(left)) <= 0) continue;
-      if (!read_some(book)) return false;
+      if (!read_some(history)) return false;
     }
   }
 
   /// On a slow machine the deadline can pass before the workload has done everything once.
-  bool collect_until_covered(AckBook& book) {
+  bool collect_until_covered(AckHistory& history) {
     const auto give_up = SteadyClock::now() + std::chrono::minutes(2);
-    while (!book.covers_workload() && SteadyClock::now() < give_up) {
-      if (!collect_until(SteadyClock::now() + std::chrono::milliseconds(20), book)) return false;
+    while (!history.covers_workload() && SteadyClock::now() < give_up) {
+      if (!collect_until(SteadyClock::now() + std::chrono::milliseconds(20), history)) return false;
     }
     return true;
   }
 
-  /// SIGKILL, then what was still in the pipe.
-  void kill_and_drain(AckBook& book) {
+  /// Sends SIGKILL, and reads the remaining reports.
+  void kill_and_drain(AckHistory& history) {
     kill();
-    while (read_some(book)) {
+    while (read_some(history)) {
     }
   }
 
@@ -106,7 +106,7 @@ class Writer {
     child_ = -1;
   }
 
-  bool read_some(AckBook& book) {
+  bool read_some(AckHistory& history) {
     std::array<char, 65536> chunk{};
     const ssize_t n = ::read(reports_, chunk.data(), chunk.size());
     if (n < 0 && errno == EINTR) return true;
@@ -116,7 +116,7 @@ class Writer {
     for (std::size_t end = buffered_.find('\n'); end != std::string::npos;
          end = buffered_.find('\n', begin)) {
       if (const auto one = demo::decode(std::string_view(buffered_).substr(begin, end - begin)))
-        book.add(*one);
+        history.add(*one);
       begin = end + 1;
     }
     buffered_.erase(0, begin);
@@ -133,7 +133,7 @@ double seconds_since(SteadyClock::time_point start) {
   return std::chrono::duration<double>(SteadyClock::now() - start).count();
 }
 
-/// Where the LSO of a partition stands and why.
+/// A partition's last stable offset, with the transaction that holds it back.
 std::string explain_stable(const LogState& state) {
   if (state.open_txns.empty()) return text("{} (no open transaction)", state.last_stable_offset);
   const OpenTxnInfo& oldest = state.open_txns.front();
@@ -145,17 +145,17 @@ struct Report {
   std::int64_t batches = 0;
   std::int64_t records = 0;
   double recovery_seconds = 0;
-  std::string io;  ///< how files are written here, with the reason where io_uring is refused
+  std::string io;  ///< the I/O backend, with the reason if io_uring is unavailable
   CheckResult check;
   std::vector<std::string> stable;
 };
 
-/// Opens what the kill left and checks it.
+/// Recovers the logs and checks them.
 Result<Report> recover_and_check(const std::string& directory, CommitStrategy commit,
-                                 const AckBook& book) {
+                                 const AckHistory& history) {
   Report report;
-  report.batches = book.batches();
-  report.records = book.records();
+  report.batches = history.batches();
+  report.records = history.records();
   const auto start = SteadyClock::now();
   StoreOptions options;
   options.data_dirs = {directory};
@@ -176,16 +176,16 @@ Result<Report> recover_and_check(const std::string& directory, CommitStrategy co
   report.recovery_seconds = seconds_since(start);
   for (std::int32_t partition = 0; partition < demo::kPartitions; ++partition) {
     Log& log = *logs[static_cast<std::size_t>(partition)];
-    ONCELOG_TRY(check_partition(log, partition, book, report.check));
+    ONCELOG_TRY(check_partition(log, partition, history, report.check));
     ONCELOG_TRY_ASSIGN(const LogState state, log.state());
     report.stable.push_back(explain_stable(state));
-    const AckBook::Producer* hanging = book.find(0, demo::kHangingProducer);
+    const AckHistory::Producer* hanging = history.find(0, demo::kHangingProducer);
     if (partition == 0 && hanging != nullptr &&
         state.last_stable_offset > hanging->batches.front().first_offset)
-      report.check.broken.push_back(
+      report.check.violations.push_back(
           text("partition 0: the last stable offset {} has passed the open transaction at {}",
                state.last_stable_offset, hanging->batches.front().first_offset));
-    ONCELOG_TRY(check_retries(log, partition, book, report.check));
+    ONCELOG_TRY(check_retries(log, partition, history, report.check));
   }
   logs.clear();
   ONCELOG_TRY(store->close());
@@ -200,7 +200,7 @@ void print_report(const Report& report, const std::string& directory) {
              check.records_found);
   print_line("stored, unacknowledged:       {} records", check.records_unacknowledged);
   print_line("duplicates detected on retry: {}, with their original offsets",
-             check.duplicates_answered);
+             check.duplicates_detected);
   print_line("in-flight batches retried:    {} were stored before the kill, {} now",
              check.retries_in_flight_duplicates, check.retries_stored);
   print_line("read_committed shows {} records; hides {} aborted and {} uncommitted records",
@@ -213,12 +213,12 @@ void print_report(const Report& report, const std::string& directory) {
 
 Json demo_json(const Report& report) {
   const CheckResult& check = report.check;
-  return Json::object({{"ok", check.broken.empty()},
+  return Json::object({{"ok", check.violations.empty()},
                        {"acknowledgedRecords", report.records},
                        {"acknowledgedBatches", report.batches},
                        {"foundRecords", check.records_found},
                        {"unacknowledgedRecords", check.records_unacknowledged},
-                       {"duplicatesAnswered", check.duplicates_answered},
+                       {"duplicatesAnswered", check.duplicates_detected},
                        {"inFlightDuplicates", check.retries_in_flight_duplicates},
                        {"inFlightStored", check.retries_stored},
                        {"visibleRecords", check.visible},
@@ -227,23 +227,23 @@ Json demo_json(const Report& report) {
                        {"lastStableOffsets", Json::array_of(report.stable)},
                        {"recoveryMs", report.recovery_seconds * 1000},
                        {"io", report.io},
-                       {"broken", Json::array_of(check.broken)}});
+                       {"broken", Json::array_of(check.violations)}});
 }
 
-/// Every kind of record must have been there, or the run proved nothing.
-void check_coverage(const AckBook& book, Report& report) {
-  if (book.find(0, demo::kHangingProducer) == nullptr)
-    report.check.broken.emplace_back("the workload never opened the hanging transaction");
+/// A run proves nothing unless it wrote every kind of record.
+void check_coverage(const AckHistory& history, Report& report) {
+  if (history.find(0, demo::kHangingProducer) == nullptr)
+    report.check.violations.emplace_back("the workload never opened the hanging transaction");
   if (report.check.aborted_hidden == 0)
-    report.check.broken.emplace_back("the workload never aborted a transaction");
-  if (report.check.duplicates_answered == 0)
-    report.check.broken.emplace_back("no batch was retried");
+    report.check.violations.emplace_back("the workload never aborted a transaction");
+  if (report.check.duplicates_detected == 0)
+    report.check.violations.emplace_back("no batch was retried");
 }
 
 int run_in(const std::string& directory, const DemoArguments& options) {
   const CommitStrategy commit =
       options.commit == "journal" ? CommitStrategy::kSharedJournal : CommitStrategy::kPerLog;
-  AckBook book;
+  AckHistory history;
   {
     Writer writer(directory);
     if (const Status started = writer.start(commit); !started.ok()) return fail(started.error());
@@ -254,32 +254,32 @@ int run_in(const std::string& directory, const DemoArguments& options) {
       print_line("writing to {} partitions in {} for {} s with --commit {}, then kill -9 ...",
                  demo::kPartitions, directory, options.seconds, options.commit);
     std::fflush(stdout);
-    if (!writer.collect_until(deadline, book) || !writer.collect_until_covered(book)) {
+    if (!writer.collect_until(deadline, history) || !writer.collect_until_covered(history)) {
       print_error("the writer process exited unexpectedly");
       return kExitDamaged;
     }
-    writer.kill_and_drain(book);
+    writer.kill_and_drain(history);
   }
-  auto report = recover_and_check(directory, commit, book);
+  auto report = recover_and_check(directory, commit, history);
   if (!report.ok()) {
     print_error(report.error());
     return kExitDamaged;
   }
-  check_coverage(book, *report);
+  check_coverage(history, *report);
   if (options.json) {
     print_line("{}", to_text(demo_json(*report)));
   } else {
     print_report(*report, options.directory);
   }
-  for (const std::string& what : report->check.broken)
+  for (const std::string& what : report->check.violations)
     print_error(what);
-  if (report->check.broken.empty() && !options.json)
+  if (report->check.violations.empty() && !options.json)
     print_line("nothing acknowledged was lost, nothing aborted is visible");
-  return report->check.broken.empty() ? kExitFine : kExitDamaged;
+  return report->check.violations.empty() ? kExitFine : kExitDamaged;
 }
 
 int run(const DemoArguments& options) {
-  // The child that is to use it could only say that it ended.
+  // Checked here, because a failure in the writer would only show as its exit.
   if (const auto io = make_system_io(); !io.ok()) return fail(io.error());
   if (options.directory.empty()) {
     const auto temporary = TemporaryDirectory::make("oncelog-demo");

@@ -127,7 +127,7 @@ Json demo_json(const PipelineReport& report, const PipelineArguments& options, b
                        {"inputs", check.inputs},
                        {"countedAgain", check.repeated},
                        {"neverCounted", check.missing},
-                       {"broken", Json::array_of(check.broken)}});
+                       {"broken", Json::array_of(check.violations)}});
 }
 
 void print_report(const PipelineReport& report, const PipelineArguments& options) {
@@ -149,7 +149,7 @@ int run_in(const std::string& directory, const PipelineArguments& options) {
     return kExitDamaged;
   }
   const demo::PipelineCheck& check = report->check;
-  const bool once = check.repeated == 0 && check.broken.empty();
+  const bool once = check.repeated == 0 && check.violations.empty();
   const bool ok = check.missing == 0 && (once || options.at_least_once);
   if (options.json) {
     print_line("{}", to_text(demo_json(*report, options, ok)));
@@ -157,7 +157,7 @@ int run_in(const std::string& directory, const PipelineArguments& options) {
     print_report(*report, options);
   }
   if (!options.at_least_once) {
-    for (const std::string& what : check.broken)
+    for (const std::string& what : check.violations)
       print_error(what);
   }
   if (ok && !options.json)

@@ -1,4 +1,4 @@
-// What `oncelog demo` proves after the kill: every acknowledgement against the recovered logs.
+// Checks the recovered logs of `oncelog demo` against the acknowledgements of the killed writer.
 #pragma once
 
 #include <cstdint>
@@ -17,14 +17,14 @@
 namespace oncelog::tools::demo {
 
 /// All acknowledgements of the killed process, by partition and producer, in order.
-class AckBook {
+class AckHistory {
  public:
   void add(const Acknowledgement& acknowledgement);
   struct Producer {
     std::vector<Acknowledgement> batches;
     std::vector<Acknowledgement> markers;
   };
-  /// Null when nothing of it was acknowledged.
+  /// Null if the producer has no acknowledgement.
   const Producer* find(std::int32_t partition, ProducerId producer) const;
   const std::map<std::pair<std::int32_t, ProducerId>, Producer>& producers() const {
     return producers_;
@@ -42,19 +42,21 @@ class AckBook {
 
 struct CheckResult {
   std::int64_t records_found = 0;           ///< acknowledged, at their offset, with their bytes
-  std::int64_t records_unacknowledged = 0;  ///< stored although the answer never came
-  std::int64_t duplicates_answered = 0;     ///< retries of acknowledged batches
+  std::int64_t records_unacknowledged = 0;  ///< stored, but not acknowledged
+  std::int64_t duplicates_detected = 0;     ///< retries of acknowledged batches
   std::int64_t retries_stored = 0;          ///< retries of the batch in flight that were new
-  std::int64_t retries_in_flight_duplicates = 0;  ///< ... that had been stored before the kill
+  std::int64_t retries_in_flight_duplicates = 0;  ///< those that were stored before the kill
   std::int64_t visible = 0;                       ///< records that read_committed shows
   std::int64_t aborted_hidden = 0;
   std::int64_t open_hidden = 0;
-  std::vector<std::string> broken;  ///< promises that were not kept
+  std::vector<std::string> violations;  ///< of the guarantees
 };
 
-/// Checks one recovered partition and adds to `result`. An error: it could not be read.
-Status check_partition(Log& log, std::int32_t partition, const AckBook& book, CheckResult& result);
-/// Sends the last batches of every producer again, as a client does that lost the answers.
-Status check_retries(Log& log, std::int32_t partition, const AckBook& book, CheckResult& result);
+/// Checks one recovered partition and adds to `result`. Fails if it cannot be read.
+Status check_partition(Log& log, std::int32_t partition, const AckHistory& history,
+                       CheckResult& result);
+/// Retries the last batches of every producer, like a client that got no responses.
+Status check_retries(Log& log, std::int32_t partition, const AckHistory& history,
+                     CheckResult& result);
 
 }  // namespace oncelog::tools::demo

@@ -39,7 +39,7 @@ Result<Backend> open_backend(const std::string& directory, CommitStrategy commit
     log.segment_bytes = 1 << 20;
     ONCELOG_TRY(backend.store->open_log(name, log));
   }
-  // One log of each kind is enough for one pipeline, and opens faster.
+  // One partition of each internal topic is enough for one pipeline, and opens faster.
   ONCELOG_TRY_ASSIGN(backend.offsets, OffsetStore::open(backend.store, {.partitions = 1}));
   ONCELOG_TRY_ASSIGN(
       backend.coordinator,
@@ -69,8 +69,8 @@ std::optional<CountedRecord> decode_counted(std::string_view text) {
 
 Result<std::unique_ptr<Pipeline>> Pipeline::open(const Backend& backend, Guarantee guarantee) {
   std::unique_ptr<Pipeline> pipeline(new Pipeline(backend, guarantee));
-  // First the producer: from here on nobody else commits anything, so the offsets and the counts
-  // that are read next belong together.
+  // Opening the producer fences other instances, so the offsets and the counts that are read next
+  // are consistent.
   ProducerOptions producer;
   if (guarantee == Guarantee::kExactlyOnce) producer.transactional_id = "word-counter";
   producer.linger_ms = 60'000;  // `commit` and `flush` send
@@ -85,7 +85,7 @@ Result<std::unique_ptr<Pipeline>> Pipeline::open(const Backend& backend, Guarant
   return pipeline;
 }
 
-/// The last count of each word is the one that holds.
+/// The last count of each word wins.
 Status Pipeline::restore_counts() {
   ONCELOG_TRY_ASSIGN(const auto changes, Consumer::open(backend_, {counts_partition()}));
   while (true) {

@@ -1,10 +1,9 @@
-// A pipeline that reads, processes and writes, each record exactly once: how to build one on the
-// library, and the load of `oncelog demo pipeline`.
+// An exactly-once consume-transform-produce pipeline, the workload of `oncelog demo pipeline`.
 //
-//   words (2 partitions) --> count each word --> counts   the new count of the word, compacted: the
-//                                                          pipeline's memory
-//                                            --> results   which input record was counted as which
-//   and up to where it has read goes to the offsets of its group, all in one transaction.
+//   words (2 partitions) --> count each word --> counts    the compacted changelog of the counts
+//                                            --> results   each input record with its count
+//
+// One transaction writes both topics and commits the offsets of the group.
 #pragma once
 
 #include <cstdint>
@@ -28,7 +27,7 @@ TopicPartition results_partition();
 /// A key or value as text; empty when it is null.
 std::string record_text(const OptionalBytes& bytes);
 
-/// What the demo runs on: a store with the topics above, a coordinator and an offset store.
+/// Opens a store with the topics above, a coordinator and an offset store.
 Result<Backend> open_backend(const std::string& directory,
                              CommitStrategy commit = CommitStrategy::kSharedJournal);
 /// Closes it cleanly.
@@ -36,7 +35,7 @@ Status close_backend(Backend& backend);
 
 enum class Guarantee : std::uint8_t {
   kExactlyOnce,
-  kAtLeastOnce,  ///< the same steps without a transaction: a crash between two of them counts again
+  kAtLeastOnce,  ///< without transactions, so a crash can count a record twice
 };
 
 /// One input record as it was counted.
@@ -46,19 +45,19 @@ struct CountedRecord {
   std::int64_t count = 0;  ///< of its word, this one included
 };
 std::string encode(const CountedRecord& record);
-/// Nothing when the text is not one.
+/// Returns nothing for invalid text.
 std::optional<CountedRecord> decode_counted(std::string_view text);
 
 class Pipeline {
  public:
-  /// Takes over from the one that ran before, which is fenced, and restores the counts.
+  /// Fences the previous instance, and restores the counts.
   static Result<std::unique_ptr<Pipeline>> open(const Backend& backend, Guarantee guarantee);
   Pipeline(const Pipeline&) = delete;
   Pipeline& operator=(const Pipeline&) = delete;
   ~Pipeline() = default;
 
-  /// Processes what has come; returns how many records. Waits up to `timeout_ms` for the first.
-  /// After an error this object is of no more use: what it counted may not be committed.
+  /// Processes one poll and returns its record count. Waits up to `timeout_ms` for the first.
+  /// After an error, discard this object: its counts may not have been committed.
   Result<std::size_t> step(std::int64_t timeout_ms);
 
  private:
@@ -74,13 +73,13 @@ class Pipeline {
   std::map<std::string, std::int64_t> counts_;
 };
 
-/// What the logs say when everything was processed.
+/// The contents of the logs after all input was processed.
 struct PipelineCheck {
   std::int64_t inputs = 0;
   std::int64_t repeated = 0;  ///< counted more than once
   std::int64_t missing = 0;   ///< never counted
   std::int64_t words = 0;
-  std::vector<std::string> broken;  ///< what must hold for either guarantee and does not
+  std::vector<std::string> violations;  ///< inconsistencies between the topics and offsets
 };
 /// An error: something could not be read.
 Result<PipelineCheck> check_pipeline(const Backend& backend);

@@ -1,4 +1,4 @@
-// What a pipeline left in its logs, against what it was given.
+// Checks a pipeline's output and offsets against its input.
 #include <algorithm>
 #include <functional>
 #include <set>
@@ -14,13 +14,13 @@ namespace {
 constexpr std::size_t kFindingsMax = 20;
 
 Status for_each_committed(const Backend& backend, const TopicPartition& partition,
-                          const std::function<void(const RecordView&)>& look) {
+                          const std::function<void(const RecordView&)>& visit) {
   ONCELOG_TRY_ASSIGN(const auto consumer, Consumer::open(backend, {partition}));
   while (true) {
     ONCELOG_TRY_ASSIGN(const auto records, consumer->poll());
     if (records.empty()) return {};
     for (const ConsumedRecord& one : records)
-      look(one.record);
+      visit(one.record);
   }
 }
 
@@ -51,8 +51,8 @@ class Check {
  private:
   using Input = std::pair<std::int32_t, Offset>;
 
-  void broken(std::string what) {
-    if (out_.broken.size() < kFindingsMax) out_.broken.push_back(std::move(what));
+  void add_violation(std::string what) {
+    if (out_.violations.size() < kFindingsMax) out_.violations.push_back(std::move(what));
   }
 
   /// Every result names an input, and counts its word one further than the last.
@@ -62,24 +62,24 @@ class Check {
         counted ? inputs_.find({counted->partition, counted->offset}) : inputs_.end();
     const std::string word = record_text(record.key);
     if (input == inputs_.end() || input->second != word) {
-      broken(text("result {} matches no input record", record.offset));
+      add_violation(text("result {} matches no input record", record.offset));
       return;
     }
     if (++times_[input->first] > 1) ++out_.repeated;
     if (const std::int64_t total = ++totals_[word]; counted->count != total)
-      broken(text("result {} counts \"{}\" as {}, and it is the {}th", record.offset, word,
-                  counted->count, total));
+      add_violation(text("result {} counts \"{}\" as {}, and it is the {}th", record.offset, word,
+                         counted->count, total));
   }
 
   void check_counts() {
     for (const auto& [word, total] : totals_) {
       if (counts_[word] != std::to_string(total))
-        broken(text("the changelog has {} of \"{}\", the results have {}", counts_[word], word,
-                    total));
+        add_violation(text("the changelog has {} of \"{}\", the results have {}", counts_[word],
+                           word, total));
     }
   }
 
-  /// As they were committed one after the other, they only go up, and end behind the last record.
+  /// The committed offsets never decrease, and the last ones are the ends of the input.
   Status check_offsets() {
     std::map<TopicPartition, Offset> last;
     ONCELOG_TRY_ASSIGN(const TopicPartition log, backend_.offsets->log_of(kPipelineGroup));
@@ -88,13 +88,13 @@ class Check {
       const auto value =
           decode_offset_log_value(record.value.value_or(std::span<const std::byte>()));
       if (!key.ok() || !value.ok()) {
-        broken(text("the committed offset at {} cannot be decoded", record.offset));
+        add_violation(text("the committed offset at {} cannot be decoded", record.offset));
         return;
       }
       Offset& before = last[key->partition];
       if (value->offset < before)
-        broken(text("the group went back in {} from {} to {}", to_string(key->partition), before,
-                    value->offset));
+        add_violation(text("the group went back in {} from {} to {}", to_string(key->partition),
+                           before, value->offset));
       before = value->offset;
     }));
     for (std::int32_t partition = 0; partition < kInputPartitions; ++partition) {
@@ -102,17 +102,17 @@ class Check {
         return input.first.first == partition;
       });
       if (last[input_partition(partition)] != next)
-        broken(text("the group ends at {} of {} records of partition {}",
-                    last[input_partition(partition)], next, partition));
+        add_violation(text("the group ends at {} of {} records of partition {}",
+                           last[input_partition(partition)], next, partition));
     }
     return {};
   }
 
   const Backend& backend_;
-  std::map<Input, std::string> inputs_;  // and their words
-  std::map<Input, int> times_;           // that each was counted
+  std::map<Input, std::string> inputs_;  // the word of each
+  std::map<Input, int> times_;           // how often each was counted
   std::map<std::string, std::int64_t> totals_;
-  std::map<std::string, std::string> counts_;  // the changelog's last of each word
+  std::map<std::string, std::string> counts_;  // the changelog's last value for each word
   PipelineCheck out_;
 };
 

@@ -1,4 +1,4 @@
-// The plan of the demo's load, shared by the writing process and the check.
+// Builds the batches of the workload, and encodes acknowledgements.
 #include "tools/cli/demo/workload.h"
 
 #include <array>
@@ -37,7 +37,7 @@ PlannedBatch planned_batch(ProducerId producer, std::int64_t number) {
 
 std::string planned_value(std::int32_t partition, ProducerId producer, Sequence sequence) {
   std::string value = text("partition {} producer {} sequence {} ", partition, producer, sequence);
-  // Filled with something that differs from record to record, so that a mix-up is seen.
+  // The padding differs between records, so that a mix-up is detected.
   auto state =
       static_cast<std::uint32_t>(sequence) * 2654435761U + static_cast<std::uint32_t>(producer);
   while (value.size() < 100) {

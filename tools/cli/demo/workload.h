@@ -1,8 +1,8 @@
-// The load of `oncelog demo`: who writes what, so that both sides of the kill know every byte.
+// The deterministic workload of `oncelog demo`, which the writer and the check share.
 //
 // Every batch is a function of (partition, producer, first sequence). Per partition there is an
 // idempotent producer and a transactional one that commits two transactions and aborts the third,
-// again and again; on partition 0 another one opens a transaction and never ends it.
+// repeatedly. On partition 0 another one opens a transaction and never ends it.
 #pragma once
 
 #include <cstdint>
@@ -58,7 +58,7 @@ std::string encode(const Acknowledgement& acknowledgement);
 std::optional<Acknowledgement> decode(std::string_view line);
 
 /// The writing process: appends until it is killed and reports each acknowledgement on
-/// `descriptor`. Exit code of a process that was not killed: something failed.
+/// `descriptor`. Returns an exit code only after a failure.
 int run_writer(const std::string& directory, CommitStrategy commit, int descriptor);
 
 }  // namespace oncelog::tools::demo

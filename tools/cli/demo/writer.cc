@@ -15,7 +15,7 @@ namespace oncelog::tools::demo {
 namespace {
 
 /// Reports acknowledgements. A line is shorter than PIPE_BUF, so lines of several threads never
-/// mix and a line is there completely or not at all.
+/// mix and each is written atomically.
 bool report(int descriptor, const Acknowledgement& acknowledgement) {
   const std::string line = encode(acknowledgement);
   ssize_t n = 0;
@@ -30,7 +30,7 @@ class ProducerThread {
   ProducerThread(Log& log, std::int32_t partition, ProducerId producer, int descriptor)
       : log_(log), partition_(partition), producer_(producer), descriptor_(descriptor) {}
 
-  /// Until something fails; the process is killed before.
+  /// Runs until the process is killed or an append fails.
   Status run() {
     const Role role = role_of(producer_);
     std::int64_t batches = 0;
