@@ -110,5 +110,34 @@ TEST_F(TieredPartition, ATruncatingRepairKeepsTheHistory) {
   EXPECT_EQ(whole_log(), "plain0 committed0 plain1 committed1 ");
 }
 
+TEST_F(TieredPartition, ARestoreReplacesALogThatWasTruncatedBelowTheBucketsEnd) {
+  const auto sync = [this] {
+    const auto store = open_with_bucket("data");
+    const auto log = store->open_log({"orders", 0}).value();
+    EXPECT_OK(log->roll());
+    Status synced = log->sync_remote();
+    EXPECT_OK(store->close());
+    return synced;
+  };
+  ASSERT_OK(sync());
+  flip_last_bit(text("data/orders-0/{:020}.log", 6));
+  expect_output("repair data/orders-0 --cut", "oncelog remote restore NEW_DIR --topic orders");
+  EXPECT_ERROR(ErrorCode::kRemoteCorrupt, sync());
+  std::filesystem::rename("data/orders-0", "old");
+  run("remote restore new --topic orders");
+  std::filesystem::rename("new/orders-0", "data/orders-0");
+  EXPECT_EQ(whole_log(), kAllValues);
+  EXPECT_OK(sync());
+  run("verify data");
+}
+
+TEST_F(TieredPartition, ARestoredLogCanReplaceALongerOne) {
+  std::filesystem::rename("data/orders-0", "old");
+  run("remote restore new --topic orders");
+  run("checkpoint new/orders-0 data");
+  EXPECT_EQ(whole_log(), "plain0 committed0 plain1 committed1 ");
+  run("verify data");
+}
+
 }  // namespace
 }  // namespace oncelog::tools

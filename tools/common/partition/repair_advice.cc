@@ -10,6 +10,7 @@
 
 #include "tools/common/metadata/member_marker.h"
 #include "tools/common/partition/overlap_advice.h"
+#include "tools/common/partition/remote_part.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
@@ -173,6 +174,14 @@ std::vector<std::string> steps_after_repair(FileSystem& files, const PartitionRe
   if (const auto& truncation = repair.truncation) {
     steps = steps_for_open_transactions(files, directory.data_dir, directory.path,
                                         truncation->open_transactions);
+    const RemotePart remote = RemotePart::read(files, directory.path, repair.before.log_start);
+    if (remote.manifest && remote.manifest->end > truncation->log_end) {
+      return {
+          text("the bucket has the records below offset {}, and new appends would contradict "
+               "them; first replace the topic's directories with those from `oncelog remote "
+               "restore NEW_DIR --topic {}`",
+               remote.manifest->end, remote.manifest->log.name.topic)};
+    }
     if (truncation->previous_end > truncation->log_end) {
       steps.push_back(
           text("reset consumers that are past offset {}, because the removed offsets will be "
