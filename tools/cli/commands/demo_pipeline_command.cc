@@ -43,7 +43,7 @@ class PipelineRun {
 
   Result<PipelineReport> run() {
     for (std::int64_t i = 0; i < options_.kills; ++i)
-      ONCELOG_TRY(live_and_die(i));
+      ONCELOG_TRY(run_and_kill(i));
     ONCELOG_TRY(finish());
     ONCELOG_TRY_ASSIGN(Backend backend, demo::open_backend(directory_, commit()));
     ONCELOG_TRY_ASSIGN(report_.check, demo::check_pipeline(backend));
@@ -56,57 +56,60 @@ class PipelineRun {
     return options_.commit == "journal" ? CommitStrategy::kSharedJournal : CommitStrategy::kPerLog;
   }
 
-  demo::PipelineLife next_life() {
-    demo::PipelineLife life;
-    life.directory = directory_;
-    life.guarantee =
+  demo::WorkerOptions next_worker() {
+    demo::WorkerOptions worker;
+    worker.directory = directory_;
+    worker.guarantee =
         options_.at_least_once ? demo::Guarantee::kAtLeastOnce : demo::Guarantee::kExactlyOnce;
-    life.commit = commit();
-    life.seed = random_();
-    return life;
+    worker.commit = commit();
+    worker.seed = random_();
+    return worker;
   }
 
-  std::chrono::milliseconds up_to_ms(std::uint32_t ms) {
+  std::chrono::milliseconds random_delay(std::uint32_t ms) {
     return std::chrono::milliseconds(random_() % ms);
   }
 
-  /// Every fourth life ends while it opens, the others some time after their first transaction.
-  Status live_and_die(std::int64_t number) {
-    demo::PipelineLife life = next_life();
-    life.two_instances = !options_.at_least_once && number % 2 == 1;
-    ONCELOG_TRY_ASSIGN(Child child,
-                       Child::start([&](int bell) { return demo::run_pipeline_life(life, bell); }));
-    constexpr std::chrono::seconds kPatience{60};
+  /// Every fourth worker is killed during startup, the others after their first transaction.
+  Status run_and_kill(std::int64_t number) {
+    demo::WorkerOptions worker = next_worker();
+    worker.two_instances = !options_.at_least_once && number % 2 == 1;
+    ONCELOG_TRY_ASSIGN(Child child, Child::start([&](int descriptor) {
+                         return demo::run_worker(worker, descriptor);
+                       }));
+    constexpr std::chrono::seconds kStartTimeout{60};
     const bool early = number % 4 == 3;
     bool started = early;
-    auto deadline = Child::Clock::now() + (early ? up_to_ms(30) : kPatience);
+    auto deadline = Child::Clock::now() + (early ? random_delay(30) : kStartTimeout);
     while (true) {
-      char rung = 0;
-      const Child::Heard heard = child.listen(deadline, rung);
+      char event = 0;
+      const Child::Heard heard = child.listen(deadline, event);
       if (heard == Child::Heard::kGone) {
         return make_error(ErrorCode::kIo, "the pipeline process exited unexpectedly");
       }
       if (heard == Child::Heard::kSilence) {
-        if (started) return {};  // `child` is killed as it goes
+        if (started) return {};  // destroying `child` kills it
         return make_error(ErrorCode::kIo, "the pipeline made no progress for a minute");
       }
-      count(rung);
+      count(event);
       if (started) continue;
       started = true;
-      deadline = Child::Clock::now() + up_to_ms(60);
+      deadline = Child::Clock::now() + random_delay(60);
     }
   }
 
-  void count(char rung) { ++(rung == 'f' ? report_.fenced : report_.transactions); }
+  void count(char event) { ++(event == 'f' ? report_.fenced : report_.transactions); }
 
   Status finish() {
-    demo::PipelineLife life = next_life();
-    life.finish = true;
-    ONCELOG_TRY_ASSIGN(Child child,
-                       Child::start([&](int bell) { return demo::run_pipeline_life(life, bell); }));
-    char rung = 0;
-    while (child.listen(Child::Clock::now() + std::chrono::minutes(5), rung) == Child::Heard::kRing)
-      count(rung);
+    demo::WorkerOptions worker = next_worker();
+    worker.finish = true;
+    ONCELOG_TRY_ASSIGN(Child child, Child::start([&](int descriptor) {
+                         return demo::run_worker(worker, descriptor);
+                       }));
+    char event = 0;
+    while (child.listen(Child::Clock::now() + std::chrono::minutes(5), event) ==
+           Child::Heard::kRing)
+      count(event);
     const int status = child.wait();
     if (WIFEXITED(status) && WEXITSTATUS(status) == kExitFine) return {};
     return make_error(ErrorCode::kIo, "the last pipeline did not reach the end of its input");
@@ -142,7 +145,7 @@ int run_in(const std::string& directory, const PipelineArguments& options) {
   const std::uint64_t seed =
       options.seed ? static_cast<std::uint64_t>(*options.seed) : std::random_device{}();
   if (!options.json) print_line("seed {}", seed);
-  std::fflush(stdout);  // or each child prints it too
+  std::fflush(stdout);  // otherwise each child prints it too
   const auto report = PipelineRun(options, directory, seed).run();
   if (!report.ok()) {
     print_error(report.error());

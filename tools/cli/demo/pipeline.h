@@ -84,17 +84,16 @@ struct PipelineCheck {
 /// An error: something could not be read.
 Result<PipelineCheck> check_pipeline(const Backend& backend);
 
-/// The process that is killed: writes input and runs pipelines on it, two at times, that fence each
-/// other. Writes to `bell` 'c' for each transaction, 'f' when a pipeline was fenced. With `finish`
-/// it writes no input, processes the rest, closes everything and returns. Exit code.
-struct PipelineLife {
+struct WorkerOptions {
   std::string directory;
   Guarantee guarantee = Guarantee::kExactlyOnce;
-  bool two_instances = false;
-  bool finish = false;
+  bool two_instances = false;  ///< which fence each other
+  bool finish = false;         ///< produce no input, process the rest and return
   std::uint64_t seed = 0;
   CommitStrategy commit = CommitStrategy::kSharedJournal;
 };
-int run_pipeline_life(const PipelineLife& life, int bell);
+/// Produces input and runs pipelines until the process is killed. Reports 'c' for each transaction
+/// and 'f' when a pipeline was fenced. Returns the exit code.
+int run_worker(const WorkerOptions& options, int descriptor);
 
 }  // namespace oncelog::tools::demo

@@ -1,5 +1,4 @@
-// The process of `oncelog demo pipeline` that is killed: a source of words, and pipelines that
-// count.
+// The process that `oncelog demo pipeline` kills. It produces words and runs pipelines on them.
 #include <unistd.h>
 
 #include <algorithm>
@@ -19,21 +18,20 @@ namespace {
 constexpr std::array<std::string_view, 12> kWords{"log",    "segment", "offset", "batch",
                                                   "epoch",  "marker",  "broker", "commit",
                                                   "record", "fence",   "leader", "index"};
-constexpr Offset kLeadMax = 2000;  // input that nobody has read yet
-constexpr int kRecordsAtOnce = 20;
+constexpr Offset kBacklogMax = 2000;  // of unprocessed input records
+constexpr int kRecordsPerFlush = 20;
 constexpr std::int64_t kPollMs = 20;
 
-void ring(int bell, char what) {
-  // Nobody may listen any more: then this process is about to be killed.
-  static_cast<void>(::write(bell, &what, 1) == 1);
+void notify_parent(int descriptor, char event) {
+  // If the parent has closed the pipe, this process is about to be killed.
+  static_cast<void>(::write(descriptor, &event, 1) == 1);
 }
 
 void sleep_ms(std::uint64_t ms) {
   std::this_thread::sleep_for(std::chrono::milliseconds(ms));
 }
 
-/// Whether an error says that another pipeline has taken over: it may show at any call, and as what
-/// became of the transaction that was open.
+/// Whether another instance has taken over. The code depends on the call that notices it.
 bool is_fenced(const Error& error) {
   constexpr std::array kCodes{
       ErrorCode::kProducerFenced,         ErrorCode::kInvalidProducerEpoch,
@@ -42,77 +40,78 @@ bool is_fenced(const Error& error) {
   return std::find(kCodes.begin(), kCodes.end(), error.code) != kCodes.end();
 }
 
-class Life {
+class Worker {
  public:
-  Life(const PipelineLife& life, int bell) : life_(life), bell_(bell) {}
+  Worker(const WorkerOptions& options, int descriptor)
+      : options_(options), descriptor_(descriptor) {}
 
   Status run() {
-    ONCELOG_TRY_ASSIGN(backend_, open_backend(life_.directory, life_.commit));
-    if (life_.finish) {
+    ONCELOG_TRY_ASSIGN(backend_, open_backend(options_.directory, options_.commit));
+    if (options_.finish) {
       ONCELOG_TRY(run_pipeline());
       return close_backend(backend_);
     }
-    std::thread source([this] { note(write_words()); });
-    std::thread rival([this] {
-      if (life_.two_instances) note(run_pipelines(1));
+    std::thread source([this] { exit_on_error(write_words()); });
+    std::thread second([this] {
+      if (options_.two_instances) exit_on_error(run_pipelines(1));
     });
-    note(run_pipelines(0));
+    exit_on_error(run_pipelines(0));
     source.join();
-    rival.join();
+    second.join();
     return {};
   }
 
  private:
-  void note(const Status& status) {
+  void exit_on_error(const Status& status) {
     if (status.ok()) return;
     print_error(status.error());
-    ::_exit(kExitDamaged);  // the others would go on for ever
+    ::_exit(kExitDamaged);  // the other threads never end
   }
 
-  /// Until the process is killed.
+  /// Runs until the process is killed.
   Status write_words() {
     ONCELOG_TRY_ASSIGN(const auto producer, Producer::open(backend_, {.linger_ms = 60'000}));
-    std::minstd_rand random(static_cast<std::uint32_t>(life_.seed));
+    std::minstd_rand random(static_cast<std::uint32_t>(options_.seed));
     while (true) {
-      if (written_ - read_ > kLeadMax) {
+      if (written_ - read_ > kBacklogMax) {
         sleep_ms(1);
         continue;
       }
-      for (int i = 0; i < kRecordsAtOnce; ++i) {
+      for (int i = 0; i < kRecordsPerFlush; ++i) {
         const auto partition = static_cast<std::int32_t>(random() % kInputPartitions);
         const std::string_view word = kWords[random() % kWords.size()];
         ONCELOG_TRY(producer->send(input_partition(partition), {.value = word}));
       }
       ONCELOG_TRY(producer->flush());
-      written_ += kRecordsAtOnce;
+      written_ += kRecordsPerFlush;
     }
   }
 
-  /// One pipeline after the other; each ends when it is fenced.
+  /// Starts a new pipeline whenever the previous one is fenced.
   Status run_pipelines(std::uint32_t instance) {
-    std::minstd_rand random(static_cast<std::uint32_t>(life_.seed) + instance);
+    std::minstd_rand random(static_cast<std::uint32_t>(options_.seed) + instance);
     if (instance > 0) sleep_ms(random() % 30);
     while (true) {
-      const Status ended = run_pipeline();
+      Status ended = run_pipeline();
       if (!ended.ok() && !is_fenced(ended.error())) return ended;
-      ring(bell_, 'f');
-      sleep_ms(5 + random() % 30);  // let the other one get somewhere
+      notify_parent(descriptor_, 'f');
+      sleep_ms(5 + random() % 30);  // lets the other instance make progress
     }
   }
 
   Status run_pipeline() {
-    ONCELOG_TRY_ASSIGN(const auto pipeline, Pipeline::open(backend_, life_.guarantee));
+    ONCELOG_TRY_ASSIGN(const auto pipeline, Pipeline::open(backend_, options_.guarantee));
     while (true) {
-      ONCELOG_TRY_ASSIGN(const std::size_t count, pipeline->step(life_.finish ? 0 : kPollMs));
-      if (count == 0 && life_.finish) return {};
+      ONCELOG_TRY_ASSIGN(const std::size_t count, pipeline->step(options_.finish ? 0 : kPollMs));
+      if (count == 0 && options_.finish) return {};
       if (count == 0) continue;
       read_ += static_cast<Offset>(count);
-      ring(bell_, 'c');
+      notify_parent(descriptor_, 'c');
     }
   }
 
-  const PipelineLife& life_;
-  const int bell_;
+  const WorkerOptions& options_;
+  const int descriptor_;
   Backend backend_;
   std::atomic<Offset> written_ = 0;
   std::atomic<Offset> read_ = 0;
@@ -120,8 +119,8 @@ class Life {
 
 }  // namespace
 
-int run_pipeline_life(const PipelineLife& life, int bell) {
-  const Status status = Life(life, bell).run();
+int run_worker(const WorkerOptions& options, int descriptor) {
+  const Status status = Worker(options, descriptor).run();
   return status.ok() ? kExitFine : fail(status.error());
 }
 
