@@ -118,23 +118,13 @@ configure() {
   printf '%s\n' "$wanted" >"$stamp"
 }
 
-# configure_for_program [PART...]: the program with these optional parts, of BROKER, TORTURE and
-# BENCH, and without the tests. Parts and a working test configuration from an earlier build are
-# kept, so that no command undoes the build of another.
+# The program needs none of the test packages. A working configuration left by ./test is kept only
+# so that the tests are not rebuilt afterwards.
 configure_for_program() {
-  if cache_holds build/release -DONCELOG_BUILD_TESTS=ON &&
-    configure release -DONCELOG_BUILD_TESTS=ON 2>/dev/null; then
-    return 0
+  if ! cache_holds build/release -DONCELOG_BUILD_TESTS=ON ||
+    ! configure release -DONCELOG_BUILD_TESTS=ON 2>/dev/null; then
+    configure release -DONCELOG_BUILD_TESTS=OFF -DONCELOG_BUILD_BENCH=OFF
   fi
-  local part
-  local -a omitted=()
-  for part in BROKER TORTURE BENCH; do
-    [[ " $* " != *" $part "* ]] || continue
-    if [[ ! -f build/release/CMakeCache.txt ]] || cache_holds build/release "-DONCELOG_WITH_$part=OFF"; then
-      omitted+=("-DONCELOG_WITH_$part=OFF")
-    fi
-  done
-  configure release -DONCELOG_BUILD_TESTS=OFF -DONCELOG_BUILD_BENCH=OFF "${omitted[@]}"
 }
 
 # One job per CPU, and at most one per 2 GB of memory, which a group of sources can take.
