@@ -70,8 +70,9 @@ class SmallDisk {
 class SharedMapping {
  public:
   static Result<SharedMapping> make() {
-    void* const memory = ::mmap(nullptr, sizeof(SharedState), PROT_READ | PROT_WRITE,
-                                MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    constexpr int kAccess = PROT_READ | PROT_WRITE;
+    void* const memory =
+        ::mmap(nullptr, sizeof(SharedState), kAccess, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (memory == MAP_FAILED) return os_error(errno, "no shared memory", {});
     return SharedMapping(new (memory) SharedState);
   }
