@@ -162,7 +162,7 @@ Offset Retention::retained_start(const RemoteManifest& copy) const {
 }
 
 /// The active segment is rolled so that it can be deleted with all others, or uploaded.
-bool Retention::should_roll_expired() const {
+bool Retention::should_roll_expired(bool are_others_deletable) const {
   const LogSegment& active = *segments_.active();
   if (active.size() == 0 || !tail_.writer().idle()) return false;
   const std::int64_t age_ms = local_limits().age_ms;
@@ -170,8 +170,8 @@ bool Retention::should_roll_expired() const {
     const std::int64_t segment_ms = metadata_.options().segment_ms;
     return is_expired(active, age_ms < 0 ? segment_ms : std::min(age_ms, segment_ms));
   }
-  return deletable_segments(kUnlimited) + 1 == segments_.all().size() &&
-         active.next_offset() <= expirable_end(segments_, tail_) && is_expired(active, age_ms);
+  return are_others_deletable && active.next_offset() <= expirable_end(segments_, tail_) &&
+         is_expired(active, age_ms);
 }
 
 void Retention::delete_expired(const SegmentsDone& done) {
@@ -220,7 +220,10 @@ void Retention::apply_retention(SegmentsDone done) {
     });
     return;
   }
-  if (!should_roll_expired()) return delete_expired(done);
+  const bool is_tiered = copy_.is_tiered();
+  const std::size_t deletable = is_tiered ? 0 : deletable_segments(kUnlimited);
+  if (!should_roll_expired(deletable + 1 == segments_.all().size()))
+    return is_tiered ? delete_expired(done) : drop_segments(deletable, done);
   roller_.roll([this, self = tasks_.keep_alive(), done](const Result<Offset>& rolled) {
     if (!rolled.ok()) {
       done(rolled.error());

@@ -60,7 +60,7 @@ class Retention {
   Offset deletable_end() const;
   std::size_t deletable_segments(Offset end) const;
   RetentionSettings local_limits() const;
-  bool should_roll_expired() const;
+  bool should_roll_expired(bool are_others_deletable) const;
   Offset retained_start(const RemoteManifest& copy) const;
   void delete_expired(const SegmentsDone& done);
   void drop_segments(std::size_t count, SegmentsDone done);
