@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "txn/engine/remote/manifest.h"
+
 namespace oncelog {
 namespace {
 
@@ -43,16 +45,19 @@ Result<Agreement> compare_with_manifest(const LogCore& log, const TierState& sta
             ", but the log's copy has serial number " + std::to_string(copy.serial) +
             "; check remote.storage.url"};
   }
-  const Offset local_start = state.local.log_start;
-  Offset start = std::max(manifest.start, copy.start);
-  if (start < local_start && copy.segments.empty() && manifest.segments.empty()) {
-    // Nothing was uploaded, unless both the manifest and the copy were lost.
-    ONCELOG_TRY_ASSIGN(const std::vector<ObjectEntry> objects,
-                       is_missing ? bucket.list() : std::vector<ObjectEntry>());
+  // A manifest precedes the first object. A new one would make a sweep delete them all.
+  if (is_missing) {
+    ONCELOG_TRY_ASSIGN(const std::vector<ObjectEntry> objects, bucket.list());
+    if (std::ranges::count(objects, kManifestObject, &ObjectEntry::key) > 0) {
+      return make_error(ErrorCode::kBusy, "the manifest was created meanwhile; retry")
+          .at(bucket.url_of(kManifestObject));
+    }
     if (!objects.empty())
       return Agreement{Agreement::Kind::kManifestIsOld, "the log has objects, but no manifest"};
-    start = local_start;
   }
+  const Offset local_start = state.local.log_start;
+  Offset start = std::max(manifest.start, copy.start);
+  if (copy.segments.empty() && manifest.segments.empty()) start = std::max(start, local_start);
   const Offset end = std::max(start, manifest.end);
   const std::string ends_at = "the manifest ends at offset " + std::to_string(end);
   if (end < local_start) {
