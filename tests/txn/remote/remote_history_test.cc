@@ -30,5 +30,21 @@ TEST_F(RemoteHistory, ANewReplicaDoesNotReplaceALostManifest) {
   EXPECT_EQ(bucket_->keys(), objects);
 }
 
+TEST_F(RemoteHistory, ADeletionDuringAnUploadLeavesTheManifestItsEpochs) {
+  ASSERT_OK(node_.log->assign_leader_epoch(3));
+  node_.append_segments(1);
+  bucket_->on_request([this](const BucketRequest& request) {
+    if (request.key.ends_with(".snapshot")) {
+      EXPECT_OK(node_.log->delete_records(1));
+    }
+    return BucketFault::kNone;
+  });
+
+  ASSERT_OK(node_.log->sync_remote());
+
+  const RemoteManifest stored = list_remote_logs(*bucket_).value().at(0).manifest.value();
+  EXPECT_EQ(stored.leader_epochs, (std::vector<LeaderEpochInfo>{{3, stored.start}}));
+}
+
 }  // namespace
 }  // namespace oncelog::testing

@@ -208,7 +208,7 @@ Status SegmentUploader::upload(std::size_t index, RemoteManifest& next) {
   ONCELOG_TRY(
       put(segment.name + std::string(kSnapshotSuffix), ObjectSource::of(contents->snapshot)));
   next.last_batch = contents->last_batch;
-  extend_manifest(next, std::move(segment), log_.epochs());
+  extend_manifest(next, std::move(segment), state_.epochs);
   return {};
 }
 

@@ -17,8 +17,9 @@ std::optional<std::size_t> TierState::next_upload(Offset from) const {
 Result<TierState> observe_tiers(const LogCore& log) {
   ONCELOG_TRY(log.check_writable_now());
   const ManifestCopy& copy = log.manifest_copy();
-  return TierState{copy.stored(), copy.is_tiered(),     copy.needs_restart(),  log.leading_epoch(),
-                   log.loads(),   log.view().offsets(), log.view().segments(), log.options()};
+  return TierState{copy.stored(),         copy.is_tiered(), copy.needs_restart(),
+                   log.leading_epoch(),   log.loads(),      log.view().offsets(),
+                   log.view().segments(), log.options(),    log.epochs()};
 }
 
 Status check_not_reloaded(const LogCore& log, const TierState& state) {

@@ -19,6 +19,7 @@ struct TierState {
   OffsetSnapshot local;
   std::shared_ptr<const SegmentList> list;
   LogOptions options;
+  LeaderEpochCache epochs;  ///< of `list`, which a later deletion does not shorten
 
   bool may_upload() const {
     return is_tiered && leader_epoch && options.remote_storage_enable &&
