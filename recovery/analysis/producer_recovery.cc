@@ -128,7 +128,10 @@ Status ProducerRecovery::choose_snapshots() {
   }
   const auto newest =
       good.end() - static_cast<std::ptrdiff_t>(std::min(good.size(), kSnapshotsKeptMin));
-  good.erase(good.begin(), std::upper_bound(good.begin(), newest, plan_.log_start));
+  auto first = std::upper_bound(good.begin(), newest, plan_.log_start);
+  // A truncation into the first segment replays from its snapshot.
+  if (plan_.options.is_tiered && first != good.begin()) --first;
+  good.erase(good.begin(), first);
   plan_.snapshots = good;
   for (const Offset offset : plan_.names.snapshots) {
     if (!std::binary_search(good.begin(), good.end(), offset)) {

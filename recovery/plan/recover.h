@@ -44,6 +44,8 @@ struct RecoverOptions {
   TimestampMs now_ms = 0;    ///< for expiring producers; 0 expires none
   Clock* clock = nullptr;    ///< times the phases; if null, all durations are 0
   bool sole_writer = false;  ///< see LogOptions
+  /// The records below the log start are in a bucket, so their producers must not be forgotten.
+  bool is_tiered = false;
 };
 
 /// What the data directory's checkpoint files and journal record about one partition.

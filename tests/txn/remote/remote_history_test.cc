@@ -46,5 +46,17 @@ TEST_F(RemoteHistory, ADeletionDuringAnUploadLeavesTheManifestItsEpochs) {
   EXPECT_EQ(stored.leader_epochs, (std::vector<LeaderEpochInfo>{{3, stored.start}}));
 }
 
+TEST_F(RemoteHistory, ATruncationAfterARestartKeepsTheProducersOfRemoteBatches) {
+  ASSERT_OK(node_.log->append(batch_of("0", {{9, 0}, 0})));
+  node_.roll();
+  node_.tier();
+  node_.append_segments(3);
+  ASSERT_OK(node_.reopen());
+
+  ASSERT_OK(node_.log->truncate(2));
+
+  EXPECT_TRUE(node_.log->append(batch_of("0", {{9, 0}, 0})).value().duplicate);
+}
+
 }  // namespace
 }  // namespace oncelog::testing
