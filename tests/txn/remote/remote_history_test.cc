@@ -58,5 +58,19 @@ TEST_F(RemoteHistory, ATruncationAfterARestartKeepsTheProducersOfRemoteBatches) 
   EXPECT_TRUE(node_.log->append(batch_of("0", {{9, 0}, 0})).value().duplicate);
 }
 
+TEST_F(RemoteHistory, RetentionBytesDoesNotCountTruncatedRemoteBatches) {
+  node_.append_segments(2);
+  node_.tier();
+  ASSERT_OK(node_.log->truncate(3));
+  node_.append("3");
+  LogOptions options = tiered_options();
+  options.retention_bytes = 3 * static_cast<std::int64_t>(batch_of("3").size());
+  ASSERT_OK(node_.log->set_options(options));
+
+  ASSERT_OK(node_.log->apply_retention());
+
+  EXPECT_EQ(node_.log->offsets().log_start, 0);
+}
+
 }  // namespace
 }  // namespace oncelog::testing

@@ -188,7 +188,10 @@ void truncate_manifest(RemoteManifest& manifest, Offset end) {
   if (end <= manifest.start) return reset_manifest(manifest, end);
   std::erase_if(manifest.segments,
                 [end](const RemoteSegment& segment) { return segment.base_offset >= end; });
-  manifest.end = manifest.segments.back().end_offset = end;
+  RemoteSegment& last = manifest.segments.back();
+  // The size of the rest is unknown, and retention.bytes must not count the removed batches.
+  if (end < last.end_offset) last.bytes = 1;
+  manifest.end = last.end_offset = end;
   manifest.last_batch = {};
   set_manifest_epochs(manifest, merge_epochs(manifest, {}));
 }
