@@ -72,5 +72,20 @@ TEST_F(RemoteHistory, RetentionBytesDoesNotCountTruncatedRemoteBatches) {
   EXPECT_EQ(node_.log->offsets().log_start, 0);
 }
 
+TEST_F(RemoteHistory, ABucketThatHidesItsObjectsFromALogWithoutItsCopyDeletesNothing) {
+  node_.append_segments(1);
+  node_.tier();
+  ASSERT_OK(node_.machine.disk().remove_file("/data/orders-0/oncelog.manifest"));
+  ASSERT_OK(node_.reopen());
+  bucket_->on_request([](const BucketRequest&) { return BucketFault::kIgnored; });
+
+  EXPECT_FALSE(node_.log->sync_remote().ok());
+  EXPECT_FALSE(node_.log->restart_from_remote().ok());
+
+  bucket_->on_request(nullptr);
+  ASSERT_OK(node_.log->restart_from_remote());
+  EXPECT_EQ(read_values(*node_.log, 0), (Values{"0:0", "1:1"}));
+}
+
 }  // namespace
 }  // namespace oncelog::testing
