@@ -87,5 +87,20 @@ TEST_F(RemoteHistory, ABucketThatHidesItsObjectsFromALogWithoutItsCopyDeletesNot
   EXPECT_EQ(read_values(*node_.log, 0), (Values{"0:0", "1:1"}));
 }
 
+TEST_F(RemoteHistory, LocalRetentionStopsAtASegmentThatHasASnapshot) {
+  node_.append_segments(2);
+  ASSERT_OK(node_.machine.store().close());
+  ASSERT_OK(node_.machine.disk().remove_file("/data/orders-0/00000000000000000004.snapshot"));
+  node_.machine.kill();
+  ASSERT_OK(node_.reopen());
+
+  node_.tier();
+  EXPECT_EQ(node_.log->offsets().local_start, 2);
+
+  node_.append_segments(1);
+  node_.tier();
+  EXPECT_EQ(node_.log->offsets().local_start, 6);
+}
+
 }  // namespace
 }  // namespace oncelog::testing

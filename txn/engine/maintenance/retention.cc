@@ -123,9 +123,15 @@ std::size_t Retention::deletable_segments(Offset end) const {
   const RetentionLimits limits{segments_.log_start(),
                                std::min({expirable_end(segments_, tail_), deletable_end(), end}),
                                settings.bytes};
-  return count_deletable(sealed, segments.back()->size(), limits, [&](std::size_t index) {
-    return is_expired(*segments[index], settings.age_ms);
+  std::size_t count = count_deletable(sealed, segments.back()->size(), limits, [&](std::size_t i) {
+    return is_expired(*segments[i], settings.age_ms);
   });
+  // A truncation rebuilds the producers of remote batches from the first segment's snapshot, which
+  // a crash during its roll can have prevented.
+  while (copy_.is_tiered() && count > 0 && sealed[count - 1].next_base > limits.log_start &&
+         std::ranges::count(derived_files_.snapshots(), sealed[count - 1].next_base) == 0)
+    --count;
+  return count;
 }
 
 bool Retention::awaits_upload() const {
