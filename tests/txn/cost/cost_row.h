@@ -19,6 +19,7 @@ struct CostRow {
   Limits written_kb{};
   Limits syncs{};
   void (*call)(CostWorld&) = nullptr;
+  Limits requests{};  ///< to the bucket
 };
 
 inline Buffer small_batch() {
@@ -28,5 +29,6 @@ inline Buffer small_batch() {
 }
 
 std::vector<CostRow> transaction_rows();
+std::vector<CostRow> tiered_rows();
 
 }  // namespace oncelog::testing

@@ -449,7 +449,7 @@ std::vector<CostRow> all_rows() {
     (rows.insert(rows.end(), tables.begin(), tables.end()), ...);
   };
   add(kLogReads, kLogChanges, kTruncations, kCallsOnAllLogs, kStoreCalls, transaction_rows(),
-      kOperatorCalls);
+      kOperatorCalls, tiered_rows());
   return rows;
 }
 
@@ -463,9 +463,11 @@ void check_limits(std::size_t column, const StoreSize& size) {
     EXPECT_LE(cost.read_bytes, row.read_kb[column] * 1000);
     EXPECT_LE(cost.written_bytes, row.written_kb[column] * 1000);
     EXPECT_LE(cost.syncs, row.syncs[column]);
+    EXPECT_LE(cost.requests, row.requests[column]);
     ::testing::Test::RecordProperty(
         row.name, std::to_string(cost.read_bytes) + " read, " + std::to_string(cost.written_bytes) +
-                      " written, " + std::to_string(cost.syncs) + " syncs");
+                      " written, " + std::to_string(cost.syncs) + " syncs, " +
+                      std::to_string(cost.requests) + " requests");
   }
 }
 

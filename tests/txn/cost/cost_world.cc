@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "oncelog/sim_bucket.h"
+
 namespace oncelog::testing {
 namespace {
 
@@ -46,6 +48,12 @@ std::shared_ptr<SimDisk> CostWorld::make_disk(const StoreSize& size) {
 
 CostWorld::CostWorld(const SimDisk& disk) : machine_(disk.clone()) {
   machine_.options().reserve_bytes = 0;
+  const auto bucket = std::make_shared<SimBucket>();
+  bucket->on_request([this](const BucketRequest&) {
+    ++cost_.requests;
+    return BucketFault::kNone;
+  });
+  machine_.options().remote.store = bucket;
   machine_.on_operation([this](const SimOperation& operation) {
     using Kind = SimOperationKind;
     if (operation.kind == Kind::kRead) cost_.read_bytes += operation.bytes;

@@ -18,6 +18,7 @@ struct IoCost {
   std::int64_t read_bytes = 0;
   std::int64_t written_bytes = 0;
   std::int64_t syncs = 0;
+  std::int64_t requests = 0;  ///< to the bucket
 };
 
 /// The first log has the segments. Each other log has four small batches.

@@ -1,0 +1,163 @@
+// The costs of tiered storage, with the requests to the bucket.
+#include <gtest/gtest.h>
+
+#include "tests/txn/cost/cost_row.h"
+
+namespace oncelog::testing {
+namespace {
+
+LogOptions tiered_options() {
+  return {.visibility = Visibility::kEmbedder,
+          .remote_storage_enable = true,
+          .local_retention_bytes = 0,
+          .remote_delete_on_disable = true};
+}
+
+void lead_tiered(CostWorld& w) {
+  ASSERT_OK(w.log().set_options(tiered_options()));
+  ASSERT_OK(w.log().assign_leader_epoch(1));
+  ASSERT_OK(w.log().set_high_watermark(w.end()));
+  w.restart_count();
+}
+
+/// Leaves only the active segment on the disk.
+void move_to_bucket(CostWorld& w) {
+  lead_tiered(w);
+  ASSERT_OK(w.log().sync_remote());
+  EXPECT_GT(w.log().apply_retention().value(), 0U);
+  w.restart_count();
+}
+
+constexpr std::array kTieredCalls{
+    CostRow{"EnableTiering",
+            {2, 2, 2, 2},
+            {2, 2, 2, 2},
+            {4, 4, 4, 4},
+            [](CostWorld& w) { ASSERT_OK(w.log().set_options(tiered_options())); }},
+    CostRow{"UploadAllSegments",
+            {2100, 19000, 28000, 2100},
+            {4, 4, 21, 4},
+            {4, 4, 8, 4},
+            [](CostWorld& w) {
+              lead_tiered(w);
+              ASSERT_OK(w.log().sync_remote());
+            },
+            {18, 18, 134, 18}},
+    CostRow{"UploadOneSegment",
+            {700, 6300, 700, 700},
+            {3, 3, 8, 3},
+            {2, 2, 2, 2},
+            [](CostWorld& w) {
+              move_to_bucket(w);
+              ASSERT_OK(w.log().roll());
+              w.restart_count();
+              ASSERT_OK(w.log().sync_remote());
+            },
+            {7, 7, 7, 7}},
+    CostRow{"SyncRemoteWithoutChange",
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              move_to_bucket(w);
+              ASSERT_OK(w.log().sync_remote());
+            },
+            {1, 1, 1, 1}},
+    CostRow{"ApplyLocalRetention",
+            {0, 0, 0, 0},
+            {1, 1, 1, 1},
+            {5, 5, 5, 5},
+            [](CostWorld& w) {
+              lead_tiered(w);
+              ASSERT_OK(w.log().sync_remote());
+              w.restart_count();
+              EXPECT_GT(w.log().apply_retention().value(), 0U);
+            }},
+    CostRow{"LoadAndFetchRemote",
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              move_to_bucket(w);
+              FetchBuffer buffer;
+              ASSERT_OK(w.log().load_remote(w.end() / 2));
+              ASSERT_OK(w.log().fetch(
+                  {.offset = w.end() / 2, .isolation = Isolation::kReadCommitted}, buffer));
+            },
+            {2, 2, 2, 2}},
+    CostRow{"OffsetForRemoteTimestamp",
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              move_to_bucket(w);
+              ASSERT_OK(w.log().offset_for_timestamp(SimClock::kStartMs + w.end() / 2 + 1,
+                                                     Isolation::kLogEnd));
+            },
+            {2, 2, 2, 2}},
+    CostRow{"DeleteRemoteRecords",
+            {0, 0, 0, 0},
+            {4, 4, 10, 4},
+            {4, 4, 4, 4},
+            [](CostWorld& w) {
+              move_to_bucket(w);
+              ASSERT_OK(w.log().delete_records(w.end() / 2));
+              ASSERT_OK(w.log().sync_remote());
+            },
+            {10, 10, 64, 10}},
+    CostRow{"OpenTieredLog",
+            {5, 6, 10, 5},
+            {1, 1, 1, 1},
+            {4, 4, 6, 4},
+            [](CostWorld& w) {
+              move_to_bucket(w);
+              ASSERT_OK(w.log().close());
+              w.restart_count();
+              ASSERT_OK(w.store().open_log({"t", 0}));
+            }},
+    CostRow{"RestartFromRemote",
+            {1, 1, 1, 1},
+            {3, 3, 9, 3},
+            {17, 17, 17, 17},
+            [](CostWorld& w) {
+              move_to_bucket(w);
+              const NewLog replica{w.log().name(), tiered_options(), w.log().topic_id()};
+              ASSERT_OK(w.store().delete_log(replica.name));
+              const auto log = w.store().create_logs({replica}).front().log.value();
+              w.restart_count();
+              ASSERT_OK(log->restart_from_remote(2));
+            },
+            {4, 4, 4, 4}},
+    CostRow{"DisableTiering",
+            {2, 2, 2, 2},
+            {3, 3, 3, 3},
+            {5, 5, 5, 5},
+            [](CostWorld& w) {
+              move_to_bucket(w);
+              LogOptions options = tiered_options();
+              options.remote_storage_enable = false;
+              ASSERT_OK(w.log().set_options(options));
+              ASSERT_OK(w.log().sync_remote());
+            },
+            {13, 13, 121, 13}},
+    CostRow{"DeleteRemote",
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              move_to_bucket(w);
+              const RemoteLogId id{w.log().name(), w.log().topic_id()};
+              ASSERT_OK(w.store().delete_log(id.name));
+              w.restart_count();
+              ASSERT_OK(w.store().delete_remote(id));
+            },
+            {12, 12, 120, 12}},
+};
+
+}  // namespace
+
+std::vector<CostRow> tiered_rows() {
+  return {kTieredCalls.begin(), kTieredCalls.end()};
+}
+
+}  // namespace oncelog::testing
