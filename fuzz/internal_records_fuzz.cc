@@ -6,6 +6,7 @@
 #include <string>
 
 #include "fuzz/require.h"
+#include "txn/client/fingerprint.h"
 #include "txn/records/consumer_group_records.h"
 #include "txn/records/group_records.h"
 #include "txn/records/offset_records.h"
@@ -39,6 +40,10 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
       oncelog::encode_group_value);
   if (const auto key = oncelog::decode_group_record_key(bytes))
     oncelog::require(oncelog::encode_group_record_key(*key).size() == size);
+  const std::string fingerprint =
+      oncelog::encode_fingerprint(oncelog::decode_fingerprint({data, data + size}));
+  oncelog::require(oncelog::encode_fingerprint(oncelog::decode_fingerprint(fingerprint)) ==
+                   fingerprint);
   if (size > 0)
     static_cast<void>(oncelog::decode_group_record_value(
         static_cast<oncelog::GroupRecordType>(data[0]), bytes.subspan(1)));
