@@ -22,6 +22,7 @@ set(ONCELOG_UNITY_GROUPS
   "transaction_torture=tools/torture/(txn|store)"
   "simulated_torture=tools/torture/(load|sim|mutants)"
   "corruption_torture=tools/torture/corruption"
+  "tiered_torture=tools/torture/tiered"
   "disk_torture=tools/torture/(disk|full)"
   "torture=tools/torture"
   "tools=tools/")

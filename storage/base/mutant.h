@@ -61,6 +61,17 @@ enum class Mutant : std::uint8_t {
   kDiscardKeepsEpoch,     ///< a leader continues its epoch after it has discarded a fetched batch
   kWatermarkSkipsLeader,  ///< the high watermark ignores the leader's own flush
   kSearchSkipped,         ///< a retry that has left the producer's window is rejected
+  kUndecidedUploaded,     ///< segments past the last stable offset are uploaded
+  kLaterAbortsOmitted,    ///< an upload lists only the aborts of its own markers
+  kUploadUnconfirmed,     ///< an acknowledged object is assumed to exist
+  kUnuploadedDeleted,     ///< local retention passes the end of the manifest's copy
+  kTiersCountedTwice,     ///< retention.bytes counts a segment in both tiers
+  kAgreementSkipped,      ///< a manifest is copied although its last batch differs
+  kSweepTooWide,          ///< a sweep deletes a later manifest's objects
+  kBlockUnverified,       ///< a downloaded block is not compared with its hash
+  kRemoteEpochsOmitted,   ///< epoch queries ignore the manifest's epochs
+  kRestartWithoutProducers,  ///< a restart from the bucket omits the producers
+  kRestoredAbortCommits,     ///< a restart commits every open transaction
 };
 
 /// The fault that is switched on. THREADS  set once, before anything runs.

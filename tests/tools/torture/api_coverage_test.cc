@@ -63,6 +63,12 @@ Names repairing_functions() {
     SegmentRepair::begin SegmentRepair::append SegmentRepair::commit SegmentRepair::discard)");
 }
 
+/// These need a bucket, so the tiered workload calls them.
+Names tiering_functions() {
+  return names_in(
+      "Log::sync_remote Log::restart_from_remote Store::delete_remote delete_remote_log");
+}
+
 /// These need several brokers, so `torture cluster` calls them instead of the store workload.
 Names cluster_functions() {
   return names_in(R"(
@@ -90,6 +96,8 @@ Names read_only_functions() {
     verify_partition verify_file verify_meta_properties plan_repair view_with_journal
     read_offset_index_file read_time_index_file read_txn_index_file read_snapshot_file
     read_transaction_log list_recorded_losses with_journal_cache SegmentRepair::open
+
+    Log::load_remote list_remote_logs verify_remote_log read_manifest_copy
 
     apply_config validate visible_records decode_internal_record relabel_batch to_string
     parse_partition_name exceeds_decode_limit LatencyHistogram::bucket_end_ns)");
@@ -188,6 +196,7 @@ TEST(ApiCoverage, FindsTheFunctionsOfAHeaderThatAreNotConst) {
 TEST(ApiCoverage, ListsEveryPublicFunctionAsChangingOrReadOnly) {
   Names listed = changing_functions();
   listed.merge(repairing_functions());
+  listed.merge(tiering_functions());
   listed.merge(cluster_functions());
   listed.merge(read_only_functions());
 
@@ -211,6 +220,10 @@ TEST(ApiCoverage, TheStoreWorkloadCallsEveryFunctionThatChangesStoredState) {
 
 TEST(ApiCoverage, TheCorruptionWorkloadCallsEveryFunctionThatRepairsSegments) {
   EXPECT_EQ(never_called(repairing_functions(), Workloads::kCorruption), Names());
+}
+
+TEST(ApiCoverage, TheTieredWorkloadCallsEveryFunctionThatChangesABucket) {
+  EXPECT_EQ(never_called(tiering_functions(), Workloads::kTiered), Names());
 }
 
 }  // namespace

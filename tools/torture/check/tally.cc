@@ -23,6 +23,7 @@ void Tally::add(const Tally& other) {
   store_states += other.store_states;
   security_states += other.security_states;
   corruption_states += other.corruption_states;
+  tiered_states += other.tiered_states;
   for (const auto& [combination, count] : other.combinations)
     combinations[combination] += count;
   for (const auto& [call, count] : other.calls)

@@ -51,6 +51,7 @@ struct Tally {
   std::uint64_t corruption_states = 0;  ///< the same for the corruption workload
   /// How often that workload ran an operation with a kind of fault, or during another operation.
   std::map<std::string, std::uint64_t> combinations;
+  std::uint64_t tiered_states = 0;  ///< starts of replicas in the tiered workload
 
   void add(const Tally& other);
   void fail(Failure failure);

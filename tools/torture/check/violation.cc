@@ -51,6 +51,9 @@ constexpr auto kGuaranteeTexts = std::to_array<GuaranteeText>({
     {"corruption_blocks", "A backup copies a corrupt batch, and a truncation removes it."},
     {"false_alarm", "Intact files are not reported as corrupt."},
     {"call_hangs", "Every call returns, also during another one or on a full disk."},
+    {"bucket_loses", "A manifest is never truncated, and every object that it lists exists."},
+    {"deleted_early", "A tiered log loses records only to retention or a request."},
+    {"tiering_stuck", "After the faults end, uploads, followers and local retention catch up."},
 });
 static_assert(kGuaranteeTexts.size() == kInvariants);
 

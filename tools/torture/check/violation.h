@@ -56,8 +56,11 @@ enum class Invariant : std::uint8_t {
   kCorruptionBlocks,
   kFalseAlarm,
   kCallHangs,
+  kBucketLoses,
+  kDeletedEarly,
+  kTieringStuck,
 };
-inline constexpr std::size_t kInvariants = static_cast<std::size_t>(Invariant::kCallHangs) + 1;
+inline constexpr std::size_t kInvariants = static_cast<std::size_t>(Invariant::kTieringStuck) + 1;
 /// "acknowledged_lost", ...: the name in reports.
 std::string_view to_string(Invariant invariant) noexcept;
 /// The guarantee as a sentence.

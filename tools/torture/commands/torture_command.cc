@@ -37,7 +37,8 @@ struct TortureSeedArguments {
   std::string history;
 };
 
-constexpr const char* kWorkloadHelp = "run only this workload: log, store, security or corruption";
+constexpr const char* kWorkloadHelp =
+    "run only this workload: log, store, security, corruption or tiered";
 
 Result<torture::Workloads> parse_workload(const std::string& name) {
   if (name.empty()) return torture::Workloads::kBoth;
@@ -45,8 +46,10 @@ Result<torture::Workloads> parse_workload(const std::string& name) {
   if (name == "store") return torture::Workloads::kStore;
   if (name == "security") return torture::Workloads::kSecurity;
   if (name == "corruption") return torture::Workloads::kCorruption;
-  return make_error(ErrorCode::kInvalidArgument,
-                    "--workload must be log, store, security or corruption, got '" + name + "'");
+  if (name == "tiered") return torture::Workloads::kTiered;
+  return make_error(
+      ErrorCode::kInvalidArgument,
+      "--workload must be log, store, security, corruption or tiered, got '" + name + "'");
 }
 
 Status export_seed_history(const std::string& path, const torture::RunOptions& run) {

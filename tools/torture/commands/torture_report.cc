@@ -59,7 +59,8 @@ Json coverage_json(const Tally& tally) {
        {"operations_median", tally.operations_median()},
        {"fault_percent", faults},
        {"corruption_crash_states", tally.corruption_states},
-       {"corruption_combinations", combinations}});
+       {"corruption_combinations", combinations},
+       {"tiered_crash_states", tally.tiered_states}});
 }
 
 }  // namespace
@@ -141,6 +142,7 @@ void print_summary(const SeedsResult& result) {
   print_line(
       "corruption workload:   {} further crash states, {} combinations of operations and faults",
       tally.corruption_states, tally.combinations.size());
+  print_line("tiered workload:       {} further crash states", tally.tiered_states);
   print_line("operations before:     {} (median)", tally.operations_median());
   std::string faults;
   for (std::size_t kind = 0; kind < torture::kFaultKinds; ++kind) {

@@ -20,6 +20,7 @@
 #include "tools/torture/sim/describe.h"
 #include "tools/torture/sim/outage.h"
 #include "tools/torture/sim/security_run.h"
+#include "tools/torture/sim/tiered_run.h"
 #include "tools/torture/store/store_run.h"
 
 namespace oncelog::torture {
@@ -493,6 +494,7 @@ RunResult run_seed(const RunOptions& options) {
   RunResult result;
   if (options.workloads == Workloads::kSecurity) return {run_security_workload(options)};
   if (options.workloads == Workloads::kCorruption) return run_corruption_workload(options);
+  if (options.workloads == Workloads::kTiered) return run_tiered_workload(options);
   if (options.workloads != Workloads::kStore) result = Run(options).go();
   if (options.workloads == Workloads::kLog) return result;
   const store_level::StoreSwarm swarm = store_level::draw_store_swarm(options.seed);
@@ -505,6 +507,7 @@ RunResult run_seed(const RunOptions& options) {
   const RunResult corruption = run_corruption_workload(options);
   result.tally.add(corruption.tally);
   result.trace_hash = sim::Random(result.trace_hash ^ corruption.trace_hash).next();
+  result.tally.add(run_tiered_workload(options).tally);
   return result;
 }
 

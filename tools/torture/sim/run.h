@@ -25,7 +25,7 @@
 namespace oncelog::torture {
 
 /// kBoth runs all of them.
-enum class Workloads : std::uint8_t { kBoth, kLog, kStore, kSecurity, kCorruption };
+enum class Workloads : std::uint8_t { kBoth, kLog, kStore, kSecurity, kCorruption, kTiered };
 
 struct RunOptions {
   std::uint64_t seed = 1;
@@ -42,6 +42,7 @@ struct RunOptions {
   std::function<void(const Event&)> on_event = nullptr;
   /// For the corruption workload, instead of the steps that the seed draws.
   std::optional<std::vector<std::uint64_t>> corruption_steps = {};
+  std::optional<std::vector<std::uint64_t>> tiered_steps = {};  ///< likewise
 };
 
 struct RunResult {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "tools/torture/sim/corruption_run.h"
+#include "tools/torture/sim/tiered_run.h"
 
 namespace oncelog::torture {
 namespace {
@@ -62,6 +63,13 @@ std::optional<Shrunk> shrink_corruption_steps(RunOptions run,
   return shrink_list(run, &RunOptions::corruption_steps, progress);
 }
 
+std::optional<Shrunk> shrink_tiered_steps(RunOptions run,
+                                          const std::function<void(std::size_t)>& progress) {
+  run.workloads = Workloads::kTiered;
+  if (!run.tiered_steps) run.tiered_steps = draw_tiered_steps(run.seed);
+  return shrink_list(run, &RunOptions::tiered_steps, progress);
+}
+
 }  // namespace
 
 std::optional<Shrunk> shrink(const RunOptions& options,
@@ -70,6 +78,7 @@ std::optional<Shrunk> shrink(const RunOptions& options,
   run.trace = nullptr;
   if (options.workloads == Workloads::kSecurity) return unshrunk_security_failure(run);
   if (options.workloads == Workloads::kCorruption) return shrink_corruption_steps(run, progress);
+  if (options.workloads == Workloads::kTiered) return shrink_tiered_steps(run, progress);
   if (options.workloads != Workloads::kStore) {
     run.workloads = Workloads::kLog;
     if (!run.operations) run.operations = draw_operations(draw_swarm(run.seed));
@@ -81,7 +90,8 @@ std::optional<Shrunk> shrink(const RunOptions& options,
   std::optional<Shrunk> shrunk = shrink_list(run, &RunOptions::steps, progress);
   if (shrunk || options.workloads == Workloads::kStore) return shrunk;
   shrunk = unshrunk_security_failure(run);
-  return shrunk ? shrunk : shrink_corruption_steps(run, progress);
+  if (!shrunk) shrunk = shrink_corruption_steps(run, progress);
+  return shrunk ? shrunk : shrink_tiered_steps(run, progress);
 }
 
 }  // namespace oncelog::torture

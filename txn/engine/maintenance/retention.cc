@@ -144,6 +144,7 @@ Offset Retention::retained_start(const RemoteManifest& copy) const {
   const std::vector<std::shared_ptr<LogSegment>>& local = segments_.all();
   // A segment that is partly uploaded counts with that part only.
   const auto own_bytes = [&copy](const LogSegment& segment) {
+    if (ONCELOG_MUTANT(kTiersCountedTwice)) return segment.size();
     return copy.segments.empty() || segment.base_offset() >= copy.end ? segment.size() : 0;
   };
   std::vector<RetentionSegment> all;
@@ -185,7 +186,9 @@ void Retention::delete_expired(const SegmentsDone& done) {
     if (!raised.ok()) return done(raised.error());
     if (!lifecycle_.is_open()) return done(std::size_t{0});  // closed or being truncated meanwhile
     const ManifestCopy::Ptr copy = copy_.get();
-    drop_segments(deletable_segments(copy ? copy->end : kUnlimited), done);
+    drop_segments(
+        deletable_segments(copy && !ONCELOG_MUTANT(kUnuploadedDeleted) ? copy->end : kUnlimited),
+        done);
   };
   const ManifestCopy::Ptr copy = lifecycle_.is_open() ? copy_.get() : nullptr;
   if (copy == nullptr) return drop_local(segments_.log_start());

@@ -10,6 +10,7 @@
 
 #include "oncelog/control_record.h"
 
+#include "storage/base/mutant.h"
 #include "txn/engine/remote/manifest.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/tiering/segment_uploader.h"
@@ -165,7 +166,7 @@ Result<bool> RemoteSync::upload() {
     index = state_.next_upload(next.end);
   }
   if (count > 0) {
-    ONCELOG_TRY(uploader.confirm());
+    if (!ONCELOG_MUTANT(kUploadUnconfirmed)) ONCELOG_TRY(uploader.confirm());
     ONCELOG_TRY(publish(std::move(next)));
     core_.notify(StoreEvent::Kind::kUploaded, "uploaded " + std::to_string(count) +
                                                   (count == 1 ? " segment" : " segments") +
@@ -189,7 +190,7 @@ Status RemoteSync::sweep() {
     const std::string_view name = std::string_view(object.key).substr(0, object.key.find('.'));
     const std::optional<std::int64_t> serial = serial_of_object(name);
     if (!serial || listed.contains(name)) continue;
-    if (*serial <= stored_.manifest.serial) {
+    if (*serial <= stored_.manifest.serial || ONCELOG_MUTANT(kSweepTooWide)) {
       ONCELOG_TRY(bucket_.remove(object.key));
     } else {
       has_undecided = true;
@@ -261,7 +262,7 @@ Status RemoteSync::restart(LeaderEpoch epoch) {
 Status RemoteSync::replace_log() {
   const RemoteManifest& manifest = stored_.manifest;
   TruncationTarget target{manifest.end, TruncationTarget::Kind::kRestore};
-  if (!manifest.segments.empty()) {
+  if (!manifest.segments.empty() && !ONCELOG_MUTANT(kRestartWithoutProducers)) {
     ONCELOG_TRY_ASSIGN(target.snapshot, bucket_.read_snapshot(manifest.segments.back()));
     Result<ProducerList> producers = decode_producer_snapshot(target.snapshot, manifest.end);
     if (!producers.ok()) {
@@ -291,7 +292,8 @@ Result<std::vector<Buffer>> RemoteSync::missing_markers() {
       ONCELOG_TRY_ASSIGN(table, bucket_.read_table(manifest.segments.back()));
     }
     const bool is_aborted = std::ranges::any_of(table->aborted, [&](const AbortedRange& txn) {
-      return txn.producer_id == producer.producer_id && txn.last_offset >= manifest.end;
+      return txn.producer_id == producer.producer_id && txn.last_offset >= manifest.end &&
+             !ONCELOG_MUTANT(kRestoredAbortCommits);
     });
     const EndTxnMarker marker{is_aborted ? ControlType::kAbort : ControlType::kCommit,
                               std::max(producer.coordinator_epoch, 0)};
