@@ -102,5 +102,22 @@ TEST_F(RemoteHistory, LocalRetentionStopsAtASegmentThatHasASnapshot) {
   EXPECT_EQ(node_.log->offsets().local_start, 6);
 }
 
+TEST_F(RemoteHistory, EnablingStopsTheDeletionThatDisablingHasStarted) {
+  node_.append_segments(2);
+  ASSERT_OK(node_.log->sync_remote());
+  LogOptions disabled = tiered_options();
+  disabled.remote_storage_enable = false;
+  disabled.remote_delete_on_disable = true;
+  ASSERT_OK(node_.log->set_options(disabled));
+  bucket_->on_request([this](const BucketRequest&) {
+    EXPECT_OK(node_.log->set_options(tiered_options()));
+    return BucketFault::kNone;
+  });
+
+  EXPECT_ERROR(ErrorCode::kBusy, node_.log->sync_remote());
+
+  EXPECT_EQ(count_objects(*bucket_, ".log"), 2U);
+}
+
 }  // namespace
 }  // namespace oncelog::testing

@@ -102,7 +102,10 @@ void ManifestCopy::apply(const LogOptions& options, Done done) {
     const auto copy = std::make_shared<RemoteManifest>(
         before ? *before : RemoteManifest{.log = {metadata_.name(), metadata_.topic_id()}});
     reset_manifest(*copy, segments_.log_start());
-    save(copy, options.remote_storage_enable, end);
+    save(copy, options.remote_storage_enable, [this, end](const Status& saved) {
+      sync_->cancel();  // it may be about to empty the manifest
+      end(saved);
+    });
   };
   enqueue(start, std::move(done));
 }
