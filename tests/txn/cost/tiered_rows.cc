@@ -32,7 +32,7 @@ constexpr std::array kTieredCalls{
     CostRow{"EnableTiering",
             {2, 2, 2, 2},
             {2, 2, 2, 2},
-            {4, 4, 4, 4},
+            {6, 6, 6, 6},
             [](CostWorld& w) { ASSERT_OK(w.log().set_options(tiered_options())); }},
     CostRow{"UploadAllSegments",
             {2100, 19000, 28000, 2100},

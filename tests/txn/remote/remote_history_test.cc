@@ -119,5 +119,19 @@ TEST_F(RemoteHistory, EnablingStopsTheDeletionThatDisablingHasStarted) {
   EXPECT_EQ(count_objects(*bucket_, ".log"), 2U);
 }
 
+TEST_F(RemoteHistory, ACrashWhileEnablingKeepsTheLogStart) {
+  TieredNode node(bucket_, LogOptions());
+  node.append_segments(2);
+  ASSERT_OK(node.log->delete_records(3));
+
+  node.machine.for_each_crash_state(
+      [&] { ASSERT_OK(node.log->set_options(tiered_options())); },
+      [&](SimMachine& crashed) {
+        crashed.options().remote.store = bucket_;
+        ASSERT_OK(crashed.start({"/data"}));
+        EXPECT_EQ(crashed.store().open_log(kTieredLog.name).value()->offsets().log_start, 3);
+      });
+}
+
 }  // namespace
 }  // namespace oncelog::testing

@@ -306,12 +306,15 @@ void LogCore::set_options(const LogOptions& options, Done done) {
     done(status);
     return;
   }
-  settings_.save(options, [this, options, done = std::move(done)](const Status& saved) {
+  const Done on_saved = [this, options, done = std::move(done)](const Status& saved) {
     if (!saved.ok()) return done(saved);
     env_.check_settings(name(), options);
     copy_.apply(options, [this, options, done](const Status& applied) {
       applied.ok() ? reconfigure(options, done) : done(applied);
     });
+  };
+  copy_.prepare(options, [this, options, on_saved](const Status& prepared) {
+    prepared.ok() ? settings_.save(options, on_saved) : on_saved(prepared);
   });
 }
 

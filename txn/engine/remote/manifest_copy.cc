@@ -92,17 +92,31 @@ void ManifestCopy::update(Change change, Done done) {
   enqueue(start, std::move(done));
 }
 
+/// A copy without segments, at the local start.
+ManifestCopy::Ptr ManifestCopy::emptied() const {
+  const Ptr before = stored();
+  RemoteManifest copy =
+      before ? *before : RemoteManifest{.log = {metadata_.name(), metadata_.topic_id()}};
+  reset_manifest(copy, segments_.log_start());
+  return std::make_shared<const RemoteManifest>(std::move(copy));
+}
+
+void ManifestCopy::prepare(const LogOptions& options, Done done) {
+  const bool is_wanted = options.remote_storage_enable;
+  if (requests_.empty() && (!is_wanted || is_tiered())) return done({});
+  const auto start = [this, is_wanted](const Done& end) {
+    is_wanted && !is_tiered() ? save(emptied(), false, end) : end({});
+  };
+  enqueue(start, std::move(done));
+}
+
 void ManifestCopy::apply(const LogOptions& options, Done done) {
   if (requests_.empty() && options.remote_storage_enable == is_tiered()) return done({});
   const auto start = [this, options](const Done& end) {
     if (options.remote_storage_enable == is_tiered()) return end({});
     if (const Status kept = check_keeps_history(metadata_.name(), options); !kept.ok())
       return end(kept);
-    const Ptr before = stored();
-    const auto copy = std::make_shared<RemoteManifest>(
-        before ? *before : RemoteManifest{.log = {metadata_.name(), metadata_.topic_id()}});
-    reset_manifest(*copy, segments_.log_start());
-    save(copy, options.remote_storage_enable, [this, end](const Status& saved) {
+    save(emptied(), options.remote_storage_enable, [this, end](const Status& saved) {
       sync_->cancel();  // it may be about to empty the manifest
       end(saved);
     });

@@ -54,6 +54,9 @@ class ManifestCopy {
   // ---- changes. They are made one at a time, in order, and never during a reload.
   /// kBusy if the log is not tiered by then.
   void update(Change change, Done done);
+  /// Precedes the storing of settings. If they turn tiered storage on, it saves the file, without
+  /// which the next open could not know the log start offset.
+  void prepare(const LogOptions& options, Done done);
   /// Turns tiered storage on or off, as settings that were just stored say.
   void apply(const LogOptions& options, Done done);
   /// Removes the file, unless the log is tiered.
@@ -66,6 +69,7 @@ class ManifestCopy {
     Done done;
   };
 
+  Ptr emptied() const;
   void enqueue(Start start, Done done);
   void start_next();
   void save(const Ptr& copy, bool is_tiered, const Done& done);
