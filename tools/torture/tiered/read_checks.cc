@@ -126,8 +126,8 @@ void check_timestamp(World& world, Replica& replica, sim::Random& random) {
   const History& history = replica.history;
   const std::span<const BatchPtr> batches = history.from(offsets.log_start);
   if (batches.empty()) return;
-  TimestampMs timestamp =
-      batches[random.below(batches.size())]->header.max_timestamp + one_of(random, {-1, 0, 1});
+  TimestampMs timestamp = batches[random.below(batches.size())]->header.max_timestamp;
+  timestamp += one_of(random, {-1, 0, 1});
   TimestampOffset expected = history.find_timestamp(timestamp, offsets.log_start);
   // As in Kafka, a deleted record can hide the largest timestamp. So can a truncated one that the
   // copy of the manifest still covers.
