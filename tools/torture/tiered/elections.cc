@@ -54,8 +54,12 @@ void restart_as_leader(World& world, Replica& replica, sim::Random& random) {
   if (restart() && !replica.machine.met_fault()) return;
   world.clear_bucket_faults();
   world.interference = nullptr;
-  if (replica.machine.met_fault() || replica.machine.is_crash_scheduled()) {
-    if (!replica.machine.has_crashed()) replica.machine.reboot();
+  const bool is_disturbed = replica.machine.met_fault() || replica.machine.is_crash_scheduled();
+  for (Replica& any : world.replicas) {
+    any.needs_reopen = any.needs_reopen || any.machine.has_crashed();
+    any.machine.reboot();
+  }
+  if (is_disturbed) {
     replica.machine.clear_faults();
     replica.needs_reopen = true;
     restart_process(world, replica, random);
@@ -86,7 +90,8 @@ void elect_uncleanly(World& world, Replica& replica, sim::Random& random) {
   const LogOffsets offsets = replica.log->offsets();
   adopt_local_batches(world, replica, std::max(manifest.end, offsets.local_start));
   const Offset known_from = std::max(offsets.log_start, world.producers_from);
-  world.expect(replica.history.last_stable(known_from, offsets.log_end) >= manifest.end,
+  world.expect(manifest.segments.empty() ||
+                   replica.history.last_stable(known_from, offsets.log_end) >= manifest.end,
                Invariant::kTransactionHangs, replica, "an uploaded transaction has no marker");
   world.committed_end = manifest.end;
 }

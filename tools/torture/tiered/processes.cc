@@ -110,7 +110,9 @@ void lose_manifest_copy(World& world, Replica& replica, sim::Random& random) {
     bytes[random.below(bytes.size())] ^= std::byte{4};
     world.succeeded(replica, "losing the copy",
                     random.percent(50) ? disk.remove_file(path) : disk.write_file(path, bytes));
+    // The start falls back, perhaps below what the replica has ever had.
     replica.deleted_end = 0;
+    world.producers_from = std::max(world.producers_from, (*copy)->start);
   }
   reopen(world, replica, random);
 }

@@ -248,8 +248,9 @@ void check_offsets(World& world, Replica& replica) {
 
 void check_reads(World& world, Replica& replica, sim::Random& random) {
   if (!world.is_usable(replica) || replica.log->remote_state().needs_restart) return;
+  check_producers(world, replica, std::max(replica.log->offsets().log_start, world.producers_from));
+  // That call has waited for the store, whose retention may have run meanwhile.
   const LogOffsets offsets = replica.log->offsets();
-  check_producers(world, replica, std::max(offsets.log_start, world.producers_from));
   const bool lacks_copy = offsets.remote_end >= 0 && offsets.remote_end < offsets.local_start;
   check_epochs(world, replica, lacks_copy ? offsets.local_start : offsets.log_start);
   if (!lacks_copy) check_named_offsets(world, replica);

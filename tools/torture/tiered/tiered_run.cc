@@ -92,7 +92,9 @@ void take_over(World& world, Replica& replica, sim::Random& random) {
     append_batches(world, replica, random);
   }
   raise_high_watermark(world, replica, random);
-  if (random.percent(50)) tier(world, replica, random);
+  if (random.percent(40)) return;
+  tier(world, replica, random);
+  if (deposed != nullptr && !world.is_nested && random.percent(40)) elect(world, *deposed, random);
 }
 
 void read_remote(World& world, Replica& replica, sim::Random& random) {

@@ -106,7 +106,7 @@ class World {
   History official;           ///< what the last leader has appended; includes the bucket's records
   Offset committed_end = 0;   ///< a replica needs these offsets for a clean election
   Offset uploaded_end = 0;    ///< of the manifest, when it was last checked
-  Offset producers_from = 0;  ///< a truncation into the remote part has lost the earlier producers
+  Offset producers_from = 0;  ///< a replica may lack the producers of earlier batches
   int last_number = 0;        ///< of values, producer epochs and directories
 
   std::string step;  ///< for reports
