@@ -65,6 +65,7 @@ target_link_libraries(oncelog_torture
   PRIVATE oncelog_build_flags)
 add_subdirectory(store)
 add_subdirectory(corruption)
+add_subdirectory(tiered)
 add_subdirectory(cluster)
 add_subdirectory(disk)
 add_subdirectory(full)

@@ -123,9 +123,15 @@ std::size_t Retention::deletable_segments(Offset end) const {
   const RetentionLimits limits{segments_.log_start(),
                                std::min({expirable_end(segments_, tail_), deletable_end(), end}),
                                settings.bytes};
-  return count_deletable(sealed, segments.back()->size(), limits, [&](std::size_t index) {
-    return is_expired(*segments[index], settings.age_ms);
+  std::size_t count = count_deletable(sealed, segments.back()->size(), limits, [&](std::size_t i) {
+    return is_expired(*segments[i], settings.age_ms);
   });
+  // A truncation rebuilds the producers of remote batches from the first segment's snapshot, which
+  // a crash during its roll can have prevented.
+  while (copy_.is_tiered() && count > 0 && sealed[count - 1].next_base > limits.log_start &&
+         std::ranges::count(derived_files_.snapshots(), sealed[count - 1].next_base) == 0)
+    --count;
+  return count;
 }
 
 bool Retention::awaits_upload() const {
@@ -138,6 +144,7 @@ Offset Retention::retained_start(const RemoteManifest& copy) const {
   const std::vector<std::shared_ptr<LogSegment>>& local = segments_.all();
   // A segment that is partly uploaded counts with that part only.
   const auto own_bytes = [&copy](const LogSegment& segment) {
+    if (ONCELOG_MUTANT(kTiersCountedTwice)) return segment.size();
     return copy.segments.empty() || segment.base_offset() >= copy.end ? segment.size() : 0;
   };
   std::vector<RetentionSegment> all;
@@ -179,7 +186,9 @@ void Retention::delete_expired(const SegmentsDone& done) {
     if (!raised.ok()) return done(raised.error());
     if (!lifecycle_.is_open()) return done(std::size_t{0});  // closed or being truncated meanwhile
     const ManifestCopy::Ptr copy = copy_.get();
-    drop_segments(deletable_segments(copy ? copy->end : kUnlimited), done);
+    drop_segments(
+        deletable_segments(copy && !ONCELOG_MUTANT(kUnuploadedDeleted) ? copy->end : kUnlimited),
+        done);
   };
   const ManifestCopy::Ptr copy = lifecycle_.is_open() ? copy_.get() : nullptr;
   if (copy == nullptr) return drop_local(segments_.log_start());
