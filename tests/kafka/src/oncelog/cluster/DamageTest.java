@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Produces the table of docs/reference/repair.md. Each kind of damage has a topic, which broker 1 leads. */
+/**
+ * Produces the table of docs/reference/repair.md. Each kind of damage has a topic, which broker 1
+ * leads.
+ */
 class DamageTest {
   private static final List<String> KEYS = IntStream.range(0, 25).mapToObj(i -> "k" + i).toList();
 

@@ -70,7 +70,8 @@ class ReleasesTest {
       node.use(Release.newest()).start();
       awaitProgress(load);
     }
-    Manual manual = new Manual(box, "guides/cluster.md", "BOOTSTRAP=" + cluster.broker(2).address());
+    Manual manual =
+        new Manual(box, "guides/cluster.md", "BOOTSTRAP=" + cluster.broker(2).address());
     manual.run("Upgrading Kafka");
     awaitProgress(load);
     load.finish();

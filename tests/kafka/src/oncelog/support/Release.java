@@ -12,7 +12,8 @@ import java.util.Map;
 public record Release(String version, Map<String, String> row) {
   /** Oldest first. */
   public static List<Release> supported() throws IOException {
-    List<String[]> table = Files.readAllLines(Env.source().resolve("docs/guides/cluster.md")).stream()
+    List<String[]> table = Files.readAllLines(Env.source().resolve("docs/guides/cluster.md"))
+        .stream()
         .dropWhile(line -> !line.startsWith("| Kafka release |"))
         .takeWhile(line -> line.startsWith("|"))
         .map(line -> line.replace("`", "").substring(2).split(" \\| ?")).toList();

@@ -16,7 +16,10 @@ import org.apache.kafka.common.utils.Utils;
 
 /** Flattens a response into the facts on which two brokers must agree. */
 final class Responses {
-  /** Links of Kafka's collections, broker identity, and differences listed in docs/reference/broker.md. */
+  /**
+   * Links of Kafka's collections, broker identity, and differences listed in
+   * docs/reference/broker.md.
+   */
   private static final Set<String> IGNORED = Set.of("next", "prev", "errorMessage",
       "batchIndexErrorMessage", "documentation", "port", "clusterId", "synonyms",
       "logAppendTimeMs");
