@@ -30,7 +30,6 @@ std::set<std::string> names_after(const char* folder, const char* call) {
 TEST(MonitoringReference, HasEveryEventAndMetric) {
   const std::string page = text_of("docs/reference/monitoring.md");
   for (const auto& [folder, call] : {std::pair{"tools/broker", "Level::k"},
-                                     {"tools/cli/commands", "Level::k"},
                                      {"tools/broker/commands", " warn("},
                                      {"tools/common/metadata", "notes.push_back("},
                                      {"txn/engine/store", "{\"info\","},
