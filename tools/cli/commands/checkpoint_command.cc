@@ -7,6 +7,7 @@
 
 #include "oncelog/journal_view.h"
 #include "oncelog/partition_copy.h"
+#include "oncelog/partition_files.h"
 #include "oncelog/recorded_loss.h"
 
 #include "tools/common/commands.h"
@@ -17,6 +18,7 @@
 #include "tools/common/metadata/security_file.h"
 #include "tools/common/metadata/topic_catalog.h"
 #include "tools/common/partition/partition.h"
+#include "tools/common/partition/remote_part.h"
 #include "tools/common/partition/repair_advice.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
@@ -146,11 +148,12 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
 }
 
 /// Names the next step for a partition that is listed but has no directory.
-void print_step_for_missing(const MissingPartition& missing, const std::string& data_dir) {
-  const std::string& reason = missing.reason.message;
-  if (!reason.starts_with("it has no directory")) return;
+void print_step_for_missing(FileSystem& files, const MissingPartition& missing,
+                            const std::string& data_dir, const ExpectedPartitions& expected) {
   const std::string name = to_string(missing.name);
-  if (reason.ends_with("-offset-checkpoint")) {
+  const Result<FileStat> found = files.stat(text("{}/{}", data_dir, name));
+  if (missing.reason.code != ErrorCode::kDamaged || found.ok()) return;
+  if (std::ranges::count(expected.partitions, missing.name, &ExpectedPartition::name) == 0) {
     print_error(
         text("next: restore {} from a replica or backup, or forget it with "
              "`oncelog recover {} --accept-loss`",
@@ -164,7 +167,8 @@ void print_step_for_missing(const MissingPartition& missing, const std::string& 
 }
 
 /// Prints what the copy lacks, and returns the exit code.
-int report_faults(const DataDirectoryCopy& result, const std::string& data_dir, bool has_loss) {
+int report_faults(FileSystem& files, const DataDirectoryCopy& result, const std::string& data_dir,
+                  bool has_loss) {
   for (const PartitionCopy& copy : result.partitions) {
     if (!copy.corruption) continue;
     print_error(text("copied with the source's corruption: {}", to_string(*copy.corruption)));
@@ -172,13 +176,30 @@ int report_faults(const DataDirectoryCopy& result, const std::string& data_dir, 
   }
   if (has_loss) print_error("the copy is incomplete: records are missing or corrupt in the source");
   int code = has_loss ? kExitDamaged : kExitFine;
+  if (result.missing.empty()) return code;
+  const ExpectedPartitions expected = read_expected_partitions(files, data_dir);
   for (const MissingPartition& missing : result.missing) {
     print_error(text("the copy is incomplete; left out {} ({})", to_string(missing.name),
                      to_string(missing.reason)));
-    print_step_for_missing(missing, data_dir);
+    print_step_for_missing(files, missing, data_dir, expected);
     code = std::max(code, exit_code_of(missing.reason));
   }
   return code;
+}
+
+void warn_of_remote_parts(FileSystem& files, const DataDirectoryCopy& result) {
+  bool is_any_tiered = false;
+  for (const PartitionCopy& copy : result.partitions) {
+    const auto segments = list_partition_files(files, copy.path, PartitionFileKind::kLog);
+    const Offset first = segments.ok() && !segments->empty() ? segments->front().base_offset : 0;
+    const RemotePart remote = RemotePart::read(files, copy.path, std::max(first, copy.log_start));
+    remote.warn();
+    is_any_tiered = is_any_tiered || remote.manifest;
+  }
+  if (!is_any_tiered) return;
+  print_error(
+      "the bucket is not copied; use the copy with it only in place of the source, because the "
+      "retention of either would delete the history of both");
 }
 
 Json checkpoint_json(const DataDirectoryCopy& result, bool is_data_dir, bool has_loss, bool ok) {
@@ -215,12 +236,13 @@ int run(const CheckpointArguments& arguments) {
   bool has_loss = false;
   const auto result = make_checkpoint(**io, *listing, arguments, has_loss);
   if (!result.ok()) return fail(result.error());
+  warn_of_remote_parts((*io)->files(), *result);
   for (const PartitionCopy& copy : result->partitions) {
     if (arguments.json) continue;
     print_line("{}: copied {}, log end offset {}", copy.path, count_text(copy.segments, "segment"),
                copy.log_end);
   }
-  const int code = report_faults(*result, listing->data_dir, has_loss);
+  const int code = report_faults((*io)->files(), *result, listing->data_dir, has_loss);
   if (arguments.json) {
     print_line(
         "{}", to_text(checkpoint_json(*result, listing->is_data_dir, has_loss, code == kExitFine)));

@@ -1,5 +1,4 @@
 // `oncelog demo pipeline`: read, process, write, exactly once, however often the process is killed.
-#include <sys/wait.h>
 
 #include <chrono>
 #include <cstdio>
@@ -13,13 +12,11 @@
 #include "tools/common/commands.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
+#include "tools/common/process/child.h"
 #include "tools/common/text.h"
-#include "tools/torture/kill/child.h"
 
 namespace oncelog::tools {
 namespace {
-
-using torture::Child;
 
 struct PipelineArguments {
   std::string directory;
@@ -43,7 +40,7 @@ class PipelineRun {
 
   Result<PipelineReport> run() {
     for (std::int64_t i = 0; i < options_.kills; ++i)
-      ONCELOG_TRY(live_and_die(i));
+      ONCELOG_TRY(run_and_kill(i));
     ONCELOG_TRY(finish());
     ONCELOG_TRY_ASSIGN(Backend backend, demo::open_backend(directory_, commit()));
     ONCELOG_TRY_ASSIGN(report_.check, demo::check_pipeline(backend));
@@ -56,59 +53,63 @@ class PipelineRun {
     return options_.commit == "journal" ? CommitStrategy::kSharedJournal : CommitStrategy::kPerLog;
   }
 
-  demo::PipelineLife next_life() {
-    demo::PipelineLife life;
-    life.directory = directory_;
-    life.guarantee =
+  demo::WorkerOptions next_worker() {
+    demo::WorkerOptions worker;
+    worker.directory = directory_;
+    worker.guarantee =
         options_.at_least_once ? demo::Guarantee::kAtLeastOnce : demo::Guarantee::kExactlyOnce;
-    life.commit = commit();
-    life.seed = random_();
-    return life;
+    worker.commit = commit();
+    worker.seed = random_();
+    return worker;
   }
 
-  std::chrono::milliseconds up_to_ms(std::uint32_t ms) {
+  std::chrono::milliseconds random_delay(std::uint32_t ms) {
     return std::chrono::milliseconds(random_() % ms);
   }
 
-  /// Every fourth life ends while it opens, the others some time after their first transaction.
-  Status live_and_die(std::int64_t number) {
-    demo::PipelineLife life = next_life();
-    life.two_instances = !options_.at_least_once && number % 2 == 1;
-    ONCELOG_TRY_ASSIGN(Child child,
-                       Child::start([&](int bell) { return demo::run_pipeline_life(life, bell); }));
-    constexpr std::chrono::seconds kPatience{60};
+  static Result<Child> start(const demo::WorkerOptions& worker) {
+    return Child::start([&worker](const Channel& parent) {
+      return demo::run_worker(worker, [&parent](char event) { parent.send(event); });
+    });
+  }
+
+  /// Every fourth worker is killed during startup, the others after their first transaction.
+  Status run_and_kill(std::int64_t number) {
+    demo::WorkerOptions worker = next_worker();
+    worker.two_instances = !options_.at_least_once && number % 2 == 1;
+    ONCELOG_TRY_ASSIGN(Child child, start(worker));
+    constexpr std::chrono::seconds kStartTimeout{60};
     const bool early = number % 4 == 3;
     bool started = early;
-    auto deadline = Child::Clock::now() + (early ? up_to_ms(30) : kPatience);
+    auto deadline = Channel::Clock::now() + (early ? random_delay(30) : kStartTimeout);
     while (true) {
-      char rung = 0;
-      const Child::Heard heard = child.listen(deadline, rung);
-      if (heard == Child::Heard::kGone) {
+      char event = 0;
+      const Received received = child.channel().receive(event, deadline);
+      if (received == Received::kClosed) {
         return make_error(ErrorCode::kIo, "the pipeline process exited unexpectedly");
       }
-      if (heard == Child::Heard::kSilence) {
-        if (started) return {};  // `child` is killed as it goes
+      if (received == Received::kTimeout) {
+        if (started) return {};  // destroying `child` kills it
         return make_error(ErrorCode::kIo, "the pipeline made no progress for a minute");
       }
-      count(rung);
+      count(event);
       if (started) continue;
       started = true;
-      deadline = Child::Clock::now() + up_to_ms(60);
+      deadline = Channel::Clock::now() + random_delay(60);
     }
   }
 
-  void count(char rung) { ++(rung == 'f' ? report_.fenced : report_.transactions); }
+  void count(char event) { ++(event == 'f' ? report_.fenced : report_.transactions); }
 
   Status finish() {
-    demo::PipelineLife life = next_life();
-    life.finish = true;
-    ONCELOG_TRY_ASSIGN(Child child,
-                       Child::start([&](int bell) { return demo::run_pipeline_life(life, bell); }));
-    char rung = 0;
-    while (child.listen(Child::Clock::now() + std::chrono::minutes(5), rung) == Child::Heard::kRing)
-      count(rung);
-    const int status = child.wait();
-    if (WIFEXITED(status) && WEXITSTATUS(status) == kExitFine) return {};
+    demo::WorkerOptions worker = next_worker();
+    worker.finish = true;
+    ONCELOG_TRY_ASSIGN(Child child, start(worker));
+    char event = 0;
+    while (child.channel().receive(event, Channel::Clock::now() + std::chrono::minutes(5)) ==
+           Received::kMessage)
+      count(event);
+    if (child.wait().ok()) return {};
     return make_error(ErrorCode::kIo, "the last pipeline did not reach the end of its input");
   }
 
@@ -127,7 +128,7 @@ Json demo_json(const PipelineReport& report, const PipelineArguments& options, b
                        {"inputs", check.inputs},
                        {"countedAgain", check.repeated},
                        {"neverCounted", check.missing},
-                       {"broken", Json::array_of(check.broken)}});
+                       {"broken", Json::array_of(check.violations)}});
 }
 
 void print_report(const PipelineReport& report, const PipelineArguments& options) {
@@ -142,14 +143,14 @@ int run_in(const std::string& directory, const PipelineArguments& options) {
   const std::uint64_t seed =
       options.seed ? static_cast<std::uint64_t>(*options.seed) : std::random_device{}();
   if (!options.json) print_line("seed {}", seed);
-  std::fflush(stdout);  // or each child prints it too
+  std::fflush(stdout);  // otherwise each child prints it too
   const auto report = PipelineRun(options, directory, seed).run();
   if (!report.ok()) {
     print_error(report.error());
     return kExitDamaged;
   }
   const demo::PipelineCheck& check = report->check;
-  const bool once = check.repeated == 0 && check.broken.empty();
+  const bool once = check.repeated == 0 && check.violations.empty();
   const bool ok = check.missing == 0 && (once || options.at_least_once);
   if (options.json) {
     print_line("{}", to_text(demo_json(*report, options, ok)));
@@ -157,7 +158,7 @@ int run_in(const std::string& directory, const PipelineArguments& options) {
     print_report(*report, options);
   }
   if (!options.at_least_once) {
-    for (const std::string& what : check.broken)
+    for (const std::string& what : check.violations)
       print_error(what);
   }
   if (ok && !options.json)

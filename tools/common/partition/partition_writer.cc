@@ -94,7 +94,7 @@ Result<std::shared_ptr<Store>> open_store(const std::vector<std::string>& data_d
   ONCELOG_TRY_ASSIGN(std::shared_ptr<Store> store, Store::open(options));
   // Only the first process after a crash sees the journal or an invalid checkpoint file.
   for (const std::string& note : store->notes()) {
-    if (prints_notes && !note.ends_with("; ignored")) print_error(note);
+    if (prints_notes) print_error(note);
   }
   return store;
 }
@@ -115,6 +115,8 @@ Result<std::shared_ptr<Log>> open_for_maintenance(Store& store, FileSystem& file
   if (found.ok() && found->checkpoints.high_watermark) options.visibility = Visibility::kEmbedder;
   options.retention_ms = -1;
   options.retention_bytes = -1;
+  options.local_retention_ms = -1;
+  options.local_retention_bytes = -1;
   options.producer_expiration_ms = kUnlimited;
   options.file_delete_delay_ms = 0;
   auto log = store.open_log(place.name, options);

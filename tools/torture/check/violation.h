@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <tuple>
 
 #include "tools/torture/check/event.h"
 
@@ -55,8 +56,11 @@ enum class Invariant : std::uint8_t {
   kCorruptionBlocks,
   kFalseAlarm,
   kCallHangs,
+  kBucketLoses,
+  kDeletedEarly,
+  kTieringStuck,
 };
-inline constexpr std::size_t kInvariants = static_cast<std::size_t>(Invariant::kCallHangs) + 1;
+inline constexpr std::size_t kInvariants = static_cast<std::size_t>(Invariant::kTieringStuck) + 1;
 /// "acknowledged_lost", ...: the name in reports.
 std::string_view to_string(Invariant invariant) noexcept;
 /// The guarantee as a sentence.
@@ -83,6 +87,8 @@ struct Violation {
   Invariant invariant = Invariant::kAcknowledgedLost;
   LogNumber log = 0;
   std::string what;  ///< a sentence with the offsets
+
+  static auto fields(auto& self) { return std::tie(self.invariant, self.log, self.what); }
 };
 
 }  // namespace oncelog::torture

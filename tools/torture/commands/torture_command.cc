@@ -37,7 +37,8 @@ struct TortureSeedArguments {
   std::string history;
 };
 
-constexpr const char* kWorkloadHelp = "run only this workload: log, store, security or corruption";
+constexpr const char* kWorkloadHelp =
+    "run only this workload: log, store, security, corruption or tiered";
 
 Result<torture::Workloads> parse_workload(const std::string& name) {
   if (name.empty()) return torture::Workloads::kBoth;
@@ -45,8 +46,10 @@ Result<torture::Workloads> parse_workload(const std::string& name) {
   if (name == "store") return torture::Workloads::kStore;
   if (name == "security") return torture::Workloads::kSecurity;
   if (name == "corruption") return torture::Workloads::kCorruption;
-  return make_error(ErrorCode::kInvalidArgument,
-                    "--workload must be log, store, security or corruption, got '" + name + "'");
+  if (name == "tiered") return torture::Workloads::kTiered;
+  return make_error(
+      ErrorCode::kInvalidArgument,
+      "--workload must be log, store, security, corruption or tiered, got '" + name + "'");
 }
 
 Status export_seed_history(const std::string& path, const torture::RunOptions& run) {
@@ -58,6 +61,7 @@ int run_sim(const TortureArguments& options) {
   if (!range.ok()) return fail(range.error());
   const Result<torture::Workloads> workloads = parse_workload(options.workload);
   if (!workloads.ok()) return fail(workloads.error());
+  if (const Status path = check_report_path(options.html); !path.ok()) return fail(path.error());
   if (const Status cleared = clear_history(options.history); !cleared.ok())
     return fail(cleared.error());
   torture::SeedsOptions seeds;

@@ -51,6 +51,17 @@ constexpr Named kMutants[] = {
     {"moved-paths-kept", Mutant::kMovedPathsKept},
     {"marker-retried-for-ever", Mutant::kMarkerRetriedForEver},
     {"hidden-abort-ignored", Mutant::kHiddenAbortIgnored},
+    {"undecided-uploaded", Mutant::kUndecidedUploaded},
+    {"later-aborts-omitted", Mutant::kLaterAbortsOmitted},
+    {"upload-unconfirmed", Mutant::kUploadUnconfirmed},
+    {"unuploaded-deleted", Mutant::kUnuploadedDeleted},
+    {"tiers-counted-twice", Mutant::kTiersCountedTwice},
+    {"agreement-skipped", Mutant::kAgreementSkipped},
+    {"sweep-too-wide", Mutant::kSweepTooWide},
+    {"block-unverified", Mutant::kBlockUnverified},
+    {"remote-epochs-omitted", Mutant::kRemoteEpochsOmitted},
+    {"restart-without-producers", Mutant::kRestartWithoutProducers},
+    {"restored-abort-commits", Mutant::kRestoredAbortCommits},
     {"old-epoch-accepted", Mutant::kOldEpochAccepted},
     {"marker-before-decision", Mutant::kMarkerBeforeDecision},
     {"marker-skipped", Mutant::kMarkerSkipped},
@@ -75,7 +86,7 @@ bool turn_on(std::string_view fault) {
   return false;
 }
 
-/// Before main: the program is the ordinary one but for this.
+/// Registers the switch before main. Otherwise this is the ordinary program.
 struct Registered {
   Registered() { set_engine_switch(turn_on); }
 } const kRegistered;

@@ -76,6 +76,28 @@ constexpr std::array kFaults{
                  Workloads::kCorruption},
     PlantedFault{"hidden-abort-ignored", "a truncation shows records whose abort marker it hides",
                  true, Workloads::kCorruption},
+    PlantedFault{"undecided-uploaded", "segments past the last stable offset are uploaded", true,
+                 Workloads::kTiered},
+    PlantedFault{"later-aborts-omitted", "an upload lists only the aborts of its own markers", true,
+                 Workloads::kTiered},
+    PlantedFault{"upload-unconfirmed", "an acknowledged object is assumed to exist", true,
+                 Workloads::kTiered},
+    PlantedFault{"unuploaded-deleted", "local retention passes the end of the manifest's copy",
+                 true, Workloads::kTiered},
+    PlantedFault{"tiers-counted-twice", "retention.bytes counts a segment in both tiers", true,
+                 Workloads::kTiered},
+    PlantedFault{"agreement-skipped", "a manifest is copied although its last batch differs", true,
+                 Workloads::kTiered},
+    PlantedFault{"sweep-too-wide", "a sweep deletes a later manifest's objects", true,
+                 Workloads::kTiered},
+    PlantedFault{"block-unverified", "a downloaded block is not compared with its hash", true,
+                 Workloads::kTiered},
+    PlantedFault{"remote-epochs-omitted", "epoch queries ignore the manifest's epochs", true,
+                 Workloads::kTiered},
+    PlantedFault{"restart-without-producers", "a restart from the bucket omits the producers", true,
+                 Workloads::kTiered},
+    PlantedFault{"restored-abort-commits", "a restart commits every open transaction", true,
+                 Workloads::kTiered},
     PlantedFault{"old-epoch-accepted",
                  "the coordinator accepts a fenced producer epoch",
                  true,
@@ -156,7 +178,7 @@ WrapIo lying_about(std::string_view files) {
     lie.times = -1;
     lie.lie = true;
     auto plan = std::make_shared<FaultPlan>();
-    static_cast<void>(plan->add(lie));  // the rule makes sense
+    static_cast<void>(plan->add(lie));  // the rule is valid
     return std::make_shared<FaultIo>(std::move(io), std::move(plan));
   };
 }

@@ -123,9 +123,15 @@ std::size_t Retention::deletable_segments(Offset end) const {
   const RetentionLimits limits{segments_.log_start(),
                                std::min({expirable_end(segments_, tail_), deletable_end(), end}),
                                settings.bytes};
-  return count_deletable(sealed, segments.back()->size(), limits, [&](std::size_t index) {
-    return is_expired(*segments[index], settings.age_ms);
+  std::size_t count = count_deletable(sealed, segments.back()->size(), limits, [&](std::size_t i) {
+    return is_expired(*segments[i], settings.age_ms);
   });
+  // A truncation rebuilds the producers of remote batches from the first segment's snapshot, which
+  // a crash during its roll can have prevented.
+  while (copy_.is_tiered() && count > 0 && sealed[count - 1].next_base > limits.log_start &&
+         std::ranges::count(derived_files_.snapshots(), sealed[count - 1].next_base) == 0)
+    --count;
+  return count;
 }
 
 bool Retention::awaits_upload() const {
@@ -138,6 +144,7 @@ Offset Retention::retained_start(const RemoteManifest& copy) const {
   const std::vector<std::shared_ptr<LogSegment>>& local = segments_.all();
   // A segment that is partly uploaded counts with that part only.
   const auto own_bytes = [&copy](const LogSegment& segment) {
+    if (ONCELOG_MUTANT(kTiersCountedTwice)) return segment.size();
     return copy.segments.empty() || segment.base_offset() >= copy.end ? segment.size() : 0;
   };
   std::vector<RetentionSegment> all;
@@ -162,7 +169,7 @@ Offset Retention::retained_start(const RemoteManifest& copy) const {
 }
 
 /// The active segment is rolled so that it can be deleted with all others, or uploaded.
-bool Retention::should_roll_expired() const {
+bool Retention::should_roll_expired(bool are_others_deletable) const {
   const LogSegment& active = *segments_.active();
   if (active.size() == 0 || !tail_.writer().idle()) return false;
   const std::int64_t age_ms = local_limits().age_ms;
@@ -170,8 +177,8 @@ bool Retention::should_roll_expired() const {
     const std::int64_t segment_ms = metadata_.options().segment_ms;
     return is_expired(active, age_ms < 0 ? segment_ms : std::min(age_ms, segment_ms));
   }
-  return deletable_segments(kUnlimited) + 1 == segments_.all().size() &&
-         active.next_offset() <= expirable_end(segments_, tail_) && is_expired(active, age_ms);
+  return are_others_deletable && active.next_offset() <= expirable_end(segments_, tail_) &&
+         is_expired(active, age_ms);
 }
 
 void Retention::delete_expired(const SegmentsDone& done) {
@@ -179,7 +186,9 @@ void Retention::delete_expired(const SegmentsDone& done) {
     if (!raised.ok()) return done(raised.error());
     if (!lifecycle_.is_open()) return done(std::size_t{0});  // closed or being truncated meanwhile
     const ManifestCopy::Ptr copy = copy_.get();
-    drop_segments(deletable_segments(copy ? copy->end : kUnlimited), done);
+    drop_segments(
+        deletable_segments(copy && !ONCELOG_MUTANT(kUnuploadedDeleted) ? copy->end : kUnlimited),
+        done);
   };
   const ManifestCopy::Ptr copy = lifecycle_.is_open() ? copy_.get() : nullptr;
   if (copy == nullptr) return drop_local(segments_.log_start());
@@ -220,7 +229,10 @@ void Retention::apply_retention(SegmentsDone done) {
     });
     return;
   }
-  if (!should_roll_expired()) return delete_expired(done);
+  const bool is_tiered = copy_.is_tiered();
+  const std::size_t deletable = is_tiered ? 0 : deletable_segments(kUnlimited);
+  if (!should_roll_expired(deletable + 1 == segments_.all().size()))
+    return is_tiered ? delete_expired(done) : drop_segments(deletable, done);
   roller_.roll([this, self = tasks_.keep_alive(), done](const Result<Offset>& rolled) {
     if (!rolled.ok()) {
       done(rolled.error());

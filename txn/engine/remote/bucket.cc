@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "storage/base/crc32c.h"
+#include "storage/base/mutant.h"
 #include "storage/base/xxh3.h"
 #include "txn/engine/remote/manifest.h"
 
@@ -143,7 +144,7 @@ Result<std::vector<std::byte>> Bucket::read_snapshot(const RemoteSegment& segmen
 }
 
 Status Bucket::read_blocks(const RemoteSegment& segment, const BlockTable& table, std::size_t first,
-                           std::size_t end, const OnBlock& on_block) const {
+                           std::size_t end, BlockPool& pool, const OnBlock& on_block) const {
   const std::string name = segment.name + std::string(kBatchesSuffix);
   const std::int64_t end_position = table.blocks[end - 1].position + table.blocks[end - 1].bytes;
   std::size_t next = first;
@@ -153,11 +154,11 @@ Status Bucket::read_blocks(const RemoteSegment& segment, const BlockTable& table
       const RemoteBlock& block = table.blocks[next];
       const auto size = static_cast<std::size_t>(block.bytes);
       const std::span part = received.first(std::min(received.size(), size - bytes.size()));
-      bytes.reserve(size);
+      if (bytes.capacity() == 0) bytes = pool.take(size);
       bytes.insert(bytes.end(), part.begin(), part.end());
       received = received.subspan(part.size());
       if (bytes.size() < size) break;
-      if (xxh3_64(bytes) != block.hash)
+      if (xxh3_64(bytes) != block.hash && !ONCELOG_MUTANT(kBlockUnverified))
         return corrupt(name, "a block does not match its hash", block.position)
             .with_offset(block.first_offset);
       on_block(next++, std::exchange(bytes, {}));

@@ -10,6 +10,7 @@
 
 #include "oncelog/control_record.h"
 
+#include "storage/base/mutant.h"
 #include "txn/engine/remote/manifest.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/tiering/segment_uploader.h"
@@ -125,7 +126,8 @@ Result<bool> RemoteSync::sync() {
                                agreement.kind == Agreement::Kind::kManifestIsShort))
     return false;
   if (agreement.kind != Agreement::Kind::kAgrees) return diverged(agreement);
-  ONCELOG_TRY(take(agreement.start));
+  // Only a conditional write proves that there is no manifest, so the start waits for that.
+  if (!stored_.version.empty()) ONCELOG_TRY(take(agreement.start));
   return state_.leader_epoch ? lead(*state_.leader_epoch, agreement.start) : false;
 }
 
@@ -164,7 +166,7 @@ Result<bool> RemoteSync::upload() {
     index = state_.next_upload(next.end);
   }
   if (count > 0) {
-    ONCELOG_TRY(uploader.confirm());
+    if (!ONCELOG_MUTANT(kUploadUnconfirmed)) ONCELOG_TRY(uploader.confirm());
     ONCELOG_TRY(publish(std::move(next)));
     core_.notify(StoreEvent::Kind::kUploaded, "uploaded " + std::to_string(count) +
                                                   (count == 1 ? " segment" : " segments") +
@@ -188,7 +190,7 @@ Status RemoteSync::sweep() {
     const std::string_view name = std::string_view(object.key).substr(0, object.key.find('.'));
     const std::optional<std::int64_t> serial = serial_of_object(name);
     if (!serial || listed.contains(name)) continue;
-    if (*serial <= stored_.manifest.serial) {
+    if (*serial <= stored_.manifest.serial || ONCELOG_MUTANT(kSweepTooWide)) {
       ONCELOG_TRY(bucket_.remove(object.key));
     } else {
       has_undecided = true;
@@ -219,10 +221,7 @@ Status RemoteSync::delete_after_disabling() {
 Status RemoteSync::restart(LeaderEpoch epoch) {
   ONCELOG_TRY(log_.flush());
   ONCELOG_TRY(observe());
-  if (!state_.is_tiered) {
-    return make_error(ErrorCode::kInvalidArgument, "the log does not set remote.storage.enable")
-        .at(core_.directory());
-  }
+  if (!state_.is_tiered) return not_tiered_error(core_);
   ONCELOG_TRY(read_manifest());
   if (epoch >= 0) ONCELOG_TRY(check_not_fenced(epoch));
   ONCELOG_TRY_ASSIGN(Agreement agreement, compare_with_manifest(core_, state_, stored_, bucket_));
@@ -239,6 +238,8 @@ Status RemoteSync::restart(LeaderEpoch epoch) {
     }
     ONCELOG_TRY(publish(std::move(claimed)));
   }
+  if (stored_.version.empty() && agreement.start > state_.copy->start)
+    return diverged({Agreement::Kind::kManifestIsOld, "the manifest and its copy are missing"});
   if (agreement.kind != Agreement::Kind::kAgrees) ONCELOG_TRY(replace_log());
   if (log_.offsets().high_watermark < stored_.manifest.end)
     ONCELOG_TRY(log_.set_high_watermark(stored_.manifest.end).status());
@@ -258,7 +259,7 @@ Status RemoteSync::restart(LeaderEpoch epoch) {
 Status RemoteSync::replace_log() {
   const RemoteManifest& manifest = stored_.manifest;
   TruncationTarget target{manifest.end, TruncationTarget::Kind::kRestore};
-  if (!manifest.segments.empty()) {
+  if (!manifest.segments.empty() && !ONCELOG_MUTANT(kRestartWithoutProducers)) {
     ONCELOG_TRY_ASSIGN(target.snapshot, bucket_.read_snapshot(manifest.segments.back()));
     Result<ProducerList> producers = decode_producer_snapshot(target.snapshot, manifest.end);
     if (!producers.ok()) {
@@ -288,7 +289,8 @@ Result<std::vector<Buffer>> RemoteSync::missing_markers() {
       ONCELOG_TRY_ASSIGN(table, bucket_.read_table(manifest.segments.back()));
     }
     const bool is_aborted = std::ranges::any_of(table->aborted, [&](const AbortedRange& txn) {
-      return txn.producer_id == producer.producer_id && txn.last_offset >= manifest.end;
+      return txn.producer_id == producer.producer_id && txn.last_offset >= manifest.end &&
+             !ONCELOG_MUTANT(kRestoredAbortCommits);
     });
     const EndTxnMarker marker{is_aborted ? ControlType::kAbort : ControlType::kCommit,
                               std::max(producer.coordinator_epoch, 0)};

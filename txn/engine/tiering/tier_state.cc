@@ -3,22 +3,32 @@
 
 #include <vector>
 
+#include "storage/base/mutant.h"
+
 namespace oncelog {
 
 std::optional<std::size_t> TierState::next_upload(Offset from) const {
   const std::vector<std::shared_ptr<LogSegment>>& segments = list->segments;
   for (std::size_t i = list->floor(from); i + 1 < segments.size(); ++i) {
-    if (segments[i + 1]->base_offset() > local.last_stable) break;
+    if (segments[i + 1]->base_offset() >
+        (ONCELOG_MUTANT(kUndecidedUploaded) ? local.high_watermark : local.last_stable))
+      break;
     if (segments[i]->size() > 0 && segments[i]->next_offset() > from) return i;
   }
   return std::nullopt;
 }
 
+Error not_tiered_error(const LogCore& log) {
+  return make_error(ErrorCode::kInvalidArgument, "the log does not set remote.storage.enable")
+      .at(log.directory());
+}
+
 Result<TierState> observe_tiers(const LogCore& log) {
   ONCELOG_TRY(log.check_writable_now());
   const ManifestCopy& copy = log.manifest_copy();
-  return TierState{copy.stored(), copy.is_tiered(),     copy.needs_restart(),  log.leading_epoch(),
-                   log.loads(),   log.view().offsets(), log.view().segments(), log.options()};
+  return TierState{copy.stored(),         copy.is_tiered(), copy.needs_restart(),
+                   log.leading_epoch(),   log.loads(),      log.view().offsets(),
+                   log.view().segments(), log.options(),    log.epochs()};
 }
 
 Status check_not_reloaded(const LogCore& log, const TierState& state) {

@@ -19,6 +19,7 @@ struct TierState {
   OffsetSnapshot local;
   std::shared_ptr<const SegmentList> list;
   LogOptions options;
+  LeaderEpochCache epochs;  ///< of `list`, which a later deletion does not shorten
 
   bool may_upload() const {
     return is_tiered && leader_epoch && options.remote_storage_enable &&
@@ -27,6 +28,8 @@ struct TierState {
   /// The sealed segment with the first batch at or after `from`, if all its records are decided.
   std::optional<std::size_t> next_upload(Offset from) const;
 };
+
+Error not_tiered_error(const LogCore& log);
 
 // These three are for the shard's driver.
 /// Errors: kBusy during a reload; those of a log that is closed, offline or read-only.
