@@ -61,8 +61,7 @@ void check_uploads(World& world, Replica& leader) {
 
 void check_local_retention(World& world, Replica& replica, sim::Random& random) {
   if (!world.is_usable(replica) || !world.succeeded(replica, "flush", replica.log->flush())) return;
-  while (replica.store->poll(0) + replica.machine.process().executor().run_pending() > 0) {
-  }
+  finish_background_work(replica);
   const Offset due = segment_boundary(
       replica, std::min(world.read_manifest().end, replica.log->state().value().recovery_point),
       FileKind::kSnapshot);

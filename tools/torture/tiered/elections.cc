@@ -58,9 +58,9 @@ void restart_as_leader(World& world, Replica& replica, sim::Random& random) {
   for (Replica& any : world.replicas) {
     any.needs_reopen = any.needs_reopen || any.machine.has_crashed();
     any.machine.reboot();
+    any.machine.clear_faults();
   }
   if (is_disturbed) {
-    replica.machine.clear_faults();
     replica.needs_reopen = true;
     restart_process(world, replica, random);
   }
@@ -73,6 +73,7 @@ void elect_uncleanly(World& world, Replica& replica, sim::Random& random) {
   options.remote_storage_enable = true;
   if (!world.options.remote_storage_enable) configure(world, options);
   if (!world.is_usable(replica)) return;
+  finish_background_work(replica);  // retention could raise the start, which decides the agreement
   const Offset start = replica.log->offsets().log_start;
   world.allow_retention();
   restart_as_leader(world, replica, random);

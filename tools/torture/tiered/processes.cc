@@ -96,6 +96,14 @@ void reopen(World& world, Replica& replica, sim::Random& random) {
     world.committed_end = std::min(world.committed_end, replica.history.common_end(world.official));
 }
 
+void finish_background_work(Replica& replica) {
+  // A persistent fault can make work repeat.
+  for (int rounds = 0; rounds < 10'000 && !replica.machine.has_crashed(); ++rounds) {
+    const std::size_t handled = replica.store->poll(0);
+    if (handled + replica.machine.process().executor().run_pending() == 0) return;
+  }
+}
+
 void lose_manifest_copy(World& world, Replica& replica, sim::Random& random) {
   if (!world.is_usable(replica) || !world.options.remote_storage_enable) return;
   if (replica.machine.met_fault()) return;  // a failed move may have changed the directory

@@ -24,6 +24,8 @@ bool restart_process(World& world, Replica& replica, sim::Random& random);
 void reopen(World& world, Replica& replica, sim::Random& random);
 /// Shortens the history to the log, whose end a crash or a restart from the bucket has decided.
 void adopt_log_end(World& world, Replica& replica);
+/// Runs what is ready, without advancing the clock.
+void finish_background_work(Replica& replica);
 void lose_manifest_copy(World& world, Replica& replica, sim::Random& random);
 /// Starts from a backup, if there is one, or else from nothing.
 void lose_disk(World& world, Replica& replica, sim::Random& random);

@@ -112,8 +112,7 @@ void replace_disk(World& world, Replica& replica, sim::Random& random) {
 void overlap(World& world, Replica& replica, sim::Random& random) {
   if (!world.is_usable(replica)) return;
   // A download in the background would run them inside the store's own loop.
-  while (replica.store->poll(0) + replica.machine.process().executor().run_pending() > 0) {
-  }
+  finish_background_work(replica);
   const bool reads = random.percent(25);
   world.is_nested = true;
   std::uint64_t requests_left = random.below(reads ? 2 : 8);
