@@ -36,7 +36,10 @@ Offset segment_boundary(const Replica& replica, Offset offset, FileKind kind) {
 
 void expect_synced(World& world, Replica& replica) {
   if (!world.is_usable(replica)) return;
-  const Status synced = replica.log->sync_remote();
+  Status synced = replica.log->sync_remote();
+  // Background retention can interrupt it.
+  for (int i = 0; i < 5 && !synced.ok() && synced.error().code == ErrorCode::kBusy; ++i)
+    synced = replica.log->sync_remote();
   world.expect(synced.ok(), Invariant::kTieringStuck, replica,
                synced.ok() ? "" : "sync_remote: " + to_string(synced.error()));
 }
@@ -94,6 +97,9 @@ void check_bucket(World& world) {
                "the manifest starts at " + std::to_string(manifest.start) + ", but offset " +
                    std::to_string(deletable_end) + " must be kept");
   world.uploaded_end = manifest.end;
+  // A replica that has other records at these offsets deletes them too.
+  for (Replica& replica : world.replicas)
+    replica.history.allow_deletion(manifest.start);
 }
 
 void lose_manifest(World& world, Replica& /*replica*/, sim::Random& random) {

@@ -86,6 +86,7 @@ void elect_uncleanly(World& world, Replica& replica, sim::Random& random) {
     replica.history.truncate(manifest.end);
     replica.durable_end = manifest.end;
   }
+  const bool has_deleted_all = replica.history.common_end(world.official) < manifest.end;
   // Its own records there may be others, which are deleted with the bucket's.
   replica.history.allow_deletion(manifest.start);
   const LogOffsets offsets = replica.log->offsets();
@@ -95,6 +96,10 @@ void elect_uncleanly(World& world, Replica& replica, sim::Random& random) {
                    replica.history.last_stable(known_from, offsets.log_end) >= manifest.end,
                Invariant::kTransactionHangs, replica, "an uploaded transaction has no marker");
   world.committed_end = manifest.end;
+  if (!has_deleted_all || manifest.segments.empty()) return;
+  // The model has only one history, so the bucket must not keep the records of another.
+  world.clear_bucket_faults();
+  world.changed(replica, "sync_remote", replica.log->sync_remote());
 }
 
 }  // namespace

@@ -127,7 +127,7 @@ void check_timestamp(World& world, Replica& replica, sim::Random& random) {
   const std::span<const BatchPtr> batches = history.from(offsets.log_start);
   if (batches.empty()) return;
   TimestampMs timestamp = batches[random.below(batches.size())]->header.max_timestamp;
-  timestamp += one_of(random, {-1, 0, 1});
+  timestamp = std::max<TimestampMs>(0, timestamp + one_of(random, {-1, 0, 1}));
   TimestampOffset expected = history.find_timestamp(timestamp, offsets.log_start);
   // As in Kafka, a deleted record can hide the largest timestamp. So can a truncated one that the
   // copy of the manifest still covers.
@@ -207,10 +207,15 @@ void read_pages(World& world, Replica& replica, Offset offset, int pages, sim::R
                        .verify_epochs = random.percent(50)};
   const bool blocks = world.is_nested || random.percent(70);
   for (; pages > 0 && world.is_usable(replica); --pages) {
+    const LogOffsets before = replica.log->offsets();
     std::optional<Result<FetchPage>> fetched;
     if (!blocks) fetched = fetch_without_blocking(world, replica, request, random);
     const Result<FetchPage> page =
         fetched ? *std::move(fetched) : replica.log->fetch(request, buffer);
+    // A sync during the call may have replaced a lost copy of the manifest.
+    if (!page.ok() && page.error().code == ErrorCode::kRemoteUnavailable &&
+        before.remote_end < before.local_start)
+      return;
     if (!read_succeeded(world, replica, "fetch " + std::to_string(request.offset), request.offset,
                         page.status()))
       return;

@@ -76,8 +76,8 @@ void retry_batch(World& world, Replica& replica, sim::Random& random) {
 }
 
 bool truncate_to(World& world, Replica& replica, Offset offset) {
-  if (offset < replica.log->offsets().local_start)
-    world.producers_from = std::max(world.producers_from, offset);
+  if (const Offset start = replica.log->offsets().local_start; offset < start)
+    world.producers_from = std::max(world.producers_from, start);
   replica.durable_end = std::min(replica.durable_end, offset);
   replica.deleted_end = std::min(replica.deleted_end, offset);
   if (!world.changed(replica, "truncate " + std::to_string(offset), replica.log->truncate(offset)))
