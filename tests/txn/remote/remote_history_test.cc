@@ -133,5 +133,19 @@ TEST_F(RemoteHistory, ACrashWhileEnablingKeepsTheLogStart) {
       });
 }
 
+TEST(JournaledMove, DoesNotExpireSegmentsThatHaveNoTimestamps) {
+  SimMachine machine;
+  machine.options().commit = CommitStrategy::kSharedJournal;
+  ASSERT_OK(machine.start({"/a", "/b"}));
+  const auto log = machine.store().open_log({"t", 0}).value();
+  for (int i = 0; i < 4; ++i)
+    ASSERT_OK(log->append(batch_of("v", {}, kNoTimestamp)));
+  ASSERT_OK(machine.store().move_log({"t", 0}, log->directory().starts_with("/a") ? "/b" : "/a"));
+
+  ASSERT_OK(log->apply_retention());
+
+  EXPECT_EQ(log->offsets().log_start, 0);
+}
+
 }  // namespace
 }  // namespace oncelog::testing

@@ -45,8 +45,9 @@ Result<bool> extend_copy(File& from, std::int64_t begin, std::int64_t end, File&
     if (begin < piece_end) return false;
     if (begin < end) ONCELOG_TRY(to.sync());
   }
-  // Retention uses the modification time for segments without timestamps.
-  ONCELOG_TRY(to.set_modified_ms(stat.modified_ms));
+  // Retention uses the modification time for segments without timestamps. A segment that is only
+  // in the journal's memory has none yet.
+  if (stat.modified_ms > 0) ONCELOG_TRY(to.set_modified_ms(stat.modified_ms));
   ONCELOG_TRY(to.sync());
   return true;
 }
