@@ -58,9 +58,9 @@ void restart_as_leader(World& world, Replica& replica, sim::Random& random) {
   for (Replica& any : world.replicas) {
     any.needs_reopen = any.needs_reopen || any.machine.has_crashed();
     any.machine.reboot();
+    any.machine.clear_faults();
   }
   if (is_disturbed) {
-    replica.machine.clear_faults();
     replica.needs_reopen = true;
     restart_process(world, replica, random);
   }
@@ -73,6 +73,7 @@ void elect_uncleanly(World& world, Replica& replica, sim::Random& random) {
   options.remote_storage_enable = true;
   if (!world.options.remote_storage_enable) configure(world, options);
   if (!world.is_usable(replica)) return;
+  finish_background_work(replica);  // retention could raise the start, which decides the agreement
   const Offset start = replica.log->offsets().log_start;
   world.allow_retention();
   restart_as_leader(world, replica, random);
@@ -85,6 +86,7 @@ void elect_uncleanly(World& world, Replica& replica, sim::Random& random) {
     replica.history.truncate(manifest.end);
     replica.durable_end = manifest.end;
   }
+  const bool has_deleted_all = replica.history.common_end(world.official) < manifest.end;
   // Its own records there may be others, which are deleted with the bucket's.
   replica.history.allow_deletion(manifest.start);
   const LogOffsets offsets = replica.log->offsets();
@@ -94,6 +96,10 @@ void elect_uncleanly(World& world, Replica& replica, sim::Random& random) {
                    replica.history.last_stable(known_from, offsets.log_end) >= manifest.end,
                Invariant::kTransactionHangs, replica, "an uploaded transaction has no marker");
   world.committed_end = manifest.end;
+  if (!has_deleted_all || manifest.segments.empty()) return;
+  // The model has only one history, so the bucket must not keep the records of another.
+  world.clear_bucket_faults();
+  world.changed(replica, "sync_remote", replica.log->sync_remote());
 }
 
 }  // namespace
