@@ -78,6 +78,19 @@ std::optional<FetchPosition> FollowerRole::position() const {
                        static_cast<std::int32_t>(bytes_max)};
 }
 
+std::vector<FetchPartitionsRequest::EpochEnd> FollowerRole::earlier_epochs() const {
+  std::vector<FetchPartitionsRequest::EpochEnd> ends;
+  if (knows_lag()) return ends;
+  const Offset start = log_->offsets().log_start;
+  for (LeaderEpoch later = log_->leader_epoch(); later > 0 && ends.size() < kEarlierEpochsMax;) {
+    const Result<LeaderEpochEnd> found = log_->end_offset_for_epoch(later - 1);
+    if (!found.ok() || found->end_offset <= start) break;
+    ends.push_back({found->epoch, found->end_offset});
+    later = found->epoch;
+  }
+  return ends;
+}
+
 bool FollowerRole::is_at(const FetchPosition& sent) const {
   return phase_ == Phase::kReady && sent.leader_epoch == epoch_ &&
          sent.offset == log_->offsets().acknowledged_end && sent.last_epoch == log_->leader_epoch();

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "oncelog/log.h"
 
@@ -57,6 +58,8 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   bool is_failing() const { return failures_ > 0; }
   /// Nothing while the partition must be left out of fetches.
   std::optional<FetchPosition> position() const;
+  /// For the leader's survey, and so empty once it has served this role.
+  std::vector<FetchPartitionsRequest::EpochEnd> earlier_epochs() const;
   /// Whether a response to `sent` still applies to the log.
   bool is_at(const FetchPosition& sent) const;
 

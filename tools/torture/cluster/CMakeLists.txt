@@ -24,6 +24,7 @@ set(sources
   ledger.cc
   log_audit.cc
   log_operations.cc
+  new_epoch_damage.cc
   offset_committer.cc
   partition_reader.cc
   planted_cluster_faults.cc

@@ -9,6 +9,7 @@
 #include "tools/torture/cluster/commit_steps.h"
 #include "tools/torture/cluster/group_members.h"
 #include "tools/torture/cluster/log_operations.h"
+#include "tools/torture/cluster/new_epoch_damage.h"
 #include "tools/torture/cluster/offset_committer.h"
 #include "tools/torture/cluster/partition_reader.h"
 #include "tools/torture/cluster/plain_producers.h"
@@ -33,10 +34,12 @@ class ClusterRun {
         watch_(run_, ledger_),
         faults_(run_, std::ranges::count(scenario.transaction_versions, 1) > 0),
         steps_(run_, [this](const TopicPartition& name) { return faults_.replace_leader(name); }),
+        new_epoch_damage_(run_, ledger_),
         deletions_(run_, ledger_),
         operations_(run_, ledger_, deletions_) {
     ledger_.on_new_batch([this](const TopicPartition& name, const RecordBatchView& batch) {
       steps_.on_committed(name, batch);
+      if (scenario_.theme == Theme::kCorruptNewEpoch) new_epoch_damage_.on_committed(name, batch);
     });
     run_.controller().on_commit(
         [this](const std::vector<TopicPartition>& changed) { count_changes(changed); });
@@ -46,7 +49,9 @@ class ClusterRun {
     SimCluster& cluster = run_.cluster();
     if (await(Invariant::kClusterStuck, [&] { return cluster.instability(); })) {
       start_clients();
-      if (scenario_.damages_files) {
+      if (scenario_.theme == Theme::kCorruptNewEpoch) {
+        new_epoch_damage_.plan(scenario_.fault_phase_ms);
+      } else if (scenario_.damages_files) {
         faults_.plan_damage(scenario_.fault_phase_ms, [this](const TopicPartition& name) {
           operations_.start_when_open({run_.victim(), name});
         });
@@ -210,6 +215,7 @@ class ClusterRun {
   ReplicaWatch watch_;
   ClusterFaults faults_;
   CommitSteps steps_;
+  NewEpochDamage new_epoch_damage_;
   RecordDeletions deletions_;
   LogOperations operations_;
   std::vector<std::unique_ptr<Actor>> actors_;
@@ -221,9 +227,9 @@ class ClusterRun {
 
 Findings run_cluster_seed(const ClusterRunOptions& options) {
   sim::Random random(options.seed);
-  Scenario scenario = draw_scenario(random);
-  scenario.cluster.trace = options.trace;
   const PlantedClusterFault planted = options.planted ? *options.planted : PlantedClusterFault();
+  Scenario scenario = draw_scenario(random, planted.theme);
+  scenario.cluster.trace = options.trace;
   if (planted.configure != nullptr) planted.configure(scenario.cluster);
   if (options.trace) options.trace(text("seed {}: {}", options.seed, scenario.description));
   SimCluster cluster(scenario.cluster);

@@ -72,6 +72,13 @@ void ignore_divergence(Packet& packet) {
   });
 }
 
+void withhold_epochs(Packet& packet) {
+  if (packet.to >= kFirstControllerNode) return;
+  rewrite_request<FetchPartitionsRequest>(packet, api::kFetch, [](auto& request) {
+    for_each_partition(request, [](auto& wanted) { wanted.earlier_epochs.clear(); });
+  });
+}
+
 void admit_lagging_replicas(Packet& packet) {
   rewrite_request<AlterPartitionRequest>(packet, kAlterPartitionApi.key, [](auto& request) {
     for_each_partition(request, [](auto& proposal) { proposal.isr = {{1}, {2}, {3}}; });
@@ -165,6 +172,8 @@ constexpr auto kClusterFaults = std::to_array<PlantedClusterFault>({
      Invariant::kClusterStuck, announce_search, run_older_members},
     {"divergence-ignored", "a leader ignores its followers' last epoch", Invariant::kReplicasDiffer,
      ignore_divergence},
+    {"later-epoch-refused", "a survey refuses every follower that has a later epoch",
+     Invariant::kIsrIncomplete, withhold_epochs, nullptr, Theme::kCorruptNewEpoch},
     {"unclean-election", "a replica outside the ISR and ELR is elected",
      Invariant::kExposedReplaced, nullptr, elect_any_replica},
     {"laggard-admitted", "a lagging follower joins the ISR", Invariant::kIsrIncomplete,

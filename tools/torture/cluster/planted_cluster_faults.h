@@ -2,15 +2,14 @@
 // cluster behaves as if a broker had the bug.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <string_view>
 
 #include "tools/torture/check/violation.h"
+#include "tools/torture/cluster/scenario.h"
 
 namespace oncelog::tools::broker::simulation {
-
-struct Packet;
-struct SimClusterOptions;
 
 struct PlantedClusterFault {
   std::string_view name;
@@ -18,6 +17,7 @@ struct PlantedClusterFault {
   torture::Invariant found_by = torture::Invariant::kAcknowledgedLost;
   void (*tamper)(Packet& packet) = nullptr;
   void (*configure)(SimClusterOptions& options) = nullptr;
+  std::optional<Theme> theme = {};  ///< if no other can show the bug
 };
 
 std::span<const PlantedClusterFault> planted_cluster_faults();

@@ -12,7 +12,7 @@ std::int32_t one_of(sim::Random& random, std::initializer_list<std::int32_t> val
 
 void draw_broker_options(sim::Random& random, Scenario& scenario) {
   const bool has_two_directories = random.percent(scenario.damages_files ? 40 : 20);
-  const bool uses_journal = random.percent(80);
+  const bool uses_journal = random.percent(80) && scenario.theme != Theme::kCorruptNewEpoch;
   const std::int32_t internal_partitions = one_of(random, {1, 1, 2});
   const std::int32_t internal_segment_bytes = one_of(random, {1000, 2000, 100 << 20});
   const std::int32_t lag_ms = one_of(random, {400, 1000, 3000});
@@ -48,10 +48,17 @@ void draw_broker_options(sim::Random& random, Scenario& scenario) {
       internal_segment_bytes, lag_ms, fetch_bytes, sessions, reserve_bytes, loops, fetchers);
 }
 
+/// Takes no number from `random`, so that a new theme leaves the other seeds unchanged.
+Theme draw_theme(const sim::Random& random) {
+  const std::uint64_t percentile = sim::Random(~random.state()).below(100);
+  return percentile < 5 ? Theme::kCorruptNewEpoch : Theme::kNone;
+}
+
 }  // namespace
 
-Scenario draw_scenario(sim::Random& random) {
+Scenario draw_scenario(sim::Random& random, std::optional<Theme> theme) {
   Scenario scenario;
+  scenario.theme = theme.value_or(draw_theme(random));
   scenario.cluster.seed = random.next();
   scenario.cluster.brokers = one_of(random, {3, 3, 3, 4, 4, 5});
   scenario.cluster.controllers = one_of(random, {1, 3});
@@ -61,7 +68,7 @@ Scenario draw_scenario(sim::Random& random) {
   controller.transaction_version = random.percent(85) ? 2 : 0;
   controller.producer_id_block = one_of(random, {1, 1000});
   scenario.replicas = one_of(random, {2, 3, 3, 3});
-  scenario.damages_files = random.percent(50);
+  scenario.damages_files = random.percent(50) || scenario.theme == Theme::kCorruptNewEpoch;
   if (scenario.damages_files) {
     scenario.replicas = 3;
     controller.has_elr = true;

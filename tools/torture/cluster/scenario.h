@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,7 +13,16 @@ namespace oncelog::tools::broker::simulation {
 
 inline constexpr std::int64_t kScrubIntervalMs = 1500;
 
+/// The rarer kinds of scenario.
+enum class Theme : std::uint8_t {
+  kNone,
+  /// All brokers crash after the first write of an epoch, which is corrupt on the only one that
+  /// stays eligible.
+  kCorruptNewEpoch,
+};
+
 struct Scenario {
+  Theme theme = Theme::kNone;
   SimClusterOptions cluster;
   std::int32_t replicas = 3;
   std::int32_t event_partitions = 1;
@@ -28,6 +38,7 @@ struct Scenario {
   std::string description;
 };
 
-Scenario draw_scenario(sim::Random& random);
+/// Without `theme`, the seed selects that too.
+Scenario draw_scenario(sim::Random& random, std::optional<Theme> theme = std::nullopt);
 
 }  // namespace oncelog::tools::broker::simulation

@@ -35,6 +35,15 @@ KafkaError check_divergence(const Log& log, const WantedPartition& asked, Fetche
   return KafkaError::kNone;
 }
 
+Survey::Report survey_report(const WantedPartition& asked, std::int64_t broker_epoch) {
+  Survey::Report report{
+      {asked.last_fetched_epoch, asked.offset}, broker_epoch, asked.follower_log_start};
+  report.earlier_epochs.reserve(asked.earlier_epochs.size());
+  for (const FetchPartitionsRequest::EpochEnd& earlier : asked.earlier_epochs)
+    report.earlier_epochs.push_back({earlier.epoch, earlier.end});
+  return report;
+}
+
 }  // namespace
 
 FetchExaminer::FetchExaminer(RecordServices& broker, const RequestContext& context,
@@ -117,7 +126,7 @@ KafkaError FetchExaminer::examine_for_follower(FetchItem& item, bool is_new) con
   const auto lock = replica.lock();
   KafkaError error = replica.check_epoch(asked.current_leader_epoch);
   if (error != KafkaError::kNone) return error;
-  if (!replica.admit_follower(replica_, {{asked.last_fetched_epoch, asked.offset}, broker_epoch_}))
+  if (!replica.admit_follower(replica_, survey_report(asked, broker_epoch_)))
     return KafkaError::kNotLeaderOrFollower;
   LeaderRole& leader = *replica.leader();
   error = leader.rules().check_follower(replica_, broker_epoch_);

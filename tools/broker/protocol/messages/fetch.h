@@ -1,6 +1,7 @@
 // Fetch: batches of partitions, or a wait for them.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <limits>
 #include <optional>
@@ -30,7 +31,15 @@ void describe_fetch_topics(Wire& wire, std::vector<ByTopic<Partition>>& topics) 
   });
 }
 
+/// A tagged field of oncelog's own, far above Kafka's tags. Other brokers skip it.
+inline constexpr std::uint32_t kEarlierEpochsTag = 10'000;
+inline constexpr std::size_t kEarlierEpochsMax = 16;
+
 struct FetchPartitionsRequest {
+  struct EpochEnd {
+    LeaderEpoch epoch = kNoLeaderEpoch;
+    Offset end = 0;
+  };
   struct Partition {
     std::int32_t partition = 0;
     LeaderEpoch current_leader_epoch = kNoLeaderEpoch;  ///< -1: not known
@@ -39,6 +48,8 @@ struct FetchPartitionsRequest {
     std::int32_t bytes_max = 0;
     LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;  ///< of the batch before `offset`
     Offset high_watermark = kUnreportedWatermark;     ///< a follower's own, from version 18
+    /// A follower's epochs before `last_fetched_epoch`, newest first, until it has been served.
+    std::vector<EpochEnd> earlier_epochs = {};
   };
   std::int32_t replica = -1;  ///< -1: a consumer
   std::int32_t wait_ms_max = 0;
@@ -52,6 +63,10 @@ struct FetchPartitionsRequest {
   std::string rack;
   std::int64_t replica_epoch = -1;  ///< a follower's broker epoch, from version 15
 };
+inline void describe(Wire& wire, FetchPartitionsRequest::EpochEnd& it) {
+  wire.int32(it.epoch);
+  wire.int64(it.end);
+}
 inline void describe(Wire& wire, FetchPartitionsRequest::Partition& it) {
   wire.int32(it.partition);
   if (wire.version() >= 9) wire.int32(it.current_leader_epoch);
@@ -60,7 +75,10 @@ inline void describe(Wire& wire, FetchPartitionsRequest::Partition& it) {
   if (wire.version() >= 5) wire.int64(it.follower_log_start);
   wire.int32(it.bytes_max);
   wire.tags({{1, wire.version() >= 18 && it.high_watermark != kUnreportedWatermark,
-              [&](Wire& field) { field.int64(it.high_watermark); }}});
+              [&](Wire& field) { field.int64(it.high_watermark); }},
+             {kEarlierEpochsTag, !it.earlier_epochs.empty(),
+              [&](Wire& field) { field.array(it.earlier_epochs); }}});
+  if (it.earlier_epochs.size() > kEarlierEpochsMax) it.earlier_epochs.resize(kEarlierEpochsMax);
 }
 inline void describe(Wire& wire, FetchPartitionsRequest& it) {
   if (wire.version() <= 14) wire.int32(it.replica);

@@ -21,14 +21,12 @@ bool is_ahead(const LogEnd& a, const LogEnd& b, LeaderEpoch current) {
   return std::tie(a.epoch, a.offset) > std::tie(b.epoch, b.offset);
 }
 
-/// Nothing unless the broker's present process has fetched, and could join the ISR.
-std::optional<LogEnd> reported_end(const Survey& survey, std::int32_t node,
-                                   const BrokerStates& brokers) {
+/// Whether the broker's present process has fetched, and could join the ISR.
+bool has_reported(const Survey& survey, std::int32_t node, const BrokerStates& brokers) {
   const auto found = survey.reports.find(node);
-  if (found == survey.reports.end() || !is_live(brokers, node)) return std::nullopt;
+  if (found == survey.reports.end() || !is_live(brokers, node)) return false;
   const std::int64_t epoch = found->second.broker_epoch;
-  if (epoch != kUnknownBrokerEpoch && epoch != brokers.at(node).epoch) return std::nullopt;
-  return found->second.end;
+  return epoch == kUnknownBrokerEpoch || epoch == brokers.at(node).epoch;
 }
 
 bool is_awaited(const Survey& survey, std::int32_t node, const PartitionState& partition) {
@@ -39,18 +37,48 @@ bool is_awaited(const Survey& survey, std::int32_t node, const PartitionState& p
          (partition.eligible_leaders.empty() || has_node(partition.eligible_leaders, node));
 }
 
-/// A replica without a known loss may have committed records that a log of a later epoch lacks. So
-/// it accepts only an eligible successor, or one whose log continues its own. Every log continues
-/// an empty one.
-bool may_succeed(const Survey& survey, std::int32_t node, const LogEnd& end,
-                 const PartitionState& partition) {
+/// Whether the follower is known to have every record of the log that ends at `log`, except those
+/// that were deleted, and more.
+bool continues(const Survey::Report& follower, const LogEnd& log) {
+  const auto covers = [&](const LogEnd& epoch_end) {
+    return epoch_end.epoch == log.epoch && epoch_end.offset >= log.offset;
+  };
+  return follower.end.offset > log.offset &&
+         (std::max<Offset>(follower.log_start, 0) >= log.offset || covers(follower.end) ||
+          std::ranges::any_of(follower.earlier_epochs, covers));
+}
+
+/// A leader can commit records of earlier epochs, so a log of a later epoch may lack committed
+/// records. A successor that is not eligible must therefore continue `trusted`, if there is one.
+bool may_succeed(const Survey& survey, const Survey::Report& follower,
+                 const std::optional<LogEnd>& trusted, const PartitionState& partition) {
   if (survey.is_unusable)  // above the minimum ISR of 1, each committed record has a second copy
-    return end.offset >=
+    return follower.end.offset >=
            (effective_min_isr(partition) > 1 ? survey.high_watermark : survey.own.offset);
-  return is_ahead(end, survey.own, partition.leader_epoch) &&
-         (survey.completeness == Completeness::kIncomplete ||
-          has_node(partition.eligible_leaders, node) || end.epoch == survey.own.epoch ||
-          survey.own.offset == 0);
+  return is_ahead(follower.end, survey.own, partition.leader_epoch) &&
+         (!trusted || continues(follower, *trusted));
+}
+
+/// The eligible followers are considered first, because each has all committed records.
+std::int32_t choose_leader(const Survey& survey, const std::vector<std::int32_t>& reported,
+                           const PartitionState& partition) {
+  std::int32_t leader = partition.leader;
+  std::optional<LogEnd> best;
+  const auto consider = [&](bool is_eligible, std::optional<LogEnd> trusted) {
+    for (const std::int32_t node : reported) {
+      const Survey::Report& follower = survey.reports.at(node);
+      if (has_node(partition.eligible_leaders, node) != is_eligible ||
+          !may_succeed(survey, follower, trusted, partition) ||
+          (best && !is_ahead(follower.end, *best, partition.leader_epoch)))
+        continue;
+      best = follower.end;
+      leader = node;
+    }
+  };
+  consider(true, std::nullopt);
+  const bool is_trusted = !best && survey.completeness != Completeness::kIncomplete;
+  consider(false, is_trusted ? std::optional(survey.own) : best);
+  return leader;
 }
 
 }  // namespace
@@ -91,16 +119,16 @@ SurveyOutcome evaluate_survey(const Survey& survey, const PartitionState& partit
   ONCELOG_ASSERT(partition.isr.size() <= 1);
   SurveyOutcome outcome{partition.leader};
   if (ONCELOG_MUTANT(kSurveySkipped)) return outcome;
-  std::optional<LogEnd> best;
+  std::vector<std::int32_t> reported;
   for (const std::int32_t node : partition.replicas) {
     if (node == partition.leader || !brokers.contains(node)) continue;
-    const std::optional<LogEnd> end = reported_end(survey, node, brokers);
-    if (!end && is_awaited(survey, node, partition)) outcome.awaited.push_back(node);
-    if (!end || !may_succeed(survey, node, *end, partition)) continue;
-    if (best && !is_ahead(*end, *best, partition.leader_epoch)) continue;
-    best = end;
-    outcome.leader = node;
+    if (has_reported(survey, node, brokers)) {
+      reported.push_back(node);
+    } else if (is_awaited(survey, node, partition)) {
+      outcome.awaited.push_back(node);
+    }
   }
+  outcome.leader = choose_leader(survey, reported, partition);
   const bool gives_up = survey.has_timed_out && survey.completeness == Completeness::kComplete;
   if (!outcome.awaited.empty()) outcome.leader = gives_up ? partition.leader : -1;
   return outcome;

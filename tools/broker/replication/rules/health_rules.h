@@ -45,6 +45,9 @@ struct Survey {
   struct Report {
     LogEnd end = {};
     std::int64_t broker_epoch = kUnknownBrokerEpoch;
+    Offset log_start = 0;
+    /// The ends of its most recent other epochs. Java brokers and earlier releases send none.
+    std::vector<LogEnd> earlier_epochs = {};
   };
   Completeness completeness = Completeness::kIncomplete;
   LogEnd own = {};
