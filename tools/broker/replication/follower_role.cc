@@ -193,10 +193,11 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
 /// Finds the age of the log, and then fetches again.
 void FollowerRole::read_age() {
   become(Phase::kBusy);
-  ask_on(
-      *loop_, data_dir_of(log_->directory()),
-      [io = context_->options.io, log = log_] {
-        return std::max(InSyncTimes::load(io->files(), *log), earliest_last_append_ms(*log));
+  ask(
+      *loop_,
+      [io = context_->options.io, data_dirs = context_->options.data_dirs, log = log_] {
+        return std::max(InSyncTimes::load(io->files(), data_dirs, *log),
+                        earliest_last_append_ms(*log));
       },
       context_->guard(weak_from_this(), [this](std::int64_t time_ms) {
         if (!end_operation({})) return;

@@ -2,6 +2,7 @@
 // the next.
 #include "tools/broker/replication/in_sync_times.h"
 
+#include <algorithm>
 #include <sstream>
 #include <vector>
 
@@ -26,16 +27,17 @@ InSyncTimes::Entries read_in_sync_times(FileSystem& files, const std::string& da
   return entries;
 }
 
-/// Keeps the other entries, as long as their partitions exist.
+/// Keeps the other entries, as long as their partitions are in this directory or among `names`.
 Status add_in_sync_times(FileSystem& files, const std::string& data_dir,
-                         InSyncTimes::Entries entries) {
+                         InSyncTimes::Entries entries, std::set<std::string> names) {
   entries.merge(read_in_sync_times(files, data_dir));
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> listed, files.list(data_dir));
+  for (const DirEntry& partition : listed)
+    names.insert(partition.name);
   std::string lines;
-  for (const DirEntry& partition : listed) {
-    if (const auto found = entries.find(partition.name); found != entries.end())
-      lines +=
-          text("{} {} {}\n", found->first, found->second.high_watermark, found->second.time_ms);
+  for (const auto& [name, entry] : entries) {
+    if (names.contains(name))
+      lines += text("{} {} {}\n", name, entry.high_watermark, entry.time_ms);
   }
   return replace_text(files, data_dir, kInSyncTimesFile, with_checksum(lines));
 }
@@ -57,7 +59,9 @@ void InSyncTimes::write(const std::string& data_dir) {
   }
   ask_on(
       loop_, data_dir,
-      [io = io_, data_dir, entries] { return add_in_sync_times(io->files(), data_dir, *entries); },
+      [io = io_, data_dir, entries, names = open_names_()] {
+        return add_in_sync_times(io->files(), data_dir, *entries, names);
+      },
       guard(lifetime_, [this, data_dir, entries](const Status& written) {
         constexpr std::int64_t kRetryMs = 5'000;
         if (written.ok()) return write(data_dir);
@@ -66,12 +70,16 @@ void InSyncTimes::write(const std::string& data_dir) {
       }));
 }
 
-std::int64_t InSyncTimes::load(FileSystem& files, const Log& log) {
-  const Entries entries = read_in_sync_times(files, data_dir_of(log.directory()));
-  const auto found = entries.find(to_string(log.name()));
-  if (found == entries.end() || log.offsets().acknowledged_end < found->second.high_watermark)
-    return 0;
-  return found->second.time_ms;
+std::int64_t InSyncTimes::load(FileSystem& files, const std::vector<std::string>& data_dirs,
+                               const Log& log) {
+  std::int64_t time_ms = 0;
+  for (const std::string& data_dir : data_dirs) {
+    const Entries entries = read_in_sync_times(files, data_dir);
+    const auto found = entries.find(to_string(log.name()));
+    if (found != entries.end() && log.offsets().acknowledged_end >= found->second.high_watermark)
+      time_ms = std::max(time_ms, found->second.time_ms);
+  }
+  return time_ms;
 }
 
 }  // namespace oncelog::tools::broker

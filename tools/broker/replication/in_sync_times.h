@@ -5,10 +5,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "oncelog/io.h"
 #include "oncelog/log.h"
@@ -28,18 +31,26 @@ class InSyncTimes {
   };
   using Entries = std::map<std::string, Entry>;  ///< by the name of the partition's directory
 
-  InSyncTimes(Loop& loop, std::shared_ptr<Io> io) : loop_(loop), io_(std::move(io)) {}
+  /// Returns the names of the open replicas. Their entries are kept after a move, because a replica
+  /// writes a new one only when it is in sync again.
+  using OpenNames = std::function<std::set<std::string>()>;
+
+  InSyncTimes(Loop& loop, std::shared_ptr<Io> io, OpenNames open_names)
+      : loop_(loop), io_(std::move(io)), open_names_(std::move(open_names)) {}
 
   /// Writes the entry soon, unless this is destroyed first. A write is repeated on a full disk.
   void save(const Log& log, std::int64_t time_ms);
-  /// The stored time of the log; 0 if there is none. Blocks, and is allowed on any thread.
-  static std::int64_t load(FileSystem& files, const Log& log);
+  /// The log's latest time in any of `data_dirs`; 0 if there is none. Blocks, and is allowed on any
+  /// thread.
+  static std::int64_t load(FileSystem& files, const std::vector<std::string>& data_dirs,
+                           const Log& log);
 
  private:
   void write(const std::string& data_dir);
 
   Loop& loop_;
   const std::shared_ptr<Io> io_;
+  const OpenNames open_names_;
   std::map<std::string, Entries> unsaved_;  // has each data directory with a write under way
   Lifetime lifetime_;
 };

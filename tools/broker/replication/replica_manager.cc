@@ -42,7 +42,8 @@ ReplicaManager::ReplicaManager(Loop& loop, Clock& clock, Network& network,
 
       fetchers_(std::make_unique<Fetchers>(context_, network)),
       isr_updater_(std::make_shared<IsrUpdater>(*context_, controller)),
-      in_sync_times_(std::make_unique<InSyncTimes>(loop, context_->options.io)),
+      in_sync_times_(std::make_unique<InSyncTimes>(loop, context_->options.io,
+                                                   [this] { return open_names(); })),
       tick_(loop) {
   context_->repair_throttle.configure(std::to_string(this->options().repair_bytes_per_second));
   context_->fetchers = fetchers_.get();
@@ -102,6 +103,13 @@ std::shared_ptr<Replica> ReplicaManager::apply(const std::shared_ptr<Log>& log,
   if (!fetchers_) replica->stop();
   replica->apply(std::move(partition));
   return replica;
+}
+
+std::set<std::string> ReplicaManager::open_names() const {
+  std::set<std::string> names;
+  for (const auto& [name, replica] : replicas_)
+    names.insert(to_string(name));
+  return names;
 }
 
 void ReplicaManager::remove(const TopicPartition& name) {

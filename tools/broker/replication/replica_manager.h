@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,6 +37,7 @@ struct ReplicaManagerOptions {
   std::shared_ptr<Io> io = nullptr;  ///< required
   std::vector<Loop*> loops = {};     ///< the network loops; empty: only the main loop
   std::vector<std::shared_ptr<Network>> networks = {};  ///< one for each of them
+  std::vector<std::string> data_dirs = {};
 };
 
 /// Called with true when a log has started an epoch as the leader, and with false as soon as that
@@ -96,6 +98,7 @@ class ReplicaManager {
 
  private:
   void tick();
+  std::set<std::string> open_names() const;
 
   const std::shared_ptr<ReplicationContext> context_;
 

@@ -182,6 +182,24 @@ TEST_F(AbsentReplica, CatchesUpAfterACrashAsTheLeader) {
   EXPECT_FALSE(restart_finds_damage(1));
 }
 
+TEST_F(AbsentReplica, KeepsItsTimeThroughAMoveAndARestartBeforeItRejoins) {
+  stop(3);
+  compact_on_the_leader();
+  simulation::BrokerMachine& machine = cluster_.machine(3);
+  machine.options().data_dirs = {"/data", "/more"};
+  separate(3, state().leader);
+  machine.start();
+  ASSERT_TRUE(cluster_.run_until([&] { return machine.is_serving(); }));
+  ASSERT_OK(machine.broker()->store().move_log(name_, "/more"));
+  // Its entry makes the broker rewrite the file of the first directory.
+  cluster_.controller().create_topic("other", {{3, 2}, {3, 2}});
+  cluster_.run_for(2'000);
+  stop(3);
+  cluster_.network().heal();
+
+  EXPECT_FALSE(restart_finds_damage(3));
+}
+
 TEST_F(AbsentReplica, IsOutdatedAfterTheRetentionTime) {
   stop(3);
   compact_on_the_leader();
