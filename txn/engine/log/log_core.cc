@@ -168,8 +168,10 @@ void LogCore::roll(std::function<void(Result<Offset>)> done) {
 }
 
 void LogCore::assign_leader_epoch(LeaderEpoch epoch, Done done) {
-  copy_.sync()->cancel();
-  copy_.sync()->invalidate();
+  if (leading_epoch() != epoch) {  // a broker repeats the call to probe the disk
+    copy_.sync()->cancel();
+    copy_.sync()->invalidate();
+  }
   preparer_.in_order(
       [this, epoch, done = std::move(done)] { appender_.assign_leader_epoch(epoch, done); });
 }
