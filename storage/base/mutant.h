@@ -72,6 +72,8 @@ enum class Mutant : std::uint8_t {
   kRemoteEpochsOmitted,   ///< epoch queries ignore the manifest's epochs
   kRestartWithoutProducers,  ///< a restart from the bucket omits the producers
   kRestoredAbortCommits,     ///< a restart commits every open transaction
+  kRemoteRecordsCopied,      ///< a leader sends a follower the records that are only in the bucket
+  kBucketIgnored,            ///< an incomplete replica leads without reading the manifest
 };
 
 /// The fault that is switched on. THREADS  set once, before anything runs.

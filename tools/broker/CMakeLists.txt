@@ -29,6 +29,7 @@ add_library(oncelog_broker STATIC
   cluster/replica_placement.cc
   cluster/segment_repairs.cc
   cluster/startup_health.cc
+  cluster/upload_gate.cc
   controller_client/controller_channel.cc
   controller_client/controller_quorum.cc
   controller_client/directory_assigner.cc
@@ -110,6 +111,7 @@ add_library(oncelog_broker STATIC
   replication/leader_role.cc
   replication/leadership.cc
   replication/offset_waiters.cc
+  replication/remote_takeover.cc
   replication/replica.cc
   replication/replica_condition.cc
   replication/replica_manager.cc

@@ -83,6 +83,9 @@ TopicSpec ClusterTopics::spec_of(const std::string& name) const {
   // Without another replica, nothing could be done about a finding.
   spec.is_replicated = has_several_replicas(topic);
   spec.options.sole_writer = health_.is_sole_writer() && spec.is_replicated;
+  for (const auto& [number, state] : topic.partitions) {
+    if (uploads_.is_paused({name, number})) spec.paused_uploads.insert(number);
+  }
   return spec;
 }
 
@@ -153,6 +156,10 @@ void ClusterTopics::apply(const MetadataDelta& delta) {
     for (const std::int32_t partition : partitions)
       refresh({name, partition});
   }
+  if (delta.brokers_changed) {
+    for (const auto& [name, local] : held_)
+      update_uploads(name);
+  }
   if (has_new_defaults) {
     for (const auto& [name, topic] : image_.topics)
       reconfigure(name);
@@ -169,16 +176,11 @@ const ClusterTopic* ClusterTopics::assigned_topic(const TopicPartition& name) co
   return &image_.topics.at(name.topic);
 }
 
-std::optional<Error> ClusterTopics::refusal_of(const std::string& name,
-                                               const ClusterTopic& topic) const {
-  const char* why = nullptr;
-  if (ReplicaConfig::has_remote_storage(topic)) why = "oncelog supports no remote storage";
-  if (!may_replicate(mode_, name))
-    why = "a broker in data-only mode does not replicate the internal topics of groups";
-  if (why == nullptr) return std::nullopt;
-  return make_error(
-      ErrorCode::kUnsupported,
-      text("{}; move the replica to a Java broker with kafka-reassign-partitions.sh", why));
+std::optional<Error> ClusterTopics::refusal_of(const std::string& name) const {
+  if (may_replicate(mode_, name)) return std::nullopt;
+  return make_error(ErrorCode::kUnsupported,
+                    "a broker in data-only mode does not replicate the internal topics of groups; "
+                    "move the replica to a Java broker with kafka-reassign-partitions.sh");
 }
 
 void ClusterTopics::publish(const std::string& name) {
@@ -199,6 +201,7 @@ void ClusterTopics::unpublish(const DeletedTopic& deleted) {
     withdraw(name, std::nullopt);
     if (held_.contains(name)) discard(name);
     placement_.forget(name);
+    uploads_.forget(name);
     health_.set(name, {});
   }
   topics_.unpublish(deleted.name);
@@ -229,9 +232,11 @@ void ClusterTopics::refresh(const TopicPartition& name) {
   }
   if (topic == nullptr) {
     health_.set(name, {});
+    uploads_.forget(name);
     return withdraw(name, std::nullopt);
   }
-  if (std::optional<Error> refusal = refusal_of(name.topic, *topic)) {
+  update_uploads(name);
+  if (std::optional<Error> refusal = refusal_of(name.topic)) {
     if (!topics_.find(name.topic, name.partition)->trouble)
       log_event(Level::kWarn, "not_served", to_string(name), refusal->message);
     return serve(name, *topic, {topic->id, nullptr, std::move(refusal)});
@@ -250,6 +255,12 @@ void ClusterTopics::refresh(const TopicPartition& name) {
     begin_repair(name, *topic);
   }
   creations_.insert(name);
+}
+
+void ClusterTopics::update_uploads(const TopicPartition& name) {
+  if (!uploads_.update(name)) return;
+  ++config_version_;
+  reconfigurations_.insert(name);
 }
 
 /// The next batch continues, once a restart would know that the replica is incomplete.
@@ -422,10 +433,10 @@ void ClusterTopics::add_creation(const TopicPartition& name, LogChanges& batch,
 
 LogChanges ClusterTopics::next_batch() {
   LogChanges batch;
-  std::map<std::string, LogOptions> options;
-  const auto options_of = [&](const std::string& name) {
-    if (!options.contains(name)) options[name] = spec_of(name).options;
-    return options.at(name);
+  std::map<std::string, TopicSpec> specs;
+  const auto options_of = [&](const TopicPartition& name) {
+    if (!specs.contains(name.topic)) specs[name.topic] = spec_of(name.topic);
+    return specs.at(name.topic).options_of(name.partition);
   };
   for (; !removals_.empty() && batch.size() < kBatchLogsMax; removals_.pop_front())
     batch.removals.push_back(std::move(removals_.front()));
@@ -433,19 +444,18 @@ LogChanges ClusterTopics::next_batch() {
   while (!creations_.empty() && batch.size() < kBatchLogsMax) {
     const TopicPartition name = take_first(creations_);
     const ClusterTopic* const topic = assigned_topic(name);
-    if (topic == nullptr || refusal_of(name.topic, *topic) || segment_repairs_.contains(name))
-      continue;
+    if (topic == nullptr || refusal_of(name.topic) || segment_repairs_.contains(name)) continue;
     if (!health_.is_saved(name)) {
       unsaved_.insert(name);
     } else if (!held_.contains(name) || uncreated_.contains(name)) {
-      add_creation(name, batch, options_of(name.topic), refused);
+      add_creation(name, batch, options_of(name), refused);
     }
   }
   if (!refused.empty()) add_created(refused, config_version_);
   while (!reconfigurations_.empty() && batch.size() < kBatchLogsMax) {
     const auto local = held_.find(take_first(reconfigurations_));
     if (local != held_.end() && local->second.log)
-      batch.options.emplace_back(local->second.log, options_of(local->first.topic));
+      batch.options.emplace_back(local->second.log, options_of(local->first));
   }
   return batch;
 }

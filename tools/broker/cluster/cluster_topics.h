@@ -25,6 +25,7 @@
 #include "tools/broker/cluster/replica_logs.h"
 #include "tools/broker/cluster/replica_placement.h"
 #include "tools/broker/cluster/segment_repairs.h"
+#include "tools/broker/cluster/upload_gate.h"
 #include "tools/broker/coordination/mode.h"
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/net/scoped_timer.h"
@@ -70,7 +71,7 @@ class ClusterTopics {
   /// The topic, if the image assigns this broker a replica of the partition.
   const ClusterTopic* assigned_topic(const TopicPartition& name) const;
   /// Why this broker cannot replicate a topic.
-  std::optional<Error> refusal_of(const std::string& name, const ClusterTopic& topic) const;
+  std::optional<Error> refusal_of(const std::string& name) const;
   TopicSpec spec_of(const std::string& name) const;
   PartitionState state_of(const ClusterTopic& topic, std::int32_t partition) const;
   bool is_repair_due(const TopicPartition& name, const ClusterTopic& topic) const;
@@ -82,6 +83,7 @@ class ClusterTopics {
   void unpublish(const DeletedTopic& deleted);
   void reconfigure(const std::string& name);
   void refresh(const TopicPartition& name);
+  void update_uploads(const TopicPartition& name);
   void serve(const TopicPartition& name, const ClusterTopic& topic, const LocalLog& local);
   void withdraw(const TopicPartition& name, const std::optional<Error>& trouble);
   void discard(const TopicPartition& name);
@@ -109,6 +111,7 @@ class ClusterTopics {
   const ClusterMetadata& image_;
   const std::shared_ptr<ReplicaLogs> logs_;
   ReplicaConfig config_;
+  UploadGate uploads_{options_, image_};
   CoordinationMode mode_ = CoordinationMode::kFull;
   ReplicaManager* replicas_ = nullptr;
   DirectoryAssigner* directories_ = nullptr;

@@ -169,6 +169,8 @@ void ClusterMember::register_broker() {
   registration.features = features_;
   if (options_.replication.searches_duplicates)
     registration.features.push_back({kDuplicateSearchFeature, 0, 1});
+  if (const std::shared_ptr<ObjectStore>& bucket = broker_.options().remote.store)
+    registration.features.push_back({kRemoteStorageFeature + bucket->location(), 0, 1});
   registration.rack = options_.rack;
   online_directories_ = identity.directory_ids;
   for (const std::string& id : online_directories_)
@@ -186,7 +188,7 @@ void ClusterMember::start_replication() {
       broker_.loop(), options.io->clock(), *options_.network, isr_channel_,
       ReplicaManagerOptions{options.node_id, broker_epoch(), options_.inter_broker_listener,
                             options_.replication, options.io, options.network_loops,
-                            options_.loop_networks, options.data_dirs});
+                            options_.loop_networks, options.data_dirs, options.remote.store});
   replicas_->set_leadership_listener(
       [this](const TopicPartition& name, const std::shared_ptr<Log>&, LeaderEpoch epoch,
              bool is_leader) { coordination_->leadership_changed(name, epoch, is_leader); });

@@ -10,6 +10,7 @@
 #include "tools/broker/topics/data_directories.h"
 #include "tools/broker/topics/descriptor_budget.h"
 #include "tools/broker/topics/remote_deletions.h"
+#include "tools/broker/topics/tiered_config.h"
 #include "tools/common/metadata/member_marker.h"
 #include "tools/common/metadata/topic_file.h"
 #include "tools/common/text.h"
@@ -62,13 +63,34 @@ void configure_log(Log& log, LogOptions options) {
   // An open log would refuse all the options if this one differed. It applies at the next start.
   options.segment_index_bytes = current.segment_index_bytes;
   if (stored_config(options) == stored_config(current)) return;
-  const Status applied = log.set_options(options);
+  Status applied = log.set_options(options);
+  if (!applied.ok()) {
+    if (const auto fallback = tiering_fallback(log.name(), options, applied.error()))
+      applied = stored_config(*fallback) == stored_config(current) ? Status()
+                                                                   : log.set_options(*fallback);
+  }
   if (!applied.ok() && applied.error().code != ErrorCode::kNotOpen)
     log_event(Level::kWarn, "config_not_applied", to_string(log.name()),
               to_string(applied.error()));
 }
 
+/// A broker without a bucket gets a local log for a tiered topic.
+void retry_creation_locally(Store& store, const TopicSpec& topic,
+                            const std::vector<std::string>& data_dirs, OpenOutcome& created) {
+  if (created.log.ok() || created.log.error().code != ErrorCode::kInvalidArgument) return;
+  if (const auto local = tiering_fallback(created.name, topic.options, created.log.error()))
+    created =
+        store.create_logs({{created.name, *local, format_topic_id(topic.id), data_dirs}}).front();
+}
+
 }  // namespace
+
+Result<std::shared_ptr<Log>> open_replica_log(Store& store, const TopicPartition& name,
+                                              const LogOptions& options) {
+  OpenOutcome opened{name, store.open_log(name, options, IfMissing::kFail)};
+  retry_with_tiering_fallback(store, options, opened);
+  return std::move(opened.log);
+}
 
 StorageFaults find_storage_faults(Store& store) {
   StorageFaults faults;
@@ -124,14 +146,17 @@ LocalLogs ReplicaLogs::open_existing(const std::map<std::string, TopicSpec>& top
     if (is_known(name)) names.push_back(name);
   }
   const std::set<TopicPartition> excess = logs_beyond_limit(names, logs_max);
-  const std::vector<OpenOutcome> outcomes = store_->open_logs([&](const TopicPartition& name) {
+  std::vector<OpenOutcome> outcomes = store_->open_logs([&](const TopicPartition& name) {
     // The store rejects invalid options before it touches a directory.
-    return is_known(name) && !excess.contains(name) ? topics.at(name.topic).options
-                                                    : LogOptions{.segment_bytes = 0};
+    return is_known(name) && !excess.contains(name)
+               ? topics.at(name.topic).options_of(name.partition)
+               : LogOptions{.segment_bytes = 0};
   });
-  for (const OpenOutcome& opened : outcomes) {
+  for (OpenOutcome& opened : outcomes) {
     if (!is_known(opened.name)) continue;
     const TopicSpec& topic = topics.at(opened.name.topic);
+    if (!excess.contains(opened.name))
+      retry_with_tiering_fallback(*store_, topic.options_of(opened.name.partition), opened);
     found[opened.name] = local_log_of(
         topic.id, classify_open(*store_, io_->files(), opened.name, topic, opened.log));
   }
@@ -262,8 +287,9 @@ LocalLogs ReplicaLogs::create(const std::map<TopicPartition, TopicSpec>& creatio
   for (const auto& [name, topic] : creations)
     wanted.push_back({name, topic.options, format_topic_id(topic.id), topic.data_dirs});
   std::map<TopicPartition, LogSummary> logs;
-  for (const OpenOutcome& outcome : store_->create_logs(wanted)) {
+  for (OpenOutcome& outcome : store_->create_logs(wanted)) {
     const TopicSpec& topic = creations.at(outcome.name);
+    retry_creation_locally(*store_, topic, topic.data_dirs, outcome);
     if (!outcome.log.ok() && logs.empty()) logs = list();
     const bool is_taken = !outcome.log.ok() && logs.contains(outcome.name);
     created[outcome.name] =
@@ -289,7 +315,7 @@ Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
     if (id == topic.id && !topic.replaces_damaged) {
       if (open.ok()) static_cast<void>((*open)->close());
       return classify_open(*store_, io_->files(), existing.name, topic,
-                           store_->open_log(existing.name, topic.options, IfMissing::kFail));
+                           open_replica_log(*store_, existing.name, topic.options));
     }
     if (topic.replaces_damaged) {
       ONCELOG_TRY_ASSIGN(const std::string data_dir,
@@ -309,9 +335,11 @@ Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
   }
   // For a missing directory, the store refuses this while its disk is listed and may come back.
   ONCELOG_TRY(store_->delete_log(existing.name));
-  return store_->create_logs({{existing.name, topic.options, format_topic_id(topic.id), data_dirs}})
-      .front()
-      .log;
+  OpenOutcome created =
+      store_->create_logs({{existing.name, topic.options, format_topic_id(topic.id), data_dirs}})
+          .front();
+  retry_creation_locally(*store_, topic, data_dirs, created);
+  return std::move(created.log);
 }
 
 }  // namespace oncelog::tools::broker

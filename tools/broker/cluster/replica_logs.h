@@ -5,6 +5,7 @@
 // THREADS  one call at a time; calls block.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -36,6 +37,13 @@ struct TopicSpec {
   std::optional<WholeCopy> replaces_damaged = {};  ///< a creation sets the existing log aside
   std::vector<std::string> data_dirs = {};         ///< for a creation; empty: all
   bool is_replicated = false;  ///< another broker can replace a log that is given up
+  std::set<std::int32_t> paused_uploads = {};  ///< partitions; a creation has this in `options`
+
+  LogOptions options_of(std::int32_t partition) const {
+    LogOptions own = options;
+    if (paused_uploads.contains(partition)) own.remote_copy_disable = true;
+    return own;
+  }
 };
 
 /// A partition directory of this broker.
@@ -80,6 +88,10 @@ struct StorageFaults {
 };
 
 StorageFaults find_storage_faults(Store& store);
+
+/// Opens an existing log. It stays tiered, or local, if the store refuses to change that.
+Result<std::shared_ptr<Log>> open_replica_log(Store& store, const TopicPartition& name,
+                                              const LogOptions& options);
 
 class ReplicaLogs {
  public:

@@ -108,7 +108,7 @@ Status SegmentRepairs::Job::store(std::span<const std::byte> batches) {
 Result<std::shared_ptr<Log>> SegmentRepairs::Job::reopen(Store& store) {
   discard();
   if (Result<std::shared_ptr<Log>> open = store.find_log(name); open.ok()) return open;
-  return store.open_log(name, options, IfMissing::kFail);
+  return open_replica_log(store, name, options);
 }
 
 /// Recovery removes a replacement that remains after a failure.

@@ -14,6 +14,8 @@ namespace oncelog::tools::broker {
 /// Registered by a broker that finds a retried batch in its log. The controller stores a feature
 /// that it does not know, and never raises its level, so this only informs the other brokers.
 inline constexpr const char* kDuplicateSearchFeature = "oncelog.duplicate.search";
+/// Registered likewise by a broker that has a bucket, with the bucket's URL after this prefix.
+inline constexpr const char* kRemoteStorageFeature = "oncelog.remote.storage=";
 
 /// The kinds of groups that the broker does not prevent.
 struct JavaGroups {

@@ -51,6 +51,7 @@ bool FollowerRole::retire(std::function<void()> idle) {
   is_retired_ = true;
   if (fetcher_ != nullptr) std::exchange(fetcher_, nullptr)->remove(*this);
   if (phase_ != Phase::kBusy) return false;
+  if (waits_for_bucket_) log_->resign_leadership(nullptr);  // ends the wait
   idle_ = std::move(idle);
   return true;
 }
@@ -140,10 +141,7 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
                                const ResponseFrame& frame) {
   ONCELOG_ASSERT(phase_ == Phase::kReady);
   if (response.error != KafkaError::kNone) {
-    const bool is_denied = response.error == KafkaError::kTopicAuthorizationFailed ||
-                           response.error == KafkaError::kClusterAuthorizationFailed;
-    back_off(text("the leader of epoch {} returns {}{}", epoch_, error_name(response.error),
-                  is_denied ? "; grant this broker's principal ClusterAction on the cluster" : ""));
+    on_error(response.error);
     return false;
   }
   const LogOffsets offsets = log_->offsets();
@@ -157,6 +155,10 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
                     text("epoch {} ends at offset {} on the leader", response.diverging_epoch,
                          response.diverging_end),
                     nullptr);
+    return false;
+  }
+  if (log_->remote_state().needs_restart) {
+    restart_from_remote("the log lacks its copy of the manifest");
     return false;
   }
   const LogRepair unverified =
@@ -188,6 +190,43 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
   }
   append(plan->batches, frame);
   return true;
+}
+
+void FollowerRole::on_error(KafkaError error) {
+  if (error == KafkaError::kOffsetMovedToTieredStorage)
+    return restart_from_remote("the leader has the next records only in its bucket");
+  const bool is_denied = error == KafkaError::kTopicAuthorizationFailed ||
+                         error == KafkaError::kClusterAuthorizationFailed;
+  back_off(text("the leader of epoch {} returns {}{}", epoch_, error_name(error),
+                is_denied ? "; grant this broker's principal ClusterAction on the cluster" : ""));
+}
+
+/// The leader has found no divergence, so the bucket has every record that this removes.
+void FollowerRole::restart_from_remote(const std::string& cause) {
+  if (!log_->remote_state().manifest) {
+    return back_off(cause +
+                    ", but this replica is not tiered; its broker needs the leader's "
+                    "remote.storage.url, and its topic remote.storage.enable=true");
+  }
+  const auto restarted = [this, cause,
+                          before = log_->offsets().acknowledged_end](const Status& status) {
+    waits_for_bucket_ = false;
+    if (!end_operation(status)) return;
+    const Offset end = log_->offsets().acknowledged_end;
+    if (end == before)
+      return back_off(
+          text("{}, but this broker's bucket has no records from offset {} on", cause, end));
+    ++context_->counters.truncations;
+    log_event(Level::kInfo, "replica_truncated", to_string(name()),
+              text("restarted the log from end offset {} at the bucket's end {}: {}", before, end,
+                   cause));
+    become(Phase::kReady);
+  };
+  requested_watermark_ = kNoOffset;
+  waits_for_bucket_ = true;
+  become(Phase::kBusy);
+  log_->restart_from_remote(kNoLeaderEpoch,
+                            on_loop<Status>(*loop_, context_->guard(weak_from_this(), restarted)));
 }
 
 /// Finds the age of the log, and then fetches again.
@@ -234,8 +273,12 @@ bool FollowerRole::accepts(const AppendPlan& plan) {
 }
 
 void FollowerRole::keep_and_repair(LogRepair repair, const std::string& cause, Step next) {
+  // The bucket can be ahead of the metadata. A truncation into it would lose the producer state.
+  if (const auto copy = log_->remote_state().manifest; copy && copy->writer_epoch > epoch_)
+    return back_off(text("the bucket has a leader of epoch {}, but the metadata is at epoch {}",
+                         copy->writer_epoch, epoch_));
   const LogOffsets offsets = log_->offsets();
-  const Offset first = std::max(repair.offset, offsets.log_start);
+  const Offset first = std::max(repair.offset, offsets.local_start);
   if (repair.kind == LogRepair::Kind::kRestart || first >= offsets.high_watermark)
     return this->repair(repair, cause, std::move(next));
   const auto kept = [=, this, next = std::move(next)](const Result<std::string>& directory) {

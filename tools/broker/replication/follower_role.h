@@ -32,7 +32,8 @@ struct FetchPosition {
   friend bool operator==(const FetchPosition&, const FetchPosition&) = default;
 };
 
-/// It has at most one append, truncation or resignation in flight, and no position meanwhile.
+/// It has at most one append, truncation, restart or resignation in flight, and no position
+/// meanwhile.
 ///
 /// THREADS  under the lock in context.h.
 class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
@@ -56,6 +57,7 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   /// Whether the log has all that earlier leaders committed, and this one as of its last response.
   bool is_caught_up() const;
   bool is_failing() const { return failures_ > 0; }
+  bool waits_for_bucket() const { return waits_for_bucket_; }
   /// Nothing while the partition must be left out of fetches.
   std::optional<FetchPosition> position() const;
   /// For the leader's survey, and so empty once it has served this role.
@@ -79,6 +81,8 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   void settle();
   void repair(LogRepair repair, const std::string& cause, Step next);
   void keep_and_repair(LogRepair repair, const std::string& cause, Step next);
+  void on_error(KafkaError error);
+  void restart_from_remote(const std::string& cause);
   void read_age();
   bool accepts(const AppendPlan& plan);
   void append(std::span<std::byte> batches, const ResponseFrame& frame);
@@ -98,6 +102,7 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   Phase phase_ = Phase::kBusy;
   bool is_retired_ = false;
   bool is_deleting_ = false;
+  bool waits_for_bucket_ = false;
   std::function<void()> idle_;
   std::int64_t segment_bytes_ = 0;
   AdoptedOffsets leader_;  // as of its last good response

@@ -62,7 +62,7 @@ Result<std::string> keep_records_from(Io& io, const Log& log, Offset offset) {
   std::string directory = free_stray_path(io, log.name(), log.directory());
   ONCELOG_TRY(io.files().make_directory(directory));
   const Status copied =
-      copy_pages(io.files(), log, std::max(offset, log.offsets().log_start), directory);
+      copy_pages(io.files(), log, std::max(offset, log.offsets().local_start), directory);
   if (copied.ok()) return directory;
   static_cast<void>(remove_flat_directory(io.files(), directory));  // the log still has the records
   return copied.error();

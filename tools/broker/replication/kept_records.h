@@ -18,8 +18,8 @@ std::string free_stray_path(Io& io, const TopicPartition& name, const std::strin
 /// Removes a directory and its files. Errors: those of the file system.
 Status remove_flat_directory(FileSystem& files, const std::string& directory);
 
-/// Durably copies the batches from `offset` on into segment files of a new stray directory, and
-/// returns its path. Errors: those of `Log::fetch` and of the file system.
+/// Durably copies the local batches from `offset` on into segment files of a new stray directory,
+/// and returns its path. Errors: those of `Log::fetch` and of the file system.
 Result<std::string> keep_records_from(Io& io, const Log& log, Offset offset);
 
 }  // namespace oncelog::tools::broker

@@ -19,11 +19,12 @@ namespace oncelog::tools::broker {
 namespace {
 
 /// Whether a batch stays in the log until its producer has given up, which takes two minutes by
-/// default.
+/// default. The search does not reach the bucket, and whatever the local retention is, a replica
+/// that starts from the bucket lacks the newest uploaded batches.
 bool keeps_recent_batches(const LogOptions& options) {
   constexpr std::int64_t kRetentionMinMs = 600'000;
   constexpr std::int64_t kRetentionMinBytes = std::int64_t{16} << 30;
-  return !options.cleanup_compact &&
+  return !options.cleanup_compact && !options.remote_storage_enable &&
          (options.retention_ms < 0 || options.retention_ms >= kRetentionMinMs) &&
          (options.retention_bytes < 0 || options.retention_bytes >= kRetentionMinBytes);
 }

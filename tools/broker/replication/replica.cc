@@ -13,6 +13,7 @@
 #include "tools/broker/replication/follower_role.h"
 #include "tools/broker/replication/in_sync_times.h"
 #include "tools/broker/replication/leader_role.h"
+#include "tools/broker/replication/remote_takeover.h"
 #include "tools/broker/replication/stall_watch.h"
 #include "tools/broker/replication/survey_role.h"
 #include "tools/common/text.h"
@@ -104,7 +105,7 @@ bool Replica::tick() {
   if (leader_ && !deletion_waiters_.empty())
     context_->loop.post(context_->guard(weak_from_this(), [this] { on_leader_changed(); }));
   return !health().is_sound() || health() != reported_health_ || is_full_ || is_withdrawn_ ||
-         stall_->is_stalled() || has_resigned() || must_repeat_directory();
+         survey_ || stall_->is_stalled() || has_resigned() || must_repeat_directory();
 }
 
 void Replica::update_health() {
@@ -126,7 +127,8 @@ void Replica::update_age() {
 }
 
 void Replica::watch_disk() {
-  stall_->tick(is_log_busy_ && (is_elected() || stall_->is_stalled()));
+  const bool waits_for_bucket = takeover_ || (follower_ && follower_->waits_for_bucket());
+  stall_->tick(is_log_busy_ && !waits_for_bucket && (is_elected() || stall_->is_stalled()));
   if (leader_ && !condition_->is_read_only()) stall_->probe(state_.leader_epoch);
 }
 
@@ -176,6 +178,8 @@ void Replica::abandon_waiters() {
 }
 
 void Replica::end_role() {
+  if (takeover_) takeover_->cancel();
+  if (!is_log_busy_) takeover_ = nullptr;
   survey_ = nullptr;
   if (leader_) {
     leader_ = nullptr;
@@ -193,6 +197,7 @@ void Replica::end_role() {
 void Replica::on_log_idle() {
   is_log_busy_ = false;
   follower_ = nullptr;
+  takeover_ = nullptr;
   start_role();
 }
 
@@ -203,8 +208,28 @@ void Replica::start_role() {
     follower_ = std::make_shared<FollowerRole>(context_, log_, condition_, topic_id_, state_);
     return follower_->start(condition_->is_read_only() ? -1 : state_.leader);
   }
-  if (health().completeness == Completeness::kComplete) return start_leading();
+  if (may_lack_uploaded_records()) {
+    start_takeover();
+  } else if (health().completeness == Completeness::kComplete) {
+    return start_leading();
+  }
   start_survey(condition_->is_read_only());
+}
+
+/// A clean election never waits for the bucket, also after a crash.
+bool Replica::may_lack_uploaded_records() const {
+  const RemoteState remote = log_->remote_state();
+  if (!remote.manifest || condition_->is_read_only() || has_resigned()) return false;
+  return remote.needs_restart ||
+         ((state_.is_recovering || health().is_incomplete()) && !ONCELOG_MUTANT(kBucketIgnored));
+}
+
+void Replica::start_takeover() {
+  takeover_ = std::make_shared<RemoteTakeover>(context_, log_, state_.leader_epoch);
+  takeover_->read_manifest(context_->guard(weak_from_this(), [this](LogEnd uploaded) {
+    survey_->set_uploaded(uploaded);
+    continue_survey();
+  }));
 }
 
 /// Followers that need a corrupt batch never join the ISR, so the leader could never withdraw.
@@ -224,18 +249,22 @@ void Replica::look_for_successor() {
 
 void Replica::start_survey(bool is_unusable) {
   const LogOffsets offsets = log_->offsets();
-  survey_ = std::make_shared<SurveyRole>(context_, name(), topic_id_,
-                                         Survey{health().completeness,
-                                                {log_->leader_epoch(), offsets.acknowledged_end},
-                                                offsets.high_watermark,
-                                                is_unusable});
+  Survey survey{health().completeness,
+                {log_->leader_epoch(), offsets.acknowledged_end},
+                offsets.high_watermark,
+                is_unusable};
+  if (takeover_) {
+    survey.completeness = std::max(survey.completeness, Completeness::kUnconfirmed);
+    survey.uploaded.reset();
+  }
+  survey_ = std::make_shared<SurveyRole>(context_, name(), topic_id_, std::move(survey));
   continue_survey();
 }
 
 void Replica::continue_survey() {
   if (!survey_ || !survey_->decide(state_)) return;
   survey_ = nullptr;
-  if (!condition_->is_read_only()) condition_->set_complete();
+  if (!condition_->is_read_only() && !takeover_) condition_->set_complete();
   start_leading();
 }
 
@@ -251,27 +280,29 @@ bool Replica::admit_follower(std::int32_t node, const Survey::Report& report) {
 
 void Replica::start_leading() {
   ONCELOG_ASSERT(is_elected() && !is_log_busy_ && !leader_ && !follower_ && !survey_);
-  ONCELOG_ASSERT(health().completeness == Completeness::kComplete || condition_->is_read_only());
+  ONCELOG_ASSERT(health().completeness == Completeness::kComplete || condition_->is_read_only() ||
+                 takeover_);
   if (has_resigned()) return;
   const LeaderEpoch epoch = state_.leader_epoch;
   is_log_busy_ = true;
   if (condition_->is_read_only())
     return context_->loop.post(
         context_->guard(weak_from_this(), [this, epoch] { on_epoch_assigned(epoch, {}); }));
-  log_->assign_leader_epoch(
-      epoch, on_loop<Status>(context_->loop,
-                             context_->guard(weak_from_this(), [this, epoch](const Status& status) {
-                               on_epoch_assigned(epoch, status);
-                             })));
+  const auto assigned = context_->guard(
+      weak_from_this(), [this, epoch](const Status& status) { on_epoch_assigned(epoch, status); });
+  if (takeover_) return takeover_->lead(assigned);
+  log_->assign_leader_epoch(epoch, on_loop<Status>(context_->loop, assigned));
 }
 
 void Replica::on_epoch_assigned(LeaderEpoch epoch, const Status& status) {
   ONCELOG_ASSERT(is_log_busy_ && !leader_ && !follower_);
   if (is_stopped_ || epoch != state_.leader_epoch) return on_log_idle();
   is_log_busy_ = false;
+  const bool has_read_bucket = std::exchange(takeover_, nullptr) != nullptr;
+  if (has_read_bucket && status.ok()) condition_->set_complete();
   if (!status.ok() && status.error().code == ErrorCode::kFencedLeaderEpoch &&
       log_->leader_epoch() <= epoch)
-    return resign("the log has resigned from it");
+    return resign(has_read_bucket ? status.error().message : "the log has resigned from it");
   if (!status.ok()) {
     if (failures_ == 0) {
       log_event(Level::kError, "leadership_delayed", to_string(name()),

@@ -25,6 +25,7 @@ namespace oncelog::tools::broker {
 
 class FollowerRole;
 class LeaderRole;
+class RemoteTakeover;
 class StallWatch;
 class SurveyRole;
 struct ReplicationContext;
@@ -32,7 +33,7 @@ struct ReplicationContext;
 /// Each leader epoch gets a new `LeaderRole` or `FollowerRole`. The old role stops at once, and the
 /// new one starts when the old one's last operation on the log has ended. So a truncation never
 /// overlaps the appends of a later epoch. A `SurveyRole` precedes the first leadership of a replica
-/// that may lack records.
+/// that may lack records, and in a tiered log also a `RemoteTakeover`.
 ///
 /// THREADS  any loop; the functions for ReplicaManager from the main one. It may be destroyed on
 /// any thread after `stop`.
@@ -116,6 +117,8 @@ class Replica : public std::enable_shared_from_this<Replica> {
   void abandon_waiters();
   void on_log_idle();
   void start_role();
+  bool may_lack_uploaded_records() const;
+  void start_takeover();
   void start_leading();
   void start_survey(bool is_unusable);
   void continue_survey();
@@ -133,6 +136,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   const std::shared_ptr<StallWatch> stall_;
   PartitionState state_;
   std::shared_ptr<SurveyRole> survey_;
+  std::shared_ptr<RemoteTakeover> takeover_;  // with the survey, and until the epoch has started
   std::int64_t elected_ms_ = 0;
   std::optional<std::int64_t> stranded_ms_;  // since when it is a damaged leader without followers
   ReplicaHealth reported_health_;            // at the last `update_withdrawal`

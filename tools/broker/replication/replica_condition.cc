@@ -13,7 +13,7 @@ namespace {
 
 bool has_no_records(const Log& log) {
   const LogOffsets offsets = log.offsets();
-  return offsets.acknowledged_end <= offsets.log_start;
+  return offsets.acknowledged_end <= offsets.local_start;
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 
 #include "oncelog/io.h"
 #include "oncelog/log.h"
+#include "oncelog/object_store.h"
 #include "oncelog/types.h"
 
 #include "tools/broker/net/loop.h"
@@ -38,6 +39,7 @@ struct ReplicaManagerOptions {
   std::vector<Loop*> loops = {};     ///< the network loops; empty: only the main loop
   std::vector<std::shared_ptr<Network>> networks = {};  ///< one for each of them
   std::vector<std::string> data_dirs = {};
+  std::shared_ptr<ObjectStore> bucket = nullptr;  ///< the store's
 };
 
 /// Called with true when a log has started an epoch as the leader, and with false as soon as that

@@ -30,7 +30,8 @@ bool SurveyRole::decide(const PartitionState& partition) {
   if (outcome.leader == partition.leader) return true;
   if (outcome.leader >= 0) {
     propose(outcome.leader, partition);
-  } else if (survey_.has_timed_out && !std::exchange(has_warned_, true)) {
+  } else if (survey_.has_timed_out && !outcome.awaited.empty() &&
+             !std::exchange(has_warned_, true)) {
     log_event(Level::kError, "survey_waiting", to_string(name_),
               fmt::format("this replica is elected, but may lack records that brokers {} have; "
                           "start them, or give up "

@@ -24,6 +24,7 @@ class SurveyRole final : public IsrProposer, public std::enable_shared_from_this
   void record_fetch(std::int32_t node, const Survey::Report& report) {
     survey_.reports[node] = report;
   }
+  void set_uploaded(LogEnd end) { survey_.uploaded = end; }
   /// Returns whether this replica may lead. Otherwise it may propose a successor for the ISR.
   bool decide(const PartitionState& partition);
 

@@ -83,10 +83,4 @@ bool ReplicaConfig::may_have_gaps(const ClusterTopic& topic) const {
          (policy != defaults_.values.end() && policy->second.find("compact") != std::string::npos);
 }
 
-bool ReplicaConfig::has_remote_storage(const ClusterTopic& topic) {
-  const auto found = topic.config.find("remote.storage.enable");
-  return found != topic.config.end() &&
-         canonical_value(ConfigType::kBoolean, found->second) == "true";
-}
-
 }  // namespace oncelog::tools::broker

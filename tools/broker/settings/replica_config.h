@@ -30,7 +30,6 @@ class ReplicaConfig {
   bool allows_unclean_election(const ClusterTopic& topic) const;
   /// The metadata has no history, so any topic that sets its own policy may have been compacted.
   bool may_have_gaps(const ClusterTopic& topic) const;
-  static bool has_remote_storage(const ClusterTopic& topic);
 
  private:
   const BrokerOptions& options_;

@@ -75,6 +75,8 @@ constexpr Named kMutants[] = {
     {"discard-keeps-epoch", Mutant::kDiscardKeepsEpoch},
     {"watermark-skips-leader", Mutant::kWatermarkSkipsLeader},
     {"search-skipped", Mutant::kSearchSkipped},
+    {"remote-records-copied", Mutant::kRemoteRecordsCopied},
+    {"bucket-ignored", Mutant::kBucketIgnored},
 };
 
 bool turn_on(std::string_view fault) {

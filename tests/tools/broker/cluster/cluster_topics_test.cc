@@ -279,14 +279,11 @@ TEST_F(ClusterLogs, GetAConfigurationThatArrivesDuringTheirCreation) {
 TEST_F(ClusterLogs, OfUnsupportedTopicsAreOfflineButKept) {
   const std::string offsets(kOffsetsTopic);
   put(offsets, 1, 1);
-  put("tiered", 2, 1);
   start();
-  image_.topics["tiered"].config["remote.storage.enable"] = "true";
   start(CoordinationMode::kDataOnly);
   EXPECT_TRUE(partition(offsets)->trouble);
-  EXPECT_TRUE(partition("tiered")->trouble);
   EXPECT_TRUE(parts_->replicas.replicas().empty());
-  EXPECT_EQ(log_count(), 2U);
+  EXPECT_EQ(log_count(), 1U);
 }
 
 TEST_F(ClusterLogs, OfAFailedDirectoryStopReplicating) {

@@ -1,5 +1,6 @@
 // The successor that an elected replica accepts after a crash.
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -64,6 +65,31 @@ TEST(SurveyRules, PreferAnEligibleSuccessorUnlessAnotherContinuesItsLog) {
     EXPECT_EQ(leader_after_survey({3, 10}, {follower_at({4, 13}, {{3, 12}}), eligible}, {3}, own),
               2);
   }
+}
+
+TEST(SurveyRules, CompareASuccessorThatIsNotEligibleWithTheBucket) {
+  const auto leader_with = [](std::optional<LogEnd> uploaded, const NodeIds& eligible) {
+    const Survey survey{.reports = {{2, follower_at({3, 10})}}, .uploaded = uploaded};
+    const PartitionState partition{.leader = 1,
+                                   .leader_epoch = 9,
+                                   .replicas = {1, 2},
+                                   .isr = {1},
+                                   .eligible_leaders = eligible};
+    return evaluate_survey(survey, partition, {{1, {100, false}}, {2, {100, false}}}).leader;
+  };
+
+  EXPECT_EQ(leader_with(LogEnd{3, 10}, {}), 2);
+  EXPECT_EQ(leader_with(LogEnd{3, 11}, {}), 1);
+  EXPECT_EQ(leader_with(LogEnd{4, 9}, {}), 1);
+  EXPECT_EQ(leader_with(std::nullopt, {}), -1);
+  EXPECT_EQ(leader_with(std::nullopt, {2}), 2);
+}
+
+TEST(SurveyRules, FindTheFirstOffsetInDifferentEpochs) {
+  EXPECT_EQ(first_divergence({{0, 0}, {1, 5}}, {{0, 0}, {2, 7}}, 10), 5);
+  EXPECT_EQ(first_divergence({{0, 0}}, {{0, 3}, {2, 7}}, 10), 7);
+  EXPECT_EQ(first_divergence({{0, 0}, {1, 2}, {3, 12}}, {{1, 4}}, 10), 10);
+  EXPECT_EQ(first_divergence({}, {{1, 4}}, 10), 10);
 }
 
 using CrashSurvey = Replication;

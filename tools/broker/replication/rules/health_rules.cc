@@ -3,6 +3,7 @@
 #include "tools/broker/replication/rules/health_rules.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <tuple>
 
@@ -48,6 +49,16 @@ bool continues(const Survey::Report& follower, const LogEnd& log) {
           std::ranges::any_of(follower.earlier_epochs, covers));
 }
 
+/// Whether a log can have all uploaded records.
+bool reaches(const LogEnd& log, const LogEnd& uploaded) {
+  return log.offset >= uploaded.offset && (log.epoch < 0 || log.epoch >= uploaded.epoch);
+}
+
+LeaderEpoch epoch_of_offset(const std::vector<LeaderEpochInfo>& epochs, Offset offset) {
+  const auto after = std::ranges::upper_bound(epochs, offset, {}, &LeaderEpochInfo::start_offset);
+  return after == epochs.begin() ? kNoLeaderEpoch : std::prev(after)->epoch;
+}
+
 /// A leader can commit records of earlier epochs, so a log of a later epoch may lack committed
 /// records. A successor that is not eligible must therefore continue `trusted`, if there is one.
 bool may_succeed(const Survey& survey, const Survey::Report& follower,
@@ -59,7 +70,8 @@ bool may_succeed(const Survey& survey, const Survey::Report& follower,
          (!trusted || continues(follower, *trusted));
 }
 
-/// The eligible followers are considered first, because each has all committed records.
+/// The eligible followers are considered first, because each has all committed records. Another
+/// is compared with the bucket here, because its own election will count as clean.
 std::int32_t choose_leader(const Survey& survey, const std::vector<std::int32_t>& reported,
                            const PartitionState& partition) {
   std::int32_t leader = partition.leader;
@@ -68,6 +80,7 @@ std::int32_t choose_leader(const Survey& survey, const std::vector<std::int32_t>
     for (const std::int32_t node : reported) {
       const Survey::Report& follower = survey.reports.at(node);
       if (has_node(partition.eligible_leaders, node) != is_eligible ||
+          (!is_eligible && !reaches(follower.end, survey.uploaded.value_or(LogEnd()))) ||
           !may_succeed(survey, follower, trusted, partition) ||
           (best && !is_ahead(follower.end, *best, partition.leader_epoch)))
         continue;
@@ -76,7 +89,9 @@ std::int32_t choose_leader(const Survey& survey, const std::vector<std::int32_t>
     }
   };
   consider(true, std::nullopt);
-  const bool is_trusted = !best && survey.completeness != Completeness::kIncomplete;
+  if (!survey.uploaded) return best ? leader : -1;
+  const bool is_trusted = !best && survey.completeness != Completeness::kIncomplete &&
+                          reaches(survey.own, *survey.uploaded);
   consider(false, is_trusted ? std::optional(survey.own) : best);
   return leader;
 }
@@ -118,7 +133,7 @@ SurveyOutcome evaluate_survey(const Survey& survey, const PartitionState& partit
                               const BrokerStates& brokers) {
   ONCELOG_ASSERT(partition.isr.size() <= 1);
   SurveyOutcome outcome{partition.leader};
-  if (ONCELOG_MUTANT(kSurveySkipped)) return outcome;
+  if (ONCELOG_MUTANT(kSurveySkipped) && survey.uploaded) return outcome;
   std::vector<std::int32_t> reported;
   for (const std::int32_t node : partition.replicas) {
     if (node == partition.leader || !brokers.contains(node)) continue;
@@ -132,6 +147,18 @@ SurveyOutcome evaluate_survey(const Survey& survey, const PartitionState& partit
   const bool gives_up = survey.has_timed_out && survey.completeness == Completeness::kComplete;
   if (!outcome.awaited.empty()) outcome.leader = gives_up ? partition.leader : -1;
   return outcome;
+}
+
+Offset first_divergence(const std::vector<LeaderEpochInfo>& one,
+                        const std::vector<LeaderEpochInfo>& other, Offset end) {
+  for (const auto* const epochs : {&one, &other}) {
+    for (const LeaderEpochInfo& entry : *epochs) {
+      const LeaderEpoch first = epoch_of_offset(one, entry.start_offset);
+      const LeaderEpoch second = epoch_of_offset(other, entry.start_offset);
+      if (first != second && std::min(first, second) >= 0) end = std::min(end, entry.start_offset);
+    }
+  }
+  return end;
 }
 
 }  // namespace oncelog::tools::broker

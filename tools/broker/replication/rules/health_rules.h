@@ -4,8 +4,10 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
+#include "oncelog/log_state.h"
 #include "oncelog/types.h"
 
 #include "tools/broker/replication/rules/partition_state.h"
@@ -55,14 +57,20 @@ struct Survey {
   bool is_unusable = false;  ///< followers cannot copy its log
   bool has_timed_out = false;
   std::map<std::int32_t, Report> reports = {};  ///< the followers' fetches in this leader epoch
+  /// The end of the bucket's records, if this replica may lack some; nothing until that is known.
+  std::optional<LogEnd> uploaded = LogEnd();
 };
 
 struct SurveyOutcome {
-  std::int32_t leader = -1;  ///< the replica that should lead; -1 while some are `awaited`
+  std::int32_t leader = -1;  ///< the replica that should lead; -1 while it waits
   std::vector<std::int32_t> awaited = {};
 };
 /// Rule 3. REQUIRES: the surveying replica is the only member of the ISR.
 SurveyOutcome evaluate_survey(const Survey& survey, const PartitionState& partition,
                               const BrokerStates& brokers);
+
+/// Rule 5: the first offset below `end` that two logs have in different leader epochs, or `end`.
+Offset first_divergence(const std::vector<LeaderEpochInfo>& one,
+                        const std::vector<LeaderEpochInfo>& other, Offset end);
 
 }  // namespace oncelog::tools::broker

@@ -1,0 +1,318 @@
+// Replicas of a tiered partition, on whole brokers in the simulator.
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "oncelog/sim_bucket.h"
+
+#include "tests/support/assert_ok.h"
+#include "tests/tools/broker/requests.h"
+#include "tools/broker/cluster/member.h"
+#include "tools/broker/replication/replica_manager.h"
+#include "tools/torture/cluster/machines/sim_cluster.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+using simulation::NodeId;
+using simulation::NodeIds;
+using Values = std::vector<std::string>;
+
+/// Partition t-0 has the replicas 1, 2 and 3, and keeps only its active segment locally.
+class TieredReplicas : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(cluster_.await_stable()) << cluster_.instability();
+    cluster_.controller().create_topic(
+        "t", {{1, 2, 3}}, {{"remote.storage.enable", "true"}, {"local.retention.bytes", "1"}});
+    settle();
+  }
+  void TearDown() override {
+    for (const auto& problem : cluster_.problems())
+      ADD_FAILURE() << "node " << problem.node << ": " << problem.what;
+    if (HasFailure()) ADD_FAILURE() << ::testing::PrintToString(lines_);
+  }
+
+  void settle() {
+    ASSERT_TRUE(cluster_.await_stable()) << cluster_.instability();
+    cluster_.run_for(2'500);
+  }
+  KafkaError produce(const std::string& value) {
+    Buffer batch = batch_of({value});
+    ProduceRequest request = produce_to("t", 0, batch);
+    request.acks = -1;
+    request.timeout_ms = 2'000;
+    const auto response = cluster_.call<ProduceResponse>({leader(), kProduce, 12}, request);
+    return response ? response->topics.at(0).partitions.at(0).error : KafkaError::kRequestTimedOut;
+  }
+  /// Gives each of `values` a sealed segment, and then appends "tail".
+  void fill(const Values& values) {
+    for (const std::string& value : values) {
+      ASSERT_EQ(produce(value), KafkaError::kNone);
+      for (const NodeId node : cluster_.nodes()) {
+        if (const std::shared_ptr<Log> open = log(node)) static_cast<void>(open->roll());
+      }
+    }
+    ASSERT_EQ(produce("tail"), KafkaError::kNone);
+    cluster_.run_for(4'000);
+  }
+  Values stored(NodeId node) {
+    Values values;
+    FetchBuffer buffer;
+    for (Offset offset = log(node)->offsets().log_start; offset < log(node)->offsets().log_end;) {
+      const Result<FetchPage> page =
+          log(node)->fetch({.offset = offset, .isolation = Isolation::kLogEnd}, buffer);
+      if (!page.ok()) return {to_string(page.error())};
+      for (const RecordBatchView& batch : page->batches()) {
+        std::vector<std::byte> bytes(batch.bytes().begin(), batch.bytes().end());
+        FetchPartitionsResponse::Partition holder;
+        holder.records.bytes = bytes;
+        values.push_back(values_of(holder).at(0));
+      }
+      offset = page->next_offset;
+    }
+    return values;
+  }
+  void expect_everywhere(const Values& values) {
+    settle();
+    for (const NodeId node : cluster_.controller().at(name_).replicas)
+      EXPECT_EQ(stored(node), values) << node;
+  }
+  void stop(const NodeIds& nodes) {
+    for (const NodeId node : nodes) {
+      cluster_.machine(node).stop();
+      ASSERT_TRUE(cluster_.run_until([&] { return !cluster_.machine(node).is_running(); }));
+    }
+  }
+  void start(const NodeIds& nodes) {
+    for (const NodeId node : nodes)
+      cluster_.machine(node).start();
+    cluster_.run_for(4'000);
+  }
+  void configure(const std::string& setting, const std::optional<std::string>& value) {
+    cluster_.controller().configure_topic("t", setting, value);
+    cluster_.run_for(500);
+  }
+  /// As kafka-leader-election.sh does, without unclean.leader.election.enable.
+  void start_and_elect_uncleanly(NodeId node) {
+    start({node});
+    simulation::ControllerModel& controller = cluster_.controller();
+    simulation::ElectionRules rules = controller.rules_for(name_);
+    rules.allows_unclean = true;
+    controller.change_partition(name_, controller.at(name_), rules);
+    controller.commit();
+    cluster_.run_for(4'000);
+    ASSERT_EQ(leader(), node);
+  }
+  void set_outage(bool is_down) {
+    bucket_->on_request([is_down](const BucketRequest&) {
+      return is_down ? BucketFault::kOutage : BucketFault::kNone;
+    });
+  }
+  bool has_logged(const std::string& part) const {
+    return std::ranges::any_of(
+        lines_, [&](const std::string& line) { return line.find(part) != std::string::npos; });
+  }
+  std::shared_ptr<Log> log(NodeId node) { return cluster_.log(node, name_); }
+  NodeId leader() { return cluster_.controller().leader_of(name_); }
+
+  const TopicPartition name_{"t", 0};
+  const std::shared_ptr<SimBucket> bucket_ = std::make_shared<SimBucket>();
+  std::vector<std::string> lines_;
+  simulation::SimCluster cluster_{simulation::SimClusterOptions{
+      .brokers = 4,
+      .adjust = [](BrokerOptions& options) { options.retention_interval_ms = 300; },
+      .trace =
+          [this](const std::string& line) {
+            if (line.find("event=") != std::string::npos) lines_.push_back(line);
+          },
+      .remote = {.store = bucket_, .interval_ms = 200}}};
+};
+
+TEST_F(TieredReplicas, ANewReplicaCopiesOnlyTheLocalPart) {
+  fill({"a", "b"});
+  ASSERT_EQ(log(1)->offsets().local_start, 2);
+
+  ASSERT_TRUE(cluster_.controller().reassign(name_, {1, 2, 4}));
+
+  expect_everywhere({"a", "b", "tail"});
+  EXPECT_EQ(cluster_.machine(4).broker()->cluster()->replicas().counters().replicated_bytes,
+            std::ssize(batch_of({"tail"}).bytes()));
+}
+
+TEST_F(TieredReplicas, ALaggingReplicaWaitsForTheBucketWithoutCountingAsDamaged) {
+  fill({"a"});
+  stop({3});
+  fill({"b"});
+  set_outage(true);
+  start({3});
+  EXPECT_EQ(log(3)->offsets().log_end, 2);
+
+  set_outage(false);
+  expect_everywhere({"a", "tail", "b", "tail"});
+  EXPECT_FALSE(has_logged("replica_damaged"));
+}
+
+TEST_F(TieredReplicas, AFollowerWithAnEmptyLogRecoversItsLostManifest) {
+  configure("local.retention.ms", "1");
+  fill({"a"});
+  ASSERT_EQ(log(3)->offsets().local_start, 2);
+  stop({3});
+  ASSERT_OK(cluster_.machine(3).disk().remove_file("/data/t-0/oncelog.manifest"));
+  ASSERT_EQ(produce("b"), KafkaError::kNone);
+
+  start({3});
+
+  expect_everywhere({"a", "tail", "b"});
+}
+
+TEST_F(TieredReplicas, ACleanElectionDoesNotWaitForTheBucket) {
+  fill({"a"});
+  set_outage(true);
+  for (const NodeId node : {3, 2, 1}) {
+    cluster_.machine(node).crash(simulation::Crash::kPowerLoss);
+    cluster_.run_for(1'500);
+  }
+
+  start({2, 3});
+
+  EXPECT_EQ(produce("b"), KafkaError::kNone);
+}
+
+TEST_F(TieredReplicas, AnUncleanLeaderWaitsForTheBucketAndContinuesIt) {
+  configure("min.insync.replicas", "1");
+  stop({3});
+  fill({"a", "b"});
+  stop({2, 1});
+  set_outage(true);
+  start_and_elect_uncleanly(3);
+  EXPECT_EQ(produce("early"), KafkaError::kNotLeaderOrFollower);
+
+  set_outage(false);
+  cluster_.run_for(1'000);
+  EXPECT_EQ(produce("c"), KafkaError::kNone);
+  start({1, 2});
+  expect_everywhere({"a", "b", "c"});
+  EXPECT_FALSE(has_logged("disk_stalled"));
+}
+
+TEST_F(TieredReplicas, AnUncleanLeaderKeepsTheCommittedRecordsThatTheBucketContradicts) {
+  configure("min.insync.replicas", "1");
+  stop({2, 3});
+  ASSERT_EQ(produce("kept"), KafkaError::kNone);
+  stop({1});
+  start_and_elect_uncleanly(2);
+  fill({"a", "b"});
+  stop({2});
+
+  start_and_elect_uncleanly(1);
+
+  EXPECT_EQ(stored(1), (Values{"a", "b"}));
+  EXPECT_EQ(std::ranges::count_if(cluster_.machine(1).files(),
+                                  [](const std::string& path) {
+                                    return path.ends_with("-stray/00000000000000000000.log");
+                                  }),
+            1);
+}
+
+TEST_F(TieredReplicas, AnEmptyLeaderPassesItsLeadershipOnlyToAFollowerThatReachesTheBucket) {
+  ASSERT_EQ(produce("a"), KafkaError::kNone);
+  configure("min.insync.replicas", "1");
+  stop({2, 3});
+  fill({"b"});
+  stop({1});
+  cluster_.machine(1).wipe();
+
+  start({1, 2, 3});
+
+  expect_everywhere({"a", "b"});
+}
+
+TEST_F(TieredReplicas, AReplicaWithoutABucketPausesTheUploads) {
+  stop({4});
+  cluster_.machine(4).options().remote = {};
+  start({4});
+  ASSERT_TRUE(cluster_.controller().reassign(name_, {1, 2, 4}));
+  settle();
+  fill({"a"});
+  EXPECT_EQ(log(1)->offsets().remote_end, 0);
+  EXPECT_TRUE(has_logged("broker 4 is a Java broker or an earlier release, or has no bucket"));
+
+  stop({4});
+  cluster_.machine(4).options().remote = cluster_.machine(1).options().remote;
+  start({4});
+  expect_everywhere({"a", "tail"});
+  EXPECT_EQ(log(1)->offsets().local_start, 1);
+}
+
+TEST_F(TieredReplicas, AnAddedReplicaWithAnotherBucketPausesTheUploads) {
+  stop({4});
+  cluster_.machine(4).options().remote.store =
+      make_file_object_store("/other", std::make_shared<SimIo>(std::make_shared<SimDisk>()))
+          .value();
+  start({4});
+  fill({"a"});
+  ASSERT_TRUE(cluster_.controller().reassign(name_, {1, 2, 4}));
+  cluster_.run_for(500);
+
+  fill({"b"});
+
+  EXPECT_EQ(log(1)->offsets().remote_end, 1);
+  EXPECT_EQ(log(4)->offsets().log_end, 0);
+  EXPECT_TRUE(has_logged("broker 4 has remote.storage.url=file:///other"));
+}
+
+TEST_F(TieredReplicas, AResetSettingKeepsTheHistory) {
+  fill({"a"});
+  stop({3});
+
+  configure("remote.storage.enable", std::nullopt);
+  start({3});
+
+  expect_everywhere({"a", "tail"});
+}
+
+TEST_F(TieredReplicas, AMemberThatMissedTheDisablingOpensItsLog) {
+  fill({"a"});
+  stop({3});
+  configure("remote.log.delete.on.disable", "true");
+  configure("remote.storage.enable", "false");
+  configure("remote.log.delete.on.disable", std::nullopt);
+
+  start({3});
+
+  expect_everywhere({"tail"});
+}
+
+TEST_F(TieredReplicas, OnlyTheDeletionOfTheTopicDeletesItsObjects) {
+  fill({"a"});
+  ASSERT_TRUE(cluster_.controller().reassign(name_, {4, 2, 3}));
+  expect_everywhere({"a", "tail"});
+
+  cluster_.controller().delete_topic("t");
+
+  EXPECT_TRUE(cluster_.run_until([&] { return bucket_->keys().empty(); }));
+}
+
+TEST_F(TieredReplicas, AnIdleLeaderMakesNoRequests) {
+  fill({"a"});
+  const std::uint64_t before = bucket_->request_count();
+
+  cluster_.run_for(5'000);
+
+  EXPECT_EQ(bucket_->request_count(), before);
+}
+
+TEST_F(TieredReplicas, RequestsDoNotOverlapBecauseTheSearchIsLocal) {
+  configure("local.retention.bytes", std::nullopt);
+
+  EXPECT_FALSE(
+      cluster_.machine(1).broker()->topics().find("t", 0)->replica->may_overlap_requests());
+}
+
+}  // namespace
+}  // namespace oncelog::tools::broker

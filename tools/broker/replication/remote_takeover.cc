@@ -1,0 +1,183 @@
+// The manifest is read on a pool of its own, so that a slow bucket delays no other work.
+#include "tools/broker/replication/remote_takeover.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "storage/base/assert.h"
+#include "tools/broker/net/ask.h"
+#include "tools/broker/net/event_log.h"
+#include "tools/broker/net/lifetime.h"
+#include "tools/broker/replication/context.h"
+#include "tools/broker/replication/kept_records.h"
+#include "tools/broker/replication/replica_condition.h"
+#include "tools/broker/topics/data_directories.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::broker {
+namespace {
+
+constexpr const char* kManifestPool = "<manifest>";
+
+/// A bucket whose listings have only the objects of one log.
+class SingleLogBucket final : public ObjectStore {
+ public:
+  SingleLogBucket(ObjectStore& bucket, const Log& log)
+      : bucket_(bucket), prefix_(text("{}/{}/", to_string(log.name()), log.topic_id())) {}
+
+  Status put(const std::string& key, const ObjectSource& source, const PutCondition& condition,
+             const std::stop_token& stop) override {
+    return bucket_.put(key, source, condition, stop);
+  }
+  Result<std::string> get(const std::string& key, const ObjectRange& range, const ObjectSink& sink,
+                          const std::stop_token& stop) override {
+    return bucket_.get(key, range, sink, stop);
+  }
+  Result<ObjectList> list(const std::string& /*prefix*/, const std::string& start_after,
+                          const std::stop_token& stop) override {
+    return bucket_.list(prefix_, start_after, stop);
+  }
+  Status remove(const std::string& key, const std::stop_token& stop) override {
+    return bucket_.remove(key, stop);
+  }
+  std::string location() const override { return bucket_.location(); }
+
+ private:
+  ObjectStore& bucket_;
+  const std::string prefix_;
+};
+
+/// An empty one if there is none. `Log::restart_from_remote` decides whether it was lost.
+Result<RemoteManifest> read_bucket_manifest(ObjectStore* bucket, const Log& log,
+                                            const std::stop_token& stop) {
+  if (bucket == nullptr) {
+    return make_error(ErrorCode::kRemoteUnavailable,
+                      "the log is tiered, but the broker has no bucket; set "
+                      "remote.log.storage.system.enable=true and remote.storage.url");
+  }
+  SingleLogBucket own(*bucket, log);
+  ONCELOG_TRY_ASSIGN(std::vector<RemoteLog> logs, list_remote_logs(own, stop));
+  if (logs.empty()) return RemoteManifest();
+  Result<RemoteManifest>& manifest = logs.front().manifest;
+  if (!manifest.ok() && manifest.error().code == ErrorCode::kNotFound) return RemoteManifest();
+  return std::move(manifest);
+}
+
+/// Returns the text of the event; empty if nothing had to be kept.
+Result<std::string> keep_records_against(Io& io, const Log& log, const RemoteManifest& manifest) {
+  ONCELOG_TRY_ASSIGN(const LogState state, log.state());
+  const LogOffsets offsets = log.offsets();
+  const Offset divergence =
+      first_divergence(state.leader_epochs, manifest.leader_epochs, manifest.end);
+  const Offset first = std::max(divergence, offsets.local_start);
+  if (divergence == manifest.end || first >= offsets.high_watermark) return std::string();
+  ONCELOG_TRY_ASSIGN(const std::string directory, keep_records_from(io, log, first));
+  return text(
+      "the bucket has other records than the committed offsets {} to {}; they are kept in {}",
+      first, offsets.high_watermark - 1, directory);
+}
+
+}  // namespace
+
+RemoteTakeover::RemoteTakeover(std::shared_ptr<ReplicationContext> context,
+                               std::shared_ptr<Log> log, LeaderEpoch epoch)
+    : context_(std::move(context)), log_(std::move(log)), epoch_(epoch) {}
+
+void RemoteTakeover::read_manifest(std::function<void(LogEnd)> read) {
+  const auto received = [this, read = std::move(read)](Result<RemoteManifest> manifest) {
+    if (stop_.stop_requested()) return;
+    if (!manifest.ok()) return retry_later(manifest.error(), [this, read] { read_manifest(read); });
+    manifest_ = std::move(manifest).value();
+    failures_ = 0;
+    read({manifest_.last_batch.leader_epoch, manifest_.end});
+  };
+  ask_on(
+      context_->loop, kManifestPool,
+      [bucket = context_->options.bucket, log = log_, stop = stop_.get_token()] {
+        return read_bucket_manifest(bucket.get(), *log, stop);
+      },
+      context_->guard(weak_from_this(), received));
+}
+
+void RemoteTakeover::lead(std::function<void(Status)> done) {
+  ONCELOG_ASSERT(!done_ && !is_pausing_ && !stop_.stop_requested());
+  done_ = std::move(done);
+  keep_contradicted_records();
+}
+
+void RemoteTakeover::keep_contradicted_records() {
+  if (has_kept_records_) return restart_log();
+  const auto kept = [this](const Result<std::string>& event) {
+    if (event.ok() && !event->empty()) {
+      ++context_->counters.committed_truncations;
+      log_event(Level::kError, "committed_records_truncated", to_string(log_->name()), *event);
+    }
+    has_kept_records_ = event.ok();
+    if (stop_.stop_requested()) return finish(make_error(ErrorCode::kBusy, "the role has ended"));
+    event.ok() ? restart_log() : on_step_failed(event.error());
+  };
+  ask_on(
+      context_->loop, data_dir_of(log_->directory()),
+      [io = context_->options.io, log = log_, manifest = manifest_] {
+        return keep_records_against(*io, *log, manifest);
+      },
+      context_->guard(weak_from_this(), kept));
+}
+
+void RemoteTakeover::restart_log() {
+  const auto restarted = [this, before = log_->offsets().acknowledged_end](const Status& status) {
+    if (stop_.stop_requested()) return finish(status);
+    if (!status.ok()) return on_step_failed(status.error());
+    const Offset end = log_->offsets().acknowledged_end;
+    if (end != before) {
+      log_event(Level::kWarn, "replica_truncated", to_string(log_->name()),
+                text("moved the log's end from offset {} to {}, to continue the bucket's records",
+                     before, end));
+    }
+    finish(status);
+  };
+  log_->restart_from_remote(
+      epoch_, on_loop<Status>(context_->loop, context_->guard(weak_from_this(), restarted)));
+}
+
+/// A damaged last replica serves what it can, and a log that is no longer tiered needs no bucket.
+void RemoteTakeover::on_step_failed(const Error& error) {
+  if (error.code == ErrorCode::kFencedLeaderEpoch) return finish(error);
+  if (!shows_damage(error) && log_->remote_state().manifest)
+    return retry_later(error, [this] { keep_contradicted_records(); });
+  log_->assign_leader_epoch(
+      epoch_, on_loop<Status>(context_->loop,
+                              context_->guard(weak_from_this(),
+                                              [this](const Status& status) { finish(status); })));
+}
+
+void RemoteTakeover::retry_later(const Error& error, const std::function<void()>& step) {
+  if (failures_ == 0) {
+    log_event(Level::kError, "leadership_delayed", to_string(log_->name()),
+              text("leader epoch {} waits for the bucket, because this replica may lack uploaded "
+                   "records: {}",
+                   epoch_, to_string(error)));
+  }
+  failures_ = std::min(failures_ + 1, ReplicationContext::kFailuresToLongestBackoff);
+  is_pausing_ = true;
+  context_->loop.after(context_->backoff_ms(failures_),
+                       context_->guard(weak_from_this(), [this, step] {
+                         if (std::exchange(is_pausing_, false)) step();
+                       }));
+}
+
+void RemoteTakeover::cancel() {
+  if (!stop_.request_stop()) return;
+  const bool is_idle = std::exchange(is_pausing_, false);
+  if (!done_) return;
+  if (!is_idle) return log_->resign_leadership(nullptr);  // ends the wait for the bucket
+  context_->loop.post(context_->guard(
+      weak_from_this(), [this] { finish(make_error(ErrorCode::kBusy, "the role has ended")); }));
+}
+
+void RemoteTakeover::finish(const Status& status) {
+  std::exchange(done_, nullptr)(status);
+}
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,53 @@
+// Starts a leader epoch on a tiered log that may lack uploaded records. It reads the manifest while
+// the survey runs. If the replica remains the leader, it keeps the committed records that
+// contradict the bucket, and makes the log continue the bucket's history.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <stop_token>
+#include <string>
+
+#include "oncelog/log.h"
+#include "oncelog/remote.h"
+
+#include "tools/broker/replication/rules/health_rules.h"
+
+namespace oncelog::tools::broker {
+
+struct ReplicationContext;
+
+/// It repeats each step that fails.
+///
+/// THREADS  under the lock in context.h. The callbacks run in later tasks of the main loop.
+class RemoteTakeover : public std::enable_shared_from_this<RemoteTakeover> {
+ public:
+  RemoteTakeover(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log,
+                 LeaderEpoch epoch);
+
+  /// Calls `read` with the end of the uploaded records, unless it is cancelled first.
+  void read_manifest(std::function<void(LogEnd)> read);
+  /// Takes the place of `Log::assign_leader_epoch`. Calls `done` once the log is idle again, also
+  /// after `cancel`. REQUIRES: the manifest has been read.
+  void lead(std::function<void(Status)> done);
+  void cancel();
+
+ private:
+  void keep_contradicted_records();
+  void restart_log();
+  void on_step_failed(const Error& error);
+  void retry_later(const Error& error, const std::function<void()>& step);
+  void finish(const Status& status);
+
+  const std::shared_ptr<ReplicationContext> context_;
+  const std::shared_ptr<Log> log_;
+  const LeaderEpoch epoch_;
+  std::stop_source stop_;
+  RemoteManifest manifest_;
+  std::function<void(Status)> done_;  // set from `lead` until it is called
+  bool has_kept_records_ = false;
+  bool is_pausing_ = false;
+  int failures_ = 0;
+};
+
+}  // namespace oncelog::tools::broker
