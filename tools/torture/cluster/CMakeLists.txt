@@ -14,6 +14,7 @@ target_sources(oncelog_torture PRIVATE
 
 # `oncelog torture cluster`.
 set(sources
+  bucket_faults.cc
   cluster_backup.cc
   cluster_client.cc
   cluster_faults.cc
@@ -32,6 +33,7 @@ set(sources
   record_deletions.cc
   replica_watch.cc
   scenario.cc
+  tiering_watch.cc
   transactional_client.cc)
 target_sources(oncelog_torture PRIVATE ${sources})
 target_link_libraries(oncelog_torture PUBLIC oncelog_broker)

@@ -40,7 +40,7 @@ void back_up_replica(RunContext& run, Ledger& ledger, BrokerMachine& machine, Lo
   if (end.ok() && is_current && log.integrity().ok()) {
     run.note("backups_checked");
     // A follower may have restarted its log at a lower offset meanwhile.
-    const Offset start = std::max(before.log_start, log.offsets().log_start);
+    const Offset start = std::max(before.local_start, log.offsets().local_start);
     LogAudit audit(run, ledger, {log.name(), machine.id(), "backup", start, before.high_watermark},
                    Invariant::kBackupChanged);
     for (const std::string& path : paths) {

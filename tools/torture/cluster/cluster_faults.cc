@@ -174,7 +174,7 @@ Fate ClusterFaults::filter(const Packet& packet) {
       packet.api == kBrokerRegistrationApi.key ||
       (packet.api == kBrokerHeartbeatApi.key && hosts_[packet.from].was_wiped) ||
       (packet.api == api::kWriteTxnMarkers && has_version_1_) ||
-      (packet.api == api::kProduce && !run_.cluster().older_members().empty());
+      (packet.api == api::kProduce && run_.may_forget_batches());
   return packet.is_abandoned && is_ambiguous ? Fate::kLost : Fate::kDelivered;
 }
 
@@ -320,7 +320,9 @@ bool ClusterFaults::degrade_network(const NetworkConditions& conditions) {
 bool ClusterFaults::reassign() {
   const TopicPartition name = run_.any_of(run_.controller().partitions());
   NodeIds target = run_.controller().at(name).replicas;
-  const NodeIds spare = without_nodes(run_.cluster().nodes(), target);
+  NodeIds spare = without_nodes(run_.cluster().nodes(), target);
+  // An older member could not copy the records that are only in the bucket.
+  if (run_.is_tiered(name.topic)) spare = without_nodes(spare, run_.cluster().older_members());
   if (spare.empty()) return false;
   const NodeId added = run_.any_of(spare);
   target[run_.random().below(target.size())] = added;

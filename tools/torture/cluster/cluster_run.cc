@@ -1,10 +1,13 @@
 // The phases of a run: startup, faults, recovery and the final checks.
 #include "tools/torture/cluster/cluster_run.h"
 
+#include <algorithm>
+#include <iterator>
 #include <memory>
 #include <utility>
 #include <vector>
 
+#include "tools/torture/cluster/bucket_faults.h"
 #include "tools/torture/cluster/cluster_faults.h"
 #include "tools/torture/cluster/commit_steps.h"
 #include "tools/torture/cluster/group_members.h"
@@ -16,6 +19,7 @@
 #include "tools/torture/cluster/record_deletions.h"
 #include "tools/torture/cluster/replica_watch.h"
 #include "tools/torture/cluster/scenario.h"
+#include "tools/torture/cluster/tiering_watch.h"
 #include "tools/torture/cluster/transactional_client.h"
 
 namespace oncelog::tools::broker::simulation {
@@ -43,6 +47,7 @@ class ClusterRun {
     });
     run_.controller().on_commit(
         [this](const std::vector<TopicPartition>& changed) { count_changes(changed); });
+    if (scenario.bucket) bucket_faults_ = std::make_unique<BucketFaults>(run_, *scenario.bucket);
   }
 
   Findings run() {
@@ -61,7 +66,10 @@ class ClusterRun {
       run_.trace().line("the faults end");
       run_.set_calm();
       faults_.end();
+      if (bucket_faults_) bucket_faults_->end();
       recover_and_verify();
+      if (scenario_.loses_all_disks && run_.findings().violations.empty())
+        recover_from_the_bucket();
     }
     faults_.review_problems();
     Findings& findings = run_.findings();
@@ -89,6 +97,9 @@ class ClusterRun {
       config.insert({{"cleanup.policy", "compact"},
                      {"delete.retention.ms", "1800000"},
                      {"min.cleanable.dirty.ratio", "0.2"}});
+    } else {
+      for (const auto& [setting, value] : scenario_.tiered_config)
+        config[setting] = value;
     }
     run_.controller().create_topic(name, assignments, config);
     return partitions;
@@ -119,6 +130,19 @@ class ClusterRun {
     }
     if (run_.random().percent(30)) all.push_back(create_topic(kScratchTopic, 1).front());
     actors_.push_back(std::make_unique<LeaderAckProducer>(run_, ledger_, all, pause_ms));
+    if (!scenario_.bucket) return;
+    actors_.push_back(std::make_unique<TieringWatch>(run_, *scenario_.bucket));
+    run_.after(scenario_.fault_phase_ms / 2, scenario_.fault_phase_ms - 1,
+               [this] { start_late_consumers(); });
+  }
+
+  /// Unlike the first ones, they read from the bucket.
+  void start_late_consumers() {
+    for (const TopicPartition& name : run_.controller().partitions()) {
+      if (!run_.is_tiered(name.topic) || name.topic == kScratchTopic) continue;
+      actors_.push_back(
+          std::make_unique<PartitionReader>(run_, ledger_, name, name.topic == kOrdersTopic));
+    }
   }
 
   std::vector<ClusterFaults::Kind> workload_faults() {
@@ -135,16 +159,19 @@ class ClusterRun {
     const auto start = [this](Operation operation) {
       return [this, operation] { return operations_.start_anywhere(operation); };
     };
-    return {{"delete_records", 4, [this] { return deletions_.delete_records(); }},
-            {"topic_recreated", 3, [this] { return delete_scratch_topic(); }},
-            {"compaction", 2, start(Operation::kCompaction)},
-            {"retention", 2, start(Operation::kRetention)},
-            {"truncation", 2, start(Operation::kTruncation)},
-            {"directory_move", 3, start(Operation::kMove)},
-            {"backup", 2, start(Operation::kBackup)},
-            {"aimed_at_window", 6, aim_at_window},
-            {"aimed_at_commit", 6, aim},
-            {"aimed_at_commit", 6, aim}};
+    std::vector<ClusterFaults::Kind> kinds{
+        {"delete_records", 4, [this] { return deletions_.delete_records(); }},
+        {"topic_recreated", 3, [this] { return delete_scratch_topic(); }},
+        {"compaction", 2, start(Operation::kCompaction)},
+        {"retention", 2, start(Operation::kRetention)},
+        {"truncation", 2, start(Operation::kTruncation)},
+        {"directory_move", 3, start(Operation::kMove)},
+        {"backup", 2, start(Operation::kBackup)},
+        {"aimed_at_window", 6, aim_at_window},
+        {"aimed_at_commit", 6, aim},
+        {"aimed_at_commit", 6, aim}};
+    if (bucket_faults_) std::ranges::copy(bucket_faults_->kinds(), std::back_inserter(kinds));
+    return kinds;
   }
 
   bool delete_scratch_topic() {
@@ -209,11 +236,25 @@ class ClusterRun {
       actor->verify();
   }
 
+  /// Every replica must get the uploaded records back, with no transaction left open.
+  void recover_from_the_bucket() {
+    lose_all_disks(run_, ledger_, *scenario_.bucket);
+    bucket_faults_->inject_any();
+    await(Invariant::kClusterStuck, [&] {
+      const std::string found = run_.cluster().instability();
+      return found.empty() ? watch_.lag() : found;
+    });
+    bucket_faults_->end();
+    await(Invariant::kTransactionHangs, [&] { return watch_.open_transaction(); });
+    watch_.verify_all();
+  }
+
   const Scenario& scenario_;
   RunContext run_;
   Ledger ledger_;
   ReplicaWatch watch_;
   ClusterFaults faults_;
+  std::unique_ptr<BucketFaults> bucket_faults_;  // null without a bucket
   CommitSteps steps_;
   NewEpochDamage new_epoch_damage_;
   RecordDeletions deletions_;

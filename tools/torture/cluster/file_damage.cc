@@ -62,6 +62,8 @@ constexpr auto kDamageKinds = std::to_array<DamageKind>({
     {"lost_partition", "partition.metadata", Aim::kDirectory},
 });
 
+constexpr DamageKind kManifestDamage{"damaged_manifest_copy", "oncelog.manifest"};
+
 constexpr std::size_t kUncheckedHeaderBytes = 17;
 
 /// Whether `at` is near the start of a journal's header or frame. Their checksums differ between
@@ -193,6 +195,7 @@ std::optional<StoredReplica> damage_one(RunContext& run, BrokerMachine& machine,
                                         const std::vector<StoredReplica>& replicas,
                                         bool (*is_preferred)(const DamageKind&)) {
   std::vector<DamageKind> kinds(kDamageKinds.begin(), kDamageKinds.end());
+  if (run.is_tiered(kEventsTopic)) kinds.insert(kinds.end(), 4, kManifestDamage);
   run.random().shuffle(kinds);
   std::stable_partition(kinds.begin(), kinds.end(), is_preferred);
   for (const DamageKind& kind : kinds) {

@@ -165,6 +165,17 @@ void Ledger::allow_deletion(const TopicPartition& name, Offset offset) {
   bound = std::max(bound, offset);
 }
 
+void Ledger::forget_from(const TopicPartition& name, Offset end) {
+  PartitionLedger& partition = partitions_[name];
+  partition.entries.erase(partition.entries.lower_bound(end), partition.entries.end());
+  partition.records.erase(partition.records.lower_bound(end), partition.records.end());
+  partition.end = std::min(partition.end, end);
+  partition.open_batches.clear();
+  std::erase_if(partition.offsets, [end](const auto& batch) { return batch.second >= end; });
+  std::erase_if(partition.acknowledged,
+                [end](const Acknowledgement& sent) { return sent.offset >= end; });
+}
+
 std::optional<BatchVerdict> Ledger::verdict_of(const TopicPartition& name, BatchId id) {
   const PartitionLedger& partition = partitions_[name];
   const auto found = partition.offsets.find(id);

@@ -66,6 +66,8 @@ class Ledger {
   void allow_deletion(const TopicPartition& name, Offset offset);
   /// The topic was deleted.
   void forget(const TopicPartition& name) { partitions_.erase(name); }
+  /// The records from `end` on were lost with all their replicas.
+  void forget_from(const TopicPartition& name, Offset end);
   /// Sets the function that is called for each batch that is new here.
   void on_new_batch(std::function<void(const TopicPartition&, const RecordBatchView&)> listener) {
     on_new_batch_ = std::move(listener);

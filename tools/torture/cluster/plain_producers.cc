@@ -93,9 +93,9 @@ void IdempotentProducer::watch_leader(const Attempt& attempt) {
   }
 }
 
-/// An older member forgets the window if it accepts five more batches. So with such members, the
-/// producer continues only where Kafka's order of requests leaves a gap: the former leader cannot
-/// have started the second request, because it has neither committed nor failed the first.
+/// An older member or a tiered log forgets the window if it accepts five more batches. So there,
+/// the producer continues only where Kafka's order of requests leaves a gap: the former leader
+/// cannot have started the second request, because it has neither committed nor failed the first.
 bool IdempotentProducer::may_run_ahead(const Attempt& attempt, NodeId leader) {
   SimCluster& cluster = run_.cluster();
   if (leader == kNoNode || leader == attempt.node || !cluster.log(leader, partition_)) return false;
@@ -106,11 +106,12 @@ bool IdempotentProducer::may_run_ahead(const Attempt& attempt, NodeId leader) {
                                                ->replica;
   const LeaderEpoch epoch = run_.controller().at(partition_).leader_epoch;
   if (replica->check_leader(epoch) != KafkaError::kNone) return false;
-  if (cluster.older_members().empty()) return true;
+  if (!run_.may_forget_batches()) return true;
   const ModelPartition& before = attempt.partition;
-  const bool had_older_member = without_nodes(before.isr, cluster.older_members()) != before.isr;
-  return had_older_member && attempt.is_first && window_.size() > 1 &&
-         attempt.node == before.leader && epoch == before.leader_epoch + 1 &&
+  const bool was_serial = run_.is_tiered(partition_.topic) ||
+                          without_nodes(before.isr, cluster.older_members()) != before.isr;
+  return was_serial && attempt.is_first && window_.size() > 1 && attempt.node == before.leader &&
+         epoch == before.leader_epoch + 1 &&
          cluster.elapsed_ms() - attempt.sent_ms < kProduceTimeoutMs &&
          !ledger_.of(partition_).offsets.contains(window_.front().id);
 }

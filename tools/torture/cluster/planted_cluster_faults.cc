@@ -5,6 +5,7 @@
 #include <array>
 #include <memory>
 #include <numeric>
+#include <string>
 #include <utility>
 
 #include "oncelog/fault_io.h"
@@ -142,6 +143,29 @@ void announce_search(Packet& packet) {
   });
 }
 
+void announce_bucket(Packet& packet) {
+  rewrite_request<BrokerRegistrationRequest>(packet, kBrokerRegistrationApi.key, [](auto& request) {
+    const std::string name = kRemoteStorageFeature + SimBucket().location();
+    if (std::ranges::count(request.features, name, &FeatureRange::name) == 0)
+      request.features.push_back({name, 0, 1});
+  });
+}
+
+void hide_moved_offsets(Packet& packet) {
+  if (packet.api != api::kFetch || !packet.is_response || packet.from >= kFirstControllerNode)
+    return;
+  rewrite<FetchPartitionsResponse>(packet, [](auto& response) {
+    for_each_partition(response, [](auto& page) {
+      if (page.error == KafkaError::kOffsetMovedToTieredStorage)
+        page.error = KafkaError::kOffsetOutOfRange;
+    });
+  });
+}
+
+void run_one_older_member(SimClusterOptions& options) {
+  options.older_members = {1};
+}
+
 void run_older_members(SimClusterOptions& options) {
   options.older_members.resize(static_cast<std::size_t>(options.brokers));
   std::iota(options.older_members.begin(), options.older_members.end(), 1);
@@ -170,6 +194,10 @@ constexpr auto kClusterFaults = std::to_array<PlantedClusterFault>({
      accept_duplicates},
     {"overlap-unannounced", "requests overlap although a replica cannot search for duplicates",
      Invariant::kClusterStuck, announce_search, run_older_members},
+    {"tiering-unannounced", "a partition uploads although one of its replicas has no bucket",
+     Invariant::kReplicasDiffer, announce_bucket, run_one_older_member, Theme::kTiered},
+    {"moved-offset-hidden", "a follower below the local start gets OFFSET_OUT_OF_RANGE",
+     Invariant::kClusterStuck, hide_moved_offsets, nullptr, Theme::kTiered},
     {"divergence-ignored", "a leader ignores its followers' last epoch", Invariant::kReplicasDiffer,
      ignore_divergence},
     {"later-epoch-refused", "a survey refuses every follower that has a later epoch",

@@ -66,15 +66,37 @@ Invariant ReplicaWatch::guarantee_for(NodeId node, const TopicPartition& name) {
                                                    : Invariant::kReplicasDiffer;
 }
 
+/// Of the logs that a new replica of a tiered partition may copy; 0 if that is unknown.
+Offset ReplicaWatch::lowest_local_start(NodeId except, const TopicPartition& name) {
+  if (!run_.is_tiered(name.topic)) return 0;
+  std::optional<Offset> lowest;
+  for (const NodeId node : without_nodes(run_.cluster().nodes(), {except})) {
+    const std::shared_ptr<Log> log = run_.cluster().log(node, name);
+    if (!log && !has_node(run_.controller().at(name).replicas, node)) continue;
+    lowest = std::min(lowest.value_or(INT64_MAX), log ? log->offsets().local_start : 0);
+  }
+  return lowest.value_or(0);
+}
+
 void ReplicaWatch::advance(NodeId node, const std::shared_ptr<Log>& log, Offset first) {
   Cursor& cursor = cursors_[{node, log.get()}];
-  if (cursor.log.expired()) cursor = {log, 0};
   const LogOffsets offsets = log->offsets();
-  if (offsets.high_watermark == cursor.next) return;
   const TopicPartition& name = log->name();
+  if (cursor.log.expired())
+    cursor = {log, 0, offsets.log_end == 0 ? lowest_local_start(node, name) : 0};
+  if (cursor.copy_start > 0 && offsets.log_end > offsets.local_start) {
+    constexpr Offset kBatchRecordsMax = 3;
+    run_.note("copies_of_the_local_part");
+    const Offset start = std::exchange(cursor.copy_start, 0);
+    run_.check(Invariant::kUnexpectedError, offsets.local_start + kBatchRecordsMax > start, [&] {
+      return text("broker {} copies {} from offset {}, but the local part starts at {}", node,
+                  to_string(name), offsets.local_start, start);
+    });
+  }
+  if (offsets.high_watermark == cursor.next) return;
   const Offset known_end = ledger_.of(name).end;
   const Offset from =
-      std::max({std::min(cursor.next, offsets.high_watermark), offsets.log_start, first});
+      std::max({std::min(cursor.next, offsets.high_watermark), offsets.local_start, first});
   cursor.next = read(*log, from, Isolation::kReadUncommitted, [&](const RecordBatchView& batch) {
     ledger_.observe(name, batch, node, guarantee_for(node, name));
   });
@@ -110,7 +132,7 @@ void ReplicaWatch::check_isr(const TopicPartition& name) {
     // Until a new process has registered, the membership is that of the previous one.
     if (!log || !run_.cluster().machine(node).is_serving()) continue;
     // It would survey the others before it leads.
-    if (node == run_.victim() &&
+    if (run_.may_have_lost_records(node) &&
         run_.cluster().health(node, name).completeness != Completeness::kComplete)
       continue;
     const Offset flushed = log->offsets().durable_end;

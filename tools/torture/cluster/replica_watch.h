@@ -31,11 +31,13 @@ class ReplicaWatch {
   struct Cursor {
     std::weak_ptr<Log> log;
     Offset next = 0;
+    Offset copy_start = 0;  // a new replica must copy nothing below it
   };
   using Visit = std::function<void(const RecordBatchView&)>;
 
   void inspect(NodeId node);
   void advance(NodeId node, const std::shared_ptr<Log>& log, Offset first);
+  Offset lowest_local_start(NodeId except, const TopicPartition& name);
   void inspect_replica(NodeId node, const Replica& replica);
   Offset read(const Log& log, Offset from, Isolation isolation, const Visit& visit);
   Invariant guarantee_for(NodeId node, const TopicPartition& name);

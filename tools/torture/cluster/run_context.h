@@ -51,6 +51,17 @@ class RunContext {
   /// The one broker whose files are damaged in this run, or kNoNode.
   NodeId victim() const { return victim_; }
   void set_victim(NodeId node) { victim_ = node; }
+  /// Whether the broker's replicas may lack records that they have acknowledged.
+  bool may_have_lost_records(NodeId node) const { return node == victim_ || has_lost_disks_; }
+  void set_disks_lost() { has_lost_disks_ = true; }
+
+  bool is_tiered(const std::string& topic) {
+    const auto found = controller().state().topics.find(topic);
+    return found != controller().state().topics.end() &&
+           found->second.config.contains("remote.storage.enable");
+  }
+  /// Whether a new leader may not recognize a retry that has left the producer's last five batches.
+  bool may_forget_batches() { return !cluster_.older_members().empty() || is_tiered(kEventsTopic); }
 
   void note(std::string_view event, std::uint64_t count = 1) { findings_.events[event] += count; }
   /// Counts a check. If it fails, records the violation that `describe` returns.
@@ -69,6 +80,7 @@ class RunContext {
   sim::Random random_;
   Findings findings_;
   bool is_calm_ = false;
+  bool has_lost_disks_ = false;
   NodeId victim_ = kNoNode;
 };
 

@@ -51,7 +51,27 @@ void draw_broker_options(sim::Random& random, Scenario& scenario) {
 /// Takes no number from `random`, so that a new theme leaves the other seeds unchanged.
 Theme draw_theme(const sim::Random& random) {
   const std::uint64_t percentile = sim::Random(~random.state()).below(100);
-  return percentile < 5 ? Theme::kCorruptNewEpoch : Theme::kNone;
+  if (percentile < 5) return Theme::kCorruptNewEpoch;
+  return percentile < 30 ? Theme::kTiered : Theme::kNone;
+}
+
+void draw_tiering(sim::Random& random, Scenario& scenario) {
+  scenario.bucket = std::make_shared<SimBucket>(one_of(random, {0, 1}) == 0 ? 5 : 1000);
+  RemoteOptions& remote = scenario.cluster.remote;
+  remote.store = scenario.bucket;
+  remote.interval_ms = one_of(random, {100, 400});
+  remote.block_bytes = one_of(random, {300, 1 << 20});
+  remote.cache_bytes = one_of(random, {4000, 1 << 20, 1 << 20});
+  const std::string limit = random.percent(50) ? "local.retention.ms" : "local.retention.bytes";
+  const std::string value = std::to_string(one_of(random, {1, 500}));
+  scenario.tiered_config = {{"remote.storage.enable", "true"},
+                            {"segment.bytes", std::to_string(one_of(random, {1000, 2000}))},
+                            {limit, value}};
+  scenario.compacts_orders = scenario.compacts_orders && random.percent(30);
+  scenario.loses_all_disks = scenario.cluster.older_members.empty() && random.percent(40);
+  scenario.description += text("; tiered with {}={}, blocks of {} bytes, a cache of {} bytes{}",
+                               limit, value, remote.block_bytes, remote.cache_bytes,
+                               scenario.compacts_orders ? "" : ", also the orders");
 }
 
 }  // namespace
@@ -92,14 +112,15 @@ Scenario draw_scenario(sim::Random& random, std::optional<Theme> theme) {
   scenario.pause_ms_max = one_of(random, {60, 150, 300});
   scenario.fault_phase_ms = one_of(random, {3000, 5000, 7000});
   scenario.fault_interval_ms_max = one_of(random, {400, 900, 1600});
-  scenario.description =
-      text("{} brokers, {} controllers, {} replicas, min ISR {}, ELR {}, segments of {} bytes{}",
-           scenario.cluster.brokers, scenario.cluster.controllers, scenario.replicas,
-           controller.min_isr, controller.has_elr ? "on" : "off", segment_bytes,
-           scenario.compacts_orders ? ", orders compacted" : "");
+  scenario.description = text(
+      "{} brokers, {} controllers, {} replicas, min ISR {}, ELR {}, segments of {} bytes{}",
+      scenario.cluster.brokers, scenario.cluster.controllers, scenario.replicas, controller.min_isr,
+      controller.has_elr ? "on" : "off", segment_bytes,
+      scenario.compacts_orders && scenario.theme != Theme::kTiered ? ", orders compacted" : "");
   if (!scenario.cluster.older_members.empty())
     scenario.description += ", older members " + list_text(scenario.cluster.older_members);
   draw_broker_options(random, scenario);
+  if (scenario.theme == Theme::kTiered) draw_tiering(random, scenario);
   return scenario;
 }
 

@@ -2,9 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
+
+#include "oncelog/sim_bucket.h"
 
 #include "storage/sim/random.h"
 #include "tools/torture/cluster/machines/sim_cluster.h"
@@ -19,6 +22,7 @@ enum class Theme : std::uint8_t {
   /// All brokers crash after the first write of an epoch, which is corrupt on the only one that
   /// stays eligible.
   kCorruptNewEpoch,
+  kTiered,  ///< the topics that are not compacted keep their history in a bucket
 };
 
 struct Scenario {
@@ -28,6 +32,9 @@ struct Scenario {
   std::int32_t event_partitions = 1;
   std::int32_t order_partitions = 2;
   ConfigValues topic_config;
+  std::shared_ptr<SimBucket> bucket;  ///< with Theme::kTiered, as are the next two
+  ConfigValues tiered_config;
+  bool loses_all_disks = false;  ///< after the final checks
   bool compacts_orders = false;
   std::vector<int> transaction_versions;  ///< one for each transactional producer
   std::int64_t pause_ms_max = 100;        ///< between a client's operations

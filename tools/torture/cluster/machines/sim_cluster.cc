@@ -46,6 +46,7 @@ BrokerOptions simulated_broker_options(NodeId node, const SimClusterOptions& clu
   cluster.replication.survey_timeout_ms = 900;
   cluster.replication.socket_timeout_ms = 800;
   cluster.replication.searches_duplicates = !has_node(cluster_options.older_members, node);
+  if (!has_node(cluster_options.older_members, node)) options.remote = cluster_options.remote;
   if (cluster_options.adjust) cluster_options.adjust(options);
   return options;
 }

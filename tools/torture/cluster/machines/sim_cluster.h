@@ -31,12 +31,13 @@ struct SimClusterOptions {
   std::int32_t controllers = 1;
   ControllerOptions controller = {};
   /// Brokers that, like Java brokers and earlier releases, know only a producer's last five
-  /// batches.
+  /// batches, and have no bucket.
   NodeIds older_members = {};
   /// Changes each broker's options, whose timeouts are about a tenth of Kafka's defaults.
   std::function<void(BrokerOptions&)> adjust = nullptr;
   std::function<std::shared_ptr<Io>(NodeId node, std::shared_ptr<Io>)> wrap_io = nullptr;
   Trace::Sink trace = nullptr;  ///< also receives the brokers' log lines, which are never printed
+  RemoteOptions remote = {};
 };
 
 class SimCluster {

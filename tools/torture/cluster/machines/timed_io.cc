@@ -46,6 +46,9 @@ class TimedIo::Queue final : public IoQueue {
     inner_->submit(std::move(request));
   }
   std::size_t poll(std::vector<IoCompletion>& done, std::int64_t timeout_ns) override {
+    // An upload runs inside a poll of the store, and its blocking calls poll until they are done.
+    constexpr int kEmptyPollsMax = 100;
+    if (io_.empty_polls_ >= kEmptyPollsMax) io_.is_polling_ = false;
     if (!io_.is_polling_) {
       wake();  // a blocking call may leave callbacks and new timers
       return inner_->poll(done, timeout_ns);
@@ -56,6 +59,7 @@ class TimedIo::Queue final : public IoQueue {
       return inner_->poll(done, -1);
     }
     if (timeout_ns > 0) io_.wake_ns_ = std::min(io_.wake_ns_, now_ns + timeout_ns);
+    ++io_.empty_polls_;
     return 0;
   }
   void wake() override { io_.wake_ns_ = 0; }
@@ -103,6 +107,7 @@ bool TimedIo::poll(Store& store) {
   if (!is_stalled_ && task_ns_ <= clock().monotonic_ns() && run_one()) return false;
   wake_ns_ = SimLoop::kNever;
   is_polling_ = true;
+  empty_polls_ = 0;
   const bool had_work = store.poll(kSleepNs) > 0;
   is_polling_ = false;
   // Only a poll without work reveals the next timer, and with several shards only one without

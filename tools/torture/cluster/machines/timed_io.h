@@ -50,7 +50,8 @@ class TimedIo final : public ForwardingIo, private Executor {
   std::vector<const Queue*> queues_;
   bool is_stalled_ = false;
   bool is_in_task_ = false;
-  bool is_polling_ = false;
+  bool is_polling_ = false;  // and not in a blocking call
+  int empty_polls_ = 0;      // of the queues, in this poll of the store
   std::int64_t wake_ns_ = 0;
   std::size_t tasks_ = 0;
   std::int64_t task_ns_ = 0;  // when the next one runs

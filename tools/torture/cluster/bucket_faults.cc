@@ -1,0 +1,38 @@
+// A new fault replaces the current one.
+#include "tools/torture/cluster/bucket_faults.h"
+
+namespace oncelog::tools::broker::simulation {
+
+BucketFaults::BucketFaults(RunContext& run, SimBucket& bucket) : run_(run), bucket_(bucket) {
+  bucket_.on_request([this](const BucketRequest&) { return choose(); });
+}
+
+std::vector<ClusterFaults::Kind> BucketFaults::kinds() {
+  return {{"bucket_outage", 3, [this] { return inject(BucketFault::kOutage, 100); }},
+          {"bucket_lost_replies", 3, [this] { return inject(BucketFault::kLostReply, 25); }},
+          {"bucket_late_writes", 3, [this] { return inject(BucketFault::kLateWrite, 25); }},
+          {"bucket_wrong_bytes", 3, [this] { return inject(BucketFault::kWrongBytes, 40); }}};
+}
+
+bool BucketFaults::inject(BucketFault fault, std::uint32_t percent) {
+  fault_ = fault;
+  percent_ = percent;
+  end_ms_ = run_.cluster().elapsed_ms() + run_.between(200, 2500);
+  return true;
+}
+
+BucketFault BucketFaults::choose() {
+  if (run_.cluster().elapsed_ms() >= end_ms_ || !run_.random().percent(percent_))
+    return BucketFault::kNone;
+  run_.note("bucket_requests_with_faults");
+  if (fault_ == BucketFault::kLateWrite)
+    run_.after(0, 1500, [this] { bucket_.deliver_late_writes(); });
+  return fault_;
+}
+
+void BucketFaults::end() {
+  end_ms_ = 0;
+  bucket_.deliver_late_writes();
+}
+
+}  // namespace oncelog::tools::broker::simulation

@@ -1,0 +1,38 @@
+// Makes the requests to the bucket fail for a while.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "oncelog/sim_bucket.h"
+
+#include "tools/torture/cluster/cluster_faults.h"
+
+namespace oncelog::tools::broker::simulation {
+
+class BucketFaults {
+ public:
+  /// `bucket` outlives this.
+  BucketFaults(RunContext& run, SimBucket& bucket);
+  BucketFaults(const BucketFaults&) = delete;
+  BucketFaults& operator=(const BucketFaults&) = delete;
+  ~BucketFaults() { bucket_.on_request(nullptr); }
+
+  std::vector<ClusterFaults::Kind> kinds();
+  /// Starts one of the kinds.
+  void inject_any() { run_.any_of(kinds()).inject(); }
+  /// Ends the current fault, and delivers the late writes.
+  void end();
+
+ private:
+  bool inject(BucketFault fault, std::uint32_t percent);
+  BucketFault choose();
+
+  RunContext& run_;
+  SimBucket& bucket_;
+  BucketFault fault_ = BucketFault::kNone;
+  std::uint32_t percent_ = 0;
+  std::int64_t end_ms_ = 0;
+};
+
+}  // namespace oncelog::tools::broker::simulation
