@@ -12,6 +12,7 @@
 #include "tools/broker/replication/rules/partition_state.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/common/metadata/member_file.h"
+#include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 
@@ -39,6 +40,21 @@ LastUser last_user_of(FileSystem& files, const std::string& data_dir,
   if (std::ranges::count(file->incarnations, registered->incarnation) > 0)
     return LastUser::kPredecessor;
   return file->broker_epoch == registered->epoch ? LastUser::kMember : LastUser::kUnknown;
+}
+
+/// Only uploaded segments are deleted locally, so a copy of the manifest reaches the local part
+/// unless it was lost, which resets its serial number.
+Status check_opened_log(const Log& log) {
+  ONCELOG_TRY(log.integrity());
+  const LogOffsets offsets = log.offsets();
+  const RemoteState remote = log.remote_state();
+  if (!remote.manifest || remote.manifest->serial == 0 || remote.needs_restart ||
+      remote.manifest->end >= offsets.local_start)
+    return {};
+  return make_error(ErrorCode::kDamaged,
+                    text("the log lacks offsets {} to {}, which it does not know to be uploaded",
+                         remote.manifest->end, offsets.local_start - 1))
+      .at(log.directory());
 }
 
 ReplicaHealth assess_replica(const TopicPartition& name, const LocalLog& local,
@@ -81,7 +97,7 @@ StoredHealth read_stored_health(Store& store, FileSystem& files,
 
 ReplicaHealth health_after_open(const TopicPartition& name, const LocalLog& local,
                                 ReplicaHealth before) {
-  const Status found = local.log       ? local.log->integrity()
+  const Status found = local.log       ? check_opened_log(*local.log)
                        : local.trouble ? Status(*local.trouble)
                                        : Status();
   if (found.ok() || !shows_damage(found.error())) return before;

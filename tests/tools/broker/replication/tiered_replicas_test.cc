@@ -170,6 +170,23 @@ TEST_F(TieredReplicas, AFollowerWithAnEmptyLogRecoversItsLostManifest) {
   expect_everywhere({"a", "tail", "b"});
 }
 
+TEST_F(TieredReplicas, ALostSegmentThatWasNotUploadedIsDamageAlsoWithoutOtherEvidence) {
+  fill({"a"});
+  set_outage(true);
+  fill({"b"});
+  stop({3});
+  SimDisk& disk = cluster_.machine(3).disk();
+  const std::string raised = "0\n1\nt 0 9\n";
+  ASSERT_OK(disk.write_file("/data/oncelog.log-starts", std::as_bytes(std::span(raised))));
+  ASSERT_OK(disk.remove_file("/data/t-0/00000000000000000001.log"));
+
+  start({3});
+
+  EXPECT_TRUE(has_logged("the log lacks offsets 1 to 2, which it does not know to be uploaded"));
+  set_outage(false);
+  expect_everywhere({"a", "tail", "b", "tail"});
+}
+
 TEST_F(TieredReplicas, ACleanElectionDoesNotWaitForTheBucket) {
   fill({"a"});
   set_outage(true);
