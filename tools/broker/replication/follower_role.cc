@@ -51,6 +51,7 @@ bool FollowerRole::retire(std::function<void()> idle) {
   is_retired_ = true;
   if (fetcher_ != nullptr) std::exchange(fetcher_, nullptr)->remove(*this);
   if (phase_ != Phase::kBusy) return false;
+  if (waits_for_bucket_) log_->resign_leadership(nullptr);  // ends the wait
   idle_ = std::move(idle);
   return true;
 }
@@ -76,6 +77,19 @@ std::optional<FetchPosition> FollowerRole::position() const {
       std::min<std::int64_t>(context_->options.replication.fetch_bytes_max, segment_bytes_);
   return FetchPosition{epoch_, offsets.acknowledged_end, log_->leader_epoch(), offsets.log_start,
                        static_cast<std::int32_t>(bytes_max)};
+}
+
+std::vector<FetchPartitionsRequest::EpochEnd> FollowerRole::earlier_epochs() const {
+  std::vector<FetchPartitionsRequest::EpochEnd> ends;
+  if (knows_lag()) return ends;
+  const Offset start = log_->offsets().log_start;
+  for (LeaderEpoch later = log_->leader_epoch(); later > 0 && ends.size() < kEarlierEpochsMax;) {
+    const Result<LeaderEpochEnd> found = log_->end_offset_for_epoch(later - 1);
+    if (!found.ok() || found->end_offset <= start) break;
+    ends.push_back({found->epoch, found->end_offset});
+    later = found->epoch;
+  }
+  return ends;
 }
 
 bool FollowerRole::is_at(const FetchPosition& sent) const {
@@ -127,10 +141,7 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
                                const ResponseFrame& frame) {
   ONCELOG_ASSERT(phase_ == Phase::kReady);
   if (response.error != KafkaError::kNone) {
-    const bool is_denied = response.error == KafkaError::kTopicAuthorizationFailed ||
-                           response.error == KafkaError::kClusterAuthorizationFailed;
-    back_off(text("the leader of epoch {} returns {}{}", epoch_, error_name(response.error),
-                  is_denied ? "; grant this broker's principal ClusterAction on the cluster" : ""));
+    on_error(response.error);
     return false;
   }
   const LogOffsets offsets = log_->offsets();
@@ -144,6 +155,10 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
                     text("epoch {} ends at offset {} on the leader", response.diverging_epoch,
                          response.diverging_end),
                     nullptr);
+    return false;
+  }
+  if (log_->remote_state().needs_restart) {
+    restart_from_remote("the log lacks its copy of the manifest");
     return false;
   }
   const LogRepair unverified =
@@ -177,13 +192,51 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
   return true;
 }
 
+void FollowerRole::on_error(KafkaError error) {
+  if (error == KafkaError::kOffsetMovedToTieredStorage)
+    return restart_from_remote("the leader has the next records only in its bucket");
+  const bool is_denied = error == KafkaError::kTopicAuthorizationFailed ||
+                         error == KafkaError::kClusterAuthorizationFailed;
+  back_off(text("the leader of epoch {} returns {}{}", epoch_, error_name(error),
+                is_denied ? "; grant this broker's principal ClusterAction on the cluster" : ""));
+}
+
+/// The leader has found no divergence, so the bucket has every record that this removes.
+void FollowerRole::restart_from_remote(const std::string& cause) {
+  if (!log_->remote_state().manifest) {
+    return back_off(cause +
+                    ", but this replica is not tiered; its broker needs the leader's "
+                    "remote.storage.url, and its topic remote.storage.enable=true");
+  }
+  const auto restarted = [this, cause,
+                          before = log_->offsets().acknowledged_end](const Status& status) {
+    waits_for_bucket_ = false;
+    if (!end_operation(status)) return;
+    const Offset end = log_->offsets().acknowledged_end;
+    if (end == before)
+      return back_off(
+          text("{}, but this broker's bucket has no records from offset {} on", cause, end));
+    ++context_->counters.truncations;
+    log_event(Level::kInfo, "replica_truncated", to_string(name()),
+              text("restarted the log from end offset {} at the bucket's end {}: {}", before, end,
+                   cause));
+    become(Phase::kReady);
+  };
+  requested_watermark_ = kNoOffset;
+  waits_for_bucket_ = true;
+  become(Phase::kBusy);
+  log_->restart_from_remote(kNoLeaderEpoch,
+                            on_loop<Status>(*loop_, context_->guard(weak_from_this(), restarted)));
+}
+
 /// Finds the age of the log, and then fetches again.
 void FollowerRole::read_age() {
   become(Phase::kBusy);
-  ask_on(
-      *loop_, data_dir_of(log_->directory()),
-      [io = context_->options.io, log = log_] {
-        return std::max(InSyncTimes::load(io->files(), *log), earliest_last_append_ms(*log));
+  ask(
+      *loop_,
+      [io = context_->options.io, data_dirs = context_->options.data_dirs, log = log_] {
+        return std::max(InSyncTimes::load(io->files(), data_dirs, *log),
+                        earliest_last_append_ms(*log));
       },
       context_->guard(weak_from_this(), [this](std::int64_t time_ms) {
         if (!end_operation({})) return;
@@ -220,8 +273,12 @@ bool FollowerRole::accepts(const AppendPlan& plan) {
 }
 
 void FollowerRole::keep_and_repair(LogRepair repair, const std::string& cause, Step next) {
+  // The bucket can be ahead of the metadata. A truncation into it would lose the producer state.
+  if (const auto copy = log_->remote_state().manifest; copy && copy->writer_epoch > epoch_)
+    return back_off(text("the bucket has a leader of epoch {}, but the metadata is at epoch {}",
+                         copy->writer_epoch, epoch_));
   const LogOffsets offsets = log_->offsets();
-  const Offset first = std::max(repair.offset, offsets.log_start);
+  const Offset first = std::max(repair.offset, offsets.local_start);
   if (repair.kind == LogRepair::Kind::kRestart || first >= offsets.high_watermark)
     return this->repair(repair, cause, std::move(next));
   const auto kept = [=, this, next = std::move(next)](const Result<std::string>& directory) {

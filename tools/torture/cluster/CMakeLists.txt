@@ -14,6 +14,7 @@ target_sources(oncelog_torture PRIVATE
 
 # `oncelog torture cluster`.
 set(sources
+  bucket_faults.cc
   cluster_backup.cc
   cluster_client.cc
   cluster_faults.cc
@@ -24,6 +25,7 @@ set(sources
   ledger.cc
   log_audit.cc
   log_operations.cc
+  new_epoch_damage.cc
   offset_committer.cc
   partition_reader.cc
   planted_cluster_faults.cc
@@ -31,6 +33,7 @@ set(sources
   record_deletions.cc
   replica_watch.cc
   scenario.cc
+  tiering_watch.cc
   transactional_client.cc)
 target_sources(oncelog_torture PRIVATE ${sources})
 target_link_libraries(oncelog_torture PUBLIC oncelog_broker)

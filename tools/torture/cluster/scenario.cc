@@ -12,7 +12,7 @@ std::int32_t one_of(sim::Random& random, std::initializer_list<std::int32_t> val
 
 void draw_broker_options(sim::Random& random, Scenario& scenario) {
   const bool has_two_directories = random.percent(scenario.damages_files ? 40 : 20);
-  const bool uses_journal = random.percent(80);
+  const bool uses_journal = random.percent(80) && scenario.theme != Theme::kCorruptNewEpoch;
   const std::int32_t internal_partitions = one_of(random, {1, 1, 2});
   const std::int32_t internal_segment_bytes = one_of(random, {1000, 2000, 100 << 20});
   const std::int32_t lag_ms = one_of(random, {400, 1000, 3000});
@@ -48,10 +48,37 @@ void draw_broker_options(sim::Random& random, Scenario& scenario) {
       internal_segment_bytes, lag_ms, fetch_bytes, sessions, reserve_bytes, loops, fetchers);
 }
 
+/// Takes no number from `random`, so that a new theme leaves the other seeds unchanged.
+Theme draw_theme(const sim::Random& random) {
+  const std::uint64_t percentile = sim::Random(~random.state()).below(100);
+  if (percentile < 5) return Theme::kCorruptNewEpoch;
+  return percentile < 30 ? Theme::kTiered : Theme::kNone;
+}
+
+void draw_tiering(sim::Random& random, Scenario& scenario) {
+  scenario.bucket = std::make_shared<SimBucket>(one_of(random, {0, 1}) == 0 ? 5 : 1000);
+  RemoteOptions& remote = scenario.cluster.remote;
+  remote.store = scenario.bucket;
+  remote.interval_ms = one_of(random, {100, 400});
+  remote.block_bytes = one_of(random, {300, 1 << 20});
+  remote.cache_bytes = one_of(random, {4000, 1 << 20, 1 << 20});
+  const std::string limit = random.percent(50) ? "local.retention.ms" : "local.retention.bytes";
+  const std::string value = std::to_string(one_of(random, {1, 500}));
+  scenario.tiered_config = {{"remote.storage.enable", "true"},
+                            {"segment.bytes", std::to_string(one_of(random, {1000, 2000}))},
+                            {limit, value}};
+  scenario.compacts_orders = scenario.compacts_orders && random.percent(30);
+  scenario.loses_all_disks = scenario.cluster.older_members.empty() && random.percent(40);
+  scenario.description += text("; tiered with {}={}, blocks of {} bytes, a cache of {} bytes{}",
+                               limit, value, remote.block_bytes, remote.cache_bytes,
+                               scenario.compacts_orders ? "" : ", also the orders");
+}
+
 }  // namespace
 
-Scenario draw_scenario(sim::Random& random) {
+Scenario draw_scenario(sim::Random& random, std::optional<Theme> theme) {
   Scenario scenario;
+  scenario.theme = theme.value_or(draw_theme(random));
   scenario.cluster.seed = random.next();
   scenario.cluster.brokers = one_of(random, {3, 3, 3, 4, 4, 5});
   scenario.cluster.controllers = one_of(random, {1, 3});
@@ -61,7 +88,7 @@ Scenario draw_scenario(sim::Random& random) {
   controller.transaction_version = random.percent(85) ? 2 : 0;
   controller.producer_id_block = one_of(random, {1, 1000});
   scenario.replicas = one_of(random, {2, 3, 3, 3});
-  scenario.damages_files = random.percent(50);
+  scenario.damages_files = random.percent(50) || scenario.theme == Theme::kCorruptNewEpoch;
   if (scenario.damages_files) {
     scenario.replicas = 3;
     controller.has_elr = true;
@@ -85,14 +112,15 @@ Scenario draw_scenario(sim::Random& random) {
   scenario.pause_ms_max = one_of(random, {60, 150, 300});
   scenario.fault_phase_ms = one_of(random, {3000, 5000, 7000});
   scenario.fault_interval_ms_max = one_of(random, {400, 900, 1600});
-  scenario.description =
-      text("{} brokers, {} controllers, {} replicas, min ISR {}, ELR {}, segments of {} bytes{}",
-           scenario.cluster.brokers, scenario.cluster.controllers, scenario.replicas,
-           controller.min_isr, controller.has_elr ? "on" : "off", segment_bytes,
-           scenario.compacts_orders ? ", orders compacted" : "");
+  scenario.description = text(
+      "{} brokers, {} controllers, {} replicas, min ISR {}, ELR {}, segments of {} bytes{}",
+      scenario.cluster.brokers, scenario.cluster.controllers, scenario.replicas, controller.min_isr,
+      controller.has_elr ? "on" : "off", segment_bytes,
+      scenario.compacts_orders && scenario.theme != Theme::kTiered ? ", orders compacted" : "");
   if (!scenario.cluster.older_members.empty())
     scenario.description += ", older members " + list_text(scenario.cluster.older_members);
   draw_broker_options(random, scenario);
+  if (scenario.theme == Theme::kTiered) draw_tiering(random, scenario);
   return scenario;
 }
 

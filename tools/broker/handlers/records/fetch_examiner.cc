@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/base/mutant.h"
 #include "tools/broker/replication/leader_role.h"
 #include "tools/broker/replication/leadership.h"
 #include "tools/broker/replication/replica.h"
@@ -33,6 +34,15 @@ KafkaError check_divergence(const Log& log, const WantedPartition& asked, Fetche
     report_offsets(offsets, out);
   }
   return KafkaError::kNone;
+}
+
+Survey::Report survey_report(const WantedPartition& asked, std::int64_t broker_epoch) {
+  Survey::Report report{
+      {asked.last_fetched_epoch, asked.offset}, broker_epoch, asked.follower_log_start};
+  report.earlier_epochs.reserve(asked.earlier_epochs.size());
+  for (const FetchPartitionsRequest::EpochEnd& earlier : asked.earlier_epochs)
+    report.earlier_epochs.push_back({earlier.epoch, earlier.end});
+  return report;
 }
 
 }  // namespace
@@ -117,7 +127,7 @@ KafkaError FetchExaminer::examine_for_follower(FetchItem& item, bool is_new) con
   const auto lock = replica.lock();
   KafkaError error = replica.check_epoch(asked.current_leader_epoch);
   if (error != KafkaError::kNone) return error;
-  if (!replica.admit_follower(replica_, {{asked.last_fetched_epoch, asked.offset}, broker_epoch_}))
+  if (!replica.admit_follower(replica_, survey_report(asked, broker_epoch_)))
     return KafkaError::kNotLeaderOrFollower;
   LeaderRole& leader = *replica.leader();
   error = leader.rules().check_follower(replica_, broker_epoch_);
@@ -126,6 +136,8 @@ KafkaError FetchExaminer::examine_for_follower(FetchItem& item, bool is_new) con
   const LogOffsets offsets = log.offsets();
   if (asked.offset < offsets.log_start || asked.offset > offsets.unsynced_end)
     return KafkaError::kOffsetOutOfRange;
+  if (asked.offset < offsets.local_start && !ONCELOG_MUTANT(kRemoteRecordsCopied))
+    return KafkaError::kOffsetMovedToTieredStorage;
   if (is_new)
     leader.record_fetch({replica_, broker_epoch_, asked.offset, asked.follower_log_start});
   if (is_new && !has_session_) {  // nothing is remembered of earlier responses

@@ -3,6 +3,7 @@
 #include "tools/broker/replication/rules/health_rules.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <tuple>
 
@@ -21,14 +22,12 @@ bool is_ahead(const LogEnd& a, const LogEnd& b, LeaderEpoch current) {
   return std::tie(a.epoch, a.offset) > std::tie(b.epoch, b.offset);
 }
 
-/// Nothing unless the broker's present process has fetched, and could join the ISR.
-std::optional<LogEnd> reported_end(const Survey& survey, std::int32_t node,
-                                   const BrokerStates& brokers) {
+/// Whether the broker's present process has fetched, and could join the ISR.
+bool has_reported(const Survey& survey, std::int32_t node, const BrokerStates& brokers) {
   const auto found = survey.reports.find(node);
-  if (found == survey.reports.end() || !is_live(brokers, node)) return std::nullopt;
+  if (found == survey.reports.end() || !is_live(brokers, node)) return false;
   const std::int64_t epoch = found->second.broker_epoch;
-  if (epoch != kUnknownBrokerEpoch && epoch != brokers.at(node).epoch) return std::nullopt;
-  return found->second.end;
+  return epoch == kUnknownBrokerEpoch || epoch == brokers.at(node).epoch;
 }
 
 bool is_awaited(const Survey& survey, std::int32_t node, const PartitionState& partition) {
@@ -39,18 +38,62 @@ bool is_awaited(const Survey& survey, std::int32_t node, const PartitionState& p
          (partition.eligible_leaders.empty() || has_node(partition.eligible_leaders, node));
 }
 
-/// A replica without a known loss may have committed records that a log of a later epoch lacks. So
-/// it accepts only an eligible successor, or one whose log continues its own. Every log continues
-/// an empty one.
-bool may_succeed(const Survey& survey, std::int32_t node, const LogEnd& end,
-                 const PartitionState& partition) {
+/// Whether the follower is known to have every record of the log that ends at `log`, except those
+/// that were deleted, and more.
+bool continues(const Survey::Report& follower, const LogEnd& log) {
+  const auto covers = [&](const LogEnd& epoch_end) {
+    return epoch_end.epoch == log.epoch && epoch_end.offset >= log.offset;
+  };
+  return follower.end.offset > log.offset &&
+         (std::max<Offset>(follower.log_start, 0) >= log.offset || covers(follower.end) ||
+          std::ranges::any_of(follower.earlier_epochs, covers));
+}
+
+/// Whether a log can have all uploaded records.
+bool reaches(const LogEnd& log, const LogEnd& uploaded) {
+  return log.offset >= uploaded.offset && (log.epoch < 0 || log.epoch >= uploaded.epoch);
+}
+
+LeaderEpoch epoch_of_offset(const std::vector<LeaderEpochInfo>& epochs, Offset offset) {
+  const auto after = std::ranges::upper_bound(epochs, offset, {}, &LeaderEpochInfo::start_offset);
+  return after == epochs.begin() ? kNoLeaderEpoch : std::prev(after)->epoch;
+}
+
+/// A leader can commit records of earlier epochs, so a log of a later epoch may lack committed
+/// records. A successor that is not eligible must therefore continue `trusted`, if there is one.
+bool may_succeed(const Survey& survey, const Survey::Report& follower,
+                 const std::optional<LogEnd>& trusted, const PartitionState& partition) {
   if (survey.is_unusable)  // above the minimum ISR of 1, each committed record has a second copy
-    return end.offset >=
+    return follower.end.offset >=
            (effective_min_isr(partition) > 1 ? survey.high_watermark : survey.own.offset);
-  return is_ahead(end, survey.own, partition.leader_epoch) &&
-         (survey.completeness == Completeness::kIncomplete ||
-          has_node(partition.eligible_leaders, node) || end.epoch == survey.own.epoch ||
-          survey.own.offset == 0);
+  return is_ahead(follower.end, survey.own, partition.leader_epoch) &&
+         (!trusted || continues(follower, *trusted));
+}
+
+/// The eligible followers are considered first, because each has all committed records. Another
+/// is compared with the bucket here, because its own election will count as clean.
+std::int32_t choose_leader(const Survey& survey, const std::vector<std::int32_t>& reported,
+                           const PartitionState& partition) {
+  std::int32_t leader = partition.leader;
+  std::optional<LogEnd> best;
+  const auto consider = [&](bool is_eligible, std::optional<LogEnd> trusted) {
+    for (const std::int32_t node : reported) {
+      const Survey::Report& follower = survey.reports.at(node);
+      if (has_node(partition.eligible_leaders, node) != is_eligible ||
+          (!is_eligible && !reaches(follower.end, survey.uploaded.value_or(LogEnd()))) ||
+          !may_succeed(survey, follower, trusted, partition) ||
+          (best && !is_ahead(follower.end, *best, partition.leader_epoch)))
+        continue;
+      best = follower.end;
+      leader = node;
+    }
+  };
+  consider(true, std::nullopt);
+  if (!survey.uploaded) return best ? leader : -1;
+  const bool is_trusted = !best && survey.completeness != Completeness::kIncomplete &&
+                          reaches(survey.own, *survey.uploaded);
+  consider(false, is_trusted ? std::optional(survey.own) : best);
+  return leader;
 }
 
 }  // namespace
@@ -90,20 +133,32 @@ SurveyOutcome evaluate_survey(const Survey& survey, const PartitionState& partit
                               const BrokerStates& brokers) {
   ONCELOG_ASSERT(partition.isr.size() <= 1);
   SurveyOutcome outcome{partition.leader};
-  if (ONCELOG_MUTANT(kSurveySkipped)) return outcome;
-  std::optional<LogEnd> best;
+  if (ONCELOG_MUTANT(kSurveySkipped) && survey.uploaded) return outcome;
+  std::vector<std::int32_t> reported;
   for (const std::int32_t node : partition.replicas) {
     if (node == partition.leader || !brokers.contains(node)) continue;
-    const std::optional<LogEnd> end = reported_end(survey, node, brokers);
-    if (!end && is_awaited(survey, node, partition)) outcome.awaited.push_back(node);
-    if (!end || !may_succeed(survey, node, *end, partition)) continue;
-    if (best && !is_ahead(*end, *best, partition.leader_epoch)) continue;
-    best = end;
-    outcome.leader = node;
+    if (has_reported(survey, node, brokers)) {
+      reported.push_back(node);
+    } else if (is_awaited(survey, node, partition)) {
+      outcome.awaited.push_back(node);
+    }
   }
+  outcome.leader = choose_leader(survey, reported, partition);
   const bool gives_up = survey.has_timed_out && survey.completeness == Completeness::kComplete;
   if (!outcome.awaited.empty()) outcome.leader = gives_up ? partition.leader : -1;
   return outcome;
+}
+
+Offset first_divergence(const std::vector<LeaderEpochInfo>& one,
+                        const std::vector<LeaderEpochInfo>& other, Offset end) {
+  for (const auto* const epochs : {&one, &other}) {
+    for (const LeaderEpochInfo& entry : *epochs) {
+      const LeaderEpoch first = epoch_of_offset(one, entry.start_offset);
+      const LeaderEpoch second = epoch_of_offset(other, entry.start_offset);
+      if (first != second && std::min(first, second) >= 0) end = std::min(end, entry.start_offset);
+    }
+  }
+  return end;
 }
 
 }  // namespace oncelog::tools::broker
