@@ -51,7 +51,7 @@ Swarm draw_sim_swarm(std::uint64_t seed) {
 class Run : private EventSink {
  public:
   explicit Run(const RunOptions& options);
-  RunResult go();
+  RunResult run();
 
  private:
   void record(const Event& event) override;
@@ -165,7 +165,7 @@ void Run::notice_rewrite(Event::Kind kind) {
   is_rewriting_ = (is_rewriting_ || begins) && !ends;
 }
 
-RunResult Run::go() {
+RunResult Run::run() {
   const std::vector<Operation> operations =
       options_.operations ? *options_.operations : draw_operations(swarm_);
   if (options_.trace) trace(describe(swarm_));
@@ -495,7 +495,7 @@ RunResult run_seed(const RunOptions& options) {
   if (options.workloads == Workloads::kSecurity) return {run_security_workload(options)};
   if (options.workloads == Workloads::kCorruption) return run_corruption_workload(options);
   if (options.workloads == Workloads::kTiered) return run_tiered_workload(options);
-  if (options.workloads != Workloads::kStore) result = Run(options).go();
+  if (options.workloads != Workloads::kStore) result = Run(options).run();
   if (options.workloads == Workloads::kLog) return result;
   const store_level::StoreSwarm swarm = store_level::draw_store_swarm(options.seed);
   const store_level::StoreRunResult store = run_store_workload(

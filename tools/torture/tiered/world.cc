@@ -81,7 +81,7 @@ void World::expect(bool holds, Invariant invariant, const Replica& replica,
   tally.checks.count(invariant);
   if (holds || tally.violations > 0) return;  // the models are void after the first
   const std::string text = "replica " + std::to_string(replica.number) + ": " + what;
-  trace("    BROKEN " + std::string(to_string(invariant)) + ' ' + text + " (" + step + ")");
+  trace("    VIOLATION " + std::string(to_string(invariant)) + ' ' + text + " (" + step + ")");
   tally.fail({run.seed, tally.tiered_states, "tiered workload, " + step, {invariant, 0, text}});
 }
 
