@@ -87,6 +87,37 @@ TEST_F(RemoteHistory, ABucketThatHidesItsObjectsFromALogWithoutItsCopyDeletesNot
   EXPECT_EQ(read_values(*node_.log, 0), (Values{"0:0", "1:1"}));
 }
 
+TEST_F(RemoteHistory, AWrongBucketAndALostCopyDeleteNothing) {
+  node_.append_segments(1);
+  node_.append("2");
+  node_.tier();
+  ASSERT_OK(node_.machine.disk().remove_file("/data/orders-0/oncelog.manifest"));
+  node_.machine.options().remote.store = std::make_shared<SimBucket>();
+  ASSERT_OK(node_.reopen());
+  EXPECT_ERROR(ErrorCode::kRemoteCorrupt, node_.log->sync_remote());
+
+  node_.machine.options().remote.store = bucket_;
+  ASSERT_OK(node_.reopen());
+  node_.tier();
+
+  EXPECT_EQ(read_values(*node_.log, 0), (Values{"0:0", "1:1", "2:2"}));
+}
+
+TEST_F(RemoteHistory, ADeletionWhileEnablingLeavesNoGapBetweenTheTiers) {
+  for (int polls = 0; polls < 20; ++polls) {
+    TieredNode node(std::make_shared<SimBucket>(), {});
+    node.append_segments(2);
+    node.log->set_options(tiered_options(), nullptr);
+    for (int i = 0; i < polls; ++i)
+      node.machine.store().poll();
+    node.log->delete_records(2, nullptr);
+    node.machine.run_until_idle();
+
+    EXPECT_EQ(node.log->offsets().log_start, 2) << polls;
+    EXPECT_OK(node.log->sync_remote());
+  }
+}
+
 TEST_F(RemoteHistory, LocalRetentionStopsAtASegmentThatHasASnapshot) {
   node_.append_segments(2);
   ASSERT_OK(node_.machine.store().close());

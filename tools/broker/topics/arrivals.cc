@@ -72,7 +72,8 @@ void Arrivals::end_download(Loop& loop, Offset offset, bool has_failed) {
   notify();
   loop.after(has_failed ? kFailurePauseMs : kPauseMs, guard(weak_from_this(), [this, offset] {
                std::unique_lock lock(mutex_);
-               const bool is_wanted = downloads_.extract(offset).mapped().is_wanted;
+               const bool is_wanted = downloads_.at(offset).is_wanted;
+               downloads_.erase(offset);
                lock.unlock();
                if (is_wanted) notify();
              }));

@@ -83,6 +83,8 @@ class DerivedFileWriter {
   /// Checkpoints the log start offset `start`. Readers see `current`, and may be shown `start` only
   /// after this succeeds.
   void save_log_start(Offset current, Offset start, Done done);
+  /// The highest start that is being saved, or 0.
+  Offset pending_log_start() const { return log_start_saves_ > 0 ? log_start_wanted_ : 0; }
   /// Schedules a write of the epoch file. The latest value wins.
   void save_epochs(const LeaderEpochCache& epochs, Done done = {});
   /// Writes the epoch file again if its last write failed or is in progress; otherwise succeeds at

@@ -311,12 +311,23 @@ void LogCore::set_options(const LogOptions& options, Done done) {
   const Done on_saved = [this, options, done = std::move(done)](const Status& saved) {
     if (!saved.ok()) return done(saved);
     env_.check_settings(name(), options);
-    copy_.apply(options, [this, options, done](const Status& applied) {
+    switch_tiering(options, [this, options, done](const Status& applied) {
       applied.ok() ? reconfigure(options, done) : done(applied);
     });
   };
   copy_.prepare(options, [this, options, on_saved](const Status& prepared) {
     prepared.ok() ? settings_.save(options, on_saved) : on_saved(prepared);
+  });
+}
+
+/// A deletion that began while the log was not tiered must raise the start of the new copy too.
+void LogCore::switch_tiering(const LogOptions& options, const Done& done) {
+  copy_.apply(options, [this, done, was_tiered = copy_.is_tiered()](const Status& applied) {
+    if (!applied.ok() || was_tiered || !copy_.is_tiered()) return done(applied);
+    const Offset start = std::max(segments_.log_start(), derived_files_.pending_log_start());
+    if (start <= copy_.stored()->start) return done({});
+    retention_.delete_records(start,
+                              [done](const Result<Offset>& raised) { done(raised.status()); });
   });
 }
 

@@ -243,6 +243,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   std::int64_t tick();
   void on_copy_changed();
   Status check_tiering(const LogOptions& options) const;
+  void switch_tiering(const LogOptions& options, const Done& done);
   void reconfigure(const LogOptions& options, Done done);
   void apply_options(const LogOptions& options);
   void flush(Done done, FlushKind kind);

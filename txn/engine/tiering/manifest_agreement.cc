@@ -58,6 +58,14 @@ Result<Agreement> compare_with_manifest(const LogCore& log, const TierState& sta
   }
   const Offset local_start = state.local.log_start;
   Offset start = std::max(manifest.start, copy.start);
+  if (is_missing && start < local_start) {
+    // The URL may be wrong, and a raised start would later delete the history in the right bucket.
+    return Agreement{
+        Agreement::Kind::kManifestIsShort,
+        "the manifest is missing, and the log's copy lacks the offsets below " +
+            std::to_string(local_start) +
+            "; check remote.storage.url, or delete those records if they were never uploaded"};
+  }
   if (copy.segments.empty() && manifest.segments.empty()) start = std::max(start, local_start);
   const Offset end = std::max(start, manifest.end);
   const std::string ends_at = "the manifest ends at offset " + std::to_string(end);

@@ -126,7 +126,6 @@ Result<bool> RemoteSync::sync() {
                                agreement.kind == Agreement::Kind::kManifestIsShort))
     return false;
   if (agreement.kind != Agreement::Kind::kAgrees) return diverged(agreement);
-  // Only a conditional write proves that there is no manifest, so the start waits for that.
   if (!stored_.version.empty()) ONCELOG_TRY(take(agreement.start));
   return state_.leader_epoch ? lead(*state_.leader_epoch, agreement.start) : false;
 }
@@ -238,8 +237,6 @@ Status RemoteSync::restart(LeaderEpoch epoch) {
     }
     ONCELOG_TRY(publish(std::move(claimed)));
   }
-  if (stored_.version.empty() && agreement.start > state_.copy->start)
-    return diverged({Agreement::Kind::kManifestIsOld, "the manifest and its copy are missing"});
   if (agreement.kind != Agreement::Kind::kAgrees) ONCELOG_TRY(replace_log());
   if (log_.offsets().high_watermark < stored_.manifest.end)
     ONCELOG_TRY(log_.set_high_watermark(stored_.manifest.end).status());
