@@ -102,6 +102,20 @@ TEST_F(RemoteReplica, ARestoreEndsUploadedTransactionsAsTheyWereDecided) {
   EXPECT_ERROR(ErrorCode::kFencedLeaderEpoch, leader_.log->sync_remote());
 }
 
+TEST_F(RemoteReplica, ALeadersCopyUndoesAMistakenRestore) {
+  upload_transactions();
+  ASSERT_OK(other_.log->restart_from_remote(2));
+  leader_.append_segments(1);
+  commit();
+
+  bucket_->write(kManifestKey,
+                 leader_.machine.disk().read_file("/data/orders-0/oncelog.manifest").value());
+  leader_.tier();
+
+  EXPECT_EQ(leader_.log->offsets().local_start, 7);
+  EXPECT_EQ(read_values(*leader_.log, 0), (Values{"1:a", "2:b", "5:5", "6:6"}));
+}
+
 TEST_F(RemoteReplica, ARestoredSingleNodeUploadsAfterARestart) {
   upload_transactions();
   TieredNode restored(bucket_);

@@ -13,11 +13,25 @@ namespace {
 constexpr const char* kBucketUrl = "remote.storage.url";
 constexpr const char* kBucketEndpoint = "remote.storage.endpoint";
 constexpr const char* kBucketRegion = "remote.storage.region";
+constexpr const char* kBucketCacheBytes = "remote.storage.cache.bytes";
 
 /// The first setting that makes `bucket` invalid when it is added to the earlier ones.
 const char* find_malformed_setting(const ObjectStoreSettings& bucket) {
   if (!make_object_store({bucket.url}).ok()) return kBucketUrl;
   return make_object_store({bucket.url, bucket.endpoint}).ok() ? kBucketRegion : kBucketEndpoint;
+}
+
+/// With a mistyped endpoint, the requests would go to Amazon.
+Status refuse_unknown_bucket_settings(const SettingsReader& settings) {
+  for (const auto& entry : settings.values()) {
+    const std::string& name = entry.first;
+    if (!name.starts_with("remote.storage.") || bucket_setting_types().contains(name) ||
+        name == kBucketCacheBytes || name == "remote.storage.enable")
+      continue;
+    return setting_error(name, text("unknown setting {}; expected {}, {}, {} or {}", name,
+                                    kBucketUrl, kBucketEndpoint, kBucketRegion, kBucketCacheBytes));
+  }
+  return {};
 }
 
 }  // namespace
@@ -29,7 +43,7 @@ std::vector<BoundSetting> bind_remote_settings(RemoteOptions& options) {
       {"remote.log.manager.copier.thread.pool.size", &options.copier_threads, {1}, kThreads},
       {"remote.log.manager.task.interval.ms", &options.interval_ms, {1}, kTimerMs},
       {"remote.log.reader.threads", &options.reader_threads, {1}, kThreads},
-      {"remote.storage.cache.bytes", &options.cache_bytes},
+      {kBucketCacheBytes, &options.cache_bytes},
   };
 }
 
@@ -62,6 +76,7 @@ Status apply_bucket_settings(RemoteOptions& options, SettingsReader& settings, b
     settings.warn({kRemoteSystemEnable, std::move(message)});
     return {};
   }
+  ONCELOG_TRY(refuse_unknown_bucket_settings(settings));
   // Checked also while it is unused, because DescribeConfigs must not show a credential in a URL.
   Result<std::shared_ptr<ObjectStore>> store = make_object_store(bucket);
   if (!store.ok()) return setting_error(find_malformed_setting(bucket), store.error().message);

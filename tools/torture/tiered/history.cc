@@ -53,8 +53,8 @@ Offset History::common_end(const History& other) const {
 }
 
 const Batch* History::last_of(ProducerId producer) const {
-  for (auto batch = batches_.rbegin(); batch != batches_.rend(); ++batch) {
-    if ((*batch)->header.producer_id == producer) return batch->get();
+  for (std::size_t i = batches_.size(); i-- > 0;) {
+    if (batches_[i]->header.producer_id == producer) return batches_[i].get();
   }
   return nullptr;
 }
@@ -101,8 +101,8 @@ void History::allow_deletion(Offset offset) {
 
 void History::allow_retention(const LogOptions& options, TimestampMs now_ms) {
   std::int64_t later_bytes = 0;
-  for (auto next = batches_.rbegin(); next != batches_.rend(); ++next) {
-    Batch& batch = **next;
+  for (std::size_t i = batches_.size(); i-- > 0;) {
+    Batch& batch = *batches_[i];
     // A timestamp in the future does not delay expiry.
     const TimestampMs age_ms = now_ms - std::min(batch.header.max_timestamp, batch.appended_ms);
     if ((options.retention_ms >= 0 && age_ms > options.retention_ms) ||

@@ -65,7 +65,8 @@ Status RemoteSync::check_not_fenced(LeaderEpoch epoch) const {
   return make_error(ErrorCode::kFencedLeaderEpoch,
                     "the manifest was written in leader epoch " +
                         std::to_string(stored_.manifest.writer_epoch) +
-                        ", but this log leads in epoch " + std::to_string(epoch))
+                        ", but this log leads in epoch " + std::to_string(epoch) +
+                        "; another leader, or a restore from the bucket, has taken over")
       .at(bucket_.url_of(kManifestObject));
 }
 
