@@ -2,13 +2,16 @@
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
 
+#include "oncelog/forwarding_io.h"
 #include "oncelog/partition_copy.h"
 #include "oncelog/recorded_loss.h"
 
@@ -72,6 +75,48 @@ TEST_F(DirectoryCopy, FailsIfValidBatchesFollowAnInvalidOne) {
   EXPECT_ERROR(ErrorCode::kDamaged, copy("/running"));
   machine_.kill();
   EXPECT_ERROR(ErrorCode::kDamaged, copy("/killed"));
+}
+
+/// Runs an action before the first segment is opened for the first time.
+class InterruptedReader final : public ForwardingIo {
+ public:
+  InterruptedReader(const std::shared_ptr<Io>& io, std::function<void()> action)
+      : ForwardingIo(io), files_(io->files(), std::move(action)) {}
+  FileSystem& files() override { return files_; }
+
+ private:
+  class Files final : public ForwardingFileSystem {
+   public:
+    Files(FileSystem& inner, std::function<void()> action)
+        : ForwardingFileSystem(inner), action_(std::move(action)) {}
+    Result<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) override {
+      if (path == kFirstSegment && action_) std::exchange(action_, nullptr)();
+      return ForwardingFileSystem::open(path, mode);
+    }
+
+   private:
+    std::function<void()> action_;
+  };
+  Files files_;
+};
+
+TEST_F(DirectoryCopy, HasTheRecordForWhichCompactionRemovedAnOlderOne) {
+  const auto append_segment = [this](std::string_view key) {
+    RecordBatchBuilder batch;
+    batch.add({.timestamp_ms = SimClock::kStartMs, .key = key, .value = "v"});
+    ASSERT_OK(log_->append(std::move(batch).finish()));
+    ASSERT_OK(log_->roll());
+    machine_.run_until_idle();
+  };
+  start_with_batches(0, {.segment_bytes = 100, .cleanup_delete = false, .cleanup_compact = true});
+  append_segment("a");
+  InterruptedReader reader(std::make_shared<SimIo>(disk_), [&] {
+    append_segment("b");
+    append_segment("a");
+    ASSERT_OK(log_->compact());
+  });
+
+  EXPECT_EQ(copy_partition_directory(reader, "/a/t-0", "/backup").value().log_end, 3);
 }
 
 TEST_F(DirectoryCopy, AnOldCopyUnderANewerHighWatermarkIsALoss) {

@@ -6,6 +6,7 @@
 
 #include "oncelog/recorded_loss.h"
 
+#include "index/sidecar.h"
 #include "storage/journal/journal_format.h"
 #include "storage/segment/file_names.h"
 #include "tools/torture/corruption/steps.h"
