@@ -169,7 +169,8 @@ def check_group(flags, paths, checks, scratch):
     source.parent.mkdir(parents=True, exist_ok=True)
     source.write_text(text)
     options = ["--quiet", f"--checks={checks}", "--warnings-as-errors=-*", "--header-filter=.*"]
-    command = ["clang-tidy", *options, source, "--", *flags]
+    # The install tests have no compile command, and borrow one that lacks this folder.
+    command = ["clang-tidy", *options, source, "--", *flags, f"-I{ROOT}/storage/s3/include"]
     done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
     # clang-tidy reports an invalid configuration only on stderr and continues with its defaults.
     if done.returncode != 0 or "Error parsing" in done.stderr:

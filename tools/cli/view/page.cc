@@ -258,7 +258,7 @@ std::string remote_section(const RemotePart& remote) {
       rows += text("<tr><td colspan=\"6\">{} more</td></tr>", segments.size() - kRemoteShownMax);
     }
   }
-  const std::string heading = element(
+  std::string heading = element(
       "h2", text("{} in the bucket, {}", count_text(segments.size(), "segment"), size_text(bytes)));
   if (segments.empty()) return heading;
   return heading + element("table",

@@ -51,12 +51,16 @@ class StuckDetector {
   std::int64_t idle_checks_ = 0;
 };
 
+double time_limit_of(const SeedsOptions& options) {
+  if (options.seconds > 0) return options.seconds;
+  return SeedSequence::kNoTimeLimit;
+}
+
 class Pool {
  public:
   explicit Pool(const SeedsOptions& options)
       : options_(options),
-        seeds_(options.first, options.last.value_or(UINT64_MAX),
-               options.seconds > 0 ? options.seconds : SeedSequence::kNoTimeLimit) {}
+        seeds_(options.first, options.last.value_or(UINT64_MAX), time_limit_of(options)) {}
 
   SeedsResult run() {
     std::vector<std::thread> threads;
