@@ -33,7 +33,7 @@ Result<std::optional<std::string>> load_partition_text(FileSystem& files, Recove
 
 void note_invalid_text(RecoveryPlan& plan, std::string_view name, Error error) {
   error.path.clear();
-  plan.small_file_faults.push_back({std::string(name), to_string(error)});
+  plan.small_file_faults.push_back({std::string(name), to_string(error), plan.report.notes.size()});
   plan.report.notes.push_back(std::string(name) + ": " + to_string(error));
 }
 

@@ -332,13 +332,9 @@ void Verifier::finish(const RecoveryPlan& plan) {
   finish_names(plan);
   for (const SmallFileFault& fault : plan.small_file_faults)
     add({fault.file, -1, kNoOffset, Severity::kError, fault.what});
-  for (const std::string& note : plan.report.notes) {
-    const auto reported = [&note](const SmallFileFault& fault) {
-      return note.starts_with(fault.file);
-    };
-    const auto& faults = plan.small_file_faults;
-    if (std::any_of(faults.begin(), faults.end(), reported)) continue;
-    add({"", -1, kNoOffset, Severity::kNote, note});
+  for (std::size_t note = 0; note < plan.report.notes.size(); ++note) {
+    if (std::ranges::count(plan.small_file_faults, note, &SmallFileFault::note) == 0)
+      add({"", -1, kNoOffset, Severity::kNote, plan.report.notes[note]});
   }
   const auto latest = plan.epochs_on_disk ? plan.epochs_on_disk->latest() : std::nullopt;
   if (latest && latest->start_offset > plan.log_end && plan.report.damage.empty()) {

@@ -63,6 +63,7 @@ struct TruncationPlan {
 struct SmallFileFault {
   std::string file;
   std::string what;
+  std::size_t note = 0;  ///< its index in `RecoveryReport::notes`
 };
 
 struct RecoveryPlan {

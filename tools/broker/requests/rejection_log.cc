@@ -19,9 +19,9 @@ void RejectionLog::report(std::int64_t now_ms, const RequestContext& client,
       text("{}-{}", partition.topic.substr(0, kNameBytesMax), partition.partition);
   const std::lock_guard lock(mutex_);
   if (!limit_.admit(now_ms, text("{} {}", where, name))) return;
-  const std::string message = text(
-      "{}: {} ({}client '{}'){}", where, reason, reason.ends_with(" " + name) ? "" : name + ", ",
-      client.client_id.substr(0, kNameBytesMax), limit_.take_suppressed_text("rejection"));
+  const std::string message =
+      text("{}: {} ({}, client '{}'){}", where, reason, name,
+           client.client_id.substr(0, kNameBytesMax), limit_.take_suppressed_text("rejection"));
   log_event(Level::kWarn, event, client.client_host, message);
 }
 

@@ -17,7 +17,6 @@ namespace {
 constexpr std::string_view kListenerPrefix = "listener.name.";
 constexpr std::size_t kTyposMax = 2;
 constexpr std::string_view kImageVariables = "the variables of a container image's start script";
-constexpr std::string_view kListenerLimits = "limits for single listeners";
 
 constexpr SecuritySetting applied_setting(std::string_view name, SettingScope scope,
                                           ConfigType type,
@@ -47,6 +46,21 @@ constexpr SecuritySetting refused_setting(std::string_view name, std::string_vie
                                           std::optional<std::string_view> default_value = {},
                                           ConfigType type = ConfigType::kString) {
   return {name, SettingScope::kMechanism, type, default_value, SettingSupport::kRefused, feature};
+}
+
+constexpr SecuritySetting always_refused_setting(
+    std::string_view name, std::string_view feature,
+    std::optional<std::string_view> default_value = {}) {
+  SecuritySetting setting = refused_setting(name, feature, default_value);
+  setting.support = SettingSupport::kAlwaysRefused;
+  return setting;
+}
+
+/// Without a prefix, it is an ordinary setting.
+constexpr SecuritySetting listener_limit(std::string_view name) {
+  SecuritySetting setting = ignored_setting(name, "limits for single listeners");
+  setting.needs_prefix = true;
+  return setting;
 }
 
 // The first match applies.
@@ -95,11 +109,11 @@ constexpr auto kSecuritySettings = std::to_array<SecuritySetting>({
     jvm_setting("ssl.keymanager.algorithm"),
     jvm_setting("ssl.secure.random.implementation"),
     jvm_setting("ssl.trustmanager.algorithm"),
-    refused_setting("client.quota.callback.class", "quotas"),
-    refused_setting("quota.consumer.default", "quotas", "9223372036854775807"),
-    refused_setting("quota.producer.default", "quotas", "9223372036854775807"),
-    refused_setting("delegation.token.master.key", "delegation tokens"),
-    refused_setting("delegation.token.secret.key", "delegation tokens"),
+    always_refused_setting("client.quota.callback.class", "quotas"),
+    always_refused_setting("quota.consumer.default", "quotas", "9223372036854775807"),
+    always_refused_setting("quota.producer.default", "quotas", "9223372036854775807"),
+    always_refused_setting("delegation.token.master.key", "delegation tokens"),
+    always_refused_setting("delegation.token.secret.key", "delegation tokens"),
     refused_setting("principal.builder.class", "custom principal builders",
                     "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder"),
     refused_setting("sasl.client.callback.handler.class", "custom callback handlers"),
@@ -121,9 +135,9 @@ constexpr auto kSecuritySettings = std::to_array<SecuritySetting>({
     ignored_setting("sasl.oauthbearer.", "OAuth"),
     ignored_setting("sasl.mechanism", "client settings in a broker's configuration"),
     ignored_setting("security.protocol", "client settings in a broker's configuration"),
-    ignored_setting("max.connections", kListenerLimits),
+    listener_limit("max.connections"),
     ignored_setting("max.connection.creation.rate", "connection quotas, apart from --connections"),
-    ignored_setting("num.network.threads", kListenerLimits),
+    listener_limit("num.network.threads"),
 });
 
 const SecuritySetting* find_security_setting(std::string_view name, SettingScope prefix) {
@@ -131,8 +145,7 @@ const SecuritySetting* find_security_setting(std::string_view name, SettingScope
     return setting.name.ends_with('.') ? name.starts_with(setting.name) : name == setting.name;
   });
   if (found == kSecuritySettings.end() || found->scope < prefix) return nullptr;
-  // Without a prefix, these limits are ordinary settings.
-  return prefix == SettingScope::kBroker && found->feature == kListenerLimits ? nullptr : found;
+  return prefix == SettingScope::kBroker && found->needs_prefix ? nullptr : found;
 }
 
 /// `rest` follows the name of the listener.

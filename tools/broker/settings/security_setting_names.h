@@ -17,10 +17,11 @@ enum class SettingScope : std::uint8_t { kBroker, kListener, kMechanism };
 
 enum class SettingSupport : std::uint8_t {
   kApplied,
-  kAddress,  ///< applied, and described by the code for listeners
-  kJvmOnly,  ///< has no counterpart in OpenSSL
-  kIgnored,  ///< only tunes `feature`, which another setting turns on
-  kRefused,  ///< turns `feature` on unless it is empty or has its default
+  kAddress,        ///< applied, and described by the code for listeners
+  kJvmOnly,        ///< has no counterpart in OpenSSL
+  kIgnored,        ///< only tunes `feature`, which another setting turns on
+  kRefused,        ///< turns `feature` on unless it is empty or has its default
+  kAlwaysRefused,  ///< the same, also for a single node without security
 };
 
 struct SecuritySetting {
@@ -29,7 +30,8 @@ struct SecuritySetting {
   ConfigType type = ConfigType::kString;
   std::optional<std::string_view> default_value = {};
   SettingSupport support = SettingSupport::kApplied;
-  std::string_view feature = {};
+  std::string_view feature = {};  ///< its name in messages, if it is unsupported
+  bool needs_prefix = false;
 };
 
 struct SecuritySettingName {

@@ -82,11 +82,6 @@ bool is_unsecured_single_node(const SettingsReader& settings, const ListenerLayo
          (authorizer == settings.values().end() || authorizer->second.empty());
 }
 
-bool is_always_refused(std::string_view feature) {
-  return feature == "Kerberos" || feature == "OAuth" || feature == "delegation tokens" ||
-         feature == "quotas";
-}
-
 std::string describe_unknown_name(const std::string& name, const std::string& similar) {
   std::string shown = printable_setting_name(name);
   const auto is_word_letter = [](char letter) {
@@ -112,9 +107,9 @@ Status refuse_unsupported(const SettingsReader& settings, const ListenerLayout& 
         ONCELOG_TRY(parse_mechanism_setting(name, element));
     }
     if (setting.feature.empty() || has_default_value(setting, value)) continue;
-    const bool turns_on = setting.support == SettingSupport::kRefused && value != kHiddenValue &&
-                          reaches_listener(*parsed, layout) &&
-                          (!is_unsecured || is_always_refused(setting.feature));
+    const bool is_refused = setting.support == SettingSupport::kAlwaysRefused ||
+                            (setting.support == SettingSupport::kRefused && !is_unsecured);
+    const bool turns_on = is_refused && value != kHiddenValue && reaches_listener(*parsed, layout);
     if (!turns_on && !is_explicit) continue;
     return setting_error(
         name, text("{} is set, but oncelog does not support {}; remove it", name, setting.feature),
