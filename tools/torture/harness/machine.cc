@@ -9,8 +9,11 @@
 
 namespace oncelog::torture {
 
+Machine::Machine(std::shared_ptr<SimDisk> disk, std::shared_ptr<SimClock> clock, WrapIo wrap)
+    : disk_(std::move(disk)), clock_(std::move(clock)), wrap_(std::move(wrap)) {}
+
 Machine::Machine(std::shared_ptr<SimDisk> disk, std::int64_t wall_ms, WrapIo wrap)
-    : disk_(std::move(disk)), clock_(std::make_shared<SimClock>(wall_ms)), wrap_(std::move(wrap)) {}
+    : Machine(std::move(disk), std::make_shared<SimClock>(wall_ms), std::move(wrap)) {}
 
 Machine::Machine(WrapIo wrap, bool journalled)
     : Machine(

@@ -1,5 +1,5 @@
 // A simulated machine: a disk, a clock, the running process and the faults injected into it.
-// Every workload on the simulator runs on one, except that of the cluster.
+// Every workload on the simulator runs on one, and a cluster has one for each broker.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +22,8 @@ using WrapIo = std::function<std::shared_ptr<Io>(std::shared_ptr<Io>)>;
 /// LIFETIME  must not be moved once a process has started.
 class Machine {
  public:
+  /// Several machines may share the clock.
+  Machine(std::shared_ptr<SimDisk> disk, std::shared_ptr<SimClock> clock, WrapIo wrap);
   Machine(std::shared_ptr<SimDisk> disk, std::int64_t wall_ms, WrapIo wrap);
   /// With an empty disk.
   explicit Machine(WrapIo wrap = nullptr, bool journalled = false);

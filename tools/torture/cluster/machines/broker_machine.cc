@@ -16,7 +16,7 @@ class BrokerMachine::End final : public ServerEnd, private MemoryConnection {
  public:
   End(BrokerMachine& machine, SimNetwork::Respond respond)
       : MemoryConnection(*machine.broker_, machine.choose_network_loop(), "10.0.0.1", "PLAINTEXT"),
-        machine_(machine),
+        owner_(machine),
         respond_(std::move(respond)) {}
   End(const End&) = delete;
   End& operator=(const End&) = delete;
@@ -29,20 +29,20 @@ class BrokerMachine::End final : public ServerEnd, private MemoryConnection {
  private:
   /// As with `sendfile`, a range of a file that was truncated meanwhile breaks the connection.
   void on_response(const Encoded& response) override {
-    if (machine_.io_->dead()) return;
+    if (owner_.process().dead()) return;
     // A range can leave the page cache between its fetch and its sendfile.
-    const std::uint64_t cold_reads = machine_.io_->cold_reads();
+    const std::uint64_t cold_reads = owner_.process().cold_reads();
     Result<std::vector<std::byte>> frame = flatten_frame(response);
-    machine_.allowed_cold_reads_ += machine_.io_->cold_reads() - cold_reads;
+    owner_.allowed_cold_reads_ += owner_.process().cold_reads() - cold_reads;
     respond_(frame.ok() ? std::move(frame).value() : std::vector<std::byte>());
   }
   void on_closed(const std::string& why) override {
-    if (machine_.is_serving() && !machine_.io_->dead())
-      machine_.context_.report(machine_.id(), "closed a connection: " + why);
+    if (owner_.is_serving() && !owner_.process().dead())
+      owner_.context_.report(owner_.id(), "closed a connection: " + why);
     respond_({});
   }
 
-  BrokerMachine& machine_;
+  BrokerMachine& owner_;
   const SimNetwork::Respond respond_;
 };
 
@@ -62,8 +62,10 @@ bool BrokerMachine::is_serving() const {
 
 void BrokerMachine::wipe() {
   ONCELOG_ASSERT(!is_running());
-  disk_ = std::make_shared<SimDisk>(random_.percent(50) ? MetadataMode::kStrict
-                                                        : MetadataMode::kJournalled);
+  const MetadataMode mode = random_.percent(50) ? MetadataMode::kStrict : MetadataMode::kJournalled;
+  machine_.emplace(std::make_shared<SimDisk>(mode), context_.clock, [this](std::shared_ptr<Io> io) {
+    return context_.wrap_io ? context_.wrap_io(id(), std::move(io)) : io;
+  });
 }
 
 void BrokerMachine::start_loops(BrokerOptions& options) {
@@ -89,13 +91,9 @@ void BrokerMachine::start(std::optional<std::uint64_t> crash_after, Crash how) {
   if (is_running()) return;
   ++starts_;
   context_.trace.line("broker {}: starts", id());
-  io_ = std::make_shared<SimIo>(disk_, SimOptions{random_.next(), context_.clock});
-  if (crash_after) crash_soon(*crash_after, how);
-  io_faults_ = std::make_shared<FaultPlan>();
-  std::shared_ptr<Io> io = std::make_shared<FaultIo>(io_, io_faults_);
   write_faults_ = std::make_shared<FaultPlan>();
-  io = std::make_shared<FaultIo>(std::move(io), write_faults_);
-  if (context_.wrap_io) io = context_.wrap_io(id(), std::move(io));
+  machine_->clear_faults();
+  machine_->start_process_now(random_.next(), write_faults_);
   const auto latency_ns = [this] {
     return static_cast<std::int64_t>(
         random_.below(static_cast<std::uint64_t>(disk_latency_us_) * 2000));
@@ -103,7 +101,8 @@ void BrokerMachine::start(std::optional<std::uint64_t> crash_after, Crash how) {
   const auto changed = [this](const std::string& path, bool is_removed) {
     if (file_listener_ && broker_ && !is_ending()) file_listener_(path, is_removed);
   };
-  timed_io_ = std::make_shared<TimedIo>(std::move(io), latency_ns, changed);
+  timed_io_ = std::make_shared<TimedIo>(machine_->io(), latency_ns, changed);
+  if (crash_after) crash_soon(*crash_after, how);
   BrokerOptions options = options_;
   options.io = timed_io_;
   start_loops(options);
@@ -113,7 +112,7 @@ void BrokerMachine::start(std::optional<std::uint64_t> crash_after, Crash how) {
     return finish_process();
   }
   broker_ = std::move(opened).value();
-  allowed_cold_reads_ = io_->cold_reads();
+  allowed_cold_reads_ = process().cold_reads();
   broker_->cluster()->when_serving([this] { listen(); });
   broker_->cluster()->when_failed([this](const Error& error) { exit_ = Status(error); });
 }
@@ -136,7 +135,7 @@ void BrokerMachine::stop() {
 void BrokerMachine::crash(Crash how) {
   if (has_suspended_job_) {
     pending_crash_ = how;
-    return io_->kill();
+    return process().kill();
   }
   context_.trace.line("broker {}: {}", id(), how == Crash::kKill ? "killed" : "loses power");
   if (loop_ != nullptr) end_process(how);
@@ -144,20 +143,20 @@ void BrokerMachine::crash(Crash how) {
   constexpr std::array kModes{PowerCut::kNoneKept, PowerCut::kNoneKept, PowerCut::kPrefix,
                               PowerCut::kSubset, PowerCut::kTorn};
   const PowerCut mode = kModes.at(random_.below(kModes.size()));
-  disk_->power_cut(mode, random_.next());
+  machine_->disk().power_cut(mode, random_.next());
 }
 
 void BrokerMachine::crash_soon(std::uint64_t operations, Crash how) {
-  if (!io_) return;
+  if (!timed_io_) return;
   pending_crash_ = how;
-  io_->crash_at(io_->operation_count() + operations);
+  machine_->stop_process_after(operations);
 }
 
 void BrokerMachine::fail_directory(const std::string& data_dir) {
   if (!is_running()) return;
   context_.trace.line("broker {}: {} fails", id(), data_dir);
   const Status added =
-      io_faults_->add({.on = FaultPoint::kChange, .file = data_dir + '*', .times = -1});
+      machine_->faults().add({.on = FaultPoint::kChange, .file = data_dir + '*', .times = -1});
   ONCELOG_ASSERT(added.ok());
 }
 
@@ -177,7 +176,7 @@ void BrokerMachine::set_disk_stalled(bool is_stalled) {
 }
 
 std::vector<std::string> BrokerMachine::files() const {
-  std::vector<std::string> paths = disk_->paths();
+  std::vector<std::string> paths = machine_->disk().paths();
   std::erase_if(paths, [](const std::string& path) { return path.ends_with('/'); });
   for (std::string& path : paths)
     path.insert(0, 1, '/');
@@ -205,7 +204,7 @@ void BrokerMachine::suspend_job(const std::function<void()>& meanwhile) {
 }
 
 void BrokerMachine::cancel_crash() {
-  if (io_) io_->crash_at(UINT64_MAX);
+  if (timed_io_) process().crash_at(UINT64_MAX);
 }
 
 void BrokerMachine::set_paused(bool paused) {
@@ -216,29 +215,28 @@ void BrokerMachine::set_paused(bool paused) {
 /// Closes the broker after it has stopped or failed, unless it crashes first.
 void BrokerMachine::finish_process() {
   Status outcome = exit_.value_or(Status());
-  if (broker_ && !io_->dead()) {
+  if (broker_ && !process().dead()) {
     context_.network.stop_listening(id(), true);
     const Status closed = broker_->close();
     if (outcome.ok()) outcome = closed;
   }
-  if (io_->dead()) return crash(pending_crash_);
+  if (process().dead()) return crash(pending_crash_);
   context_.trace.line("broker {}: exits", id());
   if (!outcome.ok()) context_.report(id(), "failed: " + to_string(outcome.error()));
   end_process(Crash::kKill);
 }
 
 void BrokerMachine::end_process(Crash how) {
-  io_->kill();
-  disk_->kill(random_.next());
+  process().kill();
+  machine_->disk().kill(random_.next());
   context_.network.stop_listening(id(), how == Crash::kKill);
   broker_.reset();
   // Tasks may own parts of the store, whose destruction posts further tasks.
   do {
     for (SimLoop& loop : loops_)
       loop.clear();
-  } while (io_->executor().run_pending() > 0 || loops_due_ns() != SimLoop::kNever);
+  } while (process().executor().run_pending() > 0 || loops_due_ns() != SimLoop::kNever);
   timed_io_.reset();
-  io_.reset();
   loop_ = nullptr;
   loops_.clear();
   exit_.reset();
@@ -248,7 +246,7 @@ void BrokerMachine::end_process(Crash how) {
 
 std::int64_t BrokerMachine::next_due_ns() const {
   if (!is_running() || is_paused_) return SimLoop::kNever;
-  if (io_->dead()) return 0;
+  if (process().dead()) return 0;
   return std::min(loops_due_ns(), timed_io_->next_due_ns());
 }
 
@@ -270,17 +268,18 @@ bool BrokerMachine::run_task() {
 }
 
 bool BrokerMachine::take_cold_reads() {
-  return is_running() && std::exchange(allowed_cold_reads_, io_->cold_reads()) != io_->cold_reads();
+  return is_running() &&
+         std::exchange(allowed_cold_reads_, process().cold_reads()) != process().cold_reads();
 }
 
 bool BrokerMachine::step() {
-  if (random_.below(200) == 0) io_->drop_caches();
+  if (random_.below(200) == 0) process().drop_caches();
   const std::int64_t now_ns = context_.clock->monotonic_ns();
   const bool store_is_due = timed_io_->next_due_ns() <= now_ns;
   const bool polls = store_is_due && (loops_due_ns() > now_ns || random_.percent(30));
   // The process may have crashed while it received a request.
-  const bool changed = polls && !io_->dead() && timed_io_->poll(broker_->store());
-  if (polls || (!io_->dead() && run_task())) allowed_cold_reads_ = io_->cold_reads();
+  const bool changed = polls && !process().dead() && timed_io_->poll(broker_->store());
+  if (polls || (!process().dead() && run_task())) allowed_cold_reads_ = process().cold_reads();
   if (!is_ending() || has_suspended_job_) return changed;
   finish_process();
   return false;

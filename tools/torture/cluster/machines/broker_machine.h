@@ -1,4 +1,4 @@
-// A simulated machine with a disk, on which one broker process runs at a time.
+// Runs one broker process at a time on a simulated machine.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +17,7 @@
 #include "tools/torture/cluster/machines/sim_loop.h"
 #include "tools/torture/cluster/machines/sim_network.h"
 #include "tools/torture/cluster/machines/timed_io.h"
+#include "tools/torture/harness/machine.h"
 
 namespace oncelog::tools::broker::simulation {
 
@@ -48,7 +49,7 @@ class BrokerMachine {
   NodeId id() const { return options_.node_id; }
   /// For the next start.
   BrokerOptions& options() { return options_; }
-  SimDisk& disk() { return *disk_; }
+  SimDisk& disk() { return machine_->disk(); }
   /// Null unless a process is running.
   Broker* broker() const { return broker_.get(); }
   bool is_running() const { return broker_ != nullptr; }
@@ -95,7 +96,7 @@ class BrokerMachine {
   /// REQUIRES: `can_suspend_job`.
   void suspend_job(const std::function<void()>& meanwhile);
   /// Whether the process has crashed or exited, and waits for the suspended job to return.
-  bool is_ending() const { return io_->dead() || exit_.has_value(); }
+  bool is_ending() const { return machine_->is_process_dead() || exit_.has_value(); }
 
   /// The monotonic time at which `step` has work, or SimLoop::kNever.
   std::int64_t next_due_ns() const;
@@ -107,6 +108,7 @@ class BrokerMachine {
  private:
   class End;
 
+  SimIo& process() const { return machine_->process(); }
   void listen();
   void start_loops(BrokerOptions& options);
   SimLoop& choose_network_loop();
@@ -118,7 +120,7 @@ class BrokerMachine {
   const MachineContext& context_;
   BrokerOptions options_;
   sim::Random random_;
-  std::shared_ptr<SimDisk> disk_;
+  std::optional<torture::Machine> machine_;  // replaced with its disk
   std::int64_t disk_latency_us_ = kDiskLatencyUs;
   std::uint64_t starts_ = 0;
   TimedIo::FileListener file_listener_;
@@ -126,8 +128,6 @@ class BrokerMachine {
   std::deque<SimLoop> loops_;  // the main loop is first
   SimLoop* loop_ = nullptr;
   std::uint64_t allowed_cold_reads_ = 0;
-  std::shared_ptr<SimIo> io_;
-  std::shared_ptr<FaultPlan> io_faults_;
   std::shared_ptr<FaultPlan> write_faults_;
   std::shared_ptr<TimedIo> timed_io_;
   std::unique_ptr<Broker> broker_;
