@@ -97,7 +97,7 @@ Names read_only_functions() {
     read_offset_index_file read_time_index_file read_txn_index_file read_snapshot_file
     read_transaction_log list_recorded_losses with_journal_cache SegmentRepair::open
 
-    Log::load_remote list_remote_logs verify_remote_log read_manifest_copy
+    Log::load_remote list_remote_logs read_remote_manifest verify_remote_log read_manifest_copy
 
     apply_config validate visible_records decode_internal_record relabel_batch to_string
     parse_partition_name exceeds_decode_limit LatencyHistogram::bucket_end_ns)");

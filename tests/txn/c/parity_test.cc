@@ -33,7 +33,7 @@ std::vector<Omission> omissions() {
       {{"Log::file_end", "Log::try_fetch"}, "oncelog_log_fetch_async serves both purposes"},
       {{"inspect.h", "internal_topics.h", "partition_files.h", "transaction_log.h",
         "find_partition", "verify_meta_properties", "VerifyOptions::on_progress", "relabel_batch",
-        "verify_remote_log", "read_manifest_copy"},
+        "verify_remote_log", "read_remote_manifest", "read_manifest_copy"},
        "these exist for the commands of the oncelog program; C reads with a read-only store"},
       {{"segment_repair.h"}, "this exists for the broker; C can copy a whole replica instead"},
       {{"Store::metrics"}, "oncelog_store_metrics returns the Prometheus text instead"},

@@ -13,11 +13,23 @@ class RemoteUpload : public ::testing::Test {
     ONCELOG_TRY(apply_config(options, config));
     return node_.log->set_options(options);
   }
-  RemoteManifest stored() { return list_remote_logs(*bucket_).value().at(0).manifest.value(); }
+  RemoteManifest stored() {
+    return read_remote_manifest(*bucket_, {node_.log->name(), node_.log->topic_id()}).value();
+  }
 
   std::shared_ptr<SimBucket> bucket_ = std::make_shared<SimBucket>(2);
   TieredNode node_{bucket_};
 };
+
+TEST_F(RemoteUpload, AManifestIsNotFoundBeforeTheFirstSync) {
+  const RemoteLogId id{node_.log->name(), node_.log->topic_id()};
+  const Result<RemoteManifest> before = read_remote_manifest(*bucket_, id);
+  ASSERT_FALSE(before.ok());
+  EXPECT_EQ(before.error().code, ErrorCode::kNotFound);
+
+  ASSERT_OK(node_.log->sync_remote());
+  EXPECT_EQ(stored(), list_remote_logs(*bucket_).value().at(0).manifest.value());
+}
 
 TEST_F(RemoteUpload, AnObjectIsTheSegmentFile) {
   node_.append_segments(1);

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "storage/base/assert.h"
 #include "tools/broker/net/ask.h"
@@ -20,34 +19,6 @@ namespace {
 
 constexpr const char* kManifestPool = "<manifest>";
 
-/// A bucket whose listings have only the objects of one log.
-class SingleLogBucket final : public ObjectStore {
- public:
-  SingleLogBucket(ObjectStore& bucket, const Log& log)
-      : bucket_(bucket), prefix_(text("{}/{}/", to_string(log.name()), log.topic_id())) {}
-
-  Status put(const std::string& key, const ObjectSource& source, const PutCondition& condition,
-             const std::stop_token& stop) override {
-    return bucket_.put(key, source, condition, stop);
-  }
-  Result<std::string> get(const std::string& key, const ObjectRange& range, const ObjectSink& sink,
-                          const std::stop_token& stop) override {
-    return bucket_.get(key, range, sink, stop);
-  }
-  Result<ObjectList> list(const std::string& /*prefix*/, const std::string& start_after,
-                          const std::stop_token& stop) override {
-    return bucket_.list(prefix_, start_after, stop);
-  }
-  Status remove(const std::string& key, const std::stop_token& stop) override {
-    return bucket_.remove(key, stop);
-  }
-  std::string location() const override { return bucket_.location(); }
-
- private:
-  ObjectStore& bucket_;
-  const std::string prefix_;
-};
-
 /// An empty one if there is none. `Log::restart_from_remote` decides whether it was lost.
 Result<RemoteManifest> read_bucket_manifest(ObjectStore* bucket, const Log& log,
                                             const std::stop_token& stop) {
@@ -56,12 +27,10 @@ Result<RemoteManifest> read_bucket_manifest(ObjectStore* bucket, const Log& log,
                       "the log is tiered, but the broker has no bucket; set "
                       "remote.log.storage.system.enable=true and remote.storage.url");
   }
-  SingleLogBucket own(*bucket, log);
-  ONCELOG_TRY_ASSIGN(std::vector<RemoteLog> logs, list_remote_logs(own, stop));
-  if (logs.empty()) return RemoteManifest();
-  Result<RemoteManifest>& manifest = logs.front().manifest;
+  Result<RemoteManifest> manifest =
+      read_remote_manifest(*bucket, {log.name(), log.topic_id()}, stop);
   if (!manifest.ok() && manifest.error().code == ErrorCode::kNotFound) return RemoteManifest();
-  return std::move(manifest);
+  return manifest;
 }
 
 /// Returns the text of the event; empty if nothing had to be kept.

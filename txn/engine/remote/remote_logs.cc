@@ -26,13 +26,6 @@ std::optional<RemoteLogId> log_of_key(const std::string& key) {
   return RemoteLogId{name->partition, std::move(topic_id)};
 }
 
-Result<RemoteManifest> read_listed_manifest(const Bucket& bucket) {
-  ONCELOG_TRY_ASSIGN(StoredManifest stored, bucket.read_manifest());
-  if (!stored.version.empty()) return std::move(stored.manifest);
-  return make_error(ErrorCode::kNotFound, "the log has objects, but no manifest")
-      .at(bucket.url_of(kManifestObject));
-}
-
 /// Adds one fault for each wrong object. `on_read` gets the size of each block.
 Status verify_remote_segment(const Bucket& bucket, const RemoteSegment& segment,
                              const std::function<void(std::int64_t)>& on_read,
@@ -55,8 +48,17 @@ Status verify_remote_segment(const Bucket& bucket, const RemoteSegment& segment,
 
 }  // namespace
 
-Result<std::vector<RemoteLog>> list_remote_logs(ObjectStore& store, const std::stop_token& stop) {
+Result<RemoteManifest> read_remote_manifest(ObjectStore& store, const RemoteLogId& log,
+                                            const std::stop_token& stop) {
   RemoteCounters counters;
+  const Bucket bucket(store, counters, log, stop);
+  ONCELOG_TRY_ASSIGN(StoredManifest stored, bucket.read_manifest());
+  if (!stored.version.empty()) return std::move(stored.manifest);
+  return make_error(ErrorCode::kNotFound, "the log has no manifest")
+      .at(bucket.url_of(kManifestObject));
+}
+
+Result<std::vector<RemoteLog>> list_remote_logs(ObjectStore& store, const std::stop_token& stop) {
   std::vector<RemoteLog> logs;
   for (std::string last;;) {
     const Result<ObjectList> page = store.list({}, last, stop);
@@ -68,7 +70,7 @@ Result<std::vector<RemoteLog>> list_remote_logs(ObjectStore& store, const std::s
       // The tilde sorts after every name, so the log's other objects are skipped.
       last = id ? std::max(entry.key, to_string(id->name) + '/' + id->topic_id + "/~") : entry.key;
       if (!id || (!logs.empty() && logs.back().id == *id)) continue;
-      Result<RemoteManifest> manifest = read_listed_manifest(Bucket(store, counters, *id, stop));
+      Result<RemoteManifest> manifest = read_remote_manifest(store, *id, stop);
       if (!manifest.ok() && manifest.error().code != ErrorCode::kNotFound &&
           manifest.error().code != ErrorCode::kRemoteCorrupt)
         return manifest.error();

@@ -99,6 +99,15 @@ using RemoteProgress = std::function<void(std::int64_t done, std::int64_t total)
 Result<std::vector<RemoteLog>> list_remote_logs(ObjectStore& store,
                                                 const std::stop_token& stop = {});
 
+/// The manifest of one log in a bucket.
+///
+/// Errors:
+/// - kNotFound: there is none.
+/// - kRemoteCorrupt: it is invalid, or belongs to another log.
+/// - kRemoteUnavailable: a request failed.
+Result<RemoteManifest> read_remote_manifest(ObjectStore& store, const RemoteLogId& log,
+                                            const std::stop_token& stop = {});
+
 /// Downloads and checks every object that `manifest` lists. Returns a kRemoteCorrupt error for each
 /// one that is missing or wrong, unless it has expired meanwhile. Progress is in bytes.
 ///
