@@ -13,6 +13,7 @@
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/settings/broker_settings.h"
 #include "tools/broker/settings/other_voters.h"
+#include "tools/broker/settings/remote_settings.h"
 #include "tools/broker/settings/security_setting_names.h"
 #include "tools/broker/settings/settings_reader.h"
 #include "tools/broker/topics/topic_config.h"
@@ -164,7 +165,9 @@ void GivenSettings::skip_unsupported() {
   const bool in_cluster = broker::selects_cluster(values_);
   std::erase_if(file_.values, [&](const auto& entry) {
     const std::string& name = entry.first;
-    if (broker::is_broker_setting(name, in_cluster) || broker::is_security_name(name)) return false;
+    if (broker::is_broker_setting(name, in_cluster) || broker::is_security_name(name) ||
+        broker::is_meant_for_bucket(name, values_))
+      return false;
     warn("setting_ignored", name, describe_unsupported_entry(name, entry.second));
     values_.erase(name);
     return true;

@@ -21,19 +21,6 @@ const char* find_malformed_setting(const ObjectStoreSettings& bucket) {
   return make_object_store({bucket.url, bucket.endpoint}).ok() ? kBucketRegion : kBucketEndpoint;
 }
 
-/// With a mistyped endpoint, the requests would go to Amazon.
-Status refuse_unknown_bucket_settings(const SettingsReader& settings) {
-  for (const auto& entry : settings.values()) {
-    const std::string& name = entry.first;
-    if (!name.starts_with("remote.storage.") || bucket_setting_types().contains(name) ||
-        name == kBucketCacheBytes || name == "remote.storage.enable")
-      continue;
-    return setting_error(name, text("unknown setting {}; expected {}, {}, {} or {}", name,
-                                    kBucketUrl, kBucketEndpoint, kBucketRegion, kBucketCacheBytes));
-  }
-  return {};
-}
-
 }  // namespace
 
 std::vector<BoundSetting> bind_remote_settings(RemoteOptions& options) {
@@ -52,6 +39,12 @@ std::map<std::string, ConfigType> bucket_setting_types() {
           {kBucketUrl, ConfigType::kString},
           {kBucketEndpoint, ConfigType::kString},
           {kBucketRegion, ConfigType::kString}};
+}
+
+bool is_meant_for_bucket(const std::string& name,
+                         const std::map<std::string, std::string>& settings) {
+  return settings.contains(kBucketUrl) && name.starts_with("remote.storage.") &&
+         name != "remote.storage.enable";  // a topic's setting
 }
 
 Status apply_bucket_settings(RemoteOptions& options, SettingsReader& settings, bool in_cluster) {
@@ -76,7 +69,6 @@ Status apply_bucket_settings(RemoteOptions& options, SettingsReader& settings, b
     settings.warn({kRemoteSystemEnable, std::move(message)});
     return {};
   }
-  ONCELOG_TRY(refuse_unknown_bucket_settings(settings));
   // Checked also while it is unused, because DescribeConfigs must not show a credential in a URL.
   Result<std::shared_ptr<ObjectStore>> store = make_object_store(bucket);
   if (!store.ok()) return setting_error(find_malformed_setting(bucket), store.error().message);

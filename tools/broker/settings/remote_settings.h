@@ -19,6 +19,10 @@ inline constexpr const char* kRemoteSystemEnable = "remote.log.storage.system.en
 std::vector<BoundSetting> bind_remote_settings(RemoteOptions& options);
 /// The others, which choose the bucket.
 std::map<std::string, ConfigType> bucket_setting_types();
+/// Whether `settings` have a bucket, and the name looks like one of its settings. It must not be
+/// dropped as unsupported: without its endpoint, the requests would go to Amazon.
+bool is_meant_for_bucket(const std::string& name,
+                         const std::map<std::string, std::string>& settings);
 
 /// Sets `options.store` if the settings enable tiered storage. Does not contact the bucket. Errors,
 /// as from `setting_error`:

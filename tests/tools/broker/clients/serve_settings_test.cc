@@ -180,6 +180,15 @@ TEST_F(ServeSettings, AreNotReportedAsMissingAfterTheCheckHasRefusedThem) {
   }
 }
 
+TEST_F(ServeSettings, RefuseAMistypedNameOfTheBucket) {
+  const std::string typo = "remote.storage.endpont=http://127.0.0.1:9000\n";
+  const std::string report =
+      attempt(typo + "remote.storage.url=file:///b\n", "--check-config", "new");
+  EXPECT_THAT(report, HasSubstr("line 1"));
+  EXPECT_THAT(report, HasSubstr("unsupported broker setting remote.storage.endpont"));
+  EXPECT_THAT(attempt(typo, "--check-config", "new", 0), HasSubstr("remote.storage.endpont"));
+}
+
 TEST(ServeProcess, ListensOnEveryAddressOfItsNameAndStopsOnHangup) {
   std::signal(SIGHUP, SIG_DFL);
   RunningBroker broker("--listen localhost");
