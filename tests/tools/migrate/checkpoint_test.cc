@@ -101,6 +101,18 @@ TEST_F(CheckpointCommand, NamesAPartitionThatOnlyTheTopicsFileLists) {
   EXPECT_NE(done.errors.find("left out t-1"), std::string::npos) << done.errors;
 }
 
+TEST_F(CheckpointCommand, MarksOnlyThePartitionThatLostRecords) {
+  append(0, testing::make_batch({}));
+  std::filesystem::copy(at("data/t-0"), at("data/t-1"));
+  std::ofstream(at("data/recovery-point-offset-checkpoint")) << "0\n2\nt 0 1\nt 1 5\n";
+
+  const nlohmann::json result = nlohmann::json::parse(run("checkpoint @data @copy --json", 1).out);
+
+  EXPECT_EQ(result["ok"], false);
+  EXPECT_EQ(result["partitions"].at(0)["ok"], true);
+  EXPECT_EQ(result["partitions"].at(1)["ok"], false);
+}
+
 TEST_F(CheckpointCommand, ExpectsOnlyTheReplicasThatKafkaAssignedToTheDirectory) {
   test::copy_broker_directory(at("data"));
   std::filesystem::remove_all(at("data/payments-0"));

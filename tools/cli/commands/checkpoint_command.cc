@@ -1,6 +1,7 @@
 // `oncelog checkpoint`: copies a partition or data directory, which may be in use.
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -31,6 +32,22 @@ struct CheckpointArguments {
   std::string destination;
   bool hard_links = false;
   bool json = false;
+};
+
+std::string directory_name(const std::string& path) {
+  return path.substr(path.rfind('/') + 1);
+}
+
+/// The records and files that the source lacks.
+struct SourceLosses {
+  std::set<std::string> partitions;  ///< the names of their directories
+  bool in_journal = false;           ///< may affect any partition
+  bool in_metadata = false;
+
+  bool any() const { return !partitions.empty() || in_journal || in_metadata; }
+  bool affect(const PartitionCopy& copy) const {
+    return in_journal || partitions.contains(directory_name(copy.path));
+  }
 };
 
 Status print_source_notes(FileSystem& files, const PartitionListing& listing) {
@@ -74,7 +91,7 @@ bool report_recorded_losses(FileSystem& files, const std::string& path) {
 /// `serve` finishes an interrupted topic deletion at startup, which would delete the restored copy.
 Status require_no_pending_deletion(FileSystem& files, const std::string& partition,
                                    const std::string& destination) {
-  const auto name = parse_partition_name(partition.substr(partition.rfind('/') + 1));
+  const auto name = parse_partition_name(directory_name(partition));
   // If the catalog is unreadable, `serve` does not start.
   const Result<TopicCatalog> catalog = read_topic_catalog(files, destination);
   if (!name || !catalog.ok()) return {};
@@ -109,7 +126,8 @@ Status copy_security_file(FileSystem& files, const std::string& data_dir,
 }
 
 Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listing,
-                                          const CheckpointArguments& arguments, bool& has_loss) {
+                                          const CheckpointArguments& arguments,
+                                          SourceLosses& losses) {
   ONCELOG_TRY(print_source_notes(io.files(), listing));
   const std::shared_ptr<FileSystem> source_files = with_journal_cache(io.files());
   const CopyOptions options{arguments.hard_links, source_files.get()};
@@ -121,10 +139,11 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
                               "or add a replica with kafka-reassign-partitions.sh"));
   const Progress progress(text("copying {}", arguments.directory));
   for (const std::string& path : listing.partitions) {
-    if (report_source_loss(*source_files, path)) has_loss = true;
-    if (report_recorded_losses(io.files(), path)) has_loss = true;
+    const bool is_damaged = report_source_loss(*source_files, path);
+    if (report_recorded_losses(io.files(), path) || is_damaged)
+      losses.partitions.insert(directory_name(path));
   }
-  if (report_recorded_losses(io.files(), listing.data_dir)) has_loss = true;
+  losses.in_journal = report_recorded_losses(io.files(), listing.data_dir);
   if (!listing.is_data_dir) {
     const std::string& path = listing.partitions.front();
     ONCELOG_TRY(require_no_pending_deletion(io.files(), path, destination));
@@ -135,12 +154,12 @@ Result<DataDirectoryCopy> make_checkpoint(Io& io, const PartitionListing& listin
   if (!expected.status.ok()) {
     const Error& error = expected.status.error();
     print_error(text("cannot check the source for missing partitions: {}", to_string(error)));
-    if (exit_code_of(error) == kExitDamaged) has_loss = true;
+    losses.in_metadata = exit_code_of(error) == kExitDamaged;
   }
   ONCELOG_TRY_ASSIGN(
       DataDirectoryCopy copy,
       back_up_data_directory(io, listing.data_dir, destination, options, expected.partitions));
-  ONCELOG_TRY(copy_security_file(io.files(), listing.data_dir, destination, has_loss));
+  ONCELOG_TRY(copy_security_file(io.files(), listing.data_dir, destination, losses.in_metadata));
   // The copy has the broker's identity, so it can take the original's place.
   if (is_member_directory(io.files(), listing.data_dir))
     ONCELOG_TRY(mark_member_directory(io.files(), destination));
@@ -202,9 +221,11 @@ void warn_of_remote_parts(FileSystem& files, const DataDirectoryCopy& result) {
       "retention of either would delete the history of both");
 }
 
-Json checkpoint_json(const DataDirectoryCopy& result, bool is_data_dir, bool has_loss, bool ok) {
+Json checkpoint_json(const DataDirectoryCopy& result, bool is_data_dir, const SourceLosses& losses,
+                     bool ok) {
   Json partitions = Json::array();
   for (const PartitionCopy& copy : result.partitions) {
+    const bool has_loss = is_data_dir ? losses.affect(copy) : losses.any();
     partitions.push(Json::object(
         {{"ok", !has_loss && !copy.corruption},
          {"directory", copy.path},
@@ -233,8 +254,8 @@ int run(const CheckpointArguments& arguments) {
         std::ranges::count(listing->journal_guards, path) == 0)
       print_error(text("{}: not copied: {}", path, reason));
   }
-  bool has_loss = false;
-  const auto result = make_checkpoint(**io, *listing, arguments, has_loss);
+  SourceLosses losses;
+  const auto result = make_checkpoint(**io, *listing, arguments, losses);
   if (!result.ok()) return fail(result.error());
   warn_of_remote_parts((*io)->files(), *result);
   for (const PartitionCopy& copy : result->partitions) {
@@ -242,10 +263,10 @@ int run(const CheckpointArguments& arguments) {
     print_line("{}: copied {}, log end offset {}", copy.path, count_text(copy.segments, "segment"),
                copy.log_end);
   }
-  const int code = report_faults((*io)->files(), *result, listing->data_dir, has_loss);
+  const int code = report_faults((*io)->files(), *result, listing->data_dir, losses.any());
   if (arguments.json) {
-    print_line(
-        "{}", to_text(checkpoint_json(*result, listing->is_data_dir, has_loss, code == kExitFine)));
+    print_line("{}",
+               to_text(checkpoint_json(*result, listing->is_data_dir, losses, code == kExitFine)));
   }
   return code;
 }
