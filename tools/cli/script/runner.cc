@@ -81,7 +81,7 @@ Result<Json> Runner::run_step(Step step) {
 Result<Json> Runner::run_where_it_belongs(const Step& step) {
   switch (find_operation(step.op)->place) {
     case Place::kRunner:
-      return run_beside_engine(step);
+      return run_without_engine(step);
     case Place::kStore:
       return run_on_store(step);
     case Place::kLog:
@@ -106,7 +106,7 @@ void Runner::check(const Step& step, const Json& expect, const Json& result) {
   print_line(errors_, line);
 }
 
-Result<Json> Runner::run_beside_engine(const Step& step) {
+Result<Json> Runner::run_without_engine(const Step& step) {
   const Json& fields = step.fields;
   if (step.op == "clock" || step.op == "advance") {
     const std::int64_t from_ms = step.op == "advance" ? clock_ms_ : 0;

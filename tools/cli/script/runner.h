@@ -27,7 +27,7 @@ class Runner {
  private:
   /// An error means that the script cannot be run.
   Result<Json> run_step(Step step);
-  Result<Json> run_beside_engine(const Step& step);
+  Result<Json> run_without_engine(const Step& step);
   Result<Json> run_where_it_belongs(const Step& step);
   Result<Json> run_on_store(const Step& step);
   Result<Json> run_on_log(const Step& step);

@@ -64,28 +64,28 @@ std::pair<BatchId, std::vector<std::byte>> Ledger::new_batch(const std::string& 
   return {id, {batch.bytes().begin(), batch.bytes().end()}};
 }
 
-void Ledger::observe(const TopicPartition& name, const RecordBatchView& batch, NodeId witness,
+void Ledger::observe(const TopicPartition& name, const RecordBatchView& batch, NodeId replica,
                      Invariant guarantee) {
   const BatchHeader& header = batch.header();
   const std::map<Offset, Entry>& entries = partitions_[name].entries;
   auto known = entries.upper_bound(header.last_offset());
   if (known == entries.begin() || (--known)->second.header.last_offset() < header.base_offset) {
     add(name, batch);
-    if (is_compacted(name)) observe_records(name, batch, witness);
+    if (is_compacted(name)) observe_records(name, batch, replica);
     return;
   }
   const BatchHeader& before = known->second.header;
   const bool is_rewritten =
       before != header && is_compacted(name) && has_same_origin(before, header);
   run_.check(guarantee, before == header || is_rewritten, [&] {
-    return text("broker {} exposes batch {} of {}, where {} was exposed before", witness,
+    return text("broker {} exposes batch {} of {}, where {} was exposed before", replica,
                 batch_text(header), to_string(name), batch_text(before));
   });
-  if (is_rewritten) observe_records(name, batch, witness);
+  if (is_rewritten) observe_records(name, batch, replica);
 }
 
 void Ledger::observe_records(const TopicPartition& name, const RecordBatchView& batch,
-                             NodeId witness) {
+                             NodeId replica) {
   const Result<Records> read = read_records(batch);
   if (batch.header().is_control() || !read.ok()) return;
   for (const RecordView& view : read->records) {
@@ -93,7 +93,7 @@ void Ledger::observe_records(const TopicPartition& name, const RecordBatchView& 
                         text_of(view.value)};
     const Record& known = partitions_[name].records.emplace(view.offset, record).first->second;
     run_.check(Invariant::kValueChanged, known == record, [&] {
-      return text("broker {} exposes another record at {} of {} than was exposed before", witness,
+      return text("broker {} exposes another record at {} of {} than was exposed before", replica,
                   view.offset, to_string(name));
     });
   }

@@ -59,8 +59,8 @@ class Ledger {
   /// events topic, timestamps are hours old and advance by a second per millisecond.
   std::pair<BatchId, std::vector<std::byte>> new_batch(const std::string& topic,
                                                        const RecordBatchOptions& options);
-  /// Adds a batch that `witness` has exposed, or compares it with the one at its offsets.
-  void observe(const TopicPartition& name, const RecordBatchView& batch, NodeId witness,
+  /// Adds a batch that `replica` has exposed, or compares it with the one at its offsets.
+  void observe(const TopicPartition& name, const RecordBatchView& batch, NodeId replica,
                Invariant guarantee);
   void acknowledge(const TopicPartition& name, BatchId id, Offset offset);
   void allow_deletion(const TopicPartition& name, Offset offset);
@@ -83,7 +83,7 @@ class Ledger {
 
  private:
   void add(const TopicPartition& name, const RecordBatchView& batch);
-  void observe_records(const TopicPartition& name, const RecordBatchView& batch, NodeId witness);
+  void observe_records(const TopicPartition& name, const RecordBatchView& batch, NodeId replica);
 
   RunContext& run_;
   std::map<TopicPartition, PartitionLedger> partitions_;

@@ -35,7 +35,7 @@ struct TortureSelfTestArguments {
 };
 
 /// Executes the program with planted faults. Returns only if that fails.
-int run_beside(const TortureSelfTestArguments& options) {
+int run_mutants_program(const TortureSelfTestArguments& options) {
   const std::string program = program_beside(kMutantsProgram);
   std::vector<std::string> words{program,
                                  "torture",
@@ -164,7 +164,8 @@ void add_torture_self_test(Command& torture) {
             "write the history that detects --fault to this file as JSON lines")
       .flag("--json", options->json, "print the table as a JSON object")
       .action([options] {
-        return torture::engine_switch() == nullptr ? run_beside(*options) : run_here(*options);
+        return torture::engine_switch() == nullptr ? run_mutants_program(*options)
+                                                   : run_here(*options);
       });
 }
 

@@ -1,4 +1,4 @@
-// File operations of the table's small programs, one call each and nothing in between.
+// The file operations of the cases in table_cases.cc. They add no implicit syncs.
 #pragma once
 
 #include <cstddef>

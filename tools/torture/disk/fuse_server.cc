@@ -47,7 +47,7 @@ fuse_ino_t inode_of(std::string_view name) {
   return parsed.ec == std::errc() ? kFirstStateInode + number : 0;
 }
 
-/// False for an inode that is none of ours.
+/// False for an inode that this server does not have.
 bool fill(fuse_req_t request, fuse_ino_t inode, struct stat& into) {
   into = {};
   into.st_ino = inode;
@@ -142,7 +142,7 @@ fuse_lowlevel_ops operations() {
   return ops;
 }
 
-void answer_kernel(fuse_session* session) {
+void serve_requests(fuse_session* session) {
   fuse_loop_config* const config = fuse_loop_cfg_create();
   fuse_loop_cfg_set_clone_fd(config, 1);
   fuse_loop_cfg_set_max_threads(config, kThreads);
@@ -164,7 +164,7 @@ Result<std::future<void>> serve_fuse(UniqueFd connection, ServedDisks& disks) {
   const std::string name = "/dev/fd/" + std::to_string(connection.release());
   if (fuse_session_mount(session, name.c_str()) != 0)
     return make_error(ErrorCode::kIo, "libfuse rejected the connection");
-  std::packaged_task<void()> answering([session] { answer_kernel(session); });
+  std::packaged_task<void()> answering([session] { serve_requests(session); });
   std::future<void> ended = answering.get_future();
   std::thread(std::move(answering)).detach();
   return ended;

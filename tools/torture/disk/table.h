@@ -1,4 +1,4 @@
-// Measures what a file system keeps of small programs after a power loss.
+// Measures what a file system keeps of short sequences of file operations after a power loss.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ struct TableCell {
   }
 };
 
-/// Each program on a disk of its own, 20 crash states each.
+/// Runs each case on a disk of its own, and checks 20 of its crash states.
 Status measure_table(TestBed& bed, FileSystemKind kind,
                      const std::function<void(const TableCell&)>& sink);
 

@@ -35,7 +35,7 @@ SentCopy* Stream::find(BatchNumber batch) {
 
 Clients::Clients(const Swarm& swarm) : swarm_(swarm) {
   const auto add = [&](ProducerId id, bool transactional) {
-    Producer producer;
+    ClientProducer producer;
     producer.id = id;
     producer.transactional = transactional;
     producer.streams.resize(swarm_.logs.size());
@@ -53,7 +53,7 @@ Sequence Clients::first_sequence() const {
   return swarm_.late_sequences ? kLateSequence : 0;
 }
 
-Buffer Clients::build(const Producer* producer, ProducerEpoch epoch, Sequence sequence,
+Buffer Clients::build(const ClientProducer* producer, ProducerEpoch epoch, Sequence sequence,
                       sim::Random& random, TimestampMs now_ms) {
   RecordBatchOptions options;
   if (producer != nullptr) {
@@ -73,7 +73,7 @@ Buffer Clients::build(const Producer* producer, ProducerEpoch epoch, Sequence se
   return std::move(batch).finish();
 }
 
-Buffer Clients::next_batch(Producer& producer, LogNumber log, sim::Random& random,
+Buffer Clients::next_batch(ClientProducer& producer, LogNumber log, sim::Random& random,
                            TimestampMs now_ms) {
   Stream& stream = producer.streams[log];
   if (stream.epoch != producer.epoch) {
@@ -88,7 +88,7 @@ Buffer Clients::next_batch(Producer& producer, LogNumber log, sim::Random& rando
   return bytes;
 }
 
-Buffer Clients::batch_of(const Producer& producer, ProducerEpoch epoch, Sequence sequence,
+Buffer Clients::batch_of(const ClientProducer& producer, ProducerEpoch epoch, Sequence sequence,
                          sim::Random& random, TimestampMs now_ms) {
   return build(&producer, epoch, sequence, random, now_ms);
 }
@@ -97,7 +97,8 @@ Buffer Clients::plain_batch(sim::Random& random, TimestampMs now_ms) {
   return build(nullptr, kNoProducerEpoch, kNoSequence, random, now_ms);
 }
 
-Buffer Clients::marker(const Producer& producer, const MarkerFields& fields, TimestampMs now_ms) {
+Buffer Clients::marker(const ClientProducer& producer, const MarkerFields& fields,
+                       TimestampMs now_ms) {
   last_marker_ms_ = std::max(now_ms, last_marker_ms_ + 1);
   const EndTxnMarker marker{fields.commit ? ControlType::kCommit : ControlType::kAbort,
                             coordinator_epoch_ - fields.coordinators_back};
@@ -111,14 +112,15 @@ void Clients::restore(std::uint64_t generation, CoordinatorEpoch coordinator_epo
   last_marker_ms_ = std::max(last_marker_ms_, last_marker_ms);
 }
 
-Producer* Clients::find(ProducerId id) {
-  const auto found = std::find_if(producers_.begin(), producers_.end(),
-                                  [id](const Producer& producer) { return producer.id == id; });
+ClientProducer* Clients::find(ProducerId id) {
+  const auto found =
+      std::find_if(producers_.begin(), producers_.end(),
+                   [id](const ClientProducer& producer) { return producer.id == id; });
   return found == producers_.end() ? nullptr : &*found;
 }
 
 void Clients::resume(LogNumber log, const LogState& state) {
-  for (Producer& producer : producers_) {
+  for (ClientProducer& producer : producers_) {
     Stream& stream = producer.streams[log];
     stream.epoch = kNoProducerEpoch;
     stream.next = first_sequence();

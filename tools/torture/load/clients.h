@@ -45,7 +45,7 @@ struct Stream {
   SentCopy* find(BatchNumber batch);
 };
 
-struct Producer {
+struct ClientProducer {
   ProducerId id = kNoProducerId;
   ProducerEpoch epoch = 0;
   bool transactional = false;
@@ -62,17 +62,18 @@ class Clients {
  public:
   explicit Clients(const Swarm& swarm);
 
-  std::vector<Producer>& producers() { return producers_; }
+  std::vector<ClientProducer>& producers() { return producers_; }
   /// REQUIRES: the swarm has producers.
-  Producer& any(sim::Random& random) { return producers_[random.below(producers_.size())]; }
+  ClientProducer& any(sim::Random& random) { return producers_[random.below(producers_.size())]; }
   /// A unique data batch. Advances the producer's sequence as if it were stored.
-  Buffer next_batch(Producer& producer, LogNumber log, sim::Random& random, TimestampMs now_ms);
+  Buffer next_batch(ClientProducer& producer, LogNumber log, sim::Random& random,
+                    TimestampMs now_ms);
   /// The same with the given epoch and sequence. Advances nothing.
-  Buffer batch_of(const Producer& producer, ProducerEpoch epoch, Sequence sequence,
+  Buffer batch_of(const ClientProducer& producer, ProducerEpoch epoch, Sequence sequence,
                   sim::Random& random, TimestampMs now_ms);
   Buffer plain_batch(sim::Random& random, TimestampMs now_ms);
   /// A unique marker.
-  Buffer marker(const Producer& producer, const MarkerFields& fields, TimestampMs now_ms);
+  Buffer marker(const ClientProducer& producer, const MarkerFields& fields, TimestampMs now_ms);
   CoordinatorEpoch coordinator_epoch() const { return coordinator_epoch_; }
   /// Another coordinator takes over.
   void next_coordinator() { ++coordinator_epoch_; }
@@ -82,15 +83,15 @@ class Clients {
   void restore(std::uint64_t generation, CoordinatorEpoch coordinator_epoch,
                TimestampMs last_marker_ms);
   /// Null for an unknown producer.
-  Producer* find(ProducerId id);
+  ClientProducer* find(ProducerId id);
 
  private:
-  Buffer build(const Producer* producer, ProducerEpoch epoch, Sequence sequence,
+  Buffer build(const ClientProducer* producer, ProducerEpoch epoch, Sequence sequence,
                sim::Random& random, TimestampMs now_ms);
   Sequence first_sequence() const;
 
   const Swarm& swarm_;
-  std::vector<Producer> producers_;
+  std::vector<ClientProducer> producers_;
   std::uint64_t counter_ = 0;
   TimestampMs last_marker_ms_ = 0;
   CoordinatorEpoch coordinator_epoch_ = 5;

@@ -74,7 +74,7 @@ OperationWeights draw_weights(sim::Random& random) {
 }
 
 /// Retention by age, and compaction.
-void add_upkeep(Swarm& swarm, sim::Random& random) {
+void add_maintenance(Swarm& swarm, sim::Random& random) {
   for (LogOptions& log : swarm.logs) {
     if (random.percent(25)) log.retention_ms = 3'600'000;
     if (random.percent(60)) continue;
@@ -114,7 +114,7 @@ Swarm draw_swarm(std::uint64_t seed) {
     log.zero_ahead_commits = one_of(random, std::array<std::int64_t, 4>{0, 1, 3, kUnlimited});
   }
   if (random.percent(45)) swarm.commit = CommitStrategy::kSharedJournal;
-  add_upkeep(swarm, random);
+  add_maintenance(swarm, random);
   swarm.outages = random.percent(35);
   if (random.percent(45)) swarm.shards_max = kSwarmShardsMax;
   return swarm;

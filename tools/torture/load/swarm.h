@@ -36,7 +36,7 @@ struct Swarm {
   bool journalled = false;      ///< the simulated disk keeps names in order
   bool outages = false;         ///< the simulator adds kShortage, kFailDirectory and kDrop
   CommitStrategy commit = CommitStrategy::kPerLog;
-  /// Not drawn: the simulator has no threads.
+  /// The seed does not choose this, because the simulator has no threads.
   Driver driver = Driver::kCaller;
   std::int32_t records_max = 3;  ///< of one batch
   std::size_t value_bytes_max = 40;

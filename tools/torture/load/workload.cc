@@ -43,7 +43,7 @@ void Workload::restore(const ClientState& clients) {
   for (const ClientState::Copy& copy : clients.copies) {
     const auto view = RecordBatchView::parse(copy.sent.bytes);
     if (!view.ok()) continue;
-    if (Producer* const producer = clients_.find(view->header().producer_id))
+    if (ClientProducer* const producer = clients_.find(view->header().producer_id))
       producer->streams[copy.log].remember(copy.sent);
   }
 }

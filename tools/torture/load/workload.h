@@ -166,7 +166,7 @@ class Workload {
   void out_of_order(sim::Random& random);
   void bump_epoch(sim::Random& random);
   void send_data(LogNumber log, sim::Random& random);
-  void send_marker(LogNumber log, Producer& producer, const MarkerFields& fields,
+  void send_marker(LogNumber log, ClientProducer& producer, const MarkerFields& fields,
                    Expected expected);
   void send(InFlight what, Buffer bytes, AppendOptions options, bool keep);
   void on_response(BatchNumber batch, const Result<AppendResult>& result);

@@ -47,7 +47,7 @@ void Workload::send_data(LogNumber log, sim::Random& random) {
     send(what, clients_.plain_batch(random, now_ms()), options, false);
     return;
   }
-  Producer& producer = clients_.any(random);
+  ClientProducer& producer = clients_.any(random);
   InFlight what;
   what.log = log;
   what.stream = &producer.streams[log];
@@ -56,7 +56,7 @@ void Workload::send_data(LogNumber log, sim::Random& random) {
 
 void Workload::markers(sim::Random& random) {
   const bool all_logs = random.percent(60);
-  Producer& producer = clients_.any(random);
+  ClientProducer& producer = clients_.any(random);
   if (!producer.transactional) return append(random);
   const bool commit = random.percent(55);
   if (random.percent(10)) clients_.next_coordinator();
@@ -73,7 +73,7 @@ void Workload::markers(sim::Random& random) {
   if (random.percent(70)) drain();
 }
 
-void Workload::send_marker(LogNumber log, Producer& producer, const MarkerFields& fields,
+void Workload::send_marker(LogNumber log, ClientProducer& producer, const MarkerFields& fields,
                            Expected expected) {
   InFlight what;
   what.log = log;
@@ -87,7 +87,7 @@ void Workload::retry(sim::Random& random) {
   drain();
   const std::optional<LogNumber> log = any_log(random);
   if (!log || clients_.producers().empty()) return;
-  Producer& producer = clients_.any(random);
+  ClientProducer& producer = clients_.any(random);
   Stream& stream = producer.streams[*log];
   if (stream.recent.empty()) return;
   const std::size_t back = std::min<std::size_t>(random.below(6), stream.recent.size() - 1);
@@ -109,7 +109,7 @@ void Workload::fenced(sim::Random& random) {
   drain();
   const std::optional<LogNumber> log = any_log(random);
   if (!log || clients_.producers().empty()) return;
-  Producer& producer = clients_.any(random);
+  ClientProducer& producer = clients_.any(random);
   Stream& stream = producer.streams[*log];
   if (producer.transactional && stream.epoch >= 0 && !statuses_[*log].stale && random.percent(30)) {
     // A deposed coordinator. A log that knows no newer one accepts its marker.
@@ -137,7 +137,7 @@ void Workload::out_of_order(sim::Random& random) {
   drain();
   const std::optional<LogNumber> log = any_log(random);
   if (!log || clients_.producers().empty()) return;
-  Producer& producer = clients_.any(random);
+  ClientProducer& producer = clients_.any(random);
   const Stream& stream = producer.streams[*log];
   if (stream.epoch == kNoProducerEpoch || stream.epoch != producer.epoch || statuses_[*log].stale)
     return;
@@ -152,7 +152,7 @@ void Workload::out_of_order(sim::Random& random) {
 void Workload::bump_epoch(sim::Random& random) {
   if (clients_.producers().empty()) return;
   drain();
-  Producer& producer = clients_.any(random);
+  ClientProducer& producer = clients_.any(random);
   ++producer.epoch;
   if (!producer.transactional || random.percent(30)) return;
   // The coordinator fences by aborting with the new epoch, on the logs of the transaction.

@@ -51,7 +51,7 @@ Backup& add_backup(StoreWorld& world) {
   return backups.back();
 }
 
-void promise_end(NameModel& copy, Offset end) {
+void require_end(NameModel& copy, Offset end) {
   copy.may_be_absent = false;
   for (Incarnation& candidate : copy.candidates) {
     candidate.end = end;
@@ -183,7 +183,7 @@ void back_up(StoreWorld& world, std::size_t log, sim::Random& random) {
   if (*end == offsets.log_end && *end != handle.offsets().log_end && by_log &&
       log >= world.swarm.transactional_logs && !world.is_disturbed())
     copy.candidates.resize(1);
-  promise_end(copy, *end);
+  require_end(copy, *end);
   if (is_decided && !world.is_disturbed()) backup.restorable.push_back(log);
   complete_backup(world, backup, random);
 }

@@ -21,7 +21,7 @@ std::string name_of(RecordId id, Offset offset) {
 }
 
 /// Records evidence of a transaction's outcome. False if it contradicts what is known.
-bool witness(Outcomes& outcomes, TransactionId transaction, bool committed) {
+bool record_outcome(Outcomes& outcomes, TransactionId transaction, bool committed) {
   if (transaction == kNoTransaction) return true;
   const Outcome seen = committed ? Outcome::kCommitted : Outcome::kNotCommitted;
   if (outcomes[transaction] == Outcome::kInDoubt) outcomes[transaction] = seen;
@@ -35,7 +35,7 @@ Finding check_missing(const ModelRecord& record, bool has_successor, Outcomes& o
   };
   if (record.survives != Survives::kNothing) return missing(Invariant::kAcknowledgedLost, "");
   if (record.acknowledged && has_successor) return missing(Invariant::kHole, ", unlike later ones");
-  if (!witness(outcomes, record.transaction, false))
+  if (!record_outcome(outcomes, record.transaction, false))
     return missing(Invariant::kTransactionSplit, " from a committed transaction");
   return {};
 }
@@ -50,7 +50,8 @@ Finding check_present(const ModelRecord& record, const ObservedRecord& seen, Out
                                                  std::to_string(record.offset));
   }
   const bool committed = seen.verdict == BatchVerdict::kCommitted;
-  if (seen.verdict == BatchVerdict::kOpen || witness(outcomes, record.transaction, committed))
+  if (seen.verdict == BatchVerdict::kOpen ||
+      record_outcome(outcomes, record.transaction, committed))
     return {};
   return finding(committed ? Invariant::kAbortedVisible : Invariant::kTransactionSplit,
                  name_of(seen.id, seen.offset) + (committed ? " is committed" : " is aborted") +
@@ -249,7 +250,7 @@ std::optional<Violation> reconcile(Register& writes, std::int64_t observed, Outc
   // The newest write that took effect wins.
   for (auto write = writes.rbegin(); write != writes.rend(); ++write) {
     if (write->value == observed) {
-      if (!witness(outcomes, write->transaction, true)) {
+      if (!record_outcome(outcomes, write->transaction, true)) {
         return finding(Invariant::kAbortedVisible,
                        "the group has value " + std::to_string(observed) + " of an aborted commit");
       }
@@ -257,7 +258,7 @@ std::optional<Violation> reconcile(Register& writes, std::int64_t observed, Outc
       return {};
     }
     const bool is_plain = write->transaction == kNoTransaction;
-    if (!write->acknowledged || (!is_plain && witness(outcomes, write->transaction, false)))
+    if (!write->acknowledged || (!is_plain && record_outcome(outcomes, write->transaction, false)))
       continue;
     return finding(is_plain ? Invariant::kAcknowledgedLost : Invariant::kTransactionSplit,
                    "the group has value " + std::to_string(observed) + " instead of " +

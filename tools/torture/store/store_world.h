@@ -82,7 +82,7 @@ struct Knowledge {
 
 /// A transactional id. Client 0 uses `Producer`, and client 1 calls the coordinator.
 struct Client {
-  std::unique_ptr<oncelog::Producer> producer = nullptr;
+  std::unique_ptr<Producer> producer = nullptr;
   std::optional<TransactionalProducer> identity = {};
   std::map<std::size_t, Sequence> sequences = {};
   TransactionId transaction = kNoTransaction;

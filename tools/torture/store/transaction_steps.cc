@@ -30,13 +30,13 @@ bool init_client(StoreWorld& world, std::size_t number, sim::Random& random) {
   Client& client = world.session.clients[number] = {};
   if (number == 0) {
     client.two_phase = world.known.outcomes.size() % 3 == 2;
-    auto opened = oncelog::Producer::open(world.session.backend,
-                                          {.transactional_id = transactional_id(number),
-                                           .transaction_timeout_ms = kTimeoutMs,
-                                           .delivery_timeout_ms = 300,
-                                           .defer_sync = random.percent(80),
-                                           .two_phase = client.two_phase,
-                                           .keep_prepared = false});
+    auto opened =
+        Producer::open(world.session.backend, {.transactional_id = transactional_id(number),
+                                               .transaction_timeout_ms = kTimeoutMs,
+                                               .delivery_timeout_ms = 300,
+                                               .defer_sync = random.percent(80),
+                                               .two_phase = client.two_phase,
+                                               .keep_prepared = false});
     if (!transactional_call(world, "Producer::open", opened.status())) return false;
     client.producer = std::move(opened).value();
     return true;
