@@ -44,7 +44,8 @@ class Track {
     file_ = ::open(path_.c_str(), flags, 0644);
     if (file_ < 0 && errno == EINVAL) return;  // this file system has no direct I/O
     if (file_ < 0) fail(path_);
-    if (way.blocks == Layout::kAllocated && ::posix_fallocate(file_, 0, bytes) != 0) fail(path_);
+    errno = way.blocks == Layout::kAllocated ? ::posix_fallocate(file_, 0, bytes) : 0;
+    if (errno != 0) fail(path_);
   }
   Track(const Track&) = delete;
   Track& operator=(const Track&) = delete;

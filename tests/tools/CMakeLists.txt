@@ -2,6 +2,7 @@ if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_tools_tests unit
     commands/command_test.cc
     commands/compare_command_test.cc
+    commands/full_disk_test.cc
     commands/hostile_use_test.cc
     commands/journal_readers_test.cc
     commands/left_journal_test.cc

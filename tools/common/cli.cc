@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <exception>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include <CLI/CLI.hpp>
@@ -321,15 +322,37 @@ CommandDescription Cli::describe() const {
   return describe_command(impl_->app, "oncelog");
 }
 
+namespace {
+
+/// The leading arguments, up to one that must name a command and does not.
+std::optional<std::string> find_unknown_command(const CLI::App& root, int argc,
+                                                const char* const* argv) {
+  const CLI::App* app = &root;
+  std::string path;
+  for (int i = 1; i < argc && argv[i][0] != '-'; ++i) {
+    const std::string word = argv[i];
+    const auto found =
+        app->get_subcommands([&](const CLI::App* one) { return one->get_name() == word; });
+    if (found.empty()) {
+      if (app != &root && app->get_require_subcommand_min() == 0) break;
+      return path + without_secret_values(word, {word});
+    }
+    app = found.front();
+    path += word + ' ';
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
 int Cli::run(int argc, const char* const* argv) {
   const std::string first = argc > 1 ? argv[1] : "-";
   if (const auto found = impl_->unavailable.find(first); found != impl_->unavailable.end()) {
     print_error(found->second);
     return kExitTrouble;
   }
-  const auto is_first = [&](const CLI::App* app) { return app->get_name() == first; };
-  if (!first.starts_with('-') && impl_->app.get_subcommands(is_first).empty()) {
-    print_error("no such command: " + without_secret_values(first, {first}) + " (see --help)");
+  if (const std::optional<std::string> unknown = find_unknown_command(impl_->app, argc, argv)) {
+    print_error("no such command: " + *unknown + " (see --help)");
     return kExitTrouble;
   }
   try {

@@ -112,6 +112,13 @@ TEST(TortureCommand, RunLeavesTheReportAloneIfNothingWasTested) {
   EXPECT_TRUE(std::filesystem::is_empty(folder.path()));
 }
 
+TEST(TortureCommand, NamesAMistypedMode) {
+  const ProgramRun done = run_program("torture simm --seeds 1");
+
+  EXPECT_EQ(done.exit_code, 2);
+  EXPECT_NE(done.errors.find("no such command: torture simm"), std::string::npos) << done.errors;
+}
+
 TEST(TortureCommand, RunDistinguishesItsOwnFullDiskFromAFinding) {
   const test::TempDirectory folder;
   const std::string on_small_disk =

@@ -135,9 +135,10 @@ Result<Endpoints> open_endpoints(const EndpointArguments& arguments, const std::
   if (has_broker && !arguments.in_process) return endpoints;
   const Durability durability =
       arguments.durability == "durable" ? Durability::kDurable : Durability::kWritten;
-  ONCELOG_TRY(add(kLibraryName,
-                  open_library_endpoint(directory, strategy_named(arguments.commit), durability),
-                  true));
+  ONCELOG_TRY(add(
+      kLibraryName,
+      open_library_endpoint(directory, strategy_named(arguments.commit), durability, timeout_ms),
+      true));
   return endpoints;
 }
 

@@ -64,8 +64,12 @@ class LibraryReceiver final : public RecordReceiver {
 
 class LibraryEndpoint final : public Endpoint {
  public:
-  LibraryEndpoint(TemporaryDirectory directory, Backend backend, Durability durability)
-      : directory_(std::move(directory)), backend_(std::move(backend)), durability_(durability) {}
+  LibraryEndpoint(TemporaryDirectory directory, Backend backend, Durability durability,
+                  int timeout_ms)
+      : directory_(std::move(directory)),
+        backend_(std::move(backend)),
+        durability_(durability),
+        timeout_ms_(timeout_ms) {}
 
   Status create_topic(const TopicShape& topic) override {
     ONCELOG_TRY_ASSIGN(const std::vector<std::shared_ptr<Log>> logs,
@@ -81,6 +85,7 @@ class LibraryEndpoint final : public Endpoint {
     // A batch is sent when it is full or its group ends, never because of its age.
     options.batch_bytes = 900'000;
     options.linger_ms = 60'000;
+    options.delivery_timeout_ms = timeout_ms_;
     ONCELOG_TRY_ASSIGN(auto producer, Producer::open(backend_, options));
     return std::unique_ptr<RecordSender>(
         std::make_unique<LibrarySender>(std::move(producer), topic));
@@ -118,13 +123,14 @@ class LibraryEndpoint final : public Endpoint {
   Backend backend_;
   std::vector<std::shared_ptr<Log>> logs_;
   Durability durability_;
+  int timeout_ms_;
 };
 
 }  // namespace
 
 Result<std::unique_ptr<Endpoint>> open_library_endpoint(const std::string& parent,
                                                         CommitStrategy commit,
-                                                        Durability durability) {
+                                                        Durability durability, int timeout_ms) {
   raise_open_file_limit();
   ONCELOG_TRY_ASSIGN(TemporaryDirectory directory,
                      TemporaryDirectory::make_in(parent, "oncelog-bench"));
@@ -133,8 +139,8 @@ Result<std::unique_ptr<Endpoint>> open_library_endpoint(const std::string& paren
                      Store::open({.data_dirs = {directory.path()}, .commit = commit}));
   ONCELOG_TRY_ASSIGN(backend.coordinator,
                      TransactionCoordinator::open(backend.store, {.partitions = 1}));
-  return std::unique_ptr<Endpoint>(
-      std::make_unique<LibraryEndpoint>(std::move(directory), std::move(backend), durability));
+  return std::unique_ptr<Endpoint>(std::make_unique<LibraryEndpoint>(
+      std::move(directory), std::move(backend), durability, timeout_ms));
 }
 
 }  // namespace oncelog::tools::bench

@@ -10,9 +10,10 @@
 
 namespace oncelog::tools::bench {
 
-/// The store is created under `parent` and removed with the endpoint.
+/// The store is created under `parent` and removed with the endpoint. A batch is retried for
+/// `timeout_ms`.
 Result<std::unique_ptr<Endpoint>> open_library_endpoint(const std::string& parent,
                                                         CommitStrategy commit,
-                                                        Durability durability);
+                                                        Durability durability, int timeout_ms);
 
 }  // namespace oncelog::tools::bench

@@ -62,7 +62,8 @@ Result<Json> run_program(std::string_view program, const std::vector<std::string
   ::close(child->read_end);
   const int status = wait_for_child(child->pid);
   if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-    return make_error(ErrorCode::kIo, "failed: " + last_line(output)).at(path);
+    const std::string line = last_line(output);  // errors go to the inherited stderr
+    return make_error(ErrorCode::kIo, line.empty() ? "failed" : "failed: " + line).at(path);
   }
   return parse_json(last_line(output));
 }

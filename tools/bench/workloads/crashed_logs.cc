@@ -45,19 +45,18 @@ class Filler {
 
   Status append(Log& log, std::int64_t bytes) {
     const auto batch_bytes = static_cast<std::int64_t>(value_.size()) + 80;
-    for (std::int64_t done = 0; done < bytes; done += batch_bytes) {
+    for (std::int64_t done = 0; done < bytes && !failed_; done += batch_bytes) {
       while (in_flight_ > kInFlightBytesMax)
         std::this_thread::yield();
       in_flight_ += batch_bytes;
       log.append(next_batch(), {}, [this, batch_bytes](const Result<AppendResult>& result) {
-        if (!result.ok()) failed_ = true;
+        if (!result.ok() && !failed_.exchange(true)) failure_ = result.status();
         in_flight_ -= batch_bytes;
       });
     }
     while (in_flight_ > 0)
       std::this_thread::yield();
-    if (failed_) return make_error(ErrorCode::kIo, "an append failed");
-    return {};
+    return failure_;
   }
 
  private:
@@ -75,6 +74,7 @@ class Filler {
   std::int64_t count_ = 0;
   std::atomic<std::int64_t> in_flight_{0};
   std::atomic<bool> failed_{false};
+  Status failure_;  // the first; read when nothing is in flight
 };
 
 std::int64_t open_descriptors() {

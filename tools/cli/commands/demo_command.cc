@@ -1,4 +1,5 @@
 // `oncelog demo`: kills a transactional writer, recovers, and checks that nothing was lost.
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
@@ -89,6 +90,12 @@ class Writer {
       if (!collect_until(SteadyClock::now() + std::chrono::milliseconds(20), history)) return false;
     }
     return true;
+  }
+
+  /// The demo's exit code. REQUIRES: the process has closed its reports.
+  int wait_for_failure() {
+    const int status = wait_for_child(std::exchange(child_, -1));
+    return WIFEXITED(status) && WEXITSTATUS(status) == kExitTrouble ? kExitTrouble : kExitDamaged;
   }
 
   /// Sends SIGKILL, and reads the remaining reports.
@@ -256,7 +263,7 @@ int run_in(const std::string& directory, const DemoArguments& options) {
     std::fflush(stdout);
     if (!writer.collect_until(deadline, history) || !writer.collect_until_covered(history)) {
       print_error("the writer process exited unexpectedly");
-      return kExitDamaged;
+      return writer.wait_for_failure();
     }
     writer.kill_and_drain(history);
   }

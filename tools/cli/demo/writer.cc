@@ -1,6 +1,7 @@
 // The process that `oncelog demo` kills: one thread per producer, blocking appends.
 #include <unistd.h>
 
+#include <atomic>
 #include <cerrno>
 #include <thread>
 #include <vector>
@@ -87,12 +88,14 @@ int run_writer(const std::string& directory, CommitStrategy commit, int descript
     if (!log.ok()) return fail(log.error());
     logs.push_back(std::move(log).value());
   }
+  std::atomic<int> code = kExitFine;  // of the first error
   std::vector<std::jthread> threads;
   const auto start = [&](std::int32_t partition, ProducerId producer) {
     Log& log = *logs[static_cast<std::size_t>(partition)];
-    threads.emplace_back([&log, partition, producer, descriptor] {
+    threads.emplace_back([&log, &code, partition, producer, descriptor] {
       const Status status = ProducerThread(log, partition, producer, descriptor).run();
-      if (!status.ok()) print_error(status.error());
+      if (!status.ok() && code.exchange(exit_code_of(status.error())) == kExitFine)
+        print_error(status.error());
     });
   };
   for (std::int32_t partition = 0; partition < kPartitions; ++partition) {
@@ -101,7 +104,7 @@ int run_writer(const std::string& directory, CommitStrategy commit, int descript
   }
   start(0, kHangingProducer);
   threads.clear();
-  return kExitDamaged;
+  return code;
 }
 
 }  // namespace oncelog::tools::demo

@@ -1,11 +1,15 @@
 // The frame and the style of a page.
 #include "tools/common/html/page.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cmath>
 #include <cstdio>
+#include <filesystem>
+#include <system_error>
 
 namespace oncelog::html {
 namespace {
@@ -75,16 +79,31 @@ std::string page(std::string_view title, std::string_view body, std::string_view
 }
 
 Status write_page(const std::string& html, const std::string& path) {
-  const auto trouble = [&](const char* what) {
-    Error error = make_error(ErrorCode::kIo, what).at(path);
-    error.sys_errno = errno;
+  namespace fs = std::filesystem;
+  const auto trouble = [&](int sys_errno) {
+    Error error = make_error(ErrorCode::kIo, "cannot write the report").at(path);
+    error.sys_errno = sys_errno;
     return error;
   };
-  std::FILE* const file = std::fopen(path.c_str(), "wb");
-  if (file == nullptr) return trouble("cannot write the report");
+  std::error_code error;
+  const fs::file_status old = fs::symlink_status(path, error);
+  const std::string temporary = path + ".tmp" + std::to_string(::getpid());
+  // Pipes, devices, links and files in a read-only directory are written in place.
+  const bool is_replaceable =
+      !fs::exists(old) || (fs::is_regular_file(old) && ::access(path.c_str(), W_OK) == 0);
+  std::FILE* file = is_replaceable ? std::fopen(temporary.c_str(), "wbx") : nullptr;
+  const bool is_temporary = file != nullptr;
+  if (!is_temporary && (!is_replaceable || errno == EACCES || errno == ENAMETOOLONG))
+    file = std::fopen(path.c_str(), "wb");
+  if (file == nullptr) return trouble(errno);
+  if (is_temporary && fs::exists(old)) fs::permissions(temporary, old.permissions(), error);
   const bool written = std::fwrite(html.data(), 1, html.size(), file) == html.size();
-  if (std::fclose(file) != 0 || !written) return trouble("cannot write the report");
-  return {};
+  if (std::fclose(file) == 0 && written &&
+      (!is_temporary || std::rename(temporary.c_str(), path.c_str()) == 0))
+    return {};
+  const int cause = errno;
+  if (is_temporary) fs::remove(temporary, error);
+  return trouble(cause);
 }
 
 }  // namespace oncelog::html

@@ -18,7 +18,7 @@ std::string number(double value);
 /// The whole document: `title` as text, `body` as HTML, with the style of all our pages and more
 /// behind it.
 std::string page(std::string_view title, std::string_view body, std::string_view more_style = {});
-/// Replaces `path`. kIo when it cannot be written.
+/// Replaces `path`. Errors: kIo, after which an earlier regular file is unchanged.
 Status write_page(const std::string& html, const std::string& path);
 
 }  // namespace oncelog::html

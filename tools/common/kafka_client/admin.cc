@@ -88,7 +88,7 @@ Status create_topic(const Client& client, const NewTopic& topic, bool validate_o
   if (code == RD_KAFKA_RESP_ERR_TOPIC_ALREADY_EXISTS)
     return make_error(ErrorCode::kBusy, text("topic {} was created concurrently", topic.name));
   if (code == RD_KAFKA_RESP_ERR_INVALID_CONFIG && detail != nullptr)
-    return request.check(code, text("{}; override it with --topic-config", detail).c_str());
+    return request.check(code, text("{}; correct it with --topic-config", detail).c_str());
   return request.check(code, detail);
 }
 

@@ -33,6 +33,13 @@ constexpr std::uint64_t kTxnCrashPercent = 12;
 /// The whole tally of a worker so far, or one failure.
 using WorkerMessage = std::variant<KillTally, Failure>;
 
+/// The checks assume that writes succeed, so a seed that fails on such a disk shows nothing.
+bool is_nearly_full(const std::string& directory) {
+  constexpr std::uintmax_t kSeedBytesMax = 64 << 20;
+  std::error_code error;
+  return fs::space(directory, error).available < kSeedBytesMax;
+}
+
 /// Runs in a process of its own.
 class Worker {
  public:
@@ -44,6 +51,7 @@ class Worker {
   int run() {
     const std::size_t descriptors = open_descriptors();
     while (const std::optional<std::uint64_t> next = seeds_.next()) {
+      if (has_failed_ && is_nearly_full(options_.directory)) break;
       const std::uint64_t seed = *next;
       if (seed % kTxnEvery == 0 && !options_.filter) {
         run_coordinator_seed(seed);
@@ -147,7 +155,8 @@ class Worker {
   }
   void report() const { send(tally_); }
   void fail(std::uint64_t seed, std::uint64_t generation, const Violation& violation,
-            const std::string& how) const {
+            const std::string& how) {
+    has_failed_ = true;
     report();
     send(Failure{seed, generation, how, violation});
   }
@@ -156,6 +165,7 @@ class Worker {
   SeedSequence seeds_;
   const Channel& parent_;
   KillTally tally_;
+  bool has_failed_ = false;
 };
 
 KillTally sum(const std::vector<KillTally>& tallies) {
@@ -181,9 +191,11 @@ Result<KillResult> run_kills(const KillOptions& options) {
   KillResult result;
   std::vector<KillTally> tallies(options.workers);
   bool has_died = false;
+  bool has_had_space = false;  // at some failure
   const auto on_message = [&](std::size_t worker, WorkerMessage& message) {
     if (auto* const failure = std::get_if<Failure>(&message)) {
       result.failures.push_back(std::move(*failure));
+      has_had_space = has_had_space || !is_nearly_full(options.directory);
     } else {
       tallies[worker] = std::get<KillTally>(message);
     }
@@ -196,6 +208,13 @@ Result<KillResult> run_kills(const KillOptions& options) {
   }
   if (has_died && result.failures.empty())
     return make_error(ErrorCode::kIo, "a worker process exited unexpectedly");
+  if (!result.failures.empty() && !has_had_space) {
+    const Failure& first = result.failures.front();
+    return make_error(ErrorCode::kDiskFull, "the disk has less than 64 MiB free, and seed " +
+                                                std::to_string(first.seed) +
+                                                " failed: " + first.violation.what)
+        .at(options.directory);
+  }
   result.tally = sum(tallies);
   result.seconds = stopwatch.seconds();
   return result;

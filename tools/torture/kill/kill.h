@@ -35,6 +35,7 @@ struct KillResult {
 std::string kill_history_path(const std::string& directory, std::uint64_t seed);
 
 /// Forks. REQUIRES: the process has no other thread.
+/// Errors: kDiskFull if seeds failed only while the disk was nearly full.
 Result<KillResult> run_kills(const KillOptions& options);
 
 }  // namespace oncelog::torture
