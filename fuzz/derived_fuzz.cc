@@ -100,12 +100,12 @@ void read_snapshot(std::span<std::byte> bytes) {
 }
 
 void read_sidecar(std::span<std::byte> bytes) {
-  constexpr std::string_view kMagicAndVersion("ONCELOG1\0\0\0\1", 12);
+  constexpr std::string_view kMagic = "ONCELOG1";
   constexpr std::size_t kHashAt = 12;
   constexpr std::size_t kHashBegin = 20;
   static_cast<void>(decode_sidecar(bytes).ok());
   if (bytes.size() < kHashBegin) return;
-  std::memcpy(bytes.data(), kMagicAndVersion.data(), kMagicAndVersion.size());
+  std::memcpy(bytes.data(), kMagic.data(), kMagic.size());
   store_be<std::uint64_t>(bytes, kHashAt, xxh3_64(bytes.subspan(kHashBegin)));
   const auto sidecar = decode_sidecar(bytes);
   if (!sidecar.ok()) return;

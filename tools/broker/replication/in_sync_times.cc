@@ -17,16 +17,6 @@ namespace {
 
 constexpr const char* kInSyncTimesFile = "oncelog.in-sync-times";
 
-InSyncTimes::Entries read_in_sync_times(FileSystem& files, const std::string& data_dir) {
-  const Result<std::string> contents = read_text(files, text("{}/{}", data_dir, kInSyncTimesFile));
-  std::istringstream words(contents.ok() ? checked_lines(*contents).value_or("") : "");
-  InSyncTimes::Entries entries;
-  InSyncTimes::Entry entry;
-  for (std::string name; words >> name >> entry.high_watermark >> entry.time_ms;)
-    entries[name] = entry;
-  return entries;
-}
-
 /// Keeps the other entries, as long as their partitions are in this directory or among `names`.
 Status add_in_sync_times(FileSystem& files, const std::string& data_dir,
                          InSyncTimes::Entries entries, std::set<std::string> names) {
@@ -43,6 +33,16 @@ Status add_in_sync_times(FileSystem& files, const std::string& data_dir,
 }
 
 }  // namespace
+
+InSyncTimes::Entries read_in_sync_times(FileSystem& files, const std::string& data_dir) {
+  const Result<std::string> contents = read_text(files, text("{}/{}", data_dir, kInSyncTimesFile));
+  std::istringstream words(contents.ok() ? checked_lines(*contents).value_or("") : "");
+  InSyncTimes::Entries entries;
+  InSyncTimes::Entry entry;
+  for (std::string name; words >> name >> entry.high_watermark >> entry.time_ms;)
+    entries[name] = entry;
+  return entries;
+}
 
 void InSyncTimes::save(const Log& log, std::int64_t time_ms) {
   const std::string data_dir = data_dir_of(log.directory());

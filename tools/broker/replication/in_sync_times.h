@@ -55,4 +55,7 @@ class InSyncTimes {
   Lifetime lifetime_;
 };
 
+/// Empty if the file is missing or invalid. Blocks.
+InSyncTimes::Entries read_in_sync_times(FileSystem& files, const std::string& data_dir);
+
 }  // namespace oncelog::tools::broker

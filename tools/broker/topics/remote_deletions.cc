@@ -69,21 +69,6 @@ Status save_deletion_note(const Store& store, FileSystem& files,
   return outcome;
 }
 
-Result<std::vector<RemoteLogId>> load_deletion_note(FileSystem& files, const std::string& path) {
-  ONCELOG_TRY_ASSIGN(const std::string contents, read_text(files, path));
-  const std::optional<std::string> lines = checked_lines(contents);
-  if (!lines) return make_error(ErrorCode::kDamaged, "the checksum is wrong").at(path);
-  std::vector<RemoteLogId> logs;
-  std::istringstream words(*lines);
-  for (std::string partition, id; words >> partition >> id;) {
-    const std::optional<TopicPartition> name = parse_partition_name(partition);
-    if (!name)
-      return make_error(ErrorCode::kDamaged, text("{} is not a partition", partition)).at(path);
-    logs.push_back({*name, id});
-  }
-  return logs;
-}
-
 /// The paths of the copies of each note, by its file name.
 std::map<std::string, std::vector<std::string>> list_deletion_notes(const Store& store,
                                                                     FileSystem& files) {
@@ -106,6 +91,21 @@ void report_unfinished_deletion(const std::string& about, const Error& error,
 }
 
 }  // namespace
+
+Result<std::vector<RemoteLogId>> load_deletion_note(FileSystem& files, const std::string& path) {
+  ONCELOG_TRY_ASSIGN(const std::string contents, read_text(files, path));
+  const std::optional<std::string> lines = checked_lines(contents);
+  if (!lines) return make_error(ErrorCode::kDamaged, "the checksum is wrong").at(path);
+  std::vector<RemoteLogId> logs;
+  std::istringstream words(*lines);
+  for (std::string partition, id; words >> partition >> id;) {
+    const std::optional<TopicPartition> name = parse_partition_name(partition);
+    if (!name)
+      return make_error(ErrorCode::kDamaged, text("{} is not a partition", partition)).at(path);
+    logs.push_back({*name, id});
+  }
+  return logs;
+}
 
 std::vector<RemoteLogId> find_tiered_logs(Store& store, FileSystem& files,
                                           const std::vector<TopicPartition>& names) {

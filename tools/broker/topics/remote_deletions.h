@@ -36,6 +36,9 @@ std::vector<Status> note_and_delete_logs(Store& store, FileSystem& files,
                                          const std::vector<RemoteLogId>& remote,
                                          const std::vector<TopicPartition>& names);
 
+/// The logs that a note names. Blocks. Errors: kDamaged, and those of the file system.
+Result<std::vector<RemoteLogId>> load_deletion_note(FileSystem& files, const std::string& path);
+
 /// Periodically carries out the notes, also those of earlier processes.
 ///
 /// THREADS  the loop's.
