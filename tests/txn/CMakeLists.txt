@@ -76,11 +76,14 @@ oncelog_add_tests(oncelog_cost_tests unit
   cost/transaction_rows.cc)
 target_link_libraries(oncelog_cost_tests PRIVATE oncelog_test_support oncelog_sim)
 
-# The memory of queues, caches and clients. It replaces the allocation functions.
-oncelog_add_tests(oncelog_memory_tests unit
-  cost/heap_meter.cc
-  cost/memory_test.cc)
-target_link_libraries(oncelog_memory_tests PRIVATE oncelog_test_support oncelog_sim)
+# The memory of queues, caches and clients. It replaces the allocation functions, which
+# ThreadSanitizer's runtime does not allow.
+if(NOT ONCELOG_SANITIZE MATCHES thread)
+  oncelog_add_tests(oncelog_memory_tests unit
+    cost/heap_meter.cc
+    cost/memory_test.cc)
+  target_link_libraries(oncelog_memory_tests PRIVATE oncelog_test_support oncelog_sim)
+endif()
 
 # What a store does to the program that embeds it.
 oncelog_add_tests(oncelog_host_tests unit
