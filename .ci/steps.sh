@@ -169,10 +169,6 @@ step_tidy() {
   lint
 }
 
-CRASH_SWEEPS='^(MoveLog\.ACrashAtAnyMoment|ToyLog\.|Cuts/LogCompactionCrash\.|JournalTorture\.'
-CRASH_SWEEPS+='|OffsetOverflow\.SurvivesTwo|UnfinishedOperation\.|InterruptedDeletion\.|Cost\.'
-CRASH_SWEEPS+='|RepeatedRecovery\.|CrashInRecovery\.)'
-
 # The quick tests of the library and of the broker's parsers under ASan, unoptimised so that the build
 # is short. This also compiles both with clang's warnings, including its lock analysis.
 step_asan_short() {
@@ -180,26 +176,21 @@ step_asan_short() {
   for area in "${areas[@]}"; do targets+=("oncelog_${area}_tests"); done
   configure asan-short
   build asan-short "${targets[@]}"
-  local slow="$CRASH_SWEEPS"'|^(MoveLog|ProducerTable|CrashState|Mutation|DamagedReplica|UnsyncedTail)\.'
+  local slow='^(MoveLog|ProducerTable|CrashState|Mutation|DamagedReplica|UnsyncedTail|ToyLog|Cost'
+  slow+='|Cuts/LogCompactionCrash|JournalTorture|UnfinishedOperation|InterruptedDeletion'
+  slow+='|RepeatedRecovery|CrashInRecovery)\.|^OffsetOverflow\.SurvivesTwo'
   slow+='|^(LogCompaction(Property|Faults|Cut)|Compaction(Pending|Trap)|FullDisk|Golden)|Scaling|Sweep'
   run_tests asan-short -L "^($(IFS='|' && echo "${areas[*]}"))\$" -E "$slow"
 }
 
 # The steps of `.ci/run long` follow.
 
-# The library's tests under ASan and UBSan. The exhaustive crash sweeps are left to asan_all.
-step_asan() {
-  configure asan
-  build asan
-  run_tests asan -LE '^(crash|tidy)$' -E "$CRASH_SWEEPS"
-}
-
 # Brokers with several network loops under ThreadSanitizer, in a cluster with faults. Reports go to
 # files, because a killed broker has no exit status.
 step_tsan_broker() {
-  local out=$PWD/build/tsan-broker status=0
-  configure tsan-broker
-  build tsan-broker oncelog_program
+  local out=$PWD/build/tsan status=0
+  configure tsan
+  build tsan oncelog_program
   rm -f "$out"/report.*
   ONCELOG=$out/bin/oncelog TSAN_OPTIONS="log_path=$out/report" \
     ./test kafka FaultsTest#severalLoopsAndFetchers || status=$?
