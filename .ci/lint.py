@@ -87,7 +87,9 @@ def read_commands(build):
     for entry in json.loads((build / "compile_commands.json").read_text()):
         words = shlex.split(entry["command"])
         output = words.index("-o")
-        flags = tuple(word for word in words[1:output] if not word.startswith("-W"))
+        # A group can have sources with and without exceptions.
+        ignored = ("-W", "-fno-exceptions")
+        flags = tuple(word for word in words[1:output] if not word.startswith(ignored))
         target = words[output + 1].split(".dir/")[0]
         commands.setdefault(os.path.relpath(entry["file"]), Command(target, flags))
     return commands
@@ -133,9 +135,8 @@ def merge_groups(groups):
     """Joins groups of one layer unless their file-local names collide."""
     layers = defaultdict(list)
     for flags, paths in groups:
-        # Test programs define conflicting helpers, benchmarks define main(), and some torture folders
-        # hide oncelog::Producer, which others use.
-        top = re.match(r"(storage|recovery|txn|tools/(?:broker|bench)|tools)/(?!torture/)", paths[0])
+        # Test programs define conflicting helpers, and benchmarks define main().
+        top = re.match(r"(storage|recovery|txn|tools/(?:broker|bench|torture)|tools)/", paths[0])
         layer = layers[top[1] if top else paths[0]]
         for other_flags, other_paths in layer:
             fits = len(paths) + len(other_paths) <= GROUP_FILES_MAX

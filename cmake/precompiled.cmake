@@ -21,7 +21,7 @@ set(ONCELOG_API_HEADERS <oncelog/record_batch.h> <oncelog/store.h>)
 
 # Declares `name`, whose compiled headers (the common ones, those given, and what `library` defines
 # for them) oncelog_use_precompiled gives to other targets. Those need the flags that were in force
-# here; the compiler says so when they have others.
+# in this directory. GCC silently optimizes a source no further than its precompiled header.
 function(oncelog_add_precompiled name library)
   if(ONCELOG_PRECOMPILE)
     add_library(${name} OBJECT ${PROJECT_SOURCE_DIR}/cmake/precompiled.cc)

@@ -1,5 +1,4 @@
-# `oncelog bench`. It is optimized like the library, because its own time is part of each
-# measurement. One line per source.
+# `oncelog bench`. One line per source.
 #
 # This folder has the sub-commands. They use, lowest first:
 #   measure/    the load generator, histograms, interleaved rounds and shared options
@@ -91,4 +90,4 @@ configure_file(peers/kafka_peer_source.h.in
 
 target_include_directories(oncelog_bench_commands PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(oncelog_bench_commands PUBLIC oncelog_broker oncelog_cli oncelog_disk)
-oncelog_use_precompiled(oncelog_optimized_headers oncelog_bench_commands)
+oncelog_use_precompiled(oncelog_tools_headers oncelog_bench_commands)

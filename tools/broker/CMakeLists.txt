@@ -196,6 +196,6 @@ add_library(oncelog_broker STATIC
 target_include_directories(oncelog_broker PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(oncelog_broker PUBLIC oncelog oncelog_json oncelog_build_flags fmt::fmt
   OpenSSL::SSL OpenSSL::Crypto
-  PRIVATE oncelog_s3 PkgConfig::oncelog_pcre2 PkgConfig::oncelog_re2 oncelog::dependencies)
+  PRIVATE oncelog_process oncelog_s3 PkgConfig::oncelog_pcre2 PkgConfig::oncelog_re2 oncelog::dependencies)
 target_compile_definitions(oncelog_broker PRIVATE PCRE2_CODE_UNIT_WIDTH=32)
 target_link_libraries(oncelog_broker PUBLIC oncelog_metadata)

@@ -1,7 +1,6 @@
-# JSON values and child processes, for all parts of the program.
+# JSON values, child processes and threads, for all parts of the program.
 find_package(nlohmann_json REQUIRED)
 
-string(REPLACE "-O2" "-O1" CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_CXX_FLAGS_RELWITHDEBINFO}")
 add_library(oncelog_json STATIC
   json.cc)
 target_include_directories(oncelog_json PUBLIC ${PROJECT_SOURCE_DIR})
@@ -15,6 +14,7 @@ add_library(oncelog_process STATIC
   child_process.cc
   process/channel.cc
   process/child.cc
-  process/pass_descriptor.cc)
+  process/pass_descriptor.cc
+  process/thread.cc)
 target_include_directories(oncelog_process PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(oncelog_process PUBLIC oncelog PRIVATE oncelog_build_flags)

@@ -2,11 +2,13 @@
 #include "tools/broker/net/network_threads.h"
 
 #include <algorithm>
-#include <system_error>
+#include <string>
+#include <utility>
 
 #include <pthread.h>
 #include <sched.h>
 
+#include "tools/common/process/thread.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -45,16 +47,15 @@ std::vector<EventLoop*> NetworkThreads::loops() const {
 }
 
 Status NetworkThreads::start() {
-  try {
-    for (EventLoop* const loop : loops()) {
-      threads_.emplace_back([loop] { loop->run(); });
-      ::pthread_setname_np(threads_.back().native_handle(), "oncelog-net");
+  const std::string what = text("{} network threads (num.network.threads)", loops_.size());
+  for (EventLoop* const loop : loops()) {
+    Result<std::thread> thread = start_thread(what, [loop] { loop->run(); });
+    if (!thread.ok()) {
+      stop();
+      return thread.status();
     }
-  } catch (const std::system_error& error) {
-    stop();
-    return make_error(ErrorCode::kIo,
-                      text("cannot start {} network threads (num.network.threads): {}",
-                           loops_.size(), error.what()));
+    ::pthread_setname_np(thread->native_handle(), "oncelog-net");
+    threads_.push_back(std::move(thread).value());
   }
   return {};
 }

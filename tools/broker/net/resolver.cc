@@ -8,7 +8,6 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -16,6 +15,7 @@
 
 #include "storage/base/assert.h"
 #include "tools/broker/net/descriptor.h"
+#include "tools/common/process/thread.h"
 
 namespace oncelog::tools::broker {
 
@@ -72,20 +72,20 @@ Status Resolver::start(const Endpoint& endpoint, const Done& done) {
     done(std::move(*result));
   }));
   lookup_ = lookup;
-  try {
-    std::thread([lookup, endpoint] {
-      Result<SocketAddresses> result = look_up(endpoint, 0);
-      {
-        const std::lock_guard lock(lookup->mutex);
-        lookup->result = std::move(result);
-      }
-      ::eventfd_write(lookup->finished.get(), 1);
-    }).detach();
-  } catch (const std::system_error& error) {
+  Result<std::thread> thread = start_thread("a name lookup", [lookup, endpoint] {
+    Result<SocketAddresses> result = look_up(endpoint, 0);
+    {
+      const std::lock_guard lock(lookup->mutex);
+      lookup->result = std::move(result);
+    }
+    ::eventfd_write(lookup->finished.get(), 1);
+  });
+  if (thread.ok()) {
+    thread->detach();
+  } else {
     release();
-    return make_error(ErrorCode::kIo, std::string("cannot start a name lookup: ") + error.what());
   }
-  return {};
+  return thread.status();
 }
 
 }  // namespace oncelog::tools::broker

@@ -1,7 +1,18 @@
 // Each waiter is removed before its callback runs.
 #include "tools/broker/replication/offset_waiters.h"
 
+#include <utility>
+
 namespace oncelog::tools::broker {
+namespace {
+
+void call_first_waiter(auto& waiters, KafkaError outcome) {
+  const OffsetWaiters::Done done = std::move(waiters.begin()->second);
+  waiters.erase(waiters.begin());
+  done(outcome);
+}
+
+}  // namespace
 
 void OffsetWaiters::add(std::uint64_t ticket, Offset offset, Done done) {
   waiting_.emplace_hint(waiting_.end(), std::pair(offset, ticket), std::move(done));
@@ -20,7 +31,7 @@ void OffsetWaiters::cancel(std::uint64_t ticket) {
 
 void OffsetWaiters::complete(Offset reached, KafkaError outcome) {
   while (!waiting_.empty() && waiting_.begin()->first.first <= reached)
-    waiting_.extract(waiting_.begin()).mapped()(outcome);
+    call_first_waiter(waiting_, outcome);
 }
 
 void OffsetWaiters::abandon() {
@@ -29,7 +40,7 @@ void OffsetWaiters::abandon() {
 
 void OffsetWaiters::fail_abandoned() {
   while (!abandoned_.empty())
-    abandoned_.extract(abandoned_.begin()).mapped()(KafkaError::kNotLeaderOrFollower);
+    call_first_waiter(abandoned_, KafkaError::kNotLeaderOrFollower);
 }
 
 }  // namespace oncelog::tools::broker

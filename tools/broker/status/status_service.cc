@@ -1,10 +1,9 @@
 // Passes requests to the main loop while there is a broker.
 #include "tools/broker/status/status_service.h"
 
-#include <system_error>
 #include <utility>
 
-#include "tools/common/text.h"
+#include "tools/common/process/thread.h"
 
 namespace oncelog::tools::broker {
 
@@ -25,11 +24,7 @@ Status StatusService::start(std::vector<Port> ports) {
         });
     ONCELOG_TRY(servers_.back().start());
   }
-  try {
-    thread_ = std::thread([this] { loop_->run(); });
-  } catch (const std::system_error& error) {
-    return make_error(ErrorCode::kIo, text("cannot start the status thread: {}", error.what()));
-  }
+  ONCELOG_TRY_ASSIGN(thread_, start_thread("the status thread", [this] { loop_->run(); }));
   return {};
 }
 

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 #include <array>
-#include <new>
 #include <utility>
 
 #include <pcre2.h>
 
+#include "storage/base/assert.h"
 #include "tools/broker/tls/java_syntax.h"
 #include "tools/broker/tls/openssl.h"
 #include "tools/broker/tls/unicode.h"
@@ -88,7 +88,7 @@ Result<JavaPattern> JavaPattern::compile(std::wstring_view pattern, std::wstring
       PCRE2_NEVER_UTF | PCRE2_NEVER_UCP | PCRE2_NO_AUTO_POSSESS | PCRE2_NO_START_OPTIMIZE;
   const std::unique_ptr<pcre2_compile_context, decltype(&pcre2_compile_context_free)> context(
       pcre2_compile_context_create(nullptr), &pcre2_compile_context_free);
-  if (!context) throw std::bad_alloc();
+  ONCELOG_ASSERT(context != nullptr);  // out of memory
   pcre2_set_newline(context.get(), PCRE2_NEWLINE_LF);
   int error = 0;
   std::size_t position = 0;
@@ -136,7 +136,7 @@ Result<std::optional<std::wstring>> JavaPattern::replace(const std::wstring& inp
   const CodePoints subject = code_points(input);
   const std::unique_ptr<pcre2_match_data, decltype(&pcre2_match_data_free)> match(
       pcre2_match_data_create_from_pattern(code_.get(), nullptr), &pcre2_match_data_free);
-  if (!match) throw std::bad_alloc();
+  ONCELOG_ASSERT(match != nullptr);  // out of memory
   const auto find = [&](std::size_t from, std::uint32_t options) -> Result<bool> {
     const int found =
         pcre2_match(code_.get(), subject.data(), input.size(), from, options, match.get(), nullptr);
