@@ -49,7 +49,7 @@ set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_TOOLS_PACKAGE_NAME oncelog)
 set(CPACK_DEBIAN_TOOLS_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_TOOLS_DESCRIPTION
-  "Verifies, explains and repairs a broker's files without a JVM, and runs a\nsingle-node broker.")
+  "Verifies, explains and repairs a broker's files without a JVM, and runs a\nbroker, alone or in a cluster.")
 set(CPACK_DEBIAN_TOOLS_PACKAGE_RECOMMENDS "libcurl4 (>= 7.88), librdkafka1 (>= 2.0)")
 set(CPACK_DEBIAN_TOOLS_PACKAGE_SUGGESTS "bash-completion, librocksdb-dev, libsqlite3-0")
 set(CPACK_DEBIAN_TOOLS_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_LIST_DIR}/prerm)
