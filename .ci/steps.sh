@@ -228,20 +228,24 @@ REAL_TIME_TESTS='^(DiskRun|Kill|Power|UnderFire)\.'
 # librdkafka, RocksDB and SQLite are not instrumented, which causes false reports.
 FOREIGN_TESTS='^(RdKafka|StatusPage|BenchEndToEndBroker)\.|^BenchCommands\.Compare'
 
-# sanitize_all PRESET: the tests of the library and of the program.
-sanitize_all() {
+# sanitize PRESET EXCLUDED-AREAS EXCLUDED-TESTS: the tests of the library and of the program.
+sanitize() {
   install_clients
   configure "$1"
   build "$1"
-  run_tests "$1" -E "$REAL_TIME_TESTS|$FOREIGN_TESTS"
+  run_tests "$1" -LE "^($2)\$" -E "$REAL_TIME_TESTS|$FOREIGN_TESTS|$3"
 }
 
 step_asan_all() {
-  sanitize_all asan-all
+  sanitize asan-all tidy '^$'
 }
 
+# Omits the long simulations. Each has one thread, and ThreadSanitizer slows it down 50 times.
 step_tsan() {
-  sanitize_all tsan
+  local areas='tidy|sweep|clients_sweep|sim|cost|format|recovery|replication|groups|sasl|topics'
+  areas+='|scripts|torture|torture_cluster|torture_tiered'
+  local suites='JournalTorture|RandomJournal|FailedFrame|MoveLog|LogCompactionCrash|ProducerTable'
+  sanitize tsan "$areas" "(^|/)($suites|LeaderChange|LogShortageSweep)\."
 }
 
 # The fallback for systems that refuse io_uring, as most containers do.

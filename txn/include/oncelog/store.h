@@ -107,7 +107,7 @@ struct StoreOptions {
   std::function<void(const StoreEvent&)> listener = nullptr;
   CommitStrategy commit = CommitStrategy::kPerLog;
   /// Maximum size of each shard's journal, >= 64 KiB. It bounds the replay after a crash;
-  /// with a smaller journal, segments are synced more often. 0 is automatic: from 256 MiB, under
+  /// with a smaller journal, segments are synced more often. 0 is automatic: from 64 MiB, under
   /// load up to three times the memory that its busy logs need.
   std::int64_t journal_bytes_max = 0;
   /// Has no effect, but must be >= 1. Kept for programs that set it.
