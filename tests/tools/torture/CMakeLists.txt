@@ -23,7 +23,7 @@ if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_torture_harness_tests unit
     harness_test.cc)
   target_link_libraries(oncelog_torture_harness_tests PRIVATE oncelog_test_support)
-  oncelog_add_tests(oncelog_torture_tiered_tests unit tiered_run_test.cc)
+  oncelog_add_tests(oncelog_torture_tiered_tests unit tiered_run_test.cc workload_test.cc)
   target_link_libraries(oncelog_torture_tiered_tests PRIVATE oncelog_torture)
   oncelog_add_tests(oncelog_torture_cluster_tests unit
     cluster/cluster_run_test.cc

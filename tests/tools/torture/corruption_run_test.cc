@@ -8,8 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "tools/torture/corruption/log_model.h"
-#include "tools/torture/mutants/planted_faults.h"
-#include "tools/torture/sim/shrink.h"
+#include "tools/torture/sim/run.h"
 
 namespace oncelog::torture::corruption {
 namespace {
@@ -54,23 +53,6 @@ TEST(CorruptionWorkload, RunsInEverySeedOfTortureSimAndCountsItsStatesSeparately
   EXPECT_GT(alone.corruption_states, 0U);
   EXPECT_EQ(alone.states, 0U);
   EXPECT_EQ(run_seed({.seed = 2}).tally.corruption_states, alone.corruption_states);
-}
-
-TEST(CorruptionWorkload, RepeatsASeedExactly) {
-  EXPECT_EQ(run_corruption_workload({.seed = 3}).trace_hash,
-            run_corruption_workload({.seed = 3}).trace_hash);
-}
-
-TEST(CorruptionWorkload, ShrinksAFailure) {
-  RunOptions run{.wrap_io = wrapper_of("lying-fsync"), .workloads = Workloads::kCorruption};
-  while (run.seed < 20 && run_seed(run).tally.violations == 0)
-    ++run.seed;
-
-  const std::optional<Shrunk> shrunk = shrink(run, nullptr);
-
-  ASSERT_TRUE(shrunk.has_value());
-  EXPECT_LT(shrunk->operations, shrunk->operations_before);
-  EXPECT_GT(run_seed(shrunk->run).tally.violations, 0U);
 }
 
 /// Offsets 0 to 4: a value, its tombstone, a committed record, its marker, and an open record.

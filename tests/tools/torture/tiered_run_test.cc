@@ -1,13 +1,11 @@
-// The tiered workload: that it passes, is repeatable, and notices a fault.
+// The tiered workload: that it passes, and is part of `torture sim`.
 #include "tools/torture/sim/tiered_run.h"
 
 #include <cstdint>
-#include <optional>
 
 #include <gtest/gtest.h>
 
-#include "tools/torture/mutants/planted_faults.h"
-#include "tools/torture/sim/shrink.h"
+#include "tools/torture/sim/run.h"
 
 namespace oncelog::torture {
 namespace {
@@ -33,23 +31,6 @@ TEST(TieredWorkload, RunsInEverySeedOfTortureSim) {
 
   EXPECT_GT(alone.tiered_states, 0U);
   EXPECT_EQ(run_seed({.seed = 2}).tally.tiered_states, alone.tiered_states);
-}
-
-TEST(TieredWorkload, RepeatsASeedExactly) {
-  EXPECT_EQ(run_tiered_workload({.seed = 3}).trace_hash,
-            run_tiered_workload({.seed = 3}).trace_hash);
-}
-
-TEST(TieredWorkload, ShrinksAFailure) {
-  RunOptions run{.wrap_io = wrapper_of("lying-fsync"), .workloads = Workloads::kTiered};
-  while (run.seed < 20 && run_seed(run).tally.violations == 0)
-    ++run.seed;
-
-  const std::optional<Shrunk> shrunk = shrink(run, nullptr);
-
-  ASSERT_TRUE(shrunk.has_value());
-  EXPECT_LT(shrunk->operations, shrunk->operations_before);
-  EXPECT_GT(run_seed(shrunk->run).tally.violations, 0U);
 }
 
 }  // namespace
