@@ -5,6 +5,10 @@ if(ONCELOG_BUILD_TOOLS)
   target_compile_features(oncelog_sample_writer PRIVATE cxx_std_20)
   target_compile_options(oncelog_sample_writer PRIVATE -O0 -g1)
   target_link_libraries(oncelog_sample_writer PRIVATE Threads::Threads)
+  # Source lines must be found without this section, which clang does not write.
+  add_custom_command(TARGET oncelog_sample_writer POST_BUILD
+    COMMAND ${CMAKE_OBJCOPY} --remove-section=.debug_aranges $<TARGET_FILE:oncelog_sample_writer>
+    VERBATIM)
 
   oncelog_add_tests(oncelog_crash_test_tests crash
     bug_kinds_test.cc

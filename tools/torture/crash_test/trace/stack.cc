@@ -32,15 +32,25 @@ std::string function_name(const char* symbol) {
   return name.substr(0, name.find('('));
 }
 
-std::string frame_text(Dwfl_Module* module, const StackFrame& frame) {
-  const char* const symbol = dwfl_module_addrname(module, frame.address);
+/// Null if there is none. dwfl_module_getsrc would need .debug_aranges, which clang omits.
+Dwarf_Line* find_source_line(Dwfl_Module* module, Dwarf_Addr address) {
+  Dwarf_Addr bias = 0;
+  for (Dwarf_Die* unit = dwfl_module_nextcu(module, nullptr, &bias); unit != nullptr;
+       unit = dwfl_module_nextcu(module, unit, &bias)) {
+    if (dwarf_haspc(unit, address - bias) > 0) return dwarf_getsrc_die(unit, address - bias);
+  }
+  return nullptr;
+}
+
+std::string frame_text(Dwfl_Module* module, const StackFrame& frame, const char* symbol) {
   const std::string function = symbol != nullptr
                                    ? function_name(symbol)
                                    : tools::text("{:#x}", frame.address - frame.module_begin);
+  Dwarf_Line* const line = find_source_line(module, frame.address);
+  const char* const source = dwarf_linesrc(line, nullptr, nullptr);
   int number = 0;
-  const char* const source = dwfl_lineinfo(dwfl_module_getsrc(module, frame.address), nullptr,
-                                           &number, nullptr, nullptr, nullptr);
-  if (source == nullptr) return tools::text("{} ({})", function, file_name_of(frame.module));
+  if (source == nullptr || dwarf_lineno(line, &number) != 0)
+    return tools::text("{} ({})", function, file_name_of(frame.module));
   return tools::text("{} ({}:{})", function, file_name_of(source), number);
 }
 
@@ -62,8 +72,10 @@ std::vector<std::string> symbolize(const Stack& stack) {
   std::vector<std::string> lines;
   for (const StackFrame& frame : stack.frames) {
     if (file_name_of(frame.module).starts_with("libc.so")) continue;
-    std::string line = frame_text(modules[frame.module], frame);
-    if (!line.starts_with("_start ")) lines.push_back(std::move(line));
+    Dwfl_Module* const module = modules[frame.module];
+    const char* const symbol = dwfl_module_addrname(module, frame.address);
+    if (symbol != nullptr && std::string_view(symbol) == "_start") continue;
+    lines.push_back(frame_text(module, frame, symbol));
     if (lines.size() == kFramesShown) break;
   }
   return lines;
