@@ -29,6 +29,7 @@ RECENT_COMMITS = 50
 EXEMPTIONS_MAX = 250  # only files that predate the check are exempt
 SOURCES = ("*.cc", "*.h")
 GROUP_FILES_MAX = 90
+STAND_IN = "_missing.cc"  # defines the functions of another source, if a library is absent
 # String literals are matched too, so that a `//` inside one is not taken for a comment.
 COMMENT = re.compile(r'"(?:\\.|[^"\\\n])*"|//.*')
 DIAGNOSTIC = re.compile(r"^(?:(.+?):(\d+):\d+: )?(?:warning|error): (.*) \[([\w.,-]+)\]$", re.M)
@@ -118,8 +119,8 @@ def make_groups(selected, files, commands):
         if path in covered:
             continue
         nearest = max(commands, key=lambda other: len(os.path.commonprefix([path, other])))
-        is_test = path.startswith("tests/")
-        groups[commands[nearest], "tests" if is_test else os.path.dirname(path)].append(path)
+        folder = "tests" if path.startswith("tests/") else os.path.dirname(path)
+        groups[commands[nearest], path if path.endswith(STAND_IN) else folder].append(path)
         cover(path)
     return merge_groups((command.flags, paths) for (command, _), paths in groups.items())
 
@@ -137,7 +138,7 @@ def merge_groups(groups):
     for flags, paths in groups:
         # Test programs define conflicting helpers, and benchmarks define main().
         top = re.match(r"(storage|recovery|txn|tools/(?:broker|bench|torture)|tools)/", paths[0])
-        layer = layers[top[1] if top else paths[0]]
+        layer = layers[top[1] if top and not paths[0].endswith(STAND_IN) else paths[0]]
         for other_flags, other_paths in layer:
             fits = len(paths) + len(other_paths) <= GROUP_FILES_MAX
             if fits and local_names(paths).isdisjoint(local_names(other_paths)):

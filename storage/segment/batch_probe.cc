@@ -17,7 +17,7 @@
 namespace oncelog {
 namespace {
 
-constexpr std::int64_t kHeaderBytes = kBatchHeaderBytes;
+constexpr std::int64_t kProbeHeaderBytes = kBatchHeaderBytes;
 constexpr std::size_t kSearchChunkBytes = std::size_t{1} << 20;
 constexpr std::int64_t kReadChunkBytes = std::int64_t{1} << 20;
 constexpr std::size_t kMagicAt = batch_field::kMagic.offset;
@@ -140,7 +140,7 @@ Result<std::optional<std::int64_t>> Probe::try_claimed_end(std::int64_t invalid_
   if (got < head.size()) return byte_by_byte;
   ONCELOG_TRY_ASSIGN(const BatchHeader header, decode_header(head));
   if (header.magic != 2 || header.batch_length < kBatchLengthMin ||
-      header.size_bytes() > end_ - invalid_position - kHeaderBytes) {
+      header.size_bytes() > end_ - invalid_position - kProbeHeaderBytes) {
     return byte_by_byte;
   }
   const std::int64_t candidate = invalid_position + header.size_bytes();
@@ -168,7 +168,7 @@ Result<std::optional<std::int64_t>> Probe::search_chunk(std::int64_t begin,
   }
   const std::span<const std::byte> bytes(chunk_.data(), have);
   if (have < kBatchHeaderBytes) return std::optional<std::int64_t>(search_end);
-  const auto starts = static_cast<std::int64_t>(have) - kHeaderBytes + 1;
+  const auto starts = static_cast<std::int64_t>(have) - kProbeHeaderBytes + 1;
   const std::int64_t limit = std::min(begin + starts, search_end);
   std::int64_t at = begin;
   while (at < limit) {
@@ -190,7 +190,7 @@ Result<std::optional<std::int64_t>> Probe::search_chunk(std::int64_t begin,
 
 Result<ProbeResult> Probe::run(std::int64_t invalid_position) {
   // Stop after the last position where a header fits, or at the search limit.
-  const std::int64_t last_end = end_ - kHeaderBytes + 1;
+  const std::int64_t last_end = end_ - kProbeHeaderBytes + 1;
   const std::int64_t search_end = std::min(
       last_end, invalid_position + std::max<std::int64_t>(limits_.search_bytes_max, 0) + 1);
   ONCELOG_TRY_ASSIGN(std::optional<std::int64_t> at, try_claimed_end(invalid_position));
@@ -210,7 +210,7 @@ Result<ProbeResult> find_valid_batch_after(File& file, std::int64_t position,
     ONCELOG_TRY_ASSIGN(const FileStat stat, file.stat());
     end = stat.size;
   }
-  if (end - position < kHeaderBytes) return ProbeResult{};
+  if (end - position < kProbeHeaderBytes) return ProbeResult{};
   return Probe(file, limits, end).run(position);
 }
 

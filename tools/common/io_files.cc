@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::size_t kTextBytesMax = std::size_t{256} << 20;
 
-Error os_error(ErrorCode code, const char* what, const std::string& path, int number) {
+Error io_file_error(ErrorCode code, const char* what, const std::string& path, int number) {
   Error error = make_error(code, what).at(path);
   error.sys_errno = number;
   return error;
@@ -30,8 +30,8 @@ Result<std::string> read_text_file(const std::string& path) {
   std::FILE* const file = path == "-" ? stdin : std::fopen(path.c_str(), "rb");
   if (file == nullptr) {
     const int number = errno;
-    return os_error(number == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo,
-                    "cannot read the file", path, number);
+    return io_file_error(number == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo,
+                         "cannot read the file", path, number);
   }
   std::string text;
   std::array<char, 65536> chunk{};
@@ -45,7 +45,7 @@ Result<std::string> read_text_file(const std::string& path) {
   }
   const int number = std::ferror(file) != 0 ? errno : 0;
   if (file != stdin) std::fclose(file);
-  if (number != 0) return os_error(ErrorCode::kIo, "cannot read the file", path, number);
+  if (number != 0) return io_file_error(ErrorCode::kIo, "cannot read the file", path, number);
   return text;
 }
 
@@ -65,7 +65,7 @@ Result<TemporaryDirectory> TemporaryDirectory::make_in(const std::string& parent
   if (failure == 0) register_scratch(name);
   ::pthread_sigmask(SIG_SETMASK, &previous, nullptr);
   if (failure != 0)
-    return os_error(ErrorCode::kIo, "cannot create a temporary directory", name, failure);
+    return io_file_error(ErrorCode::kIo, "cannot create a temporary directory", name, failure);
   return TemporaryDirectory(std::move(name));
 }
 

@@ -51,9 +51,9 @@ inline constexpr std::array kLossyPowerCuts{PowerCut::kNoneKept, PowerCut::kPref
 
 /// Whether a crash right after this operation can leave another state than one before it.
 inline bool changes_disk(SimOperationKind kind) {
-  using Kind = SimOperationKind;
-  return kind != Kind::kOpen && kind != Kind::kRead && kind != Kind::kStat && kind != Kind::kList &&
-         kind != Kind::kFreeBytes && kind != Kind::kClose && kind != Kind::kLock;
+  using enum SimOperationKind;
+  return kind != kOpen && kind != kRead && kind != kStat && kind != kList && kind != kFreeBytes &&
+         kind != kClose && kind != kLock;
 }
 
 }  // namespace oncelog::torture
