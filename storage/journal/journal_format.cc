@@ -187,6 +187,8 @@ Result<JournalEntry> JournalEntryCursor::next() {
   if (entry.kind < JournalEntry::Kind::kBatches || entry.kind > JournalEntry::Kind::kNewSegment) {
     return damaged_journal("unknown journal entry type");
   }
+  if (topic_bytes > kJournalTopicBytesMax)
+    return damaged_journal("a journal entry's topic is longer than 249 bytes");
   entry.topic = std::string_view(reinterpret_cast<const char*>(body.data()), topic_bytes);
   entry.batches = body.subspan(topic_bytes, batches_bytes);
   rest_ = body.subspan(topic_bytes + batches_bytes);

@@ -1,6 +1,7 @@
 # The shared journal: format, ring, writer and replay, on the simulated disk.
 oncelog_add_tests(oncelog_journal_tests unit
   frame_arena_test.cc
+  journal_entry_test.cc
   journal_format_test.cc
   ${PROJECT_SOURCE_DIR}/tests/recovery/journal/journal_identity_test.cc
   ${PROJECT_SOURCE_DIR}/tests/recovery/journal/journal_lies_test.cc
