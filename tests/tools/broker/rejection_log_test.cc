@@ -8,7 +8,7 @@
 namespace oncelog::tools::broker {
 namespace {
 
-TEST(RejectionLog, NamesTheErrorOnce) {
+TEST(RejectionLog, NamesTheErrorOfTheResponseAfterTheReason) {
   RejectionLog rejections;
   ::testing::internal::CaptureStderr();
   for (const KafkaError error :
@@ -16,8 +16,9 @@ TEST(RejectionLog, NamesTheErrorOnce) {
     rejections.report(0, RequestContext(), {"t", 0}, error, "refused: CONCURRENT_TRANSACTIONS");
   const std::string log = ::testing::internal::GetCapturedStderr();
 
-  for (const char* const part : {"refused: CONCURRENT_TRANSACTIONS (client",
-                                 "refused: CONCURRENT_TRANSACTIONS (NOT_ENOUGH_REPLICAS, client"})
+  for (const char* const part :
+       {"refused: CONCURRENT_TRANSACTIONS (CONCURRENT_TRANSACTIONS, client",
+        "refused: CONCURRENT_TRANSACTIONS (NOT_ENOUGH_REPLICAS, client"})
     EXPECT_NE(log.find(part), std::string::npos) << log;
 }
 
