@@ -242,10 +242,10 @@ step_asan_all() {
 
 # Omits the long simulations. Each has one thread, and ThreadSanitizer slows it down 50 times.
 step_tsan() {
-  local areas='tidy|sweep|clients_sweep|sim|cost|format|recovery|replication|groups|sasl|topics'
-  areas+='|scripts|torture|torture_cluster|torture_tiered'
+  local simulated='tidy|sweep|clients_sweep|sim|cost|format|recovery|replication|groups|sasl|topics'
+  simulated+='|scripts|torture|torture_cluster|torture_tiered'
   local suites='JournalTorture|RandomJournal|FailedFrame|MoveLog|LogCompactionCrash|ProducerTable'
-  sanitize tsan "$areas" "(^|/)($suites|LeaderChange|LogShortageSweep)\."
+  sanitize tsan "$simulated" "(^|/)($suites|LeaderChange|LogShortageSweep)\."
 }
 
 # The fallback for systems that refuse io_uring, as most containers do.
