@@ -25,10 +25,13 @@ class CommandOnFullDisk : public ::testing::Test {
                                       "; exit $code; }' sh ");
   }
 
-  void expect_trouble(const std::string& arguments, const std::string& cause) const {
+  void expect_trouble(const std::string& arguments) const {
     const ProgramRun done = run_between("true", arguments, "true");
     EXPECT_EQ(done.exit_code, 2) << done.errors;
-    EXPECT_NE(done.errors.find(cause), std::string::npos) << done.errors;
+    // The first failed write has the system's message, and later appends have the library's.
+    EXPECT_TRUE(done.errors.find("No space left") != std::string::npos ||
+                done.errors.find("the disk is full") != std::string::npos)
+        << done.errors;
   }
 
   static constexpr const char* kFill = "cat /dev/zero >filler 2>/dev/null";
@@ -54,13 +57,13 @@ TEST_F(CommandOnFullDisk, AReportKeepsItsPredecessor) {
 }
 
 TEST_F(CommandOnFullDisk, TheDemoReportsNoCorruption) {
-  expect_trouble("demo --dir data --seconds 60", "the disk is full");
+  expect_trouble("demo --dir data --seconds 60");
 }
 
 TEST_F(CommandOnFullDisk, BenchmarksNameTheCause) {
-  expect_trouble("bench disk . --ms 10", "No space left");
-  expect_trouble("bench recover --dir .", "No space left");
-  expect_trouble("bench e2e --library --dir . --rate 20000 --timeout 1", "the disk is full");
+  expect_trouble("bench disk . --ms 10");
+  expect_trouble("bench recover --dir .");
+  expect_trouble("bench e2e --library --dir . --rate 20000 --timeout 1");
 }
 
 }  // namespace
