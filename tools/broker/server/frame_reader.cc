@@ -46,8 +46,8 @@ void FrameReader::shrink() {
 
 bool FrameReader::begin_frame(std::size_t size) {
   const auto owner = std::make_shared<ChargedBytes>();
-  owner->bytes.reset(new (std::nothrow)
-                         std::byte[size]);  // NOLINT(cppcoreguidelines-owning-memory)
+  // Not a new-expression, whose size check GCC 16 reports as duplicated branches.
+  owner->bytes.reset(static_cast<std::byte*>(::operator new[](size, std::nothrow)));
   if (!owner->bytes) return false;
   charge_ = restricted_size_max_ ? nullptr : &owner->charge.emplace(memory_, account_, size);
   allowed_ = restricted_size_max_ ? size : 0;
