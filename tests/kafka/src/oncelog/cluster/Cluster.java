@@ -333,26 +333,23 @@ public final class Cluster {
 
   /** Repeats an admin request that fails with a retriable error. */
   static <T> T retry(Callable<Future<T>> request) throws Exception {
+    return retryUnless(Void.class, request);
+  }
+
+  /** The same, but returns null for the error that follows an attempt whose response was lost. */
+  static <T> T retryUnless(Class<?> repeated, Callable<Future<T>> request) throws Exception {
     long deadline = System.nanoTime() + Wait.LIMIT.toNanos();
     while (true) {
       try {
         return request.call().get();
       } catch (ExecutionException failure) {
+        if (repeated.isInstance(failure.getCause())) {
+          return null;
+        }
         if (!(failure.getCause() instanceof RetriableException) || System.nanoTime() > deadline) {
           throw failure;
         }
         Thread.sleep(100);
-      }
-    }
-  }
-
-  /** The same, but accepts the error that follows an attempt whose response was lost. */
-  static void retryUnless(Class<?> repeated, Callable<Future<Void>> request) throws Exception {
-    try {
-      retry(request);
-    } catch (ExecutionException failure) {
-      if (!repeated.isInstance(failure.getCause())) {
-        throw failure;
       }
     }
   }

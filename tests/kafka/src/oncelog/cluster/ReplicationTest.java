@@ -28,9 +28,11 @@ import org.apache.kafka.clients.admin.UpdateFeaturesOptions;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.junit.jupiter.api.AfterAll;
@@ -272,9 +274,15 @@ class ReplicationTest {
     return new TopicPartition(topic, 0);
   }
 
+  /**
+   * Deletes by topic id. An attempt that timed out on a paused broker is executed when the broker
+   * resumes, and must not delete a newer topic of the same name.
+   */
   private static void delete(TopicPartition partition) throws Exception {
-    Cluster.retryUnless(UnknownTopicOrPartitionException.class,
-        () -> cluster.admin().deleteTopics(Set.of(partition.topic())).all());
+    Uuid id = Cluster.retry(() -> cluster.admin().describeTopics(List.of(partition.topic()))
+        .allTopicNames()).get(partition.topic()).topicId();
+    Cluster.retryUnless(UnknownTopicIdException.class,
+        () -> cluster.admin().deleteTopics(TopicCollection.ofTopicIds(Set.of(id))).all());
     cluster.await("the deletion", view -> !view.partitions().containsKey(partition));
   }
 
