@@ -7,6 +7,7 @@ oncelog_add_tests(oncelog_clients_tests unit
   consumer_resume_test.cc
   consumer_test.cc
   deferred_sync_test.cc
+  delivery_callback_test.cc
   exactly_once_test.cc
   poll_limits_test.cc
   prepared_transaction_test.cc

@@ -1,0 +1,37 @@
+// A producer's batch, from the moment it is closed until its callbacks have run.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "oncelog/append.h"
+#include "oncelog/buffer.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+namespace oncelog {
+
+class LogCore;
+
+using DeliveryCallback = std::function<void(Result<Offset>)>;
+
+struct PendingBatch {
+  TopicPartition partition;
+  Buffer bytes;
+  Sequence base_sequence = 0;
+  Sequence next_sequence = 0;
+  std::vector<DeliveryCallback> callbacks;  // one per record; may be null
+
+  // Set by each attempt.
+  VerificationToken guard = 0;
+  std::weak_ptr<LogCore> log = {};
+  std::uint64_t recoveries = 0;  // of `log`, before the append
+
+  /// The first offset, or the error that failed the batch. Empty while it is being retried.
+  std::optional<Result<Offset>> outcome = {};
+};
+
+}  // namespace oncelog

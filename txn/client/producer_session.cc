@@ -1,0 +1,62 @@
+// The producer's retries.
+#include "txn/client/producer_session.h"
+
+#include <array>
+#include <vector>
+
+#include "txn/engine/shard/shard_calls.h"
+
+namespace oncelog {
+namespace {
+
+/// Errors that clear without intervention.
+constexpr std::array kTransientErrors{
+    ErrorCode::kBusy, ErrorCode::kDiskFull, ErrorCode::kConcurrentTransactions,
+    ErrorCode::kCoordinatorLoading, ErrorCode::kCoordinatorNotAvailable};
+/// Errors that last until the store or the log is reopened.
+constexpr std::array kReopenErrors{ErrorCode::kNotOpen, ErrorCode::kIo, ErrorCode::kNotCoordinator};
+
+}  // namespace
+
+Result<OffsetStore*> ProducerSession::offsets() const {
+  if (backend_.offsets != nullptr) return &*backend_.offsets;
+  return make_error(ErrorCode::kInvalidArgument, "send_offsets requires Backend::offsets");
+}
+
+bool ProducerSession::may_retry(const Error& error) const {
+  // A log dropped its unsynced batches and verification state. The next attempt restores both.
+  if (count_recoveries_() != recoveries_before_attempt_) return true;
+  const auto is_one_of = [&](const auto& codes) {
+    return std::ranges::find(codes, error.code) != codes.end();
+  };
+  return is_one_of(kTransientErrors) || (options_.reopen && is_one_of(kReopenErrors));
+}
+
+Status ProducerSession::with_retries(const Attempt& attempt) {
+  // Pauses are counted, not measured: a clock may jump.
+  for (std::int64_t paused_ms = 0;; paused_ms += options_.retry_ms) {
+    recoveries_before_attempt_ = count_recoveries_();
+    Status status = attempt();
+    if (status.ok() || !may_retry(status.error())) return status;
+    if (paused_ms >= options_.delivery_timeout_ms) return status;
+    store().clock().sleep_ns(saturated_ns(options_.retry_ms));
+    if (!options_.reopen) continue;
+    Result<Backend> reopened = options_.reopen(status.error());
+    if (!reopened.ok()) continue;
+    if (reopened->store == nullptr || reopened->coordinator == nullptr) {
+      return make_error(ErrorCode::kInvalidArgument, "reopen returned a null store or coordinator");
+    }
+    backend_ = std::move(reopened).value();
+    ++generation_;
+  }
+}
+
+Status ProducerSession::retry_with_closed_logs(Status failed, const Attempt& attempt) const {
+  if (failed.ok() || failed.error().code != ErrorCode::kConcurrentTransactions) return failed;
+  const auto list = [&] { return coordinator().closed_partitions(options_.transactional_id); };
+  ONCELOG_TRY_ASSIGN(const std::vector<TopicPartition> closed,
+                     run_and_wait<std::vector<TopicPartition>>(store().shard(), list));
+  return closed.empty() ? std::move(failed) : store().with_borrowed_logs(closed, attempt);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,65 @@
+// A producer's identity and its backend, which a retry may replace.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <utility>
+
+#include "oncelog/producer.h"
+
+#include "txn/coordinator/coordinator_core.h"
+#include "txn/engine/store/store_core.h"
+
+namespace oncelog {
+
+/// Converts a duration from the options, which may be negative or too long for nanoseconds.
+constexpr std::int64_t saturated_ns(std::int64_t ms) {
+  constexpr std::int64_t kNsPerMs = 1'000'000;
+  return std::clamp<std::int64_t>(ms, 0, INT64_MAX / kNsPerMs) * kNsPerMs;
+}
+
+class ProducerSession {
+ public:
+  using Attempt = std::function<Status()>;
+
+  /// `count_recoveries` returns how often the logs that the producer is using have been reloaded.
+  ProducerSession(Backend backend, ProducerOptions options,
+                  std::function<std::uint64_t()> count_recoveries)
+      : backend_(std::move(backend)),
+        options_(std::move(options)),
+        count_recoveries_(std::move(count_recoveries)) {}
+
+  const ProducerOptions& options() const { return options_; }
+  bool is_transactional() const { return !options_.transactional_id.empty(); }
+  AppendSync sync_mode() const {
+    return is_transactional() && options_.defer_sync ? AppendSync::kDeferred : AppendSync::kNow;
+  }
+
+  const ProducerIdentity& identity() const { return identity_; }
+  void set_identity(const ProducerIdentity& identity) { identity_ = identity; }
+  TransactionalProducer producer() const { return {options_.transactional_id, identity_, 2}; }
+
+  StoreCore& store() const { return *StoreCore::of(*backend_.store); }
+  CoordinatorCore& coordinator() const { return CoordinatorCore::of(*backend_.coordinator); }
+  Result<OffsetStore*> offsets() const;
+  /// Starts at 1, and grows whenever `ProducerOptions::reopen` returns a backend.
+  std::uint64_t generation() const { return generation_; }
+
+  /// Calls `attempt` until it succeeds, fails permanently, or the delivery timeout expires.
+  Status with_retries(const Attempt& attempt);
+  /// Whether `with_retries` repeats the current attempt after this error.
+  bool may_retry(const Error& error) const;
+  /// If `failed` is due to markers for logs that are not open, repeats `attempt` while they are.
+  Status retry_with_closed_logs(Status failed, const Attempt& attempt) const;
+
+ private:
+  Backend backend_;
+  const ProducerOptions options_;
+  const std::function<std::uint64_t()> count_recoveries_;
+  ProducerIdentity identity_;
+  std::uint64_t generation_ = 1;
+  std::uint64_t recoveries_before_attempt_ = 0;
+};
+
+}  // namespace oncelog

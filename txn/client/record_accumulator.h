@@ -1,0 +1,65 @@
+// Collects a producer's records in one open batch per partition, and assigns their sequences.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "oncelog/io.h"
+#include "oncelog/producer.h"
+
+#include "txn/client/pending_batch.h"
+
+namespace oncelog {
+
+class RecordAccumulator {
+ public:
+  struct Partition {
+    TopicPartition name;
+    ProducerIdentity identity;  // id -1: needs a new producer id
+    Sequence next_sequence = 0;
+    std::optional<RecordBatchBuilder> open_batch;
+    std::int64_t batch_started_ns = 0;
+    std::vector<DeliveryCallback> callbacks;  // of the open batch
+  };
+
+  /// `options` must outlive the accumulator.
+  explicit RecordAccumulator(const ProducerOptions& options) : options_(options) {}
+
+  /// A partition that is not yet known starts with `identity`.
+  Partition& partition_of(const TopicPartition& name, const ProducerIdentity& identity);
+  bool has_room(const Partition& partition, const RecordInput& record) const;
+  void add(Partition& partition, const RecordInput& record, DeliveryCallback done, Clock& clock);
+
+  /// The partitions with an open batch, oldest first.
+  const std::vector<Partition*>& open() const { return open_; }
+  /// Those whose batch is full or has lingered long enough.
+  std::vector<Partition*> due(std::int64_t now_ns) const;
+  /// Closes the open batches of `partitions`.
+  std::vector<PendingBatch> close(const std::vector<Partition*>& partitions);
+
+  /// The partition's next batch needs a new producer id.
+  void drop_identity(const TopicPartition& name);
+  /// Whether the number of partitions has doubled since `forget`, which keeps the cost of `forget`
+  /// constant per partition.
+  bool should_forget() const { return partitions_.size() >= forget_at_; }
+  /// Forgets the sequences of deleted logs, unless they have an open batch.
+  void forget(const std::function<bool(const TopicPartition&)>& is_deleted);
+  /// Forgets all sequences.
+  /// REQUIRES: no batch is open.
+  void clear();
+
+ private:
+  bool is_full(const Partition& partition) const;
+
+  const ProducerOptions& options_;
+  std::map<TopicPartition, Partition> partitions_;
+  std::size_t forget_at_ = 0;
+  std::vector<Partition*> open_;
+  std::size_t full_batches_ = 0;
+};
+
+}  // namespace oncelog
