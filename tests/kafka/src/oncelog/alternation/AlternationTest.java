@@ -81,6 +81,7 @@ class AlternationTest {
   private void alternate(Kafka kafka, Broker other, Random random, List<Boolean> kills)
       throws Exception {
     Broker broker = kafka;
+    boolean kafkaHasSession = false;
     for (int turn = 1; turn <= kills.size(); turn++) {
       boolean kill = kills.get(turn - 1);
       Workload workload = new Workload(history, random, broker);
@@ -93,7 +94,14 @@ class AlternationTest {
         box.oncelog("verify", "--deep", kafka.directory()).ok();
       }
       boolean kafkaWasKilled = kill && broker == kafka;
-      broker = (broker == kafka ? other : kafka).start();
+      if (broker == kafka) {
+        kafkaHasSession = kill;
+      }
+      broker = broker == kafka ? other : kafka;
+      if (broker == kafka && kafkaHasSession && kill) {
+        kafka.expireSession();
+      }
+      broker.start();
       new Checker(history, broker.clients()).check(kafkaWasKilled);
     }
     var stored = broker.clients().read(History.COMPACTED, "isolation.level=read_uncommitted");

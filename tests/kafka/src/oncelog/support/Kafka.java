@@ -103,6 +103,21 @@ public final class Kafka implements Broker {
     return this;
   }
 
+  /**
+   * Runs only the controller of a killed node, until it has fenced the broker. A broker that starts
+   * earlier coordinates transactions under its old registration. When that expires, Kafka 4.4.0
+   * takes the leaderless partitions for deleted ones, and completes commits without their markers.
+   */
+  public void expireSession() throws Exception {
+    Kafka controller = new Kafka(box, directory);
+    controller.properties.putAll(properties);
+    String listeners = setting("listeners");
+    controller.set("process.roles=controller",
+        "listeners=" + listeners.substring(listeners.indexOf("CONTROLLER://"))).start();
+    controller.process.awaitOutput("because its session has timed out");
+    controller.stop();
+  }
+
   /** Starts a node that is expected to fail, and waits for its exit. */
   public Outcome startAndAwaitExit() throws Exception {
     launch(Jvm.command());
