@@ -78,6 +78,7 @@ Status ProducerCore::take_over() {
 }
 
 Status ProducerCore::check_transaction() const {
+  ONCELOG_TRY(session_.check_not_reopening());
   if (prepared_) return awaits_completion();
   ONCELOG_TRY(failure_);
   if (session_.is_transactional() == in_transaction_) return {};
@@ -124,6 +125,7 @@ Status ProducerCore::send(const TopicPartition& name, const RecordInput& record,
 }
 
 Status ProducerCore::flush() {
+  ONCELOG_TRY(session_.check_not_reopening());
   ONCELOG_TRY(failure_);
   ONCELOG_TRY(send_batches(accumulator_.open()));
   return sync();
@@ -157,6 +159,7 @@ void ProducerCore::deliver(const std::vector<Partition*>& partitions) {
 
 /// Sends the open batches, and then the records that their callbacks have added.
 Status ProducerCore::send_whole_transaction() {
+  ONCELOG_TRY(session_.check_not_reopening());
   if (!in_transaction_) return no_transaction();
   ONCELOG_TRY(failure_);
   const ProducerIdentity before = identity();  // changes with each transaction
@@ -222,6 +225,7 @@ Status ProducerCore::commit() {
 }
 
 Status ProducerCore::abort() {
+  ONCELOG_TRY(session_.check_not_reopening());
   if (!in_transaction_) return no_transaction();
   if (writes_.has_begun() || prepared_) ONCELOG_TRY(check_not_in_callback());
   std::vector<PendingBatch> discarded = accumulator_.close(accumulator_.open());

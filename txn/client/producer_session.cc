@@ -32,6 +32,23 @@ bool ProducerSession::may_retry(const Error& error) const {
   return is_one_of(kTransientErrors) || (options_.reopen && is_one_of(kReopenErrors));
 }
 
+Status ProducerSession::check_not_reopening() const {
+  if (!is_reopening_) return {};
+  return make_error(ErrorCode::kInvalidArgument, "reopen must not call its producer");
+}
+
+Result<Backend> ProducerSession::reopen(const Error& why) {
+  is_reopening_ = true;
+  try {
+    Result<Backend> reopened = options_.reopen(why);
+    is_reopening_ = false;
+    return reopened;
+  } catch (...) {
+    is_reopening_ = false;
+    throw;
+  }
+}
+
 Status ProducerSession::with_retries(const Attempt& attempt) {
   // Pauses are counted, not measured: a clock may jump.
   for (std::int64_t paused_ms = 0;; paused_ms += options_.retry_ms) {
@@ -41,7 +58,7 @@ Status ProducerSession::with_retries(const Attempt& attempt) {
     if (paused_ms >= options_.delivery_timeout_ms) return status;
     store().clock().sleep_ns(saturated_ns(options_.retry_ms));
     if (!options_.reopen) continue;
-    Result<Backend> reopened = options_.reopen(status.error());
+    Result<Backend> reopened = reopen(status.error());
     if (!reopened.ok()) continue;
     if (reopened->store == nullptr || reopened->coordinator == nullptr) {
       return make_error(ErrorCode::kInvalidArgument, "reopen returned a null store or coordinator");

@@ -46,6 +46,8 @@ class ProducerSession {
   /// Starts at 1, and grows whenever `ProducerOptions::reopen` returns a backend.
   std::uint64_t generation() const { return generation_; }
 
+  /// Fails inside `ProducerOptions::reopen`, which runs in the middle of another call.
+  Status check_not_reopening() const;
   /// Calls `attempt` until it succeeds, fails permanently, or the delivery timeout expires.
   Status with_retries(const Attempt& attempt);
   /// Whether `with_retries` repeats the current attempt after this error.
@@ -54,12 +56,15 @@ class ProducerSession {
   Status retry_with_closed_logs(Status failed, const Attempt& attempt) const;
 
  private:
+  Result<Backend> reopen(const Error& why);
+
   Backend backend_;
   const ProducerOptions options_;
   const std::function<std::uint64_t()> count_recoveries_;
   ProducerIdentity identity_;
   std::uint64_t generation_ = 1;
   std::uint64_t recoveries_before_attempt_ = 0;
+  bool is_reopening_ = false;
 };
 
 }  // namespace oncelog

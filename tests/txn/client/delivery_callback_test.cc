@@ -1,4 +1,4 @@
-// Delivery callbacks that call their producer.
+// Callbacks that call their producer.
 #include <functional>
 #include <memory>
 #include <stdexcept>
@@ -150,6 +150,24 @@ TEST_F(DeliveryCallbacks, ReportAFailureIfReopenThrows) {
   EXPECT_EQ(offsets_, Offsets{-1});
   EXPECT_FALSE(producer_->commit().ok());
   EXPECT_EQ(values("a"), Values{});
+}
+
+TEST_F(DeliveryCallbacks, ReopenCannotCallTheProducerWhoseBatchItRetries) {
+  const auto reopen = [this](const Error&) -> Result<Backend> {
+    client_.machine().open_log("b");
+    for (const Status& refused : {producer_->send(kB, {.value = "overtakes"}), producer_->flush(),
+                                  producer_->commit(), producer_->abort()}) {
+      EXPECT_EQ(code_of(refused), ErrorCode::kInvalidArgument);
+    }
+    return client_.backend();
+  };
+  open({.transactional_id = "tx", .reopen = reopen});
+  client_.machine().close_log("b");
+  ASSERT_OK(producer_->send(kB, {.value = "retried"}));
+
+  ASSERT_OK(producer_->commit());
+
+  EXPECT_EQ(values("b"), Values{"retried"});
 }
 
 }  // namespace

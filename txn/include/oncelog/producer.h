@@ -64,7 +64,8 @@ using PreparedToken = ProducerIdentity;
 /// Errors common to all functions:
 /// - kProducerFenced, kInvalidProducerEpoch: another producer took the transactional id, or the
 ///   transaction timed out. Open a new producer, or see CoordinatorOptions::resume_after_timeout.
-/// - kInvalidArgument: called inside a store callback, or `reopen` returned an incomplete backend.
+/// - kInvalidArgument: called inside a store callback or `reopen`, or `reopen` returned an
+///   incomplete backend.
 /// - Those of Log::append and TransactionCoordinator.
 class Producer {
  public:
@@ -86,7 +87,8 @@ class Producer {
 
   /// Adds a record to the partition's batch; the timestamp defaults to the current time. Records of
   /// a partition are stored in call order. `done` receives the offset or the error during this or a
-  /// later call, which also returns that error.
+  /// later call, which also returns that error. It may call the producer, but not destroy it. The
+  /// records that it sends during `commit` or `prepare` belong to that transaction.
   /// Errors:
   /// - kInvalidTxnState: the producer is transactional and no transaction is open, or it is
   /// prepared.
