@@ -30,6 +30,14 @@ EXEMPTIONS_MAX = 250  # only files that predate the check are exempt
 SOURCES = ("*.cc", "*.h")
 GROUP_FILES_MAX = 90
 STAND_IN = "_missing.cc"  # defines the functions of another source, if a library is absent
+# Padding is deliberate: members are aligned to cache lines, and the order of public ones is fixed.
+# The leak check of clang 14 loses track of a moved std::function; LeakSanitizer covers leaks.
+ANALYZER_CHECKS = (
+    "-*,clang-analyzer-*,-clang-analyzer-optin.performance.Padding,"
+    "-clang-analyzer-cplusplus.NewDeleteLeaks"
+)
+# A tenth of the default budget per function, which would take hours.
+ANALYZER_FLAGS = ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=22500")
 # String literals are matched too, so that a `//` inside one is not taken for a comment.
 COMMENT = re.compile(r'"(?:\\.|[^"\\\n])*"|//.*')
 DIAGNOSTIC = re.compile(r"^(?:(.+?):(\d+):\d+: )?(?:warning|error): (.*) \[([\w.,-]+)\]$", re.M)
@@ -173,6 +181,8 @@ def check_group(flags, paths, checks, scratch):
     options = ["--quiet", f"--checks={checks}", "--warnings-as-errors=-*", "--header-filter=.*"]
     # The install tests have no compile command, and borrow one that lacks this folder.
     command = ["clang-tidy", *options, source, "--", *flags, f"-I{ROOT}/storage/s3/include"]
+    if checks == ANALYZER_CHECKS:
+        command += ANALYZER_FLAGS
     done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
     # clang-tidy reports an invalid configuration only on stderr and continues with its defaults.
     if done.returncode != 0 or "Error parsing" in done.stderr:
@@ -216,7 +226,7 @@ def parse_arguments():
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
     parser.add_argument("--all", action="store_true", help="also check files without recent changes")
     mode = parser.add_mutually_exclusive_group()
-    mode.add_argument("--analyzer", action="store_true", help="run clang-analyzer-* instead")
+    mode.add_argument("--analyzer", action="store_true", help="run clang-analyzer-*, not on tests")
     mode.add_argument("--list", action="store_true", help="print the groups without checking them")
     return parser.parse_args()
 
@@ -232,6 +242,8 @@ def main():
     if len(exempt) > EXEMPTIONS_MAX:
         sys.exit(f"{BASELINE}: {len(exempt)} entries, limit {EXEMPTIONS_MAX}; fix the new findings")
     checked = {path for path in files if (path, "*") not in exempt}
+    if arguments.analyzer:  # each assertion of a test multiplies its paths
+        checked = {path for path in checked if not path.startswith("tests/")}
     due = checked if arguments.all or arguments.analyzer else recently_changed(checked)
     selected = {path for path in due if path.startswith(tuple(arguments.prefixes) or "")}
 
@@ -241,7 +253,7 @@ def main():
         print("\n".join(" ".join(paths) for _, paths in groups))
         return 0
 
-    checks = "-*,clang-analyzer-*" if arguments.analyzer else "-clang-analyzer-*"
+    checks = ANALYZER_CHECKS if arguments.analyzer else "-clang-analyzer-*"
     findings, failures = check_groups(groups, checks, arguments.jobs)
     findings = {f for f in findings if f.path in selected and (f.path, f.check) not in exempt}
     for failure in failures:

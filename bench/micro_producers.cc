@@ -31,7 +31,7 @@ void check_producer(benchmark::State& run) {
     inputs.push_back(producer_batch(producer, 1, state.map_end()));
   }
   std::size_t next = 0;
-  for (auto _ : run) {
+  for ([[maybe_unused]] auto step : run) {
     benchmark::DoNotOptimize(state.check(std::span(&inputs[next % kInputs], 1), {}));
     ++next;
   }
@@ -49,7 +49,7 @@ void maintain_last_stable(benchmark::State& run) {
     txns.start(open.back());
   }
   std::mt19937_64 random(1);
-  for (auto _ : run) {
+  for ([[maybe_unused]] auto step : run) {
     OngoingTxn& txn = open[random() % open.size()];
     const CompletedTxn completed{txn.producer_id, txn.first_offset, end++, true};
     benchmark::DoNotOptimize(txns.stable_offset_at(completed));
