@@ -34,22 +34,28 @@ void JavaTopics::check(std::int64_t waited_ms) {
     return done_(make_error(ErrorCode::kUnsupported, explain(missing.front())));
   if (waited_ms == 0)
     log_event(Level::kInfo, "waiting_for_internal_topic", "broker", explain(missing.front()));
-  for (const auto& [node, other] : broker_.image().brokers)
-    ask(node, missing.front());
+  for (const auto& [node, other] : broker_.image().brokers) {
+    if (!other.is_fenced) ask(node, missing.front());
+  }
   const std::int64_t pause_ms = options.coordination.retry_interval_ms;
   timer_.start(pause_ms, [this, total_ms = waited_ms + pause_ms] { check(total_ms); });
 }
 
 void JavaTopics::ask(std::int32_t node, KeyType type) {
+  if (node == broker_.options().node_id || peers_.contains(node)) return;
+  const ClusterOptions& options = cluster_options(broker_);
   const std::optional<Endpoint> endpoint = peer_endpoint(broker_, node);
-  if (!endpoint || node == broker_.options().node_id || peers_.contains(node)) return;
+  if (!endpoint) {
+    last_failure_ = text(" Broker {} has no listener {}; check inter.broker.listener.name.", node,
+                         options.inter_broker_listener);
+    return;
+  }
   const auto received = [this, node](Result<Received<FindCoordinatorResponse>> response) {
     last_failure_ = text(" Broker {}: {}.", node,
                          response.ok() ? error_name(sole_element(response->body.coordinators).error)
                                        : response.error().message);
     peers_.erase(node);
   };
-  const ClusterOptions& options = cluster_options(broker_);
   peers_[node] = std::make_unique<Peer>(broker_.loop(), *options.network, *endpoint);
   peers_[node]->call<FindCoordinatorResponse>(
       kFindCoordinatorApi, FindCoordinatorRequest{{kProbeKey}, static_cast<std::int8_t>(type)},

@@ -1,5 +1,6 @@
 package oncelog.cluster;
 
+import static oncelog.cluster.Node.Kind.JAVA;
 import static oncelog.cluster.Node.Kind.ONCELOG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -73,6 +74,15 @@ class RefusalsTest {
     refusal(member.awaitExit(), "ACL", "authorizer.class.name");
     refusal(member.startAndAwaitExit(), "ACL", "authorizer.class.name");
     assertTrue(member.set(security).start().isServing());
+  }
+
+  @Test
+  void aListenerThatTheJavaBrokersLackIsNamed() throws Exception {
+    Cluster cluster = new Cluster(box, Mode.DATA_ONLY, JAVA);
+    Cluster.startAll(cluster.withoutProxies().nodes());
+    Outcome outcome = attempt(cluster, 2, "initial.broker.registration.timeout.ms=3000",
+        "controller.quorum.voters=101@" + cluster.controllers().get(0).address());
+    refusal(outcome, "Broker 1 has no listener PEERS");
   }
 
   private static Outcome attempt(Cluster cluster, int id, String... settings) throws Exception {
