@@ -130,8 +130,9 @@ public final class Cluster {
   public Cluster withoutProxies() {
     controllers.forEach(node -> node.set("advertised.listeners=CONTROLLER://" + node.address()));
     for (Node broker : brokers) {
-      String listeners = "listeners=CLIENTS://" + broker.address();
-      broker.set(listeners, "advertised." + listeners, "inter.broker.listener.name=CLIENTS");
+      String listeners = "listeners=PLAINTEXT://" + broker.address();
+      broker.set(listeners, "advertised." + listeners, "inter.broker.listener.name=PLAINTEXT",
+          "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT");
     }
     return set("controller.quorum.voters=" + controllers.stream()
         .map(node -> node.id() + "@" + node.address()).collect(joining(",")));
@@ -174,6 +175,7 @@ public final class Cluster {
       startAll(nodes());
       retry(() -> admin().listConsumerGroupOffsets("first").all());
     } else {
+      set("share.coordinator.state.topic.replication.factor=" + brokers(Node.Kind.JAVA).size());
       startAll(nodes().stream().filter(node -> node.kind() == Node.Kind.JAVA).toList());
       createOffsetsTopicOn(brokers(Node.Kind.JAVA));
       startAll(brokers(Node.Kind.ONCELOG));
