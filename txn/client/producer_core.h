@@ -31,6 +31,7 @@ class ProducerCore {
   ProducerCore(Backend backend, ProducerOptions options);
   ProducerCore(const ProducerCore&) = delete;
   ProducerCore& operator=(const ProducerCore&) = delete;
+  ~ProducerCore() = default;
 
   Status init();
   Status send(const TopicPartition& name, const RecordInput& record, DeliveryCallback done);
