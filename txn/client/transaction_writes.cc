@@ -129,6 +129,7 @@ Status TransactionWrites::commit_offsets(const std::string& group,
     session_.coordinator().add_offsets(session_.producer(), group, done, session_.sync_mode());
   };
   ONCELOG_TRY_ASSIGN(const TopicPartition log, wait_for<TopicPartition>(store().shard(), add));
+  track(log);  // a reload since the verification invalidates the guard
   unsynced_logs_.insert(log);
   const OffsetCommit how{.producer = session_.identity(), .guard = guard};
   if (sync == AppendSync::kNow) return offset_store->commit(group, offsets, how);

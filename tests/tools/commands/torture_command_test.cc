@@ -100,6 +100,14 @@ TEST(TortureCommand, RejectsAnUnwritableReportBeforeItRuns) {
   EXPECT_FALSE(std::filesystem::exists(ran));
 }
 
+TEST(TortureCommand, AProducerResendsOffsetsWhoseLogWasReloadedAfterTheVerification) {
+  for (const std::string seed : {"109288639", "109289051", "109289439"}) {
+    const ProgramRun run = run_program("torture txn --seeds " + seed);
+
+    EXPECT_EQ(run.exit_code, 0) << run.errors;
+  }
+}
+
 TEST(TortureCommand, RunLeavesTheReportAloneIfNothingWasTested) {
   const test::TempDirectory folder;
   const std::string earlier = folder.string() + "/earlier.html";
