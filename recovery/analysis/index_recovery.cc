@@ -339,13 +339,13 @@ Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebui
   // leaves no sidecar. Recovery restores the entries of oncelog's logs, and of any active segment.
   const bool is_sealed = pass.build.summary().base_offset < plan_.segments.back().open.base_offset;
   const bool has_sidecar = plan_.sidecar.sidecar.has_value();
-  // A file that its summary confirms is as compaction wrote it.
+  // A file that its summary confirms is as compaction wrote it, or a truncation without a snapshot.
   const SidecarSegment& scanned = pass.build.summary();
   const SidecarSegment* const recorded = recorded_summary(plan_.sidecar, scanned.base_offset);
   const bool is_confirmed = recorded != nullptr && recorded->headers_hash == scanned.headers_hash &&
                             matches_aborted(*recorded, file);
   const bool may_omit_entries = mode_ == AnalysisMode::kInspect
-                                    ? is_sealed || !has_sidecar
+                                    ? is_sealed || !has_sidecar || is_confirmed
                                     : is_sealed && (!has_sidecar || is_confirmed);
   for (std::size_t i = 0; i < rebuilt.size(); ++i) {
     const AbortedTxn entry = rebuilt.entry(i);

@@ -19,6 +19,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   compaction/log_compaction_test.cc
   compaction/malformed_batch_test.cc
   compaction/pending_swaps_test.cc
+  compaction/truncate_compacted_test.cc
   datadir/file_removal_test.cc
   datadir/full_disk_support.cc
   datadir/full_disk_test.cc
