@@ -23,7 +23,9 @@ void adopt_marker(World& world, Replica& replica, const RecordBatchView& marker)
   const Records records = read_records(marker).value();
   const bool commits =
       decode_control_type(records.records.front().key).value() == ControlType::kCommit;
-  world.expect(commits == last->commits, Invariant::kTransactionSplit, replica,
+  // The bucket records no outcome for a transaction whose records are all deleted.
+  const bool has_records = last->header.last_offset() >= replica.log->offsets().log_start;
+  world.expect(!has_records || commits == last->commits, Invariant::kTransactionSplit, replica,
                name + " ends its transaction with the wrong outcome");
   BatchPtr batch = make_batch(marker.bytes(), header.base_offset, header.leader_epoch);
   batch->appended_ms = header.max_timestamp;
