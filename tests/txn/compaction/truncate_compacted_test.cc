@@ -1,5 +1,6 @@
 // A truncation that makes a compacted segment the active one.
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -48,6 +49,48 @@ TEST(TruncateCompacted, NeedsNoIndexEntryForAnAbortWithoutRecords) {
   const VerifyReport report = verify_partition(store.io().files(), directory).value();
 
   EXPECT_FALSE(report.has_errors()) << to_string(report.findings.front());
+}
+
+std::shared_ptr<Store> open_replica_store(const std::shared_ptr<SimDisk>& disk,
+                                          const std::shared_ptr<FaultPlan>& faults) {
+  StoreOptions options;
+  options.data_dirs = {"data"};
+  options.io = std::make_shared<FaultIo>(std::make_shared<SimIo>(disk, SimOptions{}), faults);
+  options.driver = Driver::kCaller;
+  options.background = false;
+  options.cluster_id = "AAAAAAAAAAAAAAAAAAAAAg";
+  options.verify_identity = true;
+  return Store::open(options).value();
+}
+
+TEST(TruncateCompacted, OpensAfterAPowerLossInATruncationIntoTheFirstGap) {
+  LogOptions options = compacted_options();
+  options.sole_writer = true;
+  std::int64_t hits = 1;
+  for (std::int64_t nth = 1; hits > 0; ++nth) {
+    SCOPED_TRACE(nth);
+    const auto disk = std::make_shared<SimDisk>();
+    const auto faults = std::make_shared<FaultPlan>();
+    const std::shared_ptr<Store> store = open_replica_store(disk, faults);
+    const std::shared_ptr<Log> log = store->open_log({"t", 0}, options).value();
+    for (int i = 0; i < 6; ++i)
+      put(*log, "k", "v");
+    ASSERT_OK(log->roll());
+    ASSERT_OK(log->delete_records(1));
+    must_compact(*log);
+    ASSERT_OK(faults->add({.on = FaultPoint::kFsync, .nth = nth}));
+
+    const Status truncated = log->truncate(3);
+    hits = faults->hits();
+    faults->clear();
+    disk->power_cut(PowerCut::kNoneKept, 1);
+
+    const std::shared_ptr<Store> restarted = open_replica_store(disk, faults);
+    const auto reopened = restarted->open_log({"t", 0}, options);
+    ASSERT_OK(reopened);
+    const Offsets offsets = offsets_of(contents_of(**reopened));
+    EXPECT_TRUE(offsets.empty() || (!truncated.ok() && offsets == Offsets{5}));
+  }
 }
 
 }  // namespace

@@ -118,6 +118,11 @@ FileUpdate Truncation::file_update(TailReaders readers) const {
   const SidecarSegment& active = result_->active.segment;
   const std::string log = file_name(FileKind::kLog, active.base_offset);
 
+  // Otherwise recovery restarts the log at its start offset, and saves the sidecar.
+  const bool saves_sidecar = result_->log_start <= result_->active.offset;
+  // The sidecar's temporary file tells recovery that a truncation has removed it.
+  if (!saves_sidecar)
+    stages.emplace_back().push_back({temp_file_name(kSidecarFile), std::vector<std::byte>()});
   stages.emplace_back().push_back({std::string(kSidecarFile), std::nullopt});
   for (const Offset snapshot : removed_snapshots_)
     stages.back().push_back({file_name(FileKind::kSnapshot, snapshot), std::nullopt});
@@ -132,8 +137,7 @@ FileUpdate Truncation::file_update(TailReaders readers) const {
     stages.emplace_back().push_back({log, std::nullopt, kept});
     stages.emplace_back(index_file_changes(active.base_offset, indexes_)).push_back(epoch_file());
   }
-  // Otherwise recovery restarts the log at its start offset.
-  if (result_->log_start <= result_->active.offset)
+  if (saves_sidecar)
     stages.emplace_back().push_back({std::string(kSidecarFile), encode_sidecar(*result_)});
   return update;
 }
