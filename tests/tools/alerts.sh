@@ -58,7 +58,8 @@ lose_manifest() {
 }
 fill_disk() {
   cat /dev/zero >data/filler 2>/dev/null || true
-  seq 500000 | kcat -b 127.0.0.1 -P -t slow &>/dev/null &
+  # More than the journal holds.
+  seq 20000000 | kcat -b 127.0.0.1 -P -t slow &>/dev/null &
 }
 
 seq 100 | "$program" produce data/orders-0 >/dev/null
