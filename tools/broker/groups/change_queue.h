@@ -43,8 +43,8 @@ class ChangeQueue {
   };
 
   /// Without `is_stored`, the first write has the whole state.
-  ChangeQueue(Loop& loop, ConsumerState& state, bool is_stored, Hooks hooks)
-      : loop_(loop), state_(state), hooks_(std::move(hooks)), is_stored_(is_stored) {}
+  ChangeQueue(ConsumerState& state, bool is_stored, Hooks hooks)
+      : state_(state), hooks_(std::move(hooks)), is_stored_(is_stored) {}
 
   void push(Step step);
   void fail_all(const Refusal& refusal);
@@ -65,7 +65,6 @@ class ChangeQueue {
   void complete();
   void undo(const Error& error);
 
-  Loop& loop_;
   ConsumerState& state_;
   const Hooks hooks_;
   std::deque<Step> waiting_;

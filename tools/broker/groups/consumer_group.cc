@@ -50,7 +50,7 @@ ConsumerGroup::ConsumerGroup(ConsumerWorld& world, std::string name, ConsumerSta
                     expire(rebalances_, id,
                            "did not complete a rebalance within its rebalance timeout");
                   }),
-      changes_(loop_, state_, is_stored,
+      changes_(state_, is_stored,
                {std::bind_front(&ConsumerGroup::store, this),
                 std::bind_front(&ConsumerGroup::watch, this), [this] { downgrade_if_classic(); }}) {
   for (const auto& [id, member] : state_.members())

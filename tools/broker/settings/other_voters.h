@@ -3,6 +3,7 @@
 
 #include "oncelog/result.h"
 
+#include "tools/broker/options/broker_options.h"
 #include "tools/broker/settings/settings_reader.h"
 
 namespace oncelog::tools::broker {

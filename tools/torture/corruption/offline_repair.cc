@@ -5,6 +5,7 @@
 
 #include "oncelog/repair.h"
 
+#include "index/sidecar.h"
 #include "storage/segment/file_names.h"
 #include "tools/torture/corruption/steps.h"
 

@@ -10,8 +10,7 @@
 namespace oncelog {
 
 ManifestCopy::ManifestCopy(const LogContext& log, std::function<void()> on_change)
-    : env_(log.env),
-      metadata_(log.metadata),
+    : metadata_(log.metadata),
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
       segments_(log.segments),

@@ -75,7 +75,6 @@ class ManifestCopy {
   void save(const Ptr& copy, bool is_tiered, const Done& done);
   void publish(Ptr copy, bool is_tiered) ONCELOG_EXCLUDES(mutex_);
 
-  const LogEnvironment& env_;
   const LogMetadata& metadata_;
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
