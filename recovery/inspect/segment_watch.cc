@@ -156,7 +156,7 @@ Status SegmentWatch::confirm(bool allows_retention) {
     const auto kept = std::lower_bound(listed.begin(), listed.end() - 1, first);
     const auto changed = std::mismatch(kept, listed.end(), names.begin(), names.end()).first;
     if (changed != listed.end()) return segment_changed(directory_ + '/' + *changed);
-    // Its keys may have compacted records away before they were first read.
+    // The keys of an unlisted segment may have compacted records away before they were first read.
     const bool lacks_sealed_segment = names.size() > listed.size() + 1;
     if (lacks_sealed_segment && !allows_retention)
       return segment_changed(directory_ + '/' + names[listed.size()]);

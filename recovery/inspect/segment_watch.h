@@ -40,8 +40,8 @@ class SegmentWatch final : public ForwardingFileSystem {
   Result<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) override;
   Result<std::vector<DirEntry>> list(const std::string& directory) override;
 
-  /// kNotFound unless the log has only grown since it was listed and read. With `allows_retention`,
-  /// its oldest segments may be gone.
+  /// kNotFound unless the log has only grown, by at most one segment, since it was listed and read.
+  /// With `allows_retention`, its oldest segments may be gone and any number may be new.
   Status confirm(bool allows_retention);
   /// Forgets everything that was read.
   void reset();

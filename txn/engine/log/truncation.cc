@@ -118,7 +118,7 @@ FileUpdate Truncation::file_update(TailReaders readers) const {
   const SidecarSegment& active = result_->active.segment;
   const std::string log = file_name(FileKind::kLog, active.base_offset);
 
-  // Otherwise recovery restarts the log at its start offset, and saves the sidecar.
+  // Recovery restarts a log that ends below its start offset, and saves that sidecar itself.
   const bool saves_sidecar = result_->log_start <= result_->active.offset;
   // The sidecar's temporary file tells recovery that a truncation has removed it.
   if (!saves_sidecar)
