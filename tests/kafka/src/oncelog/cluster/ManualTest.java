@@ -33,6 +33,7 @@ class ManualTest {
   }
 
   @Test
+  @Tag("long")
   void aSingleNodeGrowsIntoANewCluster() throws Exception {
     Serve single = new Serve(box, box.path("data")).start();
     TopicPartition payments = new TopicPartition("payments", 0);

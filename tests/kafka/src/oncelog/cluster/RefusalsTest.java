@@ -24,6 +24,7 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -32,6 +33,7 @@ class RefusalsTest {
   @RegisterExtension final Sandbox box = new Sandbox();
 
   @Test
+  @Tag("long")
   void thePrintedCommandsMakeAnOldOrBrokerlessClusterJoinable() throws Exception {
     Cluster cluster = new Cluster(box, Mode.DATA_ONLY, ONCELOG);
     Node controller = cluster.controllers().get(0).format("--release-version", "3.7-IV0").start();

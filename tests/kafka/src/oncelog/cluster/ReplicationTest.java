@@ -38,6 +38,7 @@ import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -244,6 +245,7 @@ class ReplicationTest {
   }
 
   @Test
+  @Tag("long")
   void eachKindTakesOverTheDirectoryOfTheOtherInARollingRestart() throws Exception {
     useTransactionVersion((short) 2);
     Load load = new Load(cluster, new Random(Env.seed(1)));

@@ -28,6 +28,7 @@ class ClusterStreamsTest {
   private List<Instance> instances;
 
   @Test
+  @Tag("long")
   void resultsAreExactAfterEachBrokerHasFailed() throws Exception {
     Cluster cluster = new Cluster(box, Mode.FULL, ONCELOG, ONCELOG, ONCELOG);
     Faults faults = start(cluster, Env.seed(1));
