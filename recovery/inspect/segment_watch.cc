@@ -138,12 +138,31 @@ Result<std::shared_ptr<File>> SegmentWatch::open(const std::string& path, OpenMo
 }
 
 Result<std::vector<DirEntry>> SegmentWatch::list(const std::string& directory) {
-  ONCELOG_TRY_ASSIGN(std::vector<DirEntry> entries, base().list(directory));
-  if (directory != directory_) return entries;
+  constexpr int kListingsMax = 20;
+  if (directory != directory_) return base().list(directory);
   const MutexLock lock(mutex_);
-  if (listings_.size() > 1) listings_.pop_back();
-  listings_.push_back(watched_names_in(entries));
-  return entries;
+  for (int listing = 0; listing < kListingsMax; ++listing) {
+    ONCELOG_TRY_ASSIGN(std::vector<DirEntry> entries, base().list(directory));
+    std::vector<std::string> names = watched_names_in(entries);
+    if (add_inodes(names)) continue;
+    if (listings_.size() > 1) listings_.pop_back();
+    listings_.push_back(std::move(names));
+    return entries;
+  }
+  return segment_changed(directory_);
+}
+
+std::uint64_t SegmentWatch::inode_of(const std::string& name) {
+  const Result<FileStat> stat = base().stat(directory_ + '/' + name);
+  return stat.ok() ? stat->inode : 0;
+}
+
+bool SegmentWatch::add_inodes(const std::vector<std::string>& names) {
+  const std::size_t known = inodes_.size();
+  for (const std::string& name : names) {
+    if (!inodes_.contains(name)) inodes_.emplace(name, inode_of(name));
+  }
+  return inodes_.size() > known;
 }
 
 Status SegmentWatch::confirm(bool allows_retention) {
@@ -156,10 +175,12 @@ Status SegmentWatch::confirm(bool allows_retention) {
     const auto kept = std::lower_bound(listed.begin(), listed.end() - 1, first);
     const auto changed = std::mismatch(kept, listed.end(), names.begin(), names.end()).first;
     if (changed != listed.end()) return segment_changed(directory_ + '/' + *changed);
-    // The keys of an unlisted segment may have compacted records away before they were first read.
-    const bool lacks_sealed_segment = names.size() > listed.size() + 1;
-    if (lacks_sealed_segment && !allows_retention)
-      return segment_changed(directory_ + '/' + names[listed.size()]);
+    if (names.back() == listed.back()) continue;  // a compaction had no keys that are not listed
+    for (auto name = kept; name != listed.end(); ++name) {
+      if (inode_of(*name) == inodes_.at(*name)) continue;
+      if (allows_retention && has_expired(base(), directory_, *name)) continue;
+      return segment_changed(directory_ + '/' + *name);
+    }
   }
   for (auto segment = segments_.lower_bound(first); segment != segments_.end(); ++segment) {
     const auto file = base().open(directory_ + '/' + segment->first, OpenMode::kRead);
@@ -173,6 +194,7 @@ Status SegmentWatch::confirm(bool allows_retention) {
 void SegmentWatch::reset() {
   const MutexLock lock(mutex_);
   segments_.clear();
+  inodes_.clear();
   listings_.clear();
 }
 

@@ -5,9 +5,13 @@
 // each segment. It reads them again after every read, which fails with kNotFound if they differ.
 // Inodes, sizes and times cannot distinguish a truncation in place from an append.
 //
+// A compaction before the first read can remove records in favour of keys in segments that were
+// not listed. So a listing is repeated until the inodes of all its segments were known before it.
+//
 // THREADS  any.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
@@ -40,16 +44,22 @@ class SegmentWatch final : public ForwardingFileSystem {
   Result<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) override;
   Result<std::vector<DirEntry>> list(const std::string& directory) override;
 
-  /// kNotFound unless the log has only grown, by at most one segment, since it was listed and read.
-  /// With `allows_retention`, its oldest segments may be gone and any number may be new.
+  /// kNotFound unless the log has only grown since it was listed and read.
+  /// With `allows_retention`, its oldest segments may be gone.
   Status confirm(bool allows_retention);
   /// Forgets everything that was read.
   void reset();
 
  private:
+  /// 0 if the file cannot be examined. A read of it then reports the cause.
+  std::uint64_t inode_of(const std::string& name);
+  /// Returns whether any of the segments was unknown.
+  bool add_inodes(const std::vector<std::string>& names) ONCELOG_REQUIRES(mutex_);
+
   const std::string directory_;
   Mutex mutex_;
   std::map<std::string, std::shared_ptr<SegmentSamples>> segments_ ONCELOG_GUARDED_BY(mutex_);
+  std::map<std::string, std::uint64_t> inodes_ ONCELOG_GUARDED_BY(mutex_);  // when first listed
   /// The segment names of the first and the latest listing.
   std::vector<std::vector<std::string>> listings_ ONCELOG_GUARDED_BY(mutex_);
 };

@@ -50,6 +50,7 @@ FileStat to_file_stat(const struct ::stat& from) noexcept {
   to.size = from.st_size;
   to.link_count = static_cast<std::int64_t>(from.st_nlink);
   to.device = from.st_dev;
+  to.inode = from.st_ino;
   to.modified_ms = from.st_mtim.tv_sec * 1000 + from.st_mtim.tv_nsec / 1'000'000;
   return to;
 }

@@ -12,6 +12,7 @@ namespace oncelog::sim {
 FileStat stat_of(const DiskState& disk, InodeId inode) {
   FileStat stat;
   stat.device = disk.device_of(inode);
+  stat.inode = inode;
   stat.link_count = disk.names().link_count(inode);
   if (disk.is_directory(inode)) {
     stat.type = FileType::kDirectory;

@@ -27,6 +27,7 @@ struct FileStat {
   std::int64_t link_count = 1;   ///< number of hard links
   std::int64_t modified_ms = 0;  ///< modification time, since the Unix epoch
   std::uint64_t device = 0;      ///< identifies the file system
+  std::uint64_t inode = 0;       ///< distinguishes a file from one that replaces it; 0 if unknown
 };
 
 struct DirEntry {

@@ -108,12 +108,6 @@ TEST(TortureCommand, AProducerResendsOffsetsWhoseLogWasReloadedAfterTheVerificat
   }
 }
 
-TEST(TortureCommand, AnInspectorRestartsIfNewSegmentsCompactedItsOwnBeforeTheFirstRead) {
-  const ProgramRun run = run_program("torture sim --seeds 3122902373");
-
-  EXPECT_EQ(run.exit_code, 0) << run.errors;
-}
-
 TEST(TortureCommand, RunLeavesTheReportAloneIfNothingWasTested) {
   const test::TempDirectory folder;
   const std::string earlier = folder.string() + "/earlier.html";

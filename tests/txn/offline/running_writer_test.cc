@@ -139,6 +139,62 @@ TEST_P(RunningWriter, ACompactionLosesNoKey) {
   EXPECT_EQ(results, (Results{"ab", "ba"}));
 }
 
+std::string inspected_keys(WriterAndReader& pair) {
+  const auto view =
+      PartitionInspector::open(pair.reader->files(), "/a/t-0", {.high_watermark = kUnlimited});
+  pair.reader->on_operation(nullptr);
+  return view.ok() ? committed_keys(*view) : to_string(view.error());
+}
+
+/// Rewrites the key 'a' in the second of two new segments, before the same operation of each of the
+/// first attempts. Every segment keeps a large record, so that compaction changes no file name.
+std::string inspect_during_compactions(CommitStrategy commit, int step, int attempts) {
+  WriterAndReader pair(commit, "");
+  LogOptions options = pair.log->options();
+  options.segment_bytes = 1024;
+  EXPECT_OK(pair.log->set_options(options));
+  char unique_key = 'A';
+  const auto rewrite = [&] {
+    for (const std::string rest : {"|", "a|"}) {
+      must_append(*pair.log, batch_with_key(unique_key++, {}, 600));
+      pair.write(rest);
+    }
+    EXPECT_OK(pair.log->compact());
+  };
+  rewrite();
+  int steps = 0;
+  pair.reader->on_operation([&](const SimOperation& operation) {
+    if (operation.kind == SimOperationKind::kStat && operation.path == "/a/t-0") steps = 0;
+    if (operation.path.starts_with("/a/t-0") && steps++ == step && attempts-- > 0) rewrite();
+  });
+  return inspected_keys(pair);
+}
+
+TEST_P(RunningWriter, AnInspectorLosesNoKeyToSegmentsThatItDidNotList) {
+  for (const int attempts : {1, 8}) {
+    for (int step = 0; step < 40; ++step) {
+      const std::string keys = inspect_during_compactions(GetParam(), step, attempts);
+
+      EXPECT_TRUE(keys.ends_with('a')) << attempts << " attempts, step " << step << ": " << keys;
+    }
+  }
+}
+
+TEST_P(RunningWriter, RollsDoNotStarveAnInspector) {
+  WriterAndReader pair(GetParam(), "a|b");
+  int rolls = 0;
+  pair.reader->on_operation([&](const SimOperation& operation) {
+    if (operation.kind != SimOperationKind::kOpen ||
+        operation.path != "/a/t-0/00000000000000000000.log")
+      return;
+    pair.write("x|y|");
+    rolls += 2;
+  });
+
+  EXPECT_TRUE(inspected_keys(pair).starts_with("ab"));
+  EXPECT_GT(rolls, 0);
+}
+
 TEST_P(RunningWriter, AMissingTransactionIndexDoesNotCommitItsRecords) {
   WriterAndReader pair(GetParam(), "a!|b");
   const auto view = pair.view();
