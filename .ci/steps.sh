@@ -344,7 +344,8 @@ step_aarch64() {
   configure aarch64
   build aarch64 oncelog_format_tests oncelog_sim_tests
   ctest --test-dir build/aarch64 -L '^(format|sim)$' -j "$(nproc)" --no-tests=error \
-    --output-on-failure | without_passed_tests
+    --output-on-failure | tee build/aarch64/ctest.txt | without_passed_tests
+  check_skips aarch64
 }
 
 step_fetch_content() {
