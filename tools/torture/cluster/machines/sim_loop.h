@@ -24,6 +24,9 @@ class SimLoop final : public Loop {
   /// `work_delay_ns` returns the time until a job of `block` runs. Without it, jobs run in order.
   explicit SimLoop(SimClock& clock, std::function<std::int64_t()> work_delay_ns = nullptr)
       : clock_(clock), work_delay_ns_(std::move(work_delay_ns)) {}
+  SimLoop(const SimLoop&) = delete;
+  SimLoop& operator=(const SimLoop&) = delete;
+  ~SimLoop() override { clear(); }
 
   std::int64_t now_ms() override { return clock_.wall_ms(); }
   void post(Task task) override { tasks_.push_back(std::move(task)); }
