@@ -7,10 +7,12 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/io.h"
 #include "oncelog/read_only_store.h"
 #include "oncelog/verify.h"
 
 #include "tests/support/sim_machine.h"
+#include "tests/support/temp_directory.h"
 #include "tests/txn/log_support.h"
 
 namespace oncelog::testing {
@@ -356,6 +358,21 @@ TEST_P(RunningWriter, ACheckpointOfTheStoreShowsItsHighWatermark) {
   ASSERT_OK(pair.machine.store().checkpoint());
 
   EXPECT_EQ(find_partition(pair.reader->files(), "/a/t-0")->checkpoints.high_watermark, 2);
+}
+
+TEST(RealFiles, AnInodeDistinguishesAReplacementFromAnAppend) {
+  const test::TempDirectory folder;
+  const std::shared_ptr<Io> io = make_system_io().value();
+  FileSystem& files = io->files();
+  const std::string path = folder.string() + "/segment";
+  const auto file = files.open(path, OpenMode::kCreate).value();
+  const auto listed = files.stat(path).value().inode;
+
+  ASSERT_OK(file->write_at(0, batch_with_key('a').bytes()));
+  EXPECT_EQ(files.stat(path).value().inode, listed);
+  ASSERT_OK(files.open(path + ".swap", OpenMode::kCreate));
+  ASSERT_OK(files.rename(path + ".swap", path));
+  EXPECT_NE(files.stat(path).value().inode, listed);
 }
 
 INSTANTIATE_TEST_SUITE_P(Commit, RunningWriter,
