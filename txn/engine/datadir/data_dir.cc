@@ -8,8 +8,6 @@
 #include <span>
 #include <utility>
 
-#include "oncelog/state_file.h"
-
 #include "index/derived_file.h"
 #include "recovery/inspect/partition_directory.h"
 #include "storage/base/assert.h"
@@ -22,9 +20,7 @@
 namespace oncelog {
 namespace {
 
-constexpr std::int64_t kCheckpointBytesMax = 64 << 20;
 constexpr std::int64_t kMetaBytesMax = 1 << 20;
-constexpr StateFile kCheckpointCopy{.reads_unchecked = true};
 
 std::string text_of(const std::vector<std::byte>& bytes) {
   std::string text(bytes.size(), '\0');
@@ -35,16 +31,6 @@ std::string text_of(const std::vector<std::byte>& bytes) {
 
 std::span<const std::byte> bytes_of(const std::string& text) {
   return std::as_bytes(std::span(text));
-}
-
-/// Kafka reads the originals, so only the copies can have a checksum.
-bool is_checkpoint_copy(std::string_view file) {
-  return file.starts_with("oncelog.");
-}
-
-Offset offset_in(const OffsetCheckpoint& offsets, const TopicPartition& name) {
-  const auto entry = offsets.find(name);
-  return entry == offsets.end() ? 0 : entry->second;
 }
 
 /// Whether a sync error shows that the directory is not writable, so oncelog did not change it.
@@ -154,41 +140,13 @@ Status DataDir::read(std::vector<std::string>& notes) {
                        has_partition_in_state(files_, options_.path, DirectoryState::kLive));
   }
   ONCELOG_TRY(reserve_.open());
-  ONCELOG_TRY(read_checkpoint(recovery_points_, notes));
-  ONCELOG_TRY(read_checkpoint(log_starts_, notes));
-  ONCELOG_TRY(read_checkpoint(high_watermarks_, notes));
-  ONCELOG_TRY(read_checkpoint(cleaned_to_, notes));
+  for (Checkpoint* const file : {&recovery_points_, &log_starts_, &high_watermarks_, &cleaned_to_})
+    ONCELOG_TRY(file->load(files_, options_.path, options_.maintenance, notes));
   ONCELOG_TRY(read_copies(notes));
   found_ends_ = recovery_points_.offsets;
   for (const auto& [name, offset] : high_watermarks_.offsets)
     found_ends_[name] = std::max(found_ends_[name], offset);
   return read_meta_properties();
-}
-
-Status DataDir::read_checkpoint(Checkpoint& checkpoint, std::vector<std::string>& notes) {
-  const std::string path = options_.path + '/' + std::string(checkpoint.file);
-  const Result<std::vector<std::byte>> bytes = read_whole_file(files_, path, kCheckpointBytesMax);
-  if (!bytes.ok()) {
-    if (bytes.error().code == ErrorCode::kNotFound) return {};
-    if (bytes.error().code == ErrorCode::kIo) return bytes.error();
-    notes.push_back(to_string(bytes.error()) + ": treated as missing");
-    return {};
-  }
-  const Result<StateText> text = is_checkpoint_copy(checkpoint.file)
-                                     ? kCheckpointCopy.decode(text_of(*bytes))
-                                     : StateText{text_of(*bytes)};
-  Result<OffsetCheckpoint> offsets =
-      text.ok() ? decode_offset_checkpoint(text->lines) : text.error();
-  if (offsets.ok()) {
-    if (!text->is_checked) ++checkpoint.version;  // the next write adds the checksum
-    checkpoint.offsets = std::move(offsets).value();
-    checkpoint.saved = checkpoint.offsets;
-    checkpoint.was_read = true;
-  } else {
-    notes.push_back(to_string(Error(offsets.error()).at(path)) + ": treated as missing");
-    if (options_.maintenance) checkpoint.invalid = *bytes;
-  }
-  return {};
 }
 
 /// A missing or invalid copy starts as its original.
@@ -198,7 +156,7 @@ Status DataDir::read_copies(std::vector<std::string>& notes) {
                                        std::pair(&high_watermarks_copy_, &high_watermarks_),
                                        std::pair(&cleaned_to_copy_, &cleaned_to_)}) {
     copy->offsets = original->offsets;
-    ONCELOG_TRY(read_checkpoint(*copy, notes));
+    ONCELOG_TRY(copy->load(files_, options_.path, options_.maintenance, notes));
     writes_copies_ = writes_copies_ || copy->was_read;
     if (!copy->was_read) ++copy->version;  // an empty one is evidence too
   }
@@ -337,15 +295,7 @@ CheckpointedState DataDir::checkpointed_state_of(const TopicPartition& name) con
 
 void DataDir::set(Checkpoint& checkpoint, const TopicPartition& name, Offset offset) {
   const std::lock_guard lock(mutex_);
-  const auto entry = checkpoint.offsets.find(name);
-  if (offset == kNoOffset) {
-    if (entry == checkpoint.offsets.end()) return;
-    checkpoint.offsets.erase(entry);
-  } else {
-    if (entry != checkpoint.offsets.end() && entry->second == offset) return;
-    checkpoint.offsets[name] = offset;
-  }
-  ++checkpoint.version;
+  checkpoint.set(name, offset);
 }
 
 std::optional<Offset> DataDir::saved_recovery_point(const TopicPartition& name) const {
@@ -533,26 +483,10 @@ Status DataDir::write(Checkpoint& checkpoint, Checkpoint* first) {
   }
   if (first != nullptr && writes_copies_) ONCELOG_TRY(write(*first, nullptr));
   if (version == 0) return {};
-  if (!checkpoint.invalid.empty()) {
-    const std::string copy = std::string("oncelog-damaged-").append(checkpoint.file);
-    ONCELOG_TRY(replace_file(files_, options_.path, copy, checkpoint.invalid));
-    checkpoint.invalid.clear();
-  }
-  std::string text = encode_offset_checkpoint(offsets);
-  if (is_checkpoint_copy(checkpoint.file)) text = kCheckpointCopy.encode(text);
-  Status written =
-      replace_file(files_, options_.path, std::string(checkpoint.file), bytes_of(text));
+  Status written = checkpoint.save(files_, options_.path, offsets);
   const std::lock_guard lock(mutex_);
-  if (!written.ok()) {
-    for (const auto& [name, offset] : offsets)
-      checkpoint.attempted[name] = std::max(offset, offset_in(checkpoint.attempted, name));
-    return written;
-  }
-  checkpoint.attempted.clear();
-  ONCELOG_ASSERT(checkpoint.saved_version < version);
-  checkpoint.saved_version = version;
-  checkpoint.saved = std::move(offsets);
-  return {};
+  checkpoint.on_saved(written, std::move(offsets), version);
+  return written;
 }
 
 Status DataDir::write_clean_marker(std::int64_t broker_epoch) {

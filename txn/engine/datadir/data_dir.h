@@ -21,6 +21,7 @@
 #include "recovery/journal/journal_replay.h"
 #include "recovery/plan/recover.h"
 #include "storage/scheduler/io_scheduler.h"
+#include "txn/engine/datadir/checkpoint_file.h"
 #include "txn/engine/datadir/replayed_journal.h"
 #include "txn/engine/datadir/reserve.h"
 
@@ -164,20 +165,10 @@ class DataDir {
   Status unlock();
 
  private:
-  struct Checkpoint {
-    std::string_view file;
-    OffsetCheckpoint offsets;
-    OffsetCheckpoint saved;               // the file's contents
-    std::uint64_t version = 0;            // incremented by every change
-    std::uint64_t saved_version = 0;      // of `saved`
-    std::vector<std::byte> invalid = {};  // unparsable contents, to save before the next write
-    /// The highest offsets of the failed writes since `saved`, which may have reached the file.
-    OffsetCheckpoint attempted = {};
-    bool was_read = false;
-  };
+  using Checkpoint = OffsetCheckpointFile;
+
   void set(Checkpoint& checkpoint, const TopicPartition& name, Offset offset);
   Status read(std::vector<std::string>& notes);
-  Status read_checkpoint(Checkpoint& checkpoint, std::vector<std::string>& notes);
   Status read_copies(std::vector<std::string>& notes);
   Status remove_clean_marker();
   void note_log_end(const TopicPartition& name, Offset end);
@@ -207,15 +198,16 @@ class DataDir {
   mutable std::mutex mutex_;                        // guards the checkpoints and replayed_
   std::map<TopicPartition, ReplayedLog> replayed_;  // logs not opened since the replay
   std::mutex write_mutex_;                          // serialises file writes; taken before mutex_
-  Checkpoint recovery_points_{kRecoveryPointFile, {}, {}, 0, 0};
-  Checkpoint log_starts_{kLogStartFile, {}, {}, 0, 0};
-  Checkpoint high_watermarks_{kHighWatermarkFile, {}, {}, 0, 0};
-  Checkpoint cleaned_to_{kCleanerFile, {}, {}, 0, 0};
+  Checkpoint recovery_points_{kRecoveryPointFile};
+  Checkpoint log_starts_{kLogStartFile};
+  Checkpoint high_watermarks_{kHighWatermarkFile};
+  Checkpoint cleaned_to_{kCleanerFile};
   bool writes_copies_ = false;
-  Checkpoint log_starts_copy_{"oncelog.log-starts", {}, {}, 0, 0};  // the highest so far
+  /// The highest so far.
+  Checkpoint log_starts_copy_{"oncelog.log-starts", Checkpoint::Layout::kStateFile};
   OffsetCheckpoint uncopied_log_starts_;  // of unopened logs, if the copy was missing or invalid
-  Checkpoint high_watermarks_copy_{"oncelog.high-watermarks", {}, {}, 0, 0};
-  Checkpoint cleaned_to_copy_{"oncelog.cleaner-offsets", {}, {}, 0, 0};
+  Checkpoint high_watermarks_copy_{"oncelog.high-watermarks", Checkpoint::Layout::kStateFile};
+  Checkpoint cleaned_to_copy_{"oncelog.cleaner-offsets", Checkpoint::Layout::kStateFile};
 };
 
 }  // namespace oncelog
