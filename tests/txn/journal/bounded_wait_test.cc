@@ -3,12 +3,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
 
 #include "storage/journal/journal_format.h"
 #include "tests/txn/journal/journal_machine.h"
+#include "tests/txn/log_support.h"
 
 namespace oncelog::testing {
 namespace {
@@ -102,6 +104,24 @@ TEST_F(BoundedWait, ALogsQueueAdmitsALargeAppendWheneverItAdmitsASmallOne) {
   machine_.settle();
 
   EXPECT_EQ(appends.acknowledged(), numbers_below(2));
+}
+
+TEST_F(BoundedWait, TheQueueForValidationAdmitsALargeAppendToo) {
+  machine_.log_options().queue_bytes_max = 4'096;
+  machine_.log_options().compression = Codec::kZstd;  // so that a worker validates them
+  machine_.start();
+  std::vector<std::size_t> stored;
+
+  for (const std::size_t bytes : {100U, 8'000U, 200U}) {
+    machine_.log().append(make_batch({.value = std::string(bytes, 'x')}),
+                          {.validate_in_background = true},
+                          [&stored, bytes](const Result<AppendResult>& result) {
+                            if (result.ok()) stored.push_back(bytes);
+                          });
+  }
+  machine_.settle();
+
+  EXPECT_EQ(stored, (std::vector<std::size_t>{100, 8'000}));
 }
 
 TEST_F(BoundedWait, StalledSyncsOfSomeFilesDelayAnotherLogBriefly) {

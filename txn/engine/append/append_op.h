@@ -12,13 +12,10 @@
 #include "storage/base/short_vector.h"
 #include "storage/format/batch_validator.h"
 #include "storage/writer/append_list.h"
+#include "txn/engine/shard/append_budget.h"
 #include "txn/engine/shard/metrics_recorder.h"
 
 namespace oncelog {
-
-/// The memory of a queued append apart from its batch: its AppendOp, its message and the
-/// allocator's headers.
-inline constexpr std::int64_t kAppendOverheadBytes = 512;
 
 /// LIFETIME  the caller creates and owns it. The log keeps a pointer to it from `LogCore::append`
 /// until it completes.

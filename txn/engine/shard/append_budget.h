@@ -14,6 +14,10 @@
 
 namespace oncelog {
 
+/// The memory of a queued append apart from its batch: its AppendOp, its message and the
+/// allocator's headers.
+inline constexpr std::int64_t kAppendOverheadBytes = 512;
+
 class AppendBudget {
  public:
   /// Call it before the first append.
@@ -37,7 +41,7 @@ class AppendBudget {
   }
 
  private:
-  static constexpr std::uint64_t kRoomBytes = 512;  // an append without its batches
+  static constexpr std::uint64_t kRoomBytes = kAppendOverheadBytes;
 
   alignas(kCacheLineBytes) std::atomic<std::uint64_t> acquired_{0};
   std::atomic<std::uint64_t> room_end_{0};
