@@ -28,6 +28,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   log/damaged_replica_test.cc
   log/log_epoch_file_test.cc
   log/log_failures_test.cc
+  log/log_gate_test.cc
   log/log_insight_test.cc
   log/log_limits_test.cc
   log/log_offsets_test.cc
@@ -51,7 +52,6 @@ oncelog_add_tests(oncelog_txn_tests unit
   shard/metrics_test.cc
   segment/hard_link_test.cc
   segment/lent_pages_test.cc
-  segment/segment_claims_test.cc
   store/housekeeping_test.cc
   store/move_log_test.cc)
 target_link_libraries(oncelog_txn_tests PRIVATE oncelog_test_support oncelog_sim)

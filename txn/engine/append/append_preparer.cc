@@ -2,7 +2,6 @@
 #include "txn/engine/append/append_preparer.h"
 
 #include <algorithm>
-#include <string>
 #include <vector>
 
 #include "oncelog/verify.h"
@@ -12,36 +11,27 @@
 namespace oncelog {
 
 void AppendPreparer::add(AppendOp& op) {
+  if (const Status room = appender_.check_room(op, queued_bytes_); !room.ok())
+    return op.complete(room.error());
   const std::int64_t bytes = op.memory_bytes();
-  const std::int64_t limit = log_.metadata.options().queue_bytes_max;
-  // As in the Appender, the size of this append does not count.
-  if (queued_bytes_ + kAppendOverheadBytes > limit && !op.may_wait) {
-    return op.complete(
-        make_error(ErrorCode::kBusy, "the append queue is full: " + std::to_string(queued_bytes_) +
-                                         " bytes wait for validation, queue.bytes.max is " +
-                                         std::to_string(limit))
-            .at(log_.metadata.directory()));
-  }
   queued_bytes_ += bytes;
-  steps_.push_back({&op, bytes});
-  if (!std::exchange(is_busy_, true)) advance();
+  log_.gate.pass(LogOperation::kAppend, [this, &op, bytes] {
+    steps_.push_back({&op, bytes});
+    if (!is_idle()) return;
+    admission_ = log_.gate.hold(LogOperation::kAppend);
+    advance();
+  });
 }
 
 void AppendPreparer::advance() {
   while (!steps_.empty()) {
-    if (steps_.front().op != nullptr && start_preparing(steps_.front())) return;
+    if (start_preparing(steps_.front())) return;
     const Step step = std::move(steps_.front());
     steps_.pop_front();
     queued_bytes_ -= step.bytes;
-    if (step.op == nullptr) {
-      step.call();
-    } else if (step.outcome.ok()) {
-      appender_.append(*step.op);
-    } else {
-      step.op->complete(step.outcome.error());
-    }
+    step.outcome.ok() ? appender_.append(*step.op) : step.op->complete(step.outcome.error());
   }
-  is_busy_ = false;
+  admission_.reset();
 }
 
 /// Returns false if the append is ready or has failed. Otherwise `advance` is called later.
@@ -49,9 +39,9 @@ bool AppendPreparer::start_preparing(Step& step) {
   if (step.outcome.ok()) step.outcome = log_.lifecycle.check_writable();
   if (step.outcome.ok()) step.outcome = appender_.check_space(*step.op);
   if (!step.outcome.ok()) return false;
-  if (!log_.lifecycle.is_open()) {  // no task may start while the log reloads or moves
+  if (!log_.lifecycle.is_open()) {  // no task may start while the log reloads
     step.has_saved_epochs = step.has_saved_gaps = false;
-    log_.lifecycle.defer([this] { advance(); });
+    log_.gate.resume([this] { advance(); });
     return true;
   }
   if (!step.op->needs_validation) return start_saving_epochs(step) || start_saving_gaps(step);
@@ -66,7 +56,7 @@ void AppendPreparer::start_validation() {
   std::vector<Step*> taken;
   std::int64_t bytes = 0;
   for (Step& step : steps_) {
-    if (step.op == nullptr || !step.op->needs_validation || step.is_large != is_large) break;
+    if (!step.op->needs_validation || step.is_large != is_large) break;
     taken.push_back(&step);
     bytes += step.bytes;
     if (is_large || bytes >= kTaskBytesMax || taken.size() == kTaskStepsMax) break;

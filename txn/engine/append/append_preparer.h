@@ -1,5 +1,5 @@
-// Does the slow work that some appends need before the Appender sees them, and keeps later calls of
-// the log in order meanwhile:
+// Takes appends through the gate, and does the slow work that some need before the Appender sees
+// them:
 //
 // * validation with AppendOptions::validate_in_background;
 // * in a cluster, saving a leader epoch before a replica writes its first batch. No CRC covers a
@@ -10,7 +10,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <list>
 
 #include "txn/engine/append/appender.h"
@@ -27,24 +26,17 @@ class AppendPreparer {
         tail_(tail),
         appender_(appender) {}
 
-  bool is_idle() const { return !is_busy_; }
-  /// Whether `op` must be passed to `add`, and not to the Appender.
+  bool is_idle() const { return admission_ == nullptr; }
+  /// Whether `op` must be passed to `add`, even if the gate is clear.
   bool wants(const AppendOp& op) const {
-    return is_busy_ || op.needs_validation || may_add_epochs(op) || ends_in_gap();
+    return !is_idle() || op.needs_validation || may_add_epochs(op) || ends_in_gap();
   }
   void add(AppendOp& op);
-  /// Runs `call` once the Appender has all earlier appends.
-  template <class Call>
-  void in_order(Call call) {
-    if (!is_busy_) return call();
-    steps_.push_back({.call = std::move(call)});
-  }
 
  private:
   struct Step {
     AppendOp* op = nullptr;
     std::int64_t bytes = 0;
-    std::function<void()> call = nullptr;
     Status outcome = {};
     bool is_large = false;  // see CodecWorkers
     bool has_saved_epochs = false;
@@ -66,7 +58,7 @@ class AppendPreparer {
   bool start_saving_epochs(Step& step);
   bool start_saving_gaps(Step& step);
 
-  bool is_busy_ = false;
+  Admission admission_;  // of all appends in `steps_`
   const bool saves_epochs_;
   bool is_file_ahead_ = false;  // the epoch file may list the epochs of a rejected append
   const LogContext log_;
@@ -74,7 +66,7 @@ class AppendPreparer {
   LogTail& tail_;
   Appender& appender_;
   std::list<Step> steps_;
-  std::int64_t queued_bytes_ = 0;
+  std::int64_t queued_bytes_ = 0;  // there, and at the gate
 };
 
 }  // namespace oncelog

@@ -107,7 +107,8 @@ Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, Side
       derived_files_(derived_files),
       sidecar_(sidecar),
       tail_(tail),
-      roller_(roller) {}
+      roller_(roller),
+      gate_(log.gate) {}
 
 void Appender::load(SegmentWriter::End end, ProducerState producers) {
   const Result<FileStat> stat = end.file->stat();
@@ -126,7 +127,6 @@ void Appender::load(SegmentWriter::End end, ProducerState producers) {
                                                 writer_options(), std::move(end));
   tail_.load(std::move(writer), std::move(producers));
   roller_.load();
-  reload_requested_ = false;
 }
 
 SegmentWriter::Options Appender::writer_options() const {
@@ -173,43 +173,38 @@ std::int64_t Appender::queue_memory_bytes() const {
   return bytes == 0 ? 0 : bytes + static_cast<std::int64_t>(unwritten_data_) * kAppendOverheadBytes;
 }
 
-/// Refuses, defers or accepts an append to a log that is busy or not open.
+/// Refuses, holds or accepts an append to a log that is busy or not open.
 void Appender::admit(AppendOp& op) {
-  if (const Status open = lifecycle_.check_appendable(); !open.ok()) {
-    op.complete(open.error());
-    return;
+  const std::int64_t queued = queue_memory_bytes();
+  if (const Status room = check_room(op, queued); !room.ok()) return op.complete(room.error());
+  ONCELOG_ASSERT(lifecycle_.is_open());
+  is_queue_full(queued) ? waiting_.push_back(op) : accept(op);  // keeps blocked callers in order
+}
+
+/// The size of the next append does not count, or small ones could keep a larger one out for ever.
+bool Appender::is_queue_full(std::int64_t queued) const {
+  return queued + kAppendOverheadBytes > metadata_.options().queue_bytes_max ||
+         (lifecycle_.is_open() && !waiting_.empty());
+}
+
+Status Appender::check_room(const AppendOp& op, std::int64_t queued) const {
+  ONCELOG_TRY(lifecycle_.check_appendable());
+  ONCELOG_TRY(check_space(op));
+  if (op.may_wait) return {};
+  if (is_queue_full(queued)) {
+    return make_error(ErrorCode::kBusy, "the append queue is full: " + std::to_string(queued) +
+                                            " bytes queued, queue.bytes.max is " +
+                                            std::to_string(metadata_.options().queue_bytes_max))
+        .at(metadata_.directory());
   }
-  if (refuse_on_full_disk(op)) return;
-  const bool is_deferred =
-      lifecycle_.is(LogPhase::kReloading) || lifecycle_.is(LogPhase::kSuspended);
-  const std::int64_t bytes = op.memory_bytes();
-  const std::int64_t queued = is_deferred ? deferred_bytes_ : queue_memory_bytes();
-  // The size of this append does not count, or small ones could keep a larger one out for ever.
-  const bool full = queued + kAppendOverheadBytes > metadata_.options().queue_bytes_max ||
-                    (!is_deferred && !waiting_.empty());
-  if (full && !op.may_wait) {
-    op.complete(
-        make_error(ErrorCode::kBusy, "the append queue is full: " + std::to_string(queued) +
-                                         " bytes queued, queue.bytes.max is " +
-                                         std::to_string(metadata_.options().queue_bytes_max))
-            .at(metadata_.directory()));
-  } else if (tasks_.is_linked() && !op.may_wait && (queued > 0 || !tail_.writer().quiet()) &&
-             env_.shard->append_budget().is_half_used()) {
-    op.complete(make_error(ErrorCode::kBusy,
-                           "the append queue is full: logs on another file system may use half of "
-                           "their shard's queue_memory_bytes (queue.memory.bytes)")
-                    .at(metadata_.directory()));
-  } else if (is_deferred) {
-    deferred_bytes_ += bytes;
-    lifecycle_.defer([this, &op, bytes] {
-      deferred_bytes_ -= bytes;
-      append(op);
-    });
-  } else if (full) {
-    waiting_.push_back(op);  // keeps blocked callers in order
-  } else {
-    accept(op);
+  if (tasks_.is_linked() && (queued > 0 || !tail_.writer().quiet()) &&
+      env_.shard->append_budget().is_half_used()) {
+    return make_error(ErrorCode::kBusy,
+                      "the append queue is full: logs on another file system may use half of "
+                      "their shard's queue_memory_bytes (queue.memory.bytes)")
+        .at(metadata_.directory());
   }
+  return {};
 }
 
 Status Appender::check_space(const AppendOp& op) const {
@@ -355,10 +350,6 @@ void Appender::add_epochs(const AppendOp& op) {
 
 void Appender::assign_leader_epoch(LeaderEpoch epoch, Done done) {
   Status open = lifecycle_.check_open();
-  if (open.ok() && !lifecycle_.is_open()) {
-    lifecycle_.defer([this, epoch, done = std::move(done)] { assign_leader_epoch(epoch, done); });
-    return;
-  }
   if (open.ok() && epoch < 0) {
     open = make_error(ErrorCode::kInvalidArgument,
                       "leader epoch " + std::to_string(epoch) + " is negative");
@@ -402,12 +393,14 @@ Error Appender::resigned_error() const {
       .at(metadata_.directory());
 }
 
-void Appender::resign_leadership(const Done& done) {
+void Appender::stop_leading() {
   leadership_.resign();
   tail_.polls().fail_leader_polls(resigned_error());
+}
+
+void Appender::resign_leadership(const Done& done) {
+  stop_leading();
   if (const Status open = lifecycle_.check_open(); !open.ok()) return done(open);
-  // An earlier `assign_leader_epoch` may be waiting for the reload too.
-  if (!lifecycle_.is_open()) return lifecycle_.defer([this, done] { resign_leadership(done); });
   tail_.when_settled(tail_.ends().accepted_end(), done);
 }
 
@@ -416,8 +409,7 @@ void Appender::resign_leadership(const Done& done) {
 void Appender::on_exposed_discarded() {
   if (leadership_.has_resigned()) return;
   leadership_.assign(std::max(leadership_.assigned_epoch(), metadata_.latest_epoch()));
-  leadership_.resign();
-  tail_.polls().fail_leader_polls(resigned_error());
+  stop_leading();
 }
 
 void Appender::when_replicated(LongPoll poll, LeaderEpoch epoch) {
@@ -550,7 +542,7 @@ void Appender::on_writer_failed(const Error& error) {
                        (lifecycle_.is_open() || lifecycle_.is(LogPhase::kReloading));
   unwritten_data_ = 0;
   if (reloads) {
-    lifecycle_.transition(LogPhase::kReloading);
+    lifecycle_.start_reload();
     if (is_full) {
       env_.data_dir->reserve().set_full();
       env_.notify(StoreEvent::Kind::kDiskFull, metadata_.name(), to_string(reason));
@@ -570,21 +562,16 @@ void Appender::on_writer_failed(const Error& error) {
   for (; !rolled.empty(); rolled.pop_front()) {
     if (rolled.front().done) rolled.front().done(reason);
   }
-  if (reloads) {
-    // A roll and a compaction swap may both fail before the reload starts.
-    if (std::exchange(reload_requested_, true)) return;
-    tasks_.when_idle([this] { lifecycle_.request_reload(); });
-  } else {
+  if (!reloads) {
     tail_.polls().fail(reason);
-    lifecycle_.run_deferred();
-    tasks_.check_idle();  // the failure may have made the log idle
+    gate_.dispatch();
   }
+  tasks_.check_idle();  // the failure may have made the log idle
 }
 
 void Appender::stop(const Error& why) {
   const bool can_reload = lifecycle_.is_open() || lifecycle_.is(LogPhase::kReloading);
-  if (can_reload && tail_.writer().fail_after_frames(why))
-    return lifecycle_.transition(LogPhase::kReloading);
+  if (can_reload && tail_.writer().fail_after_frames(why)) return lifecycle_.start_reload();
   tail_.writer().abandon(why);
   on_writer_failed(why);
 }

@@ -48,10 +48,15 @@ class Appender final : public SegmentWriter::Owner {
   Status validate(AppendOp& op) const;
   ValidationRules rules_for(const AppendOp& op) const;
   Status check_space(const AppendOp& op) const;
-  /// Keeps a pointer to `op` until it completes.
+  /// Whether `op` may join a queue that holds `queued` bytes.
+  Status check_room(const AppendOp& op, std::int64_t queued) const;
+  /// Keeps a pointer to `op` until it completes. This and the next two REQUIRE that the gate has
+  /// admitted them.
   void append(AppendOp& op);
   void assign_leader_epoch(LeaderEpoch epoch, Done done);
   void resign_leadership(const Done& done);
+  /// The part of a resignation that needs no writer.
+  void stop_leading();
   /// Batches that were fetched with Isolation::kUnsynced are being discarded.
   void on_exposed_discarded();
   /// Adds a long poll that fails unless the log remains the leader that it was in `epoch`.
@@ -91,6 +96,7 @@ class Appender final : public SegmentWriter::Owner {
   bool refuse_on_full_disk(AppendOp& op) const;
   Result<std::int64_t> assign_offsets(AppendOp& op) const;
   std::int64_t queue_memory_bytes() const;
+  bool is_queue_full(std::int64_t queued) const;
   void admit(AppendOp& op);
   void accept(AppendOp& op);
   void accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate);
@@ -109,12 +115,11 @@ class Appender final : public SegmentWriter::Owner {
   LogTail& tail_;
   SegmentRoller& roller_;
 
-  std::size_t unwritten_data_ = 0;   // accepted appends that are not a coordinator's
-  AppendQueue waiting_;              // blocked callers, in order
-  std::int64_t deferred_bytes_ = 0;  // of appends that wait for a reload
+  std::size_t unwritten_data_ = 0;  // accepted appends that are not a coordinator's
+  AppendQueue waiting_;             // blocked callers, in order
   std::int64_t last_append_ns_ = 0;
   Leadership leadership_;
-  bool reload_requested_ = false;  // for the current writer
+  LogGate& gate_;
 };
 
 }  // namespace oncelog

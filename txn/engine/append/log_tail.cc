@@ -38,7 +38,8 @@ LogTail::LogTail(const LogContext& log)
     : metadata_(log.metadata),
       lifecycle_(log.lifecycle),
       segments_(log.segments),
-      polls_(log.env, log.tasks) {}
+      polls_(log.env, log.tasks),
+      gate_(log.gate) {}
 
 void LogTail::load(std::unique_ptr<SegmentWriter> writer, ProducerState producers) {
   ONCELOG_ASSERT(writer != nullptr && !segments_.all().empty());
@@ -155,14 +156,13 @@ Result<Offset> LogTail::set_high_watermark(Offset offset) {
 }
 
 void LogTail::flush(Done done, FlushKind kind) {
-  if (const Status open = lifecycle_.check_open(); !open.ok()) {
-    done(open);
-    return;
-  }
-  if (!lifecycle_.is_open()) {
-    lifecycle_.defer([this, kind, done = std::move(done)] { flush(done, kind); });
-    return;
-  }
+  gate_.pass(LogOperation::kFlush,
+             [this, kind, then = std::move(done)] { start_flush(then, kind); });
+}
+
+void LogTail::start_flush(Done done, FlushKind kind) {
+  if (const Status open = lifecycle_.check_open(); !open.ok()) return done(open);
+  ONCELOG_ASSERT(lifecycle_.is_open());
   acks_.add_flush(ends().accepted_end(), std::move(done), kind);
   writer_->request_durable();
   if (kind == FlushKind::kSegments) writer_->request_sync();
@@ -174,9 +174,10 @@ void LogTail::when_settled(Offset end, const Done& done) {
   if (acknowledged_end_ >= std::min(end, ends().accepted_end())) return done({});
   if (const Status open = lifecycle_.check_open(); !open.ok()) return done(open);
   // A failed flush has started a reload or taken the log offline.
-  flush(
-      [this, end, done](const Status& status) { status.ok() ? done({}) : when_settled(end, done); },
-      FlushKind::kDurable);
+  const Done on_flushed = [this, end, done](const Status& status) {
+    status.ok() ? done({}) : when_settled(end, done);
+  };
+  gate_.resume([this, on_flushed] { start_flush(on_flushed, FlushKind::kDurable); });
 }
 
 void LogTail::when(LongPoll poll) {

@@ -70,6 +70,8 @@ class LogTail {
   std::int64_t state_bytes() const;
 
  private:
+  void start_flush(Done done, FlushKind kind);
+
   const LogMetadata& metadata_;
   LogLifecycle& lifecycle_;
   SegmentSet& segments_;
@@ -79,6 +81,7 @@ class LogTail {
   LongPolls polls_;
   AckQueue acks_{0};
   ProducerState producers_;
+  LogGate& gate_;
 };
 
 }  // namespace oncelog

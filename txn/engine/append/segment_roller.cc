@@ -19,7 +19,8 @@ SegmentRoller::SegmentRoller(const LogContext& log, DerivedFileWriter& derived_f
       segments_(log.segments),
       derived_files_(derived_files),
       sidecar_(sidecar),
-      tail_(tail) {}
+      tail_(tail),
+      gate_(log.gate) {}
 
 void SegmentRoller::load() {
   unfinished_.reset();
@@ -28,21 +29,14 @@ void SegmentRoller::load() {
 }
 
 void SegmentRoller::roll(std::function<void(Result<Offset>)> done) {
-  if (const Status open = lifecycle_.check_writable(); !open.ok()) {
-    done(open.error());
-    return;
-  }
-  if (!lifecycle_.is_open()) {
-    lifecycle_.defer([this, done = std::move(done)] { roll(done); });
-    return;
-  }
-  if (placer_.empty()) {
-    done(placer_.base_offset());
-    return;
-  }
-  start_segment(derived_files_.base_for(tail_.ends().accepted_end()), false);
-  rolled_to_.back().done = std::move(done);
-  tail_.writer().pump();
+  gate_.pass(LogOperation::kFlush, [this, then = std::move(done)] {
+    if (const Status open = lifecycle_.check_writable(); !open.ok()) return then(open.error());
+    ONCELOG_ASSERT(lifecycle_.is_open());
+    if (placer_.empty()) return then(placer_.base_offset());
+    start_segment(derived_files_.base_for(tail_.ends().accepted_end()), false);
+    rolled_to_.back().done = then;
+    tail_.writer().pump();
+  });
 }
 
 /// Starts a new segment if the append does not fit into the current one.

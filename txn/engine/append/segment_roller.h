@@ -89,6 +89,7 @@ class SegmentRoller {
   std::shared_ptr<SegmentIndexes> accept_indexes_;  // of the segment that accepts batches
   RingQueue<RolledSegment> rolled_to_;
   std::shared_ptr<LogSegment> unfinished_;
+  LogGate& gate_;
 };
 
 }  // namespace oncelog

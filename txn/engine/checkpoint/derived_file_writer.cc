@@ -48,7 +48,7 @@ void add_indexes_below(FileUpdate& update, Offset base, Offset end, const Segmen
 }  // namespace
 
 DerivedFileWriter::DerivedFileWriter(const LogContext& log)
-    : env_(log.env), metadata_(log.metadata), tasks_(log.tasks), claims_(log.claims) {}
+    : env_(log.env), metadata_(log.metadata), tasks_(log.tasks), gate_(log.gate) {}
 
 void DerivedFileWriter::load(const LoadedLog& loaded) {
   ONCELOG_ASSERT(!tasks_.busy());
@@ -70,7 +70,7 @@ void DerivedFileWriter::load(const LoadedLog& loaded) {
 void DerivedFileWriter::add_seal(Seal seal) {
   ONCELOG_ASSERT(seal.segment != nullptr && seal.indexes != nullptr);
   sealed_base_ = seal.segment->base_offset();
-  seal.claim = claims_.acquire(SegmentUse::kIndexWrite, {sealed_base_, sealed_base_});
+  seal.admission = gate_.hold(LogOperation::kIndexWrite, {sealed_base_, sealed_base_});
   seals_.push_back(std::move(seal));
 }
 

@@ -21,10 +21,10 @@
 #include "index/sidecar.h"
 #include "recovery/plan/recover.h"
 #include "txn/engine/segment/log_segment.h"
-#include "txn/engine/segment/segment_claims.h"
 #include "txn/engine/shard/file_update.h"
 #include "txn/engine/state/log_context.h"
 #include "txn/engine/state/log_environment.h"
+#include "txn/engine/state/log_gate.h"
 #include "txn/engine/state/log_metadata.h"
 
 namespace oncelog {
@@ -43,7 +43,7 @@ class DerivedFileWriter {
     Offset end = 0;                                  ///< base of the next segment
     std::optional<std::vector<std::byte>> snapshot;  ///< at `end`, if producer state changed
     bool has_successor = true;                       ///< the next segment's file exists
-    SegmentClaim claim;                              ///< set by `add_seal`
+    Admission admission;                             ///< set by `add_seal`
   };
   void add_seal(Seal seal);
   /// The last seal has its successor now.
@@ -69,7 +69,7 @@ class DerivedFileWriter {
   bool has_seals() const { return !seals_.empty(); }
 
   /// Everything below is durable. After a clean shutdown it covers the active segment, so only the
-  /// claims show whether a rolled segment still has derived files to write.
+  /// gate shows whether a rolled segment still has derived files to write.
   Offset recovery_point() const { return recovery_point_; }
   /// The base offset for a new segment whose first offset is `next`. After a truncation inside a
   /// batch, the data ends below the log end. The segment then starts there, to avoid a gap.
@@ -83,8 +83,6 @@ class DerivedFileWriter {
   /// Checkpoints the log start offset `start`. Readers see `current`, and may be shown `start` only
   /// after this succeeds.
   void save_log_start(Offset current, Offset start, Done done);
-  /// The highest start that is being saved, or 0.
-  Offset pending_log_start() const { return log_start_saves_ > 0 ? log_start_wanted_ : 0; }
   /// Schedules a write of the epoch file. The latest value wins.
   void save_epochs(const LeaderEpochCache& epochs, Done done = {});
   /// Writes the epoch file again if its last write failed or is in progress; otherwise succeeds at
@@ -125,7 +123,7 @@ class DerivedFileWriter {
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
   LogTasks& tasks_;
-  SegmentClaims& claims_;
+  LogGate& gate_;
   bool sealing_ = false;
   std::vector<std::function<void()>> seal_waiters_;
   std::size_t log_start_saves_ = 0;  // in progress; the next two fields describe them

@@ -1,9 +1,8 @@
-// Stores the settings of an open log, one change at a time and in call order.
+// Stores the settings of an open log.
 //
 // THREADS  the shard's driver.
 #pragma once
 
-#include <list>
 #include <string>
 
 #include "oncelog/log_options.h"
@@ -21,26 +20,18 @@ class SettingsWriter {
  public:
   explicit SettingsWriter(const LogContext& log);
 
-  /// Calls `done` when the settings are durable. On a full disk it warns and succeeds, because a
+  /// Returns when the settings are durable. On a full disk it warns and succeeds, because a
   /// shorter retention is how space is freed, unless they turn tiered storage on or off. A
   /// read-only log stores nothing.
-  void save(const LogOptions& options, Done done);
+  Task<Status> save(const LogOptions& options);
 
  private:
-  struct Request {
-    LogOptions options;
-    Done done;
-  };
-  void start_next();
-  void finish(const Status& status);
-
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
 
-  std::list<Request> requests_;  // the first is in progress
-  bool has_failed_ = false;      // the file may be renamed but not durable
+  bool has_failed_ = false;  // the file may be renamed but not durable
 };
 
 }  // namespace oncelog

@@ -363,6 +363,10 @@ Result<ScrubReport> Log::scrub(const ScrubOptions& options) {
   ScrubReport report;
   report.next_offset = options.from;
   for (;;) {
+    ONCELOG_TRY_ASSIGN(const Admission admission, core.wait_for_admission(LogOperation::kScrub));
+    if (scrubbed.stop.stop_requested() && !core.is_usable())
+      return cancelled_error(core.directory());
+    scrubbed.stop = admission->stop.get_token();
     ONCELOG_TRY_ASSIGN(const std::vector<ScrubbedSegment> segments,
                        run_and_wait<std::vector<ScrubbedSegment>>(
                            core.route(), [&] { return core.segments_to_scrub(); }));

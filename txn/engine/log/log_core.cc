@@ -19,9 +19,10 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
     : env_(std::move(env)),
       metadata_(std::move(name), std::move(directory), options),
       route_(*env_.shard),
-      lifecycle_(metadata_, [this] { reloader_.recover(); }),
+      lifecycle_(metadata_, [this] { tasks_.start(reloader_.recover()); }),
       timer_(env_, [this] { return tick(); }),
       tasks_(env_, timer_, [this] { return tail_.drain(); }),
+      gate_(lifecycle_),
       damage_([this](std::string message) {
         env_.notify(StoreEvent::Kind::kDamaged, metadata_.name(), std::move(message));
       }),
@@ -95,7 +96,7 @@ Status LogCore::install(LoadedLog loaded) {
   }
   if (!segments_.embedder_sets_high_watermark()) high_watermark = loaded.log_end;
   reaper_.on_reload();
-  compactor_.on_reload();
+  swapper_.on_reload();
   derived_files_.load(loaded);
   metadata_.set_epochs(loaded.epochs);
   lifecycle_.set_read_only(loaded.read_only);
@@ -159,40 +160,28 @@ void LogCore::move_to(const LogDestination& move, const Done& done) {
   tasks_.start(reloader_.move_to(move, [this] { return final_files(); }), done);
 }
 
-void LogCore::flush(Done done, FlushKind kind) {
-  preparer_.in_order([this, kind, done = std::move(done)] { tail_.flush(done, kind); });
+Result<Admission> LogCore::wait_for_admission(LogOperation operation) {
+  return wait_for<Admission>(route_, [&](const auto& then) { gate_.enter(operation, then); });
 }
 
-void LogCore::roll(std::function<void(Result<Offset>)> done) {
-  preparer_.in_order([this, done = std::move(done)] { roller_.roll(done); });
+bool LogCore::is_usable() {
+  return wait_for_status(route_, [this](const Done& done) { done(lifecycle_.check_open()); }).ok();
 }
 
 void LogCore::assign_leader_epoch(LeaderEpoch epoch, Done done) {
-  if (leading_epoch() != epoch) {  // a broker repeats the call to probe the disk
-    copy_.sync()->cancel();
-    copy_.sync()->invalidate();
-  }
-  preparer_.in_order(
-      [this, epoch, done = std::move(done)] { appender_.assign_leader_epoch(epoch, done); });
+  const bool is_new = leading_epoch() != epoch;  // a broker repeats the call to probe the disk
+  if (is_new) copy_.sync()->invalidate();
+  gate_.pass(is_new ? LogOperation::kRoleChange : LogOperation::kFlush,
+             [this, epoch, done = std::move(done)] { appender_.assign_leader_epoch(epoch, done); });
 }
 
 void LogCore::resign_leadership(const Done& done) {
-  copy_.sync()->cancel();
-  preparer_.in_order([this, done] { appender_.resign_leadership(done); });
+  if (!lifecycle_.is_open()) appender_.stop_leading();  // its waiters do not wait for the reload
+  gate_.pass(LogOperation::kRoleChange, [this, done] { appender_.resign_leadership(done); });
 }
 
 void LogCore::when_replicated(LongPoll poll, LeaderEpoch epoch) {
   appender_.when_replicated(std::move(poll), epoch);
-}
-
-void LogCore::truncate(const TruncationTarget& target, Done done) {
-  copy_.sync()->cancel();
-  truncate_for_restart(target, std::move(done));
-}
-
-void LogCore::truncate_for_restart(const TruncationTarget& target, Done done) {
-  preparer_.in_order(
-      [this, target, done = std::move(done)] { tasks_.start(reloader_.truncate(target), done); });
 }
 
 /// Recovery drops an epoch that has no batch, so a log without replicas also has that of its copy.
@@ -215,7 +204,7 @@ Status LogCore::check_writable_now() const {
 }
 
 SegmentWriter* LogCore::stage_appends() {
-  const bool is_staged = lifecycle_.is_open() && preparer_.is_idle() && !appender_.has_waiting() &&
+  const bool is_staged = lifecycle_.is_clear() && preparer_.is_idle() && !appender_.has_waiting() &&
                          tail_.writer().stage_queued();
   return is_staged ? &tail_.writer() : nullptr;
 }
@@ -260,35 +249,27 @@ bool LogCore::is_settled(const ScrubbedSegment& scrubbed) const {
   const std::size_t index = segments_.list()->floor(base);
   return lifecycle_.is_open() && index < segments_.all().size() &&
          segments_.all()[index] == scrubbed.segment &&
-         !claims_.blocker(SegmentUse::kIndexWrite, {base, base});
+         !gate_.blocker(LogOperation::kIndexWrite, {base, base});
 }
 
-void LogCore::save_indexes(const ScrubbedSegment& sealed, std::shared_ptr<SegmentIndexes> indexes,
-                           Done done) {
-  if (const Status open = lifecycle_.check_open(); !open.ok()) {
-    done(open);
-    return;
-  }
+Task<Status> LogCore::repair_indexes(ScrubbedSegment sealed,
+                                     std::shared_ptr<SegmentIndexes> indexes) {
+  ONCELOG_CO_TRY(lifecycle_.check_open());
   const Offset base = sealed.summary.base_offset;
   if (!is_settled(sealed) || lifecycle_.read_only() ||
-      claims_.blocker(SegmentUse::kIndexRepair, {base, base})) {
-    done(make_error(ErrorCode::kBusy,
-                    "cannot rewrite indexes during a truncation, deletion, compaction or other "
-                    "repair; retry")
-             .at(directory()));
-    return;
+      gate_.blocker(LogOperation::kIndexRepair, {base, base})) {
+    co_return make_error(
+        ErrorCode::kBusy,
+        "cannot rewrite indexes during a truncation, deletion, compaction or other "
+        "repair; retry")
+        .at(directory());
   }
-  const auto claim =
-      std::make_shared<SegmentClaim>(claims_.acquire(SegmentUse::kIndexRepair, {base, base}));
-  tasks_.run(
-      [&files = *env_.files, directory = directory(), base, indexes = std::move(indexes)] {
-        return write_index_files(files, directory, base, *indexes);
-      },
-      [this, claim, segment = sealed.segment, done = std::move(done)](const Status& status) {
-        const SegmentClaim held = std::move(*claim);
-        env_.cache->forget(*segment);  // readers may have loaded the old indexes
-        done(status);
-      });
+  const Admission admission = co_await gate_.enter(LogOperation::kIndexRepair);
+  admission->segments = {base, base};
+  const Status written = co_await tasks_.on_executor(
+      [&] { return write_index_files(*env_.files, directory(), base, *indexes); });
+  env_.cache->forget(*sealed.segment);  // readers may have loaded the old indexes
+  co_return written;
 }
 
 Status LogCore::check_tiering(const LogOptions& options) const {
@@ -304,6 +285,7 @@ bool LogCore::lowers_durability(const LogOptions& options) const {
 }
 
 Task<Status> LogCore::reconfigure(LogOptions options) {
+  const Admission admission = co_await gate_.enter(LogOperation::kSettings);
   ONCELOG_CO_TRY(lifecycle_.check_open());
   ONCELOG_CO_TRY(oncelog::validate(options));
   ONCELOG_CO_TRY(check_tiering(options));
@@ -312,20 +294,14 @@ Task<Status> LogCore::reconfigure(LogOptions options) {
                          "segment.index.bytes cannot change while the log is open");
   }
   ONCELOG_CO_TRY(co_await completion([&](const Done& done) { copy_.prepare(options, done); }));
-  ONCELOG_CO_TRY(co_await completion([&](const Done& done) { settings_.save(options, done); }));
+  ONCELOG_CO_TRY(co_await settings_.save(options));
   env_.check_settings(name(), metadata_.options(), options);
-
-  const bool was_tiered = copy_.is_tiered();
   ONCELOG_CO_TRY(co_await completion([&](const Done& done) { copy_.apply(options, done); }));
-  // A deletion that began while the log was not tiered must raise the start of the new copy too.
-  const Offset start = std::max(segments_.log_start(), derived_files_.pending_log_start());
-  if (!was_tiered && copy_.is_tiered() && start > copy_.stored()->start)
-    ONCELOG_CO_TRY(co_await retention_.delete_records(start));
 
   ONCELOG_CO_TRY(lifecycle_.check_open());
-  // A sidecar written during a reload would describe data that is being truncated.
-  if (lowers_durability(options)) ONCELOG_CO_TRY(co_await lifecycle_.until_open());
   if (lowers_durability(options)) {
+    // A sidecar written during a reload would describe data that is being discarded.
+    ONCELOG_CO_TRY(co_await gate_.until_resumed());
     // Record the larger limit on unsynced data before a crash can leave that much.
     const bool unlimited = options.durability == Durability::kWritten;
     sidecar_.raise_unsynced_bytes_max(unlimited ? kUnsyncedUnlimited : options.unsynced_bytes_max);
@@ -374,7 +350,7 @@ void LogCore::on_space_changed() {
   timer_.wake();
   if (lifecycle_.is_open()) appender_.update_writer_options();
   const bool is_full = env_.data_dir->reserve().is_full();
-  if (lifecycle_.is(LogPhase::kSuspended) && !is_full) reloader_.recover();
+  if (lifecycle_.is(LogPhase::kSuspended) && !is_full) lifecycle_.start_reload();
 }
 
 void LogCore::fail(const Error& why) {
@@ -403,16 +379,10 @@ void LogCore::close(Done done, const std::shared_ptr<CloseGroup>& group) {
 
 /// The lifecycle calls `done`, together with the callbacks of concurrent closes.
 Task<Signal> LogCore::run_close(Done done, std::shared_ptr<CloseGroup> group) {
-  for (;;) {
-    copy_.sync()->cancel();
-    co_await completion<Signal>([&](const auto& then) { preparer_.in_order(then); });
-    if (lifecycle_.is_closing()) {
-      lifecycle_.begin_close(std::move(done));
-      co_return Signal();
-    }
-    if (!lifecycle_.is(LogPhase::kReloading) && !lifecycle_.is(LogPhase::kSuspended)) break;
-    // A suspended log gets one more reload, because its cause may have passed.
-    co_await lifecycle_.until_reloaded();
+  const Admission admission = co_await gate_.enter(LogOperation::kClose);
+  if (lifecycle_.is_closing()) {
+    lifecycle_.begin_close(std::move(done));
+    co_return Signal();
   }
   if (lifecycle_.is(LogPhase::kClosed)) {
     done({});
@@ -435,7 +405,7 @@ Task<Signal> LogCore::run_close(Done done, std::shared_ptr<CloseGroup> group) {
       [&](const Done& then) { reaper_.remove_last_files(compactor_.unfinished_files(), then); });
   const Status saved = co_await completion([&](const Done& then) {
     derived_files_.write_offset_checkpoints(then);
-    lifecycle_.run_deferred();
+    gate_.dispatch();
   });
   if (!saved.ok()) closed_clean_ = false;
   lifecycle_.end_close(!status.ok() ? status : !saved.ok() ? saved : removed);
@@ -453,6 +423,7 @@ Task<Status> LogCore::sync_for_close(std::shared_ptr<CloseGroup> group) {
   }
   lifecycle_.transition(LogPhase::kClosing);
   appender_.fail_waiting(make_error(ErrorCode::kNotOpen, "the log was closed").at(directory()));
+  gate_.dispatch();  // a second close must not keep its group waiting
   tail_.writer().request_sync();
   tail_.writer().request_trim();
   tail_.writer().pump();
@@ -511,11 +482,12 @@ Status LogCore::abandon_and_wait(const std::string& reason) {
 void LogCore::abandon(const Error& why) {
   if (lifecycle_.is(LogPhase::kClosed)) return;
   const std::shared_ptr<void> self = tasks_.keep_alive();
-  copy_.sync()->cancel();
+  gate_.cancel_for(LogOperation::kClose);
   tasks_.stop_retrying();
   appender_.stop(why);
   lifecycle_.transition(LogPhase::kClosed);
   tail_.publish_generation();
+  gate_.dispatch();
   tasks_.when_idle([this] { tail_.writer().release_files(); });
   if (!lifecycle_.is_closing()) lifecycle_.end_close({});
 }

@@ -13,6 +13,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <utility>
 #include <vector>
@@ -52,10 +53,10 @@
 #include "txn/engine/remote/manifest_copy.h"
 #include "txn/engine/remote/tiered_reader.h"
 #include "txn/engine/segment/read_view.h"
-#include "txn/engine/segment/segment_claims.h"
 #include "txn/engine/segment/segment_set.h"
 #include "txn/engine/state/log_context.h"
 #include "txn/engine/state/log_environment.h"
+#include "txn/engine/state/log_gate.h"
 #include "txn/engine/state/log_lifecycle.h"
 #include "txn/engine/state/log_metadata.h"
 #include "txn/engine/state/log_tasks.h"
@@ -124,6 +125,10 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   Result<TimestampOffset> offset_for_timestamp(TimestampMs timestamp, Isolation isolation) const {
     return tiers_.offset_for_timestamp(timestamp, isolation);
   }
+  /// Blocks until the gate admits a scrub or a backup.
+  Result<Admission> wait_for_admission(LogOperation operation);
+  /// Blocks to ask whether the log is neither closing nor offline.
+  bool is_usable();
   /// Closes the log, and returns once the callbacks queued so far have run.
   Status close_and_wait();
   /// Closes the log without writing anything, and waits for its running I/O.
@@ -147,11 +152,11 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
     prefetch_lines<2>(&segments_);
     prefetch_lines<5>(&tail_);
     prefetch_lines<2>(&roller_);
-    preparer_.wants(op) ? preparer_.add(op) : appender_.append(op);
+    lifecycle_.is_clear() && !preparer_.wants(op) ? appender_.append(op) : preparer_.add(op);
   }
-  void flush(Done done) { flush(std::move(done), FlushKind::kSegments); }
+  void flush(Done done) { tail_.flush(std::move(done), FlushKind::kSegments); }
   /// As `flush`, but the journal suffices.
-  void make_durable(Done done) { flush(std::move(done), FlushKind::kDurable); }
+  void make_durable(Done done) { tail_.flush(std::move(done), FlushKind::kDurable); }
   /// Returns the writer if the log is open and `SegmentWriter::stage_queued` succeeds, or else
   /// null.
   SegmentWriter* stage_appends();
@@ -159,7 +164,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
     segments_.withhold_unsynced();
     tail_.writer().follow_journal();
   }
-  void roll(std::function<void(Result<Offset>)> done);
+  void roll(std::function<void(Result<Offset>)> done) { roller_.roll(std::move(done)); }
   void when(LongPoll poll) { tail_.when(std::move(poll)); }
   void cancel_waits(WaitId first, WaitId last) { tail_.polls().cancel(first, last); }
   Result<Offset> set_high_watermark(Offset offset) {
@@ -171,9 +176,10 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void assign_leader_epoch(LeaderEpoch epoch, Done done);
   void resign_leadership(const Done& done);
   void when_replicated(LongPoll poll, LeaderEpoch epoch);
-  void truncate(const TruncationTarget& target, Done done);
-  /// As `truncate`, but does not cancel the calls of tiered storage, one of which is the caller.
-  void truncate_for_restart(const TruncationTarget& target, Done done);
+  /// For `caller`, see `LogGate::enter`.
+  void truncate(const TruncationTarget& target, Done done, const std::stop_token& caller = {}) {
+    tasks_.start(reloader_.truncate(target, caller), std::move(done));
+  }
   /// The epoch in which the log may write to its bucket; none on a follower.
   std::optional<LeaderEpoch> leading_epoch() const;
   /// As `LogLifecycle::check_writable`, and kBusy during a reload.
@@ -192,10 +198,12 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   Result<std::size_t> expire_producers();
 
   // ---- maintenance
+  LogGate& gate() { return gate_; }
   /// Starts the periodic work, once the log is open.
   void start_timer() { timer_.wake(); }
-  void delete_records(Offset offset, std::function<void(Result<Offset>)> done) {
-    tasks_.start(retention_.delete_records(offset), std::move(done));
+  void delete_records(Offset offset, std::function<void(Result<Offset>)> done,
+                      const std::stop_token& caller = {}) {
+    tasks_.start(retention_.delete_records(offset, caller), std::move(done));
   }
   void apply_retention(Retention::SegmentsDone done) {
     tasks_.start(retention_.apply_retention(), std::move(done));
@@ -205,7 +213,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   }
   bool awaits_upload() const { return retention_.awaits_upload(); }
   void compact(const std::shared_ptr<CompactionRun>& run, const CompactionStepDone& done) {
-    compactor_.compact(run, done);
+    tasks_.start(compactor_.compact(run), done);
   }
   double compaction_wanted() const { return compactor_.compaction_wanted(); }
   bool has_outgrown_live_state() const { return compactor_.has_outgrown_live_state(); }
@@ -215,7 +223,9 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// Rewrites a sealed segment's indexes. kBusy if the segment was removed or the log is being
   /// changed.
   void save_indexes(const ScrubbedSegment& sealed, std::shared_ptr<SegmentIndexes> indexes,
-                    Done done);
+                    Done done) {
+    tasks_.start(repair_indexes(sealed, std::move(indexes)), std::move(done));
+  }
   void set_options(const LogOptions& options, Done done) {
     tasks_.start(reconfigure(options), std::move(done));
   }
@@ -242,9 +252,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void abandon(const Error& why);
 
  private:
-  LogContext context() {
-    return {env_, metadata_, lifecycle_, tasks_, segments_, claims_, damage_};
-  }
+  LogContext context() { return {env_, metadata_, lifecycle_, tasks_, segments_, gate_, damage_}; }
   FinalFiles final_files() { return checkpoint_scheduler_.final_files(retention_.left_deleted()); }
   /// Returns the next deadline.
   std::int64_t tick();
@@ -253,7 +261,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   Task<Status> reconfigure(LogOptions options);
   bool lowers_durability(const LogOptions& options) const;
   void apply_options(LogOptions options);
-  void flush(Done done, FlushKind kind);
+  Task<Status> repair_indexes(ScrubbedSegment sealed, std::shared_ptr<SegmentIndexes> indexes);
   Task<Signal> run_close(Done done, std::shared_ptr<CloseGroup> group);
   Task<Status> sync_for_close(std::shared_ptr<CloseGroup> group);
   Task<Status> write_final_files();
@@ -261,7 +269,6 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   // Each part keeps what an append uses at its start, or at its end next to the following part's.
   // bench/append_counts.sh counts the cache lines.
   alignas(kCacheLineBytes) SegmentSet segments_;
-  SegmentClaims claims_;
   alignas(kCacheLineBytes)
       LogEnvironment env_;  // constant except for the placement, which only the driver uses
   alignas(kCacheLineBytes) LogMetadata metadata_;
@@ -269,6 +276,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   LogLifecycle lifecycle_;
   LogTimer timer_;
   LogTasks tasks_;
+  LogGate gate_;
   DamageMonitor damage_;
   LogReader reader_;
   DerivedFileWriter derived_files_;

@@ -69,6 +69,7 @@ LogReloader::LogReloader(const LogContext& log, const Parts& parts, Install inst
       metadata_(log.metadata),
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
+      gate_(log.gate),
       segments_(log.segments),
       damage_(log.damage),
       derived_files_(parts.derived_files),
@@ -78,41 +79,54 @@ LogReloader::LogReloader(const LogContext& log, const Parts& parts, Install inst
       copy_(parts.copy),
       install_(std::move(install)) {}
 
-Task<Status> LogReloader::until_writable() {
-  ONCELOG_CO_TRY(co_await lifecycle_.until_open());
-  co_return lifecycle_.check_writable();
+/// Returns once the log is idle and synced. Only synced batches are safe from a power loss while
+/// the sidecar is being replaced.
+Task<Status> LogReloader::pause() {
+  for (;;) {
+    ONCELOG_CO_TRY(lifecycle_.check_writable());
+    lifecycle_.transition(LogPhase::kReloading);
+    tail_.start_sync();
+    co_await tasks_.until_idle();
+    ONCELOG_CO_TRY(lifecycle_.check_open());
+    if (!tail_.writer().failed()) co_return Status();
+    ONCELOG_CO_TRY(co_await recover_in_place());
+  }
 }
 
-/// After a wait in kReloading: false if the log has ended, or must first be reloaded because its
-/// writer has failed.
-bool LogReloader::is_paused() const {
-  return lifecycle_.is(LogPhase::kReloading) && !tail_.writer().failed();
+bool LogReloader::keeps_batches(const TruncationTarget& target) const {
+  return target.kind == TruncationTarget::Kind::kSuffix &&
+         target.offset >= tail_.ends().accepted_end();
 }
 
-Task<Status> LogReloader::truncate(TruncationTarget target) {
+Task<Status> LogReloader::truncate(TruncationTarget target, std::stop_token caller) {
   ONCELOG_CO_TRY(lifecycle_.check_writable());
   if (target.offset < 0) {
     co_return make_error(ErrorCode::kOffsetOutOfRange, "cannot truncate to a negative offset")
         .with_offset(target.offset);
   }
-  do {
-    ONCELOG_CO_TRY(co_await until_writable());
-    if (target.kind == TruncationTarget::Kind::kSuffix &&
-        target.offset >= tail_.ends().accepted_end())
-      co_return co_await truncate_epochs();
-    lifecycle_.transition(LogPhase::kReloading);
-    // Only synced batches are safe from a power loss while the sidecar is being replaced.
-    tail_.start_sync();
-    co_await tasks_.until_idle();
-    ReplayedJournal& replayed = env_.data_dir->replayed_journal();
-    while (is_paused() && replayed.holds(metadata_.name())) {  // a replay would undo the truncation
-      const Status synced =
-          co_await tasks_.on_executor([&] { return replayed.sync_and_release(metadata_.name()); });
-      if (synced.ok() || !is_paused()) continue;
-      static_cast<void>(end_reload({}));  // nothing has changed, so the log resumes
-      co_return synced;
-    }
-  } while (!is_paused());
+  if (!gate_.blocker(LogOperation::kRoleChange) &&
+      keeps_batches(target)) {  // as after most elections
+    gate_.cancel_for(LogOperation::kRoleChange, caller);
+    co_return co_await truncate_epochs();
+  }
+  const Admission admission = co_await gate_.enter(LogOperation::kTruncation, caller);
+  ONCELOG_CO_TRY(co_await pause());
+  Status status;
+  ReplayedJournal& replayed = env_.data_dir->replayed_journal();
+  const bool is_needed = !caller.stop_requested() && !keeps_batches(target);
+  if (caller.stop_requested()) {
+    status = cancelled_error(metadata_.directory());
+  } else if (!is_needed) {
+    status = co_await truncate_epochs();
+  } else if (replayed.holds(metadata_.name())) {  // a replay would undo the truncation
+    status =
+        co_await tasks_.on_executor([&] { return replayed.sync_and_release(metadata_.name()); });
+  }
+  ONCELOG_CO_TRY(lifecycle_.check_open());
+  if (!is_needed || !status.ok()) {
+    if (!tail_.writer().failed()) static_cast<void>(end_reload({}));  // no segment has changed
+    co_return status;
+  }
   unfinished_truncation_ = std::make_shared<Truncation>(request_for(target));
   co_return co_await complete_truncation();
 }
@@ -201,18 +215,22 @@ Task<Status> LogReloader::truncate_files(Truncation& truncation) {
 }
 
 void LogReloader::tick() {
-  const bool waits_for_resources = lifecycle_.is(LogPhase::kSuspended) &&
-                                   !lifecycle_.is_closing() && is_shortage(lifecycle_.failure());
-  if (waits_for_resources && env_.clock->monotonic_ns() >= retry_at_ns_) recover();
+  const bool waits_for_resources =
+      lifecycle_.is(LogPhase::kSuspended) && is_shortage(lifecycle_.failure());
+  if (waits_for_resources && env_.clock->monotonic_ns() >= retry_at_ns_) lifecycle_.start_reload();
 }
 
+Task<Status> LogReloader::recover() {
+  const Admission admission = co_await gate_.enter(LogOperation::kReload);
+  // The operation that it waited for may have reloaded the log.
+  if (!lifecycle_.is(LogPhase::kReloading)) co_return Status();
+  co_await tasks_.until_idle();
+  ONCELOG_CO_TRY(lifecycle_.check_open());
+  co_return co_await recover_in_place();
+}
+
+/// REQUIRES: the log is paused and idle.
 Task<Status> LogReloader::recover_in_place() {
-  for (;;) {
-    ONCELOG_CO_TRY(lifecycle_.check_open());
-    lifecycle_.transition(LogPhase::kReloading);
-    if (!tasks_.busy()) break;
-    co_await tasks_.until_idle();
-  }
   // An interrupted truncation cannot be undone, because some files may already be truncated.
   if (unfinished_truncation_) co_return co_await complete_truncation();
   const Offset end = tail_.retained_end();
@@ -243,13 +261,9 @@ Task<Status> LogReloader::recover_in_place() {
 }
 
 Task<Status> LogReloader::move_to(LogDestination move, std::function<FinalFiles()> final_files) {
-  do {
-    ONCELOG_CO_TRY(co_await until_writable());
-    lifecycle_.transition(LogPhase::kReloading);
-    tasks_.expedite_saves();
-    tail_.start_sync();
-    co_await tasks_.until_idle();
-  } while (!is_paused());
+  tasks_.expedite_saves();
+  const Admission admission = co_await gate_.enter(LogOperation::kMove);
+  ONCELOG_CO_TRY(co_await pause());
 
   const FinalFiles last = final_files();
   const Offset log_end = tail_.ends().accepted_end();
@@ -404,17 +418,16 @@ Status LogReloader::end_reload(const Status& status) {
     confirm_move_ = nullptr;
     lifecycle_.transition(LogPhase::kOpen);
     tail_.publish();
-    lifecycle_.run_deferred();
     appender_.resume();
     return {};
   }
   if (status.error().code == ErrorCode::kDamaged) damage_.on_read_error("reload", status.error());
   lifecycle_.fail(status.error());
   appender_.fail_waiting(lifecycle_.failure());
-  lifecycle_.run_deferred();
+  gate_.dispatch();
   if (status.error().code == ErrorCode::kDiskFull || is_shortage(status.error())) {
     // The calls that waited have failed. The next one makes another attempt.
-    lifecycle_.transition(LogPhase::kSuspended);
+    if (!lifecycle_.is_closing()) lifecycle_.transition(LogPhase::kSuspended);
     retry_at_ns_ = env_.clock->monotonic_ns() + kReloadRetryNs;
   } else {
     lifecycle_.latch_failure();

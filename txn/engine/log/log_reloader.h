@@ -14,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <stop_token>
 
 #include "oncelog/result.h"
 #include "oncelog/types.h"
@@ -51,10 +52,9 @@ class LogReloader {
 
   LogReloader(const LogContext& log, const Parts& parts, Install install);
 
-  Task<Status> truncate(TruncationTarget target);
+  Task<Status> truncate(TruncationTarget target, std::stop_token caller);
   /// Completes an interrupted truncation, or else discards unacknowledged data, and reloads.
-  /// REQUIRES: the writer is idle.
-  void recover() { tasks_.start(recover_in_place()); }
+  Task<Status> recover();
   /// Periodically repeats a reload that failed for lack of descriptors or memory.
   void tick();
   /// Reloads from another directory. `final_files` is called once the log is idle.
@@ -63,8 +63,8 @@ class LogReloader {
   std::uint64_t recoveries() const { return recoveries_; }
 
  private:
-  Task<Status> until_writable();
-  bool is_paused() const;
+  Task<Status> pause();
+  bool keeps_batches(const TruncationTarget& target) const;
   Task<Status> truncate_epochs();
   Truncation::Request request_for(const TruncationTarget& target);
   Sidecar idle_state();
@@ -84,6 +84,7 @@ class LogReloader {
   LogMetadata& metadata_;
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
+  LogGate& gate_;
   SegmentSet& segments_;
   DamageMonitor& damage_;
   DerivedFileWriter& derived_files_;

@@ -69,9 +69,8 @@ SourceFiles describe_running_log(FileSystem& files, const LogCore& log) {
 }
 
 Result<SourceLog> OpenLogSource::describe() {
-  loads_ = log_.loads();
-  // After a roll, the earlier segments are complete files. A roll also waits for a truncation or a
-  // move that is in progress.
+  ONCELOG_TRY_ASSIGN(admission_, log_.wait_for_admission(LogOperation::kBackup));
+  // After a roll, the earlier segments are complete files.
   ONCELOG_TRY_ASSIGN(const Offset end,
                      wait_for<Offset>(log_.route(), [this](const auto& done) { log_.roll(done); }));
   ONCELOG_TRY_ASSIGN(SourceLog log,
@@ -85,7 +84,7 @@ Result<SourceLog> OpenLogSource::describe_below(Offset end) const {
   const OffsetSnapshot offsets = log_.view().offsets();
   const std::shared_ptr<const SegmentList> list = log_.view().segments();
   if (list->segments.back()->base_offset() < end) return source_changed(log_.directory());
-  if (!offsets.open || offsets.reloading || log_.loads() != loads_ || offsets.log_start > end)
+  if (!offsets.open || admission_->is_cancelled() || offsets.log_start > end)
     return source_changed(log_.directory());
   SourceLog log;
   log.files = describe_running_log(files_, log_);
@@ -118,8 +117,8 @@ Result<Offset> OpenLogSource::confirm(const SourceFiles& described) {
     if (!offsets.open || offsets.reloading) return source_changed(described.directory);
     const std::shared_ptr<const SegmentList> list = log_.view().segments();
     const Offset first_base = list->segments.front()->base_offset();
-    // Retention does not reload the log, but a full truncation does.
-    if (first_base > described.segments.front().base_offset && log_.loads() != loads_)
+    // Retention does not cancel the backup, but a full truncation does.
+    if (first_base > described.segments.front().base_offset && admission_->is_cancelled())
       return source_changed(described.directory);
     for (const SourceSegment& segment : described.segments) {
       if (segment.object == nullptr || segment.base_offset < first_base) continue;

@@ -35,7 +35,7 @@ class OpenLogSource final : public CopySource {
   FileSystem& files_;
   LogCore& log_;
   std::uint64_t descriptions_ = 0;
-  std::uint64_t loads_ = 0;  // of the log, before the last description
+  Admission admission_;  // from the last description on
 };
 
 }  // namespace oncelog

@@ -2,6 +2,7 @@
 #include "txn/engine/maintenance/compactor.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "storage/base/assert.h"
@@ -33,7 +34,7 @@ Compactor::Compactor(const LogContext& log, DerivedFileWriter& derived_files, Lo
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
       segments_(log.segments),
-      claims_(log.claims),
+      gate_(log.gate),
       damage_(log.damage),
       derived_files_(derived_files),
       tail_(tail),
@@ -43,7 +44,7 @@ Compactor::Compactor(const LogContext& log, DerivedFileWriter& derived_files, Lo
 /// Only segments that end at or below this offset may be replaced.
 Offset Compactor::compactable_end() const {
   return std::min(derived_files_.recovery_point(),
-                  claims_.available_end(SegmentUse::kCompaction, 0));
+                  gate_.available_end(LogOperation::kCompaction, 0));
 }
 
 std::optional<CorruptSegment> Compactor::first_corrupt_segment() const {
@@ -98,7 +99,7 @@ bool Compactor::has_outgrown_live_state() const {
          std::max(kGrowthBytesMin, range.clean_bytes / kRewritesPerByteMax);
 }
 
-Status Compactor::check_compaction(const std::shared_ptr<CompactionRun>& run) const {
+Status Compactor::check_compaction(const CompactionRun& run) const {
   ONCELOG_TRY(lifecycle_.check_writable());
   if (!metadata_.options().cleanup_compact) {
     return make_error(ErrorCode::kPolicyViolation, "cleanup.policy does not include \"compact\"")
@@ -109,130 +110,87 @@ Status Compactor::check_compaction(const std::shared_ptr<CompactionRun>& run) co
                       "the disk is full, and compaction needs space for the new segments")
         .at(metadata_.directory());
   }
-  if (!lifecycle_.is_open() || run->is_outdated()) {
+  if (!lifecycle_.is_open() || run.is_outdated()) {
     return concurrent_change_error(metadata_.directory());
   }
-  if (run->claim.is_acquired()) return {};
-  const std::optional<SegmentUse> blocker = claims_.blocker(SegmentUse::kCompaction);
+  if (run.admission) return {};
+  const std::optional<LogOperation> blocker = gate_.blocker(LogOperation::kCompaction);
   if (!blocker) return {};
-  return make_error(ErrorCode::kBusy, blocker == SegmentUse::kIndexRepair
+  if (conflict_of(*blocker, LogOperation::kCompaction) == Conflict::kCancels)
+    return concurrent_change_error(metadata_.directory());
+  return make_error(ErrorCode::kBusy, blocker == LogOperation::kIndexRepair
                                           ? "a scrub is rewriting the log's indexes; retry"
                                           : "another compaction of the log is in progress")
       .at(metadata_.directory());
 }
 
-/// A pass that continued would read truncated files, and record reassigned offsets as clean.
-void Compactor::on_reload() {
-  swapper_.on_reload();
-  claims_.revoke(SegmentUse::kCompaction);
-}
+Task<Result<CompactionStep>> Compactor::compact(std::shared_ptr<CompactionRun> run) {
+  // Like any other write, a new pass makes a suspended log reload.
+  if (!run->cleaner && lifecycle_.is(LogPhase::kSuspended) && !env_.data_dir->reserve().is_full())
+    ONCELOG_CO_TRY(co_await gate_.until_resumed());
+  const Status allowed = check_compaction(*run);
+  if (!allowed.ok()) co_return co_await fail_pass(*run, allowed.error());
+  if (run->cleaner) co_return co_await step(*run);
 
-void Compactor::compact(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
-  if (!run->cleaner && lifecycle_.is(LogPhase::kSuspended) && !env_.data_dir->reserve().is_full()) {
-    // Like any other write, a new pass makes the log reload.
-    lifecycle_.defer([this, run, done] { compact(run, done); });
-    return;
+  if (!run->admission) run->admission = gate_.hold(LogOperation::kCompaction);
+  if (!run->options.only_if_due) ONCELOG_CO_TRY(co_await seal_first());
+  ONCELOG_CO_TRY(check_compaction(*run));
+  run->range = cleanable();
+  if (run->options.only_if_due && !is_due(run->range)) {
+    CompactionStep nothing{.done = true};
+    CompactionResult& result = nothing.result;
+    result.cleaned_from = result.cleaned_to = result.cleanable_to = run->range.first_dirty;
+    co_return nothing;
   }
-  if (const Status allowed = check_compaction(run); !allowed.ok()) {
-    fail_pass(run, allowed.error(), done);
-    return;
-  }
-  if (!run->claim.is_acquired()) run->claim = claims_.acquire(SegmentUse::kCompaction);
-  if (run->cleaner) {
-    step(run, done);
-  } else if (run->options.only_if_due) {
-    choose(run, done);
-  } else {
-    seal_first([this, self = tasks_.keep_alive(), run, done](const Status& sealed) {
-      if (sealed.ok()) {
-        choose(run, done);
-      } else {
-        done(sealed.error());
-      }
-    });
-  }
+  ONCELOG_CO_TRY(co_await start_cleaner(*run));
+  co_return co_await step(*run);
 }
 
 /// Waits until the indexes of recently rolled segments are saved, so that the pass can include
 /// them.
-void Compactor::seal_first(std::function<void(Status)> then) {
+Task<Status> Compactor::seal_first() {
   const Offset active_base = segments_.active()->base_offset();
-  if (compactable_end() >= active_base) {
-    then({});
-    return;
-  }
-  const Done on_flushed = [this, self = tasks_.keep_alive(), active_base,
-                           then = std::move(then)](const Status& flushed) {
-    if (!flushed.ok()) {
-      then(flushed);
-      return;
-    }
-    derived_files_.when_sealed([this, self, active_base, then] {
-      const bool open = lifecycle_.is_open();
-      if (open && derived_files_.advance_recovery_point(active_base)) {
-        derived_files_.write_offset_checkpoints();
-      }
-      then({});
-    });
-  };
-  tail_.flush(on_flushed, FlushKind::kSegments);
-}
-
-void Compactor::choose(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
-  if (const Status allowed = check_compaction(run); !allowed.ok()) {  // the state may have changed
-    done(allowed.error());
-    return;
-  }
-  run->range = cleanable();
-  if (!run->options.only_if_due || is_due(run->range)) {
-    collect_producers(run, done);
-    return;
-  }
-  CompactionStep nothing;
-  nothing.done = true;
-  nothing.result.cleaned_from = run->range.first_dirty;
-  nothing.result.cleaned_to = run->range.first_dirty;
-  nothing.result.cleanable_to = run->range.first_dirty;
-  done(nothing);
+  if (compactable_end() >= active_base) co_return Status();
+  ONCELOG_CO_TRY(
+      co_await completion([&](const Done& done) { tail_.flush(done, FlushKind::kSegments); }));
+  co_await completion<Signal>([&](const auto& then) { derived_files_.when_sealed(then); });
+  const Offset sealed_end = std::min(active_base, segments_.active()->base_offset());
+  if (lifecycle_.is_open() && derived_files_.advance_recovery_point(sealed_end))
+    derived_files_.write_offset_checkpoints();
+  co_return Status();
 }
 
 /// Collects the live producers, one bucket of the table per message, so that appends are not
 /// delayed. A producer that appends meanwhile keeps one unnecessary empty batch.
-void Compactor::collect_producers(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
-  if (const Status allowed = check_compaction(run); !allowed.ok()) {
-    done(allowed.error());
-    return;
-  }
-  const ProducerTable& table = tail_.producers().producers();
-  if (run->buckets_visited < table.bucket_count()) {
-    table.visit_sample(run->buckets_visited++, [&](const KnownProducer& producer) {
-      if (!producer.has_batches()) {
-        run->producers.add_without_data({producer.id, producer.epoch});
-      } else if (producer.last_offset() < run->range.end) {
-        run->producers.add_last_batch(producer.last_offset());
-      }
-    });
-    env_.route->post(
-        [this, self = tasks_.keep_alive(), run, done] { collect_producers(run, done); });
-    return;
-  }
-  run->producers.sort();
+Task<Status> Compactor::start_cleaner(CompactionRun& run) {
   CleaningTask task;
+  const auto add = [&](const KnownProducer& producer) {
+    if (!producer.has_batches()) {
+      task.producers.add_without_data({producer.id, producer.epoch});
+    } else if (producer.last_offset() < run.range.end) {
+      task.producers.add_last_batch(producer.last_offset());
+    }
+  };
+  for (std::size_t bucket = 0; bucket < tail_.producers().producers().bucket_count(); ++bucket) {
+    tail_.producers().producers().visit_sample(bucket, add);
+    co_await completion<Signal>([&](const auto& then) { env_.route->post(then); });
+    ONCELOG_CO_TRY(check_compaction(run));
+  }
+  task.producers.sort();
   task.files = env_.files;
   task.directory = metadata_.directory();
   task.list = segments_.view().segments();
-  task.first_dirty = run->range.first_dirty;
-  task.end = run->range.end;
-  task.producers = std::move(run->producers);
+  task.first_dirty = run.range.first_dirty;
+  task.end = run.range.end;
   task.options = metadata_.options();
   task.now_ms = env_.clock->wall_ms();
   leftover_bases_.merge(swapper_.take_unswapped_bases());
   if (unfinished_base_ != kNoOffset)
     leftover_bases_.insert(std::exchange(unfinished_base_, kNoOffset));
   task.leftover_bases.assign(leftover_bases_.begin(), leftover_bases_.end());
-  run->cleaner = std::make_unique<Cleaner>(std::move(task));
-  run->begun_ns = env_.clock->monotonic_ns();
-  step(run, done);
+  run.cleaner = std::make_unique<Cleaner>(std::move(task));
+  run.begun_ns = env_.clock->monotonic_ns();
+  co_return Status();
 }
 
 /// Returns the time until the rate limit allows the next step.
@@ -244,63 +202,46 @@ std::int64_t Compactor::due_in_ns(const CompactionRun& run) const {
   return wanted_ns - passed_ns;
 }
 
-void Compactor::step(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
-  ONCELOG_ASSERT(run->cleaner != nullptr && run->claim.is_acquired());
-  if (run->ahead) {
-    const Result<Cleaner::Next> next = *std::exchange(run->ahead, {});
-    end_step(run, next, done);
-    return;
-  }
-  if (const std::int64_t wait_ns = due_in_ns(*run); wait_ns > 0) {
-    CompactionStep later;
-    later.wait_ns = wait_ns;
-    done(later);
-    return;
-  }
-  auto next = std::make_shared<std::optional<Result<Cleaner::Next>>>();
-  tasks_.run(
-      [run, next, data_dir = env_.data_dir, name = metadata_.name()]() -> Status {
-        *next = run->cleaner->step();
-        const Result<Cleaner::Next>& stepped = **next;
-        if (!stepped.ok() || *stepped != Cleaner::Next::kSwap) return {};
-        // A replay of the journal left by a crash would write at positions of the old segments.
-        const Status synced = data_dir->replayed_journal().sync_and_release(name);
-        if (!synced.ok()) *next = synced.error();
-        return {};
-      },
-      [this, run, next, done](const Status&) { end_step(run, **next, done); },
-      &env_.maintenance->executor());
+/// Cleans a few megabytes, and sets `run.ahead`.
+void Compactor::clean_ahead(CompactionRun& run, const Done& done) {
+  const auto clean = [this, &run]() -> Status {
+    const Result<Cleaner::Next>& next = run.ahead.emplace(run.cleaner->step());
+    if (!next.ok() || *next != Cleaner::Next::kSwap) return {};
+    // A replay of the journal left by a crash would write at positions of the old segments.
+    const Status synced = env_.data_dir->replayed_journal().sync_and_release(metadata_.name());
+    if (!synced.ok()) run.ahead = synced.error();
+    return {};
+  };
+  const auto end = [this, &run, done](const Status&) {
+    unfinished_base_ = run.cleaner->writing_base();
+    done({});
+  };
+  tasks_.run(clean, end, &env_.maintenance->executor());
 }
 
-void Compactor::end_step(const std::shared_ptr<CompactionRun>& run,
-                         const Result<Cleaner::Next>& next, const StepDone& done) {
-  unfinished_base_ = run->cleaner->writing_base();
+Task<Result<CompactionStep>> Compactor::step(CompactionRun& run) {
+  if (!run.ahead) {
+    if (const std::int64_t wait_ns = due_in_ns(run); wait_ns > 0)
+      co_return CompactionStep{.wait_ns = wait_ns};
+    ONCELOG_CO_TRY(co_await completion([&](const Done& done) { clean_ahead(run, done); }));
+  }
+  Result<Cleaner::Next> next = *std::exchange(run.ahead, {});
   if (!next.ok()) {
-    const Error error = classify_failure(*run, next.error());
-    if (error.code != ErrorCode::kDamaged) return fail_pass(run, error, done);
-    run->corruption = error;
+    const Error error = classify_failure(run, next.error());
+    if (error.code != ErrorCode::kDamaged) co_return co_await fail_pass(run, error);
+    run.corruption = error;
+    next = Cleaner::Next::kDone;
   }
   leftover_bases_.clear();  // the first step has removed their files
-  switch (next.ok() ? *next : Cleaner::Next::kDone) {
-    case Cleaner::Next::kStep:
-      done(CompactionStep{});
-      return;
-    case Cleaner::Next::kSwap:
-      swap_and_step(run, done);
-      return;
-    case Cleaner::Next::kDone:
-      if (run->pending->copies.empty()) {
-        finish_pass(*run, done);
-        return;
-      }
-      tasks_.start(swapper_.swap_all(std::exchange(*run->pending, {})),
-                   [run, done](const Status& swapped) {
-                     if (!swapped.ok()) return done(swapped.error());
-                     run->ahead = Cleaner::Next::kDone;
-                     done(CompactionStep{});
-                   });
-      return;
+  if (*next == Cleaner::Next::kSwap) {
+    ONCELOG_CO_TRY(co_await completion([&](const Done& done) { swap_and_step(run, done); }));
+  } else if (*next == Cleaner::Next::kDone) {
+    if (run.pending->copies.empty()) co_return co_await finish_pass(run);
+    Task<Status> swap = swapper_.swap_all(std::exchange(*run.pending, {}));
+    ONCELOG_CO_TRY(co_await swap);
+    run.ahead = Cleaner::Next::kDone;
   }
+  co_return CompactionStep();
 }
 
 /// Reports a damaged file of the log, unless retention has removed its segment.
@@ -318,51 +259,29 @@ Error Compactor::classify_failure(const CompactionRun& run, const Error& error) 
 }
 
 /// If the log is not open, the reload, close or next pass removes the pending copies.
-void Compactor::fail_pass(const std::shared_ptr<CompactionRun>& run, const Error& error,
-                          const StepDone& done) {
-  if (run->pending->copies.empty() || run->is_outdated() || !lifecycle_.is_open()) {
-    done(error);
-    return;
-  }
-  run->has_discarded = true;
-  tasks_.start(swapper_.discard(std::exchange(*run->pending, {}), error),
-               [run, done](const Status& why) { done(why.error()); });
+Task<Error> Compactor::fail_pass(CompactionRun& run, const Error& error) {
+  if (run.pending->copies.empty() || run.is_outdated() || !lifecycle_.is_open()) co_return error;
+  run.has_discarded = true;
+  Task<Status> discard = swapper_.discard(std::exchange(*run.pending, {}), error);
+  const Status why = co_await discard;
+  co_return why.error();
 }
 
 /// Swaps the finished segment, which is I/O-bound, concurrently with the next cleaning step.
-void Compactor::swap_and_step(const std::shared_ptr<CompactionRun>& run, const StepDone& done) {
-  struct Both {
-    int running = 1;
-    Result<CompactionStep> swapped = CompactionStep{};
+void Compactor::swap_and_step(CompactionRun& run, const Done& done) {
+  const bool cleans = due_in_ns(run) <= 0;
+  const auto first = std::make_shared<std::optional<Status>>();
+  const Done end_one = [first, done](const Status& status) {
+    if (first->has_value()) return done(status.ok() ? **first : status);
+    *first = status;
   };
-  auto both = std::make_shared<Both>();
-  const auto end_one = [both, done] {
-    if (--both->running == 0) done(both->swapped);
-  };
-  CleanedSegment cleaned = run->cleaner->take_segment();
+  CleanedSegment cleaned = run.cleaner->take_segment();
   unfinished_base_ = kNoOffset;  // from here on the swapper removes it
-  if (due_in_ns(*run) <= 0) {
-    ++both->running;
-    tasks_.run(
-        [run]() -> Status {
-          run->ahead = run->cleaner->step();
-          return {};
-        },
-        [this, run, end_one](const Status&) {
-          unfinished_base_ = run->cleaner->writing_base();
-          end_one();
-        },
-        &env_.maintenance->executor());
-  }
-  // The callback keeps `run`, so that the pass holds its claim until the swap has ended.
-  tasks_.start(swapper_.add(run->pending, std::move(cleaned)),
-               [run, both, end_one](const Status& swapped) {
-                 if (!swapped.ok()) both->swapped = swapped.error();
-                 end_one();
-               });
+  cleans ? clean_ahead(run, end_one) : end_one({});
+  tasks_.start(swapper_.add(run.pending, std::move(cleaned)), end_one);
 }
 
-void Compactor::finish_pass(const CompactionRun& run, const StepDone& done) {
+Task<Result<CompactionStep>> Compactor::finish_pass(const CompactionRun& run) {
   ONCELOG_ASSERT(run.cleaner != nullptr && run.pending->copies.empty());
   CompactionStep last;
   last.done = true;
@@ -384,19 +303,14 @@ void Compactor::finish_pass(const CompactionRun& run, const StepDone& done) {
   // Write the cleaner checkpoint last. If it is lost, the range is only cleaned again.
   env_.data_dir->set_cleaned_to(metadata_.name(),
                                 std::max(run.range.first_dirty, last.result.cleaned_to));
-  derived_files_.write_offset_checkpoints(
-      [this, self = tasks_.keep_alive(), last, done](const Status& written) {
-        if (!written.ok() || !lifecycle_.is_open()) {
-          if (written.ok()) {
-            done(last);
-          } else {
-            done(written.error());
-          }
-          return;
-        }
-        checkpoint_scheduler_.save_sidecar([last, done](const Status&) { done(last); });
-        tail_.start_sync();
-      });
+  ONCELOG_CO_TRY(co_await completion(
+      [&](const Done& done) { derived_files_.write_offset_checkpoints(done); }));
+  if (!lifecycle_.is_open()) co_return last;
+  std::ignore = co_await completion([&](const Done& done) {
+    checkpoint_scheduler_.save_sidecar(done);
+    tail_.start_sync();
+  });
+  co_return last;
 }
 
 std::vector<std::string> Compactor::unfinished_files() const {

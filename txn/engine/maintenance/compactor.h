@@ -31,10 +31,10 @@
 #include "txn/engine/compaction/cleaner.h"
 #include "txn/engine/maintenance/checkpoint_scheduler.h"
 #include "txn/engine/maintenance/segment_swapper.h"
-#include "txn/engine/segment/segment_claims.h"
 #include "txn/engine/segment/segment_set.h"
 #include "txn/engine/state/log_context.h"
 #include "txn/engine/state/log_environment.h"
+#include "txn/engine/state/log_gate.h"
 #include "txn/engine/state/log_lifecycle.h"
 #include "txn/engine/state/log_metadata.h"
 #include "txn/engine/state/log_tasks.h"
@@ -48,18 +48,16 @@ struct CompactionRun {
 
   const CompactionOptions options;
   Cleanable range;
-  std::size_t buckets_visited = 0;  ///< of the producer table
-  LiveProducers producers;
   std::unique_ptr<Cleaner> cleaner;  ///< null until cleaning starts
-  /// The result of a step that ran concurrently with a swap.
+  /// The result of the last cleaning step, until it is acted on.
   std::optional<Result<Cleaner::Next>> ahead;
   std::shared_ptr<PendingSwaps> pending = std::make_shared<PendingSwaps>();
   std::optional<Error> corruption;  ///< ended the cleaning; finished groups are still swapped
   std::int64_t begun_ns = 0;
   bool has_discarded = false;  ///< pending copies were discarded; swap no later ones
-  SegmentClaim claim;          ///< from the first step on; a reload revokes it
+  Admission admission;         ///< from the first step on
 
-  bool is_outdated() const { return has_discarded || claim.is_revoked(); }
+  bool is_outdated() const { return has_discarded || (admission && admission->is_cancelled()); }
 };
 
 struct CompactionStep {
@@ -72,14 +70,12 @@ using CompactionStepDone = std::function<void(Result<CompactionStep>)>;
 
 class Compactor {
  public:
-  using StepDone = CompactionStepDone;
-
   Compactor(const LogContext& log, DerivedFileWriter& derived_files, LogTail& tail,
             CheckpointScheduler& checkpoint_scheduler, SegmentSwapper& swapper);
 
   /// Runs the next step of a pass. kBusy during another pass, or after a truncation or deletion;
   /// kPolicyViolation without "compact" in cleanup.policy.
-  void compact(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
+  Task<Result<CompactionStep>> compact(std::shared_ptr<CompactionRun> run);
   Cleanable cleanable() const;
   /// The priority of a pass, for comparison with other logs; 0 if none is due.
   double compaction_wanted() const;
@@ -87,33 +83,28 @@ class Compactor {
   bool has_outgrown_live_state() const;
   /// The paths of the files that an unfinished pass was writing.
   std::vector<std::string> unfinished_files() const;
-  /// Ends a pass in progress.
-  void on_reload();
 
  private:
   Offset compactable_end() const;
   std::optional<CorruptSegment> first_corrupt_segment() const;
   bool is_due(const Cleanable& range) const;
-  Status check_compaction(const std::shared_ptr<CompactionRun>& run) const;
-  void seal_first(std::function<void(Status)> then);
-  void choose(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
-  void collect_producers(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
+  Status check_compaction(const CompactionRun& run) const;
+  Task<Status> seal_first();
+  Task<Status> start_cleaner(CompactionRun& run);
   std::int64_t due_in_ns(const CompactionRun& run) const;
-  void step(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
-  void end_step(const std::shared_ptr<CompactionRun>& run, const Result<Cleaner::Next>& next,
-                const StepDone& done);
+  void clean_ahead(CompactionRun& run, const Done& done);
+  Task<Result<CompactionStep>> step(CompactionRun& run);
   Error classify_failure(const CompactionRun& run, const Error& error);
-  void swap_and_step(const std::shared_ptr<CompactionRun>& run, const StepDone& done);
-  void fail_pass(const std::shared_ptr<CompactionRun>& run, const Error& error,
-                 const StepDone& done);
-  void finish_pass(const CompactionRun& run, const StepDone& done);
+  void swap_and_step(CompactionRun& run, const Done& done);
+  Task<Error> fail_pass(CompactionRun& run, const Error& error);
+  Task<Result<CompactionStep>> finish_pass(const CompactionRun& run);
 
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
   const SegmentSet& segments_;
-  SegmentClaims& claims_;
+  LogGate& gate_;
   DamageMonitor& damage_;
   DerivedFileWriter& derived_files_;
   LogTail& tail_;

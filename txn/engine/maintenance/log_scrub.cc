@@ -32,6 +32,7 @@ class SegmentScrub {
   SegmentScrub(const ScrubbedLog& log, const ScrubbedSegment& scrubbed, const ScrubOptions& options,
                ScrubReport& report)
       : files_(log.files),
+        stop_(log.stop),
         directory_(log.directory),
         scrubbed_(scrubbed),
         base_(scrubbed.summary.base_offset),
@@ -39,8 +40,9 @@ class SegmentScrub {
         report_(report),
         build_(base_, log.build) {}
 
-  /// Returns false if `on_read` stopped the scrub.
+  /// Returns false if `on_read` or a cancellation stopped the scrub.
   Result<bool> run();
+  bool is_cancelled() const { return is_cancelled_; }
   /// Returns a correct set of indexes if one was wrong and could be rebuilt; otherwise null.
   std::shared_ptr<SegmentIndexes> take_indexes() { return std::move(indexes_); }
   const std::vector<ScrubFinding>& findings() const { return findings_; }
@@ -62,6 +64,7 @@ class SegmentScrub {
   void add(FileKind kind, std::int64_t position, Offset offset, std::string what);
 
   FileSystem& files_;
+  const std::stop_token& stop_;
   const std::string& directory_;
   const ScrubbedSegment& scrubbed_;
   const Offset base_;
@@ -75,6 +78,7 @@ class SegmentScrub {
   std::shared_ptr<SegmentIndexes> indexes_;
   std::int64_t reported_bytes_ = 0;  // bytes reported to `on_read`
   Offset unconfirmed_end_ = kNoOffset;
+  bool is_cancelled_ = false;
 };
 
 void SegmentScrub::add(FileKind kind, std::int64_t position, Offset offset, std::string what) {
@@ -107,7 +111,9 @@ bool SegmentScrub::report_progress(std::int64_t position) {
   report_.bytes += more;
   reported_bytes_ = position;
   yield_cpu();
-  return !options_.on_read || options_.on_read(more);
+  if (options_.on_read && !options_.on_read(more)) return false;
+  is_cancelled_ = stop_.stop_requested();
+  return !is_cancelled_;
 }
 
 Result<bool> SegmentScrub::read_batches(File& log) {
@@ -277,7 +283,7 @@ Result<bool> scrub_segments(const ScrubbedLog& log, const std::vector<ScrubbedSe
     SegmentScrub scrub(log, scrubbed, options, report);
     Result<bool> wants_more = scrub.run();
     const bool suspicious = !wants_more.ok() || !scrub.findings().empty();
-    if (suspicious && log.generation() != generation) {
+    if (scrub.is_cancelled() || (suspicious && log.generation() != generation)) {
       report = before;
       return false;
     }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -38,11 +39,12 @@ struct ScrubbedLog {
   std::function<bool(const ScrubbedSegment&)> is_settled;
   /// Receives the findings and read errors that no concurrent change can explain.
   std::function<void(const Error&, Offset unconfirmed_end)> on_damage;
+  std::stop_token stop = {};  ///< of the scrub's admission
 };
 
 /// Scrubs the segments that end after `report.next_offset`, adds the findings to `report`, and
-/// advances that offset. Returns false after a concurrent removal: call again with the current
-/// segments. Errors: read errors.
+/// advances that offset. Returns false after a concurrent removal or a cancellation: call again
+/// with the current segments. Errors: read errors.
 Result<bool> scrub_segments(const ScrubbedLog& log, const std::vector<ScrubbedSegment>& segments,
                             const ScrubOptions& options, ScrubReport& report);
 

@@ -77,7 +77,7 @@ Retention::Retention(const LogContext& log, DerivedFileWriter& derived_files,
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
       segments_(log.segments),
-      claims_(log.claims),
+      gate_(log.gate),
       derived_files_(derived_files),
       sidecar_(sidecar),
       tail_(tail),
@@ -105,7 +105,7 @@ bool Retention::is_expired(const LogSegment& segment, std::int64_t age_max_ms) c
 Offset Retention::deletable_end() const {
   return std::min(
       derived_files_.recovery_point(),
-      claims_.available_end(SegmentUse::kDeletion, segments_.all().front()->base_offset()));
+      gate_.available_end(LogOperation::kDeletion, segments_.all().front()->base_offset()));
 }
 
 /// While tiered storage is being turned off, the options still have it on.
@@ -192,41 +192,50 @@ Task<Result<Offset>> Retention::expire_in_both_tiers() {
             " in both tiers; retention.ms=" + std::to_string(metadata_.options().retention_ms) +
             ", retention.bytes=" + std::to_string(metadata_.options().retention_bytes));
   }
-  return delete_records(start);
+  return delete_below(start);
 }
 
 Task<Result<std::size_t>> Retention::apply_retention() {
+  // Removals and the roll can take long, so they precede the admission.
   for (;;) {
-    while (lifecycle_.is(LogPhase::kSuspended))
-      co_await lifecycle_.until_reloaded();  // deleting may free space
-    ONCELOG_CO_TRY(lifecycle_.check_open());
-    if (!lifecycle_.is_open() || lifecycle_.read_only()) co_return std::size_t{0};
+    ONCELOG_CO_TRY(co_await gate_.until_resumed());
+    if (lifecycle_.read_only()) co_return std::size_t{0};
     // A full disk refuses the appends that would retry it, and the segment could never be deleted.
     derived_files_.retry_seal();
     reaper_.begin_removal();
     if (!reaper_.is_removing()) break;
     ONCELOG_CO_TRY(co_await completion([&](const Done& done) { reaper_.when_removed(done); }));
   }
-  const bool was_tiered = copy_.is_tiered();
-  std::size_t count = was_tiered ? 0 : deletable_segments(kUnlimited);
-  const bool rolls = should_roll_expired(count + 1 == segments_.all().size());
-  if (rolls) {
+  const std::size_t expired = copy_.is_tiered() ? 0 : deletable_segments(kUnlimited);
+  if (should_roll_expired(expired + 1 == segments_.all().size())) {
     ONCELOG_CO_TRY(
         co_await completion<Result<Offset>>([&](const auto& done) { roller_.roll(done); }));
-    // Wait until its derived files are saved and the recovery point has passed it.
-    co_await tasks_.until_idle();
+    co_await until_sealed();
+  } else if (expired == 0 && !copy_.is_tiered()) {
+    co_return expired;
   }
+
+  Admission admission = co_await gate_.enter(LogOperation::kRetention);
   if (lifecycle_.is_open() && copy_.is_tiered()) ONCELOG_CO_TRY(co_await expire_in_both_tiers());
-  if (!lifecycle_.is_open()) co_return std::size_t{0};  // closed or being truncated meanwhile
-  if (rolls || was_tiered) {
-    const ManifestCopy::Ptr copy = copy_.get();
-    count = deletable_segments(copy ? copy->end : kUnlimited);
-  }
+  if (!lifecycle_.is_open()) co_return std::size_t{0};  // closed, or a write has failed
+  const ManifestCopy::Ptr copy = copy_.get();
+  const std::size_t count = deletable_segments(copy ? copy->end : kUnlimited);
   if (count == 0) co_return count;
   ONCELOG_ASSERT(count < segments_.all().size());  // never the active segment
   const Offset start = std::max(segments_.log_start(), segments_.all()[count]->base_offset());
   ONCELOG_CO_TRY(co_await raise_log_start(start));
-  co_return co_await drop_segments_below(start);
+  admission.reset();
+  co_return co_await drop_deleted_segments();
+}
+
+/// A rolled segment can be deleted or compacted once its derived files are saved.
+Task<Signal> Retention::until_sealed() {
+  if (!derived_files_.has_seals()) co_return Signal();
+  const Status flushed =
+      co_await completion([&](const Done& done) { tail_.flush(done, FlushKind::kSegments); });
+  if (flushed.ok())
+    co_await completion<Signal>([&](const auto& then) { derived_files_.when_sealed(then); });
+  co_return Signal();
 }
 
 bool Retention::has_deleted_segments() const {
@@ -257,7 +266,7 @@ std::int64_t Retention::tick() {
   is_freeing_ = true;
   if (has_deleted_segments()) {
     derived_files_.retry_seal();
-    tasks_.start(drop_segments_below(segments_.log_start()), on_end);
+    tasks_.start(drop_deleted_segments(), on_end);
   } else {
     roller_.roll(on_end);
   }
@@ -269,21 +278,15 @@ Task<Result<std::size_t>> Retention::catch_up(bool applies_limits) {
   if (should_roll_deleted())  // the other segments can be deleted even if this fails
     std::ignore =
         co_await completion<Result<Offset>>([&](const auto& done) { roller_.roll(done); });
-  // A rolled segment can be deleted or compacted once its derived files are saved.
-  if (derived_files_.has_seals()) {
-    const Status flushed =
-        co_await completion([&](const Done& done) { tail_.flush(done, FlushKind::kSegments); });
-    if (flushed.ok())
-      co_await completion<Signal>([&](const auto& then) { derived_files_.when_sealed(then); });
-  }
+  co_await until_sealed();
   if (applies_limits) co_return co_await apply_retention();
   if (!has_deleted_segments()) co_return std::size_t{0};
-  co_return co_await drop_segments_below(segments_.log_start());
+  co_return co_await drop_deleted_segments();
 }
 
-/// Deletes the sealed segments below `start`. REQUIRES: the log start, `start` or above, is
-/// durable.
-Task<Result<std::size_t>> Retention::drop_segments_below(Offset start) {
+/// Deletes the sealed segments below the log start. Other operations get a turn after each task.
+Task<Result<std::size_t>> Retention::drop_deleted_segments() {
+  const Offset start = segments_.log_start();
   // Recovery cannot hash a deleted batch. Freeing space comes first, so the save may fail.
   const bool can_save =
       lifecycle_.is_open() && !lifecycle_.read_only() && !env_.data_dir->reserve().is_full();
@@ -291,19 +294,16 @@ Task<Result<std::size_t>> Retention::drop_segments_below(Offset start) {
     std::ignore = co_await completion([&](const Done& done) { checkpoints_.save_sidecar(done); });
   std::size_t dropped = 0;
   for (;;) {
-    while (claims_.blocker(SegmentUse::kDeletion))
-      co_await completion<Signal>(
-          [&](const auto& then) { claims_.when_unblocked(SegmentUse::kDeletion, then); });
-    if (!lifecycle_.is_open()) break;  // closed or being truncated meanwhile
+    const Admission admission = co_await gate_.enter(LogOperation::kDeletion);
+    if (!lifecycle_.is_open()) break;
     const auto list = std::make_shared<SegmentList>(*segments_.list());
-    const Offset end = std::min(start, deletable_end());
+    const Offset end = std::min({start, segments_.log_start(), deletable_end()});
     std::vector<std::shared_ptr<LogSegment>> deleted;
     for (std::size_t i = 0; i < kSegmentsPerTask && i + 1 < list->segments.size(); ++i) {
       if (list->segments[i + 1]->base_offset() <= end) deleted.push_back(list->segments[i]);
     }
     if (deleted.empty()) break;  // finished, possibly by a concurrent pass
-    const SegmentClaim claim = claims_.acquire(
-        SegmentUse::kDeletion, {deleted.front()->base_offset(), deleted.back()->base_offset()});
+    admission->segments = {deleted.front()->base_offset(), deleted.back()->base_offset()};
     list->segments.erase(list->segments.begin(), list->segments.begin() + std::ssize(deleted));
     tail_.publish_list(list);
     env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
@@ -324,14 +324,20 @@ Task<Result<std::size_t>> Retention::drop_segments_below(Offset start) {
   co_return dropped;
 }
 
-Task<Result<Offset>> Retention::delete_records(Offset offset) {
+Task<Result<Offset>> Retention::delete_records(Offset offset, std::stop_token caller) {
+  const Admission admission = co_await gate_.enter(LogOperation::kRetention);
+  if (caller.stop_requested()) co_return cancelled_error(metadata_.directory());
+  co_return co_await delete_below(offset);
+}
+
+Task<Result<Offset>> Retention::delete_below(Offset offset) {
   const auto raise_copy = [&](RemoteManifest& copy) {
-    // Otherwise the log was truncated meanwhile, which the next iteration reports.
+    // Otherwise a reload has lowered it meanwhile, which the next iteration reports.
     if (offset <= segments_.high_watermark()) raise_manifest_start(copy, offset);
     return Status();
   };
   for (;;) {
-    ONCELOG_CO_TRY(co_await lifecycle_.until_open());
+    ONCELOG_CO_TRY(co_await gate_.until_resumed());
     const ManifestCopy::Ptr copy = copy_.get();
     if (offset == -1) offset = segments_.high_watermark();
     if (copy != nullptr && offset >= 0) offset = std::max(offset, copy->start);

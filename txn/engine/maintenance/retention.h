@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <stop_token>
 
 #include "oncelog/result.h"
 #include "oncelog/types.h"
@@ -23,10 +24,10 @@
 #include "txn/engine/maintenance/file_reaper.h"
 #include "txn/engine/maintenance/retention_rules.h"
 #include "txn/engine/remote/manifest_copy.h"
-#include "txn/engine/segment/segment_claims.h"
 #include "txn/engine/segment/segment_set.h"
 #include "txn/engine/state/log_context.h"
 #include "txn/engine/state/log_environment.h"
+#include "txn/engine/state/log_gate.h"
 #include "txn/engine/state/log_lifecycle.h"
 #include "txn/engine/state/log_metadata.h"
 #include "txn/engine/state/log_tasks.h"
@@ -43,8 +44,8 @@ class Retention {
 
   /// Returns the number of deleted segments.
   Task<Result<std::size_t>> apply_retention();
-  /// Returns the new log start offset.
-  Task<Result<Offset>> delete_records(Offset offset);
+  /// Returns the new log start offset. Does nothing once the upload `caller` is cancelled.
+  Task<Result<Offset>> delete_records(Offset offset, std::stop_token caller);
   /// Frees the space of the records below the log start. Returns the next deadline.
   std::int64_t tick();
   /// Does the work of `tick` without its delays, and with `applies_limits` also that of
@@ -65,7 +66,9 @@ class Retention {
   bool should_roll_expired(bool are_others_deletable) const;
   Offset retained_start(const RemoteManifest& copy) const;
   Task<Result<Offset>> expire_in_both_tiers();
-  Task<Result<std::size_t>> drop_segments_below(Offset start);
+  Task<Result<Offset>> delete_below(Offset offset);
+  Task<Signal> until_sealed();
+  Task<Result<std::size_t>> drop_deleted_segments();
   Task<Status> raise_log_start(Offset start);
 
   const LogEnvironment& env_;
@@ -73,7 +76,7 @@ class Retention {
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
   SegmentSet& segments_;
-  SegmentClaims& claims_;
+  LogGate& gate_;
   DerivedFileWriter& derived_files_;
   SidecarBuilder& sidecar_;
   LogTail& tail_;

@@ -32,7 +32,7 @@ SegmentSwapper::SegmentSwapper(const LogContext& log, const Parts& parts)
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
       segments_(log.segments),
-      claims_(log.claims),
+      gate_(log.gate),
       derived_files_(parts.derived_files),
       sidecar_(parts.sidecar),
       tail_(parts.tail),
@@ -87,7 +87,7 @@ std::optional<std::size_t> SegmentSwapper::index_of_sources(const CleanedSegment
 
 Status SegmentSwapper::check_sources(const CleanedSegment& cleaned) const {
   if (lifecycle_.is_open() && index_of_sources(cleaned).has_value() &&
-      !claims_.blocker(SegmentUse::kSwap, range_of_sources(cleaned)))
+      !gate_.blocker(LogOperation::kSwap, range_of_sources(cleaned)))
     return {};
   return concurrent_change_error(metadata_.directory());
 }
@@ -138,11 +138,12 @@ Task<Status> SegmentSwapper::swap_all(PendingSwaps pending) {
   co_return co_await discard(std::move(pending), status);
 }
 
-/// Its two tasks run back to back, so a truncation or close that waits for the log to be idle finds
-/// the swap complete. Retention that waits for the claim runs before the next swap.
+/// Its two tasks run back to back, so a reload that waits for the log to be idle finds the swap
+/// complete.
 Task<Status> SegmentSwapper::swap_one(CleanedSegment& cleaned, SwapProgress& progress) {
   ONCELOG_CO_TRY(check_sources(cleaned));
-  const SegmentClaim claim = claims_.acquire(SegmentUse::kSwap, range_of_sources(cleaned));
+  const Admission admission = co_await gate_.enter(LogOperation::kSwap);
+  admission->segments = range_of_sources(cleaned);
   FileSystem& files = *env_.files;
   const std::string& directory = metadata_.directory();
   const Offset base = cleaned.summary.base_offset;
@@ -183,7 +184,7 @@ Task<Status> SegmentSwapper::swap_one(CleanedSegment& cleaned, SwapProgress& pro
 /// Readers get the new segment, and keep its file and indexes open until it has its final name.
 std::shared_ptr<LogSegment> SegmentSwapper::publish(const CleanedSegment& cleaned) {
   const std::optional<std::size_t> index = index_of_sources(cleaned);
-  ONCELOG_ASSERT(index.has_value());  // nothing else removes segments under the claim
+  ONCELOG_ASSERT(index.has_value());  // nothing else removes segments during a swap
   auto segment = std::make_shared<LogSegment>(
       *env_.cache, metadata_.directory() + '/' + file_stem(cleaned.summary.base_offset),
       cleaned.summary, metadata_.options().segment_index_bytes);

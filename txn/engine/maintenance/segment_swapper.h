@@ -4,7 +4,7 @@
 //
 // The sidecar lists every segment, so in a log of many small segments several copies share one.
 //
-// INVARIANTS  A swap holds a claim while it renames files. Copies are swapped one at a time in
+// INVARIANTS  Copies are swapped one at a time in
 // offset order, because recovery drops every .swap file at or above a .cleaned one.
 // THREADS  the shard's driver.
 #pragma once
@@ -29,10 +29,10 @@
 #include "txn/engine/compaction/segment_swap.h"
 #include "txn/engine/maintenance/checkpoint_scheduler.h"
 #include "txn/engine/maintenance/file_reaper.h"
-#include "txn/engine/segment/segment_claims.h"
 #include "txn/engine/segment/segment_set.h"
 #include "txn/engine/state/log_context.h"
 #include "txn/engine/state/log_environment.h"
+#include "txn/engine/state/log_gate.h"
 #include "txn/engine/state/log_lifecycle.h"
 #include "txn/engine/state/log_metadata.h"
 #include "txn/engine/state/log_tasks.h"
@@ -91,7 +91,7 @@ class SegmentSwapper {
   const LogLifecycle& lifecycle_;
   LogTasks& tasks_;
   const SegmentSet& segments_;
-  SegmentClaims& claims_;
+  LogGate& gate_;
   DerivedFileWriter& derived_files_;
   SidecarBuilder& sidecar_;
   LogTail& tail_;

@@ -13,6 +13,7 @@ ManifestCopy::ManifestCopy(const LogContext& log, std::function<void()> on_chang
     : metadata_(log.metadata),
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
+      gate_(log.gate),
       segments_(log.segments),
       on_change_(std::move(on_change)) {}
 
@@ -102,7 +103,7 @@ ManifestCopy::Ptr ManifestCopy::emptied() const {
 
 void ManifestCopy::prepare(const LogOptions& options, Done done) {
   const bool is_wanted = options.remote_storage_enable;
-  if (requests_.empty() && (!is_wanted || is_tiered())) return done({});
+  if (!is_wanted || is_tiered()) return done({});
   const auto start = [this, is_wanted](const Done& end) {
     is_wanted && !is_tiered() ? save(emptied(), false, end) : end({});
   };
@@ -110,13 +111,13 @@ void ManifestCopy::prepare(const LogOptions& options, Done done) {
 }
 
 void ManifestCopy::apply(const LogOptions& options, Done done) {
-  if (requests_.empty() && options.remote_storage_enable == is_tiered()) return done({});
+  if (options.remote_storage_enable == is_tiered()) return done({});
   const auto start = [this, options](const Done& end) {
     if (options.remote_storage_enable == is_tiered()) return end({});
     if (const Status kept = check_keeps_history(metadata_.name(), options); !kept.ok())
       return end(kept);
     save(emptied(), options.remote_storage_enable, [this, end](const Status& saved) {
-      sync_->cancel();  // it may be about to empty the manifest
+      gate_.cancel_for(LogOperation::kRoleChange);  // a sync may be about to empty the manifest
       end(saved);
     });
   };
@@ -129,20 +130,13 @@ void ManifestCopy::remove(Done done) {
 }
 
 void ManifestCopy::enqueue(Start start, Done done) {
-  requests_.push_back({std::move(start), std::move(done)});
-  if (requests_.size() == 1) start_next();
+  tasks_.start(run_change(std::move(start)), std::move(done));
 }
 
-void ManifestCopy::start_next() {
-  const Done finish = [this, self = tasks_.keep_alive()](const Status& status) {
-    requests_.front().done(status);  // still queued, so that a call from `done` waits for its turn
-    requests_.pop_front();
-    if (!requests_.empty()) start_next();
-  };
-  if (const Status open = lifecycle_.check_writable(); !open.ok()) return finish(open);
-  if (!lifecycle_.is_open()) return lifecycle_.defer([this] { start_next(); });
-  const Start start = std::move(requests_.front().start);
-  start(finish);
+Task<Status> ManifestCopy::run_change(Start start) {
+  const Admission admission = co_await gate_.enter(LogOperation::kManifestSave);
+  ONCELOG_CO_TRY(lifecycle_.check_writable());
+  co_return co_await completion([&](const Done& done) { start(done); });
 }
 
 }  // namespace oncelog

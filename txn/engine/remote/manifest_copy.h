@@ -10,7 +10,6 @@
 
 #include <atomic>
 #include <functional>
-#include <list>
 #include <memory>
 #include <optional>
 
@@ -64,26 +63,22 @@ class ManifestCopy {
 
  private:
   using Start = std::function<void(const Done&)>;
-  struct Request {
-    Start start;
-    Done done;
-  };
 
   Ptr emptied() const;
   void enqueue(Start start, Done done);
-  void start_next();
+  Task<Status> run_change(Start start);
   void save(const Ptr& copy, bool is_tiered, const Done& done);
   void publish(Ptr copy, bool is_tiered) ONCELOG_EXCLUDES(mutex_);
 
   const LogMetadata& metadata_;
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
+  LogGate& gate_;
   const SegmentSet& segments_;
   const std::function<void()> on_change_;
   const std::shared_ptr<SyncState> sync_ = std::make_shared<SyncState>();
 
-  std::list<Request> requests_;  // the first is in progress
-  bool is_saved_ = true;         // the file is known to be the same
+  bool is_saved_ = true;  // the file is known to be the same
   std::atomic<bool> is_tiered_{false};
   std::atomic<bool> needs_restart_{false};
   mutable Mutex mutex_;

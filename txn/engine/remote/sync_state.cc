@@ -1,4 +1,4 @@
-// Exclusion, cancellation and backoff of steps.
+// The order and the backoff of steps.
 #include "txn/engine/remote/sync_state.h"
 
 #include <algorithm>
@@ -32,21 +32,6 @@ Status SyncState::end_step(const Status& result, std::int64_t now_ns) {
   backoff_ns_ = result.ok() ? 0 : std::clamp(2 * backoff_ns_, kBackoffMinNs, kBackoffMaxNs);
   retry_at_ns_ = now_ns + backoff_ns_;
   return std::exchange(last_result_, result);
-}
-
-std::stop_source SyncState::stop_source() {
-  const MutexLock lock(mutex_);
-  if (!calls_.stop_possible()) calls_ = std::stop_source();
-  return calls_;
-}
-
-void SyncState::cancel() {
-  std::stop_source cancelled(std::nostopstate);
-  {
-    const MutexLock lock(mutex_);
-    cancelled.swap(calls_);
-  }
-  cancelled.request_stop();
 }
 
 Status SyncState::last_result() const {

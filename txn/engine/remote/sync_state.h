@@ -6,7 +6,6 @@
 #include <atomic>
 #include <condition_variable>
 #include <cstdint>
-#include <stop_token>
 
 #include "oncelog/result.h"
 
@@ -20,9 +19,6 @@ class SyncState {
   Status begin_step(bool may_wait) ONCELOG_EXCLUDES(mutex_);
   /// Returns the result of the previous step.
   Status end_step(const Status& result, std::int64_t now_ns) ONCELOG_EXCLUDES(mutex_);
-  /// For a new call, which the next `cancel` stops.
-  std::stop_source stop_source() ONCELOG_EXCLUDES(mutex_);
-  void cancel() ONCELOG_EXCLUDES(mutex_);
   Status last_result() const ONCELOG_EXCLUDES(mutex_);
 
   /// The manifest may differ from the log, so a step is due.
@@ -41,7 +37,6 @@ class SyncState {
   mutable Mutex mutex_;
   std::condition_variable idle_;
   bool is_running_ ONCELOG_GUARDED_BY(mutex_) = false;
-  std::stop_source calls_ ONCELOG_GUARDED_BY(mutex_){std::nostopstate};
   Status last_result_ ONCELOG_GUARDED_BY(mutex_);
   std::int64_t backoff_ns_ ONCELOG_GUARDED_BY(mutex_) = 0;
   std::int64_t retry_at_ns_ ONCELOG_GUARDED_BY(mutex_) = 0;

@@ -1,10 +1,10 @@
 // The basic parts of a log, passed together to the constructors of the others.
 #pragma once
 
-#include "txn/engine/segment/segment_claims.h"
 #include "txn/engine/segment/segment_set.h"
 #include "txn/engine/state/damage_monitor.h"
 #include "txn/engine/state/log_environment.h"
+#include "txn/engine/state/log_gate.h"
 #include "txn/engine/state/log_lifecycle.h"
 #include "txn/engine/state/log_metadata.h"
 #include "txn/engine/state/log_tasks.h"
@@ -18,7 +18,7 @@ struct LogContext {
   LogLifecycle& lifecycle;
   LogTasks& tasks;
   SegmentSet& segments;
-  SegmentClaims& claims;
+  LogGate& gate;
   DamageMonitor& damage;
 };
 

@@ -1,4 +1,4 @@
-// Log lifecycle: transitions and deferred calls.
+// Log lifecycle: transitions and checks.
 #include "txn/engine/state/log_lifecycle.h"
 
 #include "storage/base/assert.h"
@@ -66,20 +66,9 @@ Status LogLifecycle::check_appendable() const {
       .at(metadata_.directory());
 }
 
-void LogLifecycle::defer(std::function<void()> call) {
-  deferred_.push_back(std::move(call));
-  if (is(LogPhase::kSuspended)) request_reload();
-}
-
-Task<Status> LogLifecycle::until_open() {
-  while (is(LogPhase::kReloading) || is(LogPhase::kSuspended))
-    co_await until_reloaded();
-  co_return check_open();
-}
-
-void LogLifecycle::run_deferred() {
-  for (std::function<void()>& message : std::exchange(deferred_, {}))
-    message();
+void LogLifecycle::start_reload() {
+  transition(LogPhase::kReloading);
+  reload_();
 }
 
 void LogLifecycle::end_close(const Status& status) {

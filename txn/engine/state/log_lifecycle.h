@@ -1,4 +1,4 @@
-// The state of a log, and the calls that wait for it to change.
+// The phase of a log, and what it allows.
 //
 //   kOpen      -> kReloading                       truncation, move, or a recoverable write error
 //   kReloading -> kOpen | kFailed [-> kSuspended]  the reload ended
@@ -58,17 +58,11 @@ class LogLifecycle {
   /// As `check_writable`, and kRemoteUnavailable for a log that needs a restart.
   Status check_appendable() const;
 
-  /// Holds a call until the reload ends. A suspended log makes another attempt.
-  void defer(std::function<void()> call);
-  /// `defer` for a task. The log can be in any phase afterwards.
-  auto until_reloaded() {
-    return completion<Signal>([this](const auto& then) { defer(then); });
-  }
-  /// Waits until the log is in kOpen, or `check_open` fails.
-  Task<Status> until_open();
-  void run_deferred();
-  /// REQUIRES: nothing is in flight.
-  void request_reload() const { reload_(); }
+  /// Enters kReloading, and asks the gate for a reload.
+  void start_reload();
+  /// Whether an append may skip the gate. Kept here, next to the phase that appends read anyway.
+  bool is_clear() const { return is_open() && !appends_wait_; }
+  void set_appends_wait(bool appends_wait) { appends_wait_ = appends_wait; }
 
   /// True from `begin_close` to `end_close`.
   bool is_closing() const { return !closers_.empty(); }
@@ -81,10 +75,10 @@ class LogLifecycle {
   LogPhase phase_ = LogPhase::kClosed;
   bool read_only_ = false;
   bool needs_restart_ = false;
+  bool appends_wait_ = false;
   const LogMetadata& metadata_;
   const std::function<void()> reload_;
   Error failure_;
-  std::vector<std::function<void()>> deferred_;
   std::vector<Done> closers_;
   std::atomic<bool> ended_{false};
   std::atomic<bool> has_failed_{false};

@@ -71,7 +71,8 @@ class LogTasks {
   void stop_retrying() { may_retry_ = false; }
   bool busy() const { return running_ > 0; }
 
-  /// Runs `then` once nothing is queued, in flight or being saved.
+  /// Runs `then` once nothing is queued, in flight or being saved. REQUIRES: the log is paused or
+  /// has ended, so that no new work can keep it busy.
   void when_idle(std::function<void()> then);
   /// Call when the writer may have become idle. Also wakes the timer, by `wake_ns`.
   void check_idle(std::int64_t wake_ns = kNextTick);

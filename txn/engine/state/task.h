@@ -39,6 +39,23 @@ class RunningTask : public std::enable_shared_from_this<RunningTask> {
   virtual ~RunningTask() = default;
   /// Runs until the next suspension, or reports the result if the outermost task ends.
   virtual void resume(std::coroutine_handle<> waiting) = 0;
+
+  std::function<void()> after_wait;
+};
+
+/// Awaiting this makes the outermost task run `check` whenever it continues. It does not suspend.
+class AfterEachWait : public std::suspend_always {
+ public:
+  explicit AfterEachWait(std::function<void()> check) : check_(std::move(check)) {}
+
+  template <class Caller>
+  bool await_suspend(std::coroutine_handle<Caller> caller) {
+    caller.promise().running->after_wait = std::move(check_);
+    return false;
+  }
+
+ private:
+  std::function<void()> check_;
 };
 
 template <class T>
@@ -103,6 +120,7 @@ class OutermostTask final : public RunningTask {
   void start() { resume(task_->join(*this)); }
   void resume(std::coroutine_handle<> waiting) override {
     const std::shared_ptr<RunningTask> self = shared_from_this();  // the callback may be destroyed
+    if (after_wait) after_wait();
     waiting.resume();
     if (!task_->await_ready()) return;
     T result = task_->await_resume();

@@ -22,8 +22,9 @@ std::optional<Status> result_without_tiers(const LogCore& log,
 
 Status run_remote_call(const std::shared_ptr<LogCore>& log,
                        std::optional<LeaderEpoch> restart_epoch) {
-  ONCELOG_TRY_ASSIGN(const RemoteCall call, run_and_wait<RemoteCall>(log->route(), [&] {
-                       return RemoteCall(log, restart_epoch);
+  ONCELOG_TRY_ASSIGN(const RemoteCall call,
+                     wait_for<RemoteCall>(log->route(), [&](const auto& then) {
+                       RemoteCall::admit(log, restart_epoch, then);
                      }));
   const std::optional<Status> result = result_without_tiers(*log, restart_epoch);
   return result ? *result : call.run();
@@ -31,12 +32,12 @@ Status run_remote_call(const std::shared_ptr<LogCore>& log,
 
 void start_remote_call(StoreCore& store, const std::shared_ptr<LogCore>& log,
                        std::optional<LeaderEpoch> restart_epoch, std::function<void(Status)> done) {
-  log->route().post(
-      [log, restart_epoch, reply = reply_from_any_thread(store.shard(), std::move(done))] {
-        if (const std::optional<Status> result = result_without_tiers(*log, restart_epoch))
-          return reply(*result);
-        RemoteCall(log, restart_epoch).start(reply);
-      });
+  log->route().post([log, restart_epoch,
+                     reply = reply_from_any_thread(store.shard(), std::move(done))] {
+    if (const std::optional<Status> result = result_without_tiers(*log, restart_epoch))
+      return reply(*result);
+    RemoteCall::admit(log, restart_epoch, [reply](const RemoteCall& call) { call.start(reply); });
+  });
 }
 
 Status delete_unless_open(StoreCore& store, const RemoteLogId& log) {

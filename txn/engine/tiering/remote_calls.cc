@@ -1,4 +1,4 @@
-// Exclusion, cancellation and events of a log's steps.
+// Admission, scheduling and events of a log's steps.
 #include "txn/engine/tiering/remote_calls.h"
 
 #include <sstream>
@@ -25,16 +25,23 @@ std::string lasting_cause_of(const Error& error) {
 
 }  // namespace
 
-RemoteCall::RemoteCall(std::shared_ptr<LogCore> log, std::optional<LeaderEpoch> restart_epoch)
+void RemoteCall::admit(const std::shared_ptr<LogCore>& log,
+                       std::optional<LeaderEpoch> restart_epoch,
+                       const std::function<void(const RemoteCall&)>& then) {
+  if (restart_epoch) log->gate().cancel_for(LogOperation::kRoleChange);
+  log->gate().enter(LogOperation::kUpload, [log, restart_epoch, then](Admission admission) {
+    then(RemoteCall(log, restart_epoch, std::move(admission)));
+  });
+}
+
+RemoteCall::RemoteCall(std::shared_ptr<LogCore> log, std::optional<LeaderEpoch> restart_epoch,
+                       Admission admission)
     : services_(&log->remote_services()),
       log_(std::move(log)),
       restart_epoch_(restart_epoch),
       pool_(!restart_epoch && log_->leading_epoch() ? RemoteServices::Pool::kUploads
-                                                    : RemoteServices::Pool::kCalls) {
-  SyncState& sync = *log_->manifest_copy().sync();
-  if (restart_epoch) sync.cancel();
-  stop_ = sync.stop_source();
-}
+                                                    : RemoteServices::Pool::kCalls),
+      admission_(std::move(admission)) {}
 
 void RemoteCall::report(const Status& result, const Status& previous) const {
   if (result.ok()) return;
@@ -51,9 +58,10 @@ void RemoteCall::report(const Status& result, const Status& previous) const {
 Result<bool> RemoteCall::step() const {
   ONCELOG_TRY(services_->check_usable());
   SyncState& sync = *log_->manifest_copy().sync();
-  const std::stop_callback on_close(services_->stop_token(), [this] { stop_.request_stop(); });
+  const std::stop_callback on_close(services_->stop_token(),
+                                    [this] { admission_->stop.request_stop(); });
   ONCELOG_TRY(sync.begin_step(services_->io().has_threads()));
-  RemoteSync remote(*services_, log_, stop_.get_token());
+  RemoteSync remote(*services_, log_, admission_->stop.get_token());
   Result<bool> has_more = restart_epoch_ ? false : remote.sync();
   if (restart_epoch_) {
     if (Status restarted = remote.restart(*restart_epoch_); !restarted.ok())
@@ -84,8 +92,8 @@ void sync_if_due(LogCore& log) {
   const std::shared_ptr<SyncState>& sync = log.manifest_copy().sync();
   if (!is_sync_due(log) || !sync->schedule(log.remote_services().io().clock().monotonic_ns()))
     return;
-  RemoteCall(log.shared_from_this(), std::nullopt).start([sync](const Status&) {
-    sync->unschedule();
+  RemoteCall::admit(log.shared_from_this(), std::nullopt, [sync](const RemoteCall& call) {
+    call.start([sync](const Status&) { sync->unschedule(); });
   });
 }
 

@@ -4,7 +4,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <stop_token>
 
 #include "txn/engine/log/log_core.h"
 #include "txn/engine/remote/remote_services.h"
@@ -14,8 +13,9 @@ namespace oncelog {
 /// One call of `Log::sync_remote` or `Log::restart_from_remote`.
 class RemoteCall {
  public:
-  /// For the log's driver, so that the call is ordered with those that cancel it.
-  RemoteCall(std::shared_ptr<LogCore> log, std::optional<LeaderEpoch> restart_epoch);
+  /// Passes the call to `then` once the gate has admitted it. For the log's driver.
+  static void admit(const std::shared_ptr<LogCore>& log, std::optional<LeaderEpoch> restart_epoch,
+                    const std::function<void(const RemoteCall&)>& then);
 
   /// Blocks until nothing is left to upload.
   Status run() const;
@@ -24,6 +24,9 @@ class RemoteCall {
   void start(const Done& done) const;
 
  private:
+  RemoteCall(std::shared_ptr<LogCore> log, std::optional<LeaderEpoch> restart_epoch,
+             Admission admission);
+
   Result<bool> step() const;
   void report(const Status& result, const Status& previous) const;
 
@@ -31,7 +34,7 @@ class RemoteCall {
   std::shared_ptr<LogCore> log_;
   std::optional<LeaderEpoch> restart_epoch_;
   RemoteServices::Pool pool_;
-  mutable std::stop_source stop_;
+  Admission admission_;
 };
 
 /// Starts a sync if the log needs one and has none. For the log's driver.

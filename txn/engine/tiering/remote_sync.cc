@@ -35,9 +35,7 @@ RemoteSync::RemoteSync(RemoteServices& services, const std::shared_ptr<LogCore>&
 Status RemoteSync::on_shard(const std::function<void(const Done&)>& start) {
   return wait_for_status(core_.route(), [&](const Done& done) {
     if (!stop_.stop_requested()) return start(done);
-    done(make_error(ErrorCode::kBusy,
-                    "a truncation, a close or a change of leadership interrupted the call")
-             .at(core_.directory()));
+    done(cancelled_error(core_.directory()));
   });
 }
 
@@ -90,7 +88,11 @@ Status RemoteSync::take(Offset start) {
     return {};
   };
   ONCELOG_TRY(on_shard([&](const Done& done) { core_.manifest_copy().update(replace, done); }));
-  return start > state_.local.log_start ? log_.delete_records(start).status() : Status();
+  if (start <= state_.local.log_start) return {};
+  return on_shard([&](const Done& done) {
+    core_.delete_records(
+        start, [done](const Result<Offset>& now) { done(now.status()); }, stop_);
+  });
 }
 
 /// A write can succeed although it fails, and the reverse, so the next read decides.
@@ -266,7 +268,7 @@ Status RemoteSync::replace_log() {
     target.producers = std::move(producers).value();
   }
   const auto truncate = [this](const TruncationTarget& to) {
-    return on_shard([&](const Done& done) { core_.truncate_for_restart(to, done); });
+    return on_shard([&](const Done& done) { core_.truncate(to, done, stop_); });
   };
   if (state_.local.written_end > manifest.end) ONCELOG_TRY(truncate({manifest.end}));
   ONCELOG_TRY(truncate(target));

@@ -301,7 +301,8 @@ class Log {
   ///
   /// Errors:
   /// - kIo, kNotFound: a file is unreadable, or a segment is missing.
-  /// - kBusy: a segment looked wrong while it was being changed, or while the log was offline.
+  /// - kBusy: a segment looked wrong while it was being changed or the log was offline, or the log
+  /// was closed during the scrub.
   Result<ScrubReport> scrub(const ScrubOptions& options = {});
   /// Runs one compaction pass, which keeps the newest record of each key in sealed segments below
   /// the last stable offset. Fetches and appends continue; segments are replaced atomically. The
