@@ -23,7 +23,7 @@ Error invalid_record(const LogCore& log, Offset offset, const std::string& why) 
 
 Result<bool> StateReader::read_page(Offset end) {
   FetchRequest request;
-  request.offset = std::max(next_, log_.view().offsets().log_start);
+  request.offset = std::max(next_, log_.view().offsets().local_start.offset);
   if (request.offset >= end) return true;
   request.isolation = Isolation::kLogEnd;
   request.bytes_max = kPageBytes;

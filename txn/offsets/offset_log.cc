@@ -92,7 +92,7 @@ Status OffsetLog::catch_up() {
       return make_error(ErrorCode::kNotOpen, "the log is closed").at(core_->directory());
     if (std::exchange(generation_, offsets.generation) != offsets.generation) reset_table();
     if (!corruption_.ok()) return corruption_;
-    next_ = std::max(next_, offsets.log_start);
+    next_ = std::max(next_, offsets.local_start.offset);
     if (next_ >= offsets.high_watermark) return {};
     request.offset = next_;
     const Result<FetchPage> page = core_->fetch(request, buffer_);

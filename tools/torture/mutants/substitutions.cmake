@@ -279,7 +279,7 @@ plant(txn/engine/maintenance/retention.cc
   [[ONCELOG_CO_TRY(co_await raise_log_start(offset));]]
   [[if (is_planted("delete-unsaved")) {
     env_.data_dir->set_log_start(metadata_.name(), offset);
-    segments_.set_log_start(offset);
+    segments_.set_local_start({offset});
     tail_.publish();
     co_return offset;
   }

@@ -42,7 +42,7 @@ void AckQueue::advance(AppendList& appends, const Watermarks& watermarks,
                        const OffsetSnapshot& offsets) {
   while (appends.next_to_acknowledge() != nullptr &&
          satisfied(op_of(*appends.next_to_acknowledge()), watermarks))
-    acknowledge(op_of(appends.acknowledge()), watermarks, offsets.log_start);
+    acknowledge(op_of(appends.acknowledge()), watermarks, offsets.local_start.offset);
   for (auto entry = duplicates_.begin();
        entry != duplicates_.end() && entry->first <= watermarks.staged_end();) {
     AppendOp& duplicate = *entry->second;
@@ -51,7 +51,7 @@ void AckQueue::advance(AppendList& appends, const Watermarks& watermarks,
       continue;
     }
     entry = duplicates_.erase(entry);
-    acknowledge(duplicate, watermarks, offsets.log_start);
+    acknowledge(duplicate, watermarks, offsets.local_start.offset);
   }
   // A callback may add to these lists, so remove each entry before calling it.
   for (std::size_t i = 0; i < flushes_.size();) {

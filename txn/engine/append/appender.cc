@@ -277,7 +277,7 @@ void Appender::accept(AppendOp& op) {
   if (op.input.batches
           .empty()) {  // the input was empty, or its first batch has too new a leader epoch
     AppendResult nothing;
-    nothing.log_start = segments_.log_start();
+    nothing.log_start = segments_.local_start().offset;
     op.complete(nothing);
     return;
   }

@@ -194,8 +194,9 @@ void LogTail::fill_producers(Sidecar& sidecar) const {
   // Release 0.1.4 ignores a sidecar with hashes, and then takes a replica's offset gaps for
   // corruption.
   if (!metadata_.options().cleanup_compact) sidecar.recent_batches = producers_.recent_batches();
-  sidecar.active.last_stable_offset =
-      producers_.txns().first_unstable(segments_.log_start()).value_or(ends().accepted_end());
+  sidecar.active.last_stable_offset = producers_.txns()
+                                          .first_unstable(segments_.local_start().offset)
+                                          .value_or(ends().accepted_end());
 }
 
 }  // namespace oncelog

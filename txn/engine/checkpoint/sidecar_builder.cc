@@ -19,7 +19,7 @@ SidecarBuilder::SidecarBuilder(const LogContext& log, const DerivedFileWriter& d
 Sidecar SidecarBuilder::build() const {
   ONCELOG_ASSERT(!segments_.all().empty());
   Sidecar sidecar;
-  sidecar.log_start = segments_.log_start();
+  sidecar.log_start = segments_.local_start().offset;
   for (const std::shared_ptr<LogSegment>& segment : segments_.all()) {
     sidecar.sealed.push_back(segment->summary());
   }

@@ -102,7 +102,7 @@ Status LogCore::install(LoadedLog loaded) {
   lifecycle_.set_read_only(loaded.read_only);
   reload_watchers_.notify(loaded.log_end);
   const Offset start = std::max(loaded.log_start, copy_.on_load(loaded));
-  segments_.load(list, loaded.log_start, std::clamp(high_watermark, start, loaded.log_end));
+  segments_.load(list, {loaded.log_start}, std::clamp(high_watermark, start, loaded.log_end));
   appender_.load({file, active.summary.size, loaded.log_end, std::move(journal)},
                  std::move(loaded.producers));
   sidecar_.mark_stale();

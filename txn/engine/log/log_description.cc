@@ -50,12 +50,12 @@ Result<LogState> describe_log(const LogMetadata& metadata, const SegmentSet& seg
     state.leader_epochs.push_back({entry.epoch, entry.start_offset});
   }
   const OffsetSnapshot offsets = tail.current_offsets();
-  state.log_start = offsets.log_start;
+  state.log_start = offsets.local_start.offset;
   state.log_end = tail.ends().written_end();
   state.high_watermark = offsets.high_watermark;
   state.last_stable_offset = offsets.last_stable;
   state.first_unstable_offset =
-      tail.producers().txns().first_unstable(segments.log_start()).value_or(kNoOffset);
+      tail.producers().txns().first_unstable(segments.local_start().offset).value_or(kNoOffset);
   state.durable_end = offsets.durable_end;
   state.recovery_point = derived_files.recovery_point();
   return state;
@@ -66,7 +66,7 @@ LogGauges measure_log(const LogMetadata& metadata, const LogLifecycle& lifecycle
   LogGauges out;
   out.name = metadata.name();
   const OffsetSnapshot offsets = tail.current_offsets();
-  out.log_start = offsets.log_start;
+  out.log_start = offsets.local_start.offset;
   out.last_stable = offsets.last_stable;
   out.high_watermark = offsets.high_watermark;
   out.durable_end = offsets.durable_end;

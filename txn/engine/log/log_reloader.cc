@@ -151,11 +151,12 @@ Truncation::Request LogReloader::request_for(const TruncationTarget& target) {
                      target.offset < segments_.all().front()->base_offset();
   request.state = idle_state();
   request.stored_log_start =
-      env_.data_dir->stored_log_start(metadata_.name(), segments_.log_start());
+      env_.data_dir->stored_log_start(metadata_.name(), segments_.local_start().offset);
   request.indexes = segments_.active()->pinned_indexes();
   request.epochs = metadata_.epochs();
   request.gaps = segments_.list()->gaps;
-  request.high_watermark = request.restarts ? segments_.log_start() : segments_.high_watermark();
+  request.high_watermark =
+      request.restarts ? segments_.local_start().offset : segments_.high_watermark();
   request.options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   return request;
 }
@@ -175,9 +176,9 @@ Task<Status> LogReloader::complete_truncation() {
   ONCELOG_ASSERT(lifecycle_.is(LogPhase::kReloading));
   const std::shared_ptr<Truncation> truncation = unfinished_truncation_;
   const Offset offset = truncation->offset();
-  const Offset hidden = truncation->restarts() ? segments_.log_start() : offset;
+  const Offset hidden = truncation->restarts() ? segments_.local_start().offset : offset;
   derived_files_.drop_seals();
-  segments_.limit_reads(std::max(hidden, segments_.log_start()));
+  segments_.limit_reads(std::max(hidden, segments_.local_start().offset));
   hide_segments_from(hidden);
   const Status truncated = co_await truncate_files(*truncation);
   Result<LoadedLog> loaded = co_await load_after(
@@ -239,7 +240,8 @@ Task<Status> LogReloader::recover_in_place() {
   hide_segments_from(end);
   CheckpointedState checkpointed;
   checkpointed.recovery_point = derived_files_.recovery_point();
-  checkpointed.log_start = env_.data_dir->stored_log_start(metadata_.name(), segments_.log_start());
+  checkpointed.log_start =
+      env_.data_dir->stored_log_start(metadata_.name(), segments_.local_start().offset);
   TruncationOptions truncation;
   truncation.offset = end;
   truncation.data_end = end_gap_ && end_gap_->last_offset + 1 == end ? end_gap_->first_offset : end;
@@ -269,7 +271,8 @@ Task<Status> LogReloader::move_to(LogDestination move, std::function<FinalFiles(
   const Offset log_end = tail_.ends().accepted_end();
   CheckpointedState at_source;
   at_source.recovery_point = derived_files_.recovery_point();
-  at_source.log_start = env_.data_dir->stored_log_start(metadata_.name(), segments_.log_start());
+  at_source.log_start =
+      env_.data_dir->stored_log_start(metadata_.name(), segments_.local_start().offset);
   CheckpointedState at_destination = at_source;
   at_destination.recovery_point = last.end;
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
@@ -393,7 +396,7 @@ Task<Status> LogReloader::install(Result<LoadedLog> loaded, Offset log_end) {
 /// Recovery takes a missing first segment for the work of retention.
 Status LogReloader::check_first_segment(const LoadedLog& loaded) const {
   const Offset first = loaded.segments.front().summary.base_offset;
-  const Offset start = segments_.log_start();
+  const Offset start = segments_.local_start().offset;
   if (first <= start || (unfinished_truncation_ && unfinished_truncation_->restarts())) return {};
   return make_error(ErrorCode::kDamaged, "a segment is missing: the log starts at offset " +
                                              std::to_string(start) + ", but its files at " +

@@ -27,7 +27,8 @@ constexpr std::int64_t kProducerBytes = 200;  // approximate size of a producer 
 /// After a truncation inside a batch, the high watermark can be above the last stored batch. The
 /// next open would take such a checkpoint for a loss.
 Offset stored_high_watermark(const SegmentSet& segments) {
-  return std::min(segments.high_watermark(), std::max(segments.data_end(), segments.log_start()));
+  return std::min(segments.high_watermark(),
+                  std::max(segments.data_end(), segments.local_start().offset));
 }
 
 }  // namespace
@@ -169,7 +170,7 @@ FinalFiles CheckpointScheduler::final_files(bool left_deleted) {
   out.sidecar = encode_sidecar(make_sidecar());
   const Offset first = segments_.all().front()->base_offset();
   const std::optional<Offset> stored =
-      env_.data_dir->stored_log_start(metadata_.name(), segments_.log_start());
+      env_.data_dir->stored_log_start(metadata_.name(), segments_.local_start().offset);
   if (stored && (*stored != first || left_deleted)) out.log_start = *stored;
   if (segments_.embedder_sets_high_watermark())
     out.high_watermark = stored_high_watermark(segments_);

@@ -62,7 +62,7 @@ Cleanable Compactor::cleanable() const {
   }
   const OffsetSnapshot offsets = tail_.current_offsets();
   CleaningLimits limits;
-  limits.log_start = segments_.log_start();
+  limits.log_start = segments_.local_start().offset;
   limits.log_end = offsets.written_end;
   limits.cleaned_to = env_.data_dir->cleaned_to(metadata_.name());
   limits.safe_end = std::min(offsets.last_stable, compactable_end());

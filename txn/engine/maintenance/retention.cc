@@ -49,7 +49,8 @@ std::string describe_deletion(const std::vector<std::shared_ptr<LogSegment>>& de
 Offset expirable_end(const SegmentSet& segments, const LogTail& tail) {
   for (const OngoingTxn& txn : tail.producers().txns().open()) {
     if (txn.producer_id >= kFirstLocalProducerId)
-      return std::min(segments.high_watermark(), std::max(txn.first_offset, segments.log_start()));
+      return std::min(segments.high_watermark(),
+                      std::max(txn.first_offset, segments.local_start().offset));
   }
   return segments.high_watermark();
 }
@@ -121,7 +122,7 @@ std::size_t Retention::deletable_segments(Offset end) const {
   for (std::size_t i = 0; i + 1 < segments.size(); ++i)
     sealed.push_back({segments[i + 1]->base_offset(), segments[i]->size()});
   const RetentionSettings settings = local_limits();
-  const RetentionLimits limits{segments_.log_start(),
+  const RetentionLimits limits{segments_.local_start().offset,
                                std::min({expirable_end(segments_, tail_), deletable_end(), end}),
                                settings.bytes};
   std::size_t count = count_deletable(sealed, segments.back()->size(), limits, [&](std::size_t i) {
@@ -141,7 +142,8 @@ bool Retention::awaits_upload() const {
 
 /// The log start offset that retention.ms and retention.bytes allow for both tiers together.
 Offset Retention::retained_start(const RemoteManifest& copy) const {
-  if (copy.end < segments_.log_start()) return copy.start;  // the ages in between are unknown
+  if (copy.end < segments_.local_start().offset)
+    return copy.start;  // the ages in between are unknown
   const std::vector<std::shared_ptr<LogSegment>>& local = segments_.all();
   // A segment that is partly uploaded counts with that part only.
   const auto own_bytes = [&copy](const LogSegment& segment) {
@@ -222,7 +224,8 @@ Task<Result<std::size_t>> Retention::apply_retention() {
   const std::size_t count = deletable_segments(copy ? copy->end : kUnlimited);
   if (count == 0) co_return count;
   ONCELOG_ASSERT(count < segments_.all().size());  // never the active segment
-  const Offset start = std::max(segments_.log_start(), segments_.all()[count]->base_offset());
+  const Offset start =
+      std::max(segments_.local_start().offset, segments_.all()[count]->base_offset());
   ONCELOG_CO_TRY(co_await raise_log_start(start));
   admission.reset();
   co_return co_await drop_deleted_segments();
@@ -239,13 +242,14 @@ Task<Signal> Retention::until_sealed() {
 }
 
 bool Retention::has_deleted_segments() const {
-  return segments_.all().size() > 1 && segments_.all()[1]->base_offset() <= segments_.log_start();
+  return segments_.all().size() > 1 &&
+         segments_.all()[1]->base_offset() <= segments_.local_start().offset;
 }
 
 /// Estimates the deleted bytes from the share of deleted offsets.
 bool Retention::should_roll_deleted() const {
   const LogSegment& active = *segments_.active();
-  const Offset deleted = segments_.log_start() - active.base_offset();
+  const Offset deleted = segments_.local_start().offset - active.base_offset();
   if (deleted <= 0) return false;
   const Offset all = std::max(deleted, active.next_offset() - active.base_offset());
   const double share = static_cast<double>(deleted) / static_cast<double>(all);
@@ -286,7 +290,7 @@ Task<Result<std::size_t>> Retention::catch_up(bool applies_limits) {
 
 /// Deletes the sealed segments below the log start. Other operations get a turn after each task.
 Task<Result<std::size_t>> Retention::drop_deleted_segments() {
-  const Offset start = segments_.log_start();
+  const Offset start = segments_.local_start().offset;
   // Recovery cannot hash a deleted batch. Freeing space comes first, so the save may fail.
   const bool can_save =
       lifecycle_.is_open() && !lifecycle_.read_only() && !env_.data_dir->reserve().is_full();
@@ -297,7 +301,7 @@ Task<Result<std::size_t>> Retention::drop_deleted_segments() {
     const Admission admission = co_await gate_.enter(LogOperation::kDeletion);
     if (!lifecycle_.is_open()) break;
     const auto list = std::make_shared<SegmentList>(*segments_.list());
-    const Offset end = std::min({start, segments_.log_start(), deletable_end()});
+    const Offset end = std::min({start, segments_.local_start().offset, deletable_end()});
     std::vector<std::shared_ptr<LogSegment>> deleted;
     for (std::size_t i = 0; i < kSegmentsPerTask && i + 1 < list->segments.size(); ++i) {
       if (list->segments[i + 1]->base_offset() <= end) deleted.push_back(list->segments[i]);
@@ -308,7 +312,7 @@ Task<Result<std::size_t>> Retention::drop_deleted_segments() {
     tail_.publish_list(list);
     env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
                 describe_deletion(deleted, list->segments.front()->base_offset(),
-                                  segments_.log_start(), metadata_.options()));
+                                  segments_.local_start().offset, metadata_.options()));
     std::vector<std::string> renamed;
     const Status marked = co_await tasks_.on_executor([&] {
       return mark_segments_deleted(*env_.files, metadata_.directory(), deleted, renamed);
@@ -357,7 +361,8 @@ Task<Result<Offset>> Retention::delete_below(Offset offset) {
     copy_.sync()->invalidate();
     ONCELOG_CO_TRY(saved);
   }
-  if (offset <= segments_.log_start()) co_return copy_.is_tiered() ? offset : segments_.log_start();
+  if (offset <= segments_.local_start().offset)
+    co_return copy_.is_tiered() ? offset : segments_.local_start().offset;
   ONCELOG_CO_TRY(co_await raise_log_start(offset));
   co_return offset;
 }
@@ -366,10 +371,11 @@ Task<Result<Offset>> Retention::delete_below(Offset offset) {
 Task<Status> Retention::raise_log_start(Offset start) {
   ONCELOG_ASSERT(lifecycle_.is_open());
   ONCELOG_CO_TRY(co_await completion([&](const Done& done) {
-    derived_files_.save_log_start(segments_.log_start(), start, done);
+    derived_files_.save_log_start(segments_.local_start().offset, start, done);
   }));
-  if (start <= segments_.log_start() || lifecycle_.is(LogPhase::kClosed)) co_return Status();
-  segments_.set_log_start(start);
+  if (start <= segments_.local_start().offset || lifecycle_.is(LogPhase::kClosed))
+    co_return Status();
+  segments_.set_local_start({start});
   tail_.producers().txns().on_log_start(start);
   LeaderEpochCache epochs = metadata_.epochs();
   if (epochs.truncate_from_start(start)) {

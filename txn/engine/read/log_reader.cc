@@ -18,9 +18,10 @@ namespace {
 constexpr int kTriesMax = 1000;  // removals are rare, so this only prevents a livelock
 
 Error out_of_range(const OffsetSnapshot& offsets, Offset offset, const std::string& directory) {
-  return make_error(ErrorCode::kOffsetOutOfRange,
-                    "offset out of range: log start offset " + std::to_string(offsets.log_start) +
-                        ", log end offset " + std::to_string(offsets.written_end))
+  return make_error(ErrorCode::kOffsetOutOfRange, "offset out of range: log start offset " +
+                                                      std::to_string(offsets.local_start.offset) +
+                                                      ", log end offset " +
+                                                      std::to_string(offsets.written_end))
       .at(directory)
       .with_offset(offset);
 }
@@ -212,7 +213,7 @@ Result<FetchPage> LogReader::fetch_once(FetchRequest request, FetchBuffer& buffe
   const OffsetSnapshot& offsets = attempt.offsets;
   const SegmentList& list = *attempt.list;
   const Offset visible_end = limit_of(request.isolation, offsets);
-  if (request.offset < offsets.log_start ||
+  if (request.offset < offsets.local_start.offset ||
       request.offset > std::max(offsets.written_end, visible_end))
     return out_of_range(offsets, request.offset, directory());
   const Offset limit = std::min(visible_end, attempt.end);
@@ -262,7 +263,7 @@ Result<FetchPage> LogReader::fetch_once(FetchRequest request, FetchBuffer& buffe
   FetchPage page = builder.finish();
   page.next_offset = gathered.next_offset;
   page.bytes_needed = gathered.bytes_needed;
-  page.log_start = offsets.log_start;
+  page.log_start = offsets.local_start.offset;
   page.high_watermark = offsets.high_watermark;
   page.last_stable_offset = offsets.last_stable;
   page.log_end = offsets.written_end;
@@ -291,7 +292,7 @@ Status LogReader::add_verdicts(const OffsetSnapshot& offsets, Offset from,
 Result<TimestampOffset> LogReader::offset_for_timestamp(TimestampMs timestamp, Isolation isolation,
                                                         Offset from) const {
   const OffsetSnapshot offsets = view_.offsets();
-  const Offset start = std::max(from, offsets.log_start);
+  const Offset start = std::max(from, offsets.local_start.offset);
   const std::shared_ptr<const SegmentList> list = view_.segments();
   if (!offsets.open || !list)
     return make_error(ErrorCode::kNotOpen, "the log is closed").at(directory());

@@ -23,7 +23,8 @@ ManifestCopy::Ptr ManifestCopy::stored() const {
 }
 
 void ManifestCopy::publish(Ptr copy, bool is_tiered) {
-  if (!is_tiered || (needs_restart_ && copy->end >= segments_.log_start())) needs_restart_ = false;
+  if (!is_tiered || (needs_restart_ && copy->end >= segments_.local_start().offset))
+    needs_restart_ = false;
   if (!is_tiered) is_tiered_ = false;
   {
     const MutexLock lock(mutex_);
@@ -97,7 +98,7 @@ ManifestCopy::Ptr ManifestCopy::emptied() const {
   const Ptr before = stored();
   RemoteManifest copy =
       before ? *before : RemoteManifest{.log = {metadata_.name(), metadata_.topic_id()}};
-  reset_manifest(copy, segments_.log_start());
+  reset_manifest(copy, segments_.local_start().offset);
   return std::make_shared<const RemoteManifest>(std::move(copy));
 }
 

@@ -1,5 +1,5 @@
 // An open log's copy of its manifest, which holds the log start offset that readers see. The
-// engine's own log start offset is the start of the local part.
+// rest of the engine knows only the LocalStart.
 //
 // INVARIANTS
 //   The copy agrees with the log, and ends at or below its end whenever appends are accepted.

@@ -26,14 +26,15 @@ std::optional<Offset> tier_boundary(TimestampMs timestamp, const LogOffsets& off
 
 TieredReader::Tiers TieredReader::current() const {
   const OffsetSnapshot local = view_.offsets();
-  Tiers tiers{local,
-              copy_.get(),
-              {local.log_start, local.last_stable, local.high_watermark, local.durable_end,
-               local.written_end, local.acknowledged_end, local.unsynced_end, local.log_start}};
+  Tiers tiers{
+      local,
+      copy_.get(),
+      {local.local_start.offset, local.last_stable, local.high_watermark, local.durable_end,
+       local.written_end, local.acknowledged_end, local.unsynced_end, local.local_start.offset}};
   if (tiers.copy == nullptr) return tiers;
   LogOffsets& offsets = tiers.offsets;
   offsets.log_start = std::min(tiers.copy->start, local.high_watermark);
-  offsets.local_start = std::max(offsets.log_start, local.log_start);
+  offsets.local_start = std::max(offsets.log_start, local.local_start.offset);
   offsets.last_stable = std::max(offsets.log_start, local.last_stable);
   offsets.remote_end = std::min(tiers.copy->end, local.written_end);
   return tiers;

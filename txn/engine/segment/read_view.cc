@@ -63,7 +63,7 @@ OffsetSnapshot ReadView::offsets() const {
     const std::uint64_t before = sequence_.load(std::memory_order_acquire);
     if ((before & 1) != 0) continue;
     OffsetSnapshot offsets;
-    offsets.log_start = log_start_.load(std::memory_order_acquire);
+    offsets.local_start.offset = local_start_.load(std::memory_order_acquire);
     offsets.last_stable = last_stable_.load(std::memory_order_acquire);
     offsets.high_watermark = high_watermark_.load(std::memory_order_acquire);
     offsets.durable_end = durable_end_.load(std::memory_order_acquire);
@@ -90,7 +90,7 @@ void ReadView::publish(const OffsetSnapshot& offsets) {
   ONCELOG_ASSERT(offsets.durable_end <= offsets.written_end);     // I2
   const std::uint64_t sequence = sequence_.load(std::memory_order_relaxed);
   sequence_.store(sequence + 1, std::memory_order_release);
-  log_start_.store(offsets.log_start, std::memory_order_release);
+  local_start_.store(offsets.local_start.offset, std::memory_order_release);
   last_stable_.store(offsets.last_stable, std::memory_order_release);
   high_watermark_.store(offsets.high_watermark, std::memory_order_release);
   durable_end_.store(offsets.durable_end, std::memory_order_release);

@@ -21,8 +21,15 @@
 
 namespace oncelog {
 
+/// The first offset that a log has on its disk. It does not convert to an Offset, because a tiered
+/// log starts earlier. `TieredReader::offsets` has the log start offset.
+struct LocalStart {
+  Offset offset = 0;
+  friend bool operator==(const LocalStart&, const LocalStart&) = default;
+};
+
 struct OffsetSnapshot {
-  Offset log_start = 0;
+  LocalStart local_start;
   Offset last_stable = 0;
   Offset high_watermark = 0;
   Offset durable_end = 0;
@@ -89,7 +96,7 @@ class ReadView {
   // Odd during an update. Every field is an atomic stored with release and loaded with acquire, so
   // a reader that sees a new field also sees the odd number stored before it.
   std::atomic<std::uint64_t> sequence_{0};
-  std::atomic<Offset> log_start_{0};
+  std::atomic<Offset> local_start_{0};
   std::atomic<Offset> last_stable_{0};
   std::atomic<Offset> high_watermark_{0};
   std::atomic<Offset> durable_end_{0};

@@ -20,10 +20,10 @@ void inherit_pages(const SegmentList& list, const SegmentList& previous) {
   }
 }
 
-void SegmentSet::load(const std::shared_ptr<SegmentList>& list, Offset log_start,
+void SegmentSet::load(const std::shared_ptr<SegmentList>& list, LocalStart start,
                       Offset high_watermark) {
   if (list_ != nullptr) inherit_pages(*list, *list_);
-  log_start_ = log_start;
+  local_start_ = start.offset;
   high_watermark_ = high_watermark;
   readable_end_ = stable_end_ = kUnlimited;
   next_generation();
@@ -54,10 +54,10 @@ void SegmentSet::stop_reads() {
 
 OffsetSnapshot SegmentSet::offsets(const Watermarks& written, const OngoingTxns& txns) const {
   OffsetSnapshot offsets;
-  offsets.log_start = log_start_;
+  offsets.local_start.offset = local_start_;
   offsets.high_watermark = high_watermark_;
-  offsets.last_stable =
-      std::min(txns.last_stable(log_start_, high_watermark_), std::max(stable_end_, log_start_));
+  offsets.last_stable = std::min(txns.last_stable(local_start_, high_watermark_),
+                                 std::max(stable_end_, local_start_));
   offsets.durable_end = std::min(written.durable_end(), readable_end_);
   offsets.written_end = std::min(written.written_end(), readable_end_);
   offsets.file_end = std::min(written.file_end(), readable_end_);

@@ -37,7 +37,7 @@ class SegmentSet {
   TailReaders readers_from(Offset offset) const;
 
   /// Starts from a recovered log.
-  void load(const std::shared_ptr<SegmentList>& list, Offset log_start, Offset high_watermark);
+  void load(const std::shared_ptr<SegmentList>& list, LocalStart start, Offset high_watermark);
   /// Publishes a new list. If it lacks a segment, publish a new generation before and after.
   void replace(const std::shared_ptr<SegmentList>& list);
   /// As `replace`, but for readers only: `list()` keeps the segments that are being truncated.
@@ -46,8 +46,8 @@ class SegmentSet {
   }
 
   // Readers see the following changes with the next `publish`.
-  Offset log_start() const { return log_start_; }
-  void set_log_start(Offset offset) { log_start_ = offset; }
+  LocalStart local_start() const { return {local_start_}; }
+  void set_local_start(LocalStart start) { local_start_ = start.offset; }
   Offset high_watermark() const { return high_watermark_; }
   void set_high_watermark(Offset offset) { high_watermark_ = offset; }
   /// Whether the embedder sets the high watermark.
@@ -77,7 +77,7 @@ class SegmentSet {
   std::uint64_t generation_ = 0;
   Offset readable_end_ = kUnlimited;
   Offset stable_end_ = kUnlimited;  // limits the last stable offset, like `readable_end_`
-  Offset log_start_ = 0;
+  Offset local_start_ = 0;
   Offset high_watermark_ = 0;
   Offset unsynced_end_ = 0;
   bool withholds_unsynced_ = false;

@@ -17,7 +17,7 @@ Result<Agreement> compare_last_batch(const LogCore& log, const TierState& state,
         Agreement::Kind::kLogDiffers,
         "the log is empty and lacks its copy of the manifest; call restart_from_remote"};
   }
-  if (manifest.end > start && last.last_offset >= state.local.log_start &&
+  if (manifest.end > start && last.last_offset >= state.local.local_start.offset &&
       last != state.copy->last_batch) {
     ONCELOG_TRY_ASSIGN(const RemoteManifest::LastBatch own, read_last_batch(log, last.last_offset));
     if (own != last) {
@@ -55,7 +55,7 @@ Result<Agreement> compare_with_manifest(const LogCore& log, const TierState& sta
     if (!objects.empty())
       return Agreement{Agreement::Kind::kManifestIsOld, "the log has objects, but no manifest"};
   }
-  const Offset local_start = state.local.log_start;
+  const Offset local_start = state.local.local_start.offset;
   Offset start = std::max(manifest.start, copy.start);
   if (is_missing && start < local_start) {
     // The URL may be wrong, and a raised start would later delete the history in the right bucket.

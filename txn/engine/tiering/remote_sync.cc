@@ -88,7 +88,7 @@ Status RemoteSync::take(Offset start) {
     return {};
   };
   ONCELOG_TRY(on_shard([&](const Done& done) { core_.manifest_copy().update(replace, done); }));
-  if (start <= state_.local.log_start) return {};
+  if (start <= state_.local.local_start.offset) return {};
   return on_shard([&](const Done& done) {
     core_.delete_records(
         start, [done](const Result<Offset>& now) { done(now.status()); }, stop_);
@@ -211,7 +211,7 @@ Status RemoteSync::delete_after_disabling() {
       RemoteManifest emptied = stored_.manifest;
       emptied.writer_epoch = *state_.leader_epoch;
       emptied.settings = stored_config(state_.options);
-      reset_manifest(emptied, state_.local.log_start);
+      reset_manifest(emptied, state_.local.local_start.offset);
       ONCELOG_TRY(publish(std::move(emptied)));
     }
     ONCELOG_TRY(sweep());

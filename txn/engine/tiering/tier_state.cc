@@ -39,7 +39,7 @@ bool is_sync_due(const LogCore& log) {
   const Result<TierState> state = observe_tiers(log);
   if (!state.ok()) return false;
   if (!state->is_tiered || !log.manifest_copy().sync()->is_current() ||
-      state->copy->end < state->local.log_start)
+      state->copy->end < state->local.local_start.offset)
     return true;
   if (!state->leader_epoch) return log.awaits_upload();
   return state->may_upload() && state->next_upload(state->copy->end);
