@@ -93,6 +93,7 @@ void Analysis::end_phase(const char* name, std::int64_t files, std::int64_t byte
 
 Status Analysis::list() {
   ONCELOG_TRY_ASSIGN(plan_->names, classify_directory(files_, plan_->directory));
+  set_aside_segments_below(plan_->checkpointed.set_aside_below, plan_->names);
   plan_->report.foreign = plan_->names.foreign;
   plan_->report.removed = plan_->names.removals;
   plan_->report.notes = plan_->names.notes;

@@ -196,4 +196,17 @@ Result<DirectoryPlan> classify(std::span<const DirEntry> entries, const SwapScan
   return plan;
 }
 
+void set_aside_segments_below(Offset base_offset, DirectoryPlan& plan) {
+  const auto kept =
+      std::ranges::lower_bound(plan.segments, base_offset, {}, &SegmentFiles::base_offset);
+  for (SegmentFiles& segment : std::span(plan.segments.begin(), kept)) {
+    plan.set_aside.insert(segment.log);
+    plan.removals.push_back(segment.log);
+    for (const FileKind kind : kIndexKinds) {
+      if (!index_name(segment, kind).empty()) plan.removals.push_back(index_name(segment, kind));
+    }
+  }
+  plan.segments.erase(plan.segments.begin(), kept);
+}
+
 }  // namespace oncelog

@@ -58,4 +58,7 @@ using SwapScan = std::function<Result<std::optional<Offset>>(const PartitionFile
 /// Classifies a directory's entries. Errors: only those of `scan`.
 Result<DirectoryPlan> classify(std::span<const DirEntry> entries, const SwapScan& scan);
 
+/// Takes the segments below `base_offset` out of the log. REQUIRES: none of them is to be renamed.
+void set_aside_segments_below(Offset base_offset, DirectoryPlan& plan);
+
 }  // namespace oncelog

@@ -62,6 +62,8 @@ struct CheckpointedState {
   Offset log_start_max = 0;  ///< for `sole_writer`: the highest log start offset that oncelog set
   Offset gaps_end = 0;       ///< for `sole_writer`: no batch that follows a gap starts above it
   bool in_use = false;       ///< for offline readers: another process has the data directory open
+  /// The segments below this offset are not read, but renamed to oncelog-damaged-*.
+  Offset set_aside_below = 0;
 };
 
 struct LoadedSegment {

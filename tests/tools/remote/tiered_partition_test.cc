@@ -110,6 +110,34 @@ TEST_F(TieredPartition, ATruncatingRepairKeepsTheHistory) {
   EXPECT_EQ(whole_log(), "plain0 committed0 plain1 committed1 ");
 }
 
+TEST_F(TieredPartition, ARepairOfAnUploadedSegmentKeepsTheUnuploadedRecords) {
+  const auto store = open_with_bucket("data");
+  const auto log = store->open_log({"orders", 0}).value();
+  ASSERT_OK(log->roll());
+  ASSERT_OK(log->sync_remote());
+  ASSERT_OK(store->close());
+  std::ofstream("line") << "more\n";
+  run("produce data/orders-0 <line");
+  flip_last_bit(text("data/orders-0/{:020}.log", 6));
+
+  expect_output("verify data", "`oncelog repair` without --cut", 1);
+  expect_refusal("repair data --dry-run", "would serve the offsets below 9 from the bucket", 0);
+  run("repair data");
+
+  run("verify data");
+  EXPECT_EQ(whole_log(), text("{}more ", kAllValues));
+}
+
+TEST_F(TieredPartition, AGapBetweenTheTiersIsAnError) {
+  const auto store = open_with_bucket("data");
+  ASSERT_OK(store->open_log({"orders", 0}).value()->roll());
+  ASSERT_OK(store->close());
+  std::filesystem::remove(text("data/orders-0/{:020}.log", 6));
+
+  expect_output("verify data", "hold offsets 6 to 8", 1);
+  expect_output("repair data", "restore the segment with offset 6", 1);
+}
+
 TEST_F(TieredPartition, ARestoreReplacesALogThatWasTruncatedBelowTheBucketsEnd) {
   const auto sync = [this] {
     const auto store = open_with_bucket("data");
@@ -121,6 +149,8 @@ TEST_F(TieredPartition, ARestoreReplacesALogThatWasTruncatedBelowTheBucketsEnd) 
   };
   ASSERT_OK(sync());
   flip_last_bit(text("data/orders-0/{:020}.log", 6));
+  std::filesystem::remove(text("data/orders-0/{:020}.snapshot", 9));
+  expect_output("repair data/orders-0", object("orders-0", ".log").substr(sizeof("bucket")), 1);
   expect_output("repair data/orders-0 --cut", "oncelog remote restore NEW_DIR --topic orders");
   EXPECT_ERROR(ErrorCode::kRemoteCorrupt, sync());
   std::filesystem::rename("data/orders-0", "old");

@@ -145,6 +145,12 @@ Result<RepairReport> repair_listed(const std::shared_ptr<Io>& io, const Partitio
     }
   }
   ONCELOG_TRY_ASSIGN(RepairReport report, repair_partitions(io->files(), arguments.path, options));
+  for (PartitionRepair& repair : report.partitions) {
+    const auto remote =
+        RemotePart::read(io->files(), repair.before.directory.path, repair.before.log_start);
+    if (std::optional<VerifyFinding> gap = remote.gap())
+      repair.remaining.push_back(*std::move(gap));
+  }
   const auto has_acted = [](const PartitionRepair& repair) { return !repair.actions.empty(); };
   if (std::ranges::any_of(report.partitions, has_acted))
     ONCELOG_TRY(revoke_clean_shutdown(io->files(), listing.data_dir));
@@ -203,7 +209,9 @@ void add_repair(Cli& cli) {
               "left by a crash is replayed first. A log with corrupt batches is not modified\n"
               "unless --cut is given, which removes the first corrupt batch and everything\n"
               "after it, and keeps those bytes in oncelog-damaged-* files. Exits with 1 if\n"
-              "errors remain. Locks the data directory, so the broker must be stopped.",
+              "errors remain. Locks the data directory, so the broker must be stopped.\n"
+              "A tiered log needs no --cut for uploaded batches: its segments up to the damage\n"
+              "are set aside, and the bucket serves them.",
               "oncelog repair /var/lib/kafka/data/orders-0 --dry-run");
   command.path("PATH", arguments->path, "partition directory or data directory")
       .flag("--cut", arguments->cut, "truncate at the first corrupt batch, keeping a copy")

@@ -204,6 +204,16 @@ class Verification {
       report.findings.push_back({error.path.substr(error.path.rfind('/') + 1), error.position,
                                  kNoOffset, Severity::kError, error.message});
     }
+    if (std::ranges::any_of(report.findings,
+                            [&](const auto& one) { return remote.copy_for(one) != nullptr; })) {
+      report.findings.push_back({"", -1, kNoOffset, Severity::kNote,
+                                 "the bucket has a copy of damaged segments; `oncelog repair` "
+                                 "without --cut switches to it and keeps all later records"});
+    }
+    if (std::optional<VerifyFinding> gap = remote.gap()) {
+      report.affected_records += report.log_start - gap->offset;
+      report.findings.push_back(*std::move(gap));
+    }
     if (remote.status.ok() && remote.has_history()) {
       report.findings.push_back({"", -1, kNoOffset, Severity::kNote,
                                  remote.note() + ", which `oncelog remote verify` checks"});

@@ -36,13 +36,31 @@ Offset RemotePart::log_start() const {
   return manifest ? std::min(manifest->start, local_start) : local_start;
 }
 
+std::optional<VerifyFinding> RemotePart::gap() const {
+  if (!manifest || manifest->end >= local_start) return std::nullopt;
+  return VerifyFinding{
+      "", -1, manifest->end, Severity::kError,
+      text("neither the local segments nor the uploaded ones in oncelog.manifest hold {}",
+           offset_range_text(manifest->end, local_start - 1))};
+}
+
+const RemoteSegment* RemotePart::copy_for(const VerifyFinding& finding) const {
+  const bool is_about_batches = finding.file.empty() || finding.file.ends_with(".log");
+  if (!manifest || !is_about_batches || finding.severity != Severity::kError) return nullptr;
+  const auto found =
+      std::ranges::upper_bound(manifest->segments, finding.offset, {}, &RemoteSegment::end_offset);
+  return found != manifest->segments.end() && found->base_offset <= finding.offset ? &*found
+                                                                                   : nullptr;
+}
+
 std::string RemotePart::note() const {
   if (!status.ok()) {
     return text("records below offset {} may be in the bucket of tiered storage ({})", local_start,
                 to_string(status.error()));
   }
+  const Offset end = manifest ? std::min(manifest->end, local_start) : local_start;
   return text("only the local part of this tiered log is included; the bucket has {}",
-              offset_range_text(log_start(), local_start - 1));
+              offset_range_text(log_start(), end - 1));
 }
 
 void RemotePart::warn() const {

@@ -7,6 +7,7 @@
 #include "oncelog/file_system.h"
 #include "oncelog/inspect.h"
 #include "oncelog/remote.h"
+#include "oncelog/verify.h"
 
 #include "tools/common/json.h"
 
@@ -21,6 +22,10 @@ struct RemotePart {
   Offset log_start() const;
   /// Whether the files lack the start of the log, or may lack it.
   bool has_history() const { return !status.ok() || log_start() < local_start; }
+  /// An error if the manifest ends below the local start.
+  std::optional<VerifyFinding> gap() const;
+  /// The uploaded segment that has the batches which a finding reports as corrupt or missing.
+  const RemoteSegment* copy_for(const VerifyFinding& finding) const;
   /// Names the offsets that the files lack, or why they are unknown. REQUIRES: `has_history`.
   std::string note() const;
   /// Prints `note` to stderr if there is one.

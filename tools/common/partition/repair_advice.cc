@@ -81,6 +81,13 @@ std::string step_for_finding(FileSystem& files, const VerifyFinding& finding,
       finding.offset, path);
 }
 
+/// For damage that the repair could not set aside, as when no later segment has a snapshot.
+std::string step_for_uploaded(const RemoteLogId& log, const RemoteSegment& copy,
+                              const std::string& directory) {
+  return text("copy the object {}/{}/{}.log from the bucket to {}/{:020}.log, and repair again",
+              to_string(log.name), log.topic_id, copy.name, directory, copy.base_offset);
+}
+
 /// Empty if no segments overlap. The finding of an overlap has the later segment's base offset, so
 /// other logs are not read again.
 std::vector<std::string> steps_for_overlapping_log(FileSystem& files,
@@ -171,10 +178,10 @@ std::vector<std::string> steps_after_repair(FileSystem& files, const PartitionRe
   if (is_member_directory(files, directory.data_dir)) return steps_for_replica(repair);
   std::vector<std::string> steps = steps_for_overlapping_log(files, repair);
   if (!steps.empty()) return steps;
+  const RemotePart remote = RemotePart::read(files, directory.path, repair.before.log_start);
   if (const auto& truncation = repair.truncation) {
     steps = steps_for_open_transactions(files, directory.data_dir, directory.path,
                                         truncation->open_transactions);
-    const RemotePart remote = RemotePart::read(files, directory.path, repair.before.log_start);
     if (remote.manifest && remote.manifest->end > truncation->log_end) {
       return {
           text("the bucket has the records below offset {}, and new appends would contradict "
@@ -194,7 +201,10 @@ std::vector<std::string> steps_after_repair(FileSystem& files, const PartitionRe
                          as_shell_argument(directory.path)));
   }
   for (const VerifyFinding& finding : repair.remaining) {
-    std::string step = step_for_finding(files, finding, repair);
+    const RemoteSegment* const copy = remote.copy_for(finding);
+    std::string step = copy != nullptr && remote.manifest
+                           ? step_for_uploaded(remote.manifest->log, *copy, directory.path)
+                           : step_for_finding(files, finding, repair);
     if (std::ranges::find(steps, step) == steps.end()) steps.push_back(std::move(step));
   }
   return steps;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "recovery/analysis/analysis.h"
 #include "recovery/inspect/journal_cache.h"
 #include "recovery/inspect/partition_directory.h"
 #include "recovery/inspect/partition_view.h"
@@ -12,6 +13,7 @@
 #include "storage/base/assert.h"
 #include "txn/engine/offline/repair_session.h"
 #include "txn/engine/offline/truncation_survey.h"
+#include "txn/engine/remote/uploaded_part.h"
 
 namespace oncelog {
 namespace {
@@ -37,6 +39,34 @@ Result<PartitionDirectory> find_repairable(FileSystem& files, const std::string&
   ONCELOG_TRY(require_partition_name(directory));
   ONCELOG_TRY(require_checkpoints(directory));
   return directory;
+}
+
+/// Damage in the uploaded part of a tiered log needs no truncation.
+Result<Repair> plan_partition_repair(FileSystem& files, const PartitionDirectory& directory,
+                                     CheckpointedState checkpointed, LogRepairOptions options) {
+  ONCELOG_ASSERT(directory.name.has_value());
+  const std::string& path = directory.path;
+  ONCELOG_TRY_ASSIGN(const auto uploaded, read_uploaded_part(files, path, *directory.name));
+  options.is_tiered = uploaded.has_value();
+  ONCELOG_TRY_ASSIGN(Repair whole, plan_log_repair(files, path, checkpointed, options));
+  const RecoveryReport& found = whole.found.recovery;
+  if (!uploaded ||
+      (whole.remaining.empty() && found.verdict == Verdict::kNone && found.gaps.empty()))
+    return whole;
+  const auto scanned = skip_uploaded_damage(files, path, *directory.name, checkpointed, [&] {
+    Analysis analysis(files, path, checkpointed, {}, AnalysisMode::kRecover);
+    analysis.read_everything();
+    return analysis.run();
+  });
+  if (!scanned.ok() && scanned.error().code != ErrorCode::kDamaged) return scanned.error();
+  if (checkpointed.set_aside_below == 0) return whole;
+  ONCELOG_TRY_ASSIGN(Repair rest, plan_log_repair(files, path, checkpointed, options));
+  rest.found = std::move(whole.found);
+  if (rest.plan != nullptr) {
+    rest.actions.push_back("serve the offsets below " +
+                           std::to_string(checkpointed.set_aside_below) + " from the bucket");
+  }
+  return rest;
 }
 
 Result<PartitionRepair> describe_repair(FileSystem& files, const PartitionDirectory& directory,
@@ -111,7 +141,7 @@ Result<RepairReport> lock_and_repair(FileSystem& files, const PartitionListing& 
       continue;
     }
     const PartitionDirectory& directory = directories[i];
-    auto repair = plan_log_repair(files, directory.path, checkpointed_state_of(directory), parsed);
+    auto repair = plan_partition_repair(files, directory, checkpointed_state_of(directory), parsed);
     planned = repair.status();
     if (!planned.ok()) break;
     auto described = describe_repair(files, directory, *repair);
@@ -151,7 +181,7 @@ Result<RepairPlan> plan_repair(FileSystem& files, const std::string& path,
     ONCELOG_TRY_ASSIGN(const PartitionView view, PartitionView::open(cached, directory));
     ONCELOG_TRY_ASSIGN(
         const Repair repair,
-        plan_log_repair(view.files(), directory.path, view.checkpointed_state(directory), parsed));
+        plan_partition_repair(view.files(), directory, view.checkpointed_state(directory), parsed));
     ONCELOG_TRY_ASSIGN(PartitionRepair described, describe_repair(view.files(), directory, repair));
     add_journal_finding(view.journal().corruption, described.before);
     plan.report_.partitions.push_back(std::move(described));

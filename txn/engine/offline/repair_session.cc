@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "recovery/plan/plan.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 
@@ -37,7 +38,9 @@ Status RepairSession::execute(const PartitionDirectory& partition, Repair repair
     directory_->lower_cleaned_to(name, end);
     return directory_->write();
   };
+  const bool moves_start = repair.plan->checkpointed.set_aside_below > 0;
   ONCELOG_TRY_ASSIGN(const LoadedLog log, apply(*files_, std::move(repair.plan), effects));
+  if (moves_start) directory_->set_log_start(name, log.log_start);
   if (log.report.verdict != Verdict::kNone) directory_->note_data_loss();
   directory_->lower_high_watermark(name, log.log_end);
   directory_->lower_cleaned_to(name, log.log_end);

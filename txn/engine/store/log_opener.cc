@@ -17,6 +17,7 @@
 #include "txn/engine/checkpoint/settings_writer.h"
 #include "txn/engine/datadir/legacy_move_markers.h"
 #include "txn/engine/remote/manifest_file.h"
+#include "txn/engine/remote/uploaded_part.h"
 #include "txn/engine/state/settings_file.h"
 #include "txn/engine/store/log_creation.h"
 #include "txn/engine/store/log_deletion.h"
@@ -80,6 +81,28 @@ void skip_rewrites_below(Offset synced_end, RecoveryPlan& plan) {
   for (SegmentPlan& segment : plan.segments) {
     if (segment.next_offset <= synced_end) segment.on_disk_from = 0;
   }
+}
+
+Result<RecoveryPlanPtr> analyse_stored(FileSystem& files, const LogLocation& location,
+                                       const TopicPartition& name, CheckpointedState& checkpointed,
+                                       const RecoverOptions& options, const EventSink& events) {
+  const auto run = [&] { return analyse(files, location.directory, checkpointed, options); };
+  if (!options.is_tiered) return run();
+  ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
+                     skip_uploaded_damage(files, location.directory, name, checkpointed, run));
+  if (checkpointed.set_aside_below == 0 || plan->refusal) return plan;
+  // Another replay would miss those segments.
+  ONCELOG_TRY(location.data_dir->replayed_journal().sync_and_release(name));
+  events.emit(StoreEvent::Kind::kDamaged, name, plan->report.notes.back());
+  return plan;
+}
+
+/// Follows the renames, because segments below the stored start offset would be deleted.
+Status record_set_aside(DataDir& data_dir, const TopicPartition& name,
+                        const CheckpointedState& checkpointed) {
+  if (checkpointed.set_aside_below == 0) return {};
+  data_dir.set_log_start(name, checkpointed.log_start.value_or(0));
+  return data_dir.write();
 }
 
 Error damage_at_open(const LogCore& core, std::int64_t lost_offsets) {
@@ -406,7 +429,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   if (log.is_modified)
     ONCELOG_TRY(directories_.shard_of(data_dir, name).journal().restore_entries(name));
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
-                     analyse(files, log.location.directory, checkpointed, options));
+                     analyse_stored(files, log.location, name, checkpointed, options, events_));
   log.is_damaged = report_of(*plan).verdict == Verdict::kDamage;
   if (plan->refusal) return *plan->refusal;
   if (checkpointed.journal_end && data_dir.replayed_journal().is_synced(name))
@@ -427,6 +450,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   const bool defers_epochs =
       opening.defers_syncs && !plan->read_only && std::exchange(plan->write_epochs, false);
   ONCELOG_TRY_ASSIGN(LoadedLog loaded, apply(files, std::move(plan), effects));
+  ONCELOG_TRY(record_set_aside(data_dir, name, checkpointed));
   if (defers_epochs) {
     const FileChange epochs = epoch_file_change(loaded.epochs.encode());
     ONCELOG_TRY(loaded.unsynced

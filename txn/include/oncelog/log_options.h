@@ -51,6 +51,7 @@ struct LogOptions {
 
   Durability durability = Durability::kDurable;
   std::optional<Visibility> visibility = {};  ///< nullopt: follows `durability`
+  /// With kFail and kCut, a tiered log sets damaged segments aside if they are uploaded, and opens.
   OnDamage on_damage = OnDamage::kFail;
   OnHoledTail on_holed_tail = OnHoledTail::kCut;
   /// Maximum bytes of batches written but not synced, >= 4096; a larger append is written and

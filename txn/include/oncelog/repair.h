@@ -1,5 +1,6 @@
 // Offline repair: rebuilds indexes, producer snapshots and the leader epoch checkpoint from the
-// batches, and on request truncates a log at its first corrupt batch.
+// batches, and on request truncates a log at its first corrupt batch. If a tiered log has
+// uploaded that batch, the segments up to it are set aside instead, and the bucket serves them.
 //
 //   ONCELOG_TRY_ASSIGN(const RepairPlan plan, plan_repair(io->files(), "data/orders-0"));
 //   if (approve(plan.report())) ONCELOG_TRY(apply_repair(io->files(), plan));
