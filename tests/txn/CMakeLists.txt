@@ -142,6 +142,7 @@ target_link_libraries(oncelog_catalog_tests PRIVATE oncelog_test_support oncelog
 # Tiered storage.
 oncelog_add_tests(oncelog_remote_tests unit
   remote/file_object_store_test.cc
+  remote/local_damage_test.cc
   remote/manifest_test.cc
   remote/remote_history_test.cc
   remote/remote_read_test.cc

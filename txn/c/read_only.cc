@@ -90,7 +90,7 @@ oncelog_error* oncelog_read_only_log_watermarks(oncelog_read_only_log* log,
                    .log_end = offsets.log_end,
                    .acknowledged_end = offsets.log_end,
                    .unsynced_end = offsets.log_end,
-                   .local_start = offsets.log_start,
+                   .local_start = offsets.local_start,
                    .remote_end = kNoOffset},
                   watermarks);
     return {};

@@ -84,7 +84,7 @@ Names read_only_functions() {
     Log::when_replicated
     Log::start_verification Consumer::wake_up read_stored_options stored_config
     ReadOnlyStore::open ReadOnlyLog::refresh ReadOnlyLog::read ReadOnlyLog::offset_for_time
-    ReadOnlyLog::state ReadOnlyLog::options ReadOnlyLog::refreshing
+    ReadOnlyLog::state ReadOnlyLog::options ReadOnlyLog::refreshing ReadOnlyLog::adopt
     TransactionCoordinator::verify TransactionCoordinator::describe TransactionCoordinator::list
     OffsetStore::start_verification OffsetStore::offsets OffsetStore::stable_offsets
     OffsetStore::groups OffsetStore::stored_groups Consumer::open Consumer::poll Consumer::seek

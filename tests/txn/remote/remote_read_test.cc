@@ -4,8 +4,10 @@
 #include <gtest/gtest.h>
 
 #include "oncelog/consumer.h"
+#include "oncelog/read_only_store.h"
 
 #include "tests/txn/remote/tiered_node.h"
+#include "txn/engine/remote/remote_cache.h"
 
 namespace oncelog::testing {
 namespace {
@@ -156,6 +158,68 @@ TEST_F(RemoteRead, SearchesTimestampsInBothTiers) {
   ASSERT_OK(node_.log->delete_records(2));
   EXPECT_EQ((std::vector{find(0), find(kBase + 91), find(kMaxTimestamp)}),
             (std::vector<Offset>{2, 6, 6}));
+}
+
+TEST_F(RemoteRead, ADeletedMaximumGivesTheSameResultAsWithoutTiering) {
+  for (const TimestampMs delta : {90, 80, 10}) {
+    node_.append("x", SimClock::kStartMs + delta);
+    if (delta == 80) node_.roll();
+  }
+  ASSERT_OK(node_.log->sync_remote());
+  ASSERT_OK(node_.log->delete_records(1));
+  const Offset local = node_.log->offset_for_timestamp(kMaxTimestamp, Isolation::kLogEnd)->offset;
+
+  node_.tier();
+
+  ASSERT_EQ(node_.log->offsets().local_start, 2);
+  EXPECT_EQ(node_.log->offset_for_timestamp(kMaxTimestamp, Isolation::kLogEnd)->offset, local);
+}
+
+TEST_F(RemoteRead, AnEmptyAppendReportsTheStartOfBothTiers) {
+  node_.append_segments(1);
+  node_.tier();
+  EXPECT_EQ(node_.log->append(Buffer(), {.origin = AppendOrigin::kReplica}).value().log_start, 0);
+}
+
+TEST_F(RemoteRead, AReadOnlyLogRefusesWhatIsOnlyInTheBucket) {
+  node_.append_segments(1);
+  node_.append("2", SimClock::kStartMs + 1);
+  const std::shared_ptr<Io> io(std::shared_ptr<Io>(), &node_.machine.io());
+  const auto store = ReadOnlyStore::open({{"/data"}, io}).value();
+  const auto early = store->open_log(kTieredLog.name).value();
+  node_.tier();
+  ASSERT_OK(early->refresh());
+  const auto log = store->open_log(kTieredLog.name).value();
+  const auto visit = [](const RecordView&) { return true; };
+
+  EXPECT_ERROR(ErrorCode::kRemoteUnavailable, early->read({.from = 1}, visit));
+  EXPECT_ERROR(ErrorCode::kRemoteUnavailable, log->read({}, visit));
+  EXPECT_ERROR(ErrorCode::kRemoteUnavailable, log->offset_for_time(0));
+  EXPECT_EQ(log->offsets().log_start, 0);
+  EXPECT_EQ(log->state().value().log_start, 0);
+  EXPECT_EQ(log->read({.from = log->offsets().local_start}, visit).value(), 3);
+  EXPECT_EQ(log->offset_for_time(SimClock::kStartMs + 1).value(), 2);
+}
+
+TEST(RemoteCache, ReadAheadDisplacesUnreadBlocksOnlyAsReadersFinishOthers) {
+  constexpr std::int64_t kBlockBytes = 10'000;
+  SimClock clock;
+  RemoteCache cache(clock, 100 * kBlockBytes);
+  std::size_t count = 0;
+  const auto read_ahead = [&] {
+    const std::size_t before = count;
+    clock.advance_ms(60'000);
+    for (; cache.expect({"s", count}, kBlockBytes); ++count)
+      cache.finish({"s", count}, cache.make_block(std::vector<std::byte>(kBlockBytes)));
+    return count - before;
+  };
+
+  EXPECT_EQ(read_ahead(), 47U);  // half of the cache
+  EXPECT_EQ(read_ahead(), 12U);  // an eighth
+  EXPECT_EQ(read_ahead(), 0U);
+  for (std::size_t i = count - 8; i < count; ++i)
+    cache.release({"s", i});
+  EXPECT_EQ(read_ahead(), 8U + 2U);
 }
 
 TEST_F(RemoteRead, WrongBytesAreReadAgain) {

@@ -21,10 +21,14 @@ void AckQueue::restart(Offset acked_end) {
   acked_end_ = acked_end;
 }
 
-void AckQueue::acknowledge(AppendOp& append, const Watermarks& watermarks, Offset log_start) {
+Offset AckQueue::log_start(LocalStart local) const {
+  return std::min(local.offset, remote_start_);
+}
+
+void AckQueue::acknowledge(AppendOp& append, const Watermarks& watermarks, LocalStart start) {
   acked_end_ = std::max(acked_end_, append.end);
   append.result.durable = append.end <= watermarks.durable_end();
-  append.result.log_start = std::min(log_start, remote_start_);
+  append.result.log_start = log_start(start);
   append.timer.end_frame_wait();
   append.complete(append.result);
 }
@@ -42,7 +46,7 @@ void AckQueue::advance(AppendList& appends, const Watermarks& watermarks,
                        const OffsetSnapshot& offsets) {
   while (appends.next_to_acknowledge() != nullptr &&
          satisfied(op_of(*appends.next_to_acknowledge()), watermarks))
-    acknowledge(op_of(appends.acknowledge()), watermarks, offsets.local_start.offset);
+    acknowledge(op_of(appends.acknowledge()), watermarks, offsets.local_start);
   for (auto entry = duplicates_.begin();
        entry != duplicates_.end() && entry->first <= watermarks.staged_end();) {
     AppendOp& duplicate = *entry->second;
@@ -51,7 +55,7 @@ void AckQueue::advance(AppendList& appends, const Watermarks& watermarks,
       continue;
     }
     entry = duplicates_.erase(entry);
-    acknowledge(duplicate, watermarks, offsets.local_start.offset);
+    acknowledge(duplicate, watermarks, offsets.local_start);
   }
   // A callback may add to these lists, so remove each entry before calling it.
   for (std::size_t i = 0; i < flushes_.size();) {

@@ -42,6 +42,8 @@ class AckQueue {
 
   /// The log start offset to report for a tiered log; kUnlimited for any other.
   void set_remote_start(Offset start) { remote_start_ = start; }
+  /// The log start offset for the result of an append.
+  Offset log_start(LocalStart local) const;
 
   /// Completes every call that `watermarks` and `offsets` satisfy.
   void advance(AppendList& appends, const Watermarks& watermarks, const OffsetSnapshot& offsets);
@@ -59,7 +61,7 @@ class AckQueue {
     FlushKind kind;
     Done done;
   };
-  void acknowledge(AppendOp& append, const Watermarks& watermarks, Offset log_start);
+  void acknowledge(AppendOp& append, const Watermarks& watermarks, LocalStart start);
 
   Offset acked_end_;
   Offset remote_start_ = kUnlimited;

@@ -277,7 +277,7 @@ void Appender::accept(AppendOp& op) {
   if (op.input.batches
           .empty()) {  // the input was empty, or its first batch has too new a leader epoch
     AppendResult nothing;
-    nothing.log_start = segments_.local_start().offset;
+    nothing.log_start = tail_.acks().log_start(segments_.local_start());
     op.complete(nothing);
     return;
   }

@@ -52,7 +52,7 @@ Result<OfflineLog> load_offline(const PartitionView& view, const PartitionDirect
   } else if (known) {
     offsets.high_watermark_source = HighWatermarkSource::kCheckpoint;
   }
-  offsets.log_start = log.log_start;
+  offsets.log_start = offsets.local_start = log.log_start;
   offsets.log_end = log.log_end;
   offsets.high_watermark =
       std::clamp(known.value_or(log.log_end), log.log_start, std::max(log.log_start, log.log_end));

@@ -7,10 +7,12 @@
 
 #include "oncelog/journal_view.h"
 
+#include "storage/base/message_text.h"
 #include "storage/base/xxh3.h"
 #include "storage/segment/file_names.h"
 #include "txn/engine/datadir/startup_scan.h"
 #include "txn/engine/offline/log_locator.h"
+#include "txn/engine/remote/uploaded_part.h"
 
 namespace oncelog {
 namespace {
@@ -96,11 +98,39 @@ class ReadOnlyDirectories {
 
 ReadOnlyLog::ReadOnlyLog(std::shared_ptr<const ReadOnlyDirectories> directories,
                          TopicPartition name, PartitionInspector view)
-    : directories_(std::move(directories)), name_(std::move(name)), view_(std::move(view)) {}
+    : directories_(std::move(directories)),
+      name_(std::move(name)),
+      view_(std::move(view)),
+      offsets_(view_.offsets()) {}
+
+/// The copy of the manifest is read after the view, so it has all that local retention deleted.
+Status ReadOnlyLog::adopt(PartitionInspector view) {
+  std::optional<RemoteManifest> copy;
+  if (view.offsets().local_start > 0) {
+    ONCELOG_TRY_ASSIGN(copy,
+                       read_uploaded_part(directories_->files(), view.directory().path, name_));
+  }
+  view_ = std::move(view);
+  offsets_ = view_.offsets();
+  uploaded_ = nullptr;
+  if (!copy || copy->start >= offsets_.local_start) return {};
+  offsets_.log_start = copy->start;
+  uploaded_ = std::make_shared<const RemoteManifest>(*std::move(copy));
+  return {};
+}
+
+Error ReadOnlyLog::remote_error() const {
+  return make_error(ErrorCode::kRemoteUnavailable,
+                    "a ReadOnlyLog cannot read the bucket, which has " +
+                        offset_range_text(offsets_.log_start, offsets_.local_start - 1) +
+                        "; read from the local start offset, or use a Store")
+      .at(view_.directory().path)
+      .with_offset(offsets_.local_start);
+}
 
 Status ReadOnlyLog::refresh() {
-  ONCELOG_TRY_ASSIGN(view_, directories_->view(name_));
-  return {};
+  ONCELOG_TRY_ASSIGN(PartitionInspector view, directories_->view(name_));
+  return adopt(std::move(view));
 }
 
 template <class T, class Call>
@@ -128,6 +158,8 @@ Result<Offset> ReadOnlyLog::read(const RecordReadOptions& options,
     const std::optional<Offset> before = rest.from;
     Result<Offset> next = refreshing<Offset>([&]() -> Result<Offset> {
       if (last) ONCELOG_TRY(check_not_replaced(view_, *last));
+      const Offset from = rest.from.value_or(offsets_.log_start);
+      if (from >= offsets_.log_start && from < offsets_.local_start) return remote_error();
       return view_.read(RecordReadOptions(rest), visit_once);
     });
     if (next.ok() || !may_be_outdated(next.error()) || rest.from == before) return next;
@@ -135,11 +167,21 @@ Result<Offset> ReadOnlyLog::read(const RecordReadOptions& options,
 }
 
 Result<std::optional<Offset>> ReadOnlyLog::offset_for_time(TimestampMs timestamp) {
-  return refreshing<std::optional<Offset>>([&] { return view_.offset_for_time(timestamp); });
+  const auto may_have_it = [&](const RemoteSegment& segment) {
+    return segment.base_offset < offsets_.local_start && segment.largest_timestamp >= timestamp;
+  };
+  return refreshing<std::optional<Offset>>([&]() -> Result<std::optional<Offset>> {
+    if (uploaded_ && (uploaded_->end < offsets_.local_start ||
+                      std::ranges::any_of(uploaded_->segments, may_have_it)))
+      return remote_error();
+    return view_.offset_for_time(timestamp);
+  });
 }
 
 Result<LogState> ReadOnlyLog::state() {
-  return refreshing<LogState>([&] { return view_.state(); });
+  Result<LogState> state = refreshing<LogState>([&] { return view_.state(); });
+  if (state.ok()) state->log_start = offsets_.log_start;
+  return state;
 }
 
 Result<LogOptions> ReadOnlyLog::options() {
@@ -173,7 +215,9 @@ Result<std::vector<TopicPartition>> ReadOnlyStore::logs() const {
 
 Result<std::unique_ptr<ReadOnlyLog>> ReadOnlyStore::open_log(const TopicPartition& name) const {
   ONCELOG_TRY_ASSIGN(PartitionInspector view, directories_->view(name));
-  return std::make_unique<ReadOnlyLog>(directories_, name, std::move(view));
+  auto log = std::make_unique<ReadOnlyLog>(directories_, name, view);
+  ONCELOG_TRY(log->adopt(std::move(view)));
+  return log;
 }
 
 }  // namespace oncelog

@@ -25,6 +25,7 @@ struct DiskAccess {
   Mode mode = Mode::kLoadLarge;
   bool may_verify_ranges = false;  ///< with kNoWait; the work is otherwise left to another thread
   bool has_missed = false;
+  bool may_download = true;  ///< false: in any mode, a fetch that needs the bucket misses
 
   bool may_wait() const { return mode != Mode::kNoWait; }
   /// Ends a fetch that must not wait.

@@ -1,10 +1,12 @@
 // Accounting and eviction. Waiters run without the lock.
 #include "txn/engine/remote/remote_cache.h"
 
+#include <algorithm>
+
 namespace oncelog {
 namespace {
 
-constexpr std::int64_t kPinNs = 10'000'000'000;
+constexpr std::int64_t kAbandonedAfterNs = 10'000'000'000;
 constexpr std::int64_t kCacheEntryBytes = 512;  // the bookkeeping of an item
 
 }  // namespace
@@ -19,34 +21,44 @@ RemoteCache::ItemPtr RemoteCache::make_block(std::vector<std::byte> bytes) const
 
 RemoteCache::Entry& RemoteCache::add(const Key& key, std::int64_t bytes) {
   Entry& entry = entries_[key];
-  resize(entry, bytes + kCacheEntryBytes);
-  evict();
+  entry.bytes = bytes + kCacheEntryBytes;
+  expected_bytes_ += entry.bytes;
   return entry;
 }
 
-void RemoteCache::resize(Entry& entry, std::int64_t bytes) {
-  const std::int64_t added = bytes - std::exchange(entry.bytes, bytes);
-  bytes_ += added;
-  if (entry.is_pinned) pinned_bytes_ += added;
-}
-
 void RemoteCache::touch(Entry& entry) {
-  unpinned_.splice(unpinned_.end(), entry.is_pinned ? pinned_ : unpinned_, entry.position);
-  if (std::exchange(entry.is_pinned, false)) pinned_bytes_ -= entry.bytes;
+  std::list<Key>& list = entry.is_pinned ? pinned_ : unpinned_;
+  list.splice(list.end(), list, entry.position);
+  entry.used_ns = clock_.monotonic_ns();
 }
 
-/// Two items stay, so that a reader finds a table and its block in a cache of any
-/// size.
+void RemoteCache::unpin(Entry& entry) {
+  unpinned_.splice(unpinned_.end(), pinned_, entry.position);
+  entry.is_pinned = false;
+  pinned_bytes_ -= entry.bytes;
+}
+
+/// Returns false if no item may be displaced.
+bool RemoteCache::unpin_abandoned() {
+  if (pinned_.empty() || displaced_bytes_ >= bytes_max_ / 8) return false;
+  Entry& oldest = entries_.at(pinned_.front());
+  if (clock_.monotonic_ns() - oldest.used_ns < kAbandonedAfterNs) return false;
+  displaced_bytes_ += oldest.bytes;
+  unpin(oldest);
+  return true;
+}
+
+/// Two items stay, so that a reader finds a table and its block in a cache of any size.
 void RemoteCache::evict() {
-  const std::int64_t now_ns = clock_.monotonic_ns();
-  while (!pinned_.empty() && now_ns - entries_.at(pinned_.front()).arrival_ns > kPinNs)
-    touch(entries_.at(pinned_.front()));
   while (bytes_ > bytes_max_ && pinned_.size() + unpinned_.size() > 2) {
-    std::list<Key>& oldest = unpinned_.empty() ? pinned_ : unpinned_;
-    const auto found = entries_.find(oldest.front());
-    resize(found->second, 0);
-    entries_.erase(found);
-    oldest.pop_front();
+    const bool takes_pinned =
+        unpinned_.empty() || (pinned_.size() > 2 && pinned_bytes_ > bytes_max_ - bytes_max_ / 8);
+    std::list<Key>& list = takes_pinned ? pinned_ : unpinned_;
+    const auto oldest = entries_.find(list.front());
+    bytes_ -= oldest->second.bytes;
+    if (takes_pinned) pinned_bytes_ -= oldest->second.bytes;
+    entries_.erase(oldest);
+    list.pop_front();
   }
 }
 
@@ -56,6 +68,14 @@ RemoteCache::ItemPtr RemoteCache::read(const Key& key) {
   if (found == entries_.end() || found->second.item == nullptr) return nullptr;
   touch(found->second);
   return found->second.item;
+}
+
+void RemoteCache::release(const Key& key) {
+  const MutexLock lock(mutex_);
+  const auto found = entries_.find(key);
+  if (found == entries_.end() || found->second.item == nullptr || !found->second.is_pinned) return;
+  displaced_bytes_ -= std::min(displaced_bytes_, found->second.bytes / 4);
+  unpin(found->second);
 }
 
 bool RemoteCache::has(const Key& key) const {
@@ -74,7 +94,7 @@ bool RemoteCache::wait(const Key& key, std::int64_t bytes, Waiter waiter) {
       entry.waiters.push_back(std::move(waiter));
       return is_new;
     }
-    if (!entry.is_pinned) touch(entry);
+    touch(entry);
     item = entry.item;
   }
   waiter(item);
@@ -83,9 +103,10 @@ bool RemoteCache::wait(const Key& key, std::int64_t bytes, Waiter waiter) {
 
 bool RemoteCache::expect(const Key& key, std::int64_t bytes) {
   const MutexLock lock(mutex_);
-  evict();
-  if (entries_.contains(key) || pinned_bytes_ + bytes + kCacheEntryBytes > bytes_max_ / 2)
-    return false;
+  if (entries_.contains(key)) return false;
+  while (pinned_bytes_ + expected_bytes_ + bytes + kCacheEntryBytes > bytes_max_ / 2) {
+    if (!unpin_abandoned()) return false;
+  }
   add(key, bytes);
   return true;
 }
@@ -96,15 +117,17 @@ void RemoteCache::finish(const Key& key, const Result<ItemPtr>& item) {
     const MutexLock lock(mutex_);
     Entry& entry = entries_.at(key);
     waiters = std::exchange(entry.waiters, {});
+    expected_bytes_ -= entry.bytes;
     if (item.ok()) {
       entry.item = *item;
-      entry.arrival_ns = clock_.monotonic_ns();
+      entry.used_ns = clock_.monotonic_ns();
       entry.position = pinned_.insert(pinned_.end(), key);
       const auto block_bytes = static_cast<std::int64_t>(entry.item->block.capacity());
-      resize(entry, entry.item->table.memory_bytes() + block_bytes + kCacheEntryBytes);
+      entry.bytes = entry.item->table.memory_bytes() + block_bytes + kCacheEntryBytes;
+      bytes_ += entry.bytes;
+      pinned_bytes_ += entry.bytes;
       evict();
     } else {
-      resize(entry, 0);
       entries_.erase(key);
     }
   }

@@ -1,7 +1,9 @@
 // The downloaded blocks and block tables of a store, and the readers that wait for them.
 //
-// An item that nobody has read yet is evicted last, for ten seconds, so that many readers do not
-// evict each other's downloads. Read-ahead stops while such items fill half of the cache.
+// An item is pinned from its download until a reader has used all of it. Pinned items are evicted
+// only beyond seven eighths of the cache, and read-ahead stops at half of it. A slow reader looks
+// like one that has left, so read-ahead displaces at most one pinned byte for every four that
+// readers have finished.
 // THREADS  any thread.
 #pragma once
 
@@ -42,8 +44,10 @@ class RemoteCache {
   /// Its memory returns to the pool.
   ItemPtr make_block(std::vector<std::byte> bytes) const;
 
-  /// Returns the item if it has arrived, and marks it as read.
+  /// Returns the item if it has arrived.
   ItemPtr read(const Key& key) ONCELOG_EXCLUDES(mutex_);
+  /// Unpins an item that a reader has finished.
+  void release(const Key& key) ONCELOG_EXCLUDES(mutex_);
   /// Whether the item has arrived or is expected.
   bool has(const Key& key) const ONCELOG_EXCLUDES(mutex_);
   /// Calls `waiter` with the item, now or when it arrives. Returns true if the caller must download
@@ -60,13 +64,14 @@ class RemoteCache {
     std::int64_t bytes = 0;
     std::vector<Waiter> waiters;
     bool is_pinned = true;
-    std::int64_t arrival_ns = 0;
+    std::int64_t used_ns = 0;
     std::list<Key>::iterator position;  // in `pinned_` or `unpinned_`, once it has arrived
   };
 
   Entry& add(const Key& key, std::int64_t bytes) ONCELOG_REQUIRES(mutex_);
-  void resize(Entry& entry, std::int64_t bytes) ONCELOG_REQUIRES(mutex_);
   void touch(Entry& entry) ONCELOG_REQUIRES(mutex_);
+  void unpin(Entry& entry) ONCELOG_REQUIRES(mutex_);
+  bool unpin_abandoned() ONCELOG_REQUIRES(mutex_);
   void evict() ONCELOG_REQUIRES(mutex_);
 
   Clock& clock_;
@@ -74,10 +79,13 @@ class RemoteCache {
   const std::shared_ptr<BlockPool> pool_ = std::make_shared<BlockPool>();
   mutable Mutex mutex_;
   std::map<Key, Entry> entries_ ONCELOG_GUARDED_BY(mutex_);
-  std::list<Key> pinned_ ONCELOG_GUARDED_BY(mutex_);    // oldest first
-  std::list<Key> unpinned_ ONCELOG_GUARDED_BY(mutex_);  // least recently used first
-  std::int64_t bytes_ ONCELOG_GUARDED_BY(mutex_) = 0;   // includes the expected items
+  // The items that have arrived, least recently used first.
+  std::list<Key> pinned_ ONCELOG_GUARDED_BY(mutex_);
+  std::list<Key> unpinned_ ONCELOG_GUARDED_BY(mutex_);
+  std::int64_t bytes_ ONCELOG_GUARDED_BY(mutex_) = 0;  // of both lists
   std::int64_t pinned_bytes_ ONCELOG_GUARDED_BY(mutex_) = 0;
+  std::int64_t expected_bytes_ ONCELOG_GUARDED_BY(mutex_) = 0;
+  std::int64_t displaced_bytes_ ONCELOG_GUARDED_BY(mutex_) = 0;  // less a quarter of the finished
 };
 
 }  // namespace oncelog

@@ -131,7 +131,7 @@ Result<RemoteReader::ItemPtr> RemoteReader::get(const RemoteCache::Key& key, Dis
     if (key.second != RemoteCache::kTable) services_.counters().add(&RemoteCounts::cache_hits);
     return item;
   }
-  if (!access.may_wait()) return access.miss();
+  if (!access.may_wait() || !access.may_download) return access.miss();
   ONCELOG_TRY(check_not_in_callback());
   const auto arrival = std::make_shared<std::promise<Result<ItemPtr>>>();
   std::future<Result<ItemPtr>> item = arrival->get_future();
@@ -141,15 +141,16 @@ Result<RemoteReader::ItemPtr> RemoteReader::get(const RemoteCache::Key& key, Dis
     if (!services_.run_simulated_download())
       return make_error(ErrorCode::kBusy, "the block is being downloaded; retry");
   }
-  item.wait();
-  services_.cache().read(key);
   return item.get();
 }
 
 Result<RemoteReader::ItemPtr> RemoteReader::get_table(const RemoteSegment& segment,
                                                       DiskAccess& access) const {
-  return get({segment.name, RemoteCache::kTable}, access,
-             [&](Waiter waiter) { request_table(segment, std::move(waiter)); });
+  const RemoteCache::Key key{segment.name, RemoteCache::kTable};
+  Result<ItemPtr> table =
+      get(key, access, [&](Waiter waiter) { request_table(segment, std::move(waiter)); });
+  if (table.ok()) services_.cache().release(key);
+  return table;
 }
 
 Result<RemoteReader::ItemPtr> RemoteReader::get_block(const RemoteSegment& segment,
@@ -206,11 +207,13 @@ Result<FetchPage> RemoteReader::fetch(FetchRequest request, FetchBuffer& buffer,
     const std::size_t index = table->table.find(request.offset);
     ONCELOG_TRY_ASSIGN(const ItemPtr block,
                        get_block(*segment, table, index, kBlocksPerDownload, access));
-    read_ahead(*segment, table, index);
     const Offset block_end =
         index + 1 < blocks.size() ? blocks[index + 1].first_offset : kUnlimited;
     const BlockBounds bounds{limit, std::min(block_end, segment->end_offset), local_start_};
     ONCELOG_TRY_ASSIGN(read, add_block(block->block, table->table, request, bounds, builder));
+    if (read.next_offset >= std::min(bounds.end, local_start_))
+      services_.cache().release({segment->name, index});
+    if (read.next_offset > request.offset) read_ahead(*segment, table, index);
   }
   FetchPage page = builder.finish();
   page.next_offset = read.next_offset;
@@ -230,6 +233,7 @@ Result<TimestampOffset> RemoteReader::find(TimestampMs timestamp,
     for (std::size_t i = table->table.find(manifest_->start); i < blocks.size(); ++i) {
       if (blocks[i].largest_timestamp < timestamp) continue;
       ONCELOG_TRY_ASSIGN(const ItemPtr block, get_block(segment, table, i, 1, access));
+      services_.cache().release({segment.name, i});
       ONCELOG_TRY_ASSIGN(const TimestampOffset found,
                          find_in_block(block->block, timestamp, manifest_->start, limits));
       if (found.offset >= segment.end_offset) break;  // the copy was truncated

@@ -34,10 +34,29 @@ TieredReader::Tiers TieredReader::current() const {
   if (tiers.copy == nullptr) return tiers;
   LogOffsets& offsets = tiers.offsets;
   offsets.log_start = std::min(tiers.copy->start, local.high_watermark);
-  offsets.local_start = std::max(offsets.log_start, local.local_start.offset);
   offsets.last_stable = std::max(offsets.log_start, local.last_stable);
   offsets.remote_end = std::min(tiers.copy->end, local.written_end);
+  offsets.local_start = std::max(offsets.log_start, local.local_start.offset);
+  tiers.intact_start =
+      std::max(offsets.local_start, std::min(damaged_end_.load(), offsets.remote_end));
   return tiers;
+}
+
+/// Does nothing unless `offset` is uploaded.
+void TieredReader::use_bucket_for(Offset offset) const {
+  const ManifestCopy::Ptr copy = copy_.get();
+  const RemoteSegment* const segment = copy ? find_remote_segment(*copy, offset) : nullptr;
+  if (segment == nullptr) return;
+  Offset known = damaged_end_;
+  while (known < segment->end_offset &&
+         !damaged_end_.compare_exchange_weak(known, segment->end_offset)) {
+  }
+}
+
+/// The gaps of an intact log are in the bucket too.
+void TieredReader::on_local_error(const Error& error, Offset offset) const {
+  if (is_file_damage(error) || (error.code == ErrorCode::kOffsetGap && !damage_.integrity().ok()))
+    use_bucket_for(offset);
 }
 
 LeaderEpochCache TieredReader::epochs() const {
@@ -84,7 +103,14 @@ Result<FetchPage> TieredReader::fetch_tiered(const Tiers& tiers, const FetchRequ
         .at(metadata_.directory())
         .with_offset(request.offset);
   }
-  if (!tiers.is_remote(request.offset)) return local_.fetch(request, buffer, access);
+  const bool is_remote = tiers.is_remote(request.offset);
+  if (!is_remote || request.offset >= offsets.local_start) {
+    Result<FetchPage> local = local_.fetch(request, buffer, access);
+    if (local.ok()) return local;
+    on_local_error(local.error(), request.offset);
+    if (!is_remote) return local;
+    access.has_missed = false;
+  }
   ONCELOG_TRY_ASSIGN(FetchPage page, remote(tiers).fetch(request, buffer, access,
                                                          limit_of(request.isolation, tiers.local)));
   page.high_watermark = offsets.high_watermark;
@@ -109,15 +135,22 @@ Status TieredReader::load(Offset offset) const {
 
 Result<TimestampOffset> TieredReader::offset_for_timestamp(TimestampMs timestamp,
                                                            Isolation isolation) const {
+  // A local search would not notice the records that recovery has skipped.
+  if (const auto list = copy_.is_tiered() ? view_.segments() : nullptr) {
+    for (const DamagedRange& range : list->damaged) {
+      use_bucket_for(range.first_offset);
+      use_bucket_for(range.last_offset);
+    }
+  }
   for (Tiers tiers = current();;) {
     Result<TimestampOffset> found = search(tiers, timestamp, isolation);
     if (tiers.copy == nullptr) return found;
-    const LogOffsets before = std::exchange(tiers, current()).offsets;
+    const Tiers before = std::exchange(tiers, current());
     // A record that moved to the bucket meanwhile may have been missed in both tiers.
     const bool is_final = found.ok() && found->offset >= tiers.offsets.log_start &&
-                          found->offset < before.local_start && timestamp != kMaxTimestamp;
-    if (is_final || (tiers.offsets.local_start == before.local_start &&
-                     tiers.offsets.log_start == before.log_start))
+                          found->offset < before.intact_start && timestamp != kMaxTimestamp;
+    if (is_final || (tiers.intact_start == before.intact_start &&
+                     tiers.offsets.log_start == before.offsets.log_start))
       return found;
   }
 }
@@ -134,9 +167,9 @@ Result<TimestampOffset> TieredReader::search(const Tiers& tiers, TimestampMs tim
     return TimestampOffset{std::max(limit_of(isolation, tiers.local), offsets.log_start),
                            kNoTimestamp, epochs().latest().value_or(EpochEntry{}).epoch};
   }
+  TimestampMs wanted = timestamp;
   if (tiers.is_remote(offsets.log_start) && (timestamp >= 0 || timestamp == kMaxTimestamp)) {
     const RemoteReader reader = remote(tiers);
-    TimestampMs wanted = timestamp;
     if (timestamp == kMaxTimestamp) {
       wanted = std::max<TimestampMs>(0, reader.largest_timestamp());
       const std::shared_ptr<const SegmentList> list = view_.segments();
@@ -148,7 +181,13 @@ Result<TimestampOffset> TieredReader::search(const Tiers& tiers, TimestampMs tim
     if (found.offset >= limit_of(isolation, tiers.local)) return TimestampOffset{};
     if (found.offset != kNoOffset) return found;
   }
-  return local_.offset_for_timestamp(timestamp, isolation, offsets.log_start);
+  Result<TimestampOffset> found =
+      local_.offset_for_timestamp(wanted, isolation, tiers.intact_start);
+  if (!found.ok()) {
+    const Error& error = found.error();
+    on_local_error(error, std::max(tiers.intact_start, segment_of(error).value_or(error.offset)));
+  }
+  return found;
 }
 
 }  // namespace oncelog

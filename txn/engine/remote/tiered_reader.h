@@ -1,8 +1,12 @@
 // The read path of a log across both tiers. Without tiered storage it only calls the LogReader.
 //
+// If an uploaded segment turns out to be corrupt or missing on the disk, reads up to its end can
+// use the bucket until the log is closed. No file changes, and neither does the local start.
+//
 // THREADS  any thread.
 #pragma once
 
+#include <atomic>
 #include <functional>
 
 #include "oncelog/fetch.h"
@@ -20,10 +24,12 @@ class TieredReader {
       : env_(log.env),
         metadata_(log.metadata),
         view_(log.segments.view()),
+        damage_(log.damage),
         local_(local),
         copy_(copy) {}
 
   LogOffsets offsets() const { return current().offsets; }
+  Offset intact_start() const { return current().intact_start; }
   /// Includes those of the records that are only in the bucket.
   LeaderEpochCache epochs() const;
   Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer,
@@ -40,16 +46,19 @@ class TieredReader {
     OffsetSnapshot local;
     ManifestCopy::Ptr copy;
     LogOffsets offsets;
+    Offset intact_start = offsets.local_start;
 
     bool is_remote(Offset offset) const {
-      return local.open && offset >= offsets.log_start && offset < offsets.local_start;
+      return local.open && offset >= offsets.log_start && offset < intact_start;
     }
   };
 
   Tiers current() const;
   RemoteReader remote(const Tiers& tiers) const {
-    return {*env_.remote, tiers.copy, copy_.sync(), tiers.offsets.local_start};
+    return {*env_.remote, tiers.copy, copy_.sync(), tiers.intact_start};
   }
+  void use_bucket_for(Offset offset) const;
+  void on_local_error(const Error& error, Offset offset) const;
   Result<FetchPage> fetch_tiered(const Tiers& tiers, const FetchRequest& request,
                                  FetchBuffer& buffer, DiskAccess& access) const;
   Result<TimestampOffset> search(const Tiers& tiers, TimestampMs timestamp,
@@ -58,8 +67,10 @@ class TieredReader {
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
   const ReadView& view_;
+  const DamageMonitor& damage_;
   const LogReader& local_;
   const ManifestCopy& copy_;
+  mutable std::atomic<Offset> damaged_end_{0};  // of the last uploaded segment that the disk lacks
 };
 
 }  // namespace oncelog

@@ -27,8 +27,7 @@ Status AsyncCalls::run_in_order(std::function<void()> call) {
 
 Status AsyncCalls::fetch(PendingFetch pending) {
   if (!io_->has_threads()) {
-    return run_in_order(
-        [it = std::move(pending)] { it.reply(it.log->fetch(it.request, *it.buffer)); });
+    return run_in_order([it = std::move(pending)] { it.run({}); });
   }
   const auto admission = std::make_shared<CallGate::Call>(gate_);
   ONCELOG_TRY(admission->status());

@@ -9,6 +9,12 @@
 
 namespace oncelog {
 
+void PendingFetch::run(DiskAccess access) const {
+  access.may_download = download == nullptr;
+  Result<FetchPage> page = log->fetch(request, *buffer, access);
+  access.has_missed ? download({log, request, buffer, reply}) : reply(std::move(page));
+}
+
 Result<std::unique_ptr<DiskReader>> DiskReader::create(const std::shared_ptr<Io>& io) {
   constexpr std::size_t kThreadsMax = 8;
   ONCELOG_TRY_ASSIGN(std::unique_ptr<IoQueue> queue, io->make_queue());
@@ -21,12 +27,7 @@ Result<std::unique_ptr<DiskReader>> DiskReader::create(const std::shared_ptr<Io>
 /// The fetch is destroyed on the shard, because it may own the last reference to the store.
 void DiskReader::add(std::shared_ptr<PendingFetch> fetch) {
   shard_->post([this, fetch = std::move(fetch)] {
-    shard_->background(
-        [&it = *fetch] {
-          DiskAccess access{DiskAccess::Mode::kLoad};
-          it.reply(it.log->fetch(it.request, *it.buffer, access));
-        },
-        [fetch] {});
+    shard_->background([&it = *fetch] { it.run({DiskAccess::Mode::kLoad}); }, [fetch] {});
   });
 }
 

@@ -15,6 +15,7 @@
 namespace oncelog {
 
 class LogCore;
+struct DiskAccess;
 
 struct PendingFetch {
   std::shared_ptr<LogCore> log;
@@ -22,6 +23,11 @@ struct PendingFetch {
   FetchBuffer* buffer = nullptr;
   std::function<void(Result<FetchPage>)> reply;
   std::shared_ptr<void> admission = nullptr;  ///< keeps the store from closing
+  /// If set, it takes over a fetch that turns out to need the bucket.
+  std::function<void(PendingFetch)> download = nullptr;
+
+  /// Blocks.
+  void run(DiskAccess access) const;
 };
 
 class DiskReader {

@@ -72,6 +72,10 @@ void Log::restart_from_remote(LeaderEpoch epoch, std::function<void(Status)> don
   start_remote_call(*store_, core_, epoch, std::move(done));
 }
 
+Offset Log::intact_start() const {
+  return core_->tiers().intact_start();
+}
+
 Status Log::load_remote(Offset offset) {
   ONCELOG_TRY(check_not_in_callback());
   return core_->tiers().load(offset);

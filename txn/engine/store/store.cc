@@ -110,6 +110,9 @@ std::optional<Result<FetchPage>> Log::fetch_async(
     fetch_after_download(*store, std::move(pending));
     return std::nullopt;
   }
+  pending.download = [&core = *store](PendingFetch fetch) {
+    fetch_after_download(core, std::move(fetch));
+  };
   const Status started = store->async().fetch(std::move(pending));
   if (!started.ok()) return Result<FetchPage>(started.error());
   return std::nullopt;

@@ -33,8 +33,8 @@ struct FetchRequest {
   /// Verify each batch's CRC. A page ends before a corrupt batch, and a fetch that starts at it
   /// fails with kDamaged. Other batches stay readable.
   bool verify_crc = true;
-  /// Return file ranges for sendfile; ignores `verify_crc`. A page below `LogOffsets::local_start`
-  /// has `batches` instead.
+  /// Return file ranges for sendfile; ignores `verify_crc`. A page below `Log::intact_start`
+  /// can have `batches` instead.
   bool file_ranges_only = false;
   RangeCheck range_check = RangeCheck::kNever;
   /// Treat a batch as corrupt if its leader epoch, which no CRC covers, contradicts the log's epoch

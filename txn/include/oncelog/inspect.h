@@ -40,6 +40,8 @@ struct PartitionOffsets {
   Offset high_watermark = 0;  ///< clamped to the log's range
   Offset log_end = 0;
   HighWatermarkSource high_watermark_source = HighWatermarkSource::kLogEnd;
+  /// The first offset in the directory. Only a tiered ReadOnlyLog has a lower `log_start`.
+  Offset local_start = 0;
 };
 
 /// The files that recovery would use.
@@ -62,6 +64,8 @@ Result<std::optional<LogOptions>> read_stored_options(FileSystem& files,
 /// A partition as recovery would load it, computed in memory. It takes no lock and modifies
 /// nothing, so a broker may be running. It has every record that was acknowledged before `open`,
 /// even if only a journal holds it. For later appends, open a new inspector.
+/// It describes the directory, and so only the local part of a tiered log; see
+/// `read_manifest_copy`.
 ///
 /// Calls that return a Result read files. Besides the errors listed, they can fail with kIo, or
 /// with kNotFound if a concurrent writer deleted, truncated or replaced a file; open a new

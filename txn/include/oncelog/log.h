@@ -115,7 +115,7 @@ class Log {
   Result<AppendResult> append(Buffer bytes, const AppendOptions& options = {});
 
   /// Reads batches on the calling thread, without blocking appends. Below
-  /// `LogOffsets::local_start` it waits for the bucket, and a page ends with its block.
+  /// `intact_start` it can wait for the bucket, and a page then ends with its block.
   ///
   /// Errors:
   /// - kOffsetOutOfRange: the offset is below the log start or above the log end, which is
@@ -263,6 +263,9 @@ class Log {
   /// - kDamaged, kOffsetGap: the next segment to upload is corrupt or missing.
   Status sync_remote();
   void sync_remote(std::function<void(Status)> done);
+  /// The offset from which reads need only the disk. It is `LogOffsets::local_start`, until a read
+  /// finds an uploaded segment corrupt or missing there, and takes it from the bucket. Does no I/O.
+  Offset intact_start() const;
   /// Downloads what a fetch at `offset` needs, if anything, so that `try_fetch` finds it. The
   /// download is shared with other readers. Errors: those of `fetch` that concern the bucket.
   Status load_remote(Offset offset);

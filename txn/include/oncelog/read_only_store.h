@@ -22,6 +22,7 @@
 namespace oncelog {
 
 class ReadOnlyDirectories;
+struct RemoteManifest;
 
 struct ReadOnlyOptions {
   std::vector<std::string> data_dirs = {};  ///< all of the writer's `StoreOptions::data_dirs`
@@ -35,6 +36,9 @@ struct ReadOnlyOptions {
 /// refreshes the view by itself if the writer has deleted, truncated, replaced or moved the files
 /// it needs.
 ///
+/// It does not read the bucket of a tiered log. A read or search that needs records below
+/// `PartitionOffsets::local_start` fails with kRemoteUnavailable, and has that in `Error::offset`.
+///
 /// THREADS  one at a time. Calls block. LIFETIME  may outlive its store.
 class ReadOnlyLog {
  public:
@@ -42,7 +46,7 @@ class ReadOnlyLog {
               PartitionInspector view);
 
   const TopicPartition& name() const { return name_; }
-  const PartitionOffsets& offsets() const { return view_.offsets(); }
+  const PartitionOffsets& offsets() const { return offsets_; }
   /// Advances the view. It rereads the log from the writer's last checkpoint, so poll sparingly.
   /// Errors, after which the view is unchanged: those of `ReadOnlyStore::open_log`.
   Status refresh();
@@ -59,12 +63,17 @@ class ReadOnlyLog {
   Result<LogOptions> options();
 
  private:
+  friend class ReadOnlyStore;
   template <class T, class Call>
   Result<T> refreshing(const Call& call);
+  Status adopt(PartitionInspector view);
+  Error remote_error() const;
 
   std::shared_ptr<const ReadOnlyDirectories> directories_;
   TopicPartition name_;
   PartitionInspector view_;
+  PartitionOffsets offsets_;
+  std::shared_ptr<const RemoteManifest> uploaded_;  // null if the view has the whole log
 };
 
 /// THREADS  any. Calls block.
