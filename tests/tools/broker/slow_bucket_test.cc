@@ -165,6 +165,21 @@ TEST_P(SlowBucket, SearchesTimeOutAndOccupyNoWorkerOfTheDisk) {
   EXPECT_EQ(search(2).offset, 0);
 }
 
+TEST_P(SlowBucket, ALocalMaximumIsFoundWhileRemoteSearchesHang) {
+  fill(0);
+  RecordBatchBuilder builder;
+  builder.add({.timestamp_ms = SimClock::kStartMs + 1, .value = "latest"});
+  Buffer batch = std::move(builder).finish();
+  call<ProduceResponse>(kProduce, 7, produce_to("t", 0, batch));
+  hold(BucketRequest::Kind::kGet, BucketFault::kHang);
+  for (int i = 0; i < 3 || held_ == 0; ++i)
+    call<ListOffsetsResponse>(kListOffsets, 10, search_for("t", 0, 5));
+
+  const auto found = call<ListOffsetsResponse>(kListOffsets, 10, search_for("t", kMaxTimestamp, 5));
+
+  EXPECT_EQ(found.topics.at(0).partitions.at(0).offset, 2);
+}
+
 TEST_P(SlowBucket, AHangingUploadBlocksNeitherAppendsNorTheStop) {
   hold(BucketRequest::Kind::kPut, BucketFault::kHang);
   append(0, 0);

@@ -182,6 +182,56 @@ TEST_F(TieredBroker, ServesBothTiersWithoutWaitingOutTheFetch) {
   EXPECT_LT(sim_.now_ms() - start_ms, 500);
 }
 
+TEST_F(TieredBroker, PassesAnOffsetGapInTheBucket) {
+  fill();
+  const Buffer batch = batch_of({tiered_value(9)});
+  std::vector<std::byte> bytes(batch.bytes().begin(), batch.bytes().end());
+  bytes.at(7) = std::byte{9};  // the base offset
+  log().append(Buffer::copy_of(bytes), {.origin = AppendOrigin::kReplica}, nullptr);
+  ASSERT_TRUE(sim_.run_until([this] { return log().offsets().log_end == 10; }));
+  append();
+  ASSERT_TRUE(sim_.run_until([this] { return log().offsets().local_start == 10; }));
+
+  EXPECT_EQ(values_of(fetch(kRecords)), std::vector{tiered_value(9)});
+}
+
+TEST_F(TieredBroker, AReplayOfMorePartitionsThanTheCacheHoldsDownloadsThemOnce) {
+  constexpr std::int32_t kPartitions = 30;
+  constexpr Offset kRemoteRecords = 8;
+  sim_.options().remote.block_bytes = 41'000;  // four records
+  sim_.options().remote.cache_bytes = 500'000;
+  restart();
+  TopicConfig config = kTieredTopic;
+  config["internal.segment.bytes"] = "82000";
+  call<CreateTopicsResponse>(kCreateTopics, 4, creation_of("t", config, kPartitions));
+  FetchPartitionsRequest request = fetch_from("t", 0, 10'000);
+  auto& wanted = request.topics[0].partitions;
+  wanted.clear();
+  for (std::int32_t partition = 0; partition < kPartitions; ++partition) {
+    Buffer batch = batch_of({std::string(10'000, 'v')});
+    for (Offset i = 0; i <= kRemoteRecords; ++i)
+      call<ProduceResponse>(kProduce, 7, produce_to("t", partition, batch));
+    const std::shared_ptr<Log> filled = sim_.broker().topics().find("t", partition)->log;
+    ASSERT_TRUE(sim_.run_until([&] { return filled->offsets().local_start == kRemoteRecords; }));
+    wanted.push_back({partition, kNoLeaderEpoch, 0, kNoOffset, 11'000});
+  }
+  request.bytes_max = 30'000;
+  const std::int64_t start_ms = sim_.now_ms();
+
+  for (int round = 0; round < 1000 && !wanted.empty(); ++round) {
+    const auto response = call<FetchPartitionsResponse>(kFetch, 11, request);
+    for (std::size_t i = 0; i < wanted.size(); ++i)
+      wanted[i].offset += std::ssize(values_of(response.topics.at(0).partitions.at(i)));
+    std::ranges::rotate(wanted, wanted.begin() + 1);
+    std::erase_if(wanted, [](const auto& one) { return one.offset == kRemoteRecords; });
+  }
+
+  EXPECT_TRUE(wanted.empty());
+  EXPECT_LT(sim_.now_ms() - start_ms, request.wait_ms_max);
+  const RemoteCounts counts = sim_.broker().store().metrics().remote;
+  EXPECT_LT(counts.downloaded_bytes, counts.uploaded_bytes * 11 / 10);
+}
+
 TEST_F(TieredBroker, ListsTheOffsetsOfBothTiers) {
   fill();
   EXPECT_EQ(search(kEarliestTimestamp).offset, 0);

@@ -62,6 +62,11 @@ bool Arrivals::download(Loop& loop, Offset offset) {
   return true;
 }
 
+bool Arrivals::has_download(Offset offset) {
+  const std::lock_guard lock(mutex_);
+  return downloads_.contains(offset);
+}
+
 void Arrivals::end_download(Loop& loop, Offset offset, bool has_failed) {
   constexpr std::int64_t kPauseMs = 10;
   constexpr std::int64_t kFailurePauseMs = 1000;

@@ -34,6 +34,8 @@ class Arrivals : public std::enable_shared_from_this<Arrivals> {
   /// repeated. Fetches share the download, which outlives them. Returns false if the last attempt
   /// has failed.
   bool download(Loop& loop, Offset offset);
+  /// Whether `download` would start no new attempt.
+  bool has_download(Offset offset);
   /// Call when a fetch could have a new result.
   void notify();
 

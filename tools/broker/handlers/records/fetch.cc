@@ -47,6 +47,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
  private:
   void read_from(std::size_t first);
   void on_read(FetchItem& item);
+  void start_downloads();
   void count(FetchItem& item);
   void watch(const FetchItem& item);
   void wait(std::int64_t pause_ms);
@@ -69,8 +70,9 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   const Reply<FetchPartitionsResponse> reply_;
   bool is_due_;
   std::vector<FetchItem> items_;
-  std::vector<std::size_t> unwatched_;       // indexes of items
-  std::unique_ptr<PartitionReader> reader_;  // while it reads or responds
+  std::vector<std::size_t> unwatched_;                  // indexes of items
+  std::vector<std::pair<FetchItem*, Offset>> missing_;  // the blocks that `reader_` has lacked
+  std::unique_ptr<PartitionReader> reader_;             // while it reads or responds
   FetchPartitionsResponse response_;
   Loop::Timer deadline_ = 0;  // its task owns this while it waits
   Loop::Timer offsets_deadline_ = 0;
@@ -135,6 +137,7 @@ void FetchCall::read_from(std::size_t first) {
     if (!reader_->read(item.source, asked, item.out, resume)) return;
     on_read(item);
   }
+  start_downloads();
   is_due_ = is_due_ || reader_->failed() || reader_->is_full() ||
             std::max(counted_bytes_, reader_->available_bytes()) >= bytes_min_;
   if (is_due_ && !only_counts_) return add_leader_hints();
@@ -156,7 +159,7 @@ void FetchCall::count(FetchItem& item) {
 
 void FetchCall::on_read(FetchItem& item) {
   if (const std::optional<Offset> missing = reader_->missing_offset()) {
-    if (!item.source.partition->arrivals->download(loop_, *missing)) item.lacks_remote_block = true;
+    missing_.emplace_back(&item, *missing);
     return;
   }
   item.lacks_remote_block = false;
@@ -164,6 +167,25 @@ void FetchCall::on_read(FetchItem& item) {
   FetchExaminer::confirm(item);
   // The first batch of a response has no byte limit, so there is none.
   if (reader_->bytes() == 0 && !item.has_failed()) item.entry->empty_until = item.settled_end;
+}
+
+/// The end of a download makes the fetch read all its partitions again, also those that got none.
+void FetchCall::start_downloads() {
+  if (missing_.empty()) return;
+  std::int64_t left = reader_->downloads_max(broker_.options().remote);
+  const auto fresh = std::stable_partition(missing_.begin(), missing_.end(), [](const auto& block) {
+    return block.first->source.partition->arrivals->has_download(block.second);
+  });
+  for (auto block = missing_.begin(); block != missing_.end() && (block < fresh || left > 0);
+       ++block) {
+    FetchItem& item = *block->first;
+    if (item.source.partition->arrivals->download(loop_, block->second)) {
+      --left;
+    } else {
+      item.lacks_remote_block = true;
+    }
+  }
+  missing_.clear();
 }
 
 void FetchCall::watch(const FetchItem& item) {

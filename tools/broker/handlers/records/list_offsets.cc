@@ -1,7 +1,9 @@
 // ListOffsets and OffsetForLeaderEpoch: questions about a log's offsets.
 #include <algorithm>
 #include <atomic>
+#include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -37,6 +39,7 @@ struct OffsetSearch {
   LeaderEpoch leader_epoch = kNoLeaderEpoch;  // of the replica, when the search began
   /// A new leader's high watermark can be below one that clients have already seen (KIP-207).
   bool is_watermark_behind = false;
+  bool is_remote = false;
 };
 
 struct OffsetSearches {
@@ -50,12 +53,26 @@ bool reads_records(const OffsetSearch& search) {
   return search.timestamp >= 0 || search.timestamp == kMaxTimestamp;
 }
 
-/// Every segment qualifies for kMaxTimestamp, which is below all timestamps.
-bool may_reach_bucket(const OffsetSearch& search) {
-  const auto manifest = search.partition->log->remote_state().manifest;
-  return manifest && std::ranges::any_of(manifest->segments, [&](const RemoteSegment& segment) {
-           return segment.largest_timestamp >= search.timestamp;
-         });
+/// Of the segments that a search reads from the bucket.
+TimestampMs largest_remote_timestamp(const Log& log) {
+  TimestampMs largest = kNoTimestamp;
+  const Offset end = log.intact_start();
+  const auto manifest = log.remote_state().manifest;
+  if (!manifest || log.offsets().log_start >= end) return largest;
+  for (const RemoteSegment& segment : manifest->segments) {
+    if (segment.base_offset < end) largest = std::max(largest, segment.largest_timestamp);
+  }
+  return largest;
+}
+
+/// For kMaxTimestamp, it searches the disk for a record that is later than all remote ones.
+bool needs_bucket(const OffsetSearch& search) {
+  const Log& log = *search.partition->log;
+  const TimestampMs largest = largest_remote_timestamp(log);
+  if (largest < 0 || search.timestamp > largest) return false;
+  if (search.timestamp != kMaxTimestamp || largest == kUnlimited) return true;
+  const Result<TimestampOffset> later = log.offset_for_timestamp(largest + 1, Isolation::kUnsynced);
+  return !later.ok() || later->offset == kNoOffset;
 }
 
 /// Blocks if `reads_records`.
@@ -71,11 +88,12 @@ ListOffsetsResponse::Partition run_search(const OffsetSearch& search, const Offs
   return {index, KafkaError::kNone, found->timestamp, found->offset, found->leader_epoch};
 }
 
-/// Runs `searches` on workers of their own, so that a slow bucket delays no work for a disk. Calls
-/// `done` after the last one, or after `timeout_ms` with REQUEST_TIMED_OUT for the unfinished ones.
+/// Runs the remote searches on workers of their own, so that a slow bucket delays no work for a
+/// disk. Calls `done` after the last one, or after `timeout_ms` with REQUEST_TIMED_OUT for the
+/// unfinished ones.
 void search_remote(Node& broker, const std::shared_ptr<OffsetSearches>& all,
-                   const std::vector<const OffsetSearch*>& searches, std::int32_t timeout_ms,
-                   const Loop::Task& done) {
+                   std::int32_t timeout_ms, const Loop::Task& done) {
+  if (std::ranges::none_of(all->searches, &OffsetSearch::is_remote)) return done();
   Loop& loop = broker.loop();
   const auto is_over = std::make_shared<std::atomic<bool>>(false);
   const auto finish = [is_over, done] {
@@ -87,11 +105,15 @@ void search_remote(Node& broker, const std::shared_ptr<OffsetSearches>& all,
   });
   // A pool has two threads.
   const std::size_t pools = (broker.options().remote.reader_threads + 1) / 2;
-  for (std::size_t i = 0; i < searches.size(); ++i) {
-    const OffsetSearch* const search = searches[i];
+  for (const OffsetSearch& one : all->searches) {
+    if (!one.is_remote) continue;
+    const OffsetSearch* const search = &one;
+    const TopicPartition& name = search->partition->name;
+    const std::size_t pool =
+        std::hash<std::string>()(name.topic) + static_cast<std::size_t>(name.partition);
     search->out->error = KafkaError::kRequestTimedOut;
     ask_on(
-        loop, text("<remote search {}>", i % pools),
+        loop, text("<remote search {}>", pool % pools),
         [all, search, is_over] {
           return *is_over ? ListOffsetsResponse::Partition() : run_search(*search, *all);
         },
@@ -106,21 +128,20 @@ void search_remote(Node& broker, const std::shared_ptr<OffsetSearches>& all,
 /// Runs each search on the loop, on the workers of its disk, or on those for the bucket.
 void run_searches(Node& broker, const std::shared_ptr<OffsetSearches>& all, std::int32_t timeout_ms,
                   Loop::Task done) {
-  const Countdown searched(std::move(done));
   DiskWork work;
-  std::vector<const OffsetSearch*> remote;
-  for (const OffsetSearch& search : all->searches) {
+  for (OffsetSearch& search : all->searches) {
     if (!reads_records(search)) {
       *search.out = run_search(search, *all);
-    } else if (may_reach_bucket(search)) {
-      remote.push_back(&search);
-    } else {
-      work.add(*search.partition->log, [all, &search] { *search.out = run_search(search, *all); });
+      continue;
     }
+    work.add(*search.partition->log, [all, &search] {
+      search.is_remote = needs_bucket(search);
+      if (!search.is_remote) *search.out = run_search(search, *all);
+    });
   }
-  if (!remote.empty()) search_remote(broker, all, remote, timeout_ms, searched.add());
-  std::move(work).run(broker.loop(), searched.add());
-  searched.start();
+  std::move(work).run(broker.loop(), [&broker, all, timeout_ms, done = std::move(done)] {
+    search_remote(broker, all, timeout_ms, done);
+  });
 }
 
 OffsetSearch plan_search(std::shared_ptr<Partition> partition, TimestampMs timestamp,

@@ -49,6 +49,17 @@ bool PartitionReader::is_full() const {
   return sealed_files_ >= (held_.is_exhausted() ? 1 : kSealedFilesMax);
 }
 
+/// Blocks for all partitions would evict each other before they are sent, so a consumer gets a
+/// share of the cache. It may always replace what it has received, because read-ahead could
+/// otherwise keep the same partitions in that share.
+std::int64_t PartitionReader::downloads_max(const RemoteOptions& options) const {
+  constexpr std::int64_t kSharesOfCache = 32;
+  const std::int64_t block = options.block_bytes;
+  const std::int64_t share =
+      std::max<std::int64_t>(2, options.cache_bytes / kSharesOfCache / block);
+  return std::max(share - unsent_blocks_, (remote_bytes_ + block / 4) / block);
+}
+
 /// Chooses between file ranges and bytes, and lowers the byte limit to match. The log serves either
 /// form at any offset, so a wrong estimate or a concurrent write only costs time.
 FetchRequest PartitionReader::choose_form(const Log& log, FetchRequest wanted) const {
@@ -132,6 +143,15 @@ bool PartitionReader::accept(const Result<FetchPage>& page, const FetchSource& s
     missing_offset_ = asked.offset;  // the download reports the failure, or overcomes it
     return true;
   }
+  if (page.ok() && is_remote_) {
+    if (page->bytes == 0 && page->next_offset > asked.offset) {
+      asked.offset = page->next_offset;  // the block ends in a gap
+      return false;
+    }
+    remote_bytes_ += page->bytes;
+    if (page->bytes_needed > 0 || 2 * page->bytes > remote_request_for(asked).bytes_max)
+      ++unsent_blocks_;
+  }
   out = {};
   out.partition = asked.partition;
   if (!page.ok()) {
@@ -160,7 +180,7 @@ bool PartitionReader::read(const FetchSource& source, WantedPartition asked, Fet
   missing_offset_.reset();
   const Log& log = *source.partition->log;
   while (true) {
-    is_remote_ = asked.offset < log.offsets().local_start;
+    is_remote_ = asked.offset < log.intact_start();
     // A full response still finds out whether a remote block has to be downloaded.
     if (!is_remote_ && bytes_ > 0 && limit_for(asked) == 0) return true;
     const FetchRequest request =

@@ -55,6 +55,8 @@ class PartitionReader {
   /// Set if the last `read` left `out` unchanged, because the block at this offset is not in
   /// memory.
   std::optional<Offset> missing_offset() const { return missing_offset_; }
+  /// The number of downloads that the response's partitions may have in progress.
+  std::int64_t downloads_max(const RemoteOptions& options) const;
   std::int64_t bytes() const { return bytes_; }
   /// The bytes that count towards fetch.min.bytes. Responses hold whole batches and so rarely reach
   /// a limit exactly; a partition with a backlog counts as having reached its limit.
@@ -88,6 +90,8 @@ class PartitionReader {
   std::int64_t bytes_ = 0;
   std::int64_t available_bytes_ = 0;
   std::int64_t last_available_bytes_ = 0;
+  std::int64_t remote_bytes_ = 0;
+  std::int64_t unsent_blocks_ = 0;  // in the cache, and probably not sent up to their end
   std::size_t sealed_files_ = 0;
   bool failed_ = false;
   bool is_remote_ = false;  // the running read
