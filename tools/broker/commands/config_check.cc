@@ -85,6 +85,20 @@ bool is_kafka_setting(const std::string& name) {
   return broker::is_read_only_setting(name) || broker::find_dynamic_setting(name);
 }
 
+std::string_view foreign_setting_prefix(const std::string& name) {
+  constexpr auto kPrefixes = std::to_array<std::string_view>(
+      {"rsm.config.", "rlmm.config.", "remote.log.storage.manager.", "remote.log.metadata.",
+       "cruise.control.", "client.quota.callback.static.", "prometheus.metrics.reporter.",
+       "kafka.http.metrics.", "confluent.", "ldap.", "strimzi.", "aiven.", "automq.",
+       "zookeeper."});
+  // zookeeper.connect shows that the file belongs to a cluster member, so it has its own warning.
+  if (name == "zookeeper.connect") return {};
+  for (const std::string_view prefix : kPrefixes) {
+    if (name.starts_with(prefix)) return prefix;
+  }
+  return {};
+}
+
 bool ConfigCheck::is_consequence(const std::string& name) const {
   return std::ranges::any_of(
       left_out_, [&name](const std::string& absent) { return may_follow_from(name, absent); });
@@ -98,13 +112,32 @@ void ConfigCheck::blame(const std::string& name, bool is_given) {
 void ConfigCheck::warn(std::string_view event, const std::string& name,
                        const std::string& message) {
   if (is_consequence(name)) return;
-  findings_[section_of(event, name)].push_back(message);
+  const std::string_view prefix = foreign_setting_prefix(name);
+  if (event == "setting_ignored" && !prefix.empty()) {
+    ++foreign_counts_[prefix];
+  } else {
+    findings_[section_of(event, name)].push_back(message);
+  }
+}
+
+void ConfigCheck::print_findings() const {
+  for (const auto& [section, messages] : findings_) {
+    print_line("{}:", kCheckTitles.at(section));
+    for (const std::string& message : messages)
+      print_line("  {}", message);
+  }
+  std::string groups;
+  for (const auto& [prefix, count] : foreign_counts_)
+    groups += text("{}{}* ({})", groups.empty() ? "" : ", ", prefix, count);
+  if (!groups.empty())
+    print_line("Ignored settings of plugins and other distributions: {}", groups);
 }
 
 bool ConfigCheck::run(const std::function<Status()>& attempt) {
   std::vector<std::string> errors;
   for (bool has_progress = true; has_progress;) {
     findings_.clear();
+    foreign_counts_.clear();
     left_out_ = refused_;
     blamed_.clear();
     const Status outcome = attempt();
@@ -114,14 +147,18 @@ bool ConfigCheck::run(const std::function<Status()>& attempt) {
     has_progress = refused_.size() > left_out_.size();
   }
   if (!errors.empty()) findings_[kRefusedSettings] = errors;
-  for (const auto& [section, messages] : findings_) {
-    print_line("{}:", kCheckTitles.at(section));
-    for (const std::string& message : messages)
-      print_line("  {}", message);
+  print_findings();
+  if (!errors.empty()) {
+    print_line(
+        "The broker would not start. An error can cause or hide others, so check again after "
+        "correcting them.");
+  } else if (findings_.contains(kVitalSettings)) {
+    print_line(
+        "The settings are valid. Read the warnings about durability, retention or access before "
+        "you start the broker.");
+  } else {
+    print_line("The settings are valid.");
   }
-  print_line("{}", errors.empty() ? "The settings are valid."
-                                  : "The broker would not start. An error can cause or hide "
-                                    "others, so check again after correcting them.");
   return errors.empty();
 }
 

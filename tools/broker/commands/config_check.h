@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "oncelog/result.h"
@@ -13,6 +14,10 @@ namespace oncelog::tools {
 
 /// Whether Kafka has a broker setting of this name.
 bool is_kafka_setting(const std::string& name);
+
+/// The prefix of `name`, such as "rsm.config.", if it belongs to a plugin of Kafka or to another
+/// distribution. Otherwise empty.
+std::string_view foreign_setting_prefix(const std::string& name);
 
 class ConfigCheck {
  public:
@@ -27,12 +32,14 @@ class ConfigCheck {
 
  private:
   bool is_consequence(const std::string& name) const;
+  void print_findings() const;
 
   std::string blamed_;
   std::set<std::string> refused_;
   // Those that the running attempt lacks. A finding that depends on one may be untrue of the file.
   std::set<std::string> left_out_;
   std::map<std::size_t, std::vector<std::string>> findings_;  // by section
+  std::map<std::string_view, std::size_t> foreign_counts_;    // by prefix
 };
 
 }  // namespace oncelog::tools

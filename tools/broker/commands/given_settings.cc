@@ -41,6 +41,10 @@ std::string describe_unsupported_entry(const std::string& name, const std::strin
   if (value.empty()) return "the entry has no value and is not a supported setting";
   const std::string shown = broker::printable_setting_name(name);
   if (broker::is_broker_setting(name, true)) return shown + " is not supported on a single node";
+  if (name == "zookeeper.connect")
+    return "zookeeper.connect is not supported: oncelog joins only KRaft clusters";
+  if (!foreign_setting_prefix(name).empty())
+    return shown + " is not supported: it belongs to a plugin or another distribution of Kafka";
   if (!shown.empty())
     return shown + " is not supported" +
            (is_kafka_setting(name) ? "" : ", nor known to Kafka 4.4; check its spelling");

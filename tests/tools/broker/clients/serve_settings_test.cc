@@ -175,6 +175,25 @@ TEST_F(ServeSettings, AreCheckedAllAtOnceAndInOrderOfImportance) {
   EXPECT_FALSE(std::filesystem::exists(directory_.path("new")));
 }
 
+TEST_F(ServeSettings, OfPluginsAndOtherDistributionsShareOneLine) {
+  const std::string foreign =
+      "rsm.config.chunk.size=4194304\nrsm.config.storage.aws.secret.access.key=hunter2\n"
+      "rlmm.config.remote.log.metadata.topic.replication.factor=1\nconfluent.license=\n";
+  const std::string line =
+      "Ignored settings of plugins and other distributions: confluent.* (1), rlmm.config.* (1), "
+      "rsm.config.* (2)\n";
+  EXPECT_EQ(attempt(foreign, "--check-config", "new", 0), line + "The settings are valid.\n");
+  EXPECT_THAT(attempt(foreign + "num.partitions=x\n", "--check-config", "new"), HasSubstr(line));
+
+  const std::string report =
+      attempt(foreign + "remote.log.storage.system.enable=true\nzookeeper.connect=zk\n",
+              "--check-config", "new", 0);
+  EXPECT_THAT(report, HasSubstr("line 5: remote.log.storage.system.enable"));
+  EXPECT_THAT(report, HasSubstr("line 6: zookeeper.connect"));
+  EXPECT_THAT(report, HasSubstr(line + "The settings are valid. Read the warnings"));
+  EXPECT_THAT(report, Not(HasSubstr("spelling")));
+}
+
 TEST_F(ServeSettings, AreNotReportedAsMissingAfterTheCheckHasRefusedThem) {
   const std::vector<std::array<std::string, 3>> cases{
       {"listeners=SASL_PLAINTEXT://127.0.0.1:0\nsasl.enabled.mechanisms=PLAIN\n", "has no users",
