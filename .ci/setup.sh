@@ -1,11 +1,12 @@
 # shellcheck shell=bash disable=SC2034  # the package lists are for the scripts that source this
-# Shared by ./run, ./test, ./package and .ci/run: Debian packages and the release build. Sourced.
+# Shared by ./demo, ./run, ./test, ./package and .ci/run: packages and the release build. Sourced.
 
 # ccache is used where it is there: a first build only takes longer with it.
-BUILD_PACKAGES=(cmake ninja-build g++ pkg-config
+DEMO_PACKAGES=(cmake ninja-build g++ pkg-config
   liburing-dev libxxhash-dev liblz4-dev libzstd-dev zlib1g-dev libsnappy-dev libisal-dev
-  libfmt-dev libcli11-dev nlohmann-json3-dev libfuse3-dev librdkafka-dev libssl-dev libpcre2-dev
-  libre2-dev libseccomp-dev libdw-dev libcurl4-openssl-dev)
+  libfmt-dev libcli11-dev nlohmann-json3-dev librdkafka-dev)
+BUILD_PACKAGES=("${DEMO_PACKAGES[@]}"
+  libfuse3-dev libssl-dev libpcre2-dev libre2-dev libseccomp-dev libdw-dev libcurl4-openssl-dev)
 # The mkfs tools are for torture on real file systems; what lacks them skips it.
 TEST_PACKAGES=(libgtest-dev libgmock-dev mold e2fsprogs xfsprogs btrfs-progs sqlite3 libsqlite3-dev)
 # For ./package: CPack's tools, the headers of the peers in `bench compare`, and libbz2 for the
@@ -124,6 +125,14 @@ configure_for_program() {
   if ! cache_holds build/release -DONCELOG_BUILD_TESTS=ON ||
     ! configure release -DONCELOG_BUILD_TESTS=ON 2>/dev/null; then
     configure release -DONCELOG_BUILD_TESTS=OFF -DONCELOG_BUILD_BENCH=OFF
+  fi
+}
+
+# The demo needs none of the broker's packages. A working configuration of the whole program is
+# kept, so that `cmake --install` still installs all of it.
+configure_for_demo() {
+  if ! cache_holds build/release -DONCELOG_WITH_BROKER=ON || ! configure_for_program 2>/dev/null; then
+    configure release -DONCELOG_BUILD_TESTS=OFF -DONCELOG_BUILD_BENCH=OFF -DONCELOG_WITH_BROKER=OFF
   fi
 }
 

@@ -21,6 +21,9 @@ if(ONCELOG_BUILD_TOOLS)
   target_link_libraries(oncelog_without_broker PRIVATE oncelog_cli)
   oncelog_add_install_test(TheProgramBuildsWithoutTheBroker without_broker.sh
     $<TARGET_FILE:oncelog_without_broker>)
+  add_test(NAME Install.TheDemoRunsWithoutTheOtherCommands COMMAND oncelog_demo demo --seconds 1)
+  set_tests_properties(Install.TheDemoRunsWithoutTheOtherCommands PROPERTIES
+    LABELS install TIMEOUT ${ONCELOG_TEST_TIMEOUT_S})
   oncelog_add_install_test(TheCommandsFindTheirHelpers with_prefix.sh tools ./program.sh)
   oncelog_add_install_test(ManPagesAndCompletionMatchTheHelp with_prefix.sh tools ./manual.sh)
   foreach(part IN ITEMS counter sqlite outbox outbox_journal two_phase two_phase_journal lines

@@ -1,31 +1,12 @@
 // The oncelog program: declares the sub-commands and runs the one that was asked for.
-#include <fcntl.h>
-
-#include <csignal>
-
 #include "tools/common/cli.h"
 #include "tools/common/commands.h"
 #include "tools/common/scratch_cleanup.h"
-
-namespace {
-
-/// A standard stream that the caller closed would lend its number to whatever is opened next, and
-/// reading lines would wait for an event of the engine. These refuse instead.
-void fill_closed_streams() {
-  for (int fd = 0; fd < 3; ++fd) {
-    if (::fcntl(fd, F_GETFD) < 0) {
-      static_cast<void>(::open("/dev/null", fd == 0 ? O_WRONLY : O_RDONLY));
-    }
-  }
-}
-
-}  // namespace
+#include "tools/common/standard_streams.h"
 
 int main(int argc, char** argv) {
-  // A closed pipe must not kill a command that is modifying files.
-  std::signal(SIGPIPE, SIG_IGN);
-  fill_closed_streams();
   using namespace oncelog::tools;  // NOLINT(google-build-using-namespace): the program is theirs
+  guard_standard_streams();
   Cli cli;
   add_verify(cli);
   add_dump(cli);
