@@ -88,9 +88,7 @@ Status become_follower(const Broker& broker, Log& log) {
 }
 
 Status reconfigure(Log& log, const TopicConfig& changes) {
-  oncelog::LogOptions options = log.options();
-  ONCELOG_TRY(apply_config(options, changes));
-  return log.set_options(options);
+  return log.configure(changes);
 }
 
 Status enable_tiering(Log& log, std::int64_t local_bytes) {

@@ -110,6 +110,12 @@ constexpr std::array kLogChanges{
             {2, 2, 2, 2},
             {2, 2, 2, 2},
             [](CostWorld& w) { ASSERT_OK(w.log().set_options(other_options(w.log()))); }},
+    CostRow{
+        "Configure",
+        {2, 2, 2, 2},
+        {2, 2, 2, 2},
+        {2, 2, 2, 2},
+        [](CostWorld& w) { ASSERT_OK(w.log().configure(stored_config(other_options(w.log())))); }},
     CostRow{"DeleteRecords",
             {0, 0, 0, 0},
             {1, 1, 1, 1},

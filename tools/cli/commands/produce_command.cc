@@ -213,7 +213,7 @@ class LineAppender {
     const Result<AppendResult> appended = log_.append(std::move(batch));
     if (!appended.ok()) {
       Error error = appended.error();
-      if (error.path.empty()) error.path = log_.directory();
+      if (error.path == to_string(log_.name())) error.path = log_.directory();
       error.message += first_line_ == last_line_
                            ? text(" (input line {})", last_line_)
                            : text(" (input lines {} to {})", first_line_, last_line_);

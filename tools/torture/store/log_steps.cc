@@ -332,7 +332,12 @@ void set_log_options(StoreWorld& world, std::size_t log, sim::Random& random) {
               (options.durability == Durability::kDurable ? " durable" : " written") +
               ", unsynced_bytes_max " + std::to_string(options.unsynced_bytes_max));
   world.incarnation(log).store_settings(options, false);
-  if (!world.succeeded("Log::set_options", world.session.logs[log]->set_options(options))) return;
+  Log& handle = *world.session.logs[log];
+  const bool by_name =
+      handle.options().durability == options.durability && options.index_interval_bytes > 1;
+  const Status changed =
+      by_name ? handle.configure(stored_config(options)) : handle.set_options(options);
+  if (!world.succeeded(by_name ? "Log::configure" : "Log::set_options", changed)) return;
   world.known.options[log] = options;
   world.incarnation(log).store_settings(options, !world.is_disturbed());  // not on a full disk
 }

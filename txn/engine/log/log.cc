@@ -12,6 +12,7 @@
 #include "txn/engine/copy/log_backup.h"
 #include "txn/engine/log/blocking_poll.h"
 #include "txn/engine/log/log_core.h"
+#include "txn/engine/log/log_errors.h"
 #include "txn/engine/log/open_log_source.h"
 #include "txn/engine/maintenance/log_scrub.h"
 #include "txn/engine/read/resident_file.h"
@@ -29,7 +30,7 @@ class BlockingAppend final : public AppendOp {
       log.append(*this);
     }));
     timer.end(log.shard().metrics().wake_up);
-    return std::move(*result_);
+    return with_log_name(log.name(), std::move(*result_));
   }
   void complete(Result<AppendResult> outcome) override {
     timer.skip();
@@ -48,7 +49,7 @@ class BlockingAppend final : public AppendOp {
 class CallbackAppend final : public AppendOp, public Shard::Callback {
  public:
   CallbackAppend(const std::shared_ptr<LogCore>& log, AppendCallback&& done)
-      : shard_(log->shard()), log_(log), done_(std::move(done)) {}
+      : shard_(log->shard()), name_(log->name()), log_(log), done_(std::move(done)) {}
 
   static void* operator new(std::size_t /*bytes*/) {
     return BlockCache<CallbackAppend>::allocate();
@@ -67,8 +68,11 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
   }
   void complete(Result<AppendResult> outcome) override {
     timer.skip();
-    if (outcome.ok()) result = *outcome;
-    failure_ = std::move(outcome).failure();
+    if (outcome.ok()) {
+      result = *outcome;
+    } else {
+      failure_ = with_log_name(name_, std::move(outcome)).failure();
+    }
     if (!bytes.empty()) bytes = Buffer();  // released before the callback
     shard_.append_budget().release(budget_bytes_);
     if (has_own_queue(done_))
@@ -93,6 +97,7 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
   }
 
   Shard& shard_;
+  const TopicPartition& name_;    // valid until `complete`
   std::shared_ptr<LogCore> log_;  // held until the log receives the append
   AppendCallback done_;
   Failure failure_;
@@ -107,12 +112,32 @@ std::int64_t poll_deadline_ns(const LogCore& core, std::int64_t timeout_ms) {
   return ends ? now_ns + timeout_ms * kMillisecondNs : kNoDeadline;
 }
 
+/// As `make_reply`, and names the log in an error.
+template <class Outcome>
+std::function<void(Outcome)> reply_of(const LogCore& log, std::function<void(Outcome)> done) {
+  return [name = log.name(), reply = make_reply(log.shard(), std::move(done))](Outcome outcome) {
+    reply(with_log_name(name, std::move(outcome)));
+  };
+}
+
 /// Runs `start(log, reply)` on the log's shard. `reply` queues the callback `done`.
 template <class Outcome, class Start>
 void post_call(const std::shared_ptr<LogCore>& log, std::function<void(Outcome)> done,
                Start start) {
-  log->route().post(
-      [log, start, reply = make_reply(log->shard(), std::move(done))] { start(*log, reply); });
+  log->route().post([log, start, reply = reply_of(*log, std::move(done))] { start(*log, reply); });
+}
+
+/// Runs `start(done)` on the log's shard, and waits for `done`.
+template <class Start>
+Status call_and_wait(LogCore& log, Start start) {
+  return with_log_name(log.name(), wait_for_status(log.route(), std::move(start)));
+}
+
+OptionsChange change_of(const std::map<std::string, std::string>& config) {
+  return [config](LogOptions options) -> Result<LogOptions> {
+    ONCELOG_TRY(apply_config(options, config));
+    return options;
+  };
 }
 
 }  // namespace
@@ -141,7 +166,7 @@ Result<AppendResult> Log::append(Buffer bytes, const AppendOptions& options) {
   append.timer.start(core_->shard().metrics());
   append.options = options;
   append.options.validate_in_background = false;
-  ONCELOG_TRY(core_->validate(std::move(bytes), append));
+  ONCELOG_TRY(with_log_name(name(), core_->validate(std::move(bytes), append)));
   append.timer.end(core_->shard().metrics().validate);
   append.may_wait = true;
   return append.run(*core_);
@@ -161,11 +186,11 @@ std::optional<Result<FetchPage>> Log::try_fetch(const FetchRequest& request,
 
 Result<TimestampOffset> Log::offset_for_timestamp(TimestampMs timestamp,
                                                   Isolation isolation) const {
-  return core_->offset_for_timestamp(timestamp, isolation);
+  return with_log_name(name(), core_->offset_for_timestamp(timestamp, isolation));
 }
 
 void Log::when(Offset offset, Isolation isolation, std::function<void(Status)> ready) {
-  const auto done = [reply = make_reply<Status>(core_->shard(), std::move(ready))](
+  const auto done = [reply = reply_of(*core_, std::move(ready))](
                         const Result<WaitOutcome>& outcome) { reply(outcome.status()); };
   core_->route().post(
       [core = core_, poll = LongPoll{offset, isolation, done}] { core->when(poll); });
@@ -173,22 +198,22 @@ void Log::when(Offset offset, Isolation isolation, std::function<void(Status)> r
 
 WaitId Log::when(Offset offset, Isolation isolation, std::int64_t timeout_ms,
                  std::function<void(Result<WaitOutcome>)> done) {
-  const LongPoll poll{offset, isolation, make_reply(core_->shard(), std::move(done)),
-                      core_->next_wait_id(), poll_deadline_ns(*core_, timeout_ms)};
+  const LongPoll poll{offset, isolation, reply_of(*core_, std::move(done)), core_->next_wait_id(),
+                      poll_deadline_ns(*core_, timeout_ms)};
   core_->route().post([core = core_, poll] { core->when(poll); });
   return poll.id;
 }
 
 Result<WaitOutcome> Log::wait(Offset offset, Isolation isolation, std::int64_t timeout_ms) {
   const std::int64_t deadline_ns = poll_deadline_ns(*core_, timeout_ms);
-  return wait_for_poll(core_, {offset, isolation, nullptr, core_->next_wait_id(), deadline_ns});
+  return with_log_name(name(), wait_for_poll(core_, {offset, isolation, nullptr,
+                                                     core_->next_wait_id(), deadline_ns}));
 }
 
 WaitId Log::when_replicated(Offset offset, LeaderEpoch epoch, std::int64_t timeout_ms,
                             std::function<void(Result<WaitOutcome>)> done) {
-  const LongPoll poll{offset, Isolation::kReadUncommitted,
-                      make_reply(core_->shard(), std::move(done)), core_->next_wait_id(),
-                      poll_deadline_ns(*core_, timeout_ms)};
+  const LongPoll poll{offset, Isolation::kReadUncommitted, reply_of(*core_, std::move(done)),
+                      core_->next_wait_id(), poll_deadline_ns(*core_, timeout_ms)};
   core_->route().post([core = core_, poll, epoch] { core->when_replicated(poll, epoch); });
   return poll.id;
 }
@@ -217,8 +242,8 @@ void Log::set_high_watermark(Offset offset, std::function<void(Result<Offset>)> 
 }
 
 Status Log::assign_leader_epoch(LeaderEpoch epoch) {
-  return wait_for_status(core_->route(),
-                         [&](Done done) { core_->assign_leader_epoch(epoch, std::move(done)); });
+  return call_and_wait(*core_,
+                       [&](Done done) { core_->assign_leader_epoch(epoch, std::move(done)); });
 }
 
 void Log::assign_leader_epoch(LeaderEpoch epoch, std::function<void(Status)> done) {
@@ -227,7 +252,7 @@ void Log::assign_leader_epoch(LeaderEpoch epoch, std::function<void(Status)> don
 }
 
 Status Log::resign_leadership() {
-  return wait_for_status(core_->route(), [&](const Done& done) { core_->resign_leadership(done); });
+  return call_and_wait(*core_, [&](const Done& done) { core_->resign_leadership(done); });
 }
 
 void Log::resign_leadership(std::function<void(Status)> done) {
@@ -265,8 +290,7 @@ void Log::delete_records(Offset offset, std::function<void(Result<Offset>)> done
 }
 
 Status Log::truncate(Offset offset) {
-  return wait_for_status(core_->route(),
-                         [&](Done done) { core_->truncate({offset}, std::move(done)); });
+  return call_and_wait(*core_, [&](Done done) { core_->truncate({offset}, std::move(done)); });
 }
 
 void Log::truncate(Offset offset, std::function<void(Status)> done) {
@@ -275,7 +299,7 @@ void Log::truncate(Offset offset, std::function<void(Status)> done) {
 }
 
 Status Log::truncate_fully(Offset offset) {
-  return wait_for_status(core_->route(), [&](Done done) {
+  return call_and_wait(*core_, [&](Done done) {
     core_->truncate({offset, TruncationTarget::Kind::kAll}, std::move(done));
   });
 }
@@ -297,7 +321,7 @@ Offset Log::file_end() const {
 }
 
 Status Log::flush() {
-  return wait_for_status(core_->route(), [&](Done done) { core_->flush(std::move(done)); });
+  return call_and_wait(*core_, [&](Done done) { core_->flush(std::move(done)); });
 }
 
 void Log::flush(std::function<void(Status)> done) {
@@ -307,7 +331,8 @@ void Log::flush(std::function<void(Status)> done) {
 Result<VerificationToken> Log::start_verification(ProducerId producer_id, ProducerEpoch epoch,
                                                   Sequence sequence, int transaction_version) {
   return run_and_wait<VerificationToken>(core_->route(), [&] {
-    return core_->start_verification(producer_id, epoch, sequence, transaction_version);
+    return with_log_name(
+        name(), core_->start_verification(producer_id, epoch, sequence, transaction_version));
   });
 }
 
@@ -317,7 +342,8 @@ void Log::start_verification(ProducerId producer_id, ProducerEpoch epoch, Sequen
   Shard& shard = core_->shard();
   core_->route().post([core = core_, producer_id, epoch, sequence, transaction_version,
                        reply = make_reply(shard, std::move(done))] {
-    reply(core->start_verification(producer_id, epoch, sequence, transaction_version));
+    reply(with_log_name(
+        core->name(), core->start_verification(producer_id, epoch, sequence, transaction_version)));
   });
 }
 
@@ -420,14 +446,33 @@ LogOptions Log::options() const {
   return core_->options();
 }
 
+Status Log::configure(const std::map<std::string, std::string>& config) {
+  return OptionsEditor::change(*this, change_of(config));
+}
+
+void Log::configure(const std::map<std::string, std::string>& config,
+                    std::function<void(Status)> done) {
+  OptionsEditor::change(*this, change_of(config), std::move(done));
+}
+
 Status Log::set_options(const LogOptions& options) {
-  return wait_for_status(core_->route(),
-                         [&](Done done) { core_->set_options(options, std::move(done)); });
+  return OptionsEditor::change(*this, [options](const LogOptions&) { return options; });
 }
 
 void Log::set_options(const LogOptions& options, std::function<void(Status)> done) {
-  post_call(core_, std::move(done),
-            [options](LogCore& log, const Done& reply) { log.set_options(options, reply); });
+  OptionsEditor::change(
+      *this, [options](const LogOptions&) { return options; }, std::move(done));
+}
+
+Status OptionsEditor::change(Log& log, const OptionsChange& compute) {
+  LogCore& core = *log.core_;
+  return call_and_wait(core, [&](const Done& done) { core.change_options(compute, done); });
+}
+
+void OptionsEditor::change(Log& log, const OptionsChange& compute,
+                           std::function<void(Status)> done) {
+  post_call(log.core_, std::move(done),
+            [compute](LogCore& core, const Done& reply) { core.change_options(compute, reply); });
 }
 
 }  // namespace oncelog

@@ -284,9 +284,12 @@ bool LogCore::lowers_durability(const LogOptions& options) const {
           options.unsynced_bytes_max > metadata_.options().unsynced_bytes_max);
 }
 
-Task<Status> LogCore::reconfigure(LogOptions options) {
+Task<Status> LogCore::reconfigure(OptionsChange change) {
   const Admission admission = co_await gate_.enter(LogOperation::kSettings);
   ONCELOG_CO_TRY(lifecycle_.check_open());
+  const Result<LogOptions> changed = change(metadata_.options());
+  ONCELOG_CO_TRY(changed.status());
+  const LogOptions& options = *changed;
   ONCELOG_CO_TRY(oncelog::validate(options));
   ONCELOG_CO_TRY(check_tiering(options));
   if (options.segment_index_bytes != metadata_.options().segment_index_bytes) {

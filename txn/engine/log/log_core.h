@@ -41,6 +41,7 @@
 #include "txn/engine/log/log_destination.h"
 #include "txn/engine/log/log_gauges.h"
 #include "txn/engine/log/log_reloader.h"
+#include "txn/engine/log/options_editor.h"
 #include "txn/engine/log/reload_watchers.h"
 #include "txn/engine/maintenance/checkpoint_scheduler.h"
 #include "txn/engine/maintenance/compactor.h"
@@ -226,8 +227,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
                     Done done) {
     tasks_.start(repair_indexes(sealed, std::move(indexes)), std::move(done));
   }
-  void set_options(const LogOptions& options, Done done) {
-    tasks_.start(reconfigure(options), std::move(done));
+  void change_options(const OptionsChange& change, Done done) {
+    tasks_.start(reconfigure(change), std::move(done));
   }
   Result<LogState> state() const;
   LogGauges gauges() const;
@@ -258,7 +259,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   std::int64_t tick();
   void on_copy_changed();
   Status check_tiering(const LogOptions& options) const;
-  Task<Status> reconfigure(LogOptions options);
+  Task<Status> reconfigure(OptionsChange change);
   bool lowers_durability(const LogOptions& options) const;
   void apply_options(LogOptions options);
   Task<Status> repair_indexes(ScrubbedSegment sealed, std::shared_ptr<SegmentIndexes> indexes);

@@ -47,7 +47,8 @@ Status set_internal_options(LogCore& log, LogOptions options) {
   Status allowed;
   const Status set = wait_for_status(log.route(), [&](const Done& done) {
     allowed = check_not_replicated(log);
-    allowed.ok() ? log.set_options(options, done) : done({});
+    allowed.ok() ? log.change_options([options](const LogOptions&) { return options; }, done)
+                 : done({});
   });
   ONCELOG_TRY(allowed);
   if (!set.ok()) static_cast<void>(log.close_and_wait());  // the failure was already reported

@@ -15,6 +15,7 @@
 #include "txn/engine/datadir/obsolete_copies.h"
 #include "txn/engine/datadir/partition_directory.h"
 #include "txn/engine/datadir/startup_scan.h"
+#include "txn/engine/log/log_errors.h"
 #include "txn/engine/log/visit_logs.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/state/settings_file.h"
@@ -204,8 +205,9 @@ Result<std::shared_ptr<Log>> StoreCore::open_log(const LogOpener::Request& wante
   ONCELOG_TRY(call.status());
   const std::shared_lock lock(borrow_mutex_);
   const bool creates = if_missing == IfMissing::kCreate;
-  return make_handle(
-      opener_.open(wanted, creates ? LogOpener::Mode::kOpenOrCreate : LogOpener::Mode::kOpen));
+  return make_handle(with_log_name(
+      wanted.name,
+      opener_.open(wanted, creates ? LogOpener::Mode::kOpenOrCreate : LogOpener::Mode::kOpen)));
 }
 
 Result<std::optional<LogOptions>> StoreCore::find_settings(const TopicPartition& name) {
@@ -303,7 +305,7 @@ std::vector<OpenOutcome> StoreCore::open_batch(const std::vector<LogOpener::Requ
   std::vector<OpenOutcome> outcomes;
   outcomes.reserve(wanted.size());
   for (std::size_t i = 0; i < wanted.size(); ++i)
-    outcomes.push_back({wanted[i].name, make_handle(opened.at(i))});
+    outcomes.push_back({wanted[i].name, make_handle(with_log_name(wanted[i].name, opened.at(i)))});
   return outcomes;
 }
 

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -335,10 +336,17 @@ class Log {
   ///   missing or unreadable file since it was opened. The message gives the first one.
   Status integrity() const;
   LogOptions options() const;
+  /// Durably changes the named settings, as in `configure({{"retention.ms", "-1"}})`, and keeps all
+  /// other options. Concurrent changes are applied one after another, so none is lost.
+  ///
+  /// Errors: those of `apply_config` and `set_options`.
+  Status configure(const std::map<std::string, std::string>& config);
+  void configure(const std::map<std::string, std::string>& config,
+                 std::function<void(Status)> done);
   /// Stores the settings durably and reconfigures the log. Lowering durability first records that
   /// durably. Raising it starts a sync without waiting for it.
   ///
-  /// `options` replaces all settings, so start from `options()`. A shorter retention is reported in
+  /// `options` replaces all settings, so prefer `configure`. A shorter retention is reported in
   /// a warning event. If `visibility` is unset, a log with Visibility::kEmbedder keeps it, and also
   /// keeps `sole_writer`, `duplicate_search` and `txn_verification`.
   ///
@@ -354,6 +362,7 @@ class Log {
   Status close();
 
  private:
+  friend struct OptionsEditor;
   std::shared_ptr<StoreCore> store_;  // kept alive, so calls can fail safely after a close
   std::shared_ptr<LogCore> core_;
 };
