@@ -13,6 +13,7 @@
 
 #include "txn/client/assigned_partition.h"
 #include "txn/client/record_collector.h"
+#include "txn/client/transaction_input.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/store/store_core.h"
 
@@ -32,19 +33,23 @@ class ConsumerCore {
   Result<std::span<const ConsumedRecord>> poll(std::int64_t timeout_ms);
   Result<bool> prefetch();
   void when(std::function<void(Status)> ready);
-  std::vector<GroupOffset> positions() const;
-  Result<GroupOffset> position_at(const TopicPartition& name, Offset offset) const;
+  std::vector<GroupOffset> positions();
+  Result<GroupOffset> position_at(const TopicPartition& name, Offset offset);
   /// `where` is an Offset or an OffsetReset.
   template <class Where>
   Status seek(const TopicPartition& name, Where where) {
     ONCELOG_TRY_ASSIGN(AssignedPartition* const partition, find(name));
-    discard_prefetched();
-    collector_.on_seek();
+    ONCELOG_TRY(check_not_joined());
+    discard_records();
     partition->seek(where);
     return {};
   }
   Status rewind();
-  Status commit(const std::vector<GroupOffset>& offsets);
+  Result<std::shared_ptr<TransactionInput>> join(const StoreCore& store);
+  /// The offsets for a commit outside a transaction.
+  Result<std::vector<GroupOffset>> to_commit();
+  Result<std::vector<GroupOffset>> to_commit(const TopicPartition& name, Offset offset);
+  Status commit(const Result<std::vector<GroupOffset>>& offsets);
   void commit(const Result<std::vector<GroupOffset>>& offsets, std::function<void(Status)> done);
 
  private:
@@ -69,11 +74,19 @@ class ConsumerCore {
   };
 
   Status check_group() const;
+  Status apply_outcome();
+  Status check_not_joined();
+  Status prepare_to_read();
+  Status collect();
+  Status move_to_committed();
+  std::vector<GroupOffset> current_positions() const;
+  std::function<void()> waker() const;
   Result<Committed> load_committed() const;
   Result<AssignedPartition*> find(const TopicPartition& name) const;
   bool take_interruption();
   bool has_prefetched();
   void discard_prefetched();
+  void discard_records();
   void watch_logs();
   Status wait(std::int64_t deadline_ns);
   Shard& shard() const { return StoreCore::of(*backend_.store)->shard(); }
@@ -87,6 +100,9 @@ class ConsumerCore {
   /// Set while the collector holds records that no `poll` has returned.
   std::optional<std::vector<GroupOffset>> before_prefetch_;
   std::shared_ptr<Wakeup> wakeup_ = std::make_shared<Wakeup>();
+  std::shared_ptr<TransactionInput> transaction_;  // until its outcome has been applied
+  /// The positions were rewound, but the caller may still be using the collector's records.
+  bool has_aborted_records_ = false;
 };
 
 ConsumerCore::~ConsumerCore() {
@@ -107,17 +123,20 @@ bool ConsumerCore::take_interruption() {
   return std::exchange(wakeup_->is_interrupted, false);
 }
 
-Status ConsumerCore::add(const std::vector<TopicPartition>& partitions) {
-  const std::shared_ptr<StoreCore>& store = StoreCore::of(*backend_.store);
-  const auto wake = [wakeup = wakeup_] {
+std::function<void()> ConsumerCore::waker() const {
+  return [wakeup = wakeup_] {
     const std::lock_guard lock(wakeup->mutex);
     wakeup->signal();
   };
+}
+
+Status ConsumerCore::add(const std::vector<TopicPartition>& partitions) {
+  const std::shared_ptr<StoreCore>& store = StoreCore::of(*backend_.store);
   for (const TopicPartition& name : partitions) {
     if (by_name_.contains(name)) continue;
     const std::shared_ptr<LogCore> log = store->find(name).open;
     if (log == nullptr) return make_error(ErrorCode::kNotOpen, to_string(name) + " is not open");
-    partitions_.push_back(std::make_unique<AssignedPartition>(log, store, options_, wake));
+    partitions_.push_back(std::make_unique<AssignedPartition>(log, store, options_, waker()));
     by_name_[name] = partitions_.back().get();
   }
   wakeup_->awaited.assign(partitions_.size(), kNoOffset);
@@ -158,8 +177,7 @@ Result<std::span<const ConsumedRecord>> ConsumerCore::poll(std::int64_t timeout_
   constexpr std::int64_t kNsPerMs = 1'000'000;
   constexpr std::int64_t kForever = std::numeric_limits<std::int64_t>::max();
   const std::shared_ptr<StoreCore>& store = StoreCore::of(*backend_.store);
-  if (!has_prefetched()) ONCELOG_TRY(collector_.collect());
-  before_prefetch_.reset();
+  ONCELOG_TRY(collect());
   // The simulator has one thread, so no record can arrive while it sleeps.
   if (timeout_ms > 0 && store->shard().io().has_threads()) {
     const std::int64_t now_ns = store->clock().monotonic_ns();
@@ -168,11 +186,40 @@ Result<std::span<const ConsumedRecord>> ConsumerCore::poll(std::int64_t timeout_
     while (collector_.records().empty() && store->clock().monotonic_ns() < deadline_ns &&
            !take_interruption()) {
       const Status waited = wait(deadline_ns);
-      ONCELOG_TRY(collector_.collect());
+      ONCELOG_TRY(collect());
       if (collector_.records().empty()) ONCELOG_TRY(waited);
     }
   }
   return collector_.records();
+}
+
+/// Takes the next records for `poll`, and advances the positions past them.
+Status ConsumerCore::collect() {
+  ONCELOG_TRY(prepare_to_read());
+  if (transaction_ != nullptr && transaction_->state() == TransactionInput::State::kEnding) {
+    return make_error(ErrorCode::kInvalidTxnState,
+                      "the consumer of group \"" + options_.group +
+                          "\" cannot poll until its transaction has committed or aborted");
+  }
+  if (!has_prefetched()) ONCELOG_TRY(collector_.collect());
+  before_prefetch_.reset();
+  if (transaction_ != nullptr) transaction_->set_positions(current_positions());
+  return {};
+}
+
+Status ConsumerCore::prepare_to_read() {
+  ONCELOG_TRY(apply_outcome());
+  if (!has_aborted_records_) return {};
+  discard_records();
+  // Allows the commit, also if an asynchronous poll ends after `prefetch`.
+  if (transaction_ != nullptr) transaction_->set_positions(current_positions());
+  return {};
+}
+
+void ConsumerCore::discard_records() {
+  discard_prefetched();
+  collector_.on_seek();
+  has_aborted_records_ = false;
 }
 
 /// Records that a log may have lost since are discarded.
@@ -191,12 +238,13 @@ void ConsumerCore::discard_prefetched() {
 }
 
 Result<bool> ConsumerCore::prefetch() {
+  ONCELOG_TRY(prepare_to_read());
   if (has_prefetched()) return true;
   {
     const std::lock_guard lock(wakeup_->mutex);
     wakeup_->signalled = false;  // this read finds whatever was signalled
   }
-  std::vector<GroupOffset> before = positions();
+  std::vector<GroupOffset> before = current_positions();
   ONCELOG_TRY(collector_.collect());
   if (!collector_.records().empty()) before_prefetch_ = std::move(before);
   return before_prefetch_.has_value();
@@ -249,7 +297,15 @@ Status ConsumerCore::wait(std::int64_t deadline_ns) {
   return std::exchange(wakeup_->failure, {});
 }
 
-std::vector<GroupOffset> ConsumerCore::positions() const {
+std::vector<GroupOffset> ConsumerCore::positions() {
+  if (apply_outcome().ok()) return current_positions();
+  std::vector<GroupOffset> unknown = current_positions();
+  for (GroupOffset& position : unknown)
+    position.offset = kNoOffset;
+  return unknown;
+}
+
+std::vector<GroupOffset> ConsumerCore::current_positions() const {
   if (before_prefetch_) return *before_prefetch_;
   std::vector<GroupOffset> out;
   out.reserve(partitions_.size());
@@ -258,7 +314,8 @@ std::vector<GroupOffset> ConsumerCore::positions() const {
   return out;
 }
 
-Result<GroupOffset> ConsumerCore::position_at(const TopicPartition& name, Offset offset) const {
+Result<GroupOffset> ConsumerCore::position_at(const TopicPartition& name, Offset offset) {
+  ONCELOG_TRY(apply_outcome());
   ONCELOG_TRY_ASSIGN(const AssignedPartition* const partition, find(name));
   return partition->to_commit_at(offset);
 }
@@ -268,11 +325,57 @@ Status ConsumerCore::check_group() const {
   return make_error(ErrorCode::kInvalidArgument, "the consumer has no group");
 }
 
+Result<std::shared_ptr<TransactionInput>> ConsumerCore::join(const StoreCore& store) {
+  ONCELOG_TRY(check_group());
+  if (StoreCore::of(*backend_.store).get() != &store)
+    return make_error(ErrorCode::kInvalidArgument, "the consumer belongs to another store");
+  ONCELOG_TRY(check_not_joined());
+  TransactionInput::Positions start = current_positions();
+  if (has_aborted_records_) {
+    // Output for those records would be written twice, because the next poll returns them again.
+    start = make_error(ErrorCode::kInvalidTxnState,
+                       "the consumer of group \"" + options_.group +
+                           "\" was not polled after an abort rewound it; abort and poll again");
+  }
+  transaction_ = std::make_shared<TransactionInput>(options_.group, std::move(start), waker());
+  return transaction_;
+}
+
+/// Leaves a transaction that has ended, and rewinds unless it committed. After an error, the next
+/// call tries again.
+Status ConsumerCore::apply_outcome() {
+  using State = TransactionInput::State;
+  if (transaction_ == nullptr) return {};
+  const State state = transaction_->state();
+  if (state == State::kOpen || state == State::kEnding) return {};
+  if (state == State::kAbandoned) {
+    ONCELOG_TRY(move_to_committed());
+    has_aborted_records_ = true;
+  }
+  transaction_.reset();
+  return {};
+}
+
+Status ConsumerCore::check_not_joined() {
+  ONCELOG_TRY(apply_outcome());
+  if (transaction_ == nullptr) return {};
+  return make_error(ErrorCode::kInvalidTxnState,
+                    "the consumer of group \"" + options_.group +
+                        "\" is part of an open transaction; end it or destroy its producer");
+}
+
 Status ConsumerCore::rewind() {
   ONCELOG_TRY(check_group());
+  ONCELOG_TRY(check_not_joined());
+  ONCELOG_TRY(move_to_committed());
+  discard_records();
+  return {};
+}
+
+/// The records of the last poll remain valid.
+Status ConsumerCore::move_to_committed() {
   ONCELOG_TRY_ASSIGN(const Committed committed, load_committed());
   discard_prefetched();
-  collector_.on_seek();
   for (const auto& [name, partition] : by_name_) {
     const auto found = committed.find(name);
     found == committed.end() ? partition->restart() : partition->resume_at(found->second);
@@ -280,15 +383,28 @@ Status ConsumerCore::rewind() {
   return {};
 }
 
-Status ConsumerCore::commit(const std::vector<GroupOffset>& offsets) {
+Result<std::vector<GroupOffset>> ConsumerCore::to_commit() {
   ONCELOG_TRY(check_group());
-  return backend_.offsets->commit(options_.group, offsets);
+  ONCELOG_TRY(check_not_joined());
+  return current_positions();
+}
+
+Result<std::vector<GroupOffset>> ConsumerCore::to_commit(const TopicPartition& name,
+                                                         Offset offset) {
+  ONCELOG_TRY(check_not_joined());
+  ONCELOG_TRY_ASSIGN(const GroupOffset position, position_at(name, offset));
+  ONCELOG_TRY(check_group());
+  return std::vector{position};
+}
+
+Status ConsumerCore::commit(const Result<std::vector<GroupOffset>>& offsets) {
+  if (!offsets.ok()) return offsets.status();
+  return backend_.offsets->commit(options_.group, *offsets);
 }
 
 void ConsumerCore::commit(const Result<std::vector<GroupOffset>>& offsets,
                           std::function<void(Status)> done) {
-  const Status allowed = offsets.ok() ? check_group() : offsets.status();
-  if (!allowed.ok()) return make_reply(shard(), std::move(done))(allowed);
+  if (!offsets.ok()) return make_reply(shard(), std::move(done))(offsets.status());
   backend_.offsets->commit(options_.group, *offsets, {}, std::move(done));
 }
 
@@ -341,20 +457,20 @@ Status Consumer::rewind() {
   return core_->rewind();
 }
 Status Consumer::commit() {
-  return core_->commit(positions());
+  return core_->commit(core_->to_commit());
 }
 Status Consumer::commit(const TopicPartition& partition, Offset offset) {
-  ONCELOG_TRY_ASSIGN(const GroupOffset position, position_at(partition, offset));
-  return core_->commit({position});
+  return core_->commit(core_->to_commit(partition, offset));
 }
 void Consumer::commit(std::function<void(Status)> done) {
-  core_->commit(positions(), std::move(done));
+  core_->commit(core_->to_commit(), std::move(done));
 }
 void Consumer::commit(const TopicPartition& partition, Offset offset,
                       std::function<void(Status)> done) {
-  const Result<GroupOffset> position = position_at(partition, offset);
-  if (!position.ok()) return core_->commit(position.error(), std::move(done));
-  core_->commit(std::vector{*position}, std::move(done));
+  core_->commit(core_->to_commit(partition, offset), std::move(done));
+}
+Result<std::shared_ptr<TransactionInput>> Consumer::join(const StoreCore& store) const {
+  return core_->join(store);
 }
 
 }  // namespace oncelog

@@ -26,13 +26,18 @@ Result<std::unique_ptr<Producer>> Producer::open(Backend backend, ProducerOption
   }
   if (options.two_phase && options.transactional_id.empty())
     return make_error(ErrorCode::kInvalidArgument, "two-phase commit requires a transactional id");
+  // A transaction ends with a call that sends or discards its batches, so they need no timer.
+  if (backend.batching_producers && !options.transactional_id.empty() && options.linger_ms == 0)
+    options.linger_ms = kUnlimited;
   auto core = std::make_unique<ProducerCore>(std::move(backend), std::move(options));
   ONCELOG_TRY(core->init());
   return std::make_unique<Producer>(std::move(core));
 }
 
 Producer::Producer(std::unique_ptr<ProducerCore> core) : core_(std::move(core)) {}
-Producer::~Producer() = default;
+Producer::~Producer() {
+  core_->abandon();
+}
 
 Status Producer::send(const TopicPartition& partition, const RecordInput& record,
                       std::function<void(Result<Offset>)> done) {
@@ -43,6 +48,9 @@ Status Producer::flush() {
 }
 Status Producer::begin() {
   return core_->begin();
+}
+Status Producer::begin_with(Consumer& consumer) {
+  return core_->begin_with(consumer);
 }
 Status Producer::send_offsets(const std::string& group, const std::vector<GroupOffset>& offsets) {
   return core_->send_offsets(group, offsets);

@@ -4,6 +4,8 @@
 #include <exception>
 #include <utility>
 
+#include "oncelog/consumer.h"
+
 #include "txn/engine/shard/shard_calls.h"
 
 namespace oncelog {
@@ -34,7 +36,8 @@ std::string token_text(const PreparedToken& token) {
 }  // namespace
 
 ProducerCore::ProducerCore(Backend backend, ProducerOptions options)
-    : session_(std::move(backend), std::move(options),
+    : reports_abandoned_(backend.batching_producers),
+      session_(std::move(backend), std::move(options),
                [this] { return sender_.count_recoveries(); }) {}
 
 Status ProducerCore::init() {
@@ -157,7 +160,7 @@ void ProducerCore::deliver(const std::vector<Partition*>& partitions) {
   if (interrupted || thrown) std::rethrow_exception(interrupted ? interrupted : thrown);
 }
 
-/// Sends the open batches, and then the records that their callbacks have added.
+/// Sends the open batches, the records that their callbacks have added, and the input's positions.
 Status ProducerCore::send_whole_transaction() {
   ONCELOG_TRY(session_.check_not_reopening());
   if (!in_transaction_) return no_transaction();
@@ -168,6 +171,15 @@ Status ProducerCore::send_whole_transaction() {
     if (identity() != before)
       return make_error(ErrorCode::kInvalidTxnState, "a callback has ended the transaction");
   }
+  return write_input_positions();
+}
+
+/// Writes them only once, because a commit that is repeated may already be decided.
+Status ProducerCore::write_input_positions() {
+  if (input_ == nullptr || has_input_positions_) return {};
+  ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> positions, input_->seal());
+  if (!positions.empty()) ONCELOG_TRY(write_offsets(input_->group(), positions));
+  has_input_positions_ = true;
   return {};
 }
 
@@ -176,19 +188,42 @@ Status ProducerCore::sync() {
   return session_.with_retries([this] { return writes_.sync(); });
 }
 
-Status ProducerCore::begin() {
+Status ProducerCore::check_can_begin() const {
   if (prepared_) return awaits_completion();
   if (!session_.is_transactional() || in_transaction_) {
     return make_error(ErrorCode::kInvalidTxnState, session_.is_transactional()
                                                        ? "a transaction is already open"
                                                        : "the producer has no transactional id");
   }
+  return {};
+}
+
+Status ProducerCore::begin() {
+  ONCELOG_TRY(check_can_begin());
+  in_transaction_ = true;
+  return {};
+}
+
+Status ProducerCore::begin_with(Consumer& consumer) {
+  ONCELOG_TRY(check_can_begin());
+  ONCELOG_TRY(session_.offsets().status());
+  ONCELOG_TRY_ASSIGN(input_, consumer.join(store()));
   in_transaction_ = true;
   return {};
 }
 
 Status ProducerCore::send_offsets(const std::string& group,
                                   const std::vector<GroupOffset>& offsets) {
+  if (input_ != nullptr && input_->group() == group) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "the consumer's positions would overwrite these offsets of group \"" + group +
+                          "\"; use begin instead of begin_with");
+  }
+  return write_offsets(group, offsets);
+}
+
+Status ProducerCore::write_offsets(const std::string& group,
+                                   const std::vector<GroupOffset>& offsets) {
   if (!in_transaction_) return no_transaction();
   ONCELOG_TRY(check_transaction());
   ONCELOG_TRY(session_.offsets().status());
@@ -228,16 +263,32 @@ Status ProducerCore::abort() {
   ONCELOG_TRY(session_.check_not_reopening());
   if (!in_transaction_) return no_transaction();
   if (writes_.has_begun() || prepared_) ONCELOG_TRY(check_not_in_callback());
-  std::vector<PendingBatch> discarded = accumulator_.close(accumulator_.open());
+  if (input_ != nullptr) static_cast<void>(input_->seal());  // no polls while the abort fails
   const Error aborted = make_error(ErrorCode::kInvalidTxnState, "the transaction is aborted");
-  for (PendingBatch& batch : discarded)
-    batch.outcome = aborted;
+  const std::vector<PendingBatch> discarded = discard_open_batches(aborted);
   // With nothing discarded, a commit whose outcome is unknown can still be repeated.
   if (!discarded.empty() && failure_.ok()) failure_ = aborted;
   Status ended = end(false);
   if (ended.ok()) on_ended(false);
   if (const std::exception_ptr thrown = run_callbacks(discarded)) std::rethrow_exception(thrown);
   return ended;
+}
+
+std::vector<PendingBatch> ProducerCore::discard_open_batches(const Error& why) {
+  std::vector<PendingBatch> discarded = accumulator_.close(accumulator_.open());
+  for (PendingBatch& batch : discarded)
+    batch.outcome = Error(why).at(to_string(batch.partition));
+  return discarded;
+}
+
+void ProducerCore::abandon() {
+  while (reports_abandoned_ && !accumulator_.open().empty()) {
+    // This also keeps a callback from committing the transaction without the discarded records.
+    failure_ =
+        make_error(ErrorCode::kNotOpen, "the producer was destroyed before it sent the record");
+    static_cast<void>(run_callbacks(discard_open_batches(failure_.error())));
+  }
+  if (input_ != nullptr) std::exchange(input_, nullptr)->end(false);
 }
 
 Result<PreparedToken> ProducerCore::prepare() {
@@ -296,6 +347,8 @@ Status ProducerCore::end(bool commit) {
 void ProducerCore::on_ended(bool commit) {
   if (commit && prepared_) committed_ = *prepared_;
   prepared_.reset();
+  if (input_ != nullptr) std::exchange(input_, nullptr)->end(commit);
+  has_input_positions_ = false;
   accumulator_.clear();
   writes_.clear();
   may_be_decided_ = false;

@@ -22,6 +22,7 @@
 #include "txn/client/batch_sender.h"
 #include "txn/client/producer_session.h"
 #include "txn/client/record_accumulator.h"
+#include "txn/client/transaction_input.h"
 #include "txn/client/transaction_writes.h"
 
 namespace oncelog {
@@ -37,11 +38,14 @@ class ProducerCore {
   Status send(const TopicPartition& name, const RecordInput& record, DeliveryCallback done);
   Status flush();
   Status begin();
+  Status begin_with(Consumer& consumer);
   Status send_offsets(const std::string& group, const std::vector<GroupOffset>& offsets);
   Status commit();
   Status abort();
   Result<PreparedToken> prepare();
   Status complete(const PreparedToken& token);
+  /// Call before the destructor, while callbacks can still use the producer.
+  void abandon();
   const ProducerIdentity& identity() const { return session_.identity(); }
 
  private:
@@ -58,16 +62,23 @@ class ProducerCore {
   Status send_batches(const std::vector<Partition*>& partitions);
   void deliver(const std::vector<Partition*>& partitions);
   Status send_whole_transaction();
+  Status check_can_begin() const;
+  Status write_offsets(const std::string& group, const std::vector<GroupOffset>& offsets);
+  Status write_input_positions();
+  std::vector<PendingBatch> discard_open_batches(const Error& why);
   Status sync();
   Result<bool> commit_unsynced();
   Status try_end(bool commit, const std::shared_ptr<UnsyncedCommit>& unsynced = nullptr);
   Status end(bool commit);
   void on_ended(bool commit);
 
+  const bool reports_abandoned_;  // see Backend::batching_producers
   ProducerSession session_;
   RecordAccumulator accumulator_{session_.options()};
   TransactionWrites writes_{session_};
   BatchSender sender_{session_, writes_};
+  std::shared_ptr<TransactionInput> input_;  // after `begin_with`
+  bool has_input_positions_ = false;         // they are written to the transaction
   bool in_transaction_ = false;
   bool may_be_decided_ = false;            // a commit without a sync was attempted
   std::optional<PreparedToken> prepared_;  // the coordinator may have stored this token

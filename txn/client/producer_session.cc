@@ -20,7 +20,7 @@ constexpr std::array kReopenErrors{ErrorCode::kNotOpen, ErrorCode::kIo, ErrorCod
 
 Result<OffsetStore*> ProducerSession::offsets() const {
   if (backend_.offsets != nullptr) return &*backend_.offsets;
-  return make_error(ErrorCode::kInvalidArgument, "send_offsets requires Backend::offsets");
+  return make_error(ErrorCode::kInvalidArgument, "committing offsets requires Backend::offsets");
 }
 
 bool ProducerSession::may_retry(const Error& error) const {

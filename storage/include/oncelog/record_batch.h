@@ -26,7 +26,12 @@ using OptionalBytes = std::optional<std::span<const std::byte>>;
 struct RecordHeaderView {
   std::string_view key;  ///< UTF-8 by contract, not checked
   OptionalBytes value;
+
+  /// The value's bytes as characters; empty if it is null.
+  std::string_view value_string() const;
 };
+
+struct RecordInput;
 
 /// One record. Keys, values and headers point into the batch (or into the RecordReader).
 struct RecordView {
@@ -36,6 +41,13 @@ struct RecordView {
   OptionalBytes key;
   OptionalBytes value;
   std::vector<RecordHeaderView> headers;
+
+  /// The bytes of `key` or `value` as characters. A null one, as in a tombstone, is empty.
+  std::string_view key_string() const;
+  std::string_view value_string() const;
+  /// The record for Producer::send or RecordBatchBuilder::add, with its timestamp, headers and
+  /// nulls. It points to the same bytes.
+  RecordInput to_input() const;
 };
 
 /// Bounds on the memory used for decoding, whatever a batch claims. Client and coordinator appends

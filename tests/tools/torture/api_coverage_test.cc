@@ -37,7 +37,7 @@ Names changing_functions() {
     Log::append Log::set_high_watermark Log::assign_leader_epoch Log::delete_records Log::truncate
     Log::truncate_fully Log::roll Log::flush Log::expire_producers Log::apply_retention
     Log::checkpoint_to Log::scrub Log::compact Log::set_options Log::close
-    Log::resign_leadership
+    Log::resign_leadership Log::configure
 
     TransactionCoordinator::open TransactionCoordinator::init_producer
     TransactionCoordinator::add_partitions TransactionCoordinator::add_offsets
@@ -77,6 +77,11 @@ Names cluster_functions() {
     OffsetStore::load OffsetStore::unload OffsetStore::set_under_min_isr)");
 }
 
+/// These only combine functions that the store workload calls, and have crash sweeps of their own.
+Names combining_functions() {
+  return names_in("Backend::open");
+}
+
 /// These change only memory, their arguments or a scratch file.
 Names read_only_functions() {
   return names_in(R"(
@@ -90,6 +95,7 @@ Names read_only_functions() {
     OffsetStore::groups OffsetStore::stored_groups Consumer::open Consumer::poll Consumer::seek
     OffsetStore::group_type OffsetStore::other_groups OffsetStore::consumer_groups
     coordinator_partition Consumer::prefetch Consumer::rewind Consumer::when broker_preset
+    Producer::begin_with
 
     PartitionInspector::open BatchScanner::open BatchScanner::next BatchScanner::skip_invalid
     find_partition list_partitions list_partition_files identify_file find_absent_partitions
@@ -198,6 +204,7 @@ TEST(ApiCoverage, ListsEveryPublicFunctionAsChangingOrReadOnly) {
   listed.merge(repairing_functions());
   listed.merge(tiering_functions());
   listed.merge(cluster_functions());
+  listed.merge(combining_functions());
   listed.merge(read_only_functions());
 
   for (const std::string& function : public_functions())

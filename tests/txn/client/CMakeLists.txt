@@ -3,7 +3,9 @@ oncelog_add_tests(oncelog_clients_tests unit
   ../offsets/internal_partitions_test.cc
   ../offsets/offset_store_test.cc
   ../offsets/offset_table_test.cc
+  backend_test.cc
   client_limits_test.cc
+  configure_test.cc
   consumer_resume_test.cc
   consumer_test.cc
   deferred_sync_test.cc
@@ -12,7 +14,8 @@ oncelog_add_tests(oncelog_clients_tests unit
   poll_limits_test.cc
   prepared_transaction_test.cc
   producer_test.cc
-  producer_timeout_test.cc)
+  producer_timeout_test.cc
+  transaction_input_test.cc)
 target_link_libraries(oncelog_clients_tests PRIVATE oncelog_test_support)
 oncelog_add_journal_runs(oncelog_clients_tests unit)
 

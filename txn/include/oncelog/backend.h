@@ -1,7 +1,13 @@
-// The components that producers and consumers use.
+// The components that producers and consumers use, and one call that opens them.
+//
+//   auto backend = oncelog::Backend::open({.data_dirs = {"data"}}, {{"orders"}, {"invoices"}});
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "oncelog/offset_store.h"
 #include "oncelog/store.h"
@@ -9,11 +15,48 @@
 
 namespace oncelog {
 
+/// A topic for `Backend::open`.
+struct TopicOptions {
+  std::string name;
+  /// The minimum number of partitions, 1..100,000. Missing ones are created, and none is deleted.
+  std::int32_t partitions = 1;
+  /// The settings to change and store in every partition, by the names of `apply_config`.
+  std::map<std::string, std::string> config = {};
+};
+
+struct BackendOptions {
+  OffsetStoreOptions offsets = {};
+  CoordinatorOptions coordinator = {};
+};
+
 /// A store with open logs, and the optional components built on it.
 struct Backend {
   std::shared_ptr<Store> store = nullptr;
   std::shared_ptr<TransactionCoordinator> coordinator = nullptr;  ///< required by producers
   std::shared_ptr<OffsetStore> offsets = nullptr;  ///< required to commit or read offsets
+  /// Set by `open`. A transactional producer of this backend whose `linger_ms` is 0 collects
+  /// records until a batch is full, or until `flush`, `prepare` or `commit`. Destroying any
+  /// producer of this backend calls the callbacks of its unsent records.
+  bool batching_producers = false;
+
+  /// Opens the store, its logs, the offset store and the coordinator, and creates the missing
+  /// partitions of `topics`. Make the same call at every start. `Store::find_log` returns a log.
+  ///
+  /// A log of another topic stays closed if it has no stored settings, as in a directory that Kafka
+  /// wrote, because the default retention could delete its records.
+  ///
+  /// Errors, after which nothing is open:
+  /// - kInvalidArgument: a topic is invalid, internal or listed twice, or `options` selects
+  ///   replication.
+  /// - Those of Store::open, OffsetStore::open and TransactionCoordinator::open.
+  /// - Those of Store::open_log_with, for the first log that fails. To continue without that log,
+  ///   open the components separately.
+  static Result<Backend> open(const StoreOptions& store_options,
+                              const std::vector<TopicOptions>& topics = {},
+                              const BackendOptions& options = {});
+  /// Closes the coordinator and then the store, even if the former fails.
+  /// Errors: the first of TransactionCoordinator::close and Store::close.
+  Status close() const;
 };
 
 }  // namespace oncelog

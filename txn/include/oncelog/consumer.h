@@ -22,6 +22,7 @@
 namespace oncelog {
 
 class ConsumerCore;
+class TransactionInput;
 
 /// auto.offset.reset: the position to use without a committed offset, or when it is out of range.
 enum class OffsetReset : std::uint8_t { kEarliest, kLatest };
@@ -48,6 +49,11 @@ struct ConsumedRecord {
   RecordView record;
 };
 
+/// After Producer::begin_with, the functions have these further errors:
+/// - kInvalidTxnState: `seek`, `rewind` or `commit` was called before the transaction ended. Or
+///   `poll` was called while it is prepared, or while its commit or abort must be repeated.
+/// - Those of `rewind`: the rewind after an abort failed. Every call tries it again.
+///
 /// THREADS  one at a time, except for `wake_up`.
 class Consumer {
  public:
@@ -90,6 +96,7 @@ class Consumer {
   void when(std::function<void(Status)> ready);
 
   /// The next offset of each partition, for Producer::send_offsets or OffsetStore::commit.
+  /// While the rewind after an abort fails, the offsets are -1, which those functions refuse.
   std::vector<GroupOffset> positions() const;
   /// As an element of `positions`, for a caller that has processed the records below `offset`.
   /// May read the batch before `offset`.
@@ -104,8 +111,8 @@ class Consumer {
   Status seek(const TopicPartition& partition, Offset offset);
   Status seek(const TopicPartition& partition, OffsetReset where);
   /// Moves all positions back to the group's committed offsets. A partition without one returns to
-  /// its first position or its last `seek`. Call it after Producer::abort, or the next commit skips
-  /// the records of the aborted transaction.
+  /// its first position or its last `seek`. Call it after aborting a transaction of
+  /// Producer::begin, or the next commit skips its input. Producer::begin_with does not need it.
   /// Errors, after which no position has changed:
   /// - kInvalidArgument: the consumer has no group.
   /// - kUnstableOffsetCommit: an open transaction has an offset for one of the partitions.
@@ -123,6 +130,10 @@ class Consumer {
   void commit(const TopicPartition& partition, Offset offset, std::function<void(Status)> done);
 
  private:
+  friend class ProducerCore;
+  /// Joins the transaction that a producer of `store` is beginning.
+  Result<std::shared_ptr<TransactionInput>> join(const StoreCore& store) const;
+
   std::unique_ptr<ConsumerCore> core_;
 };
 

@@ -3,6 +3,7 @@
 #pragma once
 
 // IWYU pragma: begin_exports
+#include "oncelog/backend.h"
 #include "oncelog/consumer.h"
 #include "oncelog/log.h"
 #include "oncelog/offset_store.h"

@@ -1,10 +1,9 @@
 // An idempotent, optionally transactional producer with batching and retries.
 //
 //   auto producer = oncelog::Producer::open(backend, {.transactional_id = "p1"});
-//   (*producer)->begin();
+//   (*producer)->begin_with(*consumer);
 //   (*producer)->send({"results", 0}, {.key = "k", .value = "v"});
-//   (*producer)->send_offsets("my-group", consumer->positions());
-//   (*producer)->commit();  // records and offsets, atomically
+//   (*producer)->commit();  // the records and the consumer's positions, atomically
 #pragma once
 
 #include <cstddef>
@@ -22,6 +21,7 @@
 
 namespace oncelog {
 
+class Consumer;
 class ProducerCore;
 
 struct ProducerOptions {
@@ -32,7 +32,7 @@ struct ProducerOptions {
   std::size_t batch_bytes = 16'384;              ///< batch.size
   /// linger.ms: how long a batch waits for more records. There is no background thread: the batch
   /// is sent by a later `send`, `flush` or `commit`. 0: `send` returns once its record is stored;
-  /// inside a transaction, see `defer_sync`.
+  /// inside a transaction, see `defer_sync` and Backend::batching_producers.
   std::int64_t linger_ms = 0;
   Codec codec = Codec::kNone;
   std::int64_t retry_ms = 100;                 ///< retry.backoff.ms, >= 1
@@ -83,6 +83,8 @@ class Producer {
   Producer(const Producer&) = delete;
   Producer& operator=(const Producer&) = delete;
   /// Discards unsent records. An open transaction is left to time out or to the next producer.
+  /// With Backend::batching_producers, the records' callbacks receive kNotOpen, so the variables
+  /// that they capture must outlive the producer. Their exceptions are ignored.
   ~Producer();
 
   /// Adds a record to the partition's batch; the timestamp defaults to the current time. Records of
@@ -102,10 +104,23 @@ class Producer {
   /// Errors:
   /// - kInvalidTxnState: one is already open, or the producer has no transactional id.
   Status begin();
+  /// Begins a transaction whose input comes from `consumer`, which may be polled before or after
+  /// this call. `commit` and `prepare` add its positions, so process every polled record first.
+  ///
+  /// An abort, or destroying the producer, rewinds the consumer to its group's committed offsets.
+  /// Poll again afterwards; otherwise the next `commit` fails with kInvalidTxnState. The producer
+  /// and the consumer can be destroyed in any order.
+  ///
+  /// Errors, after which no transaction has begun:
+  /// - kInvalidArgument: the consumer has no group or belongs to another store, or
+  ///   `Backend::offsets` is null.
+  /// - kInvalidTxnState: as for `begin`, or the consumer is part of another open transaction.
+  /// - Those of Consumer::rewind: the rewind after an earlier abort failed.
+  Status begin_with(Consumer& consumer);
   /// Commits a group's offsets as part of the transaction.
   /// Errors:
   /// - kInvalidTxnState: no transaction is open, or it is prepared.
-  /// - kInvalidArgument: `Backend::offsets` is null.
+  /// - kInvalidArgument: `Backend::offsets` is null, or `begin_with` commits this group's offsets.
   /// - Those of TransactionCoordinator::add_offsets and OffsetStore::commit.
   Status send_offsets(const std::string& group, const std::vector<GroupOffset>& offsets);
   /// Flushes, commits, and waits until every partition has its marker. Safe to call again if the
@@ -113,6 +128,7 @@ class Producer {
   /// Errors:
   /// - kInvalidTxnState: no transaction is open.
   /// - kConcurrentTransactions: the outcome is decided, but a marker cannot be written yet.
+  /// - Those of `send_offsets`, after `begin_with`.
   Status commit();
   /// Discards unsent records and aborts the transaction. Errors: as for `commit`.
   Status abort();

@@ -1,0 +1,100 @@
+// Opens the components of a backend in the order that recovery needs.
+#include "oncelog/backend.h"
+
+#include <set>
+#include <utility>
+
+#include "storage/segment/file_names.h"
+#include "txn/engine/store/store_core.h"
+#include "txn/records/offset_records.h"
+#include "txn/records/txn_log_records.h"
+
+namespace oncelog {
+namespace {
+
+using ListedTopics = std::map<std::string, TopicOptions>;
+
+/// The offset store and the coordinator open these, with their own settings.
+bool is_coordinator_topic(const std::string& topic) {
+  return topic == kOffsetsLogTopic || topic == kTransactionLogTopic;
+}
+
+Result<ListedTopics> index_topics(const std::vector<TopicOptions>& topics) {
+  constexpr std::int32_t kPartitionsMax = 100'000;
+  ListedTopics listed;
+  for (const TopicOptions& topic : topics) {
+    const auto invalid = [&topic](const std::string& message) -> Error {
+      return make_error(ErrorCode::kInvalidArgument, message).at(topic.name);
+    };
+    if (const Status named = check_topic_name(topic.name); !named.ok())
+      return invalid(named.error().message);
+    if (is_coordinator_topic(topic.name))
+      return invalid("an internal topic is always opened, and cannot be listed");
+    if (topic.partitions < 1 || topic.partitions > kPartitionsMax) {
+      return invalid("partitions must be in 1.." + std::to_string(kPartitionsMax) + ", got " +
+                     std::to_string(topic.partitions));
+    }
+    if (!listed.emplace(topic.name, topic).second) return invalid("the topic is listed twice");
+  }
+  return listed;
+}
+
+/// Opens all logs in one batch, so that they share their flushes.
+Status open_application_logs(StoreCore& store, const ListedTopics& topics) {
+  const std::vector<TopicPartition> stored = store.closed_logs();
+  std::set<TopicPartition> names(stored.begin(), stored.end());
+  for (const auto& [name, topic] : topics) {
+    for (std::int32_t partition = 0; partition < topic.partitions; ++partition)
+      names.insert({name, partition});
+  }
+  std::vector<LogOpener::Request> wanted;
+  for (const TopicPartition& name : names) {
+    if (const auto listed = topics.find(name.topic); listed != topics.end()) {
+      wanted.push_back({name});
+      wanted.back().changes.config = listed->second.config;
+    } else if (!is_coordinator_topic(name.topic)) {
+      ONCELOG_TRY_ASSIGN(const std::optional<LogOptions> settings, store.find_settings(name));
+      if (settings) wanted.push_back({name});
+    }
+  }
+  for (const OpenOutcome& outcome : store.open_batch(wanted, LogOpener::Mode::kOpenOrCreate))
+    ONCELOG_TRY(outcome.log.status());
+  return {};
+}
+
+/// The coordinator is last, because it writes the markers of decided transactions to the others.
+Status open_components(Backend& backend, const ListedTopics& topics,
+                       const BackendOptions& options) {
+  ONCELOG_TRY(open_application_logs(*StoreCore::of(*backend.store), topics));
+  ONCELOG_TRY_ASSIGN(backend.offsets, OffsetStore::open(backend.store, options.offsets));
+  ONCELOG_TRY_ASSIGN(backend.coordinator,
+                     TransactionCoordinator::open(backend.store, options.coordinator));
+  return {};
+}
+
+}  // namespace
+
+Result<Backend> Backend::open(const StoreOptions& store_options,
+                              const std::vector<TopicOptions>& topics,
+                              const BackendOptions& options) {
+  if (options.offsets.replication || options.coordinator.cluster) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "Backend::open does not support OffsetStoreOptions::replication or "
+                      "CoordinatorOptions::cluster; open the components separately");
+  }
+  ONCELOG_TRY_ASSIGN(const ListedTopics listed, index_topics(topics));
+  Backend backend{.batching_producers = true};
+  ONCELOG_TRY_ASSIGN(backend.store, Store::open(store_options));
+  const Status opened = open_components(backend, listed, options);
+  if (opened.ok()) return backend;
+  static_cast<void>(backend.close());  // the first error is the cause
+  return opened.error();
+}
+
+Status Backend::close() const {
+  const Status stopped = coordinator != nullptr ? coordinator->close() : Status();
+  const Status closed = store != nullptr ? store->close() : Status();
+  return stopped.ok() ? closed : stopped;
+}
+
+}  // namespace oncelog
