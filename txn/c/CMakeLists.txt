@@ -6,6 +6,7 @@
 string(REPLACE "-O2" "-O1" CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_CXX_FLAGS_RELWITHDEBINFO}")
 add_library(oncelog_c SHARED
   arguments.cc
+  backend.cc
   batch.cc
   cluster.cc
   config.cc
@@ -35,6 +36,7 @@ add_library(oncelog_c SHARED
 add_library(oncelog::c ALIAS oncelog_c)
 target_sources(oncelog_c PUBLIC FILE_SET HEADERS BASE_DIRS ../include FILES
   ../include/oncelog/c.h
+  ../include/oncelog/c/backend.h
   ../include/oncelog/c/batch.h
   ../include/oncelog/c/cluster.h
   ../include/oncelog/c/config.h

@@ -70,6 +70,8 @@ oncelog_error* oncelog_consumer_position(oncelog_consumer* consumer, const char*
     ONCELOG_REQUIRE(consumer);
     ONCELOG_REQUIRE(offset);
     ONCELOG_TRY_ASSIGN(const TopicPartition name, import_name(topic, partition));
+    // Unlike `positions`, this reports a rewind that failed after an abort. It reads no batch.
+    ONCELOG_TRY(consumer->consumer->position_at(name, 0));
     for (const GroupOffset& position : consumer->consumer->positions()) {
       if (position.partition == name) return export_value(position.offset, offset);
     }

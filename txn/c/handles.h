@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -17,7 +18,6 @@
 #include "oncelog/store.h"
 #include "oncelog/transaction_coordinator.h"
 
-#include "storage/base/thread_annotations.h"
 #include "storage/io/fork_generation.h"
 
 namespace oncelog::c {
@@ -38,11 +38,14 @@ struct SharedStore : OwningProcess {
   SharedStore& operator=(const SharedStore&) = delete;
   ~SharedStore();
 
+  /// Takes a store that was opened with `options`.
+  void adopt(std::shared_ptr<Store> opened, const StoreOptions& options);
+
   std::shared_ptr<Store> store;
   std::shared_ptr<ObjectStore> bucket;  ///< can be null
   bool caller_driven = false;
   std::atomic<bool> polling = false;
-  Mutex configure_mutex;  ///< makes reading, changing and setting a log's options atomic
+  bool batching_producers = false;  ///< see Backend
 };
 
 /// An inherited handle is leaked: its destructor would wait for threads that the child does not
@@ -52,6 +55,11 @@ void free_handle(Handle* handle) {
   if (handle != nullptr && !handle->owner->is_inherited()) delete handle;
 }
 
+/// The listener for a store that is about to be opened. It falls silent once `owner` is freed.
+/// `listener` and `queue` are optional.
+std::function<void(const StoreEvent&)> import_listener(
+    const std::shared_ptr<SharedStore>& owner, oncelog_listener listener, void* context,
+    const std::shared_ptr<CompletionQueue>& queue);
 /// Checks that `log` is a log of `owner`.
 Status check_log_of(const SharedStore& owner, const oncelog_log* log);
 /// The offset store behind an optional handle, which must belong to `owner`.

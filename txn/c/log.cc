@@ -7,10 +7,15 @@
 #include "txn/c/config.h"
 #include "txn/c/error.h"
 #include "txn/c/handles.h"
-#include "txn/engine/shard/shard.h"
+#include "txn/engine/log/log_errors.h"
+#include "txn/engine/log/options_editor.h"
 
 namespace oncelog::c {
 namespace {
+
+OptionsChange options_change(const oncelog_config& config) {
+  return [config](const LogOptions& current) { return log_options(&config, current); };
+}
 
 Result<AppendOptions> import_append_options(const oncelog_append_options* options,
                                             const oncelog_buffer& buffer) {
@@ -157,11 +162,7 @@ oncelog_error* oncelog_log_configure(oncelog_log* log, const oncelog_config* con
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(log);
     ONCELOG_REQUIRE(config);
-    // A callback must not wait for the mutex, whose holder may be waiting for this thread.
-    if (Shard::in_callback()) return invalid("oncelog_log_configure", "was called in a callback");
-    const MutexLock lock(log->owner->configure_mutex);
-    ONCELOG_TRY_ASSIGN(const LogOptions options, log_options(config, log->log->options()));
-    return log->log->set_options(options);
+    return OptionsEditor::change(*log->log, options_change(*config));
   });
 }
 
@@ -170,9 +171,11 @@ oncelog_error* oncelog_log_configure_async(oncelog_log* log, const oncelog_confi
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(log);
     ONCELOG_REQUIRE(config);
-    ONCELOG_TRY_ASSIGN(const LogOptions options, log_options(config, log->log->options()));
-    return start_async(*log, done, context,
-                       [&](auto callback) { log->log->set_options(options, std::move(callback)); });
+    const OptionsChange change = options_change(*config);
+    ONCELOG_TRY(with_log_name(log->log->name(), change(log->log->options())));
+    return start_async(*log, done, context, [&](auto callback) {
+      OptionsEditor::change(*log->log, change, std::move(callback));
+    });
   });
 }
 

@@ -69,16 +69,9 @@ Status open_store(const oncelog_config* config, oncelog_listener listener, void*
   ONCELOG_REQUIRE(config);
   ONCELOG_TRY_ASSIGN(StoreOptions options, store_options(config));
   const auto owner = std::make_shared<SharedStore>();
-  if (listener != nullptr) {
-    options.listener = [=, weak = std::weak_ptr(owner)](const StoreEvent& event) {
-      if (weak.expired()) return;
-      if (!queue) return deliver_event(event, listener, context);
-      queue->post([event, listener, context] { deliver_event(event, listener, context); });
-    };
-  }
-  ONCELOG_TRY_ASSIGN(owner->store, Store::open(options));
-  owner->bucket = options.remote.store;
-  owner->caller_driven = options.driver == Driver::kCaller;
+  options.listener = import_listener(owner, listener, context, queue);
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<Store> opened, Store::open(options));
+  owner->adopt(std::move(opened), options);
   *store = new oncelog_store{owner, queue};
   return {};
 }
@@ -99,6 +92,23 @@ SharedStore::~SharedStore() {
     }
     return Status();
   }));
+}
+
+void SharedStore::adopt(std::shared_ptr<Store> opened, const StoreOptions& options) {
+  store = std::move(opened);
+  bucket = options.remote.store;
+  caller_driven = options.driver == Driver::kCaller;
+}
+
+std::function<void(const StoreEvent&)> import_listener(
+    const std::shared_ptr<SharedStore>& owner, oncelog_listener listener, void* context,
+    const std::shared_ptr<CompletionQueue>& queue) {
+  if (listener == nullptr) return nullptr;
+  return [=, weak = std::weak_ptr(owner)](const StoreEvent& event) {
+    if (weak.expired()) return;
+    if (!queue) return deliver_event(event, listener, context);
+    queue->post([event, listener, context] { deliver_event(event, listener, context); });
+  };
 }
 
 Status check_log_of(const SharedStore& owner, const oncelog_log* log) {

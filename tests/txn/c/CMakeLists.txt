@@ -2,6 +2,7 @@
 oncelog_add_tests(oncelog_c_tests unit
   abi_test.cc
   arguments_test.cc
+  backend_test.cc
   callbacks_test.cc
   clients_test.cc
   consumer_async_test.cc

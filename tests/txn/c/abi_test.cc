@@ -382,6 +382,17 @@ TEST_F(CApi, AnOutputFromANewerHeaderHasItsNewFieldsZeroed) {
   EXPECT_EQ(result.outside, 7);
 }
 
+TEST(CAbi, KeepsTheLayoutOfBackendOptions) {
+  using T = oncelog_topic;
+  EXPECT_EQ((Numbers{offsetof(T, name), offsetof(T, partitions), offsetof(T, config), sizeof(T)}),
+            (Numbers{8, 16, 24, 32}));
+  using S = oncelog_backend_options;
+  EXPECT_EQ((Numbers{offsetof(S, topics), offsetof(S, topic_count), offsetof(S, offsets_config),
+                     offsetof(S, coordinator_config), offsetof(S, listener), offsetof(S, context),
+                     offsetof(S, queue), sizeof(S)}),
+            (Numbers{8, 16, 24, 32, 40, 48, 56, 64}));
+}
+
 TEST(CAbi, KeepsTheLayoutOfConsumerGroups) {
   using R = oncelog_group_record;
   EXPECT_EQ((Numbers{offsetof(R, type), offsetof(R, name), offsetof(R, value), sizeof(R)}),

@@ -203,6 +203,8 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(offsets_get, offsets_, "t", "t", 0, &int64);
   ONCELOG_BREAK_EACH(producer_open, coordinator_, nullptr, nullptr, &out.producer);
   ONCELOG_BREAK_EACH(producer_begin, producer_);
+  ONCELOG_BREAK_EACH(producer_begin_with, producer_, consumer_);
+  ONCELOG_BREAK_EACH(backend_open, config(), nullptr, &out.store, &out.offsets, &out.coordinator);
   ONCELOG_BREAK_EACH(producer_send, producer_, log_, &record);
   ONCELOG_BREAK_EACH(producer_send_offset, producer_, "t", "t", 0, 0);
   ONCELOG_BREAK_EACH(producer_flush, producer_);

@@ -42,7 +42,7 @@ std::vector<Omission> omissions() {
       {{"ProducerOptions::reopen"}, "a C handle belongs to one store; open a new producer instead"},
       {{"apply_repair"}, "oncelog_repair plans again under the lock, so no plan is kept"},
       {{"copy_data_directory", "decode_control_type", "read_records", "validate", "apply_config",
-        "delete_remote_log"},
+        "delete_remote_log", "Backend::close", "Log::set_options"},
        "variants or steps of functions that C has"},
   };
 }

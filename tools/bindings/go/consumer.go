@@ -44,9 +44,13 @@ func (s *Store) OpenOffsetsContext(ctx context.Context, settings Settings) (*Off
 		if err := check(C.oncelog_offsets_open(store, config, &raw)); err != nil {
 			return nil, err
 		}
-		free := func(raw *C.oncelog_offsets) { C.oncelog_offsets_free(raw) }
-		return &OffsetStore{ownChild(s.handle, raw, free, nil)}, nil
+		return s.newOffsetStore(raw), nil
 	})
+}
+
+func (s *Store) newOffsetStore(raw *C.oncelog_offsets) *OffsetStore {
+	free := func(raw *C.oncelog_offsets) { C.oncelog_offsets_free(raw) }
+	return &OffsetStore{ownChild(s.handle, raw, free, nil)}
 }
 
 func (o *OffsetStore) useOptional(call func(*C.oncelog_offsets) error) error {

@@ -1,7 +1,8 @@
 // Package oncelog is an embedded log with transactions, stored as Apache Kafka partition
 // directories.
 //
-// Open a [Store] and its logs. Append and fetch on a [Log], or use a [Producer] and a [Consumer].
+// Open a [Backend], and use a [Producer] and a [Consumer]. To append and fetch on a [Log], a
+// [Store] is enough.
 // [Settings] lists the settings, and [Code] the errors.
 //
 // All methods are safe for concurrent use. Returned records are copies, and arguments are not

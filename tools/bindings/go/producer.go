@@ -22,10 +22,14 @@ func (s *Store) OpenCoordinatorContext(ctx context.Context, settings Settings) (
 		if err := check(C.oncelog_coordinator_open(store, config, &raw)); err != nil {
 			return nil, err
 		}
-		free := func(raw *C.oncelog_coordinator) { C.oncelog_coordinator_free(raw) }
-		stop := func() error { return check(C.oncelog_coordinator_close(raw)) }
-		return &Coordinator{ownChild(s.handle, raw, free, stop)}, nil
+		return s.newCoordinator(raw), nil
 	})
+}
+
+func (s *Store) newCoordinator(raw *C.oncelog_coordinator) *Coordinator {
+	free := func(raw *C.oncelog_coordinator) { C.oncelog_coordinator_free(raw) }
+	stop := func() error { return check(C.oncelog_coordinator_close(raw)) }
+	return &Coordinator{ownChild(s.handle, raw, free, stop)}
 }
 
 // Close stops the coordinator. Closing the store also closes it.
@@ -38,7 +42,7 @@ type Producer struct {
 }
 
 // OpenProducer opens a producer. With the setting transactional.id, it fences the previous one and
-// ends its transaction, unless that is prepared. Only SendPositions and SendPositionAt need offsets.
+// ends its transaction, unless that is prepared. It needs offsets only to commit positions.
 func (c *Coordinator) OpenProducer(offsets *OffsetStore, settings Settings) (*Producer, error) {
 	return c.OpenProducerContext(blocking, offsets, settings)
 }
@@ -68,6 +72,18 @@ func (p *Producer) Begin() error { return p.BeginContext(blocking) }
 // BeginContext is Begin with a context.
 func (p *Producer) BeginContext(ctx context.Context) error {
 	return p.do(ctx, func(raw *C.oncelog_producer) error { return check(C.oncelog_producer_begin(raw)) })
+}
+
+// BeginWith begins a transaction whose input comes from consumer, which needs a group.id and may be
+// polled before or after this call. Commit includes its positions, so process every polled record
+// first. Abort, or closing the producer, rewinds it; poll again afterwards.
+func (p *Producer) BeginWith(consumer *Consumer) error { return p.BeginWithContext(blocking, consumer) }
+
+// BeginWithContext is BeginWith with a context.
+func (p *Producer) BeginWithContext(ctx context.Context, consumer *Consumer) error {
+	return p.doWith(ctx, consumer, func(raw *C.oncelog_producer, consumer *C.oncelog_consumer) error {
+		return check(C.oncelog_producer_begin_with(raw, consumer))
+	})
 }
 
 // Send sends a record. With linger.ms or in a transaction, Flush or Commit acknowledges it.
@@ -163,8 +179,8 @@ func (p *Producer) CommitContext(ctx context.Context) error {
 	return p.do(ctx, func(raw *C.oncelog_producer) error { return check(C.oncelog_producer_commit(raw)) })
 }
 
-// Abort discards unsent records and aborts the transaction. Then call [Consumer.Rewind] on the
-// consumer of its input.
+// Abort discards unsent records and aborts the transaction. Unless it began with BeginWith, call
+// [Consumer.Rewind] on the consumer of its input.
 func (p *Producer) Abort() error { return p.AbortContext(blocking) }
 
 // AbortContext is Abort with a context.

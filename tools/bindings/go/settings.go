@@ -148,18 +148,27 @@ func (s Settings) clone() Settings {
 }
 
 func (s Settings) use(call func(*C.oncelog_config) error) error {
-	var config *C.oncelog_config
-	if err := check(C.oncelog_config_new(&config)); err != nil {
-		return err
-	}
-	defer C.oncelog_config_free(config)
-	for name, value := range s {
-		if err := checkText(name, value); err != nil {
+	return useAll([]Settings{s}, func(configs []*C.oncelog_config) error { return call(configs[0]) })
+}
+
+// useAll lends one configuration for each element of all.
+func useAll(all []Settings, call func([]*C.oncelog_config) error) error {
+	configs := make([]*C.oncelog_config, len(all))
+	for i, settings := range all {
+		var config *C.oncelog_config
+		if err := check(C.oncelog_config_new(&config)); err != nil {
 			return err
 		}
-		if err := check(C.oncelog_config_set(config, cText(name), cText(value))); err != nil {
-			return err
+		defer C.oncelog_config_free(config)
+		for name, value := range settings {
+			if err := checkText(name, value); err != nil {
+				return err
+			}
+			if err := check(C.oncelog_config_set(config, cText(name), cText(value))); err != nil {
+				return err
+			}
 		}
+		configs[i] = config
 	}
-	return call(config)
+	return call(configs)
 }

@@ -66,20 +66,31 @@ func OpenWithListener(settings Settings, listener func(line string)) (*Store, er
 
 // OpenContext is Open with a context and all options.
 func OpenContext(ctx context.Context, options StoreOptions) (*Store, error) {
-	if err := ctx.Err(); err != nil {
+	options, err := options.checkedCopy(ctx)
+	if err != nil {
 		return nil, err
 	}
-	if options.Settings["driver"] == "caller" {
-		return nil, newError(ErrInvalidArgument, "driver=caller is only available in C and C++")
-	}
-	if err := checkText(options.Paths...); err != nil {
-		return nil, err
-	}
-	options.Paths, options.Settings = append([]string(nil), options.Paths...), options.Settings.clone()
-	return run(ctx, needs{}, func() (*Store, error) { return openStore(options) })
+	return run(ctx, needs{}, func() (*Store, error) {
+		return openStore(options, func(config *C.oncelog_config, listener C.uintptr_t, queue *C.oncelog_queue, store **C.oncelog_store) error {
+			return check(C.open_store(config, listener, queue, store))
+		})
+	})
 }
 
-func openStore(options StoreOptions) (*Store, error) {
+// checkedCopy is for a call that can outlive its arguments.
+func (o StoreOptions) checkedCopy(ctx context.Context) (StoreOptions, error) {
+	if err := ctx.Err(); err != nil {
+		return o, err
+	}
+	if o.Settings["driver"] == "caller" {
+		return o, newError(ErrInvalidArgument, "driver=caller is only available in C and C++")
+	}
+	o.Paths, o.Settings = append([]string(nil), o.Paths...), o.Settings.clone()
+	return o, checkText(o.Paths...)
+}
+
+// openStore calls open with the handle of the listener, or 0. Nothing fails after that.
+func openStore(options StoreOptions, open func(*C.oncelog_config, C.uintptr_t, *C.oncelog_queue, **C.oncelog_store) error) (*Store, error) {
 	queue, err := startQueue()
 	if err != nil {
 		return nil, err
@@ -101,7 +112,7 @@ func openStore(options StoreOptions) (*Store, error) {
 				return err
 			}
 		}
-		return check(C.open_store(config, C.uintptr_t(listener), queue.raw, &raw))
+		return open(config, C.uintptr_t(listener), queue.raw, &raw)
 	})
 	if err != nil {
 		stopCallbacks()

@@ -1,37 +1,23 @@
 //! Appends an order, and writes exactly one invoice for each order that has none yet.
 
-use oncelog::{Batch, Consumer, Coordinator, Log, OffsetStore, Producer, Record, Store};
+use oncelog::{Backend, Batch, Record, Topic};
 use std::time::Duration;
 
 fn main() -> oncelog::Result<()> {
-    let store = Store::open_paths(&["data"], &[])?;
-    let orders = store.open_log("orders", 0, &[])?;
-    let invoices = store.open_log("invoices", 0, &[])?;
-    let offsets = OffsetStore::open(&store, &[])?;
-    let coordinator = Coordinator::open(&store, &[])?;
-    orders.append(Batch::new(&[Record::new("tea")])?)?;
+    let backend = Backend::open(&["data"], &[Topic::new("orders"), Topic::new("invoices")], &[])?;
+    backend.store.find_log("orders", 0)?.append(Batch::new(&[Record::new("tea")])?)?;
+    let invoices = backend.store.find_log("invoices", 0)?;
 
     // Open the producer first: that aborts any transaction left by an earlier run.
-    let settings = [("transactional.id", "billing")];
-    let mut producer = Producer::open(&coordinator, Some(&offsets), &settings)?;
-    let settings = [("group.id", "billing")];
-    let mut consumer = Consumer::open(&store, Some(&offsets), &[("orders", 0)], &settings)?;
+    let mut producer = backend.open_producer(&[("transactional.id", "billing")])?;
+    let mut consumer = backend.open_consumer(&[("orders", 0)], &[("group.id", "billing")])?;
 
-    producer.begin()?;
-    let billed = bill(&mut consumer, &mut producer, &invoices);
-    if billed.is_err() {
-        producer.abort()?;
-        consumer.rewind()?; // a further attempt then reads the same orders
-    }
-    billed
-} // dropping the last handle closes the store
-
-fn bill(consumer: &mut Consumer, producer: &mut Producer, invoices: &Log) -> oncelog::Result<()> {
+    producer.begin_with(&consumer)?;
     for order in consumer.poll(Duration::ZERO)? {
         let invoice = format!("invoice for order {}", order.record.offset);
-        producer.send(invoices, &Record::new(&invoice))?;
+        producer.send(&invoices, &Record::new(&invoice))?;
         println!("{invoice}");
     }
-    producer.send_positions(consumer)?;
-    producer.commit() // invoices and offsets, or neither
+    producer.commit()?; // the invoices and the consumer's position, or neither
+    backend.close()
 }

@@ -23,7 +23,11 @@ impl OffsetStore {
             let open = |out| ffi::oncelog_offsets_open(store.shared.get(), config.get(), out);
             Handle::open(ffi::oncelog_offsets_free, open)
         }?;
-        Ok(Self { handle: Arc::new(handle), _store: store.shared.clone() })
+        Ok(Self::new(handle, store.shared.clone()))
+    }
+
+    pub(crate) fn new(handle: Handle<ffi::Offsets>, store: Arc<OpenStore>) -> Self {
+        Self { handle: Arc::new(handle), _store: store }
     }
 
     pub(crate) fn raw(offsets: Option<&Self>) -> *mut ffi::Offsets {
@@ -152,7 +156,7 @@ impl Consumer {
     }
 
     /// Moves all positions back to the group's committed offsets. Call it after aborting a
-    /// transaction, or the next commit skips that transaction's input.
+    /// transaction of [`Producer::begin`](crate::Producer::begin), or the next commit skips its input.
     pub fn rewind(&mut self) -> Result<()> {
         unsafe { check(ffi::oncelog_consumer_rewind(self.handle.lease().get())) }
     }

@@ -22,13 +22,14 @@ macro_rules! sized {
     ($($name:ident)*) => {$(
         impl Default for $name {
             fn default() -> Self {
-                // SAFETY: the fields are integers and raw pointers.
+                // SAFETY: the fields are integers, raw pointers and optional functions.
                 Self { struct_size: mem::size_of::<Self>(), ..unsafe { mem::zeroed() } }
             }
         }
     )*};
 }
 sized!(AppendOptions AppendResult BatchOptions FetchRequest FetchResult Record Watermarks);
+sized!(BackendOptions Topic);
 
 #[repr(C)]
 pub struct AppendOptions {
@@ -49,6 +50,26 @@ pub struct AppendResult {
     pub log_start: i64,
     pub duplicate: i32,
     pub durable: i32,
+}
+
+#[repr(C)]
+pub struct BackendOptions {
+    pub struct_size: usize,
+    pub topics: *const Topic,
+    pub topic_count: usize,
+    pub offsets_config: *const Config,
+    pub coordinator_config: *const Config,
+    pub listener: Option<Listener>,
+    pub context: *mut c_void,
+    pub queue: *mut c_void,
+}
+
+#[repr(C)]
+pub struct Topic {
+    pub struct_size: usize,
+    pub name: *const c_char,
+    pub partitions: i64,
+    pub config: *const Config,
 }
 
 #[repr(C)]
@@ -152,6 +173,13 @@ type StatusCallback = unsafe extern "C" fn(*mut c_void, *const Error);
 type ValueCallback = unsafe extern "C" fn(*mut c_void, *const Error, i64);
 
 extern "C" {
+    pub fn oncelog_backend_open(
+        config: *const Config,
+        options: *const BackendOptions,
+        store: *mut *mut Store,
+        offsets: *mut *mut Offsets,
+        coordinator: *mut *mut Coordinator,
+    ) -> *mut Error;
     pub fn oncelog_buffer_bytes(buffer: *const Buffer, bytes: *mut Bytes) -> *mut Error;
     pub fn oncelog_buffer_copy(
         data: *const c_void,
@@ -315,6 +343,10 @@ extern "C" {
     ) -> *mut Error;
     pub fn oncelog_producer_abort(producer: *mut Producer) -> *mut Error;
     pub fn oncelog_producer_begin(producer: *mut Producer) -> *mut Error;
+    pub fn oncelog_producer_begin_with(
+        producer: *mut Producer,
+        consumer: *mut Consumer,
+    ) -> *mut Error;
     pub fn oncelog_producer_commit(producer: *mut Producer) -> *mut Error;
     pub fn oncelog_producer_complete(
         producer: *mut Producer,

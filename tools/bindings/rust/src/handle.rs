@@ -31,6 +31,12 @@ impl<T> Handle<T> {
         Ok(Self { raw, free })
     }
 
+    /// # Safety
+    /// `raw` is an owned handle that `free` accepts.
+    pub unsafe fn from_raw(free: unsafe extern "C" fn(*mut T), raw: *mut T) -> Self {
+        Self { raw, free }
+    }
+
     pub fn get(&self) -> *mut T {
         self.raw
     }

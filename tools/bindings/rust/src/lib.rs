@@ -1,7 +1,8 @@
 //! An embedded log with transactions, stored as Apache Kafka partition directories.
 //!
-//! Open a [`Store`] and its [`Log`]s. Append and fetch batches there, or use a [`Producer`] and a
-//! [`Consumer`]. [`Settings`] lists the settings, and [`ErrorKind`] the errors.
+//! Open a [`Backend`], and use a [`Producer`] and a [`Consumer`]. To append and fetch batches, a
+//! [`Store`] and its [`Log`]s are enough.
+//! [`Settings`] lists the settings, and [`ErrorKind`] the errors.
 //!
 //! Values can be dropped in any order. Dropping the last one that came from a store closes the
 //! store cleanly, which blocks.
@@ -17,6 +18,7 @@
 #![deny(missing_docs, unsafe_op_in_unsafe_fn)]
 
 mod append;
+mod backend;
 mod callback;
 mod consumer;
 mod error;
@@ -32,6 +34,7 @@ mod store;
 mod workers;
 
 pub use append::{Appended, PendingAppend};
+pub use backend::{Backend, BackendOptions, Topic};
 pub use consumer::{ConsumedRecord, Consumer, ConsumerWaker, OffsetStore, Position};
 pub use error::{Error, ErrorKind, Result};
 pub use fetch::{FetchBuffer, FetchRequest, Isolation, Page};

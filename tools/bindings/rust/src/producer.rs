@@ -31,7 +31,11 @@ impl Coordinator {
             let open = |out| ffi::oncelog_coordinator_open(store.get(), config.get(), out);
             Handle::open(ffi::oncelog_coordinator_free, open)
         }?;
-        Ok(Self(Arc::new(OpenCoordinator { handle: Arc::new(handle), store })))
+        Ok(Self::new(handle, store))
+    }
+
+    pub(crate) fn new(handle: Handle<ffi::Coordinator>, store: Arc<OpenStore>) -> Self {
+        Self(Arc::new(OpenCoordinator { handle: Arc::new(handle), store }))
     }
 
     /// Closes it at once, and reports errors. Call this before [`Store::close`].
@@ -60,7 +64,7 @@ pub struct Producer {
 
 impl Producer {
     /// With the setting `transactional.id`, fences the previous producer and ends its transaction,
-    /// unless that is prepared. Only [`send_positions`](Self::send_positions) needs `offsets`.
+    /// unless that is prepared. `offsets` is needed only to commit a consumer's positions.
     pub fn open(
         coordinator: &Coordinator,
         offsets: Option<&OffsetStore>,
@@ -78,6 +82,21 @@ impl Producer {
     /// Begins a transaction. It does no I/O.
     pub fn begin(&mut self) -> Result<()> {
         unsafe { check(ffi::oncelog_producer_begin(self.handle.lease().get())) }
+    }
+
+    /// Begins a transaction whose input comes from `consumer`, which needs a `group.id`. The commit
+    /// includes its positions, so process every polled record first. An abort, or dropping the
+    /// producer, rewinds it.
+    ///
+    /// Records borrow their consumer, so call this before the poll. The transaction's timeout
+    /// starts only with its first write.
+    pub fn begin_with(&mut self, consumer: &Consumer) -> Result<()> {
+        begin_with(self.handle.lease(), consumer.handle.lease())
+    }
+
+    /// The asynchronous form of [`begin_with`](Self::begin_with).
+    pub async fn begin_with_async(&mut self, consumer: &Consumer) -> Result<()> {
+        self.run_with(consumer, begin_with).await
     }
 
     /// Sends a record. With `linger.ms` or in a transaction, a flush or commit acknowledges it.
@@ -159,8 +178,8 @@ impl Producer {
         self.run(|producer| unsafe { check(ffi::oncelog_producer_commit(producer.get())) }).await
     }
 
-    /// Discards unsent records and aborts the transaction. Then call [`Consumer::rewind`] on the
-    /// consumer of its input.
+    /// Discards unsent records and aborts the transaction. Unless it began with
+    /// [`begin_with`](Self::begin_with), call [`Consumer::rewind`] on the consumer of its input.
     pub fn abort(&mut self) -> Result<()> {
         unsafe { check(ffi::oncelog_producer_abort(self.handle.lease().get())) }
     }
@@ -210,6 +229,10 @@ impl Producer {
         let consumer = consumer.handle.lease_async().await;
         self.coordinator.store.workers.run(Work::Write, move || call(producer, consumer)).await
     }
+}
+
+fn begin_with(producer: Lease<ffi::Producer>, consumer: Lease<ffi::Consumer>) -> Result<()> {
+    unsafe { check(ffi::oncelog_producer_begin_with(producer.get(), consumer.get())) }
 }
 
 fn send(producer: Lease<ffi::Producer>, log: &Log, record: &Record) -> Result<()> {

@@ -1,6 +1,6 @@
 //! Records and encoded batches.
 
-use crate::{error::check, ffi, handle::Handle, Result};
+use crate::{error::check, ffi, handle::Handle, Error, Result};
 
 /// A record header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,6 +30,22 @@ impl<'a> Record<'a> {
     /// A record that has only a value.
     pub fn new(value: &'a (impl AsRef<[u8]> + ?Sized)) -> Self {
         Self { value: Some(value.as_ref()), ..Self::default() }
+    }
+
+    /// The key as text, which is empty if there is none. Fails unless it is UTF-8.
+    pub fn key_str(&self) -> Result<&'a str> {
+        self.text("key", self.key)
+    }
+
+    /// The value as text, which is empty for a tombstone. Fails unless it is UTF-8.
+    pub fn value_str(&self) -> Result<&'a str> {
+        self.text("value", self.value)
+    }
+
+    fn text(&self, field: &str, bytes: Option<&'a [u8]>) -> Result<&'a str> {
+        std::str::from_utf8(bytes.unwrap_or_default()).map_err(|cause| {
+            Error::invalid(format!("the {field} at offset {} is not text: {cause}", self.offset))
+        })
     }
 
     pub(crate) fn with_raw<T>(&self, call: impl FnOnce(&ffi::Record) -> T) -> T {

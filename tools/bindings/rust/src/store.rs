@@ -36,7 +36,7 @@ fn find_listener(id: usize) -> Option<Listener> {
     LISTENERS.lock().unwrap().iter().find(|entry| entry.0 == id).map(|entry| entry.1.clone())
 }
 
-unsafe extern "C" fn on_event(
+pub(crate) unsafe extern "C" fn on_event(
     id: *mut c_void,
     _: i32,
     _: *const c_char,
@@ -112,6 +112,19 @@ impl Store {
         settings: Settings,
         listener: impl Fn(&str) + Send + Sync + 'static,
     ) -> Result<Self> {
+        Self::open_by(paths, settings, Arc::new(listener), |config, context| unsafe {
+            let open = |out| ffi::oncelog_store_open(config, on_event, context, out);
+            Handle::open(ffi::oncelog_store_free, open)
+        })
+    }
+
+    /// `open` receives the configuration and the context for `on_event`. Nothing fails after it.
+    pub(crate) fn open_by(
+        paths: &[impl AsRef<Path>],
+        settings: Settings,
+        listener: Listener,
+        open: impl FnOnce(*const ffi::Config, *mut c_void) -> Result<Handle<ffi::Store>>,
+    ) -> Result<Self> {
         if settings.contains(&("driver", "caller")) {
             return Err(Error::invalid("driver=caller is only available in C and C++".into()));
         }
@@ -122,12 +135,8 @@ impl Store {
             unsafe { check(ffi::oncelog_config_add_data_dir(config.get(), path.as_ptr())) }?;
         }
         let workers = Workers::new()?;
-        let listener = Registration::new(Arc::new(listener));
-        let handle = unsafe {
-            Handle::open(ffi::oncelog_store_free, |out| {
-                ffi::oncelog_store_open(config.get(), on_event, listener.0 as *mut c_void, out)
-            })
-        }?;
+        let listener = Registration::new(listener);
+        let handle = open(config.get(), listener.0 as *mut c_void)?;
         let shared = Arc::new(OpenStore { handle: Arc::new(handle), workers });
         Ok(Self { shared, _listener: Arc::new(listener) })
     }

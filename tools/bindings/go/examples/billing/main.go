@@ -21,38 +21,23 @@ func must[T any](value T, err error) T {
 }
 
 func main() {
-	store := must(oncelog.OpenPaths([]string{"data"}, nil))
-	orders := must(store.OpenLog("orders", 0, nil))
-	invoices := must(store.OpenLog("invoices", 0, nil))
-	offsets := must(store.OpenOffsets(nil))
-	coordinator := must(store.OpenCoordinator(nil))
+	topics := []oncelog.Topic{{Name: "orders"}, {Name: "invoices"}}
+	backend := must(oncelog.OpenBackend([]string{"data"}, topics, nil))
+	orders := must(backend.Store.FindLog("orders", 0))
+	invoices := must(backend.Store.FindLog("invoices", 0))
 	must(orders.Append(oncelog.Batch{Records: []oncelog.Record{{Value: []byte("tea")}}}))
 
 	// Open the producer first: that aborts any transaction left by an earlier run.
-	producer := must(coordinator.OpenProducer(offsets, oncelog.Settings{"transactional.id": "billing"}))
+	producer := must(backend.OpenProducer(oncelog.Settings{"transactional.id": "billing"}))
 	input := []oncelog.TopicPartition{{Topic: "orders"}}
-	consumer := must(store.OpenConsumer(offsets, input, oncelog.Settings{"group.id": "billing"}))
+	consumer := must(backend.OpenConsumer(input, oncelog.Settings{"group.id": "billing"}))
 
-	check(producer.Begin())
-	err := bill(consumer, producer, invoices)
-	if err != nil {
-		check(producer.Abort())
-		check(consumer.Rewind()) // a further attempt then reads the same orders
-	}
-	check(store.Close())
-	check(err)
-}
-
-func bill(consumer *oncelog.Consumer, producer *oncelog.Producer, invoices *oncelog.Log) error {
+	check(producer.BeginWith(consumer))
 	for _, order := range must(consumer.Poll(context.Background())) {
 		invoice := fmt.Sprint("invoice for order ", order.Offset)
-		if err := producer.Send(invoices, oncelog.Record{Value: []byte(invoice)}); err != nil {
-			return err
-		}
+		check(producer.Send(invoices, oncelog.Record{Value: []byte(invoice)}))
 		fmt.Println(invoice)
 	}
-	if err := producer.SendPositions(consumer); err != nil {
-		return err
-	}
-	return producer.Commit() // invoices and offsets, or neither
+	check(producer.Commit()) // the invoices and the consumer's position, or neither
+	check(backend.Close())
 }

@@ -31,15 +31,13 @@ func main() {
 	count := must(strconv.ParseInt(os.Args[1], 10, 64))
 	ctx := context.Background()
 
-	store := must(oncelog.OpenPaths([]string{"data"}, nil))
-	jobs := must(store.OpenLog("jobs", 0, nil))
-	w := worker{results: must(store.OpenLog("results", 0, nil)), tried: map[int64]bool{}}
-	offsets := must(store.OpenOffsets(nil))
-	coordinator := must(store.OpenCoordinator(nil))
+	backend := must(oncelog.OpenBackend([]string{"data"}, []oncelog.Topic{{Name: "jobs"}, {Name: "results"}}, nil))
+	jobs := must(backend.Store.FindLog("jobs", 0))
+	w := worker{results: must(backend.Store.FindLog("results", 0)), tried: map[int64]bool{}}
 	// Open the producer first: that aborts any transaction left by an earlier run.
-	w.producer = must(coordinator.OpenProducer(offsets, oncelog.Settings{"transactional.id": "worker"}))
+	w.producer = must(backend.OpenProducer(oncelog.Settings{"transactional.id": "worker"}))
 	settings := oncelog.Settings{"group.id": "workers", "max.poll.records": "4", "fail.on.data.loss": "true"}
-	w.consumer = must(store.OpenConsumer(offsets, []oncelog.TopicPartition{{Topic: "jobs"}}, settings))
+	w.consumer = must(backend.OpenConsumer([]oncelog.TopicPartition{{Topic: "jobs"}}, settings))
 
 	submitted := make(chan struct{})
 	go func() {
@@ -48,8 +46,8 @@ func main() {
 	}()
 	w.run(ctx, count)
 	<-submitted
-	printResults(store)
-	check(store.Close())
+	printResults(backend)
+	check(backend.Close())
 }
 
 // A job's number is its offset, so a restart continues at the end of the log.
@@ -72,8 +70,7 @@ func (w *worker) run(ctx context.Context, count int64) {
 	for must(w.consumer.Position("jobs", 0)) < count {
 		if err := w.runNextJobs(ctx); err != nil {
 			fmt.Println("retrying:", err)
-			check(w.producer.AbortContext(ctx))
-			check(w.consumer.RewindContext(ctx)) // or the aborted jobs would be skipped
+			check(w.producer.AbortContext(ctx)) // the next poll returns the same jobs
 		}
 	}
 }
@@ -81,7 +78,7 @@ func (w *worker) run(ctx context.Context, count int64) {
 // runNextJobs commits the results and the consumer's position together, unless a job fails.
 func (w *worker) runNextJobs(ctx context.Context) error {
 	jobs := must(w.consumer.Poll(ctx))
-	check(w.producer.Begin())
+	check(w.producer.BeginWithContext(ctx, w.consumer))
 	for _, job := range jobs {
 		result, err := w.execute(job.Record)
 		if err != nil {
@@ -89,7 +86,6 @@ func (w *worker) runNextJobs(ctx context.Context) error {
 		}
 		check(w.producer.SendContext(ctx, w.results, oncelog.Record{Value: []byte(result)}))
 	}
-	check(w.producer.SendPositionsContext(ctx, w.consumer))
 	check(w.producer.CommitContext(ctx))
 	for _, job := range jobs {
 		fmt.Println("finished", job.Offset)
@@ -106,8 +102,8 @@ func (w *worker) execute(job oncelog.Record) (string, error) {
 	return "result of " + string(job.Value), nil
 }
 
-func printResults(store *oncelog.Store) {
-	reader := must(store.OpenConsumer(nil, []oncelog.TopicPartition{{Topic: "results"}}, nil))
+func printResults(backend *oncelog.Backend) {
+	reader := must(backend.OpenConsumer([]oncelog.TopicPartition{{Topic: "results"}}, nil))
 	for results := must(reader.TryPoll()); len(results) > 0; results = must(reader.TryPoll()) {
 		for _, result := range results {
 			fmt.Println(string(result.Value))

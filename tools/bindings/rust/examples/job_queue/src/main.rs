@@ -1,7 +1,7 @@
 //! A job queue with a tailing worker: `job_queue COUNT` runs the jobs 0 to COUNT - 1, then prints
 //! all results. Kill it at any time and start it again: each job gets exactly one result.
 
-use oncelog::{Batch, Consumer, Coordinator, Log, OffsetStore, Producer, Record, Store};
+use oncelog::{Backend, Batch, Consumer, Log, Producer, Record, Topic};
 use std::collections::HashSet;
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
@@ -11,20 +11,18 @@ async fn main() -> Result<()> {
     let count: i64 = std::env::args().nth(1).ok_or("usage: job_queue COUNT")?.parse()?;
 
     // Opening blocks, so do it before starting other tasks.
-    let store = Store::open_paths(&["data"], &[])?;
-    let jobs = store.open_log("jobs", 0, &[])?;
-    let results = store.open_log("results", 0, &[])?;
-    let offsets = OffsetStore::open(&store, &[])?;
-    let coordinator = Coordinator::open(&store, &[])?;
+    let backend = Backend::open(&["data"], &[Topic::new("jobs"), Topic::new("results")], &[])?;
+    let jobs = backend.store.find_log("jobs", 0)?;
+    let results = backend.store.find_log("results", 0)?;
     // Open the producer first: that aborts any transaction left by an earlier run.
-    let producer = Producer::open(&coordinator, Some(&offsets), &[("transactional.id", "worker")])?;
+    let producer = backend.open_producer(&[("transactional.id", "worker")])?;
     let settings =
         [("group.id", "workers"), ("max.poll.records", "4"), ("fail.on.data.loss", "true")];
-    let consumer = Consumer::open(&store, Some(&offsets), &[("jobs", 0)], &settings)?;
+    let consumer = backend.open_consumer(&[("jobs", 0)], &settings)?;
 
     let worker = Worker { consumer, producer, results, tried: HashSet::new() };
     tokio::try_join!(submit(jobs, count), worker.run(count))?;
-    print_results(&store)
+    print_results(&backend)
 } // dropping the last handle closes the store
 
 /// A job's number is its offset, so a restart continues at the end of the log.
@@ -51,8 +49,7 @@ impl Worker {
                 Err(error) if error.is::<oncelog::Error>() => return Err(error),
                 Err(error) => {
                     println!("retrying: {error}");
-                    self.producer.abort_async().await?;
-                    self.consumer.rewind_async().await?; // or the aborted jobs would be skipped
+                    self.producer.abort_async().await?; // the next poll returns the same jobs
                 }
             }
         }
@@ -61,15 +58,14 @@ impl Worker {
 
     /// Commits the results and the consumer's position together, or neither.
     async fn run_next_jobs(&mut self) -> Result<Vec<i64>> {
+        self.producer.begin_with_async(&self.consumer).await?;
         let jobs = self.consumer.poll_async().await?;
-        self.producer.begin()?;
         let mut finished = Vec::new();
         for job in jobs.into_iter().map(|job| job.record) {
             let result = execute(&job, self.tried.insert(job.offset))?;
             self.producer.send_async(&self.results, &Record::new(&result)).await?;
             finished.push(job.offset);
         }
-        self.producer.send_positions_async(&self.consumer).await?;
         self.producer.commit_async().await?;
         Ok(finished)
     }
@@ -77,22 +73,22 @@ impl Worker {
 
 /// Stands for the real work. Every seventh job fails at its first attempt.
 fn execute(job: &Record, is_first_attempt: bool) -> Result<String> {
-    let name = String::from_utf8_lossy(job.value.unwrap_or_default());
+    let name = job.value_str()?;
     if is_first_attempt && job.offset % 7 == 6 {
         return Err(format!("{name} failed").into());
     }
     Ok(format!("result of {name}"))
 }
 
-fn print_results(store: &Store) -> Result<()> {
-    let mut reader = Consumer::open(store, None, &[("results", 0)], &[])?;
+fn print_results(backend: &Backend) -> Result<()> {
+    let mut reader = backend.open_consumer(&[("results", 0)], &[])?;
     loop {
         let results = reader.poll(std::time::Duration::ZERO)?;
         if results.is_empty() {
             return Ok(());
         }
         for result in results {
-            println!("{}", String::from_utf8_lossy(result.record.value.unwrap_or_default()));
+            println!("{}", result.record.value_str()?);
         }
     }
 }

@@ -1,0 +1,119 @@
+package oncelog
+
+/*
+#include <oncelog/c.h>
+#include <stdlib.h>
+
+void oncelogGoEvent(uintptr_t, char*);
+
+static void on_backend_event(void* context, int32_t kind, const char* topic, int32_t number, const char* line) {
+  oncelogGoEvent((uintptr_t)context, (char*)line);
+}
+// cgo allows neither topics nor listener in a field of options.
+static oncelog_error* open_backend(oncelog_config* config, oncelog_backend_options options,
+                                   oncelog_topic* topics, uintptr_t listener, oncelog_store** store,
+                                   oncelog_offsets** offsets, oncelog_coordinator** coordinator) {
+  options.topics = topics;
+  options.listener = listener ? on_backend_event : NULL;
+  options.context = (void*)listener;
+  return oncelog_backend_open(config, &options, store, offsets, coordinator);
+}
+*/
+import "C"
+
+import (
+	"context"
+	"unsafe"
+)
+
+// Topic is a topic for OpenBackend.
+type Topic struct {
+	Name       string
+	Partitions int32    // the minimum number; 0 means 1
+	Settings   Settings // the stored settings to change in every partition
+}
+
+// BackendOptions has the arguments of OpenBackendContext.
+type BackendOptions struct {
+	Store       StoreOptions
+	Topics      []Topic
+	Offsets     Settings
+	Coordinator Settings
+}
+
+// Backend is a store with its logs, offset store and coordinator. Its transactional producers
+// collect records in batches even without linger.ms.
+type Backend struct {
+	Store       *Store
+	Offsets     *OffsetStore
+	Coordinator *Coordinator
+}
+
+// OpenBackend opens the store in paths with settings, and creates the missing partitions of topics.
+// Make the same call at every start. [Store.FindLog] returns a log.
+func OpenBackend(paths []string, topics []Topic, settings Settings) (*Backend, error) {
+	return OpenBackendContext(blocking, BackendOptions{Store: StoreOptions{Paths: paths, Settings: settings}, Topics: topics})
+}
+
+// OpenBackendContext is OpenBackend with a context and all options. The partitions that it created
+// are kept if ctx ends.
+func OpenBackendContext(ctx context.Context, options BackendOptions) (*Backend, error) {
+	store, err := options.Store.checkedCopy(ctx)
+	if err != nil {
+		return nil, err
+	}
+	topics := append([]Topic(nil), options.Topics...)
+	settings := []Settings{options.Offsets.clone(), options.Coordinator.clone()}
+	for _, topic := range topics {
+		if err := checkText(topic.Name); err != nil {
+			return nil, err
+		}
+		settings = append(settings, topic.Settings.clone())
+	}
+	return run(ctx, needs{}, func() (backend *Backend, err error) {
+		err = useAll(settings, func(configs []*C.oncelog_config) (err error) {
+			raw := C.oncelog_backend_options{offsets_config: configs[0], coordinator_config: configs[1]}
+			backend, err = openBackend(store, raw, topics, configs[2:])
+			return err
+		})
+		return backend, err
+	})
+}
+
+// openBackend takes the settings of each topic from configs.
+func openBackend(options StoreOptions, raw C.oncelog_backend_options, topics []Topic, configs []*C.oncelog_config) (*Backend, error) {
+	rawTopics := make([]C.oncelog_topic, len(topics)+1) // never empty, so that it has an address
+	for i, topic := range topics {
+		name := C.CString(topic.Name)
+		defer C.free(unsafe.Pointer(name))
+		rawTopics[i] = C.oncelog_topic{
+			struct_size: C.sizeof_oncelog_topic,
+			name:        name,
+			partitions:  C.int64_t(topic.Partitions),
+			config:      configs[i],
+		}
+	}
+	var offsets *C.oncelog_offsets
+	var coordinator *C.oncelog_coordinator
+	store, err := openStore(options, func(config *C.oncelog_config, listener C.uintptr_t, queue *C.oncelog_queue, store **C.oncelog_store) error {
+		raw.struct_size, raw.topic_count, raw.queue = C.sizeof_oncelog_backend_options, C.size_t(len(topics)), queue
+		return check(C.open_backend(config, raw, &rawTopics[0], listener, store, &offsets, &coordinator))
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &Backend{store, store.newOffsetStore(offsets), store.newCoordinator(coordinator)}, nil
+}
+
+// OpenProducer is [Coordinator.OpenProducer] on this backend.
+func (b *Backend) OpenProducer(settings Settings) (*Producer, error) {
+	return b.Coordinator.OpenProducer(b.Offsets, settings)
+}
+
+// OpenConsumer is [Store.OpenConsumer] on this backend.
+func (b *Backend) OpenConsumer(logs []TopicPartition, settings Settings) (*Consumer, error) {
+	return b.Store.OpenConsumer(b.Offsets, logs, settings)
+}
+
+// Close closes the store and everything that came from it.
+func (b *Backend) Close() error { return b.Store.Close() }

@@ -1,0 +1,79 @@
+// The C function that opens a backend.
+#include "oncelog/backend.h"
+
+#include <algorithm>
+#include <memory>
+#include <vector>
+
+#include "txn/c/arguments.h"
+#include "txn/c/config.h"
+#include "txn/c/error.h"
+#include "txn/c/handles.h"
+
+namespace oncelog::c {
+namespace {
+
+Result<std::vector<TopicOptions>> import_topics(const oncelog_backend_options& options) {
+  ONCELOG_TRY_ASSIGN(const auto given, import_array("topics", options.topics, options.topic_count));
+  std::vector<TopicOptions> topics;
+  for (const oncelog_topic& topic : given) {
+    ONCELOG_REQUIRE(topic.name);
+    ONCELOG_TRY(check_range("partitions", topic.partitions, 0, INT32_MAX));
+    topics.push_back({.name = topic.name,
+                      .partitions = std::max(1, static_cast<std::int32_t>(topic.partitions))});
+    if (topic.config != nullptr) topics.back().config = topic.config->values;
+  }
+  return topics;
+}
+
+/// Also fills in `store`.
+Result<Backend> open_backend(const oncelog_config* config, const oncelog_backend_options& given,
+                             oncelog_store& store) {
+  ONCELOG_REQUIRE(config);
+  if (given.queue != nullptr) {
+    ONCELOG_REQUIRE(given.queue);
+    store.queue = given.queue->queue;
+  }
+  ONCELOG_TRY_ASSIGN(const std::vector<TopicOptions> topics, import_topics(given));
+  BackendOptions options;
+  ONCELOG_TRY_ASSIGN(options.offsets, offset_store_options(given.offsets_config));
+  ONCELOG_TRY_ASSIGN(options.coordinator, coordinator_options(given.coordinator_config));
+  ONCELOG_TRY_ASSIGN(StoreOptions of_store, store_options(config));
+  store.owner = std::make_shared<SharedStore>();
+  of_store.listener = import_listener(store.owner, given.listener, given.context, store.queue);
+  ONCELOG_TRY_ASSIGN(Backend backend, Backend::open(of_store, topics, options));
+  store.owner->adopt(backend.store, of_store);
+  store.owner->batching_producers = backend.batching_producers;
+  return backend;
+}
+
+}  // namespace
+
+extern "C" {
+
+oncelog_error* oncelog_backend_open(const oncelog_config* config,
+                                    const oncelog_backend_options* options, oncelog_store** store,
+                                    oncelog_offsets** offsets, oncelog_coordinator** coordinator) {
+  return guarded([&]() -> Status {
+    if (offsets != nullptr) *offsets = nullptr;
+    if (coordinator != nullptr) *coordinator = nullptr;
+    ONCELOG_REQUIRE_OUTPUT(store);
+    ONCELOG_REQUIRE(offsets);
+    ONCELOG_REQUIRE(coordinator);
+    ONCELOG_TRY_ASSIGN(const auto given, import_struct("options", options));
+    // Allocated first, so that the caller gets all three handles or none.
+    auto new_store = std::make_unique<oncelog_store>();
+    auto new_offsets = std::make_unique<oncelog_offsets>();
+    auto new_coordinator = std::make_unique<oncelog_coordinator>();
+    ONCELOG_TRY_ASSIGN(const Backend backend, open_backend(config, given, *new_store));
+    *new_offsets = {new_store->owner, backend.offsets};
+    *new_coordinator = {new_store->owner, backend.coordinator};
+    *store = new_store.release();
+    *offsets = new_offsets.release();
+    *coordinator = new_coordinator.release();
+    return {};
+  });
+}
+
+}  // extern "C"
+}  // namespace oncelog::c
