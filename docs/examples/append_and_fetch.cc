@@ -1,7 +1,7 @@
-// The example of README.md: compiled, run, and compared with the text there by readme_test.cc.
+// The example of docs/reference/library.md: an idempotent append without a producer.
 // [example]
-#include <cstdio>
 #include <ctime>
+#include <iostream>
 
 #include <oncelog/oncelog.h>
 
@@ -13,20 +13,18 @@ static oncelog::Status run() {
   oncelog::RecordBatchBuilder batch({.producer = {.id = 4000, .epoch = 3}, .base_sequence = 0});
   batch.add({.timestamp_ms = std::time(nullptr) * 1000, .key = "k", .value = "tea"});
   ONCELOG_TRY_ASSIGN(auto appended, log->append(std::move(batch).finish()));  // waits for the disk
-  std::printf("duplicate: %d\n", appended.duplicate);
+  std::cout << "duplicate: " << appended.duplicate << '\n';
 
   ONCELOG_TRY_ASSIGN(auto consumer, oncelog::Consumer::open({store}, {{"orders", 0}}));
   ONCELOG_TRY_ASSIGN(auto orders, consumer->poll());
-  for (const oncelog::ConsumedRecord& order : orders) {
-    if (const auto value = order.record.value) std::fwrite(value->data(), 1, value->size(), stdout);
-    std::printf(" at offset %jd\n", order.record.offset);
-  }
+  for (const oncelog::ConsumedRecord& order : orders)
+    std::cout << order.record.value_string() << " at offset " << order.record.offset << '\n';
   return store->close();
 }
 
 int main() {
   const oncelog::Status status = run();
-  if (!status.ok()) std::fprintf(stderr, "%s\n", to_string(status.error()).c_str());
+  if (!status.ok()) std::cerr << to_string(status.error()) << '\n';
   return status.ok() ? 0 : 1;
 }
 // [example]

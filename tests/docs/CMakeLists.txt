@@ -1,8 +1,9 @@
 # Compiles and runs the manual's examples, and checks its references.
 oncelog_add_tests(oncelog_readme_tests unit
-  broker_guide_test.cc monitoring_test.cc readme_test.cc references_test.cc)
+  broker_guide_test.cc killed_examples_test.cc monitoring_test.cc readme_test.cc references_test.cc)
 add_executable(oncelog_readme_example ${PROJECT_SOURCE_DIR}/docs/examples/append_and_fetch.cc)
-add_executable(oncelog_readme_transaction ${PROJECT_SOURCE_DIR}/docs/examples/transaction.cc)
+add_executable(oncelog_readme_billing ${PROJECT_SOURCE_DIR}/docs/examples/billing.cc)
+add_executable(oncelog_readme_stock ${PROJECT_SOURCE_DIR}/docs/examples/stock.cc)
 add_executable(oncelog_readme_coordinator ${PROJECT_SOURCE_DIR}/docs/examples/coordinator.cc)
 set(broker_dir ${PROJECT_SOURCE_DIR}/docs/examples/broker)
 add_library(oncelog_readme_broker STATIC ${broker_dir}/cluster.cc ${broker_dir}/partitions.cc
@@ -12,17 +13,18 @@ target_include_directories(oncelog_readme_broker PUBLIC ${broker_dir})
 add_executable(oncelog_readme_replicas ${broker_dir}/main.cc)
 target_link_libraries(oncelog_readme_replicas PRIVATE oncelog_readme_broker)
 target_link_libraries(oncelog_readme_tests PRIVATE oncelog_readme_broker)
-foreach(example IN ITEMS oncelog_readme_example oncelog_readme_transaction oncelog_readme_replicas
-    oncelog_readme_broker oncelog_readme_coordinator)
+foreach(example IN ITEMS oncelog_readme_example oncelog_readme_billing oncelog_readme_replicas
+    oncelog_readme_broker oncelog_readme_coordinator oncelog_readme_stock)
   target_link_libraries(${example} PRIVATE oncelog oncelog_build_flags)
 endforeach()
 target_compile_definitions(oncelog_readme_tests PRIVATE
   ONCELOG_README_EXAMPLE="$<TARGET_FILE:oncelog_readme_example>"
-  ONCELOG_README_TRANSACTION="$<TARGET_FILE:oncelog_readme_transaction>"
+  ONCELOG_README_BILLING="$<TARGET_FILE:oncelog_readme_billing>"
+  ONCELOG_README_STOCK="$<TARGET_FILE:oncelog_readme_stock>"
   ONCELOG_README_COORDINATOR="$<TARGET_FILE:oncelog_readme_coordinator>"
   ONCELOG_README_REPLICAS="$<TARGET_FILE:oncelog_readme_replicas>")
 add_dependencies(oncelog_readme_tests oncelog_readme_coordinator
-  oncelog_readme_example oncelog_readme_transaction oncelog_readme_replicas)
+  oncelog_readme_example oncelog_readme_billing oncelog_readme_stock oncelog_readme_replicas)
 # The installation tests build this example. The target gives the linter its flags.
 add_executable(oncelog_simulator_example EXCLUDE_FROM_ALL
   ${PROJECT_SOURCE_DIR}/docs/examples/simulator.cc)

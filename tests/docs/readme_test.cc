@@ -38,8 +38,9 @@ class Manual : public ::testing::Test {
 
 TEST_F(Manual, ShowsTheExamplesThatAreCompiled) {
   for (const auto& [page, source] :
-       {std::pair{"README.md", "docs/examples/append_and_fetch.cc"},
-        std::pair{"docs/reference/library.md", "docs/examples/transaction.cc"}}) {
+       {std::pair{"README.md", "docs/examples/billing.cc"},
+        std::pair{"docs/guides/concepts.md", "docs/examples/stock.cc"},
+        std::pair{"docs/reference/library.md", "docs/examples/append_and_fetch.cc"}}) {
     const std::string compiled = between(text_of(source), "// [example]\n", "// [example]");
 
     ASSERT_FALSE(compiled.empty()) << source;
@@ -52,11 +53,15 @@ TEST_F(Manual, AppendExampleIsADuplicateTheSecondTime) {
   EXPECT_EQ(run(ONCELOG_README_EXAMPLE), "duplicate: 1\ntea at offset 0\n");
 }
 
-TEST_F(Manual, TransactionExampleReadsEachRecordOnce) {
+TEST_F(Manual, BillingExampleReadsEachRecordOnce) {
   run(ONCELOG_README_EXAMPLE);
 
-  EXPECT_EQ(run(ONCELOG_README_TRANSACTION), "invoices: 1\n");
-  EXPECT_EQ(run(ONCELOG_README_TRANSACTION), "invoices: 0\n");
+  EXPECT_EQ(run(ONCELOG_README_BILLING), "billed 1 orders\n");
+  EXPECT_EQ(run(ONCELOG_README_BILLING), "");
+}
+
+TEST_F(Manual, BillingExamplePrintsItsError) {
+  EXPECT_NE(shell("touch data; ! '" ONCELOG_README_BILLING "'").find("data"), std::string::npos);
 }
 
 TEST_F(Manual, ReplicationExampleDivergesAndReconciles) {
