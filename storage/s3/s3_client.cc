@@ -74,6 +74,25 @@ Status S3Client::remove(const std::string& key, const std::stop_token& stop) {
   return refusal("DELETE", key, response);
 }
 
+Result<bool> S3Client::remove_together(std::span<const std::string> keys,
+                                       const std::stop_token& stop) {
+  std::string xml = "<Delete><Quiet>true</Quiet>";
+  for (const std::string& key : keys) {
+    if (!is_name(address_.prefix + key, "._-/")) return false;  // XML cannot express every key
+    xml.append("<Object><Key>").append(address_.prefix).append(key).append("</Key></Object>");
+  }
+  xml += "</Delete>";
+  const ObjectSource body = ObjectSource::of(std::as_bytes(std::span(xml)));
+  ONCELOG_TRY_ASSIGN(const std::string checksum, checksum_header(Checksum::kMd5, body, stop));
+  HttpRequest request{.method = "POST",
+                      .url = address_.bucket_url + "/?delete=",
+                      .headers = {checksum},
+                      .body = &body};
+  ONCELOG_TRY_ASSIGN(const HttpResponse response, send(std::move(request), stop));
+  return response.ok() && response.body.find("<DeleteResult") != std::string::npos &&
+         xml_elements(response.body, "Error").empty();
+}
+
 Error S3Client::error(ErrorCode code, std::string message, const std::string& key) const {
   return make_error(code, std::move(message)).at(address_.location() + '/' + key);
 }

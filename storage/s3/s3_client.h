@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <stop_token>
 #include <string>
 #include <utility>
@@ -50,6 +51,8 @@ class S3Client {
                            const std::stop_token& stop,
                            std::function<Status()> precondition = nullptr);
   Status remove(const std::string& key, const std::stop_token& stop);
+  /// Sends DeleteObjects. Returns false if the server lacks that request, or has kept an object.
+  Result<bool> remove_together(std::span<const std::string> keys, const std::stop_token& stop);
 
   /// An error at the object's s3:// URL.
   Error error(ErrorCode code, std::string message, const std::string& key) const;

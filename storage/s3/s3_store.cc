@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "storage/base/thread_annotations.h"
 #include "storage/s3/credential_chain.h"
@@ -129,18 +130,29 @@ class S3Store final : public ObjectStore {
     return client_.remove(key, stop);
   }
 
+  /// Single requests work on every server, and their errors name the object and the cause.
+  Status remove_many(std::span<const std::string> keys, const std::stop_token& stop) override {
+    ONCELOG_TRY_ASSIGN(const bool is_done, client_.remove_together(keys, stop));
+    return is_done ? Status() : ObjectStore::remove_many(keys, stop);
+  }
+
   std::string location() const override { return client_.address().location(); }
 
  private:
   /// Concurrent first writes each probe, because a wait for another's probe would ignore `stop`.
   Result<WriteSupport> write_support(const std::stop_token& stop) {
+    std::string key;
     {
       const MutexLock lock(mutex_);
       if (support_) return *support_;
+      if (probe_keys_.empty()) probe_keys_.push_back(make_probe_key());
+      key = std::move(probe_keys_.back());
+      probe_keys_.pop_back();
     }
-    ONCELOG_TRY_ASSIGN(const WriteSupport support, probe_writes(client_, stop));
+    Result<WriteSupport> support = probe_writes(client_, key, stop);
     const MutexLock lock(mutex_);
-    support_ = support;
+    probe_keys_.push_back(std::move(key));
+    if (support.ok()) support_ = *support;
     return support;
   }
 
@@ -156,6 +168,8 @@ class S3Store final : public ObjectStore {
   S3Client client_;
   Mutex mutex_;
   std::optional<WriteSupport> support_ ONCELOG_GUARDED_BY(mutex_);
+  /// Those that are not in use. A failed probe may leave its object, which the next one replaces.
+  std::vector<std::string> probe_keys_ ONCELOG_GUARDED_BY(mutex_);
 };
 
 }  // namespace

@@ -17,10 +17,8 @@ ObjectSource source_of(std::string_view text) {
 
 class WriteProbe {
  public:
-  WriteProbe(S3Client& client, const std::stop_token& stop) : client_(client), stop_(stop) {
-    const std::string entropy = system_entropy();
-    key_ = "oncelog-probe-" + encode_base64(std::as_bytes(std::span(entropy)), Base64::kUrl);
-  }
+  WriteProbe(S3Client& client, const std::string& key, const std::stop_token& stop)
+      : client_(client), stop_(stop), key_(key) {}
 
   Result<WriteSupport> run() {
     ONCELOG_TRY_ASSIGN(const std::string version, choose_checksum());
@@ -97,15 +95,21 @@ class WriteProbe {
 
   S3Client& client_;
   const std::stop_token& stop_;
-  std::string key_;
+  const std::string& key_;
   bool has_object_ = false;
   WriteSupport support_;
 };
 
 }  // namespace
 
-Result<WriteSupport> probe_writes(S3Client& client, const std::stop_token& stop) {
-  WriteProbe probe(client, stop);
+std::string make_probe_key() {
+  const std::string entropy = system_entropy();
+  return "oncelog-probe-" + encode_base64(std::as_bytes(std::span(entropy)), Base64::kUrl);
+}
+
+Result<WriteSupport> probe_writes(S3Client& client, const std::string& key,
+                                  const std::stop_token& stop) {
+  WriteProbe probe(client, key, stop);
   Result<WriteSupport> support = probe.run();
   if (probe.has_object()) static_cast<void>(probe.remove());  // a leftover is harmless
   return support;

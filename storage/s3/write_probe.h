@@ -2,6 +2,7 @@
 #pragma once
 
 #include <stop_token>
+#include <string>
 
 #include "oncelog/result.h"
 
@@ -15,10 +16,14 @@ struct WriteSupport {
   bool matches_existing_only = true;
 };
 
-/// Writes and removes a small object with a random name.
+/// A random key.
+std::string make_probe_key();
+
+/// Writes and removes a small object.
 ///
 /// Errors:
 /// - kRemoteUnavailable: a request failed, or the server accepted a write that it had to refuse.
-Result<WriteSupport> probe_writes(S3Client& client, const std::stop_token& stop);
+Result<WriteSupport> probe_writes(S3Client& client, const std::string& key,
+                                  const std::stop_token& stop);
 
 }  // namespace oncelog::s3

@@ -85,10 +85,21 @@ class ObjectStore {
   virtual Status remove(const std::string& key, const std::stop_token& stop) = 0;
   /// The URL, for messages. It has no credentials and no trailing slash.
   virtual std::string location() const = 0;
+  /// As `remove` for each key, of which there are 1 to `kRemovedKeysMax`. After an error, any of
+  /// the objects may remain. Override it if the bucket can delete many objects with one request.
+  virtual Status remove_many(std::span<const std::string> keys, const std::stop_token& stop) {
+    for (const std::string& key : keys) {
+      if (Status removed = remove(key, stop); !removed.ok()) return removed;
+    }
+    return {};
+  }
+
+  static constexpr std::size_t kRemovedKeysMax = 1000;
 };
 
 /// A bucket in a directory, such as one on a larger disk or a network file system. Several
-/// processes may share it. Calls fail while the directory does not exist.
+/// processes may share it. Calls fail while the directory does not exist. It reserves some space
+/// for conditional writes, so that retention can free a full disk.
 ///
 /// Errors:
 /// - kInvalidArgument: `directory` is not an absolute path.

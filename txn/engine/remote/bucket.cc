@@ -199,6 +199,20 @@ Result<std::vector<ObjectEntry>> Bucket::list(const std::string& start_after) co
   }
 }
 
+Status Bucket::remove_all(std::span<const std::string> names,
+                          const RemoteProgress& progress) const {
+  for (std::size_t done = 0; done < names.size();) {
+    std::vector<std::string> keys;
+    while (done < names.size() && keys.size() < ObjectStore::kRemovedKeysMax)
+      keys.push_back(prefix_ + names[done++]);
+    counters_.add(&RemoteCounts::removes);
+    if (const Status removed = store_.remove_many(keys, stop_); !removed.ok())
+      return failure({}, removed.error());
+    if (progress) progress(static_cast<std::int64_t>(done), std::ssize(names));
+  }
+  return {};
+}
+
 Status Bucket::remove(std::string_view name) const {
   counters_.add(&RemoteCounts::removes);
   const Status removed = store_.remove(prefix_ + std::string(name), stop_);

@@ -73,6 +73,9 @@ class Bucket {
   /// All objects whose names sort after `start_after`.
   Result<std::vector<ObjectEntry>> list(const std::string& start_after = {}) const;
   Status remove(std::string_view name) const;
+  /// Deletes in batches. Progress is in objects.
+  Status remove_all(std::span<const std::string> names,
+                    const RemoteProgress& progress = nullptr) const;
 
  private:
   struct WholeObject {

@@ -1,8 +1,10 @@
 // A bucket whose keys are paths. An object is written under a temporary name, synced and renamed.
-// Its version is the hash of its bytes, and conditional writes hold a lock file.
+// Its version is the hash of its bytes, and conditional writes hold a lock file. Only they may use
+// the space of the reserve file, because objects are deleted only after a manifest was written.
 #include <algorithm>
 #include <cstddef>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,11 +29,16 @@ class FileObjectStore final : public ObjectStore {
                           const std::stop_token& stop) override;
   Result<ObjectList> list(const std::string& prefix, const std::string& start_after,
                           const std::stop_token& stop) override;
-  Status remove(const std::string& key, const std::stop_token& stop) override;
+  Status remove(const std::string& key, const std::stop_token& stop) override {
+    return remove_many({&key, 1}, stop);
+  }
+  Status remove_many(std::span<const std::string> keys, const std::stop_token& stop) override;
   std::string location() const override { return "file://" + root_; }
 
  private:
   static constexpr std::string_view kLockFile = ".lock";
+  static constexpr std::string_view kReserveFile = ".reserve";
+  static constexpr std::int64_t kReserveStepBytes = 64 << 10;
   static constexpr std::int64_t kReadBytes = 1 << 20;
   static constexpr std::int64_t kLockRetryNs = 1'000'000;
   static constexpr int kLockTriesMax = 30'000;
@@ -44,6 +51,11 @@ class FileObjectStore final : public ObjectStore {
   Result<std::string> make_parents(const std::string& key) const;
   Status write(const std::string& path, const ObjectSource& source,
                const std::stop_token& stop) const;
+  Status replace(const std::string& key, const ObjectSource& source,
+                 const std::stop_token& stop) const;
+  std::string reserve_path() const { return root_ + '/' + std::string(kReserveFile); }
+  std::int64_t reserve_bytes() const;
+  Status grow_reserve(std::int64_t bytes) const;
   Status collect(const std::string& directory, const std::string& prefix,
                  const std::string& start_after, ObjectList& found) const;
 
@@ -115,14 +127,53 @@ Status FileObjectStore::write(const std::string& path, const ObjectSource& sourc
   return file->close();
 }
 
+std::int64_t FileObjectStore::reserve_bytes() const {
+  const Result<FileStat> found = files().stat(reserve_path());
+  return found.ok() ? found->size : 0;
+}
+
+/// Writes bytes that no file system can compress. REQUIRES: the lock is held.
+Status FileObjectStore::grow_reserve(std::int64_t bytes) const {
+  std::int64_t position = reserve_bytes();
+  if (position >= bytes) return {};
+  ONCELOG_TRY_ASSIGN(const auto file, files().open(reserve_path(), OpenMode::kCreate));
+  std::vector<std::uint64_t> words(kReserveStepBytes / sizeof(std::uint64_t));
+  for (auto last = static_cast<std::uint64_t>(position); position < bytes;
+       position += kReserveStepBytes) {
+    for (std::uint64_t& word : words)
+      word = last = xxh3_64(std::as_bytes(std::span(&last, 1)));
+    ONCELOG_TRY(file->write_at(position, std::as_bytes(std::span(words))));
+  }
+  ONCELOG_TRY(file->sync());
+  return file->close();
+}
+
 Status FileObjectStore::put(const std::string& key, const ObjectSource& source,
                             const PutCondition& condition, const std::stop_token& stop) {
   ONCELOG_TRY(begin(stop));
-  std::shared_ptr<File> held;
-  if (condition.kind != PutCondition::Kind::kNone) {
-    ONCELOG_TRY_ASSIGN(held, lock(stop));
-    ONCELOG_TRY(check(key, condition, stop));
+  if (condition.kind == PutCondition::Kind::kNone) {
+    if (reserve_bytes() < kReserveStepBytes) {  // it is in use, or was not refilled
+      ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> held, lock(stop));
+      ONCELOG_TRY(grow_reserve(kReserveStepBytes));
+    }
+    return replace(key, source, stop);
   }
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> held, lock(stop));
+  ONCELOG_TRY(check(key, condition, stop));
+  const std::int64_t wanted_bytes = std::max({reserve_bytes(), 2 * source.size, kReserveStepBytes});
+  Status stored = replace(key, source, stop);
+  // A new object would keep the space, whereas a replacement returns that of the old one.
+  if (!stored.ok() && stored.error().code == ErrorCode::kDiskFull &&
+      condition.kind == PutCondition::Kind::kVersion && files().unlink(reserve_path()).ok()) {
+    stored = files().sync_directory(root_);
+    if (stored.ok()) stored = replace(key, source, stop);
+  }
+  static_cast<void>(grow_reserve(wanted_bytes));  // the next write tries again
+  return stored;
+}
+
+Status FileObjectStore::replace(const std::string& key, const ObjectSource& source,
+                                const std::stop_token& stop) const {
   ONCELOG_TRY_ASSIGN(const std::string directory, make_parents(key));
   // After a crash this file is listed like an object, and is therefore deleted as an orphan.
   const std::string temporary = root_ + '/' + key + ".part";
@@ -166,7 +217,8 @@ Status FileObjectStore::collect(const std::string& directory, const std::string&
     return entries.error().code == ErrorCode::kNotFound ? Status() : entries.status();
   std::vector<std::string> keys;
   for (const DirEntry& entry : *entries) {
-    if (entry.name == kLockFile || entry.name == "lost+found") continue;
+    if (entry.name == kLockFile || entry.name == kReserveFile || entry.name == "lost+found")
+      continue;
     keys.push_back(directory + entry.name + (entry.type == FileType::kDirectory ? "/" : ""));
   }
   std::ranges::sort(keys);
@@ -198,15 +250,23 @@ Result<ObjectList> FileObjectStore::list(const std::string& prefix, const std::s
   return found;
 }
 
-Status FileObjectStore::remove(const std::string& key, const std::stop_token& stop) {
-  ONCELOG_TRY(begin(stop));
-  std::string path = root_ + '/' + key;
-  const Status removed = files().unlink(path);
-  if (!removed.ok()) return removed.error().code == ErrorCode::kNotFound ? Status() : removed;
-  do {
-    path.erase(path.rfind('/'));
-  } while (path != root_ && files().remove_directory(path).ok());
-  return files().sync_directory(path);
+/// Syncs each directory once, and removes those that become empty.
+Status FileObjectStore::remove_many(std::span<const std::string> keys,
+                                    const std::stop_token& stop) {
+  std::set<std::string> directories;
+  for (const std::string& key : keys) {
+    ONCELOG_TRY(begin(stop));
+    const std::string path = root_ + '/' + key;
+    Status removed = files().unlink(path);
+    if (!removed.ok() && removed.error().code != ErrorCode::kNotFound) return removed;
+    if (removed.ok()) directories.insert(path.substr(0, path.rfind('/')));
+  }
+  for (std::string path : directories) {
+    while (path != root_ && files().remove_directory(path).ok())
+      path.erase(path.rfind('/'));
+    ONCELOG_TRY(files().sync_directory(path));
+  }
+  return {};
 }
 
 }  // namespace
