@@ -141,6 +141,7 @@ target_link_libraries(oncelog_catalog_tests PRIVATE oncelog_test_support oncelog
 
 # Tiered storage.
 oncelog_add_tests(oncelog_remote_tests unit
+  remote/bucket_maintenance_test.cc
   remote/file_object_store_test.cc
   remote/local_damage_test.cc
   remote/manifest_test.cc
@@ -149,6 +150,7 @@ oncelog_add_tests(oncelog_remote_tests unit
   remote/remote_replica_test.cc
   remote/remote_threads_test.cc
   remote/remote_upload_test.cc
+  remote/stale_log_test.cc
   remote/tiered_node.cc)
 target_link_libraries(oncelog_remote_tests PRIVATE oncelog_test_support oncelog_sim)
 oncelog_add_journal_runs(oncelog_remote_tests unit)

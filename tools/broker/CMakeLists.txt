@@ -180,9 +180,11 @@ add_library(oncelog_broker STATIC
   tls/tls_versions.cc
   tls/unicode.cc
   topics/arrivals.cc
+  topics/bucket_heartbeat.cc
   topics/data_directories.cc
   topics/descriptor_budget.cc
   topics/local_image.cc
+  topics/recreated_partitions.cc
   topics/remote_deletions.cc
   topics/scrubber.cc
   topics/stray_partitions.cc

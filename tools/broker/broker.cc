@@ -193,6 +193,10 @@ void Broker::start_background_work() {
   if (options_.remote.store && !options_.is_trial) {
     remote_deletions_ =
         std::make_unique<RemoteDeletions>(loop_, store_, options_.io, options_.remote.interval_ms);
+    const std::string writer =
+        text("node {} at {}:{}", options_.node_id, options_.host, options_.port);
+    bucket_heartbeat_ = std::make_unique<BucketHeartbeat>(
+        loop_, store_, RemoteHeartbeat{writer, options_.remote.interval_ms});
   }
 }
 
@@ -291,6 +295,7 @@ void Broker::check_directories() {
 Status Broker::close() {
   scrub_ = nullptr;
   remote_deletions_ = nullptr;
+  bucket_heartbeat_ = nullptr;
   const Status decided = coordination_ ? coordination_->close() : Status();
   const Status closed = store_->close(cluster_ ? cluster_->epoch_for_marker() : -1);
   return decided.ok() ? closed : decided;

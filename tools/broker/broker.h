@@ -17,6 +17,7 @@
 #include "tools/broker/requests/request_metrics.h"
 #include "tools/broker/sasl/authentication_log.h"
 #include "tools/broker/security/denial_log.h"
+#include "tools/broker/topics/bucket_heartbeat.h"
 #include "tools/broker/topics/local_image.h"
 #include "tools/broker/topics/remote_deletions.h"
 #include "tools/broker/topics/scrubber.h"
@@ -99,6 +100,7 @@ class Broker final : public RecordServices,
   std::unique_ptr<Coordination> coordination_;  // refers to `cluster_`
   std::unique_ptr<PeriodicScrub> scrub_;
   std::unique_ptr<RemoteDeletions> remote_deletions_;
+  std::unique_ptr<BucketHeartbeat> bucket_heartbeat_;
   RequestMetrics request_metrics_;
   DenialLog denials_;
   RejectionLog rejections_;

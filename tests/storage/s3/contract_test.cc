@@ -101,6 +101,14 @@ TEST_P(ObjectStoreContract, RemovesIdempotently) {
   EXPECT_EQ(listing(""), "");
 }
 
+TEST_P(ObjectStoreContract, RemovesManyObjects) {
+  const std::vector<std::string> keys{"t-0/a", "t-0/absent", "t-1/b/c"};
+  ASSERT_OK(put_text(*store_, keys.front(), "1"));
+  ASSERT_OK(put_text(*store_, keys.back(), "1"));
+  EXPECT_OK(store_->remove_many(keys, {}));
+  EXPECT_EQ(listing(""), "");
+}
+
 TEST_P(ObjectStoreContract, CreatesAnObjectOnlyOnce) {
   const PutCondition absent{PutCondition::Kind::kAbsent};
   ASSERT_OK(put_text(*store_, "a", "1", absent));

@@ -16,6 +16,7 @@
 #include <netinet/in.h>
 
 #include "storage/s3/s3_client.h"
+#include "storage/s3/s3_text.h"
 
 namespace oncelog::test {
 namespace {
@@ -175,6 +176,14 @@ MockResponse MockS3::respond(MockRequest request) {
   const std::string key = request.path.substr(root.size());
   if (request.method == "PUT") return put(key, request);
   if (request.method == "GET") return key.empty() ? list(request.query) : get(key, request);
+  if (request.method == "POST") {
+    if (request.query != "delete=" || !request.headers.contains("content-md5") ||
+        has_wrong_checksum(request, "content-md5", s3::Checksum::kMd5))
+      return s3_error(400, "InvalidRequest");
+    for (const std::string_view listed : s3::xml_elements(request.body, "Key"))
+      objects_.erase(std::string(listed));
+    return {200, "<DeleteResult/>"};
+  }
   objects_.erase(key);
   return {204};
 }

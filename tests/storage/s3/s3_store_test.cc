@@ -45,6 +45,31 @@ std::string entry_of(const std::string& key, const std::string& size = "1") {
   return "<Contents><Key>" + key + "</Key><Size>" + size + "</Size></Contents>";
 }
 
+TEST_F(S3Requests, DeleteManyObjectsTogetherOrElseOneByOne) {
+  const std::vector<std::string> keys{"a", "b"};
+  EXPECT_OK(store_->remove_many(keys, {}));
+  EXPECT_EQ(mock_.requests().size(), 1U);
+  for (const MockResponse& refusal :
+       {s3_error(501, "NotImplemented"),
+        MockResponse{200, "<DeleteResult><Error><Key>p/b</Key></Error></DeleteResult>"}}) {
+    ASSERT_OK(put_text(*store_, "b", "1"));
+    mock_.on_request([refusal](MockRequest& request) {
+      return request.method == "POST" ? Reply(refusal) : Reply();
+    });
+    EXPECT_OK(store_->remove_many(keys, {}));
+    EXPECT_TRUE(mock_.objects().empty());
+  }
+}
+
+TEST_F(S3Requests, OfFailedProbesLeaveOneObject) {
+  mock_.on_request([](MockRequest& request) {
+    return request.method == "DELETE" ? Reply(s3_error(403, "AccessDenied")) : Reply();
+  });
+  for (int attempt = 0; attempt < 3; ++attempt)
+    EXPECT_ERROR(ErrorCode::kRemoteUnavailable, put_text(*store_, "a", "1"));
+  EXPECT_EQ(mock_.objects().size(), 1U);
+}
+
 TEST(S3Checksum, MatchesKnownValues) {
   const auto header = [](s3::Checksum kind, const std::string& text) {
     return s3::checksum_header(kind, chunks_of(text), {}).value();

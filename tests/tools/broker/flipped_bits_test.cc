@@ -31,6 +31,7 @@
 #include "txn/engine/datadir/catalog_file.h"
 #include "txn/engine/datadir/data_dir.h"
 #include "txn/engine/datadir/legacy_move_markers.h"
+#include "txn/engine/remote/bucket_identity.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -61,8 +62,9 @@ TEST(FileKinds, AreAllKnownToTheseTests) {
                   "moves",   "moving",          "remote-deletion", "repairs",
                   "reserve", "security",        "settings",        "sidecar",
                   "topics"};
+  known.insert({"bucket", "heartbeat"});
   // Nothing reads the contents of these.
-  known.insert({"deleted", "moved", "producer-ids", "restore", "secured", "tmp"});
+  known.insert({"deleted", "moved", "producer-ids", "restore", "secured", "tmp", "unconfirmed"});
 
   FileKinds named;
   for (const char* const folder :
@@ -142,6 +144,21 @@ TEST_F(FlippedBits, InTheSettings) {
 
 TEST_F(FlippedBits, InTheManifest) {
   expect_each_flip_refused(log().directory() + "/oncelog.manifest", read_manifest_copy);
+}
+
+TEST_F(FlippedBits, InTheIdentityOfTheBucket) {
+  expect_each_flip_refused("/a/oncelog.bucket",
+                           std::bind_front(&StateFile::load, kBucketIdentityFile));
+}
+
+TEST_F(FlippedBits, InTheHeartbeat) {
+  const std::string key = "oncelog.heartbeat";
+  auto& bucket = dynamic_cast<SimBucket&>(*sim_.options().remote.store);
+  ASSERT_OK(disk_->write_file("/copy", bucket.read(key).value()));
+  expect_each_flip_noticed("/copy", [&] {
+    bucket.write(key, disk_->read_file("/copy").value());
+    return read_remote_heartbeat(bucket).ok();
+  });
 }
 
 TEST_F(FlippedBits, InTheSidecar) {

@@ -2,6 +2,9 @@
 #pragma once
 
 #include <string>
+#include <vector>
+
+#include "oncelog/sim_bucket.h"
 
 #include "tests/tools/broker/requests.h"
 
@@ -12,6 +15,13 @@ inline const TopicConfig kTieredTopic{{"remote.storage.enable", "true"},
                                       {"internal.segment.bytes", "1000"},
                                       {"local.retention.bytes", "0"},
                                       {"retention.ms", "-1"}};
+
+/// All keys but those of the bucket's identity and heartbeat.
+inline std::vector<std::string> keys_of_logs(const SimBucket& bucket) {
+  std::vector<std::string> keys = bucket.keys();
+  std::erase_if(keys, [](const std::string& key) { return key.starts_with("oncelog."); });
+  return keys;
+}
 
 inline std::string tiered_value(Offset offset) {
   return std::to_string(offset) + std::string(600, 'v');

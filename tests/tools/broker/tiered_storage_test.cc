@@ -122,7 +122,9 @@ class TieredBroker : public ::testing::Test {
       return path.find(part) != std::string::npos;
     });
   }
-  bool is_cleaned_up() const { return bucket_->keys().empty() && !has_path("remote-deletion"); }
+  bool is_cleaned_up() const {
+    return keys_of_logs(*bucket_).empty() && !has_path("remote-deletion");
+  }
   /// Edits the topics file of a stopped broker.
   void restart_with_config(const TopicConfig& config) {
     FileSystem& files = sim_.io().files();
@@ -172,7 +174,7 @@ TEST_F(TieredBroker, StoresNothingOfItForOtherTopics) {
   EXPECT_EQ(search(kEarliestPendingTimestamp).offset, kNoOffset);
   remove();
   EXPECT_FALSE(has_path("remote-deletion"));
-  EXPECT_EQ(bucket_->request_count(), 0U);
+  EXPECT_THAT(bucket_->keys(), ::testing::ElementsAre("oncelog.heartbeat"));
 }
 
 TEST_F(TieredBroker, ServesBothTiersWithoutWaitingOutTheFetch) {
@@ -368,7 +370,7 @@ TEST_F(TieredBroker, DeletesOnlyThePredecessorOfARecreatedTopic) {
   fill();
   set_fault(BucketFault::kNone);
   ASSERT_TRUE(sim_.run_until([this] { return !has_path("remote-deletion"); }));
-  EXPECT_THAT(bucket_->keys(), ::testing::Each(HasSubstr(log().topic_id())));
+  EXPECT_THAT(keys_of_logs(*bucket_), ::testing::Each(HasSubstr(log().topic_id())));
   expect_records(kRecords);
 }
 
@@ -390,7 +392,7 @@ TEST_F(TieredBroker, DeletesTheObjectsWhereverAPowerLossInterruptsTheDeletion) {
     SimBroker again([&](BrokerOptions& options) { options.remote.store = bucket; }, disk);
     again.run_for(20);
     const bool is_deleted = again.broker().topics().find("t") == nullptr;
-    EXPECT_EQ(bucket->keys().empty(), is_deleted);
+    EXPECT_EQ(keys_of_logs(*bucket).empty(), is_deleted);
     deleted += is_deleted ? 1 : 0;
   }
   EXPECT_GT(deleted, 0U);
@@ -422,9 +424,47 @@ TEST_F(TieredBroker, DeletesTheObjectsOfAReplicaOnlyWithItsTopic) {
     ReplicaLogs replicas(sim_.broker().store().shared_from_this(), sim_.broker().options().io);
     replicas.apply({.removals = {{.name = {"t", 0}, .is_topic_deleted = is_topic_deleted}}});
     sim_.run_for(500);
-    EXPECT_EQ(bucket_->keys().empty(), is_topic_deleted);
+    EXPECT_EQ(keys_of_logs(*bucket_).empty(), is_topic_deleted);
     remove();
   }
+}
+
+TEST_F(TieredBroker, RenewsItsHeartbeatWhileIdle) {
+  sim_.run_for(2500);
+  EXPECT_EQ(read_remote_heartbeat(*bucket_).value().value().serial, 3);
+}
+
+TEST_F(TieredBroker, AcceptsRecordsOfANewTopicDuringAnOutage) {
+  set_fault(BucketFault::kOutage);
+  ASSERT_EQ(create("t", kTieredTopic), "");
+  append();
+  expect_records(1);
+}
+
+TEST_F(TieredBroker, ContinuesTheHistoryInAnEmptyDirectory) {
+  fill();
+  ASSERT_OK(log().close());
+  ASSERT_OK(sim_.io().files().rename("/data/t-0", "/saved"));
+  ASSERT_OK(sim_.io().files().make_directory("/data/t-0"));
+  restart();
+  ASSERT_NE(sim_.broker().topics().find("t", 0)->log, nullptr);
+  ASSERT_TRUE(sim_.run_until([this] { return !log().remote_state().awaits_bucket; }));
+  append();
+  expect_records(kRecords);
+}
+
+TEST_F(TieredBroker, KeepsTheObjectsThatARestoreHasTakenOver) {
+  fill();
+  StoreOptions options{{"/restored"}, sim_.broker().options().io, Driver::kCaller};
+  options.remote.store = bucket_;
+  const std::shared_ptr<Store> store = Store::open(options).value();
+  const NewLog restored{log().name(), log().options(), log().topic_id()};
+  ASSERT_OK(store->create_logs({restored}).at(0).log.value()->restart_from_remote(1));
+  ASSERT_OK(store->close());
+  const std::vector<std::string> keys = keys_of_logs(*bucket_);
+  remove();
+  EXPECT_TRUE(sim_.run_until([this] { return !has_path("remote-deletion"); }));
+  EXPECT_EQ(keys_of_logs(*bucket_), keys);
 }
 
 TEST_F(TieredBroker, ServesARestoredDirectory) {

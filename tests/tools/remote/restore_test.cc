@@ -1,7 +1,9 @@
 // `oncelog remote restore`.
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <string>
+#include <thread>
 
 #include <gtest/gtest.h>
 
@@ -52,6 +54,25 @@ TEST_F(RemoteRestore, FencesTheLostNode) {
   const auto store = open_with_bucket("data");
   EXPECT_ERROR(ErrorCode::kFencedLeaderEpoch,
                store->open_log({"orders", 0}).value()->sync_remote());
+}
+
+TEST_F(RemoteRestore, RefusesWhileTheHeartbeatAdvancesUnlessForced) {
+  write_log({"orders", 0});
+  const auto store = open_with_bucket("data");
+  const auto renew = [&store] {
+    const auto renewed = std::make_shared<std::promise<Status>>();
+    store->renew_remote_heartbeat({"node 7"},
+                                  [renewed](const Status& status) { renewed->set_value(status); });
+    EXPECT_OK(renewed->get_future().get());
+  };
+  renew();
+  const std::jthread broker([&renew](const std::stop_token& stop) {
+    for (; !stop.stop_requested(); std::this_thread::sleep_for(std::chrono::milliseconds(50)))
+      renew();
+  });
+  expect_output("remote restore new", "node 7 is using the bucket", 2);
+  EXPECT_FALSE(std::filesystem::exists("new"));
+  run("remote restore new --force");
 }
 
 TEST_F(RemoteRestore, SuspendsRetentionUnlessAskedToKeepIt) {
@@ -152,6 +173,7 @@ TEST_F(RemoteRestore, KeepsRecordsThatWereAppendedToAnUnfinishedRestore) {
   interrupt_restore();
   std::ofstream("line") << "new\n";
   std::filesystem::rename("new/oncelog.restore", "marker");
+  std::filesystem::remove("new/orders-1/oncelog.unconfirmed");
   run("produce new/orders-1 <line");
   std::filesystem::rename("marker", "new/oncelog.restore");
   expect_refusal("remote restore new", "records were appended");

@@ -138,7 +138,7 @@ TEST_F(TieredPartition, AGapBetweenTheTiersIsAnError) {
   expect_output("repair data", "restore the segment with offset 6", 1);
 }
 
-TEST_F(TieredPartition, ARestoreReplacesALogThatWasTruncatedBelowTheBucketsEnd) {
+TEST_F(TieredPartition, ALogThatWasTruncatedBelowTheBucketsEndContinuesThere) {
   const auto sync = [this] {
     const auto store = open_with_bucket("data");
     const auto log = store->open_log({"orders", 0}).value();
@@ -151,11 +151,9 @@ TEST_F(TieredPartition, ARestoreReplacesALogThatWasTruncatedBelowTheBucketsEnd) 
   flip_last_bit(text("data/orders-0/{:020}.log", 6));
   std::filesystem::remove(text("data/orders-0/{:020}.snapshot", 9));
   expect_output("repair data/orders-0", object("orders-0", ".log").substr(sizeof("bucket")), 1);
-  expect_output("repair data/orders-0 --cut", "oncelog remote restore NEW_DIR --topic orders");
-  EXPECT_ERROR(ErrorCode::kRemoteCorrupt, sync());
-  std::filesystem::rename("data/orders-0", "old");
-  run("remote restore new --topic orders");
-  std::filesystem::rename("new/orders-0", "data/orders-0");
+  expect_output("repair data/orders-0 --cut", "the log continues there");
+  std::ofstream("line") << "more\n";
+  expect_output("produce data/orders-0 <line", "may lack records", 2);
   EXPECT_EQ(whole_log(), kAllValues);
   EXPECT_OK(sync());
   run("verify data");

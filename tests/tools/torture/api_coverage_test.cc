@@ -74,6 +74,7 @@ Names cluster_functions() {
   return names_in(R"(
     TransactionCoordinator::load TransactionCoordinator::unload
     TransactionCoordinator::set_under_min_isr
+    Store::delete_remote_as Store::renew_remote_heartbeat
     OffsetStore::load OffsetStore::unload OffsetStore::set_under_min_isr)");
 }
 
@@ -104,6 +105,7 @@ Names read_only_functions() {
     read_transaction_log list_recorded_losses with_journal_cache SegmentRepair::open
 
     Log::load_remote list_remote_logs read_remote_manifest verify_remote_log read_manifest_copy
+    read_remote_heartbeat
 
     apply_config validate visible_records decode_internal_record relabel_batch to_string
     parse_partition_name exceeds_decode_limit LatencyHistogram::bucket_end_ns)");

@@ -152,6 +152,32 @@ constexpr std::array kTieredCalls{
               ASSERT_OK(w.store().delete_remote(id));
             },
             {12, 12, 120, 12}},
+    CostRow{"DeleteRemoteAsOwner",
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              move_to_bucket(w);
+              const RemoteLogId id{w.log().name(), w.log().topic_id()};
+              const RemoteOwner owner = w.log().remote_owner();
+              ASSERT_OK(w.store().delete_log(id.name));
+              w.restart_count();
+              ASSERT_OK(w.store().delete_remote_as(id, owner));
+            },
+            {7, 7, 7, 7}},
+    CostRow{"RenewHeartbeat",
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            {0, 0, 0, 0},
+            [](CostWorld& w) {
+              move_to_bucket(w);
+              std::optional<Status> renewed;
+              w.store().renew_remote_heartbeat({}, [&](const Status& status) { renewed = status; });
+              while (!renewed)
+                w.store().poll(1'000'000);
+              ASSERT_OK(*renewed);
+            },
+            {4, 4, 4, 4}},
 };
 
 }  // namespace

@@ -58,6 +58,16 @@ TEST_F(FileBucket, AConditionalWriteNeedsTheCurrentVersion) {
   EXPECT_ERROR(ErrorCode::kAlreadyExists, put("other", "three", first));
 }
 
+TEST_F(FileBucket, AFullDiskStillAcceptsReplacementsButNoUploads) {
+  ASSERT_OK(put("m", "one", {PutCondition::Kind::kAbsent}));
+  disk_->set_capacity(disk_->used_bytes());
+
+  for (const char* const text : {"two", "six"}) {
+    EXPECT_ERROR(ErrorCode::kDiskFull, put("upload", "x"));
+    EXPECT_OK(put("m", text, {PutCondition::Kind::kVersion, get("m").value()}));
+  }
+}
+
 TEST_F(FileBucket, ListsInTheOrderOfWholeKeys) {
   for (const char* key : {"a-1/x", "a-1-0/x", "a-10/x", "a-1/y/z"})
     ASSERT_OK(put(key, "", {PutCondition::Kind::kAbsent}));

@@ -94,7 +94,7 @@ TEST_F(RemoteHistory, AWrongBucketAndALostCopyDeleteNothing) {
   ASSERT_OK(node_.machine.disk().remove_file("/data/orders-0/oncelog.manifest"));
   node_.machine.options().remote.store = std::make_shared<SimBucket>();
   ASSERT_OK(node_.reopen());
-  EXPECT_ERROR(ErrorCode::kRemoteCorrupt, node_.log->sync_remote());
+  EXPECT_ERROR(ErrorCode::kRemoteUnavailable, node_.log->sync_remote());
 
   node_.machine.options().remote.store = bucket_;
   ASSERT_OK(node_.reopen());

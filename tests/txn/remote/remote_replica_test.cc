@@ -206,7 +206,7 @@ TEST_F(RemoteReplica, LeadershipMovesMidUploadBetweenReplicasThatRolledDifferent
   EXPECT_EQ(read_values(*leader_.log, 0), all);
   EXPECT_EQ(leader_.log->offsets().local_start, 4);
   EXPECT_EQ(other_.log->remote_state().manifest->segments.size(), 3U);
-  EXPECT_EQ(bucket_->keys().size(), 1U + 3 * 3);
+  EXPECT_EQ(bucket_->keys().size(), 2U + 3 * 3);
 }
 
 TEST_F(RemoteReplica, EpochQueriesIncludeTheUploadedEpochs) {

@@ -13,9 +13,10 @@ namespace {
 
 class RemoteThreads : public ::testing::Test {
  protected:
-  void open(const std::shared_ptr<ObjectStore>& bucket) {
+  void open(const std::shared_ptr<ObjectStore>& bucket, std::uint32_t copier_threads = 10) {
     StoreOptions options{.data_dirs = {temp_.path("data")}, .retention_interval_ms = 1};
     options.remote = {.store = bucket, .cache_bytes = 8000, .interval_ms = 1, .block_bytes = 300};
+    options.remote.copier_threads = copier_threads;
     store_ = Store::open(options).value();
     LogOptions log = tiered_options();
     log.segment_bytes = 1000;
@@ -52,6 +53,20 @@ TEST_F(RemoteThreads, AHangingUploadBlocksNoAppendTruncationOrClose) {
   ASSERT_OK(store_->close());
 
   EXPECT_EQ(list_remote_logs(*bucket_).value().at(0).manifest->segments.size(), 0U);
+}
+
+TEST_F(RemoteThreads, AHangingDeletionBlocksNoUpload) {
+  hang(BucketRequest::Kind::kRemove);
+  open(bucket_, 1);
+  append(30);
+  ASSERT_TRUE(test::eventually([this] { return log_->offsets().local_start > 0; }));
+  ASSERT_OK(log_->delete_records(30));
+  ASSERT_TRUE(test::eventually([this] { return is_hanging_.load(); }));
+
+  append(30);
+
+  EXPECT_TRUE(test::eventually([this] { return log_->offsets().local_start > 30; }));
+  EXPECT_OK(store_->close());
 }
 
 TEST_F(RemoteThreads, ACloseEndsTheFetchesThatWaitForTheBucket) {

@@ -78,7 +78,7 @@ TEST_F(RemoteUpload, ALateManifestWriteFindsItsObjects) {
   node_.tier();
 
   EXPECT_EQ(read_values(*node_.log, 0), (Values{"0:0", "1:1"}));
-  EXPECT_EQ(bucket_->keys().size(), 4U);
+  EXPECT_EQ(bucket_->keys().size(), 2U + 3);
 }
 
 TEST_F(RemoteUpload, AWriteThatTheBucketIgnoresDeletesNothing) {
@@ -113,7 +113,7 @@ TEST_F(RemoteUpload, ALostManifestStopsUploadsUntilTheCopyReplacesIt) {
   EXPECT_ERROR(ErrorCode::kRemoteCorrupt, node_.log->sync_remote());
   EXPECT_EQ(node_.log->apply_retention().value(), 0U);
   EXPECT_EQ(node_.count_events(StoreEvent::Kind::kRemoteDiverged), 1U);
-  EXPECT_EQ(bucket_->keys().size(), 3U);
+  EXPECT_EQ(bucket_->keys().size(), 1U + 3);
 
   bucket_->write(kManifestKey,
                  node_.machine.disk().read_file("/data/orders-0/oncelog.manifest").value());
@@ -195,7 +195,7 @@ TEST_F(RemoteUpload, AnIdleSegmentIsUploadedAndExpiresInBothTiers) {
   node_.tier();
 
   EXPECT_EQ(node_.log->offsets().log_start, 1);
-  EXPECT_EQ(bucket_->keys(), Values{kManifestKey});
+  EXPECT_EQ(bucket_->keys(), (Values{kIdentityKey, kManifestKey}));
 }
 
 TEST_F(RemoteUpload, RunsPeriodicallyAndCostsAnIdleLogNothing) {
@@ -244,7 +244,7 @@ TEST_F(RemoteUpload, DisablingDeletesTheObjectsAndCanBeUndone) {
   EXPECT_EQ(node_.log->offsets().log_start, 2);
   ASSERT_OK(node_.reopen());
   node_.tier();
-  EXPECT_EQ(bucket_->keys(), Values{kManifestKey});
+  EXPECT_EQ(bucket_->keys(), (Values{kIdentityKey, kManifestKey}));
   EXPECT_EQ(node_.machine.paths_with("oncelog.manifest"), Values{});
 
   ASSERT_OK(change({{"remote.storage.enable", "true"}}));
@@ -299,7 +299,7 @@ TEST_F(RemoteUpload, ADeletedLogsObjectsGoOnlyOnRequest) {
 
   ASSERT_OK(node_.machine.store().delete_remote(kTieredLog));
 
-  EXPECT_EQ(bucket_->keys(), Values{"other/file"});
+  EXPECT_EQ(bucket_->keys(), (Values{kIdentityKey, "other/file"}));
 }
 
 TEST_F(RemoteUpload, ACrashAtAnyMomentLosesNoRecord) {

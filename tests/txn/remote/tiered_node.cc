@@ -58,12 +58,17 @@ TieredNode::TieredNode(const std::shared_ptr<SimBucket>& bucket, const LogOption
   machine.options().remote = {.store = bucket, .block_bytes = 100};  // one batch per block
   test::use_tested_commit(machine.options());
   EXPECT_OK(machine.start({"/data"}));
-  log =
-      machine.store().create_logs({{kTieredLog.name, options, kTieredLog.topic_id}})[0].log.value();
+  const NewLog wanted{kTieredLog.name, options, kTieredLog.topic_id, {}, /*is_new=*/true};
+  log = machine.store().create_logs({wanted})[0].log.value();
+}
+
+Status TieredNode::reopen_in(const std::string& data_dir) {
+  data_dir_ = data_dir;
+  return reopen();
 }
 
 Status TieredNode::reopen() {
-  ONCELOG_TRY(machine.start({"/data"}));
+  ONCELOG_TRY(machine.start({data_dir_}));
   ONCELOG_TRY_ASSIGN(log, machine.store().open_log_with(kTieredLog.name, open_options_));
   return {};
 }

@@ -20,6 +20,7 @@ using Values = std::vector<std::string>;
 inline const RemoteLogId kTieredLog{{"orders", 0}, "AAAAAAAAQACAAAAAAAAAAQ"};
 inline const std::string kTieredPrefix = "orders-0/AAAAAAAAQACAAAAAAAAAAQ/";
 inline const std::string kManifestKey = kTieredPrefix + "manifest";
+inline const std::string kIdentityKey = "oncelog.bucket";
 
 /// Keeps nothing locally that is uploaded, and everything in the bucket.
 LogOptions tiered_options();
@@ -37,6 +38,8 @@ class TieredNode {
   explicit TieredNode(const std::shared_ptr<SimBucket>& bucket,
                       const LogOptions& options = tiered_options());
 
+  /// Starts a new process on another data directory, such as a backup.
+  Status reopen_in(const std::string& data_dir);
   /// Starts a new process, and opens the log with its stored settings.
   Status reopen();
   void append(const std::string& value, TimestampMs timestamp = SimClock::kStartMs);
@@ -56,6 +59,7 @@ class TieredNode {
 
  private:
   OpenLogOptions open_options_;
+  std::string data_dir_ = "/data";
   std::map<ProducerId, Sequence> sequences_;
 };
 

@@ -8,7 +8,6 @@ add_library(oncelog_broker_commands STATIC
   ../status/status_page.cc
   ../status/status_service.cc
   ../status/status_text.cc
-  bucket_check.cc
   config_check.cc
   config_providers.cc
   given_settings.cc

@@ -19,7 +19,6 @@
 
 #include "tools/broker/broker.h"
 #include "tools/broker/cluster/member.h"
-#include "tools/broker/commands/bucket_check.h"
 #include "tools/broker/commands/given_settings.h"
 #include "tools/broker/commands/listener_report.h"
 #include "tools/broker/commands/listeners.h"
@@ -289,7 +288,6 @@ Status serve(const ServeArguments& arguments) {
   connect_loops(*loop, threads->loops(), tls, options);
   ONCELOG_TRY(try_start(options));
   log_event(Level::kInfo, "starting", "broker", text("oncelog {}", kVersion));
-  const BucketCheck bucket_check(options.remote.store);
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<broker::Broker> node,
                      broker::Broker::open(*loop, std::move(options)));
   if (node->options().driver == Driver::kCaller)

@@ -1,6 +1,7 @@
 // The notes are the only state: a pass reads them, and deletes one log at a time.
 #include "tools/broker/topics/remote_deletions.h"
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <optional>
@@ -44,8 +45,8 @@ std::string topic_id_in(FileSystem& files, const std::string& directory) {
 }
 
 /// Either file is enough, because a log that is not open may be corrupt.
-std::optional<RemoteLogId> read_remote_id(FileSystem& files, const TopicPartition& name,
-                                          const std::string& directory) {
+std::optional<DeletedRemoteLog> read_remote_id(FileSystem& files, const TopicPartition& name,
+                                               const std::string& directory) {
   const Result<std::optional<RemoteManifest>> copy = read_manifest_copy(files, directory);
   const Result<std::optional<LogOptions>> options = read_stored_options(files, directory);
   if (!(copy.ok() && copy->has_value()) &&
@@ -53,16 +54,18 @@ std::optional<RemoteLogId> read_remote_id(FileSystem& files, const TopicPartitio
     return std::nullopt;
   std::string id = topic_id_in(files, directory);
   if (id.empty()) return std::nullopt;
-  return RemoteLogId{name, std::move(id)};
+  const RemoteManifest known = copy.ok() ? copy->value_or(RemoteManifest()) : RemoteManifest();
+  return DeletedRemoteLog{name, std::move(id), {std::max(known.writer_epoch, 0), known.serial > 0}};
 }
 
 /// Succeeds if one directory has the note. The result is kDiskFull if any of the others is full.
 Status save_deletion_note(const Store& store, FileSystem& files,
-                          const std::vector<RemoteLogId>& logs) {
+                          const std::vector<DeletedRemoteLog>& logs) {
   if (logs.empty()) return {};
   std::string lines;
-  for (const RemoteLogId& log : logs)
-    lines += text("{} {}\n", to_string(log.name), log.topic_id);
+  for (const DeletedRemoteLog& log : logs)
+    lines += text("{} {} {} {}\n", to_string(log.name), log.topic_id, log.owner.epoch,
+                  log.owner.has_manifest ? 1 : 0);
   const std::string name = text("{}{:016x}", kDeletionNotePrefix, std::hash<std::string>()(lines));
   const SavedCopies saved =
       deletion_note(name).save_copies(files, data_directories_of(store).online, lines);
@@ -95,44 +98,52 @@ void report_unfinished_deletion(const std::string& about, const Error& error,
 
 }  // namespace
 
-Result<std::vector<RemoteLogId>> load_deletion_note(FileSystem& files, const std::string& path) {
+Result<std::vector<DeletedRemoteLog>> load_deletion_note(FileSystem& files,
+                                                         const std::string& path) {
   const std::string file = path.substr(path.rfind('/') + 1);
   ONCELOG_TRY_ASSIGN(const StateText note, deletion_note(file).load(files, data_dir_of(path)));
-  std::vector<RemoteLogId> logs;
-  std::istringstream words(note.lines);
-  for (std::string partition, id; words >> partition >> id;) {
+  std::vector<DeletedRemoteLog> logs;
+  std::istringstream lines(note.lines);
+  for (std::string line; std::getline(lines, line);) {
+    std::istringstream words(line);
+    std::string partition;
+    std::string id;
+    RemoteOwner owner{.epoch = INT32_MAX, .has_manifest = true};
+    words >> partition >> id >> owner.epoch >> owner.has_manifest;
     const std::optional<TopicPartition> name = parse_partition_name(partition);
     if (!name)
       return make_error(ErrorCode::kDamaged, text("{} is not a partition", partition)).at(path);
-    logs.push_back({*name, id});
+    logs.push_back({*name, id, owner});
   }
   return logs;
 }
 
-std::vector<RemoteLogId> find_tiered_logs(Store& store, FileSystem& files,
-                                          const std::vector<TopicPartition>& names) {
-  std::vector<RemoteLogId> found;
+std::vector<DeletedRemoteLog> find_tiered_logs(Store& store, FileSystem& files,
+                                               const std::vector<TopicPartition>& names) {
+  std::vector<DeletedRemoteLog> found;
   LogDirectories directories;
   for (const TopicPartition& name : names) {
     const Result<std::shared_ptr<Log>> log = store.find_log(name);
-    if (log.ok() && (*log)->remote_state().manifest) {
-      found.push_back({name, (*log)->topic_id()});
+    if (log.ok()) {
+      // After tiering has ended, a log keeps its copy of the manifest until the objects are gone.
+      const RemoteOwner owner = (*log)->remote_owner();
+      if ((*log)->remote_state().manifest || owner.has_manifest ||
+          ((*log)->options().remote_delete_on_disable &&
+           read_remote_id(files, name, (*log)->directory())))
+        found.push_back({name, (*log)->topic_id(), owner});
       continue;
     }
-    // After tiering has ended, a log keeps its copy of the manifest until the objects are gone.
-    if (log.ok() ? !(*log)->options().remote_delete_on_disable
-                 : log.error().code == ErrorCode::kNotFound)
-      continue;
+    if (log.error().code == ErrorCode::kNotFound) continue;
     if (directories.empty()) directories = list_log_directories(store);
     if (!directories.contains(name)) continue;
-    if (std::optional<RemoteLogId> id = read_remote_id(files, name, directories.at(name)))
+    if (std::optional<DeletedRemoteLog> id = read_remote_id(files, name, directories.at(name)))
       found.push_back(*std::move(id));
   }
   return found;
 }
 
 std::vector<Status> note_and_delete_logs(Store& store, FileSystem& files,
-                                         const std::vector<RemoteLogId>& remote,
+                                         const std::vector<DeletedRemoteLog>& remote,
                                          const std::vector<TopicPartition>& names) {
   const Status noted = save_deletion_note(store, files, remote);
   if (noted.ok()) return store.delete_logs(names);
@@ -161,12 +172,12 @@ std::vector<RemoteDeletions::Note> RemoteDeletions::load_notes(const Store& stor
                                                                FileSystem& files) {
   std::vector<Note> notes;
   LogDirectories directories;
-  const auto exists = [&](const RemoteLogId& log) {
+  const auto exists = [&](const DeletedRemoteLog& log) {
     const auto found = directories.find(log.name);
     return found != directories.end() && topic_id_in(files, found->second) == log.topic_id;
   };
   for (const auto& [name, paths] : list_deletion_notes(store, files)) {
-    Result<std::vector<RemoteLogId>> logs = load_deletion_note(files, paths.front());
+    Result<std::vector<DeletedRemoteLog>> logs = load_deletion_note(files, paths.front());
     for (std::size_t i = 1; i < paths.size() && !logs.ok(); ++i)
       logs = load_deletion_note(files, paths[i]);
     if (!logs.ok()) {
@@ -197,18 +208,23 @@ void RemoteDeletions::delete_next() {
     notes_.pop_back();
   if (notes_.empty()) return timer_.start(interval_ms_, [this] { start_pass(); });
   if (notes_.back().logs.empty()) return remove_note();
-  store_->delete_remote(notes_.back().logs.back(),
-                        on_loop<Status>(loop_, guard(lifetime_, [this](const Status& deleted) {
-                                          on_deleted(deleted);
-                                        })));
+  const DeletedRemoteLog& log = notes_.back().logs.back();
+  store_->delete_remote_as({log.name, log.topic_id}, log.owner,
+                           on_loop<Status>(loop_, guard(lifetime_, [this](const Status& deleted) {
+                                             on_deleted(deleted);
+                                           })));
 }
 
 void RemoteDeletions::on_deleted(const Status& deleted) {
   Note& note = notes_.back();
-  const RemoteLogId& log = note.logs.back();
+  const DeletedRemoteLog& log = note.logs.back();
   if (deleted.ok()) {
     log_event(Level::kInfo, "remote_deleted", to_string(log.name),
               text("deleted the objects of the deleted topic with the id {}", log.topic_id));
+  } else if (deleted.error().code == ErrorCode::kFencedLeaderEpoch) {
+    log_event(Level::kInfo, "remote_kept", to_string(log.name),
+              text("{}; if no broker has that log, delete them with `oncelog remote delete`",
+                   to_string(deleted.error())));
   } else {
     note.is_complete = false;
     if (!std::exchange(has_reported_, true))

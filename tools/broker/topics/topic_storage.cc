@@ -10,7 +10,7 @@
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/broker/topics/descriptor_budget.h"
-#include "tools/broker/topics/remote_deletions.h"
+#include "tools/broker/topics/recreated_partitions.h"
 #include "tools/broker/topics/tiered_config.h"
 #include "tools/broker/topics/topic_log_options.h"
 #include "tools/broker/topics/topic_startup.h"
@@ -116,21 +116,28 @@ std::vector<OpenOutcome> TopicStorage::open_logs() {
     if (options_.is_trial && !options_.internal.contains(name.topic)) return false;
     return options.contains(name.topic) && name.partition < file_.topics.at(name.topic).partitions;
   };
+  std::map<TopicPartition, Error> refused;
   std::vector<TopicPartition> names;
   for (const LogSummary& log : store_->logs()) {
-    if (is_partition(log.name)) names.push_back(log.name);
+    if (!is_partition(log.name)) continue;
+    names.push_back(log.name);
+    if (!options_.has_bucket || !options.at(log.name.topic).remote_storage_enable) continue;
+    const Status identified =
+        identify_recreated_partition(*options_.io, log, file_.topics.at(log.name.topic).id);
+    if (!identified.ok()) refused.emplace(log.name, identified.error());
   }
-  const std::set<TopicPartition> excess = logs_beyond_limit(names, options_.logs_max);
+  for (const TopicPartition& name : logs_beyond_limit(names, options_.logs_max))
+    refused.emplace(name, descriptor_limit_error(options_.logs_max));
   std::vector<OpenOutcome> logs = store_->open_logs([&](const TopicPartition& name) {
     // The store rejects invalid options before it touches a directory.
-    return is_partition(name) && !excess.contains(name) ? options.at(name.topic)
-                                                        : LogOptions{.segment_bytes = 0};
+    return is_partition(name) && !refused.contains(name) ? options.at(name.topic)
+                                                         : LogOptions{.segment_bytes = 0};
   });
   std::erase_if(logs, [&](const OpenOutcome& opened) { return !is_partition(opened.name); });
   TopicNames without_bucket;
   for (OpenOutcome& opened : logs) {
-    if (excess.contains(opened.name)) {
-      opened.log = descriptor_limit_error(options_.logs_max);
+    if (refused.contains(opened.name)) {
+      opened.log = refused.at(opened.name);
     } else {
       retry_with_tiering_fallback(*store_, options.at(opened.name.topic), opened);
     }
@@ -142,6 +149,7 @@ std::vector<OpenOutcome> TopicStorage::open_logs() {
               "the topic is tiered, but the broker has no bucket, and serves only local records; "
               "set remote.log.storage.system.enable=true and remote.storage.url");
   }
+  lead_recreated_partitions(logs);
   for (const auto& [name, error] : begin_leading(logs))
     log_event(Level::kWarn, "no_leader_epoch", to_string(name), to_string(error));
   return logs;
@@ -293,7 +301,7 @@ AddedPartitions TopicStorage::create_logs(const TopicEntries& planned) {
     const LogOptions options = options_of(name, entry.config);
     const std::vector<std::string> data_dirs = directories_for(name);
     for (std::int32_t i = partitions_of(name); i < entry.partitions; ++i)
-      wanted.push_back({{name, i}, options, format_topic_id(entry.id), data_dirs});
+      wanted.push_back({{name, i}, options, format_topic_id(entry.id), data_dirs, /*is_new=*/true});
   }
   AddedPartitions added{store_->create_logs(wanted)};
   for (const auto& [name, log] : added.logs) {
@@ -377,7 +385,7 @@ TopicFailures TopicStorage::clean_up(const TopicNames& names) {
 /// Pass also the logs that the store no longer lists: it may have steps of their deletion to retry.
 TopicFailures TopicStorage::delete_logs(const std::vector<TopicPartition>& names,
                                         std::string_view reason,
-                                        const std::vector<RemoteLogId>& remote) {
+                                        const std::vector<DeletedRemoteLog>& remote) {
   const std::vector<Status> outcomes =
       note_and_delete_logs(*store_, options_.io->files(), remote, names);
   TopicFailures failures;
@@ -442,16 +450,20 @@ std::set<TopicId> TopicStorage::ids_of(const std::string& name) const {
 }
 
 /// A partition's own id can differ from its topic's. The latter stands in for a lost directory.
-std::vector<RemoteLogId> TopicStorage::remote_logs_of(
+std::vector<DeletedRemoteLog> TopicStorage::remote_logs_of(
     const std::vector<TopicPartition>& names) const {
-  std::vector<RemoteLogId> logs = find_tiered_logs(*store_, options_.io->files(), names);
+  std::vector<DeletedRemoteLog> logs = find_tiered_logs(*store_, options_.io->files(), names);
   std::set<TopicPartition> found;
-  for (const RemoteLogId& log : logs)
+  std::map<std::string, RemoteOwner> owners;  // a restore takes all partitions over in one epoch
+  for (const DeletedRemoteLog& log : logs) {
     found.insert(log.name);
+    owners.emplace(log.name.topic, log.owner);
+  }
   for (const TopicPartition& name : names) {
     const TopicEntry& entry = file_.topics.at(name.topic);
-    if (is_tiered(entry.config) && !found.contains(name))
-      logs.push_back({name, format_topic_id(entry.id)});
+    if (!is_tiered(entry.config) || found.contains(name)) continue;
+    logs.push_back({name, format_topic_id(entry.id)});
+    if (owners.contains(name.topic)) logs.back().owner = owners.at(name.topic);
   }
   return logs;
 }

@@ -26,6 +26,7 @@
 #include "oncelog/store.h"
 
 #include "tools/broker/options/topic_options.h"
+#include "tools/broker/topics/remote_deletions.h"
 #include "tools/common/metadata/topic_file.h"
 
 namespace oncelog::tools::broker {
@@ -91,11 +92,11 @@ class TopicStorage {
   std::vector<LogSummary> logs_between(const std::string& name, std::int32_t begin,
                                        std::int32_t end) const;
   TopicFailures delete_logs(const std::vector<TopicPartition>& names, std::string_view reason,
-                            const std::vector<RemoteLogId>& remote = {});
+                            const std::vector<DeletedRemoteLog>& remote = {});
   TopicFailures delete_offsets(const TopicNames& names);
   TopicFailures undo_creations(TopicNames names);
   std::set<TopicId> ids_of(const std::string& name) const;
-  std::vector<RemoteLogId> remote_logs_of(const std::vector<TopicPartition>& names) const;
+  std::vector<DeletedRemoteLog> remote_logs_of(const std::vector<TopicPartition>& names) const;
   TopicFailures finish_deletions(TopicNames names);
   Status forget_deleted(const std::map<std::string, std::set<TopicId>>& ids);
 

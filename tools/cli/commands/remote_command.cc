@@ -57,14 +57,15 @@ void add_remote_verify(Command& parent) {
 
 void add_remote_restore(Command& parent) {
   const auto arguments = std::make_shared<remote::RestoreArguments>();
-  Command command =
-      parent.add("restore",
-                 "Rebuild a lost single node from its bucket.\n"
-                 "Creates every tiered topic with its id and settings; the records stay in the\n"
-                 "bucket. Anything that was not uploaded is lost, as are group offsets and ACLs.\n"
-                 "The old node must be stopped for good, because this takes over its bucket.\n"
-                 "After an interruption, run the command again.",
-                 "oncelog remote restore /var/lib/oncelog/data --url s3://history/prod");
+  Command command = parent.add(
+      "restore",
+      "Rebuild a lost single node from its bucket.\n"
+      "Creates every tiered topic with its id and settings; the records stay in the\n"
+      "bucket. Anything that was not uploaded is lost, as are group offsets and ACLs.\n"
+      "The old node must be stopped for good, because this takes over its bucket.\n"
+      "It first watches the heartbeat for up to 32 s, and refuses if a broker renews it.\n"
+      "After an interruption, run the command again.",
+      "oncelog remote restore /var/lib/oncelog/data --url s3://history/prod");
   remote::RestoreChoices& choices = arguments->choices;
   command.path("DIR", arguments->data_dir, "new or empty data directory")
       .texts("--topic-id", choices.topic_ids,
@@ -73,6 +74,7 @@ void add_remote_restore(Command& parent) {
              "TOPIC=COUNT; partitions that the bucket lacks start empty; repeatable")
       .texts("--topic", arguments->topics, "only this topic; repeatable")
       .texts("--skip-topic", choices.skipped_topics, "do not restore this topic; repeatable")
+      .flag("--force", arguments->force, "take the topics over even if a broker uses the bucket")
       .flag("--keep-retention", choices.keeps_retention,
             "keep retention.ms and retention.bytes, which may delete history at the next start");
   finish_remote_command(arguments->declare(command), arguments, remote::restore_node);

@@ -5,6 +5,7 @@
 #include <array>
 #include <charconv>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "tools/cli/remote/bucket.h"
@@ -110,11 +111,38 @@ Json restore_json(const RestorePlan& plan, const std::string& data_dir,
                        {"errors", std::move(messages)}});
 }
 
+/// Watches for three intervals, and allows some more time for the requests of a renewal.
+Status require_no_heartbeat(ObjectStore& store, Clock& clock) {
+  constexpr std::int64_t kPollMs = 500;
+  constexpr std::int64_t kRenewalMs = 2000;
+  ONCELOG_TRY_ASSIGN(const std::optional<RemoteHeartbeat> first, read_remote_heartbeat(store));
+  if (!first) return {};
+  const std::int64_t watch_ms = 3 * first->interval_ms + kRenewalMs;
+  const Progress progress(
+      text("watching the heartbeat of {} for {} s", first->writer, watch_ms / 1000));
+  for (std::int64_t waited_ms = 0; waited_ms < watch_ms; waited_ms += kPollMs) {
+    clock.sleep_ns(kPollMs * 1'000'000);
+    ONCELOG_TRY_ASSIGN(const std::optional<RemoteHeartbeat> now, read_remote_heartbeat(store));
+    if (now == first) continue;
+    return make_error(ErrorCode::kPolicyViolation, text("{} is using the bucket, and would refuse "
+                                                        "appends after a restore; stop it first",
+                                                        now.value_or(*first).writer))
+        .at(store.location());
+  }
+  return {};
+}
+
 Status apply_restore(const Bucket& bucket, const RestorePlan& plan, const std::string& data_dir,
-                     bool dry_run) {
+                     const RestoreArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const auto io, system_io());
   ONCELOG_TRY(check_restore_target(io->files(), data_dir, plan));
-  if (dry_run) return {};
+  if (arguments.dry_run) return {};
+  Status unused = arguments.force ? Status() : require_no_heartbeat(*bucket.store, io->clock());
+  if (!unused.ok()) {
+    Error error = std::move(unused).error();
+    error.message += "; --force skips this check";
+    return error;
+  }
   Status written = write_restored_directory(io, data_dir, bucket.store, plan);
   if (written.ok()) return written;
   Error error = std::move(written).error();
@@ -134,7 +162,7 @@ Result<int> restore_node(const RestoreArguments& arguments) {
   const RestorePlan plan = plan_restore(bucket.logs, choices);
   std::vector<Error> errors = plan.refusals;
   if (errors.empty()) {
-    const Status applied = apply_restore(bucket, plan, data_dir, arguments.dry_run);
+    const Status applied = apply_restore(bucket, plan, data_dir, arguments);
     if (!applied.ok()) errors.push_back(applied.error());
   }
   int code = kExitFine;

@@ -18,6 +18,7 @@ struct RestoreArguments : WriteFlags {
   std::vector<std::string> topics;  ///< empty: all
   RestoreChoices choices;
   std::vector<std::string> partition_counts;  ///< TOPIC=COUNT
+  bool force = false;                         ///< do not watch the heartbeat
 };
 
 /// Prints a report and returns the exit code.

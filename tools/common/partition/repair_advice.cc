@@ -184,10 +184,9 @@ std::vector<std::string> steps_after_repair(FileSystem& files, const PartitionRe
                                         truncation->open_transactions);
     if (remote.manifest && remote.manifest->end > truncation->log_end) {
       return {
-          text("the bucket has the records below offset {}, and new appends would contradict "
-               "them; first replace the topic's directories with those from `oncelog remote "
-               "restore NEW_DIR --topic {}`",
-               remote.manifest->end, remote.manifest->log.name.topic)};
+          text("the bucket has the records below offset {}; start the broker with it, and the log "
+               "continues there",
+               remote.manifest->end)};
     }
     if (truncation->previous_end > truncation->log_end) {
       steps.push_back(

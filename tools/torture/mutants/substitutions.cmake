@@ -271,9 +271,9 @@ plant(txn/engine/maintenance/retention.cc
     return copy.segments.empty() || segment.base_offset() >= copy.end ? segment.size() : 0;]])
 
 plant(txn/engine/maintenance/retention.cc
-  [[count = deletable_segments(copy ? copy->end : kUnlimited);]]
-  [[count =
-        deletable_segments(copy && !is_planted("unuploaded-deleted") ? copy->end : kUnlimited);]])
+  [[count = deletable_segments(copy ? std::min(copy->end, audited_end) : kUnlimited);]]
+  [[count = deletable_segments(
+        copy && !is_planted("unuploaded-deleted") ? std::min(copy->end, audited_end) : kUnlimited);]])
 
 plant(txn/engine/maintenance/retention.cc
   [[ONCELOG_CO_TRY(co_await raise_log_start(offset));]]
@@ -322,9 +322,9 @@ plant(txn/engine/tiering/remote_sync.cc
   [[ONCELOG_TRY(uploader.confirm());]]
   [[if (!is_planted("upload-unconfirmed")) ONCELOG_TRY(uploader.confirm());]])
 
-plant(txn/engine/tiering/remote_sync.cc
-  [[if (*serial <= stored_.manifest.serial) {]]
-  [[if (*serial <= stored_.manifest.serial || is_planted("sweep-too-wide")) {]])
+plant(txn/engine/tiering/object_listing.cc
+  [[if (*serial <= manifest.serial) {]]
+  [[if (*serial <= manifest.serial || is_planted("sweep-too-wide")) {]])
 
 plant(txn/engine/tiering/remote_sync.cc
   [[if (!manifest.segments.empty()) {]]

@@ -23,6 +23,8 @@
 #include "txn/engine/datadir/catalog_file.h"
 #include "txn/engine/datadir/data_dir.h"
 #include "txn/engine/datadir/partition_directory.h"
+#include "txn/engine/remote/manifest.h"
+#include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/state/settings_file.h"
 
 namespace oncelog {
@@ -100,6 +102,12 @@ class LogBackup {
   Result<PartitionCopy> build_and_install() {
     ONCELOG_TRY_ASSIGN(SourceLog log, copy_consistently());
     PartitionCopy copy{data_dir_ + '/' + to_string(name_)};
+    const Result<std::optional<LogOptions>> settings = load_settings(files_, staging_);
+    if (!settings.ok() && settings.error().code != ErrorCode::kDamaged) return settings.error();
+    // The source continues to upload, so the bucket will have records that the copy lacks.
+    if (std::ranges::count(log.files.other_files, kManifestCopyFile) > 0 ||
+        (settings.ok() && settings->value_or(LogOptions()).remote_storage_enable))
+      ONCELOG_TRY(mark_unconfirmed(files_, staging_));
     ONCELOG_TRY(finish(log, copy));
     ONCELOG_TRY(uphold_clean_marker(log, copy));
     ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(staging_));
@@ -107,8 +115,6 @@ class LogBackup {
       const auto name = parse_file_name(entry.name);
       return name && name->kind == FileKind::kLog;
     });
-    const Status settings = load_settings(files_, staging_).status();
-    if (!settings.ok() && settings.error().code != ErrorCode::kDamaged) return settings.error();
     if (log.has_corrupt_journal) ONCELOG_TRY(record_journal_loss(files_, data_dir_, {}));
     ONCELOG_TRY(install(log, copy));
     if (!settings.ok() && !copy.corruption) {

@@ -116,7 +116,7 @@ Status LogCore::install(LoadedLog loaded) {
 void LogCore::on_copy_changed() {
   const ManifestCopy::Ptr copy = copy_.get();
   tail_.acks().set_remote_start(copy ? copy->start : kUnlimited);
-  lifecycle_.set_needs_restart(copy_.needs_restart());
+  lifecycle_.set_needs_restart(copy_.needs_restart() || copy_.awaits_bucket());
 }
 
 void LogCore::set_loaded_clean() {

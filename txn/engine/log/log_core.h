@@ -213,6 +213,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
     tasks_.start(retention_.catch_up(applies_limits), done);
   }
   bool awaits_upload() const { return retention_.awaits_upload(); }
+  Offset expired_end() const { return retention_.expired_end(); }
   void compact(const std::shared_ptr<CompactionRun>& run, const CompactionStepDone& done) {
     tasks_.start(compactor_.compact(run), done);
   }

@@ -116,22 +116,30 @@ RetentionSettings Retention::local_limits() const {
 }
 
 /// Counts only segments that end at or below `end`.
-std::size_t Retention::deletable_segments(Offset end) const {
+std::size_t Retention::expired_segments(Offset end) const {
   const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
   std::vector<RetentionSegment> sealed;
   for (std::size_t i = 0; i + 1 < segments.size(); ++i)
     sealed.push_back({segments[i + 1]->base_offset(), segments[i]->size()});
   const RetentionSettings settings = local_limits();
-  const RetentionLimits limits{segments_.local_start().offset,
-                               std::min({expirable_end(segments_, tail_), deletable_end(), end}),
-                               settings.bytes};
-  std::size_t count = count_deletable(sealed, segments.back()->size(), limits, [&](std::size_t i) {
-    return is_expired(*segments[i], settings.age_ms);
-  });
+  const RetentionLimits limits{segments_.local_start().offset, end, settings.bytes};
+  return count_deletable(sealed, segments.back()->size(), limits,
+                         [&](std::size_t i) { return is_expired(*segments[i], settings.age_ms); });
+}
+
+Offset Retention::expired_end() const {
+  return segments_.all()[expired_segments(kUnlimited)]->base_offset();
+}
+
+/// Those of `expired_segments` that the log no longer needs.
+std::size_t Retention::deletable_segments(Offset end) const {
+  const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
+  std::size_t count =
+      expired_segments(std::min({expirable_end(segments_, tail_), deletable_end(), end}));
   // A truncation rebuilds the producers of remote batches from the first segment's snapshot, which
   // a crash during its roll can have prevented.
-  while (copy_.is_tiered() && count > 0 && sealed[count - 1].next_base > limits.log_start &&
-         std::ranges::count(derived_files_.snapshots(), sealed[count - 1].next_base) == 0)
+  while (copy_.is_tiered() && count > 0 && segments[count]->base_offset() > segments_.log_start() &&
+         std::ranges::count(derived_files_.snapshots(), segments[count]->base_offset()) == 0)
     --count;
   return count;
 }
@@ -208,6 +216,7 @@ Task<Result<std::size_t>> Retention::apply_retention() {
     if (!reaper_.is_removing()) break;
     ONCELOG_CO_TRY(co_await completion([&](const Done& done) { reaper_.when_removed(done); }));
   }
+  if (copy_.awaits_bucket()) co_return std::size_t{0};
   const std::size_t expired = copy_.is_tiered() ? 0 : deletable_segments(kUnlimited);
   if (should_roll_expired(expired + 1 == segments_.all().size())) {
     ONCELOG_CO_TRY(
@@ -221,7 +230,10 @@ Task<Result<std::size_t>> Retention::apply_retention() {
   if (lifecycle_.is_open() && copy_.is_tiered()) ONCELOG_CO_TRY(co_await expire_in_both_tiers());
   if (!lifecycle_.is_open()) co_return std::size_t{0};  // closed, or a write has failed
   const ManifestCopy::Ptr copy = copy_.get();
-  const std::size_t count = deletable_segments(copy ? copy->end : kUnlimited);
+  const Offset audited_end =
+      std::max(copy_.sync()->audited_end.load(), segments_.local_start().offset);
+  const std::size_t count =
+      deletable_segments(copy ? std::min(copy->end, audited_end) : kUnlimited);
   if (count == 0) co_return count;
   ONCELOG_ASSERT(count < segments_.all().size());  // never the active segment
   const Offset start =
@@ -354,6 +366,8 @@ Task<Result<Offset>> Retention::delete_below(Offset offset) {
           .with_offset(offset);
     }
     if (copy == nullptr || offset == copy->start) break;
+    // The bucket may have other records at these offsets.
+    if (copy_.awaits_bucket()) ONCELOG_CO_TRY(lifecycle_.check_appendable());
     // The copy comes first, because the local start must not pass its end. The leader's next sync
     // deletes the objects.
     const Status saved =

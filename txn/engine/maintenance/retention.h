@@ -55,6 +55,8 @@ class Retention {
   bool left_deleted() const { return left_deleted_; }
   /// Whether a segment is kept only because the copy of the manifest does not cover it.
   bool awaits_upload() const;
+  /// The end of the segments that exceed the local limits, whether or not they can be deleted yet.
+  Offset expired_end() const;
 
  private:
   bool is_expired(const LogSegment& segment, std::int64_t age_max_ms) const;
@@ -64,6 +66,7 @@ class Retention {
   std::size_t deletable_segments(Offset end) const;
   RetentionSettings local_limits() const;
   bool should_roll_expired(bool are_others_deletable) const;
+  std::size_t expired_segments(Offset end) const;
   Offset retained_start(const RemoteManifest& copy) const;
   Task<Result<Offset>> expire_in_both_tiers();
   Task<Result<Offset>> delete_below(Offset offset);

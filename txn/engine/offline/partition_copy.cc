@@ -20,6 +20,7 @@
 #include "txn/engine/copy/log_copier.h"
 #include "txn/engine/datadir/data_dir.h"
 #include "txn/engine/offline/directory_source.h"
+#include "txn/engine/remote/bucket_identity.h"
 
 namespace oncelog {
 namespace {
@@ -56,7 +57,7 @@ Status copy_directory_metadata(FileSystem& files, const std::string& from, const
       ONCELOG_TRY(copy_flat_directory(files, from + '/' + name, to + '/' + name));
     } else if (name == kMetaPropertiesFile || name == "bootstrap.checkpoint" ||
                name == "oncelog.topics" || name == "oncelog.producer-ids" ||
-               parse_journal_loss(name)) {
+               name == kBucketIdentityFile.name || parse_journal_loss(name)) {
       ONCELOG_TRY(copy_whole_file(files, from + '/' + name, to + '/' + name));
     }
   }

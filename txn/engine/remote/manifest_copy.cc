@@ -117,7 +117,9 @@ void ManifestCopy::apply(const LogOptions& options, Done done) {
     if (options.remote_storage_enable == is_tiered()) return end({});
     if (const Status kept = check_keeps_history(metadata_.name(), options); !kept.ok())
       return end(kept);
-    save(emptied(), options.remote_storage_enable, [this, end](const Status& saved) {
+    const auto copy = std::make_shared<RemoteManifest>(*emptied());
+    copy->settings = stored_config(options);  // see `records_disabling`
+    save(copy, options.remote_storage_enable, [this, end](const Status& saved) {
       gate_.cancel_for(LogOperation::kRoleChange);  // a sync may be about to empty the manifest
       end(saved);
     });
@@ -128,6 +130,23 @@ void ManifestCopy::apply(const LogOptions& options, Done done) {
 void ManifestCopy::remove(Done done) {
   enqueue([this](const Done& end) { is_tiered() ? end({}) : save(nullptr, false, end); },
           std::move(done));
+}
+
+void ManifestCopy::set_unconfirmed(bool is_unconfirmed) {
+  if (is_unconfirmed_.exchange(is_unconfirmed) != is_unconfirmed) on_change_();
+}
+
+void ManifestCopy::save_unconfirmed(Done done) {
+  const auto start = [this](const Done& end) {
+    FileChange change{std::string(kUnconfirmedFile), std::nullopt};
+    if (is_unconfirmed_) change.bytes.emplace();
+    tasks_.save(
+        [directory = metadata_.directory(), change] {
+          return FileUpdate{directory, {{change}}};
+        },
+        end);
+  };
+  enqueue(start, std::move(done));
 }
 
 void ManifestCopy::enqueue(Start start, Done done) {

@@ -38,6 +38,9 @@ class ManifestCopy {
   /// As `get`, and after disabling also the empty copy that waits for the objects' deletion.
   Ptr stored() const ONCELOG_EXCLUDES(mutex_);
   bool needs_restart() const { return needs_restart_; }
+  bool is_unconfirmed() const { return is_unconfirmed_; }
+  /// See `RemoteState::awaits_bucket`.
+  bool awaits_bucket() const { return is_tiered() && is_unconfirmed_; }
   const std::shared_ptr<SyncState>& sync() const { return sync_; }
 
   // ---- loads
@@ -60,6 +63,9 @@ class ManifestCopy {
   void apply(const LogOptions& options, Done done);
   /// Removes the file, unless the log is tiered.
   void remove(Done done);
+  /// Takes effect immediately, and is durable after `save_unconfirmed`.
+  void set_unconfirmed(bool is_unconfirmed);
+  void save_unconfirmed(Done done);
 
  private:
   using Start = std::function<void(const Done&)>;
@@ -81,6 +87,7 @@ class ManifestCopy {
   bool is_saved_ = true;  // the file is known to be the same
   std::atomic<bool> is_tiered_{false};
   std::atomic<bool> needs_restart_{false};
+  std::atomic<bool> is_unconfirmed_{false};
   mutable Mutex mutex_;
   Ptr copy_ ONCELOG_GUARDED_BY(mutex_);
 };

@@ -1,10 +1,13 @@
 // Reads a log's copy of its manifest, and reconciles it with the settings and the recovered log.
 #include "txn/engine/remote/manifest_file.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "index/derived_file.h"
+#include "recovery/inspect/recorded_loss.h"
+#include "recovery/plan/plan.h"
 #include "txn/engine/remote/manifest.h"
 #include "txn/records/offset_records.h"
 #include "txn/records/txn_log_records.h"
@@ -21,6 +24,16 @@ Result<std::optional<RemoteManifest>> read_manifest_copy(FileSystem& files,
   Result<RemoteManifest> manifest = decode_manifest(*bytes);
   if (!manifest.ok()) return std::move(manifest).error().at(path);
   return std::optional(std::move(manifest).value());
+}
+
+Status mark_unconfirmed(FileSystem& files, const std::string& directory) {
+  return files.open(directory + '/' + std::string(kUnconfirmedFile), OpenMode::kCreate).status();
+}
+
+bool records_disabling(const RemoteManifest& copy) {
+  LogOptions options;
+  return apply_config(options, copy.settings).ok() && !options.remote_storage_enable &&
+         options.remote_delete_on_disable;
 }
 
 Status check_can_enable_tiering(const TopicPartition& name, bool has_topic_id,
@@ -51,12 +64,10 @@ Status CopyOpener::read(FileSystem& files, const std::string& directory, const T
                         LogOptions& options) {
   was_on_ = stored && stored->remote_storage_enable;
   was_off_ = stored && !stored->remote_storage_enable;
-  if (!was_off_ || stored->remote_delete_on_disable || options.remote_storage_enable) {
-    Result<std::optional<RemoteManifest>> file = read_manifest_copy(files, directory);
-    if (!file.ok() && file.error().code != ErrorCode::kDamaged) return file.error();
-    fault_ = file.status();
-    if (file.ok()) stored_ = std::move(file).value();
-  }
+  Result<std::optional<RemoteManifest>> file = read_manifest_copy(files, directory);
+  if (!file.ok() && file.error().code != ErrorCode::kDamaged) return file.error();
+  if (!was_off_ || stored->remote_delete_on_disable) fault_ = file.status();
+  if (file.ok()) stored_ = std::move(file).value();
   const bool was_tiered =
       stored ? was_on_ : !fault_.ok() || (stored_ && !stored_->segments.empty());
   if (was_tiered && is_tool && !options.remote_storage_enable) {
@@ -65,12 +76,37 @@ Status CopyOpener::read(FileSystem& files, const std::string& directory, const T
   }
   if (was_tiered) ONCELOG_TRY(check_keeps_history(name, options));
   is_wanted_ = options.remote_storage_enable;
-  return {};
+  is_replica_ = options.effective_visibility() == Visibility::kEmbedder;
+  // A crash can separate the settings that turn tiered storage off from the change of the copy.
+  if (!is_wanted_ && was_off_ && stored->remote_delete_on_disable) disabled_by_ = stored;
+  if (!is_wanted_ && was_tiered) disabled_by_ = options;
+  if (is_replica_ || (!is_wanted_ && !stored_)) return {};
+  const Result<FileStat> marker = files.stat(directory + '/' + std::string(kUnconfirmedFile));
+  was_unconfirmed_ = marker.ok();
+  return marker.ok() || marker.error().code == ErrorCode::kNotFound ? Status() : marker.status();
+}
+
+/// This opening raises `log_start_max`, so a loss that was accepted is not recorded again.
+Status CopyOpener::record_lost_start(FileSystem& files, const RecoveryPlan& plan) const {
+  if (is_replica_ || !was_on_ || !stored_ || plan.read_only) return {};
+  const Offset first = std::max(stored_->end, plan.checkpointed.log_start_max);
+  if (stored_->serial == 0 || first >= plan.log_start) return {};
+  const DamageFinding loss{DamageFinding::Kind::kShort, {}, -1, first, plan.log_start - 1, {}};
+  return record_losses(files, plan.directory, {&loss, 1});
 }
 
 Result<std::optional<RemoteManifest>> CopyOpener::fit(const TopicPartition& name,
                                                       const RemoteOptions& remote,
                                                       const LoadedLog& loaded) {
+  if (is_wanted_ && !loaded.topic_id && (was_on_ || (stored_ && !stored_->segments.empty()))) {
+    return make_error(ErrorCode::kDamaged,
+                      "the tiered log has lost the topic id under which the bucket stores it; "
+                      "restore it with `oncelog repair " +
+                          loaded.directory + " --topic-id " +
+                          (stored_ ? stored_->log.topic_id + '`'
+                                   : "ID`, with the id from `oncelog remote list`"))
+        .at(loaded.directory + "/partition.metadata");
+  }
   if (is_wanted_ && (was_off_ || !loaded.topic_id))
     ONCELOG_TRY(check_can_enable_tiering(name, loaded.topic_id.has_value(), remote));
   const RemoteLogId log{name, loaded.topic_id ? to_string(*loaded.topic_id) : std::string()};
@@ -81,13 +117,22 @@ Result<std::optional<RemoteManifest>> CopyOpener::fit(const TopicPartition& name
   const RemoteManifest before = is_usable ? *stored_ : RemoteManifest{.log = log};
   RemoteManifest copy = before;
   if (was_off_ || !is_wanted_) reset_manifest(copy, loaded.log_start);
+  if (disabled_by_) copy.settings = stored_config(*disabled_by_);
+  const bool is_recreated = !was_on_ && !was_off_ && !is_usable && loaded.log_end == 0;
+  is_stale_ = is_wanted_ && !is_replica_ && (is_recreated || copy.end > loaded.log_end);
   truncate_manifest(copy, loaded.log_end);
-  const bool is_changed = is_wanted_ ? copy != before : !before.segments.empty();
+  const bool is_changed =
+      is_wanted_ ? copy != before
+                 : !before.segments.empty() || records_disabling(copy) != records_disabling(before);
   changed_ = is_changed ? std::optional(copy) : std::nullopt;
   return std::optional(std::move(copy));
 }
 
 Status CopyOpener::save(FileSystem& files, const std::string& directory) const {
+  if (is_stale_) {
+    ONCELOG_TRY(mark_unconfirmed(files, directory));
+    ONCELOG_TRY(files.sync_directory(directory));
+  }
   if (!changed_) return {};
   return replace_file(files, directory, std::string(kManifestCopyFile), encode_manifest(*changed_));
 }

@@ -1,12 +1,11 @@
 // `oncelog.manifest`: decides from it and from the settings whether a log is tiered when it opens.
 //
-// INVARIANTS  A copy that lists segments exists only while the stored settings enable tiered
-// storage or its deletion. So other logs need not look for the file.
 // THREADS  any thread; calls block.
 #pragma once
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "oncelog/file_system.h"
 #include "oncelog/log_options.h"
@@ -15,6 +14,13 @@
 #include "recovery/plan/recover.h"
 
 namespace oncelog {
+
+/// An empty file that makes `RemoteState::awaits_bucket` durable.
+inline constexpr std::string_view kUnconfirmedFile = "oncelog.unconfirmed";
+/// Creates that file. The caller syncs the directory.
+Status mark_unconfirmed(FileSystem& files, const std::string& directory);
+/// Whether the copy was emptied by settings that allowed the deletion of the objects.
+bool records_disabling(const RemoteManifest& copy);
 
 /// kInvalidArgument unless tiered storage can be turned on for this log.
 Status check_can_enable_tiering(const TopicPartition& name, bool has_topic_id,
@@ -30,8 +36,11 @@ class CopyOpener {
   /// Errors: kPolicyViolation, I/O errors.
   Status read(FileSystem& files, const std::string& directory, const TopicPartition& name,
               const std::optional<LogOptions>& stored, bool is_tool, LogOptions& options);
+  /// Records the loss of first segments that were not uploaded, which recovery takes for the work
+  /// of retention. It precedes the application of `plan`.
+  Status record_lost_start(FileSystem& files, const RecoveryPlan& plan) const;
   /// Makes the copy fit the recovered log. Returns nothing if it has none. Errors:
-  /// kInvalidArgument.
+  /// kInvalidArgument; kDamaged if a tiered log has lost its topic id.
   Result<std::optional<RemoteManifest>> fit(const TopicPartition& name, const RemoteOptions& remote,
                                             const LoadedLog& loaded);
   /// Stores the result of `fit` if the file differs.
@@ -39,6 +48,8 @@ class CopyOpener {
 
   /// Whether the log may not open unless its new settings are stored.
   bool changes_tiering() const { return is_wanted_ != was_on_; }
+  /// Whether the log must wait for its bucket.
+  bool is_unconfirmed() const { return was_unconfirmed_ || is_stale_; }
   /// Why the file was ignored, if it was.
   const Status& fault() const { return fault_; }
 
@@ -46,6 +57,10 @@ class CopyOpener {
   bool is_wanted_ = false;
   bool was_on_ = false;  // neither is set if the stored settings are unknown
   bool was_off_ = false;
+  bool is_replica_ = false;
+  bool was_unconfirmed_ = false;
+  bool is_stale_ = false;
+  std::optional<LogOptions> disabled_by_;  // settings that allow the deletion of the objects
   Status fault_;
   std::optional<RemoteManifest> stored_;
   std::optional<RemoteManifest> changed_;

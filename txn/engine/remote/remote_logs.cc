@@ -46,6 +46,49 @@ Status verify_remote_segment(const Bucket& bucket, const RemoteSegment& segment,
   return note(bucket.read_blocks(segment, *table, 0, table->blocks.size(), pool, on_block));
 }
 
+Status check_remote_log_id(const RemoteLogId& log) {
+  ONCELOG_TRY(check_topic_name(log.name.topic));
+  if (parse_uuid(log.topic_id).ok()) return {};
+  return make_error(ErrorCode::kInvalidArgument,
+                    "the topic id must be 22 characters of URL-safe base64, got " + log.topic_id);
+}
+
+/// A deletion cannot be conditional, so this write decides a race with a restore. If it fails, as
+/// in a full bucket, it suffices that the manifest still has the same owner.
+Status empty_own_manifest(const Bucket& bucket, StoredManifest stored, LeaderEpoch epoch) {
+  RemoteManifest& manifest = stored.manifest;
+  if (manifest.writer_epoch <= epoch) {
+    reset_manifest(manifest, manifest.end);
+    manifest.settings.erase("remote.storage.enable");  // a restore skips such a log
+    ++manifest.serial;
+    if (bucket.write_manifest(manifest, stored.version).ok()) return {};
+    ONCELOG_TRY_ASSIGN(stored, bucket.read_manifest());
+    if (manifest.writer_epoch <= epoch) return {};
+  }
+  return make_error(ErrorCode::kFencedLeaderEpoch,
+                    "the objects belong to another log, which wrote the manifest in leader epoch " +
+                        std::to_string(manifest.writer_epoch))
+      .at(bucket.url_of(kManifestObject));
+}
+
+/// Deletes the objects of a log, unless it has a manifest.
+Status delete_unlisted_log(const Bucket& bucket, const RemoteProgress& progress) {
+  const auto remains = [&bucket](const std::string& name) {
+    return make_error(ErrorCode::kRemoteUnavailable, "an object was added or not deleted; retry")
+        .at(bucket.url_of(name));
+  };
+  ONCELOG_TRY_ASSIGN(std::vector<ObjectEntry> objects, bucket.list());
+  if (objects.empty()) return {};
+  std::vector<std::string> names;
+  for (ObjectEntry& object : objects) {
+    if (object.key == kManifestObject) return remains(object.key);
+    names.push_back(std::move(object.key));
+  }
+  ONCELOG_TRY(bucket.remove_all(names, progress));
+  ONCELOG_TRY_ASSIGN(objects, bucket.list());
+  return objects.empty() ? Status() : remains(objects.front().key);
+}
+
 }  // namespace
 
 Result<RemoteManifest> read_remote_manifest(ObjectStore& store, const RemoteLogId& log,
@@ -107,32 +150,34 @@ Result<std::vector<Error>> verify_remote_log(ObjectStore& store, const RemoteMan
   return all;
 }
 
-Status delete_remote_objects(ObjectStore& store, RemoteCounters& counters, const RemoteLogId& log,
-                             const RemoteProgress& progress, const std::stop_token& stop) {
-  ONCELOG_TRY(check_topic_name(log.name.topic));
-  if (!parse_uuid(log.topic_id).ok()) {
-    return make_error(ErrorCode::kInvalidArgument,
-                      "the topic id must be 22 characters of URL-safe base64, got " + log.topic_id);
+Status delete_remote_objects(RemoteServices& services, const RemoteLogId& log,
+                             const std::optional<RemoteOwner>& owner) {
+  ONCELOG_TRY(check_remote_log_id(log));
+  const std::stop_token stop = services.stop_token();
+  const Bucket bucket = services.bucket(log, stop);
+  const Result<StoredManifest> stored = bucket.read_manifest();
+  if (!stored.ok() && (owner || stored.error().code != ErrorCode::kRemoteCorrupt))
+    return stored.error();
+  if (stored.ok() && stored->version.empty()) {
+    ONCELOG_TRY(services.identity().check(owner && owner->has_manifest, stop));
+    return delete_unlisted_log(bucket, nullptr);
   }
-  const Bucket bucket(store, counters, log, stop);
+  if (owner) ONCELOG_TRY(empty_own_manifest(bucket, *stored, owner->epoch));
+  // Without the manifest, only the identity shows a later attempt that this is the right bucket.
+  // A full bucket may have no space for it.
+  const bool is_adopted = services.identity().adopt(stop).ok();
   ONCELOG_TRY(bucket.remove(kManifestObject));
-  ONCELOG_TRY_ASSIGN(const std::vector<ObjectEntry> objects, bucket.list());
-  std::int64_t done = 0;
-  for (const ObjectEntry& object : objects) {
-    ONCELOG_TRY(bucket.remove(object.key));
-    if (progress) progress(++done, std::ssize(objects));
-  }
-  if (objects.empty()) return {};
-  ONCELOG_TRY_ASSIGN(const std::vector<ObjectEntry> left, bucket.list());
-  if (left.empty()) return {};
-  return make_error(ErrorCode::kRemoteUnavailable, "an object was added or not deleted; retry")
-      .at(bucket.url_of(left.front().key));
+  ONCELOG_TRY(delete_unlisted_log(bucket, nullptr));
+  return is_adopted ? services.identity().check(true, stop) : Status();  // it was not unmounted
 }
 
 Status delete_remote_log(ObjectStore& store, const RemoteLogId& log, const RemoteProgress& progress,
                          const std::stop_token& stop) {
+  ONCELOG_TRY(check_remote_log_id(log));
   RemoteCounters counters;
-  return delete_remote_objects(store, counters, log, progress, stop);
+  const Bucket bucket(store, counters, log, stop);
+  ONCELOG_TRY(bucket.remove(kManifestObject));
+  return delete_unlisted_log(bucket, progress);
 }
 
 }  // namespace oncelog

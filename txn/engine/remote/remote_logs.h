@@ -1,16 +1,16 @@
-// Operations on whole logs in a bucket, which need no Store. The others are in oncelog/remote.h.
+// Operations on whole logs in a bucket. Those that need no Store are in oncelog/remote.h.
 #pragma once
 
-#include <stop_token>
+#include <optional>
 
 #include "oncelog/remote.h"
 
-#include "txn/engine/remote/bucket.h"
+#include "txn/engine/remote/remote_services.h"
 
 namespace oncelog {
 
-/// As `delete_remote_log`, and counts its requests.
-Status delete_remote_objects(ObjectStore& store, RemoteCounters& counters, const RemoteLogId& log,
-                             const RemoteProgress& progress, const std::stop_token& stop);
+/// As `Store::delete_remote_as`, and without an owner as `Store::delete_remote`. Blocks.
+Status delete_remote_objects(RemoteServices& services, const RemoteLogId& log,
+                             const std::optional<RemoteOwner>& owner);
 
 }  // namespace oncelog

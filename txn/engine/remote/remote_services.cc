@@ -7,11 +7,13 @@
 namespace oncelog {
 
 RemoteServices::RemoteServices(RemoteOptions options, Shard& control,
-                               std::function<Status(Task)> run_in_poll, Notify notify)
+                               std::function<Status(Task)> run_in_poll, Notify notify,
+                               BucketIdentity::Sources sources)
     : options_(std::move(options)),
       control_(control),
       run_in_poll_(std::move(run_in_poll)),
       notify_(std::move(notify)),
+      identity_(options_.store.get(), counters_, control.io(), std::move(sources)),
       cache_(control.io().clock(), options_.cache_bytes) {}
 
 RemoteCounts RemoteServices::counts() const {
@@ -40,7 +42,7 @@ Status RemoteServices::run(Pool pool, Task task) {
   std::unique_ptr<ThreadExecutor>& threads = pools_.at(static_cast<std::size_t>(pool));
   if (threads == nullptr) {
     const ThreadOrigin::Scope scope(origin_);
-    const bool uploads = pool == Pool::kUploads;
+    const bool uploads = pool == Pool::kUploads || pool == Pool::kDeletions;
     ONCELOG_TRY_ASSIGN(threads, ThreadExecutor::create_growing(uploads ? options_.copier_threads
                                                                        : options_.reader_threads));
   }

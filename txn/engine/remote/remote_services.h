@@ -19,6 +19,7 @@
 
 #include "storage/io/thread_executor.h"
 #include "txn/engine/remote/bucket.h"
+#include "txn/engine/remote/bucket_identity.h"
 #include "txn/engine/remote/remote_cache.h"
 #include "txn/engine/shard/shard.h"
 
@@ -32,11 +33,13 @@ class RemoteServices {
     kDownloads,  ///< these tasks make no blocking call on a shard
     kUploads,
     kCalls,  ///< short work that must not wait behind uploads
+    kDeletions,
+    kHeartbeat,
   };
 
   /// Without threads, `run_in_poll` runs the tasks that make blocking calls.
   RemoteServices(RemoteOptions options, Shard& control, std::function<Status(Task)> run_in_poll,
-                 Notify notify);
+                 Notify notify, BucketIdentity::Sources sources);
 
   const RemoteOptions& options() const { return options_; }
   Io& io() const { return control_.io(); }
@@ -44,6 +47,10 @@ class RemoteServices {
   RemoteCache& cache() { return cache_; }
   RemoteCounters& counters() { return counters_; }
   RemoteCounts counts() const;
+  BucketIdentity& identity() { return identity_; }
+  /// For 30 seconds after `note_outage`, opening a log does not wait for the bucket.
+  bool has_outage() const { return io().clock().monotonic_ns() < outage_end_ns_; }
+  void note_outage() { outage_end_ns_ = io().clock().monotonic_ns() + 30'000'000'000; }
   /// Requested when the store closes.
   std::stop_token stop_token() const { return stop_.get_token(); }
   /// Errors: kRemoteUnavailable if the store has no bucket; kNotOpen.
@@ -69,12 +76,14 @@ class RemoteServices {
   const Notify notify_;
   const ThreadOrigin origin_;
   RemoteCounters counters_;
+  BucketIdentity identity_;
   RemoteCache cache_;
   std::stop_source stop_;
   std::atomic<std::int64_t> next_report_ns_{0};
+  std::atomic<std::int64_t> outage_end_ns_{0};
   std::deque<Task> simulated_downloads_;
   std::mutex mutex_;
-  std::array<std::unique_ptr<ThreadExecutor>, 3> pools_;  // by Pool; guarded by mutex_
+  std::array<std::unique_ptr<ThreadExecutor>, 5> pools_;  // by Pool; guarded by mutex_
 };
 
 }  // namespace oncelog

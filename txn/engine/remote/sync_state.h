@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "oncelog/result.h"
+#include "oncelog/types.h"
 
 #include "storage/base/thread_annotations.h"
 
@@ -30,6 +31,11 @@ class SyncState {
 
   /// The bucket may have objects that no manifest lists.
   std::atomic<bool> needs_sweep{true};
+  /// A periodic step has left such objects to another thread; the last such deletion has failed.
+  std::atomic<bool> is_deleting{false};
+  std::atomic<bool> has_failed_deletion{false};
+  /// Local retention stops here. The bucket listed the earlier segments after they had expired.
+  std::atomic<Offset> audited_end{0};
 
  private:
   std::atomic<bool> is_current_{false};

@@ -61,8 +61,9 @@ Status LogLifecycle::check_writable() const {
 Status LogLifecycle::check_appendable() const {
   if (Status writable = check_writable(); !writable.ok() || !needs_restart_) return writable;
   return make_error(ErrorCode::kRemoteUnavailable,
-                    "the log is empty and lacks its copy of the bucket's manifest; call "
-                    "restart_from_remote, or run `oncelog remote restore`")
+                    "the log may lack records that its bucket has, and accepts no changes until it "
+                    "continues the bucket's history; the event remote_failed or remote_diverged "
+                    "has the cause")
       .at(metadata_.directory());
 }
 

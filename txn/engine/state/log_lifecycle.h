@@ -47,7 +47,7 @@ class LogLifecycle {
   const Error& failure() const { return failure_; }
   bool read_only() const { return read_only_; }
   void set_read_only(bool read_only) { read_only_ = read_only; }
-  /// A tiered log refuses appends, but not truncations, until it is restarted from the bucket.
+  /// A tiered log refuses appends, but not truncations, while it may lack uploaded records.
   void set_needs_restart(bool needs_restart) { needs_restart_ = needs_restart; }
 
   /// Succeeds if the log can serve a call now or after a reload.

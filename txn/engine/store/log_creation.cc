@@ -11,6 +11,7 @@
 #include "storage/scheduler/scheduled_files.h"
 #include "storage/segment/file_names.h"
 #include "txn/engine/datadir/partition_directory.h"
+#include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/state/settings_file.h"
 
 namespace oncelog {
@@ -41,6 +42,7 @@ Status stage_new_directory(Io& io, const DataDir& data_dir, bool shares_syncs,
   directory.path = path;
   for (const std::string& empty : {std::string(kLeaderEpochFile), file_name(FileKind::kLog, 0)})
     ONCELOG_TRY(files.open(path + '/' + empty, OpenMode::kCreateExclusive).status());
+  if (directory.awaits_bucket) ONCELOG_TRY(mark_unconfirmed(files, path));
   if (!directory.settings.empty()) {
     ONCELOG_TRY(write_file(files, path + '/' + std::string(kSettingsFile), directory.settings,
                            !shares_syncs));

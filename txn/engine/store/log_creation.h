@@ -23,6 +23,7 @@ struct NewDirectory {
   TopicPartition name;
   Uuid topic_id;
   std::vector<std::byte> settings;  ///< the contents of its settings file; empty: none
+  bool awaits_bucket = false;       ///< see RemoteState
   std::string path = {};            ///< its latest path; empty if it was never created
   bool is_placed = false;           ///< it has its final name, durably only if `status` is ok
   Status status = {};

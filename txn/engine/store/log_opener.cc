@@ -124,6 +124,7 @@ struct LogOpener::Opening {
   std::optional<Uuid> topic_id;
   const OpenLogOptions* changes = nullptr;  // to the stored settings; null: `options` replace them
   std::span<const std::string> allowed_dirs = {};
+  bool is_new = false;            // see NewLog
   bool has_new_settings = false;  // they differ from the stored ones, and replace them
   DataDir* create_in = nullptr;
   bool defers_syncs = false;
@@ -226,7 +227,8 @@ Result<LogOpener::Opening> LogOpener::begin(const Request& wanted, Mode mode) co
                  std::move(log),
                  topic_id,
                  wanted.options ? nullptr : &wanted.changes,
-                 wanted.data_dirs};
+                 wanted.data_dirs,
+                 wanted.is_new || !topic_id};
 }
 
 /// Completes or cleans up a failed deletion, creation or move of this name.
@@ -299,6 +301,8 @@ void LogOpener::create_all_in(DataDir& data_dir, std::span<Opening> openings) co
     created.push_back(
         {opening.name, opening.topic_id.value_or(generated),
          options_.maintenance ? std::vector<std::byte>() : encode_settings(opening.options)});
+    created.back().awaits_bucket = !opening.is_new && opening.options.remote_storage_enable &&
+                                   opening.options.effective_visibility() != Visibility::kEmbedder;
   }
   if (created.empty()) return;
   create_partition_directories(io_, *environment_.shared_sync, data_dir, created);
@@ -434,6 +438,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   if (plan->refusal) return *plan->refusal;
   if (checkpointed.journal_end && data_dir.replayed_journal().is_synced(name))
     skip_rewrites_below(*checkpointed.journal_end, *plan);
+  ONCELOG_TRY(opening.manifest.record_lost_start(files, *plan));
   ONCELOG_TRY_ASSIGN(opening.lost_offsets,
                      report_committed_losses(files, *plan, name, opening.options, events_));
   const bool was_modified = std::exchange(log.is_modified, true);
@@ -506,6 +511,7 @@ Status LogOpener::load(Opening& opening) const {
   ONCELOG_TRY_ASSIGN(std::optional<RemoteManifest> copy,
                      opening.manifest.fit(opening.name, options_.remote, loaded));
   if (!is_read_only) ONCELOG_TRY(opening.manifest.save(*environment_.files, directory));
+  core.manifest_copy().set_unconfirmed(opening.manifest.is_unconfirmed());
   core.manifest_copy().open(std::move(copy));
   ONCELOG_TRY(core.install(std::move(loaded)));
   core.damage().set_lost_offsets(opening.lost_offsets);

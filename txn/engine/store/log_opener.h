@@ -41,6 +41,7 @@ class LogOpener {
     std::string topic_id = {};
     OpenLogOptions changes = {};
     std::vector<std::string> data_dirs = {};  ///< see NewLog
+    bool is_new = false;                      ///< see NewLog
   };
 
   /// Borrows the references. Each log gets a copy of `environment` with its own placement.

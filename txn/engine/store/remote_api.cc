@@ -1,9 +1,11 @@
 // The public calls of tiered storage. They are here because the store owns their threads.
+#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "oncelog/store.h"
 
+#include "txn/engine/remote/heartbeat.h"
 #include "txn/engine/remote/remote_logs.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/store/store_core.h"
@@ -40,7 +42,8 @@ void start_remote_call(StoreCore& store, const std::shared_ptr<LogCore>& log,
   });
 }
 
-Status delete_unless_open(StoreCore& store, const RemoteLogId& log) {
+Status delete_unless_open(StoreCore& store, const RemoteLogId& log,
+                          const std::optional<RemoteOwner>& owner) {
   RemoteServices& remote = store.remote();
   ONCELOG_TRY(remote.check_usable());
   const std::shared_ptr<LogCore> open = store.find(log.name).open;
@@ -48,13 +51,65 @@ Status delete_unless_open(StoreCore& store, const RemoteLogId& log) {
     return make_error(ErrorCode::kBusy, "cannot delete the objects of a log that is open")
         .at(to_string(log.name));
   }
-  Status deleted = delete_remote_objects(*remote.options().store, remote.counters(), log, nullptr,
-                                         remote.stop_token());
+  Status deleted = delete_remote_objects(remote, log, owner);
   if (!deleted.ok()) ONCELOG_TRY(remote.check_usable());
   return deleted;
 }
 
+Status renew_heartbeat(StoreCore& store, const RemoteHeartbeat& heartbeat) {
+  const auto is_replaced = [](const std::shared_ptr<LogCore>& log) {
+    const Status last = log->manifest_copy().sync()->last_result();
+    return log->manifest_copy().awaits_bucket() && !last.ok() &&
+           last.error().code == ErrorCode::kFencedLeaderEpoch;
+  };
+  if (const auto logs = store.tiered_logs();
+      !logs.empty() && std::ranges::all_of(logs, is_replaced))
+    return make_error(ErrorCode::kFencedLeaderEpoch, "another node has taken over all tiered logs");
+  RemoteServices& remote = store.remote();
+  Status renewed = remote.identity().check(false, remote.stop_token());
+  if (renewed.ok())
+    renewed =
+        write_heartbeat(*remote.options().store, remote.counters(), heartbeat, remote.stop_token());
+  if (!renewed.ok()) ONCELOG_TRY(remote.check_usable());
+  return renewed;
+}
+
+void start_on_pool(StoreCore& store, RemoteServices::Pool pool,
+                   const std::function<Status(StoreCore&)>& call,
+                   std::function<void(Status)> done) {
+  const auto alive = store.shared_from_this();  // the callback may drop this store
+  const Done reply = reply_from_any_thread(store.shard(), std::move(done));
+  const Status started = store.remote().run(pool, [&store, call, reply] { reply(call(store)); });
+  if (!started.ok()) reply(started);
+}
+
 }  // namespace
+
+std::vector<std::shared_ptr<LogCore>> StoreCore::tiered_logs() const {
+  std::vector<std::shared_ptr<LogCore>> logs = registry_.cores();
+  std::erase_if(
+      logs, [](const auto& log) { return log->is_closed() || !log->manifest_copy().is_tiered(); });
+  return logs;
+}
+
+BucketIdentity::Sources StoreCore::identity_sources() const {
+  const auto online_data_dirs = [this] {
+    std::vector<std::string> paths;
+    for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
+      if (data_dir->failure().ok()) paths.push_back(data_dir->path());
+    }
+    return paths;
+  };
+  const auto logs_with_manifests = [this] {
+    std::vector<RemoteLogId> ids;
+    for (const std::shared_ptr<LogCore>& log : tiered_logs()) {
+      const ManifestCopy::Ptr copy = log->manifest_copy().get();
+      if (copy != nullptr && copy->serial > 0) ids.push_back(copy->log);
+    }
+    return ids;
+  };
+  return {online_data_dirs, logs_with_manifests};
+}
 
 Status Log::sync_remote() {
   return run_remote_call(core_, std::nullopt);
@@ -89,21 +144,48 @@ void Log::load_remote(Offset offset, std::function<void(Status)> done) {
 
 RemoteState Log::remote_state() const {
   const ManifestCopy& copy = core_->manifest_copy();
-  return {copy.get(), copy.needs_restart(), copy.sync()->last_result()};
+  return {copy.get(), copy.needs_restart(), copy.sync()->last_result(), copy.awaits_bucket()};
+}
+
+/// A follower also copies the manifest of a restore, so the epoch of its copy gives it no claim.
+RemoteOwner Log::remote_owner() const {
+  const ManifestCopy::Ptr copy = core_->manifest_copy().stored();
+  RemoteOwner owner{leader_epoch(), copy != nullptr && copy->serial > 0};
+  if (copy != nullptr && options().effective_visibility() != Visibility::kEmbedder)
+    owner.epoch = std::max(owner.epoch, copy->writer_epoch);
+  if (core_->manifest_copy().is_unconfirmed()) owner.epoch = kNoLeaderEpoch - 1;
+  return owner;
 }
 
 Status Store::delete_remote(const RemoteLogId& log) {
   ONCELOG_TRY(check_not_in_callback());
-  return delete_unless_open(*core_, log);
+  return delete_unless_open(*core_, log, std::nullopt);
 }
 
 void Store::delete_remote(const RemoteLogId& log, std::function<void(Status)> done) {
-  const std::shared_ptr<StoreCore> core = core_;  // the callback may drop this store
-  const Done reply = reply_from_any_thread(core->shard(), std::move(done));
-  const Status started =
-      core->remote().run(RemoteServices::Pool::kUploads,
-                         [&store = *core, log, reply] { reply(delete_unless_open(store, log)); });
-  if (!started.ok()) reply(started);
+  const auto call = [log](StoreCore& store) {
+    return delete_unless_open(store, log, std::nullopt);
+  };
+  start_on_pool(*core_, RemoteServices::Pool::kDeletions, call, std::move(done));
+}
+
+Status Store::delete_remote_as(const RemoteLogId& log, const RemoteOwner& owner) {
+  ONCELOG_TRY(check_not_in_callback());
+  return delete_unless_open(*core_, log, owner);
+}
+
+void Store::delete_remote_as(const RemoteLogId& log, const RemoteOwner& owner,
+                             std::function<void(Status)> done) {
+  const auto call = [log, owner](StoreCore& store) {
+    return delete_unless_open(store, log, owner);
+  };
+  start_on_pool(*core_, RemoteServices::Pool::kDeletions, call, std::move(done));
+}
+
+void Store::renew_remote_heartbeat(const RemoteHeartbeat& heartbeat,
+                                   std::function<void(Status)> done) {
+  const auto call = [heartbeat](StoreCore& store) { return renew_heartbeat(store, heartbeat); };
+  start_on_pool(*core_, RemoteServices::Pool::kHeartbeat, call, std::move(done));
 }
 
 }  // namespace oncelog

@@ -24,6 +24,7 @@
 #include "txn/engine/store/log_deletion.h"
 #include "txn/engine/store/log_move.h"
 #include "txn/engine/store/metrics_text.h"
+#include "txn/engine/tiering/startup_comparison.h"
 
 namespace oncelog {
 namespace {
@@ -119,7 +120,7 @@ StoreCore::StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io,
                                             static_cast<std::size_t>(options_.index_memory_bytes))),
       shared_sync_(io_->files()),
       remote_(options_.remote, control_, std::bind_front(&AsyncCalls::run_in_order, &async_),
-              std::bind_front(&EventSink::emit, &events_)),
+              std::bind_front(&EventSink::emit, &events_), identity_sources()),
       registry_(control_),
       opener_(*io_, log_environment(), directories_, registry_, events_, options_),
       shards_(std::move(shards)) {
@@ -205,9 +206,11 @@ Result<std::shared_ptr<Log>> StoreCore::open_log(const LogOpener::Request& wante
   ONCELOG_TRY(call.status());
   const std::shared_lock lock(borrow_mutex_);
   const bool creates = if_missing == IfMissing::kCreate;
-  return make_handle(with_log_name(
+  const LogOpener::Opened opened = with_log_name(
       wanted.name,
-      opener_.open(wanted, creates ? LogOpener::Mode::kOpenOrCreate : LogOpener::Mode::kOpen)));
+      opener_.open(wanted, creates ? LogOpener::Mode::kOpenOrCreate : LogOpener::Mode::kOpen);
+      compare_opened_logs(remote_, {&opened, 1}));
+  return make_handle(opened);
 }
 
 Result<std::optional<LogOptions>> StoreCore::find_settings(const TopicPartition& name) {
@@ -251,6 +254,7 @@ Status StoreCore::with_borrowed_logs(const std::vector<TopicPartition>& names,
   for (auto name = names.begin(); name != names.end() && status.ok(); ++name) {
     if (registry_.find(*name).open != nullptr) continue;
     if (const LogOpener::Opened log = borrow(*name); log.ok()) {
+      compare_opened_logs(remote_, {&log, 1});
       borrowed.push_back(*log);
     } else {
       status = make_error(ErrorCode::kNotOpen,
@@ -302,6 +306,7 @@ std::vector<OpenOutcome> StoreCore::open_batch(const std::vector<LogOpener::Requ
   const std::vector<LogOpener::Opened> opened =
       allowed.ok() ? opener_.open_all(wanted, mode)
                    : std::vector<LogOpener::Opened>(wanted.size(), allowed.error());
+  compare_opened_logs(remote_, opened, mode == LogOpener::Mode::kCreate);
   std::vector<OpenOutcome> outcomes;
   outcomes.reserve(wanted.size());
   for (std::size_t i = 0; i < wanted.size(); ++i)
@@ -368,6 +373,7 @@ std::vector<OpenOutcome> StoreCore::create_logs(const std::vector<NewLog>& new_l
   for (const NewLog& log : new_logs) {
     wanted.push_back({log.name, log.options, log.topic_id});
     wanted.back().data_dirs = log.data_dirs;
+    wanted.back().is_new = log.is_new;
   }
   return open_batch(wanted, LogOpener::Mode::kCreate);
 }

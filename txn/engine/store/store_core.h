@@ -75,6 +75,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   }
   AsyncCalls& async() { return async_; }
   RemoteServices& remote() { return remote_; }
+  /// The open logs that are tiered.
+  std::vector<std::shared_ptr<LogCore>> tiered_logs() const;
   bool uses_journal() const { return options_.commit == CommitStrategy::kSharedJournal; }
   int native_handle() { return shard().native_handle(); }
   Status checkpoint();
@@ -111,6 +113,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
 
  private:
   LogEnvironment log_environment();
+  BucketIdentity::Sources identity_sources() const;
   Result<std::shared_ptr<Log>> make_handle(const LogOpener::Opened& opened);
   LogOpener::Opened borrow(const TopicPartition& name);
   Status move_claimed(const TopicPartition& name, RegisteredLog& log, DataDir& to);

@@ -43,6 +43,12 @@ RemoteCall::RemoteCall(std::shared_ptr<LogCore> log, std::optional<LeaderEpoch> 
                                                     : RemoteServices::Pool::kCalls),
       admission_(std::move(admission)) {}
 
+RemoteCall RemoteCall::comparison(std::shared_ptr<LogCore> log) {
+  RemoteCall call(std::move(log), std::nullopt);
+  call.only_compares_ = true;
+  return call;
+}
+
 void RemoteCall::report(const Status& result, const Status& previous) const {
   if (result.ok()) return;
   const ErrorCode code = result.error().code;
@@ -51,39 +57,104 @@ void RemoteCall::report(const Status& result, const Status& previous) const {
     return;
   const bool has_diverged = code == ErrorCode::kRemoteCorrupt;
   log_->notify(has_diverged ? StoreEvent::Kind::kRemoteDiverged : StoreEvent::Kind::kRemoteFailed,
-               "segments are kept locally until the log is in sync with its bucket: " +
+               (log_->manifest_copy().awaits_bucket() ? "appends are refused"
+                                                      : "segments are kept locally") +
+                   std::string(" until the log is in sync with its bucket: ") +
                    to_string(result.error()));
 }
 
-Result<bool> RemoteCall::step() const {
+Result<bool> RemoteCall::step(Garbage& garbage) const {
   ONCELOG_TRY(services_->check_usable());
   SyncState& sync = *log_->manifest_copy().sync();
   const std::stop_callback on_close(services_->stop_token(),
                                     [this] { admission_->stop.request_stop(); });
   ONCELOG_TRY(sync.begin_step(services_->io().has_threads()));
   RemoteSync remote(*services_, log_, admission_->stop.get_token());
-  Result<bool> has_more = restart_epoch_ ? false : remote.sync();
-  if (restart_epoch_) {
-    if (Status restarted = remote.restart(*restart_epoch_); !restarted.ok())
-      has_more = std::move(restarted).error();
+  Result<bool> has_more = false;
+  if (restart_epoch_ || only_compares_) {
+    Status status = restart_epoch_ ? remote.restart(*restart_epoch_) : remote.compare();
+    if (!status.ok()) has_more = std::move(status).error();
+  } else {
+    has_more = remote.sync_and_audit();
   }
+  garbage = remote.take_garbage();
   const Status previous = sync.end_step(has_more.status(), services_->io().clock().monotonic_ns());
   if (!has_more.ok()) ONCELOG_TRY(services_->check_usable());
   report(has_more.status(), previous);
   return has_more;
 }
 
+/// Returns the result of the step, or else the error of the deletion.
+Result<bool> RemoteCall::delete_garbage(const Garbage& garbage, Result<bool> has_more) const {
+  if (garbage.empty()) return has_more;
+  const std::stop_callback on_close(services_->stop_token(), [this] { stop_.request_stop(); });
+  const Bucket bucket = services_->bucket({log_->name(), log_->topic_id()}, stop_.get_token());
+  Status removed = bucket.remove_all(garbage);
+  if (removed.ok() && std::exchange(deleted_, garbage) == garbage) {
+    removed = make_error(ErrorCode::kRemoteUnavailable,
+                         "the bucket acknowledged a deletion, but still lists the object")
+                  .at(bucket.url_of(garbage.front()));
+  }
+  SyncState& sync = *log_->manifest_copy().sync();
+  if (removed.ok()) {
+    sync.has_failed_deletion = false;
+    return has_more;
+  }
+  sync.needs_sweep = true;
+  sync.invalidate();
+  ONCELOG_TRY(services_->check_usable());
+  if (removed.error().code != ErrorCode::kBusy && !sync.has_failed_deletion.exchange(true))
+    log_->notify(StoreEvent::Kind::kRemoteFailed,
+                 "cannot delete objects: " + to_string(removed.error()));
+  ONCELOG_TRY(has_more.status());
+  return removed.error();
+}
+
+void RemoteCall::delete_in_background(Garbage garbage) const {
+  const std::shared_ptr<SyncState>& sync = log_->manifest_copy().sync();
+  if (!sync->is_deleting.exchange(true)) {
+    auto remove = [self = *this, sync, garbage = std::move(garbage)] {
+      static_cast<void>(self.delete_garbage(garbage, false));
+      sync->is_deleting = false;
+    };
+    if (services_->run(RemoteServices::Pool::kDeletions, std::move(remove)).ok()) return;
+    sync->is_deleting = false;
+  }
+  sync->needs_sweep = true;
+  sync->invalidate();
+}
+
 Status RemoteCall::run() const {
   for (bool has_more = true; has_more;) {
-    ONCELOG_TRY_ASSIGN(has_more, step());
+    Garbage garbage;
+    const Result<bool> stepped = step(garbage);
+    ONCELOG_TRY_ASSIGN(has_more, delete_garbage(garbage, stepped));
   }
   return {};
 }
 
 void RemoteCall::start(const Done& done) const {
   const Status started = services_->run(pool_, [self = *this, done] {
-    const Result<bool> has_more = self.step();
-    has_more.ok() && *has_more ? self.start(done) : done(has_more.status());
+    Garbage garbage;
+    const Result<bool> stepped = self.step(garbage);
+    const auto finish = [self, done, garbage, stepped] {
+      const Result<bool> has_more = self.delete_garbage(garbage, stepped);
+      has_more.ok() && *has_more ? self.start(done) : done(has_more.status());
+    };
+    if (garbage.empty() || !self.services_->run(RemoteServices::Pool::kDeletions, finish).ok())
+      finish();
+  });
+  if (!started.ok()) done(started);
+}
+
+void RemoteCall::start_periodic(const Done& done) const {
+  const Status started = services_->run(pool_, [self = *this, done] {
+    Garbage garbage;
+    const Result<bool> has_more = self.step(garbage);
+    if (!garbage.empty()) self.delete_in_background(std::move(garbage));
+    // After tiered storage was turned off, the next step would only find the same garbage.
+    const bool continues = has_more.ok() && *has_more && self.log_->manifest_copy().is_tiered();
+    continues ? self.start_periodic(done) : done(has_more.status());
   });
   if (!started.ok()) done(started);
 }
@@ -93,7 +164,7 @@ void sync_if_due(LogCore& log) {
   if (!is_sync_due(log) || !sync->schedule(log.remote_services().io().clock().monotonic_ns()))
     return;
   RemoteCall::admit(log.shared_from_this(), std::nullopt, [sync](const RemoteCall& call) {
-    call.start([sync](const Status&) { sync->unschedule(); });
+    call.start_periodic([sync](const Status&) { sync->unschedule(); });
   });
 }
 

@@ -4,6 +4,8 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "txn/engine/log/log_core.h"
 #include "txn/engine/remote/remote_services.h"
@@ -16,18 +18,26 @@ class RemoteCall {
   /// Passes the call to `then` once the gate has admitted it. For the log's driver.
   static void admit(const std::shared_ptr<LogCore>& log, std::optional<LeaderEpoch> restart_epoch,
                     const std::function<void(const RemoteCall&)>& then);
+  /// Only `RemoteSync::compare`. Also for the driver.
+  static RemoteCall comparison(std::shared_ptr<LogCore> log);
 
-  /// Blocks until nothing is left to upload.
+  /// Blocks until nothing is left to upload or delete.
   Status run() const;
   /// Does the same on the store's threads, on one of which `done` runs. Other logs get a turn
   /// after each step.
   void start(const Done& done) const;
+  /// As `start`, but neither `done` nor the next upload waits for deletions.
+  void start_periodic(const Done& done) const;
 
  private:
   RemoteCall(std::shared_ptr<LogCore> log, std::optional<LeaderEpoch> restart_epoch,
              Admission admission);
 
-  Result<bool> step() const;
+  using Garbage = std::vector<std::string>;
+
+  Result<bool> step(Garbage& garbage) const;
+  Result<bool> delete_garbage(const Garbage& garbage, Result<bool> has_more) const;
+  void delete_in_background(Garbage garbage) const;
   void report(const Status& result, const Status& previous) const;
 
   RemoteServices* services_;
@@ -35,6 +45,8 @@ class RemoteCall {
   std::optional<LeaderEpoch> restart_epoch_;
   RemoteServices::Pool pool_;
   Admission admission_;
+  bool only_compares_ = false;
+  mutable Garbage deleted_;  // by the previous step
 };
 
 /// Starts a sync if the log needs one and has none. For the log's driver.

@@ -1,17 +1,19 @@
-// The order of a step: read the manifest, compare, copy it, and on the leader claim, upload, sweep.
+// The order of a step: read the manifest, compare, copy it, and on the leader claim and upload.
+// Last, a listing shows which objects are missing or surplus.
 #include "txn/engine/tiering/remote_sync.h"
 
 #include <algorithm>
 #include <optional>
-#include <set>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "oncelog/control_record.h"
 
+#include "txn/engine/log/shard_append.h"
 #include "txn/engine/remote/manifest.h"
+#include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/shard/shard_calls.h"
+#include "txn/engine/tiering/same_history.h"
 #include "txn/engine/tiering/segment_uploader.h"
 
 namespace oncelog {
@@ -49,7 +51,8 @@ Status RemoteSync::observe() {
 
 Status RemoteSync::read_manifest() {
   ONCELOG_TRY_ASSIGN(stored_, bucket_.read_manifest());
-  return {};
+  if (!stored_.version.empty()) return {};
+  return services_.identity().check(state_.copy->serial > 0, stop_);
 }
 
 Error RemoteSync::diverged(const Agreement& agreement) const {
@@ -97,6 +100,7 @@ Status RemoteSync::take(Offset start) {
 
 /// A write can succeed although it fails, and the reverse, so the next read decides.
 Status RemoteSync::publish(RemoteManifest next) {
+  if (stored_.version.empty()) ONCELOG_TRY(services_.identity().adopt(stop_));
   ++next.serial;
   Status written = bucket_.write_manifest(next, stored_.version);
   ONCELOG_TRY(read_manifest());
@@ -112,15 +116,144 @@ Status RemoteSync::publish(RemoteManifest next) {
       .at(bucket_.url_of(kManifestObject));
 }
 
+Status RemoteSync::refuse_appends() {
+  if (state_.is_unconfirmed) return {};
+  return on_shard([this](const Done& done) {
+    core_.manifest_copy().set_unconfirmed(true);
+    core_.manifest_copy().save_unconfirmed(done);
+  });
+}
+
+/// No other append can precede the markers, and a crash before they are durable repeats them.
+Status RemoteSync::accept_appends(std::vector<Buffer> markers) {
+  ManifestCopy& copy = core_.manifest_copy();
+  if (!copy.is_unconfirmed()) return {};
+  std::size_t pending = markers.size() + 1;
+  Status outcome;
+  return on_shard([&](const Done& done) {
+    const Done appended = [&, done](const Status& status) {
+      if (outcome.ok()) outcome = status;
+      if (--pending > 0) return;
+      copy.set_unconfirmed(!outcome.ok());
+      outcome.ok() ? copy.save_unconfirmed(done) : done(outcome);
+    };
+    copy.set_unconfirmed(false);
+    for (Buffer& marker : markers)
+      ShardAppend::start(core_, std::move(marker), appended, AppendSync::kNow);
+    appended({});
+  });
+}
+
+/// A manifest can also be ahead of the copy because the log's own last step was interrupted.
+Result<bool> RemoteSync::may_be_stale() {
+  const RemoteManifest& manifest = stored_.manifest;
+  if (state_.is_unconfirmed) return true;
+  if (manifest.end <= state_.copy->end) return false;
+  ONCELOG_TRY_ASSIGN(const Agreement agreement,
+                     compare_with_manifest(core_, state_, stored_, bucket_));
+  if (agreement.kind != Agreement::Kind::kAgrees)
+    return agreement.kind == Agreement::Kind::kLogIsShort ||
+           agreement.kind == Agreement::Kind::kLogDiffers;
+  return state_.local.last_stable < manifest.end ||
+         !check_start_applies(state_, manifest, bucket_).ok();
+}
+
+/// Without replicas, only the bucket can show that the log lacks records or was replaced.
+Status RemoteSync::reconcile(LeaderEpoch epoch) {
+  if (!state_.is_sole) return accept_appends();
+  Status owns = check_not_fenced(epoch);
+  ONCELOG_TRY_ASSIGN(const bool is_suspect, owns.ok() ? may_be_stale() : true);
+  if (!is_suspect) return {};
+  ONCELOG_TRY(refuse_appends());
+  ONCELOG_TRY(std::move(owns));
+  ONCELOG_TRY(log_.flush());
+  ONCELOG_TRY(observe());
+  ONCELOG_TRY_ASSIGN(const Agreement agreement,
+                     compare_with_manifest(core_, state_, stored_, bucket_));
+  const bool is_missing = stored_.version.empty();
+  if (agreement.kind == Agreement::Kind::kManifestIsOld ||
+      (is_missing && agreement.kind != Agreement::Kind::kAgrees))
+    return diverged(agreement);
+  const bool is_ahead = is_missing || agreement.kind == Agreement::Kind::kManifestIsShort;
+  ONCELOG_TRY(is_ahead ? accept_appends() : continue_from_bucket(agreement));
+  return observe();
+}
+
+/// The leader epoch stays the same, so this fences nobody, and a backup can be restored again.
+Status RemoteSync::continue_from_bucket(const Agreement& agreement) {
+  const RemoteManifest& manifest = stored_.manifest;
+  if (agreement.kind == Agreement::Kind::kAgrees) {
+    ONCELOG_TRY(check_start_applies(state_, manifest, bucket_));
+  } else {
+    const Offset end = state_.local.written_end;
+    ONCELOG_TRY(check_bucket_has_log(core_, state_, manifest, bucket_));
+    ONCELOG_TRY(replace_log());
+    core_.notify(StoreEvent::Kind::kWarning, "the log ended at offset " + std::to_string(end) +
+                                                 ", and continues the bucket's history at offset " +
+                                                 std::to_string(manifest.end));
+  }
+  ONCELOG_TRY(take(std::max(agreement.start, manifest.start)));
+  ONCELOG_TRY(on_shard([this](const Done& done) {
+    const LeaderEpoch epoch = core_.leading_epoch().value_or(kNoLeaderEpoch);
+    epoch >= 0 && !core_.epochs().latest() ? core_.assign_leader_epoch(epoch, done) : done({});
+  }));
+  ONCELOG_TRY_ASSIGN(std::vector<Buffer> markers, missing_markers());
+  return accept_appends(std::move(markers));
+}
+
+Status RemoteSync::compare() {
+  core_.manifest_copy().sync()->invalidate();  // the rest of a step is still due
+  ONCELOG_TRY(observe());
+  if (!state_.is_tiered || !state_.leader_epoch) return {};
+  const LeaderEpoch epoch = *state_.leader_epoch;
+  ONCELOG_TRY(read_manifest());
+  // A log that was just created gets its leader epoch next, so it does not count as fenced yet.
+  const bool is_blank = state_.is_unconfirmed && state_.local.written_end == 0 && epoch < 0;
+  return is_blank && !check_not_fenced(epoch).ok() ? Status() : reconcile(epoch);
+}
+
+/// Offsets that are in neither tier become a gap at the end of the last uploaded segment. Without
+/// the copy, they could also be a deletion that was not published.
+Status RemoteSync::pass_lost_offsets() {
+  const RemoteManifest& copy = *state_.copy;
+  const Offset first = std::max(stored_.manifest.end, copy.start);
+  const Offset end = state_.local.log_start;
+  if (first >= end || copy.serial == 0 || stored_.manifest.serial < copy.serial) return {};
+  const std::string lost = "offsets " + std::to_string(first) + " to " + std::to_string(end - 1) +
+                           " were lost before their upload";
+  if (core_.damage().lost_offsets() > 0) {
+    return make_error(ErrorCode::kOffsetGap,
+                      lost + "; restore their segments, or run `oncelog recover --accept-loss`")
+        .at(core_.directory())
+        .with_offset(end);
+  }
+  RemoteManifest next = stored_.manifest;
+  raise_manifest_start(next, std::max(copy.start, next.start) == first ? end : copy.start);
+  if (!next.segments.empty()) next.end = next.segments.back().end_offset = end;
+  core_.manifest_copy().sync()->needs_sweep = true;
+  ONCELOG_TRY(publish(std::move(next)));
+  core_.notify(StoreEvent::Kind::kWarning, lost + "; uploads continue after them");
+  ONCELOG_TRY(take(stored_.manifest.start));
+  return observe();
+}
+
+Result<bool> RemoteSync::sync_and_audit() {
+  Result<bool> has_more = sync();
+  // Also after a failed upload, because the bucket may be full.
+  if (!state_.is_tiered || stored_.version.empty() || !(has_more.ok() || has_claimed_))
+    return has_more;
+  Result<bool> audited = audit();
+  return has_more.ok() && !*has_more ? std::move(audited) : std::move(has_more);
+}
+
 Result<bool> RemoteSync::sync() {
   ONCELOG_TRY(observe());
   if (state_.copy == nullptr) return false;
-  if (!state_.is_tiered) {
-    ONCELOG_TRY(delete_after_disabling());
-    return false;
-  }
+  if (!state_.is_tiered) return delete_after_disabling();
   ONCELOG_TRY(read_manifest());
+  if (state_.leader_epoch) ONCELOG_TRY(reconcile(*state_.leader_epoch));
   if (state_.leader_epoch) ONCELOG_TRY(check_not_fenced(*state_.leader_epoch));
+  if (state_.is_sole) ONCELOG_TRY(pass_lost_offsets());
   ONCELOG_TRY_ASSIGN(const Agreement agreement,
                      compare_with_manifest(core_, state_, stored_, bucket_));
   // A follower may be behind the bucket, or ahead of it.
@@ -128,6 +261,7 @@ Result<bool> RemoteSync::sync() {
                                agreement.kind == Agreement::Kind::kManifestIsShort))
     return false;
   if (agreement.kind != Agreement::Kind::kAgrees) return diverged(agreement);
+  ONCELOG_TRY(check_start_applies(state_, stored_.manifest, bucket_));
   if (!stored_.version.empty()) ONCELOG_TRY(take(agreement.start));
   return state_.leader_epoch ? lead(*state_.leader_epoch, agreement.start) : false;
 }
@@ -143,11 +277,10 @@ Result<bool> RemoteSync::lead(LeaderEpoch epoch, Offset start) {
     ONCELOG_TRY(publish(std::move(claimed)));
     ONCELOG_TRY(take(start));
   }
-  Result<bool> has_more = state_.may_upload() ? upload() : false;
-  // Also after a failure, because the bucket may be full.
-  const Status swept = core_.manifest_copy().sync()->needs_sweep ? sweep() : Status();
-  if (has_more.ok()) ONCELOG_TRY(swept);
-  return has_more;
+  has_claimed_ = true;
+  // The manifest identifies the bucket meanwhile, which may be too full for another object.
+  static_cast<void>(services_.identity().adopt(stop_));
+  return state_.may_upload() ? upload() : false;
 }
 
 Result<bool> RemoteSync::upload() {
@@ -157,6 +290,7 @@ Result<bool> RemoteSync::upload() {
   ONCELOG_TRY(log_.flush());
   SegmentUploader uploader(services_, core_, state_, bucket_, stop_);
   const Offset from = next.end;
+  ONCELOG_TRY(uploader.find_earlier_objects(next, from));
   Status uploaded;
   std::size_t count = 0;
   std::int64_t bytes = 0;
@@ -180,33 +314,69 @@ Result<bool> RemoteSync::upload() {
   return index.has_value();
 }
 
-Status RemoteSync::sweep() {
-  if (stored_.version.empty()) return {};
-  std::set<std::string_view> listed;
-  for (const RemoteSegment& segment : stored_.manifest.segments)
-    listed.insert(segment.name);
-  ONCELOG_TRY_ASSIGN(const std::vector<ObjectEntry> objects, bucket_.list());
-  bool has_undecided = false;
-  for (const ObjectEntry& object : objects) {
-    const std::string_view name = std::string_view(object.key).substr(0, object.key.find('.'));
-    const std::optional<std::int64_t> serial = serial_of_object(name);
-    if (!serial || listed.contains(name)) continue;
-    if (*serial <= stored_.manifest.serial) {
-      ONCELOG_TRY(bucket_.remove(object.key));
-    } else {
-      has_undecided = true;
-    }
+/// Lets local retention delete the expired segments whose objects exist.
+Result<bool> RemoteSync::audit() {
+  ONCELOG_TRY(observe());
+  SyncState& sync = *core_.manifest_copy().sync();
+  const RemoteManifest& manifest = stored_.manifest;
+  const Offset local_start = state_.local.log_start;
+  const bool sweeps = has_claimed_ && sync.needs_sweep;
+  if (!sweeps && state_.expired_end <= local_start) return false;
+  ONCELOG_TRY_ASSIGN(const ObjectListing listing,
+                     ObjectListing::read(bucket_, manifest, sweeps ? kNoOffset : local_start));
+  if (sweeps) sweep(listing);
+  const RemoteSegment* const lost = listing.first_incomplete(manifest, local_start);
+  sync.audited_end =
+      std::min(state_.expired_end, lost != nullptr ? lost->base_offset : manifest.end);
+  return lost != nullptr ? repair(RemoteSegment(*lost)) : false;
+}
+
+/// Returns whether the audit must be repeated.
+Result<bool> RemoteSync::repair(const RemoteSegment& lost) {
+  const std::string version = stored_.version;
+  ONCELOG_TRY(read_manifest());
+  if (stored_.version != version) return true;  // the segment may have expired
+  if (!has_claimed_ || !state_.may_upload() || !state_.next_upload(lost.end_offset - 1)) {
+    if (lost.base_offset >= state_.expired_end) return false;
+    return make_error(
+               ErrorCode::kRemoteCorrupt,
+               "an object of this segment is missing; a leader uploads it again if its sealed "
+               "segments have the records, so elect this replica if that does not happen")
+        .at(bucket_.url_of(lost.name));
   }
-  core_.manifest_copy().sync()->needs_sweep = has_undecided;
-  return {};
+  if (state_.copy->start > stored_.manifest.start ||
+      state_.leader_epoch != stored_.manifest.writer_epoch)
+    return true;
+  ONCELOG_TRY(log_.flush());
+  SegmentUploader uploader(services_, core_, state_, bucket_, stop_);
+  ONCELOG_TRY_ASSIGN(RemoteManifest next, uploader.replace(stored_.manifest, lost));
+  core_.manifest_copy().sync()->needs_sweep = true;
+  ONCELOG_TRY(publish(std::move(next)));
+  core_.notify(StoreEvent::Kind::kWarning, "uploaded the local records of " +
+                                               bucket_.url_of(lost.name) +
+                                               " again, because an object was missing");
+  ONCELOG_TRY(take(stored_.manifest.start));
+  return true;
+}
+
+void RemoteSync::sweep(const ObjectListing& listing) {
+  UnlistedObjects unlisted = listing.unlisted_by(stored_.manifest);
+  garbage_ = std::move(unlisted.garbage);
+  core_.manifest_copy().sync()->needs_sweep = unlisted.has_undecided;
 }
 
 /// Each replica keeps its empty copy until the objects are gone, in case it becomes the leader.
-Status RemoteSync::delete_after_disabling() {
-  if (state_.options.remote_delete_on_disable) {
+Result<bool> RemoteSync::delete_after_disabling() {
+  if (state_.options.remote_delete_on_disable || records_disabling(*state_.copy))
     ONCELOG_TRY(read_manifest());
+  if (state_.is_unconfirmed && stored_.manifest.serial > state_.copy->serial) {
+    core_.notify(
+        StoreEvent::Kind::kWarning,
+        "tiered storage is off, but the objects are kept, because another log has written " +
+            bucket_.url_of(kManifestObject));
+  } else if (!stored_.version.empty()) {
     if (!stored_.manifest.segments.empty()) {
-      if (!state_.leader_epoch) return {};
+      if (!state_.leader_epoch) return false;
       ONCELOG_TRY(check_not_fenced(*state_.leader_epoch));
       RemoteManifest emptied = stored_.manifest;
       emptied.writer_epoch = *state_.leader_epoch;
@@ -214,9 +384,13 @@ Status RemoteSync::delete_after_disabling() {
       reset_manifest(emptied, state_.local.local_start.offset);
       ONCELOG_TRY(publish(std::move(emptied)));
     }
-    ONCELOG_TRY(sweep());
+    ONCELOG_TRY_ASSIGN(const ObjectListing listing, ObjectListing::read(bucket_, stored_.manifest));
+    sweep(listing);
+    if (!garbage_.empty()) return true;
   }
-  return on_shard([this](const Done& done) { core_.manifest_copy().remove(done); });
+  ONCELOG_TRY(on_shard([this](const Done& done) { core_.manifest_copy().remove(done); }));
+  ONCELOG_TRY(accept_appends());
+  return false;
 }
 
 Status RemoteSync::restart(LeaderEpoch epoch) {
@@ -244,6 +418,7 @@ Status RemoteSync::restart(LeaderEpoch epoch) {
     ONCELOG_TRY(log_.set_high_watermark(stored_.manifest.end).status());
   ONCELOG_TRY(take(std::max(agreement.start, stored_.manifest.start)));
   core_.manifest_copy().sync()->invalidate();  // a leader has not published its settings
+  ONCELOG_TRY(accept_appends());
   if (epoch < 0) return {};
   ONCELOG_TRY_ASSIGN(std::vector<Buffer> markers, missing_markers());
   ONCELOG_TRY(on_shard([&](const Done& done) { core_.assign_leader_epoch(epoch, done); }));

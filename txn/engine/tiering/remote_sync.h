@@ -11,12 +11,15 @@
 #include <functional>
 #include <memory>
 #include <stop_token>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "oncelog/log.h"
 
 #include "txn/engine/remote/remote_services.h"
 #include "txn/engine/tiering/manifest_agreement.h"
+#include "txn/engine/tiering/object_listing.h"
 #include "txn/engine/tiering/tier_state.h"
 
 namespace oncelog {
@@ -26,8 +29,12 @@ class RemoteSync {
   RemoteSync(RemoteServices& services, const std::shared_ptr<LogCore>& log,
              const std::stop_token& stop);
 
-  /// Returns whether more segments can be uploaded.
-  Result<bool> sync();
+  /// Returns whether another step has more to do.
+  Result<bool> sync_and_audit();
+  /// The part of that which decides whether the log accepts appends. It only reads the bucket.
+  Status compare();
+  /// The objects that the caller has to delete, also after an error. That may overlap later steps.
+  std::vector<std::string> take_garbage() { return std::move(garbage_); }
   Status restart(LeaderEpoch epoch);
 
  private:
@@ -38,10 +45,19 @@ class RemoteSync {
   Status check_not_fenced(LeaderEpoch epoch) const;
   Status take(Offset start);
   Status publish(RemoteManifest next);
+  Result<bool> sync();
+  Result<bool> may_be_stale();
+  Status reconcile(LeaderEpoch epoch);
+  Status continue_from_bucket(const Agreement& agreement);
+  Status refuse_appends();
+  Status accept_appends(std::vector<Buffer> markers = {});
+  Status pass_lost_offsets();
   Result<bool> lead(LeaderEpoch epoch, Offset start);
   Result<bool> upload();
-  Status sweep();
-  Status delete_after_disabling();
+  Result<bool> audit();
+  Result<bool> repair(const RemoteSegment& lost);
+  void sweep(const ObjectListing& listing);
+  Result<bool> delete_after_disabling();
   Status replace_log();
   Result<std::vector<Buffer>> missing_markers();
 
@@ -51,7 +67,9 @@ class RemoteSync {
   const std::stop_token stop_;
   const Bucket bucket_;
   TierState state_;
-  StoredManifest stored_;  // as last read from the bucket
+  StoredManifest stored_;     // as last read from the bucket
+  bool has_claimed_ = false;  // as the leader
+  std::vector<std::string> garbage_;
 };
 
 }  // namespace oncelog

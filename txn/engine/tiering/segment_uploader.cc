@@ -8,19 +8,22 @@
 #include "recovery/analysis/replay.h"
 #include "recovery/analysis/rewind.h"
 #include "recovery/plan/verified_reader.h"
+#include "storage/base/assert.h"
 #include "storage/base/crc32c.h"
 #include "storage/base/xxh3.h"
-#include "storage/io/entropy.h"
 #include "txn/engine/remote/manifest.h"
 #include "txn/engine/shard/shard_calls.h"
 
 namespace oncelog {
 namespace {
 
-std::uint64_t random_object_id(Io& io, const std::string& directory) {
-  const std::string seed = directory + (io.has_threads() ? system_entropy() : std::string());
-  const Uuid id = make_uuid(seed, io.clock().wall_ms(), io.clock().monotonic_ns());
-  return xxh3_64(std::as_bytes(std::span(id.bytes)));
+/// A retry gets the same id, and so leaves no further objects. Other contents get another.
+std::uint64_t object_id_of(const RemoteSegment& segment, LeaderEpoch epoch,
+                           const std::string& directory) {
+  const std::string seed = std::to_string(segment.table_hash) + ' ' +
+                           std::to_string(segment.snapshot_hash) + ' ' + std::to_string(epoch) +
+                           ' ' + directory;
+  return xxh3_64(std::as_bytes(std::span(seed)));
 }
 
 /// The bucket could not show a missing segment, so its readers would skip the offsets.
@@ -30,7 +33,7 @@ Status check_no_gap(const SegmentList& list, Offset from, Offset end) {
     return make_error(ErrorCode::kOffsetGap,
                       "cannot upload past the missing offsets " + std::to_string(gap.first_offset) +
                           " to " + std::to_string(gap.last_offset) +
-                          "; restore their segment, or delete the records up to there")
+                          "; restore their segment or, without replicas, accept the loss")
         .with_offset(gap.last_offset + 1);
   }
   return {};
@@ -74,11 +77,11 @@ Status SegmentUploader::scan(File& file, const LogSegment& segment, Offset from,
     if (reader.fault()) unconfirmed_end_ = reader.fault()->unconfirmed_end;
     ONCELOG_TRY_ASSIGN(const std::optional<ScannedBatch> batch, std::move(next));
     if (!batch) {
-      end_block();
+      if (!blocks.empty()) end_block();
       return {};
     }
     const BatchHeader& header = batch->header;
-    if (header.last_offset() < from) continue;
+    if (header.last_offset() < from || header.base_offset >= contents.end_offset) continue;
     if (blocks.empty()) contents.begin = batch->position;
     if (!bytes.empty() && std::ssize(bytes) + header.size_bytes() > services_.options().block_bytes)
       end_block();
@@ -92,10 +95,9 @@ Status SegmentUploader::scan(File& file, const LogSegment& segment, Offset from,
 }
 
 /// An index entry is stored with its marker, which may be in any later segment.
-Result<std::vector<AbortedRange>> SegmentUploader::aborted_in(std::size_t index,
-                                                              Offset from) const {
+Result<std::vector<AbortedRange>> SegmentUploader::aborted_in(std::size_t index, Offset from,
+                                                              Offset end) const {
   const SegmentList& list = *state_.list;
-  const Offset end = list.segments[index + 1]->base_offset();
   std::vector<AbortedRange> aborted;
   for (std::size_t i = list.next_with_aborted(index, end); i < list.segments.size();
        i = list.next_with_aborted(i + 1, end)) {
@@ -109,23 +111,23 @@ Result<std::vector<AbortedRange>> SegmentUploader::aborted_in(std::size_t index,
 }
 
 /// This is the state that a truncation would leave. It is the local snapshot if that is valid.
-Result<std::vector<std::byte>> SegmentUploader::snapshot_after(std::size_t index) {
+Result<std::vector<std::byte>> SegmentUploader::snapshot_after(std::size_t index, Offset end) {
   ONCELOG_TRY_ASSIGN(Sidecar state,
                      run_and_wait<Sidecar>(log_.route(), [this]() -> Result<Sidecar> {
                        ONCELOG_TRY(check_not_reloaded(log_, state_));
                        return log_.make_sidecar();
                      }));
-  const Offset end = state_.list->segments[index + 1]->base_offset();
+  const Offset next_base = state_.list->segments[index + 1]->base_offset();
   state.sealed.clear();
   for (std::size_t i = 0; i <= index; ++i)
     state.sealed.push_back(state_.list->segments[i]->summary());
   state.active = {};
-  state.active.segment.base_offset = state.active.offset = end;
+  state.active.segment.base_offset = state.active.offset = next_base;
   RecoverOptions options = recover_options_of(state_.options);
   options.now_ms = services_.io().clock().wall_ms();
-  const OffsetIndex offsets(end, options.segment_index_bytes);
-  const TimeIndex times(end, options.segment_index_bytes);
-  const TxnIndex txns(end);
+  const OffsetIndex offsets(next_base, options.segment_index_bytes);
+  const TimeIndex times(next_base, options.segment_index_bytes);
+  const TxnIndex txns(next_base);
   ONCELOG_TRY_ASSIGN(
       const RewoundLog rewound,
       rewind_log(files_, {log_.directory(), state, offsets, times, txns}, end, options));
@@ -134,12 +136,19 @@ Result<std::vector<std::byte>> SegmentUploader::snapshot_after(std::size_t index
   return encode_producer_snapshot(replay.state());
 }
 
-Result<SegmentUploader::Contents> SegmentUploader::read(File& file, std::size_t index,
-                                                        Offset from) {
+Result<SegmentUploader::Contents> SegmentUploader::read(File& file, std::size_t index, Offset from,
+                                                        Offset end) {
   Contents contents;
+  contents.end_offset = end;
   ONCELOG_TRY(scan(file, *state_.list->segments[index], from, contents));
-  ONCELOG_TRY_ASSIGN(contents.table.aborted, aborted_in(index, from));
-  ONCELOG_TRY_ASSIGN(contents.snapshot, snapshot_after(index));
+  if (contents.table.blocks.empty()) {
+    return make_error(ErrorCode::kOffsetGap,
+                      "the log has no batch to upload below offset " + std::to_string(end))
+        .at(file.path())
+        .with_offset(from);
+  }
+  ONCELOG_TRY_ASSIGN(contents.table.aborted, aborted_in(index, from, end));
+  ONCELOG_TRY_ASSIGN(contents.snapshot, snapshot_after(index, end));
   ONCELOG_TRY_ASSIGN(contents.last_batch, read_last_batch(log_, contents.last_offset));
   ONCELOG_TRY(wait_for_status(
       log_.route(), [this](const Done& done) { done(check_not_reloaded(log_, state_)); }));
@@ -147,7 +156,7 @@ Result<SegmentUploader::Contents> SegmentUploader::read(File& file, std::size_t 
 }
 
 Status SegmentUploader::put(const std::string& name, const ObjectSource& source) {
-  ONCELOG_TRY(bucket_.put(name, source));
+  if (earlier_.size_of(name) != source.size) ONCELOG_TRY(bucket_.put(name, source));
   objects_.push_back({name, source.size});
   return {};
 }
@@ -176,14 +185,22 @@ Status SegmentUploader::put_batches(File& file, const RemoteSegment& segment,
   return local.ok() ? sent : local_failure(std::move(local).error());
 }
 
-Status SegmentUploader::upload(std::size_t index, RemoteManifest& next) {
+Status SegmentUploader::find_earlier_objects(const RemoteManifest& manifest, Offset from) {
+  if (log_.manifest_copy().sync()->last_result().ok()) return {};
+  ONCELOG_TRY_ASSIGN(earlier_, ObjectListing::read(bucket_, manifest, from - 1));
+  return {};
+}
+
+Status SegmentUploader::upload(std::size_t index, RemoteManifest& next, Offset end) {
   RemoteSegment segment;
-  segment.end_offset = state_.list->segments[index + 1]->base_offset();
-  ONCELOG_TRY(check_no_gap(*state_.list, next.end, segment.end_offset));
+  segment.end_offset = std::min(end, state_.list->segments[index + 1]->base_offset());
+  // Another replica may have the missing records, or the operator may still restore them.
+  if (!state_.is_sole || log_.damage().lost_offsets() > 0)
+    ONCELOG_TRY(check_no_gap(*state_.list, next.end, segment.end_offset));
   // Its own descriptor keeps the file readable if retention deletes it.
   const auto file = files_.open(state_.list->segments[index]->path(".log"), OpenMode::kRead);
   if (!file.ok()) return local_failure(file.error());
-  const Result<Contents> contents = read(**file, index, next.end);
+  const Result<Contents> contents = read(**file, index, next.end, segment.end_offset);
   if (!contents.ok()) return local_failure(contents.error());
 
   const std::vector<RemoteBlock>& blocks = contents->table.blocks;
@@ -194,8 +211,6 @@ Status SegmentUploader::upload(std::size_t index, RemoteManifest& next) {
         .at(bucket_.url_of(kManifestObject))
         .with_offset(next.end);
   }
-  segment.name = remote_segment_name(segment.base_offset, next.serial + 1,
-                                     random_object_id(services_.io(), log_.directory()));
   segment.bytes = blocks.back().position + blocks.back().bytes;
   segment.largest_timestamp =
       std::ranges::max(blocks, {}, &RemoteBlock::largest_timestamp).largest_timestamp;
@@ -203,6 +218,8 @@ Status SegmentUploader::upload(std::size_t index, RemoteManifest& next) {
   const std::vector<std::byte> table = encode_block_table(contents->table);
   segment.table_hash = xxh3_64(table);
   segment.snapshot_hash = xxh3_64(contents->snapshot);
+  segment.name = remote_segment_name(segment.base_offset, next.serial + 1,
+                                     object_id_of(segment, next.writer_epoch, log_.directory()));
   ONCELOG_TRY(put_batches(**file, segment, *contents));
   ONCELOG_TRY(put(segment.name + std::string(kBlockTableSuffix), ObjectSource::of(table)));
   ONCELOG_TRY(
@@ -210,6 +227,28 @@ Status SegmentUploader::upload(std::size_t index, RemoteManifest& next) {
   next.last_batch = contents->last_batch;
   extend_manifest(next, std::move(segment), state_.epochs);
   return {};
+}
+
+/// Another leader may have rolled at other offsets, so one segment can become several.
+Result<RemoteManifest> SegmentUploader::replace(const RemoteManifest& manifest,
+                                                const RemoteSegment& lost) {
+  ONCELOG_TRY(find_earlier_objects(manifest, lost.base_offset));
+  RemoteManifest front = manifest;
+  truncate_manifest(front, std::max({lost.base_offset, manifest.start, state_.local.log_start}));
+  // The old objects remain listed for the records that are not local, but their snapshot is later.
+  if (!front.segments.empty() && front.end > lost.base_offset)
+    front.segments.back().snapshot_hash = 0;
+  while (front.end < lost.end_offset) {
+    const std::optional<std::size_t> index = state_.next_upload(front.end);
+    ONCELOG_ASSERT(index.has_value());
+    ONCELOG_TRY(upload(*index, front, lost.end_offset));
+  }
+  ONCELOG_TRY(confirm());
+  RemoteManifest next = manifest;
+  std::erase_if(next.segments,
+                [&](const RemoteSegment& one) { return one.end_offset <= front.end; });
+  next.segments.insert(next.segments.begin(), front.segments.begin(), front.segments.end());
+  return next;
 }
 
 Status SegmentUploader::confirm() const {

@@ -12,6 +12,7 @@
 
 #include "storage/scheduler/scheduled_files.h"
 #include "txn/engine/remote/remote_services.h"
+#include "txn/engine/tiering/object_listing.h"
 #include "txn/engine/tiering/tier_state.h"
 
 namespace oncelog {
@@ -23,13 +24,20 @@ class SegmentUploader {
   SegmentUploader(RemoteServices& services, LogCore& log, const TierState& state,
                   const Bucket& bucket, std::stop_token stop);
 
-  /// Uploads the segment `index` of the state's list from the end of `next`, and adds it there.
-  Status upload(std::size_t index, RemoteManifest& next);
+  /// Looks for the objects of failed attempts, which `upload` then does not send again.
+  Status find_earlier_objects(const RemoteManifest& manifest, Offset from);
+  /// Uploads the segment `index` of the state's list from the end of `next` up to at most `end`,
+  /// and adds it there.
+  Status upload(std::size_t index, RemoteManifest& next, Offset end = kUnlimited);
+  /// Uploads the local records of `lost`, a segment of `manifest`, again. Returns the manifest that
+  /// lists them instead. REQUIRES: `TierState::next_upload` finds the last of them.
+  Result<RemoteManifest> replace(const RemoteManifest& manifest, const RemoteSegment& lost);
   /// Checks that the bucket lists every object that it has acknowledged.
   Status confirm() const;
 
  private:
   struct Contents {
+    Offset end_offset = 0;
     std::int64_t begin = 0;  // the file position of the first block
     std::uint32_t crc = 0;
     Offset last_offset = kNoOffset;
@@ -38,10 +46,10 @@ class SegmentUploader {
     RemoteManifest::LastBatch last_batch;
   };
 
-  Result<Contents> read(File& file, std::size_t index, Offset from);
+  Result<Contents> read(File& file, std::size_t index, Offset from, Offset end);
   Status scan(File& file, const LogSegment& segment, Offset from, Contents& contents);
-  Result<std::vector<AbortedRange>> aborted_in(std::size_t index, Offset from) const;
-  Result<std::vector<std::byte>> snapshot_after(std::size_t index);
+  Result<std::vector<AbortedRange>> aborted_in(std::size_t index, Offset from, Offset end) const;
+  Result<std::vector<std::byte>> snapshot_after(std::size_t index, Offset end);
   Status put_batches(File& file, const RemoteSegment& segment, const Contents& contents);
   Status put(const std::string& name, const ObjectSource& source);
   Error local_failure(Error error) const;
@@ -54,6 +62,7 @@ class SegmentUploader {
   ScheduledFiles files_;
   Offset unconfirmed_end_ = kNoOffset;  // see SegmentFault
   std::vector<ObjectEntry> objects_;
+  ObjectListing earlier_;
 };
 
 }  // namespace oncelog

@@ -1,6 +1,7 @@
 // Takes the state of a log on its shard.
 #include "txn/engine/tiering/tier_state.h"
 
+#include <algorithm>
 #include <vector>
 
 namespace oncelog {
@@ -22,9 +23,13 @@ Error not_tiered_error(const LogCore& log) {
 Result<TierState> observe_tiers(const LogCore& log) {
   ONCELOG_TRY(log.check_writable_now());
   const ManifestCopy& copy = log.manifest_copy();
-  return TierState{copy.stored(),         copy.is_tiered(), copy.needs_restart(),
-                   log.leading_epoch(),   log.loads(),      log.view().offsets(),
-                   log.view().segments(), log.options(),    log.epochs()};
+  TierState state{copy.stored(),         copy.is_tiered(), copy.needs_restart(),
+                  log.leading_epoch(),   log.loads(),      log.view().offsets(),
+                  log.view().segments(), log.options(),    log.epochs()};
+  state.is_sole = state.leader_epoch && !log.embedder_sets_high_watermark();
+  state.is_unconfirmed = copy.is_unconfirmed();
+  if (state.is_tiered) state.expired_end = std::min(log.expired_end(), state.copy->end);
+  return state;
 }
 
 Status check_not_reloaded(const LogCore& log, const TierState& state) {
@@ -41,6 +46,8 @@ bool is_sync_due(const LogCore& log) {
   if (!state->is_tiered || !log.manifest_copy().sync()->is_current() ||
       state->copy->end < state->local.local_start.offset)
     return true;
+  const Offset audited_end = log.manifest_copy().sync()->audited_end;
+  if (state->expired_end > std::max(audited_end, state->local.log_start)) return true;
   if (!state->leader_epoch) return log.awaits_upload();
   return state->may_upload() && state->next_upload(state->copy->end);
 }

@@ -20,6 +20,9 @@ struct TierState {
   std::shared_ptr<const SegmentList> list;
   LogOptions options;
   LeaderEpochCache epochs;  ///< of `list`, which a later deletion does not shorten
+  bool is_sole = false;     ///< it has no replicas, and so is always the leader
+  bool is_unconfirmed = false;
+  Offset expired_end = 0;  ///< of the uploaded records that exceed the local limits
 
   bool may_upload() const {
     return is_tiered && leader_epoch && options.remote_storage_enable &&

@@ -110,7 +110,7 @@ class Log {
   /// - kInvalidArgument: a replica's batches span more offsets than a segment can hold.
   /// - kOffsetOutOfRange: the offset would overflow.
   /// - kBusy: the append queue of the log or the store is full.
-  /// - kRemoteUnavailable: see `RemoteState::needs_restart`.
+  /// - kRemoteUnavailable: see `RemoteState::needs_restart` and `awaits_bucket`.
   void append(Buffer bytes, const AppendOptions& options, AppendCallback done);
   /// The blocking form, which also waits for room in the queue.
   Result<AppendResult> append(Buffer bytes, const AppendOptions& options = {});
@@ -247,13 +247,18 @@ class Log {
   Result<std::size_t> expire_producers();
   /// Deletes segments by age, size and log start offset, and returns their number. Also removes
   /// files whose file.delete.delay.ms has passed. A tiered log also applies its local limits to
-  /// the uploaded segments, and rolls an idle segment so that it can be uploaded.
+  /// the segments that `sync_remote` has found in the bucket since they expired, and rolls an idle
+  /// segment so that it can be uploaded.
   Result<std::size_t> apply_retention();
 
   /// Does the periodic work of a tiered log now. Every replica reads the bucket's manifest, and
   /// copies it if it agrees with the log. The leader also publishes its log start offset, uploads
   /// the sealed segments below the last stable offset, and deletes unlisted objects. With
   /// Visibility::kEmbedder, only `assign_leader_epoch` makes a leader.
+  ///
+  /// A log without replicas that ends below the manifest continues at the manifest's end, if the
+  /// bucket has all its records. Opening the log does that too if the bucket responds promptly.
+  /// A leader uploads a local segment again if one of its objects is missing.
   ///
   /// Errors:
   /// - kRemoteUnavailable: a request failed.
@@ -288,6 +293,8 @@ class Log {
   void restart_from_remote(LeaderEpoch epoch, std::function<void(Status)> done);
   /// Does no I/O and is allowed in a callback.
   RemoteState remote_state() const;
+  /// Likewise. A log that awaits its bucket owns no objects.
+  RemoteOwner remote_owner() const;
 
   /// Durably copies the log to `data_dir`/<topic>-<partition> while appends continue, and returns
   /// the copy's end offset. Rolls first. The copy is independent of the log, and uses reflinks

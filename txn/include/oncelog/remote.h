@@ -81,6 +81,26 @@ struct RemoteState {
   /// or the copy was lost. Appends fail until that call succeeds.
   bool needs_restart = false;
   Status last_sync;  ///< the result of the last `Log::sync_remote`, also of a periodic one
+  /// The log has no replicas, and may lack records that the bucket has: it is a backup, was created
+  /// again, is fenced or has diverged. Appends and deletions fail until `Log::sync_remote` finds
+  /// that it can continue the bucket's history.
+  bool awaits_bucket = false;
+};
+
+/// A log's claim to its objects. See `Store::delete_remote_as`.
+struct RemoteOwner {
+  LeaderEpoch epoch = kNoLeaderEpoch;  ///< a manifest of a later leader epoch has another owner
+  bool has_manifest = false;           ///< the bucket has had one, so it cannot be a new bucket
+};
+
+/// Shows that a bucket is in use. All nodes of a cluster renew the same one.
+struct RemoteHeartbeat {
+  static constexpr std::int64_t kIntervalMsMax = 10000;
+
+  std::string writer = {};                    ///< for messages; one line of at most 1,000 bytes
+  std::int64_t interval_ms = kIntervalMsMax;  ///< until the next renewal, 1..`kIntervalMsMax`
+  std::int64_t serial = 0;                    ///< counts the renewals; set by the store
+  friend bool operator==(const RemoteHeartbeat&, const RemoteHeartbeat&) = default;
 };
 
 struct RemoteLog {
@@ -107,6 +127,14 @@ Result<std::vector<RemoteLog>> list_remote_logs(ObjectStore& store,
 /// - kRemoteUnavailable: a request failed.
 Result<RemoteManifest> read_remote_manifest(ObjectStore& store, const RemoteLogId& log,
                                             const std::stop_token& stop = {});
+
+/// The last result of `Store::renew_remote_heartbeat`. Returns nothing if there is none.
+///
+/// Errors:
+/// - kRemoteCorrupt: it is invalid.
+/// - kRemoteUnavailable: a request failed.
+Result<std::optional<RemoteHeartbeat>> read_remote_heartbeat(ObjectStore& store,
+                                                             const std::stop_token& stop = {});
 
 /// Downloads and checks every object that `manifest` lists. Returns a kRemoteCorrupt error for each
 /// one that is missing or wrong, unless it has expired meanwhile. Progress is in bytes.

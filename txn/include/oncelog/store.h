@@ -219,6 +219,9 @@ struct NewLog {
   std::string topic_id = {};  ///< 22 characters of URL-safe base64; empty: generated
   /// The entries of `StoreOptions::data_dirs` that may hold the log; empty: all.
   std::vector<std::string> data_dirs = {};
+  /// No log has had this name and `topic_id`, so a tiered one need not wait for the bucket; see
+  /// `RemoteState::awaits_bucket`. Implied if the id is generated.
+  bool is_new = false;
 };
 
 /// The result of `Store::open_logs` or `Store::create_logs` for one log.
@@ -391,10 +394,30 @@ class Store : public std::enable_shared_from_this<Store> {
   ///
   /// Errors:
   /// - those of `delete_remote_log`.
+  /// - kRemoteUnavailable: the bucket is not the one that the store has used.
   /// - kBusy: a log with this name and topic id is open.
   /// - kNotOpen: the store is closed.
   Status delete_remote(const RemoteLogId& log);
   void delete_remote(const RemoteLogId& log, std::function<void(Status)> done);
+  /// As `delete_remote`, unless another log has taken the objects over, as a restore does. Take
+  /// `owner` from `Log::remote_owner` before deleting the log.
+  ///
+  /// Errors:
+  /// - those of `delete_remote`.
+  /// - kFencedLeaderEpoch: the objects have another owner, and are kept.
+  /// - kRemoteCorrupt: the manifest is invalid, so their owner is unknown.
+  Status delete_remote_as(const RemoteLogId& log, const RemoteOwner& owner);
+  void delete_remote_as(const RemoteLogId& log, const RemoteOwner& owner,
+                        std::function<void(Status)> done);
+  /// Shows `oncelog remote restore` that the bucket is in use. Repeat it at the heartbeat's
+  /// interval. It never waits for uploads or deletions.
+  ///
+  /// Errors:
+  /// - kRemoteUnavailable: a request failed, or the bucket is not the one that the store has used.
+  /// - kFencedLeaderEpoch: other nodes have taken all its tiered logs over.
+  /// - kInvalidArgument: a field is out of range.
+  /// - kNotOpen: the store is closed.
+  void renew_remote_heartbeat(const RemoteHeartbeat& heartbeat, std::function<void(Status)> done);
 
   /// For Driver::kCaller: processes ready work and runs callbacks. Returns the number of
   /// completions and messages handled. `timeout_ns` is as for `IoQueue::poll`. If a callback

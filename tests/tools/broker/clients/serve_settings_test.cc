@@ -51,7 +51,7 @@ TEST_F(ServeSettings, ReportAMissingBucketWithoutRefusingToStart) {
   const std::string url = "file://" + directory_.path("absent");
   RunningBroker broker(
       "--override remote.log.storage.system.enable=true --override remote.storage.url=" + url);
-  const std::string event = "event=remote_failed about=broker message=\"cannot list " + url;
+  const std::string event = "event=remote_failed about=broker message=\"cannot renew the heartbeat";
   EXPECT_TRUE(test::eventually([&] { return broker.log().find(event) != std::string::npos; }));
   EXPECT_EQ(broker.stop(), 0);
 }

@@ -344,16 +344,20 @@ TEST_F(TieredReplicas, OnlyTheDeletionOfTheTopicDeletesItsObjects) {
 
   cluster_.controller().delete_topic("t");
 
-  EXPECT_TRUE(cluster_.run_until([&] { return bucket_->keys().empty(); }));
+  EXPECT_TRUE(cluster_.run_until([&] { return keys_of_logs(*bucket_).empty(); }));
 }
 
 TEST_F(TieredReplicas, AnIdleLeaderMakesNoRequests) {
   fill({"a"});
-  const std::uint64_t before = bucket_->request_count();
+  const auto requests = std::make_shared<int>(0);
+  bucket_->on_request([requests](const BucketRequest& request) {
+    *requests += request.key.starts_with("oncelog.") ? 0 : 1;
+    return BucketFault::kNone;
+  });
 
   cluster_.run_for(5'000);
 
-  EXPECT_EQ(bucket_->request_count(), before);
+  EXPECT_EQ(*requests, 0);
 }
 
 TEST_F(TieredReplicas, RequestsDoNotOverlapBecauseANewReplicaSkipsUploadedBatches) {

@@ -79,6 +79,14 @@ class TieredManualTest {
     assertFalse(broker.err().contains("event=remote_"), broker.err());
     broker.kill();
     assertExportHasThePrefixOf(committed.headMap(secondEnd).values());
+
+    manual.run("Set a partition aside");
+    startBroker();
+    Wait.until("the bucket's history", () -> clients.lastStableOffset(ORDERS) >= secondEnd);
+    List<String> kept = new ArrayList<>(readCommitted());
+    box.oncelog("consume", "saved/orders-0", "--read-committed", "--from", "" + secondEnd)
+        .ok().out().lines().map(String::strip).forEach(kept::add);
+    assertEquals(List.copyOf(committed.values()), kept);
   }
 
   private Child startBroker() throws Exception {

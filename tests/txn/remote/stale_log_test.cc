@@ -1,0 +1,225 @@
+// Logs without replicas that are older than their bucket, or have lost it to a restore.
+#include <memory>
+#include <optional>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "tests/txn/remote/tiered_node.h"
+
+namespace oncelog::testing {
+namespace {
+
+/// The backup has offsets 0 to 2, of which the last is not uploaded.
+class StaleLog : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_OK(node_.log->assign_leader_epoch(0));
+    node_.append_segments(1);
+    node_.tier();
+    node_.append("2");
+    ASSERT_OK(node_.log->checkpoint_to("/backup"));
+  }
+  /// Up to offset 6.
+  void upload_more() {
+    node_.append_segments(2);
+    node_.tier();
+  }
+  void set_fault(BucketFault fault) {
+    bucket_->on_request([fault](const BucketRequest&) { return fault; });
+  }
+  /// As from a snapshot of the disk, which oncelog cannot recognise during an outage.
+  void return_unnoticed() {
+    ASSERT_OK(node_.machine.disk().remove_file("/backup/orders-0/oncelog.unconfirmed"));
+    set_fault(BucketFault::kOutage);
+    ASSERT_OK(node_.reopen_in("/backup"));
+    set_fault(BucketFault::kNone);
+  }
+  void expect_both_kept(ErrorCode code) {
+    const auto manifest = bucket_->read(kManifestKey);
+    const Values local = read_values(*node_.log, 2);
+    EXPECT_ERROR(code, node_.log->sync_remote());
+    EXPECT_ERROR(ErrorCode::kRemoteUnavailable, node_.log->append(batch_of("x")));
+    EXPECT_ERROR(ErrorCode::kRemoteUnavailable, node_.log->delete_records(3));
+    EXPECT_EQ(read_values(*node_.log, 2), local);
+    EXPECT_EQ(local.front(), "2:2");
+    EXPECT_EQ(bucket_->read(kManifestKey), manifest);
+  }
+
+  std::shared_ptr<SimBucket> bucket_ = std::make_shared<SimBucket>();
+  TieredNode node_{bucket_};
+};
+
+TEST_F(StaleLog, ABackupContinuesAtTheBucketsEnd) {
+  upload_more();
+  ASSERT_OK(node_.reopen_in("/backup"));
+  node_.append_segments(1);
+  node_.tier();
+
+  EXPECT_EQ(read_values(*node_.log, 0),
+            (Values{"0:0", "1:1", "2:2", "3:3", "4:4", "5:5", "6:6", "7:7", "8:8"}));
+  EXPECT_EQ(node_.log->remote_state().manifest->last_batch.leader_epoch, 0);
+}
+
+TEST_F(StaleLog, ABackupWaitsForTheBucketOnlyOnce) {
+  set_fault(BucketFault::kOutage);
+  ASSERT_OK(node_.reopen_in("/backup"));
+  EXPECT_TRUE(node_.log->remote_state().awaits_bucket);
+  expect_both_kept(ErrorCode::kRemoteUnavailable);
+
+  set_fault(BucketFault::kNone);
+  ASSERT_OK(node_.log->sync_remote());
+  set_fault(BucketFault::kOutage);
+  ASSERT_OK(node_.reopen());
+
+  EXPECT_EQ(node_.log->append(batch_of("3")).value().first_offset, 3);
+}
+
+TEST_F(StaleLog, ABackupDoesNotTakeAnEmptyMountPointForItsBucket) {
+  const auto empty = std::make_shared<SimBucket>();
+  node_.machine.options().remote.store = empty;
+  ASSERT_OK(node_.reopen_in("/backup"));
+
+  expect_both_kept(ErrorCode::kRemoteUnavailable);
+  EXPECT_EQ(empty->keys(), Values{});
+}
+
+TEST_F(StaleLog, AnUnmarkedCopyIsComparedWhenItOpens) {
+  upload_more();
+  return_unnoticed();
+  ASSERT_OK(node_.reopen());
+
+  EXPECT_EQ(node_.log->append(batch_of("7")).value().first_offset, 7);
+}
+
+TEST_F(StaleLog, OtherRecordsAreKeptEvenIfTheLastIsTheSame) {
+  upload_more();
+  return_unnoticed();
+  node_.append("other");
+  node_.append("4");
+  expect_both_kept(ErrorCode::kRemoteCorrupt);
+
+  set_fault(BucketFault::kOutage);
+  ASSERT_OK(node_.reopen());
+  EXPECT_TRUE(node_.log->remote_state().awaits_bucket);
+}
+
+TEST_F(StaleLog, APurgedBucketDeletesNoNewRecords) {
+  upload_more();
+  ASSERT_OK(node_.log->delete_records(7));
+  node_.tier();
+  return_unnoticed();
+  node_.append_segments(3);
+
+  expect_both_kept(ErrorCode::kRemoteCorrupt);
+}
+
+TEST_F(StaleLog, APurgedBucketDeletesNoRecordsOfALaterLeader) {
+  ASSERT_OK(node_.log->delete_records(3));
+  node_.tier();
+  LogOptions options = tiered_options();
+  options.visibility = Visibility::kEmbedder;
+  TieredNode leader(bucket_, options);
+  ASSERT_OK(leader.log->assign_leader_epoch(1));
+  leader.append_segments(2);
+  ASSERT_OK(leader.log->set_high_watermark(4));
+
+  EXPECT_ERROR(ErrorCode::kRemoteCorrupt, leader.log->sync_remote());
+  EXPECT_EQ(leader.log->offsets().log_start, 0);
+}
+
+TEST_F(StaleLog, ABackupKeepsRecordsWhoseObjectIsMissing) {
+  upload_more();
+  bucket_->write(kTieredPrefix + node_.log->remote_state().manifest->segments[1].name + ".log",
+                 std::nullopt);
+  ASSERT_OK(node_.reopen_in("/backup"));
+
+  expect_both_kept(ErrorCode::kRemoteCorrupt);
+}
+
+TEST_F(StaleLog, ACrashWhileItContinuesLosesNoRecordOrOutcome) {
+  node_.append_in_transaction(7, "aborted");
+  node_.append_in_transaction(8, "committed");
+  node_.roll();
+  node_.end_transaction(7, ControlType::kAbort);
+  node_.end_transaction(8, ControlType::kCommit);
+  node_.tier();
+  ASSERT_OK(node_.machine.start({"/backup"}));
+
+  node_.machine.for_each_crash_state(
+      [&] { ASSERT_OK(node_.machine.store().open_log(kTieredLog.name)); },
+      [&](SimMachine& crashed) {
+        ASSERT_OK(crashed.start({"/backup"}));
+        const auto log = crashed.store().open_log(kTieredLog.name);
+        ASSERT_OK(log);
+        ASSERT_OK((*log)->append(batch_of("next")));
+        EXPECT_EQ(read_values(**log, 1), (Values{"1:1", "2:2", "4:committed", "7:next"}));
+        EXPECT_EQ((*log)->state().value().aborted_txns.size(), 1U);
+      });
+}
+
+TEST_F(StaleLog, ALogThatIsCreatedAgainWaitsForTheBucket) {
+  upload_more();
+  Store& store = node_.machine.store();
+  ASSERT_OK(store.delete_log(kTieredLog.name));
+  set_fault(BucketFault::kOutage);
+  const auto log =
+      store.create_logs({{kTieredLog.name, tiered_options(), kTieredLog.topic_id}})[0].log.value();
+  ASSERT_OK(log->assign_leader_epoch(0));
+  EXPECT_ERROR(ErrorCode::kRemoteUnavailable, log->append(batch_of("x")));
+  EXPECT_OK(store.open_log({"new", 0}, tiered_options()).value()->append(batch_of("x")));
+
+  set_fault(BucketFault::kNone);
+  ASSERT_OK(log->sync_remote());
+
+  EXPECT_EQ(log->append(batch_of("7")).value().first_offset, 7);
+}
+
+TEST_F(StaleLog, AFencedLogRefusesAppendsUntilTheRestoreIsUndone) {
+  const auto manifest = bucket_->read(kManifestKey);
+  ASSERT_OK(TieredNode(bucket_).log->restart_from_remote(1));
+  expect_both_kept(ErrorCode::kFencedLeaderEpoch);
+
+  bucket_->write(kManifestKey, manifest);
+  ASSERT_OK(node_.log->sync_remote());
+
+  EXPECT_OK(node_.log->append(batch_of("3")));
+}
+
+TEST_F(StaleLog, AFencedLogDeletesNoObjects) {
+  const TieredNode restored(bucket_);
+  ASSERT_OK(restored.log->restart_from_remote(1));
+  const RemoteOwner owner = node_.log->remote_owner();
+  ASSERT_OK(node_.machine.store().delete_log(kTieredLog.name));
+
+  EXPECT_ERROR(ErrorCode::kFencedLeaderEpoch,
+               node_.machine.store().delete_remote_as(kTieredLog, owner));
+
+  EXPECT_EQ(read_values(*restored.log, 0), (Values{"0:0", "1:1"}));
+}
+
+TEST_F(StaleLog, ADivergedLogLeavesTheObjectsWhenTieringEnds) {
+  upload_more();
+  return_unnoticed();
+  node_.append("other");
+  EXPECT_ERROR(ErrorCode::kRemoteCorrupt, node_.log->sync_remote());
+  const Values keys = bucket_->keys();
+
+  ASSERT_OK(node_.log->set_options({.remote_delete_on_disable = true}));
+  ASSERT_OK(node_.log->sync_remote());
+
+  EXPECT_EQ(bucket_->keys(), keys);
+  EXPECT_OK(node_.log->append(batch_of("4")));
+}
+
+TEST_F(StaleLog, ALostTopicIdIsNamed) {
+  ASSERT_OK(node_.machine.disk().remove_file("/backup/orders-0/partition.metadata"));
+
+  const Status opened = node_.reopen_in("/backup");
+
+  ASSERT_FALSE(opened.ok());
+  EXPECT_NE(opened.error().message.find("--topic-id " + kTieredLog.topic_id), std::string::npos);
+}
+
+}  // namespace
+}  // namespace oncelog::testing

@@ -1,0 +1,34 @@
+// Shows `oncelog remote restore` that the bucket is in use. Its first renewal also reports a wrong
+// bucket or credential, which may be long before the first upload.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "oncelog/store.h"
+
+#include "tools/broker/net/lifetime.h"
+#include "tools/broker/net/loop.h"
+#include "tools/broker/net/scoped_timer.h"
+
+namespace oncelog::tools::broker {
+
+/// THREADS  the loop's.
+class BucketHeartbeat {
+ public:
+  /// `store` has a bucket. The heartbeat's interval is limited to between 1 and 10 seconds.
+  BucketHeartbeat(Loop& loop, std::shared_ptr<Store> store, RemoteHeartbeat heartbeat);
+
+ private:
+  void renew();
+  void on_renewed(const Status& renewed);
+
+  Loop& loop_;
+  const std::shared_ptr<Store> store_;
+  RemoteHeartbeat heartbeat_;
+  std::int64_t failures_ = 0;  // in a row
+  ScopedTimer timer_;
+  Lifetime lifetime_;
+};
+
+}  // namespace oncelog::tools::broker

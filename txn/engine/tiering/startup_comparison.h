@@ -1,0 +1,19 @@
+// Compares logs that have no replicas with their bucket, before their first append.
+#pragma once
+
+#include <memory>
+#include <span>
+
+#include "txn/engine/log/log_core.h"
+#include "txn/engine/remote/remote_services.h"
+
+namespace oncelog {
+
+/// Blocks for a bounded time, after which the comparisons continue in the background. Failures are
+/// events, and `Log::sync_remote` repeats the comparison. If the logs `are_created`, only those
+/// that await the bucket are compared.
+void compare_opened_logs(RemoteServices& services,
+                         std::span<const Result<std::shared_ptr<LogCore>>> opened,
+                         bool are_created = false);
+
+}  // namespace oncelog
