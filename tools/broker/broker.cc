@@ -193,8 +193,11 @@ void Broker::start_background_work() {
   if (options_.remote.store && !options_.is_trial) {
     remote_deletions_ =
         std::make_unique<RemoteDeletions>(loop_, store_, options_.io, options_.remote.interval_ms);
-    const std::string writer =
-        text("node {} at {}:{}", options_.node_id, options_.host, options_.port);
+    std::string writer = text("node {}", options_.node_id);
+    if (!options_.listeners.empty()) {
+      const auto& address = options_.listeners.front().advertised;
+      writer += text(" at {}:{}", address.host, address.port);
+    }
     bucket_heartbeat_ = std::make_unique<BucketHeartbeat>(
         loop_, store_, RemoteHeartbeat{writer, options_.remote.interval_ms});
   }

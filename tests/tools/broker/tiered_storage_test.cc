@@ -443,8 +443,7 @@ TEST_F(TieredBroker, AcceptsRecordsOfANewTopicDuringAnOutage) {
 
 TEST_F(TieredBroker, ContinuesTheHistoryInAnEmptyDirectory) {
   fill();
-  ASSERT_OK(log().close());
-  ASSERT_OK(sim_.io().files().rename("/data/t-0", "/saved"));
+  ASSERT_OK(sim_.broker().store().delete_log({"t", 0}));
   ASSERT_OK(sim_.io().files().make_directory("/data/t-0"));
   restart();
   ASSERT_NE(sim_.broker().topics().find("t", 0)->log, nullptr);

@@ -82,8 +82,8 @@ TEST_F(RemoteUpload, ALateManifestWriteFindsItsObjects) {
 }
 
 TEST_F(RemoteUpload, AWriteThatTheBucketIgnoresDeletesNothing) {
-  node_.append_segments(1);
   for (const char* suffix : {"manifest", ".log", ".blocks", ".snapshot"}) {
+    node_.append_segments(1);  // a retry does not send the earlier objects again
     fail_requests(*bucket_, BucketRequest::Kind::kPut, suffix, BucketFault::kIgnored);
 
     EXPECT_ERROR(ErrorCode::kRemoteUnavailable, node_.log->sync_remote());

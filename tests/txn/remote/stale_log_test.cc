@@ -152,6 +152,7 @@ TEST_F(StaleLog, ACrashWhileItContinuesLosesNoRecordOrOutcome) {
         ASSERT_OK(crashed.start({"/backup"}));
         const auto log = crashed.store().open_log(kTieredLog.name);
         ASSERT_OK(log);
+        EXPECT_OK((*log)->integrity());
         ASSERT_OK((*log)->append(batch_of("next")));
         EXPECT_EQ(read_values(**log, 1), (Values{"1:1", "2:2", "4:committed", "7:next"}));
         EXPECT_EQ((*log)->state().value().aborted_txns.size(), 1U);

@@ -86,10 +86,12 @@ Status CopyOpener::read(FileSystem& files, const std::string& directory, const T
   return marker.ok() || marker.error().code == ErrorCode::kNotFound ? Status() : marker.status();
 }
 
-/// This opening raises `log_start_max`, so a loss that was accepted is not recorded again.
+/// The next sidecar has the new start, so a loss that was accepted is not recorded again.
 Status CopyOpener::record_lost_start(FileSystem& files, const RecoveryPlan& plan) const {
   if (is_replica_ || !was_on_ || !stored_ || plan.read_only) return {};
-  const Offset first = std::max(stored_->end, plan.checkpointed.log_start_max);
+  const auto& sidecar = plan.sidecar.sidecar;
+  if (!sidecar && plan.log_start == plan.log_end) return {};  // an interrupted restart
+  const Offset first = std::max(stored_->end, sidecar ? sidecar->log_start : 0);
   if (stored_->serial == 0 || first >= plan.log_start) return {};
   const DamageFinding loss{DamageFinding::Kind::kShort, {}, -1, first, plan.log_start - 1, {}};
   return record_losses(files, plan.directory, {&loss, 1});
