@@ -40,8 +40,9 @@ Status write_file(FileSystem& files, const std::string& path, std::span<const st
     ONCELOG_TRY(files.unlink(path));
     ONCELOG_TRY_ASSIGN(file, files.open(path, OpenMode::kCreate));
   }
-  // A crash may have left a longer file with the same name.
-  ONCELOG_TRY(file->truncate(0));
+  // A crash may have left a longer file with the same name. ext4 writes a truncated file when it is
+  // closed, in a request of its own, so a new one is left alone.
+  if (existing.size > 0) ONCELOG_TRY(file->truncate(0));
   ONCELOG_TRY(file->write_at(0, bytes));
   if (sync) ONCELOG_TRY(as_rewritable(file->sync()));
   return as_rewritable(file->close());

@@ -5,6 +5,7 @@
 #include <array>
 
 #include "index/derived_file.h"
+#include "index/index_delta.h"
 #include "recovery/analysis/replay.h"
 #include "recovery/plan/verified_reader.h"
 #include "storage/base/assert.h"
@@ -37,6 +38,22 @@ std::unique_ptr<TimeIndex> make_time_index(const SidecarSegment& checkpoint,
     index->maybe_append(entry.timestamp, entry.offset, true);
   }
   return index;
+}
+
+/// Continues at `checkpoint` with the entries below it. Nothing if an index is invalid.
+std::optional<SegmentBuild> build_from_entries(const SidecarSegment& checkpoint,
+                                               const OffsetIndexCheck& offsets,
+                                               const TimeIndexCheck& times,
+                                               const RecoverOptions& options) {
+  if (offsets.fault() || times.fault()) return std::nullopt;
+  auto index = std::make_unique<OffsetIndex>(checkpoint.base_offset, options.segment_index_bytes);
+  for (const OffsetIndexEntry& entry : offsets.entries()) {
+    if (entry.position >= checkpoint.size || entry.offset > checkpoint.last_offset) break;
+    if (!index->is_full()) index->append(entry.offset, entry.position);
+  }
+  return SegmentBuild(checkpoint, std::move(index),
+                      make_time_index(checkpoint, times.entries(), options),
+                      build_options(options));
 }
 
 /// Whether `recorded` describes the start of the scanned segment, but other entries than `file`
@@ -92,18 +109,14 @@ Result<std::vector<std::byte>> IndexRecovery::read_derived(const std::string& na
 
 /// A missing file (no name) gets no check, an oversized one a check that has failed.
 template <class Check>
-Status IndexRecovery::start_check(const std::string& name, Offset base,
-                                  std::optional<Check>& check) const {
-  if (name.empty()) return {};
-  const Result<std::vector<std::byte>> bytes = read_derived(name);
-  if (bytes.ok()) {
-    check.emplace(*bytes, base);
-  } else if (bytes.error().code == ErrorCode::kDamaged) {
-    check.emplace(IndexFault{bytes.error().position, bytes.error().message});
-  } else {
-    return bytes.error();
-  }
-  return {};
+Result<std::vector<std::byte>> IndexRecovery::start_check(const std::string& name, Offset base,
+                                                          std::optional<Check>& check) const {
+  if (name.empty()) return std::vector<std::byte>();
+  Result<std::vector<std::byte>> bytes = read_derived(name);
+  if (bytes.ok()) check.emplace(*bytes, base);
+  if (bytes.ok() || bytes.error().code != ErrorCode::kDamaged) return bytes;
+  check.emplace(IndexFault{bytes.error().position, bytes.error().message});
+  return std::vector<std::byte>();
 }
 
 Result<SegmentPass> IndexRecovery::begin_pass(std::size_t i) {
@@ -121,48 +134,66 @@ Result<SegmentPass> IndexRecovery::begin_pass(std::size_t i) {
   return pass;
 }
 
-/// Starts from the index files' entries below the checkpoint; later entries are derived again. If
-/// the files are unusable or older than the checkpoint, the entries are rebuilt from the batch
-/// headers, or left out if those are corrupt.
-Result<SegmentPass> IndexRecovery::begin_pass_at_checkpoint(std::size_t i) {
-  SegmentPlan& segment = plan_.segments[i];
-  ONCELOG_ASSERT(holds_checkpoint(segment.open.base_offset));
+/// Takes the entries below the checkpoint from the index files and, if those are older, from the
+/// index delta. Nothing if some are missing or invalid.
+Result<std::optional<SegmentBuild>> IndexRecovery::load_indexes_at_checkpoint(
+    SegmentPlan& segment) {
   const SidecarSegment& summary = plan_.sidecar.sidecar->active.segment;
   const Offset base = summary.base_offset;
   std::optional<OffsetIndexCheck> offset_file;
   std::optional<TimeIndexCheck> time_file;
-  ONCELOG_TRY(start_check(segment.files.offset_index, base, offset_file));
-  ONCELOG_TRY(start_check(segment.files.time_index, base, time_file));
+  IndexBytes bytes;
+  ONCELOG_TRY_ASSIGN(bytes.offsets, start_check(segment.files.offset_index, base, offset_file));
+  ONCELOG_TRY_ASSIGN(bytes.times, start_check(segment.files.time_index, base, time_file));
   segment.write_offset_index = offset_file && offset_file->fault();
   segment.write_time_index = time_file && time_file->fault();
-  std::unique_ptr<OffsetIndex> offsets;
-  std::vector<TimeIndexEntry> times;
-  if (offset_file && time_file && !offset_file->fault() && !time_file->fault()) {
-    offsets = std::make_unique<OffsetIndex>(base, plan_.options.segment_index_bytes);
-    times = time_file->entries();
-    for (const OffsetIndexEntry& entry : offset_file->entries()) {
-      if (entry.position >= summary.size || entry.offset > summary.last_offset) break;
-      if (!offsets->is_full()) offsets->append(entry.offset, entry.position);
-    }
-    const std::int64_t unindexed_bytes =
-        offsets->bytes_since_last_entry(summary.last_batch_position);
-    const bool older = unindexed_bytes > plan_.options.index_interval_bytes && !offsets->is_full();
-    if (older) offsets = nullptr;
+
+  std::optional<SegmentBuild> build;
+  if (offset_file && time_file)
+    build = build_from_entries(summary, *offset_file, *time_file, plan_.options);
+  const auto is_older = [&](const OffsetIndex& index) {
+    return !index.is_full() && index.bytes_since_last_entry(summary.last_batch_position) >
+                                   plan_.options.index_interval_bytes;
+  };
+  std::optional<StoredIndexes> stored = StoredIndexes{base};
+  if (!build || is_older(build->offset_index())) {
+    const auto delta = read_derived(std::string(kIndexDeltaFile));
+    if (!delta.ok() && delta.error().code != ErrorCode::kNotFound &&
+        delta.error().code != ErrorCode::kDamaged)
+      return delta.error();
+    stored = delta.ok() ? apply_index_delta(*delta, summary, bytes) : std::nullopt;
+    if (!stored) return std::optional<SegmentBuild>();
+    build = build_from_entries(summary, {bytes.offsets, base}, {bytes.times, base}, plan_.options);
+    if (!build) return build;
   }
-  if (offsets == nullptr) {
+  plan_.stored_indexes = *stored;
+  plan_.stored_indexes.offset_entries = build->offset_index().size();
+  plan_.stored_indexes.time_entries = build->time_index().size();
+  return build;
+}
+
+/// Starts from the stored entries below the checkpoint; later entries are derived again. Without
+/// them, the entries are rebuilt from the batch headers, or left out if those are corrupt.
+Result<SegmentPass> IndexRecovery::begin_pass_at_checkpoint(std::size_t i) {
+  SegmentPlan& segment = plan_.segments[i];
+  const Offset base = segment.open.base_offset;
+  ONCELOG_ASSERT(holds_checkpoint(base));
+  ONCELOG_TRY_ASSIGN(std::optional<SegmentBuild> build, load_indexes_at_checkpoint(segment));
+  if (!build) {
+    const SidecarSegment& summary = plan_.sidecar.sidecar->active.segment;
     SegmentBuild rebuilt(base, build_options(plan_.options));
     VerifiedReader reader(*segment.open.log, summary, {.headers_only = true, .chunk_bytes = 4096});
     ONCELOG_TRY(add_batches(reader, rebuilt));
     plan_.unindexed_corruption = reader.fault();
     if (reader.fault()) rebuilt = SegmentBuild(base, build_options(plan_.options));
-    offsets = rebuilt.take_offset_index();
-    times.clear();
+    std::vector<TimeIndexEntry> times;
+    times.reserve(rebuilt.time_index().size());
     for (std::size_t k = 0; k < rebuilt.time_index().size(); ++k)
       times.push_back(rebuilt.time_index().entry(k));
+    build.emplace(summary, rebuilt.take_offset_index(),
+                  make_time_index(summary, times, plan_.options), build_options(plan_.options));
   }
-  SegmentPass pass(SegmentBuild(summary, std::move(offsets),
-                                make_time_index(summary, times, plan_.options),
-                                build_options(plan_.options)));
+  SegmentPass pass(*std::move(build));
   pass.from_beginning = false;
   skipped_batches_ = true;
   return pass;

@@ -65,8 +65,11 @@ class IndexRecovery {
  private:
   Result<bool> check_aborted(const SegmentPlan& segment, const SidecarSegment& listed, Offset end);
   Result<std::vector<std::byte>> read_derived(const std::string& name) const;
+  /// Returns the contents of the file.
   template <class Check>
-  Status start_check(const std::string& name, Offset base, std::optional<Check>& check) const;
+  Result<std::vector<std::byte>> start_check(const std::string& name, Offset base,
+                                             std::optional<Check>& check) const;
+  Result<std::optional<SegmentBuild>> load_indexes_at_checkpoint(SegmentPlan& segment);
   bool holds_checkpoint(Offset base) const;
   /// kDamaged if the file is oversized or does not decode.
   Result<std::unique_ptr<TxnIndex>> read_txn_index(const std::string& name, Offset base) const;

@@ -168,6 +168,8 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   AppendList& appends() { return appends_; }
   const Watermarks& watermarks() const { return watermarks_; }
   std::int64_t queued_bytes() const { return queued_bytes_; }
+  /// The bytes that are staged or being written, and so not yet in a segment file.
+  std::int64_t unwritten_bytes() const { return submitted_.bytes - stored_.bytes; }
   bool failed() const { return health_ == Health::kFailed; }
   /// Nothing queued, nothing in flight.
   bool idle() const {

@@ -5,6 +5,7 @@
 
 #include "oncelog/consumer.h"
 #include "oncelog/producer.h"
+#include "oncelog/read_only_store.h"
 
 #include "tests/txn/cost/cost_row.h"
 

@@ -17,6 +17,8 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/store.h"
 
+#include "index/sidecar.h"
+
 namespace oncelog::tools::bench {
 namespace {
 
@@ -87,6 +89,32 @@ std::int64_t open_descriptors() {
   return count;
 }
 
+/// Recovery saves a sidecar of what it has scanned. This puts the earlier ones back, so that each
+/// round scans the same bytes.
+class SidecarRestorer {
+ public:
+  explicit SidecarRestorer(const std::string& data_dir) {
+    std::error_code error;
+    for (const auto& entry : std::filesystem::directory_iterator(data_dir, error)) {
+      std::filesystem::create_hard_link(entry.path() / kSidecarFile, entry.path() / kKept, error);
+      if (!error) directories_.push_back(entry.path());
+    }
+  }
+  SidecarRestorer(const SidecarRestorer&) = delete;
+  SidecarRestorer& operator=(const SidecarRestorer&) = delete;
+  ~SidecarRestorer() {
+    std::error_code ignored;
+    for (const std::filesystem::path& directory : directories_) {
+      std::filesystem::rename(directory / kKept, directory / kSidecarFile, ignored);
+      std::filesystem::remove(directory / kKept, ignored);  // it remains if both were one file
+    }
+  }
+
+ private:
+  static constexpr const char* kKept = "oncelog-bench-sidecar";
+  std::vector<std::filesystem::path> directories_;
+};
+
 void add_phases(const std::vector<RecoveryPhase>& from, std::vector<RecoveryPhase>& to) {
   for (const RecoveryPhase& phase : from) {
     const auto same = std::find_if(
@@ -127,6 +155,7 @@ Status write_crashed_logs(const CrashedLogs& wanted) {
 }
 
 Result<OpenFigures> open_crashed_logs(const std::string& data_dir, CommitStrategy commit) {
+  const SidecarRestorer sidecars(data_dir);
   const auto begin = SteadyClock::now();
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, open_store(data_dir, commit));
   const std::vector<OpenOutcome> outcomes = store->open_logs({});

@@ -30,22 +30,22 @@ Status write_index_files(FileSystem& files, const std::string& directory, Offset
   return apply_update(files, {directory, {index_file_changes(base_offset, indexes)}});
 }
 
-namespace {
-
-/// With fewer entries, scanning the batch headers is as fast as loading the index.
-constexpr std::size_t kIndexEntriesWorthSaving = 256;
-
-/// Adds the active segment's index entries below `end`, if they are worth saving.
-void add_indexes_below(FileUpdate& update, Offset base, Offset end, const SegmentIndexes& indexes) {
-  SegmentIndexes below;
-  below.offset = indexes.offset->copy_below(end);
-  below.time = indexes.time->copy_below(end);
-  below.txn = indexes.txn->copy_below(end);
-  const bool worth_it = below.offset->size() >= kIndexEntriesWorthSaving || !below.txn->empty();
-  if (worth_it) update.stages.push_back(index_file_changes(base, below));
+std::optional<FileChange> index_delta_change(FileSystem& files, const std::string& directory,
+                                             const OffsetIndex& offsets, const TimeIndex& times,
+                                             const SidecarSegment& checkpoint,
+                                             StoredIndexes& stored) {
+  FileChange change{std::string(kIndexDeltaFile), std::nullopt};
+  bool continues = stored.base_offset == checkpoint.base_offset;
+  if (continues && stored.delta_bytes > 0) {  // a hard-linked backup must not change
+    const Result<FileStat> found = files.stat(directory + '/' + change.name);
+    continues = found.ok() && found->link_count <= 1 && found->size >= stored.delta_bytes;
+  }
+  if (!continues) stored = {checkpoint.base_offset};
+  change.position = stored.delta_bytes;
+  change.bytes = encode_index_delta(offsets, times, checkpoint, stored);
+  if (change.bytes->empty()) return std::nullopt;
+  return change;
 }
-
-}  // namespace
 
 DerivedFileWriter::DerivedFileWriter(const LogContext& log)
     : env_(log.env), metadata_(log.metadata), tasks_(log.tasks), gate_(log.gate) {}
@@ -55,6 +55,7 @@ void DerivedFileWriter::load(const LoadedLog& loaded) {
   seals_.clear();
   sealed_base_ = kNoOffset;
   saved_sidecar_end_ = 0;
+  saved_entries_ = {loaded.stored_indexes};
   snapshots_ = loaded.snapshots;
   last_snapshot_ = snapshots_.empty() ? loaded.log_start : snapshots_.back();
   recovery_point_ = loaded.recovery_point;
@@ -227,23 +228,33 @@ void DerivedFileWriter::write_epochs(Done done) {
 
 void DerivedFileWriter::save_sidecar(const Sidecar& sidecar,
                                      std::shared_ptr<SegmentIndexes> indexes, Done done) {
-  checkpoint_ = {encode_sidecar(sidecar), std::move(indexes), sidecar.active.segment.base_offset,
-                 sidecar.active.offset};
+  checkpoint_ = std::make_shared<Checkpoint>(
+      Checkpoint{encode_sidecar(sidecar), std::move(indexes), sidecar.active.segment});
   sidecar_.waiting.emplace_back(
       [this, end = sidecar.active.offset, done = std::move(done)](const Status& saved) {
         if (saved.ok()) saved_sidecar_end_ = end;
         done(saved);
         start_seal();
       });
-  run_coalesced(sidecar_, [this](Done ended) {
-    Checkpoint now = std::exchange(checkpoint_, {});
-    if (now.base <= sealed_base_ && !is_seal_queued(now.base))
-      now.indexes = nullptr;  // the seal saves them
-    tasks_.save([directory = metadata_.directory(),
-                 taken = std::move(now)] { return taken.plan(directory); },
-                std::move(ended));
-    if (std::exchange(is_sidecar_urgent_, false)) tasks_.expedite_saves();
-  });
+  run_coalesced(sidecar_, [this](const Done& ended) { write_checkpoint(ended); });
+}
+
+void DerivedFileWriter::write_checkpoint(const Done& ended) {
+  const std::shared_ptr<Checkpoint> now = std::exchange(checkpoint_, nullptr);
+  const Offset base = now->segment.base_offset;
+  if (base <= sealed_base_ && !is_seal_queued(base)) now->indexes = nullptr;  // the seal saves them
+  const auto after = std::make_shared<SavedEntries>();
+  tasks_.save(
+      [&files = *env_.files, directory = metadata_.directory(), now, before = saved_entries_,
+       after] {
+        *after = before;
+        return now->plan(files, directory, *after);
+      },
+      [this, after, ended](const Status& saved) {
+        if (saved.ok()) saved_entries_ = *after;
+        ended(saved);
+      });
+  if (std::exchange(is_sidecar_urgent_, false)) tasks_.expedite_saves();
 }
 
 void DerivedFileWriter::expedite_sidecar() {
@@ -252,10 +263,23 @@ void DerivedFileWriter::expedite_sidecar() {
 }
 
 /// The indexes come first, because the next open trusts them up to the sidecar's checkpoint.
-FileUpdate DerivedFileWriter::Checkpoint::plan(const std::string& directory) const {
+FileUpdate DerivedFileWriter::Checkpoint::plan(FileSystem& files, const std::string& directory,
+                                               SavedEntries& saved) const {
   FileUpdate update{.directory = directory, .is_background = true};
-  if (indexes) add_indexes_below(update, base, end, *indexes);
-  update.stages.emplace_back().push_back({std::string(kSidecarFile), sidecar});
+  std::optional<FileChange> delta;
+  if (indexes) {
+    if (saved.indexes.base_offset != segment.base_offset) saved.aborted = 0;
+    if (std::exchange(saved.aborted, segment.aborted_count) != segment.aborted_count) {
+      update.stages.emplace_back().push_back(
+          {file_name(FileKind::kTxnIndex, segment.base_offset),
+           indexes->txn->copy_below(end_offset_of(segment))->encode()});
+    }
+    delta = index_delta_change(files, directory, *indexes->offset, *indexes->time, segment,
+                               saved.indexes);
+  }
+  std::vector<FileChange>& last = update.stages.emplace_back();
+  if (delta) last.push_back(*std::move(delta));
+  last.push_back({std::string(kSidecarFile), sidecar});
   return update;
 }
 

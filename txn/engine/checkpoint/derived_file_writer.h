@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "index/index_delta.h"
 #include "index/leader_epoch_cache.h"
 #include "index/sidecar.h"
 #include "recovery/plan/recover.h"
@@ -149,14 +150,22 @@ class DerivedFileWriter {
   std::string epochs_text_;
   CoalescedWrite sidecar_;
   bool is_sidecar_urgent_ = false;  // for its next run
+  /// The index entries of the active segment that the next checkpoint need not write.
+  struct SavedEntries {
+    StoredIndexes indexes;
+    std::uint32_t aborted = 0;
+  };
   struct Checkpoint {
     std::vector<std::byte> sidecar;
     std::shared_ptr<SegmentIndexes> indexes;
-    Offset base = 0;  // of the segment that `indexes` describe
-    Offset end = 0;   // entries below it are saved
-    FileUpdate plan(const std::string& directory) const;
+    SidecarSegment segment;  // that `indexes` describe, up to the checkpoint
+
+    /// Advances `saved` to the result of the update.
+    FileUpdate plan(FileSystem& files, const std::string& directory, SavedEntries& saved) const;
   };
-  Checkpoint checkpoint_;
+  void write_checkpoint(const Done& ended);
+  SavedEntries saved_entries_;
+  std::shared_ptr<Checkpoint> checkpoint_;  // for the next run of `sidecar_`
   Offset saved_sidecar_end_ = 0;
   Offset sealed_base_ = kNoOffset;  // of the most recently sealed segment
   std::optional<Error> last_error_;
@@ -167,6 +176,12 @@ class DerivedFileWriter {
 /// The contents of a segment's .index, .timeindex and .txnindex.
 std::vector<FileChange> index_file_changes(Offset base_offset, const SegmentIndexes& indexes);
 
+/// The write that stores the entries below `checkpoint`, unless the index files have them. Advances
+/// `stored`, which may be of an earlier segment, to its result. Blocks.
+std::optional<FileChange> index_delta_change(FileSystem& files, const std::string& directory,
+                                             const OffsetIndex& offsets, const TimeIndex& times,
+                                             const SidecarSegment& checkpoint,
+                                             StoredIndexes& stored);
 /// `text` is an encoded LeaderEpochCache.
 FileChange epoch_file_change(const std::string& text);
 

@@ -3,6 +3,7 @@
 // THREADS  the shard's driver.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <list>
 #include <optional>
@@ -42,6 +43,17 @@ class SidecarBuilder {
   std::int64_t bytes_since_save() const { return bytes_since_save_; }
   void on_written(std::int64_t bytes) { bytes_since_save_ += bytes; }
   void on_save_started(Offset end);
+  /// The bytes that recovery would scan: those after the checkpoint of the stored sidecar.
+  std::int64_t unsaved_bytes() const { return started_bytes() + bytes_since_save_ - saved_bytes_; }
+  /// The bytes that were written before the last save started. It only grows.
+  std::int64_t started_bytes() const { return started_bytes_; }
+  /// The save that started at this value of `started_bytes` has succeeded.
+  void on_saved(std::int64_t bytes) { saved_bytes_ = std::max(saved_bytes_, bytes); }
+  void on_load(std::int64_t unsaved_bytes) {
+    is_stale_ = true;
+    saved_bytes_ = started_bytes_;
+    bytes_since_save_ = unsaved_bytes;
+  }
 
   /// Until its swap ends, sidecars list both a compacted segment and those that it replaces.
   /// Swaps begin and end in offset order.
@@ -66,6 +78,8 @@ class SidecarBuilder {
   const DerivedFileWriter& derived_files_;
 
   std::int64_t unsynced_bytes_max_ = kUnsyncedUnlimited;
+  std::int64_t started_bytes_ = 0;
+  std::int64_t saved_bytes_ = 0;
   Offset end_offset_ = 0;
   bool is_stale_ = false;
   std::list<Swap> swaps_;

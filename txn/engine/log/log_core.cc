@@ -105,7 +105,7 @@ Status LogCore::install(LoadedLog loaded) {
   segments_.load(list, {loaded.log_start}, std::clamp(high_watermark, start, loaded.log_end));
   appender_.load({file, active.summary.size, loaded.log_end, std::move(journal)},
                  std::move(loaded.producers));
-  sidecar_.mark_stale();
+  sidecar_.on_load(loaded.unsaved_bytes);
   sidecar_.set_end_offset(segments_.data_end());
   tail_.publish();
   if (const std::optional<SegmentFault>& fault = loaded.unindexed_corruption)
@@ -148,6 +148,7 @@ Result<LogState> LogCore::state() const {
 
 LogGauges LogCore::gauges() const {
   LogGauges gauges = measure_log(metadata_, lifecycle_, segments_, tail_, compactor_);
+  gauges.unsaved_bytes = checkpoint_scheduler_.backlog().file_bytes;
   gauges.corrupt_reads = damage_.corrupt_reads();
   gauges.lost_offsets = damage_.lost_offsets();
   if (copy_.is_tiered())

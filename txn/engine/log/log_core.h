@@ -241,6 +241,10 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
     if (lifecycle_.is_open() && !lifecycle_.read_only())
       checkpoint_scheduler_.record_high_watermark();
   }
+  /// Null unless the log can start a periodic save now.
+  CheckpointScheduler* checkpoints() {
+    return lifecycle_.is_open() && !lifecycle_.read_only() ? &checkpoint_scheduler_ : nullptr;
+  }
   /// The data directory became full, or has space again.
   void on_space_changed();
   /// The data directory failed: takes the log offline. No effect during a reload, so call again.

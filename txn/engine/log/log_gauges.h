@@ -32,6 +32,7 @@ struct LogGauges {
   std::int64_t remote_bytes = 0;
   std::int64_t unuploaded_bytes = 0;  ///< of the sealed segments, on a leader that uploads
   bool has_diverged = false;
+  std::int64_t unsaved_bytes = 0;  ///< in its segment files, that recovery would scan
 };
 
 }  // namespace oncelog

@@ -22,7 +22,7 @@ constexpr std::int64_t kSidecarIdleNs = 10'000 * kMs;  // then save a stale side
 constexpr std::int64_t kHighWatermarkNs = 5'000 * kMs;
 constexpr std::int64_t kSidecarRetryNs = 1000 * kMs;
 constexpr std::int64_t kSidecarBytesMin = 64LL << 20;
-constexpr std::int64_t kProducerBytes = 200;  // approximate size of a producer in the sidecar
+constexpr std::int64_t kSidecarEntryBytes = 150;  // approximate size of a producer or a segment
 
 /// After a truncation inside a batch, the high watermark can be above the last stored batch. The
 /// next open would take such a checkpoint for a loss.
@@ -71,8 +71,7 @@ std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
   if (idle_ns >= kIdleNs && derived_files_.advance_recovery_point(below_end)) {
     sidecar_.mark_stale();  // DirectoryWatch writes the recovery points of all logs together
   }
-  const auto producers = static_cast<std::int64_t>(tail_.producers().producers().size());
-  const std::int64_t sidecar_bytes = std::max(kSidecarBytesMin, 8 * kProducerBytes * producers);
+  const std::int64_t sidecar_bytes = std::max(kSidecarBytesMin, 8 * estimate_sidecar_bytes());
   const bool is_due = sidecar_.bytes_since_save() >= sidecar_bytes;
   // Saving syncs the segment, so an idle log waits until the journal has done that for all logs.
   const bool wants_sidecar = sidecar_.is_stale() && ends.synced_end() >= ends.durable_end();
@@ -108,20 +107,36 @@ void CheckpointScheduler::record_high_watermark() {
   env_.data_dir->set_high_watermark(metadata_.name(), checkpointed);
 }
 
-void CheckpointScheduler::save_sidecar(Done done) {
-  // A sidecar never gets ahead of the segment files, which a journal leaves unsynced for long.
-  if (done || tail_.ends().synced_end() < tail_.ends().durable_end()) tail_.writer().request_sync();
-  done = [this, then = std::move(done)](const Status& saved) {
-    if (failed_by_shortage(saved)) sidecar_.mark_stale();
-    if (then) then(saved);
-  };
+std::int64_t CheckpointScheduler::estimate_sidecar_bytes() const {
+  const std::size_t entries = tail_.producers().producers().size() + segments_.all().size();
+  return kSidecarEntryBytes * static_cast<std::int64_t>(entries);
+}
+
+CheckpointScheduler::Backlog CheckpointScheduler::backlog() const {
+  const std::int64_t unsaved = sidecar_.unsaved_bytes();
+  if (unsaved == 0) return {};
+  const std::int64_t tail = std::min(unsaved, tail_.writer().unwritten_bytes());
+  const std::int64_t due = (running_saves_ > 0 ? sidecar_.bytes_since_save() : unsaved) - tail;
+  return {unsaved - tail, tail, due > 2 * estimate_sidecar_bytes() ? due : 0};
+}
+
+void CheckpointScheduler::save_sidecar(Done done, std::shared_ptr<void> gathering) {
+  tail_.writer().request_sync();  // a sidecar never gets ahead of the segment files
   // Capture the producer state now, at the accepted end. Capture the segments at the same offset,
   // once everything accepted so far is written. Save the sidecar once that data is durable.
   auto producers = std::make_shared<Sidecar>();
   tail_.fill_producers(*producers);
   const Offset end = tail_.ends().accepted_end();
   sidecar_.on_save_started(derived_files_.base_for(end));
+  ++running_saves_;
+  done = [this, bytes = sidecar_.started_bytes(), then = std::move(done)](const Status& saved) {
+    --running_saves_;
+    if (saved.ok()) sidecar_.on_saved(bytes);
+    if (failed_by_shortage(saved)) sidecar_.mark_stale();
+    if (then) then(saved);
+  };
   tail_.writer().enqueue_barrier([this, self = tasks_.keep_alive(), producers, end,
+                                  gathering = std::move(gathering),
                                   done = std::move(done)](const Status& written) mutable {
     if (!written.ok()) {
       done(written);
@@ -133,14 +148,14 @@ void CheckpointScheduler::save_sidecar(Done done) {
     sidecar->recent_batches = std::move(producers->recent_batches);
     sidecar->active.last_stable_offset = producers->active.last_stable_offset;
     if (tail_.ends().file_end() < end) tail_.writer().request_sync();
-    tail_.acks().add_flush(
-        end, [this, self, sidecar, indexes, done = std::move(done)](const Status& durable) {
-          if (!durable.ok()) {
-            done(durable);
-            return;
-          }
-          derived_files_.save_sidecar(*sidecar, indexes, done);
-        });
+    tail_.acks().add_flush(end, [this, self, sidecar, indexes, gathering,
+                                 done = std::move(done)](const Status& durable) {
+      if (!durable.ok()) {
+        done(durable);
+        return;
+      }
+      derived_files_.save_sidecar(*sidecar, indexes, done);
+    });
     tail_.publish();
   });
   tail_.writer().pump();

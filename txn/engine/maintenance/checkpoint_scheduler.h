@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 #include "index/sidecar.h"
@@ -31,9 +32,19 @@ class CheckpointScheduler {
   /// Passes the high watermark to the data directory's next checkpoint.
   /// REQUIRES: the log is open and writable.
   void record_high_watermark();
-  /// Saves a sidecar of everything accepted so far, once that is durable. Starts the sync if
-  /// `done` is set; a periodic save waits for the next one.
-  void save_sidecar(Done done);
+  /// Syncs everything accepted so far, and saves a sidecar of it. `done` may be null. `gathering`
+  /// is held until the save is in the CheckpointQueue.
+  void save_sidecar(Done done, std::shared_ptr<void> gathering = nullptr);
+
+  /// The batches after the checkpoint of the stored sidecar.
+  struct Backlog {
+    std::int64_t file_bytes = 0;  ///< in segment files
+    std::int64_t tail_bytes = 0;  ///< in memory; a save has to write them
+    /// The part of `file_bytes` that no running save covers; 0 if a save costs more than its scan.
+    std::int64_t due_bytes = 0;
+  };
+  Backlog backlog() const;
+
   /// Whether recovery would need batches below `end` to rebuild the RecentBatches.
   bool has_unsaved_hashes_below(Offset end) const;
   /// REQUIRES: nothing is queued or in flight.
@@ -44,6 +55,7 @@ class CheckpointScheduler {
 
  private:
   std::int64_t checkpoint_high_watermark(std::int64_t now_ns);
+  std::int64_t estimate_sidecar_bytes() const;
 
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
@@ -55,6 +67,7 @@ class CheckpointScheduler {
 
   std::optional<std::int64_t> unsynced_since_ns_;
   std::int64_t last_high_watermark_save_ns_ = 0;
+  int running_saves_ = 0;
 };
 
 }  // namespace oncelog

@@ -33,6 +33,19 @@ bool CheckpointQueue::admits_idle_save(IoScheduler* scheduler) {
   return true;
 }
 
+std::shared_ptr<void> CheckpointQueue::gather() {
+  gathering_ = std::make_shared<CheckpointQueue*>(this);
+  return {nullptr, [weak = std::weak_ptr(gathering_)](void*) {
+            if (const auto queue = weak.lock()) (*queue)->end_gathering();
+          }};
+}
+
+void CheckpointQueue::end_gathering() {
+  if (std::exchange(gathering_, nullptr) == nullptr) return;
+  for (auto& [path, directory] : directories_)
+    schedule(directory);
+}
+
 void CheckpointQueue::expedite(const void* owner) {
   std::list<Job> taken;
   const auto take_from = [&](std::list<Job>& jobs) {
@@ -59,6 +72,7 @@ void CheckpointQueue::dispatch(Directory& directory) {
   constexpr std::size_t kAloneMax = 4;
   directory.is_scheduled = false;
   write_offsets(directory);
+  if (gathering_) return;
   if (directory.batch.empty() && SharedSync::is_worthwhile(directory.waiting.size())) {
     directory.batch.swap(directory.waiting);
     shard_.background([this, &directory] { write_batch(directory); },

@@ -12,6 +12,7 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -52,6 +53,10 @@ class CheckpointQueue {
   /// Whether an idle log may add a job now. While the device has commits, few may, because the
   /// syncfs of a batch cannot be scheduled. `scheduler` may be null.
   bool admits_idle_save(IoScheduler* scheduler);
+  /// Holds back jobs, so that they form one batch, until all copies of the result are destroyed or
+  /// `end_gathering` is called.
+  std::shared_ptr<void> gather();
+  void end_gathering();
   /// Starts the owner's waiting jobs now.
   void expedite(const void* owner);
   /// One write runs at a time, and serves the requests made before it began. These complete in one
@@ -82,6 +87,7 @@ class CheckpointQueue {
   SharedSync& shared_;
   std::map<std::string, Directory> directories_;
   std::int64_t next_idle_save_ns_ = 0;
+  std::shared_ptr<CheckpointQueue*> gathering_;  // the result of `gather` refers to it weakly
 };
 
 }  // namespace oncelog

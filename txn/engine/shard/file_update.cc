@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "index/derived_file.h"
+#include "storage/base/assert.h"
+#include "storage/io/os_error.h"
 #include "storage/scheduler/scheduled_files.h"
 
 namespace oncelog {
@@ -42,6 +44,10 @@ StagedUpdate stage_update(FileSystem& base, std::uint64_t device, const FileUpda
   for (std::size_t stage = 0; stage < update.stages.size(); ++stage) {
     for (const FileChange& change : update.stages[stage]) {
       if (!out.ok) return out;
+      if (change.position) {
+        out.ok = write_in_place(files, update.directory, change, false).ok();
+        continue;
+      }
       out.staged.push_back({change.name, stage, change.bytes.has_value(), change.truncation});
       if (change.truncation) out.ok = is_on_device(update.directory + '/' + change.name);
       if (!change.bytes) continue;
@@ -78,6 +84,7 @@ Status apply_change(FileSystem& files, const FileUpdate& update, const FileChang
   const std::string& directory = update.directory;
   const std::string path = directory + '/' + change.name;
   if (change.truncation) return truncate_segment(files, path, *change.truncation);
+  if (change.position) return write_in_place(files, directory, change, true);
   if (change.bytes) return replace_file(files, directory, change.name, *change.bytes, false);
   if (!writes_file(update, change.name)) return remove_if_exists(files, path);
   Status renamed = files.rename(path, directory + '/' + temp_file_name(change.name));
@@ -86,6 +93,17 @@ Status apply_change(FileSystem& files, const FileUpdate& update, const FileChang
 }
 
 }  // namespace
+
+Status write_in_place(FileSystem& files, const std::string& directory, const FileChange& change,
+                      bool sync) {
+  ONCELOG_ASSERT(change.bytes && change.position);
+  const std::string path = directory + '/' + change.name;
+  if (*change.position == 0) return write_file(files, path, *change.bytes, sync);
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kReadWrite));
+  ONCELOG_TRY(file->write_at(*change.position, *change.bytes));
+  if (sync) ONCELOG_TRY(as_rewritable(file->sync()));
+  return as_rewritable(file->close());
+}
 
 Status apply_update(FileSystem& files, const FileUpdate& update) {
   ScheduledFiles scheduled(files, IoClass::kCheckpoints);

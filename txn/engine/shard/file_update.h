@@ -24,6 +24,9 @@ struct FileChange {
   std::optional<std::vector<std::byte>> bytes;  ///< none: the file is removed if it exists
   /// If set instead of `bytes`, the file is a segment that is truncated, not removed.
   std::optional<SegmentTruncation> truncation = {};
+  /// If set, `bytes` are written in place, possibly before earlier stages; at 0 they replace the
+  /// contents. Only for a file whose reader detects a torn write.
+  std::optional<std::int64_t> position = {};
 };
 
 struct FileUpdate {
@@ -36,6 +39,10 @@ struct FileUpdate {
 
 /// Builds an update on the thread that writes it. May be called again after a failure.
 using PlanUpdate = std::function<FileUpdate()>;
+
+/// Writes one change. REQUIRES: it has `bytes` and a `position`.
+Status write_in_place(FileSystem& files, const std::string& directory, const FileChange& change,
+                      bool sync);
 
 /// Applies the update durably, with one fsync per file and stage. Safe to repeat.
 Status apply_update(FileSystem& files, const FileUpdate& update);

@@ -12,7 +12,8 @@ DataShard::DataShard(const StoreOptions& options, DataDir& data_dir, JournalNumb
       events_(events),
       journal_(data_dir, number, shard, events),
       housekeeping_(options, shard.io().clock(), shard, data_dir.reserve()),
-      checkpoints_(shard, housekeeping_.maintenance(), shared_sync) {
+      checkpoints_(shard, housekeeping_.maintenance(), shared_sync),
+      scan_limiter_(checkpoints_, options.shards_per_directory) {
   if (number == 0) watch_.emplace(data_dir, shard, events);
   const std::size_t shards = options.data_dirs.size() * options.shards_per_directory;
   shard.append_budget().set_limit(options.queue_memory_bytes / static_cast<std::int64_t>(shards));
@@ -29,6 +30,9 @@ DataShard::DataShard(const StoreOptions& options, DataDir& data_dir, JournalNumb
 void DataShard::tick(const LogRegistry& logs) {
   deadlines_.run(shard().io().clock().monotonic_ns());
   journal_.tick();
+  const JournalWriter* const writer = placement_.journal();
+  journal_bytes_ = writer != nullptr && writer->is_open() ? writer->used_bytes() : 0;
+  scan_limiter_.tick(logs, static_cast<std::int64_t>(shard().metrics().appended_bytes()));
   notify_of_space(logs);
   check_failures(logs);
   if (watch_) watch_->tick();

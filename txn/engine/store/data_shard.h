@@ -4,6 +4,7 @@
 // THREADS  `tick` runs on the shard's driver. The other functions may be called from any thread.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -21,6 +22,7 @@
 #include "txn/engine/store/event_sink.h"
 #include "txn/engine/store/housekeeping.h"
 #include "txn/engine/store/log_registry.h"
+#include "txn/engine/store/scan_limiter.h"
 
 namespace oncelog {
 
@@ -34,6 +36,8 @@ class DataShard {
   Shard& shard() const { return *placement_.shard; }
   const LogPlacement& placement() const { return placement_; }
   DirectoryJournal& journal() { return journal_; }
+  /// The size of the live frames at the last tick.
+  std::int64_t journal_bytes() const { return journal_bytes_; }
 
   void tick(const LogRegistry& logs);
   /// Waits for work on the directory's own files. REQUIRES: all logs are closed or abandoned.
@@ -48,6 +52,8 @@ class DataShard {
   DirectoryJournal journal_;
   Housekeeping housekeeping_;
   CheckpointQueue checkpoints_;
+  ScanLimiter scan_limiter_;
+  std::atomic<std::int64_t> journal_bytes_{0};
   ShardTimers deadlines_;
   std::optional<DirectoryWatch> watch_;  // only the directory's first shard has one
   LogPlacement placement_;

@@ -83,6 +83,22 @@ void skip_rewrites_below(Offset synced_end, RecoveryPlan& plan) {
   }
 }
 
+/// A shorter scan costs less than the requests of a save.
+constexpr std::int64_t kScannedBytesWorthSaving = 32 << 10;
+
+/// Stores the active segment's index entries for a sidecar at the log end. Without space for them,
+/// the next recovery rebuilds them.
+Status save_index_delta(FileSystem& files, LoadedLog& loaded) {
+  const LoadedSegment& active = loaded.segments.back();
+  StoredIndexes stored = loaded.stored_indexes;
+  const std::optional<FileChange> change = index_delta_change(
+      files, loaded.directory, *active.offset_index, *active.time_index, active.summary, stored);
+  if (!change) return {};
+  Status written = write_in_place(files, loaded.directory, *change, !loaded.unsynced);
+  if (written.ok()) loaded.stored_indexes = stored;
+  return written.ok() || written.error().code == ErrorCode::kDiskFull ? Status{} : written;
+}
+
 Result<RecoveryPlanPtr> analyse_stored(FileSystem& files, const LogLocation& location,
                                        const TopicPartition& name, CheckpointedState& checkpointed,
                                        const RecoverOptions& options, const EventSink& events) {
@@ -500,6 +516,12 @@ Status LogOpener::load(Opening& opening) const {
   const bool keeps_sidecar = loaded.sidecar_covers && (recorded == kUnsyncedUnlimited ||
                                                        (wanted >= 0 && wanted <= recorded));
   const bool is_read_only = loaded.read_only;
+  // Another crash should not repeat the scan.
+  const bool saves_scan = !is_read_only && loaded.report.bytes_scanned >= kScannedBytesWorthSaving;
+  if (saves_scan || (!is_read_only && !keeps_sidecar && loaded.stored_indexes.delta_bytes > 0)) {
+    ONCELOG_TRY(save_index_delta(*environment_.files, loaded));
+    loaded.unsaved_bytes = 0;
+  }
 
   LogEnvironment environment = environment_;
   environment.place(
@@ -521,13 +543,20 @@ Status LogOpener::load(Opening& opening) const {
   core.set_recorded_unsynced_bytes(keeps_sidecar ? recorded : wanted);
   if (keeps_sidecar && opening.was_clean && core.report().verdict == Verdict::kNone)
     core.set_loaded_clean();
-  if (keeps_sidecar) return {};
+  if (keeps_sidecar && !saves_scan) return {};
+  Status saved = save_sidecar(opening);
+  if (keeps_sidecar && !saved.ok() && saved.error().code == ErrorCode::kDiskFull) return {};
+  return saved;
+}
 
-  const std::vector<std::byte> sidecar = encode_sidecar(core.make_sidecar());
+Status LogOpener::save_sidecar(Opening& opening) const {
+  const std::string& directory = opening.log.location.directory;
+  const std::vector<std::byte> sidecar = encode_sidecar(opening.log.core->make_sidecar());
   const std::string file(kSidecarFile);
-  if (opening.is_unsynced) opening.temporary_files.push_back(kSidecarFile);
-  return opening.is_unsynced ? prepare_file(*environment_.files, directory, file, sidecar)
-                             : replace_file(*environment_.files, directory, file, sidecar);
+  if (!opening.is_unsynced) return replace_file(*environment_.files, directory, file, sidecar);
+  ONCELOG_TRY(prepare_file(*environment_.files, directory, file, sidecar));
+  opening.temporary_files.push_back(kSidecarFile);
+  return {};
 }
 
 LogOpener::SyncBatches LogOpener::begin_sync_batches(const std::vector<Opening>& openings) const {

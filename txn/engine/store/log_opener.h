@@ -67,6 +67,7 @@ class LogOpener {
   Status save_settings(Opening& opening) const;
   Result<LoadedLog> recover(Opening& opening) const;
   Status load(Opening& opening) const;
+  Status save_sidecar(Opening& opening) const;
   /// Has no entry for a data directory whose files must be synced individually.
   using SyncBatches = std::map<const DataDir*, SharedSync::Batch>;
   SyncBatches begin_sync_batches(const std::vector<Opening>& openings) const;

@@ -330,6 +330,10 @@ std::string encode_metrics(const MetricsPage& page) {
   out.metric("prepared_transactions", "gauge",
              "Transactions that wait for their application to complete them.");
   out.sample({}, page.prepared_transactions);
+  out.metric(
+      "recovery_bytes", "gauge",
+      "Bytes of journals and segments that recovery would replay or scan after a crash now.");
+  out.sample({}, page.recovery_bytes);
   add_directories(out, page);
   return out.take();
 }

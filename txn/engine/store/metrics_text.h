@@ -24,6 +24,7 @@ struct MetricsPage {
   std::int64_t damaged_logs = 0;  ///< logs that corruption keeps closed or read-only
   TimestampMs now_ms = 0;
   std::int64_t prepared_transactions = 0;
+  std::int64_t recovery_bytes = 0;
 };
 
 std::string encode_metrics(const MetricsPage& page);

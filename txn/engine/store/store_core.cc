@@ -436,6 +436,10 @@ Result<std::string> StoreCore::metrics_text(const MetricsTextOptions& options) {
     const auto count = [&] { return coordinator->count_prepared(); };
     ONCELOG_TRY_ASSIGN(page.prepared_transactions, run_and_wait<std::int64_t>(control_, count));
   }
+  for (const std::unique_ptr<DataShard>& data : directories_.shards())
+    page.recovery_bytes += data->journal_bytes();
+  for (const LogGauges& log : page.logs)
+    page.recovery_bytes += log.unsaved_bytes;
   page.now_ms = io_->clock().wall_ms();
   if (options.sum_internal_topics) sum_internal_logs(page.logs);
   return encode_metrics(page);

@@ -1,0 +1,216 @@
+// What checkpoints write and restarts read, however old the store is.
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "oncelog/log.h"
+
+#include "tests/support/sim_machine.h"
+
+namespace oncelog::testing {
+namespace {
+
+class RestartCost : public ::testing::Test {
+ protected:
+  static constexpr std::int64_t kBatchBytes = 8'000;
+  static constexpr const char* kDelta = "/a/t-0/oncelog.index-delta";
+  static constexpr const char* kIndex = "/a/t-0/00000000000000000000.index";
+  static constexpr const char* kTimeIndex = "/a/t-0/00000000000000000000.timeindex";
+
+  RestartCost() {
+    machine_.options().background = true;
+    machine_.options().reserve_bytes = 0;
+    machine_.on_operation([this](const SimOperation& operation) {
+      const std::string kind(operation.path.substr(operation.path.rfind('.') + 1));
+      if (operation.kind == SimOperationKind::kRead) read_[kind] += operation.bytes;
+      if (operation.kind == SimOperationKind::kWrite) written_[kind] += operation.bytes;
+    });
+  }
+
+  void start() {
+    log_ = nullptr;
+    read_.clear();
+    written_.clear();
+    ASSERT_OK(machine_.start({"/a"}));
+    log_ = machine_.store().open_log({"t", 0}, LogOptions()).value();
+    machine_.run_until_idle();
+  }
+  void restart_after_power_loss() {
+    log_ = nullptr;
+    machine_.lose_power();
+    start();
+  }
+  static void append_to(Log& log, std::int64_t bytes) {
+    RecordBatchBuilder builder(RecordBatchOptions{});
+    builder.add({.timestamp_ms = SimClock::kStartMs + log.offsets().log_end,
+                 .value = std::string(static_cast<std::size_t>(bytes), 'v')});
+    ASSERT_OK(log.append(std::move(builder).finish()));
+  }
+  void append(int batches, std::int64_t bytes = kBatchBytes) {
+    for (int i = 0; i < batches; ++i)
+      append_to(*log_, bytes);
+  }
+  void pass_ms(std::int64_t ms) {
+    machine_.io().clock().sleep_ns(ms * 1'000'000);
+    machine_.run_until_idle();
+  }
+  /// An idle log saves its sidecar.
+  void append_and_save(int batches) {
+    append(batches);
+    pass_ms(2'000);
+    pass_ms(11'000);
+  }
+  /// Closes the store.
+  auto final_indexes() {
+    EXPECT_OK(machine_.store().close());
+    return std::pair(machine_.disk().read_file(kIndex).value(),
+                     machine_.disk().read_file(kTimeIndex).value());
+  }
+  void expect_indexes_of_a_full_scan() {
+    const auto restored = final_indexes();
+    for (const char* const path : {kIndex, kTimeIndex, "/a/t-0/oncelog.sidecar"})
+      ASSERT_OK(machine_.disk().remove_file(path));
+    start();
+    EXPECT_EQ(final_indexes(), restored);
+  }
+  /// With 64 shards, the limit of each is 4 MiB.
+  void expect_limited_scan(CommitStrategy commit) {
+    machine_.options().commit = commit;
+    machine_.options().shards_per_directory = 64;
+    machine_.options().journal_bytes_max = 256 << 10;
+    start();
+    for (const int megabytes : {3, 30}) {
+      for (int i = 0; i < megabytes; ++i) {
+        append(20, 50'000);
+        pass_ms(50);
+      }
+      restart_after_power_loss();
+      EXPECT_LT(read_["log"], 4 << 20) << megabytes;
+    }
+    EXPECT_EQ(log_->offsets().log_end, 33 * 20);
+  }
+
+  /// Bytes, by the extension of the file.
+  std::map<std::string, std::int64_t> read_;
+  std::map<std::string, std::int64_t> written_;
+  SimMachine machine_;
+  std::shared_ptr<Log> log_;
+};
+
+TEST_F(RestartCost, ScanIsLimitedAtTenTimesTheAgeWithPerLogSyncs) {
+  expect_limited_scan(CommitStrategy::kPerLog);
+}
+
+TEST_F(RestartCost, ScanIsLimitedAtTenTimesTheAgeWithTheJournal) {
+  expect_limited_scan(CommitStrategy::kSharedJournal);
+}
+
+TEST_F(RestartCost, SecondCrashDoesNotRepeatTheScan) {
+  start();
+  append(20);
+  restart_after_power_loss();
+  ASSERT_GT(read_["log"], 20 * kBatchBytes);
+
+  restart_after_power_loss();
+
+  EXPECT_LT(read_["log"], kBatchBytes);
+  expect_indexes_of_a_full_scan();
+}
+
+TEST_F(RestartCost, GaugeGivesTheBytesThatRecoveryScans) {
+  start();
+  append_and_save(5);
+  append(3);
+  const std::string metrics = machine_.store().metrics_text().value();
+
+  restart_after_power_loss();
+
+  const std::int64_t scanned = log_->recovery_report().bytes_scanned;
+  EXPECT_EQ(scanned / kBatchBytes, 3);
+  EXPECT_NE(metrics.find("\noncelog_recovery_bytes " + std::to_string(scanned) + '\n'),
+            std::string::npos);
+}
+
+TEST_F(RestartCost, CheckpointWritesOnlyNewIndexEntries) {
+  start();
+  append(300);
+  ASSERT_OK(machine_.store().close());
+  start();
+  for (int round = 0; round < 4; ++round) {
+    written_.clear();
+    append_and_save(10);
+
+    EXPECT_EQ(written_["index-delta"], 48 + 10 * (8 + 12));
+    EXPECT_EQ(written_["part"], 0) << "an index file was replaced";
+    if (round % 2 == 1) restart_after_power_loss();
+    EXPECT_LT(read_["log"], kBatchBytes);
+  }
+  expect_indexes_of_a_full_scan();
+  EXPECT_TRUE(machine_.paths_with(kDelta).empty());
+}
+
+TEST_F(RestartCost, NoCrashInACheckpointLosesIndexEntries) {
+  start();
+  append_and_save(4);
+  append(4);
+
+  machine_.for_each_crash_state([&] { append_and_save(0); },
+                                [](SimMachine& crashed) {
+                                  ASSERT_OK(crashed.start({"/a"}));
+                                  ASSERT_OK(crashed.store().open_log({"t", 0}, LogOptions()));
+                                  ASSERT_OK(crashed.store().close());
+                                  EXPECT_EQ(crashed.disk().read_file(kIndex).value().size(),
+                                            7U * 8);
+                                });
+}
+
+TEST_F(RestartCost, IndexDeltaWithAFlippedBitIsNotUsed) {
+  start();
+  append_and_save(3);
+  const std::vector<std::byte> intact = machine_.disk().read_file(kDelta).value();
+  for (std::size_t at = 0; at < intact.size(); ++at) {
+    std::vector<std::byte> bytes = intact;
+    bytes[at] ^= std::byte{1} << (at % 8);
+    ASSERT_OK(machine_.disk().write_file(kDelta, bytes));
+
+    start();
+
+    ASSERT_GT(read_["log"], kBatchBytes) << at;
+  }
+  expect_indexes_of_a_full_scan();
+}
+
+TEST_F(RestartCost, IndexDeltaOfTruncatedBatchesIsNotUsed) {
+  start();
+  append_and_save(6);
+  const std::vector<std::byte> outdated = machine_.disk().read_file(kDelta).value();
+  ASSERT_OK(log_->truncate(2));
+  append(1, 2 * kBatchBytes);
+  append_and_save(3);
+  ASSERT_OK(machine_.disk().write_file(kDelta, outdated));
+
+  restart_after_power_loss();
+
+  expect_indexes_of_a_full_scan();
+}
+
+TEST_F(RestartCost, HardLinkedIndexDeltaDoesNotChange) {
+  start();
+  append_and_save(4);
+  ASSERT_OK(machine_.io().files().link(kDelta, "/backup"));
+  const std::vector<std::byte> linked = machine_.disk().read_file(kDelta).value();
+
+  append_and_save(4);
+
+  EXPECT_EQ(machine_.disk().read_file("/backup").value(), linked);
+  restart_after_power_loss();
+  EXPECT_LT(read_["log"], kBatchBytes);
+}
+
+}  // namespace
+}  // namespace oncelog::testing

@@ -1,0 +1,76 @@
+// Chooses the logs whose sidecars are saved.
+#include "txn/engine/store/scan_limiter.h"
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "txn/engine/log/log_core.h"
+#include "txn/engine/store/log_registry.h"
+
+namespace oncelog {
+namespace {
+
+// Half of the limit. The other half is for the appends that arrive during the saves.
+constexpr std::int64_t kScanTargetBytes = 128 << 20;
+constexpr std::int64_t kScanTargetBytesPerLog = 128 << 10;
+/// A batch saves about this part of the target. The flushes of a larger one would delay commits.
+constexpr std::int64_t kBatchesPerTarget = 32;
+/// Tails also reach their segments while nothing is appended.
+constexpr int kTicksPerVisitMax = 10;
+
+struct SaveCandidate {
+  CheckpointScheduler* log = nullptr;
+  std::int64_t bytes = 0;
+  std::int64_t rank = 0;
+};
+
+}  // namespace
+
+ScanLimiter::ScanLimiter(CheckpointQueue& checkpoints, std::size_t shards)
+    : checkpoints_(checkpoints),
+      target_bytes_min_(kScanTargetBytes / static_cast<std::int64_t>(shards)),
+      target_bytes_(target_bytes_min_) {}
+
+void ScanLimiter::tick(const LogRegistry& logs, std::int64_t appended_bytes) {
+  checkpoints_.end_gathering();  // a log whose sync stalls must not hold back the others
+  // A visit of thousands of logs delays appends, so it waits until they can exceed the target.
+  const std::int64_t added = appended_bytes - appended_bytes_;
+  if (unsaved_bytes_ + added <= target_bytes_ && added < target_bytes_min_ / 2) return;
+  if (++ticks_ < kTicksPerVisitMax && added < target_bytes_ / kBatchesPerTarget) return;
+  ticks_ = 0;
+  appended_bytes_ = appended_bytes;
+  save_largest(logs);
+}
+
+void ScanLimiter::save_largest(const LogRegistry& logs) {
+  const std::vector<std::shared_ptr<LogCore>> cores = logs.cores_here();
+  std::vector<SaveCandidate> candidates;
+  std::int64_t busy_logs = 0;
+  std::int64_t due_bytes = 0;
+  unsaved_bytes_ = 0;
+  for (const std::shared_ptr<LogCore>& core : cores) {
+    CheckpointScheduler* const log = core->checkpoints();
+    if (log == nullptr) continue;
+    const CheckpointScheduler::Backlog backlog = log->backlog();
+    if (backlog.file_bytes + backlog.tail_bytes > 0) ++busy_logs;
+    unsaved_bytes_ += backlog.file_bytes + backlog.tail_bytes;
+    due_bytes += backlog.due_bytes;
+    // A save writes the tail without the I/O scheduler, so it is best just after a tail write.
+    if (backlog.due_bytes > 0)
+      candidates.push_back({log, backlog.due_bytes, backlog.due_bytes - 2 * backlog.tail_bytes});
+  }
+  target_bytes_ = std::max(target_bytes_min_, busy_logs * kScanTargetBytesPerLog);
+  if (due_bytes <= target_bytes_) return;
+
+  std::ranges::stable_sort(candidates, std::greater(), &SaveCandidate::rank);
+  const std::shared_ptr<void> gathering = checkpoints_.gather();
+  for (const SaveCandidate& candidate : candidates) {
+    candidate.log->save_sidecar({}, gathering);
+    due_bytes -= candidate.bytes;
+    if (due_bytes <= target_bytes_) break;
+  }
+}
+
+}  // namespace oncelog
