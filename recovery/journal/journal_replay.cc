@@ -8,7 +8,6 @@
 #include "recovery/journal/journal_replay.h"
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <cstring>
 #include <map>
@@ -46,6 +45,12 @@ ReplayWindow replay_window(std::size_t logs, std::int64_t journal_bytes) {
                                        journal_bytes / kWindowsPerJournal, kWindowBytesMax});
   const auto chunks = static_cast<std::size_t>((bytes + bytes / 4) / kLargeChunkBytes);
   return chunks == 0 ? ReplayWindow{} : ReplayWindow{chunks, kLargeChunkBytes};
+}
+
+/// Comparing an entry with its segment waits for the device, so many logs get more threads.
+std::size_t replay_tasks(std::size_t logs) {
+  constexpr std::size_t kLogsPerTask = 32;  // whose window leaves room for a task's buffer
+  return std::clamp<std::size_t>(logs / kLogsPerTask, 3, 8);
 }
 
 /// The topic is part of a log's identity, because callers choose topic ids and copies keep them.
@@ -257,7 +262,7 @@ Status JournalReplayer::apply(JournalReader& reader) {
       }
       return {};
     };
-    std::array<Status, 3> status;
+    std::vector<Status> status(replay_tasks(staged.size()));
     if (options_.in_parallel && !targets_.empty()) {
       options_.in_parallel(status.size(), [&](std::size_t i) { status.at(i) = work(i); });
     } else {

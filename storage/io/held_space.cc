@@ -16,18 +16,24 @@
 namespace oncelog {
 namespace {
 
-/// A copy shares a file from its start, so the first extent is enough.
-bool is_first_extent_shared(int descriptor) {
+/// All zeros if the file has none from `position` on, or its file system does not report it.
+fiemap_extent first_extent_from(int descriptor, decltype(fiemap::fm_start) position) {
   // `fiemap` ends in an array without a size, which C++ cannot initialize.
   constexpr decltype(fiemap::fm_length) kLength = FIEMAP_MAX_OFFSET;
   constexpr decltype(fiemap::fm_extent_count) kExtents = 1;
   alignas(fiemap) std::array<std::byte, sizeof(fiemap) + sizeof(fiemap_extent)> message{};
+  std::memcpy(&message[offsetof(fiemap, fm_start)], &position, sizeof(position));
   std::memcpy(&message[offsetof(fiemap, fm_length)], &kLength, sizeof(kLength));
   std::memcpy(&message[offsetof(fiemap, fm_extent_count)], &kExtents, sizeof(kExtents));
-  if (::ioctl(descriptor, FS_IOC_FIEMAP, message.data()) != 0) return false;
+  if (::ioctl(descriptor, FS_IOC_FIEMAP, message.data()) != 0) return {};
   fiemap_extent extent{};
   std::memcpy(&extent, &message[sizeof(fiemap)], sizeof(extent));
-  return (extent.fe_flags & FIEMAP_EXTENT_SHARED) != 0;
+  return extent;
+}
+
+/// A copy shares a file from its start, so the first extent is enough.
+bool is_first_extent_shared(int descriptor) {
+  return (first_extent_from(descriptor, 0).fe_flags & FIEMAP_EXTENT_SHARED) != 0;
 }
 
 }  // namespace
@@ -44,6 +50,10 @@ std::optional<std::int64_t> free_inodes(int descriptor) {
   if (descriptor < 0 || ::fstatvfs(descriptor, &found) != 0 || found.f_files == 0)
     return std::nullopt;
   return static_cast<std::int64_t>(std::min<std::uint64_t>(found.f_favail, INT32_MAX));
+}
+
+std::uint64_t device_position_of(int descriptor, std::int64_t position) {
+  return first_extent_from(descriptor, static_cast<std::uint64_t>(position)).fe_physical;
 }
 
 }  // namespace oncelog

@@ -15,4 +15,7 @@ std::optional<std::int64_t> exclusive_bytes(int descriptor);
 /// The free inodes of the file's file system. Empty if it reports no limit, as btrfs does.
 std::optional<std::int64_t> free_inodes(int descriptor);
 
+/// Where the device stores the extent that holds `position`; 0 if that is unknown.
+std::uint64_t device_position_of(int descriptor, std::int64_t position);
+
 }  // namespace oncelog

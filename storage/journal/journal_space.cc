@@ -53,12 +53,22 @@ void JournalWriter::reclaim_space() {
   advance_start(needs_ring_space_ || !voids_waiting_.empty() || is_oversized());
 }
 
+bool JournalWriter::can_share_sync(std::uint64_t goal) const {
+  return shared_sync_.batch != nullptr && SharedSync::is_worthwhile(held_.size()) &&
+         !held_.is_oldest_failed() && held_.oldest_frame() < goal;
+}
+
+bool JournalWriter::drain_before(std::uint64_t goal) {
+  if (state_ != State::kOpen || !can_share_sync(goal)) return false;
+  tails_.drain();
+  sync_segments(goal);
+  return true;
+}
+
 /// Works towards releasing the entries in the frames before `goal`.
 void JournalWriter::sync_segments(std::uint64_t goal) {
   if (shared_sync_.is_running || shared_sync_.goal != 0) return;
-  const bool is_shared = shared_sync_.batch != nullptr && SharedSync::is_worthwhile(held_.size()) &&
-                         !held_.is_oldest_failed() && held_.oldest_frame() < goal;
-  if (!is_shared) return held_.request_syncs(kConcurrentSyncsMax);
+  if (!can_share_sync(goal)) return held_.request_syncs(kConcurrentSyncsMax);
   shared_sync_.goal = goal;
   tails_.write_before(goal);
   driver_.want_round();

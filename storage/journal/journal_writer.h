@@ -139,6 +139,9 @@ class JournalWriter {
   /// About every 50 ms: empties an idle journal, lowers automatic limits, and resumes after a
   /// temporary problem.
   void tick();
+  /// Before all logs close: works towards syncing the entries before frame `goal` with one syncfs.
+  /// Returns false once that is done, or if each log has to sync its own segment.
+  bool drain_before(std::uint64_t goal);
   /// Removes the file unless a log still depends on it. Call it after all logs are closed.
   void close(std::function<void(Status)> done);
 
@@ -234,6 +237,7 @@ class JournalWriter {
   // journal_space.cc
   std::int64_t spare_bytes(std::int64_t capacity) const;
   void reclaim_space();
+  bool can_share_sync(std::uint64_t goal) const;
   void sync_segments(std::uint64_t goal);
   void release_old_frames();
   void start_shared_sync();

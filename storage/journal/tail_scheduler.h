@@ -60,6 +60,12 @@ class TailScheduler {
   void enable_pacing() { paces_ = true; }
   /// Whether a tail that is written now gets a scheduled writeback.
   bool is_paced() const { return paces_ && !is_urgent(); }
+  /// The store closes, so the remaining tails are left to one syncfs, which merges their requests.
+  void drain() {
+    paces_ = false;
+    is_draining_ = true;
+  }
+  bool is_draining() const { return is_draining_; }
   /// The size below which a writeback is not split; 0 unless the tails are falling behind.
   std::int64_t piece_bytes_min() const;
   /// Returns the number of writebacks so far.
@@ -104,6 +110,7 @@ class TailScheduler {
   std::int64_t all_writebacks_ = 0;
   bool paces_ = false;
   bool lacks_ring_space_ = false;
+  bool is_draining_ = false;
 };
 
 }  // namespace oncelog

@@ -136,11 +136,13 @@ void SegmentWriter::start_tail_write() {
   const std::int64_t bytes = end.bytes - stored_.bytes;
   // A sync that is waiting writes the pages anyway.
   const bool is_paced = journal_->tails().is_paced() && stored_.offset >= sync_wanted_end_;
+  const bool starts_writeback = !is_paced && !journal_->tails().is_draining();
   const std::int64_t position = tail->stored_end();
   owner_.write_behind(
-      [file = file_, tail, parts = tail->front(bytes), position, bytes, is_paced]() -> Status {
+      [file = file_, tail, parts = tail->front(bytes), position, bytes,
+       starts_writeback]() -> Status {
         ONCELOG_TRY(file->write_parts_at(position, parts));
-        if (is_paced) return {};
+        if (!starts_writeback) return {};
         // Leaves little for the sync, during which frames would queue behind the segments. The last
         // page is left out, because the next write changes it. Only a hint, so errors are ignored.
         const std::int64_t pages_end =

@@ -29,6 +29,7 @@ class RestartCost : public ::testing::Test {
       const std::string kind(operation.path.substr(operation.path.rfind('.') + 1));
       if (operation.kind == SimOperationKind::kRead) read_[kind] += operation.bytes;
       if (operation.kind == SimOperationKind::kWrite) written_[kind] += operation.bytes;
+      if (to_string(operation.kind).starts_with("sync")) ++syncs_[kind];
     });
   }
 
@@ -98,6 +99,7 @@ class RestartCost : public ::testing::Test {
   /// Bytes, by the extension of the file.
   std::map<std::string, std::int64_t> read_;
   std::map<std::string, std::int64_t> written_;
+  std::map<std::string, int> syncs_;
   SimMachine machine_;
   std::shared_ptr<Log> log_;
 };
@@ -108,6 +110,21 @@ TEST_F(RestartCost, ScanIsLimitedAtTenTimesTheAgeWithPerLogSyncs) {
 
 TEST_F(RestartCost, ScanIsLimitedAtTenTimesTheAgeWithTheJournal) {
   expect_limited_scan(CommitStrategy::kSharedJournal);
+}
+
+TEST_F(RestartCost, CloseSyncsTheTailsOfManyLogsTogether) {
+  machine_.options().commit = CommitStrategy::kSharedJournal;
+  start();
+  for (int i = 1; i <= 16; ++i)
+    append_to(*machine_.store().open_log({"t", i}, LogOptions()).value(), 100);
+  syncs_.clear();
+
+  ASSERT_OK(machine_.store().close());
+
+  EXPECT_EQ(syncs_["log"], 0);
+  restart_after_power_loss();
+  for (const OpenOutcome& opened : machine_.store().open_logs(nullptr))
+    EXPECT_EQ(opened.log.value()->offsets().log_end, 1);
 }
 
 TEST_F(RestartCost, SecondCrashDoesNotRepeatTheScan) {

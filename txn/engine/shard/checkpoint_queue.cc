@@ -1,6 +1,8 @@
 // Forms batches of checkpoint jobs.
 #include "txn/engine/shard/checkpoint_queue.h"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -70,14 +72,18 @@ void CheckpointQueue::schedule(Directory& directory) {
 
 void CheckpointQueue::dispatch(Directory& directory) {
   constexpr std::size_t kAloneMax = 4;
+  constexpr std::ptrdiff_t kBatchMax = 1024;  // limits the dirty pages and temporary files
   directory.is_scheduled = false;
   write_offsets(directory);
   if (gathering_) return;
   if (directory.batch.empty() && SharedSync::is_worthwhile(directory.waiting.size())) {
-    directory.batch.swap(directory.waiting);
+    const auto first = directory.waiting.begin();
+    directory.batch.splice(directory.batch.end(), directory.waiting, first,
+                           std::next(first, std::min(kBatchMax, std::ssize(directory.waiting))));
     shard_.background([this, &directory] { write_batch(directory); },
                       [this, &directory] { end_batch(directory); }, &maintenance_.flush_executor());
   }
+  if (std::ssize(directory.batch) == kBatchMax) return;  // the others form the next batch
   while (directory.running_alone < kAloneMax) {
     std::list<Job>& jobs = directory.to_repeat.empty() ? directory.waiting : directory.to_repeat;
     if (jobs.empty()) return;

@@ -8,6 +8,7 @@
 #include "index/derived_file.h"
 #include "storage/base/assert.h"
 #include "storage/io/os_error.h"
+#include "storage/scheduler/io_scheduler.h"
 #include "storage/scheduler/scheduled_files.h"
 
 namespace oncelog {
@@ -25,16 +26,48 @@ struct StagedUpdate {
   std::string directory;
   std::vector<StagedFile> staged = {};
   bool ok = true;
+  std::int64_t unscheduled_bytes = 0;  // of a background update
 
   bool reaches(std::size_t stage) const {
     return ok && !staged.empty() && staged.back().stage >= stage;
   }
 };
 
+std::int64_t bytes_of_update(const FileUpdate& update) {
+  std::int64_t bytes = 0;
+  for (const std::vector<FileChange>& stage : update.stages) {
+    for (const FileChange& change : stage)
+      bytes += change.bytes ? std::ssize(*change.bytes) : 0;
+  }
+  return bytes;
+}
+
+/// Waits until the I/O scheduler admits the small files of a batch, as one piece. The turn is not
+/// held during their syncfs, which can wait for other scheduled writes.
+void admit_small_files(FileSystem& files, const std::vector<StagedUpdate>& updates) {
+  std::int64_t bytes = 0;
+  std::string sample;
+  for (const StagedUpdate& update : updates) {
+    if (update.unscheduled_bytes == 0 || !update.reaches(0)) continue;
+    bytes += update.unscheduled_bytes;
+    if (update.staged.front().has_contents)
+      sample = update.directory + '/' + temp_file_name(update.staged.front().name);
+  }
+  if (sample.empty()) return;
+  const Result<std::shared_ptr<File>> file = files.open(sample, OpenMode::kRead);
+  if (!file.ok()) return;
+  const IoScheduler::Turn turn(IoScheduler::of((*file)->native_handle()), IoClass::kCheckpoints,
+                               bytes);
+}
+
 StagedUpdate stage_update(FileSystem& base, std::uint64_t device, const FileUpdate& update) {
   ScheduledFiles files(base, IoClass::kCheckpoints);
-  if (!update.is_background) files.bypass();
   StagedUpdate out{update.directory};
+  // Waiting for the writeback of each small file would keep the kernel from merging them.
+  constexpr std::int64_t kSmallUpdateBytes = 32 << 10;
+  const std::int64_t bytes = bytes_of_update(update);
+  if (!update.is_background || bytes <= kSmallUpdateBytes) files.bypass();
+  if (update.is_background && bytes <= kSmallUpdateBytes) out.unscheduled_bytes = bytes;
   if (update.stages.empty()) return out;
   const auto is_on_device = [&](const std::string& path) {
     const Result<FileStat> stat = files.stat(path);
@@ -136,6 +169,7 @@ std::vector<bool> apply_updates_together(FileSystem& files, SharedSync& shared,
       if (update.reaches(stage)) update.ok = false;
     }
   };
+  admit_small_files(files, updates);
   sync_stage(0);
   for (std::size_t stage = 0; any_reaches(stage); ++stage) {
     for (StagedUpdate& update : updates)

@@ -16,6 +16,7 @@
 #include "storage/journal/journal_file.h"
 #include "txn/engine/datadir/node_identity.h"
 #include "txn/engine/datadir/obsolete_copies.h"
+#include "txn/engine/store/log_prefetch.h"
 #include "txn/engine/store/parallel_for.h"
 
 namespace oncelog {
@@ -118,6 +119,13 @@ Result<std::optional<MetaProperties>> DataDirSet::lock_and_check(StartupScan& sc
     ONCELOG_TRY(verify_node_identity(data_dirs_, options_.cluster_id, options_.node_id));
   ONCELOG_TRY_ASSIGN(std::optional<MetaProperties> identity,
                      find_node_identity(data_dirs_, options_.node_id, notes_));
+  // The catalog of several directories needs every topic id, and replay those of the busy logs.
+  const auto has_journal = [this](const std::string& path) {
+    return io_.files().stat(path + '/' + std::string(kJournalFile)).ok();
+  };
+  if (io_.has_threads() &&
+      (data_dirs_.size() > 1 || std::ranges::any_of(options_.data_dirs, has_journal)))
+    prefetch_all_logs(io_, options_.data_dirs);
   ONCELOG_TRY(recovery.check());
   if (!identity && unavailable_.empty()) {
     if (options_.verify_identity && options_.cluster_id.empty())
@@ -234,7 +242,7 @@ Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties
   replay.unsynced_files_max =
       std::min(options_.open_files_max / 2, io_.files().descriptor_limit() / 4 / data_dirs_.size());
   replay.in_parallel = [this](std::size_t count, const std::function<void(std::size_t)>& task) {
-    parallel_for(io_, options_.recovery_threads + 1, count, task);  // read-ahead needs little CPU
+    parallel_for(io_, static_cast<std::uint32_t>(count), count, task);
   };
   // An earlier process may have created, renamed or deleted a log and died before syncing that. The
   // replay discards the entries of a deleted log, so a power loss must not bring the log back.

@@ -21,6 +21,7 @@
 #include "txn/engine/state/settings_file.h"
 #include "txn/engine/store/log_creation.h"
 #include "txn/engine/store/log_deletion.h"
+#include "txn/engine/store/log_prefetch.h"
 #include "txn/engine/store/loss_report.h"
 #include "txn/engine/store/parallel_for.h"
 #include "txn/engine/store/settings_warnings.h"
@@ -197,10 +198,7 @@ std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<Request>& w
   // Logs are created while the store is busy, when a syncfs has the most unrelated data to write.
   const bool shares_syncs = mode != Mode::kCreate || SharedSync::is_worthwhile(openings.size());
   const SyncBatches batches = shares_syncs ? begin_sync_batches(openings) : SyncBatches();
-  parallel_for(io_, options_.recovery_threads, openings.size(), [&](std::size_t i) {
-    openings[i].defers_syncs = batches.contains(openings[i].log.location.data_dir);
-    if (openings[i].status.ok()) openings[i].status = check_and_load(openings[i]);
-  });
+  load_all(openings, batches);
   sync_file_systems(openings, &Opening::is_unsynced, batches);
   for (Opening& opening : openings) {
     for (const std::string_view file : opening.temporary_files) {
@@ -217,6 +215,24 @@ std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<Request>& w
   for (const Status& claim : claims)
     results.push_back(claim.ok() ? finish(openings.at(next++)) : claim.error());
   return results;
+}
+
+void LogOpener::load_all(std::vector<Opening>& openings, const SyncBatches& batches) const {
+  std::vector<PrefetchedLog> stored;
+  for (const Opening& opening : openings) {
+    if (!opening.status.ok() || opening.create_in != nullptr || opening.log.is_modified) continue;
+    const LogLocation& at = opening.log.location;
+    if (!at.data_dir->has_failed())
+      stored.push_back({at.directory, at.data_dir->checkpointed_state_of(opening.name).clean});
+  }
+  const std::size_t devices = directories_.data_dirs().size();
+  prefetch_logs(io_, stored, devices);
+  const std::uint32_t threads =
+      std::max(options_.recovery_threads, threads_for_logs(io_, stored.size(), devices));
+  parallel_for(io_, threads, openings.size(), [&](std::size_t i) {
+    openings[i].defers_syncs = batches.contains(openings[i].log.location.data_dir);
+    if (openings[i].status.ok()) openings[i].status = check_and_load(openings[i]);
+  });
 }
 
 Result<LogOpener::Opening> LogOpener::begin(const Request& wanted, Mode mode) const {

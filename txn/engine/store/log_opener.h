@@ -71,6 +71,7 @@ class LogOpener {
   /// Has no entry for a data directory whose files must be synced individually.
   using SyncBatches = std::map<const DataDir*, SharedSync::Batch>;
   SyncBatches begin_sync_batches(const std::vector<Opening>& openings) const;
+  void load_all(std::vector<Opening>& openings, const SyncBatches& batches) const;
   void sync_file_systems(std::vector<Opening>& openings, bool Opening::*needs_sync,
                          const SyncBatches& batches) const;
   Opened finish(Opening& opening) const;

@@ -97,6 +97,15 @@ Status read_gauges(Shard& control, const std::vector<std::shared_ptr<LogCore>>& 
   return {};
 }
 
+/// Runs `then` once the shard's logs have shared what they can of the syncs that closing them
+/// needs.
+void drain_journal(DataShard& data, std::uint64_t goal, const std::function<void()>& then) {
+  constexpr std::int64_t kPollNs = 1'000'000;
+  if (!data.placement().journal()->drain_before(goal)) return then();
+  data.shard().post_at(data.shard().io().clock().monotonic_ns() + kPollNs,
+                       [&data, goal, then] { drain_journal(data, goal, then); });
+}
+
 /// A callback may drop the last reference, on the thread that the destructor would join.
 void destroy_store_core(StoreCore* core) {
   if (Shard::in_callback()) {
@@ -476,7 +485,11 @@ Status StoreCore::close_logs() {
   const auto close_all = [&](Shard::Waiter& waiter) {
     caller = &waiter;
     for (const std::unique_ptr<DataShard>& data : directories_.shards())
-      data->shard().dispatch(close_own_logs);
+      data->shard().dispatch([&close_own_logs, &own = *data] {
+        const JournalWriter* const journal = own.placement().journal();
+        if (journal == nullptr) return close_own_logs();
+        drain_journal(own, journal->next_sequence(), close_own_logs);
+      });
   };
   ONCELOG_TRY(control_.run_blocking(close_all));
   ONCELOG_TRY(shards_->drain_callbacks());

@@ -95,7 +95,9 @@ struct StoreOptions {
   std::int64_t compaction_interval_ms = 0;
   /// Maximum cached descriptors of sealed segments, >= 8. A low RLIMIT_NOFILE reduces it.
   std::size_t open_files_max = 1024;
-  std::uint32_t recovery_threads = 2;  ///< logs that `open_logs` recovers concurrently, 1..64
+  /// Logs that `open_logs` recovers concurrently, 1..64. With many logs it raises this to eight per
+  /// data directory.
+  std::uint32_t recovery_threads = 2;
   /// Written to the clean-shutdown marker. With -1, the epoch found at startup is kept unless a log
   /// was truncated or deleted: Kafka's controller takes it as proof that no record was lost.
   std::int64_t broker_epoch = -1;
