@@ -61,13 +61,15 @@ Result<RecoveryPlanPtr> Analysis::run() {
   ONCELOG_TRY(read_topic_id());
   ONCELOG_TRY_ASSIGN(plan_->sidecar, read_sidecar(files_, plan_->directory));
   ONCELOG_TRY(find_uncached_tails());  // before reading any segment fills the page cache
+  if (defers_sealed_checks_) find_unchanged_segments();
   const std::vector<OpenSegment> opened = opened_segments(*plan_);
-  ONCELOG_TRY_ASSIGN(plan_->sidecar,
-                     compare_sidecar(files_, plan_->directory,
-                                     {&plan_->names, opened, plan_->checkpointed.clean,
-                                      plan_->checkpointed.recovery_point,
-                                      plan_->checkpointed.log_start.value_or(0), plan_->epochs},
-                                     std::move(plan_->sidecar)));
+  ONCELOG_TRY_ASSIGN(
+      plan_->sidecar,
+      compare_sidecar(
+          files_, plan_->directory,
+          {&plan_->names, opened, plan_->checkpointed.clean, plan_->checkpointed.recovery_point,
+           plan_->checkpointed.log_start.value_or(0), plan_->epochs, unchanged_below_},
+          std::move(plan_->sidecar)));
   epochs_.compare_with_sidecar();
   ONCELOG_TRY(tail_.set_floor());
   end_phase("list", static_cast<std::int64_t>(plan_->names.segments.size()), 0);
@@ -155,6 +157,24 @@ Status Analysis::find_uncached_tails() {
   return {};
 }
 
+/// File times only decide when a segment is checked, so a wrong one does no harm.
+void Analysis::find_unchanged_segments() {
+  const std::optional<Sidecar>& sidecar = plan_->sidecar.sidecar;
+  if (!sidecar || sidecar->sealed.empty() || !sidecar->replaced.empty() ||
+      !plan_->names.renames.empty())
+    return;
+  const Result<FileStat> saved = files_.stat(plan_->path_of(std::string(kSidecarFile)));
+  if (!saved.ok()) return;
+  for (const SegmentFiles& segment : plan_->names.segments) {
+    unchanged_below_ = segment.base_offset;
+    for (const std::string* const name : {&segment.log, &segment.time_index}) {
+      if (name->empty()) return;
+      const Result<FileStat> found = files_.stat(plan_->path_of(*name));
+      if (!found.ok() || found->modified_ms >= saved->modified_ms) return;
+    }
+  }
+}
+
 /// Takes the segments below the sidecar's checkpoint from the sidecar. False if a derived file that
 /// only a full scan can rebuild is missing or invalid. REQUIRES: the sidecar covers the log.
 Result<bool> Analysis::take_covered_segments() {
@@ -173,7 +193,9 @@ Result<bool> Analysis::take_covered_segments() {
     segment.summary = *listed;
     segment.next_offset =
         listed->last_offset == kNoOffset ? listed->base_offset : listed->last_offset + 1;
-    ONCELOG_TRY_ASSIGN(const bool usable, indexes_.check_covered_indexes(i));
+    const bool is_unchanged =
+        segment.open.base_offset < unchanged_below_ && !plan_->sidecar.foreign_writer;
+    ONCELOG_TRY_ASSIGN(const bool usable, indexes_.check_covered_indexes(i, is_unchanged));
     if (!usable) return false;
   }
   return indexes_.check_aborted_at_checkpoint(i);

@@ -42,6 +42,9 @@ class Analysis {
   }
   /// Also scans the segments that the sidecar covers.
   void read_everything() { reads_everything_ = true; }
+  /// Does not read the last header and the time index of sealed segments whose files are older than
+  /// the sidecar. The caller must check them before their first use, as SegmentCache does.
+  void defer_sealed_checks() { defers_sealed_checks_ = true; }
   void distrust(const DistrustedFiles& files);
   const RecoveryPlan& plan() const { return *plan_; }
 
@@ -53,6 +56,7 @@ class Analysis {
   Status open_segments();
   Status read_topic_id();
   Status find_uncached_tails();
+  void find_unchanged_segments();
   Result<bool> take_covered_segments();
   Status scan();
   Result<bool> scan_segment(std::size_t i, bool at_checkpoint);
@@ -68,6 +72,8 @@ class Analysis {
   AnalysisMode mode_;
   const AnalysisHooks* hooks_ = nullptr;
   bool reads_everything_ = false;
+  bool defers_sealed_checks_ = false;
+  Offset unchanged_below_ = 0;  // the segments whose checks are deferred
   RecoveryPlanPtr plan_;
   TailClassifier tail_;
   IndexRecovery indexes_;
@@ -77,5 +83,10 @@ class Analysis {
   const SidecarSegment* recorded_ = nullptr;  // for the current segment, until the scan matches it
   std::int64_t phase_begin_ns_ = 0;
 };
+
+/// As `analyse`, with `Analysis::defer_sealed_checks` if `defers_sealed_checks` is set.
+Result<RecoveryPlanPtr> analyse_for_open(FileSystem& files, const std::string& directory,
+                                         const CheckpointedState& checkpointed,
+                                         const RecoverOptions& options, bool defers_sealed_checks);
 
 }  // namespace oncelog

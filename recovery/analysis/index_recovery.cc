@@ -107,12 +107,35 @@ Result<std::vector<std::byte>> IndexRecovery::read_derived(const std::string& na
   return read_whole_file(files_, plan_.path_of(name), kDerivedFileBytesMax);
 }
 
+/// Leaves out most of the zeros of an index that Kafka has preallocated, by default with 10 MiB.
+/// Recovery uses nothing that follows them.
+Result<std::vector<std::byte>> IndexRecovery::read_index(const std::string& name) const {
+  if (mode_ == AnalysisMode::kInspect || plan_.sidecar.preallocated.empty())
+    return read_derived(name);
+  constexpr std::size_t kWholeEntries = 2 * kTimeIndexEntryBytes;  // of both kinds
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file,
+                     files_.open(plan_.path_of(name), OpenMode::kRead));
+  ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
+  std::vector<std::byte> bytes;
+  for (std::size_t size = 128 * kWholeEntries;
+       std::cmp_less(size, stat.size) && stat.size <= kDerivedFileBytesMax; size *= 2) {
+    const std::size_t done = bytes.size();
+    bytes.resize(size);
+    ONCELOG_TRY_ASSIGN(const std::size_t got, file->read_at(static_cast<std::int64_t>(done),
+                                                            std::span(bytes).subspan(done)));
+    if (done + got < size) break;
+    if (slots_of(std::span(bytes).last(kWholeEntries), kTimeIndexEntryBytes).count == 0)
+      return bytes;
+  }
+  return read_whole_file(*file, kDerivedFileBytesMax);
+}
+
 /// A missing file (no name) gets no check, an oversized one a check that has failed.
 template <class Check>
 Result<std::vector<std::byte>> IndexRecovery::start_check(const std::string& name, Offset base,
                                                           std::optional<Check>& check) const {
   if (name.empty()) return std::vector<std::byte>();
-  Result<std::vector<std::byte>> bytes = read_derived(name);
+  Result<std::vector<std::byte>> bytes = read_index(name);
   if (bytes.ok()) check.emplace(*bytes, base);
   if (bytes.ok() || bytes.error().code != ErrorCode::kDamaged) return bytes;
   check.emplace(IndexFault{bytes.error().position, bytes.error().message});
@@ -449,7 +472,7 @@ Result<std::optional<TimestampMs>> IndexRecovery::last_timestamp_in(const std::s
 
 /// Checks that the indexes exist and have plausible sizes. An offset or time index that fails is
 /// rebuilt from this segment alone; a transaction index needs a scan of the whole log.
-Result<bool> IndexRecovery::check_covered_indexes(std::size_t i) {
+Result<bool> IndexRecovery::check_covered_indexes(std::size_t i, bool is_unchanged) {
   SegmentPlan& segment = plan_.segments[i];
   // A read-only load does not finish the swap, so it needs the transaction index in memory.
   if (mode_ == AnalysisMode::kInspect && segment.files.is_mid_swap()) return false;
@@ -480,7 +503,8 @@ Result<bool> IndexRecovery::check_covered_indexes(std::size_t i) {
   };
   const bool offsets_fit = fits(offset_bytes, kOffsetIndexEntryBytes);
   bool times_fit = fits(time_bytes, kTimeIndexEntryBytes);
-  if (times_fit && time_bytes >= 0 && segment.summary.largest_timestamp >= 0) {
+  const bool reads_times = time_bytes == 0 || (time_bytes > 0 && !is_unchanged);
+  if (times_fit && reads_times && segment.summary.largest_timestamp >= 0) {
     ONCELOG_TRY_ASSIGN(const auto last, last_timestamp_in(segment.files.time_index));
     times_fit = last == segment.summary.largest_timestamp;
   }

@@ -50,7 +50,8 @@ class IndexRecovery {
       : files_(files), plan_(plan), mode_(mode) {}
 
   /// For a sealed segment that the sidecar covers. False: the whole log must be scanned.
-  Result<bool> check_covered_indexes(std::size_t i);
+  /// With `is_unchanged`, the time index is checked only by its size.
+  Result<bool> check_covered_indexes(std::size_t i, bool is_unchanged);
   /// The same for the segment that holds the sidecar's checkpoint.
   Result<bool> check_aborted_at_checkpoint(std::size_t i);
   /// Starts a pass at the first byte of segment `i`.
@@ -65,6 +66,7 @@ class IndexRecovery {
  private:
   Result<bool> check_aborted(const SegmentPlan& segment, const SidecarSegment& listed, Offset end);
   Result<std::vector<std::byte>> read_derived(const std::string& name) const;
+  Result<std::vector<std::byte>> read_index(const std::string& name) const;
   /// Returns the contents of the file.
   template <class Check>
   Result<std::vector<std::byte>> start_check(const std::string& name, Offset base,

@@ -451,7 +451,14 @@ void RecoveryPlanDeleter::operator()(RecoveryPlan* plan) const noexcept {
 Result<RecoveryPlanPtr> analyse(FileSystem& files, const std::string& directory,
                                 const CheckpointedState& checkpointed,
                                 const RecoverOptions& options) {
+  return analyse_for_open(files, directory, checkpointed, options, false);
+}
+
+Result<RecoveryPlanPtr> analyse_for_open(FileSystem& files, const std::string& directory,
+                                         const CheckpointedState& checkpointed,
+                                         const RecoverOptions& options, bool defers_sealed_checks) {
   Analysis analysis(files, directory, checkpointed, options, AnalysisMode::kRecover);
+  if (defers_sealed_checks) analysis.defer_sealed_checks();
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan, analysis.run());
   const RecoveryReport& report = plan->report;
   if (report.verdict != Verdict::kDamage || !report.sidecar_used) return plan;

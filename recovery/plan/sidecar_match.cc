@@ -22,20 +22,6 @@ const OpenSegment* find(std::span<const OpenSegment> segments, Offset base) {
   return it == segments.end() || it->base_offset != base ? nullptr : &*it;
 }
 
-/// Whether the segment has at least the listed size, and the listed last batch header at its
-/// position.
-Result<bool> matches_segment(const SidecarSegment& entry, const OpenSegment& segment) {
-  if (segment.size < entry.size) return false;
-  if (entry.last_batch_position < 0) return entry.size == 0;
-  BatchHeaderBytes header{};
-  const std::int64_t room = entry.size - entry.last_batch_position;
-  if (room <= 0) return false;
-  const auto bytes = std::span(header).first(
-      static_cast<std::size_t>(std::min<std::int64_t>(room, std::int64_t{kBatchHeaderBytes})));
-  ONCELOG_TRY_ASSIGN(const std::size_t got, segment.log->read_at(entry.last_batch_position, bytes));
-  return got == bytes.size() && header == entry.last_batch_header;
-}
-
 /// The header of the entry's last batch as it is now, if it still has its CRC.
 Result<std::optional<BatchHeader>> find_last_batch(const SidecarSegment& entry,
                                                    const OpenSegment& segment) {
@@ -214,8 +200,11 @@ Result<bool> SidecarComparison::sealed_segments_match() {
       ++listed;
     }
     if (listed == sidecar.sealed.end() || listed->base_offset != segment.base_offset) return false;
-    ONCELOG_TRY_ASSIGN(const bool equal, matches_segment(*listed, segment));
-    if (!equal || segment.size != listed->size) return false;
+    if (segment.size != listed->size) return false;
+    if (out_.foreign_writer || segment.base_offset >= query_.unchanged_below) {
+      ONCELOG_TRY_ASSIGN(const bool equal, matches_segment(*listed, segment));
+      if (!equal) return false;
+    }
     ++listed;
   }
   const bool first_is_checkpoint =
@@ -286,6 +275,18 @@ Result<SidecarFindings> SidecarComparison::run() {
 }
 
 }  // namespace
+
+Result<bool> matches_segment(const SidecarSegment& entry, const OpenSegment& segment) {
+  if (segment.size < entry.size) return false;
+  if (entry.last_batch_position < 0) return entry.size == 0;
+  BatchHeaderBytes header{};
+  const std::int64_t room = entry.size - entry.last_batch_position;
+  if (room <= 0) return false;
+  const auto bytes = std::span(header).first(
+      static_cast<std::size_t>(std::min<std::int64_t>(room, std::int64_t{kBatchHeaderBytes})));
+  ONCELOG_TRY_ASSIGN(const std::size_t got, segment.log->read_at(entry.last_batch_position, bytes));
+  return got == bytes.size() && header == entry.last_batch_header;
+}
 
 Result<bool> is_preallocated_index(FileSystem& files, const std::string& path,
                                    std::size_t entry_bytes) {

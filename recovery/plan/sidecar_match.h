@@ -52,7 +52,13 @@ struct SidecarQuery {
   std::optional<Offset> recovery_point;  ///< in the data directory's checkpoint file
   Offset log_start = 0;                  ///< likewise
   const LeaderEpochCache& epochs;        ///< from the epoch file
+  /// Sealed segments below this offset are compared only by size, unless there is another writer.
+  Offset unchanged_below = 0;
 };
+
+/// Whether the segment has at least the listed size, and the listed last batch header at its
+/// position.
+Result<bool> matches_segment(const SidecarSegment& entry, const OpenSegment& segment);
 
 /// Whether an index file ends in zeros, as the active segment's indexes do while Kafka has them
 /// open.

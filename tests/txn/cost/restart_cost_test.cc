@@ -19,6 +19,7 @@ class RestartCost : public ::testing::Test {
  protected:
   static constexpr std::int64_t kBatchBytes = 8'000;
   static constexpr const char* kDelta = "/a/t-0/oncelog.index-delta";
+  static constexpr const char* kSegment = "/a/t-0/00000000000000000000.log";
   static constexpr const char* kIndex = "/a/t-0/00000000000000000000.index";
   static constexpr const char* kTimeIndex = "/a/t-0/00000000000000000000.timeindex";
 
@@ -65,6 +66,26 @@ class RestartCost : public ::testing::Test {
     append(batches);
     pass_ms(2'000);
     pass_ms(11'000);
+  }
+  void add_segments_and_restart(int segments) {
+    for (int i = 0; i < segments; ++i) {
+      append(3);
+      ASSERT_OK(log_->roll());
+    }
+    pass_ms(10);
+    pass_ms(10);
+    ASSERT_OK(machine_.store().close());
+    start();
+  }
+  /// Changes a byte but not the file's time, as a failing disk does.
+  void flip_before_end(const std::string& path, std::int64_t distance) {
+    const auto file = machine_.io().files().open(path, OpenMode::kReadWrite).value();
+    const FileStat before = file->stat().value();
+    std::byte byte{};
+    ASSERT_OK(file->read_at(before.size - distance, {&byte, 1}));
+    byte ^= std::byte{0x40};
+    ASSERT_OK(file->write_at(before.size - distance, {&byte, 1}));
+    ASSERT_OK(file->set_modified_ms(before.modified_ms));
   }
   /// Closes the store.
   auto final_indexes() {
@@ -125,6 +146,68 @@ TEST_F(RestartCost, CloseSyncsTheTailsOfManyLogsTogether) {
   restart_after_power_loss();
   for (const OpenOutcome& opened : machine_.store().open_logs(nullptr))
     EXPECT_EQ(opened.log.value()->offsets().log_end, 1);
+}
+
+TEST_F(RestartCost, OpenReadsNoSealedSegment) {
+  start();
+
+  add_segments_and_restart(20);
+
+  EXPECT_EQ(read_["log"] + read_["index"] + read_["timeindex"], 0);
+}
+
+TEST_F(RestartCost, ShortSealedSegmentIsFoundAtOpen) {
+  start();
+  add_segments_and_restart(2);
+  const auto file = machine_.io().files().open(kSegment, OpenMode::kReadWrite).value();
+  ASSERT_OK(file->truncate(100));
+  ASSERT_OK(file->set_modified_ms(SimClock::kStartMs));
+  ASSERT_OK(machine_.start({"/a"}));
+
+  EXPECT_EQ(machine_.store().open_log({"t", 0}).error().code, ErrorCode::kDamaged);
+}
+
+TEST_F(RestartCost, WrongSealedTimeIndexIsRebuiltBeforeItsFirstUse) {
+  start();
+  add_segments_and_restart(2);
+  flip_before_end(kTimeIndex, 12);
+  start();
+  ASSERT_EQ(read_["log"], 0);
+
+  FetchBuffer buffer;
+  ASSERT_OK(log_->fetch({.offset = 2, .bytes_max = 1}, buffer));
+
+  EXPECT_GT(read_["log"], 3 * kBatchBytes);
+}
+
+TEST_F(RestartCost, ChangedLastHeaderOfASealedSegmentIsFoundAtItsFirstUse) {
+  constexpr std::int64_t kLeaderEpochAt = 15;
+  start();
+  add_segments_and_restart(2);
+  flip_before_end(kSegment, machine_.io().files().stat(kSegment)->size / 3 - kLeaderEpochAt);
+  for (const Offset offset : {0, 2}) {
+    start();
+
+    FetchBuffer buffer;
+    static_cast<void>(log_->fetch({.offset = offset}, buffer));
+    machine_.run_until_idle();
+
+    EXPECT_EQ(machine_.events().back().kind, StoreEvent::Kind::kDamaged) << offset;
+  }
+}
+
+TEST_F(RestartCost, PreallocatedIndexesAreNotReadInFull) {
+  start();
+  append(5);
+  const auto indexes = final_indexes();
+  ASSERT_OK(machine_.disk().remove_file("/a/t-0/oncelog.sidecar"));
+  for (const char* const path : {kIndex, kTimeIndex})
+    ASSERT_OK(machine_.io().files().open(path, OpenMode::kReadWrite).value()->truncate(1'200'000));
+
+  start();
+
+  EXPECT_LT(read_["index"] + read_["timeindex"], 8'000);
+  EXPECT_EQ(final_indexes(), indexes);
 }
 
 TEST_F(RestartCost, SecondCrashDoesNotRepeatTheScan) {

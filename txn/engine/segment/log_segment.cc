@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "index/derived_file.h"
+#include "recovery/plan/sidecar_match.h"
 #include "storage/base/assert.h"
 
 namespace oncelog {
@@ -50,9 +51,16 @@ Status rebuild_from_log(const LogSegment& segment, File& file, SegmentIndexes& i
   return {};
 }
 
+Result<bool> has_listed_last_header(const LogSegment& segment, const std::shared_ptr<File>& file) {
+  OpenSegment open;
+  open.log = file;
+  open.size = segment.size();
+  return matches_segment(segment.summary(), open);
+}
+
 Result<std::shared_ptr<const SegmentIndexes>> load_indexes(FileSystem& files,
                                                            const LogSegment& segment,
-                                                           File& log_file) {
+                                                           const std::shared_ptr<File>& log_file) {
   auto indexes = std::make_shared<SegmentIndexes>();
   const std::int64_t bytes_max = std::max<std::int64_t>(segment.index_bytes(), 1 << 20) + 64;
   const Offset base = segment.base_offset();
@@ -68,7 +76,13 @@ Result<std::shared_ptr<const SegmentIndexes>> load_indexes(FileSystem& files,
       indexes->time = std::move(time).value();
     }
   }
-  if (!good) ONCELOG_TRY(rebuild_from_log(segment, log_file, *indexes));
+  // Opening the log may have deferred these two checks. The rebuild reports a changed header.
+  good = good && (segment.largest_timestamp() < 0 ||
+                  indexes->time->last().timestamp == segment.largest_timestamp());
+  if (good) {
+    ONCELOG_TRY_ASSIGN(good, has_listed_last_header(segment, log_file));
+  }
+  if (!good) ONCELOG_TRY(rebuild_from_log(segment, *log_file, *indexes));
   // A segment without aborted transactions has no .txnindex file. A lost one cannot be rebuilt from
   // this segment alone.
   indexes->txn = std::make_unique<TxnIndex>(base);
@@ -107,10 +121,15 @@ Result<ReadableSegmentPtr> SegmentCache::open(const LogSegment& segment, bool wi
   if (const ReadableSegmentPtr published = segment.open_.get()) open = *published;
   if (!open.file) {
     ONCELOG_TRY_ASSIGN(open.file, files_.open(segment.path(".log"), OpenMode::kRead));
+    if (!with_indexes && !open.indexes && segment.unverified().overlaps(0, segment.size())) {
+      // The reader reports the fault that loading the indexes finds, or meets the same I/O error.
+      const Result<bool> is_unchanged = has_listed_last_header(segment, open.file);
+      with_indexes = is_unchanged.ok() && !*is_unchanged;
+    }
   }
   if (with_indexes && !open.indexes) {
     // Two readers may load the indexes concurrently. Their results are equal, and one is kept.
-    ONCELOG_TRY_ASSIGN(open.indexes, load_indexes(files_, segment, *open.file));
+    ONCELOG_TRY_ASSIGN(open.indexes, load_indexes(files_, segment, open.file));
   }
   return keep(segment, std::move(open));
 }

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "index/derived_file.h"
+#include "recovery/analysis/analysis.h"
 #include "recovery/journal/journal_target.h"
 #include "recovery/plan/plan.h"
 #include "storage/base/assert.h"
@@ -84,6 +85,21 @@ void skip_rewrites_below(Offset synced_end, RecoveryPlan& plan) {
   }
 }
 
+/// Adapts the data directory's checkpoints to a log that recovery has made writable.
+Status fit_checkpoints(DataDir& data_dir, const TopicPartition& name, const LoadedLog& loaded,
+                       CommitStrategy commit) {
+  if (loaded.report.verdict != Verdict::kNone) data_dir.note_data_loss();
+  data_dir.update_copies(name, loaded.log_start);
+  data_dir.lower_cleaned_to(name, loaded.log_end);
+  data_dir.lower_gaps_end(name, loaded.log_end);
+  // A stale high watermark would expose the records that reuse the truncated offsets.
+  if (data_dir.lower_high_watermark(name, loaded.log_end)) ONCELOG_TRY(data_dir.write());
+  // Replay takes a log that has neither a directory nor a checkpoint entry for a deleted one.
+  const bool is_listed = data_dir.checkpointed_state_of(name).recovery_point.has_value();
+  if (!is_listed && commit == CommitStrategy::kSharedJournal) data_dir.set_recovery_point(name, 0);
+  return {};
+}
+
 /// A shorter scan costs less than the requests of a save.
 constexpr std::int64_t kScannedBytesWorthSaving = 32 << 10;
 
@@ -100,11 +116,10 @@ Status save_index_delta(FileSystem& files, LoadedLog& loaded) {
   return written.ok() || written.error().code == ErrorCode::kDiskFull ? Status{} : written;
 }
 
-Result<RecoveryPlanPtr> analyse_stored(FileSystem& files, const LogLocation& location,
+Result<RecoveryPlanPtr> analyse_tiered(FileSystem& files, const LogLocation& location,
                                        const TopicPartition& name, CheckpointedState& checkpointed,
-                                       const RecoverOptions& options, const EventSink& events) {
-  const auto run = [&] { return analyse(files, location.directory, checkpointed, options); };
-  if (!options.is_tiered) return run();
+                                       const std::function<Result<RecoveryPlanPtr>()>& run,
+                                       const EventSink& events) {
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
                      skip_uploaded_damage(files, location.directory, name, checkpointed, run));
   if (checkpointed.set_aside_below == 0 || plan->refusal) return plan;
@@ -464,8 +479,16 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   opening.was_clean = checkpointed.clean;
   if (log.is_modified)
     ONCELOG_TRY(directories_.shard_of(data_dir, name).journal().restore_entries(name));
+  // Kafka's cleaner keeps a segment's time, and may keep its size. A reopen checks everything.
+  const bool defers_checks =
+      !opening.options.cleanup_compact && !log.is_modified && !options_.maintenance;
+  const auto run = [&] {
+    return analyse_for_open(files, log.location.directory, checkpointed, options, defers_checks);
+  };
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
-                     analyse_stored(files, log.location, name, checkpointed, options, events_));
+                     options.is_tiered
+                         ? analyse_tiered(files, log.location, name, checkpointed, run, events_)
+                         : run());
   log.is_damaged = report_of(*plan).verdict == Verdict::kDamage;
   if (plan->refusal) return *plan->refusal;
   if (checkpointed.journal_end && data_dir.replayed_journal().is_synced(name))
@@ -500,16 +523,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
     log.is_modified = was_modified;
     log.is_unclean = was_unclean;
   } else {
-    if (loaded.report.verdict != Verdict::kNone) data_dir.note_data_loss();
-    data_dir.update_copies(name, loaded.log_start);
-    data_dir.lower_cleaned_to(name, loaded.log_end);
-    data_dir.lower_gaps_end(name, loaded.log_end);
-    // A stale high watermark would expose the records that reuse the truncated offsets.
-    if (data_dir.lower_high_watermark(name, loaded.log_end)) ONCELOG_TRY(data_dir.write());
-    // Replay takes a log that has neither a directory nor a checkpoint entry for a deleted one.
-    const bool is_listed = data_dir.checkpointed_state_of(name).recovery_point.has_value();
-    if (!is_listed && options_.commit == CommitStrategy::kSharedJournal)
-      data_dir.set_recovery_point(name, 0);
+    ONCELOG_TRY(fit_checkpoints(data_dir, name, loaded, options_.commit));
   }
   data_dir.forget_replay(name);
   return loaded;
