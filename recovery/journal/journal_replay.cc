@@ -20,6 +20,8 @@
 #include "index/text_files.h"
 #include "recovery/journal/journal_target.h"
 #include "storage/base/message_text.h"
+#include "storage/io/device_calls.h"
+#include "storage/io/read_only_file.h"
 #include "storage/io/shared_sync.h"
 #include "storage/journal/journal_reader.h"
 #include "storage/segment/file_names.h"
@@ -88,6 +90,38 @@ struct LiveEntries {
     return number > void_through && (number > synced_through || end_offset > synced_end);
   }
 };
+
+/// Reads a journal through the page cache. That fails for more than a bad sector's own block, so a
+/// failed read is repeated directly.
+class CachedJournalFile final : public ReadOnlyFile {
+ public:
+  CachedJournalFile(std::shared_ptr<File> cached, std::shared_ptr<File> direct)
+      : cached_(std::move(cached)), direct_(std::move(direct)) {}
+
+  Result<std::size_t> read_at(std::int64_t position, std::span<std::byte> into) override {
+    start_reading(cached_->native_handle(), position, std::ssize(into));
+    Result<std::size_t> read = cached_->read_at(position, into);
+    return read.ok() ? std::move(read) : direct_->read_at(position, into);
+  }
+  Result<FileStat> stat() override { return direct_->stat(); }
+  const std::string& path() const noexcept override { return direct_->path(); }
+
+ private:
+  const std::shared_ptr<File> cached_;
+  const std::shared_ptr<File> direct_;
+};
+
+/// Null unless the page cache spares the device a second read of the frames.
+std::shared_ptr<File> open_if_read_twice(FileSystem& files, const std::shared_ptr<File>& direct,
+                                         const JournalReader& reader) {
+  if (direct->native_handle() < 0) return nullptr;
+  const Result<std::shared_ptr<File>> cached = files.open(direct->path(), OpenMode::kRead);
+  if (!cached.ok()) return nullptr;
+  const std::int64_t start = reader.header().start_position;
+  const std::int64_t bytes = std::min(kJournalFrameBytesMax, reader.size() - start);
+  if (reader.header().has_no_voids && !(*cached)->is_resident(start, bytes)) return nullptr;
+  return std::make_shared<CachedJournalFile>(*cached, direct);
+}
 
 class JournalReplayer {
  public:
@@ -326,6 +360,11 @@ Result<JournalReader> JournalReplayer::open_reader(const std::shared_ptr<File>& 
     return unreadable;
   }
   ONCELOG_TRY(synced);
+  // Cached frames may not be durable, unless the last one is rewritten (J5).
+  if (reader.ok() && options_.rewrites_last_writes) {
+    if (const std::shared_ptr<File> cached = open_if_read_twice(files_, file, *reader))
+      reader = JournalReader::open(cached, options_.frames);
+  }
   if (reader.ok() && options_.skips_unreadable) reader->skip_unreadable_frames();
   return reader;
 }

@@ -2,8 +2,8 @@
 // opened.
 //
 // After a crash, segments may lack acknowledged batches that the journal has. Entries are
-// replayed in order. Each one that no later entry voids is written to its position even if it
-// appears to be there, because a failed sync may have left it only in the page cache. The files are
+// replayed in order. Each one that no later entry voids is written to its position unless the
+// device has it: a failed sync may have left equal bytes only in the page cache. The files are
 // then synced, here or by the caller. The journal's bytes do not change, so replay can restart
 // after a crash at any step; the caller removes it once everything is durable. See
 // docs/internals/journal.md#failure-cases.

@@ -154,8 +154,10 @@ Status JournalTarget::write_runs() {
     if (run.front().kind == JournalEntry::Kind::kNewSegment)
       ONCELOG_TRY(create_segment_of(run.front()));
     while (!run.empty()) {
-      ONCELOG_TRY_ASSIGN(const std::size_t count, count_applicable(run));
-      ONCELOG_TRY(count > 0 ? write(run.first(count)) : set_aside(run.front()));
+      ONCELOG_TRY_ASSIGN(const Applicable applicable, count_applicable(run));
+      const std::size_t count = applicable.entries;
+      ONCELOG_TRY(count > 0 ? write(run.first(count), applicable.on_device)
+                            : set_aside(run.front()));
       staged_done_ += std::max<std::size_t>(count, 1);
       run = run.subspan(std::max<std::size_t>(count, 1));
     }
@@ -257,28 +259,40 @@ Status JournalTarget::create_segment_of(const JournalEntry& entry) {
   return {};
 }
 
+/// Call it before the first read of the segment, which fills the page cache.
+void JournalTarget::begin_segment(const JournalEntry& first, File& file, std::int64_t file_bytes) {
+  compared_base_ = first.segment_base;
+  uncached_from_.reset();
+  if (file_bytes > first.position) {
+    const Result<bool> is_cached = file.is_cached(first.position, file_bytes - first.position);
+    if (is_cached.ok() && !*is_cached) uncached_from_ = first.position;
+  }
+  if (file.native_handle() >= 0)
+    start_reading(file.native_handle(), std::max<std::int64_t>(first.previous_position, 0),
+                  kFirstReadBytes);
+}
+
 /// The number of leading entries that continue or equal what the segment holds. Without a topic id,
 /// the batches must show that they belong to this log, and even invalid bytes are not overwritten.
-Result<std::size_t> JournalTarget::count_applicable(std::span<const JournalEntry> run) {
-  std::size_t count = 0;
+Result<JournalTarget::Applicable> JournalTarget::count_applicable(
+    std::span<const JournalEntry> run) {
+  Applicable count;
   const JournalEntry& first = run.front();
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, open_to_read(first.segment_base));
   if (file == nullptr) return count;
-  if (written_.empty() && aside_.empty() && file->native_handle() >= 0) {
-    start_reading(file->native_handle(), std::max<std::int64_t>(first.previous_position, 0),
-                  kFirstReadBytes);
-  }
+  ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
+  if (compared_base_ != first.segment_base) begin_segment(first, *file, stat.size);
   ONCELOG_TRY_ASSIGN(const bool continues, continues_segment(first, *file));
   if (!continues) return count;
-  ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
+  bool is_on_device = uncached_from_ && *uncached_from_ <= first.position;
   const std::int64_t end = std::clamp(stat.size, first.position, end_position_of(run.back()));
   std::vector<std::byte> buffer(static_cast<std::size_t>(end - first.position));
   if (!buffer.empty()) {
     ONCELOG_TRY_ASSIGN(const std::size_t got, file->read_at(first.position, buffer));
     buffer.resize(got);
   }
-  for (std::span<const std::byte> rest = buffer; count < run.size(); ++count) {
-    const JournalEntry& entry = run[count];
+  for (std::span<const std::byte> rest = buffer; count.entries < run.size(); ++count.entries) {
+    const JournalEntry& entry = run[count.entries];
     const auto stored = rest.first(std::min(rest.size(), entry.batches.size()));
     rest = rest.subspan(stored.size());
     ONCELOG_TRY_ASSIGN(const EntryFit fit, fit_of(entry, stored, *file));
@@ -292,6 +306,8 @@ Result<std::size_t> JournalTarget::count_applicable(std::span<const JournalEntry
     const bool applies = fit == EntryFit::kEqual || identity_ == Identity::kSameId ||
                          (fit == EntryFit::kIncomplete && identity_ == Identity::kSameBatch);
     if (!applies) break;
+    is_on_device = is_on_device && fit == EntryFit::kEqual;
+    if (is_on_device) ++count.on_device;
   }
   return count;
 }
@@ -306,7 +322,8 @@ Result<std::shared_ptr<File>> JournalTarget::open_to_read(Offset base) const {
 }
 
 /// Batches below the log start are written too, because later entries follow them.
-Status JournalTarget::write(std::span<const JournalEntry> run) {
+/// The first `on_device` entries are only synced.
+Status JournalTarget::write(std::span<const JournalEntry> run, std::size_t on_device) {
   const auto [place, is_first] = written_.try_emplace(run.front().segment_base);
   WrittenSegment& segment = place->second;
   std::shared_ptr<File> file = segment.file;
@@ -318,9 +335,11 @@ Status JournalTarget::write(std::span<const JournalEntry> run) {
     segment.device = stat.device;
     if (files_to_hold_-- > 0) segment.file = file;
   }
-  std::vector<std::span<const std::byte>> parts(run.size());
-  std::ranges::transform(run, parts.begin(), &JournalEntry::batches);
-  ONCELOG_TRY(file->write_parts_at(run.front().position, parts));
+  if (const std::span<const JournalEntry> rest = run.subspan(on_device); !rest.empty()) {
+    std::vector<std::span<const std::byte>> parts(rest.size());
+    std::ranges::transform(rest, parts.begin(), &JournalEntry::batches);
+    ONCELOG_TRY(file->write_parts_at(rest.front().position, parts));
+  }
   segment.end = end_position_of(run.back());
   bytes_written_ += segment.end - run.front().position;
   if (decode_header(run.front().batches).value().base_offset <= result_.contiguous_end)

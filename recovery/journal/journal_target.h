@@ -76,6 +76,11 @@ class JournalTarget {
   };
   /// Encoded entries. Decoded, small ones would take more memory than their chunks.
   using Heads = std::vector<const std::byte*>;
+  /// Counts of the leading entries of a run.
+  struct Applicable {
+    std::size_t entries = 0;
+    std::size_t on_device = 0;  // of those; they need no write
+  };
   struct WrittenSegment {
     std::shared_ptr<File> file;  // null: reopened for each use
     std::int64_t end = 0;        // of the last write
@@ -94,8 +99,9 @@ class JournalTarget {
   Result<bool> was_deleted_by_retention(const JournalEntry& entry);
   Result<bool> is_past_sealed_end(const JournalEntry& entry, std::int64_t file_bytes);
   Status create_segment_of(const JournalEntry& entry);
-  Result<std::size_t> count_applicable(std::span<const JournalEntry> run);
-  Status write(std::span<const JournalEntry> run);
+  void begin_segment(const JournalEntry& first, File& file, std::int64_t file_bytes);
+  Result<Applicable> count_applicable(std::span<const JournalEntry> run);
+  Status write(std::span<const JournalEntry> run, std::size_t on_device);
   Status set_aside(const JournalEntry& entry);
   Result<std::shared_ptr<File>> open_to_read(Offset base) const;
   void add_note(const std::string& text);
@@ -120,6 +126,9 @@ class JournalTarget {
   bool has_new_segment_ = false;
   bool has_diverged_ = false;  // the log has another history than the journal
   std::map<Offset, WrittenSegment> written_;
+  Offset compared_base_ = kNoOffset;  // the segment that was last compared with entries
+  /// Its bytes from here on were not cached at first, so they come from the device or this replay.
+  std::optional<std::int64_t> uncached_from_;
   std::int64_t bytes_written_ = 0;
   SetAsideEntries aside_;
   ReplayedLog result_;

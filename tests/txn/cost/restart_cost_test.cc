@@ -210,6 +210,22 @@ TEST_F(RestartCost, PreallocatedIndexesAreNotReadInFull) {
   EXPECT_EQ(final_indexes(), indexes);
 }
 
+TEST_F(RestartCost, ReplayRewritesEqualBytesOnlyIfTheyWereCached) {
+  machine_.options().commit = CommitStrategy::kSharedJournal;
+  start();
+  for (const bool is_cached : {false, true}) {
+    append(3);
+    ASSERT_OK(log_->flush());
+    is_cached ? machine_.kill() : machine_.lose_power();
+    written_.clear();
+
+    ASSERT_OK(machine_.start({"/a"}));
+
+    EXPECT_EQ(written_["log"] / kBatchBytes, is_cached ? 3 : 0);
+    start();
+  }
+}
+
 TEST_F(RestartCost, SecondCrashDoesNotRepeatTheScan) {
   start();
   append(20);
