@@ -222,6 +222,10 @@ Result<JournalTarget*> JournalReplayer::target_of(const JournalEntry& entry, boo
                                                  files_to_hold_);
     targets_.push_back(log.target.get());
     partitions_[name].push_back(log.target.get());
+    if (options_.topics && !options_.topics->contains(name.topic)) {
+      log.target->skip();
+      out_.left_out.insert(name);
+    }
   }
   return log.target->is_skipped() ? nullptr : log.target.get();
 }
@@ -305,7 +309,9 @@ Status JournalReplayer::apply(JournalReader& reader) {
     for (Status& one : status)
       ONCELOG_TRY(std::move(one));
     ONCELOG_TRY(finish_writes(std::exchange(staged, {})));
-    const ReplayWindow window = replay_window(targets_.size(), reader.size());
+    if (options_.on_progress) options_.on_progress(reader.bytes_read());
+    const ReplayWindow window =
+        replay_window(targets_.size() - out_.left_out.size(), reader.size());
     reader.keep_chunks(++queued_chunks, window.chunk_bytes);
     if (!has_chunk || queued_chunks >= window.chunks) {
       staged = stage();
@@ -334,6 +340,7 @@ Status JournalReplayer::sync_or_defer() {
   const bool defer = std::all_of(targets_.begin(), targets_.end(), [](const JournalTarget* target) {
     return target->is_repeatable();
   });
+  out_.is_repeatable = defer;
   ONCELOG_TRY(sync_file_system(defer));
   for (JournalTarget* target : targets_) {
     ONCELOG_TRY(skip_if_failed(*target, target->sync_files(!defer)));

@@ -18,6 +18,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -60,6 +61,8 @@ struct JournalReplay {
   std::int64_t bytes_written = 0;
   std::vector<JournalNumber> journals;  ///< those that were found
   std::vector<JournalLoss> losses;      ///< for the caller to record
+  std::set<TopicPartition> left_out;    ///< by `JournalReplayOptions::topics`, with live entries
+  bool is_repeatable = true;  ///< another replay would decide the same after the logs were opened
 };
 
 /// Runs task(0) to task(count - 1), concurrently if threads are available.
@@ -98,6 +101,10 @@ struct JournalReplayOptions {
   std::function<bool(const TopicPartition&, const Error&)> skip_failed_log = {};
   /// Called when a segment does not fit on the disk. If it returns true, the write is repeated.
   std::function<bool()> free_space = {};
+  /// If set, only the logs of these topics are written.
+  std::optional<std::set<std::string>> topics = {};
+  /// Called after each chunk, with the bytes of the journal's frames so far.
+  std::function<void(std::int64_t)> on_progress = {};
 };
 
 /// Replays the journals in `data_dir`, if any. Their order does not matter, because no log has

@@ -95,6 +95,7 @@ add_library(oncelog_broker STATIC
   net/line_writer.cc
   net/log_rate_limit.cc
   net/network_threads.cc
+  net/progress_watch.cc
   net/output.cc
   net/resolver.cc
   net/socket_network.cc

@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "oncelog/startup.h"
+
 #include "storage/base/assert.h"
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/cluster/member_directories.h"
@@ -15,6 +17,7 @@
 #include "tools/broker/net/ask.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/net/lifetime.h"
+#include "tools/broker/net/progress_watch.h"
 #include "tools/broker/security/security_changes.h"
 #include "tools/broker/settings/dynamic_trust.h"
 #include "tools/broker/topics/data_directories.h"
@@ -63,6 +66,8 @@ StoreOptions store_options(const BrokerOptions& options,
   }
   store.reserve_bytes = options.reserve_bytes;
   store.close_maintenance_ms = 0;
+  store.recovery_threads = static_cast<std::uint32_t>(
+      std::min<std::int64_t>(options.recovery_threads * std::ssize(options.data_dirs), 64));
   store.queue_memory_bytes = kUnlimited;  // the memory of requests is limited as they are read
   store.retention_interval_ms = options.retention_interval_ms;
   store.producer_expiry_interval_ms = options.producer_expiry_interval_ms;
@@ -210,7 +215,10 @@ Status Broker::open_store() {
     if (!alive.expired()) loop.post([notify, kind] { notify(kind); });
   };
   const std::vector<std::string> crashed = find_journals(options_.io->files(), options_.data_dirs);
-  ONCELOG_TRY_ASSIGN(store_, Store::open(store_options(options_, failed)));
+  StartupOptions startup{.on_progress = note_progress};
+  if (options_.replays_partly)
+    startup.replayed_topics = {std::string(kOffsetsTopic), std::string(kTransactionsTopic)};
+  ONCELOG_TRY_ASSIGN(store_, start_store(store_options(options_, failed), startup));
   const DataDirectories directories = data_directories_of(*store_);
   offline_directories_ = directories.offline;
   log_store_startup(*store_, options_, crashed, directories);

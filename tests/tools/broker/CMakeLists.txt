@@ -43,6 +43,7 @@ if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_state_files_tests unit
     corrupt_topics_test.cc
     flipped_bits_test.cc
+  progress_watch_test.cc
     sim_broker.cc)
   target_link_libraries(oncelog_state_files_tests PRIVATE
     oncelog_broker oncelog_sim oncelog_test_support GTest::gmock)

@@ -75,7 +75,7 @@ Names cluster_functions() {
     TransactionCoordinator::load TransactionCoordinator::unload
     TransactionCoordinator::set_under_min_isr
     Store::delete_remote_as Store::renew_remote_heartbeat
-    OffsetStore::load OffsetStore::unload OffsetStore::set_under_min_isr)");
+    start_store OffsetStore::load OffsetStore::unload OffsetStore::set_under_min_isr)");
 }
 
 /// These only combine functions that the store workload calls, and have crash sweeps of their own.
@@ -87,7 +87,7 @@ Names combining_functions() {
 Names read_only_functions() {
   return names_in(R"(
     Store::find_log Store::stored_options Log::when Log::wait Log::cancel_wait Log::cancel_waits
-    Log::when_replicated
+    Log::when_replicated prefetch_data_dirs
     Log::start_verification Consumer::wake_up read_stored_options stored_config
     ReadOnlyStore::open ReadOnlyLog::refresh ReadOnlyLog::read ReadOnlyLog::offset_for_time
     ReadOnlyLog::state ReadOnlyLog::options ReadOnlyLog::refreshing ReadOnlyLog::adopt

@@ -41,6 +41,7 @@ std::vector<Omission> omissions() {
        "these exist for the broker and its restore; C compares the writer_epoch of a listed log"},
       {{"segment_repair.h"}, "this exists for the broker; C can copy a whole replica instead"},
       {{"state_file.h"}, "this exists for the broker's own files, and needs custom I/O"},
+      {{"startup.h"}, "this exists for the broker's trial start and its progress reports"},
       {{"Store::metrics"}, "oncelog_store_metrics returns the Prometheus text instead"},
       {{"ProducerOptions::reopen"}, "a C handle belongs to one store; open a new producer instead"},
       {{"apply_repair"}, "oncelog_repair plans again under the lock, so no plan is kept"},

@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "oncelog/log.h"
+#include "oncelog/startup.h"
 
 #include "tests/support/sim_machine.h"
 
@@ -224,6 +226,29 @@ TEST_F(RestartCost, ReplayRewritesEqualBytesOnlyIfTheyWereCached) {
     EXPECT_EQ(written_["log"] / kBatchBytes, is_cached ? 3 : 0);
     start();
   }
+}
+
+TEST_F(RestartCost, PartialReplayKeepsTheRecordsOfOtherTopics) {
+  machine_.options().commit = CommitStrategy::kSharedJournal;
+  start();
+  append(2);
+  append_to(*machine_.store().open_log({"wanted", 0}).value(), 1);
+  machine_.lose_power();
+  const std::shared_ptr<SimDisk> disk = machine_.disk().clone();
+  {
+    const StoreOptions options{
+        .data_dirs = {"/a"}, .io = std::make_shared<SimIo>(disk), .driver = Driver::kCaller};
+    const auto trial =
+        start_store(options, {.replayed_topics = std::set<std::string>{"wanted"}}).value();
+
+    EXPECT_EQ(trial->open_log({"wanted", 0}).value()->offsets().log_end, 1);
+    EXPECT_EQ(trial->open_log({"t", 0}).error().code, ErrorCode::kBusy);
+    EXPECT_EQ(trial->close().error().code, ErrorCode::kNotOpen);
+  }
+  EXPECT_TRUE(disk->read_file(kSegment).value().empty());
+  SimMachine later(disk);
+  ASSERT_OK(later.start({"/a"}));
+  EXPECT_EQ(later.store().open_log({"t", 0}).value()->offsets().log_end, 2);
 }
 
 TEST_F(RestartCost, SecondCrashDoesNotRepeatTheScan) {

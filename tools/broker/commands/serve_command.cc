@@ -17,6 +17,8 @@
 #include <utility>
 #include <vector>
 
+#include "oncelog/startup.h"
+
 #include "tools/broker/broker.h"
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/commands/given_settings.h"
@@ -27,6 +29,7 @@
 #include "tools/broker/net/event_loop.h"
 #include "tools/broker/net/line_writer.h"
 #include "tools/broker/net/network_threads.h"
+#include "tools/broker/net/progress_watch.h"
 #include "tools/broker/server/server.h"
 #include "tools/broker/settings/directory_settings.h"
 #include "tools/broker/settings/settings_reader.h"
@@ -46,9 +49,9 @@ using broker::log_event;
 
 /// What is under way when the broker is asked to stop gets this long.
 constexpr std::int64_t kPatienceMs = 2'000;
-/// And closing the logs this long: what looks after services kills them after half a minute.
-constexpr unsigned kCloseSecondsMax = 25;
-/// A member gets longer, because an unclean stop costs it its place among the eligible leaders.
+/// A stop is abandoned if it closes no log for this long.
+constexpr std::int64_t kStalledSeconds = 25;
+/// Logs share their flushes, so one step takes longer with many.
 constexpr std::int64_t kLogsPerExtraSecond = 25;
 
 /// A descriptor that is readable when the process is asked to stop. Threads that begin later do not
@@ -67,16 +70,12 @@ Result<broker::Descriptor> catch_signals() {
   return caught;
 }
 
-/// Ends the process when closing takes too long. Nothing is lost then: the next start finds all
-/// that was acknowledged, as after any other death.
-void limit_closing(std::int64_t extra_seconds) {
-  std::signal(SIGALRM, [](int) {
-    constexpr std::string_view kLate =
-        "oncelog: shutdown timed out; unclosed logs are recovered at the next start\n";
-    static_cast<void>(!::write(STDERR_FILENO, kLate.data(), kLate.size()));
-    ::_exit(kExitTrouble);
-  });
-  ::alarm(kCloseSecondsMax + static_cast<unsigned>(extra_seconds));
+/// Nothing is lost: the next start recovers everything that was acknowledged, as after a crash.
+void abandon_stop() {
+  constexpr std::string_view kLate =
+      "oncelog: shutdown timed out; unclosed logs are recovered at the next start\n";
+  static_cast<void>(!::write(STDERR_FILENO, kLate.data(), kLate.size()));
+  ::_exit(kExitTrouble);
 }
 
 /// Lets us open as many files as the system allows, and says how many that are: half for logs, a
@@ -175,6 +174,16 @@ Status try_start(broker::BrokerOptions options) {
   return is_unrelated ? Status() : started;
 }
 
+/// The trial has one thread, so it reads from the page cache, and replays only what it opens. A
+/// refusal is confirmed with the whole journal.
+Status check_start(const broker::BrokerOptions& options) {
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Io> io, system_io());
+  prefetch_data_dirs(*io, options.data_dirs);
+  broker::BrokerOptions quick = options;
+  quick.replays_partly = true;
+  return try_start(std::move(quick)).ok() ? Status() : try_start(options);
+}
+
 broker::Server::Limits server_limits(const ServeArguments& arguments,
                                      const broker::BrokerOptions& options, std::int32_t files_max) {
   broker::Server::Limits limits;
@@ -267,6 +276,7 @@ Status serve(const ServeArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const broker::Descriptor signals, catch_signals());
   const auto lines = std::make_shared<broker::LineWriter>(STDERR_FILENO);
   broker::set_line_writer(lines);
+  std::optional<broker::ProgressWatch> progress;  // also covers the destructors of a stop
   ONCELOG_TRY_ASSIGN(const GivenSettings settings,
                      GivenSettings::load(arguments.config_file, arguments.overrides));
   ONCELOG_TRY_ASSIGN(broker::BrokerOptions options, broker_options(arguments, settings));
@@ -286,7 +296,8 @@ Status serve(const ServeArguments& arguments) {
                      broker::NetworkThreads::make(*loop, options.network_threads));
   options.logs_max = files_max / 2;
   connect_loops(*loop, threads->loops(), tls, options);
-  ONCELOG_TRY(try_start(options));
+  progress.emplace(broker::ProgressReport("starting", kStalledSeconds));
+  ONCELOG_TRY(check_start(options));
   log_event(Level::kInfo, "starting", "broker", text("oncelog {}", kVersion));
   ONCELOG_TRY_ASSIGN(const std::unique_ptr<broker::Broker> node,
                      broker::Broker::open(*loop, std::move(options)));
@@ -299,10 +310,13 @@ Status serve(const ServeArguments& arguments) {
   if (!http.page.empty())
     log_event(Level::kInfo, "status_page", http.page, text("http://{}/", http.page));
   report_listeners(node->options());
-  const Status outcome =
-      run_broker(*loop, *threads, *node, server, signals, [&] { log_start(*node, arguments); });
+  const Status outcome = run_broker(*loop, *threads, *node, server, signals, [&] {
+    progress.reset();
+    log_start(*node, arguments);
+  });
   status.forward_to(nullptr);
-  limit_closing(node->is_member() ? node->topics().log_count() / kLogsPerExtraSecond : 0);
+  const std::int64_t patience = kStalledSeconds + node->topics().log_count() / kLogsPerExtraSecond;
+  progress.emplace(broker::ProgressReport("stopping", patience), abandon_stop);
   const Status closed = node->close();
   if (closed.ok() && outcome.ok()) log_event(Level::kInfo, "stopped", "broker", "");
   return outcome.ok() ? closed : outcome;

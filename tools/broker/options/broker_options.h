@@ -67,6 +67,8 @@ struct BrokerOptions {
   /// Only find out whether the broker can start: leave out the partitions of ordinary topics, whose
   /// failure does not prevent that, and the disk space reserve.
   bool is_trial = false;
+  /// For a trial: replay a journal only into the internal topics.
+  bool replays_partly = false;
   /// Set for a member of a cluster, which ignores `host` and `port`.
   std::optional<ClusterOptions> cluster = {};
   SecurityOptions security = {};
@@ -74,7 +76,8 @@ struct BrokerOptions {
   std::vector<Listener> listeners = {};
   /// The settings that were given, for DescribeConfigs. Secrets have empty values.
   BrokerSettings given_settings = {};
-  std::int32_t network_threads = 0;  ///< num.network.threads; 0: not set
+  std::int32_t network_threads = 0;   ///< num.network.threads; 0: not set
+  std::int32_t recovery_threads = 2;  ///< num.recovery.threads.per.data.dir
   /// The loops that run Produce, Fetch and replication, and outlive the broker. Empty: the main
   /// loop.
   std::vector<Loop*> network_loops = {};

@@ -58,6 +58,7 @@ std::vector<BoundSetting> bind_settings(BrokerOptions& options) {
       {"node.id", &options.node_id},
       {"num.network.threads", &options.network_threads, {1}, {1, 256}},
       {"num.partitions", &options.partitions, {1, options.partitions_max}},
+      {"num.recovery.threads.per.data.dir", &options.recovery_threads, {1}},
       {"offset.metadata.max.bytes", &options.offset_metadata_bytes_max, {}, {0, INT16_MAX}},
       {"offsets.retention.check.interval.ms",
        &options.offset_expiry_interval_ms,

@@ -74,6 +74,13 @@ Result<JournalReplay> ReplayedJournal::replay(
   Result<JournalReplay> replayed =
       replay_journal(files_, directory_, checkpointed_state_of, options);
   if (!replayed.ok()) return with_next_step(std::move(replayed).error());
+  const bool is_partial = !replayed->left_out.empty();
+  if (is_partial && !replayed->is_repeatable) {
+    return make_error(ErrorCode::kBusy, "the journal conflicts with a log; replay all topics")
+        .at(directory_);
+  }
+  for (const TopicPartition& name : replayed->left_out)
+    held[name] = restore_failure(make_error(ErrorCode::kBusy, "its topic was not replayed"));
   for (const JournalLoss& loss : replayed->losses) {
     ONCELOG_TRY(record_journal_loss(files_, directory_, loss));
     if (loss.cause == JournalLoss::Cause::kMissing)
@@ -96,6 +103,11 @@ Result<JournalReplay> ReplayedJournal::replay(
     journals_ = replayed->journals;
     held_ = std::move(held);
     exists_ = true;
+  }
+  if (is_partial) {
+    sync_segments();
+    abandon();
+    return replayed;
   }
   // The entries of a replay that must not be repeated have to be removed before a log is opened.
   if (is_durable) ONCELOG_TRY(sync_and_release_healthy_logs());

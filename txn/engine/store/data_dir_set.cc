@@ -65,13 +65,14 @@ DataDirSet::DataDirSet(const StoreOptions& options, StoreIo& io, const EventSink
     : options_(options), io_(io), events_(events), catalog_(io.files()) {}
 
 Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup& group,
-                                                               SharedSync& shared_sync) {
+                                                               SharedSync& shared_sync,
+                                                               const StartupOptions& startup) {
   ONCELOG_ASSERT(data_dirs_.empty() && shards_.empty());
   StartupScan scan(io_, notes_);
   CatalogRecovery recovery(io_, scan);
   ONCELOG_TRY_ASSIGN(const std::optional<MetaProperties> identity, lock_and_check(scan, recovery));
   for (const std::unique_ptr<DataDir>& data_dir : data_dirs_)
-    ONCELOG_TRY(isolate_failure(*data_dir, prepare(*data_dir, identity, recovery)));
+    ONCELOG_TRY(isolate_failure(*data_dir, prepare(*data_dir, identity, recovery, startup)));
   scan.remove_leftovers();
   for (const std::unique_ptr<DataDir>& data_dir : data_dirs_) {
     if (options_.background && !data_dir->has_failed()) {
@@ -231,10 +232,14 @@ Status DataDirSet::set_aside_obsolete_copies(const TopicPartition& name) {
 }
 
 Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties>& identity,
-                           const CatalogRecovery& recovery) {
+                           const CatalogRecovery& recovery, const StartupOptions& startup) {
   JournalReplayOptions replay;
   replay.has_vanished = [&](const TopicPartition& name) {
     return recovery.has_vanished(data_dir, name);
+  };
+  replay.topics = startup.replayed_topics;
+  replay.on_progress = [this](std::int64_t bytes) {
+    events_.report({StoreProgress::Phase::kReplaying, bytes});
   };
   replay.rewrites_last_writes = true;
   replay.skips_unreadable = options_.sets_aside_corrupt_journal;
@@ -310,9 +315,11 @@ StoreIdentity DataDirSet::identity() const {
   return identity;
 }
 
-/// Takes the directory offline if a startup step failed. A shortage fails the startup instead.
+/// Takes the directory offline if a startup step failed. A shortage or a refused partial replay
+/// fails the startup instead.
 Status DataDirSet::isolate_failure(DataDir& data_dir, Status status) {
-  if (status.ok() || is_shortage(status.error())) return status;
+  if (status.ok() || is_shortage(status.error()) || status.error().code == ErrorCode::kBusy)
+    return status;
   data_dir.fail(status.error());
   data_dir.replayed_journal().abandon();
   report_failure(data_dir.path(), status.error());

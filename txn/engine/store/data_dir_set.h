@@ -40,7 +40,8 @@ class DataDirSet {
 
   /// Locks and prepares the directories and returns their logs. Errors: see Store::open.
   Result<std::map<TopicPartition, LogLocation>> open(const ShardGroup& group,
-                                                     SharedSync& shared_sync);
+                                                     SharedSync& shared_sync,
+                                                     const StartupOptions& startup);
 
   /// The directories that could be read, whether or not they have failed since.
   const std::vector<std::unique_ptr<DataDir>>& data_dirs() const { return data_dirs_; }
@@ -83,7 +84,7 @@ class DataDirSet {
   Status lock_and_scan(const std::string& path, StartupScan& scan, CatalogRecovery& recovery);
   Status mark_unavailable(const std::string& path, const Error& error);
   Status prepare(DataDir& data_dir, const std::optional<MetaProperties>& identity,
-                 const CatalogRecovery& recovery);
+                 const CatalogRecovery& recovery, const StartupOptions& startup);
   Status format(DataDir& data_dir, const std::optional<MetaProperties>& identity);
   bool has_all_logs(const std::map<TopicPartition, LogLocation>& logs) const;
   void apply_catalog();

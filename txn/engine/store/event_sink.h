@@ -5,9 +5,11 @@
 
 #include <atomic>
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <utility>
 
+#include "oncelog/startup.h"
 #include "oncelog/store.h"
 
 #include "txn/engine/shard/shard.h"
@@ -35,9 +37,19 @@ class EventSink {
     if (!has_warned_.exchange(true)) emit(StoreEvent::Kind::kWarning, {}, std::move(message));
   }
 
+  /// REQUIRES: no other thread uses this object yet.
+  void on_progress(std::function<void(const StoreProgress&)> report) {
+    report_ = std::move(report);
+  }
+  /// Not queued, because the thread that runs callbacks may be the one that opens the logs.
+  void report(const StoreProgress& progress) const {
+    if (report_) report_(progress);
+  }
+
  private:
   const StoreOptions& options_;
   Shard& shard_;
+  std::function<void(const StoreProgress&)> report_;
   mutable std::atomic<bool> has_warned_{false};
 };
 

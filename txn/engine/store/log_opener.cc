@@ -3,6 +3,7 @@
 #include "txn/engine/store/log_opener.h"
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <map>
 #include <optional>
@@ -244,9 +245,11 @@ void LogOpener::load_all(std::vector<Opening>& openings, const SyncBatches& batc
   prefetch_logs(io_, stored, devices);
   const std::uint32_t threads =
       std::max(options_.recovery_threads, threads_for_logs(io_, stored.size(), devices));
+  std::atomic<std::int64_t> done{0};
   parallel_for(io_, threads, openings.size(), [&](std::size_t i) {
     openings[i].defers_syncs = batches.contains(openings[i].log.location.data_dir);
     if (openings[i].status.ok()) openings[i].status = check_and_load(openings[i]);
+    events_.report({StoreProgress::Phase::kOpening, ++done, std::ssize(openings)});
   });
 }
 

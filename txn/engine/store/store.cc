@@ -3,7 +3,10 @@
 
 #include <utility>
 
+#include "oncelog/startup.h"
+
 #include "txn/engine/shard/shard_calls.h"
+#include "txn/engine/store/log_prefetch.h"
 #include "txn/engine/store/store_core.h"
 
 namespace oncelog {
@@ -36,7 +39,16 @@ Store::~Store() {
 }
 
 Result<std::shared_ptr<Store>> Store::open(const StoreOptions& options) {
-  ONCELOG_TRY_ASSIGN(std::shared_ptr<StoreCore> core, StoreCore::open(options));
+  return start_store(options, {});
+}
+
+void prefetch_data_dirs(Io& io, const std::vector<std::string>& data_dirs) {
+  prefetch_all_logs(io, data_dirs);
+}
+
+Result<std::shared_ptr<Store>> start_store(const StoreOptions& options,
+                                           const StartupOptions& startup) {
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<StoreCore> core, StoreCore::open(options, startup));
   return std::make_shared<Store>(std::move(core));
 }
 

@@ -2,6 +2,7 @@
 #include "txn/engine/store/store_core.h"
 
 #include <algorithm>
+#include <atomic>
 #include <limits>
 #include <mutex>
 #include <set>
@@ -139,7 +140,8 @@ StoreCore::StoreCore(StoreOptions options, std::shared_ptr<StoreIo> io,
   });
 }
 
-Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options) {
+Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options,
+                                                   const StartupOptions& startup) {
   ONCELOG_TRY(check_store_options(options));
   const bool has_threads = options.io == nullptr || options.io->has_threads();
   ONCELOG_TRY_ASSIGN(const ThreadOrigin origin,
@@ -154,7 +156,9 @@ Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options) 
                      ShardGroup::create(io, data_shards, options.driver));
   const std::shared_ptr<StoreCore> core(new StoreCore(options, std::move(io), std::move(shards)),
                                         destroy_store_core);
-  ONCELOG_TRY_ASSIGN(const auto found, core->directories_.open(*core->shards_, core->shared_sync_));
+  core->events_.on_progress(startup.on_progress);
+  ONCELOG_TRY_ASSIGN(const auto found,
+                     core->directories_.open(*core->shards_, core->shared_sync_, startup));
   core->registry_.add(found);
   if (options.background) core->set_ticks();
   ONCELOG_TRY(core->shards_->start());
@@ -467,6 +471,7 @@ Status StoreCore::close_logs() {
   std::vector<Status> results(cores.size());
   std::size_t closing = cores.size() + directories_.shards().size();
   Shard::Waiter* caller = nullptr;
+  std::atomic<std::int64_t> closed_logs{0};
   const auto finish_one = [&] {
     if (--closing == 0) caller->finish();
   };
@@ -476,6 +481,7 @@ Status StoreCore::close_logs() {
     for (std::size_t i = 0; i < cores.size(); ++i) {
       const auto closed = [&, i](const Status& status) {
         results[i] = status;
+        events_.report({StoreProgress::Phase::kClosing, ++closed_logs, std::ssize(cores)});
         control_.dispatch(finish_one);
       };
       if (cores[i]->route().is_here()) cores[i]->close(closed, group);

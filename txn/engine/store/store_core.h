@@ -38,7 +38,8 @@ namespace oncelog {
 
 class StoreCore : public std::enable_shared_from_this<StoreCore> {
  public:
-  static Result<std::shared_ptr<StoreCore>> open(const StoreOptions& options);
+  static Result<std::shared_ptr<StoreCore>> open(const StoreOptions& options,
+                                                 const StartupOptions& startup);
   static const std::shared_ptr<StoreCore>& of(const Store& store) { return store.core_; }
   /// Runs `task` on a detached thread. If the process is out of threads, waits until one is free.
   /// The task may destroy this object.
@@ -124,7 +125,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   const StoreOptions options_;
   const std::shared_ptr<StoreIo> io_;
   Shard& control_;
-  const EventSink events_;
+  EventSink events_;
   SettingsWarnings warnings_;
   DataDirSet directories_;
   const std::shared_ptr<SegmentCache> cache_;  // io_ outlives it and holds a weak reference
