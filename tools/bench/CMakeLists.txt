@@ -58,6 +58,7 @@ add_library(oncelog_bench_commands STATIC
   targets/targets_maintenance.cc
   targets/targets_many_logs.cc
   targets/targets_open.cc
+  targets/targets_restart.cc
   targets/targets_shards.cc
   targets/targets_slow_disk.cc
   targets_command.cc

@@ -2,6 +2,7 @@
 #include "tools/bench/host/slow_disk.h"
 
 #include <fcntl.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <unistd.h>
@@ -149,6 +150,7 @@ Result<std::string> SlowDisk::mount(FileSystemKind file_system, int server_chann
   ONCELOG_TRY_ASSIGN(const std::string target, make_directory(root_, "disk"));
   ONCELOG_TRY_ASSIGN(Mount mounted, Mount::mount(file_system, device.path(), target));
   mount_.emplace(std::move(mounted));
+  device_ = device.path();
   return device.path();
 }
 
@@ -160,6 +162,25 @@ SlowDisk::~SlowDisk() {
   ::umount2(root_.c_str(), MNT_DETACH);
   ::rmdir(root_.c_str());
   ::munmap(control_, sizeof(DiskControl));
+}
+
+Status SlowDisk::lose_power() const {
+  constexpr auto kShutDown = _IOR('X', 125, std::uint32_t);  // of ext4 and XFS
+  std::uint32_t without_flush = 2;
+  const UniqueFd root(::open(directory().c_str(), O_RDONLY | O_CLOEXEC));
+  if (root.valid() && ::ioctl(root.get(), kShutDown, &without_flush) == 0) return {};
+  return os_error(errno, "cannot shut the file system down", directory());
+}
+
+Status SlowDisk::remount(FileSystemKind file_system) {
+  const UniqueFd device(::open(device_.c_str(), O_RDONLY | O_CLOEXEC));  // keeps it attached
+  if (!device.valid()) return os_error(errno, "cannot open", device_);
+  if (mount_) ONCELOG_TRY(mount_->unmount());
+  ONCELOG_TRY_ASSIGN(Mount mounted, Mount::mount(file_system, device_, directory()));
+  mount_.emplace(std::move(mounted));
+  // Replaying the file system's own journal has cached its metadata.
+  if (::ioctl(device.get(), BLKFLSBUF, 0) == 0) return {};
+  return os_error(errno, "cannot drop the device's cache", device_);
 }
 
 void SlowDisk::set_limited(bool limited) {

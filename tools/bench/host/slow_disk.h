@@ -52,6 +52,10 @@ class SlowDisk {
   std::string directory() const { return root_ + "/disk"; }
   /// Applies or lifts the limits for reads and writes that start after the call.
   void set_limited(bool limited);
+  /// Shuts the file system down without writing anything more, as a power loss would.
+  Status lose_power() const;
+  /// Mounts the file system again, with nothing cached. REQUIRES: all its files are closed.
+  Status remount(FileSystemKind file_system);
   /// Applies to flushes that start after the call.
   void set_flush_delay(std::chrono::microseconds delay);
   /// The number of flushes that the device has completed.
@@ -64,6 +68,7 @@ class SlowDisk {
 
   DiskControl* control_ = nullptr;  // a mapping shared with the server
   std::string root_;
+  std::string device_;
   std::optional<Mount> mount_;
 };
 

@@ -83,6 +83,7 @@ std::vector<Target> index_targets();
 std::vector<Target> maintenance_targets();
 std::vector<Target> slow_disk_targets();
 std::vector<Target> cloud_disk_targets();
+std::vector<Target> restart_targets();
 std::vector<Target> shard_targets();
 
 }  // namespace oncelog::tools::bench
