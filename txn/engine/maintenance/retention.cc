@@ -138,7 +138,8 @@ std::size_t Retention::deletable_segments(Offset end) const {
       expired_segments(std::min({expirable_end(segments_, tail_), deletable_end(), end}));
   // A truncation rebuilds the producers of remote batches from the first segment's snapshot, which
   // a crash during its roll can have prevented.
-  while (copy_.is_tiered() && count > 0 && segments[count]->base_offset() > segments_.log_start() &&
+  while (copy_.is_tiered() && count > 0 &&
+         segments[count]->base_offset() > segments_.local_start().offset &&
          std::ranges::count(derived_files_.snapshots(), segments[count]->base_offset()) == 0)
     --count;
   return count;

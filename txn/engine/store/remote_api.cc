@@ -24,10 +24,7 @@ std::optional<Status> result_without_tiers(const LogCore& log,
 
 Status run_remote_call(const std::shared_ptr<LogCore>& log,
                        std::optional<LeaderEpoch> restart_epoch) {
-  ONCELOG_TRY_ASSIGN(const RemoteCall call,
-                     wait_for<RemoteCall>(log->route(), [&](const auto& then) {
-                       RemoteCall::admit(log, restart_epoch, then);
-                     }));
+  ONCELOG_TRY_ASSIGN(const RemoteCall call, RemoteCall::wait_for_admission(log, restart_epoch));
   const std::optional<Status> result = result_without_tiers(*log, restart_epoch);
   return result ? *result : call.run();
 }

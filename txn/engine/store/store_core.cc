@@ -221,8 +221,8 @@ Result<std::shared_ptr<Log>> StoreCore::open_log(const LogOpener::Request& wante
   const bool creates = if_missing == IfMissing::kCreate;
   const LogOpener::Opened opened = with_log_name(
       wanted.name,
-      opener_.open(wanted, creates ? LogOpener::Mode::kOpenOrCreate : LogOpener::Mode::kOpen);
-      compare_opened_logs(remote_, {&opened, 1}));
+      opener_.open(wanted, creates ? LogOpener::Mode::kOpenOrCreate : LogOpener::Mode::kOpen));
+  compare_opened_logs(remote_, {&opened, 1});
   return make_handle(opened);
 }
 

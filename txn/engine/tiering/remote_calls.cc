@@ -43,10 +43,16 @@ RemoteCall::RemoteCall(std::shared_ptr<LogCore> log, std::optional<LeaderEpoch> 
                                                     : RemoteServices::Pool::kCalls),
       admission_(std::move(admission)) {}
 
-RemoteCall RemoteCall::comparison(std::shared_ptr<LogCore> log) {
-  RemoteCall call(std::move(log), std::nullopt);
+Result<RemoteCall> RemoteCall::wait_for_admission(const std::shared_ptr<LogCore>& log,
+                                                  std::optional<LeaderEpoch> restart_epoch) {
+  return wait_for<RemoteCall>(log->route(),
+                              [&](const auto& then) { admit(log, restart_epoch, then); });
+}
+
+Status RemoteCall::compare(const std::shared_ptr<LogCore>& log) {
+  ONCELOG_TRY_ASSIGN(RemoteCall call, wait_for_admission(log, std::nullopt));
   call.only_compares_ = true;
-  return call;
+  return call.run();
 }
 
 void RemoteCall::report(const Status& result, const Status& previous) const {
@@ -87,8 +93,10 @@ Result<bool> RemoteCall::step(Garbage& garbage) const {
 /// Returns the result of the step, or else the error of the deletion.
 Result<bool> RemoteCall::delete_garbage(const Garbage& garbage, Result<bool> has_more) const {
   if (garbage.empty()) return has_more;
-  const std::stop_callback on_close(services_->stop_token(), [this] { stop_.request_stop(); });
-  const Bucket bucket = services_->bucket({log_->name(), log_->topic_id()}, stop_.get_token());
+  const std::stop_callback on_close(services_->stop_token(),
+                                    [this] { admission_->stop.request_stop(); });
+  const Bucket bucket =
+      services_->bucket({log_->name(), log_->topic_id()}, admission_->stop.get_token());
   Status removed = bucket.remove_all(garbage);
   if (removed.ok() && std::exchange(deleted_, garbage) == garbage) {
     removed = make_error(ErrorCode::kRemoteUnavailable,

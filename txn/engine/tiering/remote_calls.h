@@ -18,8 +18,11 @@ class RemoteCall {
   /// Passes the call to `then` once the gate has admitted it. For the log's driver.
   static void admit(const std::shared_ptr<LogCore>& log, std::optional<LeaderEpoch> restart_epoch,
                     const std::function<void(const RemoteCall&)>& then);
-  /// Only `RemoteSync::compare`. Also for the driver.
-  static RemoteCall comparison(std::shared_ptr<LogCore> log);
+  /// The same for any other thread. Blocks.
+  static Result<RemoteCall> wait_for_admission(const std::shared_ptr<LogCore>& log,
+                                               std::optional<LeaderEpoch> restart_epoch);
+  /// Runs only `RemoteSync::compare`. Blocks.
+  static Status compare(const std::shared_ptr<LogCore>& log);
 
   /// Blocks until nothing is left to upload or delete.
   Status run() const;

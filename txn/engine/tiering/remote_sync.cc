@@ -217,7 +217,7 @@ Status RemoteSync::compare() {
 Status RemoteSync::pass_lost_offsets() {
   const RemoteManifest& copy = *state_.copy;
   const Offset first = std::max(stored_.manifest.end, copy.start);
-  const Offset end = state_.local.log_start;
+  const Offset end = state_.local.local_start.offset;
   if (first >= end || copy.serial == 0 || stored_.manifest.serial < copy.serial) return {};
   const std::string lost = "offsets " + std::to_string(first) + " to " + std::to_string(end - 1) +
                            " were lost before their upload";
@@ -319,7 +319,7 @@ Result<bool> RemoteSync::audit() {
   ONCELOG_TRY(observe());
   SyncState& sync = *core_.manifest_copy().sync();
   const RemoteManifest& manifest = stored_.manifest;
-  const Offset local_start = state_.local.log_start;
+  const Offset local_start = state_.local.local_start.offset;
   const bool sweeps = has_claimed_ && sync.needs_sweep;
   if (!sweeps && state_.expired_end <= local_start) return false;
   ONCELOG_TRY_ASSIGN(const ObjectListing listing,

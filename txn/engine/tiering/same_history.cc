@@ -67,7 +67,7 @@ Result<std::int64_t> hash_remote_batches(const RemoteManifest& manifest, const B
 }
 
 Offset first_uncompared(const TierState& state) {
-  return std::max(state.copy->end, state.local.log_start);
+  return std::max(state.copy->end, state.local.local_start.offset);
 }
 
 Error unproven_history(const TierState& state, const Bucket& bucket, const std::string& cause) {
@@ -104,7 +104,7 @@ Status check_bucket_has_log(const LogCore& log, const TierState& state,
                             "the bucket and the log have different records at the same offsets");
   };
   if (end > manifest.end) return differs();
-  if (end == state.local.log_start) return {};
+  if (end == state.local.local_start.offset) return {};
   if (first_uncompared(state) < end) {
     if (end <= manifest.start)
       return unproven_history(state, bucket, describe_deleted_history(manifest));
@@ -116,7 +116,7 @@ Status check_bucket_has_log(const LogCore& log, const TierState& state,
       if (local != remote) return differs();
     }
   }
-  const Offset local_start = state.local.log_start;
+  const Offset local_start = state.local.local_start.offset;
   ONCELOG_TRY_ASSIGN(const ObjectListing listing,
                      ObjectListing::read(bucket, manifest, local_start));
   const RemoteSegment* const incomplete = listing.first_incomplete(manifest, local_start);

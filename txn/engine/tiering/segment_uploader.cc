@@ -234,7 +234,8 @@ Result<RemoteManifest> SegmentUploader::replace(const RemoteManifest& manifest,
                                                 const RemoteSegment& lost) {
   ONCELOG_TRY(find_earlier_objects(manifest, lost.base_offset));
   RemoteManifest front = manifest;
-  truncate_manifest(front, std::max({lost.base_offset, manifest.start, state_.local.log_start}));
+  truncate_manifest(front,
+                    std::max({lost.base_offset, manifest.start, state_.local.local_start.offset}));
   // The old objects remain listed for the records that are not local, but their snapshot is later.
   if (!front.segments.empty() && front.end > lost.base_offset)
     front.segments.back().snapshot_hash = 0;

@@ -5,7 +5,6 @@
 #include <condition_variable>
 #include <mutex>
 
-#include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/tiering/remote_calls.h"
 
 namespace oncelog {
@@ -23,9 +22,7 @@ struct ComparisonProgress {
 
 void compare_opened_log(RemoteServices& services, const std::shared_ptr<LogCore>& log) {
   if (services.has_outage() && !log->manifest_copy().awaits_bucket()) return;
-  const Result<RemoteCall> call =
-      run_and_wait<RemoteCall>(log->route(), [&] { return RemoteCall::comparison(log); });
-  const Status compared = call.ok() ? call->run() : call.status();
+  const Status compared = RemoteCall::compare(log);
   if (!compared.ok() && compared.error().code == ErrorCode::kRemoteUnavailable)
     services.note_outage();
 }

@@ -47,7 +47,7 @@ bool is_sync_due(const LogCore& log) {
       state->copy->end < state->local.local_start.offset)
     return true;
   const Offset audited_end = log.manifest_copy().sync()->audited_end;
-  if (state->expired_end > std::max(audited_end, state->local.log_start)) return true;
+  if (state->expired_end > std::max(audited_end, state->local.local_start.offset)) return true;
   if (!state->leader_epoch) return log.awaits_upload();
   return state->may_upload() && state->next_upload(state->copy->end);
 }
