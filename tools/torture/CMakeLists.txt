@@ -64,8 +64,6 @@ target_link_libraries(oncelog_torture
   PUBLIC oncelog oncelog_sim oncelog_disk oncelog_html oncelog_json oncelog_process
   PRIVATE oncelog_build_flags)
 add_subdirectory(store)
-add_subdirectory(corruption)
-add_subdirectory(tiered)
 add_subdirectory(cluster)
 add_subdirectory(disk)
 add_subdirectory(full)

@@ -120,6 +120,14 @@ TEST(TortureCommand, RunLeavesTheReportAloneIfNothingWasTested) {
   EXPECT_TRUE(std::filesystem::is_empty(folder.path()));
 }
 
+TEST(TortureCommand, NamesAMistypedStepAndTheValidOnes) {
+  const ProgramRun done = run_program("torture sim --seeds 1 --skip-steps move,bakup");
+
+  EXPECT_EQ(done.exit_code, 2);
+  EXPECT_NE(done.errors.find("unknown step 'bakup'"), std::string::npos) << done.errors;
+  EXPECT_NE(done.errors.find(" backup "), std::string::npos) << done.errors;
+}
+
 TEST(TortureCommand, NamesAMistypedMode) {
   const ProgramRun done = run_program("torture simm --seeds 1");
 

@@ -211,7 +211,7 @@ TEST(SimShrink, LeavesNoOperationThatIsNotNeeded) {
 
 TEST(SimShrink, ReducesAFailureOfTheStoreWorkload) {
   RunOptions options{.wrap_io = with_lying_syncs, .workloads = Workloads::kStore};
-  options.steps = std::vector<store_level::Step>(9, {store_level::StepKind::kAppend, 3});
+  options.steps = std::vector<store_level::Step>(9, {"append", 3});
 
   const std::optional<Shrunk> shrunk = shrink(options, nullptr);
 
@@ -249,7 +249,7 @@ TEST(SecurityWorkload, FindsAMissingSync) {
 TEST(SimShrink, SaysNothingOfARunThatPasses) {
   RunOptions options;
   options.operations = std::vector<Operation>{{OperationKind::kAppend, 3}};
-  options.steps = std::vector<store_level::Step>{{store_level::StepKind::kAppend, 3}};
+  options.steps = std::vector<store_level::Step>{{"append", 3}};
 
   EXPECT_FALSE(shrink(options, nullptr).has_value());
 }

@@ -1,4 +1,4 @@
-// The model of the store workload accepts what a crash may leave, and nothing else.
+// The model of the simulated store accepts what a crash may leave, and nothing else.
 #include "tools/torture/store/store_model.h"
 
 #include <optional>
@@ -112,6 +112,54 @@ TEST_F(StoreModel, RequiresOneOutcomeOfACommitInDoubt) {
   EXPECT_EQ(verdict_of(reconcile(name_, committed, outcomes_)), "accepted");
   EXPECT_EQ(verdict_of(reconcile(group, -1, outcomes_)), "transaction_split");
   EXPECT_EQ(verdict_of(reconcile(group, 7, outcomes_)), "accepted");
+}
+
+TEST_F(StoreModel, RequiresOnlyTheEndOfALogThatWasNotRead) {
+  NameModel copy = name_;
+  EXPECT_EQ(verdict_of(reconcile(copy, {.topic_id = "old", .end = 4, .read_from = 4}, outcomes_)),
+            "accepted");
+  EXPECT_EQ(verdict_of(reconcile(name_, {.topic_id = "old", .end = 3, .read_from = 3}, outcomes_)),
+            "acknowledged_lost");
+}
+
+/// Offsets 0 to 3 of a compacted log: a value, its tombstone, a committed record and an open one.
+class CommittedReading : public ::testing::Test {
+ protected:
+  CommittedReading() {
+    for (RecordId id = 1; id <= 4; ++id)
+      log_.acknowledge(id, Offset{id} - 1, true);
+    log_.allow_compaction(outcomes_);
+  }
+
+  std::string_view judge(const std::vector<ObservedRecord>& records) const {
+    const ObservedLog reading{.end = 3, .records = records};
+    const std::optional<Violation> wrong = check_shown(log_, reading, outcomes_);
+    return verdict_of(wrong ? wrong : check_complete(log_, reading, outcomes_));
+  }
+
+  const Outcomes outcomes_{Outcome::kCommitted, Outcome::kNotCommitted};
+  Incarnation log_{
+      .records = {{1, 0, 5}, {2, 0, 0}, {3, 1, 5, kNoOffset, 0}, {4, 1, 5, kNoOffset, 1}}};
+  const ObservedRecord value_{1, 5, 0};
+  const ObservedRecord tombstone_{0, 0, 1};
+  const ObservedRecord committed_{3, 5, 2};
+  const ObservedRecord open_{4, 5, 3};
+};
+
+TEST_F(CommittedReading, MayLackCompactedRecords) {
+  EXPECT_EQ(judge({committed_}), "accepted");
+}
+
+TEST_F(CommittedReading, NeedsEveryCommit) {
+  EXPECT_EQ(judge({value_, tombstone_}), "acknowledged_lost");
+}
+
+TEST_F(CommittedReading, HasNoValueThatOutlivesItsTombstone) {
+  EXPECT_EQ(judge({value_, committed_}), "came_back");
+}
+
+TEST_F(CommittedReading, HasNoRecordOfAnOpenTransaction) {
+  EXPECT_EQ(judge({committed_, open_}), "aborted_visible");
 }
 
 }  // namespace

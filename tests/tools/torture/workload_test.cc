@@ -1,4 +1,4 @@
-// The workloads that keep their own list of steps are repeatable, and can be shrunk.
+// The subsets of the simulated store are repeatable, and can be shrunk.
 #include <cstdint>
 #include <optional>
 

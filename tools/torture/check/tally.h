@@ -44,14 +44,15 @@ struct Tally {
   std::array<std::uint64_t, kOperationsMax + 1> operations{};  ///< states by operations before
   std::vector<Failure> failures;
   CheckCounts checks;
-  std::uint64_t store_states = 0;  ///< of `states`, those of the store workload
-  /// The store workload's successful calls of public functions. The keys are string literals.
+  std::uint64_t store_states = 0;  ///< of `states`, those of the simulated store
+  /// The simulated store's successful calls of public functions. The keys are string literals.
   std::map<std::string_view, std::uint64_t> calls;
   std::uint64_t security_states = 0;    ///< of the security workload; not part of `states`
-  std::uint64_t corruption_states = 0;  ///< the same for the corruption workload
-  /// How often that workload ran an operation with a kind of fault, or during another operation.
+  std::uint64_t corruption_states = 0;  ///< of `store_states`, those of runs that corrupt files
+  /// How often the simulated store ran an operation with a kind of fault, or during another
+  /// operation.
   std::map<std::string, std::uint64_t> combinations;
-  std::uint64_t tiered_states = 0;  ///< starts of replicas in the tiered workload
+  std::uint64_t tiered_states = 0;  ///< of `store_states`, those of runs with a bucket
 
   void add(const Tally& other);
   void fail(Failure failure);

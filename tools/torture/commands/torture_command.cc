@@ -1,6 +1,8 @@
 // `oncelog torture`: tries to make the engine lose data.
+#include <algorithm>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,6 +29,7 @@ struct TortureArguments {
   std::int64_t threads = 2;
   std::string html;
   std::string workload;
+  std::string skipped_steps;
   std::string history;
   bool json = false;
 };
@@ -34,11 +37,15 @@ struct TortureArguments {
 struct TortureSeedArguments {
   std::int64_t seed = 1;
   std::string workload;
+  std::string skipped_steps;
   std::string history;
 };
 
 constexpr const char* kWorkloadHelp =
-    "run only this workload: log, store, security, corruption or tiered";
+    "run only this workload: log, store, security, corruption, tiered or mixed";
+
+constexpr const char* kSkipStepsHelp =
+    "leave out these steps of the simulated store, separated by commas";
 
 Result<torture::Workloads> parse_workload(const std::string& name) {
   if (name.empty()) return torture::Workloads::kBoth;
@@ -47,9 +54,26 @@ Result<torture::Workloads> parse_workload(const std::string& name) {
   if (name == "security") return torture::Workloads::kSecurity;
   if (name == "corruption") return torture::Workloads::kCorruption;
   if (name == "tiered") return torture::Workloads::kTiered;
+  if (name == "mixed") return torture::Workloads::kMixed;
   return make_error(
       ErrorCode::kInvalidArgument,
-      "--workload must be log, store, security, corruption or tiered, got '" + name + "'");
+      "--workload must be log, store, security, corruption, tiered or mixed, got '" + name + "'");
+}
+
+Result<torture::RunOptions> choose_run(const std::string& workload, const std::string& skipped) {
+  torture::RunOptions run;
+  ONCELOG_TRY_ASSIGN(run.workloads, parse_workload(workload));
+  const std::vector<std::string_view> steps = torture::store_level::step_names();
+  std::istringstream names(skipped);
+  for (std::string name; std::getline(names, name, ',');) {
+    run.skipped_steps.insert(name);
+    if (std::ranges::count(steps, name) > 0) continue;
+    std::string message = "--skip-steps has the unknown step '" + name + "'; the steps are";
+    for (const std::string_view step : steps)
+      message.append(" ").append(step);
+    return make_error(ErrorCode::kInvalidArgument, message);
+  }
+  return run;
 }
 
 Status export_seed_history(const std::string& path, const torture::RunOptions& run) {
@@ -59,13 +83,17 @@ Status export_seed_history(const std::string& path, const torture::RunOptions& r
 int run_sim(const TortureArguments& options) {
   const Result<SeedRange> range = choose_seeds(options.seeds);
   if (!range.ok()) return fail(range.error());
-  const Result<torture::Workloads> workloads = parse_workload(options.workload);
-  if (!workloads.ok()) return fail(workloads.error());
+  const Result<torture::RunOptions> chosen = choose_run(options.workload, options.skipped_steps);
+  if (!chosen.ok()) return fail(chosen.error());
   if (const Status path = check_report_path(options.html); !path.ok()) return fail(path.error());
   if (const Status cleared = clear_history(options.history); !cleared.ok())
     return fail(cleared.error());
   torture::SeedsOptions seeds;
-  seeds.workloads = *workloads;
+  seeds.workloads = chosen->workloads;
+  seeds.run = [&chosen](torture::RunOptions run) {
+    run.skipped_steps = chosen->skipped_steps;
+    return run_seed(run);
+  };
   name_seed_on_crash("sim", seeds);
   seeds.first = range->first;
   seeds.last = range->last;
@@ -93,17 +121,19 @@ int run_sim(const TortureArguments& options) {
     print_summary(result);
   }
   if (result.tally.violations == 0) return kExitFine;
-  const Status exported = export_seed_history(
-      options.history, {.seed = result.tally.failures.front().seed, .workloads = *workloads});
+  const Status exported =
+      export_seed_history(options.history, {.seed = result.tally.failures.front().seed,
+                                            .workloads = chosen->workloads,
+                                            .skipped_steps = chosen->skipped_steps});
   return exported.ok() ? kExitDamaged : fail(exported.error());
 }
 
 int run_replay(const TortureSeedArguments& options) {
-  const Result<torture::Workloads> workloads = parse_workload(options.workload);
-  if (!workloads.ok()) return fail(workloads.error());
-  torture::RunOptions run;
+  const Result<torture::RunOptions> chosen = choose_run(options.workload, options.skipped_steps);
+  if (!chosen.ok()) return fail(chosen.error());
+  torture::RunOptions run = *chosen;
   run.seed = static_cast<std::uint64_t>(options.seed);
-  run.workloads = *workloads;
+
   const Status exported = export_seed_history(options.history, run);
   if (!exported.ok()) return fail(exported.error());
   run.trace = [](const std::string& lines) { print_lines(lines); };
@@ -119,11 +149,11 @@ int run_replay(const TortureSeedArguments& options) {
 int run_shrink(const TortureSeedArguments& options) {
   if (const Status cleared = clear_history(options.history); !cleared.ok())
     return fail(cleared.error());
-  const Result<torture::Workloads> workloads = parse_workload(options.workload);
-  if (!workloads.ok()) return fail(workloads.error());
-  torture::RunOptions run;
+  const Result<torture::RunOptions> chosen = choose_run(options.workload, options.skipped_steps);
+  if (!chosen.ok()) return fail(chosen.error());
+  torture::RunOptions run = *chosen;
   run.seed = static_cast<std::uint64_t>(options.seed);
-  run.workloads = *workloads;
+
   ProgressLine line;
   const std::optional<torture::Shrunk> shrunk =
       shrink(run, [&](std::size_t left) { line.show(text("{} operations left", left)); });
@@ -165,6 +195,7 @@ void add_torture(Cli& cli) {
       .text("--seeds", options->seeds, kSeedsHelp)
       .number("--threads", options->threads, "number of seeds to run concurrently", 1, 64)
       .text("--workload", options->workload, kWorkloadHelp)
+      .text("--skip-steps", options->skipped_steps, kSkipStepsHelp)
       .text("--history", options->history, kFailingHistoryHelp)
       .text("--html", options->html, "write a report to this file")
       .flag("--json", options->json, "print the summary as a JSON object")
@@ -178,6 +209,7 @@ void add_torture(Cli& cli) {
            "oncelog torture replay 17")
       .required_number("SEED", seed->seed, "a seed of `torture sim`", 0)
       .text("--workload", seed->workload, kWorkloadHelp)
+      .text("--skip-steps", seed->skipped_steps, kSkipStepsHelp)
       .text("--history", seed->history, kHistoryHelp)
       .action([seed] { return run_replay(*seed); });
   command
@@ -187,6 +219,7 @@ void add_torture(Cli& cli) {
            "oncelog torture shrink 17")
       .required_number("SEED", seed->seed, "a seed of `torture sim`", 0)
       .text("--workload", seed->workload, kWorkloadHelp)
+      .text("--skip-steps", seed->skipped_steps, kSkipStepsHelp)
       .text("--history", seed->history, "write the minimized history to this file as JSON lines")
       .action([seed] { return run_shrink(*seed); });
   add_torture_run(command);

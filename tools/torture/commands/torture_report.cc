@@ -140,9 +140,9 @@ void print_summary(const SeedsResult& result) {
              percent(tally.store_states, tally.states));
   print_line("security workload:     {} further crash states", tally.security_states);
   print_line(
-      "corruption workload:   {} further crash states, {} combinations of operations and faults",
+      "with corruption:       {} of the crash states, {} combinations of operations and faults",
       tally.corruption_states, tally.combinations.size());
-  print_line("tiered workload:       {} further crash states", tally.tiered_states);
+  print_line("with a bucket:         {} of the crash states", tally.tiered_states);
   print_line("operations before:     {} (median)", tally.operations_median());
   std::string faults;
   for (std::size_t kind = 0; kind < torture::kFaultKinds; ++kind) {

@@ -15,12 +15,10 @@
 #include "tools/torture/load/fault_rules.h"
 #include "tools/torture/load/workload.h"
 #include "tools/torture/sim/ack_check.h"
-#include "tools/torture/sim/corruption_run.h"
 #include "tools/torture/sim/crash_checker.h"
 #include "tools/torture/sim/describe.h"
 #include "tools/torture/sim/outage.h"
 #include "tools/torture/sim/security_run.h"
-#include "tools/torture/sim/tiered_run.h"
 #include "tools/torture/store/store_run.h"
 
 namespace oncelog::torture {
@@ -489,25 +487,32 @@ std::vector<Operation> draw_operations(const Swarm& swarm) {
   return operations;
 }
 
+store_level::StoreSwarm store_swarm_of(const RunOptions& options) {
+  using store_level::Subset;
+  Subset subset = store_level::draw_subset(options.seed);
+  if (options.workloads == Workloads::kStore) subset = Subset::kStore;
+  if (options.workloads == Workloads::kCorruption) subset = Subset::kCorruption;
+  if (options.workloads == Workloads::kTiered) subset = Subset::kTiered;
+  if (options.workloads == Workloads::kMixed) subset = Subset::kMixed;
+  store_level::StoreSwarm swarm = draw_store_swarm(options.seed, subset);
+  swarm.skipped = options.skipped_steps;
+  return swarm;
+}
+
 RunResult run_seed(const RunOptions& options) {
   const RepeatableNumbers repeatable_ids;
-  RunResult result;
   if (options.workloads == Workloads::kSecurity) return {run_security_workload(options)};
-  if (options.workloads == Workloads::kCorruption) return run_corruption_workload(options);
-  if (options.workloads == Workloads::kTiered) return run_tiered_workload(options);
-  if (options.workloads != Workloads::kStore) result = Run(options).run();
-  if (options.workloads == Workloads::kLog) return result;
-  const store_level::StoreSwarm swarm = store_level::draw_store_swarm(options.seed);
+  if (options.workloads == Workloads::kLog) return Run(options).run();
+  RunResult result;
+  if (options.workloads == Workloads::kBoth) {
+    result = Run(options).run();
+    result.tally.add(run_security_workload(options));
+  }
+  const store_level::StoreSwarm swarm = store_swarm_of(options);
   const store_level::StoreRunResult store = run_store_workload(
       swarm, options.steps ? *options.steps : draw_steps(swarm), options.wrap_io, options.trace);
   result.tally.add(store.tally);
   result.trace_hash = sim::Random(result.trace_hash ^ store.trace_hash).next();
-  if (options.workloads == Workloads::kStore) return result;
-  result.tally.add(run_security_workload(options));
-  const RunResult corruption = run_corruption_workload(options);
-  result.tally.add(corruption.tally);
-  result.trace_hash = sim::Random(result.trace_hash ^ corruption.trace_hash).next();
-  result.tally.add(run_tiered_workload(options).tally);
   return result;
 }
 

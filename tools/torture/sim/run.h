@@ -1,4 +1,4 @@
-// One seed of `torture sim`: the log, store, security and corruption workloads.
+// One seed of `torture sim`: the log workload, the security workload and the simulated store.
 //
 // A run of the log workload is a configuration and a list of operations, both drawn from the seed.
 // The disk is cloned at some I/O operations, and each clone is crashed, recovered and checked. The
@@ -24,8 +24,17 @@
 
 namespace oncelog::torture {
 
-/// kBoth runs all of them.
-enum class Workloads : std::uint8_t { kBoth, kLog, kStore, kSecurity, kCorruption, kTiered };
+/// kStore, kCorruption, kTiered and kMixed are subsets of the simulated store. kBoth runs the log
+/// and security workloads, and the subset that the seed draws.
+enum class Workloads : std::uint8_t {
+  kBoth,
+  kLog,
+  kStore,
+  kSecurity,
+  kCorruption,
+  kTiered,
+  kMixed
+};
 
 struct RunOptions {
   std::uint64_t seed = 1;
@@ -36,13 +45,11 @@ struct RunOptions {
   /// Gets a line for each operation, I/O, event and violation.
   std::function<void(const std::string&)> trace = nullptr;
   Workloads workloads = Workloads::kBoth;
-  /// For the store workload, instead of those that the seed draws.
+  /// For the simulated store, instead of those that the seed draws.
   std::optional<std::vector<store_level::Step>> steps = {};
   /// If set, gets the requests and responses of the log workload in place of `trace`.
   std::function<void(const Event&)> on_event = nullptr;
-  /// For the corruption workload, instead of the steps that the seed draws.
-  std::optional<std::vector<std::uint64_t>> corruption_steps = {};
-  std::optional<std::vector<std::uint64_t>> tiered_steps = {};  ///< likewise
+  store_level::StepNames skipped_steps = {};
 };
 
 struct RunResult {
@@ -52,6 +59,7 @@ struct RunResult {
 
 /// The operations of the seed of `swarm`.
 std::vector<Operation> draw_operations(const Swarm& swarm);
+store_level::StoreSwarm store_swarm_of(const RunOptions& options);
 RunResult run_seed(const RunOptions& options);
 /// Runs the seed and writes its history as JSON lines.
 void write_seed_history(RunOptions options, std::ostream& out);

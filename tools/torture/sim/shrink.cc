@@ -2,10 +2,8 @@
 #include "tools/torture/sim/shrink.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
-
-#include "tools/torture/sim/corruption_run.h"
-#include "tools/torture/sim/tiered_run.h"
 
 namespace oncelog::torture {
 namespace {
@@ -56,20 +54,6 @@ std::optional<Shrunk> unshrunk_security_failure(RunOptions run) {
   return Shrunk{run, *failure, 0, 0, 1};
 }
 
-std::optional<Shrunk> shrink_corruption_steps(RunOptions run,
-                                              const std::function<void(std::size_t)>& progress) {
-  run.workloads = Workloads::kCorruption;
-  if (!run.corruption_steps) run.corruption_steps = draw_corruption_steps(run.seed);
-  return shrink_list(run, &RunOptions::corruption_steps, progress);
-}
-
-std::optional<Shrunk> shrink_tiered_steps(RunOptions run,
-                                          const std::function<void(std::size_t)>& progress) {
-  run.workloads = Workloads::kTiered;
-  if (!run.tiered_steps) run.tiered_steps = draw_tiered_steps(run.seed);
-  return shrink_list(run, &RunOptions::tiered_steps, progress);
-}
-
 }  // namespace
 
 std::optional<Shrunk> shrink(const RunOptions& options,
@@ -77,21 +61,20 @@ std::optional<Shrunk> shrink(const RunOptions& options,
   RunOptions run = options;
   run.trace = nullptr;
   if (options.workloads == Workloads::kSecurity) return unshrunk_security_failure(run);
-  if (options.workloads == Workloads::kCorruption) return shrink_corruption_steps(run, progress);
-  if (options.workloads == Workloads::kTiered) return shrink_tiered_steps(run, progress);
-  if (options.workloads != Workloads::kStore) {
+  if (options.workloads == Workloads::kBoth || options.workloads == Workloads::kLog) {
     run.workloads = Workloads::kLog;
     if (!run.operations) run.operations = draw_operations(draw_swarm(run.seed));
     std::optional<Shrunk> shrunk = shrink_list(run, &RunOptions::operations, progress);
     if (shrunk || options.workloads == Workloads::kLog) return shrunk;
   }
-  run.workloads = Workloads::kStore;
-  if (!run.steps) run.steps = draw_steps(store_level::draw_store_swarm(run.seed));
+  constexpr std::array kOfSubset{Workloads::kStore, Workloads::kCorruption, Workloads::kTiered,
+                                 Workloads::kMixed};
+  const store_level::StoreSwarm swarm = store_swarm_of(options);
+  run.workloads = kOfSubset.at(static_cast<std::size_t>(swarm.subset));
+  if (!run.steps) run.steps = draw_steps(swarm);
   std::optional<Shrunk> shrunk = shrink_list(run, &RunOptions::steps, progress);
-  if (shrunk || options.workloads == Workloads::kStore) return shrunk;
-  shrunk = unshrunk_security_failure(run);
-  if (!shrunk) shrunk = shrink_corruption_steps(run, progress);
-  return shrunk ? shrunk : shrink_tiered_steps(run, progress);
+  if (shrunk || options.workloads != Workloads::kBoth) return shrunk;
+  return unshrunk_security_failure(run);
 }
 
 }  // namespace oncelog::torture

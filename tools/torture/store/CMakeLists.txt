@@ -1,19 +1,39 @@
-# The store workload of `torture sim`.
+# The simulated store of `torture sim`.
 set(sources
   backup_steps.cc
+  batch_steps.cc
+  bucket_checks.cc
   catalog_steps.cc
+  corruption/checks.cc
+  corruption/corrupt_steps.cc
+  corruption/known_faults.cc
+  corruption/offline_repair.cc
+  corruption/segment_replacement.cc
   directory_steps.cc
   disk_steps.cc
+  file_faults.cc
   group_steps.cc
+  history.cc
   log_steps.cc
+  maintenance_steps.cc
+  operators/bucket_operations.cc
+  operators/client_reads.cc
+  operators/progress.cc
+  overlap_steps.cc
   reader_steps.cc
   records.cc
+  replicas/elections.cc
+  replicas/read_checks.cc
+  replicas/replica_steps.cc
+  replicas/replication.cc
   restart_steps.cc
-  step_dispatch.cc
+  step_faults.cc
+  step_table.cc
   store_model.cc
   store_run.cc
   store_swarm.cc
   store_world.cc
   timeline.cc
-  transaction_steps.cc)
+  transaction_steps.cc
+  truncation_steps.cc)
 target_sources(oncelog_torture PRIVATE ${sources})

@@ -29,28 +29,28 @@ void add_directory(Directories& directories, sim::Random& random) {
 }
 
 /// The other node is in the same cluster if the swarm names one, and has the same partitions.
-void mount_foreign_disk(StoreWorld& world, const std::string& path) {
+void mount_foreign_disk(Node& node, const std::string& path) {
   const auto store = Store::open({.data_dirs = {path},
-                                  .io = world.machine.operator_process(),
+                                  .io = node.machine.operator_process(),
                                   .driver = Driver::kCaller,
                                   .background = false,
-                                  .cluster_id = world.swarm.cluster_id,
+                                  .cluster_id = node.swarm.cluster_id,
                                   .node_id = 2});
   ONCELOG_ASSERT(store.ok());
-  for (std::size_t log = 0; log < world.swarm.logs; ++log) {
-    if (world.known.names[log].is_absent() || world.incarnation(log).directory != path) continue;
+  for (std::size_t log = 0; log < node.swarm.logs; ++log) {
+    if (node.known.names[log].is_absent() || node.incarnation(log).directory != path) continue;
     static_cast<void>((*store)->open_log(name_of_log(log), {}));
   }
   static_cast<void>((*store)->close());
 }
 
-void begin_outage(StoreWorld& world, Absence absence, const std::string& path) {
-  world.trace("  outage " + std::to_string(static_cast<int>(absence)) + " of " + path);
-  world.known.directories.absence = absence;
-  world.known.directories.missing = path;
-  world.known.directories.joined = false;
+void begin_outage(Node& node, Absence absence, const std::string& path) {
+  node.trace("  outage " + std::to_string(static_cast<int>(absence)) + " of " + path);
+  node.known.directories.absence = absence;
+  node.known.directories.missing = path;
+  node.known.directories.joined = false;
   if (!is_unmounted(absence)) return;
-  const auto process = world.machine.operator_process();
+  const auto process = node.machine.operator_process();
   const bool has_path = absence == Absence::kMountPoint || absence == Absence::kForeign;
   if (has_path) {
     const Status made = process->files().make_directory("/mount-point");
@@ -58,31 +58,30 @@ void begin_outage(StoreWorld& world, Absence absence, const std::string& path) {
   }
   rename_durably(process->files(), path, kUnmounted);
   if (has_path) rename_durably(process->files(), "/mount-point", path);
-  if (absence == Absence::kForeign) mount_foreign_disk(world, path);
+  if (absence == Absence::kForeign) mount_foreign_disk(node, path);
 }
 
 /// Transactions whose state is lost with a disk cannot be checked.
-bool may_retire(const StoreWorld& world) {
-  const Directories& directories = world.known.directories;
+bool may_retire(const Node& node) {
+  const Directories& directories = node.known.directories;
   const bool stays_missing = directories.absence == Absence::kLeftOutAndGone ||
                              directories.absence == Absence::kUnreadable;
-  return world.is_running() && stays_missing && directories.has_other_member &&
-         directories.retirement == Retirement::kNone && world.swarm.transactional_logs == 0;
+  return node.is_running() && stays_missing && directories.has_other_member &&
+         directories.retirement == Retirement::kNone && node.swarm.transactional_logs == 0;
 }
 
-void retire_directory(StoreWorld& world) {
-  Directories& directories = world.known.directories;
+void retire_directory(Node& node) {
+  Directories& directories = node.known.directories;
   directories.retirement = Retirement::kInDoubt;
-  for (NameModel& name : world.known.names) {
+  for (NameModel& name : node.known.names) {
     for (const Incarnation& log : name.candidates) {
       if (log.directory.empty() || log.directory == directories.missing) name.may_be_absent = true;
     }
   }
-  if (!world.succeeded("Store::retire_data_dir",
-                       world.session.backend.store->retire_data_dir(directories.missing)))
+  if (!node.succeeded("Store::retire_data_dir", node.store().retire_data_dir(directories.missing)))
     return;
   directories.retirement = Retirement::kDone;
-  for (NameModel& name : world.known.names) {
+  for (NameModel& name : node.known.names) {
     std::erase_if(name.candidates,
                   [&](const Incarnation& log) { return log.directory == directories.missing; });
   }
@@ -90,54 +89,54 @@ void retire_directory(StoreWorld& world) {
 
 }  // namespace
 
-void change_directories(StoreWorld& world, sim::Random& random) {
-  stop_store(world, random);
-  if (random.percent(50)) add_directory(world.known.directories, random);
-  random.shuffle(world.known.directories.paths);
-  start_store(world, random);
+void change_directories(Node& node, sim::Random& random) {
+  stop_store(node, random);
+  if (random.percent(50)) add_directory(node.known.directories, random);
+  random.shuffle(node.known.directories.paths);
+  start_store(node, random);
 }
 
-void begin_or_end_outage(StoreWorld& world, sim::Random& random) {
-  if (may_retire(world) && random.percent(60)) return retire_directory(world);
+void begin_or_end_outage(Node& node, sim::Random& random) {
+  if (may_retire(node) && random.percent(60)) return retire_directory(node);
   // The other directories know of a log only if its creation or deletion completed.
-  const bool is_settled = world.is_running() && !world.is_disturbed();
-  if (world.session.backend.store != nullptr) stop_store(world, random);
-  if (world.has_outage()) return end_outage(world);
-  Directories& directories = world.known.directories;
+  const bool is_settled = node.is_running() && !node.is_disturbed();
+  if (node.session.backend.store != nullptr) stop_store(node, random);
+  if (node.has_outage()) return end_outage(node);
+  Directories& directories = node.known.directories;
   if (!directories.joined) return;
   const std::string path = directories.paths[random.below(directories.paths.size())];
   Absence absence =
       one_of(random, {Absence::kUnreadable, Absence::kUnreadable, Absence::kMountPoint,
                       Absence::kMountPoint, Absence::kNoPath, Absence::kForeign});
-  if (is_settled && !world.is_disturbed() && random.percent(45))
+  if (is_settled && !node.is_disturbed() && random.percent(45))
     absence = one_of(random, {Absence::kLeftOut, Absence::kLeftOutAndGone});
   directories.has_other_member = directories.paths.size() > 1;
   if (!directories.has_other_member) absence = Absence::kUnreadable;
   if (!directories.has_other_member || random.percent(10)) add_directory(directories, random);
-  begin_outage(world, absence, path);
+  begin_outage(node, absence, path);
 }
 
-void discard_retired_disk(StoreWorld& world) {
-  world.trace("  the retired disk is removed");
-  rename_durably(world.machine.operator_process()->files(), world.known.directories.missing,
-                 "/removed-" + std::to_string(++world.known.last_id));
-  world.known.directories.retirement = Retirement::kNone;
+void discard_retired_disk(Node& node) {
+  node.trace("  the retired disk is removed");
+  rename_durably(node.machine.operator_process()->files(), node.known.directories.missing,
+                 "/removed-" + std::to_string(++node.known.last_id));
+  node.known.directories.retirement = Retirement::kNone;
 }
 
-void end_outage(StoreWorld& world) {
-  Directories& directories = world.known.directories;
+void end_outage(Node& node) {
+  Directories& directories = node.known.directories;
   const Absence absence = std::exchange(directories.absence, Absence::kNone);
   const std::string path = directories.missing;
-  if (absence != Absence::kNone) world.trace("  " + path + " returns");
+  if (absence != Absence::kNone) node.trace("  " + path + " returns");
   if (!is_unmounted(absence)) return;
-  const auto process = world.machine.operator_process();
+  const auto process = node.machine.operator_process();
   if (const auto entries = process->files().list(path); entries.ok()) {
-    if (absence != Absence::kForeign) world.count_check(Invariant::kWrongDirectory);
+    if (absence != Absence::kForeign) node.count_check(Invariant::kWrongDirectory);
     if (absence != Absence::kForeign && !entries->empty()) {
-      world.fail(Invariant::kWrongDirectory, 0,
-                 entries->back().name + " was written to the empty mount point " + path);
+      node.fail(Invariant::kWrongDirectory, 0,
+                entries->back().name + " was written to the empty mount point " + path);
     }
-    rename_durably(process->files(), path, "/removed-" + std::to_string(++world.known.last_id));
+    rename_durably(process->files(), path, "/removed-" + std::to_string(++node.known.last_id));
   }
   rename_durably(process->files(), kUnmounted, path);
 }

@@ -8,8 +8,8 @@
 namespace oncelog::torture::store_level {
 namespace {
 
-bool can_continue(const StoreWorld& world) {
-  return world.is_running() && !world.session.needs_restart;
+bool can_continue(const Node& node) {
+  return node.is_running() && !node.session.needs_restart;
 }
 
 void inject_lasting_fault(Machine& machine, sim::Random& random) {
@@ -26,67 +26,64 @@ void inject_lasting_fault(Machine& machine, sim::Random& random) {
 
 }  // namespace
 
-void append_burst(StoreWorld& world, sim::Random& random) {
-  for (std::size_t turn = 9 + random.below(16); turn > 0 && can_continue(world); --turn) {
-    const std::size_t log = turn % world.swarm.logs;
-    if (world.session.logs[log] != nullptr) append_to(world, log, random);
+void append_burst(Node& node, sim::Random& random) {
+  for (std::size_t turn = 9 + random.below(16); turn > 0 && can_continue(node); --turn) {
+    const std::size_t log = turn % node.swarm.logs;
+    if (node.session.logs[log] != nullptr) append_to(node, log, random);
   }
 }
 
-void fill_disk(StoreWorld& world, sim::Random& random) {
-  using Kind = StepKind;
+void fill_disk(Node& node, sim::Random& random) {
   const auto free_bytes = one_of<std::int64_t>(random, {0, 8 << 10, 64 << 10, 512 << 10});
-  world.trace("  " + std::to_string(free_bytes) + " bytes are free");
-  world.machine.fill_disk(free_bytes);
-  for (std::uint64_t left = 2 + random.below(5); left > 0 && can_continue(world); --left) {
-    const Kind kind =
-        one_of(random, {Kind::kAppend, Kind::kAppend, Kind::kBurst, Kind::kMaintain,
-                        Kind::kTruncate, Kind::kTransaction, Kind::kDelete, Kind::kRestart});
-    if (world.swarm.weights[static_cast<std::size_t>(kind)] > 0)
-      perform(world, {kind, random.next()});
+  node.trace("  " + std::to_string(free_bytes) + " bytes are free");
+  node.machine.fill_disk(free_bytes);
+  for (std::uint64_t left = 2 + random.below(5); left > 0 && can_continue(node); --left) {
+    const std::string_view kind = one_of(random, {"append", "append", "burst", "maintain",
+                                                  "truncate", "transaction", "delete", "restart"});
+    if (node.swarm.has(kind)) perform_within(node, {kind, random.next()});
   }
-  world.machine.clear_faults();
+  node.machine.clear_faults();
 }
 
-void fail_through_close(StoreWorld& world, std::size_t log, sim::Random& random) {
-  world.drain();
-  if (!can_continue(world)) return;
-  inject_lasting_fault(world.machine, random);
-  const auto truncate = log >= world.swarm.transactional_logs ? truncate_log : append_to;
+void fail_through_close(Node& node, std::size_t log, sim::Random& random) {
+  node.drain();
+  if (!can_continue(node)) return;
+  inject_lasting_fault(node.machine, random);
+  const auto truncate = log >= node.swarm.transactional_logs ? truncate_log : append_to;
   one_of(random, {truncate, truncate, truncate, append_to, delete_records, compact_log, roll_log,
-                  set_log_options})(world, log, random);
-  world.drain();
-  if (!world.is_running()) return;
+                  set_log_options})(node, log, random);
+  node.drain();
+  if (!node.is_running()) return;
   if (random.percent(20)) {
-    close_store(world);
-    return world.machine.clear_faults();
+    close_store(node);
+    return node.machine.clear_faults();
   }
   // A failed failover leaves the truncation of every log undecided.
   std::vector<std::size_t> affected{log};
-  for (std::size_t other = world.swarm.transactional_logs; other < world.swarm.logs; ++other) {
-    if (world.session.needs_restart && other != log && world.session.logs[other] != nullptr)
+  for (std::size_t other = node.swarm.transactional_logs; other < node.swarm.logs; ++other) {
+    if (node.session.needs_restart && other != log && node.session.logs[other] != nullptr)
       affected.push_back(other);
   }
   for (const std::size_t one : affected) {
-    if (world.is_running()) close_log(world, one);
+    if (node.is_running()) close_log(node, one);
   }
-  world.machine.clear_faults();
+  node.machine.clear_faults();
   for (const std::size_t one : affected) {
-    if (world.is_running()) open_or_create(world, one);
-    if (world.session.logs[one] == nullptr || !world.is_running()) return;
+    if (node.is_running()) open_or_create(node, one);
+    if (node.session.logs[one] == nullptr || !node.is_running()) return;
   }
-  world.session.needs_restart = false;  // reopening has settled what the failed call left
-  one_of(random, {append_to, append_to, delete_records})(world, log, random);
+  node.session.needs_restart = false;  // reopening has settled what the failed call left
+  one_of(random, {append_to, append_to, delete_records})(node, log, random);
 }
 
-void link_partition(StoreWorld& world, std::size_t log, sim::Random& random) {
-  const std::string directory = world.session.logs[log]->directory();
-  if (close_store(world)) {
-    world.trace("  " + directory + " is on another file system");
-    const Status split = world.machine.disk().split_file_system(directory);
+void link_partition(Node& node, std::size_t log, sim::Random& random) {
+  const std::string directory = node.session.logs[log]->directory();
+  if (close_store(node)) {
+    node.trace("  " + directory + " is on another file system");
+    const Status split = node.machine.disk().split_file_system(directory);
     ONCELOG_ASSERT(split.ok());
   }
-  start_store(world, random);
+  start_store(node, random);
 }
 
 }  // namespace oncelog::torture::store_level

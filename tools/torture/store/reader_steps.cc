@@ -17,28 +17,28 @@
 namespace oncelog::torture::store_level {
 namespace {
 
-void recreate_log(StoreWorld& world, std::size_t log, sim::Random& random) {
-  delete_logs(world, log, random);
-  if (world.is_running()) create_logs(world, random);
+void recreate_log(Node& node, std::size_t log, sim::Random& random) {
+  delete_logs(node, log, random);
+  if (node.is_running()) create_logs(node, random);
 }
 
-void transact(StoreWorld& world, std::size_t /*log*/, sim::Random& random) {
-  run_transaction(world, random);
+void transact(Node& node, std::size_t /*log*/, sim::Random& random) {
+  run_transaction(node, random);
 }
 
 /// Makes one change between two series of appends, and calls `after_step` after each of the three.
-void change_log(StoreWorld& world, std::size_t log, sim::Random& random, bool may_reuse_offsets,
+void change_log(Node& node, std::size_t log, sim::Random& random, bool may_reuse_offsets,
                 const std::function<void()>& after_step) {
-  const bool is_transactional = log < world.swarm.transactional_logs;
+  const bool is_transactional = log < node.swarm.transactional_logs;
   const auto write = is_transactional && random.percent(70) ? transact : append_to;
   auto change = one_of(random, {compact_log, compact_log, compact_log, delete_records, roll_log,
                                 move_log, maintain_log});
   if (may_reuse_offsets && !is_transactional && random.percent(45))
     change = random.percent(80) ? truncate_log : recreate_log;
   for (const auto step : {write, change, write}) {
-    if (!world.is_running() || world.session.needs_restart || !world.session.logs[log]) return;
+    if (!node.is_running() || node.session.needs_restart || !node.session.logs[log]) return;
     if (step == write && random.percent(25)) continue;
-    step(world, log, random);
+    step(node, log, random);
     after_step();
   }
 }
@@ -59,10 +59,10 @@ Result<Reading> read_whole_view(View& view, Isolation isolation) {
 /// One call of a reader. Injected faults do not reach its process.
 class ReaderProcess {
  public:
-  ReaderProcess(StoreWorld& world, std::size_t log, std::uint64_t seed)
-      : world_(world), log_(log), random_(seed), io_(world.machine.operator_process()) {
-    if (world.session.logs[log]) path_ = world.session.logs[log]->directory();
-    if (log < world.swarm.transactional_logs && random_.percent(60))
+  ReaderProcess(Node& node, std::size_t log, std::uint64_t seed)
+      : node_(node), log_(log), random_(seed), io_(node.machine.operator_process()) {
+    if (node.session.logs[log]) path_ = node.session.logs[log]->directory();
+    if (log < node.swarm.transactional_logs && random_.percent(60))
       isolation_ = Isolation::kReadCommitted;
     note_state();
   }
@@ -73,7 +73,7 @@ class ReaderProcess {
     operations_left_ = random_.below(16U << random_.below(5));
     io_->on_operation([this](const SimOperation& operation) {
       if (operations_left_-- == 0) change();
-      world_.trace("    reader " + std::string(to_string(operation.kind)) + ' ' + operation.path);
+      node_.trace("    reader " + std::string(to_string(operation.kind)) + ' ' + operation.path);
     });
   }
 
@@ -86,8 +86,9 @@ class ReaderProcess {
 
  private:
   void note_state() {
-    const NameModel& name = world_.known.names[log_];
-    timeline_.add(name, world_.known.outcomes);
+    node_.allow_maintenance(log_);
+    const NameModel& name = node_.known.names[log_];
+    timeline_.add(name, node_.known.outcomes);
     if (name.may_be_absent ||
         path_ != name.candidates.back().directory + '/' + to_string(name_of_log(log_)))
       may_have_moved_ = true;
@@ -98,30 +99,30 @@ class ReaderProcess {
     --changes_left_;
     is_changed_ = true;
     operations_left_ = random_.below(4U << random_.below(5));
-    world_.trace("  concurrently:");
-    change_log(world_, log_, random_, may_reuse_offsets_, [this] { note_state(); });
+    node_.trace("  concurrently:");
+    change_log(node_, log_, random_, may_reuse_offsets_, [this] { note_state(); });
   }
 
   void fail(Invariant invariant, std::string_view call, const std::string& what) {
-    if (!io_->dead()) world_.fail(invariant, log_, "concurrent " + std::string(call) + ": " + what);
+    if (!io_->dead()) node_.fail(invariant, log_, "concurrent " + std::string(call) + ": " + what);
   }
 
   /// An error is a violation unless the caller has an excuse for it. kDamaged never has one.
   bool succeeded(std::string_view call, const Status& status, bool is_excused) {
-    world_.count_check(Invariant::kUnexpectedError);
+    node_.count_check(Invariant::kUnexpectedError);
     if (!status.ok() && (!is_excused || status.error().code == ErrorCode::kDamaged))
       fail(Invariant::kUnexpectedError, call, to_string(status.error()));
-    return world_.attempted(call, status) && !io_->dead();
+    return node_.attempted(call, status) && !io_->dead();
   }
 
   void check(std::string_view call, const Reading& reading) {
-    world_.count_check(Invariant::kAcknowledgedLost);
+    node_.count_check(Invariant::kAcknowledgedLost);
     if (const auto found = timeline_.check(reading)) fail(found->invariant, call, found->what);
   }
 
   void read_store() {
     const TopicPartition name = name_of_log(log_);
-    const Directories& directories = world_.known.directories;
+    const Directories& directories = node_.known.directories;
     if (directories.retirement != Retirement::kNone) return;
     const auto store = ReadOnlyStore::open({.data_dirs = directories.paths, .io = io_});
     if (!succeeded("ReadOnlyStore::open", store.status(), !directories.joined)) return;
@@ -185,7 +186,7 @@ class ReaderProcess {
     if (succeeded("PartitionInspector::read", reading.status(), false)) check(kCall, *reading);
   }
 
-  StoreWorld& world_;
+  Node& node_;
   const std::size_t log_;
   sim::Random random_;
   const std::shared_ptr<SimIo> io_;
@@ -201,20 +202,22 @@ class ReaderProcess {
 
 }  // namespace
 
-void read_concurrently(StoreWorld& world, sim::Random& random) {
-  const std::size_t log = random.below(world.swarm.logs);
-  if (world.session.logs[log] == nullptr || random.percent(70)) {
-    ReaderProcess reader(world, log, random.next());
+void read_concurrently(Node& node, sim::Random& random) {
+  if (node.swarm.tiered_logs == node.swarm.logs) return;
+  const std::size_t log =
+      node.swarm.tiered_logs + random.below(node.swarm.logs - node.swarm.tiered_logs);
+  if (node.session.logs[log] == nullptr || random.percent(70)) {
+    ReaderProcess reader(node, log, random.next());
     reader.interleave();
     return reader.run();
   }
-  world.interference = [&world, log,
-                        own = sim::Random(random.next())](const SimOperation&) mutable {
-    if (own.percent(6)) ReaderProcess(world, log, own.next()).run();
+  sim::Random own(random.next());
+  node.interference = [&node, log, &own](const SimOperation&) {
+    if (own.percent(6)) ReaderProcess(node, log, own.next()).run();
   };
-  change_log(world, log, random, true, [] {});
-  world.interference = nullptr;
-  if (world.is_running()) ReaderProcess(world, log, random.next()).run();
+  change_log(node, log, random, true, [] {});
+  node.interference = nullptr;
+  if (node.is_running()) ReaderProcess(node, log, random.next()).run();
 }
 
 }  // namespace oncelog::torture::store_level

@@ -15,10 +15,10 @@ char filler_of(RecordId id) {
 Status add_records(const RecordBatchView& batch, BatchVerdict verdict, ObservedLog& observed) {
   ONCELOG_TRY_ASSIGN(const Records decoded, read_records(batch));
   for (const RecordView& record : decoded.records) {
-    if (record.offset < observed.start) continue;
+    if (record.offset < std::max(observed.start, observed.read_from)) continue;
     ObservedRecord& seen = observed.records.emplace_back(observe(record));
     seen.verdict = verdict;
-    if (seen.id == 0)
+    if (seen.id == 0 && record.value)
       return make_error(ErrorCode::kDamaged, "unknown value").with_offset(record.offset);
   }
   return {};
@@ -66,11 +66,12 @@ Result<ObservedLog> observe_as_follower(const Log& log, Offset from) {
   return observed;
 }
 
-Result<ObservedLog> observe(const Log& log) {
+Result<ObservedLog> observe(const Log& log, Offset from) {
   const LogOffsets offsets = log.offsets();
   ObservedLog observed{log.topic_id(), data_directory_of(log), offsets.log_start, offsets.log_end};
+  observed.read_from = std::min(std::max(from, observed.start), observed.end);
   FetchBuffer buffer;
-  for (Offset next = observed.start; next < observed.end;) {
+  for (Offset next = observed.read_from; next < observed.end;) {
     const FetchRequest request{
         .offset = next, .bytes_max = 64 << 10, .isolation = Isolation::kLogEnd, .verdicts = true};
     const Result<FetchPage> fetched = log.fetch(request, buffer);

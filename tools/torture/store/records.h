@@ -15,10 +15,10 @@ std::string value_of(const ModelRecord& record);
 Buffer batch_of(const ModelRecord& record, const RecordBatchOptions& options, TimestampMs now_ms);
 
 std::string data_directory_of(const Log& log);
-/// The id is 0 for a malformed value.
+/// The id is 0 for a tombstone or a malformed value.
 ObservedRecord observe(const RecordView& record);
-/// Reads the whole log. Errors: those of Log::fetch, and kDamaged for a malformed value.
-Result<ObservedLog> observe(const Log& log);
+/// Reads the log from `from` on. Errors: those of Log::fetch, and kDamaged for a malformed value.
+Result<ObservedLog> observe(const Log& log, Offset from = 0);
 /// Fetches once from `from` on, as a follower does. `end` is the next offset to fetch.
 Result<ObservedLog> observe_as_follower(const Log& log, Offset from);
 

@@ -2,6 +2,7 @@
 #include "tools/torture/store/store_model.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -44,14 +45,15 @@ Finding check_present(const ModelRecord& record, const ObservedRecord& seen, Out
   const bool moved = record.offset != kNoOffset && record.offset != seen.offset;
   const bool transactional = seen.verdict != BatchVerdict::kNonTransactional;
   if (moved || record.value_bytes != seen.value_bytes ||
-      transactional != (record.transaction != kNoTransaction)) {
+      transactional != record.is_transactional()) {
     return finding(Invariant::kValueChanged, name_of(seen.id, seen.offset) +
                                                  " differs from its append at offset " +
                                                  std::to_string(record.offset));
   }
   const bool committed = seen.verdict == BatchVerdict::kCommitted;
-  if (seen.verdict == BatchVerdict::kOpen ||
-      record_outcome(outcomes, record.transaction, committed))
+  if (!transactional || seen.verdict == BatchVerdict::kOpen) return {};
+  if (record.batch ? record.batch->commits == committed
+                   : record_outcome(outcomes, record.transaction, committed))
     return {};
   return finding(committed ? Invariant::kAbortedVisible : Invariant::kTransactionSplit,
                  name_of(seen.id, seen.offset) + (committed ? " is committed" : " is aborted") +
@@ -92,29 +94,57 @@ void place_sent_records(std::vector<ModelRecord>& records, const ObservedLog& ob
   }
 }
 
+bool is_same(const ModelRecord& record, const ObservedRecord& seen) {
+  if (seen.id != 0) return record.id == seen.id;
+  return record.value_bytes == 0 && record.offset == seen.offset && !record.is_marker();
+}
+
+/// Whether the log may hold the record although the observation cannot show it.
+bool is_unread(const ModelRecord& record, const ObservedLog& observed) {
+  if (record.offset == kNoOffset) return observed.read_from > observed.start;
+  return record.offset >= observed.start &&
+         record.offset < (record.is_marker() ? observed.end : observed.read_from);
+}
+
+void confirm(ModelRecord& record) {
+  record.acknowledged = true;
+  record.may_follow.reset();
+  record.survives = std::max(record.survives, Survives::kKill);
+}
+
+/// Only the log's end is known, which decides nothing for a record whose offset is uncertain.
+ModelRecord assume_kept(ModelRecord record) {
+  if (record.batch || (record.acknowledged && record.offset != kNoOffset)) confirm(record);
+  if (record.survives == Survives::kNothing) record.acknowledged = false;
+  return record;
+}
+
 /// The observed records must be a subsequence of the model's that omits no required one.
 Finding narrow(Incarnation& log, const ObservedLog& observed, Outcomes& outcomes) {
   std::vector<ModelRecord> remaining;
   auto seen = observed.records.begin();
   for (const ObservedRecord& one : observed.records) {
-    if (std::ranges::count(log.records, one.id, &ModelRecord::id) > 0) continue;
+    if (one.id == 0 ||
+        std::ranges::find(log.records, one.id, &ModelRecord::id) != log.records.end())
+      continue;
     return finding(Invariant::kCameBack,
                    name_of(one.id, one.offset) + " was removed or belongs to another log");
   }
-  place_sent_records(log.records, observed);
-  for (ModelRecord record : log.records) {
+  if (observed.read_from <= observed.start) place_sent_records(log.records, observed);
+  for (ModelRecord& record : log.records) {
     const bool has_more = seen != observed.records.end();
-    if (!has_more || seen->id != record.id) {
+    if (has_more && is_same(record, *seen)) {
+      if (Finding found = check_present(record, *seen, outcomes)) return found;
+      record.offset = seen++->offset;
+      confirm(record);
+      remaining.push_back(record);
+    } else if (is_unread(record, observed)) {
+      remaining.push_back(assume_kept(record));
+    } else {
       if (Finding found = check_missing(record, has_more, outcomes)) return found;
-      if (record.removable) remaining.push_back(record);
-      continue;
+      if (record.batch ? record.offset < observed.end : record.removable)
+        remaining.push_back(record);
     }
-    if (Finding found = check_present(record, *seen, outcomes)) return found;
-    record.offset = seen++->offset;
-    record.acknowledged = true;
-    record.may_follow.reset();
-    record.survives = std::max(record.survives, Survives::kKill);
-    remaining.push_back(record);
   }
   if (seen != observed.records.end()) {
     return finding(Invariant::kValueChanged,
@@ -124,6 +154,19 @@ Finding narrow(Incarnation& log, const ObservedLog& observed, Outcomes& outcomes
   log.records = std::move(remaining);
   log.topic_id = observed.topic_id;
   return {};
+}
+
+/// For each record, whether it is in a `Batch` of a transaction that has no marker yet.
+std::vector<bool> find_undecided(const std::vector<ModelRecord>& records) {
+  std::vector<bool> is_undecided(records.size());
+  std::set<ProducerId> decided;
+  for (std::size_t i = records.size(); i-- > 0;) {
+    if (!records[i].batch || !records[i].is_transactional()) continue;
+    const ProducerId producer = records[i].batch->header.producer_id;
+    if (records[i].is_marker()) decided.insert(producer);
+    is_undecided[i] = !decided.contains(producer);
+  }
+  return is_undecided;
 }
 
 }  // namespace
@@ -144,15 +187,16 @@ void Incarnation::acknowledge(RecordId id, Offset offset, bool durable) {
   if (record == records.end()) return;
   record->offset = offset;
   record->acknowledged = true;
-  record->survives = Survives::kKill;
+  record->survives = std::max(record->survives, Survives::kKill);
   for (auto earlier = records.begin(); durable && earlier <= record; ++earlier) {
     if (earlier->survives == Survives::kKill) earlier->survives = Survives::kPowerLoss;
   }
 }
 
-void Incarnation::sync() {
+void Incarnation::sync(Offset below) {
   for (ModelRecord& record : records) {
-    if (record.survives == Survives::kKill) record.survives = Survives::kPowerLoss;
+    if (record.offset < below && record.survives == Survives::kKill)
+      record.survives = Survives::kPowerLoss;
   }
 }
 
@@ -177,14 +221,37 @@ void Incarnation::store_settings(const LogOptions& options, bool is_certain) {
   if (is_certain || !settings.empty()) settings.push_back(options);
 }
 
+Outcome ModelRecord::outcome(const Outcomes& outcomes) const {
+  if (transaction != kNoTransaction) return outcomes[transaction];
+  return is_transactional() && !batch->commits ? Outcome::kNotCommitted : Outcome::kCommitted;
+}
+
 void Incarnation::allow_compaction(const Outcomes& outcomes) {
+  const std::vector<bool> is_undecided = find_undecided(records);
   std::set<std::uint32_t> later_keys;
   for (std::size_t i = records.size(); i-- > 0;) {
     ModelRecord& record = records[i];
-    const Outcome outcome =
-        record.transaction == kNoTransaction ? Outcome::kCommitted : outcomes[record.transaction];
-    if (outcome != Outcome::kCommitted || later_keys.contains(record.key)) record.removable = true;
-    if (outcome != Outcome::kNotCommitted) later_keys.insert(record.key);
+    const Outcome outcome = record.outcome(outcomes);
+    if (outcome != Outcome::kCommitted || record.value_bytes == 0 ||
+        later_keys.contains(record.key))
+      record.removable = true;
+    if (outcome != Outcome::kNotCommitted && !is_undecided[i] && !record.is_marker())
+      later_keys.insert(record.key);
+  }
+}
+
+void Incarnation::allow_retention(const LogOptions& options, TimestampMs now_ms) {
+  std::int64_t later_bytes = 0;
+  for (std::size_t i = records.size(); i-- > 0;) {
+    ModelRecord& record = records[i];
+    if ((options.retention_ms >= 0 && now_ms - record.time_ms > options.retention_ms) ||
+        (options.retention_bytes >= 0 && later_bytes >= options.retention_bytes))
+      record.removable = true;
+    if (!record.batch) {
+      later_bytes += static_cast<std::int64_t>(record.value_bytes + kBatchOverheadBytes);
+    } else if (record.offset == record.batch->header.base_offset) {
+      later_bytes += std::ssize(record.batch->bytes);
+    }
   }
 }
 
@@ -265,6 +332,56 @@ std::optional<Violation> reconcile(Register& writes, std::int64_t observed, Outc
                        std::to_string(write->value));
   }
   return finding(Invariant::kValueChanged, "the group has value " + std::to_string(observed));
+}
+
+std::optional<Violation> check_shown(const Incarnation& log, const ObservedLog& reading,
+                                     const Outcomes& outcomes) {
+  const std::vector<bool> is_undecided = find_undecided(log.records);
+  Offset previous = kNoOffset;
+  for (const ObservedRecord& seen : reading.records) {
+    const auto wrong = [&seen](Invariant invariant, const char* what) {
+      return finding(invariant, name_of(seen.id, seen.offset) + what);
+    };
+    const auto record = std::ranges::find_if(
+        log.records, [&seen](const ModelRecord& one) { return is_same(one, seen); });
+    if (record == log.records.end() || record->value_bytes != seen.value_bytes ||
+        (record->offset != kNoOffset && record->offset != seen.offset))
+      return wrong(Invariant::kValueChanged, " was not appended there");
+    if (std::exchange(previous, seen.offset) >= seen.offset)
+      return wrong(Invariant::kValueChanged, " is repeated or out of order");
+    if (record->batch && seen.leader_epoch &&
+        *seen.leader_epoch != record->batch->header.leader_epoch)
+      return wrong(Invariant::kValueChanged, " has another leader epoch");
+    if (record->outcome(outcomes) == Outcome::kNotCommitted ||
+        is_undecided[static_cast<std::size_t>(record - log.records.begin())])
+      return wrong(Invariant::kAbortedVisible, " is shown but not committed");
+  }
+  return {};
+}
+
+std::optional<Violation> check_complete(const Incarnation& log, const ObservedLog& reading,
+                                        const Outcomes& outcomes) {
+  std::map<std::uint32_t, const ModelRecord*> values;  // by key, as a consumer holds them so far
+  for (const ModelRecord& record : log.records) {
+    if (record.offset < reading.read_from || record.offset >= reading.end || record.is_marker() ||
+        record.survives == Survives::kNothing || record.outcome(outcomes) != Outcome::kCommitted)
+      continue;
+    const auto seen =
+        std::ranges::lower_bound(reading.records, record.offset, {}, &ObservedRecord::offset);
+    const bool is_shown = seen != reading.records.end() && is_same(record, *seen);
+    if (is_shown || reading.unreadable.contains(record.offset)) {
+      values[record.key] = is_shown && record.value_bytes > 0 ? &record : nullptr;
+    } else if (!record.removable) {
+      return finding(Invariant::kAcknowledgedLost,
+                     name_of(record.id, record.offset) + " is committed but missing");
+    } else if (const ModelRecord* const value = values[record.key];
+               value != nullptr && record.value_bytes == 0) {
+      return finding(Invariant::kCameBack, name_of(value->id, value->offset) +
+                                               " outlived its tombstone at " +
+                                               std::to_string(record.offset));
+    }
+  }
+  return {};
 }
 
 }  // namespace oncelog::torture::store_level

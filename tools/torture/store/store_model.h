@@ -6,12 +6,15 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "oncelog/fetch.h"
 #include "oncelog/log_options.h"
+#include "oncelog/record_batch.h"
 #include "oncelog/types.h"
 
 #include "tools/torture/check/violation.h"
@@ -21,6 +24,7 @@ namespace oncelog::torture::store_level {
 using RecordId = std::uint32_t;       ///< unique in a run, and stored in the record's value
 using TransactionId = std::uint32_t;  ///< index into `Outcomes`
 inline constexpr TransactionId kNoTransaction = UINT32_MAX;
+inline constexpr std::size_t kBatchOverheadBytes = 90;  ///< at most, of a batch with one record
 
 enum class Outcome : std::uint8_t {
   kNotCommitted,  ///< open or aborted
@@ -31,11 +35,22 @@ using Outcomes = std::vector<Outcome>;
 
 enum class Survives : std::uint8_t { kNothing, kKill, kPowerLoss };
 
+/// A batch whose offset and bytes the workload chose itself, as a broker's client or a coordinator
+/// would. Replicas share it.
+struct Batch {
+  BatchHeader header;
+  std::vector<std::byte> bytes = {};
+  std::vector<TimestampMs> timestamps = {};  ///< of its records
+  /// The outcome of its transaction. It is drawn in advance, so all leaders agree on it.
+  bool commits = true;
+};
+using BatchPtr = std::shared_ptr<const Batch>;
+
 struct ModelRecord {
   RecordId id = 0;
   std::uint32_t key = 0;
-  std::size_t value_bytes = 0;
-  Offset offset = kNoOffset;  ///< -1 until it is known
+  std::size_t value_bytes = 0;  ///< 0: a tombstone or a marker
+  Offset offset = kNoOffset;    ///< -1 until it is known
   TransactionId transaction = kNoTransaction;
   Survives survives = Survives::kNothing;
   bool acknowledged = false;  ///< no later record may survive without it
@@ -43,6 +58,14 @@ struct ModelRecord {
   /// Set for a `Producer`'s record until it is observed. The producer sends it again if the log
   /// loses it before a flush, so it may follow other writers' records with ids up to this one.
   std::optional<RecordId> may_follow = {};
+  TimestampMs time_ms = 0;  ///< from which retention may count its age
+  BatchPtr batch = nullptr;
+
+  bool is_marker() const { return batch && batch->header.is_control(); }
+  bool is_transactional() const {
+    return batch ? batch->header.is_transactional() : transaction != kNoTransaction;
+  }
+  Outcome outcome(const Outcomes& outcomes) const;
 };
 
 /// A log from its creation or restore to its deletion.
@@ -53,19 +76,24 @@ struct Incarnation {
   Offset start_min = 0;
   std::optional<Offset> end = {};         ///< set for a backup
   std::vector<LogOptions> settings = {};  ///< those that may be stored; empty: any valid ones
+  Offset uploaded_end = 0;                ///< of the bucket's manifest, when it was last checked
+  /// The log may be replaced by the bucket's history at any time, so it is compared only
+  /// afterwards.
+  bool awaits_bucket = false;
 
   void acknowledge(RecordId id, Offset offset, bool durable);
   /// The record is sent by the `Producer`, and takes its place before the next `settle_sends`.
   void begin_send(RecordId id);
   void settle_sends();
   /// Everything that was written is now durable.
-  void sync();
+  void sync(Offset below = kUnlimited);
   void begin_truncation(Offset offset);
   void end_truncation(Offset offset);
   void allow_removal_below(Offset offset);
   /// The settings may be stored now. If `is_certain`, no others are.
   void store_settings(const LogOptions& options, bool is_certain);
   void allow_compaction(const Outcomes& outcomes);
+  void allow_retention(const LogOptions& options, TimestampMs now_ms);
 };
 
 /// The possible states of one log name.
@@ -87,10 +115,11 @@ struct RegisterWrite {
 using Register = std::vector<RegisterWrite>;
 
 struct ObservedRecord {
-  RecordId id = 0;
+  RecordId id = 0;  ///< 0 for a tombstone, which is identified by its offset
   std::size_t value_bytes = 0;
   Offset offset = 0;
   BatchVerdict verdict = BatchVerdict::kNonTransactional;
+  std::optional<LeaderEpoch> leader_epoch = {};
 };
 
 struct ObservedLog {
@@ -99,12 +128,20 @@ struct ObservedLog {
   Offset start = 0;
   Offset end = 0;
   std::vector<ObservedRecord> records = {};
+  Offset read_from = 0;              ///< earlier offsets were not read
+  std::set<Offset> unreadable = {};  ///< of a read_committed reading, because of corruption
 };
 
 /// Each of these returns a violation without its log number, or narrows the model.
 std::optional<Violation> reconcile(NameModel& name, const ObservedLog& observed,
                                    Outcomes& outcomes);
 std::optional<Violation> reconcile_absent(NameModel& name);
+/// Checks that every record of a read_committed reading is committed and unchanged.
+std::optional<Violation> check_shown(const Incarnation& log, const ObservedLog& reading,
+                                     const Outcomes& outcomes);
+/// Checks that such a reading lacks only records that retention or compaction may remove.
+std::optional<Violation> check_complete(const Incarnation& log, const ObservedLog& reading,
+                                        const Outcomes& outcomes);
 /// Checks the stored settings of a log that exists, before it is opened.
 std::optional<Violation> check_settings(const NameModel& name, const Result<LogOptions>& stored);
 /// REQUIRES: no transaction is open.

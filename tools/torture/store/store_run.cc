@@ -27,179 +27,168 @@ struct CrashPoint {
   FaultSet faults;
   std::uint64_t operation = 0;
   std::uint64_t seed = 0;
+  Objects objects;
+  bool has_open_transaction = false;
 };
 
 std::uint64_t crash_points_per_mille_after(const SimOperation& operation) {
-  using Kind = SimOperationKind;
-  const Kind kind = operation.kind;
-  if (kind == Kind::kWrite && operation.bytes > 4096 && operation.path.ends_with(".log"))
+  using enum SimOperationKind;
+  const SimOperationKind kind = operation.kind;
+  if (kind == kWrite && operation.bytes > 4096 && operation.path.ends_with(".log"))
     return kCriticalCrashPointsPerMille;
-  if (kind == Kind::kRename && std::ranges::count(operation.path, '/') == 2 &&
+  if (kind == kRename && std::ranges::count(operation.path, '/') == 2 &&
       !operation.path.ends_with("checkpoint"))
     return kCriticalCrashPointsPerMille;
   return changes_disk(kind) ? kCrashPointsPerMille : 0;
 }
 
-void trace_io(const StoreWorld& world, const SimOperation& operation) {
-  if (!world.report.trace) return;
-  world.trace("    io " + std::to_string(operation.index) + ' ' +
-              std::string(to_string(operation.kind)) + ' ' + operation.path +
-              (operation.bytes > 0 ? ' ' + std::to_string(operation.bytes) + " at " +
-                                         std::to_string(operation.position)
-                                   : ""));
-}
-
-Knowledge initial_knowledge(const StoreSwarm& swarm, sim::Random& random) {
-  Knowledge known;
-  while (known.directories.created < swarm.directories)
-    known.directories.paths.push_back(known.directories.new_path());
-  known.names.resize(swarm.logs);
-  for (std::size_t log = 0; log < swarm.logs; ++log)
-    known.options.push_back(draw_log_options(swarm, random));
-  known.group_offsets.fill({{.acknowledged = true}});
-  known.group_generation = {{.acknowledged = true}};
-  return known;
-}
-
-void crash_again(StoreWorld& world, sim::Random& random, const std::string& when) {
-  crash(world, random);
-  world.history += ", " + when + ' ' + world.last_crash.describe();
+void crash_again(Node& node, sim::Random& random, const std::string& when) {
+  crash(node, random);
+  node.world.origin += ", " + when + ' ' + node.last_crash.describe();
 }
 
 /// Recovers a crashed disk, by one of several routes, until all of it has been checked.
-void recover(StoreWorld& world, sim::Random& random) {
-  Tally& tally = world.report.tally;
+void recover(Node& node, sim::Random& random) {
+  Tally& tally = node.report.tally;
+  if (node.has_file_faults()) return check_without_faults(node, random);
   if (random.percent(kCrashInRecoveryPercent)) {
     ++tally.crashed_in_recovery;
-    world.machine.crash_after(random.below(40U << random.below(4)));
-    start_store(world, random);
-    crash_again(world, random, "in recovery");
+    node.machine.crash_after(random.below(40U << random.below(4)));
+    start_store(node, random);
+    crash_again(node, random, "in recovery");
   }
-  const bool has_outages = world.swarm.weights[static_cast<std::size_t>(StepKind::kOutage)] > 0;
-  if (!world.has_outage() && has_outages && random.percent(kOutagePercent))
-    begin_or_end_outage(world, random);
+  const bool has_outages = node.swarm.has("outage");
+  if (!node.has_outage() && has_outages && random.percent(kOutagePercent))
+    begin_or_end_outage(node, random);
   else if (random.percent(70))
-    end_outage(world);
-  start_store(world, random);
-  if (world.has_outage() || random.percent(kFollowUpPercent)) {
-    world.history += world.has_outage() ? ", without " + world.known.directories.missing : "";
-    for (std::uint64_t left = random.below(5); left > 0 && world.is_running(); --left) {
-      const Step step = draw_step(world.swarm, random);
-      world.history += ", " + std::string(to_string(step.kind));
-      perform_and_recover(world, step);
+    end_outage(node);
+  start_store(node, random);
+  const auto is_stale = [](const NameModel& name) {
+    return std::ranges::any_of(name.candidates, &Incarnation::awaits_bucket);
+  };
+  if (!node.known.is_home || std::ranges::any_of(node.known.names, is_stale)) return;
+  if (node.has_outage() || random.percent(kFollowUpPercent)) {
+    node.world.origin += node.has_outage() ? ", without " + node.known.directories.missing : "";
+    for (std::uint64_t left = random.below(5); left > 0 && node.is_running(); --left) {
+      const Step step = draw_step(node.swarm, random);
+      node.world.origin += ", " + std::string(step.kind);
+      perform_and_recover(node.world, step);
     }
-    crash_again(world, random, "then");
-    world.machine.clear_faults();
-    end_outage(world);
-    start_store(world, random);
+    crash_again(node, random, "then");
+    node.machine.clear_faults();
+    end_outage(node);
+    start_store(node, random);
   }
-  check_backups_unchanged(world);
-  if (world.known.backups.empty()) return;
-  const Backup& backup = world.known.backups.back();
+  check_backups_unchanged(node);
+  if (node.known.backups.empty()) return;
+  const Backup& backup = node.known.backups.back();
   if (random.percent(backup.files.empty() ? 4 * kBackupPercent : kBackupPercent))
-    check_backup_opens(world, backup, random);
+    check_backup_opens(node, backup, random);
 }
 
 class StoreRun {
  public:
-  StoreRun(const StoreSwarm& swarm, const WrapIo& wrap_io,
-           const std::function<void(const std::string&)>& trace)
-      : wrap_io_(wrap_io),
-        random_(sim::Random(swarm.seed ^ 0x72756EU).next()),
-        report_{{}, trace},
-        world_(swarm, report_, initial_knowledge(swarm, random_),
-               Machine(wrap_io, swarm.journalled)) {
-    world_.machine.on_operation([this](const SimOperation& operation) { before(operation); });
+  StoreRun(const StoreSwarm& swarm, Report& report) : report_(report), world_(swarm, report) {
+    world_.on_operation = [this](Node& node, const SimOperation& operation) {
+      // A file cannot be restored while an operation is changing it.
+      if (odds_ > 0 && random_.below(100'000) < odds_ && !node.has_file_faults())
+        take_crash_point(node, operation.index);
+      odds_ = crash_points_per_mille_after(operation) * world_.swarm.crash_point_percent;
+      // A decision in the journal must not overtake the sync of a direct group.
+      if (world_.swarm.has_bulk && operation.kind == SimOperationKind::kSync &&
+          operation.path.ends_with(".log") &&
+          std::ranges::count(node.known.outcomes, Outcome::kInDoubt) > 0 && random_.percent(50))
+        take_crash_point(node, operation.index);
+    };
   }
 
   StoreRunResult run(const std::vector<Step>& steps) {
-    world_.trace(describe(world_.swarm));
-    sim::Random random(world_.swarm.seed);
-    start_store(world_, random);
+    const StoreSwarm& swarm = world_.swarm;
+    if (report_.trace) report_.trace(describe(swarm));
+    sim::Random random(swarm.seed);
+    world_.options = draw_log_options(swarm, swarm.replicated_log(), random);
+    while (world_.nodes.size() < std::max<std::size_t>(swarm.replicas, 1))
+      add_node(world_, random);
+    finish_step(world_, random);
     examine_crash_points();
     for (const Step& step : steps) {
-      if (!world_.is_running()) break;
-      world_.trace('#' + std::to_string(++steps_done_));
-      step_random_ = sim::Random(step.seed + 1);
+      if (report_.tally.violations > 0) break;
+      world_.origin = "step " + std::to_string(++steps_done_) + " (" + std::string(step.kind) + ')';
+      if (report_.trace) report_.trace('#' + std::to_string(steps_done_));
+      random_ = sim::Random(step.seed + 1);
       perform_and_recover(world_, step);
-      take_crash_point(0);
+      if (random_.percent(swarm.crash_point_percent + 15))
+        take_crash_point(world_.nodes[random_.below(world_.nodes.size())], 0);
       examine_crash_points();
     }
-    return {report_.tally, sim::Random(hash_ ^ world_.machine.trace_hash()).next()};
+    for (const Node& node : world_.nodes)
+      hash_ = sim::Random(hash_ ^ node.machine.trace_hash()).next();
+    return {report_.tally, hash_};
   }
 
  private:
-  void before(const SimOperation& operation) {
-    trace_io(world_, operation);
-    if (world_.watch) world_.watch();
-    if (odds_ > 0 && step_random_.below(1000) < odds_) take_crash_point(operation.index);
-    odds_ = crash_points_per_mille_after(operation);
-    if (world_.interference) world_.interference(operation);
-  }
-
-  void take_crash_point(std::uint64_t operation) {
-    const Machine& machine = world_.machine;
-    points_.push_back({machine.disk().clone(), world_.known, machine.clock().wall_ms(),
-                       machine.faults_met(), operation, step_random_.next()});
+  void take_crash_point(const Node& node, std::uint64_t operation) {
+    if (world_.is_topic_deleted || world_.is_tampered) return;
+    if (world_.swarm.replicas > 0) world_.allow_retention();
+    const auto is_open = [](const Client& client) { return client.transaction != kNoTransaction; };
+    const Machine& machine = node.machine;
+    points_.push_back({machine.disk().clone(), node.known, world_.now_ms(), machine.faults_met(),
+                       operation, random_.next(), world_.objects(),
+                       std::ranges::any_of(node.session.clients, is_open)});
+    if (node.has_outage()) points_.back().faults.add(FaultKind::kDirectoryFailed);
   }
 
   void examine_crash_points() {
     for (CrashPoint& point : std::exchange(points_, {})) {
-      if (report_.tally.violations == 0) examine(std::move(point));
+      if (report_.tally.violations > 0) return;
+      // The trace of a crash state is shown only if it has a violation.
+      std::vector<std::string> lines;
+      const auto trace = report_.trace;
+      if (trace) report_.trace = [&lines](const std::string& line) { lines.push_back(line); };
+      examine(point);
+      report_.trace = trace;
+      for (std::size_t i = 0; report_.tally.violations > 0 && i < lines.size(); ++i)
+        trace("  | " + lines[i]);
     }
   }
 
-  void examine(CrashPoint point) {
-    // The trace of a crash state is shown only if it has a violation.
-    std::vector<std::string> lines;
-    const auto trace = report_.trace;
-    if (trace) report_.trace = [&lines](const std::string& line) { lines.push_back(line); };
-    if (point.known.directories.absence != Absence::kNone)
-      point.faults.add(FaultKind::kDirectoryFailed);
-    {
-      sim::Random random(point.seed);
-      StoreWorld world(world_.swarm, report_, std::move(point.known),
-                       Machine(std::move(point.disk), point.wall_ms, wrap_io_));
-      world.machine.on_operation([&world](const SimOperation& operation) {
-        trace_io(world, operation);
-        if (world.interference) world.interference(operation);
-      });
-      crash(world, random);
-      world.history =
-          "step " + std::to_string(steps_done_) +
-          (point.operation == 0 ? " done" : " at io " + std::to_string(point.operation)) + ", " +
-          world.last_crash.describe();
-      count(point.faults, world);
-      recover(world, random);
-      hash_ = sim::Random(hash_ ^ world.machine.trace_hash()).next();
-    }
-    report_.trace = trace;
-    for (std::size_t i = 0; report_.tally.violations > 0 && i < lines.size(); ++i)
-      trace("  | " + lines[i]);
+  void examine(CrashPoint& point) {
+    sim::Random random(point.seed);
+    World clone(world_.swarm, report_, point.objects);
+    clone.is_crash_state = true;
+    Node& node =
+        clone.nodes.emplace_back(clone, std::move(point.known),
+                                 Machine(std::move(point.disk), point.wall_ms, report_.wrap_io));
+    crash(node, random);
+    clone.origin = world_.origin +
+                   (point.operation == 0 ? " done" : " at io " + std::to_string(point.operation)) +
+                   ", " + node.last_crash.describe();
+    count(point, node);
+    recover(node, random);
+    hash_ = sim::Random(hash_ ^ node.machine.trace_hash()).next();
   }
 
-  void count(const FaultSet& faults, const StoreWorld& world) {
+  void count(const CrashPoint& point, const Node& node) {
     Tally& tally = report_.tally;
     ++tally.states;
     ++tally.store_states;
     ++tally.operations[std::min(steps_done_, Tally::kOperationsMax)];
-    if (!world.last_crash.power_loss) ++tally.after_kill;
-    if (world.swarm.commit == CommitStrategy::kSharedJournal) ++tally.shared_journal;
-    const auto is_open = [](const Client& client) { return client.transaction != kNoTransaction; };
-    if (std::ranges::any_of(world_.session.clients, is_open)) ++tally.open_txn;
+    if (node.swarm.corrupts) ++tally.corruption_states;
+    if (node.swarm.has_bucket()) ++tally.tiered_states;
+    if (!node.last_crash.power_loss) ++tally.after_kill;
+    if (node.swarm.commit == CommitStrategy::kSharedJournal) ++tally.shared_journal;
+    if (point.has_open_transaction) ++tally.open_txn;
     for (std::size_t kind = 0; kind < kFaultKinds; ++kind)
-      tally.faults[kind] += faults.has(static_cast<FaultKind>(kind)) ? 1U : 0U;
+      tally.faults[kind] += point.faults.has(static_cast<FaultKind>(kind)) ? 1U : 0U;
   }
 
-  const WrapIo& wrap_io_;
-  sim::Random random_;
-  sim::Random step_random_{0};  // per step, so that shrinking keeps the crash points of the others
-  Report report_;
+  Report& report_;
+  sim::Random random_{0};  // per step, so that shrinking keeps the crash points of the others
   std::vector<CrashPoint> points_;
   std::size_t steps_done_ = 0;
   std::uint64_t odds_ = 0;
   std::uint64_t hash_ = 0;
-  StoreWorld world_;
+  World world_;
 };
 
 }  // namespace
@@ -208,7 +197,27 @@ StoreRunResult run_store_workload(const StoreSwarm& swarm, const std::vector<Ste
                                   const WrapIo& wrap_io,
                                   const std::function<void(const std::string&)>& trace) {
   const RepeatableNumbers repeatable_ids;
-  return StoreRun(swarm, wrap_io, trace).run(steps);
+  Report report{{}, trace, wrap_io};
+  return StoreRun(swarm, report).run(steps);
+}
+
+Node& add_node(World& world, sim::Random& random) {
+  const StoreSwarm& swarm = world.swarm;
+  Knowledge known;
+  known.is_home = world.nodes.empty();
+  while (known.directories.created < swarm.directories)
+    known.directories.paths.push_back(known.directories.new_path());
+  known.names.resize(swarm.logs);
+  known.names.resize(swarm.all_logs(), {{Incarnation()}});
+  known.files.resize(swarm.all_logs());
+  for (std::size_t log = 0; log < swarm.all_logs(); ++log)
+    known.options.push_back(draw_log_options(swarm, log, random));
+  LogOptions& replicated = known.options[swarm.replicated_log()] = world.options;
+  replicated.segment_bytes = one_of<std::int64_t>(random, {350, 500, 700, 1200});
+  known.group_offsets.fill({{.acknowledged = true}});
+  known.group_generation = {{.acknowledged = true}};
+  return world.nodes.emplace_back(world, std::move(known),
+                                  Machine(world.report.wrap_io, swarm.journalled));
 }
 
 }  // namespace oncelog::torture::store_level

@@ -1,4 +1,4 @@
-// One seed of the store workload, which uses the whole public API and checks it against a model.
+// One seed of the simulated store, which uses the whole public API and checks it against a model.
 //
 // The disk is cloned at some of the run's I/O operations. Each clone is crashed, opened and
 // compared with the model as it was then. Some clones run further steps and crash again.

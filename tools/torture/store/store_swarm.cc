@@ -1,90 +1,53 @@
-// Draws configurations and steps of the store workload.
+// Draws configurations and steps of the simulated store.
 #include "tools/torture/store/store_swarm.h"
 
-#include <array>
-#include <numeric>
+#include "tools/torture/store/steps.h"
 
 namespace oncelog::torture::store_level {
 namespace {
 
-struct StepOdds {
-  std::string_view name;
-  std::uint64_t enabled_percent = 0;  // of the seeds
-  std::uint32_t weight = 0;
-};
-
-constexpr std::array<StepOdds, kStepKinds> kStepOdds{{{"append", 100, 22},
-                                                      {"replicate", 55, 10},
-                                                      {"roll", 50, 6},
-                                                      {"truncate", 50, 7},
-                                                      {"delete_records", 50, 8},
-                                                      {"compact", 50, 7},
-                                                      {"set_options", 55, 7},
-                                                      {"maintain", 60, 7},
-                                                      {"reopen_log", 40, 4},
-                                                      {"create", 100, 5},
-                                                      {"delete", 60, 7},
-                                                      {"move", 65, 10},
-                                                      {"backup", 60, 8},
-                                                      {"transaction", 100, 18},
-                                                      {"end_transactions", 50, 3},
-                                                      {"group_offsets", 50, 5},
-                                                      {"burst", 10, 2},
-                                                      {"read", 50, 14},
-                                                      {"restart", 70, 4},
-                                                      {"crash", 75, 6},
-                                                      {"restore", 50, 4},
-                                                      {"offline", 35, 3},
-                                                      {"change_directories", 35, 3},
-                                                      {"outage", 40, 6},
-                                                      {"fill_disk", 25, 4},
-                                                      {"lasting_fault", 30, 6},
-                                                      {"link_partition", 15, 2}}};
-
 /// Nothing expires by age during a run.
 constexpr std::int64_t kForeverMs = std::int64_t{1} << 50;
 
-void enable_only(StoreSwarm& swarm, std::initializer_list<StepKind> kinds) {
-  swarm.weights.assign(kStepKinds, 0);
-  for (const StepKind kind : kinds)
-    swarm.weights[static_cast<std::size_t>(kind)] = 10;
-  swarm.weights[static_cast<std::size_t>(StepKind::kCreate)] = 1;
+void enable_only(StoreSwarm& swarm, std::initializer_list<std::string_view> kinds) {
+  swarm.weights.clear();
+  for (const std::string_view kind : kinds)
+    swarm.weights[kind] = 10;
+  swarm.weights["create"] = 1;
 }
 
 /// Restricts a run to a few steps that act on the same files, so that long chains of them occur.
 void focus(StoreSwarm& swarm, sim::Random& random) {
-  using Kind = StepKind;
   swarm.logs = 1;
   swarm.transactional_logs = 0;
   const std::uint64_t theme = random.below(6);
   if (theme == 0) {  // segments that a backup shares
-    enable_only(swarm, {Kind::kAppend, Kind::kCompact, Kind::kBackup, Kind::kTruncate,
-                        one_of(random, {Kind::kRestore, Kind::kReplicate, Kind::kRoll})});
+    enable_only(swarm, {"append", "compact", "backup", "truncate",
+                        one_of(random, {"restore", "replicate", "roll"})});
     swarm.compacted_percent = 100;
     swarm.large_segment_percent = 0;
     swarm.fault_percent /= 4;
   } else if (theme == 1) {  // a replica with gaps
-    enable_only(swarm, {Kind::kReplicate, Kind::kCrash, Kind::kRestart, Kind::kBackup});
+    enable_only(swarm, {"replicate", "crash", "restart", "backup"});
   } else if (theme == 2) {  // failures that follow failed retention
-    enable_only(swarm, {Kind::kAppend, Kind::kDeleteRecords, Kind::kSetOptions, Kind::kRoll,
-                        Kind::kMaintain});
-    swarm.weights[static_cast<std::size_t>(Kind::kAppend)] = 25;
+    enable_only(swarm, {"append", "delete_records", "set_options", "roll", "maintain"});
+    swarm.weights["append"] = 25;
     swarm.large_segment_percent = 100;
     swarm.fault_percent = 50;
   } else if (theme == 5) {  // transactions in one frame of a journal that fails
-    enable_only(swarm, {Kind::kTransaction, Kind::kRestart,
-                        one_of(random, {Kind::kReopenLog, Kind::kAppend, Kind::kCrash})});
-    swarm.weights[static_cast<std::size_t>(Kind::kTransaction)] = 30;
+    enable_only(swarm,
+                {"transaction", "restart", one_of(random, {"reopen_log", "append", "crash"})});
+    swarm.weights["transaction"] = 30;
     swarm.logs = swarm.transactional_logs = 2;
     swarm.directories = swarm.shards_max = 1;
     swarm.commit = CommitStrategy::kSharedJournal;
     swarm.fault_percent = 60;
   } else {  // failed deletions and moves
-    enable_only(swarm, {theme == 3 ? Kind::kTransaction : Kind::kAppend, Kind::kDelete, Kind::kMove,
-                        one_of(random, {Kind::kCreate, Kind::kRestart})});
+    enable_only(swarm, {theme == 3 ? "transaction" : "append", "delete", "move",
+                        one_of(random, {"create", "restart"})});
     if (theme == 3) {
       swarm.logs = swarm.transactional_logs = 2;
-      swarm.weights[static_cast<std::size_t>(Kind::kTransaction)] = 40;
+      swarm.weights["transaction"] = 40;
     }
     swarm.directories = 2;
     swarm.fault_percent = 35;
@@ -93,7 +56,6 @@ void focus(StoreSwarm& swarm, sim::Random& random) {
 
 /// A run in which the journal changes its size, shares syncs or outlives a failed log.
 void focus_on_journal(StoreSwarm& swarm, sim::Random& random) {
-  using Kind = StepKind;
   swarm.commit = CommitStrategy::kSharedJournal;
   swarm.background = random.percent(60);
   swarm.logs = swarm.directories = 1;
@@ -102,25 +64,25 @@ void focus_on_journal(StoreSwarm& swarm, sim::Random& random) {
   swarm.fault_percent /= 4;
   const std::uint64_t theme = random.below(5);
   if (theme < 2) {  // a disk that is smaller than the journal's limit
-    enable_only(swarm, {Kind::kAppend, Kind::kBurst, Kind::kMaintain, Kind::kDeleteRecords,
-                        theme == 0 ? Kind::kTruncate : Kind::kFillDisk});
+    enable_only(swarm, {"append", "burst", "maintain", "delete_records",
+                        theme == 0 ? "truncate" : "fill_disk"});
     swarm.journal_bytes_max = 16 << 20;
     swarm.disk_bytes = one_of<std::int64_t>(random, {6 << 20, 9 << 20, 16 << 20});
   } else if (theme == 2) {  // enough logs for a syncfs
-    enable_only(swarm, {Kind::kAppend, Kind::kMaintain});
-    swarm.weights[static_cast<std::size_t>(Kind::kBurst)] = 3;
-    swarm.weights[static_cast<std::size_t>(Kind::kLinkPartition)] = 1;
+    enable_only(swarm, {"append", "maintain"});
+    swarm.weights["burst"] = 3;
+    swarm.weights["link_partition"] = 1;
     swarm.logs = 14;
     swarm.shards_max = 1;
     swarm.journal_bytes_max = 256 << 10;
   } else {
-    enable_only(swarm, {Kind::kAppend, Kind::kMaintain, Kind::kLastingFault, Kind::kRestart});
+    enable_only(swarm, {"append", "maintain", "lasting_fault", "restart"});
   }
 }
 
 /// A run in which readers often meet a segment that was truncated or compacted.
 void focus_on_readers(StoreSwarm& swarm) {
-  enable_only(swarm, {StepKind::kRead});
+  enable_only(swarm, {"read"});
   swarm.logs = 1;
   swarm.transactional_logs = 0;
   swarm.compacted_percent = 100;
@@ -128,9 +90,8 @@ void focus_on_readers(StoreSwarm& swarm) {
 
 /// Enough logs for their truncations and epoch changes to share flushes.
 void focus_on_failover(StoreSwarm& swarm) {
-  enable_only(swarm, {StepKind::kTruncate, StepKind::kCreate, StepKind::kReplicate,
-                      StepKind::kDeleteRecords, StepKind::kCrash});
-  swarm.weights[static_cast<std::size_t>(StepKind::kCreate)] = 10;
+  enable_only(swarm, {"truncate", "create", "replicate", "delete_records", "crash"});
+  swarm.weights["create"] = 10;
   swarm.logs = 14;
   swarm.transactional_logs = 0;
   swarm.directories = swarm.shards_max = 1;
@@ -138,33 +99,21 @@ void focus_on_failover(StoreSwarm& swarm) {
 
 /// Small, gathered and large groups, so that commits take every route.
 void focus_on_routes(StoreSwarm& swarm, sim::Random& random) {
-  using Kind = StepKind;
-  enable_only(swarm, {Kind::kAppend, Kind::kTransaction, Kind::kCrash,
-                      one_of(random, {Kind::kTruncate, Kind::kReopenLog, Kind::kMaintain,
-                                      Kind::kDelete, Kind::kRoll, Kind::kRestart})});
-  swarm.weights[static_cast<std::size_t>(Kind::kAppend)] = 20;
-  swarm.weights[static_cast<std::size_t>(Kind::kTransaction)] = 20;
+  enable_only(
+      swarm, {"append", "transaction", "crash",
+              one_of(random, {"truncate", "reopen_log", "maintain", "delete", "roll", "restart"})});
+  swarm.weights["append"] = 20;
+  swarm.weights["transaction"] = 35;
   swarm.has_bulk = true;
   swarm.logs = 5;
   swarm.transactional_logs = 2;
   swarm.directories = swarm.shards_max = 1;
   swarm.commit = random.percent(80) ? CommitStrategy::kSharedJournal : CommitStrategy::kPerLog;
   swarm.journal_bytes_max = 2 << 20;
-  swarm.fault_percent = 35;
+  swarm.fault_percent = random.percent(50) ? 35 : 0;
 }
 
-}  // namespace
-
-std::string_view to_string(StepKind kind) noexcept {
-  return kStepOdds[static_cast<std::size_t>(kind)].name;
-}
-
-StoreSwarm draw_store_swarm(std::uint64_t seed) {
-  sim::Random random(sim::Random(seed ^ 0x73746F7265U).next());
-  StoreSwarm swarm;
-  swarm.seed = seed;
-  for (const StepOdds& odds : kStepOdds)
-    swarm.weights.push_back(random.percent(odds.enabled_percent) ? odds.weight : 0);
+void draw_store(StoreSwarm& swarm, sim::Random& random) {
   swarm.logs = one_of<std::size_t>(random, {1, 1, 2, 2, 3});
   swarm.directories = one_of<std::size_t>(random, {1, 2, 2, 2, 3});
   if (random.percent(3)) {  // enough logs in one directory to share flushes
@@ -174,20 +123,18 @@ StoreSwarm draw_store_swarm(std::uint64_t seed) {
   if (random.percent(45)) {
     swarm.transactional_logs = 2;
     ++swarm.logs;
-  } else {
-    for (const StepKind kind :
-         {StepKind::kTransaction, StepKind::kEndTransactions, StepKind::kGroupOffsets})
-      swarm.weights[static_cast<std::size_t>(kind)] = 0;
   }
   swarm.shards_max = random.percent(35) ? 3 : 1;
   swarm.fault_percent = one_of<std::uint64_t>(random, {0, 8, 20, 35});
-  const bool compacts = swarm.weights[static_cast<std::size_t>(StepKind::kCompact)] > 0;
-  swarm.compacted_percent = compacts ? 90 : 20;
+  swarm.compacted_percent = one_of<std::uint64_t>(random, {20, 90, 90});
   swarm.large_segment_percent = one_of<std::uint64_t>(random, {0, 30, 100});
   if (random.percent(50)) swarm.cluster_id = "AAAAAAAAAAAAAAAAAAAAAg";
   if (random.percent(35)) swarm.commit = CommitStrategy::kSharedJournal;
   swarm.background = random.percent(25);
   swarm.journalled = random.percent(40);
+}
+
+void draw_focus(StoreSwarm& swarm, sim::Random& random) {
   if (random.percent(30)) {
     focus(swarm, random);
   } else if (random.percent(12)) {
@@ -199,22 +146,115 @@ StoreSwarm draw_store_swarm(std::uint64_t seed) {
   } else if (random.percent(8)) {
     focus_on_routes(swarm, random);
   }
+}
+
+void draw_features(StoreSwarm& swarm, sim::Random& random) {
+  swarm.cluster_id = "AAAAAAAAAAAAAAAAAAAAAg";
+  swarm.directories = 2;
+  swarm.large_segment_percent = 0;
+  swarm.maintains = swarm.background = random.percent(50);
+  swarm.crash_point_percent = 10;
+  if (random.percent(15)) swarm.retention_bytes = 3000;
+  if (swarm.subset == Subset::kCorruption) {
+    swarm.corrupts = true;
+    swarm.transactional_logs = random.percent(25) ? 1 : 0;
+    swarm.logs = random.percent(20) ? 2 : 1;
+    swarm.compacted_percent = 80;
+    swarm.fault_percent = 12;
+    swarm.is_member = random.percent(50);
+  } else if (swarm.subset == Subset::kTiered) {
+    swarm.replicas = one_of<std::size_t>(random, {0, 0, 1, 2, 2, 2, 3});
+    swarm.logs = swarm.tiered_logs = swarm.replicas == 0 ? 1 : 0;
+    swarm.transactional_logs = 0;
+    swarm.fault_percent = 16;
+    swarm.is_member = swarm.replicas > 1 && random.percent(50);
+  } else {
+    swarm.corrupts = random.percent(50);
+    swarm.ages = random.percent(12);
+    if (swarm.ages) swarm.logs = 10;  // enough in one directory to share flushes
+    if (swarm.logs > 8) swarm.directories = 1;
+    swarm.tiered_logs = random.percent(70) ? 1 + random.below(swarm.logs) : 0;
+    swarm.replicas = random.percent(20) ? 1 + random.below(3) : 0;
+    swarm.crash_point_percent = swarm.logs > 8 ? 2 : 20;
+  }
+}
+
+void fit_to_log(LogOptions& options, const StoreSwarm& swarm, std::size_t log,
+                sim::Random& random) {
+  options.min_cleanable_dirty_ratio = 0.1;
+  options.sole_writer = swarm.is_member && log != swarm.replicated_log();
+  if (swarm.corrupts) options.zero_ahead_commits = kUnlimited;
+  if (swarm.corrupts && random.percent(50)) options.delete_retention_ms = 0;
+  if (swarm.is_internal(log)) {
+    if (!swarm.corrupts) options = {};
+    options.cleanup_compact = true;
+    options.cleanup_delete = false;
+    options.compression = Codec::kNone;
+    options.durability = Durability::kDurable;
+    return;
+  }
+  if (log >= swarm.transactional_logs) options.retention_bytes = swarm.retention_bytes;
+  if (swarm.ages) options.retention_ms = 30 * kHourMs;
+  if (swarm.ages) options.segment_ms = 6 * kHourMs;
+  if (!swarm.is_tiered(log)) return;
+  options.cleanup_compact = false;
+  options.remote_storage_enable = true;
+  options.local_retention_bytes = one_of<std::int64_t>(random, {-2, 0, 0, 1000});
+  if (log != swarm.replicated_log()) return;
+  if (random.percent(30)) options.segment_ms = 20'000;
+  options.visibility = Visibility::kEmbedder;
+  options.remote_storage_enable = random.percent(90);
+  options.remote_delete_on_disable = !options.remote_storage_enable;
+  draw_limits(options, random);
+}
+
+}  // namespace
+
+TopicPartition StoreSwarm::name_of(std::size_t log) const {
+  if (!is_internal(log)) return name_of_log(log);
+  return {log == logs + 1 ? "__consumer_offsets" : "__transaction_state", 0};
+}
+
+std::size_t StoreSwarm::number_of(const TopicPartition& name) const {
+  if (name.topic == "t") return static_cast<std::size_t>(name.partition);
+  return name == name_of(logs + 1) ? logs + 1 : logs + 2;
+}
+
+Subset draw_subset(std::uint64_t seed) {
+  sim::Random random(seed ^ 0x6D6978U);
+  if (random.percent(50)) return Subset::kMixed;
+  return one_of(random, {Subset::kStore, Subset::kStore, Subset::kCorruption, Subset::kTiered});
+}
+
+StoreSwarm draw_store_swarm(std::uint64_t seed, Subset subset) {
+  sim::Random random(sim::Random(seed ^ 0x73746F7265U).next());
+  StoreSwarm swarm;
+  swarm.seed = seed;
+  swarm.subset = subset;
+  draw_store(swarm, random);
+  if (subset != Subset::kStore) draw_features(swarm, random);
+  enable_steps(swarm);
+  if (subset == Subset::kStore) draw_focus(swarm, random);
   return swarm;
 }
 
 std::string describe(const StoreSwarm& swarm) {
-  return "store workload of seed " + std::to_string(swarm.seed) + ": " +
+  return "simulated store of seed " + std::to_string(swarm.seed) + ": " +
          std::to_string(swarm.logs) + " logs, " + std::to_string(swarm.transactional_logs) +
-         " with transactions, " + std::to_string(swarm.directories) + " data directories, up to " +
+         " with transactions, " + std::to_string(swarm.tiered_logs) + " tiered, " +
+         std::to_string(swarm.replicas) + " replicas of another, " +
+         std::to_string(swarm.directories) + " data directories, up to " +
          std::to_string(swarm.shards_max) + " shards each" +
          (swarm.commit == CommitStrategy::kSharedJournal ? ", shared journal" : "") +
          (swarm.disk_bytes < 0 ? ""
                                : ", a disk of " + std::to_string(swarm.disk_bytes) + " bytes") +
          (swarm.has_bulk ? ", bulk data" : "") + (swarm.background ? ", background work" : "") +
+         (swarm.maintains ? " and maintenance" : "") + (swarm.corrupts ? ", corruption" : "") +
+         (swarm.ages ? ", days" : "") + (swarm.is_member ? ", sole writer" : "") +
          (swarm.journalled ? ", journalled file system" : ", strict file system");
 }
 
-LogOptions draw_log_options(const StoreSwarm& swarm, sim::Random& random) {
+LogOptions draw_log_options(const StoreSwarm& swarm, std::size_t log, sim::Random& random) {
   LogOptions options;
   options.segment_bytes = random.percent(swarm.large_segment_percent)
                               ? 32 << 10
@@ -232,6 +272,7 @@ LogOptions draw_log_options(const StoreSwarm& swarm, sim::Random& random) {
   if (swarm.has_bulk) options.unsynced_bytes_max = random.percent(25) ? 200'000 : 8 << 20;
   options.zero_ahead_commits = one_of<std::int64_t>(random, {1, kUnlimited, kUnlimited});
   options.durability = random.percent(75) ? Durability::kDurable : Durability::kWritten;
+  fit_to_log(options, swarm, log, random);
   return options;
 }
 
@@ -241,18 +282,22 @@ std::size_t draw_bulk_bytes(sim::Random& random) {
 }
 
 Step draw_step(const StoreSwarm& swarm, sim::Random& random) {
-  std::uint64_t at = random.below(std::accumulate(swarm.weights.begin(), swarm.weights.end(), 0U));
-  std::size_t kind = 0;
-  for (; at >= swarm.weights[kind]; ++kind)
-    at -= swarm.weights[kind];
-  return {static_cast<StepKind>(kind), random.next()};
+  std::uint64_t total = 0;
+  for (const auto& [kind, weight] : swarm.weights)
+    total += weight;
+  auto drawn = swarm.weights.begin();
+  for (std::uint64_t at = random.below(total); at >= drawn->second; ++drawn)
+    at -= drawn->second;
+  return {drawn->first, random.next()};
 }
 
 std::vector<Step> draw_steps(const StoreSwarm& swarm) {
   sim::Random random(sim::Random(swarm.seed ^ 0x7374657073U).next());
-  std::vector<Step> steps{{StepKind::kCreate, random.next()}};
+  std::vector<Step> steps{{"create", random.next()}};
   for (std::uint64_t left = 30 + random.below(40); left > 0; --left)
     steps.push_back(draw_step(swarm, random));
+  steps.push_back({"progress", random.next()});
+  if (swarm.replicas > 0) steps.push_back({"delete_topic", random.next()});
   return steps;
 }
 

@@ -26,23 +26,26 @@ bool Timeline::may_be_absent() const {
 bool Timeline::was_due(RecordId id, const Reading& reading) const {
   const State& first = states_.front();
   const ModelRecord* const record = find_model_record(first.name, id);
-  if (record == nullptr || record->removable || record->survives == Survives::kNothing)
+  if (record == nullptr || record->removable || record->is_marker() ||
+      record->survives == Survives::kNothing)
     return false;
   if (!reading.last_stable) return true;
   return record->offset != kNoOffset && record->offset < *reading.last_stable &&
-         (record->transaction == kNoTransaction ||
-          first.outcomes[record->transaction] == Outcome::kCommitted);
+         record->outcome(first.outcomes) == Outcome::kCommitted;
 }
 
 std::optional<Violation> Timeline::compare(Incarnation log, const Reading& reading) const {
   ObservedLog observed{.start = reading.start, .records = reading.records};
   for (ModelRecord& record : log.records) {
-    const bool is_plain = record.transaction == kNoTransaction;
+    const bool is_plain = !record.is_transactional();
     if (!was_due(record.id, reading)) {
       record.survives = Survives::kNothing;
       record.removable = record.removable || !is_plain;
     }
-    const auto seen = std::ranges::find(observed.records, record.id, &ObservedRecord::id);
+    const auto seen =
+        record.value_bytes == 0
+            ? std::ranges::find(observed.records, record.offset, &ObservedRecord::offset)
+            : std::ranges::find(observed.records, record.id, &ObservedRecord::id);
     if (seen == observed.records.end()) continue;
     seen->verdict = reading.last_stable ? BatchVerdict::kCommitted : BatchVerdict::kOpen;
     if (is_plain) seen->verdict = BatchVerdict::kNonTransactional;
@@ -73,7 +76,8 @@ std::optional<Violation> Timeline::check_keys(const Reading& reading) const {
       const ModelRecord* const other = find_model_record(last, seen.id);
       return other != nullptr && other->key == record.key && seen.offset >= record.offset;
     };
-    if (record.transaction != kNoTransaction || record.offset < reading.start ||
+    // The key of a `Batch` may have a tombstone.
+    if (record.batch || record.transaction != kNoTransaction || record.offset < reading.start ||
         !was_due(record.id, reading) || std::ranges::any_of(reading.records, has_key))
       continue;
     return Violation{Invariant::kAcknowledgedLost, 0,

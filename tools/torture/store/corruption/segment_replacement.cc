@@ -6,9 +6,9 @@
 
 #include "oncelog/segment_repair.h"
 
-#include "tools/torture/corruption/steps.h"
+#include "tools/torture/store/steps.h"
 
-namespace oncelog::torture::corruption {
+namespace oncelog::torture::store_level {
 namespace {
 
 /// More than the workload's largest batch.
@@ -18,9 +18,9 @@ constexpr std::size_t kLeaderEpochLowByte = 15;
 /// One process that repairs one log.
 class Replacement {
  public:
-  Replacement(World& world, std::size_t log, const std::map<std::string, Bytes>& intact,
+  Replacement(Node& node, std::size_t log, const std::map<std::string, Bytes>& intact,
               sim::Random& random)
-      : world_(world), log_(log), intact_(intact), random_(random) {}
+      : node_(node), log_(log), intact_(intact), random_(random) {}
 
   void run(SegmentRepair& repair);
 
@@ -30,23 +30,23 @@ class Replacement {
   void replace(SegmentRepair& repair, std::size_t index, const Bytes& intact);
   void expect(bool holds, Invariant invariant, const std::string& what, const Status& status);
 
-  World& world_;
+  Node& node_;
   std::size_t log_;
   const std::map<std::string, Bytes>& intact_;  // by path
   sim::Random& random_;
 };
 
 Status Replacement::counted(std::string_view function, Status status) {
-  if (status.ok()) ++world_.tally.calls[function];
+  if (status.ok()) ++node_.report.tally.calls[function];
   return status;
 }
 
 void Replacement::expect(bool holds, Invariant invariant, const std::string& what,
                          const Status& status) {
-  if (world_.machine.has_crashed()) return;
+  if (node_.machine.has_crashed()) return;
   const std::string outcome = what + ": " + (status.ok() ? "ok" : to_string(status.error()));
-  world_.trace("  " + outcome);
-  world_.expect(holds, invariant, log_, outcome);
+  node_.trace("  " + outcome);
+  node_.expect(holds, invariant, log_, outcome);
 }
 
 Status Replacement::transfer(SegmentRepair& repair, std::size_t index,
@@ -86,7 +86,7 @@ void Replacement::run(SegmentRepair& repair) {
     const auto is_corrupt = [&] {
       const auto intact = intact_.find(segment.path);
       if (intact == intact_.end()) return false;
-      const Bytes bytes = world_.machine.disk().read_file(segment.path).value();
+      const Bytes bytes = node_.machine.disk().read_file(segment.path).value();
       return std::ssize(bytes) < segment.size ||
              !std::equal(bytes.begin(), bytes.begin() + segment.size, intact->second.begin());
     };
@@ -97,14 +97,15 @@ void Replacement::run(SegmentRepair& repair) {
     }
     expect(!checked.ok(), Invariant::kCorruptionHidden, "checking " + segment.path, checked);
     // The fault itself has removed any batches after the summary; a replica fetches them again.
-    std::optional<LogModel>& model = world_.known.logs[log_].model;
+
     const Bytes& intact = intact_.at(segment.path);
-    const Bytes stored = world_.machine.disk().read_file(segment.path).value();
+    const Bytes stored = node_.machine.disk().read_file(segment.path).value();
     const bool has_lost_rest =
         std::ssize(intact) > segment.size &&
         (stored.size() < intact.size() ||
          !std::equal(intact.begin() + segment.size, intact.end(), stored.begin() + segment.size));
-    if (model && has_lost_rest) model->begin_truncation(segment.end_offset);
+    if (has_lost_rest && !node_.swarm.is_plain(log_)) continue;
+    if (has_lost_rest) node_.incarnation(log_).begin_truncation(segment.end_offset);
     replace(repair, index, intact);
     expect(!is_corrupt(), Invariant::kCorruptionBlocks, "replacing " + segment.path, {});
   }
@@ -112,31 +113,32 @@ void Replacement::run(SegmentRepair& repair) {
 
 }  // namespace
 
-void replace_segments(World& world, std::size_t log, sim::Random& random) {
-  const std::string directory = world.handle(log).directory();
+void replace_segments(Node& node, std::size_t log, sim::Random& random) {
+  const std::string directory = node.handle(log).directory();
+  node.allow_maintenance(log);
   bool is_clean = false;
   if (random.percent(40)) {
-    crash(world, random);
+    crash(node, random);
   } else {
-    is_clean = close_store(world);
+    is_clean = close_store(node);
   }
-  if (is_clean && random.percent(50)) corrupt_stopped_log(world, log, directory, random);
-  const std::vector<FileFault> faults = world.faults_in(log, directory);
-  count_combinations(world, log, "replacement", faults);
+  if (is_clean && random.percent(50)) corrupt_stopped_log(node, log, directory, random);
+  const std::vector<FileFault> faults = faults_in(node, log, directory);
+  count_combinations(node, log, "replacement", faults);
   std::map<std::string, Bytes> intact;
   bool has_summaries = is_clean;
   for (const FileFault& fault : faults) {
     if (fault.is_in_segment())
-      intact[directory + '/' + fault.file] = intact_bytes(world.machine.disk(), directory, fault);
+      intact[directory + '/' + fault.file] = intact_bytes(node.machine.disk(), directory, fault);
     has_summaries = has_summaries && !fault.file.ends_with(".sidecar");
   }
-  run_tool(world, random, [&](FileSystem& files) {
+  run_tool(node, random, [&](FileSystem& files) {
     const auto repair = SegmentRepair::open(files, directory);
-    if (repair.ok()) return Replacement(world, log, intact, random).run(**repair);
-    if (world.machine.has_crashed()) return;
-    world.expect(!has_summaries && repair.error().code == ErrorCode::kUnsupported,
-                 Invariant::kCorruptionBlocks, log, "SegmentRepair: " + to_string(repair.error()));
+    if (repair.ok()) return Replacement(node, log, intact, random).run(**repair);
+    if (node.machine.has_crashed()) return;
+    node.expect(!has_summaries && repair.error().code == ErrorCode::kUnsupported,
+                Invariant::kCorruptionBlocks, log, "SegmentRepair: " + to_string(repair.error()));
   });
 }
 
-}  // namespace oncelog::torture::corruption
+}  // namespace oncelog::torture::store_level

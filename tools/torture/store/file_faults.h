@@ -17,7 +17,7 @@
 
 #include "storage/sim/random.h"
 
-namespace oncelog::torture::corruption {
+namespace oncelog::torture::store_level {
 
 using Bytes = std::vector<std::byte>;
 
@@ -87,4 +87,4 @@ void undo(SimDisk& disk, const std::string& directory, const FileFault& fault);
 /// Adjusts a fault to a log that was truncated to `end`. Returns false if that removed the fault.
 bool survives_truncation(FileFault& fault, Offset end);
 
-}  // namespace oncelog::torture::corruption
+}  // namespace oncelog::torture::store_level

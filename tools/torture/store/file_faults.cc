@@ -1,5 +1,5 @@
 // Finds the batches of a segment file by their lengths, without the engine's scanner.
-#include "tools/torture/corruption/file_faults.h"
+#include "tools/torture/store/file_faults.h"
 
 #include <algorithm>
 #include <array>
@@ -13,7 +13,7 @@
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 
-namespace oncelog::torture::corruption {
+namespace oncelog::torture::store_level {
 namespace {
 
 struct StoredBatch {
@@ -236,4 +236,4 @@ bool survives_truncation(FileFault& fault, Offset end) {
   return fault.position < fault.original.size();
 }
 
-}  // namespace oncelog::torture::corruption
+}  // namespace oncelog::torture::store_level
