@@ -26,6 +26,8 @@ void Tally::add(const Tally& other) {
   tiered_states += other.tiered_states;
   for (const auto& [combination, count] : other.combinations)
     combinations[combination] += count;
+  for (const auto& [pair, count] : other.overlaps)
+    overlaps[pair] += count;
   for (const auto& [call, count] : other.calls)
     calls[call] += count;
   recoveries += other.recoveries;

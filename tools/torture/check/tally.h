@@ -53,6 +53,8 @@ struct Tally {
   /// operation.
   std::map<std::string, std::uint64_t> combinations;
   std::uint64_t tiered_states = 0;  ///< of `store_states`, those of runs with a bucket
+  /// How often each pair of operations that a log's gate allows ran at the same time.
+  std::map<std::string, std::uint64_t> overlaps;
 
   void add(const Tally& other);
   void fail(Failure failure);

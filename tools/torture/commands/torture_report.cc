@@ -48,6 +48,9 @@ Json coverage_json(const Tally& tally) {
   Json combinations = Json::object();
   for (const auto& [combination, count] : tally.combinations)
     combinations.set(combination, count);
+  Json overlaps = Json::object();
+  for (const auto& [pair, count] : tally.overlaps)
+    overlaps.set(pair, count);
   return Json::object(
       {{"open_txn_percent", rounded(percent(tally.open_txn, tally.states))},
        {"three_segments_percent", rounded(percent(tally.three_segments, tally.states))},
@@ -60,7 +63,8 @@ Json coverage_json(const Tally& tally) {
        {"fault_percent", faults},
        {"corruption_crash_states", tally.corruption_states},
        {"corruption_combinations", combinations},
-       {"tiered_crash_states", tally.tiered_states}});
+       {"tiered_crash_states", tally.tiered_states},
+       {"overlaps", overlaps}});
 }
 
 }  // namespace
@@ -143,6 +147,10 @@ void print_summary(const SeedsResult& result) {
       "with corruption:       {} of the crash states, {} combinations of operations and faults",
       tally.corruption_states, tally.combinations.size());
   print_line("with a bucket:         {} of the crash states", tally.tiered_states);
+  print_line(
+      "overlapped:            {} of {} allowed pairs of operations; --json has the counts",
+      std::ranges::count_if(tally.overlaps, [](const auto& pair) { return pair.second > 0; }),
+      tally.overlaps.size());
   print_line("operations before:     {} (median)", tally.operations_median());
   std::string faults;
   for (std::size_t kind = 0; kind < torture::kFaultKinds; ++kind) {

@@ -19,6 +19,7 @@ set(sources
   operators/bucket_operations.cc
   operators/client_reads.cc
   operators/progress.cc
+  overlap_counter.cc
   overlap_steps.cc
   reader_steps.cc
   records.cc

@@ -76,13 +76,19 @@ void start_options(Node& node, std::size_t log, const LogOptions& options) {
              (options.durability == Durability::kDurable ? " durable" : " written") +
              ", unsynced_bytes_max " + std::to_string(options.unsynced_bytes_max));
   node.incarnation(log).store_settings(options, false);
-  node.handle(log).set_options(options, node.track([&node, log, options](const Status& status) {
-    if (!node.succeeded("Log::set_options", status)) return;
+  Log& handle = node.handle(log);
+  // The names lack the settings that are not stored, which an overlapping call may change.
+  const bool by_name = node.swarm.is_plain(log) && !node.world.is_overlapping &&
+                       handle.options().durability == options.durability &&
+                       options.index_interval_bytes > 1;
+  const auto done = node.track([&node, log, options, by_name](const Status& status) {
+    if (!node.succeeded(by_name ? "Log::configure" : "Log::set_options", status)) return;
     node.known.options[log] = options;
     // They are not stored on a full disk, and another change may follow.
     node.incarnation(log).store_settings(options,
                                          !node.is_disturbed() && !node.world.is_overlapping);
-  }));
+  });
+  by_name ? handle.configure(stored_config(options), done) : handle.set_options(options, done);
 }
 
 void start_new_options(Node& node, std::size_t log, sim::Random& random) {

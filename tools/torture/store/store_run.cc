@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "storage/base/unique_number.h"
+#include "tools/torture/store/overlap_counter.h"
 #include "tools/torture/store/steps.h"
 
 namespace oncelog::torture::store_level {
@@ -123,6 +124,7 @@ class StoreRun {
     }
     for (const Node& node : world_.nodes)
       hash_ = sim::Random(hash_ ^ node.machine.trace_hash()).next();
+    overlaps_.add_to(report_.tally);
     return {report_.tally, hash_};
   }
 
@@ -188,6 +190,7 @@ class StoreRun {
   std::size_t steps_done_ = 0;
   std::uint64_t odds_ = 0;
   std::uint64_t hash_ = 0;
+  OverlapCounter overlaps_;
   World world_;
 };
 
