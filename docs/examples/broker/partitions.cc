@@ -68,7 +68,8 @@ Status become_leader(const Broker& broker, Log& log, LeaderEpoch epoch, bool may
                      const Done& ready) {
   ONCELOG_TRY(log.integrity());  // followers would truncate what a damaged leader has lost
   const oncelog::RemoteState remote = log.remote_state();
-  const bool needs_bucket = remote.manifest && (may_lack_records || remote.needs_restart);
+  const bool needs_bucket =
+      remote.manifest && (may_lack_records || remote.needs_restart || remote.awaits_bucket);
   ONCELOG_TRY(needs_bucket ? log.restart_from_remote(epoch) : log.assign_leader_epoch(epoch));
 
   const oncelog::LedPartition led{log.name().partition, kInternalPartitions, epoch};

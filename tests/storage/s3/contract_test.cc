@@ -232,6 +232,7 @@ TEST_P(ObjectStoreContract, ServesTheHistoryOfATieredLog) {
   ASSERT_EQ(logs.size(), 1U);
   EXPECT_TRUE(verify_remote_log(*store_, logs[0].manifest.value()).value().empty());
   ASSERT_OK(delete_remote_log(*store_, logs[0].id));
+  ASSERT_OK(store_->remove("oncelog.bucket", {}));
   EXPECT_EQ(listing(""), "");
 }
 

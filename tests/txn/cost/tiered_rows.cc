@@ -37,12 +37,12 @@ constexpr std::array kTieredCalls{
     CostRow{"UploadAllSegments",
             {2100, 19000, 28000, 2100},
             {4, 4, 21, 4},
-            {4, 4, 8, 4},
+            {8, 8, 12, 8},
             [](CostWorld& w) {
               lead_tiered(w);
               ASSERT_OK(w.log().sync_remote());
             },
-            {18, 18, 134, 18}},
+            {22, 22, 140, 22}},
     CostRow{"UploadOneSegment",
             {700, 6300, 700, 700},
             {3, 3, 8, 3},
@@ -53,7 +53,7 @@ constexpr std::array kTieredCalls{
               w.restart_count();
               ASSERT_OK(w.log().sync_remote());
             },
-            {7, 7, 7, 7}},
+            {8, 8, 8, 8}},
     CostRow{"SyncRemoteWithoutChange",
             {0, 0, 0, 0},
             {0, 0, 0, 0},
@@ -114,7 +114,8 @@ constexpr std::array kTieredCalls{
               ASSERT_OK(w.log().close());
               w.restart_count();
               ASSERT_OK(w.store().open_log({"t", 0}));
-            }},
+            },
+            {1, 1, 1, 1}},
     CostRow{"RestartFromRemote",
             {1, 1, 1, 1},
             {3, 3, 9, 3},
@@ -139,7 +140,7 @@ constexpr std::array kTieredCalls{
               ASSERT_OK(w.log().set_options(options));
               ASSERT_OK(w.log().sync_remote());
             },
-            {13, 13, 121, 13}},
+            {15, 15, 123, 15}},
     CostRow{"DeleteRemote",
             {0, 0, 0, 0},
             {0, 0, 0, 0},
@@ -151,7 +152,7 @@ constexpr std::array kTieredCalls{
               w.restart_count();
               ASSERT_OK(w.store().delete_remote(id));
             },
-            {12, 12, 120, 12}},
+            {14, 14, 122, 14}},
     CostRow{"DeleteRemoteAsOwner",
             {0, 0, 0, 0},
             {0, 0, 0, 0},
@@ -164,7 +165,7 @@ constexpr std::array kTieredCalls{
               w.restart_count();
               ASSERT_OK(w.store().delete_remote_as(id, owner));
             },
-            {7, 7, 7, 7}},
+            {15, 15, 123, 15}},
     CostRow{"RenewHeartbeat",
             {0, 0, 0, 0},
             {0, 0, 0, 0},

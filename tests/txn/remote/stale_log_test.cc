@@ -84,6 +84,21 @@ TEST_F(StaleLog, ABackupDoesNotTakeAnEmptyMountPointForItsBucket) {
   EXPECT_EQ(empty->keys(), Values{});
 }
 
+TEST_F(StaleLog, AReplicasBackupAwaitsTheBucketUntilItHasCaughtUp) {
+  LogOptions options = tiered_options();
+  options.visibility = Visibility::kEmbedder;
+  TieredNode follower(bucket_, options);
+  ASSERT_OK(follower.log->checkpoint_to("/backup"));
+  ASSERT_OK(follower.reopen_in("/backup"));
+  ASSERT_OK(follower.log->sync_remote());
+  EXPECT_TRUE(follower.log->remote_state().awaits_bucket);
+
+  follower.follow(node_, 3);
+  ASSERT_OK(follower.log->sync_remote());
+
+  EXPECT_FALSE(follower.log->remote_state().awaits_bucket);
+}
+
 TEST_F(StaleLog, AnUnmarkedCopyIsComparedWhenItOpens) {
   upload_more();
   return_unnoticed();
@@ -183,6 +198,16 @@ TEST_F(StaleLog, AFencedLogRefusesAppendsUntilTheRestoreIsUndone) {
 
   bucket_->write(kManifestKey, manifest);
   ASSERT_OK(node_.log->sync_remote());
+
+  EXPECT_OK(node_.log->append(batch_of("3")));
+}
+
+TEST_F(StaleLog, ALogIsNotFencedByItsOwnLateWrite) {
+  ASSERT_OK(node_.log->assign_leader_epoch(1));
+  fail_requests(*bucket_, BucketRequest::Kind::kPut, "manifest", BucketFault::kLateWrite);
+  EXPECT_ERROR(ErrorCode::kRemoteUnavailable, node_.log->sync_remote());
+  bucket_->deliver_late_writes();
+  ASSERT_OK(node_.reopen());
 
   EXPECT_OK(node_.log->append(batch_of("3")));
 }

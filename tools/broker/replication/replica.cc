@@ -221,6 +221,7 @@ void Replica::start_role() {
 bool Replica::may_lack_uploaded_records() const {
   const RemoteState remote = log_->remote_state();
   if (!remote.manifest || condition_->is_read_only() || has_resigned()) return false;
+  if (remote.awaits_bucket) return true;  // it was restored from a backup
   return remote.needs_restart || state_.is_recovering || health().is_incomplete();
 }
 

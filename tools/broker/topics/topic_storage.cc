@@ -300,8 +300,10 @@ AddedPartitions TopicStorage::create_logs(const TopicEntries& planned) {
   for (const auto& [name, entry] : planned) {
     const LogOptions options = options_of(name, entry.config);
     const std::vector<std::string> data_dirs = directories_for(name);
+    // This node may be a backup from before the topic was extended for the first time.
+    const bool is_new = partitions_of(name) == 0;
     for (std::int32_t i = partitions_of(name); i < entry.partitions; ++i)
-      wanted.push_back({{name, i}, options, format_topic_id(entry.id), data_dirs, /*is_new=*/true});
+      wanted.push_back({{name, i}, options, format_topic_id(entry.id), data_dirs, is_new});
   }
   AddedPartitions added{store_->create_logs(wanted)};
   for (const auto& [name, log] : added.logs) {
@@ -315,6 +317,7 @@ AddedPartitions TopicStorage::create_logs(const TopicEntries& planned) {
   }
   std::erase_if(added.logs,
                 [&](const OpenOutcome& one) { return added.failures.contains(one.name.topic); });
+  lead_recreated_partitions(added.logs);
   for (const auto& [name, error] : begin_leading(added.logs))
     added.failures.emplace(name.topic, error);
   return added;

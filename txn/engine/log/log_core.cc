@@ -116,7 +116,9 @@ Status LogCore::install(LoadedLog loaded) {
 void LogCore::on_copy_changed() {
   const ManifestCopy::Ptr copy = copy_.get();
   tail_.acks().set_remote_start(copy ? copy->start : kUnlimited);
-  lifecycle_.set_needs_restart(copy_.needs_restart() || copy_.awaits_bucket());
+  // A replica must be able to follow its leader meanwhile.
+  const bool waits = copy_.awaits_bucket() && !segments_.embedder_sets_high_watermark();
+  lifecycle_.set_needs_restart(copy_.needs_restart() || waits);
 }
 
 void LogCore::set_loaded_clean() {

@@ -217,7 +217,7 @@ Task<Result<std::size_t>> Retention::apply_retention() {
     if (!reaper_.is_removing()) break;
     ONCELOG_CO_TRY(co_await completion([&](const Done& done) { reaper_.when_removed(done); }));
   }
-  if (copy_.awaits_bucket()) co_return std::size_t{0};
+  if (copy_.awaits_bucket() && !segments_.embedder_sets_high_watermark()) co_return std::size_t{0};
   const std::size_t expired = copy_.is_tiered() ? 0 : deletable_segments(kUnlimited);
   if (should_roll_expired(expired + 1 == segments_.all().size())) {
     ONCELOG_CO_TRY(
@@ -368,7 +368,8 @@ Task<Result<Offset>> Retention::delete_below(Offset offset) {
     }
     if (copy == nullptr || offset == copy->start) break;
     // The bucket may have other records at these offsets.
-    if (copy_.awaits_bucket()) ONCELOG_CO_TRY(lifecycle_.check_appendable());
+    if (copy_.awaits_bucket() && !segments_.embedder_sets_high_watermark())
+      ONCELOG_CO_TRY(lifecycle_.check_appendable());
     // The copy comes first, because the local start must not pass its end. The leader's next sync
     // deletes the objects.
     const Status saved =

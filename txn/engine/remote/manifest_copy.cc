@@ -118,7 +118,8 @@ void ManifestCopy::apply(const LogOptions& options, Done done) {
     if (const Status kept = check_keeps_history(metadata_.name(), options); !kept.ok())
       return end(kept);
     const auto copy = std::make_shared<RemoteManifest>(*emptied());
-    copy->settings = stored_config(options);  // see `records_disabling`
+    copy->settings.clear();  // see `records_disabling`
+    if (!options.remote_storage_enable) copy->settings = stored_config(options);
     save(copy, options.remote_storage_enable, [this, end](const Status& saved) {
       gate_.cancel_for(LogOperation::kRoleChange);  // a sync may be about to empty the manifest
       end(saved);

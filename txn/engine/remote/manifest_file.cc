@@ -80,7 +80,7 @@ Status CopyOpener::read(FileSystem& files, const std::string& directory, const T
   // A crash can separate the settings that turn tiered storage off from the change of the copy.
   if (!is_wanted_ && was_off_ && stored->remote_delete_on_disable) disabled_by_ = stored;
   if (!is_wanted_ && was_tiered) disabled_by_ = options;
-  if (is_replica_ || (!is_wanted_ && !stored_)) return {};
+  if (!is_wanted_ && !stored_) return {};
   const Result<FileStat> marker = files.stat(directory + '/' + std::string(kUnconfirmedFile));
   was_unconfirmed_ = marker.ok();
   return marker.ok() || marker.error().code == ErrorCode::kNotFound ? Status() : marker.status();
@@ -90,8 +90,8 @@ Status CopyOpener::read(FileSystem& files, const std::string& directory, const T
 Status CopyOpener::record_lost_start(FileSystem& files, const RecoveryPlan& plan) const {
   if (is_replica_ || !was_on_ || !stored_ || plan.read_only) return {};
   const auto& sidecar = plan.sidecar.sidecar;
-  if (!sidecar && plan.log_start == plan.log_end) return {};  // an interrupted restart
-  const Offset first = std::max(stored_->end, sidecar ? sidecar->log_start : 0);
+  const Offset first = std::max(
+      {stored_->end, plan.checkpointed.log_start.value_or(0), sidecar ? sidecar->log_start : 0});
   if (stored_->serial == 0 || first >= plan.log_start) return {};
   const DamageFinding loss{DamageFinding::Kind::kShort, {}, -1, first, plan.log_start - 1, {}};
   return record_losses(files, plan.directory, {&loss, 1});

@@ -148,8 +148,8 @@ RemoteState Log::remote_state() const {
 RemoteOwner Log::remote_owner() const {
   const ManifestCopy::Ptr copy = core_->manifest_copy().stored();
   RemoteOwner owner{leader_epoch(), copy != nullptr && copy->serial > 0};
-  if (copy != nullptr && options().effective_visibility() != Visibility::kEmbedder)
-    owner.epoch = std::max(owner.epoch, copy->writer_epoch);
+  if (copy == nullptr || options().effective_visibility() == Visibility::kEmbedder) return owner;
+  owner.epoch = std::max(owner.epoch, copy->writer_epoch);
   if (core_->manifest_copy().is_unconfirmed()) owner.epoch = kNoLeaderEpoch - 1;
   return owner;
 }

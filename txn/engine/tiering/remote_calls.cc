@@ -61,10 +61,11 @@ void RemoteCall::report(const Status& result, const Status& previous) const {
   if (code == ErrorCode::kBusy || code == ErrorCode::kNotOpen) return;
   if (!previous.ok() && lasting_cause_of(previous.error()) == lasting_cause_of(result.error()))
     return;
+  const bool refuses_appends = log_->manifest_copy().awaits_bucket() &&
+                               log_->options().effective_visibility() != Visibility::kEmbedder;
   const bool has_diverged = code == ErrorCode::kRemoteCorrupt;
   log_->notify(has_diverged ? StoreEvent::Kind::kRemoteDiverged : StoreEvent::Kind::kRemoteFailed,
-               (log_->manifest_copy().awaits_bucket() ? "appends are refused"
-                                                      : "segments are kept locally") +
+               (refuses_appends ? "appends are refused" : "segments are kept locally") +
                    std::string(" until the log is in sync with its bucket: ") +
                    to_string(result.error()));
 }

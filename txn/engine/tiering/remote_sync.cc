@@ -84,7 +84,9 @@ Status RemoteSync::take(Offset start) {
     }
     start = std::max(start, copy.start);
     const std::int64_t serial = std::max(manifest.serial, copy.serial);
+    const LeaderEpoch own_epoch = state_.is_sole ? copy.writer_epoch : kNoLeaderEpoch;
     copy = manifest;
+    copy.writer_epoch = std::max(copy.writer_epoch, own_epoch);
     // Without segments the serial number only keeps later ones from repeating earlier ones.
     if (copy.segments.empty()) copy.serial = serial;
     raise_manifest_start(copy, start);
@@ -101,6 +103,14 @@ Status RemoteSync::take(Offset start) {
 /// A write can succeed although it fails, and the reverse, so the next read decides.
 Status RemoteSync::publish(RemoteManifest next) {
   if (stored_.version.empty()) ONCELOG_TRY(services_.identity().adopt(stop_));
+  // Recovery drops an epoch that has no batch, and the log must not take its own for a successor's.
+  if (state_.is_sole && state_.is_tiered && next.writer_epoch > stored_.manifest.writer_epoch) {
+    const auto remember = [&next](RemoteManifest& copy) {
+      copy.writer_epoch = next.writer_epoch;
+      return Status();
+    };
+    ONCELOG_TRY(on_shard([&](const Done& done) { core_.manifest_copy().update(remember, done); }));
+  }
   ++next.serial;
   Status written = bucket_.write_manifest(next, stored_.version);
   ONCELOG_TRY(read_manifest());
@@ -160,7 +170,7 @@ Result<bool> RemoteSync::may_be_stale() {
 
 /// Without replicas, only the bucket can show that the log lacks records or was replaced.
 Status RemoteSync::reconcile(LeaderEpoch epoch) {
-  if (!state_.is_sole) return accept_appends();
+  if (!state_.is_sole) return {};
   Status owns = check_not_fenced(epoch);
   ONCELOG_TRY_ASSIGN(const bool is_suspect, owns.ok() ? may_be_stale() : true);
   if (!is_suspect) return {};
@@ -207,8 +217,8 @@ Status RemoteSync::compare() {
   if (!state_.is_tiered || !state_.leader_epoch) return {};
   const LeaderEpoch epoch = *state_.leader_epoch;
   ONCELOG_TRY(read_manifest());
-  // A log that was just created gets its leader epoch next, so it does not count as fenced yet.
-  const bool is_blank = state_.is_unconfirmed && state_.local.written_end == 0 && epoch < 0;
+  // Without a copy, the log may not know its leader epoch until the caller has assigned it.
+  const bool is_blank = state_.copy->serial == 0;
   return is_blank && !check_not_fenced(epoch).ok() ? Status() : reconcile(epoch);
 }
 
@@ -263,6 +273,7 @@ Result<bool> RemoteSync::sync() {
   if (agreement.kind != Agreement::Kind::kAgrees) return diverged(agreement);
   ONCELOG_TRY(check_start_applies(state_, stored_.manifest, bucket_));
   if (!stored_.version.empty()) ONCELOG_TRY(take(agreement.start));
+  ONCELOG_TRY(accept_appends());
   return state_.leader_epoch ? lead(*state_.leader_epoch, agreement.start) : false;
 }
 
@@ -369,7 +380,7 @@ void RemoteSync::sweep(const ObjectListing& listing) {
 Result<bool> RemoteSync::delete_after_disabling() {
   if (state_.options.remote_delete_on_disable || records_disabling(*state_.copy))
     ONCELOG_TRY(read_manifest());
-  if (state_.is_unconfirmed && stored_.manifest.serial > state_.copy->serial) {
+  if (state_.is_sole && state_.is_unconfirmed && stored_.manifest.serial > state_.copy->serial) {
     core_.notify(
         StoreEvent::Kind::kWarning,
         "tiered storage is off, but the objects are kept, because another log has written " +

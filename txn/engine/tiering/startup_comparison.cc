@@ -39,10 +39,10 @@ void compare_opened_logs(RemoteServices& services,
   for (const Result<std::shared_ptr<LogCore>>& result : opened) {
     if (!result.ok() || !(*result)->manifest_copy().is_tiered()) continue;
     const std::shared_ptr<LogCore>& log = *result;
+    if (log->options().effective_visibility() == Visibility::kEmbedder) continue;
     if (log->manifest_copy().awaits_bucket()) {
       wait = kUnconfirmedWait;
-    } else if (are_created || services.has_outage() ||
-               log->options().effective_visibility() == Visibility::kEmbedder) {
+    } else if (are_created || services.has_outage()) {
       continue;
     }
     if (!services.io().has_threads()) {

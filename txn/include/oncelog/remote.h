@@ -81,9 +81,10 @@ struct RemoteState {
   /// or the copy was lost. Appends fail until that call succeeds.
   bool needs_restart = false;
   Status last_sync;  ///< the result of the last `Log::sync_remote`, also of a periodic one
-  /// The log has no replicas, and may lack records that the bucket has: it is a backup, was created
+  /// The log may lack records that the bucket has: it is a backup or, without replicas, was created
   /// again, is fenced or has diverged. Appends and deletions fail until `Log::sync_remote` finds
-  /// that it can continue the bucket's history.
+  /// that it can continue the bucket's history. With Visibility::kEmbedder they succeed, so that it
+  /// can follow; make it the leader only with `Log::restart_from_remote`.
   bool awaits_bucket = false;
 };
 

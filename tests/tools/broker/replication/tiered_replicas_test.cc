@@ -10,7 +10,7 @@
 #include "oncelog/sim_bucket.h"
 
 #include "tests/support/assert_ok.h"
-#include "tests/tools/broker/requests.h"
+#include "tests/tools/broker/tiered_requests.h"
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/replication/replica_manager.h"
 #include "tools/torture/cluster/machines/sim_cluster.h"
