@@ -77,8 +77,7 @@ void start_options(Node& node, std::size_t log, const LogOptions& options) {
              ", unsynced_bytes_max " + std::to_string(options.unsynced_bytes_max));
   node.incarnation(log).store_settings(options, false);
   Log& handle = node.handle(log);
-  // The names lack the settings that are not stored, which an overlapping call may change.
-  const bool by_name = node.swarm.is_plain(log) && !node.world.is_overlapping &&
+  const bool by_name = !node.world.is_overlapping && !node.swarm.is_tiered(log) &&
                        handle.options().durability == options.durability &&
                        options.index_interval_bytes > 1;
   const auto done = node.track([&node, log, options, by_name](const Status& status) {

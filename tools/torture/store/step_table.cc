@@ -223,6 +223,11 @@ void recover_node(Node& node, sim::Random& random) {
     if (random.percent(70)) node.machine.clear_faults();
     start_store(node, random, random.percent(60));
   }
+  for (std::size_t log = 0; log < node.swarm.tiered_logs; ++log) {
+    // A fault has kept it from comparing itself with the bucket when it was opened.
+    if (node.can_use(log) && node.handle(log).remote_state().awaits_bucket)
+      node.succeeded("Log::sync_remote", node.handle(log).sync_remote());
+  }
   check_backups_unchanged(node);
 }
 

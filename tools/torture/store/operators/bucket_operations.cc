@@ -95,9 +95,10 @@ void retire_fenced_log(Node& node, std::size_t log, sim::Random& random) {
     node.attempted("Log::delete_records", node.handle(log).delete_records(-1).status());
   if (random.percent(30)) set_tiering(node, log, false);
   try_to_work(node, log, random);
+  const RemoteOwner owner = node.handle(log).remote_owner();
   node.release(log);
   node.succeeded("Store::delete_log", node.store().delete_log(id.name));
-  node.attempted("Store::delete_remote", node.store().delete_remote(id));
+  node.attempted("Store::delete_remote_as", node.store().delete_remote_as(id, owner));
   node.known.names[log] = {};
   forget_backups(node, log);
 }
