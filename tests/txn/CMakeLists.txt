@@ -146,12 +146,14 @@ oncelog_add_tests(oncelog_remote_tests unit
   remote/file_object_store_test.cc
   remote/local_damage_test.cc
   remote/manifest_test.cc
+  remote/kafka_history_test.cc
   remote/remote_history_test.cc
   remote/remote_read_test.cc
   remote/remote_replica_test.cc
   remote/remote_threads_test.cc
   remote/remote_upload_test.cc
   remote/stale_log_test.cc
+  remote/upload_timing_test.cc
   remote/tiered_node.cc)
 target_link_libraries(oncelog_remote_tests PRIVATE oncelog_test_support oncelog_sim)
 oncelog_add_journal_runs(oncelog_remote_tests unit)

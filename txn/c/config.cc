@@ -170,6 +170,7 @@ Status read_unstored_options(Settings& settings, Options& options) {
 ObjectStoreSettings read_remote_options(Settings& settings, RemoteOptions& options) {
   settings.number("remote.storage.cache.bytes", options.cache_bytes, 0);
   settings.number("remote.storage.block.bytes", options.block_bytes, 1, 1 << 26);
+  settings.number("remote.storage.upload.wait.max.ms", options.upload_wait_ms_max, -1);
   settings.number("remote.log.manager.task.interval.ms", options.interval_ms, 0);
   settings.number("remote.log.manager.copier.thread.pool.size", options.copier_threads, 1, 256);
   settings.number("remote.log.reader.threads", options.reader_threads, 1, 256);

@@ -70,6 +70,14 @@ oncelog_error* oncelog_log_sync_remote_async(oncelog_log* log, oncelog_status_ca
   });
 }
 
+oncelog_error* oncelog_log_pause_uploads(oncelog_log* log, int32_t is_paused) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    log->log->pause_uploads(is_paused != 0);
+    return {};
+  });
+}
+
 oncelog_error* oncelog_log_load_remote(oncelog_log* log, int64_t offset) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(log);

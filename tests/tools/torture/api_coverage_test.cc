@@ -87,7 +87,7 @@ Names combining_functions() {
 Names read_only_functions() {
   return names_in(R"(
     Store::find_log Store::stored_options Log::when Log::wait Log::cancel_wait Log::cancel_waits
-    Log::when_replicated prefetch_data_dirs
+    Log::when_replicated Log::pause_uploads prefetch_data_dirs
     Log::start_verification Consumer::wake_up read_stored_options stored_config
     ReadOnlyStore::open ReadOnlyLog::refresh ReadOnlyLog::read ReadOnlyLog::offset_for_time
     ReadOnlyLog::state ReadOnlyLog::options ReadOnlyLog::refreshing ReadOnlyLog::adopt

@@ -224,6 +224,7 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(store_checkpoint, store_);
   ONCELOG_BREAK_EACH(log_sync_remote, log_);
   ONCELOG_BREAK_EACH(log_sync_remote_async, log_, on_status, nullptr);
+  ONCELOG_BREAK_EACH(log_pause_uploads, log_, 0);
   ONCELOG_BREAK_EACH(log_load_remote, log_, 0);
   ONCELOG_BREAK_EACH(log_load_remote_async, log_, 0, on_status, nullptr);
   ONCELOG_BREAK_EACH(log_restart_from_remote, log_, -1);

@@ -75,6 +75,7 @@ TEST_F(CRemote, AWrongSettingIsNamed) {
                        {"remote.storage.region", "eu-west-1"},
                        {"remote.storage.credentials", "role"},
                        {"remote.storage.cache.bytes", "-1"},
+                       {"remote.storage.upload.wait.max.ms", "-2"},
                        {"remote.storage.block.bytes", "0"},
                        {"remote.log.manager.task.interval.ms", "soon"},
                        {"remote.log.manager.copier.thread.pool.size", "0"},

@@ -50,6 +50,85 @@ TEST_F(RemoteReplica, AFollowerDeletesWhatIsUploadedAndWritesNothing) {
   EXPECT_EQ(other_.machine.store().metrics().remote.puts, 0U);
 }
 
+TEST_F(RemoteReplica, AFollowerBehindTheBucketDeletesWhatIsUploaded) {
+  leader_.append_segments(3);
+  other_.follow(leader_, 4);
+  other_.roll();
+  other_.follow(leader_, 5);
+  commit();
+  leader_.tier();
+
+  other_.tier();
+
+  EXPECT_EQ(other_.log->offsets().local_start, 4);
+  EXPECT_LT(other_.log->remote_state().manifest->serial,
+            leader_.log->remote_state().manifest->serial);
+  EXPECT_EQ(read_values(*other_.log, 3), (Values{"3:3", "4:4"}));
+}
+
+TEST_F(RemoteReplica, AFollowerBehindTheBucketKeepsOtherRecordsOfTheSameEpoch) {
+  leader_.append_segments(2);
+  commit();
+  leader_.tier();
+  ASSERT_OK(other_.log->assign_leader_epoch(1));
+  other_.append("x");
+  other_.append("y");
+  other_.roll();
+  ASSERT_OK(other_.log->set_high_watermark(2));
+  ASSERT_OK(other_.log->resign_leadership());
+
+  other_.tier();
+
+  EXPECT_EQ(read_values(*other_.log, 0), (Values{"0:x", "1:y"}));
+}
+
+TEST_F(RemoteReplica, AFollowerThatMissedTheDeletionOfTheObjectsKeepsItsSegments) {
+  leader_.append_segments(1);
+  other_.follow(leader_, 2);
+  other_.roll();
+  ASSERT_OK(leader_.log->sync_remote());
+  ASSERT_OK(other_.log->sync_remote());
+  LogOptions ending = replica_options();
+  ending.remote_copy_disable = ending.remote_delete_on_disable = true;
+  ASSERT_OK(other_.log->set_options(ending));
+  ending.remote_storage_enable = false;
+  ASSERT_OK(leader_.log->set_options(ending));
+  ASSERT_OK(leader_.log->sync_remote());
+
+  ASSERT_OK(other_.log->set_options(replica_options()));
+
+  EXPECT_EQ(other_.log->apply_retention().value(), 0U);
+}
+
+TEST_F(RemoteReplica, CorruptSnapshotObjectsAreRebuiltFromTheBatches) {
+  ASSERT_OK(leader_.log->append(batch_of("early", {{6, 0}, 0})));
+  leader_.roll();
+  upload_transactions();
+  const std::vector<RemoteSegment> segments = leader_.log->remote_state().manifest->segments;
+
+  for (const std::size_t index : {1U, 0U}) {
+    bucket_->write(kTieredPrefix + segments.at(index).name + ".snapshot",
+                   std::vector<std::byte>(9));
+    TieredNode restored(bucket_);
+    ASSERT_OK(restored.log->restart_from_remote(2));
+
+    EXPECT_EQ(restored.log->offsets().last_stable, 6);  // with both markers
+    EXPECT_TRUE(restored.log->append(batch_of("early", {{6, 0}, 0})).value().duplicate);
+    EXPECT_TRUE(restored.log->append(batch_of("b", {{9, 0}, 0})).value().duplicate);
+  }
+}
+
+TEST_F(RemoteReplica, ARestartFailsWithoutBothASnapshotAndItsBatches) {
+  upload_transactions();
+  const std::string name = leader_.log->remote_state().manifest->segments.at(0).name;
+  for (const char* const suffix : {".snapshot", ".log"})
+    bucket_->write(kTieredPrefix + name + suffix, std::nullopt);
+
+  EXPECT_ERROR(ErrorCode::kRemoteCorrupt, other_.log->restart_from_remote());
+
+  EXPECT_EQ(other_.log->offsets().log_end, 0);
+}
+
 TEST_F(RemoteReplica, UncommittedRecordsAreNotUploaded) {
   leader_.append_segments(2);
   ASSERT_OK(leader_.log->set_high_watermark(3));

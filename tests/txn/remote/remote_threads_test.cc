@@ -16,6 +16,7 @@ class RemoteThreads : public ::testing::Test {
   void open(const std::shared_ptr<ObjectStore>& bucket, std::uint32_t copier_threads = 10) {
     StoreOptions options{.data_dirs = {temp_.path("data")}, .retention_interval_ms = 1};
     options.remote = {.store = bucket, .cache_bytes = 8000, .interval_ms = 1, .block_bytes = 300};
+    options.close_maintenance_ms = 20;
     options.remote.copier_threads = copier_threads;
     store_ = Store::open(options).value();
     LogOptions log = tiered_options();

@@ -38,6 +38,7 @@ import (
 //   - remote.storage.region (default AWS_REGION): the bucket's region
 //   - remote.storage.credentials: "instance-role" uses the role of the EC2 instance
 //   - remote.storage.cache.bytes (default 256 MiB): memory for downloaded records
+//   - remote.storage.upload.wait.max.ms (default -1, none): longest wait before an upload
 //   - remote.log.manager.task.interval.ms (default 30000): period of uploads; 0 disables it
 //   - remote.log.manager.copier.thread.pool.size (default 10): concurrent uploads
 //   - remote.log.reader.threads (default 10): concurrent downloads

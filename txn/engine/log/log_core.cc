@@ -7,6 +7,7 @@
 #include "storage/base/assert.h"
 #include "txn/engine/append/log_journal.h"
 #include "txn/engine/log/log_description.h"
+#include "txn/engine/remote/kafka_history.h"
 #include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/segment/segment_files.h"
 #include "txn/engine/shard/shard_calls.h"
@@ -278,6 +279,9 @@ Task<Status> LogCore::repair_indexes(ScrubbedSegment sealed,
 Status LogCore::check_tiering(const LogOptions& options) const {
   if (copy_.is_tiered()) return check_keeps_history(name(), options);
   if (!options.remote_storage_enable) return {};
+  const Offset first = segments_.log_start();
+  ONCELOG_TRY(check_no_kafka_history(name(), first, env_.data_dir->stored_log_start(name(), first),
+                                     metadata_.epochs()));
   return check_can_enable_tiering(name(), !topic_id().empty(), env_.remote->options());
 }
 

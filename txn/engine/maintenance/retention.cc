@@ -10,6 +10,7 @@
 
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
+#include "txn/engine/remote/kafka_history.h"
 #include "txn/engine/remote/manifest.h"
 #include "txn/engine/segment/segment_files.h"
 #include "txn/records/txn_log_records.h"
@@ -112,7 +113,8 @@ Offset Retention::deletable_end() const {
 /// While tiered storage is being turned off, the options still have it on.
 RetentionSettings Retention::local_limits() const {
   const LogOptions& options = metadata_.options();
-  return copy_.is_tiered() ? local_retention_of(options) : total_retention_of(options);
+  return copy_.is_tiered() && !copy_.is_paused() ? local_retention_of(options)
+                                                 : total_retention_of(options);
 }
 
 /// Counts only segments that end at or below `end`.
@@ -377,7 +379,13 @@ Task<Result<Offset>> Retention::delete_below(Offset offset) {
     copy_.sync()->invalidate();
     ONCELOG_CO_TRY(saved);
   }
-  if (offset <= segments_.local_start().offset)
+  // Earlier records may be in Kafka's tiered storage, which only the stored log start gives up.
+  const Offset first = segments_.local_start().offset;
+  const bool ends_history =
+      !copy_.is_tiered() && offset == first &&
+      recorded_log_start(first, env_.data_dir->stored_log_start(metadata_.name(), first),
+                         metadata_.epochs()) < first;
+  if (offset <= first && !ends_history)
     co_return copy_.is_tiered() ? offset : segments_.local_start().offset;
   ONCELOG_CO_TRY(co_await raise_log_start(offset));
   co_return offset;
@@ -389,7 +397,7 @@ Task<Status> Retention::raise_log_start(Offset start) {
   ONCELOG_CO_TRY(co_await completion([&](const Done& done) {
     derived_files_.save_log_start(segments_.local_start().offset, start, done);
   }));
-  if (start <= segments_.local_start().offset || lifecycle_.is(LogPhase::kClosed))
+  if (start < segments_.local_start().offset || lifecycle_.is(LogPhase::kClosed))
     co_return Status();
   segments_.set_local_start({start});
   tail_.producers().txns().on_log_start(start);

@@ -7,9 +7,7 @@
 #include "storage/format/legacy_batch.h"
 
 namespace oncelog {
-namespace {
 
-/// Removes the first batch from `rest`.
 Result<ScannedBatch> take_batch(std::span<const std::byte>& rest) {
   constexpr std::size_t kMagicPosition = 16;
   ScannedBatch batch;
@@ -23,6 +21,8 @@ Result<ScannedBatch> take_batch(std::span<const std::byte>& rest) {
   rest = rest.subspan(batch.bytes.size());
   return batch;
 }
+
+namespace {
 
 /// `used` is the number of bytes in the page's memory, which will grow to at most `wanted`.
 Status copy_batch(const ScannedBatch& batch, std::size_t& used, std::size_t wanted,

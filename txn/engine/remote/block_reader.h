@@ -8,6 +8,7 @@
 #include "oncelog/fetch.h"
 #include "oncelog/log.h"
 
+#include "storage/segment/segment_scanner.h"
 #include "txn/engine/read/fetch_page_builder.h"
 #include "txn/engine/remote/block_table.h"
 
@@ -23,6 +24,9 @@ struct BlockRead {
   Offset next_offset = 0;
   std::int64_t bytes_needed = 0;
 };
+
+/// Removes the first batch from `rest`.
+Result<ScannedBatch> take_batch(std::span<const std::byte>& rest);
 
 /// Adds the requested batches to an empty page, with their aborted transactions and verdicts.
 Result<BlockRead> add_block(std::span<const std::byte> block, const BlockTable& table,

@@ -111,10 +111,21 @@ void ManifestCopy::prepare(const LogOptions& options, Done done) {
   enqueue(start, std::move(done));
 }
 
+/// Replicas hold these settings before they turn tiered storage off. If this one resumes instead,
+/// another may have deleted the objects, so it must read the manifest before it deletes a segment.
+bool ManifestCopy::may_be_obsolete(const LogOptions& next) const {
+  const LogOptions& now = metadata_.options();
+  return is_tiered() && now.remote_copy_disable && now.remote_delete_on_disable &&
+         !next.remote_copy_disable && stored()->start == segments_.log_start();
+}
+
 void ManifestCopy::apply(const LogOptions& options, Done done) {
-  if (options.remote_storage_enable == is_tiered()) return done({});
-  const auto start = [this, options](const Done& end) {
-    if (options.remote_storage_enable == is_tiered()) return end({});
+  const auto is_unchanged = [this, options] {
+    return options.remote_storage_enable == is_tiered() && !may_be_obsolete(options);
+  };
+  if (is_unchanged()) return done({});
+  const auto start = [this, options, is_unchanged](const Done& end) {
+    if (is_unchanged()) return end({});
     if (const Status kept = check_keeps_history(metadata_.name(), options); !kept.ok())
       return end(kept);
     const auto copy = std::make_shared<RemoteManifest>(*emptied());

@@ -38,6 +38,9 @@ class ManifestCopy {
   /// As `get`, and after disabling also the empty copy that waits for the objects' deletion.
   Ptr stored() const ONCELOG_EXCLUDES(mutex_);
   bool needs_restart() const { return needs_restart_; }
+  /// See `Log::pause_uploads`.
+  bool is_paused() const { return is_paused_; }
+  void set_paused(bool is_paused) { is_paused_ = is_paused; }
   bool is_unconfirmed() const { return is_unconfirmed_; }
   /// See `RemoteState::awaits_bucket`.
   bool awaits_bucket() const { return is_tiered() && is_unconfirmed_; }
@@ -71,6 +74,7 @@ class ManifestCopy {
   using Start = std::function<void(const Done&)>;
 
   Ptr emptied() const;
+  bool may_be_obsolete(const LogOptions& next) const;
   void enqueue(Start start, Done done);
   Task<Status> run_change(Start start);
   void save(const Ptr& copy, bool is_tiered, const Done& done);
@@ -87,6 +91,7 @@ class ManifestCopy {
   bool is_saved_ = true;  // the file is known to be the same
   std::atomic<bool> is_tiered_{false};
   std::atomic<bool> needs_restart_{false};
+  std::atomic<bool> is_paused_{false};
   std::atomic<bool> is_unconfirmed_{false};
   mutable Mutex mutex_;
   Ptr copy_ ONCELOG_GUARDED_BY(mutex_);

@@ -50,6 +50,10 @@ class CopyOpener {
   bool changes_tiering() const { return is_wanted_ != was_on_; }
   /// Whether the log must wait for its bucket.
   bool is_unconfirmed() const { return was_unconfirmed_ || is_stale_; }
+  /// Whether tiered storage is wanted, and nothing shows that the log has used it so far.
+  bool starts_tiering() const {
+    return is_wanted_ && (was_off_ || (!was_on_ && !stored_ && fault_.ok()));
+  }
   /// Why the file was ignored, if it was.
   const Status& fault() const { return fault_; }
 

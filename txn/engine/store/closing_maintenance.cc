@@ -1,15 +1,19 @@
-// Retention of all logs at once, and then compaction of one log at a time.
+// Uploads and retention of all logs at once, and then compaction of one log at a time.
 #include "txn/engine/store/closing_maintenance.h"
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <iterator>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "txn/engine/log/visit_logs.h"
 #include "txn/engine/shard/shard_calls.h"
+#include "txn/engine/tiering/remote_calls.h"
+#include "txn/engine/tiering/tier_state.h"
 
 namespace oncelog {
 namespace {
@@ -18,19 +22,24 @@ class ClosingMaintenance {
  public:
   using Logs = std::vector<std::shared_ptr<LogCore>>;
 
-  ClosingMaintenance(const StoreOptions& options, Shard& control)
+  ClosingMaintenance(const StoreOptions& options, Shard& control, std::int64_t budget_ms)
       : options_(options),
         control_(control),
-        deadline_ns_(now_ns() + std::min(options.close_maintenance_ms, kMsMax) * kMillisecondNs) {}
+        deadline_ns_(now_ns() + std::min(budget_ms, kMsMax) * kMillisecondNs) {}
 
+  Status upload_due(const Logs& logs) const;
   Status free_space(const Logs& logs) const;
   Status compact_due(const Logs& logs) const;
 
  private:
+  /// Runs on the log's shard, and calls its second argument on any shard.
+  using Work = std::function<void(LogCore&, const std::function<void()>&)>;
+
   static constexpr std::int64_t kMillisecondNs = 1'000'000;
   static constexpr std::int64_t kMsMax = INT32_MAX;  // so that the deadline cannot overflow
 
   std::int64_t now_ns() const { return control_.io().clock().monotonic_ns(); }
+  Status run_on_each(const Logs& logs, const Work& work) const;
   Status wait(std::int64_t wait_ns) const;
   Status compact(LogCore& log, const CompactionOptions& pass) const;
 
@@ -40,7 +49,7 @@ class ClosingMaintenance {
 };
 
 /// Work that outlasts the deadline continues, and ends as it does at any close.
-Status ClosingMaintenance::free_space(const Logs& logs) const {
+Status ClosingMaintenance::run_on_each(const Logs& logs, const Work& work) const {
   struct Progress {
     Shard::Waiter* waiter = nullptr;  // null once it has been released
     std::size_t logs_left = 0;
@@ -51,18 +60,45 @@ Status ClosingMaintenance::free_space(const Logs& logs) const {
   };
   return control_.run_blocking([&](Shard::Waiter& waiter) {
     const auto progress = std::make_shared<Progress>(Progress{&waiter, logs.size()});
-    const auto finish_one = [&control = control_, progress](const Result<std::size_t>&) {
+    const auto finish_one = [&control = control_, progress] {
       control.dispatch([progress] {
         if (--progress->logs_left == 0) progress->end();
       });
     };
-    for (const std::shared_ptr<LogCore>& log : logs) {
-      log->route().dispatch([log, finish_one, applies = options_.retention_interval_ms > 0] {
-        log->catch_up_on_retention(applies, finish_one);
-      });
-    }
+    for (const std::shared_ptr<LogCore>& log : logs)
+      log->route().dispatch([log, work, finish_one] { work(*log, finish_one); });
     if (progress->waiter != nullptr)
       control_.post_at(deadline_ns_, [progress] { progress->end(); });
+  });
+}
+
+Status ClosingMaintenance::upload_due(const Logs& logs) const {
+  const auto call_for = [](LogCore& log) -> std::optional<RemoteCall> {
+    if (!is_sync_due(log) || !log.leading_epoch()) return std::nullopt;
+    return RemoteCall(log.shared_from_this(), std::nullopt);
+  };
+  if (control_.io().has_threads()) {
+    return run_on_each(logs, [call_for](LogCore& log, const std::function<void()>& done) {
+      const std::optional<RemoteCall> call = call_for(log);
+      if (!call) return done();
+      Shard& control = log.remote_services().control();
+      call->start([&control, done](const Status&) { control.post(done); });
+    });
+  }
+  // Without threads, a started call would wait for the next poll.
+  for (const std::shared_ptr<LogCore>& log : logs) {
+    ONCELOG_TRY_ASSIGN(
+        const std::optional<RemoteCall> call,
+        run_and_wait<std::optional<RemoteCall>>(log->route(), [&] { return call_for(*log); }));
+    if (call && now_ns() < deadline_ns_) static_cast<void>(call->run());  // it reports a failure
+  }
+  return {};
+}
+
+Status ClosingMaintenance::free_space(const Logs& logs) const {
+  const bool applies = options_.retention_interval_ms > 0;
+  return run_on_each(logs, [applies](LogCore& log, const std::function<void()>& done) {
+    log.catch_up_on_retention(applies, [done](const Result<std::size_t>&) { done(); });
   });
 }
 
@@ -117,14 +153,32 @@ Status ClosingMaintenance::compact_due(const Logs& logs) const {
   return {};
 }
 
+bool maintains_at_close(const StoreOptions& options) {
+  return options.background && !options.maintenance && options.close_maintenance_ms > 0;
+}
+
 }  // namespace
 
+std::int64_t upload_before_close(const StoreOptions& options, Shard& control,
+                                 const std::vector<std::shared_ptr<LogCore>>& logs) {
+  if (!maintains_at_close(options) || options.remote.interval_ms == 0) return 0;
+  ClosingMaintenance::Logs tiered;
+  std::ranges::copy_if(logs, std::back_inserter(tiered), [](const std::shared_ptr<LogCore>& log) {
+    return !log->is_closed() && log->manifest_copy().stored() != nullptr &&
+           log->remote_services().check_usable().ok();
+  });
+  if (tiered.empty()) return 0;
+  const std::int64_t budget_ms = options.close_maintenance_ms - options.close_maintenance_ms / 5;
+  const std::int64_t start_ns = control.io().clock().monotonic_ns();
+  static_cast<void>(ClosingMaintenance(options, control, budget_ms).upload_due(tiered));
+  return std::min(budget_ms, (control.io().clock().monotonic_ns() - start_ns) / 1'000'000);
+}
+
 void maintain_before_close(const StoreOptions& options, Shard& control,
-                           const std::vector<std::shared_ptr<LogCore>>& logs) {
-  const bool is_enabled =
-      options.background && !options.maintenance && options.close_maintenance_ms > 0;
-  if (!is_enabled || logs.empty()) return;
-  const ClosingMaintenance maintenance(options, control);
+                           const std::vector<std::shared_ptr<LogCore>>& logs,
+                           std::int64_t spent_ms) {
+  if (!maintains_at_close(options) || logs.empty()) return;
+  const ClosingMaintenance maintenance(options, control, options.close_maintenance_ms - spent_ms);
   if (maintenance.free_space(logs).ok()) static_cast<void>(maintenance.compact_due(logs));
 }
 

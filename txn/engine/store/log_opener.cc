@@ -18,6 +18,7 @@
 #include "storage/segment/file_names.h"
 #include "txn/engine/checkpoint/settings_writer.h"
 #include "txn/engine/datadir/legacy_move_markers.h"
+#include "txn/engine/remote/kafka_history.h"
 #include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/remote/uploaded_part.h"
 #include "txn/engine/state/settings_file.h"
@@ -563,6 +564,11 @@ Status LogOpener::load(Opening& opening) const {
   opening.log.core =
       std::make_shared<LogCore>(environment, opening.name, directory, opening.options);
   LogCore& core = *opening.log.core;
+  if (opening.manifest.starts_tiering()) {
+    const auto stored =
+        opening.log.location.data_dir->stored_log_start(opening.name, loaded.log_start);
+    ONCELOG_TRY(check_no_kafka_history(opening.name, loaded.log_start, stored, loaded.epochs));
+  }
   ONCELOG_TRY_ASSIGN(std::optional<RemoteManifest> copy,
                      opening.manifest.fit(opening.name, options_.remote, loaded));
   if (!is_read_only) ONCELOG_TRY(opening.manifest.save(*environment_.files, directory));

@@ -139,6 +139,10 @@ void Log::load_remote(Offset offset, std::function<void(Status)> done) {
   log->tiers().load(offset, reply_from_any_thread(store->shard(), std::move(done)));
 }
 
+void Log::pause_uploads(bool is_paused) {
+  core_->manifest_copy().set_paused(is_paused);
+}
+
 RemoteState Log::remote_state() const {
   const ManifestCopy& copy = core_->manifest_copy();
   return {copy.get(), copy.needs_restart(), copy.sync()->last_result(), copy.awaits_bucket()};

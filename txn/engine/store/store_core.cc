@@ -47,6 +47,7 @@ Status check_remote_options(const RemoteOptions& remote) {
   ONCELOG_TRY(check_store_option("remote.copier_threads", remote.copier_threads, 1, 256));
   ONCELOG_TRY(check_store_option("remote.reader_threads", remote.reader_threads, 1, 256));
   ONCELOG_TRY(check_store_option("remote.interval_ms", remote.interval_ms, 0));
+  ONCELOG_TRY(check_store_option("remote.upload_wait_ms_max", remote.upload_wait_ms_max, -1));
   return check_store_option("remote.block_bytes", remote.block_bytes, 1, 1 << 26);
 }
 
@@ -459,15 +460,17 @@ Result<std::string> StoreCore::metrics_text(const MetricsTextOptions& options) {
 }
 
 Status StoreCore::close_log(const std::shared_ptr<LogCore>& log) {
-  if (!log->is_closed()) maintain_before_close(options_, control_, {log});
+  if (!log->is_closed())
+    maintain_before_close(options_, control_, {log},
+                          upload_before_close(options_, control_, {log}));
   return log->close_and_wait();
 }
 
 /// Returns the first error in the order of the logs' names.
-Status StoreCore::close_logs() {
+Status StoreCore::close_logs(std::int64_t upload_ms) {
   const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
   if (cores.empty()) return shards_->drain_callbacks();
-  maintain_before_close(options_, control_, cores);
+  maintain_before_close(options_, control_, cores, upload_ms);
   std::vector<Status> results(cores.size());
   std::size_t closing = cores.size() + directories_.shards().size();
   Shard::Waiter* caller = nullptr;
@@ -507,6 +510,7 @@ Status StoreCore::close_logs() {
 Status StoreCore::close(std::int64_t broker_epoch) {
   ONCELOG_TRY(check_not_in_callback());
   const MutexLock lock(close_mutex_);
+  const std::int64_t upload_ms = upload_before_close(options_, control_, registry_.cores());
   remote_.stop();
   async_.stop();
   if (!calls_.close()) return {};
@@ -519,7 +523,7 @@ Status StoreCore::close(std::int64_t broker_epoch) {
   };
   Status logs_closed;
   try {
-    logs_closed = close_logs();
+    logs_closed = close_logs(upload_ms);
   } catch (...) {  // from a callback; a second call would not finish the shutdown
     static_cast<void>(close_directories());
     throw;

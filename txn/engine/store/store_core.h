@@ -119,7 +119,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   LogOpener::Opened borrow(const TopicPartition& name);
   Status move_claimed(const TopicPartition& name, RegisteredLog& log, DataDir& to);
 
-  Status close_logs();
+  Status close_logs(std::int64_t upload_ms);
   void set_ticks();
 
   const StoreOptions options_;

@@ -1,29 +1,15 @@
 // Admission, scheduling and events of a log's steps.
 #include "txn/engine/tiering/remote_calls.h"
 
-#include <sstream>
 #include <string>
 #include <utility>
 
+#include "storage/base/lasting_cause.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/tiering/remote_sync.h"
 #include "txn/engine/tiering/tier_state.h"
 
 namespace oncelog {
-namespace {
-
-/// The words of an error that stay the same while its cause does: all but numbers, object names
-/// and fields such as RequestId=ID.
-std::string lasting_cause_of(const Error& error) {
-  std::string cause(to_string(error.code));
-  std::istringstream words(to_string(error));
-  for (std::string word; words >> word;) {
-    if (word.find_first_of("0123456789/=") == std::string::npos) cause += word;
-  }
-  return cause;
-}
-
-}  // namespace
 
 void RemoteCall::admit(const std::shared_ptr<LogCore>& log,
                        std::optional<LeaderEpoch> restart_epoch,

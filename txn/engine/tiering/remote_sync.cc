@@ -15,6 +15,7 @@
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/tiering/same_history.h"
 #include "txn/engine/tiering/segment_uploader.h"
+#include "txn/engine/tiering/uploaded_history.h"
 
 namespace oncelog {
 namespace {
@@ -258,6 +259,8 @@ Result<bool> RemoteSync::sync_and_audit() {
 
 Result<bool> RemoteSync::sync() {
   ONCELOG_TRY(observe());
+  // A roll that fails, as on a full disk, must not keep the rest of the step from freeing space.
+  if (state_.is_roll_due(services_) && log_.roll().ok()) ONCELOG_TRY(observe());
   if (state_.copy == nullptr) return false;
   if (!state_.is_tiered) return delete_after_disabling();
   ONCELOG_TRY(read_manifest());
@@ -267,9 +270,11 @@ Result<bool> RemoteSync::sync() {
   ONCELOG_TRY_ASSIGN(const Agreement agreement,
                      compare_with_manifest(core_, state_, stored_, bucket_));
   // A follower may be behind the bucket, or ahead of it.
-  if (!state_.leader_epoch && (agreement.kind == Agreement::Kind::kLogIsShort ||
-                               agreement.kind == Agreement::Kind::kManifestIsShort))
+  if (!state_.leader_epoch && agreement.kind == Agreement::Kind::kLogIsShort) {
+    ONCELOG_TRY(take_prefix());
     return false;
+  }
+  if (!state_.leader_epoch && agreement.kind == Agreement::Kind::kManifestIsShort) return false;
   if (agreement.kind != Agreement::Kind::kAgrees) return diverged(agreement);
   ONCELOG_TRY(check_start_applies(state_, stored_.manifest, bucket_));
   if (!stored_.version.empty()) ONCELOG_TRY(take(agreement.start));
@@ -439,19 +444,26 @@ Status RemoteSync::restart(LeaderEpoch epoch) {
   return {};
 }
 
+/// Lets a lagging follower delete uploaded segments. If its disk is full, it could not catch up.
+Status RemoteSync::take_prefix() {
+  ONCELOG_TRY_ASSIGN(std::optional<RemoteManifest> prefix,
+                     find_confirmed_prefix(core_, state_, bucket_, stored_.manifest));
+  if (!prefix) return {};
+  std::swap(stored_.manifest, *prefix);
+  Status taken = take(stored_.manifest.start);
+  std::swap(stored_.manifest, *prefix);
+  return taken;
+}
+
 /// The log is truncated before its start rises, and the copy is written last. So a crash leaves
 /// a prefix of the old log, or the state that `ManifestCopy::needs_restart` reports.
 Status RemoteSync::replace_log() {
   const RemoteManifest& manifest = stored_.manifest;
   TruncationTarget target{manifest.end, TruncationTarget::Kind::kRestore};
   if (!manifest.segments.empty()) {
-    ONCELOG_TRY_ASSIGN(target.snapshot, bucket_.read_snapshot(manifest.segments.back()));
-    Result<ProducerList> producers = decode_producer_snapshot(target.snapshot, manifest.end);
-    if (!producers.ok()) {
-      return make_error(ErrorCode::kRemoteCorrupt, producers.error().message)
-          .at(bucket_.url_of(manifest.segments.back().name + std::string(kSnapshotSuffix)));
-    }
-    target.producers = std::move(producers).value();
+    ONCELOG_TRY_ASSIGN(UploadedProducers last, read_uploaded_producers(core_, bucket_, manifest));
+    target.snapshot = std::move(last.snapshot);
+    target.producers = std::move(last.producers);
   }
   const auto truncate = [this](const TruncationTarget& to) {
     return on_shard([&](const Done& done) { core_.truncate(to, done, stop_); });

@@ -58,6 +58,7 @@ class RemoteSync {
   Result<bool> repair(const RemoteSegment& lost);
   void sweep(const ObjectListing& listing);
   Result<bool> delete_after_disabling();
+  Status take_prefix();
   Status replace_log();
   Result<std::vector<Buffer>> missing_markers();
 

@@ -2,7 +2,10 @@
 #include "txn/engine/tiering/tier_state.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <vector>
+
+#include "txn/engine/remote/remote_services.h"
 
 namespace oncelog {
 
@@ -15,6 +18,19 @@ std::optional<std::size_t> TierState::next_upload(Offset from) const {
   return std::nullopt;
 }
 
+/// Counts from the last upload, which survives a restart and does not depend on record timestamps.
+/// While a sealed segment waits, another roll would only make small segments.
+bool TierState::is_roll_due(const RemoteServices& services) const {
+  const std::int64_t wait_ms = services.options().upload_wait_ms_max;
+  const std::vector<std::shared_ptr<LogSegment>>& segments = list->segments;
+  if (wait_ms < 0 || !may_upload() || segments.back()->size() == 0 ||
+      local.last_stable <= copy->end)
+    return false;
+  if (segments.size() > 1 && segments[segments.size() - 2]->next_offset() > copy->end) return false;
+  return copy->segments.empty() ||
+         std::abs(services.io().clock().wall_ms() - copy->segments.back().upload_ms) >= wait_ms;
+}
+
 Error not_tiered_error(const LogCore& log) {
   return make_error(ErrorCode::kInvalidArgument, "the log does not set remote.storage.enable")
       .at(log.directory());
@@ -23,9 +39,9 @@ Error not_tiered_error(const LogCore& log) {
 Result<TierState> observe_tiers(const LogCore& log) {
   ONCELOG_TRY(log.check_writable_now());
   const ManifestCopy& copy = log.manifest_copy();
-  TierState state{copy.stored(),         copy.is_tiered(), copy.needs_restart(),
-                  log.leading_epoch(),   log.loads(),      log.view().offsets(),
-                  log.view().segments(), log.options(),    log.epochs()};
+  TierState state{copy.stored(), copy.is_tiered(),     copy.needs_restart(),  log.leading_epoch(),
+                  log.loads(),   log.view().offsets(), log.view().segments(), log.options(),
+                  log.epochs(),  copy.is_paused()};
   state.is_sole = state.leader_epoch && !log.embedder_sets_high_watermark();
   state.is_unconfirmed = copy.is_unconfirmed();
   if (state.is_tiered) state.expired_end = std::min(log.expired_end(), state.copy->end);
@@ -49,7 +65,8 @@ bool is_sync_due(const LogCore& log) {
   const Offset audited_end = log.manifest_copy().sync()->audited_end;
   if (state->expired_end > std::max(audited_end, state->local.local_start.offset)) return true;
   if (!state->leader_epoch) return log.awaits_upload();
-  return state->may_upload() && state->next_upload(state->copy->end);
+  return (state->may_upload() && state->next_upload(state->copy->end)) ||
+         state->is_roll_due(log.remote_services());
 }
 
 Result<RemoteManifest::LastBatch> read_last_batch(const LogCore& log, Offset last_offset) {

@@ -20,16 +20,19 @@ struct TierState {
   std::shared_ptr<const SegmentList> list;
   LogOptions options;
   LeaderEpochCache epochs;  ///< of `list`, which a later deletion does not shorten
-  bool is_sole = false;     ///< it has no replicas, and so is always the leader
+  bool is_paused = false;
+  bool is_sole = false;  ///< it has no replicas, and so is always the leader
   bool is_unconfirmed = false;
   Offset expired_end = 0;  ///< of the uploaded records that exceed the local limits
 
   bool may_upload() const {
     return is_tiered && leader_epoch && options.remote_storage_enable &&
-           !options.remote_copy_disable;
+           !options.remote_copy_disable && !is_paused;
   }
   /// The sealed segment with the first batch at or after `from`, if all its records are decided.
   std::optional<std::size_t> next_upload(Offset from) const;
+  /// Whether the active segment must be rolled for `RemoteOptions::upload_wait_ms_max`.
+  bool is_roll_due(const RemoteServices& services) const;
 };
 
 Error not_tiered_error(const LogCore& log);

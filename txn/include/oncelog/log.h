@@ -254,7 +254,8 @@ class Log {
   /// Does the periodic work of a tiered log now. Every replica reads the bucket's manifest, and
   /// copies it if it agrees with the log. The leader also publishes its log start offset, uploads
   /// the sealed segments below the last stable offset, and deletes unlisted objects. With
-  /// Visibility::kEmbedder, only `assign_leader_epoch` makes a leader.
+  /// Visibility::kEmbedder, only `assign_leader_epoch` makes a leader. A follower that is behind
+  /// the manifest copies the part that it has committed.
   ///
   /// A log without replicas that ends below the manifest continues at the manifest's end, if the
   /// bucket has all its records. Opening the log does that too if the bucket responds promptly.
@@ -269,6 +270,10 @@ class Log {
   /// - kDamaged, kOffsetGap: the next segment to upload is corrupt or missing.
   Status sync_remote();
   void sync_remote(std::function<void(Status)> done);
+  /// Stops or resumes uploads and local retention, as while another replica has no bucket. Unlike
+  /// remote.log.copy.disable, it ends with this opening, and the waiting segments count as a
+  /// backlog. A running upload continues. Does no I/O and is allowed in a callback.
+  void pause_uploads(bool is_paused);
   /// The offset from which reads need only the disk. It is `LogOffsets::local_start`, until a read
   /// finds an uploaded segment corrupt or missing there, and takes it from the bucket. Does no I/O.
   Offset intact_start() const;
@@ -278,7 +283,8 @@ class Log {
   void load_remote(Offset offset, std::function<void(Status)> done);
   /// Makes a tiered log continue the bucket's history. If the log lacks or contradicts the last
   /// uploaded batch, all its local records are removed, and it restarts at the manifest's end with
-  /// the producer state and leader epochs of that offset.
+  /// the producer state and leader epochs of that offset. A corrupt snapshot object is replaced by
+  /// an earlier one and the batches after that.
   ///
   /// A follower passes -1. With an `epoch`, the call first fences earlier leaders in the bucket.
   /// Afterwards it assigns the epoch, and writes the markers that uploaded transactions lack, with

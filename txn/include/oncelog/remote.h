@@ -32,6 +32,9 @@ struct RemoteOptions {
   /// New uploads are divided into blocks of about this size, 1..2^26. A block is the unit that is
   /// verified and cached.
   std::int64_t block_bytes = 1 << 20;
+  /// Limits how long records exist only on the disk: `Log::sync_remote` rolls a leader's active
+  /// segment if its last upload is this old, or the bucket has no segment. -1: no limit.
+  std::int64_t upload_wait_ms_max = -1;
 };
 
 /// Names a log in a bucket. Its objects are under `TOPIC-PARTITION/TOPIC_ID/`.

@@ -150,8 +150,8 @@ struct StoreOptions {
   /// The memory for cached indexes of sealed segments, >= 0. Those of one segment may exceed it.
   std::int64_t index_memory_bytes = 256 << 20;
   /// With `background`, how long `close` and `Log::close` may spend on periodic work that is due:
-  /// freeing deleted records, retention and compaction. A program that runs only briefly depends on
-  /// it. 0 disables it.
+  /// uploads, freeing deleted records, retention and compaction. A program that runs only briefly
+  /// depends on it. 0 disables it.
   std::int64_t close_maintenance_ms = 5000;
   RemoteOptions remote = {};  ///< tiered storage
 };

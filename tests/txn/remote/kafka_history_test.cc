@@ -1,0 +1,57 @@
+// A log whose first records are in Apache Kafka's tiered storage must keep its log start offset.
+#include <gtest/gtest.h>
+
+#include "tests/txn/remote/tiered_node.h"
+
+namespace oncelog::testing {
+namespace {
+
+/// As Kafka leaves it, the log starts at 0 and its first segment at 2.
+class KafkaHistory : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_OK(node_.log->assign_leader_epoch(0));
+    node_.append_segments(2);
+    ASSERT_OK(node_.machine.store().close());
+    for (const char* const part : {"orders-0/00000000000000000000.", "orders-0/oncelog."}) {
+      for (const std::string& path : node_.machine.paths_with(part))
+        ASSERT_OK(node_.machine.disk().remove_file(path));
+    }
+    const std::string starts = "0\n1\norders 0 0\n";
+    ASSERT_OK(node_.machine.disk().write_file(checkpoint_, std::as_bytes(std::span(starts))));
+  }
+
+  const std::string checkpoint_ = "/data/log-start-offset-checkpoint";
+  TieredNode node_{std::make_shared<SimBucket>(), LogOptions{.retention_ms = -1}};
+};
+
+TEST_F(KafkaHistory, TheLogDoesNotOpenAsTiered) {
+  ASSERT_OK(node_.machine.start({"/data"}));
+
+  EXPECT_ERROR(ErrorCode::kInvalidArgument,
+               node_.machine.store().open_log(kTieredLog.name, tiered_options()));
+}
+
+TEST_F(KafkaHistory, ItsLeaderEpochsSufficeToRefuseTiering) {
+  ASSERT_OK(node_.machine.disk().remove_file(checkpoint_));
+  ASSERT_OK(node_.reopen());
+
+  EXPECT_ERROR(ErrorCode::kInvalidArgument, node_.log->set_options(tiered_options()));
+}
+
+TEST_F(KafkaHistory, DeletingItAllowsTiering) {
+  ASSERT_OK(node_.reopen());
+  ASSERT_OK(node_.log->delete_records(1));
+  EXPECT_ERROR(ErrorCode::kInvalidArgument, node_.log->set_options(tiered_options()));
+
+  ASSERT_OK(node_.log->delete_records(2));
+  ASSERT_OK(node_.machine.store().close());
+
+  ASSERT_OK(node_.reopen());
+  ASSERT_OK(node_.log->set_options(tiered_options()));
+  node_.tier();
+  EXPECT_EQ(read_values(*node_.log, 2), (Values{"2:2", "3:3"}));
+}
+
+}  // namespace
+}  // namespace oncelog::testing

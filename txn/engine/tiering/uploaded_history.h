@@ -1,0 +1,34 @@
+// What a replica derives from the uploaded batches: the producers at their end, and the part of
+// them that its own log confirms.
+//
+// THREADS  outside the shards; calls block. Errors: those of `Bucket`.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <vector>
+
+#include "index/producer_snapshot.h"
+#include "txn/engine/remote/bucket.h"
+#include "txn/engine/tiering/tier_state.h"
+
+namespace oncelog {
+
+struct UploadedProducers {
+  std::vector<std::byte> snapshot;
+  ProducerList producers;
+};
+
+/// The producers at the manifest's end. If the last snapshot is corrupt or missing, warns and
+/// replays the batches after the newest intact one, or all batches. REQUIRES: there are segments.
+Result<UploadedProducers> read_uploaded_producers(const LogCore& log, const Bucket& bucket,
+                                                  const RemoteManifest& manifest);
+
+/// For a log that ends below the manifest's end: the manifest up to the last segment that the log
+/// has committed. Nothing if its copy covers that already, or its last batch there differs.
+Result<std::optional<RemoteManifest>> find_confirmed_prefix(const LogCore& log,
+                                                            const TierState& state,
+                                                            const Bucket& bucket,
+                                                            const RemoteManifest& manifest);
+
+}  // namespace oncelog
