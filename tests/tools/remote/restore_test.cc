@@ -43,6 +43,7 @@ TEST_F(RemoteRestore, ServesTheUploadedCommittedRecords) {
   EXPECT_EQ(format_topic_id(topic.id), kId);
   EXPECT_EQ(topic.config.at("max.message.bytes"), "5000");
   EXPECT_EQ(topic.config.at("remote.storage.enable"), "true");
+  EXPECT_EQ(topic.config.at("message.timestamp.type"), "CreateTime");  // a broker's may differ
   EXPECT_FALSE(topic.config.contains("producers.max"));
   EXPECT_EQ(run_json("state new/orders-0")["lastStableOffset"], Json(8));
   run("verify new");

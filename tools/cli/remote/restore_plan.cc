@@ -93,14 +93,13 @@ bool is_topic_setting(const std::string& name) {
              0;
 }
 
-/// The cleanup settings are always included, so that no default of a broker deletes records.
+/// A manifest does not distinguish a topic's overrides from its broker's defaults, so every value
+/// becomes an override. `stored_config` omits a local limit that follows the total one.
 TopicConfig topic_overrides(const LogOptions& options) {
-  const TopicConfig defaults = stored_config({});
-  TopicConfig config;
+  TopicConfig config{{"local.retention.ms", std::to_string(options.local_retention_ms)},
+                     {"local.retention.bytes", std::to_string(options.local_retention_bytes)}};
   for (const auto& [name, value] : stored_config(options)) {
-    const bool is_default = defaults.contains(name) && defaults.at(name) == value;
-    const bool is_cleanup = name == "cleanup.policy" || name.starts_with("retention.");
-    if (is_cleanup || (!is_default && is_topic_setting(name))) config[name] = value;
+    if (is_topic_setting(name)) config[name] = value;
   }
   if (options.compression && options.compression_level != 0) {
     const std::string level = text("compression.{}.level", to_string(*options.compression));
