@@ -120,8 +120,10 @@ add_library(oncelog_broker STATIC
   replication/rules/health_rules.cc
   replication/rules/leader_state.cc
   replication/rules/throttle.cc
+  replication/rules/tiering_exit_rules.cc
   replication/stall_watch.cc
   replication/survey_role.cc
+  replication/tiering_exit.cc
   requests/disk_backlog.cc
   requests/frame.cc
   requests/peer.cc

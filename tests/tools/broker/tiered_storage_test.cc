@@ -50,6 +50,7 @@ TEST(BucketSettings, NameTheOneThatIsWrong) {
   for (const auto& [name, value] : BrokerSettings{{"remote.storage.url", "ftp://bucket"},
                                                   {"remote.log.storage.system.enable", "yes"},
                                                   {"remote.storage.cache.bytes", "-1"},
+                                                  {"remote.storage.upload.wait.max.ms", "-2"},
                                                   {"remote.storage.credentials", "role"},
                                                   {"remote.storage.endpiont", "http://127.0.0.1:9"},
                                                   {"log.local.retention.ms", "604800001"}}) {

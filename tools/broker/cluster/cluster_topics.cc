@@ -14,8 +14,10 @@
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/replication/replica_manager.h"
 #include "tools/broker/replication/rules/partition_state.h"
+#include "tools/broker/replication/tiering_exit.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/broker/topics/descriptor_budget.h"
+#include "tools/broker/topics/tiered_config.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -83,9 +85,6 @@ TopicSpec ClusterTopics::spec_of(const std::string& name) const {
   // Without another replica, nothing could be done about a finding.
   spec.is_replicated = has_several_replicas(topic);
   spec.options.sole_writer = health_.is_sole_writer() && spec.is_replicated;
-  for (const auto& [number, state] : topic.partitions) {
-    if (uploads_.is_paused({name, number})) spec.paused_uploads.insert(number);
-  }
   return spec;
 }
 
@@ -109,6 +108,7 @@ void ClusterTopics::open_existing(CoordinationMode mode, const TopicId& incarnat
 void ClusterTopics::on_opened(LocalLogs found) {
   held_ = std::move(found);
   for (const auto& [name, local] : held_) {
+    if (local.log) update_uploads(name);
     if (!local.trouble || shows_damage(*local.trouble)) continue;
     const bool needs_space =
         local.trouble->code == ErrorCode::kDiskFull || local.trouble->code == ErrorCode::kBusy;
@@ -259,9 +259,16 @@ void ClusterTopics::refresh(const TopicPartition& name) {
 }
 
 void ClusterTopics::update_uploads(const TopicPartition& name) {
-  if (!uploads_.update(name)) return;
-  ++config_version_;
-  reconfigurations_.insert(name);
+  const bool is_paused = uploads_.update(name);
+  const auto local = held_.find(name);
+  if (local != held_.end() && local->second.log) local->second.log->pause_uploads(is_paused);
+}
+
+bool ClusterTopics::may_disable_tiering(const TopicPartition& name) const {
+  const std::shared_ptr<Partition> partition = topics_.find(name.topic, name.partition);
+  if (!partition || !partition->replica) return false;
+  const auto lock = partition->replica->lock();
+  return partition->replica->tiering_exit().may_disable();
 }
 
 /// The next batch continues, once a restart would know that the replica is incomplete.
@@ -321,6 +328,7 @@ PartitionState ClusterTopics::state_of(const ClusterTopic& topic, std::int32_t p
   }
   state.allows_unclean_election = config_.allows_unclean_election(topic);
   state.may_have_gaps = config_.may_have_gaps(topic);
+  state.ends_tiering = ends_tiering(topic.config);
   return state;
 }
 
@@ -439,7 +447,7 @@ LogChanges ClusterTopics::next_batch() {
   std::map<std::string, TopicSpec> specs;
   const auto options_of = [&](const TopicPartition& name) {
     if (!specs.contains(name.topic)) specs[name.topic] = spec_of(name.topic);
-    return specs.at(name.topic).options_of(name.partition);
+    return specs.at(name.topic).options;
   };
   for (; !removals_.empty() && batch.size() < kBatchLogsMax; removals_.pop_front())
     batch.removals.push_back(std::move(removals_.front()));
@@ -457,8 +465,11 @@ LogChanges ClusterTopics::next_batch() {
   if (!refused.empty()) add_created(refused, config_version_);
   while (!reconfigurations_.empty() && batch.size() < kBatchLogsMax) {
     const auto local = held_.find(take_first(reconfigurations_));
-    if (local != held_.end() && local->second.log)
-      batch.options.emplace_back(local->second.log, options_of(local->first));
+    if (local == held_.end() || !local->second.log) continue;
+    LogOptions options = options_of(local->first);
+    if (!may_disable_tiering(local->first))
+      options = hold_tiering(local->second.log->options(), options);
+    batch.options.emplace_back(local->second.log, options);
   }
   return batch;
 }
@@ -477,10 +488,12 @@ void ClusterTopics::start_batch() {
   configured.reserve(batch.options.size());
   for (const auto& [log, options] : batch.options)
     configured.push_back(log->name());
-  run([logs = logs_, batch = std::move(batch)] { return logs->apply(batch); },
-      [this, configured, version = config_version_](const LocalLogs& created) {
+  const auto failed = std::make_shared<std::vector<TopicPartition>>();
+  run([logs = logs_, batch = std::move(batch), failed] { return logs->apply(batch, failed.get()); },
+      [this, configured, failed, version = config_version_](const LocalLogs& created) {
         is_working_ = false;
         if (!is_active()) return;
+        unconfigured_.insert(failed->begin(), failed->end());
         add_created(created, version);
         // A replica reads its log's options when it is applied.
         for (const TopicPartition& name : configured) {
@@ -495,7 +508,8 @@ void ClusterTopics::add_created(const LocalLogs& created, std::uint64_t config_v
     if (!local.trouble) {
       uncreated_.erase(name);
       whole_copies_.erase(name);
-      if (config_version != config_version_) reconfigurations_.insert(name);
+      if (config_version != config_version_ || holds_tiering(local.log->options()))
+        reconfigurations_.insert(name);
     } else if (uncreated_.insert(name).second || has_new_cause(held_[name], local)) {
       log_event(Level::kError, "not_served", to_string(name),
                 text("cannot create the log, retrying: {}", to_string(*local.trouble)));
@@ -509,9 +523,10 @@ void ClusterTopics::add_created(const LocalLogs& created, std::uint64_t config_v
 }
 
 void ClusterTopics::schedule_retry() {
-  if (uncreated_.empty() || retry_.is_pending()) return;
+  if ((uncreated_.empty() && unconfigured_.empty()) || retry_.is_pending()) return;
   retry_.start(kCreationRetryMs, [this] {
     creations_.insert(uncreated_.begin(), uncreated_.end());
+    reconfigurations_.merge(std::exchange(unconfigured_, {}));
     start_batch();
   });
 }
@@ -566,6 +581,7 @@ void ClusterTopics::on_storage_checked(const StorageFaults& faults) {
 void ClusterTopics::review(const std::vector<TopicPartition>& names) {
   for (const TopicPartition& name : names) {
     if (is_active() && held_.contains(name)) refresh(name);
+    if (may_disable_tiering(name) && !unconfigured_.contains(name)) reconfigurations_.insert(name);
   }
   start_batch();
 }

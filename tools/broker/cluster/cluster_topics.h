@@ -84,6 +84,7 @@ class ClusterTopics {
   void reconfigure(const std::string& name);
   void refresh(const TopicPartition& name);
   void update_uploads(const TopicPartition& name);
+  bool may_disable_tiering(const TopicPartition& name) const;
   void serve(const TopicPartition& name, const ClusterTopic& topic, const LocalLog& local);
   void withdraw(const TopicPartition& name, const std::optional<Error>& trouble);
   void discard(const TopicPartition& name);
@@ -111,6 +112,7 @@ class ClusterTopics {
   const ClusterMetadata& image_;
   const std::shared_ptr<ReplicaLogs> logs_;
   ReplicaConfig config_;
+  std::set<TopicPartition> unconfigured_;  // setting their options failed, and is retried
   UploadGate uploads_{options_, image_};
   CoordinationMode mode_ = CoordinationMode::kFull;
   ReplicaManager* replicas_ = nullptr;

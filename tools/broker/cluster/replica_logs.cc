@@ -9,6 +9,7 @@
 
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/replication/kept_records.h"
+#include "tools/broker/replication/replica_condition.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/broker/topics/descriptor_budget.h"
 #include "tools/broker/topics/remote_deletions.h"
@@ -60,27 +61,28 @@ bool is_not_found(const Status& status) {
   return !status.ok() && status.error().code == ErrorCode::kNotFound;
 }
 
-void configure_log(Log& log, LogOptions options) {
+/// Returns false after a failure that may pass.
+bool configure_log(Log& log, LogOptions options) {
   const LogOptions current = log.options();
   // An open log would refuse all the options if this one differed. It applies at the next start.
   options.segment_index_bytes = current.segment_index_bytes;
-  if (stored_config(options) == stored_config(current)) return;
+  if (stored_config(options) == stored_config(current)) return true;
   Status applied = log.set_options(options);
   if (!applied.ok()) {
     if (const auto fallback = tiering_fallback(log.name(), options, applied.error()))
       applied = stored_config(*fallback) == stored_config(current) ? Status()
                                                                    : log.set_options(*fallback);
   }
-  if (!applied.ok() && applied.error().code != ErrorCode::kNotOpen)
-    log_event(Level::kWarn, "config_not_applied", to_string(log.name()),
-              to_string(applied.error()));
+  if (applied.ok() || applied.error().code == ErrorCode::kNotOpen) return true;
+  log_event(Level::kWarn, "config_not_applied", to_string(log.name()), to_string(applied.error()));
+  return applied.error().code == ErrorCode::kInvalidArgument || shows_damage(applied.error());
 }
 
 /// A broker without a bucket gets a local log for a tiered topic.
-void retry_creation_locally(Store& store, const TopicSpec& topic,
+void retry_creation_locally(Store& store, const TopicSpec& topic, const LogOptions& options,
                             const std::vector<std::string>& data_dirs, OpenOutcome& created) {
   if (created.log.ok() || created.log.error().code != ErrorCode::kInvalidArgument) return;
-  if (const auto local = tiering_fallback(created.name, topic.options, created.log.error()))
+  if (const auto local = tiering_fallback(created.name, options, created.log.error()))
     created =
         store.create_logs({{created.name, *local, format_topic_id(topic.id), data_dirs}}).front();
 }
@@ -107,7 +109,8 @@ void refuse_if_tiered_by_kafka(const LogOptions& wanted, OpenOutcome& opened) {
 
 Result<std::shared_ptr<Log>> open_replica_log(Store& store, const TopicPartition& name,
                                               const LogOptions& options) {
-  OpenOutcome opened{name, store.open_log(name, options, IfMissing::kFail)};
+  OpenOutcome opened{
+      name, store.open_log(name, hold_tiering_at_open(store, name, options), IfMissing::kFail)};
   retry_with_tiering_fallback(store, options, opened);
   return std::move(opened.log);
 }
@@ -166,17 +169,19 @@ LocalLogs ReplicaLogs::open_existing(const std::map<std::string, TopicSpec>& top
     if (is_known(name)) names.push_back(name);
   }
   const std::set<TopicPartition> excess = logs_beyond_limit(names, logs_max);
+  std::map<TopicPartition, LogOptions> options;
+  for (const TopicPartition& name : names) {
+    if (!excess.contains(name))
+      options[name] = hold_tiering_at_open(*store_, name, topics.at(name.topic).options);
+  }
   std::vector<OpenOutcome> outcomes = store_->open_logs([&](const TopicPartition& name) {
     // The store rejects invalid options before it touches a directory.
-    return is_known(name) && !excess.contains(name)
-               ? topics.at(name.topic).options_of(name.partition)
-               : LogOptions{.segment_bytes = 0};
+    return options.contains(name) ? options.at(name) : LogOptions{.segment_bytes = 0};
   });
   for (OpenOutcome& opened : outcomes) {
     if (!is_known(opened.name)) continue;
     const TopicSpec& topic = topics.at(opened.name.topic);
-    if (!excess.contains(opened.name))
-      retry_with_tiering_fallback(*store_, topic.options_of(opened.name.partition), opened);
+    if (!excess.contains(opened.name)) retry_with_tiering_fallback(*store_, topic.options, opened);
     if (topic.is_replicated) refuse_if_tiered_by_kafka(topic.options, opened);
     found[opened.name] = local_log_of(
         topic.id, classify_open(*store_, io_->files(), opened.name, topic, opened.log));
@@ -196,14 +201,16 @@ void ReplicaLogs::restore_claims(const LocalLogs& logs) {
   }
 }
 
-LocalLogs ReplicaLogs::apply(const LogChanges& changes) {
+LocalLogs ReplicaLogs::apply(const LogChanges& changes, std::vector<TopicPartition>* unconfigured) {
   delete_damaged_copies_of(*store_, io_->files(), changes.deleted_topics);
   remove(changes.removals);
   LocalLogs created = create(changes.creations);
   const auto may_be_replica = [](const LogRemoval& it) { return it.current_id.has_value(); };
   if (std::ranges::any_of(changes.removals, may_be_replica)) restore_claims(created);
-  for (const auto& [log, options] : changes.options)
-    configure_log(*log, options);
+  for (const auto& [log, options] : changes.options) {
+    if (!configure_log(*log, options) && unconfigured != nullptr)
+      unconfigured->push_back(log->name());
+  }
   return created;
 }
 
@@ -310,7 +317,7 @@ LocalLogs ReplicaLogs::create(const std::map<TopicPartition, TopicSpec>& creatio
   std::map<TopicPartition, LogSummary> logs;
   for (OpenOutcome& outcome : store_->create_logs(wanted)) {
     const TopicSpec& topic = creations.at(outcome.name);
-    retry_creation_locally(*store_, topic, topic.data_dirs, outcome);
+    retry_creation_locally(*store_, topic, topic.options, topic.data_dirs, outcome);
     if (!outcome.log.ok() && logs.empty()) logs = list();
     const bool is_taken = !outcome.log.ok() && logs.contains(outcome.name);
     created[outcome.name] =
@@ -325,6 +332,7 @@ LocalLogs ReplicaLogs::create(const std::map<TopicPartition, TopicSpec>& creatio
 Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
                                                   const TopicSpec& topic) {
   std::vector<std::string> data_dirs = topic.data_dirs;
+  LogOptions options = topic.options;
   const Status present = io_->files().stat(existing.directory).status();
   const bool is_dropped =
       topic.is_replicated &&
@@ -339,6 +347,8 @@ Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
                            open_replica_log(*store_, existing.name, topic.options));
     }
     if (topic.replaces_damaged) {
+      // As a leader, the new copy may have to delete the objects.
+      options = hold_tiering_at_open(*store_, existing.name, options);
       ONCELOG_TRY_ASSIGN(const std::string data_dir,
                          set_damaged_aside(existing, topic, *topic.replaces_damaged));
       data_dirs = {data_dir};
@@ -357,9 +367,8 @@ Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
   // For a missing directory, the store refuses this while its disk is listed and may come back.
   ONCELOG_TRY(store_->delete_log(existing.name));
   OpenOutcome created =
-      store_->create_logs({{existing.name, topic.options, format_topic_id(topic.id), data_dirs}})
-          .front();
-  retry_creation_locally(*store_, topic, data_dirs, created);
+      store_->create_logs({{existing.name, options, format_topic_id(topic.id), data_dirs}}).front();
+  retry_creation_locally(*store_, topic, options, data_dirs, created);
   return std::move(created.log);
 }
 

@@ -37,13 +37,6 @@ struct TopicSpec {
   std::optional<WholeCopy> replaces_damaged = {};  ///< a creation sets the existing log aside
   std::vector<std::string> data_dirs = {};         ///< for a creation; empty: all
   bool is_replicated = false;  ///< another broker can replace a log that is given up
-  std::set<std::int32_t> paused_uploads = {};  ///< partitions; a creation has this in `options`
-
-  LogOptions options_of(std::int32_t partition) const {
-    LogOptions own = options;
-    if (paused_uploads.contains(partition)) own.remote_copy_disable = true;
-    return own;
-  }
 };
 
 /// A partition directory of this broker.
@@ -106,8 +99,9 @@ class ReplicaLogs {
   LocalLogs open_existing(const std::map<std::string, TopicSpec>& topics,
                           std::int64_t logs_max = INT32_MAX);
   /// Returns the outcome of each creation. Other failures are only logged: the next start, or the
-  /// next creation of that name, finds what they left.
-  LocalLogs apply(const LogChanges& changes);
+  /// next creation of that name, finds what they left. `unconfigured` receives the logs whose
+  /// options should be set again.
+  LocalLogs apply(const LogChanges& changes, std::vector<TopicPartition>* unconfigured = nullptr);
 
  private:
   void remove(const std::vector<LogRemoval>& removals);

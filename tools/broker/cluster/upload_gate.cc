@@ -50,17 +50,17 @@ std::string UploadGate::find_obstacle(const TopicPartition& name) const {
 bool UploadGate::update(const TopicPartition& name) {
   std::string obstacle = find_obstacle(name);
   if (obstacle.empty()) {
-    if (obstacles_.erase(name) == 0) return false;
-    log_event(Level::kInfo, "tiering_resumed", to_string(name), "no replica prevents uploads");
-    return true;
+    if (obstacles_.erase(name) > 0)
+      log_event(Level::kInfo, "tiering_resumed", to_string(name), "no replica prevents uploads");
+    return false;
   }
-  const auto [logged, is_new] = obstacles_.try_emplace(name);
-  if (logged->second != obstacle) {
+  std::string& logged = obstacles_[name];
+  if (logged != obstacle) {
     log_event(Level::kWarn, "tiering_paused", to_string(name),
               "keeping all new records on the local disk, because " + obstacle);
-    logged->second = std::move(obstacle);
+    logged = std::move(obstacle);
   }
-  return is_new;
+  return true;
 }
 
 }  // namespace oncelog::tools::broker

@@ -21,9 +21,7 @@ class UploadGate {
   UploadGate(const BrokerOptions& options, const ClusterMetadata& image)
       : options_(options), image_(image) {}
 
-  /// Whether the partition is tiered, and has a replica that prevents uploads.
-  bool is_paused(const TopicPartition& name) const { return !find_obstacle(name).empty(); }
-  /// Returns whether `is_paused` has changed since the last call, and logs why.
+  /// Returns whether the partition is tiered and has a replica that prevents uploads. Logs changes.
   bool update(const TopicPartition& name);
   void forget(const TopicPartition& name) { obstacles_.erase(name); }
 

@@ -14,17 +14,20 @@
 #include "tools/broker/replication/fetcher.h"
 #include "tools/broker/replication/in_sync_times.h"
 #include "tools/broker/replication/kept_records.h"
+#include "tools/broker/replication/tiering_exit.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 
 FollowerRole::FollowerRole(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log,
-                           std::shared_ptr<ReplicaCondition> condition, TopicId topic_id,
+                           std::shared_ptr<ReplicaCondition> condition,
+                           std::shared_ptr<TieringExit> tiering_exit, TopicId topic_id,
                            const PartitionState& partition)
     : context_(std::move(context)),
       log_(std::move(log)),
       condition_(std::move(condition)),
+      tiering_exit_(std::move(tiering_exit)),
       topic_id_(topic_id),
       epoch_(partition.leader_epoch),
       loop_(&context_->loop) {
@@ -45,6 +48,8 @@ void FollowerRole::start(std::int32_t leader) {
 void FollowerRole::reconfigure(const PartitionState& partition) {
   may_have_gaps_ = partition.may_have_gaps;
   segment_bytes_ = log_->options().segment_bytes;
+  // The next fetch may have another local start to report.
+  if (fetcher_ != nullptr && phase_ == Phase::kReady) fetcher_->on_changed(*this);
 }
 
 void FollowerRole::stop_fetching() {
@@ -79,8 +84,12 @@ std::optional<FetchPosition> FollowerRole::position() const {
   ONCELOG_ASSERT(offsets.acknowledged_end <= offsets.durable_end);
   const std::int64_t bytes_max =
       std::min<std::int64_t>(context_->options.replication.fetch_bytes_max, segment_bytes_);
-  return FetchPosition{epoch_, offsets.acknowledged_end, log_->leader_epoch(), offsets.log_start,
-                       static_cast<std::int32_t>(bytes_max)};
+  return FetchPosition{epoch_,
+                       offsets.acknowledged_end,
+                       log_->leader_epoch(),
+                       offsets.log_start,
+                       static_cast<std::int32_t>(bytes_max),
+                       tiering_exit_->local_start()};
 }
 
 std::vector<FetchPartitionsRequest::EpochEnd> FollowerRole::earlier_epochs() const {
@@ -197,6 +206,7 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
 }
 
 void FollowerRole::on_error(KafkaError error) {
+  if (tiering_exit_->obey(error)) return become(Phase::kReady);
   if (error == KafkaError::kOffsetMovedToTieredStorage)
     return restart_from_remote("the leader has the next records only in its bucket");
   const bool is_denied = error == KafkaError::kTopicAuthorizationFailed ||

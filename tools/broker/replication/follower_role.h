@@ -20,6 +20,7 @@
 namespace oncelog::tools::broker {
 
 class Fetcher;
+class TieringExit;
 struct ReplicationContext;
 
 /// The fields of a partition in a follower's fetch.
@@ -29,6 +30,7 @@ struct FetchPosition {
   LeaderEpoch last_epoch = kNoLeaderEpoch;
   Offset log_start = kNoOffset;
   std::int32_t bytes_max = 0;
+  Offset local_start = kNoOffset;
   friend bool operator==(const FetchPosition&, const FetchPosition&) = default;
 };
 
@@ -39,7 +41,8 @@ struct FetchPosition {
 class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
  public:
   FollowerRole(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log,
-               std::shared_ptr<ReplicaCondition> condition, TopicId topic_id,
+               std::shared_ptr<ReplicaCondition> condition,
+               std::shared_ptr<TieringExit> tiering_exit, TopicId topic_id,
                const PartitionState& partition);
 
   /// Makes the log resign, and then fetches from `leader`, unless that is -1.
@@ -97,6 +100,7 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   const std::shared_ptr<ReplicationContext> context_;
   const std::shared_ptr<Log> log_;
   const std::shared_ptr<ReplicaCondition> condition_;
+  const std::shared_ptr<TieringExit> tiering_exit_;
   const TopicId topic_id_;
   const LeaderEpoch epoch_;
   Loop* loop_;                  // runs its callbacks and timers: the fetcher's, if it ever had one

@@ -12,6 +12,7 @@
 #include "tools/broker/replication/kept_records.h"
 #include "tools/broker/replication/replica_condition.h"
 #include "tools/broker/topics/data_directories.h"
+#include "tools/common/failure_cause.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -123,7 +124,7 @@ void RemoteTakeover::on_step_failed(const Error& error) {
 }
 
 void RemoteTakeover::retry_later(const Error& error, const std::function<void()>& step) {
-  if (failures_ == 0) {
+  if (is_new_cause(error, logged_cause_)) {
     log_event(Level::kError, "leadership_delayed", to_string(log_->name()),
               text("leader epoch {} waits for the bucket, because this replica may lack uploaded "
                    "records: {}",

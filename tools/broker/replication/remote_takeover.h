@@ -31,6 +31,7 @@ class RemoteTakeover : public std::enable_shared_from_this<RemoteTakeover> {
   /// after `cancel`. REQUIRES: the manifest has been read.
   void lead(std::function<void(Status)> done);
   void cancel();
+  bool is_failing() const { return failures_ > 0; }
 
  private:
   void keep_contradicted_records();
@@ -48,6 +49,7 @@ class RemoteTakeover : public std::enable_shared_from_this<RemoteTakeover> {
   bool has_kept_records_ = false;
   bool is_pausing_ = false;
   int failures_ = 0;
+  std::string logged_cause_;
 };
 
 }  // namespace oncelog::tools::broker

@@ -15,6 +15,8 @@
 #include "tools/broker/replication/remote_takeover.h"
 #include "tools/broker/replication/stall_watch.h"
 #include "tools/broker/replication/survey_role.h"
+#include "tools/broker/replication/tiering_exit.h"
+#include "tools/common/failure_cause.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -25,7 +27,8 @@ Replica::Replica(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Lo
       log_(std::move(log)),
       topic_id_(topic_id),
       condition_(std::make_shared<ReplicaCondition>(log_, health, context_->loop.now_ms())),
-      stall_(std::make_shared<StallWatch>(context_, log_)) {}
+      stall_(std::make_shared<StallWatch>(context_, log_)),
+      tiering_exit_(std::make_shared<TieringExit>(log_, condition_)) {}
 
 bool Replica::is_elected() const {
   return !is_stopped_ && state_.leader == context_->options.node_id;
@@ -39,9 +42,11 @@ void Replica::apply(PartitionState state) {
   state_ = std::move(state);
   update_health();
   update_age();
+  tiering_exit_->apply(state_, leader_ && !is_new_epoch);
   if (!is_new_epoch) {
     if (leader_) leader_->apply(state_);
     if (follower_) follower_->reconfigure(state_);
+    continue_tiering_exit();
     return continue_survey();
   }
   failures_ = 0;
@@ -100,11 +105,13 @@ bool Replica::tick() {
   continue_survey();
   look_for_successor();
   if (leader_) leader_->tick();
+  continue_tiering_exit();
   // A follower that has been fenced no longer holds the low watermark back.
   if (leader_ && !deletion_waiters_.empty())
     context_->loop.post(context_->guard(weak_from_this(), [this] { on_leader_changed(); }));
   return !health().is_sound() || health() != reported_health_ || is_full_ || is_withdrawn_ ||
-         survey_ || stall_->is_stalled() || has_resigned() || must_repeat_directory();
+         survey_ || stall_->is_stalled() || has_resigned() || must_repeat_directory() ||
+         tiering_exit_->is_pending();
 }
 
 void Replica::update_health() {
@@ -129,6 +136,12 @@ void Replica::watch_disk() {
   const bool waits_for_bucket = takeover_ || (follower_ && follower_->waits_for_bucket());
   stall_->tick(is_log_busy_ && !waits_for_bucket && (is_elected() || stall_->is_stalled()));
   if (leader_ && !condition_->is_read_only()) stall_->probe(state_.leader_epoch);
+}
+
+void Replica::continue_tiering_exit() {
+  if (takeover_ && takeover_->is_failing())
+    tiering_exit_->on_takeover_failure(state_.is_recovering);
+  if (leader_ && tiering_exit_->lead(leader_->rules())) arrivals_->notify();
 }
 
 bool Replica::update_withdrawal(bool is_full) {
@@ -206,7 +219,8 @@ void Replica::start_role() {
   if (is_stopped_ || is_log_busy_ || leader_ || follower_ || survey_) return;
   if (!is_elected()) {
     ONCELOG_ASSERT(commit_waiters_.empty());  // a follower may truncate their records
-    follower_ = std::make_shared<FollowerRole>(context_, log_, condition_, topic_id_, state_);
+    follower_ = std::make_shared<FollowerRole>(context_, log_, condition_, tiering_exit_, topic_id_,
+                                               state_);
     return follower_->start(condition_->is_read_only() ? -1 : state_.leader);
   }
   if (may_lack_uploaded_records()) {
@@ -309,7 +323,7 @@ void Replica::on_epoch_assigned(LeaderEpoch epoch, const Status& status) {
       log_->leader_epoch() <= epoch)
     return resign(has_read_bucket ? status.error().message : "the log has resigned from it");
   if (!status.ok()) {
-    if (failures_ == 0) {
+    if (is_new_cause(status.error(), logged_cause_) || failures_ == 0) {
       log_event(Level::kError, "leadership_delayed", to_string(name()),
                 text("cannot start leader epoch {}: {}", epoch, to_string(status.error())));
     }

@@ -6,6 +6,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -28,6 +29,7 @@ class LeaderRole;
 class RemoteTakeover;
 class StallWatch;
 class SurveyRole;
+class TieringExit;
 struct ReplicationContext;
 
 /// Each leader epoch gets a new `LeaderRole` or `FollowerRole`. The old role stops at once, and the
@@ -96,12 +98,14 @@ class Replica : public std::enable_shared_from_this<Replica> {
 
   /// Null unless `is_leader`. Use it only under `lock`.
   LeaderRole* leader() const { return leader_.get(); }
+  /// Use it only under `lock`.
+  const TieringExit& tiering_exit() const { return *tiering_exit_; }
   /// Notified when the role, the ISR or an offset of the leader changes.
   const std::shared_ptr<Arrivals>& arrivals() const { return arrivals_; }
 
   // For ReplicaManager.
   void apply(PartitionState state);
-  /// Returns whether the health or the withdrawal may have changed.
+  /// Returns whether the health, the withdrawal or the exit from tiered storage may have changed.
   bool tick();
   /// Fails the waiting requests. Every later request gets NOT_LEADER_OR_FOLLOWER.
   void stop();
@@ -126,6 +130,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   void update_health();
   void update_age();
   void watch_disk();
+  void continue_tiering_exit();
   void on_epoch_assigned(LeaderEpoch epoch, const Status& status);
   void on_leader_changed();
 
@@ -134,6 +139,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   const TopicId topic_id_;
   const std::shared_ptr<ReplicaCondition> condition_;
   const std::shared_ptr<StallWatch> stall_;
+  const std::shared_ptr<TieringExit> tiering_exit_;
   PartitionState state_;
   std::shared_ptr<SurveyRole> survey_;
   std::shared_ptr<RemoteTakeover> takeover_;  // with the survey, and until the epoch has started
@@ -150,6 +156,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   bool is_log_busy_ = false;  // with an epoch change, or the last operation of a follower
   bool is_stopped_ = false;
   int failures_ = 0;  // of epoch changes in a row
+  std::string logged_cause_;
   Ticket last_ticket_ = 0;
   OffsetWaiters commit_waiters_;
   OffsetWaiters deletion_waiters_;

@@ -34,6 +34,7 @@ std::vector<BoundSetting> bind_remote_settings(RemoteOptions& options) {
       {"remote.log.manager.task.interval.ms", &options.interval_ms, {1}, kTimerMs},
       {"remote.log.reader.threads", &options.reader_threads, {1}, kThreads},
       {kBucketCacheBytes, &options.cache_bytes},
+      {"remote.storage.upload.wait.max.ms", &options.upload_wait_ms_max, {-1}},
   };
 }
 

@@ -68,6 +68,10 @@ bool is_tiered(const TopicConfig& config) {
   return is_set_to_true(config, "remote.storage.enable");
 }
 
+bool ends_tiering(const TopicConfig& config) {
+  return !is_tiered(config) && is_set_to_true(config, "remote.log.delete.on.disable");
+}
+
 Status check_tiered_config(const TopicConfig& config, const TopicConfig& previous,
                            const TopicConfig& defaults, bool has_bucket) {
   if (!is_tiered(config)) {
@@ -123,6 +127,30 @@ void keep_all_records(LogOptions& options) {
   if (!options.remote_storage_enable) return;
   options.cleanup_compact = false;
   options.cleanup_delete = true;
+}
+
+LogOptions hold_tiering(const LogOptions& current, LogOptions wanted) {
+  if (!current.remote_storage_enable || wanted.remote_storage_enable ||
+      !wanted.remote_delete_on_disable)
+    return wanted;
+  wanted.remote_storage_enable = true;
+  if (wanted.cleanup_compact) keep_all_records(wanted);
+  wanted.remote_copy_disable = wanted.remote_delete_on_disable = true;
+  return wanted;
+}
+
+bool holds_tiering(const LogOptions& options) {
+  return options.remote_storage_enable && options.remote_copy_disable &&
+         options.remote_delete_on_disable;
+}
+
+LogOptions hold_tiering_at_open(Store& store, const TopicPartition& name, LogOptions wanted) {
+  if (!wanted.remote_storage_enable && !wanted.remote_delete_on_disable) return wanted;
+  const Result<LogOptions> stored = store.stored_options(name);
+  if (!stored.ok()) return wanted;
+  if (wanted.remote_storage_enable && holds_tiering(*stored))
+    wanted.remote_copy_disable = wanted.remote_delete_on_disable = true;
+  return hold_tiering(*stored, wanted);
 }
 
 std::optional<LogOptions> tiering_fallback(const TopicPartition& name, LogOptions wanted,

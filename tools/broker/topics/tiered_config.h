@@ -15,6 +15,9 @@ namespace oncelog::tools::broker {
 /// Whether a topic's overrides set remote.storage.enable=true.
 bool is_tiered(const TopicConfig& config);
 
+/// Whether they leave it off, and set remote.log.delete.on.disable=true.
+bool ends_tiering(const TopicConfig& config);
+
 /// Applies Kafka's rules to a topic's new overrides, whose single values are valid.
 /// Errors: kInvalidArgument, with Kafka's message.
 Status check_tiered_config(const TopicConfig& config, const TopicConfig& previous,
@@ -31,6 +34,14 @@ Status apply_tiered_config(LogOptions& options, const TopicConfig& config);
 /// Changes `options` so that neither retention nor compaction nor the end of tiered storage removes
 /// a record.
 void keep_all_records(LogOptions& options);
+
+/// Returns `wanted`, unless that turns tiered storage off in a log that has `current`. The log then
+/// stays tiered, but neither uploads nor deletes local segments; see `TieringExit`.
+LogOptions hold_tiering(const LogOptions& current, LogOptions wanted);
+bool holds_tiering(const LogOptions& options);
+/// As `hold_tiering`, for a log that is about to be opened. An earlier hold continues, because only
+/// an open log can end it safely. Blocks.
+LogOptions hold_tiering_at_open(Store& store, const TopicPartition& name, LogOptions wanted);
 
 /// If the store refused `wanted` with `error` because that turns tiered storage on or off, logs a
 /// warning and returns options that leave it as it is. A log that stays tiered keeps all records

@@ -1,5 +1,6 @@
 // Replicas of a tiered partition, on whole brokers in the simulator.
 #include <algorithm>
+#include <cerrno>
 #include <memory>
 #include <optional>
 #include <string>
@@ -96,6 +97,26 @@ class TieredReplicas : public ::testing::Test {
   void configure(const std::string& setting, const std::optional<std::string>& value) {
     cluster_.controller().configure_topic("t", setting, value);
     cluster_.run_for(500);
+  }
+  /// Leaves "a" only in the bucket, and "b" also on the disk of broker 1 alone.
+  void spread_local_starts() {
+    ASSERT_TRUE(cluster_.controller().reassign(name_, {1}));
+    settle();
+    fill({"a"});
+    configure("local.retention.bytes", std::nullopt);
+    fill({"b"});
+    ASSERT_TRUE(cluster_.controller().reassign(name_, {1, 2, 3}));
+    settle();
+    ASSERT_EQ(log(1)->offsets().local_start, 1);
+    ASSERT_EQ(log(2)->offsets().local_start, 3);
+  }
+  void turn_off() {
+    cluster_.controller().configure_topic("t", "remote.log.delete.on.disable", "true");
+    cluster_.controller().configure_topic("t", "remote.storage.enable", "false");
+  }
+  bool has_segment_objects() const {
+    return std::ranges::any_of(bucket_->keys(),
+                               [](const std::string& key) { return key.ends_with(".log"); });
   }
   /// As kafka-leader-election.sh does, without unclean.leader.election.enable.
   void start_and_elect_uncleanly(NodeId node) {
@@ -289,6 +310,7 @@ TEST_F(TieredReplicas, AReplicaWithoutABucketPausesTheUploads) {
   settle();
   fill({"a"});
   EXPECT_EQ(log(1)->offsets().remote_end, 0);
+  EXPECT_FALSE(log(1)->options().remote_copy_disable);  // which would hide the backlog
   EXPECT_TRUE(has_logged("broker 4 is a Java broker or an earlier release, or has no bucket"));
 
   stop({4});
@@ -335,6 +357,77 @@ TEST_F(TieredReplicas, AMemberThatMissedTheDisablingOpensItsLog) {
   start({3});
 
   expect_everywhere({"tail"});
+}
+
+TEST_F(TieredReplicas, TurningItOffCopiesTheLeadersLocalPartToOneReplicaAtATime) {
+  spread_local_starts();
+  std::size_t smallest_isr = 3;
+
+  turn_off();
+  ASSERT_TRUE(cluster_.run_until([&] {
+    smallest_isr = std::min(smallest_isr, cluster_.controller().at(name_).isr.size());
+    return !has_segment_objects();
+  }));
+
+  EXPECT_EQ(smallest_isr, 2U);
+  ASSERT_TRUE(cluster_.controller().move_leader(name_, 3));
+  expect_everywhere({"tail", "b", "tail"});
+  EXPECT_FALSE(log(2)->options().remote_storage_enable);
+  EXPECT_FALSE(has_logged("damaged_files_kept"));
+}
+
+TEST_F(TieredReplicas, AReplicaThatIsElectedBeforeItsCopyServesFromTheBucket) {
+  spread_local_starts();
+  stop({3});
+  turn_off();
+  cluster_.run_for(1'000);
+  stop({1, 2});
+
+  start({2, 3});
+
+  EXPECT_EQ(stored(leader()), (Values{"tail", "b", "tail"}));
+  start({1});
+  ASSERT_TRUE(cluster_.run_until([&] { return !has_segment_objects(); }));
+  expect_everywhere({"tail", "b", "tail"});
+}
+
+TEST_F(TieredReplicas, WithoutALeaderTurningItOffKeepsWhatAnyDiskHas) {
+  spread_local_starts();
+  stop({1, 2, 3});
+  turn_off();
+
+  start({2, 3});
+  start({1});
+
+  ASSERT_TRUE(cluster_.run_until([&] { return !has_segment_objects(); }));
+  expect_everywhere({"tail", "b", "tail"});
+}
+
+TEST_F(TieredReplicas, ASettingThatCannotBeStoredIsAppliedLater) {
+  cluster_.machine(2).fail_writes(ENOMEM, 1'000'000);
+  turn_off();
+  ASSERT_TRUE(cluster_.run_until([&] { return has_logged("config_not_applied"); }));
+
+  cluster_.machine(2).allow_writes();
+
+  EXPECT_TRUE(cluster_.run_until([&] { return !log(2)->options().remote_storage_enable; }));
+}
+
+TEST_F(TieredReplicas, AWaitingLeaderLogsEachNewCause) {
+  configure("min.insync.replicas", "1");
+  stop({3, 2, 1});
+  set_outage(true);
+  start_and_elect_uncleanly(3);
+
+  bucket_->write("t-0/" + log(3)->topic_id() + "/manifest", std::vector<std::byte>(9));
+  set_outage(false);
+  cluster_.run_for(2'000);
+
+  EXPECT_EQ(std::ranges::count_if(lines_,
+                                  [](const std::string& line) {
+                                    return line.find("leadership_delayed") != std::string::npos;
+                                  }),
+            2);
 }
 
 TEST_F(TieredReplicas, OnlyTheDeletionOfTheTopicDeletesItsObjects) {

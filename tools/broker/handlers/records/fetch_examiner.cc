@@ -7,6 +7,7 @@
 #include "tools/broker/replication/leader_role.h"
 #include "tools/broker/replication/leadership.h"
 #include "tools/broker/replication/replica.h"
+#include "tools/broker/replication/tiering_exit.h"
 
 namespace oncelog::tools::broker {
 
@@ -135,9 +136,15 @@ KafkaError FetchExaminer::examine_for_follower(FetchItem& item, bool is_new) con
   const LogOffsets offsets = log.offsets();
   if (asked.offset < offsets.log_start || asked.offset > offsets.unsynced_end)
     return KafkaError::kOffsetOutOfRange;
-  if (asked.offset < offsets.local_start) return KafkaError::kOffsetMovedToTieredStorage;
+  // While tiered storage is being turned off, a follower needs every record on its disk.
+  if (asked.offset < offsets.local_start && !replica.tiering_exit().is_pending())
+    return KafkaError::kOffsetMovedToTieredStorage;
   if (is_new)
-    leader.record_fetch({replica_, broker_epoch_, asked.offset, asked.follower_log_start});
+    leader.record_fetch({replica_, broker_epoch_, asked.offset, asked.follower_log_start,
+                         asked.follower_local_start});
+  if (asked.follower_local_start != kNoOffset)
+    error = replica.tiering_exit().order_for(leader.rules(), replica_);
+  if (error != KafkaError::kNone) return error;
   if (is_new && !has_session_) {  // nothing is remembered of earlier responses
     entry.high_watermark = std::min(asked.high_watermark, offsets.high_watermark);
     entry.log_start = offsets.log_start;

@@ -31,8 +31,9 @@ void describe_fetch_topics(Wire& wire, std::vector<ByTopic<Partition>>& topics) 
   });
 }
 
-/// A tagged field of oncelog's own, far above Kafka's tags. Other brokers skip it.
+/// Tagged fields of oncelog's own, far above Kafka's tags. Other brokers skip them.
 inline constexpr std::uint32_t kEarlierEpochsTag = 10'000;
+inline constexpr std::uint32_t kLocalStartTag = 10'001;
 inline constexpr std::size_t kEarlierEpochsMax = 16;
 
 struct FetchPartitionsRequest {
@@ -50,6 +51,7 @@ struct FetchPartitionsRequest {
     Offset high_watermark = kUnreportedWatermark;     ///< a follower's own, from version 18
     /// A follower's epochs before `last_fetched_epoch`, newest first, until it has been served.
     std::vector<EpochEnd> earlier_epochs = {};
+    Offset follower_local_start = kNoOffset;  ///< -1 unless its log is tiered
   };
   std::int32_t replica = -1;  ///< -1: a consumer
   std::int32_t wait_ms_max = 0;
@@ -77,7 +79,9 @@ inline void describe(Wire& wire, FetchPartitionsRequest::Partition& it) {
   wire.tags({{1, wire.version() >= 18 && it.high_watermark != kUnreportedWatermark,
               [&](Wire& field) { field.int64(it.high_watermark); }},
              {kEarlierEpochsTag, !it.earlier_epochs.empty(),
-              [&](Wire& field) { field.array(it.earlier_epochs); }}});
+              [&](Wire& field) { field.array(it.earlier_epochs); }},
+             {kLocalStartTag, it.follower_local_start != kNoOffset,
+              [&](Wire& field) { field.int64(it.follower_local_start); }}});
   if (it.earlier_epochs.size() > kEarlierEpochsMax) it.earlier_epochs.resize(kEarlierEpochsMax);
 }
 inline void describe(Wire& wire, FetchPartitionsRequest& it) {

@@ -19,6 +19,7 @@ struct FollowerPosition {
   std::int64_t broker_epoch = kUnknownBrokerEpoch;
   Offset log_end = kNoOffset;
   Offset log_start = kNoOffset;
+  Offset local_start = kNoOffset;  ///< -1 unless its log is tiered; see tiering_exit_rules.h
 };
 
 /// The content of an AlterPartition request. It always reports the leader as recovered.

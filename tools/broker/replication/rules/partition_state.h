@@ -29,6 +29,7 @@ struct PartitionState {
       {};  ///< not electable, because their directory counts as lost
   bool allows_unclean_election = false;
   bool may_have_gaps = true;  ///< the topic is compacted, or may have been
+  bool ends_tiering = false;  ///< the topic is not tiered, and allows deleting uploaded records
 };
 
 struct BrokerState {

@@ -1,0 +1,27 @@
+// A leader's rules for turning tiered storage off; see
+// docs/internals/tiered-storage.md#turning-tiering-off. They do no I/O.
+#pragma once
+
+#include <cstdint>
+
+#include "oncelog/types.h"
+
+#include "tools/broker/replication/rules/leader_state.h"
+
+namespace oncelog::tools::broker {
+
+/// The `FollowerPosition::local_start` of a tiered replica that may still delete or lose segments.
+inline constexpr Offset kUnsettledLocalStart = INT64_MAX;
+
+/// The next step. At most one member is set.
+struct TieringExitStep {
+  Offset log_start = kNoOffset;  ///< the leader deletes the records below it
+  std::int32_t copied = -1;      ///< this replica lacks records on its disk, and is copied again
+  bool may_disable = false;      ///< no replica needs the bucket
+};
+
+/// `own` is the leader's position. `sets_start`: it was leading when the setting changed.
+TieringExitStep next_exit_step(const LeaderState& leader, const FollowerPosition& own,
+                               bool sets_start);
+
+}  // namespace oncelog::tools::broker

@@ -1,0 +1,56 @@
+// A replica's part in turning tiered storage off. Its log stays tiered until every replica has all
+// remaining records on its disk; see docs/internals/tiered-storage.md#turning-tiering-off.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "oncelog/log.h"
+
+#include "tools/broker/protocol/errors.h"
+#include "tools/broker/replication/replica_condition.h"
+#include "tools/broker/replication/rules/tiering_exit_rules.h"
+
+namespace oncelog::tools::broker {
+
+/// THREADS  under the lock in context.h.
+class TieringExit {
+ public:
+  /// A leader's orders are errors of Fetch. Only a follower that reports a local start gets them.
+  static constexpr KafkaError kCopyOrder = KafkaError::kIneligibleReplica;
+  static constexpr KafkaError kDisableOrder = KafkaError::kInvalidConfig;
+
+  TieringExit(std::shared_ptr<Log> log, std::shared_ptr<ReplicaCondition> condition);
+
+  /// Call after the partition or the log's options have changed. `keeps_leading`: the replica was
+  /// serving in this leader epoch before.
+  void apply(const PartitionState& partition, bool keeps_leading);
+  /// The topic has turned tiered storage off, but the log has not.
+  bool is_pending() const { return is_wanted_ && is_tiered_; }
+  bool may_disable() const { return is_pending() && is_allowed_; }
+  /// For `FollowerPosition::local_start`.
+  Offset local_start() const;
+
+  /// Takes the leader's next step. Returns whether a follower has an order to fetch.
+  bool lead(const LeaderState& leader);
+  /// kNone if there is no order.
+  KafkaError order_for(const LeaderState& leader, std::int32_t node) const;
+  /// Returns false unless `error` is an order that still applies.
+  bool obey(KafkaError error);
+  /// An elected replica cannot read the bucket. It may lead without, if that deletes no record or
+  /// its election was unclean.
+  void on_takeover_failure(bool is_unclean);
+
+ private:
+  TieringExitStep next_step(const LeaderState& leader) const;
+
+  const std::shared_ptr<Log> log_;
+  const std::shared_ptr<ReplicaCondition> condition_;
+  bool is_wanted_ = false;
+  bool is_tiered_ = false;
+  bool is_held_ = false;  // the log no longer uploads or deletes local segments
+  bool is_allowed_ = false;
+  bool sets_start_ = false;
+};
+
+}  // namespace oncelog::tools::broker
