@@ -34,6 +34,7 @@ set(sources
   replica_watch.cc
   scenario.cc
   sequence_probes.cc
+  tiering_switches.cc
   tiering_watch.cc
   transactional_client.cc)
 target_sources(oncelog_torture PRIVATE ${sources})

@@ -9,6 +9,7 @@ BucketFaults::BucketFaults(RunContext& run, SimBucket& bucket) : run_(run), buck
 
 std::vector<ClusterFaults::Kind> BucketFaults::kinds() {
   return {{"bucket_outage", 3, [this] { return inject(BucketFault::kOutage, 100); }},
+          {"bucket_looks_empty", 2, [this] { return inject(BucketFault::kIgnored, 100); }},
           {"bucket_lost_replies", 3, [this] { return inject(BucketFault::kLostReply, 25); }},
           {"bucket_late_writes", 3, [this] { return inject(BucketFault::kLateWrite, 25); }},
           {"bucket_wrong_bytes", 3, [this] { return inject(BucketFault::kWrongBytes, 40); }}};

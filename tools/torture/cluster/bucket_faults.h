@@ -19,13 +19,13 @@ class BucketFaults {
   ~BucketFaults() { bucket_.on_request(nullptr); }
 
   std::vector<ClusterFaults::Kind> kinds();
+  bool inject(BucketFault fault, std::uint32_t percent);
   /// Starts one of the kinds.
   void inject_any() { run_.any_of(kinds()).inject(); }
   /// Ends the current fault, and delivers the late writes.
   void end();
 
  private:
-  bool inject(BucketFault fault, std::uint32_t percent);
   BucketFault choose();
 
   RunContext& run_;

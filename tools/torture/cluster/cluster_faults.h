@@ -38,6 +38,8 @@ class ClusterFaults {
   void end();
   /// Has another member of the ISR elected, in a random way. False if there is none.
   bool replace_leader(const TopicPartition& name);
+  /// Leaves the broker no free space for a while.
+  bool fill_disk(NodeId node);
   /// Records a violation for each problem of the cluster that a disk fault does not explain.
   void review_problems();
 
@@ -64,7 +66,6 @@ class ClusterFaults {
   bool crash(NodeId node, Crash how);
   bool crash_all();
   bool pause(NodeId node);
-  bool fill_disk(NodeId node);
   void free_disk(NodeId node);
   bool refuse_writes(NodeId node);
   bool fail_directory(NodeId node);

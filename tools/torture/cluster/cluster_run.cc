@@ -19,6 +19,7 @@
 #include "tools/torture/cluster/record_deletions.h"
 #include "tools/torture/cluster/replica_watch.h"
 #include "tools/torture/cluster/scenario.h"
+#include "tools/torture/cluster/tiering_switches.h"
 #include "tools/torture/cluster/tiering_watch.h"
 #include "tools/torture/cluster/transactional_client.h"
 
@@ -41,6 +42,10 @@ class ClusterRun {
         new_epoch_damage_(run_, ledger_),
         deletions_(run_, ledger_),
         operations_(run_, ledger_, deletions_) {
+    cluster.on_logs_changed([this](NodeId node) {
+      watch_.inspect(node);
+      if (switches_ != nullptr) switches_->inspect(node);
+    });
     ledger_.on_new_batch([this](const TopicPartition& name, const RecordBatchView& batch) {
       steps_.on_committed(name, batch);
       if (scenario_.theme == Theme::kCorruptNewEpoch) new_epoch_damage_.on_committed(name, batch);
@@ -131,9 +136,36 @@ class ClusterRun {
     if (run_.random().percent(30)) all.push_back(create_topic(kScratchTopic, 1).front());
     actors_.push_back(std::make_unique<LeaderAckProducer>(run_, ledger_, all, pause_ms));
     if (!scenario_.bucket) return;
-    actors_.push_back(std::make_unique<TieringWatch>(run_, *scenario_.bucket));
+    auto tiering = std::make_unique<TieringWatch>(run_, *scenario_.bucket);
+    tiering_ = tiering.get();
+    actors_.push_back(std::move(tiering));
+    if (scenario_.theme == Theme::kTieringSwitched) start_switches();
     run_.after(scenario_.fault_phase_ms / 2, scenario_.fault_phase_ms - 1,
                [this] { start_late_consumers(); });
+  }
+
+  void start_switches() {
+    constexpr std::int64_t kPauseMsMax = 30;
+    actors_.push_back(std::make_unique<LeaderAckProducer>(
+        run_, ledger_, create_topic(kArchiveTopic, 1), kPauseMsMax));
+    auto switches = std::make_unique<TieringSwitches>(run_, ledger_, faults_, *scenario_.bucket);
+    switches_ = switches.get();
+    actors_.push_back(std::move(switches));
+  }
+
+  /// An outage of the bucket fills a follower's disk, and the leader then uploads the backlog.
+  bool fill_follower() {
+    run_.after(200, 1000, [this] {
+      const TopicPartition name{kEventsTopic, 0};
+      const ModelPartition& partition = run_.controller().at(name);
+      const NodeId node = run_.any_of(without_nodes(partition.replicas, {partition.leader}));
+      if (run_.is_calm() || partition.leader == kNoNode || !faults_.fill_disk(node)) return;
+      // Its journal is preallocated, and would let it keep up for the rest of the run.
+      run_.cluster().network().block(node, partition.leader);
+      run_.after(1500, 3500, [this] { run_.cluster().network().heal(); });
+      tiering_->watch_follower(node, name);
+    });
+    return bucket_faults_->inject(BucketFault::kOutage, 100);
   }
 
   /// Unlike the first ones, they read from the bucket.
@@ -170,7 +202,11 @@ class ClusterRun {
         {"aimed_at_window", 6, aim_at_window},
         {"aimed_at_commit", 6, aim},
         {"aimed_at_commit", 6, aim}};
-    if (bucket_faults_) std::ranges::copy(bucket_faults_->kinds(), std::back_inserter(kinds));
+    if (!bucket_faults_) return kinds;
+    std::ranges::copy(bucket_faults_->kinds(), std::back_inserter(kinds));
+    kinds.push_back(
+        {"damaged_snapshot_objects", 6, [this] { return tiering_->damage_snapshots(); }});
+    kinds.push_back({"full_follower", 5, [this] { return fill_follower(); }});
     return kinds;
   }
 
@@ -238,6 +274,7 @@ class ClusterRun {
 
   /// Every replica must get the uploaded records back, with no transaction left open.
   void recover_from_the_bucket() {
+    tiering_->damage_snapshots();
     lose_all_disks(run_, ledger_, *scenario_.bucket);
     bucket_faults_->inject_any();
     await(Invariant::kClusterStuck, [&] {
@@ -260,7 +297,9 @@ class ClusterRun {
   RecordDeletions deletions_;
   LogOperations operations_;
   std::vector<std::unique_ptr<Actor>> actors_;
-  std::vector<IdempotentProducer*> producers_;  // among the actors
+  std::vector<IdempotentProducer*> producers_;  // among the actors, as are the next two
+  TieringWatch* tiering_ = nullptr;
+  TieringSwitches* switches_ = nullptr;
   std::map<TopicPartition, ModelPartition> previous_;
 };
 

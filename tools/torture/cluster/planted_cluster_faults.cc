@@ -66,6 +66,16 @@ void accept_duplicates(Packet& packet) {
   });
 }
 
+void hide_local_starts(Packet& packet) {
+  if (packet.to >= kFirstControllerNode) return;
+  rewrite_request<FetchPartitionsRequest>(packet, api::kFetch, [](auto& request) {
+    for_each_partition(request, [](auto& wanted) {
+      wanted.follower_local_start =
+          std::min(wanted.follower_local_start, wanted.follower_log_start);
+    });
+  });
+}
+
 void ignore_divergence(Packet& packet) {
   if (packet.to >= kFirstControllerNode) return;
   rewrite_request<FetchPartitionsRequest>(packet, api::kFetch, [](auto& request) {
@@ -198,6 +208,8 @@ constexpr auto kClusterFaults = std::to_array<PlantedClusterFault>({
      Invariant::kReplicasDiffer, announce_bucket, run_one_older_member, Theme::kTiered},
     {"moved-offset-hidden", "a follower below the local start gets OFFSET_OUT_OF_RANGE",
      Invariant::kClusterStuck, hide_moved_offsets, nullptr, Theme::kTiered},
+    {"local-start-hidden", "a follower turns tiering off although its disk lacks records",
+     Invariant::kAcknowledgedLost, hide_local_starts, nullptr, Theme::kTieringSwitched},
     {"divergence-ignored", "a leader ignores its followers' last epoch", Invariant::kReplicasDiffer,
      ignore_divergence},
     {"later-epoch-refused", "a survey refuses every follower that has a later epoch",

@@ -10,7 +10,6 @@
 namespace oncelog::tools::broker::simulation {
 
 ReplicaWatch::ReplicaWatch(RunContext& run, Ledger& ledger) : run_(run), ledger_(ledger) {
-  run_.cluster().on_logs_changed([this](NodeId node) { inspect(node); });
   run_.controller().on_commit([this](const std::vector<TopicPartition>& changed) {
     for (const TopicPartition& name : changed)
       check_isr(name);
@@ -34,10 +33,11 @@ void ReplicaWatch::inspect_replica(NodeId node, const Replica& replica) {
     if (replica.is_leader()) advance(node, replica.log(), ledger_.of(replica.name()).end);
     return;
   }
-  run_.check(Invariant::kUnexpectedError, !replica.health().is_damaged, [&] {
-    return text("broker {} takes its intact replica of {} for damaged", node,
-                to_string(replica.name()));
-  });
+  run_.check(Invariant::kUnexpectedError,
+             !replica.health().is_damaged || replica.name().topic == kArchiveTopic, [&] {
+               return text("broker {} takes its intact replica of {} for damaged", node,
+                           to_string(replica.name()));
+             });
   if (replica.is_leader()) check_epoch_history(node, replica);
   advance(node, replica.log(), 0);
 }
@@ -68,7 +68,7 @@ Invariant ReplicaWatch::guarantee_for(NodeId node, const TopicPartition& name) {
 
 /// Of the logs that a new replica of a tiered partition may copy; 0 if that is unknown.
 Offset ReplicaWatch::lowest_local_start(NodeId except, const TopicPartition& name) {
-  if (!run_.is_tiered(name.topic)) return 0;
+  if (!run_.is_tiered(name.topic) || name.topic == kArchiveTopic) return 0;
   std::optional<Offset> lowest;
   for (const NodeId node : without_nodes(run_.cluster().nodes(), {except})) {
     const std::shared_ptr<Log> log = run_.cluster().log(node, name);
@@ -132,7 +132,7 @@ void ReplicaWatch::check_isr(const TopicPartition& name) {
     // Until a new process has registered, the membership is that of the previous one.
     if (!log || !run_.cluster().machine(node).is_serving()) continue;
     // It would survey the others before it leads.
-    if (run_.may_have_lost_records(node) &&
+    if ((run_.may_have_lost_records(node) || name.topic == kArchiveTopic) &&
         run_.cluster().health(node, name).completeness != Completeness::kComplete)
       continue;
     const Offset flushed = log->offsets().durable_end;

@@ -14,12 +14,14 @@ namespace oncelog::tools::broker::simulation {
 
 class ReplicaWatch {
  public:
-  /// Subscribes to the changes of the logs and of the ISRs.
+  /// Subscribes to the changes of the ISRs.
   ReplicaWatch(RunContext& run, Ledger& ledger);
   ReplicaWatch(const ReplicaWatch&) = delete;
   ReplicaWatch& operator=(const ReplicaWatch&) = delete;
   ~ReplicaWatch() = default;
 
+  /// Call whenever the broker's logs have changed.
+  void inspect(NodeId node);
   /// Empty if each replica's high watermark is at its log end, and all end at the same offset.
   std::string lag();
   /// Empty if no leader has an open transaction.
@@ -35,7 +37,6 @@ class ReplicaWatch {
   };
   using Visit = std::function<void(const RecordBatchView&)>;
 
-  void inspect(NodeId node);
   void advance(NodeId node, const std::shared_ptr<Log>& log, Offset first);
   Offset lowest_local_start(NodeId except, const TopicPartition& name);
   void inspect_replica(NodeId node, const Replica& replica);

@@ -18,6 +18,8 @@ inline constexpr const char* kEventsTopic = "events";
 inline constexpr const char* kOrdersTopic = "orders";
 /// A topic that is deleted and created again. Only the acks=1 producer writes to it.
 inline constexpr const char* kScratchTopic = "scratch";
+/// A topic whose tiered storage is turned off and on, for which intact replicas are copied again.
+inline constexpr const char* kArchiveTopic = "archive";
 
 class RunContext {
  public:

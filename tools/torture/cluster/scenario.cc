@@ -52,7 +52,8 @@ void draw_broker_options(sim::Random& random, Scenario& scenario) {
 Theme draw_theme(const sim::Random& random) {
   const std::uint64_t percentile = sim::Random(~random.state()).below(100);
   if (percentile < 5) return Theme::kCorruptNewEpoch;
-  return percentile < 30 ? Theme::kTiered : Theme::kNone;
+  if (percentile < 30) return Theme::kTiered;
+  return percentile < 38 ? Theme::kTieringSwitched : Theme::kNone;
 }
 
 void draw_tiering(sim::Random& random, Scenario& scenario) {
@@ -68,7 +69,8 @@ void draw_tiering(sim::Random& random, Scenario& scenario) {
                             {"segment.bytes", std::to_string(one_of(random, {1000, 2000}))},
                             {limit, value}};
   scenario.compacts_orders = scenario.compacts_orders && random.percent(30);
-  scenario.loses_all_disks = scenario.cluster.older_members.empty() && random.percent(40);
+  scenario.loses_all_disks = scenario.theme == Theme::kTiered &&
+                             scenario.cluster.older_members.empty() && random.percent(40);
   scenario.description += text("; tiered with {}={}, blocks of {} bytes, a cache of {} bytes{}",
                                limit, value, remote.block_bytes, remote.cache_bytes,
                                scenario.compacts_orders ? "" : ", also the orders");
@@ -88,13 +90,17 @@ Scenario draw_scenario(sim::Random& random, std::optional<Theme> theme) {
   controller.transaction_version = random.percent(85) ? 2 : 0;
   controller.producer_id_block = one_of(random, {1, 1000});
   scenario.replicas = one_of(random, {2, 3, 3, 3});
-  scenario.damages_files = random.percent(50) || scenario.theme == Theme::kCorruptNewEpoch;
+  // A replica that is copied again is the one damaged replica that the guarantees allow.
+  const bool switches = scenario.theme == Theme::kTieringSwitched;
+  const bool is_tiered = switches || scenario.theme == Theme::kTiered;
+  scenario.damages_files =
+      (!switches && random.percent(50)) || scenario.theme == Theme::kCorruptNewEpoch;
   if (scenario.damages_files) {
     scenario.replicas = 3;
     controller.has_elr = true;
     controller.min_isr = 2;
   }
-  if (!scenario.damages_files && random.percent(40)) {
+  if (!scenario.damages_files && !switches && random.percent(40)) {
     for (NodeId node = 1; node <= scenario.cluster.brokers; ++node) {
       if (random.percent(50)) scenario.cluster.older_members.push_back(node);
     }
@@ -112,15 +118,15 @@ Scenario draw_scenario(sim::Random& random, std::optional<Theme> theme) {
   scenario.pause_ms_max = one_of(random, {60, 150, 300});
   scenario.fault_phase_ms = one_of(random, {3000, 5000, 7000});
   scenario.fault_interval_ms_max = one_of(random, {400, 900, 1600});
-  scenario.description = text(
-      "{} brokers, {} controllers, {} replicas, min ISR {}, ELR {}, segments of {} bytes{}",
-      scenario.cluster.brokers, scenario.cluster.controllers, scenario.replicas, controller.min_isr,
-      controller.has_elr ? "on" : "off", segment_bytes,
-      scenario.compacts_orders && scenario.theme != Theme::kTiered ? ", orders compacted" : "");
+  scenario.description =
+      text("{} brokers, {} controllers, {} replicas, min ISR {}, ELR {}, segments of {} bytes{}",
+           scenario.cluster.brokers, scenario.cluster.controllers, scenario.replicas,
+           controller.min_isr, controller.has_elr ? "on" : "off", segment_bytes,
+           scenario.compacts_orders && !is_tiered ? ", orders compacted" : "");
   if (!scenario.cluster.older_members.empty())
     scenario.description += ", older members " + list_text(scenario.cluster.older_members);
   draw_broker_options(random, scenario);
-  if (scenario.theme == Theme::kTiered) draw_tiering(random, scenario);
+  if (is_tiered) draw_tiering(random, scenario);
   return scenario;
 }
 

@@ -22,7 +22,8 @@ enum class Theme : std::uint8_t {
   /// All brokers crash after the first write of an epoch, which is corrupt on the only one that
   /// stays eligible.
   kCorruptNewEpoch,
-  kTiered,  ///< the topics that are not compacted keep their history in a bucket
+  kTiered,           ///< the topics that are not compacted keep their history in a bucket
+  kTieringSwitched,  ///< as kTiered, and one more topic turns that off and on
 };
 
 struct Scenario {
@@ -32,7 +33,7 @@ struct Scenario {
   std::int32_t event_partitions = 1;
   std::int32_t order_partitions = 2;
   ConfigValues topic_config;
-  std::shared_ptr<SimBucket> bucket;  ///< with Theme::kTiered, as are the next two
+  std::shared_ptr<SimBucket> bucket;  ///< with a tiered theme, as are the next two
   ConfigValues tiered_config;
   bool loses_all_disks = false;  ///< after the final checks
   bool compacts_orders = false;

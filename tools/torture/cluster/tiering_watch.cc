@@ -1,6 +1,7 @@
-// The bucket has no faults while it is read here.
+// The bucket has no faults during the final checks.
 #include "tools/torture/cluster/tiering_watch.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 #include <vector>
@@ -29,6 +30,51 @@ std::map<TopicPartition, RemoteManifest> current_manifests(RunContext& run, SimB
 
 }  // namespace
 
+bool TieringWatch::damage_snapshots() {
+  const std::string prefix = to_string(run_.any_of(run_.controller().partitions())) + '/';
+  std::vector<std::string> keys = bucket_.keys();
+  std::erase_if(keys, [&](const std::string& key) {
+    return !key.starts_with(prefix) || !key.ends_with(".snapshot");
+  });
+  if (keys.empty()) return false;
+  keys.erase(keys.begin(), keys.end() - std::min(run_.between(1, 3), std::ssize(keys)));
+  for (const std::string& key : keys) {
+    std::vector<std::byte> bytes = bucket_.read(key).value_or(std::vector<std::byte>(1));
+    bytes[run_.random().below(bytes.size())] ^= std::byte{1};
+    bucket_.write(key, run_.random().percent(50) ? std::optional(bytes) : std::nullopt);
+    damaged_keys_.insert(key);
+  }
+  return true;
+}
+
+void TieringWatch::watch_follower(NodeId node, const TopicPartition& name) {
+  if (run_.is_calm()) return;
+  run_.after(20, 100, [this, node, name] { watch_follower(node, name); });
+  const NodeId leader = run_.controller().leader_of(name);
+  const std::shared_ptr<Log> log = run_.cluster().log(node, name);
+  const std::shared_ptr<Log> ahead = leader == kNoNode ? nullptr : run_.cluster().log(leader, name);
+  const auto manifest = ahead ? ahead->remote_state().manifest : nullptr;
+  if (!log || !manifest || !log->remote_state().manifest) return;
+  const LogOffsets before = log->offsets();
+  Offset end = 0;
+  for (const RemoteSegment& segment : manifest->segments) {
+    if (segment.end_offset <= before.high_watermark) end = segment.end_offset;
+  }
+  if (before.log_end >= manifest->end || end <= before.local_start) return;
+  log->sync_remote([this, node, end, weak = std::weak_ptr(log)](const Status& synced) {
+    const std::shared_ptr<Log> open = weak.lock();
+    if (!synced.ok() || !open || open->offsets().high_watermark < end) return;
+    // A follower learns of a deletion from its leader.
+    const auto now = read_remote_manifest(bucket_, {open->name(), open->topic_id()});
+    if (!now.ok() || now->start >= end) return;
+    run_.note("syncs_of_lagging_followers");
+    run_.check(Invariant::kTieringStuck, open->offsets().remote_end >= end, [&] {
+      return text("broker {} cannot delete the uploaded offsets of {} below {}", node,
+                  to_string(open->name()), end);
+    });
+  });
+}
+
 std::string TieringWatch::unfinished() {
   for (const TopicPartition& name : run_.controller().partitions()) {
     const NodeId leader = run_.controller().leader_of(name);
@@ -46,7 +92,11 @@ void TieringWatch::verify() {
     const TopicPartition& name = entry.first;
     const RemoteManifest& manifest = entry.second;
     run_.note("segments_in_the_bucket", manifest.segments.size());
-    const std::vector<Error> faults = verify_remote_log(bucket_, manifest).value();
+    std::vector<Error> faults = verify_remote_log(bucket_, manifest).value();
+    std::erase_if(faults, [this](const Error& fault) {
+      return std::ranges::any_of(damaged_keys_,
+                                 [&](const std::string& key) { return fault.path.ends_with(key); });
+    });
     run_.check(Invariant::kAcknowledgedLost, faults.empty(),
                [&] { return to_string(faults.front()); });
     // No reassignment adds an older member to a tiered partition.

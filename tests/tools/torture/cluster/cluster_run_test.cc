@@ -31,6 +31,7 @@ TEST(ClusterTorture, InjectsEveryFaultAndFindsNoViolation) {
   EXPECT_GT(all.events["deleted_batches_retried"], 5U);
   EXPECT_GT(all.events["elections"], 100U);
   EXPECT_GT(all.events["segments_in_the_bucket"], 100U);
+  EXPECT_GT(all.events["elections_after_a_switch"], 0U);
   EXPECT_GT(all.events["copies_of_the_local_part"], 0U);
 }
 

@@ -1,0 +1,43 @@
+// Turns the tiered storage of the archive topic off and on, and checks how far its log start moves.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "oncelog/sim_bucket.h"
+
+#include "tools/torture/cluster/cluster_client.h"
+#include "tools/torture/cluster/cluster_faults.h"
+#include "tools/torture/cluster/ledger.h"
+
+namespace oncelog::tools::broker::simulation {
+
+class TieringSwitches final : public Actor {
+ public:
+  /// The references outlive this.
+  TieringSwitches(RunContext& run, Ledger& ledger, ClusterFaults& faults, SimBucket& bucket);
+
+  /// Call whenever the broker's logs have changed.
+  void inspect(NodeId node);
+  /// Empty once every replica has the topic's setting, and turning it off has emptied the manifest.
+  std::string unfinished() override;
+
+ private:
+  void renew_replica();
+  void toggle();
+  void check_new_start(NodeId node, Offset start);
+
+  RunContext& run_;
+  Ledger& ledger_;
+  ClusterFaults& faults_;
+  SimBucket& bucket_;
+  const TopicPartition name_{kArchiveTopic, 0};
+  bool is_on_ = true;
+  Offset uploaded_end_ = 0;
+  std::set<NodeId> deciders_;  // led when it was turned off, or were elected uncleanly
+  std::map<NodeId, std::weak_ptr<Log>> tiered_logs_;  // these know that there are objects
+};
+
+}  // namespace oncelog::tools::broker::simulation
