@@ -116,7 +116,7 @@ void ManifestCopy::prepare(const LogOptions& options, Done done) {
 bool ManifestCopy::may_be_obsolete(const LogOptions& next) const {
   const LogOptions& now = metadata_.options();
   return is_tiered() && now.remote_copy_disable && now.remote_delete_on_disable &&
-         !next.remote_copy_disable && stored()->start == segments_.log_start();
+         !next.remote_copy_disable && stored()->start == segments_.local_start().offset;
 }
 
 void ManifestCopy::apply(const LogOptions& options, Done done) {

@@ -73,24 +73,24 @@ Status ClosingMaintenance::run_on_each(const Logs& logs, const Work& work) const
 }
 
 Status ClosingMaintenance::upload_due(const Logs& logs) const {
-  const auto call_for = [](LogCore& log) -> std::optional<RemoteCall> {
-    if (!is_sync_due(log) || !log.leading_epoch()) return std::nullopt;
-    return RemoteCall(log.shared_from_this(), std::nullopt);
-  };
+  const auto is_due = [](const LogCore& log) { return is_sync_due(log) && log.leading_epoch(); };
   if (control_.io().has_threads()) {
-    return run_on_each(logs, [call_for](LogCore& log, const std::function<void()>& done) {
-      const std::optional<RemoteCall> call = call_for(log);
-      if (!call) return done();
-      Shard& control = log.remote_services().control();
-      call->start([&control, done](const Status&) { control.post(done); });
+    return run_on_each(logs, [is_due](LogCore& log, const std::function<void()>& done) {
+      if (!is_due(log)) return done();
+      const Done finish = [&control = log.remote_services().control(), done](const Status&) {
+        control.post(done);
+      };
+      RemoteCall::admit(log.shared_from_this(), std::nullopt,
+                        [finish](const RemoteCall& call) { call.start(finish); });
     });
   }
   // Without threads, a started call would wait for the next poll.
   for (const std::shared_ptr<LogCore>& log : logs) {
-    ONCELOG_TRY_ASSIGN(
-        const std::optional<RemoteCall> call,
-        run_and_wait<std::optional<RemoteCall>>(log->route(), [&] { return call_for(*log); }));
-    if (call && now_ns() < deadline_ns_) static_cast<void>(call->run());  // it reports a failure
+    ONCELOG_TRY_ASSIGN(const bool uploads,
+                       run_and_wait<bool>(log->route(), [&] { return is_due(*log); }));
+    if (!uploads || now_ns() >= deadline_ns_) continue;
+    ONCELOG_TRY_ASSIGN(const RemoteCall call, RemoteCall::wait_for_admission(log, std::nullopt));
+    static_cast<void>(call.run());  // it reports a failure
   }
   return {};
 }

@@ -77,7 +77,7 @@ Status RemoteSync::take(Offset start) {
   const Offset end = std::max(start, manifest.end);
   if (log_.offsets().durable_end < end) ONCELOG_TRY(log_.flush());
   const auto replace = [&](RemoteManifest& copy) -> Status {
-    ONCELOG_TRY(check_not_reloaded(core_, state_));
+    ONCELOG_TRY(check_not_cancelled(core_, stop_));
     if (core_.view().offsets().high_watermark < end) {
       return make_error(ErrorCode::kBusy, "the high watermark has not reached the uploaded records")
           .at(core_.directory())

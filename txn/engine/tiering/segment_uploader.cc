@@ -114,7 +114,7 @@ Result<std::vector<AbortedRange>> SegmentUploader::aborted_in(std::size_t index,
 Result<std::vector<std::byte>> SegmentUploader::snapshot_after(std::size_t index, Offset end) {
   ONCELOG_TRY_ASSIGN(Sidecar state,
                      run_and_wait<Sidecar>(log_.route(), [this]() -> Result<Sidecar> {
-                       ONCELOG_TRY(check_not_reloaded(log_, state_));
+                       ONCELOG_TRY(check_not_cancelled(log_, stop_));
                        return log_.make_sidecar();
                      }));
   const Offset next_base = state_.list->segments[index + 1]->base_offset();
@@ -151,7 +151,7 @@ Result<SegmentUploader::Contents> SegmentUploader::read(File& file, std::size_t 
   ONCELOG_TRY_ASSIGN(contents.snapshot, snapshot_after(index, end));
   ONCELOG_TRY_ASSIGN(contents.last_batch, read_last_batch(log_, contents.last_offset));
   ONCELOG_TRY(wait_for_status(
-      log_.route(), [this](const Done& done) { done(check_not_reloaded(log_, state_)); }));
+      log_.route(), [this](const Done& done) { done(check_not_cancelled(log_, stop_)); }));
   return contents;
 }
 

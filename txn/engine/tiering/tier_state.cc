@@ -39,20 +39,18 @@ Error not_tiered_error(const LogCore& log) {
 Result<TierState> observe_tiers(const LogCore& log) {
   ONCELOG_TRY(log.check_writable_now());
   const ManifestCopy& copy = log.manifest_copy();
-  TierState state{copy.stored(), copy.is_tiered(),     copy.needs_restart(),  log.leading_epoch(),
-                  log.loads(),   log.view().offsets(), log.view().segments(), log.options(),
-                  log.epochs(),  copy.is_paused()};
+  TierState state{copy.stored(),       copy.is_tiered(),     copy.needs_restart(),
+                  log.leading_epoch(), log.view().offsets(), log.view().segments(),
+                  log.options(),       log.epochs(),         copy.is_paused()};
   state.is_sole = state.leader_epoch && !log.embedder_sets_high_watermark();
   state.is_unconfirmed = copy.is_unconfirmed();
   if (state.is_tiered) state.expired_end = std::min(log.expired_end(), state.copy->end);
   return state;
 }
 
-Status check_not_reloaded(const LogCore& log, const TierState& state) {
+Status check_not_cancelled(const LogCore& log, const std::stop_token& stop) {
   ONCELOG_TRY(log.check_writable_now());
-  if (log.loads() == state.loads) return {};
-  return make_error(ErrorCode::kBusy, "the log was truncated or moved meanwhile; retry")
-      .at(log.directory());
+  return stop.stop_requested() ? Status(cancelled_error(log.directory())) : Status();
 }
 
 bool is_sync_due(const LogCore& log) {

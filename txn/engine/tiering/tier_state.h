@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <stop_token>
 
 #include "txn/engine/log/log_core.h"
 
@@ -15,7 +16,6 @@ struct TierState {
   bool is_tiered = false;
   bool needs_restart = false;
   std::optional<LeaderEpoch> leader_epoch;  ///< none on a follower
-  std::uint64_t loads = 0;
   OffsetSnapshot local;
   std::shared_ptr<const SegmentList> list;
   LogOptions options;
@@ -40,8 +40,8 @@ Error not_tiered_error(const LogCore& log);
 // These three are for the shard's driver.
 /// Errors: kBusy during a reload; those of a log that is closed, offline or read-only.
 Result<TierState> observe_tiers(const LogCore& log);
-/// As above, and kBusy if the log was reloaded after `state` was taken.
-Status check_not_reloaded(const LogCore& log, const TierState& state);
+/// As above, and kBusy if the call was cancelled, so that its `TierState` may be outdated.
+Status check_not_cancelled(const LogCore& log, const std::stop_token& stop);
 /// Does no I/O, and so costs an idle log no request.
 bool is_sync_due(const LogCore& log);
 

@@ -90,7 +90,8 @@ Result<std::optional<RemoteManifest>> find_confirmed_prefix(const LogCore& log,
       std::ranges::upper_bound(manifest.segments, committed, {}, &RemoteSegment::end_offset);
   if (after == manifest.segments.begin()) return prefix;
   const RemoteSegment& segment = *std::prev(after);
-  if (segment.end_offset <= std::max(state.copy->end, state.local.log_start)) return prefix;
+  if (segment.end_offset <= std::max(state.copy->end, state.local.local_start.offset))
+    return prefix;
 
   RemoteManifest::LastBatch uploaded;
   const auto keep_last = [&uploaded](const ScannedBatch& batch) {
