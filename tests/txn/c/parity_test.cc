@@ -39,6 +39,7 @@ std::vector<Omission> omissions() {
       {{"Store::renew_remote_heartbeat", "read_remote_heartbeat", "Store::delete_remote_as",
         "Log::remote_owner"},
        "these exist for the broker and its restore; C compares the writer_epoch of a listed log"},
+      {{"NewLog::is_new"}, "it only saves a wait for the bucket, as a generated topic id does"},
       {{"segment_repair.h"}, "this exists for the broker; C can copy a whole replica instead"},
       {{"state_file.h"}, "this exists for the broker's own files, and needs custom I/O"},
       {{"startup.h"}, "this exists for the broker's trial start and its progress reports"},

@@ -5,6 +5,7 @@
 
 #include "index/text_files.h"
 #include "storage/io/entropy.h"
+#include "txn/engine/datadir/data_dir.h"
 #include "txn/engine/remote/root_object.h"
 
 namespace oncelog {
@@ -45,7 +46,7 @@ Status BucketIdentity::check(bool was_used, const std::stop_token& stop) {
     const Result<StoredManifest> stored = Bucket(*store_, counters_, log, stop).read_manifest();
     if (!stored.ok() && stored.error().code != ErrorCode::kRemoteCorrupt) return stored.error();
     if (!stored.ok() || stored->version.empty()) continue;
-    is_adopted_ = false;
+    is_adopted_ = found.lines && remember(*found.lines);
     return {};
   }
   return make_error(

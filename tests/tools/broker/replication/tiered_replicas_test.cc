@@ -442,6 +442,7 @@ TEST_F(TieredReplicas, OnlyTheDeletionOfTheTopicDeletesItsObjects) {
 
 TEST_F(TieredReplicas, AnIdleLeaderMakesNoRequests) {
   fill({"a"});
+  cluster_.run_for(1500);  // with their next heartbeat, the followers learn the bucket's identity
   const auto requests = std::make_shared<int>(0);
   bucket_->on_request([requests](const BucketRequest& request) {
     *requests += request.key.starts_with("oncelog.") ? 0 : 1;
