@@ -12,6 +12,8 @@ if(ONCELOG_BUILD_TOOLS)
 
   oncelog_add_tests(oncelog_crash_test_tests crash
     bug_kinds_test.cc
+    causes_test.cc
+    incomplete_test.cc
     recorder_test.cc
     search_test.cc)
   target_link_libraries(oncelog_crash_test_tests PRIVATE oncelog_crash_test oncelog_test_support)

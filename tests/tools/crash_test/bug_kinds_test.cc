@@ -78,6 +78,16 @@ std::vector<BugKind> other_bugs() {
           sample("MsyncOfAnotherPage", "mapping", "store to data (4096 bytes at 0) was lost"),
           sample("WriteBeforeDsyncWrite", "dsync", "write data (5 bytes at 0) was lost"),
           sample("UnsyncedTmpfile", "tmpfile", "needs fsync of the file before"),
+          sample("StoreAfterMprotect", "mprotect",
+                 "(4096 bytes at 0) was lost: needs fsync of the file"),
+          sample("UnsyncedSplice", "splice", "splice data (5 bytes at 0) was lost"),
+          sample("ReplyBeforeSync", "server", "needs fsync of the file before print \"replied\""),
+          {"MappedIndexBeforeData", sample_writer("index broken"), sample_writer("index"),
+           "! grep -q x index || grep -q saved data", "before store to index"},
+          {"MiddleOfWrite", "dd if=ones of=data bs=12K conv=notrunc,fsync; echo done",
+           "cp ones new; sync new; mv new data; echo done",
+           "cmp data ones || ! cmp -n 9 data ones || ! cmp -i 12000 data ones",
+           "lost bytes 4096 to 8191", true, "yes | head -c 12K >ones; truncate -s 12K data"},
           short_write,
           {"RetriedSync",
            "echo saved >>data; sync data || sync data; echo done",
@@ -87,6 +97,31 @@ std::vector<BugKind> other_bugs() {
            true,
            kOldData,
            {FaultKind::kSync}}};
+}
+
+/// The broken workloads ignore the result of `step`.
+std::vector<BugKind> ignored_errors() {
+  const auto ignored = [](const std::string& name, const std::string& setup,
+                          const std::string& step, FaultKind fault) {
+    const char* const cause =
+        fault == FaultKind::kSync ? "(EIO) was made to fail" : "data (disk full) was made to fail";
+    return BugKind{name,
+                   step + "; sync; echo done",
+                   step + " && sync && echo done",
+                   kSavedCheck,
+                   cause,
+                   true,
+                   setup,
+                   {fault}};
+  };
+  BugKind hole =
+      ignored("WriteToHole", "truncate -s 8K data", "echo saved 1<>data", FaultKind::kSpace);
+  hole.correct = "fallocate -l 4K data || exit; " + hole.broken;
+  return {
+      hole, ignored("Link", "echo saved >old", "ln old data", FaultKind::kSpace),
+      ignored("Rename", "echo saved >old", "mv old data", FaultKind::kSpace),
+      ignored("DsyncWrite", "echo saved >old", "dd if=old of=data oflag=dsync", FaultKind::kSync),
+      ignored("Syncfs", "touch data", "echo saved >>data; sync -f .", FaultKind::kSync)};
 }
 
 class KindOfBug : public CrashTestFixture, public ::testing::WithParamInterface<BugKind> {
@@ -119,13 +154,15 @@ INSTANTIATE_TEST_SUITE_P(Ordering, KindOfBug, ::testing::ValuesIn(ordering_bugs(
                          ::testing::PrintToStringParamName());
 INSTANTIATE_TEST_SUITE_P(Other, KindOfBug, ::testing::ValuesIn(other_bugs()),
                          ::testing::PrintToStringParamName());
+INSTANTIATE_TEST_SUITE_P(IgnoredError, KindOfBug, ::testing::ValuesIn(ignored_errors()),
+                         ::testing::PrintToStringParamName());
 
 class CrashedRecovery : public CrashTestFixture {
  protected:
-  std::string run_with(const std::string& recovery) {
+  std::string run_with(const std::string& recovery, const std::string& check = kSavedCheck) {
     options_.setup = "touch data";
     options_.recover = recovery;
-    return run("echo saved >>data; sync data; echo done", kSavedCheck);
+    return run("echo saved >>data; sync data; echo done", check);
   }
 };
 
@@ -140,6 +177,15 @@ TEST_F(CrashedRecovery, PassesIfItReplacesAtomically) {
   ASSERT_TRUE(has_text(run_with("grep saved data >new; sync new; mv new data"), "\npassed"));
 
   EXPECT_GT(result_.coverage->recovery_states, 0U);
+}
+
+TEST_F(CrashedRecovery, MustSyncTheDataThatItFindsAfterAKill) {
+  const std::string recovery = "! grep saved data || touch seen";
+  const std::string check = "! [ -e seen ] || grep saved data";
+
+  EXPECT_TRUE(
+      has_text(run_with(recovery, check), "before create seen, in the recovery from a kill"));
+  EXPECT_TRUE(has_text(run_with("sync data; " + recovery, check), "\npassed"));
 }
 
 TEST_F(CrashedRecovery, FailsIfItExitsWithAnError) {

@@ -91,7 +91,9 @@ TEST_F(CallRecorder, RejectsAnUnsupportedOperation) {
 }
 
 TEST_F(CallRecorder, RejectsAChangeThatItDidNotSee) {
-  EXPECT_TRUE(has_text(run(sample_writer("unseen"), "true"), "data was changed in a way"));
+  options_.setup = "touch data; ln data " + outside("twin");
+
+  EXPECT_TRUE(has_text(run("echo saved >" + outside("twin"), "true"), "data was changed in a way"));
 }
 
 TEST_F(CallRecorder, RejectsARecordingAboveItsLimit) {
@@ -112,6 +114,11 @@ TEST_F(CallRecorder, RejectsAWorkloadWhoseDataIsElsewhere) {
 
   EXPECT_TRUE(has_text(run("touch lock; echo saved >" + file + "; sync " + file, "true"),
                        "keeps its data outside its working directory"));
+}
+
+TEST_F(CallRecorder, ExplainsARefusedLinkFromOutside) {
+  EXPECT_TRUE(has_text(run("touch " + outside("new") + "; ln " + outside("new") + " data", "true"),
+                       "EXDEV"));
 }
 
 TEST_F(CallRecorder, ReportsAFailedWorkloadOrSetup) {

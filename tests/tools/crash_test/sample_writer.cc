@@ -99,13 +99,60 @@ void exchange_files(bool /*is_broken*/) {
   require(::renameat2(AT_FDCWD, "data", AT_FDCWD, "other", RENAME_EXCHANGE) == 0);
 }
 
-/// A mapping that starts without access rights is not watched.
-void store_unseen(bool /*is_broken*/) {
-  const int file = create_data();
-  require(::ftruncate(file, kPageBytes) == 0);
-  void* const mapping = ::mmap(nullptr, kPageBytes, PROT_NONE, MAP_SHARED, file, 0);
+char* map_page(int file, int protection = PROT_READ | PROT_WRITE) {
+  require(::ftruncate(file, kPageBytes) == 0 && ::fsync(file) == 0);
+  void* const mapping = ::mmap(nullptr, kPageBytes, protection, MAP_SHARED, file, 0);
+  require(mapping != MAP_FAILED);
+  return static_cast<char*>(mapping);
+}
+
+/// The mapping starts without access rights, and its first name is removed.
+void save_after_mprotect(bool is_broken) {
+  char* const mapping = map_page(::open("first", O_RDWR | O_CREAT, 0644), PROT_NONE);
+  require(::link("first", "data") == 0 && ::unlink("first") == 0);
+  sync_directory();
   require(::mprotect(mapping, kPageBytes, PROT_WRITE) == 0);
-  std::memcpy(mapping, kText.data(), kText.size());
+  kText.copy(mapping, kText.size());
+  if (!is_broken) require(::msync(mapping, kPageBytes, MS_SYNC) == 0);
+}
+
+/// The broken one marks the text in `index` before the text is durable.
+void save_with_mapped_index(bool is_broken) {
+  char* const index = map_page(::open("index", O_RDWR | O_CREAT, 0644));
+  const int file = create_data();
+  write_text(file);
+  if (is_broken) *index = 'x';
+  require(::fdatasync(file) == 0);
+  *index = 'x';
+}
+
+/// The splice may have to wait for the other thread.
+void save_with_splice(bool is_broken) {
+  const int file = create_data();
+  std::array<int, 2> ends{};
+  require(::pipe(ends.data()) == 0);
+  std::thread sender(write_text, ends[1]);
+  require(::splice(ends[0], nullptr, file, nullptr, kPageBytes, 0) == std::ssize(kText));
+  sender.join();
+  if (!is_broken) require(::fdatasync(file) == 0);
+}
+
+/// The broken server replies first. Its client is slower than a fast disk.
+void save_in_server(bool is_broken) {
+  const int file = create_data();
+  std::array<int, 2> ends{};
+  require(::pipe(ends.data()) == 0);
+  std::thread client([&] {
+    char reply = 0;
+    require(::read(ends[0], &reply, 1) == 1);
+    ::usleep(10'000);
+    require(::dprintf(STDOUT_FILENO, "replied\n") > 0);
+  });
+  write_text(file);
+  if (is_broken) write_text(ends[1]);
+  require(::fdatasync(file) == 0);
+  write_text(ends[1]);
+  client.join();
 }
 
 }  // namespace
@@ -119,7 +166,10 @@ int main(int argc, char** argv) {
        {"short", save_despite_short_write},
        {"io_uring", save_without_io_uring},
        {"exchange", exchange_files},
-       {"unseen", store_unseen}});
+       {"mprotect", save_after_mprotect},
+       {"index", save_with_mapped_index},
+       {"splice", save_with_splice},
+       {"server", save_in_server}});
   for (const auto& [name, workload] : kWorkloads) {
     if (argc < 2 || name != argv[1]) continue;
     workload(argc > 2);

@@ -29,9 +29,9 @@ TEST_F(StateSearch, ReducesManyLossesToOne) {
           kSavedCheck);
 
   ASSERT_TRUE(has_text(report, "cause: write data"));
-  EXPECT_EQ(result_.failure->diagnosis->state.losses.size(), 1U);
-  EXPECT_EQ(std::filesystem::file_size(result_.failure->kept + "/state/data"), 0U);
-  EXPECT_EQ(std::filesystem::file_size(result_.failure->kept + "/state/30"), 6U);
+  EXPECT_EQ(result_.failure()->diagnosis->state.losses.size(), 1U);
+  EXPECT_EQ(std::filesystem::file_size(result_.failure()->kept + "/state/data"), 0U);
+  EXPECT_EQ(std::filesystem::file_size(result_.failure()->kept + "/state/30"), 6U);
 }
 
 TEST_F(StateSearch, SaysWhenOneSyncIsNotEnough) {
@@ -69,7 +69,7 @@ TEST_F(StateSearch, DoesNotPassWithoutTheRequestedFault) {
 TEST_F(StateSearch, KeepsAStateThatFailsAgain) {
   ASSERT_TRUE(has_text(run("echo saved >data; echo done", kSavedCheck), "FAILED"));
   options_.method = Method::kReplay;
-  options_.replay = result_.failure->kept;
+  options_.replay = result_.failure()->kept;
 
   EXPECT_TRUE(has_text(run("", kSavedCheck), "FAILED (replay)"));
 }
@@ -84,8 +84,30 @@ TEST_F(StateSearch, ReportsTheCauseInJsonAndHtml) {
   EXPECT_EQ(causes.items()[0]["missing_sync"].as_string(), ".");
   EXPECT_TRUE(
       has_text(html_page(report), R"(<title>1: create &lt;a&gt;</title><path class="mark lost")"));
+  EXPECT_TRUE(has_text(html_page(report), "<h1>create &lt;a&gt; was lost"));
+  EXPECT_TRUE(has_text(html_page(report), "fsync belongs here"));
   EXPECT_FALSE(has_text(html_page(report), "<a>"));
 }
 
 }  // namespace
+TEST_F(StateSearch, LosesSeparateSectorsOfOneWrite) {
+  options_.setup = "yes | head -c 2048 >ones; truncate -s 2048 data";
+  options_.states = UINT64_MAX;
+  const std::string report = run(
+      "dd if=ones of=data bs=2K conv=notrunc",
+      "has() { cmp -s -i $1 -n 512 data ones; }; has 0 || has 1536 || ! { has 512 || has 1024; }");
+
+  EXPECT_TRUE(has_text(report, "and 1 more range: a write is not atomic"));
+}
+
+TEST_F(StateSearch, ReachesAcknowledgementsDespiteALongStart) {
+  options_.states = 16;
+
+  run("for f in g h i j k l m n; do echo >$f; done; sync -f .; for i in $(seq 9); do echo $i; sync "
+      ".; done",
+      "true");
+
+  EXPECT_GE(result_.states_with_lines, 4U);
+}
+
 }  // namespace oncelog::crash_test

@@ -23,6 +23,7 @@ struct TortureRunArguments {
   std::string crash;
   std::string file_system;
   std::string faults;
+  std::string baseline;
   std::optional<std::int64_t> seconds;
   std::optional<std::int64_t> states;
   std::optional<std::int64_t> seed;
@@ -47,9 +48,11 @@ Status choose_crash_method(const TortureRunArguments& arguments, crash_test::Tes
   const auto real = torture::disk::file_system_of(arguments.file_system);
   if (arguments.file_system == "journaled") options.ordering = MetadataMode::kJournalled;
   if (arguments.crash != "kill" && !real) return {};
-  if (!options.faults.empty() || !options.recover.empty()) {
+  if (!options.faults.empty() || !options.recover.empty() || options.keeps_going ||
+      options.jobs > 1) {
     return make_error(ErrorCode::kInvalidArgument,
-                      "--faults and --recover need power loss with --fs posix or --fs journaled");
+                      "--faults, --recover, --keep-going, --baseline and --jobs need power loss "
+                      "with --fs posix or --fs journaled");
   }
   if (arguments.crash == "kill") {
     options.method = crash_test::Method::kKill;
@@ -87,6 +90,10 @@ Result<crash_test::TestOptions> plan_program(const TortureRunArguments& argument
   options.seed =
       arguments.seed ? static_cast<std::uint64_t>(*arguments.seed) : std::random_device()();
   ONCELOG_TRY_ASSIGN(options.faults, parse_fault_kinds(arguments.faults));
+  if (!arguments.baseline.empty()) {
+    ONCELOG_TRY_ASSIGN(options.baseline, crash_test::Baseline::load(arguments.baseline));
+    options.keeps_going = true;
+  }
   ONCELOG_TRY(choose_crash_method(arguments, options));
   return options;
 }
@@ -106,8 +113,8 @@ int run_users_program(const TortureRunArguments& arguments) {
     const Status written = html::write_page(html_page(report), arguments.html);
     if (!written.ok()) return fail(written.error());
   }
-  if (result->failure) return kExitDamaged;
-  return result->interrupted ? kExitTrouble : kExitFine;
+  if (report.outcome() == crash_test::Outcome::kFailed) return kExitDamaged;
+  return report.outcome() == crash_test::Outcome::kPassed ? kExitFine : kExitTrouble;
 }
 
 }  // namespace
@@ -123,13 +130,21 @@ void add_torture_run(Command& torture) {
            "considers acknowledged. The check runs in that directory after each crash, reads the\n"
            "lines printed before the crash, and exits with 0 if all is well. Exits with 1 at\n"
            "the first failed check, names the missing sync, and keeps the state. Exits with 2 if\n"
-           "nothing was tested, or if a check failed on a full disk.",
+           "nothing was tested, or if a check failed on a full disk. A run that left something\n"
+           "untested says INCOMPLETE in its first line.",
            "oncelog torture run --workload \"$PWD/app write\" --check \"$PWD/app check\"")
       .text("--workload", program.workload, "shell command that writes")
       .text("--check", program.check, "shell command that recovers and verifies")
       .text("--setup", program.setup, "shell command that prepares the directory, durably")
       .text("--recover", program.recover, "shell command that recovers; it is crashed too")
       .text("--faults", arguments->faults, "also fail one sync or fill the disk: sync,space")
+      .flag("--keep-going", program.keeps_going,
+            "continue after a failure, and list each distinct cause once")
+      .text("--baseline", arguments->baseline,
+            "keep going, and accept the causes whose ids are in this file")
+      .flag("--strict", program.is_strict, "exit with 2 if the run is incomplete")
+      .number("--jobs", program.jobs,
+              "checks to run at once, each with its own directory and $ONCELOG_JOB", 1, 256)
       .choice("--crash", arguments->crash, {"auto", "power", "kill"},
               "kind of crash; auto is power loss, and simulates an unavailable --fs")
       .choice("--fs", arguments->file_system, {"posix", "journaled", "ext4", "xfs", "btrfs"},

@@ -125,7 +125,7 @@ class BlockRun {
                                        loss.at, recorded.entries()));
       ONCELOG_TRY(state.unmount());
     }
-    if (!session_.result().failure) return {};
+    if (!session_.has_failed()) return {};
     ONCELOG_TRY_ASSIGN(const disk::Mounted before_check, mount(loss));
     ONCELOG_TRY(copy_directory(session_.work(), session_.kept_state()));
     return session_.keep(lines);

@@ -1,9 +1,10 @@
-// Creates the run's directory, selects the method, and removes everything but a failing state.
+// Creates the run's directory, selects the method, and removes everything but the failing states.
 #include "tools/torture/crash_test/crash_test.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
@@ -38,7 +39,7 @@ Status replay_kept_state(Session& session) {
   ONCELOG_TRY(copy_directory(kept + "/state", session.work()));
   ONCELOG_TRY_ASSIGN(const Verdict verdict, session.check(*lines));
   session.count_state(verdict, *lines, "a kept state");
-  if (session.result().failure) session.result().failure->kept = kept;
+  if (session.has_failed()) session.result().failures.back().kept = kept;
   return {};
 }
 
@@ -52,6 +53,11 @@ Status run_method(Session& session) {
 
 }  // namespace
 
+const CheckFailure* TestResult::failure() const {
+  const auto found = std::ranges::find(failures, false, &CheckFailure::is_in_baseline);
+  return found == failures.end() ? nullptr : &*found;
+}
+
 Result<TestResult> run_crash_test(const TestOptions& options) {
   ONCELOG_TRY_ASSIGN(const std::string home, make_home(options.keep));
   torture::disk::stop_on_signals();
@@ -61,16 +67,23 @@ Result<TestResult> run_crash_test(const TestOptions& options) {
   const Status status = run_method(session);
   result.seconds = session.elapsed();
   result.interrupted = torture::disk::stop_wanted();
-  const bool keeps = result.failure && result.failure->kept == home;
+  const bool keeps = std::ranges::count(result.failures, home, &CheckFailure::kept) > 0;
   const Status removed = remove_directory(keeps ? home + "/work" : home);
   if (!removed.ok()) session.warn(to_string(removed.error()));
   if (result.interrupted) {
     session.warn("the run was interrupted");
   } else if (!status.ok()) {
-    if (!result.failure) return status.error();
-    session.warn("cannot keep or explain the failure: " + to_string(status.error()));
-  } else if (!result.failure && result.workloads > 0 && result.states_with_lines == 0) {
-    session.warn("the workload printed no line before any crash; flush its output after each line");
+    if (result.failure() == nullptr) return status.error();
+    const std::string error = to_string(status.error());
+    session.warn("the run ended early: " + error);
+    if (options.keeps_going)
+      result.gaps.push_back({"error", "the search ended early: " + error, "correct that"});
+  } else if (!session.has_failed() && result.workloads > 0 && result.states > 0 &&
+             result.states_with_lines == 0) {
+    const Gap gap{"no_lines", "the workload printed no line before any crash",
+                  "flush its output after each line"};
+    session.warn(gap.reason + "; " + gap.remedy);
+    result.gaps.push_back(gap);
   }
   return std::move(result);
 }

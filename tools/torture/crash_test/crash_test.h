@@ -11,6 +11,7 @@
 #include "oncelog/result.h"
 #include "oncelog/sim_disk.h"
 
+#include "tools/torture/crash_test/baseline.h"
 #include "tools/torture/crash_test/search/diagnosis.h"
 #include "tools/torture/crash_test/search/timeline.h"
 #include "tools/torture/disk/devices.h"
@@ -42,6 +43,11 @@ struct TestOptions {
   std::uint64_t seed = 1;
   std::string keep;    ///< the parent of the run's directory; empty: the temporary directory
   std::string replay;  ///< the kept state for kReplay
+  bool keeps_going =
+      false;  ///< after a failure; only kSystemCalls uses this, `baseline` and `jobs`
+  Baseline baseline;
+  std::int64_t jobs = 1;
+  bool is_strict = false;  ///< an incomplete run does not pass
   std::function<void(std::string_view)> on_progress;
   std::function<void(const std::string&)> on_warning;
 };
@@ -52,6 +58,18 @@ struct CheckFailure {
   std::string output;     ///< the end of what the check printed
   std::string kept = {};  ///< a directory for `TestOptions::replay`
   std::optional<Diagnosis> diagnosis = {};
+  std::string id = {};  ///< see `cause_id`; empty if no cause was established
+  bool is_in_baseline = false;
+  bool is_repeatable = true;  ///< false if the check gave different results for one state
+  std::vector<TimelineEvent> timeline = {};
+};
+
+/// Something that a run did not test, which makes it incomplete.
+struct Gap {
+  std::string_view kind;  ///< a literal, for JSON
+  std::string reason;
+  std::string remedy;
+  bool is_fatal = false;  ///< the run could hardly have found a bug
 };
 
 struct Share {
@@ -77,14 +95,18 @@ struct TestResult {
   std::uint64_t states = 0;
   std::uint64_t states_with_lines = 0;
   std::optional<Coverage> coverage;     ///< of kSystemCalls
-  std::vector<TimelineEvent> timeline;  ///< up to the failure, or to the end of the first recording
+  std::vector<TimelineEvent> timeline;  ///< the end of the first recording
   std::vector<std::string> warnings;
-  std::optional<CheckFailure> failure;  ///< the first one ends the run
+  std::vector<Gap> gaps;
+  std::vector<CheckFailure> failures;  ///< one for each cause
   bool interrupted = false;
+
+  /// The first failure that is not in the baseline, or null.
+  const CheckFailure* failure() const;
 };
 
-/// Checks at least one state. Fails if the workload does, if a command cannot be executed, or if
-/// the run could not have found a bug. REQUIRES: this process has one thread.
+/// Fails if the workload fails or changes no file, or if a command cannot be executed.
+/// REQUIRES: this process has one thread.
 Result<TestResult> run_crash_test(const TestOptions& options);
 
 /// Why the block recorder cannot test this file system here, or nothing.

@@ -24,7 +24,7 @@ Status test_kills(Session& session) {
     const std::string_view lines = complete_lines(output);
     ONCELOG_TRY_ASSIGN(const Verdict verdict, session.check(lines));
     session.count_state(verdict, lines, tools::text("kill after {:.0f} ms", seconds * 1000));
-    if (session.result().failure) return session.keep(lines);
+    if (session.has_failed()) return session.keep(lines);
   }
   return {};
 }

@@ -103,9 +103,21 @@ double Session::elapsed() const {
   return std::chrono::duration<double>(std::chrono::steady_clock::now() - start_).count();
 }
 
+bool Session::has_failed() const {
+  return !result_.failures.empty() &&
+         !(options_.keeps_going && result_.method == Method::kSystemCalls);
+}
+
+bool Session::must_stop() const {
+  return has_failed() || torture::disk::stop_wanted() || result_.states >= options_.states;
+}
+
 bool Session::is_over() const {
-  return result_.failure || torture::disk::stop_wanted() || result_.states >= options_.states ||
-         (result_.states > 0 && elapsed() >= options_.seconds);
+  return must_stop() || (result_.states > 0 && elapsed() >= options_.seconds);
+}
+
+std::string Session::kept_directory() const {
+  return kept_states_ == 0 ? home_ : tools::text("{}/failure-{}", home_, kept_states_ + 1);
 }
 
 Status Session::prepare_work() {
@@ -132,20 +144,28 @@ Status Session::require_changes() const {
   return has_changed_file_ ? Status() : no_changes_error();
 }
 
-Result<Verdict> Session::check(std::string_view lines) const {
+Result<Verdict> Session::check_in(const std::string& directory, std::size_t job,
+                                  std::string_view lines) const {
+  const std::string command = tools::text("export ONCELOG_JOB={}; {}", job, options_.check);
   ONCELOG_TRY_ASSIGN(const OutputFile out, OutputFile::make());
-  ONCELOG_TRY_ASSIGN(const auto job, ShellJob::start({options_.check, work_, lines}, out, out));
+  ONCELOG_TRY_ASSIGN(const auto shell, ShellJob::start({command, directory, lines}, out, out));
   const Deadline expired = deadline_after(static_cast<double>(options_.check_ms) / 1000);
   // Sampled while the check runs, because it may remove its files when a write fails.
   bool was_full = false;
-  const std::optional<int> exit_code = job->wait([&] {
-    was_full = was_full || is_disk_full(work_);
+  const std::optional<int> exit_code = shell->wait([&] {
+    was_full = was_full || is_disk_full(directory);
     return expired();
   });
   if (torture::disk::stop_wanted()) return interrupt_error();
   if (exit_code == 0) return Verdict();
-  if (was_full || is_disk_full(work_)) return full_disk_error(work_, result_.method);
   std::string output = out.tail(OutputFile::kShownBytes);
+  // A failed fallocate leaves the space free. After an injected fault, the message may be an old
+  // one.
+  const bool lacked_space = std::ranges::count(options_.faults, FaultKind::kSpace) == 0 &&
+                            (output.find("No space left on device") != std::string::npos ||
+                             output.find("no space left on device") != std::string::npos);
+  if (was_full || lacked_space || is_disk_full(directory))
+    return full_disk_error(directory, result_.method);
   if (!exit_code) {
     return Verdict{tools::text("the check exceeded {} ms or its output limit", options_.check_ms),
                    std::move(output)};
@@ -154,24 +174,29 @@ Result<Verdict> Session::check(std::string_view lines) const {
   return Verdict{tools::text("the check exited with {}", *exit_code), std::move(output)};
 }
 
-void Session::count_state(const Verdict& verdict, std::string_view lines,
-                          const std::string& crash) {
+void Session::count_state(std::string_view lines) {
   ++result_.states;
   if (!lines.empty()) ++result_.states_with_lines;
   show_progress([&] { return count_text(result_.states, "crash state"); });
+}
+
+void Session::count_state(const Verdict& verdict, std::string_view lines,
+                          const std::string& crash) {
+  count_state(lines);
   if (!verdict.failure.empty())
-    result_.failure = {crash_text(crash, lines), verdict.failure, verdict.output};
+    result_.failures.push_back({crash_text(crash, lines), verdict.failure, verdict.output});
 }
 
 Status Session::keep(std::string_view lines, std::string_view operations) {
   for (const auto& [name, content] :
        {std::pair("acknowledged", lines), {"operations", operations}}) {
-    torture::disk::Folder folder(home_);
+    torture::disk::Folder folder(kept_directory());
     folder.write(name, content);
     folder.truncate(name, content.size());
     ONCELOG_TRY(folder.status());
   }
-  result_.failure->kept = home_;
+  result_.failures.back().kept = kept_directory();
+  ++kept_states_;
   return {};
 }
 

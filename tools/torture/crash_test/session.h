@@ -35,10 +35,14 @@ class Session {
   /// The directory of the user's commands.
   const std::string& work() const { return work_; }
   void move_work(std::string directory) { work_ = std::move(directory); }
-  /// Where a failing state is kept.
-  std::string kept_state() const { return home_ + "/state"; }
+  /// Where the next failing state is kept.
+  std::string kept_state() const { return kept_directory() + "/state"; }
 
   double elapsed() const;
+  /// Whether a failure has ended the run.
+  bool has_failed() const;
+  /// As `is_over`, but without the time limit.
+  bool must_stop() const;
   bool is_over() const;
   double workload_seconds() const { return static_cast<double>(options_.workload_ms) / 1000; }
 
@@ -50,10 +54,14 @@ class Session {
   /// Fails unless a workload of `run_workload` has changed a file.
   Status require_changes() const;
   /// Fails at an interrupt, if the check cannot be executed, and if it fails on a full disk.
-  Result<Verdict> check(std::string_view lines) const;
+  Result<Verdict> check(std::string_view lines) const { return check_in(work_, 0, lines); }
+  /// `job` distinguishes the checks that run at the same time.
+  Result<Verdict> check_in(const std::string& directory, std::size_t job,
+                           std::string_view lines) const;
+  void count_state(std::string_view lines);
   /// Counts a crash state, and records its failure if it has one.
   void count_state(const Verdict& verdict, std::string_view lines, const std::string& crash);
-  /// REQUIRES: the failing state is in `kept_state`.
+  /// REQUIRES: the state of the last failure is in `kept_state`.
   Status keep(std::string_view lines, std::string_view operations = {});
 
   void warn(const std::string& warning);
@@ -61,12 +69,15 @@ class Session {
   void show_progress(const std::function<std::string()>& stage);
 
  private:
+  std::string kept_directory() const;
+
   const TestOptions& options_;
   const std::string home_;
   std::string work_;
   sim::Random random_;
   const std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
   double progress_seconds_ = 0;
+  std::size_t kept_states_ = 0;
   bool has_changed_file_ = false;
   TestResult result_;
 };

@@ -11,21 +11,36 @@
 namespace oncelog::crash_test {
 namespace {
 
-Result<CallPlan> plan_creation(const Call& call, const std::string& real, const std::string& path) {
-  const Origin origin = call.origin();
+/// For a call that needs space for a new name or file.
+Result<CallPlan> plan_unless_full(const Call& call, const std::string& path, const Origin& origin,
+                                  CallPlan plan) {
   ONCELOG_TRY_ASSIGN(const bool is_full, call.state.faults.lacks_space(path, origin));
   if (is_full) return fail_with(ENOSPC);
-  return CallPlan{[&builder = call.state.builder, real, path, origin](CallResult) {
-    return builder.add_created(real, path, origin);
-  }};
+  return plan;
 }
 
-CallPlan plan_unnamed_creation(const Call& call) {
-  return {[&builder = call.state.builder, tracee = call.tracee,
-           origin = call.origin()](CallResult descriptor) {
+Result<CallPlan> plan_creation(const Call& call, const std::string& real, const std::string& path,
+                               bool is_exclusive) {
+  const Origin origin = call.origin();
+  const auto add = [&builder = call.state.builder, real, path, origin, is_exclusive](CallResult) {
+    return builder.add_created(real, path, origin, is_exclusive);
+  };
+  return plan_unless_full(call, path, origin, {add});
+}
+
+Result<CallPlan> plan_unnamed_creation(const Call& call) {
+  const Origin origin = call.origin();
+  const auto add = [&builder = call.state.builder, tracee = call.tracee,
+                    origin](CallResult descriptor) {
     if (descriptor.value_or(-1) < 0) return Status();
     return builder.add_created(tracee.descriptor_link(static_cast<int>(*descriptor)), "", origin);
-  }};
+  };
+  return plan_unless_full(call, "", origin, {add});
+}
+
+CallPlan refuse_move(const Call& call, const std::string& source) {
+  call.state.seen.refused_move = source;
+  return fail_with(EXDEV);
 }
 
 /// The directory acts as a mount point, so programs copy the files that they move in or out.
@@ -45,7 +60,9 @@ Result<CallPlan> plan_open(const Call& call) {
   if (!path) return real.empty() ? run_alone() : CallPlan();
   if ((flags & O_TMPFILE) == O_TMPFILE) return plan_unnamed_creation(call);
   const std::optional<struct stat> status = call.state.builder.status_of(*path);
-  if (!status) return (flags & O_CREAT) != 0 ? plan_creation(call, real, *path) : CallPlan();
+  if (!status)
+    return (flags & O_CREAT) != 0 ? plan_creation(call, real, *path, (flags & O_EXCL) != 0)
+                                  : CallPlan();
   if (S_ISFIFO(status->st_mode)) return CallPlan();
   return (flags & O_TRUNC) != 0 ? plan_truncate(call) : run_alone();
 }
@@ -54,35 +71,40 @@ Result<CallPlan> plan_make(const Call& call) {
   const std::string real = call.path(call.type().file, false);
   const std::optional<std::string> path = call.state.builder.relative(real);
   if (!path || call.state.builder.status_of(*path)) return run_alone();
-  return plan_creation(call, real, *path);
+  return plan_creation(call, real, *path, true);
 }
 
 Result<CallPlan> plan_link(const Call& call) {
   TraceBuilder& builder = call.state.builder;
   const std::string source = call.path(call.type().source, (call.flags() & AT_SYMLINK_FOLLOW) != 0);
   const std::string target = call.path(call.type().file, false);
-  if (crosses_boundary(builder, source, target)) return fail_with(EXDEV);
+  if (crosses_boundary(builder, source, target)) return refuse_move(call, source);
   const std::optional<std::string> path = builder.relative(target);
   if (!path || builder.status_of(*path)) return run_alone();
-  return CallPlan{[&builder, path, origin = call.origin()](CallResult) {
+  const Origin origin = call.origin();
+  const auto add = [&builder, path, origin](CallResult) {
     return builder.add_linked(*path, origin);
-  }};
+  };
+  return plan_unless_full(call, *path, origin, {add});
 }
 
 Result<CallPlan> plan_rename(const Call& call) {
   TraceBuilder& builder = call.state.builder;
   const std::string source = call.path(call.type().source, false);
   const std::string target = call.path(call.type().file, false);
-  if (crosses_boundary(builder, source, target)) return fail_with(EXDEV);
+  if (crosses_boundary(builder, source, target)) return refuse_move(call, source);
   const std::optional<std::string> from = builder.relative(source);
   const std::optional<std::string> to = builder.relative(target);
   if (!from || !to || !builder.status_of(*from)) return run_alone();
   if ((call.flags() & ~std::uint64_t{RENAME_NOREPLACE}) != 0)
     return call.unsupported("RENAME_EXCHANGE or RENAME_WHITEOUT", *to);
-  return CallPlan{[&builder, from, to, origin = call.origin()](CallResult) {
+  const Origin origin = call.origin();
+  const auto add = [&builder, from, to, origin](CallResult) {
     if (builder.status_of(*from)) return Status();
     return builder.add({.kind = OperationKind::kRename, .path = *to, .source = *from}, origin);
-  }};
+  };
+  if (builder.status_of(*to)) return CallPlan{add};
+  return plan_unless_full(call, *to, origin, {add});
 }
 
 Result<CallPlan> plan_remove(const Call& call) {

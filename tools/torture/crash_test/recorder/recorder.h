@@ -5,9 +5,7 @@
 
 #include <cstddef>
 #include <functional>
-#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 
@@ -24,8 +22,13 @@ struct RecordOptions {
   double seconds = 0;     ///< as for `deadline_after_first_line`
   std::size_t bytes_max = 0;
   std::optional<Fault> fault = {};
+  std::optional<SlowSyncOptions> slow_syncs = {};
   /// If set, these lines precede every crash point, and the command's own output is not recorded.
   std::optional<std::string_view> earlier_lines = {};
+  /// If set, the recording continues this trace from `kill_point`. REQUIRES: `earlier_lines` is
+  /// set.
+  const Trace* killed = nullptr;
+  std::size_t kill_point = 0;
   std::function<void(std::size_t operations, std::size_t bytes)> progress = {};
 };
 
@@ -33,8 +36,8 @@ struct Recording {
   Trace trace;
   std::optional<int> exit_code;  ///< nothing if the command was killed at its time limit
   std::string errors;            ///< the end of its standard error
-  std::map<std::string, OutsideFile> outside_files;
-  std::set<std::string_view> refused_calls;  ///< those that set up asynchronous I/O
+  Observations seen;
+  std::size_t syncs = 0;
 };
 
 /// Fails if ptrace is not permitted, the recording exceeds `bytes_max`, or the directory is changed

@@ -31,8 +31,8 @@ constexpr auto kSystemCalls = std::to_array<SystemCall>({
     {"pwritev2", CallKind::kWriteVector, kDescriptor, {}, 5, 2, 3},
     {"sendfile", CallKind::kCopy, kDescriptor, {}, kNoArgument, 3},
     {"copy_file_range", CallKind::kCopy, {.descriptor = 2}, {}, kNoArgument, 4, 3},
-    {"splice", CallKind::kRefusedCopy, {.descriptor = 2}},
-    {"ioctl", CallKind::kRefusedCopy, kDescriptor},
+    {"splice", CallKind::kSplice, {.descriptor = 2}, {}, kNoArgument, 4, 3},
+    {"ioctl", CallKind::kClone, kDescriptor},
     {"truncate", CallKind::kTruncate, kPath},
     {"ftruncate", CallKind::kTruncate, kDescriptor},
     {"fallocate", CallKind::kAllocate, kDescriptor, {}, 1, 3, 2},
@@ -67,6 +67,8 @@ constexpr auto kSystemCalls = std::to_array<SystemCall>({
     {"sync", CallKind::kSyncAll},
     {"syncfs", CallKind::kSyncAll, kDescriptor},
     {.name = "mmap", .kind = CallKind::kMap, .file = {.descriptor = 4}, .flags = 3},
+    {.name = "mprotect", .kind = CallKind::kProtect, .flags = 2, .length = 1, .offset = 0},
+    {.name = "pkey_mprotect", .kind = CallKind::kProtect, .flags = 2, .length = 1, .offset = 0},
     {"io_uring_setup", CallKind::kAsynchronous},
     {"io_setup", CallKind::kAsynchronous},
 });
@@ -84,7 +86,8 @@ std::vector<scmp_arg_cmp> conditions_of(const SystemCall& call) {
   }
   if (call.kind == CallKind::kMap) return {has_bits(flags, MAP_SHARED | MAP_ANONYMOUS, MAP_SHARED)};
   if (call.kind == CallKind::kSyncMapping) return {has_bits(flags, MS_SYNC, MS_SYNC)};
-  if (std::string_view(call.name) == "ioctl")
+  if (call.kind == CallKind::kProtect) return {has_bits(flags, PROT_WRITE, PROT_WRITE)};
+  if (call.kind == CallKind::kClone)
     return {has_bits(1, UINT32_MAX, FICLONE), has_bits(1, UINT32_MAX, FICLONERANGE)};
   return {};
 }

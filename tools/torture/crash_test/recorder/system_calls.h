@@ -13,7 +13,8 @@ enum class CallKind : std::uint8_t {
   kWrite,
   kWriteVector,  ///< `length` counts the buffers of argument 1
   kCopy,         ///< `offset` is a pointer, or null
-  kRefusedCopy,  ///< splice can block and a clone has no length; callers fall back to write
+  kSplice,       ///< a copy that can block
+  kClone,        ///< refused, as by many file systems; callers fall back to a copy
   kTruncate,
   kAllocate,
   kMake,
@@ -26,6 +27,7 @@ enum class CallKind : std::uint8_t {
   kSyncMapping,
   kSyncAll,
   kMap,
+  kProtect,
   kAsynchronous,
 };
 

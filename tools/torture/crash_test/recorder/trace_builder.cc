@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cerrno>
 #include <cstring>
 #include <iterator>
@@ -14,6 +13,7 @@
 #include "tools/common/text.h"
 #include "tools/torture/crash_test/recorder/tracee.h"
 #include "tools/torture/crash_test/trace/directory.h"
+#include "tools/torture/crash_test/trace/sites.h"
 
 namespace oncelog::crash_test {
 namespace {
@@ -53,6 +53,29 @@ std::vector<std::pair<std::size_t, std::size_t>> changed_pages(const sim::FileIm
   return ranges;
 }
 
+/// The next pages in [begin, end) that have data in the real file or in its image, at most
+/// kComparedBytesMax of them. REQUIRES: `begin` and `end` are page boundaries.
+std::pair<std::int64_t, std::int64_t> next_data(const RecordedFile& file,
+                                                const sim::FileImage& image, std::int64_t begin,
+                                                std::int64_t end) {
+  constexpr std::int64_t kProbeBytes = 16 * sim::kPageBytes;
+  const auto real_data = [&](std::int64_t from) {
+    const std::int64_t found = ::lseek(file.reader->get(), from, SEEK_DATA);
+    if (found < 0) return errno == ENXIO ? end : from;
+    return std::min(end, found - found % sim::kPageBytes);
+  };
+  std::int64_t first = real_data(begin);
+  const std::int64_t image_end = std::ssize(image.pages) * sim::kPageBytes;
+  for (std::int64_t at = begin; at < std::min(first, image_end); at += sim::kPageBytes) {
+    if (image.pages[static_cast<std::size_t>(at / sim::kPageBytes)]) first = at;
+  }
+  // SEEK_HOLE would scan all the data that follows, however short the range is.
+  std::int64_t stop = first + kProbeBytes;
+  while (stop < std::min(end, first + kComparedBytesMax) && real_data(stop) == stop)
+    stop += kProbeBytes;
+  return {first, std::min(stop, end)};
+}
+
 Error unrecorded_change(const std::string& path) {
   return make_error(ErrorCode::kUnsupported,
                     path +
@@ -76,6 +99,26 @@ Status TraceBuilder::begin(std::string_view lines) {
   ONCELOG_TRY(add({OperationKind::kSyncAll}, kInitialState));
   ONCELOG_TRY(add_output(lines));
   trace_.begin = trace_.operations.size();
+  return {};
+}
+
+Status TraceBuilder::resume(const Trace& killed, std::size_t point) {
+  trace_.operations.assign(killed.operations.begin(),
+                           killed.operations.begin() + static_cast<std::ptrdiff_t>(point));
+  trace_.begin = killed.begin;
+  trace_.output = killed.lines_at(point);
+  trace_.stacks = killed.stacks;
+  trace_.fault = killed.fault;
+  trace_.restart = point;
+  trace_.file_patterns = killed.file_patterns;
+  line_begin_ = trace_.output.size();
+  for (const Operation& operation : trace_.operations)
+    ONCELOG_TRY(tree_.apply(operation));
+  for (const NamedFile& named : tree_.list()) {
+    const std::optional<struct stat> status = status_of(named.path);
+    if (!status) return os_error(errno, "cannot read", absolute(named.path));
+    ids_[{status->st_dev, status->st_ino}] = named.file;
+  }
   return {};
 }
 
@@ -104,6 +147,7 @@ Status TraceBuilder::end() {
   for (const std::string& path : paths) {
     if (!std::ranges::binary_search(recorded, path)) return unrecorded_change(path);
   }
+  add_patterns_to_sites(trace_);
   return {};
 }
 
@@ -170,18 +214,14 @@ std::size_t TraceBuilder::add_stack(Stack stack) {
   return known->second;
 }
 
-std::uint64_t TraceBuilder::site_of(const Origin& origin, std::string_view path) const {
-  // In an interpreter, all calls have similar stacks, and only the file's name distinguishes them.
-  std::string pattern(path.substr(path.rfind('/') + 1));
-  std::erase_if(pattern, [](unsigned char c) { return std::isdigit(c) != 0; });
-  return combine_hashes(trace_.stacks[origin.stack].hash, hash_of(pattern.append(origin.call)));
+std::uint64_t TraceBuilder::site_of(const Origin& origin) const {
+  return combine_hashes(trace_.stacks[origin.stack].hash, hash_of(origin.call));
 }
 
 Status TraceBuilder::add(Operation operation, const Origin& origin) {
   operation.call = origin.call;
   operation.stack = origin.stack;
-  operation.site =
-      combine_hashes(site_of(origin, operation.path), static_cast<std::uint64_t>(operation.kind));
+  operation.site = combine_hashes(site_of(origin), static_cast<std::uint64_t>(operation.kind));
   bytes_ += sizeof operation + operation.path.size() + operation.data.size();
   if (bytes_ > bytes_max_) {
     return make_error(ErrorCode::kInvalidArgument,
@@ -195,6 +235,8 @@ Status TraceBuilder::add(Operation operation, const Origin& origin) {
     if (last_sequence() == sequence_before) return {};  // the file is deleted for good
     operation.sequence = last_sequence();
   }
+  if (operation.kind == OperationKind::kRename || operation.kind == OperationKind::kLink)
+    rename_mapped_file(operation.path);
   trace_.operations.push_back(std::move(operation));
   return {};
 }
@@ -214,16 +256,18 @@ Status TraceBuilder::add_output(std::string_view printed) {
 }
 
 Status TraceBuilder::add_created(const std::string& link, const std::string& path,
-                                 const Origin& origin) {
+                                 const Origin& origin, bool is_exclusive) {
   struct stat status {};
   if ((path.empty() ? ::stat(link.c_str(), &status) : ::lstat(link.c_str(), &status)) != 0 ||
       S_ISSOCK(status.st_mode))
     return {};
   if (S_ISBLK(status.st_mode) || S_ISCHR(status.st_mode))
     return make_error(ErrorCode::kUnsupported, "cannot record a device file").at(path);
-  ONCELOG_TRY(
-      add({.kind = OperationKind::kCreate, .path = path, .attributes = attributes_of(status, link)},
-          origin));
+  ONCELOG_TRY(add({.kind = OperationKind::kCreate,
+                   .path = path,
+                   .attributes = attributes_of(status, link),
+                   .is_exclusive = is_exclusive},
+                  origin));
   ids_[{status.st_dev, status.st_ino}] = trace_.operations.back().file;
   return {};
 }
@@ -255,7 +299,7 @@ Status TraceBuilder::add_write(const RecordedFile& file, std::int64_t position, 
   write.position = position;
   write.grows_file = position + bytes > tree_.disk().file(file.id).live().size;
   ONCELOG_TRY_ASSIGN(write.data, read_range(file, position, bytes));
-  return add(std::move(write), origin);
+  return write.data.empty() ? Status() : add(std::move(write), origin);
 }
 
 Status TraceBuilder::add_size(const RecordedFile& file, const Origin& origin) {
@@ -272,9 +316,10 @@ Status TraceBuilder::add_differences(const RecordedFile& file, const Origin& ori
   if (!tree_.disk().has_file(file.id)) return {};
   end = std::min(end, tree_.disk().file(file.id).live().size);
   end += (sim::kPageBytes - end % sim::kPageBytes) % sim::kPageBytes;
-  for (std::int64_t at = begin - begin % sim::kPageBytes; at < end; at += kComparedBytesMax) {
-    ONCELOG_TRY_ASSIGN(const std::string real,
-                       read_range(file, at, std::min(kComparedBytesMax, end - at)));
+  for (std::int64_t next = begin - begin % sim::kPageBytes; next < end;) {
+    const auto [at, stop] = next_data(file, tree_.disk().file(file.id).live(), next, end);
+    next = stop;
+    ONCELOG_TRY_ASSIGN(const std::string real, read_range(file, at, stop - at));
     for (const auto& [from, to] : changed_pages(tree_.disk().file(file.id).live(), at, real)) {
       ONCELOG_TRY(add({.kind = OperationKind::kWrite,
                        .file = file.id,
@@ -287,20 +332,39 @@ Status TraceBuilder::add_differences(const RecordedFile& file, const Origin& ori
   return {};
 }
 
-void TraceBuilder::watch_mapping(const RecordedFile& file, const Origin& origin) {
-  mapped_[file.id] = {file, {"store to", origin.stack}};
+void TraceBuilder::add_mapping(const RecordedFile& file) {
+  mapped_[file.id].file = file;
+  // Readahead would fill the page cache with the zeros of holes, which lseek may then report as
+  // data.
+  ::posix_fadvise(file.reader->get(), 0, 0, POSIX_FADV_RANDOM);
+}
+
+void TraceBuilder::watch_stores(sim::InodeId file, const Origin& origin) {
+  const auto mapped = mapped_.find(file);
+  if (mapped != mapped_.end()) mapped->second.stores = {"store to", origin.stack};
+}
+
+const RecordedFile* TraceBuilder::mapped_file(sim::InodeId file) const {
+  const auto mapped = mapped_.find(file);
+  return mapped == mapped_.end() ? nullptr : &mapped->second.file;
+}
+
+void TraceBuilder::rename_mapped_file(const std::string& new_path) {
+  const auto mapped = mapped_.find(tree_.disk().find(new_path).inode);
+  if (mapped != mapped_.end() && !status_of(mapped->second.file.path))
+    mapped->second.file.path = new_path;
 }
 
 Status TraceBuilder::add_stores(sim::InodeId file, std::int64_t begin, std::int64_t end) {
   const auto mapped = mapped_.find(file);
-  if (mapped == mapped_.end()) return {};
-  return add_differences(mapped->second.first, mapped->second.second, begin, end);
+  if (mapped == mapped_.end() || !mapped->second.stores) return {};
+  return add_differences(mapped->second.file, *mapped->second.stores, begin, end);
 }
 
 Status TraceBuilder::add_all_stores() {
   std::erase_if(mapped_, [&](const auto& mapped) { return !tree_.disk().has_file(mapped.first); });
   for (const auto& [file, mapping] : mapped_) {
-    if (tree_.disk().names().link_count(file) > 0) ONCELOG_TRY(add_stores(file));
+    if (has_name(file)) ONCELOG_TRY(add_stores(file));
   }
   return {};
 }

@@ -47,11 +47,15 @@ class TraceBuilder {
 
   /// Records the directory's content, and the lines that were printed, as the initial state.
   Status begin(std::string_view lines);
+  /// Instead of `begin`: continues a trace from a kill at `point`, with its unsynced changes.
+  /// REQUIRES: the directory has the files of that point.
+  Status resume(const Trace& killed, std::size_t point);
   /// Fails if the directory differs from the recording. REQUIRES: the program has ended.
   Status end();
   Trace& trace() { return trace_; }
   std::size_t bytes() const { return bytes_; }
   std::uint64_t last_sequence() const { return tree_.disk().last_sequence(); }
+  bool has_name(sim::InodeId file) const { return tree_.disk().names().link_count(file) > 0; }
 
   /// The relative path of a canonical one, or nothing if that is outside the directory.
   std::optional<std::string> relative(std::string_view path) const;
@@ -62,11 +66,13 @@ class TraceBuilder {
   bool is_on_same_file_system(const std::string& link) const;
 
   std::size_t add_stack(Stack stack);
-  std::uint64_t site_of(const Origin& origin, std::string_view path) const;
+  /// `end` adds the pattern of the file to it.
+  std::uint64_t site_of(const Origin& origin) const;
   Status add(Operation operation, const Origin& origin);
   Status add_output(std::string_view printed);
   /// Records a new file, if `link` leads to one. `path` is empty for a file without a name.
-  Status add_created(const std::string& link, const std::string& path, const Origin& origin);
+  Status add_created(const std::string& link, const std::string& path, const Origin& origin,
+                     bool is_exclusive = false);
   Status add_linked(const std::string& path, const Origin& origin);
   Status add_attributes(const std::string& path, const Origin& origin);
 
@@ -77,9 +83,13 @@ class TraceBuilder {
   /// Records the size, and the changed pages within [begin, end).
   Status add_differences(const RecordedFile& file, const Origin& origin, std::int64_t begin = 0,
                          std::int64_t end = std::numeric_limits<std::int64_t>::max());
-  void watch_mapping(const RecordedFile& file, const Origin& origin);
+  void add_mapping(const RecordedFile& file);
 
-  /// Records the stores to one file within [begin, end), if it was mapped.
+  /// Call it when a mapping of the file becomes writable.
+  void watch_stores(sim::InodeId file, const Origin& origin);
+  /// Null once the file is deleted for good.
+  const RecordedFile* mapped_file(sim::InodeId file) const;
+  /// Records the stores to one file within [begin, end), if they are watched.
   Status add_stores(sim::InodeId file, std::int64_t begin = 0,
                     std::int64_t end = std::numeric_limits<std::int64_t>::max());
   Status add_all_stores();
@@ -87,8 +97,14 @@ class TraceBuilder {
  private:
   using RealInode = std::pair<dev_t, ino_t>;
 
+  struct MappedFile {
+    RecordedFile file;
+    std::optional<Origin> stores;  ///< set once it is writable
+  };
+
   std::string absolute(const std::string& relative_path) const;
   Status import_entry(const std::string& path);
+  void rename_mapped_file(const std::string& new_path);
   Result<bool> matches(const NamedFile& named);
 
   const std::string directory_;
@@ -98,7 +114,7 @@ class TraceBuilder {
   FileTree tree_{MetadataMode::kStrict};
   std::map<RealInode, sim::InodeId> ids_;
   std::map<std::uint64_t, std::size_t> stack_by_hash_;
-  std::map<sim::InodeId, std::pair<RecordedFile, Origin>> mapped_;
+  std::map<sim::InodeId, MappedFile> mapped_;
   std::size_t line_begin_ = 0;  // of the incomplete line in the output
 };
 

@@ -3,12 +3,14 @@
 
 #include <fcntl.h>
 #include <sys/ptrace.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/user.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <climits>
 #include <cstdlib>
 #include <filesystem>
@@ -78,6 +80,19 @@ std::optional<pid_t> Tracee::process() const {
   return id ? std::optional(static_cast<pid_t>(*id)) : std::nullopt;
 }
 
+Activity Tracee::activity() const {
+  const std::string state = read_proc_file(proc_path("syscall"));
+  if (state.starts_with("running")) return Activity::kRuns;
+  const std::int64_t call = std::strtoll(state.c_str(), nullptr, 10);
+  return call == SYS_wait4 || call == SYS_waitid ? Activity::kWaitsForChild : Activity::kSleeps;
+}
+
+bool Tracee::is_hidden() const {
+  const std::string directory = descriptor_link(AT_FDCWD);
+  char first = 0;
+  return ::readlink(directory.c_str(), &first, 1) < 0 && errno == EACCES;
+}
+
 std::size_t Tracee::read(std::uint64_t address, std::span<std::byte> into) const {
   const UniqueFd memory(::open(proc_path("mem").c_str(), O_RDONLY | O_CLOEXEC));
   const ssize_t size = ::pread(memory.get(), into.data(), into.size(), static_cast<off_t>(address));
@@ -142,12 +157,14 @@ std::vector<MappedRange> Tracee::shared_ranges(std::uint64_t address, std::uint6
     std::uint64_t offset = 0;
     char dash = 0;
     std::string permissions;
-    std::istringstream(line) >> std::hex >> begin >> dash >> end >> permissions >> offset;
+    std::string device;
+    std::string inode;
+    std::istringstream(line) >> std::hex >> begin >> dash >> end >> permissions >> offset >>
+        device >> inode;
     const std::uint64_t from = std::max(begin, address);
     const std::uint64_t to = std::min(end, address + bytes);
-    const std::size_t path = line.find('/');
-    if (from >= to || !permissions.ends_with('s') || path == std::string::npos) continue;
-    ranges.push_back({line.substr(path), static_cast<std::int64_t>(offset + from - begin),
+    if (from >= to || !permissions.ends_with('s')) continue;
+    ranges.push_back({device + ' ' + inode, static_cast<std::int64_t>(offset + from - begin),
                       static_cast<std::int64_t>(to - from)});
   }
   return ranges;

@@ -21,10 +21,13 @@ struct DescriptorState {
 
 /// The part of a file that a range of addresses maps.
 struct MappedRange {
-  std::string path;
+  /// The device and inode in /proc/PID/maps. On btrfs and overlayfs, stat reports other numbers.
+  std::string inode;
   std::int64_t position = 0;
   std::int64_t bytes = 0;
 };
+
+enum class Activity : std::uint8_t { kWaitsForChild, kSleeps, kRuns };
 
 class Tracee {
  public:
@@ -32,6 +35,10 @@ class Tracee {
 
   pid_t thread() const { return thread_; }
   std::optional<pid_t> process() const;
+  /// The thread need not be stopped.
+  Activity activity() const;
+  /// Whether the kernel denies access to its descriptors and memory, because it is not dumpable.
+  bool is_hidden() const;
 
   /// Returns the number of bytes read.
   std::size_t read(std::uint64_t address, std::span<std::byte> into) const;

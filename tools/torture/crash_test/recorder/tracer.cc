@@ -12,8 +12,10 @@
 #include <deque>
 #include <map>
 #include <utility>
+#include <vector>
 
 #include "storage/io/os_error.h"
+#include "tools/torture/crash_test/recorder/held_threads.h"
 
 namespace oncelog::crash_test {
 namespace {
@@ -66,8 +68,12 @@ class Tracer {
   Result<std::optional<int>> run(const Deadline& deadline) {
     ONCELOG_TRY(attach());
     const Status status = follow(deadline);
+    const std::map<pid_t, CallPlan> interrupted = threads_;
     kill_threads();
     ONCELOG_TRY(status);
+    for (const auto& [thread, plan] : interrupted) {
+      if (plan.finish) ONCELOG_TRY(plan.finish(std::nullopt));
+    }
     return exit_code_;
   }
 
@@ -89,6 +95,7 @@ class Tracer {
   Status follow(const Deadline& deadline) {
     const ChildSignal signal;
     while (exclusive_ || (!exit_code_ && !job_.must_end(deadline))) {
+      if (held_.is_due()) release_held_threads();
       if (!exclusive_ && !waiting_.empty()) {
         const pid_t thread = waiting_.front();
         waiting_.pop_front();
@@ -101,10 +108,20 @@ class Tracer {
       if (thread == 0) {
         signal.wait_briefly();
       } else {
+        held_.note_progress();
         ONCELOG_TRY(WIFSTOPPED(status) ? handle_stop(thread, status) : handle_exit(thread, status));
       }
     }
     return {};
+  }
+
+  void release_held_threads() {
+    std::vector<pid_t> all;
+    all.reserve(threads_.size());
+    for (const auto& [thread, plan] : threads_)
+      all.push_back(thread);
+    for (const pid_t thread : held_.release(all))
+      waiting_.push_back(thread);
   }
 
   Status handle_exit(pid_t thread, int status) {
@@ -117,6 +134,7 @@ class Tracer {
     Status finished = finish_call(thread, std::nullopt);
     threads_.erase(thread);
     std::erase(waiting_, thread);
+    held_.remove(thread);
     handlers_.thread_ended(thread);
     return finished;
   }
@@ -157,10 +175,16 @@ class Tracer {
     Invocation invocation{*call, {}};
     std::ranges::copy(info.seccomp.args, invocation.arguments.begin());
     const Tracee tracee(thread);
-    ONCELOG_TRY_ASSIGN(CallPlan plan, handlers_.call(tracee, invocation));
+    const auto& after_hold = threads_[thread].after_hold;
+    ONCELOG_TRY_ASSIGN(CallPlan plan,
+                       after_hold ? after_hold() : handlers_.call(tracee, invocation));
     if (plan.fixed_result) tracee.skip_call(*plan.fixed_result);
     if (plan.finish && plan.is_exclusive) exclusive_ = thread;
-    resume(thread, plan.finish ? PTRACE_SYSCALL : PTRACE_CONT);
+    if (plan.after_hold) {
+      held_.add(thread);
+    } else {
+      resume(thread, plan.finish ? PTRACE_SYSCALL : PTRACE_CONT);
+    }
     threads_[thread] = std::move(plan);
     return {};
   }
@@ -193,6 +217,7 @@ class Tracer {
   const TraceHandlers& handlers_;
   std::map<pid_t, CallPlan> threads_;  // with the call that each is in
   std::deque<pid_t> waiting_;          // stopped at the entry of a call
+  HeldThreads held_;
   std::optional<pid_t> exclusive_;
   std::optional<int> exit_code_;
 };

@@ -25,6 +25,8 @@ struct CallPlan {
   std::function<Status(CallResult)> finish = {};
   bool is_exclusive = true;                       ///< with `finish`; such a call must not block
   std::optional<std::int64_t> fixed_result = {};  ///< if set, the call does not run
+  /// If set, the thread is first held as `HeldThreads` describes, and this then plans the call.
+  std::function<Result<CallPlan>()> after_hold = {};
 };
 
 struct TraceHandlers {

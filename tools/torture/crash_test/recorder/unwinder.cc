@@ -11,7 +11,7 @@
 namespace oncelog::crash_test {
 namespace {
 
-constexpr std::size_t kFramesMax = 16;
+constexpr std::size_t kFramesMax = 24;
 constexpr std::size_t kProcessesMax = 16;  // each holds a descriptor for each of its modules
 constexpr std::uint64_t kRegionBytes = 1 << 16;
 

@@ -1,6 +1,7 @@
 // The text and JSON reports.
 #include "tools/torture/crash_test/report/report.h"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 #include <string_view>
@@ -68,7 +69,56 @@ std::string_view simulated_file_system(MetadataMode ordering) {
   return ordering == MetadataMode::kStrict ? "posix" : "journaled";
 }
 
+Json failure_json(const Report& report, const CheckFailure& failure) {
+  return Json::object(
+      {{"crash", failure.crash},
+       {"what", failure.what},
+       {"output", failure.output},
+       {"kept", failure.kept},
+       {"repeat", report.repeat_command(failure)},
+       {"diagnosis", failure.diagnosis ? diagnosis_json(*failure.diagnosis) : Json()},
+       {"id", failure.id.empty() ? Json() : Json(failure.id)},
+       {"in_baseline", failure.is_in_baseline},
+       {"repeatable", failure.is_repeatable}});
+}
+
+std::string failure_text(const Report& report, const CheckFailure& failure) {
+  std::string out = failure.what + ": " + failure.crash + '\n' + failure.output;
+  if (!out.ends_with('\n')) out += '\n';
+  out += report.diagnosis(failure);
+  if (report.options.keeps_going && !failure.id.empty()) out += "id: " + failure.id + '\n';
+  if (!failure.kept.empty()) out += "repeat it with: " + report.repeat_command(failure) + '\n';
+  return report.options.keeps_going ? out + '\n' : out;
+}
+
+std::string_view outcome_text(const Report& report) {
+  if (report.outcome() == Outcome::kFailed) return "FAILED";
+  if (report.result.interrupted) return "interrupted";
+  if (report.outcome() == Outcome::kInconclusive) return "INCOMPLETE";
+  return report.result.gaps.empty() ? "passed" : "passed, but incomplete";
+}
+
+std::ptrdiff_t new_failures(const TestResult& result) {
+  return std::ranges::count(result.failures, false, &CheckFailure::is_in_baseline);
+}
+
 }  // namespace
+
+Outcome Report::outcome() const {
+  if (result.failure() != nullptr) return Outcome::kFailed;
+  const auto prevents_pass = [&](const Gap& gap) { return gap.is_fatal || options.is_strict; };
+  return result.interrupted || std::ranges::any_of(result.gaps, prevents_pass)
+             ? Outcome::kInconclusive
+             : Outcome::kPassed;
+}
+
+std::vector<std::string> Report::unused_baseline() const {
+  std::vector<std::string> ids;
+  ids.reserve(result.failures.size());
+  for (const CheckFailure& failure : result.failures)
+    ids.push_back(failure.id);
+  return options.baseline.unused_entries(ids);
+}
 
 std::string Report::method() const {
   if (result.method == Method::kReplay) return "replay";
@@ -79,9 +129,16 @@ std::string Report::method() const {
                                                    : "power loss, journaled ordering";
 }
 
-std::string Report::diagnosis() const {
-  if (!result.failure || !result.failure->diagnosis) return {};
-  const Diagnosis& found = *result.failure->diagnosis;
+std::string Report::diagnosis(const CheckFailure& failure) const {
+  if (!failure.is_repeatable) {
+    return tools::text(
+        "not repeatable: the check both passed and failed on the same state, so no cause is named; "
+        "{}\n",
+        options.jobs > 1 ? "it may share a port or path with other checks, so try it without --jobs"
+                         : "look for a race, a timeout or a busy port");
+  }
+  if (!failure.diagnosis) return {};
+  const Diagnosis& found = *failure.diagnosis;
   if (found.causes.empty()) return "cause: the check fails before the first operation\n";
   std::string out;
   if (!found.is_minimal) {
@@ -113,11 +170,11 @@ std::string Report::coverage() const {
   return out;
 }
 
-std::string Report::repeat_command() const {
-  if (!result.failure || result.failure->kept.empty()) return {};
+std::string Report::repeat_command(const CheckFailure& failure) const {
+  if (failure.kept.empty()) return {};
   std::string command =
-      tools::text("oncelog torture run --replay {} --check {}",
-                  tools::shell_word(result.failure->kept), tools::shell_word(options.check));
+      tools::text("oncelog torture run --replay {} --check {}", tools::shell_word(failure.kept),
+                  tools::shell_word(options.check));
   if (options.check_ms != TestOptions().check_ms)
     command += tools::text(" --check-seconds {}", static_cast<double>(options.check_ms) / 1000);
   return command;
@@ -125,32 +182,36 @@ std::string Report::repeat_command() const {
 
 std::string Report::text() const {
   std::string out;
-  if (result.failure) {
-    out = result.failure->what + ": " + result.failure->crash + '\n' + result.failure->output;
-    if (!out.ends_with('\n')) out += '\n';
-    out += diagnosis();
-    if (!result.failure->kept.empty()) out += "repeat it with: " + repeat_command() + '\n';
-  } else if (result.coverage) {
-    out = "covered: " + coverage() + '\n';
+  for (const Gap& gap : result.gaps)
+    out += escape_controls("INCOMPLETE: " + gap.reason + "; " + gap.remedy) + '\n';
+  for (const CheckFailure& failure : result.failures) {
+    if (!failure.is_in_baseline) out += failure_text(*this, failure);
   }
-  const char* const verdict = result.interrupted ? "interrupted" : "passed";
+  for (const CheckFailure& failure : result.failures) {
+    if (failure.is_in_baseline) out += "in the baseline: " + failure.id + '\n';
+  }
+  for (const std::string& entry : unused_baseline())
+    out += "in the baseline, but not found: " + entry + '\n';
+  if (options.keeps_going && !result.failures.empty()) {
+    out += tools::text("distinct failures: {} new, {} in the baseline\n", new_failures(result),
+                       std::ssize(result.failures) - new_failures(result));
+  }
+  if (result.coverage && (options.keeps_going || result.failures.empty()))
+    out += "covered: " + coverage() + '\n';
   return out + tools::text("{} ({}): {}, {} with acknowledged lines, from {} in {:.1f} s\n",
-                           result.failure ? "FAILED" : verdict, method(),
-                           count_text(result.states, "crash state"), result.states_with_lines,
-                           count_text(result.workloads, "workload run"), result.seconds);
+                           outcome_text(*this), method(), count_text(result.states, "crash state"),
+                           result.states_with_lines, count_text(result.workloads, "workload run"),
+                           result.seconds);
 }
 
 Json Report::json() const {
-  Json failure;
-  if (result.failure) {
-    const std::optional<Diagnosis>& found = result.failure->diagnosis;
-    failure = Json::object({{"crash", result.failure->crash},
-                            {"what", result.failure->what},
-                            {"output", result.failure->output},
-                            {"kept", result.failure->kept},
-                            {"repeat", repeat_command()},
-                            {"diagnosis", found ? diagnosis_json(*found) : Json()}});
-  }
+  const CheckFailure* const first = result.failure();
+  Json failures = Json::array();
+  for (const CheckFailure& failure : result.failures)
+    failures.push(failure_json(*this, failure));
+  Json gaps = Json::array();
+  for (const Gap& gap : result.gaps)
+    gaps.push(Json::object({{"kind", gap.kind}, {"reason", gap.reason}, {"remedy", gap.remedy}}));
   Json file_system;
   if (result.method == Method::kBlocks) file_system = to_string(options.file_system);
   if (result.method == Method::kSystemCalls) file_system = simulated_file_system(options.ordering);
@@ -166,8 +227,12 @@ Json Report::json() const {
                        {"coverage", result.coverage ? coverage_json(*result.coverage) : Json()},
                        {"interrupted", result.interrupted},
                        {"warnings", Json::array_of(result.warnings)},
-                       {"violations", result.failure ? 1 : 0},
-                       {"failure", std::move(failure)}});
+                       {"violations", new_failures(result)},
+                       {"failure", first != nullptr ? failure_json(*this, *first) : Json()},
+                       {"failures", std::move(failures)},
+                       {"baseline_not_found", Json::array_of(unused_baseline())},
+                       {"incomplete", !result.gaps.empty()},
+                       {"untested", std::move(gaps)}});
 }
 
 }  // namespace oncelog::crash_test

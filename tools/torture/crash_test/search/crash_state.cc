@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <span>
 #include <utility>
 
 #include "storage/base/assert.h"
@@ -27,26 +28,72 @@ sim::LostChange lost_change(const Operation& operation, const Loss& loss) {
   return lost;
 }
 
+/// The changes that are unsynced during a replay. An operation costs time only for its own file.
+class UnsyncedChanges {
+ public:
+  UnsyncedChanges(const Trace& trace, std::vector<std::size_t>& last_points)
+      : operations_(trace.operations), last_points_(last_points) {}
+
+  /// REQUIRES: the operation at `index` was applied to `disk` last.
+  void follow(std::size_t index, const sim::DiskState& disk) {
+    const Operation& operation = operations_[index];
+    if (is_change(operation)) {
+      (changes_directory(operation) ? names_ : files_[operation.file]).push_back(index);
+      last_points_[index] = operations_.size();
+    }
+    retain(names_, disk.names().pending(), &sim::NameChange::sequence, index);
+    const bool may_affect_all =
+        operation.kind == OperationKind::kSyncAll || operation.kind == OperationKind::kFailedSync;
+    if (may_affect_all || files_.size() > sweep_at_files_) {
+      for (auto file = files_.begin(); file != files_.end();)
+        file = update(file, disk, index);
+      sweep_at_files_ = 2 * files_.size();
+    } else if (const auto file = files_.find(operation.file); file != files_.end()) {
+      update(file, disk, index);
+    }
+  }
+
+ private:
+  using ChangesByFile = std::map<sim::InodeId, std::vector<std::size_t>>;
+
+  ChangesByFile::iterator update(ChangesByFile::iterator file, const sim::DiskState& disk,
+                                 std::size_t index) {
+    std::span<const sim::FileChange> pending;
+    if (disk.has_file(file->first)) pending = disk.file(file->first).pending();
+    retain(
+        file->second, pending, [](const sim::FileChange& change) { return change.stamp.sequence; },
+        index);
+    return file->second.empty() ? files_.erase(file) : std::next(file);
+  }
+
+  template <class Pending, class SequenceOf>
+  void retain(std::vector<std::size_t>& changes, const Pending& pending, SequenceOf sequence_of,
+              std::size_t index) {
+    if (changes.size() == pending.size()) return;
+    std::erase_if(changes, [&](std::size_t change) {
+      if (std::ranges::binary_search(pending, operations_[change].sequence, {}, sequence_of))
+        return false;
+      last_points_[change] = std::max(index, change + 1);
+      return true;
+    });
+  }
+
+  const std::vector<Operation>& operations_;
+  std::vector<std::size_t>& last_points_;
+  std::vector<std::size_t> names_;
+  ChangesByFile files_;
+  std::size_t sweep_at_files_ = 0;  // a sweep finds the files that were deleted for good
+};
+
 }  // namespace
 
 Durability::Durability(const Trace& trace, MetadataMode ordering)
     : last_unsynced_point_(trace.operations.size()) {
   FileTree tree(ordering);
-  std::vector<std::size_t> unsynced;
+  UnsyncedChanges unsynced(trace, last_unsynced_point_);
   for (std::size_t index = 0; index < trace.operations.size(); ++index) {
-    const Operation& operation = trace.operations[index];
-    replay_operation(operation, tree);
-    if (is_change(operation)) {
-      unsynced.push_back(index);
-      last_unsynced_point_[index] = trace.operations.size();
-    } else if (operation.kind != OperationKind::kLine) {
-      const std::vector<std::uint64_t> sequences = tree.disk().unsynced_sequences();
-      std::erase_if(unsynced, [&](std::size_t change) {
-        if (std::ranges::binary_search(sequences, trace.operations[change].sequence)) return false;
-        last_unsynced_point_[change] = index;
-        return true;
-      });
-    }
+    replay_operation(trace.operations[index], tree);
+    unsynced.follow(index, tree.disk());
   }
 }
 
@@ -83,8 +130,12 @@ FileTree Replayer::crash(const CrashState& state) {
   seek(state.point);
   std::vector<sim::LostChange> lost;
   lost.reserve(state.losses.size());
-  for (const Loss& loss : state.losses)
-    lost.push_back(lost_change(trace_.operations[loss.operation], loss));
+  for (const Loss& loss : state.losses) {
+    const Operation& operation = trace_.operations[loss.operation];
+    if (loss.kind != LossKind::kHoles) lost.push_back(lost_change(operation, loss));
+    for (const auto& [begin, end] : loss.holes)
+      lost.push_back({operation.sequence, begin, end, true});
+  }
   FileTree tree = *tree_;
   tree.lose_changes(std::move(lost));
   return tree;

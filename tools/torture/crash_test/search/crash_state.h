@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "oncelog/sim_disk.h"
@@ -21,12 +22,14 @@ enum class LossKind : std::uint8_t {
   kTail,        ///< from the boundary on, with the size
   kDataOfTail,  ///< from the boundary on
   kDataOfHead,  ///< before the boundary
+  kHoles,       ///< any sectors; the new size is kept
 };
 
 struct Loss {
   std::size_t operation = 0;
   LossKind kind = LossKind::kWhole;
   std::int64_t boundary = 0;  ///< of a torn write: the position of a sector in the file
+  std::vector<std::pair<std::int64_t, std::int64_t>> holes = {};  ///< [begin, end) in the file
 };
 
 struct CrashState {

@@ -1,7 +1,6 @@
-// Delta debugging finds the fewest losses, and bisection the first operation that depends on them.
+// Names the missing syncs, and replays the trace with them.
 #include "tools/torture/crash_test/search/diagnosis.h"
 
-#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -15,24 +14,26 @@ constexpr std::size_t kCausesMax = 5;
 std::string loss_text(const Loss& loss) {
   if (loss.kind == LossKind::kWhole) return "was lost";
   if (loss.kind == LossKind::kData) return "left zeros";
+  if (loss.kind == LossKind::kHoles) {
+    const std::string others =
+        loss.holes.size() > 1 ? " and " + count_text(loss.holes.size() - 1, "more range") : "";
+    return tools::text("lost bytes {} to {}{}", loss.holes[0].first, loss.holes[0].second - 1,
+                       others);
+  }
   return tools::text("lost the part {} byte {}",
                      loss.kind == LossKind::kDataOfHead ? "before" : "from", loss.boundary);
 }
 
 class Diagnoser {
  public:
-  Diagnoser(const Trace& trace, const CrashState& state, const DiagnosisOptions& options)
+  Diagnoser(const Trace& trace, const CrashState& original, const Reduction& reduction,
+            const DiagnosisOptions& options)
       : trace_(trace),
         options_(options),
-        original_(state),
-        replayer_(trace, options.ordering),
-        diagnosis_{state} {}
+        original_(original),
+        diagnosis_{reduction.state, reduction.is_minimal} {}
 
   Result<Diagnosis> run() {
-    ONCELOG_TRY(reduce_losses());
-    ONCELOG_TRY(reduce_point());
-    ONCELOG_TRY(reduce_losses());
-    drop_final_losses();
     name_causes();
     ONCELOG_TRY(confirm());
     ONCELOG_TRY(try_journaled());
@@ -44,65 +45,12 @@ class Diagnoser {
     return options_.fails(replayer.crash(state), trace_.lines_at(state.point));
   }
 
-  /// Replaces the reduced state if this one fails too.
-  Result<bool> adopt(CrashState state) {
-    if (options_.is_out_of_time()) {
-      diagnosis_.is_minimal = false;
-      return false;
-    }
-    ONCELOG_TRY_ASSIGN(const bool is_failing, fails(replayer_, state));
-    if (is_failing) diagnosis_.state = std::move(state);
-    return is_failing;
-  }
-
-  /// Drops earlier losses first. They often fail only because they take later changes with them.
-  Status reduce_losses() {
-    const CrashState& state = diagnosis_.state;
-    if (!state.losses.empty()) ONCELOG_TRY(adopt({state.point}));
-    for (std::size_t step = state.losses.size(); step > 1 && diagnosis_.is_minimal;) {
-      step = (std::min(step, state.losses.size()) + 1) / 2;
-      for (std::size_t begin = 0; begin < state.losses.size() && step < state.losses.size();) {
-        CrashState smaller = state;
-        const auto first = smaller.losses.begin() + static_cast<std::ptrdiff_t>(begin);
-        const std::size_t count = std::min(step, state.losses.size() - begin);
-        smaller.losses.erase(first, first + static_cast<std::ptrdiff_t>(count));
-        ONCELOG_TRY_ASSIGN(const bool is_adopted, adopt(std::move(smaller)));
-        if (!is_adopted) begin += step;
-      }
-    }
-    return {};
-  }
-
-  Status reduce_point() {
-    const CrashState& state = diagnosis_.state;
-    // A crash before the lost operation may fail as well.
-    if (!state.losses.empty()) ONCELOG_TRY(adopt({state.losses.front().operation}));
-    std::size_t passing = state.losses.empty() ? trace_.begin : state.losses.back().operation + 1;
-    if (passing < state.point) ONCELOG_TRY(adopt({passing, state.losses}));
-    while (passing + 1 < state.point) {
-      const std::size_t middle = passing + (state.point - passing) / 2;
-      ONCELOG_TRY_ASSIGN(const bool is_adopted, adopt({middle, state.losses}));
-      if (!is_adopted) passing = middle;
-    }
-    return {};
-  }
-
-  /// Losing all of the last operation is the same as crashing before it.
-  void drop_final_losses() {
-    CrashState& state = diagnosis_.state;
-    while (!state.losses.empty() && state.losses.back().kind == LossKind::kWhole &&
-           state.losses.back().operation + 1 == state.point) {
-      state.losses.pop_back();
-      --state.point;
-    }
-  }
-
   void add_cause(std::size_t index, std::string problem, std::string missing_sync = {}) {
     if (diagnosis_.causes.size() == kCausesMax) return;
     const Operation& operation = trace_.operations[index];
     diagnosis_.causes.push_back({describe(operation), operation.path, std::move(problem),
                                  std::move(missing_sync),
-                                 symbolize(trace_.stacks[operation.stack])});
+                                 symbolize(trace_.stacks[operation.stack]).lines});
   }
 
   void name_loss(const Loss& loss) {
@@ -119,6 +67,8 @@ class Diagnoser {
     std::string problem = tools::text("{}: needs fsync of {}", loss_text(loss),
                                       is_name ? "its directory '" + path + "'" : "the file");
     if (diagnosis_.is_minimal) problem += " before " + describe(trace_.operations[last]);
+    if (trace_.restart && loss.operation < *trace_.restart && *trace_.restart <= last)
+      problem += ", in the recovery from a kill";
     add_cause(loss.operation, std::move(problem), path);
   }
 
@@ -162,17 +112,16 @@ class Diagnoser {
 
   const Trace& trace_;
   const DiagnosisOptions& options_;
-  const CrashState original_;
-  Replayer replayer_;
+  const CrashState& original_;
   Diagnosis diagnosis_;
   std::set<std::uint64_t> unsynced_sites_;
 };
 
 }  // namespace
 
-Result<Diagnosis> diagnose(const Trace& trace, const CrashState& state,
-                           const DiagnosisOptions& options) {
-  return Diagnoser(trace, state, options).run();
+Result<Diagnosis> diagnose(const Trace& trace, const CrashState& original,
+                           const Reduction& reduction, const DiagnosisOptions& options) {
+  return Diagnoser(trace, original, reduction, options).run();
 }
 
 }  // namespace oncelog::crash_test

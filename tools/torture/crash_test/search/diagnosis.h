@@ -1,16 +1,15 @@
-// Reduces a failing crash state to its cause, and tests the sync that would remove it.
+// Describes the cause of a reduced crash state, and tests the sync that would remove it.
 #pragma once
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "oncelog/result.h"
 
-#include "tools/torture/crash_test/search/crash_state.h"
+#include "tools/torture/crash_test/search/reduction.h"
 
 namespace oncelog::crash_test {
 
@@ -42,12 +41,10 @@ struct DiagnosisOptions {
   MetadataMode ordering = MetadataMode::kStrict;
   /// Runs the user's check.
   std::function<Result<bool>(const FileTree&, std::string_view lines)> fails;
-  /// Ends the reduction early.
-  std::function<bool()> is_out_of_time;
 };
 
-/// REQUIRES: the check fails in `state`.
-Result<Diagnosis> diagnose(const Trace& trace, const CrashState& state,
-                           const DiagnosisOptions& options);
+/// REQUIRES: `reduction` is that of `original`.
+Result<Diagnosis> diagnose(const Trace& trace, const CrashState& original,
+                           const Reduction& reduction, const DiagnosisOptions& options);
 
 }  // namespace oncelog::crash_test

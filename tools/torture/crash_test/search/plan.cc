@@ -13,11 +13,12 @@ namespace {
 
 /// A lost operation is also combined with this many of the crash points that follow it.
 constexpr std::size_t kFollowingPoints = 16;
-/// Random file names can give every acknowledgement its own group. Only this many precede the other
+/// Every acknowledgement may have its own group. Only this many precede the other
 /// strategies.
 constexpr std::size_t kFirstAcknowledgementsMax = 25;
 
 std::size_t first_point(const Trace& trace) {
+  if (trace.restart) return *trace.restart + 1;
   return trace.fault ? *trace.fault + 1 : trace.begin;
 }
 
@@ -31,11 +32,79 @@ std::optional<std::int64_t> tear_boundary(const Operation& write, std::uint64_t 
   return std::nullopt;
 }
 
+/// The pages or sectors that a write touches.
+struct WrittenUnits {
+  WrittenUnits(const Operation& write, std::int64_t unit_bytes)
+      : first(write.position / unit_bytes),
+        count((write.position + std::ssize(write.data) - 1) / unit_bytes - first + 1) {}
+
+  bool has_middle() const { return count > 2; }
+
+  std::int64_t first;
+  std::int64_t count;
+};
+
+/// Loses one page, or else one sector, and keeps both ends of the write.
+std::optional<Loss> lose_middle(const Operation& write, std::size_t index, std::uint64_t percent) {
+  for (const std::int64_t unit : {sim::kPageBytes, sim::kSectorBytes}) {
+    const WrittenUnits units(write, unit);
+    if (!units.has_middle()) continue;
+    const std::int64_t lost =
+        units.first + 1 + (units.count - 2) * static_cast<std::int64_t>(percent) / 100;
+    return Loss{index, LossKind::kHoles, 0, {{lost * unit, (lost + 1) * unit}}};
+  }
+  return std::nullopt;
+}
+
+/// Loses any subset of the sectors. Long runs are likelier than with a coin toss for each sector.
+std::optional<Loss> draw_holes(const Operation& change, std::size_t index, sim::Random& random) {
+  const WrittenUnits sectors(change, sim::kSectorBytes);
+  if (change.kind != OperationKind::kWrite || !sectors.has_middle()) return std::nullopt;
+  const auto count = static_cast<std::uint64_t>(sectors.count);
+  const std::uint64_t mean_run = 2 + count / (2 + random.below(30));
+  Loss loss{index, LossKind::kHoles};
+  bool is_lost = random.percent(50);
+  for (std::int64_t sector = sectors.first; sector < sectors.first + sectors.count; ++sector) {
+    if (random.below(mean_run) == 0) is_lost = !is_lost;
+    if (!is_lost) continue;
+    const std::int64_t begin = sector * sim::kSectorBytes;
+    if (loss.holes.empty() || loss.holes.back().second != begin)
+      loss.holes.emplace_back(begin, begin);
+    loss.holes.back().second += sim::kSectorBytes;
+  }
+  if (loss.holes.empty()) return std::nullopt;
+  return loss;
+}
+
+/// Moves up the states that satisfy `is_wanted`, so that at most `run_max` others precede each.
+template <class Wanted>
+void spread_states(std::vector<PlannedState>& states, std::size_t run_max,
+                   const Wanted& is_wanted) {
+  std::vector<PlannedState> spread;
+  spread.reserve(states.size());
+  auto wanted = std::find_if(states.begin(), states.end(), is_wanted);
+  auto other = std::find_if_not(states.begin(), states.end(), is_wanted);
+  for (std::size_t run = 0; spread.size() < states.size();) {
+    if (wanted < other || (run >= run_max && wanted != states.end())) {
+      spread.push_back(*wanted);
+      wanted = std::find_if(wanted + 1, states.end(), is_wanted);
+      run = 0;
+    } else {
+      spread.push_back(*other);
+      other = std::find_if_not(other + 1, states.end(), is_wanted);
+      ++run;
+    }
+  }
+  states = std::move(spread);
+}
+
 std::vector<Loss> possible_losses(const Trace& trace, std::size_t index, std::uint64_t percent) {
   const Operation& change = trace.operations[index];
   std::vector<Loss> losses{{index}};
   if (change.kind != OperationKind::kWrite) return losses;
   if (change.grows_file) losses.push_back({index, LossKind::kData});
+  if (const std::optional<Loss> middle = lose_middle(change, index, percent))
+    losses.push_back(*middle);
   if (const std::optional<std::int64_t> boundary = tear_boundary(change, percent)) {
     losses.push_back({index, LossKind::kTail, *boundary});
     // Zeros in a part of a new page need two faults: a torn page, and a size that overtook it.
@@ -57,6 +126,8 @@ class Planner {
     for (std::size_t index = operations_.size(); index-- > trace_.begin;) {
       if (is_change(operations_[index])) add_losses_of(index);
     }
+    // A slow check reaches only a few states, which must include both strategies.
+    spread_states(first_, 1, [](const PlannedState& state) { return state.loss.has_value(); });
     for (std::size_t index = operations_.size(); index-- > trace_.begin;) {
       if (is_change(operations_[index]))
         add({Strategy::kPrefix, index + 1, {}, operations_[index].site});
@@ -71,6 +142,11 @@ class Planner {
       return std::tuple(state.rank, state.strategy);
     });
     first_.insert(first_.end(), later_.begin(), later_.end());
+    // A server's start can have far more call sites than its requests.
+    const auto first_line = static_cast<std::size_t>(
+        std::ranges::find(operations_, OperationKind::kLine, &Operation::kind) -
+        operations_.begin());
+    spread_states(first_, 3, [&](const PlannedState& state) { return state.point > first_line; });
     return std::move(first_);
   }
 
@@ -79,7 +155,7 @@ class Planner {
     if (state.point < first_point(trace_)) return;
     const bool is_postponed =
         state.strategy == Strategy::kAcknowledgement && first_.size() >= kFirstAcknowledgementsMax;
-    const bool is_new = group_sizes_.try_emplace(state.group, 1).second;
+    const bool is_new = group_sizes_.try_emplace(state.group, is_postponed ? 0 : 1).second;
     (is_new && !is_postponed ? first_ : later_).push_back(state);
   }
 
@@ -87,7 +163,7 @@ class Planner {
   void add_acknowledgements() {
     std::multimap<std::size_t, std::uint64_t> sites_by_last_point;
     std::unordered_map<std::uint64_t, std::size_t> changes_by_site;
-    std::uint64_t group = 0;
+    std::uint64_t group = kNothingUnsynced;
     std::vector<PlannedState> states;
     for (std::size_t point = trace_.begin + 1; point <= operations_.size(); ++point) {
       const Operation& last = operations_[point - 1];
@@ -105,8 +181,9 @@ class Planner {
         states.push_back({Strategy::kAcknowledgement, point, {}, group});
     }
     std::ranges::reverse(states);
-    std::stable_partition(states.begin(), states.end(),
-                          [](const PlannedState& state) { return state.group != 0; });
+    std::stable_partition(states.begin(), states.end(), [](const PlannedState& state) {
+      return state.group != kNothingUnsynced;
+    });
     for (const PlannedState& state : states)
       add(state);
   }
@@ -125,10 +202,11 @@ class Planner {
 
   /// Later operations can hide a loss. These states are added once for each pair of sites.
   void add_following_points(std::size_t index) {
+    const std::size_t begin = std::max(index + 1, first_point(trace_));
     const std::size_t end =
-        std::min(durability_.last_unsynced_point(index), index + 1 + kFollowingPoints);
+        std::min(durability_.last_unsynced_point(index), begin + kFollowingPoints);
     const std::vector<Loss> losses = possible_losses(trace_, index, 50);
-    for (std::size_t point = index + 1; point < end; ++point) {
+    for (std::size_t point = begin; point < end; ++point) {
       for (const Loss& loss : losses) {
         const std::uint64_t group = group_of(loss, operations_[point - 1].site);
         if (!group_sizes_.contains(group)) add({Strategy::kSingleOperation, point, loss, group});
@@ -167,7 +245,9 @@ CrashState draw_subset(const Trace& trace, const Durability& durability, sim::Ra
   const std::uint64_t one_in = random.percent(30) ? 2 : unsynced.size() / 3 + 1;
   for (const Loss& change : unsynced) {
     if (random.below(one_in) != 0) continue;
-    const std::vector<Loss> losses = possible_losses(trace, change.operation, random.below(100));
+    std::vector<Loss> losses = possible_losses(trace, change.operation, random.below(100));
+    if (const auto holes = draw_holes(trace.operations[change.operation], change.operation, random))
+      losses.push_back(*holes);
     state.losses.push_back(losses[random.below(losses.size())]);
   }
   return state;

@@ -21,6 +21,9 @@ enum class Strategy : std::uint8_t {
   kRandomSubset,
 };
 
+/// The group of an acknowledgement at which every change is durable.
+inline constexpr std::uint64_t kNothingUnsynced = 0;
+
 struct PlannedState {
   Strategy strategy = Strategy::kPrefix;
   std::size_t point = 0;
@@ -29,7 +32,9 @@ struct PlannedState {
   std::size_t rank = 0;  ///< the number of earlier states of its group
 };
 
-/// The states of all strategies but kRandomSubset, sorted by rank. They follow the trace's fault.
+/// The states of all strategies but kRandomSubset, after the trace's fault and restart. They are
+/// sorted by rank, except that states with acknowledged lines are moved up to be at least every
+/// fourth.
 std::vector<PlannedState> plan_states(const Trace& trace, const Durability& durability,
                                       sim::Random& random);
 CrashState crash_state_of(const PlannedState& planned, const Durability& durability);

@@ -51,6 +51,7 @@ std::vector<TimelineEvent> timeline_of(const Trace& trace, const Durability& dur
     const Operation& operation = trace.operations[index];
     TimelineEvent event{index - trace.begin + 1, event_kind(operation), operation.path,
                         describe(operation)};
+    event.operation = operation.kind;
     if (is_change(operation)) {
       const std::size_t last = durability.last_unsynced_point(index);
       event.synced_by = last - trace.begin + 1;

@@ -22,6 +22,7 @@ struct TimelineEvent {
   std::string path;  ///< empty for a line, and for a sync of everything
   std::string text;
   std::size_t synced_by = 0;  ///< for a change: the number of its sync, which may follow the crash
+  OperationKind operation = OperationKind::kLine;
 };
 
 /// At most `events_max`: those around the first loss and the fault, and the last ones.

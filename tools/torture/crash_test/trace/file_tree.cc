@@ -40,6 +40,10 @@ Result<sim::InodeId> FileTree::apply(const Operation& operation) {
     attributes_[file] = operation.attributes;
   } else if (operation.kind == OperationKind::kSyncAll) {
     disk_.sync_file_system(0);
+  } else if (operation.kind == OperationKind::kFailedSync && file == sim::kNoInode) {
+    for (const NamedFile& named : list()) {
+      if (disk_.has_file(named.file)) disk_.lose_unsynced(named.file, operation.sequence);
+    }
   } else if (disk_.has_file(file)) {
     error = change_file(operation);
   } else if (operation.kind == OperationKind::kSync && disk_.is_directory(file)) {

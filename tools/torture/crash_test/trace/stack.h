@@ -19,8 +19,13 @@ struct Stack {
   std::vector<StackFrame> frames = {};
 };
 
-/// One line for each frame outside the C library, such as "save (app.c:12)". Reads the modules,
-/// and their debug information if it is installed.
-std::vector<std::string> symbolize(const Stack& stack);
+struct SymbolizedStack {
+  std::vector<std::string> lines = {};      ///< such as "save (app.c:12)"
+  std::vector<std::string> functions = {};  ///< unqualified, of the frames that have a symbol
+};
+
+/// The frames of the program's own code, innermost first, with inlined functions. Reads the
+/// modules, and their debug information if it is installed.
+SymbolizedStack symbolize(const Stack& stack);
 
 }  // namespace oncelog::crash_test

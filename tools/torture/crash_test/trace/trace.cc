@@ -36,7 +36,8 @@ std::string directory_of(std::string_view path) {
 
 std::string describe(const Operation& operation) {
   constexpr std::size_t kLineBytesShown = 60;
-  std::string call = tools::text("{} {}", operation.call, operation.path);
+  std::string call(operation.call);
+  if (!operation.path.empty()) call += ' ' + operation.path;
   switch (operation.kind) {
     case OperationKind::kCreate:
       return "create " + (operation.path.empty() ? "a file without a name" : operation.path);
@@ -51,8 +52,6 @@ std::string describe(const Operation& operation) {
     case OperationKind::kSyncRange:
       return tools::text("{} ({} at {})", call, count_text(operation.bytes, "byte"),
                          operation.position);
-    case OperationKind::kSyncAll:
-      return std::string(operation.call);
     case OperationKind::kFailedSync:
       return call + " (EIO)";
     case OperationKind::kNoSpace:
@@ -63,6 +62,7 @@ std::string describe(const Operation& operation) {
     case OperationKind::kRemove:
     case OperationKind::kAttributes:
     case OperationKind::kSync:
+    case OperationKind::kSyncAll:
       break;
   }
   return call;

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -36,8 +37,8 @@ enum class OperationKind : std::uint8_t {
   kSync,        ///< of a file or directory
   kSyncRange,
   kSyncAll,
-  kFailedSync,
-  kNoSpace,  ///< the call that found the disk full
+  kFailedSync,  ///< without a file, of all files
+  kNoSpace,     ///< the call that found the disk full
   kLine,
 };
 
@@ -51,6 +52,7 @@ struct Operation {
   std::string data = {};      ///< of a write or line
   Attributes attributes = {};
   bool grows_file = false;
+  bool is_exclusive = false;  ///< a creation that would have failed if the name existed
   /// The simulated disk's number for a change. For kSync, the last change that it covers.
   std::uint64_t sequence = 0;
   std::string_view call = {};  ///< the system call's name, a literal
@@ -65,6 +67,8 @@ struct Fault {
   FaultKind kind = FaultKind::kSync;
   std::size_t ordinal = 0;  ///< among the calls that this kind of fault can fail
   std::uint64_t site = 0;
+  std::size_t point = 0;  ///< of the call, in the trace that lists it
+  std::string path = {};
 };
 
 struct Trace {
@@ -73,7 +77,9 @@ struct Trace {
   std::string output;
   std::vector<Stack> stacks = {Stack()};
   std::vector<Fault> possible_faults;
-  std::optional<std::size_t> fault;  ///< the operation at which one was injected
+  std::optional<std::size_t> fault;    ///< the operation at which one was injected
+  std::optional<std::size_t> restart;  ///< the point of a kill; the recovery's operations follow
+  std::map<std::uint64_t, std::string> file_patterns;  ///< by site
 
   /// The complete lines that were printed before a crash point.
   std::string_view lines_at(std::size_t point) const;

@@ -1,0 +1,154 @@
+// `--keep-going`, `--baseline` and `--jobs`, and the identity of a cause.
+#include <filesystem>
+#include <fstream>
+#include <set>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "tests/tools/crash_test/crash_test_fixture.h"
+#include "tools/torture/crash_test/trace/sites.h"
+#include "tools/torture/crash_test/trace/symbol_names.h"
+
+namespace oncelog::crash_test {
+namespace {
+
+class EveryCause : public CrashTestFixture {
+ protected:
+  using Ids = std::set<std::string>;
+
+  EveryCause() {
+    options_.keeps_going = true;
+    options_.states = 40;
+  }
+
+  std::string run_three_bugs() {
+    options_.setup = "touch log; echo old >value; echo old >config";
+    return run(
+        "for i in 1 2; do echo $i >>log; t=$(mktemp XXXXXX); echo new >>$t; mv $t value; sync "
+        "value .;"
+        "echo new >config; sync config; echo $i; done",
+        "[ -s value ] && [ -s config ] && [ $(wc -l <log) -ge $(wc -l) ]");
+  }
+  static Ids three_ids() {
+    return {"unsynced write log", "unsynced write value(temporary)", "premature truncate config"};
+  }
+
+  Ids new_ids() const {
+    Ids ids;
+    for (const CheckFailure& failure : result_.failures) {
+      if (!failure.is_in_baseline) ids.insert(failure.id);
+    }
+    return ids;
+  }
+
+  /// Returns the error, or an empty string.
+  std::string use_baseline(const std::string& content) {
+    const std::string path = root_.path() / "baseline";
+    std::ofstream(path) << content;
+    const Result<Baseline> loaded = Baseline::load(path);
+    if (!loaded.ok()) return to_string(loaded.error());
+    options_.baseline = *loaded;
+    return {};
+  }
+};
+
+TEST_F(EveryCause, IsListedOnceAndKept) {
+  const std::string report = run_three_bugs();
+
+  EXPECT_EQ(new_ids(), three_ids());
+  ASSERT_EQ(result_.failures.size(), 3U) << report;
+  EXPECT_NE(result_.failures[1].kept, result_.failures[2].kept);
+  EXPECT_TRUE(std::filesystem::exists(result_.failures[2].kept + "/state/log"));
+}
+
+TEST_F(EveryCause, IsFoundBySeveralJobs) {
+  options_.jobs = 3;
+  run_three_bugs();
+
+  EXPECT_EQ(new_ids(), three_ids());
+  EXPECT_LE(result_.states, options_.states);
+}
+
+TEST_F(EveryCause, IsSearchedByConcurrentChecks) {
+  options_.jobs = 2;
+  const std::string started = root_.path() / "started";
+  const std::string check =
+      "s=" + started +
+      "; touch $s$ONCELOG_JOB; until [ -e ${s}0 -a -e ${s}1 ]; do sleep 0.01; done";
+
+  EXPECT_TRUE(has_text(run("echo saved >data; echo done", check), "\npassed ("));
+}
+
+TEST_F(EveryCause, FailsOnlyIfTheBaselineLacksIt) {
+  ASSERT_EQ(use_baseline("unsynced write log\npremature truncate config\ntorn write fixed\n"), "");
+
+  EXPECT_TRUE(has_text(run_three_bugs(), "but not found: torn write fixed"));
+  EXPECT_EQ(new_ids(), Ids{"unsynced write value(temporary)"});
+}
+
+TEST_F(EveryCause, IsNotHiddenByAnotherKindAtItsSite) {
+  ASSERT_EQ(use_baseline("torn write data"), "");
+  options_.setup = "touch data";
+  const std::string check = "grep -q saved data || { ! read -r line && ! [ -s data ]; }";
+
+  EXPECT_TRUE(has_text(run("echo saved >>data; sync data; echo done", check), "\npassed"));
+  run("echo saved >>data; echo done", check);
+  EXPECT_EQ(new_ids(), Ids{"unsynced write data"});
+}
+
+TEST_F(EveryCause, IsOneIfOneSyncFixesSeveralLosses) {
+  run("echo saved >new; sync new; mv new data; echo done", kSavedCheck);
+
+  EXPECT_EQ(new_ids(), Ids{"unsynced rename data"});
+}
+
+TEST_F(EveryCause, IsFoundIfTwoLeaveTheSameFiles) {
+  run("echo saved >data; echo done", kSavedCheck);
+
+  EXPECT_EQ(new_ids(), (Ids{"unsynced create data", "unsynced write data"}));
+}
+
+TEST_F(EveryCause, HasAnIdWithoutLinesOrLibraryFrames) {
+  run(sample_writer("dsync broken"), kSavedCheck);
+
+  EXPECT_EQ(new_ids(), Ids{"unsynced write data in write_text < save_synchronously < main"});
+}
+
+TEST_F(EveryCause, DoesNotExcuseAFailureWithoutACause) {
+  ASSERT_EQ(use_baseline("unsynced create data\n\n"), "");
+
+  EXPECT_TRUE(has_text(run("touch data; echo done", "false"), "FAILED"));
+}
+
+TEST_F(EveryCause, IsReadFromAnEditedBaseline) {
+  ASSERT_EQ(use_baseline("\xEF\xBB\xBF# known\r\n\r\n id: unsynced\twrite  log # why\r\n"), "");
+
+  EXPECT_TRUE(options_.baseline.accepts("unsynced write log"));
+  EXPECT_TRUE(options_.baseline.accepts("torn write index + unsynced write log after a restart"));
+  EXPECT_FALSE(options_.baseline.accepts("unsynced write log in append"));
+  EXPECT_TRUE(has_text(use_baseline("\ncause: write log"), "line 2 of the baseline is not the id"));
+  EXPECT_TRUE(has_text(use_baseline(std::string("t\0o\0", 4)), "UTF-8"));
+  EXPECT_FALSE(Baseline::load(root_.path()).ok());
+}
+
+TEST(NamePattern, OmitsGeneratedParts) {
+  EXPECT_EQ(name_pattern("MANIFEST-000004"), "MANIFEST-*");
+  EXPECT_EQ(name_pattern("3f2a9c1e-abcd-4e0f-9a7b-0c1d2e3f4a5b.db"), "*-*-*-*-*.db");
+  EXPECT_EQ(name_pattern("seg-qw_rty.log", true), "seg-*.log");
+  EXPECT_EQ(name_pattern("my #1"), "my%20%23*");
+}
+
+TEST(FunctionName, OmitsHashesAndCopies) {
+  EXPECT_EQ(function_name("save.constprop.0"), "save");
+  EXPECT_EQ(function_name("_ZN3app14Store$LT$T$GT$4save17h0123456789abcdefE"),
+            "app::Store<T>::save");
+  EXPECT_EQ(function_name("_RNvCs15kBYyAo9fc_3app4save"), "app::save");
+  EXPECT_EQ(unqualified_name("void db::Table<std::pair<int, int> >::add<char>"), "add");
+  EXPECT_TRUE(is_runtime_function("os.(*File).Write", "app", "/go/src/os/file.go"));
+  EXPECT_FALSE(is_runtime_function("main.save", "app", "/home/app/main.go"));
+}
+
+}  // namespace
+
+}  // namespace oncelog::crash_test

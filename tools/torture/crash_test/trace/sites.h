@@ -1,0 +1,22 @@
+// Groups the operations of a trace into call sites.
+//
+// In an interpreter all calls have similar stacks, so a site includes a pattern of the file's path.
+// The pattern omits the parts that vary between runs: numbers, hashes and temporary names.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "tools/torture/crash_test/trace/trace.h"
+
+namespace oncelog::crash_test {
+
+/// For example "segment-*.log". It has only printable ASCII characters, and no space, '#' or '+'.
+/// With `may_be_random`, every word that mkstemp could have generated is replaced too.
+std::string name_pattern(std::string_view name, bool may_be_random = false);
+
+/// Adds the file's pattern to the site of each possible fault, and of each operation that the trace
+/// has not inherited from before its restart.
+void add_patterns_to_sites(Trace& trace);
+
+}  // namespace oncelog::crash_test
