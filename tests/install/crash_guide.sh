@@ -37,8 +37,12 @@ compile() {
 part_counter() {
   test_counter() {
     cc -std=c99 -g "${warnings[@]}" crash/counter.c -o counter
-    lose_power "$PWD/counter write" "$PWD/counter check"
+    lose_power "$PWD/counter write" "$PWD/counter check" "$@"
   }
+  expect 1 '^distinct failures: 2 new' test_counter --keep-going
+  sed -n 's/^id: //p' report >crash-baseline.txt
+  STATES=50 expect 0 '^passed (' test_counter --baseline crash-baseline.txt --strict --jobs 4
+  STATES=1 expect 2 '^INCOMPLETE' test_counter --baseline crash-baseline.txt --strict
   expect 1 'needs fsync of' test_counter
   grep 'at save (counter.c:' report
   sed -i 's|// \(require(fsync(directory)\)|\1|' crash/counter.c

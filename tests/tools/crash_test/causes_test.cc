@@ -122,7 +122,8 @@ TEST_F(EveryCause, DoesNotExcuseAFailureWithoutACause) {
 }
 
 TEST_F(EveryCause, IsReadFromAnEditedBaseline) {
-  ASSERT_EQ(use_baseline("\xEF\xBB\xBF# known\r\n\r\n id: unsynced\twrite  log # why\r\n"), "");
+  ASSERT_EQ(use_baseline("\xEF\xBB\xBF# known\r\n\r\n id: unsynced\twrite \xC2\xA0log # why\r\n"),
+            "");
 
   EXPECT_TRUE(options_.baseline.accepts("unsynced write log"));
   EXPECT_TRUE(options_.baseline.accepts("torn write index + unsynced write log after a restart"));

@@ -36,7 +36,12 @@ Result<std::string> read_baseline(const std::string& path) {
 std::string baseline_entry(std::string_view line) {
   constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
   if (line.starts_with(kByteOrderMark)) line.remove_prefix(kByteOrderMark.size());
-  std::istringstream words(std::string(line.substr(0, line.find('#'))));
+  constexpr std::string_view kNoBreakSpace = "\xC2\xA0";  // pasted from a web page
+  std::string text(line.substr(0, line.find('#')));
+  for (auto at = text.find(kNoBreakSpace); at != std::string::npos;
+       at = text.find(kNoBreakSpace, at))
+    text.replace(at, kNoBreakSpace.size(), "  ");
+  std::istringstream words(text);
   std::string entry;
   for (std::string word; words >> word;) {
     if (entry.empty() && word == "id:") continue;  // pasted from a report
