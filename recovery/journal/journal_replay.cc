@@ -14,12 +14,15 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
+#include <thread>
 #include <unordered_map>
 #include <utility>
 
 #include "index/text_files.h"
 #include "recovery/journal/journal_target.h"
 #include "storage/base/message_text.h"
+#include "storage/io/background_thread.h"
 #include "storage/io/device_calls.h"
 #include "storage/io/read_only_file.h"
 #include "storage/io/shared_sync.h"
@@ -150,6 +153,7 @@ class JournalReplayer {
   Status take_entries(JournalReader& reader);
   Result<JournalTarget*> target_of(const JournalEntry& entry, bool has_no_voids);
   std::vector<Targets> stage();
+  void write_groups(std::span<const Targets> staged, std::atomic<std::size_t>& next) const;
   Status finish_writes(const std::vector<Targets>& staged);
   Status skip_if_failed(JournalTarget& target, Status status);
   Result<JournalReader> open_reader(const std::shared_ptr<File>& file);
@@ -255,6 +259,33 @@ std::vector<JournalReplayer::Targets> JournalReplayer::stage() {
   return staged;
 }
 
+/// Takes groups of logs from `next` on. Their tails were written together, so reads of them merge.
+void JournalReplayer::write_groups(std::span<const Targets> staged,
+                                   std::atomic<std::size_t>& next) const {
+  constexpr std::size_t kGroupLogsMax = 128;
+  const std::size_t size =
+      options_.merges_reads
+          ? std::clamp<std::size_t>(std::min(staged.size() / 16, files_.descriptor_limit() / 64), 1,
+                                    kGroupLogsMax)
+          : 1;
+  for (std::size_t first = next.fetch_add(size); first < staged.size();
+       first = next.fetch_add(size)) {
+    const auto group = staged.subspan(first, std::min(size, staged.size() - first));
+    std::vector<SmallRead> reads;
+    for (const Targets& targets : group) {
+      if (size > 1) targets.front()->add_first_read(reads);
+    }
+    if (!reads.empty()) {
+      Result<std::thread> reader =
+          start_background_thread("oncelog-open", [&reads] { read_together(reads, true); });
+      if (reader.ok()) reader->join();
+      reads.clear();
+    }
+    for (const Targets& targets : group)
+      std::ranges::for_each(targets, &JournalTarget::write_staged);
+  }
+}
+
 Status JournalReplayer::skip_if_failed(JournalTarget& target, Status status) {
   if (status.ok() || !options_.skip_failed_log) return status;
   if (!options_.skip_failed_log(target.result().name, status.error())) return status;
@@ -294,10 +325,7 @@ Status JournalReplayer::apply(JournalReader& reader) {
     const auto work = [&](std::size_t thread) -> Status {
       if (thread == 0 && has_chunk) ONCELOG_TRY(take_entries(reader));
       if (thread == 1 && has_chunk) reader.read_ahead();
-      for (std::size_t index = next++; index < staged.size(); index = next++) {
-        for (JournalTarget* const target : staged[index])
-          target->write_staged();
-      }
+      write_groups(staged, next);
       return {};
     };
     std::vector<Status> status(replay_tasks(staged.size()));

@@ -96,6 +96,8 @@ struct JournalReplayOptions {
   bool may_sync_file_system = false;
   /// An unreadable frame counts as corrupt, and an unreadable header is kDamaged.
   bool skips_unreadable = false;
+  /// Lets threads of its own read the segments of many logs together, through io_uring.
+  bool merges_reads = false;
   /// Called when a log cannot be written or synced. If it returns true, the replay continues
   /// without that log and omits it from the result; otherwise it fails.
   std::function<bool(const TopicPartition&, const Error&)> skip_failed_log = {};

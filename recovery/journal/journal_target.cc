@@ -267,9 +267,22 @@ void JournalTarget::begin_segment(const JournalEntry& first, File& file, std::in
     const Result<bool> is_cached = file.is_cached(first.position, file_bytes - first.position);
     if (is_cached.ok() && !*is_cached) uncached_from_ = first.position;
   }
-  if (file.native_handle() >= 0)
-    start_reading(file.native_handle(), std::max<std::int64_t>(first.previous_position, 0),
-                  kFirstReadBytes);
+}
+
+void JournalTarget::add_first_read(std::vector<SmallRead>& reads) {
+  if (identity_ != Identity::kUnknown || staged_.empty()) return;
+  const JournalEntry first = decode_journal_entry(staged_.front());
+  const Result<std::shared_ptr<File>> file =
+      files_.open(path_of(first.segment_base), OpenMode::kRead);
+  if (!file.ok()) return;
+  const Result<FileStat> stat = (*file)->stat();
+  if (!stat.ok()) return;
+  begin_segment(first, **file, stat->size);
+  // Recovery usually scans a small segment from its start.
+  const std::int64_t begin =
+      stat->size <= kFirstReadBytes ? 0 : std::max<std::int64_t>(first.previous_position, 0);
+  if (begin < stat->size)
+    reads.push_back({*file, begin, std::min(stat->size - begin, kFirstReadBytes)});
 }
 
 /// The number of leading entries that continue or equal what the segment holds. Without a topic id,
@@ -281,7 +294,12 @@ Result<JournalTarget::Applicable> JournalTarget::count_applicable(
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, open_to_read(first.segment_base));
   if (file == nullptr) return count;
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
-  if (compared_base_ != first.segment_base) begin_segment(first, *file, stat.size);
+  if (compared_base_ != first.segment_base) {
+    begin_segment(first, *file, stat.size);
+    if (file->native_handle() >= 0)
+      start_reading(file->native_handle(), std::max<std::int64_t>(first.previous_position, 0),
+                    kFirstReadBytes);
+  }
   ONCELOG_TRY_ASSIGN(const bool continues, continues_segment(first, *file));
   if (!continues) return count;
   bool is_on_device = uncached_from_ && *uncached_from_ <= first.position;

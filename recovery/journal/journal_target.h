@@ -20,6 +20,7 @@
 #include "recovery/journal/journal_replay.h"
 #include "recovery/journal/set_aside_entries.h"
 #include "recovery/plan/recover.h"
+#include "storage/io/read_together.h"
 #include "storage/journal/journal_format.h"
 
 namespace oncelog {
@@ -39,6 +40,8 @@ class JournalTarget {
   Status take(const JournalEntry& entry);
   /// Stages the queued entries; false if there are none. REQUIRES: `write_staged` is not running.
   bool stage();
+  /// Adds the part of a segment that the first `write_staged` will read. REQUIRES: as for that.
+  void add_first_read(std::vector<SmallRead>& reads);
   /// Writes the staged entries or sets them aside. May run concurrently with `take`, but not with
   /// that of another target in the same directory. After kDiskFull, another call continues.
   void write_staged() { write_status_ = write_runs(); }

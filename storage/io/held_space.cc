@@ -52,8 +52,12 @@ std::optional<std::int64_t> free_inodes(int descriptor) {
   return static_cast<std::int64_t>(std::min<std::uint64_t>(found.f_favail, INT32_MAX));
 }
 
-std::uint64_t device_position_of(int descriptor, std::int64_t position) {
-  return first_extent_from(descriptor, static_cast<std::uint64_t>(position)).fe_physical;
+DeviceRange device_range_at(int descriptor, std::int64_t position) {
+  const auto start = static_cast<std::uint64_t>(position);
+  const fiemap_extent extent = first_extent_from(descriptor, start);
+  if (start < extent.fe_logical || start - extent.fe_logical >= extent.fe_length) return {};
+  const std::uint64_t skipped = start - extent.fe_logical;
+  return {extent.fe_physical + skipped, static_cast<std::int64_t>(extent.fe_length - skipped)};
 }
 
 }  // namespace oncelog

@@ -15,7 +15,11 @@ std::optional<std::int64_t> exclusive_bytes(int descriptor);
 /// The free inodes of the file's file system. Empty if it reports no limit, as btrfs does.
 std::optional<std::int64_t> free_inodes(int descriptor);
 
-/// Where the device stores the extent that holds `position`; 0 if that is unknown.
-std::uint64_t device_position_of(int descriptor, std::int64_t position);
+struct DeviceRange {
+  std::uint64_t position = 0;
+  std::int64_t bytes = 0;
+};
+/// Where the device stores a file from `position` to the end of that extent; empty if unknown.
+DeviceRange device_range_at(int descriptor, std::int64_t position);
 
 }  // namespace oncelog

@@ -13,11 +13,11 @@
 namespace oncelog {
 
 struct SmallRead {
-  static constexpr std::int64_t kBytesMax = 64 << 10;
+  static constexpr std::int64_t kBytesMax = 64 << 10;  ///< of one request
 
-  std::shared_ptr<File> file;
+  std::shared_ptr<File> file;  ///< opened for this read; its read-ahead is turned off
   std::int64_t position = 0;
-  std::int64_t bytes = 0;  ///< at most kBytesMax
+  std::int64_t bytes = 0;
 };
 
 /// Only a hint: errors are left for the files' readers. Without `uses_ring`, or if io_uring is

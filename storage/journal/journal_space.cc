@@ -49,6 +49,7 @@ void JournalWriter::reclaim_space() {
              (is_stuck && oldest == header_.start_sequence)) {
     sync_segments(oldest + (next_sequence() - oldest + 1) / 2);
   }
+  release_written_frames();
   if (shared_sync_.goal != 0 && tails_.is_written_before(shared_sync_.goal)) start_shared_sync();
   advance_start(needs_ring_space_ || !voids_waiting_.empty() || is_oversized());
 }
@@ -56,6 +57,20 @@ void JournalWriter::reclaim_space() {
 bool JournalWriter::can_share_sync(std::uint64_t goal) const {
   return shared_sync_.batch != nullptr && SharedSync::is_worthwhile(held_.size()) &&
          !held_.is_oldest_failed() && held_.oldest_frame() < goal;
+}
+
+/// Replay reads an entry that is already in its segment twice, in both places. Releasing such
+/// entries needs no tail to be written.
+void JournalWriter::release_written_frames() {
+  constexpr std::int64_t kWrittenBytesMin = 64 << 20;
+  constexpr std::int64_t kWrittenBytesPerLog = 64 << 10;  // a syncfs writes each log's metadata
+  const std::uint64_t goal = std::min(tails_.oldest_unwritten(next_sequence()), next_sequence());
+  if (!can_share_sync(goal)) return;
+  const std::int64_t written =
+      frames_.ring().distance(frames_.position_of(held_.oldest_frame()), frames_.position_of(goal));
+  if (written >
+      std::max(kWrittenBytesMin, kWrittenBytesPerLog * static_cast<std::int64_t>(held_.size())))
+    sync_segments(goal);
 }
 
 bool JournalWriter::drain_before(std::uint64_t goal) {

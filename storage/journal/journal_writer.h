@@ -239,6 +239,7 @@ class JournalWriter {
   void reclaim_space();
   bool can_share_sync(std::uint64_t goal) const;
   void sync_segments(std::uint64_t goal);
+  void release_written_frames();
   void release_old_frames();
   void start_shared_sync();
   std::uint64_t oldest_held_frame() const;

@@ -48,6 +48,11 @@ class TailScheduler {
   bool is_written_before(std::uint64_t frame) const {
     return tails_.empty() || tails_.begin()->frame >= frame;
   }
+  /// The first frame with an entry that is only in memory, or `otherwise`.
+  std::uint64_t oldest_unwritten(std::uint64_t otherwise) const {
+    return tails_.empty() ? otherwise : tails_.begin()->frame;
+  }
+
   /// About every 50 ms. A frame is left alone for a whole period of 45 s. The tails that still have
   /// its entries are written at an even pace in the next period, after which the frame is overdue.
   void tick(std::uint64_t next_frame);

@@ -186,7 +186,7 @@ void add_bench_targets(Command& bench) {
   command.text("--only", arguments->only, "comma-separated target names or ids (default: all)")
       .text("--dir", arguments->directory, "directory for temporary files, on the disk to measure")
       .number("--rounds", arguments->rounds,
-              "runs or pairs of runs per target (default 5, or 1 on the cloud disk)", 1, 1000)
+              "runs or pairs of runs per target (default 5, or 1 for cloud-disk targets)", 1, 1000)
       .flag("--list", arguments->list, "list the targets without running them")
       .flag("--smoke", arguments->smoke, "run one tiny round of each target and ignore the limits")
       .flag("--json", arguments->json, "print a JSON object")

@@ -42,7 +42,9 @@ class RestartCost : public ::testing::Test {
     written_.clear();
     ASSERT_OK(machine_.start({"/a"}));
     log_ = machine_.store().open_log({"t", 0}, LogOptions()).value();
-    machine_.run_until_idle();
+    do
+      machine_.run_until_idle();
+    while (machine_.io().executor().run_pending() > 0);
   }
   void restart_after_power_loss() {
     log_ = nullptr;
@@ -150,12 +152,15 @@ TEST_F(RestartCost, CloseSyncsTheTailsOfManyLogsTogether) {
     EXPECT_EQ(opened.log.value()->offsets().log_end, 1);
 }
 
-TEST_F(RestartCost, OpenReadsNoSealedSegment) {
+TEST_F(RestartCost, OpenReadsNoMoreWithTenTimesTheSegments) {
   start();
+  add_segments_and_restart(2);
+  const std::int64_t with_few = read_["log"];
 
-  add_segments_and_restart(20);
+  add_segments_and_restart(18);
 
-  EXPECT_EQ(read_["log"] + read_["index"] + read_["timeindex"], 0);
+  EXPECT_EQ(read_["log"], with_few);
+  EXPECT_EQ(read_["index"] + read_["timeindex"], 0);
 }
 
 TEST_F(RestartCost, ShortSealedSegmentIsFoundAtOpen) {
@@ -174,7 +179,7 @@ TEST_F(RestartCost, WrongSealedTimeIndexIsRebuiltBeforeItsFirstUse) {
   add_segments_and_restart(2);
   flip_before_end(kTimeIndex, 12);
   start();
-  ASSERT_EQ(read_["log"], 0);
+  read_.clear();
 
   FetchBuffer buffer;
   ASSERT_OK(log_->fetch({.offset = 2, .bytes_max = 1}, buffer));
@@ -212,20 +217,20 @@ TEST_F(RestartCost, PreallocatedIndexesAreNotReadInFull) {
   EXPECT_EQ(final_indexes(), indexes);
 }
 
-TEST_F(RestartCost, ReplayRewritesEqualBytesOnlyIfTheyWereCached) {
+TEST_F(RestartCost, ReplayDoesNotRewriteWhatTheDeviceHas) {
   machine_.options().commit = CommitStrategy::kSharedJournal;
   start();
-  for (const bool is_cached : {false, true}) {
-    append(3);
-    ASSERT_OK(log_->flush());
-    is_cached ? machine_.kill() : machine_.lose_power();
-    written_.clear();
+  append(3);
+  ASSERT_OK(log_->flush());
+  append(1);
+  machine_.lose_power();
+  written_.clear();
+  read_.clear();
 
-    ASSERT_OK(machine_.start({"/a"}));
+  ASSERT_OK(machine_.start({"/a"}));
 
-    EXPECT_EQ(written_["log"] / kBatchBytes, is_cached ? 3 : 0);
-    start();
-  }
+  EXPECT_GT(read_["log"], 3 * kBatchBytes) << "the entries were compared";
+  EXPECT_EQ(written_["log"] / kBatchBytes, 1);
 }
 
 TEST_F(RestartCost, PartialReplayKeepsTheRecordsOfOtherTopics) {

@@ -145,12 +145,12 @@ Target restart_target(std::string id, std::string name, double seconds, const Re
 
 std::vector<Target> restart_targets() {
   constexpr RestartStep kCrash = RestartStep::kStartAfterPowerLoss;
-  return {restart_target("R1", "restart-old-store", 8, {kCrash, 256, 4000}),
-          restart_target("R2", "restart-clean-1024-logs", 2, {RestartStep::kCleanStart, 1024}),
-          restart_target("R3", "restart-power-loss-1024-logs", 8, {kCrash, 1024}),
-          restart_target("R4", "restart-clean-10000-logs", 16, {RestartStep::kCleanStart, 10'000}),
-          restart_target("R5", "restart-power-loss-10000-logs", 32, {kCrash, 10'000}),
-          restart_target("R6", "restart-close-10000-logs", 12, {RestartStep::kClose, 10'000})};
+  return {restart_target("R1", "cloud-disk-restart-old", 8, {kCrash, 256, 4000}),
+          restart_target("R2", "cloud-disk-restart-1024", 2, {RestartStep::kCleanStart, 1024}),
+          restart_target("R3", "cloud-disk-recover-1024", 8, {kCrash, 1024}),
+          restart_target("R4", "cloud-disk-restart-10000", 16, {RestartStep::kCleanStart, 10'000}),
+          restart_target("R5", "cloud-disk-recover-10000", 32, {kCrash, 10'000}),
+          restart_target("R6", "cloud-disk-close-10000", 12, {RestartStep::kClose, 10'000})};
 }
 
 }  // namespace oncelog::tools::bench

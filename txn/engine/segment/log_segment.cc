@@ -52,6 +52,9 @@ Status rebuild_from_log(const LogSegment& segment, File& file, SegmentIndexes& i
 }
 
 Result<bool> has_listed_last_header(const LogSegment& segment, const std::shared_ptr<File>& file) {
+  // Otherwise this process wrote the header, or has read it before.
+  if (!segment.unverified().overlaps(segment.summary().last_batch_position, segment.size()))
+    return true;
   OpenSegment open;
   open.log = file;
   open.size = segment.size();
@@ -121,7 +124,7 @@ Result<ReadableSegmentPtr> SegmentCache::open(const LogSegment& segment, bool wi
   if (const ReadableSegmentPtr published = segment.open_.get()) open = *published;
   if (!open.file) {
     ONCELOG_TRY_ASSIGN(open.file, files_.open(segment.path(".log"), OpenMode::kRead));
-    if (!with_indexes && !open.indexes && segment.unverified().overlaps(0, segment.size())) {
+    if (!with_indexes && !open.indexes) {
       // The reader reports the fault that loading the indexes finds, or meets the same I/O error.
       const Result<bool> is_unchanged = has_listed_last_header(segment, open.file);
       with_indexes = is_unchanged.ok() && !*is_unchanged;

@@ -242,6 +242,7 @@ Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties
     events_.report({StoreProgress::Phase::kReplaying, bytes});
   };
   replay.rewrites_last_writes = true;
+  replay.merges_reads = io_.has_threads() && io_.description().starts_with("io_uring");
   replay.skips_unreadable = options_.sets_aside_corrupt_journal;
   // The segment cache is still empty, so the replays can share its descriptor budget.
   replay.unsynced_files_max =
