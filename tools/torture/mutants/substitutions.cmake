@@ -115,9 +115,8 @@ plant(storage/writer/write_behind.cc
   [[const bool covers_all = unwritten == 0 || is_planted("tail-unpinned");]])
 
 plant(tools/broker/handlers/records/fetch_examiner.cc
-  [[if (asked.offset < offsets.local_start) return KafkaError::kOffsetMovedToTieredStorage;]]
-  [[if (asked.offset < offsets.local_start && !is_planted("remote-records-copied"))
-    return KafkaError::kOffsetMovedToTieredStorage;]])
+  [[if (asked.offset < offsets.local_start &&]]
+  [[if (asked.offset < offsets.local_start && !is_planted("remote-records-copied") &&]])
 
 plant(tools/broker/replication/replica.cc
   [[commit_waiters_.abandon();]]
@@ -271,8 +270,8 @@ plant(txn/engine/maintenance/retention.cc
     return copy.segments.empty() || segment.base_offset() >= copy.end ? segment.size() : 0;]])
 
 plant(txn/engine/maintenance/retention.cc
-  [[count = deletable_segments(copy ? std::min(copy->end, audited_end) : kUnlimited);]]
-  [[count = deletable_segments(
+  [[deletable_segments(copy ? std::min(copy->end, audited_end) : kUnlimited);]]
+  [[deletable_segments(
         copy && !is_planted("unuploaded-deleted") ? std::min(copy->end, audited_end) : kUnlimited);]])
 
 plant(txn/engine/maintenance/retention.cc
