@@ -72,12 +72,13 @@ Result<TestResult> run_crash_test(const TestOptions& options) {
   if (!removed.ok()) session.warn(to_string(removed.error()));
   if (result.interrupted) {
     session.warn("the run was interrupted");
+    result.gaps.push_back({"ended_early", "the run was interrupted", "run it again"});
   } else if (!status.ok()) {
     if (result.failure() == nullptr) return status.error();
     const std::string error = to_string(status.error());
     session.warn("the run ended early: " + error);
     if (options.keeps_going)
-      result.gaps.push_back({"error", "the search ended early: " + error, "correct that"});
+      result.gaps.push_back({"ended_early", "the search ended early: " + error, "correct that"});
   } else if (!session.has_failed() && result.workloads > 0 && result.states > 0 &&
              result.states_with_lines == 0) {
     const Gap gap{"no_lines", "the workload printed no line before any crash",

@@ -102,9 +102,9 @@ class TimelineChart {
     const double x = kRight - column_width();
     return tools::text(R"(<path class="missing" d="M{:.1f} {:.1f}h6v22h-6z"/>)", x - 3,
                        y_of(path) - 11) +
-           tools::text(
-               R"(<text class="advice" x="{:.1f}" y="{:.1f}" text-anchor="end">fsync belongs here</text>)",
-               x - 7, y_of(path) - 10);
+           tools::text(R"(<text class="advice" x="{:.1f}" y="{:.1f}" text-anchor="end">)"
+                       "fsync belongs here</text>",
+                       x - 7, y_of(path) - 10);
   }
 
   /// A long path keeps its end, and the part in which it differs from other rows with that end.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/sim/random.h"
 
 namespace oncelog::crash_test {
 namespace {
@@ -17,6 +18,22 @@ constexpr std::size_t kCheckpoints = 16;
 void replay_operation(const Operation& operation, FileTree& tree) {
   const bool applied = tree.apply(operation).ok();
   ONCELOG_ASSERT(applied);
+}
+
+/// Long runs are likelier than with a coin toss for each sector.
+std::vector<sim::LostChange> draw_sectors(const Operation& write, sim::Random& random) {
+  const std::uint64_t mean_run = 2 + write.data.size() / sim::kSectorBytes / (2 + random.below(30));
+  const std::int64_t end = write.position + std::ssize(write.data);
+  std::vector<sim::LostChange> parts;
+  bool is_lost = random.percent(50);
+  for (std::int64_t at = write.position - write.position % sim::kSectorBytes; at < end;
+       at += sim::kSectorBytes) {
+    if (random.below(mean_run) == 0) is_lost = !is_lost;
+    if (!is_lost) continue;
+    if (parts.empty() || parts.back().end != at) parts.push_back({write.sequence, at, at, true});
+    parts.back().end += sim::kSectorBytes;
+  }
+  return parts;
 }
 
 sim::LostChange lost_change(const Operation& operation, const Loss& loss) {
@@ -87,6 +104,16 @@ class UnsyncedChanges {
 
 }  // namespace
 
+std::vector<sim::LostChange> lost_parts(const Operation& change, const Loss& loss) {
+  if (loss.kind == LossKind::kDataOfMiddle)
+    return {{change.sequence, loss.boundary, loss.end, true}};
+  if (loss.kind != LossKind::kDataOfSectors) return {lost_change(change, loss)};
+  std::vector<sim::LostChange> parts;
+  for (sim::Random random(loss.seed); parts.empty();)
+    parts = draw_sectors(change, random);
+  return parts;
+}
+
 Durability::Durability(const Trace& trace, MetadataMode ordering)
     : last_unsynced_point_(trace.operations.size()) {
   FileTree tree(ordering);
@@ -130,12 +157,9 @@ FileTree Replayer::crash(const CrashState& state) {
   seek(state.point);
   std::vector<sim::LostChange> lost;
   lost.reserve(state.losses.size());
-  for (const Loss& loss : state.losses) {
-    const Operation& operation = trace_.operations[loss.operation];
-    if (loss.kind != LossKind::kHoles) lost.push_back(lost_change(operation, loss));
-    for (const auto& [begin, end] : loss.holes)
-      lost.push_back({operation.sequence, begin, end, true});
-  }
+  for (const Loss& loss : state.losses)
+    std::ranges::copy(lost_parts(trace_.operations[loss.operation], loss),
+                      std::back_inserter(lost));
   FileTree tree = *tree_;
   tree.lose_changes(std::move(lost));
   return tree;

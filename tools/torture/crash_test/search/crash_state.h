@@ -6,7 +6,6 @@
 #include <map>
 #include <optional>
 #include <set>
-#include <utility>
 #include <vector>
 
 #include "oncelog/sim_disk.h"
@@ -18,19 +17,24 @@ namespace oncelog::crash_test {
 
 enum class LossKind : std::uint8_t {
   kWhole,
-  kData,        ///< the file's new size is kept, with zeros
-  kTail,        ///< from the boundary on, with the size
-  kDataOfTail,  ///< from the boundary on
-  kDataOfHead,  ///< before the boundary
-  kHoles,       ///< any sectors; the new size is kept
+  kData,           ///< the file's new size is kept, with zeros
+  kTail,           ///< from the boundary on, with the size
+  kDataOfTail,     ///< from the boundary on
+  kDataOfHead,     ///< before the boundary
+  kDataOfMiddle,   ///< from the boundary to `end`
+  kDataOfSectors,  ///< any subset of them, chosen by `seed`
 };
 
 struct Loss {
   std::size_t operation = 0;
   LossKind kind = LossKind::kWhole;
   std::int64_t boundary = 0;  ///< of a torn write: the position of a sector in the file
-  std::vector<std::pair<std::int64_t, std::int64_t>> holes = {};  ///< [begin, end) in the file
+  std::int64_t end = 0;
+  std::uint64_t seed = 0;
 };
+
+/// The parts of a change that a loss undoes, in order. There is at least one.
+std::vector<sim::LostChange> lost_parts(const Operation& change, const Loss& loss);
 
 struct CrashState {
   std::size_t point = 0;

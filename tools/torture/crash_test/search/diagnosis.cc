@@ -11,14 +11,14 @@ namespace {
 
 constexpr std::size_t kCausesMax = 5;
 
-std::string loss_text(const Loss& loss) {
+std::string loss_text(const Operation& change, const Loss& loss) {
   if (loss.kind == LossKind::kWhole) return "was lost";
   if (loss.kind == LossKind::kData) return "left zeros";
-  if (loss.kind == LossKind::kHoles) {
+  if (loss.kind == LossKind::kDataOfMiddle || loss.kind == LossKind::kDataOfSectors) {
+    const std::vector<sim::LostChange> parts = lost_parts(change, loss);
     const std::string others =
-        loss.holes.size() > 1 ? " and " + count_text(loss.holes.size() - 1, "more range") : "";
-    return tools::text("lost bytes {} to {}{}", loss.holes[0].first, loss.holes[0].second - 1,
-                       others);
+        parts.size() > 1 ? " and " + count_text(parts.size() - 1, "more range") : "";
+    return tools::text("lost bytes {} to {}{}", parts.at(0).begin, parts.at(0).end - 1, others);
   }
   return tools::text("lost the part {} byte {}",
                      loss.kind == LossKind::kDataOfHead ? "before" : "from", loss.boundary);
@@ -57,14 +57,14 @@ class Diagnoser {
     const Operation& change = trace_.operations[loss.operation];
     const std::size_t last = diagnosis_.state.point - 1;
     if (loss.operation == last) {
-      add_cause(last, loss_text(loss) +
+      add_cause(last, loss_text(change, loss) +
                           ": a write is not atomic, so recovery must detect and repair a torn one");
       return;
     }
     if (!unsynced_sites_.insert(change.site).second) return;  // one sync fixes the site
     const bool is_name = changes_directory(change);
     const std::string path = is_name ? directory_of(change.path) : change.path;
-    std::string problem = tools::text("{}: needs fsync of {}", loss_text(loss),
+    std::string problem = tools::text("{}: needs fsync of {}", loss_text(change, loss),
                                       is_name ? "its directory '" + path + "'" : "the file");
     if (diagnosis_.is_minimal) problem += " before " + describe(trace_.operations[last]);
     if (trace_.restart && loss.operation < *trace_.restart && *trace_.restart <= last)

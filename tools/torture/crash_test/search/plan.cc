@@ -51,29 +51,9 @@ std::optional<Loss> lose_middle(const Operation& write, std::size_t index, std::
     if (!units.has_middle()) continue;
     const std::int64_t lost =
         units.first + 1 + (units.count - 2) * static_cast<std::int64_t>(percent) / 100;
-    return Loss{index, LossKind::kHoles, 0, {{lost * unit, (lost + 1) * unit}}};
+    return Loss{index, LossKind::kDataOfMiddle, lost * unit, (lost + 1) * unit};
   }
   return std::nullopt;
-}
-
-/// Loses any subset of the sectors. Long runs are likelier than with a coin toss for each sector.
-std::optional<Loss> draw_holes(const Operation& change, std::size_t index, sim::Random& random) {
-  const WrittenUnits sectors(change, sim::kSectorBytes);
-  if (change.kind != OperationKind::kWrite || !sectors.has_middle()) return std::nullopt;
-  const auto count = static_cast<std::uint64_t>(sectors.count);
-  const std::uint64_t mean_run = 2 + count / (2 + random.below(30));
-  Loss loss{index, LossKind::kHoles};
-  bool is_lost = random.percent(50);
-  for (std::int64_t sector = sectors.first; sector < sectors.first + sectors.count; ++sector) {
-    if (random.below(mean_run) == 0) is_lost = !is_lost;
-    if (!is_lost) continue;
-    const std::int64_t begin = sector * sim::kSectorBytes;
-    if (loss.holes.empty() || loss.holes.back().second != begin)
-      loss.holes.emplace_back(begin, begin);
-    loss.holes.back().second += sim::kSectorBytes;
-  }
-  if (loss.holes.empty()) return std::nullopt;
-  return loss;
 }
 
 /// Moves up the states that satisfy `is_wanted`, so that at most `run_max` others precede each.
@@ -246,8 +226,9 @@ CrashState draw_subset(const Trace& trace, const Durability& durability, sim::Ra
   for (const Loss& change : unsynced) {
     if (random.below(one_in) != 0) continue;
     std::vector<Loss> losses = possible_losses(trace, change.operation, random.below(100));
-    if (const auto holes = draw_holes(trace.operations[change.operation], change.operation, random))
-      losses.push_back(*holes);
+    if (WrittenUnits(trace.operations[change.operation], sim::kSectorBytes).has_middle())
+      losses.push_back(
+          {.operation = change.operation, .kind = LossKind::kDataOfSectors, .seed = random.next()});
     state.losses.push_back(losses[random.below(losses.size())]);
   }
   return state;
