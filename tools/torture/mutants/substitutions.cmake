@@ -325,11 +325,11 @@ plant(txn/engine/tiering/object_listing.cc
   [[if (*serial <= manifest.serial) {]]
   [[if (*serial <= manifest.serial || is_planted("sweep-too-wide")) {]])
 
-plant(txn/engine/tiering/remote_sync.cc
+plant(txn/engine/tiering/stale_log.cc
   [[if (!manifest.segments.empty()) {]]
   [[if (!manifest.segments.empty() && !is_planted("restart-without-producers")) {]])
 
-plant(txn/engine/tiering/remote_sync.cc
+plant(txn/engine/tiering/stale_log.cc
   [[return txn.producer_id == producer.producer_id && txn.last_offset >= manifest.end;]]
   [[return txn.producer_id == producer.producer_id && txn.last_offset >= manifest.end &&
              !is_planted("restored-abort-commits");]])

@@ -62,14 +62,15 @@ Result<bool> RemoteCall::step(Garbage& garbage) const {
   const std::stop_callback on_close(services_->stop_token(),
                                     [this] { admission_->stop.request_stop(); });
   ONCELOG_TRY(sync.begin_step(services_->io().has_threads()));
-  RemoteSync remote(*services_, log_, admission_->stop.get_token());
-  Result<bool> has_more = false;
-  if (restart_epoch_ || only_compares_) {
-    Status status = restart_epoch_ ? remote.restart(*restart_epoch_) : remote.compare();
-    if (!status.ok()) has_more = std::move(status).error();
-  } else {
-    has_more = remote.sync_and_audit();
-  }
+  SyncStep shared(*services_, log_, admission_->stop.get_token());
+  RemoteSync remote(shared);
+  const auto run_step = [&]() -> Result<bool> {
+    if (!restart_epoch_ && !only_compares_) return remote.sync_and_audit();
+    StaleLog stale(shared);
+    ONCELOG_TRY(restart_epoch_ ? stale.restart(*restart_epoch_) : stale.compare());
+    return false;
+  };
+  Result<bool> has_more = run_step();
   garbage = remote.take_garbage();
   const Status previous = sync.end_step(has_more.status(), services_->io().clock().monotonic_ns());
   if (!has_more.ok()) ONCELOG_TRY(services_->check_usable());

@@ -21,7 +21,7 @@ class RemoteCall {
   /// The same for any other thread. Blocks.
   static Result<RemoteCall> wait_for_admission(const std::shared_ptr<LogCore>& log,
                                                std::optional<LeaderEpoch> restart_epoch);
-  /// Runs only `RemoteSync::compare`. Blocks.
+  /// Runs only `StaleLog::compare`. Blocks.
   static Status compare(const std::shared_ptr<LogCore>& log);
 
   /// Blocks until nothing is left to upload or delete.

@@ -1,0 +1,192 @@
+// Holds back appends, and replaces a log with the end of its bucket's history.
+#include "txn/engine/tiering/stale_log.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "oncelog/control_record.h"
+
+#include "txn/engine/log/shard_append.h"
+#include "txn/engine/remote/manifest.h"
+#include "txn/engine/tiering/same_history.h"
+#include "txn/engine/tiering/uploaded_history.h"
+
+namespace oncelog {
+
+Status StaleLog::refuse_appends() {
+  if (state_.is_unconfirmed) return {};
+  return step_.on_shard([this](const Done& done) {
+    core_.manifest_copy().set_unconfirmed(true);
+    core_.manifest_copy().save_unconfirmed(done);
+  });
+}
+
+/// No other append can precede the markers, and a crash before they are durable repeats them.
+Status StaleLog::accept_appends(std::vector<Buffer> markers) {
+  ManifestCopy& copy = core_.manifest_copy();
+  if (!copy.is_unconfirmed()) return {};
+  std::size_t pending = markers.size() + 1;
+  Status outcome;
+  return step_.on_shard([&](const Done& done) {
+    const Done appended = [&, done](const Status& status) {
+      if (outcome.ok()) outcome = status;
+      if (--pending > 0) return;
+      copy.set_unconfirmed(!outcome.ok());
+      outcome.ok() ? copy.save_unconfirmed(done) : done(outcome);
+    };
+    copy.set_unconfirmed(false);
+    for (Buffer& marker : markers)
+      ShardAppend::start(core_, std::move(marker), appended, AppendSync::kNow);
+    appended({});
+  });
+}
+
+/// A manifest can also be ahead of the copy because the log's own last step was interrupted.
+Result<bool> StaleLog::may_be_stale() {
+  const RemoteManifest& manifest = stored_.manifest;
+  if (state_.is_unconfirmed) return true;
+  if (manifest.end <= state_.copy->end) return false;
+  ONCELOG_TRY_ASSIGN(const Agreement agreement,
+                     compare_with_manifest(core_, state_, stored_, step_.bucket()));
+  if (agreement.kind != Agreement::Kind::kAgrees)
+    return agreement.kind == Agreement::Kind::kLogIsShort ||
+           agreement.kind == Agreement::Kind::kLogDiffers;
+  return state_.local.last_stable < manifest.end ||
+         !check_start_applies(state_, manifest, step_.bucket()).ok();
+}
+
+/// Without replicas, only the bucket can show that the log lacks records or was replaced.
+Status StaleLog::reconcile(LeaderEpoch epoch) {
+  if (!state_.is_sole) return {};
+  Status owns = step_.check_not_fenced(epoch);
+  ONCELOG_TRY_ASSIGN(const bool is_suspect, owns.ok() ? may_be_stale() : true);
+  if (!is_suspect) return {};
+  ONCELOG_TRY(refuse_appends());
+  ONCELOG_TRY(std::move(owns));
+  ONCELOG_TRY(step_.log().flush());
+  ONCELOG_TRY(step_.observe());
+  ONCELOG_TRY_ASSIGN(const Agreement agreement,
+                     compare_with_manifest(core_, state_, stored_, step_.bucket()));
+  const bool is_missing = stored_.version.empty();
+  if (agreement.kind == Agreement::Kind::kManifestIsOld ||
+      (is_missing && agreement.kind != Agreement::Kind::kAgrees))
+    return step_.diverged(agreement);
+  const bool is_ahead = is_missing || agreement.kind == Agreement::Kind::kManifestIsShort;
+  ONCELOG_TRY(is_ahead ? accept_appends() : continue_from_bucket(agreement));
+  return step_.observe();
+}
+
+/// The leader epoch stays the same, so this fences nobody, and a backup can be restored again.
+Status StaleLog::continue_from_bucket(const Agreement& agreement) {
+  const RemoteManifest& manifest = stored_.manifest;
+  if (agreement.kind == Agreement::Kind::kAgrees) {
+    ONCELOG_TRY(check_start_applies(state_, manifest, step_.bucket()));
+  } else {
+    const Offset end = state_.local.written_end;
+    ONCELOG_TRY(check_bucket_has_log(core_, state_, manifest, step_.bucket()));
+    ONCELOG_TRY(replace_log());
+    core_.notify(StoreEvent::Kind::kWarning, "the log ended at offset " + std::to_string(end) +
+                                                 ", and continues the bucket's history at offset " +
+                                                 std::to_string(manifest.end));
+  }
+  ONCELOG_TRY(step_.take(std::max(agreement.start, manifest.start)));
+  ONCELOG_TRY(step_.on_shard([this](const Done& done) {
+    const LeaderEpoch epoch = core_.leading_epoch().value_or(kNoLeaderEpoch);
+    epoch >= 0 && !core_.epochs().latest() ? core_.assign_leader_epoch(epoch, done) : done({});
+  }));
+  ONCELOG_TRY_ASSIGN(std::vector<Buffer> markers, missing_markers());
+  return accept_appends(std::move(markers));
+}
+
+Status StaleLog::compare() {
+  core_.manifest_copy().sync()->invalidate();  // the rest of a step is still due
+  ONCELOG_TRY(step_.observe());
+  if (!state_.is_tiered || !state_.leader_epoch) return {};
+  const LeaderEpoch epoch = *state_.leader_epoch;
+  ONCELOG_TRY(step_.read_manifest());
+  // Without a copy, the log may not know its leader epoch until the caller has assigned it.
+  const bool is_blank = state_.copy->serial == 0;
+  return is_blank && !step_.check_not_fenced(epoch).ok() ? Status() : reconcile(epoch);
+}
+
+Status StaleLog::restart(LeaderEpoch epoch) {
+  ONCELOG_TRY(step_.log().flush());
+  ONCELOG_TRY(step_.observe());
+  if (!state_.is_tiered) return not_tiered_error(core_);
+  ONCELOG_TRY(step_.read_manifest());
+  if (epoch >= 0) ONCELOG_TRY(step_.check_not_fenced(epoch));
+  ONCELOG_TRY_ASSIGN(Agreement agreement,
+                     compare_with_manifest(core_, state_, stored_, step_.bucket()));
+  if (agreement.kind == Agreement::Kind::kManifestIsOld ||
+      agreement.kind == Agreement::Kind::kManifestIsShort)
+    return step_.diverged(agreement);
+  if (epoch > stored_.manifest.writer_epoch) {
+    RemoteManifest claimed = stored_.manifest;
+    claimed.writer_epoch = epoch;
+    if (stored_.version.empty()) {
+      claimed.serial = state_.copy->serial;
+      claimed.settings = stored_config(state_.options);
+      raise_manifest_start(claimed, agreement.start);
+    }
+    ONCELOG_TRY(step_.publish(std::move(claimed)));
+  }
+  if (agreement.kind != Agreement::Kind::kAgrees) ONCELOG_TRY(replace_log());
+  if (step_.log().offsets().high_watermark < stored_.manifest.end)
+    ONCELOG_TRY(step_.log().set_high_watermark(stored_.manifest.end).status());
+  ONCELOG_TRY(step_.take(std::max(agreement.start, stored_.manifest.start)));
+  core_.manifest_copy().sync()->invalidate();  // a leader has not published its settings
+  ONCELOG_TRY(accept_appends());
+  if (epoch < 0) return {};
+  ONCELOG_TRY_ASSIGN(std::vector<Buffer> markers, missing_markers());
+  ONCELOG_TRY(step_.on_shard([&](const Done& done) { core_.assign_leader_epoch(epoch, done); }));
+  const AppendOptions options{AppendOrigin::kCoordinator, Durability::kDurable, epoch};
+  for (Buffer& marker : markers)
+    ONCELOG_TRY(step_.log().append(std::move(marker), options).status());
+  return {};
+}
+
+/// The log is truncated before its start rises, and the copy is written last. So a crash leaves
+/// a prefix of the old log, or the state that `ManifestCopy::needs_restart` reports.
+Status StaleLog::replace_log() {
+  const RemoteManifest& manifest = stored_.manifest;
+  TruncationTarget target{manifest.end, TruncationTarget::Kind::kRestore};
+  if (!manifest.segments.empty()) {
+    ONCELOG_TRY_ASSIGN(UploadedProducers last,
+                       read_uploaded_producers(core_, step_.bucket(), manifest));
+    target.snapshot = std::move(last.snapshot);
+    target.producers = std::move(last.producers);
+  }
+  const auto truncate = [this](const TruncationTarget& to) {
+    return step_.on_shard([&](const Done& done) { core_.truncate(to, done, step_.stop()); });
+  };
+  if (state_.local.written_end > manifest.end) ONCELOG_TRY(truncate({manifest.end}));
+  ONCELOG_TRY(truncate(target));
+  return step_.observe();
+}
+
+/// A transaction is uploaded only when it is decided, but its marker may have been lost since.
+Result<std::vector<Buffer>> StaleLog::missing_markers() {
+  const RemoteManifest& manifest = stored_.manifest;
+  std::vector<Buffer> markers;
+  if (manifest.segments.empty()) return markers;
+  ONCELOG_TRY_ASSIGN(const LogState state, step_.log().state());
+  std::optional<BlockTable> table;
+  for (const ProducerInfo& producer : state.producers) {
+    if (producer.txn_first_offset < 0 || producer.txn_first_offset >= manifest.end) continue;
+    if (!table) {
+      ONCELOG_TRY_ASSIGN(table, step_.bucket().read_table(manifest.segments.back()));
+    }
+    const bool is_aborted = std::ranges::any_of(table->aborted, [&](const AbortedRange& txn) {
+      return txn.producer_id == producer.producer_id && txn.last_offset >= manifest.end;
+    });
+    const EndTxnMarker marker{is_aborted ? ControlType::kAbort : ControlType::kCommit,
+                              std::max(producer.coordinator_epoch, 0)};
+    markers.push_back(make_end_txn_marker({producer.producer_id, producer.epoch}, marker,
+                                          step_.services().io().clock().wall_ms()));
+  }
+  return markers;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,39 @@
+// Decides whether a log that may lack uploaded records accepts appends, and lets it continue the
+// bucket's history.
+//
+// INVARIANTS  Only `restart` discards records that the bucket lacks.
+// THREADS  as SyncStep.
+#pragma once
+
+#include <vector>
+
+#include "txn/engine/tiering/sync_step.h"
+
+namespace oncelog {
+
+class StaleLog {
+ public:
+  explicit StaleLog(SyncStep& step) : step_(step) {}
+
+  /// A whole step that only reads the bucket, for a log that was just opened.
+  Status compare();
+  /// A whole step for `Log::restart_from_remote`.
+  Status restart(LeaderEpoch epoch);
+  /// REQUIRES: the step has observed the log and read the manifest.
+  Status reconcile(LeaderEpoch epoch);
+  Status accept_appends(std::vector<Buffer> markers = {});
+
+ private:
+  Result<bool> may_be_stale();
+  Status continue_from_bucket(const Agreement& agreement);
+  Status refuse_appends();
+  Status replace_log();
+  Result<std::vector<Buffer>> missing_markers();
+
+  SyncStep& step_;
+  LogCore& core_ = step_.core();
+  const TierState& state_ = step_.state();
+  const StoredManifest& stored_ = step_.stored();
+};
+
+}  // namespace oncelog

@@ -1,0 +1,113 @@
+// Reads and changes the two manifests of a log.
+#include "txn/engine/tiering/sync_step.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "txn/engine/remote/manifest.h"
+#include "txn/engine/shard/shard_calls.h"
+
+namespace oncelog {
+
+SyncStep::SyncStep(RemoteServices& services, const std::shared_ptr<LogCore>& log,
+                   const std::stop_token& stop)
+    : services_(services),
+      core_(*log),
+      log_(log, nullptr),
+      stop_(stop),
+      bucket_(services.bucket({log->name(), log->topic_id()}, stop)) {}
+
+/// The shard also cancels steps, so a cancelled one never changes the log.
+Status SyncStep::on_shard(const std::function<void(const Done&)>& start) {
+  return wait_for_status(core_.route(), [&](const Done& done) {
+    if (!stop_.stop_requested()) return start(done);
+    done(cancelled_error(core_.directory()));
+  });
+}
+
+Status SyncStep::observe() {
+  return on_shard([this](const Done& done) {
+    Result<TierState> state = observe_tiers(core_);
+    if (state.ok()) state_ = std::move(*state);
+    done(state.status());
+  });
+}
+
+Status SyncStep::read_manifest() {
+  ONCELOG_TRY_ASSIGN(stored_, bucket_.read_manifest());
+  if (!stored_.version.empty()) return {};
+  return services_.identity().check(state_.copy->serial > 0, stop_);
+}
+
+Error SyncStep::diverged(const Agreement& agreement) const {
+  return make_error(ErrorCode::kRemoteCorrupt, agreement.reason)
+      .at(bucket_.url_of(kManifestObject));
+}
+
+Status SyncStep::check_not_fenced(LeaderEpoch epoch) const {
+  if (stored_.manifest.writer_epoch <= epoch) return {};
+  return make_error(ErrorCode::kFencedLeaderEpoch,
+                    "the manifest was written in leader epoch " +
+                        std::to_string(stored_.manifest.writer_epoch) +
+                        ", but this log leads in epoch " + std::to_string(epoch) +
+                        "; another leader, or a restore from the bucket, has taken over")
+      .at(bucket_.url_of(kManifestObject));
+}
+
+/// Makes the manifest the log's copy. REQUIRES: they agree.
+Status SyncStep::take(const RemoteManifest& manifest, Offset start) {
+  const Offset end = std::max(start, manifest.end);
+  if (log_.offsets().durable_end < end) ONCELOG_TRY(log_.flush());
+  const auto replace = [&](RemoteManifest& copy) -> Status {
+    ONCELOG_TRY(check_not_cancelled(core_, stop_));
+    if (core_.view().offsets().high_watermark < end) {
+      return make_error(ErrorCode::kBusy, "the high watermark has not reached the uploaded records")
+          .at(core_.directory())
+          .with_offset(end);
+    }
+    start = std::max(start, copy.start);
+    const std::int64_t serial = std::max(manifest.serial, copy.serial);
+    const LeaderEpoch own_epoch = state_.is_sole ? copy.writer_epoch : kNoLeaderEpoch;
+    copy = manifest;
+    copy.writer_epoch = std::max(copy.writer_epoch, own_epoch);
+    // Without segments the serial number only keeps later ones from repeating earlier ones.
+    if (copy.segments.empty()) copy.serial = serial;
+    raise_manifest_start(copy, start);
+    return {};
+  };
+  ONCELOG_TRY(on_shard([&](const Done& done) { core_.manifest_copy().update(replace, done); }));
+  if (start <= state_.local.local_start.offset) return {};
+  return on_shard([&](const Done& done) {
+    core_.delete_records(
+        start, [done](const Result<Offset>& now) { done(now.status()); }, stop_);
+  });
+}
+
+/// A write can succeed although it fails, and the reverse, so the next read decides.
+Status SyncStep::publish(RemoteManifest next) {
+  if (stored_.version.empty()) ONCELOG_TRY(services_.identity().adopt(stop_));
+  // Recovery drops an epoch that has no batch, and the log must not take its own for a successor's.
+  if (state_.is_sole && state_.is_tiered && next.writer_epoch > stored_.manifest.writer_epoch) {
+    const auto remember = [&next](RemoteManifest& copy) {
+      copy.writer_epoch = next.writer_epoch;
+      return Status();
+    };
+    ONCELOG_TRY(on_shard([&](const Done& done) { core_.manifest_copy().update(remember, done); }));
+  }
+  ++next.serial;
+  Status written = bucket_.write_manifest(next, stored_.version);
+  ONCELOG_TRY(read_manifest());
+  if (stored_.manifest == next) return {};
+  ONCELOG_TRY(check_not_fenced(next.writer_epoch));
+  if (stored_.manifest.serial >= next.serial) {
+    return make_error(ErrorCode::kBusy, "another write has changed the manifest; retry")
+        .at(bucket_.url_of(kManifestObject));
+  }
+  ONCELOG_TRY(std::move(written));
+  return make_error(ErrorCode::kRemoteUnavailable,
+                    "the bucket acknowledged a write of the manifest, but does not return it")
+      .at(bucket_.url_of(kManifestObject));
+}
+
+}  // namespace oncelog
