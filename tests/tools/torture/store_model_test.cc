@@ -19,7 +19,7 @@ class StoreModel : public ::testing::Test {
  protected:
   StoreModel() {
     for (RecordId id = 1; id <= 3; ++id) {
-      log().records.push_back({.id = id});
+      log().records.push_back({.id = id, .value_bytes = 5});
       log().acknowledge(id, id, id == 1);
     }
   }
@@ -29,7 +29,7 @@ class StoreModel : public ::testing::Test {
   std::string_view judge(const std::vector<RecordId>& ids, const std::string& topic_id = "old") {
     ObservedLog observed{topic_id};
     for (const RecordId id : ids)
-      observed.records.push_back({.id = id, .offset = id});
+      observed.records.push_back({.id = id, .value_bytes = 5, .offset = id});
     NameModel copy = name_;
     return verdict_of(reconcile(copy, observed, outcomes_));
   }
@@ -53,11 +53,11 @@ TEST_F(StoreModel, RequiresDurableRecordsAndNoHoleAfterAPowerLoss) {
 
 TEST_F(StoreModel, LetsOnlyOtherWritersOvertakeASentRecordAndOnlyUntilItsFlush) {
   for (RecordId id = 4; id <= 6; ++id)
-    log().records.push_back({.id = id});
+    log().records.push_back({.id = id, .value_bytes = 5});
   log().begin_send(4);
   log().begin_send(5);
   log().settle_sends();
-  log().records.push_back({.id = 7});
+  log().records.push_back({.id = 7, .value_bytes = 5});
 
   EXPECT_EQ(judge({1, 2, 3, 4, 5, 6, 7}), "accepted");
   EXPECT_EQ(judge({1, 2, 3, 6, 4, 5, 7}), "accepted");

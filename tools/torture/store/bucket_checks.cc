@@ -26,7 +26,9 @@ std::set<std::string> listed_keys(const RemoteManifest& manifest) {
 Offset segment_boundary(const Node& node, std::size_t log, Offset offset, FileKind kind) {
   const std::string directory = node.handle(log).directory();
   Offset boundary = 0;
-  for (const Offset base : segment_bases(node.machine.disk(), directory)) {
+  const LogState state = node.handle(log).state().value();
+  for (const SegmentInfo& segment : state.segments) {
+    const Offset base = segment.base_offset;
     if (base <= offset &&
         node.machine.disk().read_file(directory + '/' + file_name(kind, base)).ok())
       boundary = base;

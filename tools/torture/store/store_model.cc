@@ -112,9 +112,10 @@ void confirm(ModelRecord& record) {
   record.survives = std::max(record.survives, Survives::kKill);
 }
 
-/// Only the log's end is known, which decides nothing for a record whose offset is uncertain.
+/// Only the log's end is known, which decides only the fate of a `Batch`. The offset of another
+/// record may be uncertain, or may have gone to a marker after a power loss.
 ModelRecord assume_kept(ModelRecord record) {
-  if (record.batch || (record.acknowledged && record.offset != kNoOffset)) confirm(record);
+  if (record.batch) confirm(record);
   if (record.survives == Survives::kNothing) record.acknowledged = false;
   return record;
 }

@@ -207,7 +207,7 @@ void Node::allow_maintenance(std::size_t log) {
   }
 }
 
-bool Node::poll_until(const std::function<bool()>& is_done, std::int64_t limit_ms) {
+bool Node::poll_until(const std::function<bool()>& is_done, std::int64_t limit_ms) const {
   const std::int64_t end_ns = machine.clock().monotonic_ns() + limit_ms * 1'000'000;
   while (is_running() && !is_done() && machine.clock().monotonic_ns() < end_ns)
     store().poll(10'000'000);

@@ -209,7 +209,7 @@ struct Node {
   /// Forgets the handle of a log that is being closed or deleted.
   void release(std::size_t log);
   /// Runs the store until `is_done`, for at most `limit_ms` of simulated time.
-  bool poll_until(const std::function<bool()>& is_done, std::int64_t limit_ms);
+  bool poll_until(const std::function<bool()>& is_done, std::int64_t limit_ms) const;
   /// Polls until `is_done`, which must happen unless the process ends.
   void await_response(const std::function<bool()>& is_done);
   /// Waits for the responses to all calls, and calls the optional `after_poll` meanwhile.
