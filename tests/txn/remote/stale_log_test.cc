@@ -61,6 +61,25 @@ TEST_F(StaleLog, ABackupContinuesAtTheBucketsEnd) {
   EXPECT_EQ(node_.log->remote_state().manifest->last_batch.leader_epoch, 0);
 }
 
+TEST_F(StaleLog, ALogIsNotFencedByItsOwnEpochAfterTieringWasOff) {
+  for (const LeaderEpoch epoch : {5, 6}) {  // with segments in the bucket, and without
+    ASSERT_OK(node_.log->assign_leader_epoch(epoch));
+    ASSERT_OK(node_.log->sync_remote());
+    ASSERT_OK(node_.log->configure(
+        {{"remote.storage.enable", "false"}, {"remote.log.delete.on.disable", "true"}}));
+    ASSERT_OK(node_.log->sync_remote());
+    ASSERT_OK(node_.reopen());
+    ASSERT_LT(node_.log->leader_epoch(), epoch);
+    ASSERT_OK(node_.log->configure({{"remote.storage.enable", "true"},
+                                    {"remote.log.copy.disable", "true"},
+                                    {"local.retention.ms", "-2"},
+                                    {"local.retention.bytes", "-2"}}));
+
+    EXPECT_OK(node_.log->sync_remote());
+    EXPECT_OK(node_.log->append(batch_of("x")));
+  }
+}
+
 TEST_F(StaleLog, ABackupWaitsForTheBucketOnlyOnce) {
   set_fault(BucketFault::kOutage);
   ASSERT_OK(node_.reopen_in("/backup"));

@@ -122,7 +122,7 @@ void maintain_log(Node& node, std::size_t log, sim::Random& random) {
     if (node.succeeded("Log::flush", handle.flush())) node.incarnation(log).sync();
   } else if (choice == 1) {
     node.succeeded("Store::checkpoint", node.store().checkpoint());
-  } else if (choice == 2 && !node.swarm.is_tiered(log)) {
+  } else if (choice == 2) {
     change_leader(node, log);
   } else if (choice == 3) {
     node.succeeded("Log::expire_producers", handle.expire_producers().status());

@@ -191,12 +191,16 @@ Result<bool> RemoteSync::delete_after_disabling() {
         "tiered storage is off, but the objects are kept, because another log has written " +
             step_.bucket().url_of(kManifestObject));
   } else if (!stored_.version.empty()) {
-    if (!stored_.manifest.segments.empty()) {
+    // A log without replicas also marks an empty manifest, which it may take back later.
+    const bool marks = state_.is_sole && state_.leader_epoch >= stored_.manifest.writer_epoch &&
+                       !records_disabling(stored_.manifest);
+    if (marks || !stored_.manifest.segments.empty()) {
       if (!state_.leader_epoch) return false;
       ONCELOG_TRY(step_.check_not_fenced(*state_.leader_epoch));
       RemoteManifest emptied = stored_.manifest;
-      emptied.writer_epoch = *state_.leader_epoch;
-      emptied.settings = stored_config(state_.options);
+      if (!state_.is_sole) emptied.writer_epoch = *state_.leader_epoch;
+      emptied.settings =
+          records_disabling(*state_.copy) ? state_.copy->settings : stored_config(state_.options);
       reset_manifest(emptied, state_.local.local_start.offset);
       ONCELOG_TRY(step_.publish(std::move(emptied)));
     }

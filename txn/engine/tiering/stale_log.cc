@@ -10,6 +10,7 @@
 
 #include "txn/engine/log/shard_append.h"
 #include "txn/engine/remote/manifest.h"
+#include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/tiering/same_history.h"
 #include "txn/engine/tiering/uploaded_history.h"
 
@@ -60,6 +61,13 @@ Result<bool> StaleLog::may_be_stale() {
 /// Without replicas, only the bucket can show that the log lacks records or was replaced.
 Status StaleLog::reconcile(LeaderEpoch epoch) {
   if (!state_.is_sole) return {};
+  // The copy, which held the epoch, was removed when tiered storage was last turned off.
+  if (state_.copy->serial == 0 && records_disabling(stored_.manifest) &&
+      epoch < stored_.manifest.writer_epoch) {
+    epoch = stored_.manifest.writer_epoch;
+    ONCELOG_TRY(step_.remember_epoch(epoch));
+    ONCELOG_TRY(step_.observe());
+  }
   Status owns = step_.check_not_fenced(epoch);
   ONCELOG_TRY_ASSIGN(const bool is_suspect, owns.ok() ? may_be_stale() : true);
   if (!is_suspect) return {};

@@ -84,17 +84,20 @@ Status SyncStep::take(const RemoteManifest& manifest, Offset start) {
   });
 }
 
+/// Recovery drops an epoch that has no batch, and the log must not take its own for a successor's.
+Status SyncStep::remember_epoch(LeaderEpoch epoch) {
+  const auto remember = [epoch](RemoteManifest& copy) {
+    copy.writer_epoch = epoch;
+    return Status();
+  };
+  return on_shard([&](const Done& done) { core_.manifest_copy().update(remember, done); });
+}
+
 /// A write can succeed although it fails, and the reverse, so the next read decides.
 Status SyncStep::publish(RemoteManifest next) {
   if (stored_.version.empty()) ONCELOG_TRY(services_.identity().adopt(stop_));
-  // Recovery drops an epoch that has no batch, and the log must not take its own for a successor's.
-  if (state_.is_sole && state_.is_tiered && next.writer_epoch > stored_.manifest.writer_epoch) {
-    const auto remember = [&next](RemoteManifest& copy) {
-      copy.writer_epoch = next.writer_epoch;
-      return Status();
-    };
-    ONCELOG_TRY(on_shard([&](const Done& done) { core_.manifest_copy().update(remember, done); }));
-  }
+  if (state_.is_sole && state_.is_tiered && next.writer_epoch > stored_.manifest.writer_epoch)
+    ONCELOG_TRY(remember_epoch(next.writer_epoch));
   ++next.serial;
   Status written = bucket_.write_manifest(next, stored_.version);
   ONCELOG_TRY(read_manifest());

@@ -41,6 +41,7 @@ class SyncStep {
   Status check_not_fenced(LeaderEpoch epoch) const;
   Status take(const RemoteManifest& manifest, Offset start);
   Status take(Offset start) { return take(stored_.manifest, start); }
+  Status remember_epoch(LeaderEpoch epoch);
   Status publish(RemoteManifest next);
 
  private:
