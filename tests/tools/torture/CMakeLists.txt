@@ -10,6 +10,7 @@ if(ONCELOG_BUILD_TOOLS)
     history_test.cc
     history_export_test.cc
     html_report_test.cc
+    overlap_coverage_test.cc
     kafka/broker_test.cc
     kafka/image_test.cc
     seed_coverage_test.cc

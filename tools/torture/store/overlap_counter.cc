@@ -14,6 +14,9 @@ bool can_start_during(LogOperation later, LogOperation running) {
   // A compacted log cannot be tiered.
   const auto has = [&](LogOperation one) { return later == one || running == one; };
   if ((has(kCompaction) || has(kSwap)) && (has(kUpload) || has(kManifestSave))) return false;
+  // The failed write that causes a reload first ends the index writes, and a paused log cannot
+  // roll.
+  if (has(kReload) && has(kIndexWrite)) return false;
   const Conflict conflict = conflict_of(later, running);
   return conflict != Conflict::kWaits && conflict != Conflict::kIsRefused;
 }
