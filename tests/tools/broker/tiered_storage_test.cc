@@ -453,6 +453,19 @@ TEST_F(TieredBroker, ContinuesTheHistoryInAnEmptyDirectory) {
   expect_records(kRecords);
 }
 
+TEST_F(TieredBroker, ContinuesTheHistoryInAnEmptyDirectoryThatAToolHasOpened) {
+  fill();
+  ASSERT_OK(sim_.broker().store().delete_log({"t", 0}));
+  ASSERT_OK(sim_.io().files().make_directory("/data/t-0"));
+  ASSERT_OK(sim_.broker().store().open_log({"t", 0}, LogOptions{}).value()->close());
+  ASSERT_FALSE(has_path("t-0/partition.metadata"));
+  restart();
+  ASSERT_NE(sim_.broker().topics().find("t", 0)->log, nullptr);
+  ASSERT_TRUE(sim_.run_until([this] { return !log().remote_state().awaits_bucket; }));
+  append();
+  expect_records(kRecords);
+}
+
 TEST_F(TieredBroker, KeepsTheObjectsThatARestoreHasTakenOver) {
   fill();
   StoreOptions options{{"/restored"}, sim_.broker().options().io, Driver::kCaller};

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <string_view>
 
 #include "oncelog/state_file.h"
 
@@ -14,13 +15,25 @@ namespace oncelog::tools::broker {
 
 Status identify_recreated_partition(Io& io, const LogSummary& log, const TopicId& id) {
   constexpr StateFile kMetadata{.name = "partition.metadata"};
-  const Result<std::vector<DirEntry>> entries = io.files().list(log.directory);
+  constexpr std::string_view kSettings = "oncelog.settings";
+  FileSystem& files = io.files();
+  const auto path_of = [&log](std::string_view name) { return text("{}/{}", log.directory, name); };
+  const Result<std::vector<DirEntry>> entries = files.list(log.directory);
   if (!entries.ok()) return {};  // opening the log reports it
   for (const DirEntry& entry : *entries) {
-    if (text("{}/{}", log.directory, entry.name) != kMetadata.temporary_path_in(log.directory))
-      return {};
+    const bool is_derived = entry.name == kSettings || entry.name == "oncelog.sidecar" ||
+                            entry.name == "leader-epoch-checkpoint";
+    if (is_derived || path_of(entry.name) == kMetadata.temporary_path_in(log.directory)) continue;
+    if (!entry.name.starts_with("00000000000000000000.")) return {};
+    ONCELOG_TRY_ASSIGN(const FileStat stat, files.stat(path_of(entry.name)));
+    if (stat.size > 0) return {};
   }
-  return kMetadata.save_encoded(io.files(), log.directory,
+  // A command such as `recover` has stored its defaults, which say that the log was never tiered.
+  if (std::ranges::count(*entries, kSettings, &DirEntry::name) > 0) {
+    ONCELOG_TRY(files.unlink(path_of(kSettings)));
+    ONCELOG_TRY(files.sync_directory(log.directory));
+  }
+  return kMetadata.save_encoded(files, log.directory,
                                 text("version: 0\ntopic_id: {}", format_topic_id(id)));
 }
 

@@ -12,7 +12,8 @@
 
 namespace oncelog::tools::broker {
 
-/// Gives the directory its topic's id if it is empty. It precedes the opening of the log.
+/// Gives the directory its topic's id if it has no id and has never had a record. It precedes the
+/// opening of the log.
 Status identify_recreated_partition(Io& io, const LogSummary& log, const TopicId& id);
 /// Gives such logs the leader epoch of their topic's other partitions, and starts their comparison
 /// with the bucket. On a node that a restore has replaced, they are therefore fenced too.
