@@ -88,6 +88,19 @@ TEST_F(BucketMaintenance, TheHeartbeatAdvancesUntilTheNodeIsFenced) {
   EXPECT_EQ(read_remote_heartbeat(*bucket_).value(), (RemoteHeartbeat{"node 1", 5, 2}));
 }
 
+TEST_F(BucketMaintenance, AnIdleLogLearnsFromAnotherHeartbeatThatItIsFenced) {
+  ASSERT_OK(renew({"node 1"}));
+  ASSERT_OK(TieredNode(bucket_).log->restart_from_remote(1));
+  ASSERT_OK(renew({"node 1"}));
+  ASSERT_OK(renew({"node 1"}));
+  EXPECT_FALSE(node_.log->remote_state().awaits_bucket);
+
+  ASSERT_OK(renew({"restore"}));
+  static_cast<void>(renew({"node 1"}));  // runs the comparison, and may already see its result
+
+  EXPECT_ERROR(ErrorCode::kRemoteUnavailable, node_.log->append(batch_of("x")));
+}
+
 TEST_F(BucketMaintenance, AMissingObjectIsUploadedAgainBeforeItsSegmentIsDeleted) {
   for (const char* const suffix : {".log", ".blocks", ".snapshot"}) {
     lose_object(0, suffix);

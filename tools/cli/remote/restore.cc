@@ -159,7 +159,12 @@ Result<int> restore_node(const RestoreArguments& arguments) {
   ONCELOG_TRY(require_logs(bucket));
   arguments.announce();
   const std::string data_dir = absolute_path(arguments.data_dir);
-  const RestorePlan plan = plan_restore(bucket.logs, choices);
+  RestorePlan plan = plan_restore(bucket.logs, choices);
+  if (arguments.dry_run && !arguments.force) {
+    const Result<std::optional<RemoteHeartbeat>> heartbeat = read_remote_heartbeat(*bucket.store);
+    if (heartbeat.ok() && heartbeat->has_value())
+      plan.notes.push_back(text("a real run refuses if {} is still running", (*heartbeat)->writer));
+  }
   std::vector<Error> errors = plan.refusals;
   if (errors.empty()) {
     const Status applied = apply_restore(bucket, plan, data_dir, arguments);

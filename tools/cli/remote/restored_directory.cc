@@ -80,6 +80,19 @@ Status restore_partition(Store& store, const PlannedTopic& topic, std::int32_t p
   return log.close();
 }
 
+/// Makes a broker that still runs compare its logs at its next heartbeat, and so refuse appends.
+Status announce_restore(Store& store, ObjectStore& bucket) {
+  const Result<std::optional<RemoteHeartbeat>> last = read_remote_heartbeat(bucket);
+  if (last.ok() && !last->has_value()) return {};
+  RemoteHeartbeat heartbeat = last.ok() ? **last : RemoteHeartbeat();
+  heartbeat.writer = "oncelog remote restore";
+  std::optional<Status> renewed;
+  store.renew_remote_heartbeat(heartbeat, [&renewed](const Status& status) { renewed = status; });
+  while (!renewed)
+    store.poll(10'000'000);
+  return *renewed;
+}
+
 Status restore_topics(Store& store, FileSystem& files, const std::string& data_dir,
                       const RestorePlan& plan) {
   TopicFile contents;
@@ -121,10 +134,12 @@ Status write_restored_directory(const std::shared_ptr<Io>& io, const std::string
   StoreOptions options;
   options.data_dirs = {data_dir};
   options.io = io;
+  options.driver = Driver::kCaller;
   options.background = false;
   options.remote.store = bucket;
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, Store::open(options));
-  const Status restored = restore_topics(*store, files, data_dir, plan);
+  Status restored = restore_topics(*store, files, data_dir, plan);
+  if (restored.ok()) restored = announce_restore(*store, *bucket);
   const Status closed = store->close();
   ONCELOG_TRY(restored);
   ONCELOG_TRY(closed);

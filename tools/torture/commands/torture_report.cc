@@ -140,7 +140,7 @@ void print_summary(const SeedsResult& result) {
              percent(tally.after_kill, tally.states));
   print_line("commit strategy:       shared journal {:.1f} %, otherwise per log",
              percent(tally.shared_journal, tally.states));
-  print_line("workload:              store {:.1f} %, otherwise log",
+  print_line("workload:              simulated store {:.1f} %, otherwise log",
              percent(tally.store_states, tally.states));
   print_line("security workload:     {} further crash states", tally.security_states);
   print_line(

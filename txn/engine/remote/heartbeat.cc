@@ -31,8 +31,8 @@ std::optional<RemoteHeartbeat> decode_heartbeat(const RootObject::Contents& cont
 
 }  // namespace
 
-Status write_heartbeat(ObjectStore& store, RemoteCounters& counters,
-                       const RemoteHeartbeat& heartbeat, const std::stop_token& stop) {
+Result<bool> write_heartbeat(ObjectStore& store, RemoteCounters& counters,
+                             const RemoteHeartbeat& heartbeat, const std::stop_token& stop) {
   const std::string interval = std::to_string(heartbeat.interval_ms);
   if (!is_valid_heartbeat(heartbeat)) {
     return make_error(ErrorCode::kInvalidArgument,
@@ -42,9 +42,10 @@ Status write_heartbeat(ObjectStore& store, RemoteCounters& counters,
   }
   const RootObject object{store, counters, kHeartbeatFormat, stop};
   ONCELOG_TRY_ASSIGN(const RootObject::Contents before, object.read());
-  const std::int64_t serial = decode_heartbeat(before).value_or(RemoteHeartbeat()).serial + 1;
-  return object.replace(before, std::to_string(serial) + ' ' + interval + ' ' + heartbeat.writer)
-      .status();
+  const std::optional<RemoteHeartbeat> last = decode_heartbeat(before);
+  const std::string serial = std::to_string(last ? last->serial + 1 : 1);
+  ONCELOG_TRY(object.replace(before, serial + ' ' + interval + ' ' + heartbeat.writer).status());
+  return last && last->writer != heartbeat.writer;
 }
 
 Result<std::optional<RemoteHeartbeat>> read_remote_heartbeat(ObjectStore& store,

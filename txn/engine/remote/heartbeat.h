@@ -9,8 +9,9 @@
 
 namespace oncelog {
 
-/// Blocks. Errors: kInvalidArgument, and those of `request_failure`.
-Status write_heartbeat(ObjectStore& store, RemoteCounters& counters,
-                       const RemoteHeartbeat& heartbeat, const std::stop_token& stop);
+/// Returns whether the last renewal was another writer's. Blocks.
+/// Errors: kInvalidArgument, and those of `request_failure`.
+Result<bool> write_heartbeat(ObjectStore& store, RemoteCounters& counters,
+                             const RemoteHeartbeat& heartbeat, const std::stop_token& stop);
 
 }  // namespace oncelog

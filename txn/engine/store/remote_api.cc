@@ -63,12 +63,21 @@ Status renew_heartbeat(StoreCore& store, const RemoteHeartbeat& heartbeat) {
       !logs.empty() && std::ranges::all_of(logs, is_replaced))
     return make_error(ErrorCode::kFencedLeaderEpoch, "another node has taken over all tiered logs");
   RemoteServices& remote = store.remote();
-  Status renewed = remote.identity().check(false, remote.stop_token());
-  if (renewed.ok())
-    renewed =
-        write_heartbeat(*remote.options().store, remote.counters(), heartbeat, remote.stop_token());
-  if (!renewed.ok()) ONCELOG_TRY(remote.check_usable());
-  return renewed;
+  const auto renew = [&]() -> Result<bool> {
+    ONCELOG_TRY(remote.identity().check(false, remote.stop_token()));
+    return write_heartbeat(*remote.options().store, remote.counters(), heartbeat,
+                           remote.stop_token());
+  };
+  const Result<bool> is_shared = renew();
+  if (!is_shared.ok()) ONCELOG_TRY(remote.check_usable());
+  if (!is_shared.ok() || !*is_shared) return is_shared.status();
+  // The other writer may be a restore, which an idle log would not notice before its next upload.
+  for (const std::shared_ptr<LogCore>& log : store.tiered_logs()) {
+    if (log->options().effective_visibility() == Visibility::kEmbedder) continue;
+    log->manifest_copy().sync()->invalidate();
+    log->route().post([log] { sync_if_due(*log); });
+  }
+  return {};
 }
 
 void start_on_pool(StoreCore& store, RemoteServices::Pool pool,

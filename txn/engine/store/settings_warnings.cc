@@ -31,8 +31,8 @@ void warn_of_shorter_retention(const EventSink& events, const TopicPartition& na
   if (replaced.empty()) return;
   events.emit(StoreEvent::Kind::kWarning, name,
               "the given options replace the stored " + replaced +
-                  ", so records can be deleted earlier; to keep the other settings in the library, "
-                  "use Store::open_log_with, or start from Log::options");
+                  ", so records can be deleted earlier; if that is unintended, a program "
+                  "can change single settings with Store::open_log_with or Log::configure");
 }
 
 void SettingsWarnings::check(const TopicPartition& name, const LogOptions& before,

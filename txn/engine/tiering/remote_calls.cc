@@ -52,7 +52,9 @@ void RemoteCall::report(const Status& result, const Status& previous) const {
   const bool has_diverged = code == ErrorCode::kRemoteCorrupt;
   log_->notify(has_diverged ? StoreEvent::Kind::kRemoteDiverged : StoreEvent::Kind::kRemoteFailed,
                (refuses_appends ? "appends are refused" : "segments are kept locally") +
-                   std::string(" until the log is in sync with its bucket: ") +
+                   std::string(code == ErrorCode::kFencedLeaderEpoch
+                                   ? ": "
+                                   : " until the log is in sync with its bucket: ") +
                    to_string(result.error()));
 }
 

@@ -27,13 +27,14 @@ std::uint64_t object_id_of(const RemoteSegment& segment, LeaderEpoch epoch,
 }
 
 /// The bucket could not show a missing segment, so its readers would skip the offsets.
-Status check_no_gap(const SegmentList& list, Offset from, Offset end) {
+Status check_no_gap(const LogCore& log, const SegmentList& list, Offset from, Offset end) {
   for (const GapFinding& gap : list.gaps) {
     if (gap.last_offset < from || gap.first_offset >= end) continue;
     return make_error(ErrorCode::kOffsetGap,
                       "cannot upload past the missing offsets " + std::to_string(gap.first_offset) +
                           " to " + std::to_string(gap.last_offset) +
                           "; restore their segment or, without replicas, accept the loss")
+        .at(log.directory())
         .with_offset(gap.last_offset + 1);
   }
   return {};
@@ -196,7 +197,7 @@ Status SegmentUploader::upload(std::size_t index, RemoteManifest& next, Offset e
   segment.end_offset = std::min(end, state_.list->segments[index + 1]->base_offset());
   // Another replica may have the missing records, or the operator may still restore them.
   if (!state_.is_sole || log_.damage().lost_offsets() > 0)
-    ONCELOG_TRY(check_no_gap(*state_.list, next.end, segment.end_offset));
+    ONCELOG_TRY(check_no_gap(log_, *state_.list, next.end, segment.end_offset));
   // Its own descriptor keeps the file readable if retention deletes it.
   const auto file = files_.open(state_.list->segments[index]->path(".log"), OpenMode::kRead);
   if (!file.ok()) return local_failure(file.error());
