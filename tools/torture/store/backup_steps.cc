@@ -330,6 +330,7 @@ void check_backups_unchanged(Node& node) {
 void check_backup_opens(Node& node, const Backup& backup, sim::Random& random) {
   if (backup.logs.empty()) return;
   const std::shared_ptr<SimDisk> disk = node.machine.disk().clone();
+  disk->set_capacity(-1);  // the backup may have filled the node's disk
   disk->power_cut(one_of(random, {PowerCut::kNoneKept, PowerCut::kSubset}), random.next());
   for (const auto& [log, model] : backup.logs) {
     if (!backup.files.empty()) break;  // a backup that is kept was made before any corruption
