@@ -80,15 +80,6 @@ void count_reconciliation(Node& node, std::size_t log, const ObservedLog& observ
   node.count_check(Invariant::kTransactionSplit);
 }
 
-/// The end of a log does not prove that an unsynced record has survived a power loss, if the
-/// coordinator may have written a marker at its offset since.
-void doubt_unsynced_records(NameModel& name) {
-  for (Incarnation& log : name.candidates) {
-    for (ModelRecord& record : log.records)
-      record.acknowledged = record.acknowledged && record.survives != Survives::kNothing;
-  }
-}
-
 }  // namespace
 
 void adopt_log(Node& node, std::size_t log, const std::shared_ptr<Log>& handle) {
@@ -109,8 +100,6 @@ void adopt_log(Node& node, std::size_t log, const std::shared_ptr<Log>& handle) 
   count_reconciliation(node, log, *observed);
   node.allow_maintenance(log);
   node.session.notes[log].producers_from = observed->end;
-  if (from == kUnlimited && log < node.swarm.transactional_logs)
-    doubt_unsynced_records(node.known.names[log]);
   if (!node.accept(log, reconcile(node.known.names[log], *observed, node.known.outcomes))) return;
   node.trace("  " + handle->directory() + " has offsets " + std::to_string(observed->start) + ".." +
              std::to_string(observed->end));
