@@ -1,6 +1,7 @@
 // The costs of tiered storage, with the requests to the bucket.
 #include <gtest/gtest.h>
 
+#include "storage/segment/file_names.h"
 #include "tests/txn/cost/cost_row.h"
 
 namespace oncelog::testing {
@@ -129,6 +130,37 @@ constexpr std::array kTieredCalls{
               ASSERT_OK(log->restart_from_remote(2));
             },
             {4, 4, 4, 4}},
+    CostRow{"UploadAMissingObjectAgain",
+            {700, 6300, 700, 700},
+            {3, 3, 8, 3},
+            {2, 2, 2, 2},
+            [](CostWorld& w) {
+              lead_tiered(w);
+              ASSERT_OK(w.log().sync_remote());
+              const std::string key = "t-0/" + w.log().topic_id() + '/' +
+                                      w.log().remote_state().manifest->segments.front().name +
+                                      ".log";
+              ASSERT_OK(w.machine().options().remote.store->remove(key, {}));
+              w.restart_count();
+              ASSERT_OK(w.log().sync_remote());
+            },
+            {16, 16, 16, 16}},
+    CostRow{
+        "OpenWithoutAnUploadedSegment",
+        {10, 12, 20, 10},
+        {3, 3, 9, 3},
+        {10, 10, 10, 10},
+        [](CostWorld& w) {
+          lead_tiered(w);
+          ASSERT_OK(w.log().sync_remote());
+          const RemoteSegment lost = w.log().remote_state().manifest->segments.at(1);
+          ASSERT_OK(w.log().close());
+          ASSERT_OK(w.machine().disk().remove_file(w.log().directory() + '/' +
+                                                   file_name(FileKind::kLog, lost.base_offset)));
+          w.restart_count();
+          EXPECT_EQ(w.store().open_log({"t", 0}).value()->offsets().local_start, lost.end_offset);
+        },
+        {1, 1, 1, 1}},
     CostRow{"DisableTiering",
             {2, 2, 2, 2},
             {3, 3, 3, 3},
