@@ -165,13 +165,22 @@ void Analysis::find_unchanged_segments() {
     return;
   const Result<FileStat> saved = files_.stat(plan_->path_of(std::string(kSidecarFile)));
   if (!saved.ok()) return;
-  for (const SegmentFiles& segment : plan_->names.segments) {
-    unchanged_below_ = segment.base_offset;
-    for (const std::string* const name : {&segment.log, &segment.time_index}) {
-      if (name->empty()) return;
-      const Result<FileStat> found = files_.stat(plan_->path_of(*name));
-      if (!found.ok() || found->modified_ms >= saved->modified_ms) return;
-    }
+  const auto modified_ms = [&](const std::string& name) {
+    if (name.empty()) return saved->modified_ms;
+    const Result<FileStat> found = files_.stat(plan_->path_of(name));
+    return found.ok() ? found->modified_ms : saved->modified_ms;
+  };
+  const CheckpointedState& checkpointed = plan_->checkpointed;
+  const std::vector<SegmentFiles>& segments = plan_->names.segments;
+  for (std::size_t i = 0; i + 1 < segments.size(); ++i) {
+    const std::int64_t log_ms = modified_ms(segments[i].log);
+    const std::int64_t index_ms = modified_ms(segments[i].time_index);
+    const Offset end = segments[i + 1].base_offset;
+    // The sidecar can list a rolled segment whose index files are still those of an earlier close.
+    const bool is_index_final =
+        checkpointed.clean || checkpointed.recovery_point.value_or(0) > end || index_ms > log_ms;
+    if (!is_index_final || std::max(log_ms, index_ms) >= saved->modified_ms) return;
+    unchanged_below_ = end;
   }
 }
 

@@ -187,6 +187,22 @@ TEST_F(RestartCost, WrongSealedTimeIndexIsRebuiltBeforeItsFirstUse) {
   EXPECT_GT(read_["log"], 3 * kBatchBytes);
 }
 
+TEST_F(RestartCost, TimeIndexThatARollDidNotReplaceBeforeACrashIsRebuiltAtOpen) {
+  start();
+  append(1);
+  const auto at_close = final_indexes();
+  start();
+  add_segments_and_restart(1);
+  ASSERT_OK(machine_.disk().write_file(kTimeIndex, at_close.second));
+  const auto file = machine_.io().files().open(kTimeIndex, OpenMode::kReadWrite).value();
+  ASSERT_OK(file->set_modified_ms(SimClock::kStartMs));
+  machine_.kill();
+
+  start();
+
+  EXPECT_TRUE(log_->scrub().value().findings.empty());
+}
+
 TEST_F(RestartCost, ChangedLastHeaderOfASealedSegmentIsFoundAtItsFirstUse) {
   constexpr std::int64_t kLeaderEpochAt = 15;
   start();
