@@ -30,6 +30,7 @@ struct CrashPoint {
   std::uint64_t seed = 0;
   Objects objects;
   bool has_open_transaction = false;
+  LeaderEpoch leader_epoch = kNoLeaderEpoch;
 };
 
 std::uint64_t crash_points_per_mille_after(const SimOperation& operation) {
@@ -136,7 +137,8 @@ class StoreRun {
     const Machine& machine = node.machine;
     points_.push_back({machine.disk().clone(), node.known, world_.now_ms(), machine.faults_met(),
                        operation, random_.next(), world_.objects(),
-                       std::ranges::any_of(node.session.clients, is_open)});
+                       std::ranges::any_of(node.session.clients, is_open),
+                       node.session.leader_epoch});
     if (node.has_outage()) points_.back().faults.add(FaultKind::kDirectoryFailed);
   }
 
@@ -161,6 +163,7 @@ class StoreRun {
     Node& node =
         clone.nodes.emplace_back(clone, std::move(point.known),
                                  Machine(std::move(point.disk), point.wall_ms, report_.wrap_io));
+    node.session.leader_epoch = point.leader_epoch;
     crash(node, random);
     clone.origin = world_.origin +
                    (point.operation == 0 ? " done" : " at io " + std::to_string(point.operation)) +

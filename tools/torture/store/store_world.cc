@@ -240,7 +240,9 @@ void Node::drop_session() {
   session.backend.coordinator = nullptr;
   session.backend.offsets = nullptr;
   dead = nullptr;
+  const LeaderEpoch epoch = session.leader_epoch;  // a controller never assigns an earlier one
   session = {};
+  session.leader_epoch = epoch;
   session.logs.resize(swarm.all_logs());
   session.notes.resize(swarm.all_logs());
   if (world.leader == this) world.leader = nullptr;

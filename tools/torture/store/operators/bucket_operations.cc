@@ -33,6 +33,11 @@ void try_to_work(Node& node, std::size_t log, sim::Random& random) {
     }
     const Result<AppendResult> appended = append_and_wait(node, log, random);
     if (!appended.ok()) continue;
+    // A log that awaits its bucket is not compared after a power loss, which takes unsynced
+    // records.
+    std::erase_if(node.incarnation(log).records, [&](const ModelRecord& record) {
+      return record.survives == Survives::kNothing && record.offset >= appended->first_offset;
+    });
     const auto holds_offset = [&](const ModelRecord& record) {
       return record.offset == appended->first_offset && !record.removable;
     };
