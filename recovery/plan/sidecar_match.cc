@@ -141,7 +141,10 @@ bool SidecarComparison::broker_wrote_final_snapshot(Offset log_end) const {
 Result<SidecarMatch> SidecarComparison::compare_missing_checkpoint() const {
   const Offset base = out_.sidecar->active.segment.base_offset;
   const std::span<const OpenSegment> segments = query_.segments;
-  if (!segments.empty() && base < segments.front().base_offset) return SidecarMatch::kRetired;
+  // A power loss during the deletion can bring back earlier segments without this one.
+  const auto next = std::ranges::upper_bound(segments, base, {}, &OpenSegment::base_offset);
+  if (next != segments.end() && (next == segments.begin() || next->base_offset <= query_.log_start))
+    return SidecarMatch::kRetired;
   if (broker_lowered_recovery_point()) return SidecarMatch::kStale;
   // A snapshot in a later segment may be oncelog's own, written after the sidecar.
   if (segments.empty() || segments.back().base_offset > base) return SidecarMatch::kContradicted;

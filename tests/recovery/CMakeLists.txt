@@ -16,6 +16,7 @@ oncelog_add_tests(oncelog_recovery_tests unit
   inspect/explain_lso_test.cc
   inspect/verify_test.cc
   plan/classify_test.cc
+  plan/interrupted_deletion_test.cc
   plan/kafka_truncation_test.cc
   plan/plan_invariants_test.cc
   plan/verdict_test.cc
