@@ -1,7 +1,10 @@
 // The gaps and index entries that compaction leaves do not count as corruption after an
 // interrupted truncation or a repair.
+#include <algorithm>
 #include <functional>
 #include <memory>
+#include <span>
+#include <string_view>
 #include <vector>
 
 #include "oncelog/repair.h"
@@ -70,6 +73,17 @@ TEST_F(CompactedReplica, OpensAfterATruncationFailedToSaveTheSidecar) {
   ASSERT_OK(start());
 
   EXPECT_EQ(offsets_of(contents_of(*log_)), (Offsets{0, 2, 4}));
+}
+
+TEST_F(CompactedReplica, SavesAnEpochWithoutBatchesBeforeAMoveLetsAppendsContinue) {
+  fill_with_gaps();
+  ASSERT_OK(log_->assign_leader_epoch(2));
+
+  ASSERT_OK(machine_.store().move_log(name_, "/b"));
+
+  const auto saved = machine_.disk().read_file(log_->directory() + "/leader-epoch-checkpoint");
+  EXPECT_TRUE(std::ranges::equal(saved.value(),
+                                 std::as_bytes(std::span(std::string_view("0\n2\n1 0\n2 6\n")))));
 }
 
 TEST_F(CompactedReplica, OpensAfterKillsInATruncationAndItsRecovery) {

@@ -381,7 +381,13 @@ Task<Status> LogReloader::install(Result<LoadedLog> loaded, Offset log_end) {
   const Status installed = install_(std::move(loaded).value());
   if (std::exchange(is_recovering_, false)) ++recoveries_;
   ONCELOG_CO_TRY(installed);
-  if (inside_batch || restored) derived_files_.save_epochs(metadata_.epochs());
+  if (inside_batch || restored) {  // before the epoch's first batch; a failed save is retried later
+    std::ignore = co_await completion([&](const Done& done) {
+      derived_files_.save_epochs(metadata_.epochs(), done);
+      tasks_.expedite_saves();
+    });
+    if (lifecycle_.is(LogPhase::kClosed)) co_return lifecycle_.check_open();
+  }
   if (!covered) {  // I11: without a sidecar, the next open would treat the log as written by Kafka
     ONCELOG_CO_TRY(co_await completion([&](const Done& done) {
       derived_files_.save_sidecar(checkpoint_scheduler_.make_sidecar(), nullptr, done);
