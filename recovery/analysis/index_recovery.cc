@@ -421,6 +421,10 @@ Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebui
       if (!std::ranges::binary_search(pass.abort_markers, marker)) return false;
     }
     if (same) {
+      // A snapshot can open a transaction of a deleted segment, whose marker was compacted away.
+      const bool names_deleted = std::min(same->first_offset, same->last_stable_offset) <
+                                 plan_.segments.front().open.base_offset;
+      if (names_deleted && is_confirmed && recorded->aborted_hash != 0) continue;
       ONCELOG_TRY_ASSIGN(const bool explained, explains_entry(entry, *same, pass));
       if (!explained) return false;
     } else {
