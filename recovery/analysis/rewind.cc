@@ -75,7 +75,9 @@ class Rewinder {
   Status add(const ScannedBatch& batch);
   Result<std::optional<ProducerList>> load_snapshot(Offset offset) const;
   Status adopt_snapshots_up_to(Offset offset);
-  RewoundLog finish();
+  Result<bool> was_compacted_away(ProducerId producer, Offset first_offset) const;
+  Status end_compacted_transactions(ProducerState& producers) const;
+  Result<RewoundLog> finish();
   SegmentBuildOptions index_options() const {
     return {options_.index_interval_bytes, options_.segment_index_bytes};
   }
@@ -269,7 +271,53 @@ Status Rewinder::adopt_snapshots_up_to(Offset offset) {
   return {};
 }
 
-RewoundLog Rewinder::finish() {
+/// Whether the kept segments cover `first_offset`, but have no batch of the producer from there on.
+Result<bool> Rewinder::was_compacted_away(ProducerId producer, Offset first_offset) const {
+  if (first_offset < segments_.front().base_offset) return false;
+  for (const SidecarSegment& segment : segments_) {
+    if (segment.last_offset < first_offset) continue;
+    const auto file = files_.open(path_of(FileKind::kLog, segment.base_offset), OpenMode::kRead);
+    if (!file.ok() && file.error().code == ErrorCode::kNotFound) return false;
+    ONCELOG_TRY(file.status());
+    VerifiedReader reader(**file, segment,
+                          {.headers_only = true, .chunk_bytes = kHeaderScanChunkBytes});
+    while (true) {
+      Result<std::optional<ScannedBatch>> next = reader.next();
+      if (reader.fault()) return false;
+      ONCELOG_TRY_ASSIGN(const auto batch, std::move(next));
+      if (!batch) break;
+      const Offset last = batch->header.last_offset();
+      if (batch->header.producer_id == producer && last >= first_offset && last < offset_)
+        return false;
+    }
+  }
+  return true;
+}
+
+/// A snapshot can show a transaction as open whose records and marker were compacted away. The
+/// truncation removes the later snapshots that show its end, and no second marker will arrive.
+Status Rewinder::end_compacted_transactions(ProducerState& producers) const {
+  const std::vector<OngoingTxn> open = producers.txns().open();
+  for (const OngoingTxn& txn : open) {
+    const auto is_still_open = [&txn](const ProducerList::value_type& current) {
+      return current.second.txn_first_offset == txn.first_offset;
+    };
+    if (txn.first_offset >= segments_.back().base_offset ||
+        std::ranges::any_of(source_.state.producers, is_still_open))
+      continue;
+    ONCELOG_TRY_ASSIGN(const bool has_ended, was_compacted_away(txn.producer_id, txn.first_offset));
+    if (!has_ended) continue;
+    ProducerList all = list_producers(producers);
+    producers.clear();
+    for (auto& [id, entry] : all) {
+      if (id == txn.producer_id) entry.txn_first_offset = kNoOffset;
+      producers.restore(id, entry);
+    }
+  }
+  return {};
+}
+
+Result<RewoundLog> Rewinder::finish() {
   const Offset end = build_->next_offset();
   RewoundLog out;
   out.offset_index = build_->take_offset_index();
@@ -278,6 +326,7 @@ RewoundLog Rewinder::finish() {
   for (const AbortedTxn& txn : aborted_)
     out.txn_index->append(txn);
   ProducerState producers = replay_->take_state();
+  ONCELOG_TRY(end_compacted_transactions(producers));
   restore_duplicate_windows(source_.state.producers, producers);
 
   Sidecar& state = out.state;

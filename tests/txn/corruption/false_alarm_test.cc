@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -84,6 +85,29 @@ TEST_F(CompactedReplica, SavesAnEpochWithoutBatchesBeforeAMoveLetsAppendsContinu
   const auto saved = machine_.disk().read_file(log_->directory() + "/leader-epoch-checkpoint");
   EXPECT_TRUE(std::ranges::equal(saved.value(),
                                  std::as_bytes(std::span(std::string_view("0\n2\n1 0\n2 6\n")))));
+}
+
+TEST_F(CompactedReplica, TruncationDoesNotReopenATransactionThatWasCompactedAway) {
+  options_.segment_bytes = 2000;
+  options_.delete_retention_ms = 0;
+  const std::string large(1200, 'v');  // keeps the compaction from merging the segments
+  create();
+  put(*log_, "first", large);
+  begin_transaction();
+  ASSERT_OK(log_->roll());
+  abort_transaction();
+  const Offset end = put(*log_, "second", large) + 1;
+  must_append(*log_, make_marker(7, 1, ControlType::kAbort), as_coordinator());
+  for (int pass = 0; pass < 4; ++pass) {
+    put(*log_, "last", "v");
+    ASSERT_OK(log_->roll());
+    must_compact(*log_);
+    machine_.io().clock().sleep_ns(1'000'000'000);
+  }
+
+  ASSERT_OK(log_->truncate(end));
+
+  EXPECT_EQ(log_->offsets().last_stable, end);
 }
 
 TEST_F(CompactedReplica, OpensAfterKillsInATruncationAndItsRecovery) {
