@@ -174,12 +174,30 @@ std::string ReplicaWatch::open_transaction() {
 
 void ReplicaWatch::verify_all() {
   for (const TopicPartition& name : run_.controller().partitions()) {
-    for (const NodeId node : run_.controller().at(name).isr) {
+    const auto isr = run_.controller().at(name).isr;  // the cluster runs meanwhile
+    for (const NodeId node : isr) {
+      await_current_manifest(node, name);
       const std::shared_ptr<Log> log = run_.cluster().log(node, name);
       if (!log) continue;
       verify_replica(node, *log);
       verify_acknowledged(node, *log);
     }
+  }
+}
+
+/// A segment that was uploaded again has a new name. A follower learns it in the step that follows
+/// a failed read, so this retries as a consumer would.
+void ReplicaWatch::await_current_manifest(NodeId node, const TopicPartition& name) {
+  constexpr int kSecondsMax = 35;  // the longest backoff of a step is 30 s
+  for (int second = 0; second < kSecondsMax; ++second) {
+    const std::shared_ptr<Log> log = run_.cluster().log(node, name);
+    if (!log) return;
+    const LogOffsets offsets = log->offsets();
+    if (offsets.log_start >= offsets.local_start ||
+        read(*log, offsets.log_start, Isolation::kReadUncommitted, [](const auto&) {}) >=
+            offsets.local_start)
+      return;
+    run_.cluster().run_for(1000);
   }
 }
 

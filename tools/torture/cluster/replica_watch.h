@@ -44,6 +44,7 @@ class ReplicaWatch {
   Invariant guarantee_for(NodeId node, const TopicPartition& name);
   void check_epoch_history(NodeId node, const Replica& leader);
   void check_isr(const TopicPartition& name);
+  void await_current_manifest(NodeId node, const TopicPartition& name);
   void verify_replica(NodeId node, const Log& log);
   void verify_acknowledged(NodeId node, const Log& log);
 
