@@ -15,14 +15,12 @@
 #include <optional>
 #include <set>
 #include <span>
-#include <thread>
 #include <unordered_map>
 #include <utility>
 
 #include "index/text_files.h"
 #include "recovery/journal/journal_target.h"
 #include "storage/base/message_text.h"
-#include "storage/io/background_thread.h"
 #include "storage/io/device_calls.h"
 #include "storage/io/read_only_file.h"
 #include "storage/io/shared_sync.h"
@@ -275,12 +273,7 @@ void JournalReplayer::write_groups(std::span<const Targets> staged,
     for (const Targets& targets : group) {
       if (size > 1) targets.front()->add_first_read(reads);
     }
-    if (!reads.empty()) {
-      Result<std::thread> reader =
-          start_background_thread("oncelog-open", [&reads] { read_together(reads, true); });
-      if (reader.ok()) reader->join();
-      reads.clear();
-    }
+    if (!reads.empty()) read_together_on_new_thread(std::exchange(reads, {}));
     for (const Targets& targets : group)
       std::ranges::for_each(targets, &JournalTarget::write_staged);
   }

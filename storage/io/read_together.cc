@@ -8,10 +8,12 @@
 #include <cerrno>
 #include <cstddef>
 #include <span>
+#include <thread>
 
 #include <liburing.h>
 
 #include "storage/base/assert.h"
+#include "storage/io/background_thread.h"
 #include "storage/io/device_calls.h"
 #include "storage/io/held_space.h"
 
@@ -74,6 +76,12 @@ void read_together(const std::vector<SmallRead>& reads, bool uses_ring) {
     for (const PlacedRead& read : some)
       start_reading(read.descriptor, read.position, read.bytes);
   }
+}
+
+void read_together_on_new_thread(const std::vector<SmallRead>& reads) {
+  Result<std::thread> reader =
+      start_background_thread("oncelog-open", [&reads] { read_together(reads, true); });
+  if (reader.ok()) reader->join();
 }
 
 }  // namespace oncelog

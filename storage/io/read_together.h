@@ -24,5 +24,7 @@ struct SmallRead {
 /// refused, it starts the reads one by one.
 /// THREADS  one of the library's own; see ring_avoidance.h.
 void read_together(const std::vector<SmallRead>& reads, bool uses_ring);
+/// The same through io_uring, for any thread. Blocks.
+void read_together_on_new_thread(const std::vector<SmallRead>& reads);
 
 }  // namespace oncelog
