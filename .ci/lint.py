@@ -29,7 +29,8 @@ RECENT_COMMITS = 50
 EXEMPTIONS_MAX = 250  # only files that predate the check are exempt
 SOURCES = ("*.cc", "*.h")
 GROUP_FILES_MAX = 90
-STAND_IN = "_missing.cc"  # defines the functions of another source, if a library is absent
+# These define the functions of another source: if a library is absent, or for a smaller program.
+STAND_IN = ("_missing.cc", "/demo_main.cc")
 # Padding is deliberate: members are aligned to cache lines, and the order of public ones is fixed.
 # The leak check of clang 14 loses track of a moved std::function; LeakSanitizer covers leaks.
 ANALYZER_CHECKS = (
