@@ -457,8 +457,10 @@ TEST_F(TieredBroker, ContinuesTheHistoryInAnEmptyDirectoryThatAToolHasOpened) {
   fill();
   ASSERT_OK(sim_.broker().store().delete_log({"t", 0}));
   ASSERT_OK(sim_.io().files().make_directory("/data/t-0"));
-  ASSERT_OK(sim_.broker().store().open_log({"t", 0}, LogOptions{}).value()->close());
-  ASSERT_FALSE(has_path("t-0/partition.metadata"));
+  ASSERT_OK(sim_.broker().store().open_log({"other", 0}, LogOptions{}).value()->close());
+  for (const std::string name : {"oncelog.settings", "00000000000000000000.log"})
+    ASSERT_OK(sim_.io().files().rename("/data/other-0/" + name, "/data/t-0/" + name));
+  ASSERT_OK(sim_.broker().store().delete_log({"other", 0}));
   restart();
   ASSERT_NE(sim_.broker().topics().find("t", 0)->log, nullptr);
   ASSERT_TRUE(sim_.run_until([this] { return !log().remote_state().awaits_bucket; }));

@@ -26,8 +26,12 @@ class RemoteRestore : public TieredNode {
     write_log({"orders", 0});
     write_log({"orders", 1});
     const std::string snapshot = object("orders-1", ".snapshot");
+    // Without the batches, the snapshot cannot be rebuilt.
+    const auto batches = std::filesystem::path(snapshot).replace_extension(".log");
     std::filesystem::rename(snapshot, "hidden");
+    std::filesystem::rename(batches, "hidden.log");
     expect_output("remote restore new", "unfinished", 1);
+    std::filesystem::rename("hidden.log", batches);
     std::filesystem::rename("hidden", snapshot);
   }
 };

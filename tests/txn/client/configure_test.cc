@@ -14,15 +14,17 @@ class ConfiguredLog : public BackendFixture {
 
 TEST_F(ConfiguredLog, KeepsEveryOverlappingChange) {
   const std::shared_ptr<Log> in = log({"in", 0});
-  std::string outcomes;
-  const auto note = [&](const Status& status) { outcomes += status.ok() ? '+' : '-'; };
+  std::string outcomes = "...";
+  const auto note = [&outcomes](std::size_t call) {
+    return [&outcomes, call](const Status& status) { outcomes.at(call) = status.ok() ? '+' : '-'; };
+  };
 
   // Lowering durability takes a further write after the settings are stored.
   in->set_options(
       {.retention_ms = -1, .durability = Durability::kWritten, .visibility = Visibility::kEmbedder},
-      note);
-  in->configure({{"segment.ms", "77"}}, note);
-  in->configure({{"segment.ms", "88"}, {"unknown", "1"}}, note);
+      note(0));
+  in->configure({{"segment.ms", "77"}}, note(1));
+  in->configure({{"segment.ms", "88"}, {"unknown", "1"}}, note(2));
   ASSERT_OK(in->configure({{"retention.bytes", "99"}}));
   run_callbacks();
 

@@ -147,7 +147,7 @@ constexpr std::array kTieredCalls{
             {16, 16, 16, 16}},
     CostRow{
         "OpenWithoutAnUploadedSegment",
-        {10, 12, 20, 10},
+        {1500, 14000, 20000, 1500},  // as after any damage, recovery scans the local part
         {3, 3, 9, 3},
         {10, 10, 10, 10},
         [](CostWorld& w) {

@@ -141,7 +141,7 @@ TEST(LogConflicts, NothingWaitsForAnOperationThatACloseDoesNotWaitFor) {
 }
 
 TEST(LogConflicts, AreThoseOfTheArchitecturePage) {
-  std::ifstream file(ONCELOG_SOURCE_DIR "/docs/internals/architecture.md");
+  std::ifstream file(std::string(ONCELOG_SOURCE_DIR) + '/' + "docs/internals/architecture.md");
   const std::string page(std::istreambuf_iterator<char>(file), {});
   for (const ConflictRow& row : kConflicts) {
     std::string line(row.name);

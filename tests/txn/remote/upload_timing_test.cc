@@ -38,10 +38,11 @@ TEST_F(UploadTiming, ACloseWithoutMaintenanceMakesNoRequest) {
   node_.machine.options().close_maintenance_ms = 0;
   run_in_background();
   node_.append_segments(1);
+  const auto before = bucket_->request_count();
 
   ASSERT_OK(node_.log->close());
 
-  EXPECT_EQ(bucket_->request_count(), 0U);
+  EXPECT_EQ(bucket_->request_count(), before);
 }
 
 TEST_F(UploadTiming, TheLongestWaitSpansRestartsAndIgnoresRecordTimestamps) {

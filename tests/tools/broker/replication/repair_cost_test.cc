@@ -253,6 +253,8 @@ TEST_F(RepairCost, AnUnreadableSegmentAtStartupIsReplaced) {
   create("t");
   fill(name_, 3);
   stop();
+  // A start reads an old sealed segment only if it needs to.
+  ASSERT_OK(disk().remove_file("/data/t-0/00000000000000000002.timeindex"));
   ASSERT_OK(faults_->add({.on = FaultPoint::kRead, .file = segment(2), .times = -1}));
 
   start();
