@@ -45,8 +45,8 @@ void DamageMonitor::report(const char* operation, const Error& error) {
       return;
     is_last = reported_.size() == kPlacesMax;
   }
-  notify_(std::string("a ") + operation + " found corruption: " + to_string(error) +
-          (is_last ? "; further corruption in this log is only counted" : ""));
+  notify_(std::string(*operation == 'u' ? "an " : "a ") + operation + " found corruption: " +
+          to_string(error) + (is_last ? "; further corruption in this log is only counted" : ""));
 }
 
 bool DamageMonitor::remember(Error finding, Offset unconfirmed_end) {
