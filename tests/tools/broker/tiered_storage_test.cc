@@ -225,7 +225,7 @@ TEST_F(TieredBroker, AReplayOfMorePartitionsThanTheCacheHoldsDownloadsThemOnce) 
     const auto response = call<FetchPartitionsResponse>(kFetch, 11, request);
     for (std::size_t i = 0; i < wanted.size(); ++i)
       wanted[i].offset += std::ssize(values_of(response.topics.at(0).partitions.at(i)));
-    std::ranges::rotate(wanted, wanted.begin() + 1);
+    std::rotate(wanted.begin(), wanted.begin() + 1, wanted.end());
     std::erase_if(wanted, [](const auto& one) { return one.offset == kRemoteRecords; });
   }
 

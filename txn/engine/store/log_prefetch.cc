@@ -52,18 +52,18 @@ class PrefetchGroup {
   }
 
   void add_log(const PrefetchedLog& log) {
-    const Result<std::vector<DirEntry>> entries = files_.list(log.directory);
+    Result<std::vector<DirEntry>> entries = files_.list(log.directory);
     if (!entries.ok()) return;
     std::map<FileKind, std::size_t> seen;
-    for (auto entry = entries->rbegin(); entry != entries->rend(); ++entry) {
-      if (entry->type != FileType::kRegular) continue;
-      const std::optional<PartitionFileName> name = parse_file_name(entry->name);
+    std::ranges::reverse(*entries);  // the newest files first
+    for (const DirEntry& entry : *entries) {
+      if (entry.type != FileType::kRegular) continue;
+      const std::optional<PartitionFileName> name = parse_file_name(entry.name);
       const bool is_read =
           name ? name->stage == FileStage::kLive &&
                      seen[name->kind]++ < files_read_at_open(name->kind, log.is_clean)
-               : is_own_file_name(entry->name) || is_partition_text_file(entry->name);
-      if (is_read)
-        add_file(log.directory + '/' + entry->name, name && name->kind == FileKind::kLog);
+               : is_own_file_name(entry.name) || is_partition_text_file(entry.name);
+      if (is_read) add_file(log.directory + '/' + entry.name, name && name->kind == FileKind::kLog);
     }
   }
 
