@@ -203,6 +203,17 @@ TEST_F(RestartCost, TimeIndexThatARollDidNotReplaceBeforeACrashIsRebuiltAtOpen) 
   EXPECT_TRUE(log_->scrub().value().findings.empty());
 }
 
+TEST_F(RestartCost, RecoveryAfterAKillSyncsTheIndexDelta) {
+  start();
+  append_and_save(5);
+  machine_.kill();
+  syncs_.clear();
+
+  start();
+
+  EXPECT_EQ(syncs_["index-delta"], 1);
+}
+
 TEST_F(RestartCost, ChangedLastHeaderOfASealedSegmentIsFoundAtItsFirstUse) {
   constexpr std::int64_t kLeaderEpochAt = 15;
   start();
