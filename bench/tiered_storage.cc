@@ -88,6 +88,7 @@ Status evict(const Bench& bench) {
   LogOptions options = bench.log.options();
   options.local_retention_bytes = 0;
   ONCELOG_TRY(bench.log.set_options(options));
+  ONCELOG_TRY(bench.log.sync_remote());  // finds the objects of the segments that have now expired
   ONCELOG_TRY(bench.log.apply_retention());
   const auto manifest = bench.log.remote_state().manifest;
   for (const RemoteSegment& segment : manifest->segments) {
