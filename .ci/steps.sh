@@ -180,6 +180,7 @@ step_asan_short() {
   slow+='|Cuts/LogCompactionCrash|JournalTorture|UnfinishedOperation|InterruptedDeletion'
   slow+='|RepeatedRecovery|CrashInRecovery)\.|^OffsetOverflow\.SurvivesTwo'
   slow+='|^(LogCompaction(Property|Faults|Cut)|Compaction(Pending|Trap)|FullDisk|Golden)|Scaling|Sweep'
+  slow+='|WhereverItCrashes'
   run_tests asan-short -L "^($(IFS='|' && echo "${areas[*]}"))\$" -E "$slow"
 }
 
