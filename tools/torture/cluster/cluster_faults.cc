@@ -87,13 +87,16 @@ std::vector<ClusterFaults::Kind> ClusterFaults::controller_kinds() {
           {"metadata_snapshot", 1, snapshot}};
 }
 
-void ClusterFaults::begin(std::vector<Kind> others, std::int64_t interval_ms_max) {
+void ClusterFaults::begin(std::vector<Kind> others, std::int64_t interval_ms_max,
+                          std::string_view favoured) {
+  constexpr std::size_t kFavouredWeight = 200;
   for (const std::vector<Kind>& group :
        {machine_kinds(), network_kinds(), controller_kinds(), std::move(others)}) {
     for (const Kind& kind : group) {
       run_.findings().faults.emplace(kind.name, 0);
       if (kinds_.empty() || run_.random().percent(50))
         kinds_.insert(kinds_.end(), kind.weight, kind);
+      if (kind.name == favoured) kinds_.insert(kinds_.end(), kFavouredWeight, kind);
     }
   }
   for (const std::string_view name : {"wiped_disk", "crash_during_startup",

@@ -29,7 +29,7 @@ class ClusterFaults {
   ~ClusterFaults() = default;
 
   /// Selects some of its own kinds and of `others`, and injects them until the run is calm.
-  void begin(std::vector<Kind> others, std::int64_t interval_ms_max);
+  void begin(std::vector<Kind> others, std::int64_t interval_ms_max, std::string_view favoured);
   /// Damages the files of one broker within `ms`: while it runs, while it is down, or during a
   /// crash of all brokers. Its disk has no other fault, and no other disk is wiped. `damaged`
   /// receives the replica.

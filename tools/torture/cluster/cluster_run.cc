@@ -66,7 +66,7 @@ class ClusterRun {
           operations_.start_when_open({run_.victim(), name});
         });
       }
-      faults_.begin(workload_faults(), scenario_.fault_interval_ms_max);
+      faults_.begin(workload_faults(), scenario_.fault_interval_ms_max, scenario_.favoured_fault);
       cluster.run_for(scenario_.fault_phase_ms);
       run_.trace().line("the faults end");
       run_.set_calm();
@@ -309,6 +309,7 @@ Findings run_cluster_seed(const ClusterRunOptions& options) {
   sim::Random random(options.seed);
   const PlantedClusterFault planted = options.planted ? *options.planted : PlantedClusterFault();
   Scenario scenario = draw_scenario(random, planted.theme);
+  scenario.favoured_fault = options.favoured_fault;
   scenario.cluster.trace = options.trace;
   if (planted.configure != nullptr) planted.configure(scenario.cluster);
   if (options.trace) options.trace(text("seed {}: {}", options.seed, scenario.description));

@@ -28,6 +28,7 @@ enum class Theme : std::uint8_t {
 
 struct Scenario {
   Theme theme = Theme::kNone;
+  std::string favoured_fault;
   SimClusterOptions cluster;
   std::int32_t replicas = 3;
   std::int32_t event_partitions = 1;

@@ -24,6 +24,8 @@ struct PlantedFault {
   bool in_engine = false;
   Workloads found_by = Workloads::kLog;  ///< of kSim
   TortureMode mode = TortureMode::kSim;
+  /// Of kCluster: the kind of injected fault that it needs, if few seeds would find it otherwise.
+  std::string_view favoured_fault = {};
 };
 std::span<const PlantedFault> planted_faults();
 

@@ -39,8 +39,10 @@ void search_store_seed(const RunOptions& run, Progress& progress) {
 }
 
 /// With `fault`, only the guarantee for which it was planted counts, so that each is shown to fail.
-void search_cluster_seed(const simulation::PlantedClusterFault* fault, Progress& progress) {
-  const simulation::Findings findings = simulation::run_cluster_seed({progress.seed, fault});
+void search_cluster_seed(const simulation::PlantedClusterFault* fault, std::string_view favoured,
+                         Progress& progress) {
+  const simulation::Findings findings =
+      simulation::run_cluster_seed({progress.seed, fault, nullptr, favoured});
   progress.checks.add(findings.checks);
   progress.found = fault != nullptr ? findings.has(fault->found_by) : !findings.violations.empty();
   if (progress.found)
@@ -59,6 +61,7 @@ struct Trial {
   TortureMode mode = TortureMode::kSim;
   Workloads workloads = Workloads::kLog;
   std::uint64_t seed = 0;
+  std::string_view favoured_fault = {};
   friend bool operator==(const Trial&, const Trial&) = default;
 };
 
@@ -68,9 +71,9 @@ RunOptions run_options_of(const Trial& trial, const PlantedFault& fault) {
 
 void write_cluster_history(std::uint64_t seed, const PlantedFault& fault, std::ostream& out) {
   HistoryWriter history(out, "cluster", seed);
-  const simulation::Findings findings =
-      simulation::run_cluster_seed({seed, simulation::find_planted_cluster_fault(fault.name),
-                                    [&history](const std::string& line) { history.note(line); }});
+  const simulation::Findings findings = simulation::run_cluster_seed(
+      {seed, simulation::find_planted_cluster_fault(fault.name),
+       [&history](const std::string& line) { history.note(line); }, fault.favoured_fault});
   for (const simulation::Findings::Violation& violation : findings.violations)
     history.violation({violation.invariant, 0, violation.what}, fault.what);
 }
@@ -98,12 +101,15 @@ int search(const PlantedFault& fault, const SelfTestOptions& options,
   Trial trial;
   const std::uint64_t count = trials.empty() ? options.seeds_max : trials.size();
   for (std::uint64_t i = 0; i < count && !progress.found; ++i) {
-    trial = trials.empty() ? Trial{fault.mode, fault.found_by, options.first_seed + i} : trials[i];
+    trial = trials.empty()
+                ? Trial{fault.mode, fault.found_by, options.first_seed + i, fault.favoured_fault}
+                : trials[i];
     progress.seed = trial.seed;
     // Sent first, so that the parent knows the seed of an abort.
     if (!parent.send(progress)) return 2;
     if (trial.mode == TortureMode::kCluster) {
-      search_cluster_seed(simulation::find_planted_cluster_fault(fault.name), progress);
+      search_cluster_seed(simulation::find_planted_cluster_fault(fault.name), trial.favoured_fault,
+                          progress);
     } else if (trial.mode == TortureMode::kTxn) {
       search_txn_seed(progress);
     } else {
@@ -202,7 +208,7 @@ Result<std::vector<FoundFault>> run_self_test(const SelfTestOptions& options,
   // caused the violation.
   std::vector<Trial> trials;
   for (std::size_t i = 0; i < faults.size(); ++i) {
-    const Trial trial{faults[i].mode, faults[i].found_by, out[i].seed};
+    const Trial trial{faults[i].mode, faults[i].found_by, out[i].seed, faults[i].favoured_fault};
     if (std::ranges::count(trials, trial) == 0) trials.push_back(trial);
   }
   const PlantedFault control{kControlName, "no planted fault; no violation is expected"};
