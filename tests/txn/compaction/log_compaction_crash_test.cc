@@ -323,8 +323,8 @@ TEST(LogCompactionFaults, AnyOperationMayFail) {
 }
 
 // What a pass that failed left behind would make a loader take the next pass's swap for unfinished.
-TEST(LogCompactionFaults, APassRemovesWhatOneBeforeItLeft) {
-  int left = 0;
+TEST(LogCompactionFaults, AFailedPassLeavesNoCopies) {
+  int failures = 0;
   for (int nth = 1; nth < 8; ++nth) {
     SCOPED_TRACE(nth);
     LogAfterLoad at;
@@ -336,8 +336,9 @@ TEST(LogCompactionFaults, APassRemovesWhatOneBeforeItLeft) {
         return path.ends_with(".cleaned");
       });
     };
-    if (!failed || count_left() == 0) continue;
-    ++left;
+    if (!failed) continue;
+    ++failures;
+    EXPECT_EQ(count_left(), 0);
 
     must_compact(*at.log);
 
@@ -346,7 +347,7 @@ TEST(LogCompactionFaults, APassRemovesWhatOneBeforeItLeft) {
     ASSERT_NE(at.log, nullptr);
     expect_only_superseded_gone(at.before, contents_of(*at.log));
   }
-  EXPECT_GT(left, 0);
+  EXPECT_GT(failures, 0);
 }
 
 }  // namespace

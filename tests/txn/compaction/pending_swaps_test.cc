@@ -169,6 +169,19 @@ class CompactionPending : public ::testing::Test {
   Offset end_ = 0;
 };
 
+TEST_F(CompactionPending, APassThatADeletionEndsLeavesNoCopy) {
+  const std::shared_ptr<CompactionRun> run = save_two_copies();
+  ASSERT_TRUE(log_->delete_records(3).ok());
+  ASSERT_TRUE(log_->apply_retention().ok());
+
+  Result<CompactionStep> last = step(run);
+  while (last.ok() && !last->done)
+    last = step(run);
+
+  EXPECT_FALSE(last.ok());
+  EXPECT_EQ(count_files(".cleaned"), 0);
+}
+
 TEST_F(CompactionPending, SurvivesAKill) {
   sweep(std::nullopt);
 }

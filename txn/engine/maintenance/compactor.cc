@@ -125,6 +125,29 @@ Status Compactor::check_compaction(const CompactionRun& run) const {
 }
 
 Task<Result<CompactionStep>> Compactor::compact(std::shared_ptr<CompactionRun> run) {
+  Task<Result<CompactionStep>> next = advance(run);
+  Result<CompactionStep> result = co_await next;
+  const bool has_ended = !result.ok() || result->done;
+  if (has_ended) co_await remove_unfinished(*run);
+  co_return result;
+}
+
+/// Removes the copy that a pass was writing when it failed or found corruption. If the log is not
+/// open or this fails too, the reload, close or next pass does so.
+Task<Signal> Compactor::remove_unfinished(CompactionRun& run) {
+  const Offset base = unfinished_base_;
+  if (base == kNoOffset || !run.admission || run.admission->is_cancelled() || !lifecycle_.is_open())
+    co_return Signal();
+  run.has_discarded = true;
+  const auto remove = [&] {
+    return remove_cleaned_files(*env_.files, metadata_.directory(), base);
+  };
+  const Status removed = co_await tasks_.on_executor(remove);
+  if (removed.ok()) unfinished_base_ = kNoOffset;
+  co_return Signal();
+}
+
+Task<Result<CompactionStep>> Compactor::advance(std::shared_ptr<CompactionRun> run) {
   // Like any other write, a new pass makes a suspended log reload.
   if (!run->cleaner && lifecycle_.is(LogPhase::kSuspended) && !env_.data_dir->reserve().is_full())
     ONCELOG_CO_TRY(co_await gate_.until_resumed());

@@ -89,6 +89,8 @@ class Compactor {
   std::optional<CorruptSegment> first_corrupt_segment() const;
   bool is_due(const Cleanable& range) const;
   Status check_compaction(const CompactionRun& run) const;
+  Task<Result<CompactionStep>> advance(std::shared_ptr<CompactionRun> run);
+  Task<Signal> remove_unfinished(CompactionRun& run);
   Task<Status> seal_first();
   Task<Status> start_cleaner(CompactionRun& run);
   std::int64_t due_in_ns(const CompactionRun& run) const;
