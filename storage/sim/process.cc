@@ -41,6 +41,7 @@ Status Process::begin(const Step& step) {
   if (dead()) return dead_error(step.path);
   const std::uint64_t index = next_index_++;
   trace_hash_ = mixed(trace_hash_, step);
+  if (!step.queued) device_.charge(step.kind, step.path, step.bytes, clock_->monotonic_ns());
   if (hook_) {
     hook_({index, step.kind, step.path, step.position, step.bytes, step.queued});
   }

@@ -10,6 +10,7 @@
 
 #include "oncelog/sim.h"
 
+#include "storage/sim/device_time.h"
 #include "storage/sim/disk_state.h"
 #include "storage/sim/random.h"
 
@@ -32,6 +33,7 @@ class Process {
   Process(std::shared_ptr<SimDisk> disk, std::shared_ptr<SimClock> clock, std::uint64_t seed);
 
   DiskState& disk() const { return disk_->state(); }
+  DeviceTime& device() { return device_; }
   Random& random() { return random_; }
   SimClock& clock() const { return *clock_; }
   std::int64_t now_ms() const { return clock_->wall_ms(); }
@@ -59,6 +61,7 @@ class Process {
  private:
   std::shared_ptr<SimDisk> disk_;
   std::shared_ptr<SimClock> clock_;
+  DeviceTime device_;
   Random random_;
   std::uint64_t id_;
   std::uint64_t epoch_;

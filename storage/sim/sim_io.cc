@@ -92,6 +92,11 @@ Result<std::unique_ptr<IoQueue>> SimIo::make_queue() {
   return std::unique_ptr<IoQueue>(std::make_unique<sim::SimIoQueue>(process_));
 }
 
+void SimIo::set_speed(const SimSpeed& speed) {
+  ONCELOG_ASSERT(speed.megabytes_per_second > 0 && speed.request_ns >= 0);
+  process_->device().set_speed(speed);
+}
+
 void SimIo::on_operation(std::function<void(const SimOperation&)> hook) {
   process_->set_hook(std::move(hook));
 }

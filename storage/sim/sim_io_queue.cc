@@ -54,6 +54,9 @@ void SimIoQueue::submit(IoRequest request) {
   if (is_valid) {
     // The file may be closed and unlinked before the operation completes.
     operation.handle = process_->disk().open_handle(operation.file->inode(), process_->id());
+    operation.ends_ns = process_->device().charge(
+        kind_of(operation.request.kind), operation.file->path(),
+        bytes_of(operation.request.buffers), process_->clock().monotonic_ns());
   }
   if (is_valid && operation.request.kind == IoRequest::Kind::kWrite) {
     operation.bytes = joined(operation.request.buffers);
@@ -70,12 +73,27 @@ std::size_t SimIoQueue::poll(std::vector<IoCompletion>& done, std::int64_t timeo
     if (waits && timeout_ns > 0) process_->clock().advance_ns(timeout_ns);
     return 0;
   }
+  if (process_->device().is_limited()) return poll_in_time(done, waits ? timeout_ns : 0);
   std::size_t count = process_->random().below(in_flight_.size() + 1);
   if (waits) count = std::max<std::size_t>(count, 1);
   for (std::size_t i = 0; i < count; ++i) {
     std::swap(in_flight_[process_->random().below(in_flight_.size())], in_flight_.back());
     Operation operation = std::move(in_flight_.back());
     in_flight_.pop_back();
+    done.push_back(complete(std::move(operation)));
+  }
+  return count;
+}
+
+std::size_t SimIoQueue::poll_in_time(std::vector<IoCompletion>& done, std::int64_t timeout_ns) {
+  SimClock& clock = process_->clock();
+  std::ranges::stable_sort(in_flight_, {}, &Operation::ends_ns);
+  const std::int64_t wait_ns = in_flight_.front().ends_ns - clock.monotonic_ns();
+  clock.sleep_ns(timeout_ns < 0 ? wait_ns : std::min(wait_ns, timeout_ns));
+  std::size_t count = 0;
+  for (; !in_flight_.empty() && in_flight_.front().ends_ns <= clock.monotonic_ns(); ++count) {
+    Operation operation = std::move(in_flight_.front());
+    in_flight_.erase(in_flight_.begin());
     done.push_back(complete(std::move(operation)));
   }
   return count;

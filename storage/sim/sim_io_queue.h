@@ -37,6 +37,7 @@ class SimIoQueue final : public IoQueue {
     SimFile* file = nullptr;         // the request's file; null if it is not a SimFile
     bool was_open = false;           // when it was submitted
     std::uint64_t sequence = 0;      // kSync: the last change it covers
+    std::int64_t ends_ns = 0;        // on a disk with a speed
     std::uint64_t handle = 0;        // keeps the inode alive until completion
     std::uint64_t in_flight_id = 0;  // kWrite: its id among the disk's writes in flight
     std::shared_ptr<const std::vector<std::byte>> bytes;  // kWrite: the concatenated buffers
@@ -44,6 +45,7 @@ class SimIoQueue final : public IoQueue {
 
   /// Validates an operation, independently of the disk's state.
   static Status check(const Operation& operation);
+  std::size_t poll_in_time(std::vector<IoCompletion>& done, std::int64_t timeout_ns);
   IoCompletion complete(Operation operation);
   Status run(Operation& operation, std::int64_t& bytes);
 

@@ -106,6 +106,12 @@ struct SimOptions {
   std::shared_ptr<SimClock> clock;  ///< share it across restarts; null: a new clock
 };
 
+/// See `SimIo::set_speed`.
+struct SimSpeed {
+  std::int64_t megabytes_per_second = 125;  ///< above 0
+  std::int64_t request_ns = 0;              ///< that each request takes besides its transfer
+};
+
 /// One simulated process. After a crash all its calls fail, so objects that use it can be destroyed
 /// safely. To restart, create a new SimIo on the same disk.
 class SimIo final : public Io {
@@ -125,6 +131,10 @@ class SimIo final : public Io {
   bool has_threads() const noexcept override { return false; }
 
   SimDisk& disk() noexcept { return *disk_; }
+  /// From now on, the disk takes time to write back the data of each file, one file at a time. A
+  /// queued sync completes when the clock has reached its end, and a waiting `poll` advances the
+  /// clock. A blocking call stands for another thread: it occupies the disk, but returns at once.
+  void set_speed(const SimSpeed& speed);
   /// Sets a hook that is called before each operation takes effect. A clone taken there has all
   /// operations before `index`. The hook may crash the disk, but must not use this SimIo.
   void on_operation(std::function<void(const SimOperation&)> hook);
