@@ -30,6 +30,7 @@ smoke oncelog bench append "${briefly[@]}"
 backend=$(awk '$1 == "I/O" { print $2 }' output)
 smoke oncelog bench append --commit per-log "${briefly[@]}"
 smoke oncelog bench fetch --log-mib 1 "${briefly[@]}"
+smoke oncelog bench mixed --partitions 10 "${briefly[@]}"
 smoke oncelog bench txn "${briefly[@]}"
 smoke oncelog bench coordinator --ids 10 "${briefly[@]}"
 smoke oncelog bench e2e --library --serve --save e2e.json "${briefly[@]}"

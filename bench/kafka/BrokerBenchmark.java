@@ -94,7 +94,12 @@ public final class BrokerBenchmark {
     new Random(1).nextBytes(value);
     isShort = List.of(arguments).contains("--short");
     boolean tls = List.of(arguments).contains("--tls");
-    workloads = tls ? TLS_WORKLOADS : WORKLOADS;
+    String wanted = System.getenv().getOrDefault("ONCELOG_WORKLOAD", "");
+    workloads = tls ? TLS_WORKLOADS
+        : WORKLOADS.stream().filter(workload -> workload.name().contains(wanted)).toList();
+    if (workloads.isEmpty()) {
+      throw new IllegalArgumentException("ONCELOG_WORKLOAD: no workload has the text " + wanted);
+    }
     authority = tls ? new Authority(box, "benchmark") : null;
     rounds = (int) Env.number("ONCELOG_ROUNDS", isShort ? 3 : 5);
     runNs = Env.number("ONCELOG_RUN_MS", isShort || tls ? 1500 : 2500) * 1_000_000;

@@ -35,6 +35,7 @@ add_library(oncelog_bench_commands STATIC
   measure/load.cc
   measure/run_figures.cc
   measure/timeline.cc
+  mixed_command.cc
   peers/baseline.cc
   peers/group_peers.cc
   peers/kafka_peer.cc
@@ -72,7 +73,8 @@ add_library(oncelog_bench_commands STATIC
   workloads/fill_log.cc
   workloads/journal_progress.cc
   workloads/keyed_log.cc
-  workloads/many_logs.cc)
+  workloads/many_logs.cc
+  workloads/mixed_load.cc)
 
 pkg_check_modules(oncelog_fuse IMPORTED_TARGET GLOBAL fuse3>=3.12)
 if(oncelog_fuse_FOUND)

@@ -9,6 +9,7 @@ void add_bench(Cli& cli) {
                           "oncelog bench append --callers 8");
   add_bench_append(bench);
   add_bench_fetch(bench);
+  add_bench_mixed(bench);
   add_bench_txn(bench);
   add_bench_coordinator(bench);
   add_bench_recover(bench);

@@ -7,6 +7,7 @@ namespace oncelog::tools {
 
 void add_bench_append(Command& bench);
 void add_bench_fetch(Command& bench);
+void add_bench_mixed(Command& bench);
 void add_bench_txn(Command& bench);
 void add_bench_coordinator(Command& bench);
 void add_bench_recover(Command& bench);

@@ -5,6 +5,7 @@ if(ONCELOG_BUILD_TOOLS)
     cold_work_test.cc
     command_test.cc
     device_usage_test.cc
+    mixed_command_test.cc
     disk_facts_test.cc
     disk_model_test.cc
     e2e_command_test.cc

@@ -215,7 +215,7 @@ void print_report(const Report& report) {
   facts.insert(facts.end(), report.options.begin(), report.options.end());
   print_facts(facts);
   print_table(results_table(report.series));
-  print_table(comparison_table(report.series));
+  if (report.compares_series) print_table(comparison_table(report.series));
   Table steps{{"step", "samples", "p50", "p99"}};
   for (const Step& step : report.steps) {
     steps.push_back({step.name, text("{}", step.samples), duration_text(step.p50_us()),

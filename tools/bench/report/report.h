@@ -42,7 +42,8 @@ struct Report {
   Facts options;
   Environment environment;
   std::vector<Series> series;
-  std::vector<Step> steps;  ///< may be empty
+  std::vector<Step> steps;      ///< may be empty
+  bool compares_series = true;  ///< false if they measure different operations
 };
 
 /// The first row is the header.

@@ -246,7 +246,8 @@ std::string to_html(const Report& report) {
                 html::escaped(warning));
   }
   out += table_element(results_table(report.series));
-  if (const Table comparison = comparison_table(report.series); !comparison.empty()) {
+  if (const Table comparison = comparison_table(report.series);
+      report.compares_series && !comparison.empty()) {
     out += table_element(comparison) +
            note_paragraph("Ratios are to the first row of the same offered rate.");
   }

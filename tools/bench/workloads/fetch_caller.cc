@@ -17,19 +17,6 @@
 namespace oncelog::tools::bench {
 namespace {
 
-/// Unlike `drop_cached` it does not sync, which would flush the disk between fetches.
-Status evict_clean_files(const std::vector<std::string>& paths) {
-  for (const std::string& path : paths) {
-    const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-    const int error = file < 0 ? errno : ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
-    if (file >= 0) ::close(file);
-    if (error == 0) continue;
-    const std::string cause = std::generic_category().message(error);
-    return make_error(ErrorCode::kIo, "cannot evict cached pages: " + cause).at(path);
-  }
-  return {};
-}
-
 Status send_file_range(const FileRange& range, int sink) {
   const off_t end = range.position + range.bytes;
   for (off_t position = range.position; position < end;) {
@@ -44,6 +31,18 @@ Status send_file_range(const FileRange& range, int sink) {
 }
 
 }  // namespace
+
+Status evict_clean_files(const std::vector<std::string>& paths) {
+  for (const std::string& path : paths) {
+    const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    const int error = file < 0 ? errno : ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
+    if (file >= 0) ::close(file);
+    if (error == 0) continue;
+    const std::string cause = std::generic_category().message(error);
+    return make_error(ErrorCode::kIo, "cannot evict cached pages: " + cause).at(path);
+  }
+  return {};
+}
 
 Result<std::vector<std::string>> evict_partition(const std::string& directory) {
   ONCELOG_TRY(drop_cached(directory));

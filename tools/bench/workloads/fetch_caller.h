@@ -20,6 +20,8 @@ struct FetchPlan {
   int sink = -1;  ///< the descriptor that file ranges are sent to
 };
 
+/// Unlike `drop_cached` it does not sync, which would flush the disk between fetches.
+Status evict_clean_files(const std::vector<std::string>& paths);
 /// Syncs and evicts the files of a partition directory, and returns the paths of its segments.
 Result<std::vector<std::string>> evict_partition(const std::string& directory);
 /// The bytes that this process has read from block devices, including readahead.
