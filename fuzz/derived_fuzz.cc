@@ -12,7 +12,7 @@
 #include "index/leader_epoch_cache.h"
 #include "index/offset_index.h"
 #include "index/producer_snapshot.h"
-#include "index/sidecar.h"
+#include "index/sidecar_file.h"
 #include "index/text_files.h"
 #include "index/time_index.h"
 #include "index/txn_index.h"
@@ -103,7 +103,7 @@ void read_sidecar(std::span<std::byte> bytes) {
   constexpr std::string_view kMagic = "ONCELOG1";
   constexpr std::size_t kHashAt = 12;
   constexpr std::size_t kHashBegin = 20;
-  static_cast<void>(decode_sidecar(bytes).ok());
+  static_cast<void>(decode_sidecar_file(bytes).ok());
   if (bytes.size() < kHashBegin) return;
   std::memcpy(bytes.data(), kMagic.data(), kMagic.size());
   store_be<std::uint64_t>(bytes, kHashAt, xxh3_64(bytes.subspan(kHashBegin)));

@@ -16,7 +16,7 @@ constexpr std::int32_t kSidecarVersion = 5;
 constexpr std::int32_t kSidecarVersionWithoutBatches = 4;  // ends after the leader epochs
 constexpr std::int32_t kSidecarVersionMin = 3;             // ends after the snapshots
 constexpr std::size_t kSidecarVersionAt = 8;
-constexpr std::size_t kHashAt = 12;  // covers the bytes from kBodyAt to the end of the file
+constexpr std::size_t kHashAt = 12;  // covers the bytes from kBodyAt to the end of the sidecar
 constexpr std::size_t kBodyAt = 20;
 
 constexpr std::size_t kSegmentBytes = 56 + kBatchHeaderBytes + 16 + 4 + 8;
@@ -262,6 +262,31 @@ Status get_recent_batches(MessageReader& in, Sidecar& into) {
   return {};
 }
 
+/// Sets `size` only on success.
+Result<Sidecar> get_sidecar(std::span<const std::byte> bytes, std::int32_t version,
+                            std::size_t& size) {
+  Sidecar sidecar;
+  MessageReader in(bytes, MessageForm::kPlain);
+  in.raw(kBodyAt);  // skips the header, which the caller checks
+  sidecar.log_start = in.integer<Offset>();
+  if (sidecar.log_start < 0) return damaged_at(kBodyAt, "log start is negative");
+  ONCELOG_TRY(get_segments(in, sidecar.sealed));
+  ONCELOG_TRY(get_segments(in, sidecar.replaced));
+  ONCELOG_TRY(get_active(in, sidecar));
+  ONCELOG_TRY(get_producers(in, sidecar));
+  if (!in.failed()) ONCELOG_TRY(get_snapshots(in, sidecar));
+  if (version > kSidecarVersionMin) {
+    for_each_summary(sidecar, [&](SidecarSegment& segment) {
+      if (segment.aborted_count > 0) segment.aborted_hash = in.integer<std::uint64_t>();
+    });
+    ONCELOG_TRY(get_epochs(in, sidecar));
+  }
+  if (version > kSidecarVersionWithoutBatches) ONCELOG_TRY(get_recent_batches(in, sidecar));
+  if (in.failed()) return damaged_at(in.position(), "sidecar entry count exceeds its size");
+  size = in.position();
+  return sidecar;
+}
+
 }  // namespace
 
 void add_aborted(SidecarSegment& segment, const AbortedTxn& txn) {
@@ -333,7 +358,7 @@ std::vector<std::byte> encode_sidecar(const Sidecar& sidecar) {
   return std::move(out).take();
 }
 
-Result<Sidecar> decode_sidecar(std::span<const std::byte> bytes) {
+Result<Sidecar> decode_leading_sidecar(std::span<const std::byte> bytes, std::size_t& size) {
   if (bytes.size() < kBodyAt) return damaged_at(bytes.size(), "sidecar is truncated");
   const auto magic = std::as_bytes(std::span(kSidecarMagic));
   if (!std::equal(magic.begin(), magic.end(), bytes.begin())) {
@@ -343,28 +368,18 @@ Result<Sidecar> decode_sidecar(std::span<const std::byte> bytes) {
   if (version < kSidecarVersionMin || version > kSidecarVersion) {
     return damaged_at(kSidecarVersionAt, "sidecar has an unknown version");
   }
-  if (load_be<std::uint64_t>(bytes, kHashAt) != xxh3_64(bytes.subspan(kBodyAt))) {
+  size = bytes.size();  // the format has no length, so the body is parsed before it is verified
+  Result<Sidecar> sidecar = get_sidecar(bytes, version, size);
+  if (load_be<std::uint64_t>(bytes, kHashAt) != xxh3_64(bytes.first(size).subspan(kBodyAt))) {
     return damaged_at(kHashAt, "sidecar has a wrong checksum");
   }
-  Sidecar sidecar;
-  MessageReader in(bytes, MessageForm::kPlain);
-  in.raw(kBodyAt);  // skips the header, which was checked above
-  sidecar.log_start = in.integer<Offset>();
-  if (sidecar.log_start < 0) return damaged_at(kBodyAt, "log start is negative");
-  ONCELOG_TRY(get_segments(in, sidecar.sealed));
-  ONCELOG_TRY(get_segments(in, sidecar.replaced));
-  ONCELOG_TRY(get_active(in, sidecar));
-  ONCELOG_TRY(get_producers(in, sidecar));
-  if (!in.failed()) ONCELOG_TRY(get_snapshots(in, sidecar));
-  if (version > kSidecarVersionMin) {
-    for_each_summary(sidecar, [&](SidecarSegment& segment) {
-      if (segment.aborted_count > 0) segment.aborted_hash = in.integer<std::uint64_t>();
-    });
-    ONCELOG_TRY(get_epochs(in, sidecar));
-  }
-  if (version > kSidecarVersionWithoutBatches) ONCELOG_TRY(get_recent_batches(in, sidecar));
-  if (in.failed()) return damaged_at(in.position(), "sidecar entry count exceeds its size");
-  if (in.remaining() != 0) return damaged_at(in.position(), "sidecar has trailing bytes");
+  return sidecar;
+}
+
+Result<Sidecar> decode_sidecar(std::span<const std::byte> bytes) {
+  std::size_t size = 0;
+  Result<Sidecar> sidecar = decode_leading_sidecar(bytes, size);
+  if (sidecar.ok() && size != bytes.size()) return damaged_at(size, "sidecar has trailing bytes");
   return sidecar;
 }
 

@@ -83,6 +83,8 @@ std::vector<std::byte> encode_sidecar(const Sidecar& sidecar);
 /// Fails with kDamaged and the byte position. Counts are checked against the size before
 /// allocating.
 Result<Sidecar> decode_sidecar(std::span<const std::byte> bytes);
+/// As `decode_sidecar`, but other bytes may follow. Sets `size` to that of the sidecar.
+Result<Sidecar> decode_leading_sidecar(std::span<const std::byte> bytes, std::size_t& size);
 
 /// Continues a segment's header chain: XXH3-128 of the previous hash (high, low, big-endian) and
 /// the header. REQUIRES: header.size() == kBatchHeaderBytes.

@@ -5,7 +5,7 @@
 #include <array>
 
 #include "index/derived_file.h"
-#include "index/index_delta.h"
+#include "index/sidecar_file.h"
 #include "recovery/analysis/replay.h"
 #include "recovery/plan/verified_reader.h"
 #include "storage/base/assert.h"
@@ -76,6 +76,15 @@ Result<std::int64_t> add_batches(VerifiedReader& reader, SegmentBuild& build) {
     if (!batch) return count;
     build.add(*batch);
   }
+}
+
+/// False if `index` ends before `position`.
+bool continue_index(std::vector<std::byte>& index, std::size_t position,
+                    const std::vector<std::byte>& entries) {
+  if (index.size() < position) return false;
+  index.resize(position);
+  index.insert(index.end(), entries.begin(), entries.end());
+  return true;
 }
 
 }  // namespace
@@ -158,7 +167,7 @@ Result<SegmentPass> IndexRecovery::begin_pass(std::size_t i) {
 }
 
 /// Takes the entries below the checkpoint from the index files and, if those are older, from the
-/// index delta. Nothing if some are missing or invalid.
+/// sidecar. Nothing if some are missing or invalid.
 Result<std::optional<SegmentBuild>> IndexRecovery::load_indexes_at_checkpoint(
     SegmentPlan& segment) {
   const SidecarSegment& summary = plan_.sidecar.sidecar->active.segment;
@@ -178,20 +187,24 @@ Result<std::optional<SegmentBuild>> IndexRecovery::load_indexes_at_checkpoint(
     return !index.is_full() && index.bytes_since_last_entry(summary.last_batch_position) >
                                    plan_.options.index_interval_bytes;
   };
-  std::optional<StoredIndexes> stored = StoredIndexes{base};
-  if (!build || is_older(build->offset_index())) {
-    const auto delta = read_derived(std::string(kIndexDeltaFile));
-    if (!delta.ok() && delta.error().code != ErrorCode::kNotFound &&
-        delta.error().code != ErrorCode::kDamaged)
-      return delta.error();
-    stored = delta.ok() ? apply_index_delta(*delta, summary, bytes) : std::nullopt;
-    if (!stored) return std::optional<SegmentBuild>();
+  StoredSidecar stored = plan_.sidecar.stored;
+  const bool files_suffice = build && !is_older(build->offset_index());
+  if (!files_suffice) {
+    const IndexBytes& later = plan_.sidecar.entries;
+    const EntryCounts& first = stored.in_index_files;
+    if (!continue_index(bytes.offsets, first.offsets * kOffsetIndexEntryBytes, later.offsets) ||
+        !continue_index(bytes.times, first.times * kTimeIndexEntryBytes, later.times))
+      return std::optional<SegmentBuild>();
     build = build_from_entries(summary, {bytes.offsets, base}, {bytes.times, base}, plan_.options);
-    if (!build) return build;
+    if (!build || is_older(build->offset_index())) return std::optional<SegmentBuild>();
   }
-  plan_.stored_indexes = *stored;
-  plan_.stored_indexes.offset_entries = build->offset_index().size();
-  plan_.stored_indexes.time_entries = build->time_index().size();
+  const EntryCounts loaded{build->offset_index().size(), build->time_index().size()};
+  if (files_suffice) {
+    stored.in_index_files = stored.entries = loaded;
+  } else if (loaded != stored.entries) {
+    stored = {};
+  }
+  plan_.stored_sidecar = stored;
   return build;
 }
 

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "index/derived_file.h"
-#include "index/index_delta.h"
 #include "index/producer_snapshot.h"
 #include "recovery/analysis/analysis.h"
 #include "recovery/apply/split.h"
@@ -70,7 +69,7 @@ class PlanExecutor {
   std::int64_t possibly_unsynced_from(const SegmentPlan& segment) const;
   Status rewrite(File& file, std::int64_t begin, std::int64_t end) const;
   Status sync_indexes();
-  Status sync_index_delta();
+  Status sync_sidecar();
   std::string path_of(const std::string& name) const { return plan_.directory + '/' + name; }
 
   FileSystem& files_;
@@ -402,10 +401,10 @@ Result<bool> PlanExecutor::is_on(std::uint64_t device) const {
                      [&](const SegmentPlan& segment) { return segment.device == device; });
 }
 
-/// It is written in place, so a killed process may have left its last record unsynced.
-Status PlanExecutor::sync_index_delta() {
-  if (plan_.checkpointed.clean) return {};
-  const auto file = files_.open(path_of(std::string(kIndexDeltaFile)), OpenMode::kRead);
+/// Checkpoints are appended to it, so a killed process may have left its last record unsynced.
+Status PlanExecutor::sync_sidecar() {
+  if (plan_.sidecar.stored.state_bytes == 0) return {};
+  const auto file = files_.open(path_of(std::string(kSidecarFile)), OpenMode::kRead);
   if (file.ok()) return (*file)->sync();
   return file.error().code == ErrorCode::kNotFound ? Status() : file.status();
 }
@@ -449,7 +448,7 @@ Status PlanExecutor::run(const RecoveryEffects& effects) {
   ONCELOG_TRY(files_.sync_directory(plan_.directory));
   ONCELOG_TRY(write_derived_files());
   ONCELOG_TRY(sync_indexes());
-  ONCELOG_TRY(sync_index_delta());
+  ONCELOG_TRY(sync_sidecar());
   return files_.sync_directory(plan_.directory);
 }
 

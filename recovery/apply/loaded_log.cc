@@ -77,7 +77,8 @@ LoadedLog to_loaded_log(RecoveryPlan&& plan) {
                        !plan.removes_sidecar &&
                        !is_active_unlisted(*plan.sidecar.sidecar, out.segments.back());
   if (out.sidecar_covers) out.unsaved_bytes = plan.report.bytes_scanned;
-  out.stored_indexes = plan.stored_indexes;
+  out.stored_sidecar = plan.stored_sidecar;
+  if (!out.sidecar_covers) out.stored_sidecar.bytes = 0;
   out.may_lack_unsynced_tail = plan.may_lack_unsynced_tail();
   out.unsynced_bytes_max = plan.sidecar.window_bytes();
   out.read_only = plan.read_only;

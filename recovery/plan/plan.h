@@ -86,7 +86,7 @@ struct RecoveryPlan {
   std::vector<DamagedRange> undecided;
   /// Found below the sidecar's checkpoint. Only index entries are missing because of it.
   std::optional<SegmentFault> unindexed_corruption;
-  StoredIndexes stored_indexes;  ///< set if the scan starts at the sidecar's checkpoint
+  StoredSidecar stored_sidecar;  ///< set if the scan starts at the sidecar's checkpoint
 
   Offset deleted_below = 0;  ///< segments below it were deleted and reappeared after a crash
   Offset log_start = 0;

@@ -23,11 +23,11 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
-#include "index/index_delta.h"
 #include "index/leader_epoch_cache.h"
 #include "index/offset_index.h"
 #include "index/producer_state.h"
 #include "index/sidecar.h"
+#include "index/sidecar_file.h"
 #include "index/text_files.h"
 #include "index/time_index.h"
 #include "index/txn_index.h"
@@ -94,7 +94,7 @@ struct LoadedLog {
   /// The sidecar is trusted and kept, no other writer opened the log, and appends need no new one.
   bool sidecar_covers = false;
   std::int64_t unsaved_bytes = 0;  ///< that the next recovery would scan again with that sidecar
-  StoredIndexes stored_indexes;    ///< of the segment that holds its checkpoint
+  StoredSidecar stored_sidecar;
   bool may_lack_unsynced_tail = false;  ///< see RecoveryPlan
   bool unsynced = false;                ///< see RecoveryEffects::synced_later
   bool read_only = false;               ///< corruption was found with OnDamage::kReadOnly

@@ -348,11 +348,13 @@ Result<SidecarFindings> read_sidecar(FileSystem& files, const std::string& direc
     out.notes.push_back("oncelog.sidecar cannot be read and is ignored: " + bytes.error().message);
     return out;
   }
-  Result<Sidecar> sidecar = decode_sidecar(*bytes);
-  if (sidecar.ok()) {
-    out.sidecar = std::move(sidecar).value();
+  Result<SidecarFile> file = decode_sidecar_file(*bytes);
+  if (file.ok()) {
+    out.sidecar = std::move(file->sidecar);
+    out.stored = file->stored;
+    out.entries = std::move(file->entries);
   } else {
-    out.notes.push_back("oncelog.sidecar is corrupt and ignored: " + sidecar.error().message);
+    out.notes.push_back("oncelog.sidecar is corrupt and ignored: " + file.error().message);
   }
   return out;
 }

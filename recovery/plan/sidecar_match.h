@@ -13,7 +13,7 @@
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
-#include "index/sidecar.h"
+#include "index/sidecar_file.h"
 #include "recovery/plan/classify.h"
 #include "recovery/plan/tail_probe.h"
 #include "recovery/plan/verified_reader.h"
@@ -39,6 +39,8 @@ struct SidecarFindings {
   /// checkpoint.
   bool covers = false;
   std::vector<std::string> notes;
+  StoredSidecar stored;
+  IndexBytes entries;  ///< see SidecarFile
 
   /// The offset below which the sidecar proves all data durable; 0 without a trusted sidecar.
   Offset floor() const;

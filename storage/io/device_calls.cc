@@ -32,8 +32,4 @@ bool write_back_and_wait(int descriptor, std::int64_t position, std::int64_t byt
          ::sync_file_range(descriptor, position, bytes, SYNC_FILE_RANGE_WAIT_BEFORE) == 0;
 }
 
-void sync_ignoring_errors(int descriptor) {
-  static_cast<void>(::fdatasync(descriptor));
-}
-
 }  // namespace oncelog

@@ -27,7 +27,4 @@ UniqueFd open_separately(const std::string& path);
 /// Writes back a range and waits for the device, without a flush. Returns false on an error.
 bool write_back_and_wait(int descriptor, std::int64_t position, std::int64_t bytes);
 
-/// An fdatasync whose errors a later sync reports.
-void sync_ignoring_errors(int descriptor);
-
 }  // namespace oncelog

@@ -13,7 +13,7 @@
 namespace oncelog {
 namespace {
 
-constexpr std::int64_t kZeroChunkBytes = std::int64_t{1} << 20;
+constexpr std::int64_t kZeroChunkBytes = std::int64_t{4} << 20;
 
 std::string numbered_name(std::string_view stem, JournalNumber number) {
   std::string name(stem);

@@ -58,6 +58,8 @@ class JournalClient {
   virtual void write_tail() = 0;
   /// Writes and syncs the log's segments, so that the journal can reclaim space.
   virtual void sync_file() = 0;
+  /// Syncs what is in the segments, without writing the tail. False if that is already synced.
+  virtual bool sync_written() = 0;
   /// A sync of the whole file system begins, and has succeeded.
   virtual void on_shared_sync_begun() = 0;
   virtual void on_shared_sync_done() = 0;
@@ -100,6 +102,7 @@ class alignas(kCacheLineBytes) JournalLog {
   friend class FrameQueue;
   friend class JournalWriter;
   friend class TailScheduler;
+  friend class WrittenTails;
 
   // Frames are given by sequence number, and 0 means none. A first frame is a lower bound.
   // An append uses the first two cache lines, which end with `memory_bytes_`.
@@ -120,6 +123,7 @@ class alignas(kCacheLineBytes) JournalLog {
   Offset acknowledged_end_ = 0;
   Offset synced_end_ = 0;
   std::shared_ptr<UnsyncedTail> unsynced_tail_;
+  bool awaits_sync_ = false;  // in WrittenTails
   bool is_deleted_ = false;
 };
 

@@ -49,11 +49,13 @@ std::int64_t JournalWriter::budget_of(const JournalLimits& limits, std::int64_t 
 }
 
 JournalLimits JournalWriter::wanted_limits() const {
+  const DeviceCost cost = meter_.cost();
   // The file keeps its size between bursts, but not once the load has ended.
-  const std::int64_t kept = std::min(frames_.ring().ready_end(),
-                                     JournalLimitRules::kManyLogsSeconds * load_.peak_second_bytes);
+  const std::int64_t kept =
+      std::min(frames_.ring().ready_end(),
+               JournalLimitRules::many_logs_seconds(cost) * load_.peak_second_bytes);
   return options_.limits.limits_for(
-      {load_.busy_logs, load_.bytes_per_second(), kept, size_.disk_bytes});
+      {load_.busy_logs, load_.bytes_per_second(), kept, size_.disk_bytes, cost});
 }
 
 /// New limits apply only afterwards, when the reserve knows how much room the tails need.
@@ -101,10 +103,16 @@ bool JournalWriter::is_oversized() const {
 }
 
 void JournalWriter::adjust_size() {
+  // Frames that have wrapped around cannot reach new space until all earlier tails are written.
+  // With many logs that takes long, so the file grows ahead of the frames while it is small.
+  const JournalRing& ring = frames_.ring();
+  const bool avoids_wrap = SharedSync::is_worthwhile(held_.size());
+  const std::int64_t used =
+      std::max(ring.used_bytes(),
+               avoids_wrap ? std::min(ring.end() - kJournalDataBegin, limits_.memory_bytes) : 0);
   // Scheduled growth lags behind a burst. It is finished afterwards, instead of in the next one.
   const bool remembers = driver_.scheduled && can_grow();
-  size_.used_bytes_max =
-      std::max(remembers ? size_.used_bytes_max : 0, frames_.ring().used_bytes());
+  size_.used_bytes_max = std::max(remembers ? size_.used_bytes_max : 0, used);
   if (size_.is_busy) return;
   load_.busy_logs = std::max(load_.busy_logs, static_cast<std::int64_t>(held_.size()));
   const JournalLimits wanted = wanted_limits();
@@ -126,9 +134,9 @@ void JournalWriter::adjust_size() {
       needs_ring_space_ || size_.used_bytes_max > (ready - kJournalDataBegin) / 2;
   if (size_.file_bytes > ready && is_recorded && !size_.failure) {
     resize_file(ready, true);
-  } else if (wants_space && can_grow()) {
+  } else if (wants_space && can_grow() && ring.start() <= ring.end()) {
     // A scheduled step must end before the ring is full, so it is small while the ring is.
-    const std::int64_t free = ready - kJournalDataBegin - frames_.ring().used_bytes();
+    const std::int64_t free = ready - kJournalDataBegin - used;
     const bool is_urgent = needs_ring_space_ || free < std::min(ready / 4, kJournalGrowBytes);
     const std::int64_t paced = std::clamp(free / 2 / kJournalBlockBytes * kJournalBlockBytes,
                                           kJournalBlockBytes, kScheduledGrowBytes);

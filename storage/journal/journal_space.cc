@@ -10,8 +10,6 @@
 namespace oncelog {
 namespace {
 
-/// The most logs asked to sync at once. More would delay the next frame.
-constexpr std::size_t kConcurrentSyncsMax = 8;
 /// About a second. A journal that is idle for so long is emptied.
 constexpr std::size_t kAgeTicks = 20;
 /// A header delays the next frame, so one that only records durable frames waits five seconds.
@@ -38,10 +36,12 @@ void JournalWriter::reclaim_space() {
   if (has_reported_pinned_ && !held_.is_oldest_failed()) has_reported_pinned_ = false;
   adjust_size();
   const std::uint64_t oldest = oldest_held_frame();
+  // New space is out of reach for frames that have wrapped around.
+  const bool grows = can_grow() && frames_.ring().start() <= frames_.ring().end();
   const std::int64_t capacity =
-      (can_grow() ? size_.budget_bytes : frames_.ring().ready_end()) - kJournalDataBegin;
+      (grows ? size_.budget_bytes : frames_.ring().ready_end()) - kJournalDataBegin;
   const bool voids_lack_room = !voids_waiting_.empty() && !header_.has_no_voids;
-  const bool is_stuck = (needs_ring_space_ && !can_grow()) || voids_lack_room;
+  const bool is_stuck = (needs_ring_space_ && !grows) || voids_lack_room;
   if (is_oversized() && !held_.is_oldest_failed()) {
     sync_segments(next_sequence());
   } else if (frames_.ring().distance(frames_.position_of(oldest), frames_.ring().end()) >
@@ -49,7 +49,6 @@ void JournalWriter::reclaim_space() {
              (is_stuck && oldest == header_.start_sequence)) {
     sync_segments(oldest + (next_sequence() - oldest + 1) / 2);
   }
-  release_written_frames();
   if (shared_sync_.goal != 0 && tails_.is_written_before(shared_sync_.goal)) start_shared_sync();
   advance_start(needs_ring_space_ || !voids_waiting_.empty() || is_oversized());
 }
@@ -59,18 +58,10 @@ bool JournalWriter::can_share_sync(std::uint64_t goal) const {
          !held_.is_oldest_failed() && held_.oldest_frame() < goal;
 }
 
-/// Replay reads an entry that is already in its segment twice, in both places. Releasing such
-/// entries needs no tail to be written.
-void JournalWriter::release_written_frames() {
-  constexpr std::int64_t kWrittenBytesMin = 64 << 20;
-  constexpr std::int64_t kWrittenBytesPerLog = 64 << 10;  // a syncfs writes each log's metadata
-  const std::uint64_t goal = std::min(tails_.oldest_unwritten(next_sequence()), next_sequence());
-  if (!can_share_sync(goal)) return;
-  const std::int64_t written =
-      frames_.ring().distance(frames_.position_of(held_.oldest_frame()), frames_.position_of(goal));
-  if (written >
-      std::max(kWrittenBytesMin, kWrittenBytesPerLog * static_cast<std::int64_t>(held_.size())))
-    sync_segments(goal);
+/// Waits while a syncfs is on its way, because that covers the same segments.
+void JournalWriter::sync_written_tails() {
+  if (shared_sync_.is_running || shared_sync_.goal != 0) return;
+  written_.run(tails_.writebacks_begun(), tails_.writebacks_done());
 }
 
 bool JournalWriter::drain_before(std::uint64_t goal) {
@@ -223,7 +214,7 @@ void JournalWriter::release_deleted() {
       state_ == State::kFailed || shared_sync_.is_running || deleted_.voiding > 0;
   if (deleted_.count == 0 || may_be_in_use) return;
   const auto is_released = [this](const JournalLog& log) {
-    return log.is_deleted_ && log.client_ == nullptr && !log.is_large_ &&
+    return log.is_deleted_ && log.client_ == nullptr && !log.is_large_ && !log.awaits_sync_ &&
            log.last_frame_ < header_.start_sequence;
   };
   std::erase_if(deleted_.unvoided, [&](const auto& entry) { return is_released(*entry.second); });
@@ -277,6 +268,9 @@ void JournalWriter::release_old_frames() {
 
 void JournalWriter::tick() {
   if (state_ == State::kOpen) release_old_frames();
+  if (frames_.is_due()) driver_.want_round();  // the tails may have delayed it
+  written_.tick();
+  sync_written_tails();
   if (++load_.ticks % kAgeTicks == 0) {
     release_deleted();
     load_.busy_logs -= (load_.busy_logs + kBusyDecay - 1) / kBusyDecay;
@@ -299,6 +293,7 @@ void JournalWriter::tick() {
   const std::uint64_t old = ticked_sequences_.front();
   ticked_sequences_.pop_front();
   if (state_ != State::kOpen || old != next_sequence() || frames_.has_entries()) return;
+  if (needs_ring_space_ || frames_.is_in_flight()) return;  // stalled, and not idle
   arena_.release();
   sync_segments(next_sequence());
   if (held_.empty()) advance_start(true);

@@ -15,8 +15,10 @@ constexpr std::int64_t kFirstFileBytes = std::int64_t{1} << 20;
 
 }  // namespace
 
-JournalWriter::JournalWriter(FileSystem& files, Driver driver, const Options& options)
+JournalWriter::JournalWriter(FileSystem& files, DeviceCostMeter& meter, Driver driver,
+                             const Options& options)
     : files_(files),
+      meter_(meter),
       driver_(std::move(driver)),
       options_(options),
       limits_(options.limits.smallest()),
@@ -100,6 +102,7 @@ void JournalWriter::leave(JournalLog& log, Offset acknowledged_end, Offset synce
 void JournalWriter::on_log_failed(JournalLog& log) {
   if (log.client_ != nullptr) renew_budget();  // it may have found the disk full
   tails_.remove(log);
+  written_.on_synced(log);
   want_entries_of(log);
   if (!held_.empty() || !frames_.waiters().empty() || !voids_waiting_.empty()) driver_.want_round();
 }
@@ -125,6 +128,7 @@ void JournalWriter::want_frame() {
 void JournalWriter::begin_round() {
   allowance_ = driver_.allowance ? driver_.allowance() : std::nullopt;
   tails_.set_limits(limits_.memory_bytes, allowance_.value_or(limits_.memory_bytes));
+  tails_.set_cost(meter_.cost());
   tails_.set_arena_bytes(arena_.collect());
   is_filling_ = true;
   needs_ring_space_ = false;
@@ -139,7 +143,7 @@ std::int64_t JournalWriter::write_frame() {
     maybe_remove_file();
   }
   reclaim_space();
-  if (!frames_.is_due() || header_in_flight_) return 0;
+  if (!frames_.is_due() || header_in_flight_ || tails_.delays_frame()) return 0;
   FrameQueue::Sealed frame = frames_.seal(header_.generation);
   const std::int64_t bytes = std::ssize(frame.bytes);
   size_.written_bytes += bytes;
@@ -148,8 +152,10 @@ std::int64_t JournalWriter::write_frame() {
   // Otherwise the syncs that free the ring have the tails written in time.
   if (limits_.memory_bytes < limits_.file_bytes) tails_.on_frame(bytes);
   voids_in_flight_.swap(voids_added_);
-  write_durably(std::move(frame.bytes), frame.position,
-                [this](const Status& status) { finish_frame(status); });
+  write_durably(std::move(frame.bytes), frame.position, [this, bytes](const Status& status) {
+    meter_.on_transfer(bytes);
+    finish_frame(status);
+  });
   reclaim_space();
   return bytes;
 }
@@ -157,6 +163,7 @@ std::int64_t JournalWriter::write_frame() {
 void JournalWriter::end_round() {
   tails_.set_lacks_ring_space(needs_ring_space_ || state_ != State::kOpen);
   tails_.run(frames_.durable_sequence());
+  sync_written_tails();
 }
 
 JournalWriter::Room JournalWriter::ask_for_room(const JournalLog& log, std::int64_t batches_bytes) {
@@ -196,25 +203,22 @@ void JournalWriter::on_tail_written(JournalLog& log, std::int64_t memory_bytes) 
 }
 
 void JournalWriter::write_back(const File& file, std::int64_t position, std::int64_t bytes) {
-  constexpr std::int64_t kFilesPerMetadataWrite = 128;
-  // With fewer logs, the file system's own periodic write is small enough.
-  const bool logs_metadata = tails_.on_writeback_begun() % kFilesPerMetadataWrite == 0 &&
-                             std::cmp_greater(held_.size(), kFilesPerMetadataWrite);
+  tails_.on_writeback_begun();
   driver_.scheduled(
-      [path = file.path(), position, bytes, piece = tails_.piece_bytes_min(), logs_metadata] {
+      [path = file.path(), position, bytes, piece = tails_.piece_bytes_min()] {
         write_back_range(path, IoClass::kTails, position, bytes, piece);
-        if (logs_metadata) log_metadata(path, IoClass::kTails, kFilesPerMetadataWrite);
         return Status();
       },
       [this](const Status&) {
         tails_.on_writeback_done();
-        tails_.run(frames_.durable_sequence());
+        driver_.want_round();
       });
 }
 
 void JournalWriter::on_synced(JournalLog& log, std::uint64_t first_frame_left) {
   const bool has_held = log.holds_entries();
   held_.release_before(log, first_frame_left);
+  written_.on_synced(log);
   if (has_held || state_ == State::kFailed) driver_.want_round();
 }
 

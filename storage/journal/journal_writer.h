@@ -3,7 +3,8 @@
 // void entries and handles failures.
 //
 // A log keeps a journaled group in memory until the TailScheduler has it written to its segment.
-// The journal's start advances as segments are synced, by one syncfs if many logs have entries.
+// The journal's start advances as WrittenTails syncs the segments. If all entries have to go, as
+// when the ring is full or idle, many logs share one syncfs.
 //
 // INVARIANTS
 //   No header is written concurrently with a frame: a failed sync can drop the pages of both, and
@@ -40,6 +41,7 @@
 #include "storage/journal/journal_limits.h"
 #include "storage/journal/journal_log.h"
 #include "storage/journal/tail_scheduler.h"
+#include "storage/journal/written_tails.h"
 #include "storage/segment/submit_io.h"
 
 namespace oncelog {
@@ -78,7 +80,7 @@ class JournalWriter {
     std::function<void(const TopicPartition&)> on_pinned = nullptr;
   };
 
-  JournalWriter(FileSystem& files, Driver driver, const Options& options);
+  JournalWriter(FileSystem& files, DeviceCostMeter& meter, Driver driver, const Options& options);
 
   /// Starts creating the file. Until it exists, every log syncs its own segment.
   void start();
@@ -122,6 +124,7 @@ class JournalWriter {
   }
 
   TailScheduler& tails() { return tails_; }
+  WrittenTails& written() { return written_; }
   void on_tail_written(JournalLog& log, std::int64_t memory_bytes);
   /// Writes a tail that is in the page cache to the device. REQUIRES: `tails().is_paced()` was
   /// true.
@@ -239,7 +242,7 @@ class JournalWriter {
   void reclaim_space();
   bool can_share_sync(std::uint64_t goal) const;
   void sync_segments(std::uint64_t goal);
-  void release_written_frames();
+  void sync_written_tails();
   void release_old_frames();
   void start_shared_sync();
   std::uint64_t oldest_held_frame() const;
@@ -254,6 +257,7 @@ class JournalWriter {
   void finish_removal(const Status& removed);
 
   FileSystem& files_;
+  DeviceCostMeter& meter_;
   const Driver driver_;
   const Options options_;
   JournalLimits limits_;
@@ -270,6 +274,7 @@ class JournalWriter {
   std::map<TopicPartition, JournalLog*> newest_;  // excludes deleted logs
   DeletedLogs deleted_;
   TailScheduler tails_;
+  WrittenTails written_;
   HeldEntries held_;
   SharedSyncState shared_sync_;
   FrameArena arena_;

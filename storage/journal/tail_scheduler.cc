@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "storage/base/assert.h"
-#include "storage/journal/journal_limits.h"
 
 namespace oncelog {
 namespace {
@@ -19,6 +18,10 @@ constexpr std::size_t kPacedMax = 8;
 constexpr double kArenaLap = 0.75;
 /// The part of a lap by which the writes may be late. The memory is short at about a sixth.
 constexpr double kLateLap = 1.0 / 32;
+/// A frame waits for one write for each such part, up to a limit, unless the writes have stalled.
+constexpr double kDelayingLap = 1.0 / 24;
+constexpr int kDelayingWritesMax = 4;
+constexpr int kStalledTicks = 3;
 constexpr int kAgePeriodTicks = 900;
 /// The part of a period over which the writes of old tails are spread.
 constexpr double kAgeWriteTicks = 800;
@@ -27,6 +30,10 @@ constexpr double kAgeWriteTicks = 800;
 
 void TailScheduler::set_first_unwritten(JournalLog& log, std::uint64_t frame) {
   if (log.first_unwritten_ == frame) return;
+  const auto is_old = [this](std::uint64_t first) {
+    return first != 0 && first < ages_.old_before;
+  };
+  if (is_old(log.first_unwritten_) && !is_old(frame)) --ages_.old_tails_left;
   if (log.first_unwritten_ != 0) tails_.erase({log.first_unwritten_, &log});
   log.first_unwritten_ = frame;
   if (frame != 0) tails_.insert({frame, &log});
@@ -35,7 +42,7 @@ void TailScheduler::set_first_unwritten(JournalLog& log, std::uint64_t frame) {
 void TailScheduler::set_memory(JournalLog& log, std::int64_t bytes) {
   memory_bytes_ += bytes - std::exchange(log.memory_bytes_, bytes);
   ONCELOG_ASSERT(memory_bytes_ >= 0);
-  if (bytes >= kLargeTailBytes && !log.write_requested_ && !std::exchange(log.is_large_, true))
+  if (bytes >= large_bytes_ && !log.write_requested_ && !std::exchange(log.is_large_, true))
     large_.push_back(&log);
 }
 
@@ -54,6 +61,8 @@ void TailScheduler::on_write_done(JournalLog& log, std::int64_t memory_bytes) {
     --requests_;
     requested_bytes_ -= log.requested_bytes_;
   }
+  writes_since_frame_ = std::min(writes_since_frame_ + 1, kDelayingWritesMax);
+  ticks_since_write_ = 0;
   set_first_unwritten(log, log.first_after_write_);
   set_memory(log, memory_bytes);
 }
@@ -66,6 +75,7 @@ void TailScheduler::remove(JournalLog& log) {
 /// Nearly every busy log has batches in the oldest chunk. Waiting until that chunk is needed would
 /// make all of them due at once.
 void TailScheduler::on_frame(std::int64_t bytes) {
+  writes_since_frame_ = 0;
   if (arena_bytes_ <= arena_bytes_max_ / 8) return;
   const auto tails = static_cast<double>(tails_.size());
   const double laps =
@@ -74,11 +84,25 @@ void TailScheduler::on_frame(std::int64_t bytes) {
 }
 
 void TailScheduler::tick(std::uint64_t next_frame) {
-  const auto tails = static_cast<double>(tails_.size());
-  if (++ages_.ticks == kAgePeriodTicks)
-    ages_ = {next_frame, ages_.recent_before, ages_.old_before, tails / kAgeWriteTicks};
-  if (!is_written_before(ages_.old_before))
-    writes_due_ = std::min(writes_due_ + ages_.writes_per_tick, tails);
+  ticks_since_write_ = std::min(ticks_since_write_ + 1, kStalledTicks);
+  if (++ages_.ticks == kAgePeriodTicks) {
+    const std::int64_t old = std::ranges::count_if(
+        tails_, [this](const auto& tail) { return tail.frame < ages_.recent_before; });
+    ages_ = {next_frame, ages_.recent_before, ages_.old_before, old, old};
+  }
+  // The writes that free memory take the oldest tails too, and often suffice.
+  const double allowed =
+      static_cast<double>(ages_.old_tails) * std::max(0.0, 1 - ages_.ticks / kAgeWriteTicks);
+  const double late = static_cast<double>(ages_.old_tails_left) - allowed;
+  writes_due_ = std::max(writes_due_, late - static_cast<double>(requests_));
+}
+
+bool TailScheduler::delays_frame() const {
+  const bool is_writing = requests_ > 0 || writebacks_done_ < writebacks_begun_;
+  if (!is_writing || ages_.ticks == 0 || ticks_since_write_ == kStalledTicks) return false;
+  const double step =
+      std::max<double>(kPacedMax, kDelayingLap * static_cast<double>(tails_.size()));
+  return writes_since_frame_ < std::min(static_cast<int>(writes_due_ / step), kDelayingWritesMax);
 }
 
 /// The remaining eighth is for the appends that arrive during the writes.
@@ -91,13 +115,13 @@ bool TailScheduler::is_memory_short() const {
 /// tails delay commits much less than the burst that follows once the memory is short.
 std::int64_t TailScheduler::piece_bytes_min() const {
   const bool is_behind = writes_due_ > 1 + kLateLap * static_cast<double>(tails_.size());
-  return is_behind ? kLargeTailBytes : 0;
+  return is_behind ? large_bytes_ : 0;
 }
 
 bool TailScheduler::may_request() const {
-  if (is_paced() && requests_ + writebacks_ >= kPacedMax) return false;
-  return requests_ < kRequestsMin ||
-         (requests_ < kRequestsMax && requested_bytes_ < kLargeTailBytes);
+  const auto writebacks = static_cast<std::size_t>(writebacks_begun_ - writebacks_done_);
+  if (is_paced() && requests_ + writebacks >= kPacedMax) return false;
+  return requests_ < kRequestsMin || (requests_ < kRequestsMax && requested_bytes_ < large_bytes_);
 }
 
 JournalLog* TailScheduler::next_due(std::uint64_t durable_frame) {
@@ -111,7 +135,7 @@ JournalLog* TailScheduler::next_due(std::uint64_t durable_frame) {
     if (log->first_unwritten_ > durable_frame) break;
     large_.pop_front();
     log->is_large_ = false;
-    if (!log->write_requested_ && log->memory_bytes_ >= kLargeTailBytes) return log;
+    if (!log->write_requested_ && log->memory_bytes_ >= large_bytes_) return log;
   }
   return nullptr;
 }

@@ -14,6 +14,7 @@
 #include <set>
 
 #include "storage/journal/journal_log.h"
+#include "storage/scheduler/device_cost.h"
 
 namespace oncelog {
 
@@ -24,6 +25,7 @@ class TailScheduler {
     memory_bytes_max_ = std::min(memory_bytes_max, allowed_bytes);
     arena_bytes_max_ = std::max(memory_bytes_max, kArenaBytesMin);
   }
+  void set_cost(const DeviceCost& cost) { large_bytes_ = cost.large_bytes(); }
   std::int64_t memory_bytes() const { return memory_bytes_; }
   bool has_memory() const {
     return memory_bytes_ < memory_bytes_max_ && arena_bytes_ < arena_bytes_max_;
@@ -48,10 +50,6 @@ class TailScheduler {
   bool is_written_before(std::uint64_t frame) const {
     return tails_.empty() || tails_.begin()->frame >= frame;
   }
-  /// The first frame with an entry that is only in memory, or `otherwise`.
-  std::uint64_t oldest_unwritten(std::uint64_t otherwise) const {
-    return tails_.empty() ? otherwise : tails_.begin()->frame;
-  }
 
   /// About every 50 ms. A frame is left alone for a whole period of 45 s. The tails that still have
   /// its entries are written at an even pace in the next period, after which the frame is overdue.
@@ -71,14 +69,15 @@ class TailScheduler {
     is_draining_ = true;
   }
   bool is_draining() const { return is_draining_; }
+  /// Whether the next frame should leave the device to a few more tails first. Without that, tails
+  /// that fall behind would fill their memory, and appends would wait for nearly all of them.
+  bool delays_frame() const;
   /// The size below which a writeback is not split; 0 unless the tails are falling behind.
   std::int64_t piece_bytes_min() const;
-  /// Returns the number of writebacks so far.
-  std::int64_t on_writeback_begun() {
-    ++writebacks_;
-    return ++all_writebacks_;
-  }
-  void on_writeback_done() { --writebacks_; }
+  void on_writeback_begun() { ++writebacks_begun_; }
+  void on_writeback_done() { ++writebacks_done_; }
+  std::int64_t writebacks_begun() const { return writebacks_begun_; }
+  std::int64_t writebacks_done() const { return writebacks_done_; }
   /// Starts the writes that are due. `durable_frame` is the last durable one.
   void run(std::uint64_t durable_frame);
 
@@ -90,7 +89,8 @@ class TailScheduler {
     std::uint64_t recent_before = 0;
     std::uint64_t old_before = 0;
     std::uint64_t overdue_before = 0;
-    double writes_per_tick = 0;
+    std::int64_t old_tails = 0;  // with entries before `old_before`, when the period began
+    std::int64_t old_tails_left = 0;
     int ticks = 0;
   };
 
@@ -100,19 +100,22 @@ class TailScheduler {
   void set_first_unwritten(JournalLog& log, std::uint64_t frame);
   void set_memory(JournalLog& log, std::int64_t bytes);
 
+  std::int64_t large_bytes_ = DeviceCost().large_bytes();
   std::int64_t memory_bytes_max_ = 0;
   std::int64_t memory_bytes_ = 0;
   std::int64_t arena_bytes_max_ = kArenaBytesMin;
   std::int64_t arena_bytes_ = 0;
   double writes_due_ = 0;  // to keep pace with the frames and their age
   Ages ages_;
+  int writes_since_frame_ = 0;
+  int ticks_since_write_ = 0;
   std::set<JournalLog::ByFrame> tails_;
   std::deque<JournalLog*> large_;
   std::uint64_t write_before_ = 0;
   std::size_t requests_ = 0;
   std::int64_t requested_bytes_ = 0;
-  std::size_t writebacks_ = 0;  // pending
-  std::int64_t all_writebacks_ = 0;
+  std::int64_t writebacks_begun_ = 0;
+  std::int64_t writebacks_done_ = 0;
   bool paces_ = false;
   bool lacks_ring_space_ = false;
   bool is_draining_ = false;

@@ -42,7 +42,7 @@ std::string_view to_string(IoClass kind) noexcept {
 }
 
 IoAdmission::Ticket IoAdmission::add(IoClass kind, std::int64_t bytes, std::int64_t now_ns) {
-  return requests_.insert(requests_.end(), {kind, bytes + IoWindow::kRequestBytes, now_ns});
+  return requests_.insert(requests_.end(), {kind, bytes + window_.request_bytes(), now_ns});
 }
 
 /// An idle class saves up no credit.
@@ -78,8 +78,8 @@ bool IoAdmission::try_start(Ticket ticket, std::int64_t now_ns) {
   }
   const std::int64_t in_flight = weight_in_flight(now_ns);
   const bool fits = in_flight + ticket->weight <= window_.bytes();
-  const bool is_largest = window_.piece_bytes() < IoWindow::kPieceBytesMax &&
-                          ticket->weight >= window_.piece_bytes() / 2 + IoWindow::kRequestBytes;
+  const bool is_largest = window_.piece_bytes() < window_.piece_bytes_max() &&
+                          ticket->weight >= window_.piece_bytes() / 2 + window_.request_bytes();
   if (!fits || is_largest) window_.on_limited();
   if (in_flight > 0 && !fits) return false;
   if (classes_.at(index_of(ticket->kind)).paused_until_ns > now_ns) return false;
@@ -114,10 +114,14 @@ void IoAdmission::finish(Ticket ticket, std::int64_t bytes, std::int64_t now_ns)
   const std::size_t kind = index_of(request.kind);
   counts_.at(kind).bytes += static_cast<std::uint64_t>(bytes);
   ++counts_.at(kind).requests;
+  if (request.kind != IoClass::kRemoval) {  // which transfers nothing
+    meter_.on_busy(request.since_ns, now_ns);
+    meter_.on_transfer(bytes);
+  }
   if (std::ranges::none_of(requests_, &Request::is_started)) commits_.on_background_ended(now_ns);
   // A journal's growth delays the commit after it, which the window does not observe.
   const std::int64_t window =
-      request.kind == IoClass::kJournal ? IoWindow::kBytesMin : window_.bytes();
+      request.kind == IoClass::kJournal ? window_.bytes_min() : window_.bytes();
   if (!kClassRules.at(kind).pauses || !window_.has_commits() || request.weight <= window) return;
   const std::int64_t took_ns = std::min(now_ns - request.since_ns, kLeaseNs);
   const std::int64_t pause_ns = took_ns * (request.weight - window) / window;

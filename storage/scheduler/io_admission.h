@@ -34,8 +34,9 @@ class IoAdmission {
   using Ticket = std::list<Request>::iterator;
   using Counts = std::array<IoClassCounts, kIoClassesMax>;
 
-  /// `commits` outlives this object.
-  explicit IoAdmission(CommitLatency& commits) : commits_(commits), window_(commits) {}
+  /// Both arguments outlive this object.
+  IoAdmission(CommitLatency& commits, DeviceCostMeter& meter)
+      : commits_(commits), meter_(meter), window_(commits, meter) {}
 
   Ticket add(IoClass kind, std::int64_t bytes, std::int64_t now_ns);
   /// If this returns false, call it again after another request has started or finished, and at
@@ -64,6 +65,7 @@ class IoAdmission {
   std::int64_t weight_in_flight(std::int64_t now_ns) const;
 
   CommitLatency& commits_;
+  DeviceCostMeter& meter_;
   IoWindow window_;
   std::list<Request> requests_;  // in order of arrival; at most one per thread
   std::array<ClassState, kIoClassesMax> classes_{};

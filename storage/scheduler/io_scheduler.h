@@ -40,6 +40,7 @@ class IoScheduler {
 
   /// Takes no lock, so a shard's driver may call it.
   void on_commit(std::int64_t latency_ns);
+  DeviceCostMeter& meter() { return meter_; }
   /// See `IoWindow`.
   std::int64_t piece_bytes();
   bool has_commits();
@@ -47,9 +48,10 @@ class IoScheduler {
 
  private:
   CommitLatency commits_;
+  DeviceCostMeter meter_;
   std::mutex mutex_;
   std::condition_variable changed_;
-  IoAdmission admission_{commits_};  // guarded by mutex_
+  IoAdmission admission_{commits_, meter_};  // guarded by mutex_
 };
 
 }  // namespace oncelog

@@ -18,8 +18,12 @@ constexpr std::int64_t kSecondNs = 1'000 * kMs;
 
 std::int64_t IoWindow::piece_bytes() const {
   constexpr std::int64_t kBlockBytes = 4096;
-  return std::clamp((bytes_ - kRequestBytes) / kBlockBytes * kBlockBytes, kPieceBytesMin,
-                    kPieceBytesMax);
+  return std::clamp((bytes_ - request_bytes()) / kBlockBytes * kBlockBytes, cost_.piece_bytes(),
+                    piece_bytes_max());
+}
+
+std::int64_t IoWindow::piece_bytes_max() const {
+  return std::max<std::int64_t>(cost_.large_bytes(), 1 << 20);
 }
 
 void IoWindow::update(std::int64_t now_ns) {
@@ -42,7 +46,7 @@ void IoWindow::update_probe(std::int64_t now_ns, const CommitSamples& fresh) {
     renewed_ns_ = now_ns;
     probe_end_ns_ = 0;
   } else if (!is_probing() && fresh.overlapped > 0 &&
-             now_ns - renewed_ns_ >= std::max(kSecondNs, 100 * baseline_ns)) {
+             (renewed_ns_ == 0 || now_ns - renewed_ns_ >= std::max(kSecondNs, 100 * baseline_ns))) {
     probe_end_ns_ = now_ns + std::clamp(8 * baseline_ns, 20 * kMs, 200 * kMs);
   }
 }
@@ -53,9 +57,12 @@ void IoWindow::end_epoch(std::int64_t now_ns) {
     const std::int64_t slow_ns = std::max<std::int64_t>(epoch_.slow_ns / epoch_.slow, 1);
     bytes_ = std::clamp(bytes_ * commits_.limit_ns() / slow_ns, bytes_ / 4, bytes_ * 4 / 5);
   } else if (is_limited_) {
-    bytes_ += has_commits_ ? bytes_ / 16 : bytes_;
+    // Past the largest piece, growth shows no effect until a whole further piece fits.
+    const std::int64_t step = bytes_ / (bytes_ > piece_bytes_max() ? 128 : 16);
+    bytes_ += has_commits_ ? step : bytes_;
   }
-  bytes_ = std::clamp(bytes_, kBytesMin, kBytesMax);
+  cost_ = meter_.cost();
+  bytes_ = std::clamp(bytes_, bytes_min(), 4 * piece_bytes_max());
   epoch_ = {};
   epoch_begun_ns_ = now_ns;
   is_limited_ = false;

@@ -1,7 +1,7 @@
 // Decides how much background I/O a device may have in flight, from the latency of its commits.
 //
 // The window shrinks while background I/O makes commits slow, and otherwise grows while it holds
-// requests back. It counts bytes, and each request as `kRequestBytes` more. No function does I/O or
+// requests back. It counts bytes, and each request as `request_bytes` more. No function does I/O or
 // reads a clock.
 // THREADS  one at a time.
 #pragma once
@@ -9,20 +9,15 @@
 #include <cstdint>
 
 #include "storage/scheduler/commit_latency.h"
+#include "storage/scheduler/device_cost.h"
 
 namespace oncelog {
 
 class IoWindow {
  public:
-  /// About what a cloud volume transfers in the time that its IOPS limit allows for a request.
-  static constexpr std::int64_t kRequestBytes = 32 << 10;
-  static constexpr std::int64_t kPieceBytesMin = 64 << 10;
-  static constexpr std::int64_t kPieceBytesMax = 1 << 20;
-  static constexpr std::int64_t kBytesMin = (kPieceBytesMin + kRequestBytes) / 4;
-  static constexpr std::int64_t kBytesMax = 4 << 20;
-
-  /// `commits` outlives this object.
-  explicit IoWindow(CommitLatency& commits) : commits_(commits) {}
+  /// Both arguments outlive this object.
+  IoWindow(CommitLatency& commits, const DeviceCostMeter& meter)
+      : commits_(commits), meter_(meter) {}
 
   /// Takes the new commits into account. Call it whenever a request wants to start.
   void update(std::int64_t now_ns);
@@ -32,6 +27,9 @@ class IoWindow {
   std::int64_t bytes() const { return bytes_; }
   /// The size into which large transfers are split; a multiple of 4 KiB.
   std::int64_t piece_bytes() const;
+  std::int64_t piece_bytes_max() const;
+  std::int64_t request_bytes() const { return cost_.request_bytes(); }
+  std::int64_t bytes_min() const { return (cost_.piece_bytes() + request_bytes()) / 4; }
   /// No request may start, so that a few commits renew the baseline.
   bool is_probing() const { return probe_end_ns_ != 0; }
   /// Whether the device has had commits in the last second.
@@ -42,7 +40,9 @@ class IoWindow {
   void end_epoch(std::int64_t now_ns);
 
   CommitLatency& commits_;
-  std::int64_t bytes_ = 2 * kPieceBytesMin + kRequestBytes;
+  const DeviceCostMeter& meter_;
+  DeviceCost cost_;  // at the start of the epoch
+  std::int64_t bytes_ = 2 * cost_.piece_bytes() + cost_.request_bytes();
   CommitSamples epoch_;
   std::int64_t epoch_begun_ns_ = 0;
   bool is_limited_ = false;  // in this epoch

@@ -55,9 +55,9 @@ class ScheduledFile final : public File {
  private:
   std::size_t piece_of(std::size_t bytes) {
     // Each piece of a journal makes the next frame commit the file's metadata, so they are few.
-    constexpr std::int64_t kJournalPieceBytes = 1 << 20;
-    const std::int64_t piece =
-        kind_ == IoClass::kJournal ? kJournalPieceBytes : scheduler_.piece_bytes();
+    const std::int64_t piece = kind_ == IoClass::kJournal
+                                   ? 4 * scheduler_.meter().cost().large_bytes()
+                                   : scheduler_.piece_bytes();
     return std::min(bytes, static_cast<std::size_t>(piece));
   }
   Status write_back(std::int64_t bytes);
@@ -180,16 +180,6 @@ void write_back_range(const std::string& path, IoClass kind, std::int64_t positi
     const Turn turn(scheduler, kind, size);
     if (!write_back_and_wait(own.get(), position, size)) return;
   }
-}
-
-void log_metadata(const std::string& path, IoClass kind, std::int64_t files) {
-  constexpr std::int64_t kBytesPerFile = 4096;  // the block of its inode
-  const UniqueFd own = open_separately(path);
-  IoScheduler* const scheduler = IoScheduler::of(own.get());
-  if (scheduler == nullptr) return;
-  Turn turn(scheduler, kind, files * kBytesPerFile);
-  turn.set_bytes(0);
-  sync_ignoring_errors(own.get());
 }
 
 Result<std::shared_ptr<File>> ScheduledFiles::open(const std::string& path, OpenMode mode) {

@@ -28,10 +28,6 @@ void load_range(File& file, IoClass kind, std::int64_t position, std::int64_t by
 void write_back_range(const std::string& path, IoClass kind, std::int64_t position,
                       std::int64_t bytes, std::int64_t piece_bytes_min = 0);
 
-/// Makes the file system log the metadata that the writes of about this many files have changed, by
-/// syncing one of them in the same way. Left alone, it would write that of all files in one burst.
-void log_metadata(const std::string& path, IoClass kind, std::int64_t files);
-
 /// Opens scheduled files, which may outlive it.
 class ScheduledFiles final : public ForwardingFileSystem {
  public:

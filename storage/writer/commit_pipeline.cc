@@ -28,13 +28,6 @@
 namespace oncelog {
 namespace {
 
-// Costs are in bytes that a cloud volume could transfer instead.
-/// A direct group costs a request, a rewritten block and the file's metadata.
-constexpr std::int64_t kDirectGroupCost = 24 << 10;
-/// From this size, transferring a group costs more than waiting for a sync of its segment.
-constexpr std::int64_t kLargeGroupBytes = 256 << 10;
-/// A round with direct groups waits for the file system's commit, which a frame avoids.
-constexpr std::int64_t kDirectRoundCost = kLargeGroupBytes - kDirectGroupCost;
 /// Smaller groups would not grow enough by waiting, and hardly delay the others.
 constexpr std::int64_t kGatheredBytesMin = 4 << 10;
 /// Half a second. Longer syncs have stalled, and may be those of a few files only.
@@ -46,10 +39,6 @@ constexpr std::int64_t kLongFrameBytes = 32 << 10;
 
 constexpr std::size_t kCrowdedLogs = 32;
 constexpr std::int64_t kCrowdedSyncsReported = 10'000;
-
-std::int64_t saving_of_direct(std::int64_t group_bytes) {
-  return std::max<std::int64_t>(group_bytes - kDirectGroupCost, 0);
-}
 
 }  // namespace
 
@@ -93,6 +82,9 @@ void CommitPipeline::run_round() {
   ONCELOG_ASSERT(is_scheduled_ && round_.empty());
   is_scheduled_ = false;
   round_.swap(waiting_);
+  const DeviceCost cost = meter_.cost();
+  request_bytes_ = cost.request_bytes();
+  large_bytes_ = cost.large_bytes();
   std::int64_t saved_bytes = 0;
   for (const SegmentWriter* const log : round_)
     saved_bytes += log->options_.is_durable && !log->options_.is_linked
@@ -118,9 +110,14 @@ void CommitPipeline::run_round() {
   if (journal_ != nullptr) journal_->end_round();
 }
 
+std::int64_t CommitPipeline::saving_of_direct(std::int64_t group_bytes) const {
+  return std::max<std::int64_t>(group_bytes - request_bytes_, 0);
+}
+
 void CommitPipeline::gather(std::int64_t saved_bytes) {
-  is_bulk_round_ = saved_bytes + direct_.all >= kDirectRoundCost;
-  is_disk_busy_ = direct_.gathered >= kLargeGroupBytes;
+  // A round with direct groups waits for the file system's commit, which a frame avoids.
+  is_bulk_round_ = saved_bytes + direct_.all >= saving_of_direct(large_bytes_);
+  is_disk_busy_ = direct_.gathered >= large_bytes_;
 }
 
 void CommitPipeline::advance_gathering(std::int64_t synced_bytes) {
@@ -167,24 +164,24 @@ void CommitPipeline::commit(SegmentWriter& log) {
 
 /// Whether the disk's bandwidth limits this group, so that a second copy would slow it down.
 bool CommitPipeline::is_bulk(std::int64_t group_bytes) const {
-  return group_bytes >= kLargeGroupBytes || (is_bulk_round_ && group_bytes > kDirectGroupCost);
+  return group_bytes >= large_bytes_ || (is_bulk_round_ && group_bytes > request_bytes_);
 }
 
 CommitPipeline::Route CommitPipeline::choose_route(SegmentWriter& log) {
   const std::int64_t bytes = log.queued_bytes_;
-  if (!log.options_.is_durable || bytes >= kLargeGroupBytes || log.has_bulk_group_ ||
+  if (!log.options_.is_durable || bytes >= large_bytes_ || log.has_bulk_group_ ||
       log.options_.is_linked || log.must_split())
     return Route::kSegment;
   if (is_disk_busy_ && bytes >= kGatheredBytesMin && !log.waits_for_journal_ &&
-      direct_.gathered >= kLargeGroupBytes) {
-    if (!gathering_) gathering_ = Gathering{direct_.gathered - kLargeGroupBytes + 1};
+      direct_.gathered >= large_bytes_) {
+    if (!gathering_) gathering_ = Gathering{direct_.gathered - large_bytes_ + 1};
     return Route::kLaterRound;
   }
   if (is_bulk(bytes) || !log.uses_journal()) return Route::kSegment;
   // Waiting logs keep their order, so smaller groups cannot take all the room that becomes free.
-  const JournalWriter::Room room = is_journal_full_
-                                       ? JournalWriter::Room::kLater
-                                       : journal_->ask_for_room(log.journal_log(), bytes);
+  const JournalWriter::Room room =
+      is_journal_full_ ? JournalWriter::Room::kLater
+                       : journal_->ask_for_room(log.journal_log(), log.next_entry_bytes());
   if (room == JournalWriter::Room::kLater) {
     log.waits_for_journal_ = true;
     is_journal_full_ = !round_.empty();
@@ -193,15 +190,24 @@ CommitPipeline::Route CommitPipeline::choose_route(SegmentWriter& log) {
   return room == JournalWriter::Room::kYes ? Route::kJournal : Route::kSegment;
 }
 
+/// A backlog is journaled in parts, so the size of a frame cannot force it onto the slower route.
+std::int64_t SegmentWriter::next_entry_bytes() const {
+  constexpr std::int64_t kPartBytes = kJournalFrameBytesMax / 4;
+  if (queued_bytes_ <= kPartBytes) return queued_bytes_;
+  const QueuedWrite* const first = appends_.next_to_start();
+  ONCELOG_ASSERT(first != nullptr);
+  return std::max(kPartBytes, std::ssize(first->bytes));
+}
+
 /// Starts the appends of the next group. The group is empty if it has to wait.
-SegmentWriter::Group SegmentWriter::take_group() {
+SegmentWriter::Group SegmentWriter::take_group(std::int64_t bytes_max) {
   const std::int64_t room =
       options_.is_durable ? options_.unsynced_bytes_max - unsynced_bytes() : kUnlimitedBytes;
   waits_for_journal_ = false;
   Group group{appends_.next_to_start()};
   while (const QueuedWrite* const write = appends_.next_to_start()) {
     const std::int64_t bytes = group.bytes + std::ssize(write->bytes);
-    if (bytes > room || (bytes > options_.group_bytes_max && group.count > 0)) break;
+    if (bytes > room || (bytes > bytes_max && group.count > 0)) break;
     ++group.count;
     group.bytes = bytes;
     if (write->wants_commit || write->end <= durable_wanted_end_) ++group.commits_wanted;
@@ -219,7 +225,7 @@ bool SegmentWriter::stage_group() {
     request_sync_to(submitted_.offset);
     return false;
   }
-  const Group group = take_group();
+  const Group group = take_group(std::min(next_entry_bytes(), options_.group_bytes_max));
   if (group.count == 0) return false;
   JournalEntry entry;
   if (is_rolling() && position_ == 0) entry.kind = JournalEntry::Kind::kNewSegment;
@@ -266,7 +272,7 @@ void SegmentWriter::index_staged() {
 // ---- 3 write: to the segment
 
 void CommitPipeline::write_directly(SegmentWriter& log) {
-  const bool is_large = log.queued_bytes_ >= kLargeGroupBytes;
+  const bool is_large = log.queued_bytes_ >= large_bytes_;
   // A smaller group keeps growing during the log's sync.
   if (log.options_.is_durable && !is_large && log.syncs_in_flight_ > 0) return;
   // The group may have to wait for the tail, and would not look like bulk in a round by itself.
@@ -287,7 +293,7 @@ void CommitPipeline::write_directly(SegmentWriter& log) {
 
 /// Returns the bytes that it has started to commit.
 std::int64_t SegmentWriter::write_group(bool may_add_zeros) {
-  const Group group = take_group();
+  const Group group = take_group(options_.group_bytes_max);
   if (group.count == 0) return 0;
   if (group.commits_wanted > 0) request_sync_to(submitted_.offset);
   std::vector<Buffer> batches = std::move(group_buffers_);
@@ -361,6 +367,7 @@ void SegmentWriter::start_sync() {
     IoRequest request;
     request.kind = IoRequest::Kind::kSync;
     request.file = std::move(file);
+    request.may_block = stored_.bytes > durable_bytes_;  // otherwise no append waits for it
     submit_(std::move(request), [this](IoCompletion&& done) { finish_sync(done.status); });
   }
   unsynced_files_.clear();
@@ -406,6 +413,7 @@ void SegmentWriter::on_synced(const SyncPoint& covered) {
 void CommitPipeline::on_synced(SegmentWriter& log) {
   const DirectBytes synced = std::exchange(log.direct_, {});
   if (synced.all == 0) return;
+  meter_.on_transfer(synced.all);
   --syncing_logs_;
   direct_.all -= synced.all;
   direct_.gathered -= synced.gathered;

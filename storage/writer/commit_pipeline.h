@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "storage/scheduler/device_cost.h"
+
 namespace oncelog {
 
 class JournalWriter;
@@ -33,11 +35,14 @@ class CommitPipeline {
     std::int64_t gathered = 0;  ///< of groups that could have grown by waiting
   };
 
-  explicit CommitPipeline(Driver driver) : driver_(std::move(driver)) {}
+  /// `meter` is that of the shard's device, and outlives this object.
+  CommitPipeline(Driver driver, DeviceCostMeter& meter)
+      : driver_(std::move(driver)), meter_(meter) {}
 
   /// Without a journal, every group is routed to its segment.
   void set_journal(JournalWriter& journal) { journal_ = &journal; }
   JournalWriter* journal() const { return journal_; }
+  DeviceCostMeter& meter() const { return meter_; }
   void want_round(Start start);
   void run_round();
   /// About every 50 ms. Ends a wait for syncs that have stalled.
@@ -61,6 +66,7 @@ class CommitPipeline {
   };
 
   void advance_gathering(std::int64_t synced_bytes);
+  std::int64_t saving_of_direct(std::int64_t group_bytes) const;
   void gather(std::int64_t saved_bytes);
   void commit(SegmentWriter& log);
   bool is_bulk(std::int64_t group_bytes) const;
@@ -69,6 +75,10 @@ class CommitPipeline {
   void write_frame();
 
   const Driver driver_;
+  DeviceCostMeter& meter_;
+  // As of the start of the round:
+  std::int64_t request_bytes_ = DeviceCost().request_bytes();  // the cost of a direct group's sync
+  std::int64_t large_bytes_ = DeviceCost().large_bytes();  // a group that is worth its own round
   JournalWriter* journal_ = nullptr;
   std::vector<SegmentWriter*> waiting_;
   std::vector<SegmentWriter*> round_;  // empty between rounds; null for a log that was removed

@@ -122,6 +122,8 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   void request_durable();
   /// Requests a sync of the segment files that covers everything accepted so far.
   void request_sync();
+  /// The same for everything staged or written, but at the pace of the journal's other tails.
+  void request_sync_soon();
   /// Removes the zero-fill once the queue is empty and no write or sync is in flight.
   void request_trim() { trim_wanted_ = true; }
   /// Starts what was requested; cheap when there is nothing to do.
@@ -150,6 +152,7 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   void on_frame_lost(const Error& cause) override;
   void write_tail() override;
   void sync_file() override;
+  bool sync_written() override;
   void on_shared_sync_begun() override { shared_sync_covers_ = sync_point(); }
   void on_shared_sync_done() override;
   bool is_durable(const LogMark& end) const override { return end.bytes <= durable_bytes_; }
@@ -242,7 +245,8 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
 
   // commit_pipeline.cc
   void want_round(bool is_after_callbacks);
-  Group take_group();
+  std::int64_t next_entry_bytes() const;
+  Group take_group(std::int64_t bytes_max);
   bool stage_group();
   void index_staged();
   std::int64_t write_group(bool may_add_zeros);

@@ -113,6 +113,19 @@ void SegmentWriter::sync_file() {
   pump();
 }
 
+bool SegmentWriter::sync_written() {
+  if (watermarks_.synced_end() >= stored_.offset) return false;
+  request_sync_to(stored_.offset);
+  pump();
+  return true;
+}
+
+void SegmentWriter::request_sync_soon() {
+  if (watermarks_.synced_end() >= submitted_.offset) return;
+  if (!uses_journal() || has_unsynced_direct() || is_rolling()) return request_sync();
+  drain_tail();  // each write of a tail is followed by a sync
+}
+
 void SegmentWriter::advance_tail() {
   if (file_busy()) return;
   if (has_writable_tail()) {
@@ -142,17 +155,14 @@ void SegmentWriter::start_tail_write() {
       [file = file_, tail, parts = tail->front(bytes), position, bytes,
        starts_writeback]() -> Status {
         ONCELOG_TRY(file->write_parts_at(position, parts));
-        if (!starts_writeback) return {};
-        // Leaves little for the sync, during which frames would queue behind the segments. The last
-        // page is left out, because the next write changes it. Only a hint, so errors are ignored.
-        const std::int64_t pages_end =
-            position + bytes - (position + bytes) % TailFile::kBlockBytes;
-        if (pages_end > position)
-          static_cast<void>(file->start_writeback(position, pages_end - position).ok());
+        // Leaves little for the sync, during which frames would queue behind the segments. Only a
+        // hint, so errors are ignored.
+        if (starts_writeback) static_cast<void>(file->start_writeback(position, bytes).ok());
         return {};
       },
       [this, end, position, bytes, is_paced](const Status& written) {
         if (is_paced && written.ok() && !failed()) journal_->write_back(*file_, position, bytes);
+        if (!is_paced) pipeline_->meter().on_transfer(bytes);
         finish_tail_write(end, written);
       });
 }
@@ -165,6 +175,7 @@ void SegmentWriter::finish_tail_write(const LogMark& end, const Status& status) 
   }
   if (!status.ok()) return fail(status.error());
   (is_rolling() ? sealed_tail_ : tail_)->drop_front(end.bytes - stored_.bytes);
+  journal_->written().add(*journal_log_, end.bytes - stored_.bytes);
   stored_ = end;
   watermarks_.on_in_file(end.offset);
   journal_->on_tail_written(*journal_log_, tail_memory_bytes());

@@ -172,7 +172,7 @@ JournalledLogs::JournalledLogs(std::shared_ptr<SimDisk> disk, std::uint64_t seed
   journal.directory = kJournalRoot;
   journal.generation = seed * 2 + 1;
   journal.limits.configured.file_bytes = journal_bytes;
-  journal_ = std::make_unique<JournalWriter>(io_->files(), driver, journal);
+  journal_ = std::make_unique<JournalWriter>(io_->files(), meter_, driver, journal);
   for (std::size_t i = 0; i < logs; ++i) {
     const auto partition = static_cast<std::int32_t>(i);
     const std::string path = log_path(partition);

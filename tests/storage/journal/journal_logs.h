@@ -37,6 +37,7 @@ class JournalledLog final : public JournalClient {
   void on_frame_lost(const Error& cause) override;
   void write_tail() override;
   void sync_file() override;
+  bool sync_written() override { return false; }
   void on_shared_sync_begun() override {}
   void on_shared_sync_done() override {}
   bool is_durable(const LogMark& end) const override {
@@ -109,6 +110,7 @@ class JournalledLogs {
   std::map<std::uint64_t, std::function<void(IoCompletion&&)>> in_flight_;
   std::deque<std::function<void()>> messages_;
   bool wants_round_ = false;
+  DeviceCostMeter meter_;
   std::unique_ptr<JournalWriter> journal_;
   std::vector<std::unique_ptr<JournalledLog>> logs_;
 };

@@ -110,9 +110,23 @@ TEST(IoAdmission, MaintenancePausesIfItsSmallestRequestIsTooSlow) {
   EXPECT_LT(volume.share_of(IoClass::kScrub), 0.6);
 }
 
+TEST(IoAdmission, PiecesOnAHardDiskAreWorthTheirSeeks) {
+  SimulatedVolume disk({150, 100'000, 0, 8 * kMs});
+  disk.set_commit_bytes(kSmallCommit);
+  for (int i = 0; i < 4; ++i)
+    disk.add_thread(IoClass::kTails);
+  disk.run_for(10 * kSecond);
+
+  disk.run_for(5 * kSecond);
+
+  EXPECT_LT(disk.commit_ns(99), 30 * kMs);
+  EXPECT_GT(disk.share_of(IoClass::kTails), 0.2) << "pieces of 64 KiB would get 0.03";
+}
+
 TEST(IoAdmission, ARequestThatNeverEndsDoesNotBlockTheOthers) {
   CommitLatency commits;
-  IoAdmission admission(commits);
+  DeviceCostMeter meter;
+  IoAdmission admission(commits, meter);
   ASSERT_TRUE(admission.try_start(admission.add(IoClass::kScrub, 8 << 20, kSecond), kSecond));
   const auto read = admission.add(IoClass::kReads, 4096, kSecond);
 
@@ -128,7 +142,8 @@ TEST(IoAdmission, ARequestThatNeverEndsDoesNotBlockTheOthers) {
 
 TEST(IoAdmission, AThreadThatMissesItsTurnDoesNotBlockTheOthers) {
   CommitLatency commits;
-  IoAdmission admission(commits);
+  DeviceCostMeter meter;
+  IoAdmission admission(commits, meter);
   static_cast<void>(admission.add(IoClass::kScrub, 4096, kSecond));
   const auto read = admission.add(IoClass::kReads, 4096, kSecond);
 

@@ -18,6 +18,7 @@ struct VolumeLimits {
   std::int64_t megabytes_per_second = 125;
   std::int64_t requests_per_second = 3'000;
   std::int64_t latency_ns = 700 * kUs;
+  std::int64_t seek_ns = 0;  ///< added to each request
 };
 
 /// Serves requests in order. Its threads and its committer each have one request at a time.
@@ -66,13 +67,15 @@ class SimulatedVolume {
   std::int64_t submit(std::int64_t bytes) {
     const std::int64_t cost_ns = std::max(bytes * 1'000 / limits_.megabytes_per_second,
                                           kSecond / limits_.requests_per_second);
-    free_at_ns_ = std::max(free_at_ns_, now_ - limits_.latency_ns) + cost_ns;
+    free_at_ns_ = std::max(free_at_ns_, now_ - limits_.latency_ns) + limits_.seek_ns + cost_ns;
     return std::max(free_at_ns_, now_) + limits_.latency_ns;
   }
   void step_commit() {
     if (commit_ends_ns_ > now_) return;
     if (commit_ends_ns_ != 0) {
       commits_.record(commit_begun_ns_, now_);
+      meter_.on_busy(commit_begun_ns_, now_);
+      meter_.on_transfer(commit_bytes_);
       latencies_.push_back(now_ - commit_begun_ns_);
     }
     commit_begun_ns_ = now_;
@@ -94,7 +97,8 @@ class SimulatedVolume {
 
   const VolumeLimits limits_;
   CommitLatency commits_;
-  IoAdmission admission_{commits_};
+  DeviceCostMeter meter_;
+  IoAdmission admission_{commits_, meter_};
   std::vector<Thread> threads_;
   std::int64_t now_ = kSecond;
   std::int64_t free_at_ns_ = 0;

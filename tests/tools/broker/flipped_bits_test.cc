@@ -61,7 +61,7 @@ TEST(FileKinds, AreAllKnownToTheseTests) {
                   "journal", "log-starts",      "manifest",        "member",
                   "moves",   "moving",          "remote-deletion", "repairs",
                   "reserve", "security",        "settings",        "sidecar",
-                  "topics",  "index-delta"};
+                  "topics"};
   known.insert({"bucket", "heartbeat"});
   // Nothing reads the contents of these.
   known.insert({"deleted", "moved", "producer-ids", "restore", "secured", "tmp", "unconfirmed"});

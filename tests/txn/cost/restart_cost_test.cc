@@ -12,6 +12,7 @@
 #include "oncelog/log.h"
 #include "oncelog/startup.h"
 
+#include "index/sidecar.h"
 #include "tests/support/sim_machine.h"
 
 namespace oncelog::testing {
@@ -20,7 +21,7 @@ namespace {
 class RestartCost : public ::testing::Test {
  protected:
   static constexpr std::int64_t kBatchBytes = 8'000;
-  static constexpr const char* kDelta = "/a/t-0/oncelog.index-delta";
+  static constexpr const char* kSidecar = "/a/t-0/oncelog.sidecar";
   static constexpr const char* kSegment = "/a/t-0/00000000000000000000.log";
   static constexpr const char* kIndex = "/a/t-0/00000000000000000000.index";
   static constexpr const char* kTimeIndex = "/a/t-0/00000000000000000000.timeindex";
@@ -99,7 +100,7 @@ class RestartCost : public ::testing::Test {
   }
   void expect_indexes_of_a_full_scan() {
     const auto restored = final_indexes();
-    for (const char* const path : {kIndex, kTimeIndex, "/a/t-0/oncelog.sidecar"})
+    for (const char* const path : {kIndex, kTimeIndex, kSidecar})
       ASSERT_OK(machine_.disk().remove_file(path));
     start();
     EXPECT_EQ(final_indexes(), restored);
@@ -203,7 +204,7 @@ TEST_F(RestartCost, TimeIndexThatARollDidNotReplaceBeforeACrashIsRebuiltAtOpen) 
   EXPECT_TRUE(log_->scrub().value().findings.empty());
 }
 
-TEST_F(RestartCost, RecoveryAfterAKillSyncsTheIndexDelta) {
+TEST_F(RestartCost, RecoveryAfterAKillSyncsTheSidecar) {
   start();
   append_and_save(5);
   machine_.kill();
@@ -211,7 +212,7 @@ TEST_F(RestartCost, RecoveryAfterAKillSyncsTheIndexDelta) {
 
   start();
 
-  EXPECT_EQ(syncs_["index-delta"], 1);
+  EXPECT_EQ(syncs_["sidecar"], 1);
 }
 
 TEST_F(RestartCost, ChangedLastHeaderOfASealedSegmentIsFoundAtItsFirstUse) {
@@ -234,7 +235,7 @@ TEST_F(RestartCost, PreallocatedIndexesAreNotReadInFull) {
   start();
   append(5);
   const auto indexes = final_indexes();
-  ASSERT_OK(machine_.disk().remove_file("/a/t-0/oncelog.sidecar"));
+  ASSERT_OK(machine_.disk().remove_file(kSidecar));
   for (const char* const path : {kIndex, kTimeIndex})
     ASSERT_OK(machine_.io().files().open(path, OpenMode::kReadWrite).value()->truncate(1'200'000));
 
@@ -311,6 +312,7 @@ TEST_F(RestartCost, GaugeGivesTheBytesThatRecoveryScans) {
 
 TEST_F(RestartCost, CheckpointWritesOnlyNewIndexEntries) {
   start();
+  add_segments_and_restart(10);
   append(300);
   ASSERT_OK(machine_.store().close());
   start();
@@ -318,13 +320,37 @@ TEST_F(RestartCost, CheckpointWritesOnlyNewIndexEntries) {
     written_.clear();
     append_and_save(10);
 
-    EXPECT_EQ(written_["index-delta"], 48 + 10 * (8 + 12));
+    EXPECT_GT(written_["sidecar"], 10 * (8 + 12));
+    EXPECT_LT(written_["sidecar"], 600) << "it has older entries, or the list of segments";
     EXPECT_EQ(written_["part"], 0) << "an index file was replaced";
     if (round % 2 == 1) restart_after_power_loss();
-    EXPECT_LT(read_["log"], kBatchBytes);
+    EXPECT_LT(read_["log"], 3 * kBatchBytes);
   }
+}
+
+TEST_F(RestartCost, SidecarIsReplacedBeforeOldCheckpointsFillIt) {
+  start();
+  append(5);
+  ASSERT_OK(machine_.store().close());
+  start();
+  for (int round = 0; round < 200; ++round)
+    append_and_save(1);
+
+  restart_after_power_loss();
+
+  EXPECT_LT(read_["sidecar"], 25'000);
+  EXPECT_LT(read_["log"], kBatchBytes);
   expect_indexes_of_a_full_scan();
-  EXPECT_TRUE(machine_.paths_with(kDelta).empty());
+}
+
+TEST_F(RestartCost, CloseLeavesASidecarWithoutRecordsForEarlierReleases) {
+  start();
+  append_and_save(5);
+  ASSERT_FALSE(decode_sidecar(machine_.disk().read_file(kSidecar).value()).ok());
+
+  ASSERT_OK(machine_.store().close());
+
+  EXPECT_OK(decode_sidecar(machine_.disk().read_file(kSidecar).value()));
 }
 
 TEST_F(RestartCost, NoCrashInACheckpointLosesIndexEntries) {
@@ -342,14 +368,14 @@ TEST_F(RestartCost, NoCrashInACheckpointLosesIndexEntries) {
                                 });
 }
 
-TEST_F(RestartCost, IndexDeltaWithAFlippedBitIsNotUsed) {
+TEST_F(RestartCost, CheckpointWithAFlippedBitIsNotUsed) {
   start();
   append_and_save(3);
-  const std::vector<std::byte> intact = machine_.disk().read_file(kDelta).value();
+  const std::vector<std::byte> intact = machine_.disk().read_file(kSidecar).value();
   for (std::size_t at = 0; at < intact.size(); ++at) {
     std::vector<std::byte> bytes = intact;
     bytes[at] ^= std::byte{1} << (at % 8);
-    ASSERT_OK(machine_.disk().write_file(kDelta, bytes));
+    ASSERT_OK(machine_.disk().write_file(kSidecar, bytes));
 
     start();
 
@@ -358,25 +384,58 @@ TEST_F(RestartCost, IndexDeltaWithAFlippedBitIsNotUsed) {
   expect_indexes_of_a_full_scan();
 }
 
-TEST_F(RestartCost, IndexDeltaOfTruncatedBatchesIsNotUsed) {
+TEST_F(RestartCost, CheckpointAfterATornOneIsUsed) {
   start();
   append_and_save(6);
-  const std::vector<std::byte> outdated = machine_.disk().read_file(kDelta).value();
-  ASSERT_OK(log_->truncate(2));
-  append(1, 2 * kBatchBytes);
-  append_and_save(3);
-  ASSERT_OK(machine_.disk().write_file(kDelta, outdated));
+  append_and_save(1);
+  std::vector<std::byte> torn = machine_.disk().read_file(kSidecar).value();
+  torn.pop_back();
+  ASSERT_OK(machine_.disk().write_file(kSidecar, torn));
+  restart_after_power_loss();
+  EXPECT_EQ(log_->recovery_report().bytes_scanned / kBatchBytes, 1);
 
+  append_and_save(3);
   restart_after_power_loss();
 
+  EXPECT_LT(read_["log"], kBatchBytes);
   expect_indexes_of_a_full_scan();
 }
 
-TEST_F(RestartCost, HardLinkedIndexDeltaDoesNotChange) {
+TEST_F(RestartCost, CheckpointAfterATruncationHasNoEntriesOfRemovedBatches) {
+  start();
+  append_and_save(6);
+  ASSERT_OK(log_->truncate(2));
+  append(1, 2 * kBatchBytes);
+  append_and_save(3);
+
+  restart_after_power_loss();
+
+  EXPECT_LT(read_["log"], kBatchBytes);
+  expect_indexes_of_a_full_scan();
+}
+
+TEST_F(RestartCost, TruncationAndCloseFinishASaveThatWaitsForItsSync) {
+  machine_.options().commit = CommitStrategy::kSharedJournal;
+  machine_.options().shards_per_directory = 64;
+  start();
+  for (const bool closes : {false, true}) {
+    written_.clear();
+    append(62, 50'000);
+    pass_ms(50);
+    ASSERT_EQ(written_["sidecar"], 0);
+
+    ASSERT_OK(closes ? machine_.store().close() : log_->truncate(2));
+
+    restart_after_power_loss();
+    EXPECT_EQ(log_->offsets().log_end, closes ? 64 : 2);
+  }
+}
+
+TEST_F(RestartCost, HardLinkedSidecarDoesNotChange) {
   start();
   append_and_save(4);
-  ASSERT_OK(machine_.io().files().link(kDelta, "/backup"));
-  const std::vector<std::byte> linked = machine_.disk().read_file(kDelta).value();
+  ASSERT_OK(machine_.io().files().link(kSidecar, "/backup"));
+  const std::vector<std::byte> linked = machine_.disk().read_file(kSidecar).value();
 
   append_and_save(4);
 

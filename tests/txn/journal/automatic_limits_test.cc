@@ -29,7 +29,7 @@ TEST(TailScheduler, StopsSplittingWritebacksBeforeTheMemoryIsShort) {
 
   tails.on_frame(8 * kOneMiB);
   tails.set_arena_bytes(201 * kOneMiB);
-  EXPECT_EQ(tails.piece_bytes_min(), kLargeTailBytes);
+  EXPECT_EQ(tails.piece_bytes_min(), DeviceCost().large_bytes());
   EXPECT_FALSE(tails.is_urgent());
 }
 
@@ -40,7 +40,9 @@ TEST(JournalLimitRules, FollowTheBusyLogsWithinMemoryAndDisk) {
     EXPECT_EQ(rules.limits_for(demand).memory_bytes / kOneMiB, memory) << demand.busy_logs;
   };
 
-  expect({7, kOneMiB, 0, kLargeDisk}, 64, 32);
+  expect({1, kOneMiB, 0, kLargeDisk}, 8, 32);
+  expect({20, kOneMiB, 0, kLargeDisk}, 64, 32);
+  expect({1000, 5 * kOneMiB, 0, kLargeDisk, {150'000'000, 8'000'000}}, 1200, 800);
   expect({8, 500 * kOneMiB, 0, kLargeDisk}, 256, 32);
   expect({1024, 500 * kOneMiB, 0, kLargeDisk}, 768, 256);
   expect({10'000, 500 * kOneMiB, 0, kLargeDisk}, 3000, 1000);

@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-#include "index/sidecar.h"
+#include "index/sidecar_file.h"
 #include "index/text_files.h"
 #include "storage/base/endian.h"
 #include "storage/format/batch_header.h"
@@ -182,7 +182,7 @@ Offset synced_end_on(const SimDisk& running) {
 /// The end offset that a derived file of t-0 covers; 0 for any other file.
 Offset covered_end_of(const std::string& path, std::span<const std::byte> bytes) {
   const std::string name = path.substr(path.rfind('/') + 1);
-  if (name == kSidecarFile) return decode_sidecar(bytes).value().active.offset;
+  if (name == kSidecarFile) return decode_sidecar_file(bytes).value().sidecar.active.offset;
   if (name == kRecoveryPointFile) {
     const std::string_view text(reinterpret_cast<const char*>(bytes.data()), bytes.size());
     OffsetCheckpoint offsets = decode_offset_checkpoint(text).value();

@@ -315,7 +315,8 @@ TEST(LogShortage, TheWriterReportsASyncThatFailsAfterTheShortage) {
   };
   SegmentWriter::Options options;
   options.is_durable = false;
-  CommitPipeline pipeline({[](CommitPipeline::Start) {}, nullptr, nullptr});
+  DeviceCostMeter meter;
+  CommitPipeline pipeline({[](CommitPipeline::Start) {}, nullptr, nullptr}, meter);
   SegmentWriter writer(owner, pipeline,
                        [&](const IoRequest&, auto done) { pending = std::move(done); }, nullptr,
                        options, {});

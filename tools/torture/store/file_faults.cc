@@ -9,7 +9,7 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/sim.h"
 
-#include "index/sidecar.h"
+#include "index/sidecar_file.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 
@@ -136,13 +136,14 @@ Offset durable_recovery_point(const SimDisk& disk, const std::string& directory,
 bool is_summarized(const SimDisk& disk, const std::string& directory, const FileFault& fault) {
   const Result<Bytes> bytes = disk.read_file(directory + '/' + std::string(kSidecarFile));
   if (!bytes.ok()) return false;
-  const Result<Sidecar> sidecar = decode_sidecar(*bytes);
+  const Result<SidecarFile> file = decode_sidecar_file(*bytes);
+  if (!file.ok()) return false;
+  const Sidecar& sidecar = file->sidecar;
   const auto covers = [&fault](const SidecarSegment& summary) {
     return summary.base_offset == fault.segment_base && summary.last_offset >= fault.offset;
   };
-  return sidecar.ok() &&
-         (covers(sidecar->active.segment) || std::ranges::any_of(sidecar->sealed, covers) ||
-          std::ranges::any_of(sidecar->replaced, covers));
+  return covers(sidecar.active.segment) || std::ranges::any_of(sidecar.sealed, covers) ||
+         std::ranges::any_of(sidecar.replaced, covers);
 }
 
 std::optional<FileFault> draw_segment_fault(const SimDisk& disk, const std::string& directory,

@@ -10,6 +10,24 @@
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
+namespace {
+
+/// The write that saves `sidecar`. Advances `stored` to its result. Blocks.
+FileChange sidecar_change(FileSystem& files, const std::string& directory, const Sidecar& sidecar,
+                          const SegmentIndexes* indexes, StoredSidecar& stored) {
+  const std::string name(kSidecarFile);
+  if (stored.bytes > 0) {
+    // A hard-linked backup must not change, and nothing may follow the remains of a failed write.
+    const Result<FileStat> found = files.stat(directory + '/' + name);
+    if (!found.ok() || found->link_count > 1 || found->size != stored.bytes) stored.bytes = 0;
+  }
+  SidecarWrite write = indexes == nullptr ? encode_sidecar_write(sidecar, nullptr, nullptr, stored)
+                                          : encode_sidecar_write(sidecar, indexes->offset.get(),
+                                                                 indexes->time.get(), stored);
+  return {.name = name, .bytes = std::move(write.bytes), .position = write.position};
+}
+
+}  // namespace
 
 std::vector<FileChange> index_file_changes(Offset base_offset, const SegmentIndexes& indexes) {
   std::vector<FileChange> changes;
@@ -30,23 +48,6 @@ Status write_index_files(FileSystem& files, const std::string& directory, Offset
   return apply_update(files, {directory, {index_file_changes(base_offset, indexes)}});
 }
 
-std::optional<FileChange> index_delta_change(FileSystem& files, const std::string& directory,
-                                             const OffsetIndex& offsets, const TimeIndex& times,
-                                             const SidecarSegment& checkpoint,
-                                             StoredIndexes& stored) {
-  FileChange change{std::string(kIndexDeltaFile), std::nullopt};
-  bool continues = stored.base_offset == checkpoint.base_offset;
-  if (continues && stored.delta_bytes > 0) {  // a hard-linked backup must not change
-    const Result<FileStat> found = files.stat(directory + '/' + change.name);
-    continues = found.ok() && found->link_count <= 1 && found->size >= stored.delta_bytes;
-  }
-  if (!continues) stored = {checkpoint.base_offset};
-  change.position = stored.delta_bytes;
-  change.bytes = encode_index_delta(offsets, times, checkpoint, stored);
-  if (change.bytes->empty()) return std::nullopt;
-  return change;
-}
-
 DerivedFileWriter::DerivedFileWriter(const LogContext& log)
     : env_(log.env), metadata_(log.metadata), tasks_(log.tasks), gate_(log.gate) {}
 
@@ -55,7 +56,7 @@ void DerivedFileWriter::load(const LoadedLog& loaded) {
   seals_.clear();
   sealed_base_ = kNoOffset;
   saved_sidecar_end_ = 0;
-  saved_entries_ = {loaded.stored_indexes};
+  saved_entries_ = {loaded.stored_sidecar};
   snapshots_ = loaded.snapshots;
   last_snapshot_ = snapshots_.empty() ? loaded.log_start : snapshots_.back();
   recovery_point_ = loaded.recovery_point;
@@ -228,8 +229,7 @@ void DerivedFileWriter::write_epochs(Done done) {
 
 void DerivedFileWriter::save_sidecar(const Sidecar& sidecar,
                                      std::shared_ptr<SegmentIndexes> indexes, Done done) {
-  checkpoint_ = std::make_shared<Checkpoint>(
-      Checkpoint{encode_sidecar(sidecar), std::move(indexes), sidecar.active.segment});
+  checkpoint_ = std::make_shared<Checkpoint>(Checkpoint{sidecar, std::move(indexes)});
   sidecar_.waiting.emplace_back(
       [this, end = sidecar.active.offset, done = std::move(done)](const Status& saved) {
         if (saved.ok()) saved_sidecar_end_ = end;
@@ -241,9 +241,12 @@ void DerivedFileWriter::save_sidecar(const Sidecar& sidecar,
 
 void DerivedFileWriter::write_checkpoint(const Done& ended) {
   const std::shared_ptr<Checkpoint> now = std::exchange(checkpoint_, nullptr);
-  const Offset base = now->segment.base_offset;
+  const SidecarSegment& active = now->sidecar.active.segment;
+  const Offset base = active.base_offset;
   if (base <= sealed_base_ && !is_seal_queued(base)) now->indexes = nullptr;  // the seal saves them
   const auto after = std::make_shared<SavedEntries>();
+  const bool is_append = saved_entries_.aborted == active.aborted_count &&
+                         saved_entries_.sidecar.can_append(now->sidecar);
   tasks_.save(
       [&files = *env_.files, directory = metadata_.directory(), now, before = saved_entries_,
        after] {
@@ -252,9 +255,21 @@ void DerivedFileWriter::write_checkpoint(const Done& ended) {
       },
       [this, after, ended](const Status& saved) {
         if (saved.ok()) saved_entries_ = *after;
+        if (!saved.ok()) saved_entries_.sidecar.bytes = 0;
         ended(saved);
-      });
+      },
+      nullptr, is_append);
   if (std::exchange(is_sidecar_urgent_, false)) tasks_.expedite_saves();
+}
+
+Status DerivedFileWriter::save_sidecar_at_open(const Sidecar& sidecar,
+                                               const SegmentIndexes* indexes,
+                                               const WriteChange& write) {
+  StoredSidecar& stored = saved_entries_.sidecar;
+  Status saved =
+      write(sidecar_change(*env_.files, metadata_.directory(), sidecar, indexes, stored));
+  if (!saved.ok()) stored.bytes = 0;
+  return saved;
 }
 
 void DerivedFileWriter::expedite_sidecar() {
@@ -262,24 +277,19 @@ void DerivedFileWriter::expedite_sidecar() {
   tasks_.expedite_saves();
 }
 
-/// The indexes come first, because the next open trusts them up to the sidecar's checkpoint.
+/// The .txnindex comes first, because the next open trusts it up to the sidecar's checkpoint.
 FileUpdate DerivedFileWriter::Checkpoint::plan(FileSystem& files, const std::string& directory,
                                                SavedEntries& saved) const {
   FileUpdate update{.directory = directory, .is_background = true};
-  std::optional<FileChange> delta;
-  if (indexes) {
-    if (saved.indexes.base_offset != segment.base_offset) saved.aborted = 0;
-    if (std::exchange(saved.aborted, segment.aborted_count) != segment.aborted_count) {
-      update.stages.emplace_back().push_back(
-          {file_name(FileKind::kTxnIndex, segment.base_offset),
-           indexes->txn->copy_below(end_offset_of(segment))->encode()});
-    }
-    delta = index_delta_change(files, directory, *indexes->offset, *indexes->time, segment,
-                               saved.indexes);
+  const SidecarSegment& segment = sidecar.active.segment;
+  if (saved.sidecar.base_offset != segment.base_offset) saved.aborted = 0;
+  if (indexes && std::exchange(saved.aborted, segment.aborted_count) != segment.aborted_count) {
+    update.stages.emplace_back().push_back(
+        {file_name(FileKind::kTxnIndex, segment.base_offset),
+         indexes->txn->copy_below(end_offset_of(segment))->encode()});
   }
-  std::vector<FileChange>& last = update.stages.emplace_back();
-  if (delta) last.push_back(*std::move(delta));
-  last.push_back({std::string(kSidecarFile), sidecar});
+  update.stages.emplace_back().push_back(
+      sidecar_change(files, directory, sidecar, indexes.get(), saved.sidecar));
   return update;
 }
 

@@ -17,9 +17,9 @@
 #include <string>
 #include <vector>
 
-#include "index/index_delta.h"
 #include "index/leader_epoch_cache.h"
 #include "index/sidecar.h"
+#include "index/sidecar_file.h"
 #include "recovery/plan/recover.h"
 #include "txn/engine/segment/log_segment.h"
 #include "txn/engine/shard/file_update.h"
@@ -102,8 +102,12 @@ class DerivedFileWriter {
   void retry_after_shortage();
   /// Schedules a write of the sidecar. The latest value wins. `indexes`, if not null, belong to the
   /// active segment, which holds the checkpoint. Their entries below the checkpoint are saved
-  /// first, so that the next open need not scan that part to rebuild them.
+  /// too, so that the next open need not scan that part to rebuild them.
   void save_sidecar(const Sidecar& sidecar, std::shared_ptr<SegmentIndexes> indexes, Done done);
+  using WriteChange = std::function<Status(const FileChange&)>;
+  /// The same before the log is served, on the thread that opens it. Blocks.
+  Status save_sidecar_at_open(const Sidecar& sidecar, const SegmentIndexes* indexes,
+                              const WriteChange& write);
 
   /// Appends wait for the last `save_sidecar`, so it does not queue behind other logs.
   void expedite_sidecar();
@@ -152,13 +156,12 @@ class DerivedFileWriter {
   bool is_sidecar_urgent_ = false;  // for its next run
   /// The index entries of the active segment that the next checkpoint need not write.
   struct SavedEntries {
-    StoredIndexes indexes;
+    StoredSidecar sidecar;
     std::uint32_t aborted = 0;
   };
   struct Checkpoint {
-    std::vector<std::byte> sidecar;
+    Sidecar sidecar;
     std::shared_ptr<SegmentIndexes> indexes;
-    SidecarSegment segment;  // that `indexes` describe, up to the checkpoint
 
     /// Advances `saved` to the result of the update.
     FileUpdate plan(FileSystem& files, const std::string& directory, SavedEntries& saved) const;
@@ -176,12 +179,6 @@ class DerivedFileWriter {
 /// The contents of a segment's .index, .timeindex and .txnindex.
 std::vector<FileChange> index_file_changes(Offset base_offset, const SegmentIndexes& indexes);
 
-/// The write that stores the entries below `checkpoint`, unless the index files have them. Advances
-/// `stored`, which may be of an earlier segment, to its result. Blocks.
-std::optional<FileChange> index_delta_change(FileSystem& files, const std::string& directory,
-                                             const OffsetIndex& offsets, const TimeIndex& times,
-                                             const SidecarSegment& checkpoint,
-                                             StoredIndexes& stored);
 /// `text` is an encoded LeaderEpochCache.
 FileChange epoch_file_change(const std::string& text);
 

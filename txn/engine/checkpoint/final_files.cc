@@ -44,7 +44,6 @@ FileUpdate FinalFiles::plan(const std::string& directory) const {
   changes.push_back({std::string(kSidecarFile), sidecar});
   for (FileChange& change : index_file_changes(active_base, *indexes))
     changes.push_back(std::move(change));
-  changes.push_back({std::string(kIndexDeltaFile), std::nullopt});
   return update;
 }
 

@@ -66,6 +66,7 @@ class DataDir {
   std::uint64_t device() const { return device_; }
   /// That of its device; null in the simulator.
   IoScheduler* scheduler() const { return scheduler_; }
+  DeviceCostMeter& meter() { return scheduler_ == nullptr ? own_meter_ : scheduler_->meter(); }
   /// Adds the device's background I/O since the directory was opened.
   void add_background_io(IoAdmission::Counts& total) const;
   /// Whether a file or directory is on the same file system. On overlayfs, files can report another
@@ -180,6 +181,7 @@ class DataDir {
   const Options options_;
   std::shared_ptr<File> lock_;
   IoScheduler* const scheduler_;
+  DeviceCostMeter own_meter_;
   const IoAdmission::Counts earlier_io_;
   std::uint64_t device_ = 0;
   std::uint64_t file_device_ = 0;

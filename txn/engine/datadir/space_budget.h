@@ -25,7 +25,9 @@ inline SpaceBudget divide_space(std::int64_t space, std::int64_t base_max, std::
   SpaceBudget budget;
   budget.base_bytes = std::min(base_max, std::max(kBaseBytesMin, whole_pages(space / 2)));
   budget.tail_bytes = std::min(tail_max, whole_pages((space / 2 - base_max) / 4 * 3));
-  budget.journal_bytes = whole_pages((space - budget.base_bytes) / 8);
+  constexpr std::int64_t kSmallDiskBytes = 1 << 30;
+  const std::int64_t rest = space - budget.base_bytes;
+  budget.journal_bytes = whole_pages(std::max(rest / 8, (rest - kSmallDiskBytes) / 3));
   return budget;
 }
 

@@ -147,6 +147,9 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// durable.
   void set_loaded_clean();
   Sidecar make_sidecar() const { return checkpoint_scheduler_.make_sidecar(); }
+  Status save_sidecar_at_open(const DerivedFileWriter::WriteChange& write) {
+    return checkpoint_scheduler_.save_sidecar_at_open(write);
+  }
 
   // ---- appends and replication
   void append(AppendOp& op) {

@@ -120,8 +120,9 @@ CheckpointScheduler::Backlog CheckpointScheduler::backlog() const {
   return {unsaved - tail, tail, due > 2 * estimate_sidecar_bytes() ? due : 0};
 }
 
-void CheckpointScheduler::save_sidecar(Done done, std::shared_ptr<void> gathering) {
-  tail_.writer().request_sync();  // a sidecar never gets ahead of the segment files
+void CheckpointScheduler::save_sidecar(Done done) {
+  const bool is_awaited = done != nullptr;
+  if (is_awaited) tail_.writer().request_sync();
   // Capture the producer state now, at the accepted end. Capture the segments at the same offset,
   // once everything accepted so far is written. Save the sidecar once that data is durable.
   auto producers = std::make_shared<Sidecar>();
@@ -135,8 +136,7 @@ void CheckpointScheduler::save_sidecar(Done done, std::shared_ptr<void> gatherin
     if (failed_by_shortage(saved)) sidecar_.mark_stale();
     if (then) then(saved);
   };
-  tail_.writer().enqueue_barrier([this, self = tasks_.keep_alive(), producers, end,
-                                  gathering = std::move(gathering),
+  tail_.writer().enqueue_barrier([this, self = tasks_.keep_alive(), producers, end, is_awaited,
                                   done = std::move(done)](const Status& written) mutable {
     if (!written.ok()) {
       done(written);
@@ -147,18 +147,32 @@ void CheckpointScheduler::save_sidecar(Done done, std::shared_ptr<void> gatherin
     sidecar->producers = std::move(producers->producers);
     sidecar->recent_batches = std::move(producers->recent_batches);
     sidecar->active.last_stable_offset = producers->active.last_stable_offset;
-    if (tail_.ends().file_end() < end) tail_.writer().request_sync();
-    tail_.acks().add_flush(end, [this, self, sidecar, indexes, gathering,
-                                 done = std::move(done)](const Status& durable) {
-      if (!durable.ok()) {
-        done(durable);
-        return;
-      }
-      derived_files_.save_sidecar(*sidecar, indexes, done);
-    });
+    // A sidecar never gets ahead of the segment files.
+    if (!is_awaited) {
+      tail_.writer().request_sync_soon();
+    } else if (tail_.ends().file_end() < end) {
+      tail_.writer().request_sync();
+    }
+    tail_.acks().add_flush(
+        end, [this, self, sidecar, indexes, done = std::move(done)](const Status& durable) {
+          if (!durable.ok()) {
+            done(durable);
+            return;
+          }
+          derived_files_.save_sidecar(*sidecar, indexes, done);
+        });
     tail_.publish();
   });
   tail_.writer().pump();
+}
+
+Status CheckpointScheduler::save_sidecar_at_open(const DerivedFileWriter::WriteChange& write) {
+  const Sidecar sidecar = make_sidecar();
+  const std::shared_ptr<SegmentIndexes> indexes = segments_.active()->pinned_indexes();
+  Status saved = derived_files_.save_sidecar_at_open(sidecar, indexes.get(), write);
+  if (saved.ok() || saved.error().code != ErrorCode::kDiskFull) return saved;
+  // The next recovery can rebuild the index entries.
+  return derived_files_.save_sidecar_at_open(sidecar, nullptr, write);
 }
 
 bool CheckpointScheduler::has_unsaved_hashes_below(Offset end) const {

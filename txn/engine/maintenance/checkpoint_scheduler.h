@@ -32,9 +32,11 @@ class CheckpointScheduler {
   /// Passes the high watermark to the data directory's next checkpoint.
   /// REQUIRES: the log is open and writable.
   void record_high_watermark();
-  /// Syncs everything accepted so far, and saves a sidecar of it. `done` may be null. `gathering`
-  /// is held until the save is in the CheckpointQueue.
-  void save_sidecar(Done done, std::shared_ptr<void> gathering = nullptr);
+  /// Syncs everything accepted so far, and saves a sidecar of it. If `done` is null, the sync
+  /// waits for those of other logs.
+  void save_sidecar(Done done);
+  /// See `DerivedFileWriter::save_sidecar_at_open`.
+  Status save_sidecar_at_open(const DerivedFileWriter::WriteChange& write);
 
   /// The batches after the checkpoint of the stored sidecar.
   struct Backlog {

@@ -16,7 +16,8 @@ void CheckpointQueue::add(const std::string& data_dir, std::uint64_t device, Job
     directory.path = data_dir;
     directory.device = device;
   }
-  directory.waiting.push_back(std::move(job));
+  std::list<Job>& jobs = job.is_append ? directory.waiting_appends : directory.waiting;
+  jobs.push_back(std::move(job));
   schedule(directory);
 }
 
@@ -27,25 +28,14 @@ void CheckpointQueue::add_offset_write(const std::string& data_dir, OffsetWrite 
 }
 
 bool CheckpointQueue::admits_idle_save(IoScheduler* scheduler) {
-  constexpr std::int64_t kIntervalNs = 40'000'000;
+  constexpr std::int64_t kIntervalMinNs = 40'000'000;
+  constexpr std::int64_t kIntervalRequests = 100;  // a save takes about three
   if (scheduler == nullptr || !scheduler->has_commits()) return true;
   const std::int64_t now_ns = shard_.io().clock().monotonic_ns();
   if (now_ns < next_idle_save_ns_) return false;
-  next_idle_save_ns_ = now_ns + kIntervalNs;
+  next_idle_save_ns_ =
+      now_ns + std::max(kIntervalMinNs, kIntervalRequests * scheduler->meter().cost().request_ns);
   return true;
-}
-
-std::shared_ptr<void> CheckpointQueue::gather() {
-  gathering_ = std::make_shared<CheckpointQueue*>(this);
-  return {nullptr, [weak = std::weak_ptr(gathering_)](void*) {
-            if (const auto queue = weak.lock()) (*queue)->end_gathering();
-          }};
-}
-
-void CheckpointQueue::end_gathering() {
-  if (std::exchange(gathering_, nullptr) == nullptr) return;
-  for (auto& [path, directory] : directories_)
-    schedule(directory);
 }
 
 void CheckpointQueue::expedite(const void* owner) {
@@ -58,6 +48,7 @@ void CheckpointQueue::expedite(const void* owner) {
   };
   for (auto& [path, directory] : directories_) {
     take_from(directory.waiting);
+    take_from(directory.waiting_appends);
     take_from(directory.to_repeat);
   }
   for (const Job& job : taken)
@@ -75,13 +66,15 @@ void CheckpointQueue::dispatch(Directory& directory) {
   constexpr std::ptrdiff_t kBatchMax = 1024;  // limits the dirty pages and temporary files
   directory.is_scheduled = false;
   write_offsets(directory);
-  if (gathering_) return;
+  start_appends(directory);
   if (directory.batch.empty() && SharedSync::is_worthwhile(directory.waiting.size())) {
     const auto first = directory.waiting.begin();
     directory.batch.splice(directory.batch.end(), directory.waiting, first,
                            std::next(first, std::min(kBatchMax, std::ssize(directory.waiting))));
-    shard_.background([this, &directory] { write_batch(directory); },
-                      [this, &directory] { end_batch(directory); }, &maintenance_.flush_executor());
+    start_batch(directory, directory.batch, [this, &directory](const auto& plans) {
+      return apply_updates_together(shard_.io().files(), shared_, directory.path, directory.device,
+                                    plans);
+    });
   }
   if (std::ssize(directory.batch) == kBatchMax) return;  // the others form the next batch
   while (directory.running_alone < kAloneMax) {
@@ -111,21 +104,40 @@ void CheckpointQueue::write_offsets(Directory& directory) {
   });
 }
 
-void CheckpointQueue::write_batch(Directory& directory) const {
-  std::vector<PlanUpdate> plans;
-  plans.reserve(directory.batch.size());
-  for (const Job& job : directory.batch)
-    plans.emplace_back(std::cref(job.plan));
-  const std::vector<bool> durable =
-      apply_updates_together(shard_.io().files(), shared_, directory.path, directory.device, plans);
-  std::size_t next = 0;
-  for (Job& job : directory.batch) {
-    if (durable[next++]) job.batch_result = job.finish ? job.finish() : Status{};
-  }
+void CheckpointQueue::start_appends(Directory& directory) {
+  constexpr std::size_t kOpenFilesMax = 64;
+  constexpr std::size_t kBacklogMax = 256;  // a syncfs catches up faster
+  std::list<Job>& waiting = directory.waiting_appends;
+  if (waiting.size() >= kBacklogMax) directory.waiting.splice(directory.waiting.end(), waiting);
+  if (waiting.empty() || !directory.appends.empty()) return;
+  FileSystem& files = shard_.io().files();
+  const std::size_t count =
+      std::min({waiting.size(), kOpenFilesMax, files.descriptor_limit() / 64 + 1});
+  directory.appends.splice(directory.appends.end(), waiting, waiting.begin(),
+                           std::next(waiting.begin(), static_cast<std::ptrdiff_t>(count)));
+  start_batch(directory, directory.appends,
+              [&files](const auto& plans) { return apply_appends_together(files, plans); });
 }
 
-void CheckpointQueue::end_batch(Directory& directory) {
-  for (Job& job : std::exchange(directory.batch, {})) {
+void CheckpointQueue::start_batch(Directory& directory, std::list<Job>& batch, ApplyPlans apply) {
+  const auto write = [&batch, apply = std::move(apply)] {
+    std::vector<PlanUpdate> plans;
+    plans.reserve(batch.size());
+    for (const Job& job : batch)
+      plans.emplace_back(std::cref(job.plan));
+    const std::vector<bool> durable = apply(plans);
+    std::size_t next = 0;
+    for (Job& job : batch) {
+      if (durable[next++]) job.batch_result = job.finish ? job.finish() : Status{};
+    }
+  };
+  shard_.background(
+      write, [this, &directory, &batch] { end_batch(directory, batch); },
+      &maintenance_.flush_executor());
+}
+
+void CheckpointQueue::end_batch(Directory& directory, std::list<Job>& batch) {
+  for (Job& job : std::exchange(batch, {})) {
     if (job.batch_result) {
       job.done(*job.batch_result);
     } else {

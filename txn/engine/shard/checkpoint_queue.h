@@ -2,7 +2,8 @@
 //
 // A few jobs run concurrently with their own fsyncs. When enough are
 // waiting, they run as one batch with shared flushes. A job that fails in a batch is repeated
-// alone, so no log fails because of another one's error.
+// alone, so no log fails because of another one's error. Jobs that only append to a file
+// form batches of their own, which need no syncfs.
 //
 // THREADS  the shard's driver.
 #pragma once
@@ -12,9 +13,9 @@
 #include <functional>
 #include <list>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "oncelog/result.h"
 
@@ -32,6 +33,7 @@ class CheckpointQueue {
   struct Job {
     const void* owner = nullptr;  ///< for `expedite`
     PlanUpdate plan;
+    bool is_append = false;                   ///< the plan is expected to be one write in place
     std::function<Status()> finish;           ///< optional; runs on the executor after the update
     std::function<void(const Status&)> done;  ///< a batch ran `plan` and `finish`
     std::function<void(std::function<void()> ended)> run_alone;
@@ -53,10 +55,6 @@ class CheckpointQueue {
   /// Whether an idle log may add a job now. While the device has commits, few may, because the
   /// syncfs of a batch cannot be scheduled. `scheduler` may be null.
   bool admits_idle_save(IoScheduler* scheduler);
-  /// Holds back jobs, so that they form one batch, until all copies of the result are destroyed or
-  /// `end_gathering` is called.
-  std::shared_ptr<void> gather();
-  void end_gathering();
   /// Starts the owner's waiting jobs now.
   void expedite(const void* owner);
   /// One write runs at a time, and serves the requests made before it began. These complete in one
@@ -68,7 +66,9 @@ class CheckpointQueue {
     std::string path;
     std::uint64_t device = 0;
     std::list<Job> waiting;
-    std::list<Job> batch;      // the executor uses it while it is not empty
+    std::list<Job> batch;  // the executor uses it while it is not empty
+    std::list<Job> waiting_appends;
+    std::list<Job> appends;    // a batch too
     std::list<Job> to_repeat;  // failed in a batch; each runs again alone
     std::size_t running_alone = 0;
     bool is_scheduled = false;
@@ -79,15 +79,16 @@ class CheckpointQueue {
   void schedule(Directory& directory);
   void dispatch(Directory& directory);
   void write_offsets(Directory& directory);
-  void write_batch(Directory& directory) const;
-  void end_batch(Directory& directory);
+  void start_appends(Directory& directory);
+  using ApplyPlans = std::function<std::vector<bool>(const std::vector<PlanUpdate>&)>;
+  void start_batch(Directory& directory, std::list<Job>& batch, ApplyPlans apply);
+  void end_batch(Directory& directory, std::list<Job>& batch);
 
   Shard& shard_;
   MaintenanceQueue& maintenance_;
   SharedSync& shared_;
   std::map<std::string, Directory> directories_;
   std::int64_t next_idle_save_ns_ = 0;
-  std::shared_ptr<CheckpointQueue*> gathering_;  // the result of `gather` refers to it weakly
 };
 
 }  // namespace oncelog

@@ -18,7 +18,8 @@ struct StagedFile {
   std::string name;
   std::size_t stage = 0;
   bool has_contents = false;
-  std::optional<SegmentTruncation> truncation;
+  std::optional<SegmentTruncation> truncation = {};
+  std::optional<FileChange> in_place = {};
 };
 
 /// An update whose contents are in temporary files, so that a large batch needs little memory.
@@ -78,7 +79,7 @@ StagedUpdate stage_update(FileSystem& base, std::uint64_t device, const FileUpda
     for (const FileChange& change : update.stages[stage]) {
       if (!out.ok) return out;
       if (change.position) {
-        out.ok = write_in_place(files, update.directory, change, false).ok();
+        out.staged.push_back({.name = change.name, .stage = stage, .in_place = change});
         continue;
       }
       out.staged.push_back({change.name, stage, change.bytes.has_value(), change.truncation});
@@ -94,6 +95,10 @@ Status place_stage(FileSystem& files, const StagedUpdate& update, std::size_t st
   for (const StagedFile& file : update.staged) {
     if (file.stage != stage) continue;
     const std::string path = update.directory + '/' + file.name;
+    if (file.in_place) {
+      ONCELOG_TRY(write_in_place(files, update.directory, *file.in_place).status());
+      continue;
+    }
     if (file.truncation) {
       SegmentTruncation unsynced = *file.truncation;
       unsynced.sync = false;
@@ -117,7 +122,10 @@ Status apply_change(FileSystem& files, const FileUpdate& update, const FileChang
   const std::string& directory = update.directory;
   const std::string path = directory + '/' + change.name;
   if (change.truncation) return truncate_segment(files, path, *change.truncation);
-  if (change.position) return write_in_place(files, directory, change, true);
+  if (change.position) {
+    ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, write_in_place(files, directory, change));
+    return as_rewritable(file->sync());
+  }
   if (change.bytes) return replace_file(files, directory, change.name, *change.bytes, false);
   if (!writes_file(update, change.name)) return remove_if_exists(files, path);
   Status renamed = files.rename(path, directory + '/' + temp_file_name(change.name));
@@ -125,17 +133,39 @@ Status apply_change(FileSystem& files, const FileUpdate& update, const FileChang
   return renamed;
 }
 
+bool is_one_append(const std::vector<FileChange>& stage) {
+  return stage.size() == 1 && stage.front().position;
+}
+
 }  // namespace
 
-Status write_in_place(FileSystem& files, const std::string& directory, const FileChange& change,
-                      bool sync) {
+Result<std::shared_ptr<File>> write_in_place(FileSystem& files, const std::string& directory,
+                                             const FileChange& change) {
   ONCELOG_ASSERT(change.bytes && change.position);
-  const std::string path = directory + '/' + change.name;
-  if (*change.position == 0) return write_file(files, path, *change.bytes, sync);
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kReadWrite));
-  ONCELOG_TRY(file->write_at(*change.position, *change.bytes));
-  if (sync) ONCELOG_TRY(as_rewritable(file->sync()));
-  return as_rewritable(file->close());
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file,
+                     files.open(directory + '/' + change.name, OpenMode::kReadWrite));
+  ONCELOG_TRY(as_rewritable(file->write_at(*change.position, *change.bytes)));
+  return file;
+}
+
+std::vector<bool> apply_appends_together(FileSystem& files, const std::vector<PlanUpdate>& plans) {
+  std::vector<std::shared_ptr<File>> written(plans.size());
+  for (std::size_t i = 0; i < plans.size(); ++i) {
+    const FileUpdate update = plans[i]();
+    if (update.stages.size() != 1 || !is_one_append(update.stages.front())) continue;
+    const FileChange& change = update.stages.front().front();
+    Result<std::shared_ptr<File>> file = write_in_place(files, update.directory, change);
+    if (!file.ok()) continue;
+    written[i] = std::move(file).value();
+    if (written[i]->native_handle() < 0) continue;
+    write_back_range(written[i]->path(), IoClass::kCheckpoints, *change.position,
+                     std::ssize(*change.bytes));
+  }
+  std::vector<bool> durable;
+  durable.reserve(written.size());
+  for (const std::shared_ptr<File>& file : written)
+    durable.push_back(file != nullptr && file->sync().ok());
+  return durable;
 }
 
 Status apply_update(FileSystem& files, const FileUpdate& update) {
@@ -144,7 +174,7 @@ Status apply_update(FileSystem& files, const FileUpdate& update) {
   for (const std::vector<FileChange>& stage : update.stages) {
     for (const FileChange& change : stage)
       ONCELOG_TRY(apply_change(scheduled, update, change));
-    ONCELOG_TRY(files.sync_directory(update.directory));
+    if (!is_one_append(stage)) ONCELOG_TRY(files.sync_directory(update.directory));
   }
   return {};
 }

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -24,8 +25,7 @@ struct FileChange {
   std::optional<std::vector<std::byte>> bytes;  ///< none: the file is removed if it exists
   /// If set instead of `bytes`, the file is a segment that is truncated, not removed.
   std::optional<SegmentTruncation> truncation = {};
-  /// If set, `bytes` are written in place, possibly before earlier stages; at 0 they replace the
-  /// contents. Only for a file whose reader detects a torn write.
+  /// If set, `bytes` are written in place. Only for a file whose reader detects a torn write.
   std::optional<std::int64_t> position = {};
 };
 
@@ -40,9 +40,10 @@ struct FileUpdate {
 /// Builds an update on the thread that writes it. May be called again after a failure.
 using PlanUpdate = std::function<FileUpdate()>;
 
-/// Writes one change. REQUIRES: it has `bytes` and a `position`.
-Status write_in_place(FileSystem& files, const std::string& directory, const FileChange& change,
-                      bool sync);
+/// Writes one change, and returns its file, which is not yet synced.
+/// REQUIRES: it has `bytes` and a `position`.
+Result<std::shared_ptr<File>> write_in_place(FileSystem& files, const std::string& directory,
+                                             const FileChange& change);
 
 /// Applies the update durably, with one fsync per file and stage. Safe to repeat.
 Status apply_update(FileSystem& files, const FileUpdate& update);
@@ -53,5 +54,9 @@ Status apply_update(FileSystem& files, const FileUpdate& update);
 std::vector<bool> apply_updates_together(FileSystem& files, SharedSync& shared,
                                          const std::string& data_dir, std::uint64_t device,
                                          const std::vector<PlanUpdate>& plans);
+
+/// Applies the updates that consist of one write in place, and returns which are durable. All are
+/// written before any is synced, so they share a commit of the file system without a syncfs.
+std::vector<bool> apply_appends_together(FileSystem& files, const std::vector<PlanUpdate>& plans);
 
 }  // namespace oncelog

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/io/monotonic_time.h"
 
 namespace oncelog {
 
@@ -15,7 +16,8 @@ void InFlightIo::submit(IoRequest&& request, std::shared_ptr<void>&& owner, Done
   }
   const std::size_t slot = free_slots_.back();
   free_slots_.pop_back();
-  slots_[slot] = {std::move(owner), std::move(done), metrics_.now_ns()};
+  slots_[slot] = {std::move(owner), std::move(done), metrics_.now_ns(),
+                  cost_of(request) == IoRequest::Kind::kSync, request.may_block};
   ++count_;
   request.token = slot;
   unsubmitted_.push_back(std::move(request));
@@ -24,7 +26,8 @@ void InFlightIo::submit(IoRequest&& request, std::shared_ptr<void>&& owner, Done
 void InFlightIo::poll(std::int64_t timeout_ns, DriverKind driver) {
   if (!completed_.empty()) timeout_ns = 0;  // from `start`
   for (IoRequest& request : unsubmitted_) {
-    request.may_block = policy_.allows(driver, cost_of(request), unsubmitted_.size(), count_);
+    request.may_block =
+        request.may_block && policy_.allows(driver, cost_of(request), unsubmitted_.size(), count_);
     queue_.submit(std::move(request));
   }
   unsubmitted_.clear();
@@ -42,7 +45,12 @@ std::size_t InFlightIo::run_handlers() {
     free_slots_.push_back(slot);
     --count_;
     metrics_.count_io(completion, ended.begun_ns, now_ns);
-    if (completion.kind == IoRequest::Kind::kSync || completion.synced) {
+    if (ended.waits_for_device && meter_ != nullptr) {
+      // A scheduler is shared among stores, which may have different clocks.
+      const std::int64_t end_ns = scheduler_ == nullptr ? now_ns : monotonic_now_ns();
+      meter_->on_busy(end_ns - (now_ns - ended.begun_ns), end_ns);
+    }
+    if (ended.is_commit && (completion.kind == IoRequest::Kind::kSync || completion.synced)) {
       policy_.on_sync(now_ns - ended.begun_ns);
       if (scheduler_ != nullptr) scheduler_->on_commit(now_ns - ended.begun_ns);
     }

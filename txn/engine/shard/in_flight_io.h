@@ -25,7 +25,8 @@ class InFlightIo {
   /// `queue` and `metrics` outlive this object.
   InFlightIo(IoQueue& queue, MetricsRecorder& metrics) : queue_(queue), metrics_(metrics) {}
 
-  /// Overwrites the request's token. Keeps `owner` alive until `done` has run.
+  /// Overwrites the request's token. Keeps `owner` alive until `done` has run. A sync that no
+  /// append waits for has `may_block` cleared, and does not count as a commit.
   void submit(IoRequest&& request, std::shared_ptr<void>&& owner, Done&& done);
   /// Passes the new requests to the queue, polls it and keeps the completions for `run_handlers`.
   void poll(std::int64_t timeout_ns, DriverKind driver);
@@ -43,11 +44,14 @@ class InFlightIo {
   bool needs_poll() const { return has_unsubmitted() || !completed_.empty(); }
   /// Whether there is exactly one request, which a waiting `poll` would run as a blocking call.
   bool has_lone_blocking_call(DriverKind driver) const {
-    return count_ == 1 && has_unsubmitted() &&
+    return count_ == 1 && has_unsubmitted() && unsubmitted_[0].may_block &&
            policy_.allows(driver, cost_of(unsubmitted_[0]), 1, 1);
   }
-  /// Reports the latency of syncs to `scheduler`, unless that is null.
-  void set_scheduler(IoScheduler* scheduler) { scheduler_ = scheduler; }
+  /// Reports the times of syncs to these. `scheduler` may be null.
+  void set_device(IoScheduler* scheduler, DeviceCostMeter& meter) {
+    scheduler_ = scheduler;
+    meter_ = &meter;
+  }
   BlockingPolicy& policy() { return policy_; }
 
  private:
@@ -55,6 +59,8 @@ class InFlightIo {
     std::shared_ptr<void> owner;
     Done done;
     std::int64_t begun_ns = 0;
+    bool waits_for_device = false;
+    bool is_commit = false;
   };
 
   /// A write that a sync follows may be direct, and then waits for the disk as a sync does.
@@ -71,6 +77,7 @@ class InFlightIo {
   std::vector<IoRequest> unsubmitted_;  // the driver that polls decides whether they may block
   BlockingPolicy policy_;
   IoScheduler* scheduler_ = nullptr;
+  DeviceCostMeter* meter_ = nullptr;
 };
 
 }  // namespace oncelog

@@ -105,7 +105,9 @@ class Shard {
   /// Runs `tick` on the driver about every `interval_ms` (0: never). Call before the first message.
   void add_tick(std::int64_t interval_ms, std::function<void()> tick);
   /// Names the device of the shard's commits. Call before the first message.
-  void set_scheduler(IoScheduler* scheduler) { in_flight_.set_scheduler(scheduler); }
+  void set_device(IoScheduler* scheduler, DeviceCostMeter& meter) {
+    in_flight_.set_device(scheduler, meter);
+  }
   /// Starts the shard's thread. Call once, after `add_tick`. Without a thread, callers drive.
   Status start_thread();
   /// Instead of `start_thread`: lets timers make `native_handle` readable.

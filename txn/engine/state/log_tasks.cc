@@ -53,9 +53,10 @@ Task<Status> LogTasks::on_executor(std::function<Status()> work) {
   co_return co_await completion([&](const Done& done) { run_retrying(std::move(work), done); });
 }
 
-void LogTasks::save(PlanUpdate plan, Done done, std::function<Status()> finish) {
+void LogTasks::save(PlanUpdate plan, Done done, std::function<Status()> finish, bool is_append) {
   CheckpointQueue::Job job;
   job.owner = this;
+  job.is_append = is_append;
   // Shared, because a plan can hold a large snapshot.
   job.plan = [shared = std::make_shared<PlanUpdate>(std::move(plan))] { return (*shared)(); };
   job.finish = std::move(finish);

@@ -60,7 +60,8 @@ class LogTasks {
   void run_retrying(std::function<Status()> work, Done done, Executor* executor = nullptr);
   /// Changes files through the CheckpointQueue, with the retries of `run_retrying`.
   /// `finish` runs on the executor once they are durable.
-  void save(PlanUpdate plan, Done done, std::function<Status()> finish = nullptr);
+  void save(PlanUpdate plan, Done done, std::function<Status()> finish = nullptr,
+            bool is_append = false);
   /// Writes the data directory's offset checkpoints, together with the shard's other logs.
   void write_offset_checkpoints(Done done);
   /// Appends are waiting: starts the queued saves of this log ahead of those of other logs.

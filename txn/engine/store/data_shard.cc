@@ -13,11 +13,11 @@ DataShard::DataShard(const StoreOptions& options, DataDir& data_dir, JournalNumb
       journal_(data_dir, number, shard, events),
       housekeeping_(options, shard.io().clock(), shard, data_dir.reserve()),
       checkpoints_(shard, housekeeping_.maintenance(), shared_sync),
-      scan_limiter_(checkpoints_, options.shards_per_directory) {
+      scan_limiter_(options.shards_per_directory) {
   if (number == 0) watch_.emplace(data_dir, shard, events);
   const std::size_t shards = options.data_dirs.size() * options.shards_per_directory;
   shard.append_budget().set_limit(options.queue_memory_bytes / static_cast<std::int64_t>(shards));
-  shard.set_scheduler(data_dir.scheduler());
+  shard.set_device(data_dir.scheduler(), data_dir.meter());
   journal_.start(options, shared_sync, housekeeping_.maintenance());
   placement_ = {.data_dir = &data_dir,
                 .shard = &shard,

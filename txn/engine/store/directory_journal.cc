@@ -66,7 +66,8 @@ DirectoryJournal::DirectoryJournal(DataDir& data_dir, JournalNumber number, Shar
       events_(events),
       pipeline_({.schedule = [this](CommitPipeline::Start start) { schedule_round(start); },
                  .start_io = [this] { shard_.start_io(); },
-                 .on_many_syncs = [this] { report_many_syncs(); }}) {}
+                 .on_many_syncs = [this] { report_many_syncs(); }},
+                data_dir.meter()) {}
 
 void DirectoryJournal::start(const StoreOptions& options, SharedSync& shared_sync,
                              MaintenanceQueue& maintenance) {
@@ -79,7 +80,8 @@ void DirectoryJournal::start(const StoreOptions& options, SharedSync& shared_syn
     journal.device = data_dir_.device();
     JournalWriter::Driver driver = make_driver(options.shards_per_directory);
     if (data_dir_.scheduler() != nullptr) driver.scheduled = background(&maintenance);
-    writer_ = std::make_unique<JournalWriter>(io.files(), std::move(driver), journal);
+    writer_ =
+        std::make_unique<JournalWriter>(io.files(), data_dir_.meter(), std::move(driver), journal);
     pipeline_.set_journal(*writer_);
   }
   if (data_dir_.replayed_journal().exists()) {

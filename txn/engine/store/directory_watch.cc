@@ -15,7 +15,9 @@ constexpr std::int64_t kFirstRefillNs = 2'000 * kMs;   // a short-lived store wr
 constexpr std::int64_t kFullRetryNs = 200 * kMs;       // between checks of a full disk
 constexpr std::int64_t kRefillRetryNs = 10'000 * kMs;  // between checks of space and inodes
 constexpr std::int64_t kProbeNs = 1'000 * kMs;
-constexpr std::int64_t kCheckpointIntervalNs = 1'000 * kMs;
+constexpr std::int64_t kCheckpointIntervalMinNs = 1'000 * kMs;
+constexpr std::int64_t kCheckpointIntervalMaxNs = 5'000 * kMs;
+constexpr std::int64_t kCheckpointIntervalRequests = 1'000;  // a write takes about ten
 constexpr std::size_t kProbesMax = 3;
 
 std::int64_t first_refill_ns(const Reserve& reserve) {
@@ -70,7 +72,11 @@ void DirectoryWatch::write_checkpoints() {
   if (clock_.monotonic_ns() < next_checkpoint_ns_ || !data_dir_.dirty()) return;
   run([&data_dir = data_dir_] { return data_dir.write(); },
       [this](const Status&) {
-        next_checkpoint_ns_ = clock_.monotonic_ns() + kCheckpointIntervalNs;
+        const std::int64_t interval_ns =
+            kCheckpointIntervalRequests * data_dir_.meter().cost().request_ns;
+        next_checkpoint_ns_ =
+            clock_.monotonic_ns() +
+            std::clamp(interval_ns, kCheckpointIntervalMinNs, kCheckpointIntervalMaxNs);
       });
 }
 

@@ -105,19 +105,6 @@ Status fit_checkpoints(DataDir& data_dir, const TopicPartition& name, const Load
 /// A shorter scan costs less than the requests of a save.
 constexpr std::int64_t kScannedBytesWorthSaving = 32 << 10;
 
-/// Stores the active segment's index entries for a sidecar at the log end. Without space for them,
-/// the next recovery rebuilds them.
-Status save_index_delta(FileSystem& files, LoadedLog& loaded) {
-  const LoadedSegment& active = loaded.segments.back();
-  StoredIndexes stored = loaded.stored_indexes;
-  const std::optional<FileChange> change = index_delta_change(
-      files, loaded.directory, *active.offset_index, *active.time_index, active.summary, stored);
-  if (!change) return {};
-  Status written = write_in_place(files, loaded.directory, *change, !loaded.unsynced);
-  if (written.ok()) loaded.stored_indexes = stored;
-  return written.ok() || written.error().code == ErrorCode::kDiskFull ? Status{} : written;
-}
-
 Result<RecoveryPlanPtr> analyse_tiered(FileSystem& files, const LogLocation& location,
                                        const TopicPartition& name, CheckpointedState& checkpointed,
                                        const std::function<Result<RecoveryPlanPtr>()>& run,
@@ -165,7 +152,8 @@ struct LogOpener::Opening {
   bool was_clean = false;                              // the clean-shutdown marker covers it
   bool is_unsynced = false;                            // the result of recovery is not durable yet
   std::vector<std::string_view> temporary_files = {};  // they still have to be renamed
-  bool has_renamed_files = false;
+  std::optional<FileChange> sidecar_record = {};       // it still has to be appended
+  bool has_placed_files = false;
   std::int64_t lost_offsets = 0;
   Status status = {};
   CopyOpener manifest = {};
@@ -218,14 +206,9 @@ std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<Request>& w
   load_all(openings, batches);
   sync_file_systems(openings, &Opening::is_unsynced, batches);
   for (Opening& opening : openings) {
-    for (const std::string_view file : opening.temporary_files) {
-      if (!opening.status.ok()) break;
-      opening.status =
-          place_file(*environment_.files, opening.log.location.directory, std::string(file));
-      opening.has_renamed_files = true;
-    }
+    if (opening.status.ok()) opening.status = place_files(opening);
   }
-  sync_file_systems(openings, &Opening::has_renamed_files, batches);
+  sync_file_systems(openings, &Opening::has_placed_files, batches);
   std::vector<Opened> results;
   results.reserve(claims.size());
   std::size_t next = 0;
@@ -535,6 +518,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
 
 Status LogOpener::load(Opening& opening) const {
   opening.temporary_files.clear();  // of an earlier attempt
+  opening.sidecar_record.reset();
   ONCELOG_TRY_ASSIGN(LoadedLog loaded, recover(opening));
   opening.is_unsynced = opening.is_unsynced || loaded.unsynced;
   if (loaded.report.verdict == Verdict::kDamage) {
@@ -552,10 +536,7 @@ Status LogOpener::load(Opening& opening) const {
   const bool is_read_only = loaded.read_only;
   // Another crash should not repeat the scan.
   const bool saves_scan = !is_read_only && loaded.report.bytes_scanned >= kScannedBytesWorthSaving;
-  if (saves_scan || (!is_read_only && !keeps_sidecar && loaded.stored_indexes.delta_bytes > 0)) {
-    ONCELOG_TRY(save_index_delta(*environment_.files, loaded));
-    loaded.unsaved_bytes = 0;
-  }
+  if (saves_scan) loaded.unsaved_bytes = 0;
 
   LogEnvironment environment = environment_;
   environment.place(
@@ -590,12 +571,31 @@ Status LogOpener::load(Opening& opening) const {
 
 Status LogOpener::save_sidecar(Opening& opening) const {
   const std::string& directory = opening.log.location.directory;
-  const std::vector<std::byte> sidecar = encode_sidecar(opening.log.core->make_sidecar());
-  const std::string file(kSidecarFile);
-  if (!opening.is_unsynced) return replace_file(*environment_.files, directory, file, sidecar);
-  ONCELOG_TRY(prepare_file(*environment_.files, directory, file, sidecar));
-  opening.temporary_files.push_back(kSidecarFile);
-  return {};
+  FileSystem& files = *environment_.files;
+  return opening.log.core->save_sidecar_at_open([&](const FileChange& change) -> Status {
+    ONCELOG_ASSERT(change.bytes);
+    if (!opening.is_unsynced) return apply_update(files, {directory, {{change}}});
+    // The sidecar must not describe batches before they are durable.
+    if (change.position) {
+      opening.sidecar_record = change;
+      return {};
+    }
+    ONCELOG_TRY(prepare_file(files, directory, change.name, *change.bytes));
+    opening.temporary_files.push_back(kSidecarFile);
+    return {};
+  });
+}
+
+/// Makes the changes that had to wait for the sync of the recovered files.
+Status LogOpener::place_files(Opening& opening) const {
+  FileSystem& files = *environment_.files;
+  const std::string& directory = opening.log.location.directory;
+  opening.has_placed_files = opening.sidecar_record || !opening.temporary_files.empty();
+  for (const std::string_view file : opening.temporary_files)
+    ONCELOG_TRY(place_file(files, directory, std::string(file)));
+  if (!opening.sidecar_record) return {};
+  const Status written = write_in_place(files, directory, *opening.sidecar_record).status();
+  return written.ok() || written.error().code == ErrorCode::kDiskFull ? Status() : written;
 }
 
 LogOpener::SyncBatches LogOpener::begin_sync_batches(const std::vector<Opening>& openings) const {

@@ -68,6 +68,7 @@ class LogOpener {
   Result<LoadedLog> recover(Opening& opening) const;
   Status load(Opening& opening) const;
   Status save_sidecar(Opening& opening) const;
+  Status place_files(Opening& opening) const;
   /// Has no entry for a data directory whose files must be synced individually.
   using SyncBatches = std::map<const DataDir*, SharedSync::Batch>;
   SyncBatches begin_sync_batches(const std::vector<Opening>& openings) const;

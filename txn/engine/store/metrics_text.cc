@@ -283,6 +283,14 @@ void add_directories(Page& page, const MetricsPage& metrics) {
       if (value >= 0) page.sample(label("directory", directory.path), value);
     }
   }
+  page.metric("directory_bandwidth_bytes_per_second", "gauge",
+              "Estimated bandwidth of a data directory's device.");
+  for (const auto& [path, cost] : metrics.device_costs)
+    page.sample(label("directory", path), cost.bytes_per_second);
+  page.metric("directory_request_seconds", "gauge",
+              "Estimated time for which a request occupies that device, besides its transfer.");
+  for (const auto& [path, cost] : metrics.device_costs)
+    page.sample(label("directory", path), seconds(static_cast<double>(cost.request_ns) / 1e9));
   page.metric("damaged_logs", "gauge",
               "Logs with known corruption or an unacknowledged loss, open or not.");
   // `damaged_logs` already includes the logs that are read-only.

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "oncelog/store.h"
 #include "oncelog/types.h"
 
+#include "storage/scheduler/device_cost.h"
 #include "txn/engine/log/log_core.h"
 #include "txn/engine/shard/metrics_recorder.h"
 
@@ -25,6 +27,7 @@ struct MetricsPage {
   TimestampMs now_ms = 0;
   std::int64_t prepared_transactions = 0;
   std::int64_t recovery_bytes = 0;
+  std::map<std::string, DeviceCost> device_costs = {};  ///< by data directory
 };
 
 std::string encode_metrics(const MetricsPage& page);

@@ -12,11 +12,11 @@
 namespace oncelog {
 namespace {
 
-// Half of the limit. The other half is for the appends that arrive during the saves.
-constexpr std::int64_t kScanTargetBytes = 128 << 20;
-constexpr std::int64_t kScanTargetBytesPerLog = 128 << 10;
-/// A batch saves about this part of the target. The flushes of a larger one would delay commits.
-constexpr std::int64_t kBatchesPerTarget = 32;
+// Five eighths of the limit. The rest is for the appends that arrive during the saves.
+constexpr std::int64_t kScanTargetBytes = 160 << 20;
+constexpr std::int64_t kScanTargetBytesPerLog = 160 << 10;
+/// The logs are visited whenever this part of the target has been appended.
+constexpr std::int64_t kVisitsPerTarget = 32;
 /// Tails also reach their segments while nothing is appended.
 constexpr int kTicksPerVisitMax = 10;
 
@@ -28,17 +28,15 @@ struct SaveCandidate {
 
 }  // namespace
 
-ScanLimiter::ScanLimiter(CheckpointQueue& checkpoints, std::size_t shards)
-    : checkpoints_(checkpoints),
-      target_bytes_min_(kScanTargetBytes / static_cast<std::int64_t>(shards)),
+ScanLimiter::ScanLimiter(std::size_t shards)
+    : target_bytes_min_(kScanTargetBytes / static_cast<std::int64_t>(shards)),
       target_bytes_(target_bytes_min_) {}
 
 void ScanLimiter::tick(const LogRegistry& logs, std::int64_t appended_bytes) {
-  checkpoints_.end_gathering();  // a log whose sync stalls must not hold back the others
   // A visit of thousands of logs delays appends, so it waits until they can exceed the target.
   const std::int64_t added = appended_bytes - appended_bytes_;
   if (unsaved_bytes_ + added <= target_bytes_ && added < target_bytes_min_ / 2) return;
-  if (++ticks_ < kTicksPerVisitMax && added < target_bytes_ / kBatchesPerTarget) return;
+  if (++ticks_ < kTicksPerVisitMax && added < target_bytes_ / kVisitsPerTarget) return;
   ticks_ = 0;
   appended_bytes_ = appended_bytes;
   save_largest(logs);
@@ -57,17 +55,16 @@ void ScanLimiter::save_largest(const LogRegistry& logs) {
     if (backlog.file_bytes + backlog.tail_bytes > 0) ++busy_logs;
     unsaved_bytes_ += backlog.file_bytes + backlog.tail_bytes;
     due_bytes += backlog.due_bytes;
-    // A save writes the tail without the I/O scheduler, so it is best just after a tail write.
+    // A save writes the tail, so it is cheapest when that is nearly due anyway.
     if (backlog.due_bytes > 0)
-      candidates.push_back({log, backlog.due_bytes, backlog.due_bytes - 2 * backlog.tail_bytes});
+      candidates.push_back({log, backlog.due_bytes, backlog.due_bytes + backlog.tail_bytes});
   }
   target_bytes_ = std::max(target_bytes_min_, busy_logs * kScanTargetBytesPerLog);
   if (due_bytes <= target_bytes_) return;
 
   std::ranges::stable_sort(candidates, std::greater(), &SaveCandidate::rank);
-  const std::shared_ptr<void> gathering = checkpoints_.gather();
   for (const SaveCandidate& candidate : candidates) {
-    candidate.log->save_sidecar({}, gathering);
+    candidate.log->save_sidecar({});
     due_bytes -= candidate.bytes;
     if (due_bytes <= target_bytes_) break;
   }

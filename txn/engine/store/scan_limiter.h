@@ -7,16 +7,14 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "txn/engine/shard/checkpoint_queue.h"
-
 namespace oncelog {
 
 class LogRegistry;
 
 class ScanLimiter {
  public:
-  /// Borrows `checkpoints`. The data directory's limit is divided among its `shards`.
-  ScanLimiter(CheckpointQueue& checkpoints, std::size_t shards);
+  /// The data directory's limit is divided among its `shards`.
+  explicit ScanLimiter(std::size_t shards);
 
   /// `appended_bytes` counts all appends of the shard.
   void tick(const LogRegistry& logs, std::int64_t appended_bytes);
@@ -24,7 +22,6 @@ class ScanLimiter {
  private:
   void save_largest(const LogRegistry& logs);
 
-  CheckpointQueue& checkpoints_;
   const std::int64_t target_bytes_min_;
   // As of the last visit of the logs:
   std::int64_t target_bytes_;

@@ -439,6 +439,8 @@ Result<std::string> StoreCore::metrics_text(const MetricsTextOptions& options) {
   for (std::size_t kind = 0; kind < kStoreEventKinds; ++kind)
     page.events.at(kind) = control_.metrics().events(kind);
   page.directories = data_dirs();
+  for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs())
+    page.device_costs[data_dir->path()] = data_dir->meter().cost();
   page.damaged_logs = registry_.damaged_count();
   const std::vector<std::shared_ptr<LogCore>> cores = registry_.cores();
   for (auto next = cores.begin(); next != cores.end();) {

@@ -109,7 +109,7 @@ struct StoreOptions {
   std::function<void(const StoreEvent&)> listener = nullptr;
   CommitStrategy commit = CommitStrategy::kPerLog;
   /// Maximum size of each shard's journal, >= 64 KiB. It bounds the replay after a crash;
-  /// with a smaller journal, segments are synced more often. 0 is automatic: from 64 MiB, under
+  /// with a smaller journal, segments are synced more often. 0 is automatic: from 8 MiB, under
   /// load up to three times the memory that its busy logs need.
   std::int64_t journal_bytes_max = 0;
   /// Has no effect, but must be >= 1. Kept for programs that set it.
@@ -129,8 +129,8 @@ struct StoreOptions {
   std::size_t shards_per_directory = 1;
   /// With kSharedJournal, each shard's memory for batches that are not yet in their segments,
   /// >= 16 KiB; `journal_bytes_max` limits it too. Appends wait while it is used up. 0 is
-  /// automatic: up to 256 KiB per busy log, from 32 MiB for the whole store to a sixteenth of the
-  /// machine's or container's memory.
+  /// automatic: up to 256 KiB per busy log, or more on a disk that seeks, from 32 MiB for the whole
+  /// store to a sixteenth of the machine's or container's memory.
   std::int64_t journal_memory_bytes = 0;
   /// Fail with kNotFound, and create nothing, unless one of `data_dirs` already holds a store.
   bool must_exist = false;
