@@ -52,15 +52,14 @@ class Broker:
     def __init__(self, kind: str, program: str) -> None:
         self.port, controller = free_port(), free_port()
         HOME.mkdir()
-        config = HOME / "server.properties"
-        settings = ["node.id=1", f"log.dirs={HOME}/data"]
-        listener = f"listeners=PLAINTEXT://127.0.0.1:{self.port}"
         if kind == "oncelog":
-            config.write_text("\n".join([*settings, listener]))
-            self.command = [program, "serve", "--config", str(config)]
+            self.command = [program, "serve", f"{HOME}/data", "--port", str(self.port)]
             return
-        settings += [
-            f"{listener},CONTROLLER://127.0.0.1:{controller}",
+        config = HOME / "server.properties"
+        settings = [
+            "node.id=1",
+            f"log.dirs={HOME}/data",
+            f"listeners=PLAINTEXT://127.0.0.1:{self.port},CONTROLLER://127.0.0.1:{controller}",
             "process.roles=broker,controller",
             f"controller.quorum.voters=1@127.0.0.1:{controller}",
             "controller.listener.names=CONTROLLER",
@@ -111,11 +110,11 @@ class Broker:
 
 
 def remount() -> None:
-    device, options = output_of("findmnt", "-no", "SOURCE,OPTIONS", DISK).split()
+    device = output_of("findmnt", "-no", "SOURCE", DISK)
     with open(device, "rb"):  # keeps the loop device attached
         time.sleep(1)  # the kernel closes the files of a killed process's rings later
         output_of("umount", DISK)
-        output_of("mount", "-o", options, device, DISK)
+        output_of("mount", device, DISK)
     output_of("blockdev", "--flushbufs", device)
 
 

@@ -177,7 +177,8 @@ Status try_start(broker::BrokerOptions options) {
 /// The trial has one thread, so it reads from the page cache, and replays only what it opens. A
 /// refusal is confirmed with the whole journal.
 Status check_start(const broker::BrokerOptions& options) {
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Io> io, system_io());
+  // Only reads through io_uring are merged.
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Io> io, make_system_io({.executor_threads = 1}));
   prefetch_data_dirs(*io, options.data_dirs);
   broker::BrokerOptions quick = options;
   quick.replays_partly = true;
