@@ -17,6 +17,7 @@ if(ONCELOG_BUILD_TOOLS)
     log_rate_limit_test.cc
     pipelining_test.cc
     produce_fetch_test.cc
+    producer_window_test.cc
     recent_versions_test.cc
     rejection_log_test.cc
     server_test.cc

@@ -2,6 +2,7 @@
 #include "tools/broker/server/connection.h"
 
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 
 #include <algorithm>
 #include <atomic>
@@ -20,6 +21,9 @@ namespace {
 constexpr int kStepsMax = 32;
 constexpr std::size_t kTurnBytesMax = 256 << 10;
 constexpr std::int64_t kShrinkAfterMs = 1'000;
+/// From the last response to a producer, until its next requests are read although some are
+/// missing.
+constexpr std::int64_t kWindowWaitMs = 2;
 
 void warn_once_of_copying(const Error& error) {
   static std::atomic<bool> has_warned = false;
@@ -41,6 +45,7 @@ Connection::Connection(EventLoop& loop, Broker& broker, Descriptor socket, Peer 
       memory_(memory),
       reader_(memory, limits.request_bytes_max),
       deadline_(loop),
+      window_deadline_(loop),
       active_ms_(loop.now_ms()) {}
 
 Status Connection::start(Callbacks callbacks) {
@@ -133,9 +138,10 @@ bool Connection::step() {
   switch (reader_.next(frame)) {
     case FrameReader::Next::kFrame:
       session_->begin(frame);
+      window_.on_begun(frame.size, session_->in_flight());
       return true;
     case FrameReader::Next::kBytes:
-      return receive();
+      return !waits_for_window() && receive();
     case FrameReader::Next::kMemory:
       wait_for_memory();
       return false;
@@ -171,6 +177,22 @@ void Connection::wait_for_memory() {
                           }));
 }
 
+bool Connection::waits_for_window() {
+  if (!window_.is_waiting() || !reader_.is_empty()) return false;
+  int unread = 0;
+  if (::ioctl(stream_->descriptor(), FIONREAD, &unread) != 0) return false;
+  window_.on_arrived(static_cast<std::size_t>(unread));
+  if (!window_.is_waiting()) {
+    window_deadline_.cancel();
+  } else if (!window_deadline_.is_pending()) {
+    window_deadline_.start(kWindowWaitMs, [this] {
+      if (session_->is_idle()) window_.on_missed();
+      run();
+    });
+  }
+  return window_.is_waiting();
+}
+
 bool Connection::receive() {
   if (!stream_->is_readable()) return false;
   const Result<std::size_t> count = stream_->read(reader_.room());
@@ -193,6 +215,7 @@ bool Connection::receive() {
 void Connection::send(Encoded response) {
   check_authenticated();
   output_.add(std::move(response));
+  window_deadline_.cancel();  // it starts again once the response is sent
   if (session_->is_idle()) return flush();
   // One commit completes several pipelined requests. Sending their responses together saves system
   // calls, and the client's next requests then arrive together and share a commit again.
@@ -270,6 +293,7 @@ void Connection::close(const std::string& why) {
   loop_.forget(stream_->descriptor());
   stream_ = nullptr;
   deadline_.cancel();
+  window_deadline_.cancel();
   if (session_) session_->end();
   loop_.post(std::exchange(callbacks_.closed, nullptr));
 }

@@ -12,6 +12,7 @@
 #include "tools/broker/net/scoped_timer.h"
 #include "tools/broker/net/stream.h"
 #include "tools/broker/server/frame_reader.h"
+#include "tools/broker/server/producer_window.h"
 #include "tools/broker/server/session.h"
 
 namespace oncelog::tools::broker {
@@ -74,6 +75,7 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
   void fail(const Error& error);
   void log_failure(const std::string& why);
   bool receive();
+  bool waits_for_window();
   void wait_for_memory();
   void flush();
   void flush_later();
@@ -90,7 +92,9 @@ class Connection final : public Transport, public std::enable_shared_from_this<C
   Output output_;
   std::shared_ptr<Session> session_;  // null during the TLS handshake
   Callbacks callbacks_;
-  ScopedTimer deadline_;        // for authentication
+  ScopedTimer deadline_;  // for authentication
+  ProducerWindow window_;
+  ScopedTimer window_deadline_;
   std::int64_t active_ms_;      // of the last transfer
   std::int64_t begun_ms_ = 0;   // of the first byte of the incomplete request
   std::size_t turn_bytes_ = 0;  // received in this `run`

@@ -62,6 +62,7 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
     return transport_ != nullptr && next_may_begin_ && !held_ && !is_closing_ && has_room();
   }
   /// Whether every request has a response.
+  std::size_t in_flight() const { return requests_.size(); }
   bool is_idle() const { return requests_.empty() && !held_; }
   /// REQUIRES: is_ready().
   void begin(const Frame& frame);
