@@ -186,12 +186,13 @@ TEST_P(QuietJournal, ShrinksAfterABurst) {
   const auto file_bytes = [&] {
     return SimIo(machine_.disk().clone()).files().stat("data/oncelog.journal")->size;
   };
+  const int limit = std::min(GetParam(), 8) * (12 << 20);
   append_records(machine_.log(), 300, 200'000);
-  ASSERT_GT(file_bytes(), 100 << 20);
+  ASSERT_GT(file_bytes(), limit);
 
   trickle(300);
 
-  EXPECT_LE(file_bytes(), 96 << 20);
+  EXPECT_LE(file_bytes(), limit);
 }
 
 TEST(OldTails, AreWrittenAtAnEvenPace) {

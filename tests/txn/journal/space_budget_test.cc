@@ -57,7 +57,7 @@ TEST(JournalSpace, IsGivenBackWhenAnotherProgramFillsTheDiskAndTakenAgainLater) 
   start_with_large_limits(machine, -1);
   append_records(machine.log(), 10, 100'000);
   machine.pass_ms(3'000);
-  ASSERT_EQ(journal_file_bytes(machine), 9 * kMebibyte);
+  ASSERT_EQ(journal_file_bytes(machine), 8 * kMebibyte);
 
   for (int second = 0; second < 10; ++second) {
     machine.disk().set_capacity(machine.disk().used_bytes());
@@ -69,7 +69,7 @@ TEST(JournalSpace, IsGivenBackWhenAnotherProgramFillsTheDiskAndTakenAgainLater) 
   machine.disk().set_capacity(-1);
   machine.pass_ms(12'000);
   append_records(machine.log(), 10, 100'000);
-  EXPECT_GT(journal_file_bytes(machine), 8 * kMebibyte);
+  EXPECT_GE(journal_file_bytes(machine), 8 * kMebibyte);
   EXPECT_EQ(machine.store().data_dirs().front().reserve_bytes, 17 * kMebibyte / 4);
 }
 

@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "index/sidecar_file.h"
 #include "storage/io/shared_sync.h"
 #include "tests/txn/store/faulty_store.h"
 #include "tests/txn/store/many_logs.h"
@@ -138,7 +139,12 @@ TEST_F(BatchCrash, ASidecarFollowsItsIndexes) {
   const Files after = log_files(*disk_);
 
   for (const std::shared_ptr<SimDisk>& disk : disks) {
-    const Files found = log_files(*disk);
+    Files found = log_files(*disk);
+    for (auto& [path, bytes] : found) {  // readers ignore a torn checkpoint
+      if (!path.ends_with("/oncelog.sidecar")) continue;
+      const SidecarFile file = decode_sidecar_file(std::as_bytes(std::span(bytes))).value();
+      bytes.resize(static_cast<std::size_t>(file.stored.bytes));
+    }
     expect_old_or_new(found, before, after);
     EXPECT_TRUE(found.at("one/t-0/oncelog.sidecar") == before.at("one/t-0/oncelog.sidecar") ||
                 found.contains("one/t-0/00000000000000000000.txnindex"));

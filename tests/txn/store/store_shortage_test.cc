@@ -95,8 +95,7 @@ TEST_F(StoreShortage, DelaysTheGrowthOfTheJournal) {
   faults_->clear();
   pass_ms(100);
   EXPECT_TRUE(commits_through_journal(*log));
-  for (int i = 0; i < 150;
-       ++i)  // the ring was emptied meanwhile, and grows when half of it is used
+  for (int i = 0; i < 600; ++i)  // the ring grows when half of it is used without wrapping
     must_append(*log, make_batch({}));
   pass_ms(100);
 

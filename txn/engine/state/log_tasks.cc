@@ -56,7 +56,9 @@ Task<Status> LogTasks::on_executor(std::function<Status()> work) {
 void LogTasks::save(PlanUpdate plan, Done done, std::function<Status()> finish, bool is_append) {
   CheckpointQueue::Job job;
   job.owner = this;
-  job.is_append = is_append;
+  // Without commits to delay, a syncfs is the cheapest way to sync many files.
+  IoScheduler* const scheduler = env_.data_dir->scheduler();
+  job.is_append = is_append && scheduler != nullptr && scheduler->has_commits();
   // Shared, because a plan can hold a large snapshot.
   job.plan = [shared = std::make_shared<PlanUpdate>(std::move(plan))] { return (*shared)(); };
   job.finish = std::move(finish);
