@@ -189,7 +189,11 @@ TEST_F(PreparedTransaction, HoldsBackRetentionUntilItEnds) {
   ASSERT_OK(open()->complete(token));
   expect_committed({"x"});
 
-  ASSERT_OK(log.apply_retention());
+  // The rolled segment can be deleted once its indexes are saved, which happens in the background.
+  for (int i = 0; i < 20 && log.offsets().log_start == 0; ++i) {
+    machine_.sim().store().poll(0);
+    ASSERT_OK(log.apply_retention());
+  }
   EXPECT_EQ(log.offsets().log_start, 1);
 }
 

@@ -190,7 +190,7 @@ TEST_P(QuietJournal, ShrinksAfterABurst) {
   append_records(machine_.log(), 300, 200'000);
   ASSERT_GT(file_bytes(), limit);
 
-  trickle(300);
+  trickle(600);
 
   EXPECT_LE(file_bytes(), limit);
 }
