@@ -21,6 +21,7 @@
 #include "index/sidecar.h"
 #include "index/sidecar_file.h"
 #include "recovery/plan/recover.h"
+#include "storage/base/cache_line.h"
 #include "txn/engine/segment/log_segment.h"
 #include "txn/engine/shard/file_update.h"
 #include "txn/engine/state/log_context.h"
@@ -172,7 +173,7 @@ class DerivedFileWriter {
   Offset saved_sidecar_end_ = 0;
   Offset sealed_base_ = kNoOffset;  // of the most recently sealed segment
   std::optional<Error> last_error_;
-  std::vector<Seal> seals_;
+  alignas(kCacheLineBytes) std::vector<Seal> seals_;  // an append reads the members from here on
   Offset durable_end_ = 0;
 };
 

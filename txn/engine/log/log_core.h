@@ -288,7 +288,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   LogGate gate_;
   DamageMonitor damage_;
   LogReader reader_;
-  DerivedFileWriter derived_files_;
+  [[no_unique_address]] DerivedFileWriter derived_files_;  // shares its last cache line
   SidecarBuilder sidecar_;
   SettingsWriter settings_;
   alignas(kCacheLineBytes) LogTail tail_;
