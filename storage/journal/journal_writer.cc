@@ -183,7 +183,8 @@ JournalWriter::Room JournalWriter::ask_for_room(const JournalLog& log, std::int6
 JournalWriter::Room JournalWriter::wait_for_ring() {
   const bool can_free =
       oldest_held_frame() > header_.start_sequence || (!held_.empty() && !held_.is_oldest_failed());
-  if (!can_free && !can_grow()) {
+  const bool has_wrapped = frames_.ring().end() < frames_.ring().start();  // and so does not grow
+  if (!can_free && (has_wrapped || !can_grow())) {
     report_pinned();
     return Room::kNo;
   }
