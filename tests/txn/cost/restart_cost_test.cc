@@ -284,6 +284,22 @@ TEST_F(RestartCost, PartialReplayKeepsTheRecordsOfOtherTopics) {
   EXPECT_EQ(later.store().open_log({"t", 0}).value()->offsets().log_end, 2);
 }
 
+TEST_F(RestartCost, LogThatWasJustRecoveredDoesNotSaveItsSidecarAgain) {
+  start();
+  pass_ms(60'000);
+  append(20);
+  log_ = nullptr;
+  machine_.lose_power();
+  ASSERT_OK(machine_.start({"/a"}));
+  log_ = machine_.store().open_log({"t", 0}, LogOptions()).value();
+  written_.clear();
+
+  pass_ms(1'000);
+  pass_ms(1'000);
+
+  EXPECT_EQ(written_["sidecar"], 0);
+}
+
 TEST_F(RestartCost, SecondCrashDoesNotRepeatTheScan) {
   start();
   append(20);

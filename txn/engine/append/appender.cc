@@ -108,6 +108,7 @@ Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, Side
       sidecar_(sidecar),
       tail_(tail),
       roller_(roller),
+      last_append_ns_(env_.clock->monotonic_ns()),  // or the work of idle logs would delay a start
       gate_(log.gate) {}
 
 void Appender::load(SegmentWriter::End end, ProducerState producers) {
