@@ -168,6 +168,7 @@ JournalledLogs::JournalledLogs(std::shared_ptr<SimDisk> disk, std::uint64_t seed
     });
   };
   driver.want_round = [this] { wants_round_ = true; };
+  driver.budget = [this](const JournalUsage&) { return disk_bytes_; };
   JournalWriter::Options journal;
   journal.directory = kJournalRoot;
   journal.generation = seed * 2 + 1;

@@ -96,6 +96,9 @@ class JournalledLogs {
   /// Hands what has come together to the queue, without waiting for any of it.
   void end_round();
 
+  /// The journal's share of the disk, from its next look at the free space.
+  void limit_disk(std::int64_t bytes) { disk_bytes_ = bytes; }
+
   SimIo& io() { return *io_; }
   SimDisk& disk() { return *disk_; }
   JournalWriter& journal() { return *journal_; }
@@ -110,6 +113,7 @@ class JournalledLogs {
   std::map<std::uint64_t, std::function<void(IoCompletion&&)>> in_flight_;
   std::deque<std::function<void()>> messages_;
   bool wants_round_ = false;
+  std::int64_t disk_bytes_ = INT64_MAX;
   DeviceCostMeter meter_;
   std::unique_ptr<JournalWriter> journal_;
   std::vector<std::unique_ptr<JournalledLog>> logs_;

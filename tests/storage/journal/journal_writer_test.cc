@@ -77,6 +77,33 @@ TEST(JournalWriter, IsLeftByLogsWhenItIsFullOfWhatAClosedLogNeeds) {
   EXPECT_TRUE(logs.log(0).journal_log().holds_entries());
 }
 
+TEST(JournalWriter, IsLeftByLogsWhenAClosedLogPinsARingThatHasWrappedBeforeItGrew) {
+  JournalledLogs logs(std::make_shared<SimDisk>(), 1, 2, 64 << 20);
+  const JournalRing& ring = logs.journal().frames().ring();
+  logs.limit_disk(ring.ready_end());
+  std::uint64_t tag = 0;
+  const auto append = [&](std::size_t log) {
+    logs.log(log).append(300, ++tag);
+    logs.settle();
+  };
+  for (int tick = 0; tick < 20; ++tick)  // until it has looked at the free space
+    logs.journal().tick();
+  while (ring.start() < ring.ready_end() / 4)
+    append(1);
+  append(0);
+  logs.journal().leave(logs.log(0).journal_log(), 1);
+  while (ring.end() > ring.start())
+    append(1);
+  logs.limit_disk(1 << 30);
+  logs.journal().tick();
+
+  for (int i = 0; i < 300; ++i)
+    append(1);
+
+  EXPECT_TRUE(logs.log(1).is_quiet());
+  EXPECT_TRUE(logs.log(0).journal_log().holds_entries());
+}
+
 // A reopened log joins at its first durable append, which can come during a sync. The journal then
 // sees only the end of that sync.
 TEST(JournalWriter, ALogThatRejoinsDuringASyncHoldsNoFrameFromBeforeItsFailure) {
