@@ -5,6 +5,7 @@
 #include <charconv>
 #include <cmath>
 #include <cstdio>
+#include <cstdlib>
 #include <exception>
 #include <map>
 #include <optional>
@@ -260,6 +261,9 @@ Command& Command::seconds(std::string_view names, std::int64_t& into_ms, std::st
   const auto take = [&into_ms](double value) { into_ms = std::llround(value * 1000); };
   impl_->app->add_option_function<double>(std::string(names), take, std::string(help))
       ->check(CLI::Range(in_seconds(min_ms), in_seconds(max_ms)))
+      ->check([](const std::string& word) {  // a NaN is not outside any range
+        return std::isnan(std::strtod(word.c_str(), nullptr)) ? word + " is not a number" : "";
+      })
       ->default_str(CLI::detail::to_string(in_seconds(into_ms)));
   return *this;
 }

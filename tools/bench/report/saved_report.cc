@@ -147,6 +147,7 @@ Json with_report(Json summary, const Report& report) {
   for (const Series& series : report.series)
     all.push(series_json(series));
   summary.set("series", std::move(all));
+  if (!report.compares_series) summary.set("unrelated_series", true);
   return summary;
 }
 
@@ -158,6 +159,7 @@ Result<Report> parse_report(std::string_view saved) {
   }
   Report report;
   report.title = json["title"].as_string();
+  report.compares_series = json.find("unrelated_series") == nullptr;
   ONCELOG_TRY_ASSIGN(report.options, parse_facts(json, "options"));
   ONCELOG_TRY_ASSIGN(report.environment.facts, parse_facts(json, "environment"));
   const Json& warnings = json["environment_warnings"];
@@ -180,6 +182,7 @@ Result<Report> overlay(const std::vector<LabelledReport>& runs) {
   std::vector<Facts> environments;
   std::set<std::pair<std::string, std::int64_t>> seen;
   for (const auto& [label, report] : runs) {
+    all.compares_series = all.compares_series && report.compares_series;
     const bool has_one_name = group_by_name(report.series).size() == 1;
     for (Series series : report.series) {
       series.name = has_one_name ? label : text("{}: {}", label, series.name);
