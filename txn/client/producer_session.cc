@@ -32,6 +32,12 @@ bool ProducerSession::may_retry(const Error& error) const {
   return is_one_of(kTransientErrors) || (options_.reopen && is_one_of(kReopenErrors));
 }
 
+Error ProducerSession::with_retry_cause(Error error) const {
+  if (retry_cause_ && retry_cause_->code != error.code)
+    error.message += "; the call was being retried because of " + to_string(*retry_cause_);
+  return error;
+}
+
 Status ProducerSession::check_not_reopening() const {
   if (!is_reopening_) return {};
   return make_error(ErrorCode::kInvalidArgument, "reopen must not call its producer");
@@ -50,12 +56,15 @@ Result<Backend> ProducerSession::reopen(const Error& why) {
 }
 
 Status ProducerSession::with_retries(const Attempt& attempt) {
+  retry_cause_.reset();
   // Pauses are counted, not measured: a clock may jump.
   for (std::int64_t paused_ms = 0;; paused_ms += options_.retry_ms) {
     recoveries_before_attempt_ = count_recoveries_();
     Status status = attempt();
-    if (status.ok() || !may_retry(status.error())) return status;
-    if (paused_ms >= options_.delivery_timeout_ms) return status;
+    if (status.ok()) return status;
+    if (!may_retry(status.error()) || paused_ms >= options_.delivery_timeout_ms)
+      return with_retry_cause(std::move(status).error());
+    if (!retry_cause_) retry_cause_ = status.error();
     store().clock().sleep_ns(saturated_ns(options_.retry_ms));
     if (!options_.reopen) continue;
     Result<Backend> reopened = reopen(status.error());

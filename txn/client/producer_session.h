@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <utility>
 
 #include "oncelog/producer.h"
@@ -52,6 +53,9 @@ class ProducerSession {
   Status with_retries(const Attempt& attempt);
   /// Whether `with_retries` repeats the current attempt after this error.
   bool may_retry(const Error& error) const;
+  /// Adds why the current call was retried to the error that ends it. A transaction that times out
+  /// on a full disk would otherwise report only an outdated epoch.
+  Error with_retry_cause(Error error) const;
   /// If `failed` is due to markers for logs that are not open, repeats `attempt` while they are.
   Status retry_with_closed_logs(Status failed, const Attempt& attempt) const;
 
@@ -64,6 +68,7 @@ class ProducerSession {
   ProducerIdentity identity_;
   std::uint64_t generation_ = 1;
   std::uint64_t recoveries_before_attempt_ = 0;
+  std::optional<Error> retry_cause_;  // the first error of the latest `with_retries`
   bool is_reopening_ = false;
 };
 
