@@ -8,7 +8,7 @@
 using oncelog::Backend, oncelog::Consumer, oncelog::Producer;
 
 static oncelog::Status run() {
-  const auto options = oncelog::broker_preset({"data"});  // keeps records for seven days
+  const auto options = oncelog::broker_preset({"data"});  // new logs keep a week of records
   ONCELOG_TRY_ASSIGN(auto backend, Backend::open(options, {{"orders"}, {"invoices"}}));
   // Open the producer first: that aborts any transaction left by an earlier run.
   ONCELOG_TRY_ASSIGN(auto producer, Producer::open(backend, {.transactional_id = "billing"}));

@@ -39,6 +39,20 @@ Result<ListedTopics> index_topics(const std::vector<TopicOptions>& topics) {
   return listed;
 }
 
+/// Kafka keeps a log's settings elsewhere, so the default retention could delete records that their
+/// owner has kept on purpose.
+Status keep_records_without_settings(StoreCore& store, LogOpener::Request& request) {
+  constexpr const char* kRetention = "retention.ms";
+  if (request.changes.config.contains(kRetention) || !store.find(request.name).exists) return {};
+  ONCELOG_TRY_ASSIGN(const std::optional<LogOptions> settings, store.find_settings(request.name));
+  if (settings) return {};
+  request.changes.config.emplace(kRetention, "-1");
+  store.events().emit(StoreEvent::Kind::kWarning, request.name,
+                      "the log has no stored settings, so its records do not expire; to change "
+                      "that, name retention.ms for its topic");
+  return {};
+}
+
 /// Opens all logs in one batch, so that they share their flushes.
 Status open_application_logs(StoreCore& store, const ListedTopics& topics) {
   const std::vector<TopicPartition> stored = store.closed_logs();
@@ -52,6 +66,7 @@ Status open_application_logs(StoreCore& store, const ListedTopics& topics) {
     if (const auto listed = topics.find(name.topic); listed != topics.end()) {
       wanted.push_back({name});
       wanted.back().changes.config = listed->second.config;
+      ONCELOG_TRY(keep_records_without_settings(store, wanted.back()));
     } else if (!is_coordinator_topic(name.topic)) {
       ONCELOG_TRY_ASSIGN(const std::optional<LogOptions> settings, store.find_settings(name));
       if (settings) wanted.push_back({name});

@@ -14,7 +14,7 @@ enum class IoClass : std::uint8_t {
   kCheckpoints,  ///< indexes, producer snapshots and sidecars
   kJournal,      ///< growth of the journal
   kCreation,     ///< new logs
-  kReserve,      ///< the file whose space is released on a full disk
+  kReserve,      ///< the files whose space is released on a full disk
   kCompaction,
   kScrub,
   kCopy,     ///< moves, backups and restores

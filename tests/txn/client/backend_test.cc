@@ -1,4 +1,5 @@
 // Backend::open, and the producers of such a backend.
+#include <cerrno>
 #include <stdexcept>
 
 #include "tests/txn/client/backend_fixture.h"
@@ -33,6 +34,19 @@ TEST_F(OpenedBackend, LeavesAnUnlistedLogWithoutSettingsClosed) {
   ASSERT_OK(reopen({{"in"}}));
 
   EXPECT_ERROR(ErrorCode::kNotOpen, backend_.store->find_log({"out", 0}));
+}
+
+TEST_F(OpenedBackend, KeepsTheRecordsOfAListedLogWithoutSettingsUnlessARetentionIsNamed) {
+  ASSERT_OK(backend_.close());
+  for (const std::string name : {"in", "out"})
+    ASSERT_OK(machine_.io().files().unlink("/data/" + name + "-0/" + std::string(kSettingsFile)));
+
+  ASSERT_OK(reopen({{"in", 2, {{"segment.ms", "77"}}}, {"out", 1, {{"retention.ms", "5"}}}}));
+  ASSERT_OK(reopen());
+
+  EXPECT_EQ(log({"in", 0})->options().retention_ms, -1);
+  EXPECT_EQ(log({"in", 1})->options().retention_ms, LogOptions().retention_ms);
+  EXPECT_EQ(log({"out", 0})->options().retention_ms, 5);
 }
 
 TEST_F(OpenedBackend, NamesAnInvalidTopicAndReleasesTheDirectory) {
@@ -100,6 +114,33 @@ TEST_F(OpenedBackend, CallsEveryCallbackOfADestroyedProducer) {
 }
 
 // Such a program may destroy the callback's variables before the producer.
+TEST_F(OpenedBackend, NamesTheFullDiskOnWhichATransactionTimedOut) {
+  const auto faults = std::make_shared<FaultPlan>();
+  StoreOptions options = options_on(machine_);
+  options.io = std::make_shared<FaultIo>(options.io, faults);
+  ASSERT_OK(backend_.close());
+  backend_ = Backend::open(options, {{"out"}}).value();
+  const auto time_out = [&](const Error&) -> Result<Backend> {
+    faults->clear();
+    machine_.io().clock().advance_ms(60'001);
+    ONCELOG_TRY(backend_.coordinator->abort_timed_out().status());
+    return backend_;
+  };
+  producer_ = Producer::open(backend_, {.transactional_id = "p", .reopen = time_out}).value();
+  ASSERT_OK(producer_->begin());
+  ASSERT_OK(producer_->send({"out", 0}, {.value = "a"}));
+  ASSERT_OK(producer_->flush());
+  ASSERT_OK(producer_->send({"out", 0}, {.value = "b"}));
+  ASSERT_OK(faults->add({.file = "*.log", .times = -1, .sys_errno = ENOSPC}));
+
+  const Status flushed = producer_->flush();
+
+  ASSERT_FALSE(flushed.ok());
+  EXPECT_EQ(flushed.error().code, ErrorCode::kProducerFenced) << to_string(flushed.error());
+  EXPECT_NE(flushed.error().message.find("No space left"), std::string::npos)
+      << to_string(flushed.error());
+}
+
 TEST_F(OpenedBackend, DoesNotChangeTheProducersOfAnAssembledBackend) {
   bool was_called = false;
   producer_ = Producer::open({backend_.store, backend_.coordinator}, {.linger_ms = 100}).value();

@@ -42,8 +42,9 @@ struct Backend {
   /// Opens the store, its logs, the offset store and the coordinator, and creates the missing
   /// partitions of `topics`. Make the same call at every start. `Store::find_log` returns a log.
   ///
-  /// A log of another topic stays closed if it has no stored settings, as in a directory that Kafka
-  /// wrote, because the default retention could delete its records.
+  /// The default retention could delete the records of a log that has no stored settings, as in a
+  /// directory that Kafka wrote. Such a log stays closed unless its topic is listed. It then gets
+  /// retention.ms=-1 and a kWarning event, unless the topic names another value.
   ///
   /// Errors, after which nothing is open:
   /// - kInvalidArgument: a topic is invalid, internal or listed twice, or `options` selects

@@ -41,7 +41,7 @@ struct ProducerOptions {
   /// the backend to use, or an error to keep the current one. If unset, kNotOpen, kIo and
   /// kNotCoordinator are not retried.
   std::function<Result<Backend>(const Error& why)> reopen = nullptr;
-  /// Inside a transaction, a `send` without a callback waits for the write but not for the sync.
+  /// Inside a transaction, a batch without callbacks is written but not synced when it is sent.
   /// `flush` and `commit` sync all partitions concurrently. After a power loss, open the logs and
   /// the coordinator with oncelog before Kafka uses the directory; see
   /// docs/reference/transactions.md.

@@ -96,7 +96,7 @@ struct StoreOptions {
   /// Maximum cached descriptors of sealed segments, >= 8. A low RLIMIT_NOFILE reduces it.
   std::size_t open_files_max = 1024;
   /// Logs that `open_logs` recovers concurrently, 1..64. With many logs it raises this to eight per
-  /// data directory.
+  /// data directory, as far as RLIMIT_NOFILE has 512 descriptors for each.
   std::uint32_t recovery_threads = 2;
   /// Written to the clean-shutdown marker. With -1, the epoch found at startup is kept unless a log
   /// was truncated or deleted: Kafka's controller takes it as proof that no record was lost.
