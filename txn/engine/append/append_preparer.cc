@@ -94,17 +94,19 @@ void AppendPreparer::validate(Step& step) const {
 
 bool AppendPreparer::start_saving_epochs(Step& step) {
   const AppendOp& op = *step.op;
-  if (!may_add_epochs(op) || step.has_saved_epochs) return false;
+  if (!may_save_epochs(op) || step.has_saved_epochs) return false;
   const auto is_current = [latest = log_.metadata.latest_epoch()](const ValidatedBatch& batch) {
     return batch.header.leader_epoch < 0 || batch.header.leader_epoch == latest;
   };
-  if (!is_file_ahead_ && std::all_of(op.input.batches.begin(), op.input.batches.end(), is_current))
+  if (!is_file_ahead_ && derived_files_.are_epochs_saved() &&
+      std::all_of(op.input.batches.begin(), op.input.batches.end(), is_current))
     return false;
   LeaderEpochCache epochs = log_.metadata.epochs();
   const Offset end = tail_.ends().accepted_end();
   const LeaderEpoch stored = epochs.epoch_at(end - 1).value_or(0);
   for (const ValidatedBatch& batch : op.input.batches) {
-    if (batch.header.leader_epoch >= stored && batch.header.base_offset >= end)
+    if (op.options.origin == AppendOrigin::kReplica && batch.header.leader_epoch >= stored &&
+        batch.header.base_offset >= end)
       epochs.assign(batch.header.leader_epoch, batch.header.base_offset);
   }
   if (derived_files_.has_saved(epochs)) {

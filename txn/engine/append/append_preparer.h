@@ -29,7 +29,7 @@ class AppendPreparer {
   bool is_idle() const { return admission_ == nullptr; }
   /// Whether `op` must be passed to `add`, even if the gate is clear.
   bool wants(const AppendOp& op) const {
-    return !is_idle() || op.needs_validation || may_add_epochs(op) || ends_in_gap();
+    return !is_idle() || op.needs_validation || may_save_epochs(op) || ends_in_gap();
   }
   void add(AppendOp& op);
 
@@ -43,8 +43,10 @@ class AppendPreparer {
     bool has_saved_gaps = false;
   };
 
-  bool may_add_epochs(const AppendOp& op) const {
-    return saves_epochs_ && op.options.origin == AppendOrigin::kReplica;
+  /// A follower's batches can begin epochs. A leader's epoch may still be on its way to the file.
+  bool may_save_epochs(const AppendOp& op) const {
+    return saves_epochs_ &&
+           (op.options.origin == AppendOrigin::kReplica || !derived_files_.are_epochs_saved());
   }
   /// After a truncation inside a batch.
   bool ends_in_gap() const {

@@ -205,7 +205,7 @@ void DerivedFileWriter::save_epochs(const LeaderEpochCache& epochs, Done done) {
 }
 
 void DerivedFileWriter::ensure_epochs_saved(Done done) {
-  if (epochs_.last.ok() && !epochs_.running) return done({});
+  if (are_epochs_saved()) return done({});
   write_epochs(std::move(done));
 }
 

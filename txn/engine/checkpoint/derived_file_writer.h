@@ -91,8 +91,10 @@ class DerivedFileWriter {
   /// once.
   void ensure_epochs_saved(Done done);
   bool has_saved(const LeaderEpochCache& epochs) const {
-    return epochs_.last.ok() && !epochs_.running && epochs_text_ == epochs.encode();
+    return are_epochs_saved() && epochs_text_ == epochs.encode();
   }
+  /// Whether the last write of the epoch file has ended and succeeded.
+  bool are_epochs_saved() const { return epochs_.last.ok() && !epochs_.running; }
   /// The result of the last write of the epoch file.
   const Status& epochs_status() const { return epochs_.last; }
   /// Writes a rolled segment's derived files again if that failed, whatever the cause.
