@@ -6,6 +6,8 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/partition_copy.h"
+
 #include "tests/txn/remote/tiered_node.h"
 
 namespace oncelog::testing {
@@ -131,6 +133,25 @@ TEST_F(RemoteHistory, LocalRetentionStopsAtASegmentThatHasASnapshot) {
   node_.append_segments(1);
   node_.tier();
   EXPECT_EQ(node_.log->offsets().local_start, 6);
+}
+
+TEST_F(RemoteHistory, AnOfflineCopyKeepsATransactionThatBeganInTheBucket) {
+  node_.append_in_transaction(7, "open");
+  node_.roll();
+  node_.end_transaction(7, ControlType::kCommit);
+  ASSERT_OK(node_.log->sync_remote());
+  ASSERT_OK(node_.log->apply_retention());
+  node_.append_segments(3);
+  ASSERT_EQ(node_.log->offsets().local_start, 1);
+  ASSERT_OK(node_.machine.store().close());
+
+  ASSERT_OK(copy_partition_directory(node_.machine.io(), "/data/orders-0", "/copy"));
+  ASSERT_OK(node_.reopen_in("/copy"));
+  ASSERT_OK(node_.log->truncate(1));
+
+  const LogState state = node_.log->state().value();
+  ASSERT_EQ(state.producers.size(), 1U);
+  EXPECT_EQ(state.producers.front().txn_first_offset, 0);
 }
 
 TEST_F(RemoteHistory, EnablingStopsTheDeletionThatDisablingHasStarted) {

@@ -15,6 +15,7 @@
 #include "storage/segment/file_names.h"
 #include "txn/engine/checkpoint/derived_file_writer.h"
 #include "txn/engine/segment/segment_files.h"
+#include "txn/engine/state/settings_file.h"
 
 namespace oncelog {
 namespace {
@@ -125,6 +126,9 @@ Result<FinalFiles> derive_final_files(FileSystem& files, const std::string& dire
   RecoverOptions options = source.options;
   options.on_damage = OnDamage::kFail;
   options.hashes_batches = false;  // a backup outlives every retry
+  // The source of an offline copy has no options. Corrupt settings are reported by the next open.
+  if (const auto settings = load_settings(files, directory); settings.ok() && *settings)
+    options.is_tiered = options.is_tiered || (*settings)->remote_storage_enable;
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
                      analyse(files, directory, checkpoints_of_copy(source), options));
   ONCELOG_TRY(require_intact(*plan, source.files));
