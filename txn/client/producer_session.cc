@@ -34,7 +34,8 @@ bool ProducerSession::may_retry(const Error& error) const {
 
 Error ProducerSession::with_retry_cause(Error error) const {
   if (retry_cause_ && retry_cause_->code != error.code)
-    error.message += "; the call was being retried because of " + to_string(*retry_cause_);
+    error.message = "gave up retrying after \"" + to_string(*retry_cause_) +
+                    "\"; the last attempt failed with: " + error.message;
   return error;
 }
 

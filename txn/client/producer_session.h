@@ -53,8 +53,8 @@ class ProducerSession {
   Status with_retries(const Attempt& attempt);
   /// Whether `with_retries` repeats the current attempt after this error.
   bool may_retry(const Error& error) const;
-  /// Adds why the current call was retried to the error that ends it. A transaction that times out
-  /// on a full disk would otherwise report only an outdated epoch.
+  /// Puts why the current call was retried into the error that ends it. A transaction that times
+  /// out on a full disk would otherwise report only an outdated epoch.
   Error with_retry_cause(Error error) const;
   /// If `failed` is due to markers for logs that are not open, repeats `attempt` while they are.
   Status retry_with_closed_logs(Status failed, const Attempt& attempt) const;
