@@ -34,6 +34,17 @@ TEST(BenchMixed, ASavedRunDoesNotCompareFetchesWithAppends) {
   EXPECT_EQ(report.out.find("median of rounds"), std::string::npos) << report.out;
 }
 
+TEST(BenchMixed, WritesThePageAlthoughTheRunCannotBeSaved) {
+  const std::string page = ::testing::TempDir() + "/mixed-" + std::to_string(::getpid()) + ".html";
+
+  const ProgramRun ran =
+      run_program("bench mixed --partitions 4 --warm-up 0 --seconds 0.1 --dir " +
+                  ::testing::TempDir() + " --save " + page + ".absent/run.json --html " + page);
+
+  EXPECT_EQ(ran.exit_code, 2);
+  EXPECT_TRUE(std::filesystem::remove(page));
+}
+
 TEST(BenchMixed, RefusesADurationThatIsNotANumber) {
   const ProgramRun ran = run_program("bench mixed --seconds nan");
 

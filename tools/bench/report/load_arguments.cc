@@ -33,13 +33,18 @@ Result<std::vector<std::int64_t>> parse_rates(std::string_view list) {
   return std::vector<std::int64_t>(rates.begin(), rates.end());
 }
 
+/// Tries every file, so that one wrong name does not lose the others. Returns the first error.
 Status write_report_files(const LoadOutput& output, const std::string& json,
                           const LoadArguments& arguments) {
-  if (!arguments.save_path.empty()) ONCELOG_TRY(html::write_page(json + '\n', arguments.save_path));
-  if (!arguments.hdr_path.empty())
-    ONCELOG_TRY(html::write_page(to_hdr_text(output.latency), arguments.hdr_path));
-  if (arguments.html_path.empty()) return {};
-  return html::write_page(to_html(output.report), arguments.html_path);
+  Status first;
+  const auto write = [&first](const std::string& contents, const std::string& path) {
+    const Status written = html::write_page(contents, path);
+    if (first.ok()) first = written;
+  };
+  if (!arguments.save_path.empty()) write(json + '\n', arguments.save_path);
+  if (!arguments.hdr_path.empty()) write(to_hdr_text(output.latency), arguments.hdr_path);
+  if (!arguments.html_path.empty()) write(to_html(output.report), arguments.html_path);
+  return first;
 }
 
 }  // namespace
