@@ -7,11 +7,42 @@
 #include <vector>
 
 #include "storage/base/assert.h"
+#include "storage/io/device_calls.h"
 #include "storage/io/shortage.h"
 #include "storage/journal/journal_writer.h"
 #include "storage/writer/segment_writer.h"
 
 namespace oncelog {
+namespace {
+
+/// The write of a tail to its segment, on the thread that writes the tails of all logs.
+struct TailWrite {
+  std::shared_ptr<File> file;
+  std::shared_ptr<TailFile> tail;  // owns `parts`
+  std::vector<std::span<const std::byte>> parts;
+  std::int64_t position = 0;
+  std::int64_t bytes = 0;
+  bool starts_writeback = false;
+  bool is_postponed = false;  // the first `run` has written nothing
+
+  /// To append to a page that was evicted, the kernel first reads it. The first call only starts
+  /// that read, so that the thread can write other tails meanwhile.
+  Status run() {
+    constexpr std::int64_t kPageBytes = 4096;
+    if (!is_postponed && position % kPageBytes != 0 && !file->is_resident(position - 1, 1)) {
+      start_reading(file->native_handle(), position - 1, 1);
+      is_postponed = true;
+      return {};
+    }
+    ONCELOG_TRY(file->write_parts_at(position, parts));
+    // Leaves little for the sync, during which frames would queue behind the segments. Only a
+    // hint, so errors are ignored.
+    if (starts_writeback) static_cast<void>(file->start_writeback(position, bytes).ok());
+    return {};
+  }
+};
+
+}  // namespace
 
 /// A failed log's tail stays readable, and must not keep the frames of other logs in memory.
 void SegmentWriter::leave_arena() {
@@ -151,20 +182,18 @@ void SegmentWriter::start_tail_write() {
   const bool is_paced = journal_->tails().is_paced() && stored_.offset >= sync_wanted_end_;
   const bool starts_writeback = !is_paced && !journal_->tails().is_draining();
   const std::int64_t position = tail->stored_end();
-  owner_.write_behind(
-      [file = file_, tail, parts = tail->front(bytes), position, bytes,
-       starts_writeback]() -> Status {
-        ONCELOG_TRY(file->write_parts_at(position, parts));
-        // Leaves little for the sync, during which frames would queue behind the segments. Only a
-        // hint, so errors are ignored.
-        if (starts_writeback) static_cast<void>(file->start_writeback(position, bytes).ok());
-        return {};
-      },
-      [this, end, position, bytes, is_paced](const Status& written) {
-        if (is_paced && written.ok() && !failed()) journal_->write_back(*file_, position, bytes);
-        if (!is_paced) pipeline_->meter().on_transfer(bytes);
-        finish_tail_write(end, written);
-      });
+  const auto write = std::make_shared<TailWrite>(
+      TailWrite{file_, tail, tail->front(bytes), position, bytes, starts_writeback});
+  const auto run = [write] { return write->run(); };
+  const auto finish = [this, end, position, bytes, is_paced](const Status& written) {
+    if (is_paced && written.ok() && !failed()) journal_->write_back(*file_, position, bytes);
+    if (!is_paced) pipeline_->meter().on_transfer(bytes);
+    finish_tail_write(end, written);
+  };
+  owner_.write_behind(run, [this, write, run, finish](const Status& status) {
+    if (write->is_postponed && !failed()) return owner_.write_behind(run, finish);
+    finish(status);
+  });
 }
 
 void SegmentWriter::finish_tail_write(const LogMark& end, const Status& status) {
