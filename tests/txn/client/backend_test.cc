@@ -117,6 +117,7 @@ TEST_F(OpenedBackend, CallsEveryCallbackOfADestroyedProducer) {
 TEST_F(OpenedBackend, NamesTheFullDiskOnWhichATransactionTimedOut) {
   const auto faults = std::make_shared<FaultPlan>();
   StoreOptions options = options_on(machine_);
+  options.commit = CommitStrategy::kPerLog;  // a journal would take the batch
   options.io = std::make_shared<FaultIo>(options.io, faults);
   ASSERT_OK(backend_.close());
   backend_ = Backend::open(options, {{"out"}}).value();
