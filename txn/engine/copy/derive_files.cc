@@ -127,7 +127,9 @@ Result<FinalFiles> derive_final_files(FileSystem& files, const std::string& dire
   options.on_damage = OnDamage::kFail;
   options.hashes_batches = false;  // a backup outlives every retry
   // The source of an offline copy has no options. Corrupt settings are reported by the next open.
-  if (const auto settings = load_settings(files, directory); settings.ok() && *settings)
+  const Result<std::optional<LogOptions>> settings = load_settings(files, directory);
+  if (!settings.ok() && settings.error().code != ErrorCode::kDamaged) return settings.error();
+  if (settings.ok() && *settings)
     options.is_tiered = options.is_tiered || (*settings)->remote_storage_enable;
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
                      analyse(files, directory, checkpoints_of_copy(source), options));
