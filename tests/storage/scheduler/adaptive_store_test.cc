@@ -192,9 +192,14 @@ TEST_F(TimedStore, ATailWhoseLastPageWasEvictedLetsTheNextOneGoFirst) {
       written.emplace_back(operation.path.substr(0, operation.path.rfind('/')));
   });
 
-  logs_[0]->flush([](const Status& flushed) { EXPECT_OK(flushed); });
-  ASSERT_OK(logs_[1]->flush());
-  ASSERT_OK(logs_[0]->flush());
+  for (const std::size_t log : {0U, 1U}) {
+    ++pending_;
+    logs_[log]->flush([this](const Status& flushed) {
+      EXPECT_OK(flushed);
+      --pending_;
+    });
+  }
+  settle();
 
   machine_.on_operation(nullptr);
   EXPECT_EQ(written, (std::vector<std::string>{"/a/t-1", "/a/t-0"}));

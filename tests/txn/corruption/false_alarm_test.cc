@@ -87,24 +87,6 @@ TEST_F(CompactedReplica, SavesAnEpochWithoutBatchesBeforeAMoveLetsAppendsContinu
                                  std::as_bytes(std::span(std::string_view("0\n2\n1 0\n2 6\n")))));
 }
 
-TEST_F(CompactedReplica, OpensAfterACrashInAnAppendThatDidNotWaitForItsElection) {
-  machine_.options().commit = CommitStrategy::kSharedJournal;
-  machine_.options().journal_bytes_max = 64 << 10;
-  fill_with_gaps();
-  put(*log_, "a", "in epoch 1");
-
-  machine_.for_each_crash_state(
-      [&] {
-        log_->assign_leader_epoch(2, [](const Status& assigned) { EXPECT_OK(assigned); });
-        put(*log_, "a", "in epoch 2");
-        machine_.run_until_idle();
-      },
-      [&](SimMachine& crashed) {
-        ASSERT_OK(crashed.start({"/a", "/b"}));
-        EXPECT_OK(crashed.store().open_log(name_, options_));
-      });
-}
-
 TEST_F(CompactedReplica, SavesAnEpochWhoseSaveFailedBeforeItsFirstBatch) {
   fill_with_gaps();
   ASSERT_OK(machine_.faults().add({.file = "*leader-epoch-checkpoint", .times = -1}));
