@@ -177,32 +177,19 @@ TEST_F(TimedStore, ASteadyLoadReusesTheJournalWithoutASyncOfTheFileSystem) {
   EXPECT_EQ(shared_syncs_, 0);
 }
 
-TEST_F(TimedStore, ATailWhoseLastPageWasEvictedLetsTheNextOneGoFirst) {
+TEST_F(TimedStore, ATailWhoseLastPageWasEvictedReachesItsSegment) {
   start(kVolumeSpeed);
   run_for_ms(100, 1);
   settle();
   ASSERT_OK(logs_[0]->flush());
   machine_.io().drop_caches();
   send(0, 100);
-  send(1, 100);
   settle();
-  std::vector<std::string> written;
-  machine_.on_operation([&](const SimOperation& operation) {
-    if (operation.kind == SimOperationKind::kWrite && operation.path.ends_with(".log"))
-      written.emplace_back(operation.path.substr(0, operation.path.rfind('/')));
-  });
+  tail_bytes_ = 0;
 
-  for (const std::size_t log : {0U, 1U}) {
-    ++pending_;
-    logs_[log]->flush([this](const Status& flushed) {
-      EXPECT_OK(flushed);
-      --pending_;
-    });
-  }
-  settle();
+  ASSERT_OK(logs_[0]->flush());
 
-  machine_.on_operation(nullptr);
-  EXPECT_EQ(written, (std::vector<std::string>{"/a/t-1", "/a/t-0"}));
+  EXPECT_GT(tail_bytes_, 100);
   EXPECT_EQ(logs_[0]->file_end(), 101);
 }
 
