@@ -221,6 +221,21 @@ TEST_F(StaleLog, AFencedLogRefusesAppendsUntilTheRestoreIsUndone) {
   EXPECT_OK(node_.log->append(batch_of("3")));
 }
 
+TEST_F(StaleLog, ABackupThatLacksAnEpochContinuesOnceThatIsAssigned) {
+  ASSERT_OK(node_.log->assign_leader_epoch(1));
+  upload_more();
+  ASSERT_OK(node_.reopen_in("/backup"));
+  expect_both_kept(ErrorCode::kFencedLeaderEpoch);
+
+  ASSERT_OK(node_.log->assign_leader_epoch(1));
+  ASSERT_OK(node_.log->sync_remote());
+
+  ASSERT_OK(node_.log->append(batch_of("7")));
+  EXPECT_EQ(read_values(*node_.log, 0),
+            (Values{"0:0", "1:1", "2:2", "3:3", "4:4", "5:5", "6:6", "7:7"}));
+  EXPECT_EQ(node_.log->leader_epoch(), 1);
+}
+
 TEST_F(StaleLog, ALogIsNotFencedByItsOwnLateWrite) {
   ASSERT_OK(node_.log->assign_leader_epoch(1));
   fail_requests(*bucket_, BucketRequest::Kind::kPut, "manifest", BucketFault::kLateWrite);

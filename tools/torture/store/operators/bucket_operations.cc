@@ -129,6 +129,9 @@ void return_from_backup(Node& node, std::size_t log, sim::Random& random) {
   try_to_work(node, log, random);
   if (random.percent(30)) restart_store(node, random);
   node.world.bucket_faults = nullptr;
+  // A program that assigns leader epochs does so after each start. Until then, the log cannot tell
+  // an epoch that its backup lacks from that of another node.
+  if (manifest.writer_epoch >= 0 && node.can_use(log)) change_leader(node, log);
   try_to_work(node, log, random);
   // If the bucket has no batch to compare, only the operator knows that the history is the same.
   if (node.can_use(log) && (manifest.segments.empty() || manifest.start >= copy_end) &&
