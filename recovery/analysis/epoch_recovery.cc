@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <limits>
 #include <optional>
+#include <utility>
 
 #include "recovery/analysis/text_file_load.h"
 #include "storage/format/batch_header.h"
@@ -75,7 +76,14 @@ bool EpochRecovery::confirm_up_to(const Sidecar& sidecar) {
 }
 
 void EpochRecovery::add(const BatchHeader& header) {
-  if (header.magic != 2 || header.leader_epoch < 0) return;
+  if (header.magic != 2) return;
+  const Offset previous_end = std::exchange(last_end_, header.next_offset());
+  if (restarts_epochs(header, previous_end, plan_.checkpointed.log_start.value_or(0))) {
+    has_restarted_ = true;
+    derived_.clear();
+    last_epoch_ = kNoLeaderEpoch;
+  }
+  if (header.leader_epoch < 0) return;
   last_epoch_ = header.leader_epoch;
   add_epoch(derived_, {header.leader_epoch, header.base_offset});
 }
@@ -88,7 +96,7 @@ LeaderEpoch EpochRecovery::next_epoch_min() const {
 
 /// No scan can rebuild these. The sidecar is preferred to a file with a wrong entry.
 LeaderEpochCache EpochRecovery::epochs_before_segments() const {
-  if (plan_.segments.empty()) return {};
+  if (plan_.segments.empty() || has_restarted_) return {};
   const SidecarFindings& findings = plan_.sidecar;
   const bool has_copy = findings.sidecar && findings.checkpoint == SidecarMatch::kEqual &&
                         !findings.sidecar->epochs.entries().empty();

@@ -10,6 +10,13 @@
 
 namespace oncelog {
 
+/// Once all records are deleted, a truncation at the log end empties the epoch history, as in
+/// Kafka. The next batch then has no epoch, although the deleted ones before it may still be on
+/// disk. `previous_end` is the offset after the previous batch.
+inline bool restarts_epochs(const BatchHeader& header, Offset previous_end, Offset log_start) {
+  return header.leader_epoch == kNoLeaderEpoch && previous_end <= log_start;
+}
+
 class EpochRecovery {
  public:
   explicit EpochRecovery(RecoveryPlan& plan) : plan_(plan) {}
@@ -37,6 +44,8 @@ class EpochRecovery {
   LeaderEpochCache on_disk_;
   LeaderEpochCache derived_;  // from the scanned batches
   LeaderEpoch last_epoch_ = kNoLeaderEpoch;
+  Offset last_end_ = 0;         // of the scanned batches
+  bool has_restarted_ = false;  // see `restarts_epochs`
 };
 
 }  // namespace oncelog

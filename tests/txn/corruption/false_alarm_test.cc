@@ -55,6 +55,43 @@ class CompactedReplica : public CorruptLog {
   }
 };
 
+/// All records are deleted but still on disk, and a truncation has emptied the epoch history.
+class EmptiedEpochs : public CorruptLog, public ::testing::WithParamInterface<bool> {
+ protected:
+  void SetUp() override {
+    fill();
+    if (GetParam()) {
+      ASSERT_OK(log_->roll());
+    }
+    ASSERT_OK(log_->delete_records(kEnd));
+    ASSERT_OK(log_->truncate(kEnd));
+    ASSERT_EQ(log_->leader_epoch(), kNoLeaderEpoch);
+  }
+  void expect_no_errors() {
+    stop();
+    ASSERT_TRUE(machine_.disk().read_file(path(3 * kPerSegment)).ok());
+    const VerifyReport report = verify_partition(machine_.io().files(), directory_).value();
+    for (const VerifyFinding& finding : report.findings)
+      EXPECT_NE(finding.severity, Severity::kError) << finding.what;
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Rolled, EmptiedEpochs, ::testing::Bool());
+
+TEST_P(EmptiedEpochs, AreNoError) {
+  expect_no_errors();
+}
+
+TEST_P(EmptiedEpochs, AreNotRestoredForBatchesWithoutAnEpoch) {
+  put(*log_, "a", "v");
+
+  ASSERT_OK(start());
+
+  EXPECT_EQ(log_->leader_epoch(), kNoLeaderEpoch);
+  ASSERT_OK(log_->assign_leader_epoch(2));
+  put(*log_, "b", "v");
+  expect_no_errors();
+}
+
 TEST_F(CompactedReplica, OpensAfterAnInterruptedTruncationIfItsLastBatchFollowsAGap) {
   fill_with_gaps();
   ASSERT_OK(log_->truncate(5));
