@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 #include <sstream>
 #include <string>
 #include <utility>
@@ -102,7 +103,13 @@ int run_sim(const TortureArguments& options) {
   seeds.threads = static_cast<std::uint32_t>(options.threads);
   ProgressLine line;
   std::vector<std::pair<double, double>> curve{{0, 0}};
+  std::set<std::uint64_t> announced;
   seeds.progress = [&](const torture::Tally& tally, double seconds) {
+    for (const std::uint64_t seed : tally.failing_seeds()) {
+      if (!announced.insert(seed).second) continue;
+      line.show("");
+      print_error(text("seed {0} has a violation; `torture replay {0}` shows it now", seed));
+    }
     curve.emplace_back(seconds, static_cast<double>(tally.states));
     line.show(text("{:.0f} s: {} crash states, {} recoveries, {} violations", seconds, tally.states,
                    tally.recoveries, tally.violations));
