@@ -233,6 +233,24 @@ TEST(DerivedFilesWithJournal, NeverCoverBatchesThatAreNotSyncedInSegments) {
   EXPECT_EQ(covered_max, 40);
 }
 
+TEST(DerivedFilesWithJournal, AnAppendWaitsForTheRunningSaveOfItsLeaderEpoch) {
+  JournalMachine machine;
+  machine.options().cluster_id = "AAAAAAAAAAAAAAAAAAAAAg";
+  machine.options().verify_identity = true;
+  machine.start();
+  machine.hold_background();
+  AsyncAppends appends;
+
+  machine.log().assign_leader_epoch(1, [](const Status& assigned) { EXPECT_OK(assigned); });
+  appends.start(machine.log());
+  machine.settle();
+  EXPECT_EQ(appends.pending(), 1);
+
+  machine.release_background();
+  machine.settle();
+  EXPECT_EQ(appends.acknowledged(), Numbers{0});
+}
+
 TEST(LinkedPartition, SurvivesAPowerLossAfterTheJournalsSharedSync) {
   constexpr int kPartitions = 10;
   JournalMachine machine;
