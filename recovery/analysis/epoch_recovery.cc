@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <limits>
 #include <optional>
-#include <utility>
 
 #include "recovery/analysis/text_file_load.h"
 #include "storage/format/batch_header.h"
@@ -22,6 +21,11 @@ LeaderEpoch last_epoch_of(const SidecarSegment& segment) {
 void add_epoch(LeaderEpochCache& epochs, const EpochEntry& entry) {
   const std::optional<EpochEntry> latest = epochs.latest();
   if (!latest || entry.epoch > latest->epoch) epochs.assign(entry.epoch, entry.start_offset);
+}
+
+void drop_epochs_above(LeaderEpochCache& epochs, LeaderEpoch highest) {
+  while (!epochs.entries().empty() && epochs.entries().back().epoch > highest)
+    epochs.truncate_from_end(epochs.entries().back().start_offset);
 }
 
 }  // namespace
@@ -77,14 +81,12 @@ bool EpochRecovery::confirm_up_to(const Sidecar& sidecar) {
 
 void EpochRecovery::add(const BatchHeader& header) {
   if (header.magic != 2) return;
-  const Offset previous_end = std::exchange(last_end_, header.next_offset());
-  if (restarts_epochs(header, previous_end, plan_.checkpointed.log_start.value_or(0))) {
-    has_restarted_ = true;
-    derived_.clear();
-    last_epoch_ = kNoLeaderEpoch;
+  if (last_epoch_ == kNoLeaderEpoch) {
+    drop_epochs_above(derived_, header.leader_epoch);
+    earlier_epoch_max_ = std::min(earlier_epoch_max_, header.leader_epoch);
   }
   if (header.leader_epoch < 0) return;
-  last_epoch_ = header.leader_epoch;
+  if (!plan_.is_deleted(header)) last_epoch_ = header.leader_epoch;
   add_epoch(derived_, {header.leader_epoch, header.base_offset});
 }
 
@@ -96,15 +98,13 @@ LeaderEpoch EpochRecovery::next_epoch_min() const {
 
 /// No scan can rebuild these. The sidecar is preferred to a file with a wrong entry.
 LeaderEpochCache EpochRecovery::epochs_before_segments() const {
-  if (plan_.segments.empty() || has_restarted_) return {};
+  if (plan_.segments.empty()) return {};
   const SidecarFindings& findings = plan_.sidecar;
   const bool has_copy = findings.sidecar && findings.checkpoint == SidecarMatch::kEqual &&
                         !findings.sidecar->epochs.entries().empty();
   LeaderEpochCache epochs = has_copy ? findings.sidecar->epochs : on_disk_;
   epochs.truncate_from_end(plan_.segments.front().open.base_offset);
-  if (derived_.entries().empty()) return epochs;
-  while (epochs.latest() && epochs.latest()->epoch > derived_.entries().front().epoch)
-    epochs.truncate_from_end(epochs.latest()->start_offset);
+  drop_epochs_above(epochs, earlier_epoch_max_);
   return epochs;
 }
 

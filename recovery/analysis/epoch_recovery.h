@@ -2,6 +2,8 @@
 // THREADS  one thread. Borrows the plan.
 #pragma once
 
+#include <limits>
+
 #include "oncelog/file_system.h"
 #include "oncelog/record_batch.h"
 
@@ -9,13 +11,6 @@
 #include "recovery/plan/plan.h"
 
 namespace oncelog {
-
-/// Once all records are deleted, a truncation at the log end empties the epoch history, as in
-/// Kafka. The next batch then has no epoch, although the deleted ones before it may still be on
-/// disk. `previous_end` is the offset after the previous batch.
-inline bool restarts_epochs(const BatchHeader& header, Offset previous_end, Offset log_start) {
-  return header.leader_epoch == kNoLeaderEpoch && previous_end <= log_start;
-}
 
 class EpochRecovery {
  public:
@@ -42,10 +37,9 @@ class EpochRecovery {
   bool trusted_ = false;  // the file exists and is valid
   bool corrupt_ = false;  // the file exists and is not
   LeaderEpochCache on_disk_;
-  LeaderEpochCache derived_;  // from the scanned batches
-  LeaderEpoch last_epoch_ = kNoLeaderEpoch;
-  Offset last_end_ = 0;         // of the scanned batches
-  bool has_restarted_ = false;  // see `restarts_epochs`
+  LeaderEpochCache derived_;                 // from the scanned batches
+  LeaderEpoch last_epoch_ = kNoLeaderEpoch;  // of the retained ones among them
+  LeaderEpoch earlier_epoch_max_ = std::numeric_limits<LeaderEpoch>::max();  // before the scan
 };
 
 }  // namespace oncelog

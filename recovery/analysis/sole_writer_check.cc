@@ -21,11 +21,10 @@ void SoleWriterCheck::add(const ScannedBatch& batch, Offset expected, Offset seg
   if (!plan_.options.sole_writer) return;
   const BatchHeader& header = batch.header;
   const bool is_covered = sidecar && expected < sidecar->active.offset;
-  if (!is_covered) check_epoch(batch, segment_base);
   gap_.reset();
-  if (header.base_offset == expected ||
-      header.last_offset() < plan_.checkpointed.log_start.value_or(0))
-    return;
+  if (plan_.is_deleted(header)) return;
+  if (!is_covered) check_epoch(batch, segment_base);
+  if (header.base_offset == expected) return;
   gap_ = {DamageFinding::Kind::kBad,
           file_name(FileKind::kLog, segment_base),
           batch.position,

@@ -9,7 +9,6 @@
 #include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "recovery/analysis/analysis.h"
-#include "recovery/analysis/epoch_recovery.h"
 #include "recovery/inspect/committed_loss.h"
 #include "recovery/inspect/name_fixes.h"
 #include "recovery/inspect/recorded_loss.h"
@@ -83,7 +82,6 @@ class Verifier {
   const RecoveryPlan* plan_ = nullptr;
   std::string last_log_;  // file of the last batch
   std::int64_t last_position_ = 0;
-  Offset last_end_ = 0;
   LeaderEpoch leader_epoch_ = kNoLeaderEpoch;
 };
 
@@ -114,11 +112,9 @@ Status Verifier::list_files() {
 /// are not known to be durable.
 void Verifier::check_epoch(const SegmentPlan& segment, const ScannedBatch& batch) {
   const BatchHeader& header = batch.header;
-  if (header.magic < 2) return;
+  if (header.magic < 2 || plan_->is_deleted(header)) return;
   VerifyFinding finding{
       segment.files.log, batch.position, header.base_offset, Severity::kError, {}};
-  const Offset log_start = checkpointed_.log_start.value_or(0);
-  if (restarts_epochs(header, last_end_, log_start)) leader_epoch_ = kNoLeaderEpoch;
   const LeaderEpoch before = std::exchange(leader_epoch_, header.leader_epoch);
   if (header.leader_epoch < kNoLeaderEpoch) {
     finding.what = "invalid leader epoch " + std::to_string(header.leader_epoch);
@@ -136,8 +132,7 @@ void Verifier::check_epoch(const SegmentPlan& segment, const ScannedBatch& batch
   const bool durable =
       checkpointed_.clean || header.base_offset < checkpointed_.recovery_point.value_or(0);
   if (plan_->epochs_on_disk->entries().empty()) {
-    if (header.last_offset() < log_start) leader_epoch_ = before;  // deleted, so it needs no entry
-    if (leader_epoch_ == before) return;                           // no epoch, or already reported
+    if (header.leader_epoch == before) return;  // no epoch, or already reported
     if (!durable) finding.severity = Severity::kNote;
     finding.what = "leader epoch is " + std::to_string(header.leader_epoch) + ", but " +
                    std::string(kLeaderEpochFile) + " has no entries";
@@ -171,7 +166,6 @@ Status Verifier::on_batch(const SegmentPlan& segment, const ScannedBatch& batch)
   snapshot_check_.add(batch);
   last_log_ = segment.files.log;
   last_position_ = batch.position;
-  last_end_ = batch.header.next_offset();
   return {};
 }
 
@@ -348,9 +342,11 @@ void Verifier::finish(const RecoveryPlan& plan) {
          "epoch " + std::to_string(latest->epoch) + " begins above the log end " +
              std::to_string(plan.log_end)});
   }
-  const bool closed_elsewhere = checkpointed_.clean && checkpointed_.recovery_point &&
-                                plan.report.damage.empty() &&
-                                *checkpointed_.recovery_point != plan.log_end;
+  // After a truncation inside a batch, records can be deleted up to an offset past the last batch.
+  const Offset closed_start = plan.sidecar.sidecar ? plan.sidecar.sidecar->log_start : 0;
+  const bool closed_elsewhere =
+      checkpointed_.clean && checkpointed_.recovery_point && plan.report.damage.empty() &&
+      std::max(*checkpointed_.recovery_point, closed_start) != plan.log_end;
   if (closed_elsewhere) {
     add({last_log_, last_position_, plan.log_end, Severity::kError,
          "the log ends at offset " + std::to_string(plan.log_end) +

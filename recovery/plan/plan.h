@@ -107,6 +107,11 @@ struct RecoveryPlan {
   RecoveryReport report;
 
   std::string path_of(const std::string& name) const { return directory + '/' + name; }
+  /// Whether the batch ends below the checkpointed log start offset. The leader epoch history does
+  /// not cover such a batch, so the next one may have a lower epoch or none.
+  bool is_deleted(const BatchHeader& header) const {
+    return header.last_offset() < checkpointed.log_start.value_or(0);
+  }
   /// The number of segments whose base offset is at most `offset`.
   std::size_t segments_up_to(Offset offset) const;
   /// Whether segment `i`, which leaves the log, is renamed to oncelog-damaged-* instead of deleted.

@@ -11,6 +11,7 @@
 #include "recovery/inspect/committed_loss.h"
 #include "recovery/inspect/recorded_loss.h"
 #include "recovery/plan/plan.h"
+#include "recovery/plan/verified_reader.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 #include "txn/engine/checkpoint/derived_file_writer.h"
@@ -31,8 +32,9 @@ CheckpointedState checkpoints_of_copy(const SourceLog& source) {
   std::size_t last = segments.size() - 1;
   while (last > 0 && segments[last].bytes == 0)
     --last;
-  if (checkpoints.log_start > segments[last].base_offset)
-    checkpoints.log_start = segments[last].base_offset;
+  const SourceSegment& segment = segments[last];
+  const Offset data_end = segment.summary ? end_offset_of(*segment.summary) : segment.base_offset;
+  if (checkpoints.log_start > data_end) checkpoints.log_start = data_end;
   return checkpoints;
 }
 
