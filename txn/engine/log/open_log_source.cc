@@ -84,7 +84,10 @@ Result<SourceLog> OpenLogSource::describe_below(Offset end) const {
   const OffsetSnapshot offsets = log_.view().offsets();
   const std::shared_ptr<const SegmentList> list = log_.view().segments();
   if (list->segments.back()->base_offset() < end) return source_changed(log_.directory());
-  if (!offsets.open || admission_->is_cancelled() || offsets.local_start.offset > end)
+  // After a truncation inside a batch, the log can start past the end of its last batch.
+  const bool has_grown = list->segments.back()->next_offset() > end;
+  if (!offsets.open || admission_->is_cancelled() ||
+      (has_grown && offsets.local_start.offset > end))
     return source_changed(log_.directory());
   SourceLog log;
   log.files = describe_running_log(files_, log_);
@@ -94,10 +97,10 @@ Result<SourceLog> OpenLogSource::describe_below(Offset end) const {
     if (segment.bytes > 0) log.durable_end = segment.object->next_offset();
   }
   if (log.durable_end > end) return source_changed(log_.directory());  // compaction merged past it
-  segments.emplace_back().base_offset = end;
   log.log_start = offsets.local_start.offset;
   log.stored_log_start = log_.data_dir().stored_log_start(log_.name(), offsets.local_start.offset);
-  log.log_end = end;
+  log.log_end = std::max(end, log.log_start);
+  segments.emplace_back().base_offset = log.log_end;
   log.is_end_certain = true;
   // Kafka trusts the indexes below the recovery point, and the copy has those of all its batches.
   log.recovery_point = log.durable_end;
