@@ -63,6 +63,7 @@ oncelog_add_tests(oncelog_corruption_tests unit
   corruption/compaction_corruption_test.cc
   corruption/deleted_records_test.cc
   corruption/derived_state_test.cc
+  corruption/epoch_history_test.cc
   corruption/failed_operation_test.cc
   corruption/false_alarm_test.cc
   corruption/known_corruption_test.cc

@@ -101,14 +101,10 @@ bool AppendPreparer::start_saving_epochs(Step& step) {
   if (!is_file_ahead_ && derived_files_.are_epochs_saved() &&
       std::all_of(op.input.batches.begin(), op.input.batches.end(), is_current))
     return false;
-  LeaderEpochCache epochs = log_.metadata.epochs();
-  const Offset end = tail_.ends().accepted_end();
-  const LeaderEpoch stored = epochs.epoch_at(end - 1).value_or(0);
-  for (const ValidatedBatch& batch : op.input.batches) {
-    if (op.options.origin == AppendOrigin::kReplica && batch.header.leader_epoch >= stored &&
-        batch.header.base_offset >= end)
-      epochs.assign(batch.header.leader_epoch, batch.header.base_offset);
-  }
+  // The append may still be rejected, so the entries of stored batches must stay in the file.
+  const Offset last = derived_files_.base_for(tail_.ends().accepted_end()) - 1;
+  const LeaderEpochCache epochs =
+      appender_.epochs_after(op, log_.metadata.epochs().epoch_at(last).value_or(0));
   if (derived_files_.has_saved(epochs)) {
     is_file_ahead_ = epochs != log_.metadata.epochs();
     return false;

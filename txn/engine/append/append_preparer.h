@@ -2,6 +2,8 @@
 // them:
 //
 // * validation with AppendOptions::validate_in_background;
+// * removing a higher leader epoch than the batch's from the epoch file. Recovery adds the epochs
+//   that the file lacks, but believes those that it lists;
 // * in a cluster, saving a leader epoch before a replica writes its first batch. No CRC covers a
 //   batch's epoch, so recovery could otherwise not distinguish a new epoch from a corrupt one;
 // * in a cluster, recording an offset gap before the batch that follows it, for the same reason.
@@ -32,6 +34,8 @@ class AppendPreparer {
     return !is_idle() || op.needs_validation || may_save_epochs(op) || ends_in_gap();
   }
   void add(AppendOp& op);
+  /// Later appends wait until the epoch file has lost those entries too.
+  void on_epochs_removed() { is_file_ahead_ = true; }
 
  private:
   struct Step {
@@ -45,8 +49,11 @@ class AppendPreparer {
 
   /// A follower's batches can begin epochs. A leader's epoch may still be on its way to the file.
   bool may_save_epochs(const AppendOp& op) const {
-    return saves_epochs_ &&
-           (op.options.origin == AppendOrigin::kReplica || !derived_files_.are_epochs_saved());
+    if (is_file_ahead_) return true;
+    const bool is_replica = op.options.origin == AppendOrigin::kReplica;
+    if (saves_epochs_) return is_replica || !derived_files_.are_epochs_saved();
+    return is_replica && !op.input.batches.empty() &&
+           op.input.batches.front().header.leader_epoch < log_.metadata.latest_epoch();
   }
   /// After a truncation inside a batch.
   bool ends_in_gap() const {
@@ -62,7 +69,7 @@ class AppendPreparer {
 
   Admission admission_;  // of all appends in `steps_`
   const bool saves_epochs_;
-  bool is_file_ahead_ = false;  // the epoch file may list the epochs of a rejected append
+  bool is_file_ahead_ = false;  // the epoch file may list epochs that the log does not have
   const LogContext log_;
   DerivedFileWriter& derived_files_;
   LogTail& tail_;

@@ -332,6 +332,21 @@ void Appender::accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate) {
   tail_.writer().pump();
 }
 
+LeaderEpochCache Appender::epochs_after(const AppendOp& op, LeaderEpoch epoch_min) const {
+  LeaderEpochCache epochs = metadata_.epochs();
+  if (op.options.origin != AppendOrigin::kReplica) return epochs;
+  const Offset end = tail_.ends().accepted_end();
+  for (const ValidatedBatch& batch : op.input.batches) {
+    const BatchHeader& header = batch.header;
+    if (header.leader_epoch < epoch_min || header.base_offset < end) continue;
+    // An epoch without batches goes first, or `assign` would move the start of the previous one.
+    if (&batch == &op.input.batches.front() && header.leader_epoch < metadata_.latest_epoch())
+      epochs.truncate_from_end(derived_files_.base_for(end));
+    epochs.assign(header.leader_epoch, header.base_offset);
+  }
+  return epochs;
+}
+
 /// Records the leader epochs that begin with these batches.
 void Appender::add_epochs(const AppendOp& op) {
   const std::optional<EpochEntry> latest = metadata_.epochs().latest();
@@ -340,11 +355,7 @@ void Appender::add_epochs(const AppendOp& op) {
     return epoch < 0 || (latest && latest->epoch == epoch);
   };
   if (std::all_of(op.input.batches.begin(), op.input.batches.end(), is_known)) return;
-  LeaderEpochCache epochs = metadata_.epochs();
-  for (const ProducerInput& batch : op.input.batches) {
-    if (batch.header.leader_epoch < 0) continue;
-    epochs.assign(batch.header.leader_epoch, batch.header.base_offset);
-  }
+  const LeaderEpochCache epochs = epochs_after(op, 0);
   metadata_.set_epochs(epochs);
   if (!derived_files_.has_saved(epochs)) derived_files_.save_epochs(epochs);
 }

@@ -50,6 +50,8 @@ class Appender final : public SegmentWriter::Owner {
   Status check_space(const AppendOp& op) const;
   /// Whether `op` may join a queue that holds `queued` bytes.
   Status check_room(const AppendOp& op, std::int64_t queued) const;
+  /// The leader epochs once `op` is stored, ignoring its batches with an epoch below `epoch_min`.
+  LeaderEpochCache epochs_after(const AppendOp& op, LeaderEpoch epoch_min) const;
   /// Keeps a pointer to `op` until it completes. This and the next two REQUIRE that the gate has
   /// admitted them.
   void append(AppendOp& op);

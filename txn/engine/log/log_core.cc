@@ -48,7 +48,8 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
       swapper_(context(),
                {derived_files_, sidecar_, tail_, appender_, checkpoint_scheduler_, reaper_}),
       compactor_(context(), derived_files_, tail_, checkpoint_scheduler_, swapper_),
-      reloader_(context(), {derived_files_, tail_, appender_, checkpoint_scheduler_, copy_},
+      reloader_(context(),
+                {derived_files_, tail_, appender_, preparer_, checkpoint_scheduler_, copy_},
                 [this](LoadedLog loaded) { return install(std::move(loaded)); }) {
   env_.route = &route_;
 }

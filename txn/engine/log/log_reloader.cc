@@ -75,6 +75,7 @@ LogReloader::LogReloader(const LogContext& log, const Parts& parts, Install inst
       derived_files_(parts.derived_files),
       tail_(parts.tail),
       appender_(parts.appender),
+      preparer_(parts.preparer),
       checkpoint_scheduler_(parts.checkpoint_scheduler),
       copy_(parts.copy),
       install_(std::move(install)) {}
@@ -138,6 +139,7 @@ Task<Status> LogReloader::truncate_epochs() {
     co_return co_await completion(
         [&](const Done& done) { derived_files_.ensure_epochs_saved(done); });
   metadata_.set_epochs(epochs);
+  preparer_.on_epochs_removed();
   co_return co_await completion(
       [&](const Done& done) { derived_files_.save_epochs(epochs, done); });
 }

@@ -20,6 +20,7 @@
 #include "oncelog/types.h"
 
 #include "recovery/plan/recover.h"
+#include "txn/engine/append/append_preparer.h"
 #include "txn/engine/append/appender.h"
 #include "txn/engine/append/log_tail.h"
 #include "txn/engine/checkpoint/derived_file_writer.h"
@@ -46,6 +47,7 @@ class LogReloader {
     DerivedFileWriter& derived_files;
     LogTail& tail;
     Appender& appender;
+    AppendPreparer& preparer;
     CheckpointScheduler& checkpoint_scheduler;
     ManifestCopy& copy;
   };
@@ -90,6 +92,7 @@ class LogReloader {
   DerivedFileWriter& derived_files_;
   LogTail& tail_;
   Appender& appender_;
+  AppendPreparer& preparer_;
   CheckpointScheduler& checkpoint_scheduler_;
   ManifestCopy& copy_;
 
