@@ -26,6 +26,13 @@ TEST(SeedCoverage, StopsAfterTheSeedThatReachesTheRequestedStates) {
   EXPECT_EQ(result.last, 5U);
 }
 
+TEST(SeedCoverage, CountsTheStatesOfTheSecurityWorkloadIfItRunsAlone) {
+  const SeedsResult result = run_seeds(
+      {.first = 1, .last = 20, .states = 1, .threads = 1, .workloads = Workloads::kSecurity});
+
+  EXPECT_EQ(result.last, 1U);
+}
+
 TEST(SeedCoverage, InjectsShortagesDroppedStoresAndFailedDirectories) {
   Tally total;
   for (std::uint64_t seed = 1, runs = 0; runs < 4; ++seed) {
