@@ -71,6 +71,20 @@ TEST_F(RefilledReserve, IsRemovedWithoutOtherFilesWhenItIsDisabled) {
   EXPECT_EQ(left[0].name, "oncelog.reserve.1.txt");
 }
 
+TEST(NewReserve, IsAllocatedAtStartupOnlyOnASmallDisk) {
+  for (const std::int64_t factor : {6, 100}) {
+    const auto disk = std::make_shared<SimDisk>();
+    disk->set_capacity(factor * kReserveBytes);
+    SimIo io(disk);
+    ASSERT_OK(io.files().make_directory("data"));
+    Reserve reserve(io.files(), "data");
+
+    ASSERT_OK(reserve.watch(kReserveBytes, 0));
+
+    EXPECT_EQ(reserve.held_bytes(), factor == 6 ? kReserveBytes : 0);
+  }
+}
+
 TEST(SingleReserveFile, IsDividedByTheFirstRelease) {
   const auto disk = std::make_shared<SimDisk>();
   SimIo io(disk);

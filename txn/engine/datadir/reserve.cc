@@ -69,7 +69,7 @@ Status Reserve::watch(std::int64_t bytes, std::int64_t tail_bytes) {
   if (existed_ && held_.bytes() < whole_bytes()) {
     ONCELOG_TRY_ASSIGN(const bool has_space, measure_space());
     if (!has_space) is_full_ = true;
-  } else if (may_be_partial() && !existed_ && measure_space().ok() && is_urgent()) {
+  } else if (bytes > 0 && !existed_ && measure_space().ok() && is_urgent()) {
     lock.unlock();
     // On a small disk, the first appends need a piece. After an error, the periodic refill retries.
     static_cast<void>(refill());

@@ -105,7 +105,7 @@ class Reserve {
   /// that all journal files may take. After an error, the previous budget applies.
   std::int64_t journal_budget(JournalNumber number, const JournalUsage& usage);
   /// Whether the disk is too small to put off allocating the reserve.
-  bool is_urgent() const { return may_be_partial() && !is_disk_large_; }
+  bool is_urgent() const { return !is_disk_large_; }
 
  private:
   bool may_be_partial() const { return least_tail_room_ > 0; }
