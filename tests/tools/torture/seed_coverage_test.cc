@@ -33,6 +33,18 @@ TEST(SeedCoverage, CountsTheStatesOfTheSecurityWorkloadIfItRunsAlone) {
   EXPECT_EQ(result.last, 1U);
 }
 
+TEST(SeedCoverage, LetsTieringBeTurnedOffAfterAFailedAttemptAndMoreUploads) {
+  bool has_failed_attempt = false;
+  RunOptions options;
+  options.seed = 1177693288;
+  options.trace = [&](const std::string& lines) {
+    if (lines.find("set_options, untiered: /") != std::string::npos) has_failed_attempt = true;
+  };
+
+  EXPECT_EQ(run_seed(options).tally.violations, 0U);
+  EXPECT_TRUE(has_failed_attempt);
+}
+
 TEST(SeedCoverage, InjectsShortagesDroppedStoresAndFailedDirectories) {
   Tally total;
   for (std::uint64_t seed = 1, runs = 0; runs < 4; ++seed) {

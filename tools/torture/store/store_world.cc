@@ -290,6 +290,13 @@ void World::allow_retention() {
     node.model().allow_retention(node.known.options[swarm.replicated_log()], now_ms());
     logs.push_back(&node.model());
   }
+  // Turning tiering off deletes the uploaded records, and uploads continue until it has succeeded.
+  if (!nodes.front().known.options[swarm.replicated_log()].remote_storage_enable) {
+    const RemoteManifest manifest = read_manifest(id);
+    for (Incarnation* const log : logs) {
+      if (!manifest.segments.empty()) log->allow_removal_below(manifest.end);
+    }
+  }
   for (int pass = 0; pass < 2; ++pass) {
     for (Incarnation* const log : logs) {
       for (ModelRecord& record : log->records) {

@@ -62,6 +62,7 @@ void configure(World& world, const LogOptions& options) {
     if (!replica.is_usable()) continue;
     replica.changed(options.remote_storage_enable ? "set_options" : "set_options, untiered",
                     replica.replicated()->set_options(own));
+    world.allow_retention();
   }
 }
 
