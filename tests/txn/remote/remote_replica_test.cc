@@ -29,6 +29,15 @@ class RemoteReplica : public ::testing::Test {
     commit();
     leader_.tier();
   }
+  /// Deletes offset 0. The other replica then leads with only offset 1, in a sealed segment.
+  void elect_other_after_deletion() {
+    commit();
+    ASSERT_OK(leader_.log->delete_records(1));
+    ASSERT_OK(other_.log->truncate_fully(1));
+    other_.follow(leader_, 2);
+    ASSERT_OK(other_.log->restart_from_remote(2));
+    other_.roll();
+  }
 
   std::shared_ptr<SimBucket> bucket_ = std::make_shared<SimBucket>();
   TieredNode leader_{bucket_, replica_options()};
@@ -179,6 +188,34 @@ TEST_F(RemoteReplica, ARestoreEndsUploadedTransactionsAsTheyWereDecided) {
   ASSERT_EQ(aborted.size(), 1U);
   EXPECT_EQ(aborted[0].producer_id, 7);
   EXPECT_ERROR(ErrorCode::kFencedLeaderEpoch, leader_.log->sync_remote());
+}
+
+TEST_F(RemoteReplica, ARestartDoesNotCommitATransactionThatTheUploaderNeverSaw) {
+  leader_.append_in_transaction(7, "deleted");
+  leader_.append("a");
+  leader_.append_in_transaction(7, "undecided");
+  elect_other_after_deletion();
+  other_.tier();
+
+  ASSERT_OK(leader_.log->restart_from_remote(3));
+  leader_.end_transaction(7, ControlType::kAbort);
+  commit();
+
+  EXPECT_EQ(read_values(*leader_.log, 1), Values{"1:a"});
+}
+
+TEST_F(RemoteReplica, ARestartCommitsAnUploadedTransactionWhoseFirstBatchIsDeleted) {
+  for (const char* const value : {"deleted", "a", "b"})
+    leader_.append_in_transaction(7, value);
+  elect_other_after_deletion();
+  other_.end_transaction(7, ControlType::kCommit);
+  ASSERT_OK(other_.log->set_high_watermark(3));
+  other_.tier();
+
+  ASSERT_OK(leader_.log->restart_from_remote(3));
+  commit();
+
+  EXPECT_EQ(read_values(*leader_.log, 1), (Values{"1:a", "2:b"}));
 }
 
 TEST_F(RemoteReplica, ALeadersCopyUndoesAMistakenRestore) {

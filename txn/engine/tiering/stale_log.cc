@@ -15,6 +15,15 @@
 #include "txn/engine/tiering/uploaded_history.h"
 
 namespace oncelog {
+namespace {
+
+bool has_batch_from(Offset start, ProducerId producer, const ProducerList& producers) {
+  const auto found = std::ranges::find(producers, producer, &ProducerList::value_type::first);
+  return found != producers.end() && !found->second.cached().empty() &&
+         found->second.cached().back().last_offset >= start;
+}
+
+}  // namespace
 
 Status StaleLog::refuse_appends() {
   if (state_.is_unconfirmed) return {};
@@ -175,12 +184,15 @@ Status StaleLog::replace_log() {
 }
 
 /// A transaction is uploaded only when it is decided, but its marker may have been lost since.
+/// The bucket says nothing about one that has no batch in it, because the uploader may have started
+/// after its deleted batches. If that has later records, only its coordinator may end it.
 Result<std::vector<Buffer>> StaleLog::missing_markers() {
   const RemoteManifest& manifest = stored_.manifest;
   std::vector<Buffer> markers;
   if (manifest.segments.empty()) return markers;
   ONCELOG_TRY_ASSIGN(const LogState state, step_.log().state());
   std::optional<BlockTable> table;
+  std::optional<UploadedProducers> uploaded;
   for (const ProducerInfo& producer : state.producers) {
     if (producer.txn_first_offset < 0 || producer.txn_first_offset >= manifest.end) continue;
     if (!table) {
@@ -189,6 +201,14 @@ Result<std::vector<Buffer>> StaleLog::missing_markers() {
     const bool is_aborted = std::ranges::any_of(table->aborted, [&](const AbortedRange& txn) {
       return txn.producer_id == producer.producer_id && txn.last_offset >= manifest.end;
     });
+    const bool continues =
+        !producer.batches.empty() && producer.batches.back().last_offset >= manifest.end;
+    if (!is_aborted && continues && producer.txn_first_offset < manifest.start) {
+      if (!uploaded) {
+        ONCELOG_TRY_ASSIGN(uploaded, read_uploaded_producers(core_, step_.bucket(), manifest));
+      }
+      if (!has_batch_from(manifest.start, producer.producer_id, uploaded->producers)) continue;
+    }
     const EndTxnMarker marker{is_aborted ? ControlType::kAbort : ControlType::kCommit,
                               std::max(producer.coordinator_epoch, 0)};
     markers.push_back(make_end_txn_marker({producer.producer_id, producer.epoch}, marker,
