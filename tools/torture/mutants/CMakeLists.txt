@@ -15,4 +15,6 @@ set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-Og -DNDEBUG")
 add_executable(oncelog_mutants ${PROJECT_SOURCE_DIR}/tools/cli/main.cc engine_switch.cc ${copies})
 target_include_directories(oncelog_mutants PRIVATE $<TARGET_PROPERTY:oncelog,INCLUDE_DIRECTORIES>)
 target_link_libraries(oncelog_mutants PRIVATE oncelog_tools oncelog_build_flags)
+# As in the library, whose coroutines rethrow.
+target_compile_options(oncelog_mutants PRIVATE -fexceptions)
 set_target_properties(oncelog_mutants PROPERTIES OUTPUT_NAME oncelog-mutants CXX_EXTENSIONS OFF)
