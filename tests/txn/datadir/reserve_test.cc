@@ -72,7 +72,7 @@ TEST_F(RefilledReserve, IsRemovedWithoutOtherFilesWhenItIsDisabled) {
 }
 
 TEST(NewReserve, IsAllocatedAtStartupOnlyOnASmallDisk) {
-  for (const std::int64_t factor : {6, 100}) {
+  for (const std::int64_t factor : {15, 17}) {
     const auto disk = std::make_shared<SimDisk>();
     disk->set_capacity(factor * kReserveBytes);
     SimIo io(disk);
@@ -81,7 +81,7 @@ TEST(NewReserve, IsAllocatedAtStartupOnlyOnASmallDisk) {
 
     ASSERT_OK(reserve.watch(kReserveBytes, 0));
 
-    EXPECT_EQ(reserve.held_bytes(), factor == 6 ? kReserveBytes : 0);
+    EXPECT_EQ(reserve.held_bytes(), factor < 16 ? kReserveBytes : 0);
   }
 }
 

@@ -198,6 +198,7 @@ TEST_F(RemoteReplica, ARestartDoesNotCommitATransactionThatTheUploaderNeverSaw) 
   other_.tier();
 
   ASSERT_OK(leader_.log->restart_from_remote(3));
+  EXPECT_EQ(leader_.log->offsets().log_end, 3);  // no marker of either kind
   leader_.end_transaction(7, ControlType::kAbort);
   commit();
 
