@@ -76,8 +76,8 @@ void ProducerRequests::init(const InitRequest& request, const IdentityDone& done
   if (txn.record.producer_id != kNoProducerId) {
     const Result<InitStep> decided = decide_init(txn.record, txn.replaced, request.expected);
     if (!decided.ok()) {
-      done(decided.error());
-      return;
+      const ProducerIdentity caller = request.expected.value_or(ProducerIdentity());
+      return writer_.refuse({request.transactional_id, caller}, decided.error(), done);
     }
     step = *decided;
   }
@@ -170,10 +170,7 @@ void ProducerRequests::add_partitions(const TransactionalProducer& producer,
                                       const Done& done, AppendSync sync) {
   const Result<TxnMetadata*> found =
       table_.find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
-  if (!found.ok()) {
-    done(found.status());
-    return;
-  }
+  if (!found.ok()) return writer_.refuse(producer, found.error(), done);
   TxnMetadata& txn = **found;
   if (txn.change) {
     table_.retry_later(
@@ -185,7 +182,7 @@ void ProducerRequests::add_partitions(const TransactionalProducer& producer,
     return;
   }
   if (const Status current = check_writer(txn.record, producer); !current.ok())
-    return done(current);
+    return writer_.refuse(producer, current.error(), done);
   LogCores joining;
   for (const TopicPartition& partition : partitions) {
     if (!context_.partitions.exists(partition)) {
@@ -196,11 +193,11 @@ void ProducerRequests::add_partitions(const TransactionalProducer& producer,
     if (auto log = context_.partitions.sole_log(partition)) joining.push_back(std::move(log));
   }
   if (!may_defer_sync(txn.record)) sync = AppendSync::kNow;
-  const int version = producer.transaction_version;
-  const auto add = [this, &txn, version, partitions, done, sync](const Status& status) {
+  const auto add = [this, &txn, producer, partitions, done, sync](const Status& status) {
     if (!status.ok() || partitions.empty()) return done(status);
-    if (has_added(txn, partitions, sync) && !writer_.must_store_retry(version)) return done(status);
-    const Then stored = begin_addition(txn, done);
+    if (has_added(txn, partitions, sync)) return writer_.confirm_retry(producer, done);
+    const int version = producer.transaction_version;
+    const Then stored = table_.begin_request(txn, done);
     writer_.store(txn, with_partitions(txn.record, partitions, version, context_.now_ms()), stored,
                   sync);
   };
@@ -218,16 +215,8 @@ void ProducerRequests::prepare(const TransactionalProducer& producer, const Done
   }
   if (const Status current = check_producer(txn.record, producer); !current.ok())
     return done(current);
-  const Then stored = begin_addition(txn, done);
+  const Then stored = table_.begin_request(txn, done);
   writer_.store(txn, in_doubt(txn.record, context_.now_ms()), stored);
-}
-
-Then ProducerRequests::begin_addition(TxnMetadata& txn, const Done& done) {
-  TransactionTable::begin_change(txn);
-  return [this, &txn, reply = table_.deadlines().bound(done)](const Status& stored) {
-    reply(stored);
-    table_.end_change(txn);
-  };
 }
 
 /// Gets the log's verification guard before it checks the transaction. A marker that is written
@@ -237,10 +226,7 @@ void ProducerRequests::begin_write(const TransactionalProducer& producer,
                                    const ResultCallback<VerificationToken>& done) {
   const Result<TxnMetadata*> entry =
       table_.find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
-  if (!entry.ok()) {
-    done(entry.error());
-    return;
-  }
+  if (!entry.ok()) return writer_.refuse(producer, entry.error(), done);
   TxnMetadata& txn = **entry;
   if (txn.change) {
     table_.retry_later(
@@ -284,9 +270,9 @@ void ProducerRequests::confirm_write(TxnMetadata& txn, const TransactionalProduc
                                      const std::shared_ptr<LogCore>& log, const Done& done) {
   if (producer.transaction_version == 1) return done(verify(producer, {log->name()}));
   const Status current = check_writer(txn.record, producer);
-  if (!current.ok()) return done(current);
+  if (!current.ok()) return writer_.refuse(producer, current.error(), done);
   if (has_added(txn, {log->name()}, AppendSync::kNow)) return done({});
-  const Then stored = begin_addition(txn, done);
+  const Then stored = table_.begin_request(txn, done);
   writer_.store_before(
       txn,
       with_partitions(txn.record, {log->name()}, producer.transaction_version, context_.now_ms()),

@@ -68,8 +68,6 @@ class ProducerRequests {
   void init_after_abort(TxnMetadata& txn, const InitRequest& request, const IdentityDone& done);
   void store_identity(TxnMetadata& txn, const ProducerIdentity& next, const InitRequest& request,
                       const IdentityDone& done);
-  /// Begins a change, and returns the function that reports its outcome and ends it.
-  Then begin_addition(TxnMetadata& txn, const Done& done);
   void confirm_write(TxnMetadata& txn, const TransactionalProducer& producer,
                      const std::shared_ptr<LogCore>& log, const Done& done);
 

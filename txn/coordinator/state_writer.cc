@@ -88,4 +88,25 @@ void StateWriter::store_before(TxnMetadata& txn, const TxnLogValue& value,
   });
 }
 
+void StateWriter::confirm_leadership(const std::string& transactional_id, const Then& then) {
+  if (!log_->epoch()) return then({});
+  const Result<TxnMetadata*> found = table_.find_or_add(transactional_id);
+  if (!found.ok()) return then(found.status());
+  TxnMetadata& txn = **found;
+  const Then stored = table_.begin_request(txn, then);
+  if (txn.record.producer_id != kNoProducerId) return store(txn, txn.record, stored);
+  const std::string key = encode_txn_log_key(transactional_id);
+  RecordBatchBuilder tombstone;
+  tombstone.add({.timestamp_ms = context_.now_ms(), .key = key});
+  append(std::move(tombstone).finish(), stored);
+}
+
+bool StateWriter::has_old_epoch(const TransactionalProducer& producer) const {
+  const auto found = table_.all().find(producer.transactional_id);
+  if (found == table_.all().end()) return false;
+  const TxnLogValue& record = found->second.record;
+  return producer.identity.id == record.producer_id &&
+         producer.identity.epoch < record.producer_epoch;
+}
+
 }  // namespace oncelog

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -22,12 +23,6 @@ class StateWriter {
 
   const LogCore& log() const { return *log_->core(); }
   CoordinatorEpoch coordinator_epoch() const;
-  /// Whether a request that seems to be a retry must be stored all the same. In version 1, it looks
-  /// like one of the next transaction, which a successor of this coordinator may have begun. The
-  /// write then fails.
-  bool must_store_retry(int transaction_version) const {
-    return transaction_version < 2 && log_->epoch().has_value();
-  }
   Buffer encode(std::string_view transactional_id, const TxnLogValue& value) const;
 
   /// Retriable errors become kCoordinatorNotAvailable. Any other error except kMessageTooLarge
@@ -42,7 +37,28 @@ class StateWriter {
   void store_before(TxnMetadata& txn, const TxnLogValue& value,
                     const std::shared_ptr<LogCore>& next, const Then& then);
 
+  /// A coordinator that has missed an election has old state, but cannot commit a record. So in a
+  /// cluster, this stores the id's record again, or a tombstone if it has none.
+  /// REQUIRES: no change is in progress.
+  void confirm_leadership(const std::string& transactional_id, const Then& then);
+  /// For a request that seems to be a retry. In version 1, it could also belong to the next
+  /// transaction, which a successor of this coordinator has begun.
+  void confirm_retry(const TransactionalProducer& producer, const Then& then) {
+    producer.transaction_version < 2 ? confirm_leadership(producer.transactional_id, then)
+                                     : then({});
+  }
+  /// Passes `why` to `done`. Such errors are fatal to clients, so if a successor might accept the
+  /// request, the leadership is confirmed first.
+  template <class AnyDone>
+  void refuse(const TransactionalProducer& producer, const Error& why, const AnyDone& done) {
+    if (has_old_epoch(producer)) return done(why);
+    confirm_leadership(producer.transactional_id, [why, done](const Status& confirmed) {
+      done(confirmed.ok() ? why : confirmed.error());
+    });
+  }
+
  private:
+  bool has_old_epoch(const TransactionalProducer& producer) const;
   Then track(Then then);
 
   const CoordinatorContext& context_;

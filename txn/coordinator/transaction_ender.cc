@@ -26,10 +26,7 @@ void TransactionEnder::end(const TransactionalProducer& producer, const EndTrans
                            const std::shared_ptr<UnsyncedCommit>& unsynced) {
   const Result<TxnMetadata*> found =
       table_.find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
-  if (!found.ok()) {
-    done(found.error());
-    return;
-  }
+  if (!found.ok()) return writer_.refuse(producer, found.error(), done);
   TxnMetadata& txn = **found;
   if (txn.change) {
     table_.retry_later(
@@ -49,10 +46,15 @@ void TransactionEnder::end(const TransactionalProducer& producer, const EndTrans
     const bool may_have_timed_out = context_.options.resume_after_timeout &&
                                     txn.record.state == TransactionState::kCompleteAbort;
     const Status current = check_producer(txn.record, producer);
-    done(may_have_timed_out && !current.ok() ? current.error() : step.error());
-    return;
+    const Error why = may_have_timed_out && !current.ok() ? current.error() : step.error();
+    return writer_.refuse(producer, why, done);
   }
-  if (is_repeat) return acknowledge_retry(txn, producer.transaction_version, done);
+  if (is_repeat) {
+    const TransactionEnd ended{identity_of(txn.record), true};
+    return writer_.confirm_retry(producer, [done, ended](const Status& confirmed) {
+      done(confirmed.ok() ? Result<TransactionEnd>(ended) : confirmed.error());
+    });
+  }
   const Then decided = [this, &txn, how, done](const Status& status) {
     if (!status.ok()) {
       done(status.error());
@@ -83,21 +85,6 @@ void TransactionEnder::end(const TransactionalProducer& producer, const EndTrans
     decided(ready);
     table_.end_change(txn);
   });
-}
-
-void TransactionEnder::acknowledge_retry(TxnMetadata& txn, int transaction_version,
-                                         const ResultCallback<TransactionEnd>& done) {
-  const Then respond =
-      [done, ended = TransactionEnd{identity_of(txn.record), true}](const Status& stored) {
-        done(stored.ok() ? Result<TransactionEnd>(ended) : stored.error());
-      };
-  if (!writer_.must_store_retry(transaction_version)) return respond({});
-  TransactionTable::begin_change(txn);
-  writer_.store(txn, txn.record,
-                [this, &txn, reply = table_.deadlines().bound(respond)](const Status& stored) {
-                  reply(stored);
-                  table_.end_change(txn);
-                });
 }
 
 /// A kWritten log acknowledges batches before they are durable. Without this sync, a power loss
@@ -158,10 +145,7 @@ void TransactionEnder::make_decision(TxnMetadata& txn, const Decision& decision,
 void TransactionEnder::force_abort(const std::string& transactional_id, const Done& done) {
   const Result<TxnMetadata*> found =
       table_.find(transactional_id, ErrorCode::kTransactionalIdNotFound);
-  if (!found.ok()) {
-    done(found.status());
-    return;
-  }
+  if (!found.ok()) return writer_.refuse({transactional_id}, found.error(), done);
   TxnMetadata& txn = **found;
   if (txn.change) {
     table_.retry_later(
@@ -169,7 +153,7 @@ void TransactionEnder::force_abort(const std::string& transactional_id, const Do
   } else if (txn.record.state == TransactionState::kOngoing) {
     fence_and_abort(txn, done);
   } else {
-    done({});
+    writer_.confirm_leadership(transactional_id, done);
   }
 }
 

@@ -40,8 +40,6 @@ class TransactionEnder {
   void decide(TxnMetadata& txn, const Decision& decision, const Then& decided);
   LogCores logs_on_one_shard(const TxnMetadata& txn) const;
   MarkerRequest marker_of(const TxnLogValue& record) const;
-  void acknowledge_retry(TxnMetadata& txn, int transaction_version,
-                         const ResultCallback<TransactionEnd>& done);
   void repeat_decision(TxnMetadata& txn);
   void on_markers_done(TxnMetadata& txn);
   Error blocked_error(const TxnMetadata& txn) const;

@@ -43,6 +43,14 @@ void TransactionTable::begin_change(TxnMetadata& txn) {
   txn.change = std::make_unique<Change>();
 }
 
+Then TransactionTable::begin_request(TxnMetadata& txn, const Then& done) {
+  begin_change(txn);
+  return [this, &txn, reply = deadlines_->bound(done)](const Status& outcome) {
+    reply(outcome);
+    end_change(txn);
+  };
+}
+
 void TransactionTable::end_change(TxnMetadata& txn) {
   const std::unique_ptr<Change> ended = std::move(txn.change);
   ONCELOG_ASSERT(ended != nullptr && ended->blocked.ok());

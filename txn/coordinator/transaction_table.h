@@ -81,6 +81,8 @@ class TransactionTable {
   Result<TxnMetadata*> find_or_add(const std::string& transactional_id);
 
   static void begin_change(TxnMetadata& txn);
+  /// Begins a change, and returns the function that passes its outcome to `done` and ends it.
+  Then begin_request(TxnMetadata& txn, const Then& done);
   /// Retries the waiting requests. Destroys `txn` if the id has no record.
   void end_change(TxnMetadata& txn);
   /// Calls `waiter` when the id's change has ended, or with an error if it is blocked, takes too

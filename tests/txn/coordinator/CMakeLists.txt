@@ -5,6 +5,7 @@ oncelog_add_tests(oncelog_coordinator_tests unit
   coordinator_use_test.cc
   id_collision_test.cc
   producer_ids_test.cc
+  replaced_coordinator_test.cc
   replicated_coordinator_test.cc
   replicated_offsets_test.cc
   replicated_threads_test.cc

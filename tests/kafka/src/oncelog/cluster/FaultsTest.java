@@ -18,7 +18,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * A cluster under transactional load loses and repeats nothing, and ends with equal replicas.
  *
  * <p>ONCELOG_SEED determines the faults and their victims, but not their timing. ONCELOG_FAULTS
- * sets their number in the long tests.
+ * sets their number in the long tests. Those also cut Java brokers off, whose coordinator can then
+ * fail a commit with INVALID_TXN_STATE, as {@link ReplicationTest} shows.
  */
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class FaultsTest {

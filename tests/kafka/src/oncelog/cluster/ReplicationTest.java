@@ -31,6 +31,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InvalidTxnStateException;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -69,6 +70,7 @@ class ReplicationTest {
 
   @AfterAll
   static void compareReplicas() throws Exception {
+    cluster.network().heal();
     Audit.all(cluster);
   }
 
@@ -245,6 +247,26 @@ class ReplicationTest {
   }
 
   @Test
+  void aCommitThatReachesAReplacedCoordinatorIsRetried() throws Exception {
+    writeAfterAMissedElection("replaced", ONCELOG).commitTransaction();
+
+    recover();
+    awaitMarkers(new TopicPartition("replaced", 0));
+    assertEquals(List.of("1"), clients.values("replaced"));
+  }
+
+  @Test
+  @Tag("long")
+  void aReplacedJavaCoordinatorFailsTheCommit() throws Exception {
+    var producer = writeAfterAMissedElection("replaced-java", JAVA);
+
+    assertThrows(InvalidTxnStateException.class, producer::commitTransaction);
+    recover();
+    clients.transactionalProducer("replaced-java"); // aborts the transaction
+    awaitMarkers(new TopicPartition("replaced-java", 0));
+  }
+
+  @Test
   @Tag("long")
   void eachKindTakesOverTheDirectoryOfTheOtherInARollingRestart() throws Exception {
     useTransactionVersion((short) 2);
@@ -260,6 +282,22 @@ class ReplicationTest {
     }
     faults.awaitProgress("after the restarts");
     load.finish();
+  }
+
+  /** In version 2, the leaders open a transaction, so the producer keeps its old coordinator. */
+  private static Producer<String, String> writeAfterAMissedElection(String id, Node.Kind kind)
+      throws Exception {
+    useTransactionVersion((short) 2);
+    Node coordinator = one(kind);
+    List<Node> others = List.of(cluster.broker(3), opposite(kind));
+    TopicPartition output = create(id, others);
+    cluster.moveLeader(Cluster.partitionOf(Cluster.TRANSACTIONS, id), coordinator);
+    var producer = clients.transactionalProducer(id);
+    cluster.network().split(coordinator, cluster.nodes());
+    cluster.await("fencing", others, view -> !view.brokers().contains(coordinator.id()));
+    producer.beginTransaction();
+    producer.send(record(output, "1")).get();
+    return producer;
   }
 
   private static Node one(Node.Kind kind) {
