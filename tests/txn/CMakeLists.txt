@@ -144,6 +144,7 @@ target_link_libraries(oncelog_catalog_tests PRIVATE oncelog_test_support oncelog
 # Tiered storage.
 oncelog_add_tests(oncelog_remote_tests unit
   remote/bucket_maintenance_test.cc
+  remote/failed_switch_test.cc
   remote/file_object_store_test.cc
   remote/local_damage_test.cc
   remote/manifest_test.cc

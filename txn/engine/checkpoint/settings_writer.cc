@@ -23,18 +23,19 @@ Task<Status> SettingsWriter::save(const LogOptions& options) {
   const std::string& directory = metadata_.directory();
   const std::vector<std::byte> bytes = encode_settings(options);
   bool may_skip = !has_failed_;
+  const bool is_tiered = options.remote_storage_enable;
+  bool changes_tiering = is_tiered != metadata_.options().remote_storage_enable;
   const auto plan = [&] {
-    if (std::exchange(may_skip, false)) {
-      const Result<std::optional<LogOptions>> stored = load_settings(*env_.files, directory);
-      if (stored.ok() && *stored && encode_settings(**stored) == bytes)
-        return FileUpdate{directory};
-    }
+    // After a failed change, the file can differ from the options in effect.
+    const Result<std::optional<LogOptions>> stored = load_settings(*env_.files, directory);
+    const bool is_read = stored.ok() && *stored;
+    if (is_read && (*stored)->remote_storage_enable != is_tiered) changes_tiering = true;
+    if (std::exchange(may_skip, false) && is_read && encode_settings(**stored) == bytes)
+      return FileUpdate{directory};
     return FileUpdate{directory, {{FileChange{std::string(kSettingsFile), bytes}}}};
   };
   const Status saved = co_await completion([&](const Done& done) { tasks_.save(plan, done); });
   has_failed_ = !saved.ok();
-  const bool changes_tiering =
-      options.remote_storage_enable != metadata_.options().remote_storage_enable;
   if (saved.ok() || saved.error().code != ErrorCode::kDiskFull || changes_tiering) co_return saved;
   env_.notify(StoreEvent::Kind::kWarning, metadata_.name(),
               describe_unstored_settings(saved.error()));

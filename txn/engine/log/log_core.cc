@@ -278,7 +278,7 @@ Task<Status> LogCore::repair_indexes(ScrubbedSegment sealed,
 }
 
 Status LogCore::check_tiering(const LogOptions& options) const {
-  if (copy_.is_tiered()) return check_keeps_history(name(), options);
+  if (copy_.is_tiered() && !copy_.awaits_settings()) return check_keeps_history(name(), options);
   if (!options.remote_storage_enable) return {};
   const Offset first = segments_.local_start().offset;
   ONCELOG_TRY(check_no_kafka_history(name(), first, env_.data_dir->stored_log_start(name(), first),

@@ -103,12 +103,17 @@ ManifestCopy::Ptr ManifestCopy::emptied() const {
 }
 
 void ManifestCopy::prepare(const LogOptions& options, Done done) {
-  const bool is_wanted = options.remote_storage_enable;
-  if (!is_wanted || is_tiered()) return done({});
-  const auto start = [this, is_wanted](const Done& end) {
-    is_wanted && !is_tiered() ? save(emptied(), false, end) : end({});
-  };
-  enqueue(start, std::move(done));
+  if (!options.remote_storage_enable || (is_tiered() && !may_be_emptied_)) return done({});
+  enqueue([this](const Done& end) { switch_to(is_tiered() ? stored() : emptied(), true, end); },
+          std::move(done));
+}
+
+void ManifestCopy::switch_to(const Ptr& copy, bool is_tiered, const Done& done) {
+  save(copy, is_tiered, [this, done](const Status& saved) {
+    may_be_emptied_ = !saved.ok();
+    gate_.cancel_for(LogOperation::kRoleChange);  // a sync may be about to empty the manifest
+    done(saved);
+  });
 }
 
 /// Replicas hold these settings before they turn tiered storage off. If this one resumes instead,
@@ -121,20 +126,19 @@ bool ManifestCopy::may_be_obsolete(const LogOptions& next) const {
 
 void ManifestCopy::apply(const LogOptions& options, Done done) {
   const auto is_unchanged = [this, options] {
-    return options.remote_storage_enable == is_tiered() && !may_be_obsolete(options);
+    return options.remote_storage_enable == is_tiered() && !awaits_settings() &&
+           !may_be_obsolete(options);
   };
   if (is_unchanged()) return done({});
   const auto start = [this, options, is_unchanged](const Done& end) {
     if (is_unchanged()) return end({});
-    if (const Status kept = check_keeps_history(metadata_.name(), options); !kept.ok())
-      return end(kept);
     const auto copy = std::make_shared<RemoteManifest>(*emptied());
-    copy->settings.clear();  // see `records_disabling`
-    if (!options.remote_storage_enable) copy->settings = stored_config(options);
-    save(copy, options.remote_storage_enable, [this, end](const Status& saved) {
-      gate_.cancel_for(LogOperation::kRoleChange);  // a sync may be about to empty the manifest
-      end(saved);
-    });
+    if (options.remote_storage_enable) {
+      copy->settings.clear();
+    } else if (options.remote_delete_on_disable) {
+      copy->settings = stored_config(options);  // see `records_disabling`
+    }
+    switch_to(copy, options.remote_storage_enable, end);
   };
   enqueue(start, std::move(done));
 }

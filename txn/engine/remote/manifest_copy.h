@@ -59,9 +59,11 @@ class ManifestCopy {
   // ---- changes. They are made one at a time, in order, and never during a reload.
   /// kBusy if the log is not tiered by then.
   void update(Change change, Done done);
-  /// Precedes the storing of settings. If they turn tiered storage on, it saves the file, without
-  /// which the next open could not know the log start offset.
+  /// Precedes the storing of settings. If they turn tiered storage on, the copy holds the log start
+  /// offset from now on, because the next open may find them stored even after an error.
   void prepare(const LogOptions& options, Done done);
+  /// Whether those settings are not yet in effect. The log must not use its bucket meanwhile.
+  bool awaits_settings() const { return is_tiered() && !metadata_.options().remote_storage_enable; }
   /// Turns tiered storage on or off, as settings that were just stored say.
   void apply(const LogOptions& options, Done done);
   /// Removes the file, unless the log is tiered.
@@ -78,6 +80,7 @@ class ManifestCopy {
   void enqueue(Start start, Done done);
   Task<Status> run_change(Start start);
   void save(const Ptr& copy, bool is_tiered, const Done& done);
+  void switch_to(const Ptr& copy, bool is_tiered, const Done& done);
   void publish(Ptr copy, bool is_tiered) ONCELOG_EXCLUDES(mutex_);
 
   const LogMetadata& metadata_;
@@ -88,7 +91,8 @@ class ManifestCopy {
   const std::function<void()> on_change_;
   const std::shared_ptr<SyncState> sync_ = std::make_shared<SyncState>();
 
-  bool is_saved_ = true;  // the file is known to be the same
+  bool is_saved_ = true;         // the file is known to be the same
+  bool may_be_emptied_ = false;  // a failed `switch_to` may have replaced the file
   std::atomic<bool> is_tiered_{false};
   std::atomic<bool> needs_restart_{false};
   std::atomic<bool> is_paused_{false};

@@ -26,8 +26,7 @@ struct TierState {
   Offset expired_end = 0;  ///< of the uploaded records that exceed the local limits
 
   bool may_upload() const {
-    return is_tiered && leader_epoch && options.remote_storage_enable &&
-           !options.remote_copy_disable && !is_paused;
+    return is_tiered && leader_epoch && !options.remote_copy_disable && !is_paused;
   }
   /// The sealed segment with the first batch at or after `from`, if all its records are decided.
   std::optional<std::size_t> next_upload(Offset from) const;
@@ -38,7 +37,8 @@ struct TierState {
 Error not_tiered_error(const LogCore& log);
 
 // These three are for the shard's driver.
-/// Errors: kBusy during a reload; those of a log that is closed, offline or read-only.
+/// Errors: kBusy during a reload, or while tiered storage is being turned on; those of a log that
+/// is closed, offline or read-only.
 Result<TierState> observe_tiers(const LogCore& log);
 /// As above, and kBusy if the call was cancelled, so that its `TierState` may be outdated.
 Status check_not_cancelled(const LogCore& log, const std::stop_token& stop);
