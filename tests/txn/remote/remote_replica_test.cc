@@ -267,6 +267,45 @@ TEST_F(RemoteReplica, ACrashDuringARestartNeverLosesTheProducers) {
       });
 }
 
+TEST_F(RemoteReplica, AReplacedLogDoesNotApplyItsDeletionToAnotherHistory) {
+  leader_.append_segments(1);
+  commit();
+  leader_.tier();
+  ASSERT_OK(other_.log->assign_leader_epoch(0));
+  other_.append("deleted");
+  other_.append("diverged");
+  ASSERT_OK(other_.log->set_high_watermark(2));
+  ASSERT_OK(other_.log->delete_records(1));
+
+  other_.machine.for_each_crash_state([&] { ASSERT_OK(other_.log->restart_from_remote(2)); },
+                                      [&](SimMachine& crashed) {
+                                        ASSERT_OK(crashed.start({"/data"}));
+                                        const auto log = crashed.store().open_log_with(
+                                            kTieredLog.name, {.visibility = Visibility::kEmbedder});
+                                        ASSERT_OK(log.value()->restart_from_remote(2));
+                                        EXPECT_EQ(read_values(**log, 0), (Values{"0:0", "1:1"}));
+                                      });
+  other_.tier();
+
+  EXPECT_EQ(read_values(*other_.log, 0), (Values{"0:0", "1:1"}));
+}
+
+TEST_F(RemoteReplica, AReplacedLogKeepsItsDeletionOfUploadedRecords) {
+  leader_.append_segments(1);
+  other_.follow(leader_, 2);
+  leader_.tier();
+  other_.tier();
+  ASSERT_OK(other_.log->delete_records(1));
+  leader_.append_segments(1);
+  commit();
+  leader_.tier();
+
+  ASSERT_OK(other_.log->restart_from_remote(2));
+
+  EXPECT_EQ(other_.log->offsets().log_start, 1);
+  EXPECT_EQ(other_.log->offsets().log_end, 4);
+}
+
 TEST_F(RemoteReplica, ALogThatAgreesKeepsItsRecords) {
   leader_.append_segments(1);
   leader_.append("2");

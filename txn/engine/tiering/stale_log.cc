@@ -149,7 +149,10 @@ Status StaleLog::restart(LeaderEpoch epoch) {
     }
     ONCELOG_TRY(step_.publish(std::move(claimed)));
   }
-  if (agreement.kind != Agreement::Kind::kAgrees) ONCELOG_TRY(replace_log());
+  if (agreement.kind != Agreement::Kind::kAgrees) {
+    if (epoch >= 0) ONCELOG_TRY(forget_unproven_start());
+    ONCELOG_TRY(replace_log());
+  }
   if (step_.log().offsets().high_watermark < stored_.manifest.end)
     ONCELOG_TRY(step_.log().set_high_watermark(stored_.manifest.end).status());
   ONCELOG_TRY(step_.take(std::max(agreement.start, stored_.manifest.start)));
@@ -162,6 +165,16 @@ Status StaleLog::restart(LeaderEpoch epoch) {
   for (Buffer& marker : markers)
     ONCELOG_TRY(step_.log().append(std::move(marker), options).status());
   return {};
+}
+
+/// A follower has its log start offset from the leader. But a new leader may have deleted other
+/// records than the bucket has at those offsets, unless its copy shows that they were compared.
+Status StaleLog::forget_unproven_start() {
+  const auto lower = [start = stored_.manifest.start](RemoteManifest& copy) {
+    if (copy.segments.empty() && copy.start > start) reset_manifest(copy, start);
+    return Status();
+  };
+  return step_.on_shard([&](const Done& done) { core_.manifest_copy().update(lower, done); });
 }
 
 /// The log is truncated before its start rises, and the copy is written last. So a crash leaves

@@ -27,6 +27,7 @@ class StaleLog {
   Result<bool> may_be_stale();
   Status continue_from_bucket(const Agreement& agreement);
   Status refuse_appends();
+  Status forget_unproven_start();
   Status replace_log();
   Result<std::vector<Buffer>> missing_markers();
 

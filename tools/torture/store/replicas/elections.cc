@@ -83,6 +83,10 @@ void elect_uncleanly(World& world, Node& replica, sim::Random& random) {
   const Offset start = replica.replicated()->offsets().log_start;
   world.allow_retention();
   replica.model().awaits_bucket = true;
+  // A log that is replaced by the bucket's history can get the bucket's start too.
+  if (const RemoteManifest uploaded = world.read_manifest(world.id);
+      std::max(start, replica.history().common_end(world.official())) < uploaded.end)
+    replica.model().start_min = std::min(replica.model().start_min, uploaded.start);
   restart_as_leader(world, replica, random);
   if (!replica.is_usable()) return;
   check_bucket(world);
