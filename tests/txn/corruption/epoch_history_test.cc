@@ -180,6 +180,11 @@ TEST_P(EpochHistory, CopiesDoNotRestoreTheEpochOfDeletedBatches) {
        &EpochLog::copy_files});
 }
 
+TEST_P(EpochHistory, ACopyThatEndsWithAnEmptySegmentDoesNotRestoreItEither) {
+  run({&EpochLog::delete_all, &EpochLog::truncate_at_end, &EpochLog::append, &EpochLog::roll,
+       &EpochLog::copy_files, &EpochLog::restart, &EpochLog::copy_files});
+}
+
 TEST_P(EpochHistory, AnEpochKeepsItsStartIfItContinuesAfterOneWithoutBatches) {
   run({&EpochLog::lead, &EpochLog::follow});
 }

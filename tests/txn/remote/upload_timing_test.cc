@@ -34,6 +34,24 @@ TEST_F(UploadTiming, AClosingStoreUploadsAndThenFreesTheDisk) {
   EXPECT_EQ(node_.log->offsets().local_start, 4);
 }
 
+TEST_F(UploadTiming, ASyncDeletesWhatAPeriodicStepHasOnlyQueued) {
+  run_in_background();
+  node_.append_segments(2);
+  node_.tier();
+  ASSERT_OK(node_.log->delete_records(2));
+  const auto is_published = [&] { return read_remote_manifest(*bucket_, kTieredLog)->start == 2; };
+  for (int polls = 0; polls < 100 && !is_published(); ++polls) {
+    node_.machine.io().clock().advance_ms(1000);
+    node_.machine.store().poll(0);
+  }
+  ASSERT_TRUE(is_published());
+  ASSERT_EQ(uploads(), 2U);
+
+  ASSERT_OK(node_.log->sync_remote());
+
+  EXPECT_EQ(uploads(), 1U);
+}
+
 TEST_F(UploadTiming, ACloseWithoutMaintenanceMakesNoRequest) {
   node_.machine.options().close_maintenance_ms = 0;
   run_in_background();

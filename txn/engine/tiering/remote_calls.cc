@@ -58,12 +58,13 @@ void RemoteCall::report(const Status& result, const Status& previous) const {
                    to_string(result.error()));
 }
 
-Result<bool> RemoteCall::step(Garbage& garbage) const {
+Result<bool> RemoteCall::step(Garbage& garbage, bool awaits_deletions) const {
   ONCELOG_TRY(services_->check_usable());
   SyncState& sync = *log_->manifest_copy().sync();
   const std::stop_callback on_close(services_->stop_token(),
                                     [this] { admission_->stop.request_stop(); });
   ONCELOG_TRY(sync.begin_step(services_->io().has_threads()));
+  if (awaits_deletions && sync.is_deleting) sync.needs_sweep = true;
   SyncStep shared(*services_, log_, admission_->stop.get_token());
   RemoteSync remote(shared);
   const auto run_step = [&]() -> Result<bool> {
@@ -125,7 +126,7 @@ void RemoteCall::delete_in_background(Garbage garbage) const {
 Status RemoteCall::run() const {
   for (bool has_more = true; has_more;) {
     Garbage garbage;
-    const Result<bool> stepped = step(garbage);
+    const Result<bool> stepped = step(garbage, true);
     ONCELOG_TRY_ASSIGN(has_more, delete_garbage(garbage, stepped));
   }
   return {};
@@ -134,7 +135,7 @@ Status RemoteCall::run() const {
 void RemoteCall::start(const Done& done) const {
   const Status started = services_->run(pool_, [self = *this, done] {
     Garbage garbage;
-    const Result<bool> stepped = self.step(garbage);
+    const Result<bool> stepped = self.step(garbage, true);
     const auto finish = [self, done, garbage, stepped] {
       const Result<bool> has_more = self.delete_garbage(garbage, stepped);
       has_more.ok() && *has_more ? self.start(done) : done(has_more.status());
@@ -148,7 +149,7 @@ void RemoteCall::start(const Done& done) const {
 void RemoteCall::start_periodic(const Done& done) const {
   const Status started = services_->run(pool_, [self = *this, done] {
     Garbage garbage;
-    const Result<bool> has_more = self.step(garbage);
+    const Result<bool> has_more = self.step(garbage, false);
     if (!garbage.empty()) self.delete_in_background(std::move(garbage));
     // After tiered storage was turned off, the next step would only find the same garbage.
     const bool continues = has_more.ok() && *has_more && self.log_->manifest_copy().is_tiered();

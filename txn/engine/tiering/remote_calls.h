@@ -38,7 +38,8 @@ class RemoteCall {
 
   using Garbage = std::vector<std::string>;
 
-  Result<bool> step(Garbage& garbage) const;
+  /// With `awaits_deletions`, `garbage` includes what a periodic step has left to another thread.
+  Result<bool> step(Garbage& garbage, bool awaits_deletions) const;
   Result<bool> delete_garbage(const Garbage& garbage, Result<bool> has_more) const;
   void delete_in_background(Garbage garbage) const;
   void report(const Status& result, const Status& previous) const;
