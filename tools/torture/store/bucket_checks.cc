@@ -69,6 +69,10 @@ void check_manifest(Node& node, std::size_t log, const RemoteManifest& manifest,
 }  // namespace
 
 void lose_manifest(World& world, Node& /*replica*/, sim::Random& random) {
+  // A deletion that an earlier manifest has decided may still be queued.
+  for (Node& replica : world.nodes) {
+    if (replica.is_usable()) finish_background_work(replica);
+  }
   world.bucket->deliver_late_writes();
   const RemoteManifest manifest = world.read_manifest(world.id);
   if (manifest.segments.empty() || !world.options.remote_storage_enable) return;

@@ -23,23 +23,23 @@ bool truncate_to(World& world, Node& replica, Offset offset) {
   return true;
 }
 
-/// Skips to the leader's start, or to the end of the bucket. Returns whether that has left a prefix
-/// of the leader's log.
-bool skip_ahead(World& world, Node& replica, bool uses_bucket, sim::Random& random) {
-  if (uses_bucket && world.read_manifest(world.id).serial == 0)
-    return false;  // the leader has yet to write it
+/// Empties the log, which then starts with the leader's batch that contains `offset`.
+bool restart_at(World& world, Node& replica, Offset offset) {
+  extend_history(replica, kUnlimited);
+  const Offset start = world.official().batch_start(offset);
+  replica.model().begin_truncation(0);
+  if (!replica.changed("truncate_fully " + std::to_string(start),
+                       replica.replicated()->truncate_fully(start)))
+    return false;
+  adopt_log_end(world, replica);
+  return replica.is_usable();
+}
+
+/// Returns whether that has left a prefix of the leader's log.
+bool skip_to_bucket_end(World& world, Node& replica, sim::Random& random) {
+  if (world.read_manifest(world.id).serial == 0) return false;  // the leader has yet to write it
   extend_history(replica, kUnlimited);
   Log& log = *replica.replicated();
-  if (!uses_bucket) {
-    const Offset start =
-        world.official().batch_start(world.leader->replicated()->offsets().log_start);
-    replica.model().begin_truncation(0);
-    if (!replica.changed("truncate_fully " + std::to_string(start), log.truncate_fully(start)))
-      return false;
-    adopt_log_end(world, replica);
-    return replica.is_usable();
-  }
-
   const Status restarted = world.is_overlapping || random.percent(50)
                                ? log.restart_from_remote()
                                : replica.await<Status>([&log](auto done) {
@@ -108,12 +108,17 @@ void follow(World& world, Node& replica, sim::Random& random) {
   const auto is_below = [&](Offset offset) {
     return replica.history().end() < world.official().batch_start(offset);
   };
-  if (is_below(leader.log_start) && !skip_ahead(world, replica, false, random)) return;
+  if (is_below(leader.log_start) && !restart_at(world, replica, leader.log_start)) return;
   const bool is_moved =
       is_below(leader.local_start) || replica.replicated()->remote_state().needs_restart;
   // A follower may also skip what the leader still has locally.
   if ((is_moved || (is_below(leader.remote_end) && random.percent(30))) &&
-      !skip_ahead(world, replica, true, random))
+      !skip_to_bucket_end(world, replica, random))
+    return;
+  // A log start offset can be inside a batch, which an empty log cannot append.
+  if (const LogOffsets own = replica.replicated()->offsets();
+      own.log_start == own.log_end && world.official().batch_start(own.log_end) < own.log_end &&
+      !restart_at(world, replica, own.log_end))
     return;
   copy_batches(world, replica, random);
   if (!replica.is_usable()) return;
