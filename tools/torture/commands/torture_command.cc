@@ -104,11 +104,15 @@ int run_sim(const TortureArguments& options) {
   ProgressLine line;
   std::vector<std::pair<double, double>> curve{{0, 0}};
   std::set<std::uint64_t> announced;
+  const std::string flags =
+      (options.workload.empty() ? "" : " --workload " + options.workload) +
+      (options.skipped_steps.empty() ? "" : " --skip-steps " + options.skipped_steps);
   seeds.progress = [&](const torture::Tally& tally, double seconds) {
     for (const std::uint64_t seed : tally.failing_seeds()) {
       if (!announced.insert(seed).second) continue;
       line.show("");
-      print_error(text("seed {0} has a violation; `torture replay {0}` shows it now", seed));
+      print_error(
+          text("seed {0} has a violation; `torture replay {0}{1}` shows it now", seed, flags));
     }
     curve.emplace_back(seconds, static_cast<double>(tally.states));
     line.show(text("{:.0f} s: {} crash states, {} recoveries, {} violations", seconds, tally.states,
