@@ -91,6 +91,63 @@ TEST_P(FailedSwitch, DisablingIsReportedAsUndoneOnlyOnceThatIsStored) {
   });
 }
 
+TEST_P(FailedSwitch, DisablingDeletesNoLaterRecords) {
+  after_each_error(tiered_options(), untiered_options(true), [](TieredNode& node) {
+    node.append_segments(1);
+    EXPECT_EQ(node.log->remote_state().last_sync.ok(), node.log->sync_remote().ok());
+    ASSERT_OK(node.log->apply_retention());
+
+    ASSERT_OK(node.reopen());
+    EXPECT_EQ(read_values(*node.log, 4), (Values{"4:4", "5:5"}));
+  });
+}
+
+TEST_P(FailedSwitch, AnUnsyncedUndoDoesNotCountAsStored) {
+  after_each_error(tiered_options(), untiered_options(true), [&](TieredNode& node) {
+    ASSERT_OK(node.machine.faults().add({.on = FaultPoint::kFsyncDir, .nth = 2}));
+    static_cast<void>(node.log->set_options(tiered_options()));
+    node.machine.faults().clear();
+    ASSERT_OK(
+        node.machine.faults().add({.file = "*oncelog.settings", .times = -1, .sys_errno = ENOSPC}));
+    const Status undone = node.log->set_options(tiered_options());
+    node.machine.faults().clear();
+    if (!undone.ok()) {
+      ASSERT_OK(node.log->set_options(tiered_options()));
+    }
+
+    node.machine.lose_power();
+    expect_after_restart(node, 1, all_);
+  });
+}
+
+TEST_P(FailedSwitch, ASwitchKeepsTheLogStartThatAFailedDeletionLeft) {
+  for (const bool is_tiered : {false, true}) {
+    TieredNode node(std::make_shared<SimBucket>(),
+                    is_tiered ? tiered_options() : untiered_options(false));
+    node.append_segments(2);
+    ASSERT_OK(node.machine.faults().add({.on = GetParam(), .nth = is_tiered ? 2 : 1}));
+    ASSERT_FALSE(node.log->delete_records(1).ok());
+    const Offset start = node.log->offsets().log_start;
+    const Values values = read_values(*node.log, start);
+
+    ASSERT_OK(node.log->set_options(is_tiered ? untiered_options(true) : tiered_options()));
+
+    expect_after_restart(node, start, values);
+  }
+}
+
+TEST(RefusedSwitch, LeavesLocalRetentionRunningOnAFullDisk) {
+  TieredNode node(std::make_shared<SimBucket>());
+  node.append_segments(2);
+  ASSERT_OK(
+      node.machine.faults().add({.file = "*oncelog.settings", .times = -1, .sys_errno = ENOSPC}));
+  EXPECT_ERROR(ErrorCode::kDiskFull, node.log->set_options(untiered_options(true)));
+
+  node.tier();
+
+  EXPECT_EQ(node.log->offsets().local_start, 4);
+}
+
 INSTANTIATE_TEST_SUITE_P(At, FailedSwitch,
                          ::testing::Values(FaultPoint::kWrite, FaultPoint::kFsyncDir));
 

@@ -120,6 +120,20 @@ TEST_F(RemoteHistory, ADeletionWhileEnablingLeavesNoGapBetweenTheTiers) {
   }
 }
 
+TEST_F(RemoteHistory, RetentionPassesARecoveryPointThatACrashLeftBehind) {
+  ASSERT_OK(node_.machine.faults().add({.file = "*recovery-point-offset-checkpoint", .times = -1}));
+  node_.append_segments(2);
+  node_.append("4");
+  node_.machine.kill();
+  node_.machine.faults().clear();
+  ASSERT_OK(node_.reopen());
+  ASSERT_EQ(node_.log->state()->recovery_point, 0);
+
+  node_.tier();
+
+  EXPECT_EQ(node_.log->offsets().local_start, 4);
+}
+
 TEST_F(RemoteHistory, LocalRetentionStopsAtASegmentThatHasASnapshot) {
   node_.append_segments(2);
   ASSERT_OK(node_.machine.store().close());

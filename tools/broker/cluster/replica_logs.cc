@@ -66,7 +66,9 @@ bool configure_log(Log& log, LogOptions options) {
   const LogOptions current = log.options();
   // An open log would refuse all the options if this one differed. It applies at the next start.
   options.segment_index_bytes = current.segment_index_bytes;
-  if (stored_config(options) == stored_config(current)) return true;
+  // A failed change of remote.storage.enable stops the syncs until the options are set again.
+  if (stored_config(options) == stored_config(current) && log.remote_state().last_sync.ok())
+    return true;
   Status applied = log.set_options(options);
   if (!applied.ok()) {
     if (const auto fallback = tiering_fallback(log.name(), options, applied.error()))

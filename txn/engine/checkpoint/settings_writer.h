@@ -23,7 +23,9 @@ class SettingsWriter {
   /// Returns when the settings are durable. On a full disk it warns and succeeds, because a
   /// shorter retention is how space is freed, unless they turn tiered storage on or off. A
   /// read-only log stores nothing.
-  Task<Status> save(const LogOptions& options);
+  Task<Status> save(const LogOptions& options, bool changes_tiering);
+  /// Reads the file. False after an error.
+  Task<bool> are_stored_as_tiered();
 
  private:
   const LogEnvironment& env_;

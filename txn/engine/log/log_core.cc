@@ -278,7 +278,8 @@ Task<Status> LogCore::repair_indexes(ScrubbedSegment sealed,
 }
 
 Status LogCore::check_tiering(const LogOptions& options) const {
-  if (copy_.is_tiered() && !copy_.awaits_settings()) return check_keeps_history(name(), options);
+  if (copy_.is_tiered() && metadata_.options().remote_storage_enable)
+    return check_keeps_history(name(), options);
   if (!options.remote_storage_enable) return {};
   const Offset first = segments_.local_start().offset;
   ONCELOG_TRY(check_no_kafka_history(name(), first, env_.data_dir->stored_log_start(name(), first),
@@ -304,8 +305,31 @@ Task<Status> LogCore::reconfigure(OptionsChange change) {
     co_return make_error(ErrorCode::kInvalidArgument,
                          "segment.index.bytes cannot change while the log is open");
   }
-  ONCELOG_CO_TRY(co_await completion([&](const Done& done) { copy_.prepare(options, done); }));
-  ONCELOG_CO_TRY(co_await settings_.save(options));
+  const Status stored = co_await store_options(options);
+  if (stored.ok()) apply_options(options);
+  if (stored.ok() || !copy_.is_switching()) co_return stored;
+  Error error = stored.error();
+  error.message +=
+      "; remote.storage.enable may be stored with either value, so uploads and local retention "
+      "pause until the options are set again";
+  notify(StoreEvent::Kind::kWarning, to_string(error));
+  co_return error;
+}
+
+Task<Status> LogCore::store_options(const LogOptions& options) {
+  const bool was_switching = copy_.is_switching();
+  if (was_switching || options.remote_storage_enable != copy_.is_tiered()) {
+    ONCELOG_CO_TRY(co_await retention_.store_visible_start());
+    ONCELOG_CO_TRY(
+        co_await completion([&](const Done& done) { copy_.begin_switch(options, done); }));
+  }
+  const Status saved = co_await settings_.save(options, copy_.is_switching());
+  if (!saved.ok() && !was_switching && copy_.is_switching() && !options.remote_storage_enable) {
+    // A full disk usually leaves the file as it was, and then needs local retention.
+    const bool is_unchanged = co_await settings_.are_stored_as_tiered();
+    if (is_unchanged) copy_.end_switch();
+  }
+  ONCELOG_CO_TRY(saved);
   env_.check_settings(name(), metadata_.options(), options);
   ONCELOG_CO_TRY(co_await completion([&](const Done& done) { copy_.apply(options, done); }));
 
@@ -319,7 +343,6 @@ Task<Status> LogCore::reconfigure(OptionsChange change) {
     ONCELOG_CO_TRY(
         co_await completion([&](const Done& done) { checkpoint_scheduler_.save_sidecar(done); }));
   }
-  apply_options(options);
   co_return Status();
 }
 
@@ -340,6 +363,7 @@ void LogCore::apply_options(LogOptions options) {
     segments_.disable_embedder_high_watermark();
   }
   metadata_.set_options(options);
+  copy_.end_switch();
   // Gaps are normal in a compacted log. During a reload, `install` clears them instead.
   if (metadata_.options().cleanup_compact && !segments_.list()->gaps.empty() &&
       lifecycle_.is_open()) {

@@ -268,6 +268,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void on_copy_changed();
   Status check_tiering(const LogOptions& options) const;
   Task<Status> reconfigure(OptionsChange change);
+  Task<Status> store_options(const LogOptions& options);
   bool lowers_durability(const LogOptions& options) const;
   void apply_options(LogOptions options);
   Task<Status> repair_indexes(ScrubbedSegment sealed, std::shared_ptr<SegmentIndexes> indexes);

@@ -110,11 +110,11 @@ Offset Retention::deletable_end() const {
       gate_.available_end(LogOperation::kDeletion, segments_.all().front()->base_offset()));
 }
 
-/// While tiered storage is being turned off, the options still have it on.
 RetentionSettings Retention::local_limits() const {
   const LogOptions& options = metadata_.options();
-  return copy_.is_tiered() && !copy_.is_paused() ? local_retention_of(options)
-                                                 : total_retention_of(options);
+  return copy_.is_tiered() && !copy_.is_paused() && !copy_.is_switching()
+             ? local_retention_of(options)
+             : total_retention_of(options);
 }
 
 /// Counts only segments that end at or below `end`.
@@ -220,6 +220,10 @@ Task<Result<std::size_t>> Retention::apply_retention() {
     ONCELOG_CO_TRY(co_await completion([&](const Done& done) { reaper_.when_removed(done); }));
   }
   if (copy_.awaits_bucket() && !segments_.embedder_sets_high_watermark()) co_return std::size_t{0};
+  // After a crash, the recovery point can be below segments that no seal is left to pass.
+  if (!derived_files_.has_seals() &&
+      derived_files_.advance_recovery_point(segments_.active()->base_offset()))
+    sidecar_.mark_stale();
   const std::size_t expired = copy_.is_tiered() ? 0 : deletable_segments(kUnlimited);
   if (should_roll_expired(expired + 1 == segments_.all().size())) {
     ONCELOG_CO_TRY(
@@ -389,6 +393,16 @@ Task<Result<Offset>> Retention::delete_below(Offset offset) {
     co_return copy_.is_tiered() ? offset : segments_.local_start().offset;
   ONCELOG_CO_TRY(co_await raise_log_start(offset));
   co_return offset;
+}
+
+Task<Status> Retention::store_visible_start() {
+  ONCELOG_CO_TRY(co_await gate_.until_resumed());
+  ONCELOG_CO_TRY(lifecycle_.check_writable());
+  const ManifestCopy::Ptr copy = copy_.get();
+  const Offset start = copy ? std::min(copy->start, segments_.high_watermark()) : 0;
+  if (start > segments_.local_start().offset) co_return co_await raise_log_start(start);
+  co_return co_await completion(
+      [&](const Done& done) { derived_files_.write_offset_checkpoints(done); });
 }
 
 /// Makes `start` durable first, so that the records hidden from readers cannot reappear.

@@ -46,6 +46,9 @@ class Retention {
   Task<Result<std::size_t>> apply_retention();
   /// Returns the new log start offset. Does nothing once the upload `caller` is cancelled.
   Task<Result<Offset>> delete_records(Offset offset, std::stop_token caller);
+  /// A failed deletion can leave another log start offset in the checkpoint than readers see. This
+  /// stores theirs. REQUIRES: the caller's admission excludes retention.
+  Task<Status> store_visible_start();
   /// Frees the space of the records below the log start. Returns the next deadline.
   std::int64_t tick();
   /// Does the work of `tick` without its delays, and with `applies_limits` also that of

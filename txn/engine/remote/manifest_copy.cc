@@ -102,15 +102,26 @@ ManifestCopy::Ptr ManifestCopy::emptied() const {
   return std::make_shared<const RemoteManifest>(std::move(copy));
 }
 
-void ManifestCopy::prepare(const LogOptions& options, Done done) {
-  if (!options.remote_storage_enable || (is_tiered() && !may_be_emptied_)) return done({});
+Status ManifestCopy::check_not_switching() const {
+  if (!is_switching_) return {};
+  return make_error(ErrorCode::kBusy,
+                    "a change of remote.storage.enable is unfinished; if it has failed, set the "
+                    "options again");
+}
+
+void ManifestCopy::begin_switch(const LogOptions& options, Done done) {
+  const bool was_switching = is_switching_.exchange(true);
+  if (!options.remote_storage_enable) return done({});
+  // If the log is tiered already, a failed attempt to turn that off may have emptied the file.
   enqueue([this](const Done& end) { switch_to(is_tiered() ? stored() : emptied(), true, end); },
-          std::move(done));
+          [this, was_switching, done = std::move(done)](const Status& saved) {
+            if (!saved.ok()) is_switching_ = was_switching;
+            done(saved);
+          });
 }
 
 void ManifestCopy::switch_to(const Ptr& copy, bool is_tiered, const Done& done) {
   save(copy, is_tiered, [this, done](const Status& saved) {
-    may_be_emptied_ = !saved.ok();
     gate_.cancel_for(LogOperation::kRoleChange);  // a sync may be about to empty the manifest
     done(saved);
   });
@@ -126,8 +137,8 @@ bool ManifestCopy::may_be_obsolete(const LogOptions& next) const {
 
 void ManifestCopy::apply(const LogOptions& options, Done done) {
   const auto is_unchanged = [this, options] {
-    return options.remote_storage_enable == is_tiered() && !awaits_settings() &&
-           !may_be_obsolete(options);
+    return options.remote_storage_enable == is_tiered() &&
+           metadata_.options().remote_storage_enable == is_tiered() && !may_be_obsolete(options);
   };
   if (is_unchanged()) return done({});
   const auto start = [this, options, is_unchanged](const Done& end) {

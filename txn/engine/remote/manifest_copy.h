@@ -37,6 +37,9 @@ class ManifestCopy {
   Ptr get() const { return is_tiered() ? stored() : nullptr; }
   /// As `get`, and after disabling also the empty copy that waits for the objects' deletion.
   Ptr stored() const ONCELOG_EXCLUDES(mutex_);
+  /// See `begin_switch`. The check fails with kBusy.
+  bool is_switching() const { return is_switching_; }
+  Status check_not_switching() const;
   bool needs_restart() const { return needs_restart_; }
   /// See `Log::pause_uploads`.
   bool is_paused() const { return is_paused_; }
@@ -59,11 +62,11 @@ class ManifestCopy {
   // ---- changes. They are made one at a time, in order, and never during a reload.
   /// kBusy if the log is not tiered by then.
   void update(Change change, Done done);
-  /// Precedes the storing of settings. If they turn tiered storage on, the copy holds the log start
-  /// offset from now on, because the next open may find them stored even after an error.
-  void prepare(const LogOptions& options, Done done);
-  /// Whether those settings are not yet in effect. The log must not use its bucket meanwhile.
-  bool awaits_settings() const { return is_tiered() && !metadata_.options().remote_storage_enable; }
+  /// Precedes the storing of settings that turn tiered storage on or off. The next open may find
+  /// them stored even after an error, so until `end_switch` the log must suit both: the copy holds
+  /// the log start offset, the bucket is not used, and local retention deletes nothing.
+  void begin_switch(const LogOptions& options, Done done);
+  void end_switch() { is_switching_ = false; }
   /// Turns tiered storage on or off, as settings that were just stored say.
   void apply(const LogOptions& options, Done done);
   /// Removes the file, unless the log is tiered.
@@ -91,8 +94,8 @@ class ManifestCopy {
   const std::function<void()> on_change_;
   const std::shared_ptr<SyncState> sync_ = std::make_shared<SyncState>();
 
-  bool is_saved_ = true;         // the file is known to be the same
-  bool may_be_emptied_ = false;  // a failed `switch_to` may have replaced the file
+  bool is_saved_ = true;  // the file is known to be the same
+  std::atomic<bool> is_switching_{false};
   std::atomic<bool> is_tiered_{false};
   std::atomic<bool> needs_restart_{false};
   std::atomic<bool> is_paused_{false};

@@ -154,7 +154,9 @@ void Log::pause_uploads(bool is_paused) {
 
 RemoteState Log::remote_state() const {
   const ManifestCopy& copy = core_->manifest_copy();
-  return {copy.get(), copy.needs_restart(), copy.sync()->last_result(), copy.awaits_bucket()};
+  Status last_sync = copy.check_not_switching();
+  if (last_sync.ok()) last_sync = copy.sync()->last_result();
+  return {copy.get(), copy.needs_restart(), std::move(last_sync), copy.awaits_bucket()};
 }
 
 /// A follower also copies the manifest of a restore, so the epoch of its copy gives it no claim.

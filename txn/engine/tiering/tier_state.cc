@@ -39,12 +39,8 @@ Error not_tiered_error(const LogCore& log) {
 Result<TierState> observe_tiers(const LogCore& log) {
   ONCELOG_TRY(log.check_writable_now());
   const ManifestCopy& copy = log.manifest_copy();
-  if (copy.awaits_settings()) {
-    return make_error(
-               ErrorCode::kBusy,
-               "tiered storage is being turned on; if that has failed, set the options again")
-        .at(log.directory());
-  }
+  if (Status settled = copy.check_not_switching(); !settled.ok())
+    return std::move(settled).error().at(log.directory());
   TierState state{copy.stored(),       copy.is_tiered(),     copy.needs_restart(),
                   log.leading_epoch(), log.view().offsets(), log.view().segments(),
                   log.options(),       log.epochs(),         copy.is_paused()};

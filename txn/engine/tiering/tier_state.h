@@ -37,7 +37,7 @@ struct TierState {
 Error not_tiered_error(const LogCore& log);
 
 // These three are for the shard's driver.
-/// Errors: kBusy during a reload, or while tiered storage is being turned on; those of a log that
+/// Errors: kBusy during a reload, or a change of remote.storage.enable; those of a log that
 /// is closed, offline or read-only.
 Result<TierState> observe_tiers(const LogCore& log);
 /// As above, and kBusy if the call was cancelled, so that its `TierState` may be outdated.

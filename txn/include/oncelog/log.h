@@ -368,6 +368,8 @@ class Log {
   /// - kInvalidArgument: an option is out of range, or segment.index.bytes differs.
   ///   Tiered storage cannot be enabled without a bucket or a topic id, or for an internal topic.
   /// - kPolicyViolation: it would be turned off without remote.log.delete.on.disable.
+  /// - I/O errors: the next open may find the old settings or the new. If they differ in
+  ///   remote.storage.enable, uploads and local retention pause until a later call succeeds.
   Status set_options(const LogOptions& options);
   void set_options(const LogOptions& options, std::function<void(Status)> done);
 

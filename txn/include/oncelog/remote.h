@@ -83,7 +83,9 @@ struct RemoteState {
   /// The log is empty, and its copy does not reach it: `Log::restart_from_remote` was interrupted,
   /// or the copy was lost. Appends fail until that call succeeds.
   bool needs_restart = false;
-  Status last_sync;  ///< the result of the last `Log::sync_remote`, also of a periodic one
+  /// The result of the last `Log::sync_remote`, also of a periodic one. It is kBusy while a change
+  /// of remote.storage.enable is unfinished.
+  Status last_sync;
   /// The log may lack records that the bucket has: it is a backup or, without replicas, was created
   /// again, is fenced or has diverged. Appends and deletions fail until `Log::sync_remote` finds
   /// that it can continue the bucket's history. With Visibility::kEmbedder they succeed, so that it
