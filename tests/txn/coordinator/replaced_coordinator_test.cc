@@ -50,6 +50,17 @@ TEST_P(FirstCoordinator, DoesNotRefuseATransactionThatItsSuccessorOpened) {
   EXPECT_EQ(cluster_.committed_values(kOnBroker1), std::vector<std::string>{"x"});
 }
 
+TEST_P(FirstCoordinator, DoesNotTakeTheNextCommitForARetry) {
+  ASSERT_TRUE(producer_.init().ok());
+  ASSERT_TRUE(producer_.send(kOnBroker1, "first").ok());
+  ASSERT_TRUE(producer_.end(true).ok());
+  cluster_.run(200);
+  replace();
+  ASSERT_TRUE(producer_.send(kOnBroker1, "second").ok());
+
+  EXPECT_EQ(code_of(commit(producer_.who())), ErrorCode::kCoordinatorNotAvailable);
+}
+
 TEST_P(FirstCoordinator, DoesNotFenceTheCommitOfALaterEpoch) {
   restart_at_the_successor();
 

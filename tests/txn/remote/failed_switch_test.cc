@@ -136,6 +136,22 @@ TEST_P(FailedSwitch, ASwitchKeepsTheLogStartThatAFailedDeletionLeft) {
   }
 }
 
+TEST(UnfinishedSwitch, WarnsAndKeepsUploadedSegmentsUntilItIsUndone) {
+  TieredNode node(std::make_shared<SimBucket>());
+  node.append_segments(2);
+  ASSERT_OK(node.log->sync_remote());
+  const std::size_t warnings = node.count_events(StoreEvent::Kind::kWarning);
+  ASSERT_OK(node.machine.faults().add({.file = "*oncelog.manifest"}));
+  EXPECT_ERROR(ErrorCode::kIo, node.log->set_options(untiered_options(true)));
+
+  EXPECT_EQ(node.count_events(StoreEvent::Kind::kWarning), warnings + 1);
+  EXPECT_ERROR(ErrorCode::kBusy, node.log->remote_state().last_sync);
+  EXPECT_EQ(node.log->apply_retention().value(), 0U);
+
+  ASSERT_OK(node.log->set_options(tiered_options()));
+  EXPECT_EQ(node.log->apply_retention().value(), 2U);
+}
+
 TEST(RefusedSwitch, LeavesLocalRetentionRunningOnAFullDisk) {
   TieredNode node(std::make_shared<SimBucket>());
   node.append_segments(2);
