@@ -46,6 +46,17 @@ std::string error_field(const std::string& body, const std::string& name) {
   return (*json)[json->contains(name) ? name : lower_case(name)];
 }
 
+/// libcurl resolves `.` and `..` in a path, so the request would reach another object. From 8.14
+/// on, it cannot sign a request unless it does so.
+Status check_path(const std::string& url) {
+  const std::string path = url.substr(0, url.find('?'));
+  for (const char* part : {"/./", "/../"}) {
+    if ((path + '/').find(part) != std::string::npos)
+      return make_error(ErrorCode::kInvalidArgument, "a part of the key is '.' or '..'").at(path);
+  }
+  return {};
+}
+
 /// The options and callbacks of one attempt. The destructor clears them from the handle.
 class Transfer {
  public:
@@ -64,7 +75,6 @@ class Transfer {
   CURLcode configure(const HttpOptions& options) {
     set(CURLOPT_URL, request_.url.c_str());
     set(CURLOPT_CUSTOMREQUEST, request_.method);
-    set(CURLOPT_PATH_AS_IS, 1L);
     set(CURLOPT_PROXY, "");
     set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
     set(CURLOPT_NOSIGNAL, 1L);
@@ -301,6 +311,7 @@ std::unique_ptr<HttpClient::Connection> HttpClient::take_connection() {
 
 Result<HttpResponse> HttpClient::send(const HttpRequest& request, const std::string& peer,
                                       const std::stop_token& stop) {
+  if (!request.signer.region.empty()) ONCELOG_TRY(check_path(request.url));
   for (Attempts attempts;;) {
     if (request.precondition) ONCELOG_TRY(request.precondition());
     std::unique_ptr<Connection> connection = take_connection();

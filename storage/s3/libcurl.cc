@@ -26,11 +26,12 @@ Result<Libcurl> open_libcurl() {
 #define ONCELOG_CURL_RESOLVE(name)                                                  \
   api.name = reinterpret_cast<decltype(api.name)>(::dlsym(library, "curl_" #name)); \
   if (api.name == nullptr) return curl_unusable("it lacks curl_" #name);
-  ONCELOG_CURL_FUNCTIONS(ONCELOG_CURL_RESOLVE)
-#undef ONCELOG_CURL_RESOLVE
+  ONCELOG_CURL_RESOLVE(version_info)
   const curl_version_info_data* const found = api.version_info(CURLVERSION_FIRST);
   if (found->version_num < kCurlVersionMin)
     return curl_unusable((std::string("found ") + found->version).c_str());
+  ONCELOG_CURL_FUNCTIONS(ONCELOG_CURL_RESOLVE)
+#undef ONCELOG_CURL_RESOLVE
   if (const CURLcode code = api.global_init(CURL_GLOBAL_DEFAULT); code != CURLE_OK)
     return curl_unusable(api.easy_strerror(code));
   return api;

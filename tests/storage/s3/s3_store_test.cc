@@ -61,6 +61,17 @@ TEST_F(S3Requests, DeleteManyObjectsTogetherOrElseOneByOne) {
   }
 }
 
+TEST_F(S3Requests, AreNotSentForAKeyThatWouldReachAnotherObject) {
+  ASSERT_OK(put_text(*store_, "a../..b/.c", "1"));
+  const std::size_t sent = mock_.requests().size();
+  for (const std::string key : {"..", "../a", "a/../b", "./a", "a/."}) {
+    EXPECT_ERROR(ErrorCode::kInvalidArgument, put_text(*store_, key, "1"));
+    EXPECT_ERROR(ErrorCode::kInvalidArgument, store_->remove(key, {}));
+    EXPECT_ERROR(ErrorCode::kInvalidArgument, store_->remove_many(std::vector{key, key}, {}));
+  }
+  EXPECT_EQ(mock_.requests().size(), sent);
+}
+
 TEST_F(S3Requests, OfFailedProbesLeaveOneObject) {
   mock_.on_request([](MockRequest& request) {
     return request.method == "DELETE" ? Reply(s3_error(403, "AccessDenied")) : Reply();
