@@ -9,8 +9,9 @@
 find_package(PkgConfig QUIET)
 
 # Tries the pkg-config MODULE, then the TARGETS of the CMake PACKAGE, then the HEADER and lib<name>.
+# The HEADER must mention SYMBOL, which stands for the version that MODULE asks for.
 function(oncelog_find_dependency name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "MODULE;PACKAGE;HEADER" TARGETS)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "MODULE;PACKAGE;HEADER;SYMBOL" TARGETS)
   if(PKG_CONFIG_FOUND)
     pkg_check_modules(oncelog_${name} QUIET IMPORTED_TARGET ${arg_MODULE})
     if(oncelog_${name}_FOUND)
@@ -33,6 +34,17 @@ function(oncelog_find_dependency name)
 
   find_path(ONCELOG_${name}_INCLUDE_DIR ${arg_HEADER})
   find_library(ONCELOG_${name}_LIBRARY ${name})
+  if(ONCELOG_${name}_INCLUDE_DIR AND arg_SYMBOL)
+    set(header ${ONCELOG_${name}_INCLUDE_DIR}/${arg_HEADER})
+    file(STRINGS ${header} mentions REGEX ${arg_SYMBOL})
+    if(NOT mentions)
+      set(oncelog_missing ${oncelog_missing} "${arg_MODULE} (${header} is older)" PARENT_SCOPE)
+      # The next configuration searches again.
+      unset(ONCELOG_${name}_INCLUDE_DIR CACHE)
+      unset(ONCELOG_${name}_LIBRARY CACHE)
+      return()
+    endif()
+  endif()
   if(ONCELOG_${name}_INCLUDE_DIR AND ONCELOG_${name}_LIBRARY)
     set(oncelog_includes ${oncelog_includes} ${ONCELOG_${name}_INCLUDE_DIR} PARENT_SCOPE)
     set(oncelog_links ${oncelog_links} ${ONCELOG_${name}_LIBRARY} PARENT_SCOPE)
@@ -46,7 +58,7 @@ foreach(oncelog_result IN ITEMS oncelog_links oncelog_includes oncelog_missing
     ONCELOG_PC_REQUIRES ONCELOG_PC_LIBS ONCELOG_MISSING_DEPENDENCIES)
   unset(${oncelog_result})
 endforeach()
-oncelog_find_dependency(uring MODULE liburing>=2.3 HEADER liburing.h)
+oncelog_find_dependency(uring MODULE liburing>=2.3 HEADER liburing.h SYMBOL io_uring_get_events)
 oncelog_find_dependency(xxhash MODULE libxxhash HEADER xxhash.h PACKAGE xxHash TARGETS xxHash::xxhash)
 oncelog_find_dependency(lz4 MODULE liblz4 HEADER lz4frame.h
   PACKAGE lz4 TARGETS LZ4::lz4_shared LZ4::lz4_static)

@@ -22,6 +22,9 @@ target_sources(oncelog_s3
 # that builds it for local logs must not need libcurl.
 find_path(ONCELOG_CURL_INCLUDE_DIR curl/header.h)
 if(ONCELOG_CURL_INCLUDE_DIR)
+  oncelog_header_version(curl_version ${ONCELOG_CURL_INCLUDE_DIR}/curl/curlver.h LIBCURL_VERSION_NUM)
+  oncelog_require_version(libcurl "${curl_version}" 7.88
+    "build without S3 with -DONCELOG_CURL_INCLUDE_DIR=OFF")
   target_include_directories(oncelog_s3 SYSTEM PRIVATE ${ONCELOG_CURL_INCLUDE_DIR})
   target_compile_definitions(oncelog_s3 PRIVATE ONCELOG_HAS_CURL)
   target_sources(oncelog_s3 PRIVATE
@@ -38,5 +41,6 @@ if(ONCELOG_CURL_INCLUDE_DIR)
     shell_command.cc
     write_probe.cc)
 else()
-  message(STATUS "libcurl's headers (libcurl4-openssl-dev) are missing: s3:// URLs will be refused")
+  message(STATUS "The headers of libcurl 7.88 or later (libcurl4-openssl-dev) are missing: "
+    "s3:// URLs will be refused")
 endif()

@@ -3,9 +3,18 @@ find_package(fmt REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(oncelog_pcre2 REQUIRED IMPORTED_TARGET GLOBAL libpcre2-32)
-pkg_check_modules(oncelog_re2 REQUIRED IMPORTED_TARGET GLOBAL re2)
-# Its -pthread would keep the precompiled header from being used.
-set_property(TARGET PkgConfig::oncelog_re2 PROPERTY INTERFACE_COMPILE_OPTIONS)
+# Not pkg_check_modules, whose many queries take a minute to resolve RE2's Abseil modules.
+if(NOT ONCELOG_RE2_LIBRARY)
+  pkg_get_variable(re2_libdir re2 libdir)
+  pkg_get_variable(re2_includedir re2 includedir)
+endif()
+find_path(ONCELOG_RE2_INCLUDE_DIR re2/re2.h HINTS ${re2_includedir} REQUIRED)
+find_library(ONCELOG_RE2_LIBRARY re2 HINTS ${re2_libdir} REQUIRED)
+set(re2 ${ONCELOG_RE2_LIBRARY})
+if(re2 MATCHES "\\.a$")  # an archive does not bring its dependencies
+  pkg_check_modules(oncelog_re2 REQUIRED re2)
+  set(re2 ${oncelog_re2_LINK_LIBRARIES})
+endif()
 
 add_library(oncelog_broker STATIC
   authorization/access.cc
@@ -201,6 +210,7 @@ add_library(oncelog_broker STATIC
 target_include_directories(oncelog_broker PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(oncelog_broker PUBLIC oncelog oncelog_json oncelog_build_flags fmt::fmt
   OpenSSL::SSL OpenSSL::Crypto
-  PRIVATE oncelog_process oncelog_s3 PkgConfig::oncelog_pcre2 PkgConfig::oncelog_re2 oncelog::dependencies)
+  PRIVATE oncelog_process oncelog_s3 PkgConfig::oncelog_pcre2 ${re2} oncelog::dependencies)
+target_include_directories(oncelog_broker SYSTEM PRIVATE ${ONCELOG_RE2_INCLUDE_DIR})
 target_compile_definitions(oncelog_broker PRIVATE PCRE2_CODE_UNIT_WIDTH=32)
 target_link_libraries(oncelog_broker PUBLIC oncelog_metadata)
