@@ -1,7 +1,8 @@
 # The target `packages`: three Debian packages and a tarball in <build>/packages. Unlike CPack's own
-# target `package`, it builds the tarball's programs and does not build the tests.
+# target `package`, it builds the packaged programs and does not build the tests.
 add_subdirectory(tools/common/standalone)
 oncelog_install_program(_standalone COMPONENT standalone EXCLUDE_FROM_ALL)
+oncelog_install_program(_debian COMPONENT debian EXCLUDE_FROM_ALL)
 
 # The tarball contains these libraries, so it carries their licences.
 set(licence_rule DESTINATION ${CMAKE_INSTALL_DOCDIR}/third-party COMPONENT standalone EXCLUDE_FROM_ALL)
@@ -12,7 +13,12 @@ foreach(name IN ITEMS liburing-dev libxxhash-dev liblz4-dev libzstd-dev zlib1g-d
 endforeach()
 install(FILES /usr/share/common-licenses/LGPL-2.1 /usr/share/common-licenses/Apache-2.0
   /usr/share/common-licenses/LGPL-3 /usr/share/common-licenses/GPL-3 ${licence_rule})
-# So does the static C library, for these.
+install(FILES /usr/share/doc/libabsl-dev/copyright RENAME libabsl-dev OPTIONAL ${licence_rule})
+# So do the program's Debian package and the static C library, for these.
+foreach(name IN ITEMS libre2-dev libabsl-dev libfuse3-dev libfmt-dev libcli11-dev nlohmann-json3-dev)
+  install(FILES /usr/share/doc/${name}/copyright RENAME ${name} OPTIONAL
+    DESTINATION ${CMAKE_INSTALL_DOCDIR}/third-party COMPONENT debian EXCLUDE_FROM_ALL)
+endforeach()
 foreach(name IN ITEMS liburing-dev libxxhash-dev liblz4-dev libzstd-dev zlib1g-dev libsnappy-dev)
   install(FILES /usr/share/doc/${name}/copyright RENAME ${name} OPTIONAL
     DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/liboncelog-dev/third-party
@@ -34,7 +40,7 @@ set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_LIST_DIR}/per-generator.cmake)
 set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/compress-man-pages.cmake
   ${CMAKE_CURRENT_LIST_DIR}/split-runtime.cmake)
 
-set(CPACK_COMPONENTS_ALL tools runtime dev s3 sim bindings)
+set(CPACK_COMPONENTS_ALL debian runtime dev s3 sim bindings)
 set(CPACK_COMPONENT_BINDINGS_GROUP library)
 set(CPACK_COMPONENT_DEV_GROUP library)
 set(CPACK_COMPONENT_S3_GROUP library)
@@ -46,13 +52,13 @@ set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS ON)
 set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS_POLICY ">=")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 
-set(CPACK_DEBIAN_TOOLS_PACKAGE_NAME oncelog)
-set(CPACK_DEBIAN_TOOLS_PACKAGE_SECTION database)
-set(CPACK_DEBIAN_TOOLS_DESCRIPTION
+set(CPACK_DEBIAN_DEBIAN_PACKAGE_NAME oncelog)
+set(CPACK_DEBIAN_DEBIAN_PACKAGE_SECTION database)
+set(CPACK_DEBIAN_DEBIAN_DESCRIPTION
   "Verifies, explains and repairs a broker's files without a JVM, and runs a\nbroker, alone or in a cluster.")
-set(CPACK_DEBIAN_TOOLS_PACKAGE_RECOMMENDS "libcurl4 (>= 7.88), librdkafka1 (>= 2.0)")
-set(CPACK_DEBIAN_TOOLS_PACKAGE_SUGGESTS "bash-completion, librocksdb-dev, libsqlite3-0")
-set(CPACK_DEBIAN_TOOLS_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_LIST_DIR}/prerm)
+set(CPACK_DEBIAN_DEBIAN_PACKAGE_RECOMMENDS "libcurl4 (>= 7.88), librdkafka1 (>= 2.0)")
+set(CPACK_DEBIAN_DEBIAN_PACKAGE_SUGGESTS "bash-completion, librocksdb-dev, libsqlite3-0")
+set(CPACK_DEBIAN_DEBIAN_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_LIST_DIR}/prerm)
 
 # Debian names a runtime package after its soname. Before 0.1.2 the library was in liboncelog-dev.
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_NAME liboncelog-c1)
@@ -78,5 +84,5 @@ add_custom_target(packages
   VERBATIM)
 add_dependencies(packages oncelog_c_static)
 foreach(program IN ITEMS oncelog_program ${ONCELOG_HELPER_PROGRAMS})
-  add_dependencies(packages ${program}_standalone)
+  add_dependencies(packages ${program}_debian ${program}_standalone)
 endforeach()

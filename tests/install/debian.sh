@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Installs the output of ./package in minimal Debian 12 roots and uses it as an ordinary user.
-# Needs root and debootstrap: debian.sh PACKAGE_FOLDER WORK_FOLDER
+# Installs the output of ./package in a minimal Debian root and uses it as an ordinary user.
+# Needs root and debootstrap: debian.sh PACKAGE_FOLDER WORK_FOLDER RELEASE [MINIO]
 #
+# RELEASE is a name such as trixie. With the path of MinIO's server, S3 is tested too.
 # WORK_FOLDER/base is bootstrapped once and never modified. WORK_FOLDER/root is this run's copy.
 set -euo pipefail
 here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
@@ -31,7 +32,7 @@ install_package() {
 mkdir -p "$work"
 rm -rf --one-file-system "$root"
 if [[ ! -d $work/base ]]; then
-  unshare --mount debootstrap --variant=minbase bookworm "$root" | tail -n 3
+  unshare --mount debootstrap --variant=minbase "$3" "$root" | tail -n 3
   mv "$root" "$work/base"
 fi
 cp -a "$work/base" "$root"
@@ -69,6 +70,21 @@ as_user /opt/tests/guides.sh /usr broker latency rust rust_shared go go_shared g
 as_user /opt/tests/calls/check.sh /usr
 as_user sh -ec 'cd; cmake -S /opt/tests/consumer -B build -G Ninja >/dev/null
   cmake --build build -- --quiet; build/consumer data; build/simulated; build/bucket'
+
+echo "== the README's job"
+# shellcheck disable=SC2016  # for the inner shell
+as_user bash -ec 'mkdir ~/job; cd ~/job; printf "tea\ncake\n" | oncelog produce data/orders-0
+  g++ -std=c++20 /usr/share/doc/oncelog/docs/examples/billing.cc $(pkg-config --cflags --libs oncelog)
+  ./a.out; ./a.out
+  [[ $(oncelog consume data/invoices-0 --read-committed | xargs) == "invoice for tea invoice for cake" ]]'
+
+if [[ -n ${4:-} ]]; then
+  echo "== a broker with a MinIO bucket"
+  apt_get install curl kcat python3-kafka
+  install "$4" "$root/opt/minio"
+  install "$here/../storage/s3/with_minio.sh" "$root/opt"
+  as_user /opt/with_minio.sh /opt/minio /opt/tests/bucket.sh /usr
+fi
 
 echo "== a C program with only the package liboncelog-c1"
 as_user sh -ec 'cd; cc /usr/share/doc/liboncelog-dev/examples/c/recovery.c -loncelog_c -o recovery'

@@ -18,6 +18,8 @@ sha256sum --check --quiet ./*.sha256
 dpkg-deb --field oncelog_*.deb Recommends | grep 'libcurl4.*librdkafka1'
 dpkg-deb --field oncelog_*.deb Depends |
   expect_none "an optional library is required" -E 'curl|rdkafka|rocksdb|sqlite|-dev'
+dpkg-deb --field oncelog_*.deb Depends |
+  expect_none "a dependency differs between Debian 12 and 13" -E 'libfmt|libre2|libabsl|libfuse'
 dpkg-deb --field liboncelog-c1_*.deb Depends |
   expect_none "the runtime package needs a development package" -e -dev
 dpkg-deb --field oncelog_*.deb Depends | grep -o libssl3
@@ -36,7 +38,10 @@ for package in ./*.deb; do dpkg-deb --extract "$package" "$scratch/packages"; do
 
 tar -xzf oncelog-*.tar.gz -C "$scratch" --strip-components=1
 readelf --dynamic "$scratch"/bin/* "$scratch"/libexec/oncelog/* | grep -E 'NEEDED|PATH' |
-  expect_none "the tarball needs more than glibc" -vE '\[(lib[cm]\.so|ld-linux)'
+  expect_none "the tarball needs more than glibc" -vE '\[(lib[cm]\.so|libgcc_s|ld-linux)'
+readelf --wide --dyn-syms --version-info "$scratch"/bin/* "$scratch"/libexec/oncelog/* |
+  expect_none "the tarball needs more than glibc 2.34 and the libgcc of GCC 11" \
+    -E 'GLIBC_(2\.(3[5-9]|[4-9][0-9])|ABI)|GCC_(1[2-9]|[2-9][0-9])'
 gunzip "$scratch"/share/man/man1/*
 # The pages have no date, so that builds are reproducible.
 { mandoc -T lint -W warning "$scratch"/share/man/man1/* 2>&1 || true; } |
