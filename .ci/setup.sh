@@ -94,14 +94,20 @@ cache_holds() {
 
 # configure PRESET [-DNAME=VALUE...]: configures build/PRESET unless it was done with the same
 # arguments, here and not undone by hand. Later changes of the CMake files are noticed by the build
-# itself.
+# itself. In the release build, warnings are errors once ONCELOG_WERROR=ON was in the environment;
+# the build remembers that, so that all scripts keep sharing its objects.
 configure() {
+  if [[ -n ${ONCELOG_WERROR:-} ]]; then set -- "$@" "-DONCELOG_WERROR=$ONCELOG_WERROR"; fi
   local preset=$1 build=build/$1 stamp=build/$1/.configured
   local wanted="$PWD $*"
   # An optional library that was missing is looked for again once packages have come.
   if [[ -f $build/build.ninja && -f $stamp && $(<"$stamp") == "$wanted" &&
     ! /var/lib/dpkg/status -nt $stamp ]] && cache_holds "$build" "${@:2}"; then
     return 0
+  fi
+  if ! printf '3.25\n%s\n' "$(cmake --version | sed -n '1s/.* //p')" | sort -V -C; then
+    echo "oncelog needs CMake 3.25 or later; 'pip install cmake' installs a current one" >&2
+    return 1
   fi
   local -a fresh=()
   # A build folder made elsewhere (a copied checkout) cannot be reused.
@@ -136,17 +142,34 @@ configure_for_demo() {
   fi
 }
 
-# One job per CPU, and at most one per 2 GB of memory, which a group of sources can take.
+# memory_limits [ROOT]: the machine's memory, and the limits of this process's control group and of
+# its ancestors, in bytes. A container may see its own group as the top one.
+memory_limits() {
+  local root=${1:-} controllers group
+  echo $(($(awk '/^MemTotal:/ { print $2 }' "$root/proc/meminfo") * 1024))
+  [[ -r $root/proc/self/cgroup ]] || return 0
+  while IFS=: read -r _ controllers group; do
+    [[ -z $controllers || $controllers == memory ]] || continue
+    group+=/
+    while [[ $group == */* ]]; do
+      group=${group%/*}
+      grep -hsxE '[0-9]+' "$root/sys/fs/cgroup/$controllers$group"/memory.{max,high,limit_in_bytes} || true
+    done
+  done <"$root/proc/self/cgroup"
+}
+
+# build_jobs [ROOT]: one per CPU, and at most one per 2 GB of memory, which a group of sources can take.
 build_jobs() {
-  awk -v cpus="$(nproc)" '/^MemTotal:/ {
-    jobs = int($2 / 1900000); if (jobs > cpus) jobs = cpus; print jobs < 1 ? 1 : jobs
-  }' /proc/meminfo
+  local jobs cpus
+  jobs=$(($(memory_limits "${1:-}" | sort -n | sed -n 1p) / 1945600000))
+  cpus=$(nproc)
+  echo $((jobs < 1 ? 1 : jobs > cpus ? cpus : jobs))
 }
 
 # build PRESET [TARGET...]: builds, and prints a line for each finished step.
 build() {
   local build=build/$1
-  local -a command=(cmake --build "$build" -j "$(build_jobs)")
+  local -a command=(cmake --build "$build" -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(build_jobs /)}")
   if [[ $# -gt 1 ]]; then command+=(--target "${@:2}"); fi
   if [[ -t 1 ]]; then
     "${command[@]}"

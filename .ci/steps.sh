@@ -3,7 +3,7 @@
 #
 # With `set -e` a step stops at its first failing command, unless it is called inside a condition.
 
-CHECK_PACKAGES=(git python3 shellcheck clang clang-tidy clang-format libclang-rt-14-dev)
+CHECK_PACKAGES=(git python3 shellcheck clang clang-tidy clang-format libclang-rt-dev)
 BENCH_PACKAGES=(libbenchmark-dev librocksdb-dev libsqlite3-dev valgrind)
 
 MAIN_REPORT=build/ctest-main.txt
@@ -115,17 +115,34 @@ step_bench() {
   bench/append_counts.sh build/release/bin
 }
 
-# The S3 client and a tiered log against a real server, and the benchmark of both at a tiny size.
-step_minio() {
-  local minio=$PWD/build/minio/bin/minio bin=build/release/bin
+MINIO=$PWD/build/minio/bin/minio
+
+install_minio() {
   install_packages curl
-  [[ -x $minio ]] || conda_create build/minio 'minio-server>=2025'
+  [[ -x $MINIO ]] || conda_create build/minio 'minio-server>=2025'
+}
+
+# The S3 client and a tiered log against a real server, and the benchmark of both at a tiny size.
+# ./test ran the other S3 tests with the system's libcurl; this repeats all with the current one.
+step_minio() {
+  local bin=build/release/bin
+  install_minio
+  [[ -e build/libcurl/lib/libcurl.so.4 ]] || conda_create build/libcurl 'libcurl>=8.14'
   configure release -DONCELOG_BUILD_TESTS=ON -DONCELOG_BUILD_BENCH=ON
   build release oncelog_s3_tests oncelog_bench_tiered
-  tests/storage/s3/with_minio.sh "$minio" "$bin/oncelog_s3_tests" --gtest_filter='*/RealServer' \
+  tests/storage/s3/with_minio.sh "$MINIO" "$bin/oncelog_s3_tests" --gtest_filter='*/RealServer' \
     --gtest_brief=1 | tee build/minio.txt
   grep -q 'PASSED  ] [1-9]' build/minio.txt
-  MIB=8 ROUNDS=2 bench/tiered_storage.sh "$bin/oncelog-bench-tiered" "$minio"
+  tests/storage/s3/with_minio.sh "$MINIO" env LD_LIBRARY_PATH="$PWD/build/libcurl/lib" \
+    "$bin/oncelog_s3_tests" --gtest_brief=1
+  MIB=8 ROUNDS=2 bench/tiered_storage.sh "$bin/oncelog-bench-tiered" "$MINIO"
+}
+
+# The I/O tests as in a container, whose seccomp filter refuses io_uring.
+step_container() {
+  build_release oncelog_without_io_uring oncelog_{io,scheduler}_tests
+  build/release/bin/oncelog_without_io_uring ctest --preset release --no-label-summary \
+    -j "$(nproc)" -L '^(io|scheduler)$' | without_passed_tests | grep -v Skipped
 }
 
 step_dist() {
@@ -142,16 +159,20 @@ step_api_docs() {
   build_release api_docs
 }
 
-# Fixed seeds make the step repeatable.
-step_torture() {
+# torture_seeds FACTOR: fixed seeds, which make a step repeatable.
+torture_seeds() {
   local program=build/release/bin/oncelog
   build_release oncelog_program
-  "$program" torture sim --seeds 1..250 --html build/torture-sim.html
-  "$program" torture txn --seeds 1..50
-  "$program" torture cluster --seeds 1..500
-  "$program" torture kill --seeds 1..12 --html build/torture-kill.html
-  "$program" torture full --seeds 1..6
-  "$program" torture disk --seeds 1..4 --html build/torture-disk.html
+  "$program" torture sim --seeds "1..$((60 * $1))" --html build/torture-sim.html
+  "$program" torture txn --seeds "1..$((12 * $1))"
+  "$program" torture cluster --seeds "1..$((120 * $1))"
+  "$program" torture kill --seeds "1..$((3 * $1))" --html build/torture-kill.html
+  "$program" torture full --seeds "1..$((2 * $1))"
+  "$program" torture disk --seeds "1..$1" --html build/torture-disk.html
+}
+
+step_torture() {
+  torture_seeds 1
 }
 
 # The preset `lint` is only configured, for its compile commands.
@@ -291,6 +312,10 @@ fuzz_one() {
   echo "$name: $(sed -n 's/^stat::number_of_executed_units: *//p' "$log") inputs in $seconds s"
 }
 
+step_torture_all() {
+  torture_seeds 5
+}
+
 # Every mode starts from a random seed and prints it.
 step_torture_long() {
   local sixth=$(((${ONCELOG_TORTURE_S:-1200} + 5) / 6)) program=build/release/bin/oncelog
@@ -363,11 +388,16 @@ step_debian() {
   local -a as_root=()
   [[ $EUID -eq 0 ]] || as_root=(sudo)
   install_packages debootstrap
+  install_minio
   ./package
   # Not under build/, where root's files would stop an ordinary user from reading or removing it.
-  local work status=0
+  local work release status=0
   work=$(mktemp -d -p /var/tmp oncelog-debian.XXXXXX)
-  "${as_root[@]}" tests/install/debian.sh build/release/packages "$work" || status=$?
+  # Packages install on the release that built them, and on later ones.
+  for release in $({ sed -n 's/^VERSION_CODENAME=//p' /etc/os-release && echo trixie; } | uniq); do
+    "${as_root[@]}" tests/install/debian.sh build/release/packages "$work/$release" "$release" \
+      "$MINIO" || status=$?
+  done
   "${as_root[@]}" rm -rf --one-file-system "$work"
   return "$status"
 }

@@ -19,7 +19,14 @@ set(ONCELOG_UNITY_GROUPS
   "simulated_cluster=tools/torture/cluster"
   "simulated_torture=tools/torture/(load|mutants|sim|store)"
   "torture=tools/torture"
-  "tools=tools/")
+  "tools=tools/"
+  "log_tests=tests/txn/(append|log|read|segment|records)"
+  "store_tests=tests/txn/store"
+  "tests=tests/")
+option(ONCELOG_UNITY_BY_FOLDER "Smaller groups: a slower first build, and faster rebuilds" OFF)
+if(ONCELOG_UNITY_BY_FOLDER)
+  set(ONCELOG_UNITY_GROUPS)
+endif()
 
 # Sets `group` for the source `name`, which is relative to the project.
 function(oncelog_unity_group name)
@@ -34,7 +41,11 @@ function(oncelog_unity_group name)
     endif()
   endforeach()
   if(name IN_LIST ONCELOG_PLANTED_FILES OR name MATCHES "/mutants/planted/")
-    set(group planted)
+    if(ONCELOG_UNITY_BY_FOLDER)
+      string(APPEND group _planted)
+    else()
+      set(group planted)
+    endif()
   endif()
   set(group ${group} PARENT_SCOPE)
 endfunction()

@@ -14,7 +14,13 @@ oncelog_add_install_test(AnOutsiderBuildsAgainstThePackage consumer/check.sh)
 oncelog_add_install_test(TheExamplesBuildAndRun with_prefix.sh dev ./examples.sh c epoll)
 oncelog_add_install_test(TheOutboxExampleStaysExactUnderKills with_prefix.sh dev ./examples.sh outbox)
 oncelog_add_install_test(ProgramsUseEveryNewCall with_prefix.sh dev ./calls/check.sh)
+oncelog_add_install_test(AnOldCompilerIsRefused requirements.sh old_compiler)
+oncelog_add_install_test(BuildJobsFitTheMemoryLimit requirements.sh memory_limit)
 if(ONCELOG_BUILD_TOOLS)
+  oncelog_add_install_test(OldLibrariesAreRefused requirements.sh old_libraries)
+  if(ONCELOG_CURL_INCLUDE_DIR)
+    oncelog_add_install_test(AnOldLibcurlDisablesOnlyS3 requirements.sh old_libcurl)
+  endif()
   # The program as ONCELOG_WITH_BROKER=OFF links it, from the objects of this build.
   add_executable(oncelog_without_broker
     ${PROJECT_SOURCE_DIR}/tools/cli/main.cc ${PROJECT_SOURCE_DIR}/tools/cli/omitted_commands.cc)

@@ -14,7 +14,7 @@ add_library(oncelog_test_support STATIC
   sim_machine.cc)
 if(ONCELOG_BUILD_TOOLS)
   target_sources(oncelog_test_support PRIVATE ../tools/torture/torture_world.cc)
-  target_link_libraries(oncelog_test_support PUBLIC oncelog_torture)
+  target_link_libraries(oncelog_test_support PRIVATE oncelog_torture)
 else()
   # Of the tools, the library's tests need only these checks.
   foreach(name IN ITEMS check/event check/replay kafka/directory_image kafka/loader

@@ -13,3 +13,7 @@ oncelog_add_tests(oncelog_io_tests unit
   system_io_test.cc
   transfer_test.cc)
 target_link_libraries(oncelog_io_tests PRIVATE oncelog_test_support oncelog::dependencies)
+
+add_executable(oncelog_without_io_uring sandbox.cc without_io_uring.cc)
+target_include_directories(oncelog_without_io_uring PRIVATE ${PROJECT_SOURCE_DIR})
+target_link_libraries(oncelog_without_io_uring PRIVATE oncelog_build_flags)

@@ -2,6 +2,7 @@
 #include "storage/scheduler/scheduled_files.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <future>
@@ -46,12 +47,20 @@ class ScheduledStore : public ::testing::Test {
     const auto index = static_cast<std::size_t>(kind);
     return static_cast<std::int64_t>(store_->metrics().background.at(index).bytes);
   }
+  /// Not `is_range_resident`, which loads the page that it asks about under a seccomp filter.
+  bool is_cached(std::int64_t position) const {
+    const std::int64_t start = position - position % ::sysconf(_SC_PAGESIZE);
+    void* const page = ::mmap(nullptr, 1, PROT_NONE, MAP_SHARED, segment_.get(), start);
+    unsigned char state = 0;
+    EXPECT_EQ(::mincore(page, 1, &state), 0);
+    ::munmap(page, 1);
+    return (state & 1) != 0;
+  }
   /// False on a file system that is only in memory.
   bool evict() const {
     return test::eventually([this] {
       ::posix_fadvise(segment_.get(), 0, 0, POSIX_FADV_DONTNEED);
-      return !is_range_resident(segment_.get(), 0, 1) &&
-             !is_range_resident(segment_.get(), kLogBytes - 1, 1);
+      return !is_cached(0) && !is_cached(kLogBytes - 1);
     });
   }
 
@@ -106,7 +115,7 @@ TEST_F(ScheduledStore, AnAsynchronousFetchLeavesNoReadAheadToItsCaller) {
   }
 
   EXPECT_GT(request.offset, 0);
-  EXPECT_FALSE(is_range_resident(segment_.get(), bytes_of(IoClass::kReads) + kValueBytes, 1));
+  EXPECT_FALSE(is_cached(bytes_of(IoClass::kReads) + kValueBytes));
 }
 
 TEST_F(ScheduledStore, CountsMaintenanceByClass) {
