@@ -264,7 +264,7 @@ step_asan_all() {
 
 # Omits the long simulations. Each has one thread, and ThreadSanitizer slows it down 50 times.
 step_tsan() {
-  local simulated='tidy|sweep|clients_sweep|sim|cost|format|recovery|replication|groups|sasl|topics'
+  local simulated='tidy|sweep|clients_sweep|sim|cost|format|recovery|replication|groups|topics'
   simulated+='|scripts|torture|torture_cluster|torture_tiered'
   local suites='JournalTorture|RandomJournal|FailedFrame|MoveLog|LogCompactionCrash|ProducerTable'
   sanitize tsan "$simulated" "(^|/)($suites|LeaderChange|LogShortageSweep)\."

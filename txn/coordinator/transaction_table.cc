@@ -55,7 +55,7 @@ void TransactionTable::end_change(TxnMetadata& txn) {
   const std::unique_ptr<Change> ended = std::move(txn.change);
   ONCELOG_ASSERT(ended != nullptr && ended->blocked.ok());
   ONCELOG_ASSERT(ended->writes_in_flight == 0 && !is_prepared(txn.record.state));
-  if (txn.record.producer_id == kNoProducerId) txns_.erase(txns_.find(txn.transactional_id));
+  if (txn.record.producer_id == kNoProducerId) txns_.erase(std::string(txn.transactional_id));
   for (const Then& waiter : ended->waiters)
     waiter({});
 }

@@ -85,7 +85,7 @@ void run_episode(std::uint64_t seed) {
     // A cut that is on its way may have happened or not: both are right until it is answered.
     const bool steady = std::none_of(cutting.begin(), cutting.end(), [](bool one) { return one; });
     if (steady && random.percent(20)) check_crash(logs, *disk, expected, random);
-    if (testing::Test::HasFailure()) return;
+    if (::testing::Test::HasFailure()) return;
     for (std::uint64_t rounds = random.below(4); rounds > 0; --rounds)
       logs.step();
   }
@@ -102,7 +102,7 @@ TEST(JournalTorture, EveryPowerCutLeavesWhatWasAcknowledged) {
   for (std::uint64_t seed = first; seed <= last; ++seed) {
     SCOPED_TRACE("ONCELOG_SEED=" + std::to_string(seed));
     run_episode(seed);
-    if (testing::Test::HasFailure()) return;
+    if (::testing::Test::HasFailure()) return;
   }
 }
 
@@ -146,7 +146,7 @@ TEST(JournalTorture, NoFailedSyncTakesWhatWasAcknowledged) {
         EXPECT_EQ(wrong_in(log_bytes(*left, static_cast<std::int32_t>(i)), expected), "");
       }
     });
-    if (testing::Test::HasFailure()) return;
+    if (::testing::Test::HasFailure()) return;
   }
 }
 

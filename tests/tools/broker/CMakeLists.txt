@@ -41,25 +41,25 @@ if(ONCELOG_BUILD_TOOLS)
     topic_atomicity_test.cc
     topic_startup_test.cc)
   target_link_libraries(oncelog_topics_tests PRIVATE oncelog_broker oncelog_sim oncelog_test_support)
-  oncelog_add_tests(oncelog_state_files_tests unit
+  oncelog_add_tests(oncelog_topics_tests unit
     corrupt_topics_test.cc
     flipped_bits_test.cc
   progress_watch_test.cc
     sim_broker.cc)
-  target_link_libraries(oncelog_state_files_tests PRIVATE
+  target_link_libraries(oncelog_topics_tests PRIVATE
     oncelog_broker oncelog_sim oncelog_test_support GTest::gmock)
-  target_compile_definitions(oncelog_state_files_tests PRIVATE ONCELOG_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-  oncelog_add_tests(oncelog_requests_tests unit
+  target_compile_definitions(oncelog_topics_tests PRIVATE ONCELOG_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+  oncelog_add_tests(oncelog_topics_tests unit
     monitoring_test.cc
     request_cost_test.cc
     sim_broker.cc
     topic_batch_test.cc
     waiting_fetch_test.cc)
-  target_link_libraries(oncelog_requests_tests PRIVATE
+  target_link_libraries(oncelog_topics_tests PRIVATE
     oncelog_tools oncelog_test_support GTest::gmock)
-  oncelog_add_tests(oncelog_tiered_broker_tests unit
+  oncelog_add_tests(oncelog_topics_tests unit
     sim_broker.cc
     slow_bucket_test.cc
     tiered_storage_test.cc)
-  target_link_libraries(oncelog_tiered_broker_tests PRIVATE oncelog_broker oncelog_sim GTest::gmock)
+  target_link_libraries(oncelog_topics_tests PRIVATE oncelog_broker oncelog_sim GTest::gmock)
 endif()

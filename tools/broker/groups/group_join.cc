@@ -3,6 +3,7 @@
 #include <limits>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "tools/broker/groups/group.h"
 #include "tools/broker/net/lifetime.h"
 #include "tools/common/text.h"
@@ -111,6 +112,7 @@ void Group::rejoin(Member& member, const RequestContext& context, const JoinGrou
 void Group::replace_static(const std::string& old_id, const RequestContext& context,
                            const JoinGroupRequest& request, const Reply<JoinGroupResponse>& reply) {
   auto node = members_.extract(old_id);
+  ONCELOG_ASSERT(!node.empty());
   JoinGroupResponse fenced;
   fenced.error = KafkaError::kFencedInstanceId;
   answer_join(node.mapped(), fenced);

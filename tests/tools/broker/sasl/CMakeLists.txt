@@ -1,6 +1,6 @@
 # SASL: the mechanisms, the broker's side of a connection, and its logins to other nodes.
 if(ONCELOG_BUILD_TOOLS)
-  oncelog_add_tests(oncelog_sasl_tests unit
+  oncelog_add_tests(oncelog_security_tests unit
     ../authorization/sample_requests.cc
     ../sim_broker.cc
     authenticator_test.cc
@@ -8,5 +8,5 @@ if(ONCELOG_BUILD_TOOLS)
     mechanisms_test.cc
     sasl_network_test.cc
     unauthenticated_test.cc)
-  target_link_libraries(oncelog_sasl_tests PRIVATE oncelog_torture oncelog_test_support)
+  target_link_libraries(oncelog_security_tests PRIVATE oncelog_torture oncelog_test_support)
 endif()
