@@ -1,6 +1,7 @@
 // Uses mincore and cachestat where they are safe to call, and otherwise reads that may not wait.
 #include "storage/io/page_cache.h"
 
+#include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -73,6 +74,18 @@ bool reads_without_disk(int fd, std::int64_t position, std::int64_t bytes) {
   return blocks >= 0 && blocks_read_by_thread() == blocks;
 }
 
+/// A miss loads pages without the scheduler. With the kernel's read-ahead off, and a long range's
+/// last byte first, those are few.
+bool probe_by_reading(int fd, std::int64_t position, std::int64_t bytes) {
+  constexpr std::int64_t kShortBytesMax = 32 << 10;
+  static_cast<void>(::posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM));
+  const bool is_resident =
+      (bytes <= kShortBytesMax || reads_without_disk(fd, position + bytes - 1, 1)) &&
+      reads_without_disk(fd, position, bytes);
+  static_cast<void>(::posix_fadvise(fd, 0, 0, POSIX_FADV_NORMAL));
+  return is_resident;
+}
+
 }  // namespace
 
 std::optional<std::int64_t> count_cached_pages(int fd, std::int64_t position, std::int64_t bytes) {
@@ -91,7 +104,7 @@ std::optional<std::int64_t> count_cached_pages(int fd, std::int64_t position, st
 
 bool is_range_resident(int fd, std::int64_t position, std::int64_t bytes) {
   if (bytes <= 0) return true;
-  return has_seccomp_filter() ? reads_without_disk(fd, position, bytes)
+  return has_seccomp_filter() ? probe_by_reading(fd, position, bytes)
                               : is_in_core(fd, position, bytes);
 }
 
