@@ -225,6 +225,7 @@ Result<StoreOptions> store_options(const oncelog_config* config) {
   settings.number("index.memory.bytes", options.index_memory_bytes, 0);
   settings.number("close.maintenance.ms", options.close_maintenance_ms, 0);
   settings.number("reserve.bytes", options.reserve_bytes, 0);
+  settings.flag("named.cleanup.only", options.named_cleanup_only);
   settings.flag("must.exist", options.must_exist);
   settings.flag("verify.identity", options.verify_identity);
   settings.flag("set.aside.corrupt.journal", options.sets_aside_corrupt_journal);

@@ -13,8 +13,9 @@
 namespace oncelog::c {
 namespace {
 
-OptionsChange options_change(const oncelog_config& config) {
-  return [config](const LogOptions& current) { return log_options(&config, current); };
+SettingsChange options_change(const oncelog_config& config) {
+  return {[config](const LogOptions& current) { return log_options(&config, current); },
+          config.values};
 }
 
 Result<AppendOptions> import_append_options(const oncelog_append_options* options,
@@ -171,8 +172,8 @@ oncelog_error* oncelog_log_configure_async(oncelog_log* log, const oncelog_confi
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(log);
     ONCELOG_REQUIRE(config);
-    const OptionsChange change = options_change(*config);
-    ONCELOG_TRY(with_log_name(log->log->name(), change(log->log->options())));
+    const SettingsChange change = options_change(*config);
+    ONCELOG_TRY(with_log_name(log->log->name(), change.compute(log->log->options())));
     return start_async(*log, done, context, [&](auto callback) {
       OptionsEditor::change(*log->log, change, std::move(callback));
     });

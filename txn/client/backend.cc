@@ -44,7 +44,7 @@ Result<ListedTopics> index_topics(const std::vector<TopicOptions>& topics) {
 Status keep_records_without_settings(StoreCore& store, LogOpener::Request& request) {
   constexpr const char* kRetention = "retention.ms";
   if (request.changes.config.contains(kRetention) || !store.find(request.name).exists) return {};
-  ONCELOG_TRY_ASSIGN(const std::optional<LogOptions> settings, store.find_settings(request.name));
+  ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> settings, store.find_settings(request.name));
   if (settings) return {};
   request.changes.config.emplace(kRetention, "-1");
   store.events().emit(StoreEvent::Kind::kWarning, request.name,
@@ -53,13 +53,34 @@ Status keep_records_without_settings(StoreCore& store, LogOpener::Request& reque
   return {};
 }
 
+/// The settings for a new partition. If the others differ, one that keeps more records decides.
+Result<std::shared_ptr<const LogSettings>> settings_of_topic(StoreCore& store,
+                                                             const std::set<TopicPartition>& names,
+                                                             const std::string& topic) {
+  std::shared_ptr<const LogSettings> chosen;
+  for (auto name = names.lower_bound({topic, 0}); name != names.end() && name->topic == topic;
+       ++name) {
+    if (!store.find(*name).exists) continue;
+    ONCELOG_TRY_ASSIGN(std::optional<LogSettings> found, store.find_settings(*name));
+    // See keep_records_without_settings.
+    if (!found) found = LogSettings{{.retention_ms = -1}, {.named = {{"retention.ms", "-1"}}}};
+    if (!chosen || keeps_more_records(found->options, chosen->options))
+      chosen = std::make_shared<const LogSettings>(*found);
+  }
+  return chosen;
+}
+
 /// Opens all logs in one batch, so that they share their flushes.
 Status open_application_logs(StoreCore& store, const ListedTopics& topics) {
   const std::vector<TopicPartition> stored = store.closed_logs();
   std::set<TopicPartition> names(stored.begin(), stored.end());
+  std::map<std::string, std::shared_ptr<const LogSettings>> inherited;
   for (const auto& [name, topic] : topics) {
+    const std::size_t known = names.size();
     for (std::int32_t partition = 0; partition < topic.partitions; ++partition)
       names.insert({name, partition});
+    if (names.size() == known) continue;
+    ONCELOG_TRY_ASSIGN(inherited[name], settings_of_topic(store, names, name));
   }
   std::vector<LogOpener::Request> wanted;
   for (const TopicPartition& name : names) {
@@ -67,8 +88,9 @@ Status open_application_logs(StoreCore& store, const ListedTopics& topics) {
       wanted.push_back({name});
       wanted.back().changes.config = listed->second.config;
       ONCELOG_TRY(keep_records_without_settings(store, wanted.back()));
+      wanted.back().inherited = inherited[name.topic];
     } else if (!is_coordinator_topic(name.topic)) {
-      ONCELOG_TRY_ASSIGN(const std::optional<LogOptions> settings, store.find_settings(name));
+      ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> settings, store.find_settings(name));
       if (settings) wanted.push_back({name});
     }
   }

@@ -42,6 +42,7 @@ std::vector<Omission> omissions() {
       {{"NewLog::is_new"}, "it only saves a wait for the bucket, as a generated topic id does"},
       {{"segment_repair.h"}, "this exists for the broker; C can copy a whole replica instead"},
       {{"state_file.h"}, "this exists for the broker's own files, and needs custom I/O"},
+      {{"log_settings.h"}, "this exists for a broker that has its own copy of the settings"},
       {{"startup.h"}, "this exists for the broker's trial start and its progress reports"},
       {{"Store::metrics"}, "oncelog_store_metrics returns the Prometheus text instead"},
       {{"ProducerOptions::reopen"}, "a C handle belongs to one store; open a new producer instead"},

@@ -23,6 +23,7 @@ import (
 //   - log.retention.check.interval.ms (default 0): period of retention; 0 disables it
 //   - log.cleaner.backoff.ms (default 0): period of compaction; 0 disables it
 //   - producer.id.expiration.check.interval.ms (default 0): period of producer expiry; 0 disables it
+//   - named.cleanup.only (default false): no default retention or policy removes records
 //   - close.maintenance.ms (default 5000): time that closing may spend on maintenance that is due
 //   - must.exist (default false): fail instead of creating a store
 //   - queue.memory.bytes (default 256 MiB): memory for queued asynchronous appends

@@ -1,13 +1,15 @@
-// Stores the settings of an open log.
+// Holds and stores the settings of an open log.
 //
-// THREADS  the shard's driver.
+// THREADS  the shard's driver, except where marked.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
-#include "oncelog/log_options.h"
+#include "oncelog/log_settings.h"
 #include "oncelog/result.h"
 
+#include "storage/base/thread_annotations.h"
 #include "txn/engine/state/log_context.h"
 #include "txn/engine/state/log_tasks.h"
 
@@ -20,19 +22,35 @@ class SettingsWriter {
  public:
   explicit SettingsWriter(const LogContext& log);
 
+  /// Any thread.
+  LogSettings get() const ONCELOG_EXCLUDES(mutex_);
+  /// The opening thread may call this and the next.
+  void set(const LogSettings& settings) ONCELOG_EXCLUDES(mutex_);
+  /// The file lacks the current settings.
+  void save_later();
+
   /// Returns when the settings are durable. On a full disk it warns and succeeds, because a
-  /// shorter retention is how space is freed, unless they turn tiered storage on or off. A
-  /// read-only log stores nothing.
-  Task<Status> save(const LogOptions& options, bool changes_tiering);
+  /// shorter retention is how space is freed, unless they keep more records or turn tiered storage
+  /// on or off.
+  Task<Status> save(const LogSettings& settings, bool changes_tiering);
+  /// When `save_again` is due; kNoDeadline if the settings are stored.
+  std::int64_t retry_ns() const { return retry_ns_; }
+  Task<Status> save_again();
   /// Reads the file. False after an error.
   Task<bool> are_stored_as_tiered();
 
  private:
+  /// Sets `stored` to the options that the file had, if it can be read.
+  Task<Status> write(const LogSettings& settings, LogOptions& stored);
+
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
   LogLifecycle& lifecycle_;
   LogTasks& tasks_;
 
+  mutable Mutex mutex_;
+  LogSettings current_ ONCELOG_GUARDED_BY(mutex_);
+  std::int64_t retry_ns_ = kNoDeadline;
   bool has_failed_ = false;  // the file may be renamed but not durable
 };
 

@@ -133,11 +133,12 @@ Status call_and_wait(LogCore& log, Start start) {
   return with_log_name(log.name(), wait_for_status(log.route(), std::move(start)));
 }
 
-OptionsChange change_of(const std::map<std::string, std::string>& config) {
-  return [config](LogOptions options) -> Result<LogOptions> {
+SettingsChange change_of(const std::map<std::string, std::string>& config) {
+  const auto compute = [config](LogOptions options) -> Result<LogOptions> {
     ONCELOG_TRY(apply_config(options, config));
     return options;
   };
+  return {compute, config};
 }
 
 }  // namespace
@@ -456,23 +457,39 @@ void Log::configure(const std::map<std::string, std::string>& config,
 }
 
 Status Log::set_options(const LogOptions& options) {
-  return OptionsEditor::change(*this, [options](const LogOptions&) { return options; });
+  return OptionsEditor::change(*this, settings_replaced_by(options));
 }
 
 void Log::set_options(const LogOptions& options, std::function<void(Status)> done) {
-  OptionsEditor::change(
-      *this, [options](const LogOptions&) { return options; }, std::move(done));
+  OptionsEditor::change(*this, settings_replaced_by(options), std::move(done));
 }
 
-Status OptionsEditor::change(Log& log, const OptionsChange& compute) {
+LogSettings log_settings(const Log& log) {
+  return OptionsEditor::settings(log);
+}
+
+Status set_log_settings(Log& log, const LogSettings& settings) {
+  return OptionsEditor::change(log, settings_replaced_by(settings.options, settings.origin));
+}
+
+void set_log_settings(Log& log, const LogSettings& settings, std::function<void(Status)> done) {
+  OptionsEditor::change(log, settings_replaced_by(settings.options, settings.origin),
+                        std::move(done));
+}
+
+LogSettings OptionsEditor::settings(const Log& log) {
+  return log.core_->settings().get();
+}
+
+Status OptionsEditor::change(Log& log, const SettingsChange& wanted) {
   LogCore& core = *log.core_;
-  return call_and_wait(core, [&](const Done& done) { core.change_options(compute, done); });
+  return call_and_wait(core, [&](const Done& done) { core.change_settings(wanted, done); });
 }
 
-void OptionsEditor::change(Log& log, const OptionsChange& compute,
+void OptionsEditor::change(Log& log, const SettingsChange& wanted,
                            std::function<void(Status)> done) {
   post_call(log.core_, std::move(done),
-            [compute](LogCore& core, const Done& reply) { core.change_options(compute, reply); });
+            [wanted](LogCore& core, const Done& reply) { core.change_settings(wanted, reply); });
 }
 
 }  // namespace oncelog

@@ -133,7 +133,10 @@ std::int64_t LogCore::tick() {
   if (lifecycle_.is(LogPhase::kReloading) || lifecycle_.is(LogPhase::kSuspended)) return kNextTick;
   if (!lifecycle_.is_open() || lifecycle_.read_only()) return kNoDeadline;
   const std::int64_t checkpoint_ns = checkpoint_scheduler_.tick(appender_.last_append_ns());
-  return std::min({checkpoint_ns, retention_.tick(), reaper_.tick()});
+  if (has_unsaved_settings() && settings_.retry_ns() <= env_.clock->monotonic_ns())
+    tasks_.start(save_settings_again());
+  const std::int64_t settings_ns = has_unsaved_settings() ? settings_.retry_ns() : kNoDeadline;
+  return std::min({checkpoint_ns, settings_ns, retention_.tick(), reaper_.tick()});
 }
 
 Result<LogState> LogCore::state() const {
@@ -293,20 +296,26 @@ bool LogCore::lowers_durability(const LogOptions& options) const {
           options.unsynced_bytes_max > metadata_.options().unsynced_bytes_max);
 }
 
-Task<Status> LogCore::reconfigure(OptionsChange change) {
+Task<Status> LogCore::reconfigure(SettingsChange change) {
   const Admission admission = co_await gate_.enter(LogOperation::kSettings);
   ONCELOG_CO_TRY(lifecycle_.check_open());
-  const Result<LogOptions> changed = change(metadata_.options());
-  ONCELOG_CO_TRY(changed.status());
-  const LogOptions& options = *changed;
-  ONCELOG_CO_TRY(oncelog::validate(options));
+  const LogSettings before = settings_.get();
+  const Result<LogSettings> next = settings_after(before, change, env_.clock->wall_ms());
+  ONCELOG_CO_TRY(next.status());
+  const LogOptions options = options_in_force(*next, env_.named_cleanup_only);
   ONCELOG_CO_TRY(check_tiering(options));
   if (options.segment_index_bytes != metadata_.options().segment_index_bytes) {
     co_return make_error(ErrorCode::kInvalidArgument,
                          "segment.index.bytes cannot change while the log is open");
   }
-  const Status stored = co_await store_options(options);
-  if (stored.ok()) apply_options(options);
+  const Status stored = co_await store_settings(*next, options);
+  if (stored.ok()) {
+    env_.check_settings(name(), change.is_by_value() ? metadata_.options() : options, options);
+    settings_.set({with_replica_modes(next->options), next->origin});
+    apply_options(with_replica_modes(options));
+  } else if (change.origin) {  // the caller's own copy has the change
+    metadata_.set_options(keeping_records_of(metadata_.options(), options));
+  }
   if (stored.ok() || !copy_.is_switching()) co_return stored;
   Error error = stored.error();
   error.message +=
@@ -316,21 +325,34 @@ Task<Status> LogCore::reconfigure(OptionsChange change) {
   co_return error;
 }
 
-Task<Status> LogCore::store_options(const LogOptions& options) {
+/// After a failed change of tiering, only a new change may decide what the file says.
+bool LogCore::has_unsaved_settings() const {
+  return settings_.retry_ns() != kNoDeadline && !copy_.is_switching();
+}
+
+Task<Status> LogCore::save_settings_again() {
+  settings_.save_later();
+  const Admission admission = co_await gate_.enter(LogOperation::kSettings);
+  ONCELOG_CO_TRY(lifecycle_.check_open());
+  if (!has_unsaved_settings()) co_return Status();
+  co_return co_await settings_.save_again();
+}
+
+/// `options` are those that `settings` put in force.
+Task<Status> LogCore::store_settings(const LogSettings& settings, const LogOptions& options) {
   const bool was_switching = copy_.is_switching();
   if (was_switching || options.remote_storage_enable != copy_.is_tiered()) {
     ONCELOG_CO_TRY(co_await retention_.store_visible_start());
     ONCELOG_CO_TRY(
         co_await completion([&](const Done& done) { copy_.begin_switch(options, done); }));
   }
-  const Status saved = co_await settings_.save(options, copy_.is_switching());
+  const Status saved = co_await settings_.save(settings, copy_.is_switching());
   if (!saved.ok() && !was_switching && copy_.is_switching() && !options.remote_storage_enable) {
     // A full disk usually leaves the file as it was, and then needs local retention.
     const bool is_unchanged = co_await settings_.are_stored_as_tiered();
     if (is_unchanged) copy_.end_switch();
   }
   ONCELOG_CO_TRY(saved);
-  env_.check_settings(name(), metadata_.options(), options);
   ONCELOG_CO_TRY(co_await completion([&](const Done& done) { copy_.apply(options, done); }));
 
   ONCELOG_CO_TRY(lifecycle_.check_open());
@@ -346,9 +368,7 @@ Task<Status> LogCore::store_options(const LogOptions& options) {
   co_return Status();
 }
 
-void LogCore::apply_options(LogOptions options) {
-  timer_.wake();
-  copy_.sync()->invalidate();
+LogOptions LogCore::with_replica_modes(LogOptions options) const {
   const LogOptions& before = metadata_.options();
   if (before.visibility == Visibility::kEmbedder && !options.visibility) {
     // The caller started from the defaults or the stored settings, which lack a replica's modes.
@@ -357,6 +377,13 @@ void LogCore::apply_options(LogOptions options) {
     options.duplicate_search |= before.duplicate_search;
     options.txn_verification |= before.txn_verification;
   }
+  return options;
+}
+
+void LogCore::apply_options(const LogOptions& options) {
+  timer_.wake();
+  copy_.sync()->invalidate();
+  const LogOptions& before = metadata_.options();
   if (options.visibility == Visibility::kEmbedder) {
     segments_.enable_embedder_high_watermark();
   } else if (before.visibility == Visibility::kEmbedder) {
@@ -426,6 +453,14 @@ Task<Signal> LogCore::run_close(Done done, std::shared_ptr<CloseGroup> group) {
   lifecycle_.begin_close(std::move(done));
   Status status = co_await sync_for_close(std::move(group));
   if (status.ok() && !lifecycle_.read_only()) status = co_await write_final_files();
+  if (status.ok() && has_unsaved_settings() && lifecycle_.is(LogPhase::kClosing)) {
+    const Status stored = co_await settings_.save_again();
+    if (!stored.ok()) {
+      notify(StoreEvent::Kind::kWarning,
+             "the log closes with its previous settings; set them again: " +
+                 to_string(stored.error()));
+    }
+  }
 
   tail_.polls().fail(make_error(ErrorCode::kNotOpen, "the log was closed").at(directory()));
   lifecycle_.transition(LogPhase::kClosed);

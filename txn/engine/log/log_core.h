@@ -91,6 +91,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// Makes the store compact this log whenever it has grown, whatever its compaction interval.
   void keep_small() { is_kept_small_ = true; }
   bool is_kept_small() const { return is_kept_small_; }
+  SettingsWriter& settings() { return settings_; }
   DamageMonitor& damage() { return damage_; }
   const TieredReader& tiers() const { return tiers_; }
   /// Only on the shard, because a move changes it.
@@ -231,7 +232,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
                     Done done) {
     tasks_.start(repair_indexes(sealed, std::move(indexes)), std::move(done));
   }
-  void change_options(const OptionsChange& change, Done done) {
+  void change_settings(const SettingsChange& change, Done done) {
     tasks_.start(reconfigure(change), std::move(done));
   }
   Result<LogState> state() const;
@@ -267,10 +268,13 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   std::int64_t tick();
   void on_copy_changed();
   Status check_tiering(const LogOptions& options) const;
-  Task<Status> reconfigure(OptionsChange change);
-  Task<Status> store_options(const LogOptions& options);
+  Task<Status> reconfigure(SettingsChange change);
+  Task<Status> store_settings(const LogSettings& settings, const LogOptions& options);
+  bool has_unsaved_settings() const;
+  Task<Status> save_settings_again();
   bool lowers_durability(const LogOptions& options) const;
-  void apply_options(LogOptions options);
+  LogOptions with_replica_modes(LogOptions options) const;
+  void apply_options(const LogOptions& options);
   Task<Status> repair_indexes(ScrubbedSegment sealed, std::shared_ptr<SegmentIndexes> indexes);
   Task<Signal> run_close(Done done, std::shared_ptr<CloseGroup> group);
   Task<Status> sync_for_close(std::shared_ptr<CloseGroup> group);

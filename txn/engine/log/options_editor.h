@@ -5,15 +5,16 @@
 
 #include "oncelog/log.h"
 
+#include "txn/engine/state/settings_rules.h"
+
 namespace oncelog {
 
-/// Computes a log's options from its current ones. Runs on its shard, after all earlier changes.
-using OptionsChange = std::function<Result<LogOptions>(const LogOptions&)>;
-
 /// Implements `Log::configure`, and its C form, which also sets options that have no stored name.
+/// A change is computed on the log's shard, after all earlier ones.
 struct OptionsEditor {
-  static Status change(Log& log, const OptionsChange& compute);
-  static void change(Log& log, const OptionsChange& compute, std::function<void(Status)> done);
+  static LogSettings settings(const Log& log);
+  static Status change(Log& log, const SettingsChange& wanted);
+  static void change(Log& log, const SettingsChange& wanted, std::function<void(Status)> done);
 };
 
 }  // namespace oncelog

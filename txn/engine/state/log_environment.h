@@ -47,6 +47,7 @@ struct LogEnvironment : LogPlacement {
   CodecWorkers* codecs = nullptr;
   RemoteServices* remote = nullptr;
   bool saves_epochs_first = false;  ///< see AppendPreparer
+  bool named_cleanup_only = false;  ///< see StoreOptions
   std::function<void(StoreEvent::Kind, const TopicPartition&, std::string)> notify;
   /// Called with the options of a log that was opened or reconfigured.
   std::function<void(const TopicPartition&, const LogOptions& before, const LogOptions& now)>

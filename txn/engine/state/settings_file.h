@@ -10,15 +10,21 @@
 #include <vector>
 
 #include "oncelog/file_system.h"
-#include "oncelog/log_options.h"
+#include "oncelog/log_settings.h"
 #include "oncelog/result.h"
 
 namespace oncelog {
 
 inline constexpr std::string_view kSettingsFile = "oncelog.settings";
 
-std::vector<std::byte> encode_settings(const LogOptions& options);
-/// The defaults with the stored settings applied, or nothing if `directory` has no such file.
+/// An origin without a history is left out.
+std::vector<std::byte> encode_settings(const LogOptions& options,
+                                       const SettingsOrigin& origin = {});
+/// As `read_log_settings`, for a file of any name.
+Result<std::optional<LogSettings>> read_settings_file(FileSystem& files,
+                                                      const std::string& directory,
+                                                      std::string_view name);
+/// The stored settings as the library sees them, or nothing if `directory` has no such file.
 /// kDamaged if it is corrupt.
 Result<std::optional<LogOptions>> load_settings(FileSystem& files, const std::string& directory);
 

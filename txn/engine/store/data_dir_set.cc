@@ -167,6 +167,7 @@ Status DataDirSet::lock_and_scan(const std::string& path, StartupScan& scan,
   if (const Status added = recovery.add(**data_dir); !added.ok()) return leave_out(added.error());
   data_dirs_.push_back(std::move(*data_dir));
   scan.add(*data_dirs_.back(), *entries);
+  pending_settings_.load(io_.files(), path, *entries);
   return {};
 }
 

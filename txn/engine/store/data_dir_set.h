@@ -29,6 +29,7 @@
 #include "txn/engine/store/directory_journal.h"
 #include "txn/engine/store/event_sink.h"
 #include "txn/engine/store/missing_directories.h"
+#include "txn/engine/store/pending_settings.h"
 #include "txn/engine/store/shard_assignment.h"
 
 namespace oncelog {
@@ -64,6 +65,7 @@ class DataDirSet {
   UnavailableDirectories& unavailable() { return unavailable_; }
   const UnavailableDirectories& unavailable() const { return unavailable_; }
   Catalog& catalog() { return catalog_; }
+  const PendingSettings& pending_settings() const { return pending_settings_; }
   /// Renames the obsolete copies of a log to `-stray`, and reports each in an event.
   /// REQUIRES: the caller has claimed the name.
   Status set_aside_obsolete_copies(const TopicPartition& name);
@@ -106,6 +108,7 @@ class DataDirSet {
   std::map<const DataDir*, ShardAssignment> assignments_;  // one for each of `started_`
   std::vector<std::string> notes_;
   bool was_complete_ = false;  // no directory or log was missing at startup
+  PendingSettings pending_settings_;
 };
 
 }  // namespace oncelog

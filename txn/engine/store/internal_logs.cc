@@ -47,8 +47,7 @@ Status set_internal_options(LogCore& log, LogOptions options) {
   Status allowed;
   const Status set = wait_for_status(log.route(), [&](const Done& done) {
     allowed = check_not_replicated(log);
-    allowed.ok() ? log.change_options([options](const LogOptions&) { return options; }, done)
-                 : done({});
+    allowed.ok() ? log.change_settings(settings_replaced_by(options), done) : done({});
   });
   ONCELOG_TRY(allowed);
   if (!set.ok()) static_cast<void>(log.close_and_wait());  // the failure was already reported

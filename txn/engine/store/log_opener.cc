@@ -22,6 +22,7 @@
 #include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/remote/uploaded_part.h"
 #include "txn/engine/state/settings_file.h"
+#include "txn/engine/state/settings_rules.h"
 #include "txn/engine/store/log_creation.h"
 #include "txn/engine/store/log_deletion.h"
 #include "txn/engine/store/log_prefetch.h"
@@ -48,11 +49,6 @@ Status check_log_name(const TopicPartition& name) {
                         " bytes; the maximum is " + std::to_string(kFileNameBytesMax));
 }
 
-Status check_new_log(const TopicPartition& name, const LogOptions& options,
-                     const RemoteOptions& remote) {
-  return options.remote_storage_enable ? check_can_enable_tiering(name, true, remote) : Status();
-}
-
 Error appeared_after_startup(const std::string& path) {
   return make_error(ErrorCode::kAlreadyExists,
                     "cannot create the log: the path exists, but was not a partition directory "
@@ -77,6 +73,13 @@ Result<LogOptions> changed_options(LogOptions options, const OpenLogOptions& cha
   options.duplicate_search = changes.duplicate_search;
   ONCELOG_TRY(apply_config(options, changes.config));
   return options;
+}
+
+/// Borrows `wanted`.
+SettingsChange requested_change(const LogOpener::Request& wanted) {
+  if (wanted.options) return settings_replaced_by(*wanted.options, wanted.origin);
+  return {[&wanted](const LogOptions& stored) { return changed_options(stored, wanted.changes); },
+          wanted.changes.config};
 }
 
 /// Recovery rewrites cached bytes, in case their sync has failed. Those that the journal's replay
@@ -140,13 +143,14 @@ Error damage_at_open(const LogCore& core, std::int64_t lost_offsets) {
 /// A log whose name is claimed, from `begin` to `finish`.
 struct LogOpener::Opening {
   TopicPartition name;
-  LogOptions options;
+  LogOptions options;  // those that `settings` put in force
   RegisteredLog log;
   std::optional<Uuid> topic_id;
-  const OpenLogOptions* changes = nullptr;  // to the stored settings; null: `options` replace them
+  const Request* wanted = nullptr;
   std::span<const std::string> allowed_dirs = {};
-  bool is_new = false;            // see NewLog
-  bool has_new_settings = false;  // they differ from the stored ones, and replace them
+  bool is_new = false;               // see NewLog
+  bool has_new_settings = false;     // they differ from the stored ones, and replace them
+  bool must_store_settings = false;  // they keep more records, and have no other copy
   DataDir* create_in = nullptr;
   bool defers_syncs = false;
   bool was_clean = false;                              // the clean-shutdown marker covers it
@@ -157,6 +161,7 @@ struct LogOpener::Opening {
   std::int64_t lost_offsets = 0;
   Status status = {};
   CopyOpener manifest = {};
+  LogSettings settings = {};
 };
 
 LogOpener::LogOpener(Io& io, LogEnvironment environment, DataDirSet& directories,
@@ -260,7 +265,7 @@ Result<LogOpener::Opening> LogOpener::begin(const Request& wanted, Mode mode) co
                  options,
                  std::move(log),
                  topic_id,
-                 wanted.options ? nullptr : &wanted.changes,
+                 &wanted,
                  wanted.data_dirs,
                  wanted.is_new || !topic_id};
 }
@@ -312,7 +317,7 @@ Status LogOpener::choose_directory(Opening& opening, Mode mode,
     return make_error(ErrorCode::kNotFound, "the log was deleted concurrently")
         .at(to_string(opening.name));
   }
-  ONCELOG_TRY(check_new_log(opening.name, opening.options, options_.remote));
+  ONCELOG_TRY(plan_new_log(opening));
   ONCELOG_TRY_ASSIGN(DataDir* const data_dir,
                      directories_.choose_for_new_log(log_counts, opening.allowed_dirs));
   const std::string path = data_dir->path() + '/' + to_string(opening.name);
@@ -332,9 +337,10 @@ void LogOpener::create_all_in(DataDir& data_dir, std::span<Opening> openings) co
   for (const Opening& opening : openings) {
     if (opening.create_in != &data_dir) continue;
     const Uuid generated = make_uuid(data_dir.path(), clock.wall_ms(), clock.monotonic_ns());
-    created.push_back(
-        {opening.name, opening.topic_id.value_or(generated),
-         options_.maintenance ? std::vector<std::byte>() : encode_settings(opening.options)});
+    created.push_back({opening.name, opening.topic_id.value_or(generated),
+                       options_.maintenance
+                           ? std::vector<std::byte>()
+                           : encode_settings(opening.settings.options, opening.settings.origin)});
     created.back().awaits_bucket = !opening.is_new && opening.options.remote_storage_enable &&
                                    opening.options.effective_visibility() != Visibility::kEmbedder;
   }
@@ -370,11 +376,25 @@ Status LogOpener::check_and_load(Opening& opening) const {
   }
   // Recovery is restartable at every step, so it can be repeated with space from the reserve.
   ONCELOG_TRY(data_dir.reserve().run(Reserve::Use::kLog, [&] { return load(opening); }));
-  return opening.log.is_damaged ? Status{} : save_settings(opening);
+  if (options_.maintenance) opening.settings.options = opening.options;  // see CopyOpener::read
+  opening.log.core->settings().set(opening.settings);
+  return opening.log.is_damaged && !opening.must_store_settings ? Status{} : save_settings(opening);
+}
+
+Status LogOpener::plan_new_log(Opening& opening) const {
+  const Request& wanted = *opening.wanted;
+  // A first revision cannot be a fork, so it needs no time.
+  const TimestampMs now_ms = wanted.inherited ? environment_.clock->wall_ms() : 0;
+  ONCELOG_TRY_ASSIGN(opening.settings,
+                     settings_after(wanted.inherited ? *wanted.inherited : LogSettings(),
+                                    requested_change(wanted), now_ms));
+  opening.options = opening.settings.options;
+  if (!opening.options.remote_storage_enable) return {};
+  return check_can_enable_tiering(opening.name, true, options_.remote);
 }
 
 Status LogOpener::create(Opening& opening) const {
-  ONCELOG_TRY(check_new_log(opening.name, opening.options, options_.remote));
+  ONCELOG_TRY(plan_new_log(opening));
   std::map<const DataDir*, std::size_t> log_counts;
   if (directories_.data_dirs().size() > 1) log_counts = registry_.count_by_directory();
   ONCELOG_TRY_ASSIGN(DataDir* const data_dir,
@@ -402,32 +422,45 @@ Status LogOpener::create(Opening& opening) const {
 /// Combines the stored settings with the given ones, and finds out whether they have changed.
 /// Returns the stored ones, unless they are missing, or are invalid and replaced.
 Result<std::optional<LogOptions>> LogOpener::read_settings(Opening& opening) const {
-  const bool keeps_stored = opening.changes != nullptr;
-  const Result<std::optional<LogOptions>> read =
-      load_settings(*environment_.files, opening.log.location.directory);
-  const bool is_replaced = !read.ok() && read.error().code == ErrorCode::kDamaged && !keeps_stored;
+  const Request& wanted = *opening.wanted;
+  const auto read = read_log_settings(*environment_.files, opening.log.location.directory);
+  const bool is_replaced = !read.ok() && read.error().code == ErrorCode::kDamaged && wanted.options;
   if (!is_replaced) ONCELOG_TRY(read.status());
-  std::optional<LogOptions> stored = read.ok() ? *read : std::nullopt;
-  if (keeps_stored) {
-    ONCELOG_TRY_ASSIGN(opening.options,
-                       changed_options(stored.value_or(LogOptions()), *opening.changes));
+  std::optional<LogOptions> stored;
+  LogSettings current;
+  if (read.ok() && *read) {
+    stored = (*read)->options;
+    current =
+        wanted.origin ? **read : directories_.pending_settings().apply(opening.name.topic, **read);
   }
-  if (options_.maintenance || (keeps_stored && opening.changes->config.empty())) return stored;
-  if (!keeps_stored && stored)
-    warn_of_shorter_retention(events_, opening.name, *stored, opening.options);
-  opening.has_new_settings = !stored || stored_config(*stored) != stored_config(opening.options);
+  if (stored && keeps_more_records(current.options, *stored)) {
+    events_.emit(StoreEvent::Kind::kWarning, opening.name,
+                 "a broker changed the topic while this log was offline, so it keeps the records "
+                 "that either setting keeps; start the broker with all its disks to settle that");
+  }
+  const SettingsChange change = requested_change(wanted);
+  ONCELOG_TRY_ASSIGN(opening.settings,
+                     settings_after(current, change, environment_.clock->wall_ms()));
+  opening.options = options_in_force(opening.settings, options_.named_cleanup_only);
+  if (options_.maintenance || (change.config && change.config->empty())) return stored;
+  if (stored && change.is_by_value())
+    warn_of_shorter_retention(events_, opening.name, current.options, opening.settings.options);
   // An earlier attempt may have renamed the file without making that durable.
-  opening.has_new_settings = opening.has_new_settings || opening.log.has_unsynced_settings;
+  opening.has_new_settings =
+      !stored || !are_same_settings(current, opening.settings) || opening.log.has_unsynced_settings;
+  opening.must_store_settings =
+      stored && !wanted.origin && keeps_more_records(opening.settings.options, current.options);
   return stored;
 }
 
-/// A full disk does not fail the open, because a shorter retention is how space is freed.
+/// A full disk fails the open only if it must, because a shorter retention is how space is freed.
 Status LogOpener::save_settings(Opening& opening) const {
   if (!opening.has_new_settings) return {};
   FileSystem& files = *environment_.files;
   const std::string& directory = opening.log.location.directory;
   const std::string file(kSettingsFile);
-  const std::vector<std::byte> bytes = encode_settings(opening.options);
+  const std::vector<std::byte> bytes =
+      encode_settings(opening.settings.options, opening.settings.origin);
   opening.log.has_unsynced_settings = true;
   DataDir& data_dir = *opening.log.location.data_dir;
   bool is_deferred = opening.defers_syncs;
@@ -444,8 +477,9 @@ Status LogOpener::save_settings(Opening& opening) const {
     opening.is_unsynced = true;
   }
   if (saved.ok() || saved.error().code != ErrorCode::kDiskFull ||
-      opening.manifest.changes_tiering())
+      opening.manifest.changes_tiering() || opening.must_store_settings)
     return saved;
+  opening.log.core->settings().save_later();
   events_.emit(StoreEvent::Kind::kWarning, opening.name, describe_unstored_settings(saved.error()));
   return {};
 }

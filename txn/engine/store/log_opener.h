@@ -40,8 +40,10 @@ class LogOpener {
     std::optional<LogOptions> options = {};  ///< empty: the stored settings, with `changes`
     std::string topic_id = {};
     OpenLogOptions changes = {};
-    std::vector<std::string> data_dirs = {};  ///< see NewLog
-    bool is_new = false;                      ///< see NewLog
+    std::vector<std::string> data_dirs = {};                 ///< see NewLog
+    bool is_new = false;                                     ///< see NewLog
+    std::optional<SettingsOrigin> origin = {};               ///< of `options`
+    std::shared_ptr<const LogSettings> inherited = nullptr;  ///< by a log that is created
   };
 
   /// Borrows the references. Each log gets a copy of `environment` with its own placement.
@@ -62,6 +64,7 @@ class LogOpener {
                           std::map<const DataDir*, std::size_t>& log_counts) const;
   void create_all_in(DataDir& data_dir, std::span<Opening> openings) const;
   Status check_and_load(Opening& opening) const;
+  Status plan_new_log(Opening& opening) const;
   Status create(Opening& opening) const;
   Result<std::optional<LogOptions>> read_settings(Opening& opening) const;
   Status save_settings(Opening& opening) const;

@@ -8,9 +8,18 @@
 #include "txn/records/txn_log_records.h"
 
 namespace oncelog {
+namespace {
+
+/// Its coordinator chooses its settings.
+bool has_internal_settings(const TopicPartition& name) {
+  return name.topic == kOffsetsLogTopic || name.topic == kTransactionLogTopic;
+}
+
+}  // namespace
 
 void warn_of_shorter_retention(const EventSink& events, const TopicPartition& name,
                                const LogOptions& stored, const LogOptions& given) {
+  if (has_internal_settings(name)) return;
   std::string replaced;
   const auto add = [&](const std::string& setting) {
     replaced += (replaced.empty() ? "" : " and ") + setting + '=' +
@@ -37,8 +46,7 @@ void warn_of_shorter_retention(const EventSink& events, const TopicPartition& na
 
 void SettingsWarnings::check(const TopicPartition& name, const LogOptions& before,
                              const LogOptions& log) {
-  const bool is_internal = name.topic == kOffsetsLogTopic || name.topic == kTransactionLogTopic;
-  if (options_.maintenance || is_internal) return;
+  if (options_.maintenance || has_internal_settings(name)) return;
   warn_of_shorter_retention(events_, name, before, log);
   const bool sets_time = log.retention_ms >= 0 && log.retention_ms != LogOptions().retention_ms;
   const bool sets_local =

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "oncelog/log_settings.h"
 #include "oncelog/startup.h"
 
 #include "txn/engine/shard/shard_calls.h"
@@ -23,6 +24,14 @@ void fetch_after_download(StoreCore& store, PendingFetch fetch) {
       if (!started.ok()) pending.reply(started.error());
     });
   });
+}
+
+std::vector<LogOpener::Request> requests_with_origin(const std::vector<LogWithOrigin>& logs) {
+  std::vector<LogOpener::Request> wanted;
+  wanted.reserve(logs.size());
+  for (const auto& [log, origin] : logs)
+    wanted.push_back({log.name, log.options, log.topic_id, {}, log.data_dirs, log.is_new, origin});
+  return wanted;
 }
 
 }  // namespace
@@ -85,6 +94,18 @@ std::vector<OpenOutcome> Store::open_logs_with(const OpenLogOptions& options) {
 
 std::vector<OpenOutcome> Store::create_logs(const std::vector<NewLog>& new_logs) {
   return core_->create_logs(new_logs);
+}
+
+std::vector<OpenOutcome> open_logs_as(Store& store, const std::vector<LogWithOrigin>& logs) {
+  StoreCore& core = *StoreCore::of(store);
+  const std::vector<LogOpener::Request> wanted = requests_with_origin(logs);
+  if (wanted.size() != 1) return core.open_batch(wanted, LogOpener::Mode::kOpen);
+  // One log is not worth a sync of the whole file system.
+  return {{wanted.front().name, core.open_log(wanted.front(), IfMissing::kFail)}};
+}
+
+std::vector<OpenOutcome> create_logs_as(Store& store, const std::vector<LogWithOrigin>& logs) {
+  return StoreCore::of(store)->open_batch(requests_with_origin(logs), LogOpener::Mode::kCreate);
 }
 
 void Store::create_logs_async(std::vector<NewLog> new_logs,

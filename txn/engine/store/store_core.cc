@@ -19,7 +19,6 @@
 #include "txn/engine/log/log_errors.h"
 #include "txn/engine/log/visit_logs.h"
 #include "txn/engine/shard/shard_calls.h"
-#include "txn/engine/state/settings_file.h"
 #include "txn/engine/store/closing_maintenance.h"
 #include "txn/engine/store/directory_retirement.h"
 #include "txn/engine/store/log_deletion.h"
@@ -184,6 +183,7 @@ LogEnvironment StoreCore::log_environment() {
   environment.codecs = &codecs_;
   environment.remote = &remote_;
   environment.saves_epochs_first = options_.verify_identity;
+  environment.named_cleanup_only = options_.named_cleanup_only;
   environment.clock = &io_->clock();
   environment.notify = std::bind_front(&EventSink::emit, &events_);
   environment.check_settings = std::bind_front(&SettingsWarnings::check, &warnings_);
@@ -227,34 +227,36 @@ Result<std::shared_ptr<Log>> StoreCore::open_log(const LogOpener::Request& wante
   return make_handle(opened);
 }
 
-Result<std::optional<LogOptions>> StoreCore::find_settings(const TopicPartition& name) {
+Result<std::optional<LogSettings>> StoreCore::find_settings(const TopicPartition& name) {
   for (RegisteredLog log = registry_.describe(name); log.exists();) {
     if (log.is_offline()) return offline_log_error(log.location.directory);
     ONCELOG_TRY(log.location.data_dir->failure());
-    Result<std::optional<LogOptions>> stored = load_settings(io_->files(), log.location.directory);
+    auto stored = read_log_settings(io_->files(), log.location.directory);
+    if (stored.ok() && *stored)
+      *stored = directories_.pending_settings().apply(name.topic, **stored);
     const RegisteredLog before = std::exchange(log, registry_.describe(name));
     if (log.location.directory == before.location.directory) return stored;  // else it has moved
   }
-  return std::optional<LogOptions>();
+  return std::optional<LogSettings>();
 }
 
 Result<LogOptions> StoreCore::stored_options(const TopicPartition& name) {
   const CallGate::Call call(calls_);
   ONCELOG_TRY(call.status());
-  ONCELOG_TRY_ASSIGN(const std::optional<LogOptions> stored, find_settings(name));
-  return stored.value_or(LogOptions());
+  ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> stored, find_settings(name));
+  return stored ? stored->options : LogOptions();
 }
 
 LogOpener::Opened StoreCore::borrow(const TopicPartition& name) {
   if (!registry_.find(name).exists)
     return make_error(ErrorCode::kNotFound, "it is not in the store");
-  ONCELOG_TRY_ASSIGN(std::optional<LogOptions> options, find_settings(name));
-  if (!options) return make_error(ErrorCode::kNotOpen, "it has no stored settings; open it first");
+  ONCELOG_TRY_ASSIGN(std::optional<LogSettings> stored, find_settings(name));
+  if (!stored) return make_error(ErrorCode::kNotOpen, "it has no stored settings; open it first");
   // It may be a replica, so a checkpointed high watermark stays as it is.
   const DataDir* const data_dir = registry_.describe(name).location.data_dir;
   if (data_dir != nullptr && data_dir->checkpointed_state_of(name).high_watermark)
-    options->visibility = Visibility::kEmbedder;
-  return opener_.open({name, options}, LogOpener::Mode::kOpen);
+    stored->options.visibility = Visibility::kEmbedder;
+  return opener_.open({name, stored->options}, LogOpener::Mode::kOpen);
 }
 
 Status StoreCore::with_borrowed_logs(const std::vector<TopicPartition>& names,

@@ -41,6 +41,7 @@ struct Backend {
 
   /// Opens the store, its logs, the offset store and the coordinator, and creates the missing
   /// partitions of `topics`. Make the same call at every start. `Store::find_log` returns a log.
+  /// A new partition gets the settings of its topic's other partitions.
   ///
   /// The default retention could delete the records of a log that has no stored settings, as in a
   /// directory that Kafka wrote. Such a log stays closed unless its topic is listed. It then gets

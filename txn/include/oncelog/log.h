@@ -357,8 +357,8 @@ class Log {
   void configure(const std::map<std::string, std::string>& config,
                  std::function<void(Status)> done);
   /// Stores the settings durably and reconfigures the log. Lowering durability first records that
-  /// durably. Raising it starts a sync without waiting for it. On a full disk, the settings take
-  /// effect even if they cannot be stored, with a warning event.
+  /// durably. Raising it starts a sync without waiting for it. On a full disk, settings that keep
+  /// no more records take effect with a warning event, and are stored when there is space.
   ///
   /// `options` replaces all settings, so prefer `configure`. A shorter retention is reported in
   /// a warning event. If `visibility` is unset, a log with Visibility::kEmbedder keeps it, and also

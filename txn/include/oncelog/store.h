@@ -154,6 +154,9 @@ struct StoreOptions {
   /// depends on it. 0 disables it.
   std::int64_t close_maintenance_ms = 5000;
   RemoteOptions remote = {};  ///< tiered storage
+  /// Retention and compaction act only by a retention.ms, retention.bytes or cleanup.policy that
+  /// someone named, and never by a default. `Log::options` shows the limits that are in force.
+  bool named_cleanup_only = false;
 };
 
 /// What opening a log does if the log does not exist.
