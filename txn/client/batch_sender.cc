@@ -68,7 +68,7 @@ Status BatchSender::try_to_send() {
     if (session_.may_retry(error)) {
       retriable = std::move(error);
     } else {
-      batch.outcome = session_.with_retry_cause(std::move(error));
+      batch.outcome = session_.with_causes(std::move(error));
     }
   }
   return retriable;

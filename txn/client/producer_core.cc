@@ -55,6 +55,7 @@ Result<ProducerIdentity> ProducerCore::new_identity() {
   const auto attempt = [&]() -> Status {
     const auto start = [&](const auto& done) {
       const auto on_identity = [this, done](const Result<ProducerIdentity>& next) {
+        if (next.ok()) session_.take_lease();
         const Status taken = next.ok() && session_.options().two_phase ? take_over() : Status();
         done(taken.ok() ? next : taken.error());
       };

@@ -15,6 +15,10 @@ constexpr std::array kTransientErrors{
     ErrorCode::kCoordinatorLoading, ErrorCode::kCoordinatorNotAvailable};
 /// Errors that last until the store or the log is reopened.
 constexpr std::array kReopenErrors{ErrorCode::kNotOpen, ErrorCode::kIo, ErrorCode::kNotCoordinator};
+/// What the logs and the coordinator return for a transaction that the latter has aborted.
+constexpr std::array kAbortedErrors{ErrorCode::kProducerFenced, ErrorCode::kInvalidProducerEpoch,
+                                    ErrorCode::kInvalidProducerIdMapping,
+                                    ErrorCode::kInvalidTxnState};
 
 }  // namespace
 
@@ -32,7 +36,20 @@ bool ProducerSession::may_retry(const Error& error) const {
   return is_one_of(kTransientErrors) || (options_.reopen && is_one_of(kReopenErrors));
 }
 
-Error ProducerSession::with_retry_cause(Error error) const {
+void ProducerSession::take_lease() {
+  if (!is_transactional()) return;
+  const Result<TxnMetadata*> txn = coordinator().find(options_.transactional_id);
+  if (txn.ok()) lease_ = (*txn)->ensure_lease();
+}
+
+Error ProducerSession::with_causes(Error error) const {
+  if (std::ranges::count(kAbortedErrors, error.code) > 0 && lease_ != nullptr &&
+      lease_->has_timed_out(identity_)) {
+    error.message = "the transaction of \"" + options_.transactional_id + "\" timed out after " +
+                    std::to_string(options_.transaction_timeout_ms) +
+                    " ms and was aborted; raise transaction_timeout_ms (transaction.timeout.ms), "
+                    "or lower the consumer's records_max (max.poll.records)";
+  }
   if (retry_cause_ && retry_cause_->code != error.code)
     error.message = "gave up retrying after \"" + to_string(*retry_cause_) +
                     "\"; the last attempt failed with: " + error.message;
@@ -63,8 +80,14 @@ Status ProducerSession::with_retries(const Attempt& attempt) {
     recoveries_before_attempt_ = count_recoveries_();
     Status status = attempt();
     if (status.ok()) return status;
-    if (!may_retry(status.error()) || paused_ms >= options_.delivery_timeout_ms)
-      return with_retry_cause(std::move(status).error());
+    if (!may_retry(status.error())) return with_causes(std::move(status).error());
+    if (paused_ms >= options_.delivery_timeout_ms) {
+      Error error = with_causes(std::move(status).error());
+      if (paused_ms == 0) return error;
+      error.message += "; the retries timed out after " + std::to_string(paused_ms) +
+                       " ms; raise delivery_timeout_ms (delivery.timeout.ms) to wait longer";
+      return error;
+    }
     if (!retry_cause_) retry_cause_ = status.error();
     store().clock().sleep_ns(saturated_ns(options_.retry_ms));
     if (!options_.reopen) continue;
@@ -75,6 +98,10 @@ Status ProducerSession::with_retries(const Attempt& attempt) {
     }
     backend_ = std::move(reopened).value();
     ++generation_;
+    ONCELOG_TRY(wait_for_status(store().shard(), [this](const Done& done) {
+      take_lease();
+      done({});
+    }));
   }
 }
 

@@ -47,15 +47,17 @@ class ProducerSession {
   /// Starts at 1, and grows whenever `ProducerOptions::reopen` returns a backend.
   std::uint64_t generation() const { return generation_; }
 
+  /// Keeps the transactional id from expiring. The control shard's driver only.
+  void take_lease();
   /// Fails inside `ProducerOptions::reopen`, which runs in the middle of another call.
   Status check_not_reopening() const;
   /// Calls `attempt` until it succeeds, fails permanently, or the delivery timeout expires.
   Status with_retries(const Attempt& attempt);
   /// Whether `with_retries` repeats the current attempt after this error.
   bool may_retry(const Error& error) const;
-  /// Puts why the current call was retried into the error that ends it. A transaction that times
-  /// out on a full disk would otherwise report only an outdated epoch.
-  Error with_retry_cause(Error error) const;
+  /// Adds the causes to the error that ends a call: the transaction's timeout, and why the call was
+  /// retried. A transaction that times out on a full disk would otherwise report only an old epoch.
+  Error with_causes(Error error) const;
   /// If `failed` is due to markers for logs that are not open, repeats `attempt` while they are.
   Status retry_with_closed_logs(Status failed, const Attempt& attempt) const;
 
@@ -66,6 +68,7 @@ class ProducerSession {
   const ProducerOptions options_;
   const std::function<std::uint64_t()> count_recoveries_;
   ProducerIdentity identity_;
+  std::shared_ptr<const IdLease> lease_;
   std::uint64_t generation_ = 1;
   std::uint64_t recoveries_before_attempt_ = 0;
   std::optional<Error> retry_cause_;  // the first error of the latest `with_retries`

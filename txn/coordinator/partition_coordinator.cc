@@ -68,6 +68,7 @@ void PartitionCoordinator::abort_timed_out(const std::shared_ptr<Pass>& pass) {
   const TimestampMs now = context_.now_ms();
   for (auto& [id, txn] : table_.all()) {
     if (txn.change || !is_timed_out(txn.record, now)) continue;
+    txn.ensure_lease()->on_timeout(identity_of(txn.record));
     if (++count <= kNamedMax)
       named += (count == 1 ? "" : ", ") + escape_controls(id.substr(0, kShownBytes));
     pass->begin();
@@ -92,7 +93,8 @@ void PartitionCoordinator::expire_idle(const std::shared_ptr<Pass>& pass) {
   RecordBatchBuilder tombstones;
   std::vector<TxnMetadata*> txns;
   for (auto& [id, txn] : table_.all()) {
-    if (txn.change || !is_idle(txn.record, context_.options.id_expiration_ms, now)) continue;
+    if (txn.change || txn.has_open_producer()) continue;
+    if (!is_idle(txn.record, context_.options.id_expiration_ms, now)) continue;
     const std::string key = encode_txn_log_key(id);
     tombstones.add({.timestamp_ms = now, .key = key});
     TransactionTable::begin_change(txn);

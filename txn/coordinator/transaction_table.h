@@ -16,6 +16,7 @@
 #include "oncelog/types.h"
 
 #include "txn/coordinator/call_deadlines.h"
+#include "txn/coordinator/id_lease.h"
 #include "txn/coordinator/pending_work.h"
 #include "txn/records/txn_log_records.h"
 
@@ -45,6 +46,13 @@ struct TxnMetadata {
   bool unsynced = false;  ///< `record` may not be durable
   ProducerEpoch replaced = kNoProducerEpoch;  ///< see `decide_init`
   std::unique_ptr<Change> change;
+  std::shared_ptr<IdLease> lease;  ///< null until it is needed
+
+  const std::shared_ptr<IdLease>& ensure_lease() {
+    if (lease == nullptr) lease = std::make_shared<IdLease>();
+    return lease;
+  }
+  bool has_open_producer() const { return lease.use_count() > 1; }
 };
 
 using TxnsById = std::unordered_map<std::string, TxnMetadata>;

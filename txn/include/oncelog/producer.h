@@ -26,7 +26,8 @@ class ProducerCore;
 
 struct ProducerOptions {
   /// transactional.id. Opening another producer with the same id fences this one and aborts its
-  /// open transaction, unless that is prepared. Empty: idempotent only.
+  /// open transaction, unless that is prepared. The id does not expire while the producer is open.
+  /// Empty: idempotent only.
   std::string transactional_id = {};
   std::int32_t transaction_timeout_ms = 60'000;  ///< an open transaction is aborted after this
   std::size_t batch_bytes = 16'384;              ///< batch.size

@@ -235,7 +235,8 @@ class TransactionCoordinator {
   /// Aborts timed-out transactions, fences their producers, waits for the markers, and returns the
   /// count. With StoreOptions::background, this and `expire_idle` run every 10 seconds.
   Result<std::size_t> abort_timed_out();
-  /// Deletes ids that were unused for `id_expiration_ms` and returns the count.
+  /// Deletes ids that were unused for `id_expiration_ms` and have no open `Producer`, and returns
+  /// the count.
   Result<std::size_t> expire_idle();
 
   /// Fails waiting calls with kNotCoordinator and closes the state logs, except in a cluster.
