@@ -5,6 +5,9 @@
 #include <utility>
 
 #include "storage/segment/file_names.h"
+#include "txn/client/resuming_producer.h"
+#include "txn/coordinator/coordinator_core.h"
+#include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/store/store_core.h"
 #include "txn/records/offset_records.h"
 #include "txn/records/txn_log_records.h"
@@ -106,7 +109,9 @@ Status open_components(Backend& backend, const ListedTopics& topics,
   ONCELOG_TRY_ASSIGN(backend.offsets, OffsetStore::open(backend.store, options.offsets));
   ONCELOG_TRY_ASSIGN(backend.coordinator,
                      TransactionCoordinator::open(backend.store, options.coordinator));
-  return {};
+  return wait_for_status(StoreCore::of(*backend.store)->shard(), [&backend](const Done& done) {
+    CoordinatorCore::of(*backend.coordinator).abort_abandoned(ResumingProducer::all(), done);
+  });
 }
 
 }  // namespace

@@ -61,7 +61,7 @@ Result<ProducerIdentity> ProducerCore::new_identity() {
       };
       coordinator().init_producer(request, on_identity,
                                   {session_.sync_mode() == AppendSync::kDeferred, options.two_phase,
-                                   options.keep_prepared});
+                                   options.keep_prepared, true});
     };
     ONCELOG_TRY_ASSIGN(identity, wait_for<ProducerIdentity>(store().shard(), start));
     return {};

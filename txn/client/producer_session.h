@@ -9,6 +9,7 @@
 
 #include "oncelog/producer.h"
 
+#include "txn/client/resuming_producer.h"
 #include "txn/coordinator/coordinator_core.h"
 #include "txn/engine/store/store_core.h"
 
@@ -38,7 +39,10 @@ class ProducerSession {
   }
 
   const ProducerIdentity& identity() const { return identity_; }
-  void set_identity(const ProducerIdentity& identity) { identity_ = identity; }
+  void set_identity(const ProducerIdentity& identity) {
+    identity_ = identity;
+    if (options_.reopen) resuming_.set(identity.id);
+  }
   TransactionalProducer producer() const { return {options_.transactional_id, identity_, 2}; }
 
   StoreCore& store() const { return *StoreCore::of(*backend_.store); }
@@ -69,6 +73,7 @@ class ProducerSession {
   const std::function<std::uint64_t()> count_recoveries_;
   ProducerIdentity identity_;
   std::shared_ptr<const IdLease> lease_;
+  ResumingProducer resuming_;
   std::uint64_t generation_ = 1;
   std::uint64_t recoveries_before_attempt_ = 0;
   std::optional<Error> retry_cause_;  // the first error of the latest `with_retries`

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/base/message_text.h"
 #include "storage/base/xxh3.h"
 #include "storage/io/entropy.h"
 #include "txn/engine/store/internal_logs.h"
@@ -342,6 +343,42 @@ void CoordinatorCore::abort_timed_out(const ResultCallback<std::size_t>& done) {
     partition->abort_timed_out(pass);
   orphans_.resolve_all(pass);
   pass->end({});
+}
+
+void CoordinatorCore::abort_abandoned(const std::vector<ProducerId>& resuming, const Done& done) {
+  const auto pass = std::make_shared<Pass>([this, done](const Result<std::size_t>&) {
+    warn_about_abandoned();
+    done({});
+  });
+  for (const Partition& partition : loaded()) {
+    for (auto& [id, txn] : partition->table().all()) {
+      const TxnLogValue& record = txn.record;
+      const auto is_its_id = [&record](ProducerId held) {
+        return held == record.producer_id || held == record.previous_producer_id ||
+               held == record.next_producer_id;
+      };
+      txn.is_abandoned = has_library_producer(record) && std::ranges::none_of(resuming, is_its_id);
+    }
+    partition->abort_abandoned(pass);
+  }
+  pass->end({});
+}
+
+void CoordinatorCore::warn_about_abandoned() const {
+  for (const Partition& partition : loaded()) {
+    for (const auto& [id, txn] : partition->table().all()) {
+      const bool is_open =
+          txn.record.state == TransactionState::kOngoing || is_prepared(txn.record.state);
+      if (!txn.is_abandoned || !is_open || txn.record.is_in_doubt()) continue;
+      const std::string cause = txn.change && !txn.change->blocked.ok()
+                                    ? txn.change->blocked.error().message
+                                    : "cannot store the abort of the transaction of \"" + id + '"';
+      store_.events().emit(StoreEvent::Kind::kWarning, {},
+                           escape_controls(cause) +
+                               "; this is retried, and until then read_committed consumers stop at "
+                               "its first record");
+    }
+  }
 }
 
 void CoordinatorCore::expire_idle(const ResultCallback<std::size_t>& done) {

@@ -86,6 +86,10 @@ class CoordinatorCore final : public StoreWatcher,
   /// The partitions whose markers the id's decided transaction still needs, and that are not open.
   std::vector<TopicPartition> closed_partitions(const std::string& transactional_id);
   void abort_timed_out(const ResultCallback<std::size_t>& done);
+  /// Aborts the undecided transactions of earlier `Producer`s, unless they are in doubt or their
+  /// producer id is in `resuming`. Warns about those that cannot end yet, which `abort_timed_out`
+  /// and the periodic work retry. REQUIRES: no producer has used this coordinator.
+  void abort_abandoned(const std::vector<ProducerId>& resuming, const Done& done);
   void expire_idle(const ResultCallback<std::size_t>& done);
   bool is_deleted(const TopicPartition& name) const { return local_.is_deleted(name); }
   void forget_absent(const std::string& topic);
@@ -105,6 +109,7 @@ class CoordinatorCore final : public StoreWatcher,
   void next_producer_id(ResultCallback<ProducerId> done);
   void save_producer_ids(ProducerId end, const Then& then);
   Result<std::int32_t> offsets_partition_count();
+  void warn_about_abandoned() const;
   void inspect_logs();
   void retry_blocked(const TopicPartition* partition = nullptr);
 

@@ -60,9 +60,28 @@ void PartitionCoordinator::complete_decided(const std::shared_ptr<Pass>& pass) {
   }
 }
 
+void PartitionCoordinator::abort(TxnMetadata& txn, bool fences, const std::shared_ptr<Pass>& pass) {
+  pass->begin();
+  const Decision decision{.transaction_version = txn.record.client_transaction_version,
+                          .fences = fences};
+  ender_.begin_decision(txn, decision, [this, &txn, pass](const Status& decided) {
+    if (!decided.ok()) return pass->end(decided);
+    table_.wait(txn, [pass](const Status&) { pass->end({}, 1); });
+  });
+}
+
+void PartitionCoordinator::abort_abandoned(const std::shared_ptr<Pass>& pass) {
+  for (auto& [id, txn] : table_.all()) {
+    const bool is_open = txn.record.state == TransactionState::kOngoing;
+    if (txn.is_abandoned && is_open && !txn.change && !txn.record.is_in_doubt())
+      abort(txn, true, pass);
+  }
+}
+
 void PartitionCoordinator::abort_timed_out(const std::shared_ptr<Pass>& pass) {
   constexpr std::size_t kNamedMax = 5;
   constexpr std::size_t kShownBytes = 255;
+  abort_abandoned(pass);
   std::size_t count = 0;
   std::string named;
   const TimestampMs now = context_.now_ms();
@@ -71,15 +90,9 @@ void PartitionCoordinator::abort_timed_out(const std::shared_ptr<Pass>& pass) {
     txn.ensure_lease()->on_timeout(identity_of(txn.record));
     if (++count <= kNamedMax)
       named += (count == 1 ? "" : ", ") + escape_controls(id.substr(0, kShownBytes));
-    pass->begin();
-    Decision decision;
-    decision.transaction_version = txn.record.client_transaction_version;
     // Without the fence, the producer's own abort is handled as a retry of this one.
-    decision.fences = !context_.options.resume_after_timeout || decision.transaction_version < 2;
-    ender_.begin_decision(txn, decision, [this, &aborted = txn, pass](const Status& decided) {
-      if (!decided.ok()) return pass->end(decided);
-      table_.wait(aborted, [pass](const Status&) { pass->end({}, 1); });
-    });
+    abort(txn, !context_.options.resume_after_timeout || txn.record.client_transaction_version < 2,
+          pass);
   }
   if (count == 0) return;
   if (count > kNamedMax) named += " and " + std::to_string(count - kNamedMax) + " more";

@@ -42,9 +42,12 @@ class PartitionCoordinator final : public LedState {
   // Each adds its operations to `pass`.
   void complete_decided(const std::shared_ptr<Pass>& pass);
   void abort_timed_out(const std::shared_ptr<Pass>& pass);
+  /// Aborts the open transactions of abandoned ids, unless they are in doubt.
+  void abort_abandoned(const std::shared_ptr<Pass>& pass);
   void expire_idle(const std::shared_ptr<Pass>& pass);
 
  private:
+  void abort(TxnMetadata& txn, bool fences, const std::shared_ptr<Pass>& pass);
   void append_tombstones(Buffer tombstones, const std::vector<TxnMetadata*>& txns,
                          const std::shared_ptr<Pass>& pass);
 

@@ -35,10 +35,15 @@ bool may_defer_sync(const TxnLogValue& record) {
   return record.defers_sync && writing_identity(record).id >= ProducerIds::kFirstId;
 }
 
+bool has_library_producer(const TxnLogValue& record) {
+  // An older release keeps the flags for a version 1 producer, whose transactions share an epoch.
+  if (record.state != TransactionState::kEmpty && record.client_transaction_version < 2)
+    return false;
+  return record.defers_sync || record.syncs_at_once;
+}
+
 void note_interruption(TxnLogValue& record) {
-  if (record.is_in_doubt()) return;
-  // An older release keeps the flag for a version 1 producer, whose transactions share an epoch.
-  if (record.state != TransactionState::kEmpty && record.client_transaction_version < 2) return;
+  if (record.is_in_doubt() || !has_library_producer(record)) return;
   if (!may_defer_sync(record) || is_interrupted(record, writing_identity(record))) return;
   if (record.interrupted.size() >= kInterruptedMax)
     record.interrupted.erase(record.interrupted.begin());

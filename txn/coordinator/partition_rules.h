@@ -41,4 +41,7 @@ bool has_interrupted_txn(std::span<const ProducerIdentity> interrupted,
 bool is_foreign_producer(const TxnLogValue& record, CoordinatorEpoch coordinator_epoch,
                          const TopicPartition& partition, const PartitionProducer& known);
 
+/// Whether a `Producer` was the last to initialize the id. False if that is unknown.
+bool has_library_producer(const TxnLogValue& record);
+
 }  // namespace oncelog

@@ -153,10 +153,12 @@ void ProducerRequests::store_identity(TxnMetadata& txn, const ProducerIdentity& 
     value = initialised(txn.record, next, request.timeout_ms, context_.now_ms());
   }
   value.defers_sync = request.mode.defers_sync;
+  value.syncs_at_once = request.mode.is_library && !request.mode.defers_sync;
   writer_.store(txn, value,
                 [this, &txn, next, replaces = request.replaces, done](const Status& stored) {
                   if (stored.ok()) {
                     txn.replaced = replaces;
+                    txn.is_abandoned = false;
                     done(next);
                   } else {
                     done(stored.error());

@@ -25,6 +25,7 @@ struct ProducerMode {
   bool defers_sync = false;  ///< the new producer may pass kDeferred to `add_partitions`
   bool two_phase = false;
   bool keeps_prepared = false;
+  bool is_library = false;  ///< the caller is a `Producer`
 };
 
 struct InitRequest {

@@ -42,8 +42,9 @@ struct Change {
 /// The state of a transactional id. Its address is stable while `change` is set.
 struct TxnMetadata {
   std::string transactional_id;
-  TxnLogValue record;     ///< the last one written; has no producer id before the first write
-  bool unsynced = false;  ///< `record` may not be durable
+  TxnLogValue record;         ///< the last one written; has no producer id before the first write
+  bool unsynced = false;      ///< `record` may not be durable
+  bool is_abandoned = false;  ///< its last producer was a `Producer` that cannot continue
   ProducerEpoch replaced = kNoProducerEpoch;  ///< see `decide_init`
   std::unique_ptr<Change> change;
   std::shared_ptr<IdLease> lease;  ///< null until it is needed

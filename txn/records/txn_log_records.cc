@@ -83,8 +83,9 @@ std::vector<TaggedField> tagged_fields_of(const TxnLogValue& value) {
   if (value.client_transaction_version != 0)
     fields.push_back(
         {kClientVersionTag, MessageWriter::bytes_of(value.client_transaction_version)});
-  if (value.defers_sync)
-    fields.push_back({kDefersSyncTag, MessageWriter::bytes_of(std::int8_t{1})});
+  if (value.defers_sync || value.syncs_at_once)
+    fields.push_back(
+        {kDefersSyncTag, MessageWriter::bytes_of(static_cast<std::int8_t>(value.defers_sync))});
   if (value.next_producer_epoch != kNoProducerEpoch)
     fields.push_back({kNextProducerEpochTag, MessageWriter::bytes_of(value.next_producer_epoch)});
   if (!value.interrupted.empty())
@@ -190,7 +191,9 @@ Result<TxnLogValue> decode_txn_log_value(std::span<const std::byte> bytes) {
   value.previous_producer_id = in.integer_of(fields, kPreviousProducerIdTag, kNoProducerId);
   value.next_producer_id = in.integer_of(fields, kNextProducerIdTag, kNoProducerId);
   value.client_transaction_version = in.integer_of<std::int16_t>(fields, kClientVersionTag, 0);
+  const bool has_sync_mode = std::ranges::count(fields, kDefersSyncTag, &TaggedField::tag) > 0;
   value.defers_sync = in.integer_of<std::int8_t>(fields, kDefersSyncTag, 0) != 0;
+  value.syncs_at_once = has_sync_mode && !value.defers_sync;
   ONCELOG_TRY_ASSIGN(value.interrupted, take_identities(fields, kInterruptedTag));
   value.next_producer_epoch = in.integer_of(fields, kNextProducerEpochTag, kNoProducerEpoch);
   ONCELOG_TRY_ASSIGN(const auto tokens, take_identities(fields, kTokensTag));

@@ -60,6 +60,8 @@ struct TxnLogValue {
   /// The last transaction that `Producer::prepare` stored, and the last of those that committed.
   ProducerIdentity prepared_token = {};
   ProducerIdentity committed_token = {};
+  /// The producer is a `Producer` without `defers_sync`. Other clients have neither flag.
+  bool syncs_at_once = false;
 
   /// Whether the open transaction is prepared in the sense of two-phase commit: not yet decided.
   bool is_in_doubt() const {

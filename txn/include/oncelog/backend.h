@@ -47,6 +47,9 @@ struct Backend {
   /// directory that Kafka wrote. Such a log stays closed unless its topic is listed. It then gets
   /// retention.ms=-1 and a kWarning event, unless the topic names another value.
   ///
+  /// Aborts the undecided transactions that a `Producer` left behind, unless they are prepared. If
+  /// a marker cannot be written, it reports a kWarning event and retries in the background.
+  ///
   /// Errors, after which nothing is open:
   /// - kInvalidArgument: a topic is invalid, internal or listed twice, or `options` selects
   ///   replication.
