@@ -6,8 +6,8 @@
 #include <string>
 
 #include "fuzz/require.h"
-#include "txn/client/fingerprint.h"
 #include "txn/records/consumer_group_records.h"
+#include "txn/records/fingerprint.h"
 #include "txn/records/group_records.h"
 #include "txn/records/offset_records.h"
 #include "txn/records/txn_log_records.h"

@@ -310,6 +310,7 @@ Result<OffsetStoreOptions> offset_store_options(const oncelog_config* config) {
   settings.number("offsets.topic.num.partitions", options.partitions, 1);
   settings.number("offset.metadata.max.bytes", options.metadata_bytes_max, 0, INT16_MAX);
   settings.number("offsets.retention.minutes", retention_minutes, 1, INT32_MAX);
+  settings.flag("keep.fingerprinted", options.keep_fingerprinted);
   settings.prefixed("topic.", options.log_config);
   ONCELOG_TRY(settings.finish("an offset store"));
   options.retention_ms = retention_minutes * kMsPerMinute;

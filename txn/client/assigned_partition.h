@@ -13,8 +13,8 @@
 #include "oncelog/consumer.h"
 #include "oncelog/log.h"
 
-#include "txn/client/fingerprint.h"
 #include "txn/engine/log/reload_watchers.h"
+#include "txn/records/fingerprint.h"
 
 namespace oncelog {
 

@@ -7,6 +7,7 @@
 #include "oncelog/consumer.h"
 
 #include "txn/engine/shard/shard_calls.h"
+#include "txn/records/fingerprint.h"
 
 namespace oncelog {
 namespace {
@@ -220,7 +221,11 @@ Status ProducerCore::send_offsets(const std::string& group,
                       "the consumer's positions would overwrite these offsets of group \"" + group +
                           "\"; use begin instead of begin_with");
   }
-  return write_offsets(group, offsets);
+  std::vector<GroupOffset> marked = offsets;  // see OffsetStoreOptions::keep_fingerprinted
+  for (GroupOffset& offset : marked) {
+    if (offset.fingerprint.empty()) offset.fingerprint = encode_fingerprint({});
+  }
+  return write_offsets(group, marked);
 }
 
 Status ProducerCore::write_offsets(const std::string& group,

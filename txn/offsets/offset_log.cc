@@ -38,8 +38,12 @@ Result<bool> OffsetLog::read_more(Offset) {
         .at(core_->directory());
   };
   group_appender_->reset(table_.group_keys());
-  for (const auto& [group, entries] : table_.groups())
+  for (const auto& [group, entries] : table_.groups()) {
     ONCELOG_TRY(check(group));
+    for (const auto& [name, entry] : entries) {
+      if (entry.has_had_fingerprint) fingerprinted_.emplace(group, name);
+    }
+  }
   for (const auto& [group, record] : table_.group_records())
     ONCELOG_TRY(check(group));
   return true;
@@ -51,6 +55,14 @@ Status OffsetLog::with_table(const std::function<void(const OffsetTable&)>& visi
   forget_unread_below(next_);
   visit(table_);
   return {};
+}
+
+bool OffsetLog::inherits_fingerprint(const std::string& group, const GroupOffset& offset) {
+  const std::lock_guard lock(mutex_);
+  if (offset.fingerprint.empty())
+    return !fingerprinted_.empty() && fingerprinted_.contains({group, offset.partition});
+  fingerprinted_.insert({group, offset.partition});
+  return false;
 }
 
 void OffsetLog::forget_unread_below(Offset end) {
@@ -151,6 +163,7 @@ void OffsetLog::append_tombstones(const Keys& keys, TimestampMs now_ms,
       if (key != first && batch.size_bytes() + bytes.size() + kTombstoneOverheadBytes > bytes_max)
         break;
       batch.add({.timestamp_ms = now_ms, .key = bytes});
+      fingerprinted_.erase(*key);
     }
     log()->append(std::move(batch).finish(), 0, AppendSync::kNow,
                   removal->add_batch(static_cast<std::size_t>(key - first)));

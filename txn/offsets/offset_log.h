@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -51,6 +52,10 @@ class OffsetLog final : public LedState {
   Status remove(const Choose& choose, TimestampMs now_ms, const std::shared_ptr<Removal>& removal);
   /// Makes the unread commits visible, so that `remove` finds them. Blocks if there are any.
   Status sync_unread();
+
+  /// Notes that `offset` is about to be committed. Returns whether it lacks a fingerprint although
+  /// its key has had one since it was last deleted. Does not read the log.
+  bool inherits_fingerprint(const std::string& group, const GroupOffset& offset);
 
   /// A transactional commit that was acknowledged before the table could read it.
   struct Unread {
@@ -93,6 +98,7 @@ class OffsetLog final : public LedState {
   Status corruption_;             // guarded by mutex_
   FetchBuffer buffer_;            // guarded by mutex_
   std::vector<Unread> unread_;    // guarded by mutex_
+  std::set<Keys::value_type> fingerprinted_;       // guarded by mutex_
   std::map<std::string, std::size_t> committing_;  // guarded by mutex_
 };
 

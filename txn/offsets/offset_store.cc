@@ -13,6 +13,7 @@
 #include "txn/engine/store/internal_logs.h"
 #include "txn/offsets/deferred_commit.h"
 #include "txn/offsets/offset_log.h"
+#include "txn/records/fingerprint.h"
 #include "txn/records/group_records.h"
 #include "txn/records/name_partition.h"
 
@@ -100,30 +101,39 @@ OffsetLog::Choose offsets_of_topic(const std::string& topic) {
   };
 }
 
-bool is_expired(const OffsetTable::Entry& entry, TimestampMs now_ms, std::int64_t retention_ms) {
+bool is_expired(const OffsetTable::Entry& entry, TimestampMs now_ms,
+                const OffsetStoreOptions& options) {
   if (entry.pending > 0 || !entry.committed) return false;
   const OffsetLogValue& value = *entry.committed;
+  if (options.keep_fingerprinted && !value.fingerprint.empty()) return false;
   if (value.expire_ms != kNoTimestamp) return now_ms >= value.expire_ms;
   // Avoids arithmetic on `commit_ms`, which the writer chose and which could overflow.
-  return value.commit_ms <= now_ms - retention_ms;
+  return value.commit_ms <= now_ms - options.retention_ms;
 }
 
 using TopicInUse = std::function<bool(const std::string& group, const std::string& topic)>;
 
 OffsetLog::Choose expired_offsets(const TopicInUse& in_use, TimestampMs now_ms,
-                                  std::int64_t retention_ms) {
-  return [&in_use, now_ms, retention_ms](const OffsetTable& table,
-                                         const OffsetLog::IsCommitting& is_committing) {
+                                  const OffsetStoreOptions& options) {
+  return [&in_use, now_ms, &options](const OffsetTable& table,
+                                     const OffsetLog::IsCommitting& is_committing) {
     OffsetLog::Keys keys;
     for (const auto& [group, entries] : table.groups()) {
       if (is_committing(group)) continue;
       for (const auto& [partition, entry] : entries) {
         if (in_use && in_use(group, partition.topic)) continue;
-        if (is_expired(entry, now_ms, retention_ms)) keys.emplace_back(group, partition);
+        if (is_expired(entry, now_ms, options)) keys.emplace_back(group, partition);
       }
     }
     return keys;
   };
+}
+
+/// Keeps a reset from making a job's offset expire.
+GroupOffset with_blank_fingerprint(GroupOffset offset, const OffsetStoreOptions& options) {
+  offset.fingerprint = encode_fingerprint({});
+  if (options.keep_fingerprinted) offset.expire_ms = kNoTimestamp;  // a record cannot hold both
+  return offset;
 }
 
 Status group_removal_status(const std::string& group, const Result<std::size_t>& removed) {
@@ -271,7 +281,10 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare(const std::string& gr
                             std::to_string(kFingerprintBytesMax) + " bytes");
     }
     const std::string key = encode_offset_log_key({.group = group, .partition = offset.partition});
-    const std::string value = encode_offset_log_value(value_of(offset, now));
+    const std::string value =
+        encode_offset_log_value(out.log->inherits_fingerprint(group, offset)
+                                    ? value_of(with_blank_fingerprint(offset, options_), now)
+                                    : value_of(offset, now));
     batch.add({.timestamp_ms = now, .key = key, .value = value});
   }
   out.batch = std::move(batch).finish();
@@ -491,14 +504,13 @@ Result<std::size_t> OffsetStore::expire(
 }
 
 Result<std::size_t> OffsetStore::expire_by_topic(const TopicInUse& in_use) {
-  return core_->remove_and_wait(
-      core_->loaded(), expired_offsets(in_use, core_->now_ms(), core_->options().retention_ms));
+  return core_->remove_and_wait(core_->loaded(),
+                                expired_offsets(in_use, core_->now_ms(), core_->options()));
 }
 
 void OffsetStore::expire_by_topic(const TopicInUse& in_use,
                                   std::function<void(Result<std::size_t>)> done) {
-  core_->remove(core_->loaded(),
-                expired_offsets(in_use, core_->now_ms(), core_->options().retention_ms),
+  core_->remove(core_->loaded(), expired_offsets(in_use, core_->now_ms(), core_->options()),
                 std::move(done));
 }
 

@@ -64,6 +64,7 @@ Status OffsetTable::apply_record(const BatchHeader& header, const RecordView& re
     entry.first = record.offset;
     groups_by_topic_[key->partition.topic].insert(key->group);
   }
+  if (value && !value->fingerprint.empty()) entry.has_had_fingerprint = true;
   if (header.is_transactional()) {
     ++entry.pending;
     open_[header.producer_id].push_back(

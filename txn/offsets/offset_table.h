@@ -31,9 +31,10 @@ class OffsetTable {
   /// The state of one partition of a group.
   struct Entry {
     std::optional<OffsetLogValue> committed;  ///< none if deleted or only pending
-    Offset record = kNoOffset;  ///< log offset of the record that set or cleared `committed`
-    std::size_t pending = 0;    ///< records of open transactions
-    Offset first = kNoOffset;   ///< log offset of the record that created the entry
+    Offset record = kNoOffset;         ///< log offset of the record that set or cleared `committed`
+    std::size_t pending = 0;           ///< records of open transactions
+    Offset first = kNoOffset;          ///< log offset of the record that created the entry
+    bool has_had_fingerprint = false;  ///< in any record, even a pending one
   };
   using Entries = std::map<TopicPartition, Entry>;
 

@@ -10,7 +10,7 @@
 
 #include "tests/support/sim_machine.h"
 #include "tests/txn/client/clients_support.h"
-#include "txn/client/fingerprint.h"
+#include "txn/records/fingerprint.h"
 #include "txn/records/offset_records.h"
 
 namespace oncelog::testing {

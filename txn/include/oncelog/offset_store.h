@@ -38,6 +38,9 @@ struct OffsetStoreOptions {
   /// Makes the store part of a replicated broker. It then serves only the partitions passed to
   /// `load`, and ignores `log_config`. `partitions` applies only until the first `load`.
   std::optional<OffsetReplication> replication = {};
+  /// Makes `expire` and `expire_by_topic` keep the offsets that have a fingerprint. A job on
+  /// `Producer` and `Consumer` is no member of its group, so a broker cannot see that it is in use.
+  bool keep_fingerprinted = false;
 };
 
 /// A group's position in one partition.
@@ -54,6 +57,8 @@ struct GroupOffset {
   std::string topic_id = {};
   /// Set by `Consumer`, which recognizes by it that the log has lost records below `offset`. At
   /// most 255 opaque bytes. Kafka ignores it, and it is not stored if `expire_ms` is set.
+  /// If it is empty in `Producer::send_offsets`, or in a commit that replaces an offset with a
+  /// fingerprint, one that matches any log is stored.
   std::string fingerprint = {};
 };
 

@@ -1,5 +1,5 @@
 // Encodes and compares fingerprints.
-#include "txn/client/fingerprint.h"
+#include "txn/records/fingerprint.h"
 
 #include <span>
 #include <utility>
