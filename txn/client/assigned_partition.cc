@@ -35,6 +35,12 @@ GroupOffset AssignedPartition::to_commit(const Position& position) const {
           .fingerprint = encode_fingerprint(position.fingerprint)};
 }
 
+bool AssignedPartition::publish() {
+  if (published_ == position_) return false;
+  published_ = position_;
+  return true;
+}
+
 Result<GroupOffset> AssignedPartition::to_commit_at(Offset offset) const {
   if (offset < 0) {
     return make_error(ErrorCode::kInvalidArgument, "offset " + std::to_string(offset) + " of " +

@@ -13,6 +13,7 @@
 #include "oncelog/consumer.h"
 #include "oncelog/log.h"
 
+#include "txn/client/group_progress.h"
 #include "txn/engine/log/reload_watchers.h"
 #include "txn/records/fingerprint.h"
 
@@ -27,9 +28,14 @@ class AssignedPartition {
 
   const TopicPartition& name() const { return log_.name(); }
   Log& log() { return log_; }
+  const std::shared_ptr<LogCore>& core() const { return core_; }
   Offset position() const { return position_.offset; }
-  /// The position, for a commit.
-  GroupOffset to_commit() const { return to_commit(position_); }
+  /// Makes the position the one that commits see, and returns whether that has changed. Until then,
+  /// the records that were read count as prefetched.
+  bool publish();
+  GroupProgress::Position published() const {
+    return {to_commit(published_), start_.offset, published_.returned_end};
+  }
   /// As `Consumer::position_at`.
   Result<GroupOffset> to_commit_at(Offset offset) const;
 
@@ -39,23 +45,27 @@ class AssignedPartition {
   void resume_at(const GroupOffset& committed);
   /// Moves back to the last `seek` or `resume_at`.
   void restart() { move_back(start_); }
-  /// Moves back to an earlier result of `to_commit`.
-  void return_to(const GroupOffset& earlier) {
-    if (earlier.offset != position())
-      move_back({earlier.offset, decode_fingerprint(earlier.fingerprint)});
+  void return_to_published() {
+    if (published_.offset != position()) move_back(published_);
   }
 
   /// Returns the page at the position. Without one, the position may have been reset.
   Result<std::optional<FetchPage>> fetch(std::int64_t bytes_max, FetchBuffer& buffer);
   /// Whether the last page may have batches that the log has lost since.
   bool was_reloaded() const { return reloads_->lowest_end != kUnlimited; }
+  /// Whether the position was compared with the log as it is now.
+  bool is_settled() const { return is_verified_ && !was_reloaded(); }
   /// Moves the position to `offset`, unless it is past that. `last` starts below `offset`.
   void advance(Offset offset, const BatchHeader* last);
+  /// The record at `offset` is the last one for the application so far.
+  void on_record(Offset offset) { position_.returned_end = offset + 1; }
 
  private:
   struct Position {
     Offset offset = 0;
     Fingerprint fingerprint = {};
+    Offset returned_end = kNoOffset;
+    friend bool operator==(const Position&, const Position&) = default;
   };
 
   GroupOffset to_commit(const Position& position) const;
@@ -75,6 +85,7 @@ class AssignedPartition {
   const std::shared_ptr<ReloadWatchers::Watcher> reloads_;
   Position start_;
   Position position_;
+  Position published_;
   bool is_verified_ = true;  // the log had the data below `position_`
   Status loss_;              // with `fail_on_data_loss`, until the position is moved
 };

@@ -34,6 +34,21 @@ std::string token_text(const PreparedToken& token) {
   return std::to_string(token.id) + ':' + std::to_string(token.epoch);
 }
 
+/// Ends the claim on the input's offsets with the call that made it, or a fenced producer would
+/// block its successor. The offset store then shows them as pending.
+class ClaimScope {
+ public:
+  explicit ClaimScope(std::shared_ptr<TransactionInput> input) : input_(std::move(input)) {}
+  ClaimScope(const ClaimScope&) = delete;
+  ClaimScope& operator=(const ClaimScope&) = delete;
+  ~ClaimScope() {
+    if (input_ != nullptr) input_->release();
+  }
+
+ private:
+  const std::shared_ptr<TransactionInput> input_;
+};
+
 }  // namespace
 
 ProducerCore::ProducerCore(Backend backend, ProducerOptions options)
@@ -179,7 +194,8 @@ Status ProducerCore::send_whole_transaction() {
 /// Writes them only once, because a commit that is repeated may already be decided.
 Status ProducerCore::write_input_positions() {
   if (input_ == nullptr || has_input_positions_) return {};
-  ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> positions, input_->seal());
+  ONCELOG_TRY(check_not_in_callback());
+  ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> positions, input_->claim());
   if (!positions.empty()) ONCELOG_TRY(write_offsets(input_->group(), positions));
   has_input_positions_ = true;
   return {};
@@ -225,6 +241,9 @@ Status ProducerCore::send_offsets(const std::string& group,
   for (GroupOffset& offset : marked) {
     if (offset.fingerprint.empty()) offset.fingerprint = encode_fingerprint({});
   }
+  const Result<OffsetStore*> offset_store = session_.offsets();
+  const CommitWatchers::Announcement announcement =
+      offset_store.ok() ? commit_watchers(**offset_store).announce(group, marked) : nullptr;
   return write_offsets(group, marked);
 }
 
@@ -255,6 +274,7 @@ Result<bool> ProducerCore::commit_unsynced() {
 }
 
 Status ProducerCore::commit() {
+  const ClaimScope scope(input_);
   ONCELOG_TRY(send_whole_transaction());
   ONCELOG_TRY_ASSIGN(const bool is_committed, commit_unsynced());
   if (!is_committed) {
@@ -269,7 +289,7 @@ Status ProducerCore::abort() {
   ONCELOG_TRY(session_.check_not_reopening());
   if (!in_transaction_) return no_transaction();
   if (writes_.has_begun() || prepared_) ONCELOG_TRY(check_not_in_callback());
-  if (input_ != nullptr) static_cast<void>(input_->seal());  // no polls while the abort fails
+  if (input_ != nullptr) input_->seal();  // no polls while the abort fails
   const Error aborted = make_error(ErrorCode::kInvalidTxnState, "the transaction is aborted");
   const std::vector<PendingBatch> discarded = discard_open_batches(aborted);
   // With nothing discarded, a commit whose outcome is unknown can still be repeated.
@@ -301,6 +321,7 @@ Result<PreparedToken> ProducerCore::prepare() {
   if (!session_.options().two_phase) return not_two_phase();
   if (!in_transaction_) return no_transaction();
   ONCELOG_TRY(check_not_in_callback());
+  const ClaimScope scope(input_);
   ONCELOG_TRY(send_whole_transaction());
   ONCELOG_TRY(sync());
   const PreparedToken token = prepared_.value_or(identity());

@@ -59,6 +59,7 @@ void RecordCollector::trim_spares() {
 }
 
 Status RecordCollector::collect() {
+  visited_.clear();
   release_records();
   ONCELOG_TRY(std::exchange(failure_, {}));
   if (open_ != nullptr && partitions_[next_]->was_reloaded()) open_.reset();
@@ -72,16 +73,23 @@ Status RecordCollector::collect() {
   return std::exchange(failure_, {});
 }
 
-/// Gives each partition a turn, unless the poll fills up. Returns whether any made progress.
+/// Gives each active partition a turn, unless the poll fills up. Returns whether any made progress.
 bool RecordCollector::run_round() {
   bool has_progressed = false;
-  for (std::size_t turn = 0; turn < partitions_.size(); ++turn) {
-    if (!has_room_for(kPageMemoryFactor * page_bytes_max())) break;
-    const Result<bool> visited = visit(*partitions_[next_]);
-    if (!visited.ok() && failure_.ok()) failure_ = visited.status();
-    has_progressed = has_progressed || (visited.ok() && *visited);
+  // Counts the inactive ones too, because a partition can become active during the round.
+  const std::size_t total = partitions_.size();
+  for (std::size_t passed = 0; active_.count() > 0; ++passed) {
+    const std::size_t index = active_.next(next_);
+    passed += (index + total - next_) % total;
+    if (passed >= total || !has_room_for(kPageMemoryFactor * page_bytes_max())) break;
+    next_ = index;
+    visited_.push_back(index);
+    const Result<bool> moved = visit(*partitions_[index]);
+    if (!moved.ok() && failure_.ok()) failure_ = moved.status();
+    if (moved.ok() && !*moved) active_.on_drained(index, *partitions_[index]);
+    has_progressed = has_progressed || (moved.ok() && *moved);
     if (open_ != nullptr) break;
-    next_ = (next_ + 1) % partitions_.size();
+    next_ = (next_ + 1) % total;
   }
   return has_progressed;
 }
@@ -92,6 +100,7 @@ Result<bool> RecordCollector::visit(AssignedPartition& partition) {
   if (open_ == nullptr) return partition.position() != position;
   const std::size_t count = records_.size();
   const Result<bool> is_finished = decode_page(partition, *open_);
+  if (records_.size() > count) partition.on_record(records_.back().record.offset);
   if (is_finished.ok() && !*is_finished) return true;
   FetchBuffer buffer = std::move(open_->buffer);
   open_.reset();

@@ -1,8 +1,8 @@
 // Collects the records of one poll from a consumer's partitions, within its limits.
 //
-// Partitions take turns to supply one page each. A poll that reaches a limit leaves its last page
-// open, and the next one continues there, so no batch is read or decompressed twice. Half of the
-// memory is for fetched and decompressed bytes, and half for the list of records.
+// Active partitions take turns to supply one page each. A poll that reaches a limit leaves its last
+// page open, and the next one continues there, so no batch is read or decompressed twice. Half of
+// the memory is for fetched and decompressed bytes, and half for the list of records.
 //
 // THREADS  one at a time.
 #pragma once
@@ -18,6 +18,7 @@
 
 #include "oncelog/consumer.h"
 
+#include "txn/client/active_partitions.h"
 #include "txn/client/assigned_partition.h"
 #include "txn/engine/read/aborted_batch_filter.h"
 
@@ -25,16 +26,17 @@ namespace oncelog {
 
 class RecordCollector {
  public:
-  using Partitions = std::vector<std::unique_ptr<AssignedPartition>>;
-
-  /// Borrows both arguments.
-  RecordCollector(const Partitions& partitions, const ConsumerOptions& options)
-      : partitions_(partitions), options_(options) {}
+  /// Borrows all arguments.
+  RecordCollector(const AssignedPartitions& partitions, ActivePartitions& active,
+                  const ConsumerOptions& options)
+      : partitions_(partitions), active_(active), options_(options) {}
 
   /// Replaces `records`, and advances the positions past them. They are empty only if no partition
   /// has any. If some partitions have records and another fails, the next call returns the error.
   Status collect();
   std::span<const ConsumedRecord> records() const { return records_; }
+  /// The partitions whose positions the last `collect` may have changed, perhaps repeated.
+  std::span<const std::size_t> visited() const { return visited_; }
   /// Call it when a position is moved. Invalidates `records`.
   void on_seek();
 
@@ -66,11 +68,13 @@ class RecordCollector {
   Status open_batch(OpenPage& open) const;
   Result<bool> decode_batch(AssignedPartition& partition, OpenPage& open, RecordReader& reader);
 
-  const Partitions& partitions_;
+  const AssignedPartitions& partitions_;
+  ActivePartitions& active_;
   const ConsumerOptions& options_;
   std::size_t next_ = 0;            // the partition whose turn it is
   std::unique_ptr<OpenPage> open_;  // of that partition
   Status failure_;
+  std::vector<std::size_t> visited_;
 
   std::vector<ConsumedRecord> records_;
   std::int64_t list_bytes_ = 0;

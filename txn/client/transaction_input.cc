@@ -5,29 +5,51 @@
 
 namespace oncelog {
 
-TransactionInput::TransactionInput(std::string group, Positions positions,
+TransactionInput::TransactionInput(std::shared_ptr<GroupProgress> progress, bool needs_poll,
                                    std::function<void()> wake)
-    : group_(std::move(group)), wake_(std::move(wake)), positions_(std::move(positions)) {}
+    : progress_(std::move(progress)), wake_(std::move(wake)), needs_poll_(needs_poll) {}
 
 TransactionInput::State TransactionInput::state() const {
   const MutexLock lock(mutex_);
   return state_;
 }
 
-void TransactionInput::set_positions(std::vector<GroupOffset> positions) {
+bool TransactionInput::on_polled(const std::function<void()>& report) {
   const MutexLock lock(mutex_);
-  if (state_ == State::kOpen) positions_ = std::move(positions);
+  if (state_ != State::kOpen) return false;
+  needs_poll_ = false;
+  report();
+  return true;
 }
 
-TransactionInput::Positions TransactionInput::seal() {
+void TransactionInput::seal() {
   const MutexLock lock(mutex_);
   state_ = State::kEnding;
-  return positions_;
+}
+
+Result<std::vector<GroupOffset>> TransactionInput::claim() {
+  const MutexLock lock(mutex_);
+  state_ = State::kEnding;
+  if (needs_poll_) {
+    // Output for the earlier records would be written twice, because the next poll repeats them.
+    return make_error(ErrorCode::kInvalidTxnState,
+                      "the consumer of group \"" + group() +
+                          "\" was not polled after an abort rewound it; abort and poll again");
+  }
+  if (write_) return write_->offsets;
+  ONCELOG_TRY_ASSIGN(GroupProgress::Write write, progress_->claim_changed());
+  return write_.emplace(std::move(write)).offsets;
+}
+
+void TransactionInput::release() {
+  const MutexLock lock(mutex_);
+  if (write_) write_->announcement.reset();
 }
 
 void TransactionInput::end(bool is_committed) {
   {
     const MutexLock lock(mutex_);
+    if (write_) progress_->finish(*write_, is_committed);
     state_ = is_committed ? State::kCommitted : State::kAbandoned;
   }
   if (!is_committed) wake_();

@@ -6,6 +6,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +15,7 @@
 #include "oncelog/result.h"
 
 #include "storage/base/thread_annotations.h"
+#include "txn/client/group_progress.h"
 
 namespace oncelog {
 
@@ -24,26 +27,33 @@ class TransactionInput {
     kCommitted,
     kAbandoned,  ///< aborted, or its producer was destroyed; the consumer must rewind
   };
-  /// An error prevents the commit.
-  using Positions = Result<std::vector<GroupOffset>>;
 
-  /// `wake` ends the consumer's wait for records, and may be called after its destructor.
-  TransactionInput(std::string group, Positions positions, std::function<void()> wake);
+  /// `wake` ends the consumer's wait for records, and may be called after its destructor. With
+  /// `needs_poll`, the transaction cannot commit before `on_polled`.
+  TransactionInput(std::shared_ptr<GroupProgress> progress, bool needs_poll,
+                   std::function<void()> wake);
 
-  const std::string& group() const { return group_; }
+  const std::string& group() const { return progress_->group(); }
   State state() const ONCELOG_EXCLUDES(mutex_);
-  /// Has no effect after `seal`.
-  void set_positions(std::vector<GroupOffset> positions) ONCELOG_EXCLUDES(mutex_);
-  /// Makes the positions final, and returns them. REQUIRES: `end` was not called.
-  Positions seal() ONCELOG_EXCLUDES(mutex_);
+  /// Runs `report`, which passes the positions to the `GroupProgress`, unless they are final.
+  /// Returns whether it did.
+  bool on_polled(const std::function<void()>& report) ONCELOG_EXCLUDES(mutex_);
+
+  // For the producer, until it has called `end`.
+  /// Makes the positions final.
+  void seal() ONCELOG_EXCLUDES(mutex_);
+  /// Seals, and returns the offsets to write. Other consumers cannot claim them until `release`.
+  Result<std::vector<GroupOffset>> claim() ONCELOG_EXCLUDES(mutex_);
+  void release() ONCELOG_EXCLUDES(mutex_);
   void end(bool is_committed) ONCELOG_EXCLUDES(mutex_);
 
  private:
-  const std::string group_;
+  const std::shared_ptr<GroupProgress> progress_;
   const std::function<void()> wake_;
   mutable Mutex mutex_;
   State state_ ONCELOG_GUARDED_BY(mutex_) = State::kOpen;
-  Positions positions_ ONCELOG_GUARDED_BY(mutex_);
+  bool needs_poll_ ONCELOG_GUARDED_BY(mutex_);
+  std::optional<GroupProgress::Write> write_ ONCELOG_GUARDED_BY(mutex_);
 };
 
 }  // namespace oncelog

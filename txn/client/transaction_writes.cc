@@ -132,7 +132,7 @@ Status TransactionWrites::commit_offsets(const std::string& group,
   track(log);  // a reload since the verification invalidates the guard
   unsynced_logs_.insert(log);
   const OffsetCommit how{.producer = session_.identity(), .guard = guard};
-  if (sync == AppendSync::kNow) return offset_store->commit(group, offsets, how);
+  if (sync == AppendSync::kNow) return commit_announced(*offset_store, group, offsets, how);
   ONCELOG_TRY_ASSIGN(const DeferredCommit commit,
                      commit_deferred(*offset_store, group, offsets, how));
   if (!commit.is_durable || !unsynced_offsets_.empty())

@@ -14,7 +14,7 @@
 #include "txn/client/pending_batch.h"
 #include "txn/client/producer_session.h"
 #include "txn/client/unsynced_batches.h"
-#include "txn/offsets/deferred_commit.h"
+#include "txn/offsets/client_commits.h"
 
 namespace oncelog {
 

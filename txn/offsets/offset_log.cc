@@ -167,6 +167,7 @@ void OffsetLog::append_tombstones(const Keys& keys, TimestampMs now_ms,
     }
     log()->append(std::move(batch).finish(), 0, AppendSync::kNow,
                   removal->add_batch(static_cast<std::size_t>(key - first)));
+    ++removals_;
   }
 }
 

@@ -9,6 +9,7 @@
 // that the marker or tombstone applies to.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -50,6 +51,8 @@ class OffsetLog final : public LedState {
   /// Catches up with the log, and starts to append tombstones for the keys that `choose` returns.
   /// Only a group for which `IsCommitting` is true can commit between the two steps.
   Status remove(const Choose& choose, TimestampMs now_ms, const std::shared_ptr<Removal>& removal);
+  /// How often `remove` has queued tombstones.
+  std::uint64_t removals() const { return removals_; }
   /// Makes the unread commits visible, so that `remove` finds them. Blocks if there are any.
   Status sync_unread();
 
@@ -90,6 +93,7 @@ class OffsetLog final : public LedState {
   const std::shared_ptr<LogCore> core_;
   const std::int32_t partition_count_;
   const std::shared_ptr<GroupAppender> group_appender_ = std::make_shared<GroupAppender>();
+  std::atomic<std::uint64_t> removals_{0};
   std::mutex mutex_;
 
   OffsetTable table_;             // guarded by mutex_

@@ -11,7 +11,7 @@
 #include "txn/engine/log/append_together.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/store/internal_logs.h"
-#include "txn/offsets/deferred_commit.h"
+#include "txn/offsets/client_commits.h"
 #include "txn/offsets/offset_log.h"
 #include "txn/records/fingerprint.h"
 #include "txn/records/group_records.h"
@@ -162,6 +162,7 @@ class OffsetStoreCore {
   Shard& shard() { return store_->shard(); }
   TimestampMs now_ms() { return store_->clock().wall_ms(); }
   LedPartitions& led() { return *led_; }
+  CommitWatchers& watchers() { return *watchers_; }
   Logs loaded() const { return led_->loaded<OffsetLog>(); }
   Result<std::int32_t> partition_of(const std::string& group) const;
   Result<std::shared_ptr<OffsetLog>> log_of(const std::string& group) const;
@@ -206,6 +207,7 @@ class OffsetStoreCore {
   const std::shared_ptr<StoreCore> store_;
   const OffsetStoreOptions options_;
   const std::shared_ptr<LedPartitions> led_;
+  const std::shared_ptr<CommitWatchers> watchers_ = std::make_shared<CommitWatchers>();
 };
 
 Status OffsetStoreCore::open_logs() {
@@ -375,20 +377,51 @@ void OffsetStore::set_under_min_isr(std::int32_t partition, bool is_under) {
 
 void OffsetStore::commit(const std::string& group, const std::vector<GroupOffset>& offsets,
                          const OffsetCommit& how, std::function<void(Status)> done) {
-  Result<OffsetStoreCore::Prepared> prepared = core_->prepare(group, offsets, how);
-  if (!prepared.ok()) return core_->write(std::move(prepared), std::move(done));
-  const auto committing = std::make_shared<OffsetLog::Committing>(prepared->log, group);
-  core_->write(std::move(prepared),
-               [core = core_, committing, done = std::move(done)](const Status& written) {
-                 if (done) done(written);
-               });
+  auto finish = [announcement = core_->watchers().announce(group, offsets),
+                 done = std::move(done)](const Status& written) mutable {
+    announcement.reset();
+    if (done) done(written);
+  };
+  commit_announced(*this, group, offsets, how, std::move(finish));
 }
 
 Status OffsetStore::commit(const std::string& group, const std::vector<GroupOffset>& offsets,
                            const OffsetCommit& how) {
-  ONCELOG_TRY_ASSIGN(OffsetStoreCore::Prepared prepared, core_->prepare(group, offsets, how));
+  const CommitWatchers::Announcement announcement = core_->watchers().announce(group, offsets);
+  return commit_announced(*this, group, offsets, how);
+}
+
+void commit_announced(OffsetStore& store, const std::string& group,
+                      const std::vector<GroupOffset>& offsets, const OffsetCommit& how, Done done) {
+  const std::shared_ptr<OffsetStoreCore>& core = OffsetStoreCore::of(store);
+  Result<OffsetStoreCore::Prepared> prepared = core->prepare(group, offsets, how);
+  if (!prepared.ok()) return core->write(std::move(prepared), std::move(done));
+  const auto committing = std::make_shared<OffsetLog::Committing>(prepared->log, group);
+  core->write(std::move(prepared),
+              [core, committing, done = std::move(done)](const Status& written) { done(written); });
+}
+
+Status commit_announced(OffsetStore& store, const std::string& group,
+                        const std::vector<GroupOffset>& offsets, const OffsetCommit& how) {
+  ONCELOG_TRY_ASSIGN(OffsetStoreCore::Prepared prepared,
+                     OffsetStoreCore::of(store)->prepare(group, offsets, how));
   const OffsetLog::Committing committing(prepared.log, group);
   return OffsetStoreCore::write_and_wait(std::move(prepared));
+}
+
+std::int64_t offsets_retention_ms(const OffsetStore& store) {
+  return OffsetStoreCore::of(store)->options().retention_ms;
+}
+
+CommitWatchers& commit_watchers(const OffsetStore& store) {
+  return OffsetStoreCore::of(store)->watchers();
+}
+
+std::optional<std::uint64_t> count_offset_losses(const OffsetStore& store,
+                                                 const std::string& group) {
+  const Result<std::shared_ptr<OffsetLog>> log = OffsetStoreCore::of(store)->log_of(group);
+  if (is_replicated(store) || !log.ok() || !(*log)->core()->view().offsets().open) return {};
+  return (*log)->removals() + (*log)->core()->loads();
 }
 
 bool is_replicated(const OffsetStore& store) {

@@ -24,10 +24,12 @@ struct Fingerprint {
     }
     /// Whether `header` is of this batch, or may be what compaction has made of it.
     bool matches(const BatchHeader& header) const;
+    friend bool operator==(const Batch&, const Batch&) = default;
   };
 
   std::string topic_id = {};  ///< empty: unknown
   Batch batch = {};
+  friend bool operator==(const Fingerprint&, const Fingerprint&) = default;
 };
 
 std::string encode_fingerprint(const Fingerprint& fingerprint);

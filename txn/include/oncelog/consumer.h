@@ -36,6 +36,9 @@ struct ConsumerOptions {
   /// are gone: after a truncation, a power loss, or a recreation of the log. `reset` then only
   /// selects the first position. Compaction is not reported. Without it, the consumer continues
   /// at a truncation that it sees, and otherwise at `reset`.
+  ///
+  /// With a group, `open` stores the first positions, and an empty poll stores advances past
+  /// markers and aborted records, unless a returned record is uncommitted.
   bool fail_on_data_loss = false;
   std::int64_t records_max = kUnlimited;  ///< max.poll.records, >= 1
   /// fetch.max.bytes, >= 1: the memory for fetched, decompressed and decoded records of all
@@ -118,7 +121,8 @@ class Consumer {
   /// - kUnstableOffsetCommit: an open transaction has an offset for one of the partitions.
   /// - Those of OffsetStore::offsets.
   Status rewind();
-  /// Commits the positions for the group.
+  /// Commits the positions for the group. Skips those that are stored already, unless that was over
+  /// a tenth of OffsetStoreOptions::retention_ms ago.
   /// Errors:
   /// - kInvalidArgument: the consumer has no group.
   /// - Those of OffsetStore::commit.

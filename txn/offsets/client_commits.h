@@ -1,14 +1,17 @@
-// Transactional offset commits that share the flush of their transaction's decision.
+// The functions of the offset store that only `Producer` and `Consumer` use. They announce their
+// commits to the `CommitWatchers` themselves.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "oncelog/offset_store.h"
 
 #include "txn/engine/log/log_core.h"
+#include "txn/offsets/commit_watchers.h"
 
 namespace oncelog {
 
@@ -25,6 +28,18 @@ struct DeferredCommit {
 
 /// `commit_deferred` cannot be used with such a store.
 bool is_replicated(const OffsetStore& store);
+std::int64_t offsets_retention_ms(const OffsetStore& store);
+CommitWatchers& commit_watchers(const OffsetStore& store);
+/// Changes whenever the group may have lost offsets, by a deletion or a reload of its log. Empty if
+/// that cannot be known, because the log is replicated or not open. Does no I/O.
+std::optional<std::uint64_t> count_offset_losses(const OffsetStore& store,
+                                                 const std::string& group);
+
+/// As `OffsetStore::commit`.
+Status commit_announced(OffsetStore& store, const std::string& group,
+                        const std::vector<GroupOffset>& offsets, const OffsetCommit& how);
+void commit_announced(OffsetStore& store, const std::string& group,
+                      const std::vector<GroupOffset>& offsets, const OffsetCommit& how, Done done);
 
 /// As the blocking `OffsetStore::commit`, but returns before the commit is durable if the log is on
 /// the control shard. The offsets still count as pending at once.

@@ -1,0 +1,90 @@
+// The implementation of `Consumer`: its assignment, the order of its calls, and its part in a
+// transaction.
+//
+// THREADS  one at a time, except for `wake_up`.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "oncelog/consumer.h"
+
+#include "txn/client/active_partitions.h"
+#include "txn/client/group_progress.h"
+#include "txn/client/record_collector.h"
+#include "txn/client/transaction_input.h"
+#include "txn/engine/store/store_core.h"
+
+namespace oncelog {
+
+class ConsumerCore {
+ public:
+  using Write = GroupProgress::Write;
+
+  ConsumerCore(Backend backend, ConsumerOptions options);
+  ConsumerCore(const ConsumerCore&) = delete;
+  ConsumerCore& operator=(const ConsumerCore&) = delete;
+  ~ConsumerCore();
+
+  /// A partition without a committed offset starts at `reset`. An error adds none.
+  Status add(const std::vector<TopicPartition>& partitions, OffsetReset reset);
+  void wake_up() { active_->interrupt(); }
+  Result<std::span<const ConsumedRecord>> poll(std::int64_t timeout_ms);
+  Result<bool> prefetch();
+  void when(Done ready);
+  std::vector<GroupOffset> positions();
+  Result<GroupOffset> position_at(const TopicPartition& name, Offset offset);
+  /// `where` is an Offset or an OffsetReset.
+  template <class Where>
+  Status seek(const TopicPartition& name, Where where) {
+    ONCELOG_TRY_ASSIGN(const std::size_t index, find(name));
+    ONCELOG_TRY(check_not_joined());
+    discard_records();
+    partitions_[index]->seek(where);
+    on_moved(index);
+    if (progress_ != nullptr) progress_->on_seek(index, partitions_[index]->position());
+    return {};
+  }
+  Status rewind();
+  Result<std::shared_ptr<TransactionInput>> join(const StoreCore& of_producer);
+  /// Begins a commit outside a transaction. Pass the result to `commit`.
+  Result<Write> to_commit();
+  Result<Write> to_commit(const TopicPartition& name, Offset offset);
+  Status commit(Result<Write> write);
+  void commit(Result<Write> write, Done done);
+
+ private:
+  StoreCore& store() const { return *StoreCore::of(*backend_.store); }
+  Result<std::size_t> find(const TopicPartition& name) const;
+  Status check_group() const;
+  Status apply_outcome();
+  Status check_not_joined();
+  Status prepare_to_read();
+  Status read();
+  Status collect();
+  void publish_visited();
+  void on_moved(std::size_t index);
+  void store_idle_advances();
+  Status move_to_committed();
+  void discard_prefetched();
+  void discard_records();
+
+  const Backend backend_;
+  const ConsumerOptions options_;
+  AssignedPartitions partitions_;
+  std::map<TopicPartition, std::size_t> by_name_;
+  const std::shared_ptr<ActivePartitions> active_;
+  std::shared_ptr<GroupProgress> progress_;  // null without a group
+  RecordCollector collector_{partitions_, *active_, options_};
+  bool has_prefetched_ = false;  // the collector holds records that no `poll` has returned
+  std::shared_ptr<TransactionInput> transaction_;  // until its outcome has been applied
+  /// The positions were rewound, but the caller may still be using the collector's records.
+  bool has_aborted_records_ = false;
+  bool has_warned_ = false;  // about the last attempt of `store_idle_advances`
+};
+
+}  // namespace oncelog
