@@ -2,18 +2,90 @@
 #include "txn/client/batch_sender.h"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
+#include <set>
 #include <utility>
 
 #include "storage/base/assert.h"
 #include "txn/engine/log/append_together.h"
+#include "txn/engine/shard/shard_calls.h"
 
 namespace oncelog {
 
+LogAppend BatchSender::prepare_append(PendingBatch& batch) const {
+  const std::shared_ptr<LogCore> log = session_.store().find(batch.partition).open;
+  batch.log = log;
+  batch.recoveries = log == nullptr ? 0 : log->recoveries();
+  // An offset that is reported to a callback must not change when lost batches are resent.
+  const bool defers = session_.sync_mode() == AppendSync::kDeferred && !batch.has_callbacks();
+  // Copied, because the log modifies the buffer and may still write it after reporting a failure.
+  return {log, Buffer::copy_of(batch.bytes.bytes()), {.guard = batch.guard}, defers};
+}
+
+bool BatchSender::submit(PendingBatch& batch) {
+  if (session_.is_transactional() && !writes_.is_writing_to(batch.partition)) return false;
+  const bool starts_wait = !callbacks_since_ns_ && batch.has_callbacks();
+  if (!pipeline_.submit(batch, prepare_append(batch))) return false;
+  if (starts_wait) callbacks_since_ns_ = session_.store().clock().monotonic_ns();
+  return true;
+}
+
+bool BatchSender::is_due(std::int64_t now_ns) const {
+  if (pipeline_.empty()) return false;
+  if (pipeline_.has_failed() || pipeline_.memory_bytes() >= kRetainedBytesMax) return true;
+  return callbacks_since_ns_ &&
+         now_ns - *callbacks_since_ns_ >= saturated_ns(session_.options().linger_ms);
+}
+
+std::vector<PendingBatch> BatchSender::take_submitted() {
+  callbacks_since_ns_.reset();
+  std::vector<PendingBatch> batches;
+  std::set<TopicPartition> failed;
+  for (auto& [batch, stored] : pipeline_.take_all()) {
+    if (stored && !failed.contains(batch.partition)) {
+      static_cast<void>(on_result(batch, *stored));
+    } else {
+      failed.insert(batch.partition);
+    }
+    batches.push_back(std::move(batch));
+  }
+  return batches;
+}
+
+/// Submits `batches` too, so that they share the flushes of the earlier ones.
+void BatchSender::join_submitted(std::vector<PendingBatch>& batches) {
+  std::vector<PendingBatch> refused;
+  for (PendingBatch& batch : batches) {
+    if (!submit(batch)) refused.push_back(std::move(batch));
+  }
+  batches = take_submitted();
+  std::ranges::move(refused, std::back_inserter(batches));
+}
+
 std::exception_ptr BatchSender::deliver(std::vector<PendingBatch>& batches) {
-  in_flight_ = batches;
+  if (has_submitted()) join_submitted(batches);
+  std::exception_ptr thrown;
+  while (true) {
+    round_.clear();
+    std::map<TopicPartition, const PendingBatch*> first_unstored;
+    for (PendingBatch& batch : batches) {
+      if (batch.outcome && batch.outcome->ok()) continue;
+      const auto [first, is_first] = first_unstored.emplace(batch.partition, &batch);
+      if (!is_first) batch.outcome = first->second->outcome;
+      if (is_first && !batch.outcome) round_.push_back(&batch);
+    }
+    if (round_.empty()) return thrown;
+    const std::exception_ptr interrupted = send_round();
+    if (!thrown) thrown = interrupted;
+  }
+}
+
+/// Gives each batch of the round an outcome.
+std::exception_ptr BatchSender::send_round() {
   if (session_.is_transactional()) {
-    for (const PendingBatch& batch : batches)
-      writes_.track(batch.partition);
+    for (const PendingBatch* const batch : round_)
+      writes_.track(batch->partition);
   }
   Status status;
   std::exception_ptr thrown;
@@ -23,62 +95,81 @@ std::exception_ptr BatchSender::deliver(std::vector<PendingBatch>& batches) {
     thrown = std::current_exception();
     status = make_error(ErrorCode::kIo, "an exception interrupted the retries of the batch");
   }
-  in_flight_ = {};
-  for (PendingBatch& batch : batches) {
-    if (!batch.outcome) batch.outcome = status.error();
+  for (PendingBatch* const batch : round_) {
+    if (!batch->outcome) batch->outcome = status.error();
   }
   return thrown;
 }
 
 /// Makes one attempt, and returns the error of a batch that should be retried.
 Status BatchSender::try_to_send() {
-  std::vector<PendingBatch*> left;
-  left.reserve(in_flight_.size());
-  for (PendingBatch& batch : in_flight_) {
-    if (!batch.outcome) left.push_back(&batch);
-  }
+  std::vector<PendingBatch*> left = round_;
+  std::erase_if(left, [](const PendingBatch* batch) { return batch->outcome.has_value(); });
   if (session_.is_transactional()) ONCELOG_TRY(writes_.join(left));
+  Status retriable;
+  const auto finish = [&](PendingBatch& batch, const Result<AppendResult>& result) {
+    if (Status status = on_result(batch, result); !status.ok()) retriable = std::move(status);
+  };
+  std::vector<PendingBatch*> appended;
   std::vector<LogAppend> appends;
-  appends.reserve(left.size());
   for (PendingBatch* const batch : left) {
-    const std::shared_ptr<LogCore> log = session_.store().find(batch->partition).open;
-    batch->log = log;
-    batch->recoveries = log == nullptr ? 0 : log->recoveries();
-    // An offset that is reported to a callback must not change when lost batches are resent.
-    const bool reported = std::ranges::any_of(
-        batch->callbacks, [](const DeliveryCallback& done) { return done != nullptr; });
-    // Copied, because the log modifies the buffer and may still write it after reporting a failure.
-    appends.push_back({log,
-                       Buffer::copy_of(batch->bytes.bytes()),
-                       {.guard = batch->guard},
-                       session_.sync_mode() == AppendSync::kDeferred && !reported});
+    LogAppend append = prepare_append(*batch);
+    if (const Result<bool> buried = is_buried(*batch); !buried.ok()) {
+      finish(*batch, buried.error());
+    } else if (*buried) {
+      finish(*batch, AppendResult{.first_offset = batch->accepted_at, .durable = true});
+    } else {
+      appended.push_back(batch);
+      appends.push_back(std::move(append));
+    }
   }
   const std::vector<Result<AppendResult>> results = append_together(std::move(appends));
-  ONCELOG_ASSERT(results.size() == left.size());
-  Status retriable;
-  for (std::size_t i = 0; i < results.size(); ++i) {
-    PendingBatch& batch = *left[i];
-    if (results[i].ok()) {
-      if (session_.is_transactional()) writes_.on_stored(batch, results[i]->durable);
-      batch.outcome = results[i]->first_offset;
-      continue;
-    }
-    Error error = results[i].error();
-    if (error.path.empty()) error.path = to_string(batch.partition);
-    if (session_.may_retry(error)) {
-      retriable = std::move(error);
-    } else {
-      batch.outcome = session_.with_causes(std::move(error));
-    }
-  }
+  ONCELOG_ASSERT(results.size() == appended.size());
+  for (std::size_t i = 0; i < results.size(); ++i)
+    finish(*appended[i], results[i]);
   return retriable;
+}
+
+/// Whether the log durably has a later batch of the producer, and therefore this one. It would not
+/// recognize a retry, because it remembers only the last batches.
+Result<bool> BatchSender::is_buried(const PendingBatch& batch) {
+  const std::shared_ptr<LogCore> log = batch.log.lock();
+  if (batch.accepted_at == kNoOffset || log == nullptr) return false;
+  const auto has_later = [&]() -> Result<bool> {
+    constexpr std::int64_t kSequences = std::int64_t{1} << 31;
+    if (!log->has_current_producers()) return make_error(ErrorCode::kBusy, "the log is reloading");
+    const KnownProducer* const known = log->producers().producers().find(batch.producer.id);
+    if (known == nullptr || known->epoch != batch.producer.epoch || !known->has_batches())
+      return false;
+    return (kSequences + known->last_sequence() - batch.next_sequence) % kSequences <
+           kSequences / 2;
+  };
+  return wait_for<bool>(log->route(), [&](const ResultCallback<bool>& done) {
+    log->make_durable([&has_later, done](const Status& flushed) {
+      done(flushed.ok() ? has_later() : flushed.error());
+    });
+  });
+}
+
+/// Sets the outcome, or returns the error after which the batch should be retried.
+Status BatchSender::on_result(PendingBatch& batch, const Result<AppendResult>& result) {
+  if (result.ok()) {
+    if (session_.is_transactional()) writes_.on_stored(batch, result->durable);
+    batch.outcome = result->first_offset;
+    return {};
+  }
+  Error error = result.error();
+  if (error.path.empty()) error.path = to_string(batch.partition);
+  if (session_.may_retry(error)) return error;
+  batch.outcome = session_.with_causes(std::move(error));
+  return {};
 }
 
 std::uint64_t BatchSender::count_recoveries() const {
   if (session_.is_transactional()) return writes_.count_recoveries();
   std::uint64_t count = 0;
-  for (const PendingBatch& batch : in_flight_) {
-    const std::shared_ptr<LogCore> log = session_.store().find(batch.partition).open;
+  for (const PendingBatch* const batch : round_) {
+    const std::shared_ptr<LogCore> log = session_.store().find(batch->partition).open;
     if (log != nullptr) count += log->recoveries();
   }
   return count;

@@ -1,6 +1,7 @@
 // A producer's batch, from the moment it is closed until its callbacks have run.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -9,6 +10,7 @@
 
 #include "oncelog/append.h"
 #include "oncelog/buffer.h"
+#include "oncelog/record_batch.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
@@ -20,6 +22,7 @@ using DeliveryCallback = std::function<void(Result<Offset>)>;
 
 struct PendingBatch {
   TopicPartition partition;
+  ProducerIdentity producer;
   Buffer bytes;
   Sequence base_sequence = 0;
   Sequence next_sequence = 0;
@@ -32,6 +35,12 @@ struct PendingBatch {
 
   /// The first offset, or the error that failed the batch. Empty while it is being retried.
   std::optional<Result<Offset>> outcome = {};
+  /// The offset that the log assigned to it in the pipeline, even if the append then failed.
+  Offset accepted_at = kNoOffset;
+
+  bool has_callbacks() const {
+    return std::ranges::any_of(callbacks, [](const auto& done) { return done != nullptr; });
+  }
 };
 
 }  // namespace oncelog

@@ -1,7 +1,9 @@
 // The calls of the producer.
 #include "txn/client/producer_core.h"
 
+#include <algorithm>
 #include <exception>
+#include <iterator>
 #include <utility>
 
 #include "oncelog/consumer.h"
@@ -11,9 +13,6 @@
 
 namespace oncelog {
 namespace {
-
-/// Bounds the memory for unsynced batches, over all partitions.
-constexpr std::size_t kRetainedBytesMax = 4 << 20;
 
 Error no_transaction() {
   return make_error(ErrorCode::kInvalidTxnState, "no transaction is open");
@@ -115,6 +114,11 @@ Result<ProducerCore::Partition*> ProducerCore::partition_of(const TopicPartition
   }
   Partition& partition = accumulator_.partition_of(name, identity());
   if (partition.identity.id == kNoProducerId) {
+    if (sender_.has_submitted()) {
+      ONCELOG_TRY(check_not_in_callback());
+      deliver({});
+      return partition_of(name);
+    }
     ONCELOG_TRY_ASSIGN(partition.identity, new_identity());
   }
   return &partition;
@@ -126,7 +130,7 @@ Result<ProducerCore::Partition*> ProducerCore::make_room(const TopicPartition& n
   ONCELOG_TRY_ASSIGN(Partition* const partition, partition_of(name));
   if (accumulator_.has_room(*partition, record)) return partition;
   ONCELOG_TRY(check_not_in_callback());
-  deliver({partition});
+  send_full(*partition);
   return partition_of(name);  // a failed batch or a callback may have changed it
 }
 
@@ -139,9 +143,28 @@ Status ProducerCore::send(const TopicPartition& name, const RecordInput& record,
   }
   accumulator_.add(**partition, record, std::move(done), store().clock());
   if (Shard::in_callback()) return {};  // the next call outside a callback sends it
-  ONCELOG_TRY(send_batches(accumulator_.due(store().clock().monotonic_ns())));
-  if (writes_.retained_bytes() >= kRetainedBytesMax) failure_ = sync();
+  ONCELOG_TRY(send_due(**partition));
+  if (writes_.retained_bytes() < kRetainedBytesMax) return failure_;
+  ONCELOG_TRY(send_batches({}));
+  failure_ = sync();
   return failure_;
+}
+
+/// `last` has just got a record.
+Status ProducerCore::send_due(Partition& last) {
+  if (session_.options().linger_ms > 0 && accumulator_.is_full(last)) send_full(last);
+  const std::int64_t now_ns = store().clock().monotonic_ns();
+  const std::vector<Partition*> due = accumulator_.due(now_ns);
+  return due.empty() && !sender_.is_due(now_ns) ? take_error() : send_batches(due);
+}
+
+/// Waits only for a partition's first batch, which shows whether its log accepts the producer.
+void ProducerCore::send_full(Partition& partition) {
+  std::vector<PendingBatch> batches = accumulator_.close({&partition});
+  PendingBatch& batch = batches.at(0);
+  const bool must_wait =
+      session_.options().linger_ms <= 0 || is_reporting_ || batch.base_sequence == 0;
+  if (must_wait || !sender_.submit(batch)) deliver(std::move(batches));
 }
 
 Status ProducerCore::flush() {
@@ -152,17 +175,25 @@ Status ProducerCore::flush() {
 }
 
 /// Returns the first unreported error that failed a batch.
-Status ProducerCore::send_batches(const std::vector<Partition*>& partitions) {
-  if (!partitions.empty()) {
-    ONCELOG_TRY(check_not_in_callback());
-    deliver(partitions);
-  }
+Status ProducerCore::take_error() {
   return session_.is_transactional() ? failure_ : std::exchange(send_error_, {});
 }
 
-/// Blocks until each open batch is stored or has failed permanently, and then runs the callbacks.
-void ProducerCore::deliver(const std::vector<Partition*>& partitions) {
-  std::vector<PendingBatch> batches = accumulator_.close(partitions);
+/// Delivers the submitted batches, and the open ones of `partitions`.
+Status ProducerCore::send_batches(const std::vector<Partition*>& partitions) {
+  if (!partitions.empty() || sender_.has_submitted()) {
+    ONCELOG_TRY(check_not_in_callback());
+    deliver(accumulator_.close(partitions));
+  }
+  return take_error();
+}
+
+/// Blocks until these and the submitted batches are stored or have failed permanently, and then
+/// runs the callbacks.
+void ProducerCore::deliver(std::vector<PendingBatch> batches) {
+  // The sequence of an open batch is valid only if the submitted ones succeed.
+  if (sender_.has_submitted())
+    std::ranges::move(accumulator_.close(accumulator_.open()), std::back_inserter(batches));
   const std::exception_ptr interrupted = sender_.deliver(batches);
   // Set aside, so that a call from a callback does not return it in place of this call.
   Status unreported = std::exchange(send_error_, {});
@@ -172,23 +203,25 @@ void ProducerCore::deliver(const std::vector<Partition*>& partitions) {
     if (first.ok()) first = batch.outcome->status();
     if (!session_.is_transactional()) accumulator_.drop_identity(batch.partition);
   }
+  const bool was_reporting = std::exchange(is_reporting_, true);
   const std::exception_ptr thrown = run_callbacks(batches);
+  is_reporting_ = was_reporting;
   if (!unreported.ok()) send_error_ = std::move(unreported);
   if (interrupted || thrown) std::rethrow_exception(interrupted ? interrupted : thrown);
 }
 
-/// Sends the open batches, the records that their callbacks have added, and the input's positions.
-Status ProducerCore::send_whole_transaction() {
+/// Sends the transaction's batches, and the records that their callbacks add.
+Status ProducerCore::send_all_records() {
   ONCELOG_TRY(session_.check_not_reopening());
   if (!in_transaction_) return no_transaction();
   ONCELOG_TRY(failure_);
   const ProducerIdentity before = identity();  // changes with each transaction
-  while (!accumulator_.open().empty()) {
+  while (!accumulator_.open().empty() || sender_.has_submitted()) {
     ONCELOG_TRY(send_batches(accumulator_.open()));
     if (identity() != before)
       return make_error(ErrorCode::kInvalidTxnState, "a callback has ended the transaction");
   }
-  return write_input_positions();
+  return {};
 }
 
 /// Writes them only once, because a commit that is repeated may already be decided.
@@ -253,6 +286,7 @@ Status ProducerCore::write_offsets(const std::string& group,
   ONCELOG_TRY(check_transaction());
   ONCELOG_TRY(session_.offsets().status());
   ONCELOG_TRY(check_not_in_callback());
+  if (sender_.has_submitted()) ONCELOG_TRY(send_all_records());
   // Committing the same offsets again is harmless.
   failure_ = session_.with_retries([&] { return writes_.send_offsets(group, offsets); });
   return failure_;
@@ -275,7 +309,8 @@ Result<bool> ProducerCore::commit_unsynced() {
 
 Status ProducerCore::commit() {
   const ClaimScope scope(input_);
-  ONCELOG_TRY(send_whole_transaction());
+  ONCELOG_TRY(send_all_records());
+  ONCELOG_TRY(write_input_positions());
   ONCELOG_TRY_ASSIGN(const bool is_committed, commit_unsynced());
   if (!is_committed) {
     ONCELOG_TRY(sync());
@@ -291,7 +326,7 @@ Status ProducerCore::abort() {
   if (writes_.has_begun() || prepared_) ONCELOG_TRY(check_not_in_callback());
   if (input_ != nullptr) input_->seal();  // no polls while the abort fails
   const Error aborted = make_error(ErrorCode::kInvalidTxnState, "the transaction is aborted");
-  const std::vector<PendingBatch> discarded = discard_open_batches(aborted);
+  const std::vector<PendingBatch> discarded = discard_batches(aborted);
   // With nothing discarded, a commit whose outcome is unknown can still be repeated.
   if (!discarded.empty() && failure_.ok()) failure_ = aborted;
   Status ended = end(false);
@@ -300,19 +335,28 @@ Status ProducerCore::abort() {
   return ended;
 }
 
-std::vector<PendingBatch> ProducerCore::discard_open_batches(const Error& why) {
-  std::vector<PendingBatch> discarded = accumulator_.close(accumulator_.open());
-  for (PendingBatch& batch : discarded)
-    batch.outcome = Error(why).at(to_string(batch.partition));
-  return discarded;
+/// Returns the submitted and the open batches. Those that are not stored fail with `why`.
+std::vector<PendingBatch> ProducerCore::discard_batches(const Error& why) {
+  std::vector<PendingBatch> batches = sender_.take_submitted();
+  std::ranges::move(accumulator_.close(accumulator_.open()), std::back_inserter(batches));
+  for (PendingBatch& batch : batches) {
+    if (!batch.outcome) batch.outcome = Error(why).at(to_string(batch.partition));
+  }
+  return batches;
 }
 
 void ProducerCore::abandon() {
-  while (reports_abandoned_ && !accumulator_.open().empty()) {
+  session_.stop_reopening();
+  while (!accumulator_.open().empty() || sender_.has_submitted()) {
     // This also keeps a callback from committing the transaction without the discarded records.
     failure_ =
         make_error(ErrorCode::kNotOpen, "the producer was destroyed before it sent the record");
-    static_cast<void>(run_callbacks(discard_open_batches(failure_.error())));
+    std::vector<PendingBatch> batches;
+    // A transaction can no longer commit, so its batches need no retries.
+    if (!session_.is_transactional() && !Shard::in_callback())
+      static_cast<void>(sender_.deliver(batches));
+    std::ranges::move(discard_batches(failure_.error()), std::back_inserter(batches));
+    if (reports_abandoned_) static_cast<void>(run_callbacks(batches));
   }
   if (input_ != nullptr) std::exchange(input_, nullptr)->end(false);
 }
@@ -322,7 +366,8 @@ Result<PreparedToken> ProducerCore::prepare() {
   if (!in_transaction_) return no_transaction();
   ONCELOG_TRY(check_not_in_callback());
   const ClaimScope scope(input_);
-  ONCELOG_TRY(send_whole_transaction());
+  ONCELOG_TRY(send_all_records());
+  ONCELOG_TRY(write_input_positions());
   ONCELOG_TRY(sync());
   const PreparedToken token = prepared_.value_or(identity());
   prepared_ = token;

@@ -1,9 +1,9 @@
 // The implementation of `Producer`: the order of its calls, and the states of a transaction.
 //
 // INVARIANTS
-//   A partition has one batch in flight, and the next one starts when its outcome is known. So a
-//   retry is always the partition's last batch, which the log recognizes as a duplicate after any
-//   crash, and batches cannot be reordered.
+//   Only first attempts overlap. A partition's batches are retried one at a time and in order, so a
+//   retry is the last batch that the log can have, which it recognizes after any crash.
+//   No batch is in flight while `ProducerOptions::reopen` can run.
 //   Callbacks run only while no batch is in flight, so they may call the producer.
 //   A batch that was reported as failed may still be stored. The partition's next batch therefore
 //   has another producer id, or belongs to another transaction.
@@ -59,13 +59,16 @@ class ProducerCore {
   Status check_transaction() const;
   Result<Partition*> partition_of(const TopicPartition& name);
   Result<Partition*> make_room(const TopicPartition& name, const RecordInput& record);
+  Status take_error();
   Status send_batches(const std::vector<Partition*>& partitions);
-  void deliver(const std::vector<Partition*>& partitions);
-  Status send_whole_transaction();
+  Status send_due(Partition& last);
+  void send_full(Partition& partition);
+  void deliver(std::vector<PendingBatch> batches);
+  Status send_all_records();
   Status check_can_begin() const;
   Status write_offsets(const std::string& group, const std::vector<GroupOffset>& offsets);
   Status write_input_positions();
-  std::vector<PendingBatch> discard_open_batches(const Error& why);
+  std::vector<PendingBatch> discard_batches(const Error& why);
   Status sync();
   Result<bool> commit_unsynced();
   Status try_end(bool commit, const std::shared_ptr<UnsyncedCommit>& unsynced = nullptr);
@@ -79,6 +82,7 @@ class ProducerCore {
   BatchSender sender_{session_, writes_};
   std::shared_ptr<TransactionInput> input_;  // after `begin_with`
   bool has_input_positions_ = false;         // they are written to the transaction
+  bool is_reporting_ = false;                // `deliver` is running callbacks
   bool in_transaction_ = false;
   bool may_be_decided_ = false;            // a commit without a sync was attempted
   std::optional<PreparedToken> prepared_;  // the coordinator may have stored this token

@@ -53,6 +53,8 @@ class ProducerSession {
 
   /// Keeps the transactional id from expiring. The control shard's driver only.
   void take_lease();
+  /// For the destructor, when the variables of `ProducerOptions::reopen` may be gone.
+  void stop_reopening() { options_.reopen = nullptr; }
   /// Fails inside `ProducerOptions::reopen`, which runs in the middle of another call.
   Status check_not_reopening() const;
   /// Calls `attempt` until it succeeds, fails permanently, or the delivery timeout expires.
@@ -69,7 +71,7 @@ class ProducerSession {
   Result<Backend> reopen(const Error& why);
 
   Backend backend_;
-  const ProducerOptions options_;
+  ProducerOptions options_;
   const std::function<std::uint64_t()> count_recoveries_;
   ProducerIdentity identity_;
   std::shared_ptr<const IdLease> lease_;

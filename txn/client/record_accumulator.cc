@@ -82,8 +82,9 @@ std::vector<PendingBatch> RecordAccumulator::close(const std::vector<Partition*>
     const Sequence base = partition->next_sequence;
     partition->next_sequence =
         increment_sequence(base, static_cast<std::int32_t>(partition->callbacks.size()));
-    batches.push_back({partition->name, std::move(*partition->open_batch).finish(), base,
-                       partition->next_sequence, std::exchange(partition->callbacks, {})});
+    batches.push_back({partition->name, partition->identity,
+                       std::move(*partition->open_batch).finish(), base, partition->next_sequence,
+                       std::exchange(partition->callbacks, {})});
     partition->open_batch.reset();
   }
   std::erase_if(open_, [](const Partition* partition) { return !partition->open_batch; });

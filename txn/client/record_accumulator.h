@@ -32,6 +32,7 @@ class RecordAccumulator {
   /// A partition that is not yet known starts with `identity`.
   Partition& partition_of(const TopicPartition& name, const ProducerIdentity& identity);
   bool has_room(const Partition& partition, const RecordInput& record) const;
+  bool is_full(const Partition& partition) const;
   void add(Partition& partition, const RecordInput& record, DeliveryCallback done, Clock& clock);
 
   /// The partitions with an open batch, oldest first.
@@ -53,8 +54,6 @@ class RecordAccumulator {
   void clear();
 
  private:
-  bool is_full(const Partition& partition) const;
-
   const ProducerOptions& options_;
   std::map<TopicPartition, Partition> partitions_;
   std::size_t forget_at_ = 0;

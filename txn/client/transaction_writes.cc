@@ -62,6 +62,12 @@ Status TransactionWrites::join(std::span<PendingBatch* const> batches) {
   return {};
 }
 
+bool TransactionWrites::is_writing_to(const TopicPartition& name) const {
+  const auto found = partitions_.find(name);
+  return found != partitions_.end() && has_joined(found->second) &&
+         found->second.is_kept_by(store().find(name).open);
+}
+
 Status TransactionWrites::add_partitions(const std::vector<TopicPartition>& names) const {
   return wait_for_status(store().shard(), [&](const Done& done) {
     session_.coordinator().add_partitions(session_.producer(), names, done, session_.sync_mode());

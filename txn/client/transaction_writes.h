@@ -27,6 +27,8 @@ class TransactionWrites {
   void track(const TopicPartition& name) { partitions_.try_emplace(name); }
   /// Adds the partitions to the transaction and sets the guards, before the batches are appended.
   Status join(std::span<PendingBatch* const> batches);
+  /// Whether the partition's next batch can be appended without `join`.
+  bool is_writing_to(const TopicPartition& name) const;
   /// Takes the batch's bytes unless it is durable.
   void on_stored(PendingBatch& batch, bool is_durable);
   Status send_offsets(const std::string& group, const std::vector<GroupOffset>& offsets);

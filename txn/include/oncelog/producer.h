@@ -34,6 +34,9 @@ struct ProducerOptions {
   /// linger.ms: how long a batch waits for more records. There is no background thread: the batch
   /// is sent by a later `send`, `flush` or `commit`. 0: `send` returns once its record is stored;
   /// inside a transaction, see `defer_sync` and Backend::batching_producers.
+  ///
+  /// Otherwise `send` submits a full batch and continues. It waits for a partition's first batch,
+  /// and whenever 4 MiB are submitted. A batch that fails also fails those buffered after it.
   std::int64_t linger_ms = 0;
   Codec codec = Codec::kNone;
   std::int64_t retry_ms = 100;                 ///< retry.backoff.ms, >= 1
@@ -83,7 +86,8 @@ class Producer {
   explicit Producer(std::unique_ptr<ProducerCore> core);
   Producer(const Producer&) = delete;
   Producer& operator=(const Producer&) = delete;
-  /// Discards unsent records. An open transaction is left to time out or to the next producer.
+  /// Waits for the submitted batches, and discards the other records with a warning. An open
+  /// transaction is left to time out or to the next producer.
   /// With Backend::batching_producers, the records' callbacks receive kNotOpen, so the variables
   /// that they capture must outlive the producer. Their exceptions are ignored.
   ~Producer();
