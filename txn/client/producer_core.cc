@@ -356,6 +356,7 @@ void ProducerCore::abandon() {
     if (!session_.is_transactional() && !Shard::in_callback())
       static_cast<void>(sender_.deliver(batches));
     std::ranges::move(discard_batches(failure_.error()), std::back_inserter(batches));
+    unsent_.on_destroyed(batches);
     if (reports_abandoned_) static_cast<void>(run_callbacks(batches));
   }
   if (input_ != nullptr) std::exchange(input_, nullptr)->end(false);

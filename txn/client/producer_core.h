@@ -24,6 +24,7 @@
 #include "txn/client/record_accumulator.h"
 #include "txn/client/transaction_input.h"
 #include "txn/client/transaction_writes.h"
+#include "txn/client/unsent_records.h"
 
 namespace oncelog {
 
@@ -80,6 +81,7 @@ class ProducerCore {
   RecordAccumulator accumulator_{session_.options()};
   TransactionWrites writes_{session_};
   BatchSender sender_{session_, writes_};
+  UnsentRecords unsent_{session_, accumulator_};
   std::shared_ptr<TransactionInput> input_;  // after `begin_with`
   bool has_input_positions_ = false;         // they are written to the transaction
   bool is_reporting_ = false;                // `deliver` is running callbacks

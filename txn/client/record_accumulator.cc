@@ -9,10 +9,8 @@
 #include "txn/client/producer_session.h"
 
 namespace oncelog {
-namespace {
 
-/// An upper bound on the encoded size.
-std::size_t bytes_of(const RecordInput& record) {
+std::size_t encoded_bytes_max(const RecordInput& record) {
   constexpr std::size_t kRecordOverheadBytes = 32;
   constexpr std::size_t kHeaderOverheadBytes = 10;
   const auto size = [](const auto& text) { return text ? text->size() : 0; };
@@ -21,8 +19,6 @@ std::size_t bytes_of(const RecordInput& record) {
     bytes += kHeaderOverheadBytes + header.key.size() + size(header.value);
   return bytes;
 }
-
-}  // namespace
 
 RecordAccumulator::Partition& RecordAccumulator::partition_of(const TopicPartition& name,
                                                               const ProducerIdentity& identity) {
@@ -36,7 +32,7 @@ RecordAccumulator::Partition& RecordAccumulator::partition_of(const TopicPartiti
 
 bool RecordAccumulator::has_room(const Partition& partition, const RecordInput& record) const {
   return !partition.open_batch ||
-         partition.open_batch->size_bytes() + bytes_of(record) <= options_.batch_bytes;
+         partition.open_batch->size_bytes() + encoded_bytes_max(record) <= options_.batch_bytes;
 }
 
 bool RecordAccumulator::is_full(const Partition& partition) const {
@@ -59,6 +55,7 @@ void RecordAccumulator::add(Partition& partition, const RecordInput& record, Del
   if (stamped.timestamp_ms == kNoTimestamp) stamped.timestamp_ms = clock.wall_ms();
   partition.open_batch->add(stamped);
   partition.callbacks.push_back(std::move(done));
+  record_count_.store(record_count() + 1, std::memory_order_relaxed);
   if (!was_full && is_full(partition)) ++full_batches_;
 }
 
@@ -79,6 +76,7 @@ std::vector<PendingBatch> RecordAccumulator::close(const std::vector<Partition*>
   for (Partition* const partition : partitions) {
     ONCELOG_ASSERT(partition->open_batch.has_value());
     if (is_full(*partition)) --full_batches_;
+    record_count_ -= partition->callbacks.size();
     const Sequence base = partition->next_sequence;
     partition->next_sequence =
         increment_sequence(base, static_cast<std::int32_t>(partition->callbacks.size()));

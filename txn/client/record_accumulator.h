@@ -1,6 +1,7 @@
 // Collects a producer's records in one open batch per partition, and assigns their sequences.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -14,6 +15,9 @@
 #include "txn/client/pending_batch.h"
 
 namespace oncelog {
+
+/// An upper bound on the encoded size.
+std::size_t encoded_bytes_max(const RecordInput& record);
 
 class RecordAccumulator {
  public:
@@ -37,6 +41,8 @@ class RecordAccumulator {
 
   /// The partitions with an open batch, oldest first.
   const std::vector<Partition*>& open() const { return open_; }
+  /// Of the open batches. Any thread.
+  std::size_t record_count() const { return record_count_.load(std::memory_order_relaxed); }
   /// Those whose batch is full or has lingered long enough.
   std::vector<Partition*> due(std::int64_t now_ns) const;
   /// Closes the open batches of `partitions`.
@@ -59,6 +65,7 @@ class RecordAccumulator {
   std::size_t forget_at_ = 0;
   std::vector<Partition*> open_;
   std::size_t full_batches_ = 0;
+  std::atomic<std::size_t> record_count_{0};
 };
 
 }  // namespace oncelog

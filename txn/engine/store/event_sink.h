@@ -16,6 +16,9 @@
 
 namespace oncelog {
 
+/// Prints a warning or an error to standard error, and ignores other events.
+void print_problem(const StoreEvent& event);
+
 class EventSink {
  public:
   /// Borrows both arguments. `shard` is the control shard.

@@ -139,6 +139,18 @@ LogRegistry::Presence LogRegistry::find(const TopicPartition& name) const {
   return {log.may_exist() || claim == Claim::kOpen, is_open ? log.core : nullptr};
 }
 
+Result<std::int32_t> LogRegistry::partition_count(std::string_view topic) const {
+  const MutexLock lock(mutex_);
+  for (auto entry = entries_.lower_bound({std::string(topic), INT32_MAX});
+       entry != entries_.begin();) {
+    if ((--entry)->first.topic != topic) break;
+    if (entry->second.log.exists()) return entry->first.partition + 1;
+  }
+  return make_error(ErrorCode::kNotFound,
+                    "the topic does not exist; list it when opening the backend")
+      .at(std::string(topic));
+}
+
 std::vector<std::shared_ptr<LogCore>> LogRegistry::cores() const {
   std::vector<std::shared_ptr<LogCore>> opened;
   const MutexLock lock(mutex_);

@@ -71,6 +71,8 @@ class LogRegistry {
     std::shared_ptr<LogCore> open;  ///< null if the log is not open
   };
   Presence find(const TopicPartition& name) const;
+  /// One more than the highest partition that exists, open or not. kNotFound if there is none.
+  Result<std::int32_t> partition_count(std::string_view topic) const;
   /// The logs that have been opened, sorted by name. Some may have been closed since.
   std::vector<std::shared_ptr<LogCore>> cores() const;
   /// Those of `cores` that the shard of the calling driver owns.

@@ -224,6 +224,7 @@ Result<std::shared_ptr<Log>> StoreCore::open_log(const LogOpener::Request& wante
       wanted.name,
       opener_.open(wanted, creates ? LogOpener::Mode::kOpenOrCreate : LogOpener::Mode::kOpen));
   compare_opened_logs(remote_, {&opened, 1});
+  if (opened.ok()) clients_.on_log_opened(wanted.name);
   return make_handle(opened);
 }
 
@@ -327,6 +328,9 @@ std::vector<OpenOutcome> StoreCore::open_batch(const std::vector<LogOpener::Requ
   outcomes.reserve(wanted.size());
   for (std::size_t i = 0; i < wanted.size(); ++i)
     outcomes.push_back({wanted[i].name, make_handle(with_log_name(wanted[i].name, opened.at(i)))});
+  for (const OpenOutcome& outcome : outcomes) {
+    if (outcome.log.ok()) clients_.on_log_opened(outcome.name);
+  }
   return outcomes;
 }
 
@@ -518,6 +522,7 @@ Status StoreCore::close(std::int64_t broker_epoch) {
   remote_.stop();
   async_.stop();
   if (!calls_.close()) return {};
+  clients_.on_closing();
   // A deletion that fails again only keeps its data directory from getting the clean-shutdown
   // marker.
   static_cast<void>(

@@ -32,6 +32,7 @@
 #include "txn/engine/store/log_opener.h"
 #include "txn/engine/store/log_registry.h"
 #include "txn/engine/store/settings_warnings.h"
+#include "txn/engine/store/store_clients.h"
 #include "txn/engine/store/store_watcher.h"
 
 namespace oncelog {
@@ -99,6 +100,10 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
                                       LogOpener::Mode mode);
   using Presence = LogRegistry::Presence;
   Presence find(const TopicPartition& name) const { return registry_.find(name); }
+  Result<std::int32_t> partition_count(std::string_view topic) const {
+    return registry_.partition_count(topic);
+  }
+  StoreClients& clients() { return clients_; }
   /// Opens the logs with their stored settings, runs `work` and closes them again. Other calls that
   /// open logs wait meanwhile. kNotOpen, naming the log, if one cannot be opened that way.
   Status with_borrowed_logs(const std::vector<TopicPartition>& names,
@@ -134,6 +139,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   AsyncCalls async_{io_, control_};
   RemoteServices remote_;
   LogRegistry registry_;
+  StoreClients clients_;
   const LogOpener opener_;
   CallGate calls_;                          // the calls that use the directories
   mutable std::shared_mutex borrow_mutex_;  // held exclusively while logs are borrowed

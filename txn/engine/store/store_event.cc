@@ -1,9 +1,11 @@
 // Events as log lines.
+#include <cstdio>
 #include <string_view>
 
 #include "oncelog/store.h"
 
 #include "storage/base/time_text.h"
+#include "txn/engine/store/event_sink.h"
 
 namespace oncelog {
 namespace {
@@ -69,6 +71,11 @@ std::string to_string(const StoreEvent& event) {
     line += c;
   }
   return line + '"';
+}
+
+void print_problem(const StoreEvent& event) {
+  if (names_of(event.kind).level == "info") return;
+  static_cast<void>(std::fputs(("oncelog: " + to_string(event) + '\n').c_str(), stderr));
 }
 
 }  // namespace oncelog

@@ -1,0 +1,66 @@
+// Notifies a store's producers and consumers of the changes that they cannot see in their logs.
+//
+// THREADS  any.
+#pragma once
+
+#include <list>
+
+#include "oncelog/types.h"
+
+#include "storage/base/thread_annotations.h"
+
+namespace oncelog {
+
+class StoreClients {
+ public:
+  /// Its functions run under a lock, on the thread that makes the change. They must not block.
+  class Client {
+   public:
+    virtual ~Client() = default;
+    virtual void on_log_opened(const TopicPartition&) {}
+    /// The store still delivers events.
+    virtual void on_closing() {}
+  };
+
+  /// Notifies `client` while it exists. Declare it as the client's last member.
+  class Registration {
+   public:
+    Registration(StoreClients& clients, Client& client) : clients_(clients) {
+      const MutexLock lock(clients_.mutex_);
+      entry_ = clients_.all_.insert(clients_.all_.end(), &client);
+    }
+    Registration(const Registration&) = delete;
+    Registration& operator=(const Registration&) = delete;
+    ~Registration() {
+      const MutexLock lock(clients_.mutex_);
+      clients_.all_.erase(entry_);
+    }
+
+   private:
+    StoreClients& clients_;
+    std::list<Client*>::iterator entry_;
+  };
+
+  void on_log_opened(const TopicPartition& name) ONCELOG_EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    for (Client* const client : all_)
+      client->on_log_opened(name);
+  }
+  void on_closing() ONCELOG_EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    is_closing_ = true;
+    for (Client* const client : all_)
+      client->on_closing();
+  }
+  bool is_closing() ONCELOG_EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    return is_closing_;
+  }
+
+ private:
+  Mutex mutex_;
+  std::list<Client*> all_ ONCELOG_GUARDED_BY(mutex_);
+  bool is_closing_ ONCELOG_GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace oncelog
