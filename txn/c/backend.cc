@@ -1,9 +1,11 @@
-// The C function that opens a backend.
+// The C functions that open a backend.
 #include "oncelog/backend.h"
 
 #include <algorithm>
 #include <memory>
 #include <vector>
+
+#include "oncelog/presets.h"
 
 #include "txn/c/arguments.h"
 #include "txn/c/config.h"
@@ -27,9 +29,8 @@ Result<std::vector<TopicOptions>> import_topics(const oncelog_backend_options& o
 }
 
 /// Also fills in `store`.
-Result<Backend> open_backend(const oncelog_config* config, const oncelog_backend_options& given,
+Result<Backend> open_backend(StoreOptions of_store, const oncelog_backend_options& given,
                              oncelog_store& store) {
-  ONCELOG_REQUIRE(config);
   if (given.queue != nullptr) {
     ONCELOG_REQUIRE(given.queue);
     store.queue = given.queue->queue;
@@ -38,13 +39,36 @@ Result<Backend> open_backend(const oncelog_config* config, const oncelog_backend
   BackendOptions options;
   ONCELOG_TRY_ASSIGN(options.offsets, offset_store_options(given.offsets_config));
   ONCELOG_TRY_ASSIGN(options.coordinator, coordinator_options(given.coordinator_config));
-  ONCELOG_TRY_ASSIGN(StoreOptions of_store, store_options(config));
   store.owner = std::make_shared<SharedStore>();
-  of_store.listener = import_listener(store.owner, given.listener, given.context, store.queue);
+  if (given.listener != nullptr)
+    of_store.listener = import_listener(store.owner, given.listener, given.context, store.queue);
   ONCELOG_TRY_ASSIGN(Backend backend, Backend::open(of_store, topics, options));
   store.owner->adopt(backend.store, of_store);
   store.owner->batching_producers = backend.batching_producers;
   return backend;
+}
+
+Status open_handles(const std::function<Result<StoreOptions>()>& configure,
+                    const oncelog_backend_options* options, oncelog_store** store,
+                    oncelog_offsets** offsets, oncelog_coordinator** coordinator) {
+  if (offsets != nullptr) *offsets = nullptr;
+  if (coordinator != nullptr) *coordinator = nullptr;
+  ONCELOG_REQUIRE_OUTPUT(store);
+  ONCELOG_REQUIRE(offsets);
+  ONCELOG_REQUIRE(coordinator);
+  ONCELOG_TRY_ASSIGN(const auto given, import_struct("options", options));
+  ONCELOG_TRY_ASSIGN(StoreOptions of_store, configure());
+  // Allocated first, so that the caller gets all three handles or none.
+  auto new_store = std::make_unique<oncelog_store>();
+  auto new_offsets = std::make_unique<oncelog_offsets>();
+  auto new_coordinator = std::make_unique<oncelog_coordinator>();
+  ONCELOG_TRY_ASSIGN(const Backend backend, open_backend(std::move(of_store), given, *new_store));
+  *new_offsets = {new_store->owner, backend.offsets};
+  *new_coordinator = {new_store->owner, backend.coordinator};
+  *store = new_store.release();
+  *offsets = new_offsets.release();
+  *coordinator = new_coordinator.release();
+  return {};
 }
 
 }  // namespace
@@ -54,25 +78,22 @@ extern "C" {
 oncelog_error* oncelog_backend_open(const oncelog_config* config,
                                     const oncelog_backend_options* options, oncelog_store** store,
                                     oncelog_offsets** offsets, oncelog_coordinator** coordinator) {
-  return guarded([&]() -> Status {
-    if (offsets != nullptr) *offsets = nullptr;
-    if (coordinator != nullptr) *coordinator = nullptr;
-    ONCELOG_REQUIRE_OUTPUT(store);
-    ONCELOG_REQUIRE(offsets);
-    ONCELOG_REQUIRE(coordinator);
-    ONCELOG_TRY_ASSIGN(const auto given, import_struct("options", options));
-    // Allocated first, so that the caller gets all three handles or none.
-    auto new_store = std::make_unique<oncelog_store>();
-    auto new_offsets = std::make_unique<oncelog_offsets>();
-    auto new_coordinator = std::make_unique<oncelog_coordinator>();
-    ONCELOG_TRY_ASSIGN(const Backend backend, open_backend(config, given, *new_store));
-    *new_offsets = {new_store->owner, backend.offsets};
-    *new_coordinator = {new_store->owner, backend.coordinator};
-    *store = new_store.release();
-    *offsets = new_offsets.release();
-    *coordinator = new_coordinator.release();
-    return {};
-  });
+  const auto configure = [config]() -> Result<StoreOptions> {
+    ONCELOG_REQUIRE(config);
+    return store_options(config);
+  };
+  return guarded([&] { return open_handles(configure, options, store, offsets, coordinator); });
+}
+
+oncelog_error* oncelog_backend_open_at(const char* path, const oncelog_config* config,
+                                       const oncelog_backend_options* options,
+                                       oncelog_store** store, oncelog_offsets** offsets,
+                                       oncelog_coordinator** coordinator) {
+  const auto configure = [path, config]() -> Result<StoreOptions> {
+    ONCELOG_REQUIRE(path);
+    return store_options(config, application_preset(path));
+  };
+  return guarded([&] { return open_handles(configure, options, store, offsets, coordinator); });
 }
 
 }  // extern "C"

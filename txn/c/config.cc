@@ -196,8 +196,7 @@ Status open_bucket(const ObjectStoreSettings& bucket, RemoteOptions& options) {
 
 }  // namespace
 
-Result<StoreOptions> store_options(const oncelog_config* config) {
-  StoreOptions options;
+Result<StoreOptions> store_options(const oncelog_config* config, StoreOptions options) {
   std::string directories;
   Settings settings(config);
   settings.text("log.dirs", directories);
@@ -232,7 +231,11 @@ Result<StoreOptions> store_options(const oncelog_config* config) {
   const ObjectStoreSettings bucket = read_remote_options(settings, options.remote);
   ONCELOG_TRY(settings.finish("a store"));
   ONCELOG_TRY(open_bucket(bucket, options.remote));
-  ONCELOG_TRY_ASSIGN(options.data_dirs, split_log_dirs(directories));
+  if (options.data_dirs.empty()) {
+    ONCELOG_TRY_ASSIGN(options.data_dirs, split_log_dirs(directories));
+  } else if (!directories.empty()) {
+    return invalid("log.dirs", "cannot be set together with a path");
+  }
   return options;
 }
 
@@ -339,8 +342,9 @@ Result<ProducerOptions> producer_options(const oncelog_config* config) {
   return options;
 }
 
-Result<ConsumerOptions> consumer_options(const oncelog_config* config) {
-  ConsumerOptions options;
+template <class Options>
+static Result<Options> read_consumer_options(const oncelog_config* config) {
+  Options options;
   Settings settings(config);
   settings.text("group.id", options.group);
   settings.choice("isolation.level", options.isolation,
@@ -356,6 +360,14 @@ Result<ConsumerOptions> consumer_options(const oncelog_config* config) {
   settings.flag("fail.on.data.loss", options.fail_on_data_loss);
   ONCELOG_TRY(settings.finish("a consumer"));
   return options;
+}
+
+Result<ConsumerOptions> consumer_options(const oncelog_config* config) {
+  return read_consumer_options<ConsumerOptions>(config);
+}
+
+Result<SubscribeOptions> subscribe_options(const oncelog_config* config) {
+  return read_consumer_options<SubscribeOptions>(config);
 }
 
 Result<RepairRequest> repair_request(const oncelog_config* config) {

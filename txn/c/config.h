@@ -18,7 +18,8 @@ struct oncelog_config {
 
 namespace oncelog::c {
 
-Result<StoreOptions> store_options(const oncelog_config* config);
+/// Applies the configuration to `options`. Exactly one of them must name the data directories.
+Result<StoreOptions> store_options(const oncelog_config* config, StoreOptions options = {});
 Result<ReadOnlyOptions> read_only_options(const oncelog_config* config);
 
 /// Applies the configuration to `options`.
@@ -42,6 +43,7 @@ Result<CoordinatorOptions> coordinator_options(const oncelog_config* config);
 Result<OffsetStoreOptions> offset_store_options(const oncelog_config* config);
 Result<ProducerOptions> producer_options(const oncelog_config* config);
 Result<ConsumerOptions> consumer_options(const oncelog_config* config);
+Result<SubscribeOptions> subscribe_options(const oncelog_config* config);
 Result<VerifyOptions> verify_options(const oncelog_config* config);
 
 struct RepairRequest {

@@ -28,6 +28,31 @@ oncelog_error* oncelog_consumer_open(oncelog_store* store, oncelog_offsets* offs
   });
 }
 
+oncelog_error* oncelog_consumer_subscribe(oncelog_store* store, oncelog_offsets* offsets,
+                                          const char* const* topics, size_t count,
+                                          const oncelog_config* config,
+                                          oncelog_consumer** consumer) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(consumer);
+    ONCELOG_REQUIRE(store);
+    ONCELOG_REQUIRE(topics);
+    Backend backend{store->owner->store};
+    ONCELOG_TRY_ASSIGN(backend.offsets, offset_store_of(*store->owner, offsets));
+    if (count > INT32_MAX) return invalid("count", "is too large");
+    std::vector<std::string> names;
+    for (const char* const topic : std::span(topics, count)) {
+      ONCELOG_REQUIRE(topic);
+      names.emplace_back(topic);
+    }
+    ONCELOG_TRY_ASSIGN(const SubscribeOptions options, subscribe_options(config));
+    if (offsets == nullptr && !options.group.empty())
+      return invalid("offsets", "is null, but group.id is set");
+    ONCELOG_TRY_ASSIGN(auto opened, Consumer::subscribe(backend, names, options));
+    *consumer = new oncelog_consumer{store->owner, std::move(opened), options.group, store->queue};
+    return {};
+  });
+}
+
 oncelog_error* oncelog_consumer_poll(oncelog_consumer* consumer, int64_t timeout_ms,
                                      size_t* count) {
   return guarded([&]() -> Status {

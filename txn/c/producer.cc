@@ -73,6 +73,16 @@ oncelog_error* oncelog_producer_send(oncelog_producer* producer, oncelog_log* lo
   return guarded([&] { return send_record(producer, log, record, nullptr); });
 }
 
+oncelog_error* oncelog_producer_send_to(oncelog_producer* producer, const char* topic,
+                                        const oncelog_record* record) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(producer);
+    ONCELOG_REQUIRE(topic);
+    ONCELOG_TRY_ASSIGN(const RecordInput input, import_record(record, kBatchHeaderBytes));
+    return producer->producer->send_to(topic, input);
+  });
+}
+
 oncelog_error* oncelog_producer_send_with_callback(oncelog_producer* producer, oncelog_log* log,
                                                    const oncelog_record* record,
                                                    oncelog_value_callback done, void* context) {

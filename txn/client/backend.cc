@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "oncelog/presets.h"
+
 #include "storage/segment/file_names.h"
 #include "txn/client/resuming_producer.h"
 #include "txn/coordinator/coordinator_core.h"
@@ -131,6 +133,13 @@ Result<Backend> Backend::open(const StoreOptions& store_options,
   if (opened.ok()) return backend;
   static_cast<void>(backend.close());  // the first error is the cause
   return opened.error();
+}
+
+Result<Backend> Backend::open_at(const std::string& path, const std::vector<TopicOptions>& topics,
+                                 std::function<void(const StoreEvent&)> listener) {
+  StoreOptions options = application_preset(path);
+  if (listener) options.listener = std::move(listener);
+  return open(options, topics);
 }
 
 Status Backend::close() const {

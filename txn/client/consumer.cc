@@ -25,6 +25,18 @@ Result<std::unique_ptr<Consumer>> Consumer::open(const Backend& backend,
   return std::make_unique<Consumer>(std::move(core));
 }
 
+Result<std::unique_ptr<Consumer>> Consumer::subscribe(const Backend& backend,
+                                                      const std::vector<std::string>& topics,
+                                                      const SubscribeOptions& options) {
+  if (topics.empty()) return make_error(ErrorCode::kInvalidArgument, "no topic to subscribe to");
+  const ConsumerOptions reading{
+      options.isolation,         options.group,       options.reset,           options.bytes_max,
+      options.fail_on_data_loss, options.records_max, options.memory_bytes_max};
+  ONCELOG_TRY_ASSIGN(std::unique_ptr<Consumer> consumer, open(backend, {}, reading));
+  ONCELOG_TRY(consumer->core_->subscribe(topics));
+  return consumer;
+}
+
 Consumer::Consumer(std::unique_ptr<ConsumerCore> core) : core_(std::move(core)) {}
 Consumer::~Consumer() = default;
 

@@ -54,6 +54,22 @@ Status ConsumerCore::add(const std::vector<TopicPartition>& partitions, OffsetRe
   return {};
 }
 
+Status ConsumerCore::subscribe(const std::vector<std::string>& topics) {
+  for (const std::string& topic : topics)
+    ONCELOG_TRY(store().partition_count(topic).status());
+  subscription_ = std::make_unique<Subscription>(store(), *active_, topics);
+  return add(subscription_->partitions(), options_.reset);
+}
+
+Status ConsumerCore::add_new_partitions() {
+  if (subscription_ == nullptr) return {};
+  const std::uint64_t openings = subscription_->openings();
+  if (openings == known_openings_) return {};
+  ONCELOG_TRY(add(subscription_->partitions(), OffsetReset::kEarliest));
+  known_openings_ = openings;
+  return {};
+}
+
 Result<std::size_t> ConsumerCore::find(const TopicPartition& name) const {
   if (const auto found = by_name_.find(name); found != by_name_.end()) return found->second;
   return make_error(ErrorCode::kNotFound, to_string(name) + " is not assigned to this consumer");
@@ -114,6 +130,7 @@ Status ConsumerCore::read() {
   };
   if (has_prefetched_ && std::ranges::none_of(collector_.visited(), was_reloaded)) return {};
   discard_prefetched();
+  ONCELOG_TRY(add_new_partitions());
   Status collected = collector_.collect();
   has_prefetched_ = !collector_.records().empty();
   if (!has_prefetched_) {

@@ -16,6 +16,7 @@
 #include "txn/client/active_partitions.h"
 #include "txn/client/group_progress.h"
 #include "txn/client/record_collector.h"
+#include "txn/client/subscription.h"
 #include "txn/client/transaction_input.h"
 #include "txn/engine/store/store_core.h"
 
@@ -32,6 +33,7 @@ class ConsumerCore {
 
   /// A partition without a committed offset starts at `reset`. An error adds none.
   Status add(const std::vector<TopicPartition>& partitions, OffsetReset reset);
+  Status subscribe(const std::vector<std::string>& topics);
   void wake_up() { active_->interrupt(); }
   Result<std::span<const ConsumedRecord>> poll(std::int64_t timeout_ms);
   Result<bool> prefetch();
@@ -60,6 +62,7 @@ class ConsumerCore {
  private:
   StoreCore& store() const { return *StoreCore::of(*backend_.store); }
   Result<std::size_t> find(const TopicPartition& name) const;
+  Status add_new_partitions();
   Status check_group() const;
   Status apply_outcome();
   Status check_not_joined();
@@ -78,7 +81,9 @@ class ConsumerCore {
   AssignedPartitions partitions_;
   std::map<TopicPartition, std::size_t> by_name_;
   const std::shared_ptr<ActivePartitions> active_;
-  std::shared_ptr<GroupProgress> progress_;  // null without a group
+  std::shared_ptr<GroupProgress> progress_;     // null without a group
+  std::unique_ptr<Subscription> subscription_;  // null with explicit partitions
+  std::uint64_t known_openings_ = 0;            // of `subscription_`
   RecordCollector collector_{partitions_, *active_, options_};
   bool has_prefetched_ = false;  // the collector holds records that no `poll` has returned
   std::shared_ptr<TransactionInput> transaction_;  // until its outcome has been applied

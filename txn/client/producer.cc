@@ -43,6 +43,10 @@ Status Producer::send(const TopicPartition& partition, const RecordInput& record
                       std::function<void(Result<Offset>)> done) {
   return core_->send(partition, record, std::move(done));
 }
+Status Producer::send_to(std::string_view topic, const RecordInput& record,
+                         std::function<void(Result<Offset>)> done) {
+  return core_->send_to(topic, record, std::move(done));
+}
 Status Producer::flush() {
   return core_->flush();
 }

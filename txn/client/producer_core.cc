@@ -150,6 +150,18 @@ Status ProducerCore::send(const TopicPartition& name, const RecordInput& record,
   return failure_;
 }
 
+Status ProducerCore::send_to(std::string_view topic, const RecordInput& record,
+                             DeliveryCallback done) {
+  const Result<std::int32_t> count = store().partition_count(topic);
+  if (count.ok()) {
+    const std::int32_t partition = partitioner_.choose(topic, *count, record, identity());
+    return send({std::string(topic), partition}, record, std::move(done));
+  }
+  if (in_transaction_ && check_transaction().ok()) failure_ = count.status();
+  if (done) done(count.error());
+  return count.status();
+}
+
 /// `last` has just got a record.
 Status ProducerCore::send_due(Partition& last) {
   if (session_.options().linger_ms > 0 && accumulator_.is_full(last)) send_full(last);

@@ -20,6 +20,7 @@
 #include "oncelog/producer.h"
 
 #include "txn/client/batch_sender.h"
+#include "txn/client/partitioner.h"
 #include "txn/client/producer_session.h"
 #include "txn/client/record_accumulator.h"
 #include "txn/client/transaction_input.h"
@@ -37,6 +38,7 @@ class ProducerCore {
 
   Status init();
   Status send(const TopicPartition& name, const RecordInput& record, DeliveryCallback done);
+  Status send_to(std::string_view topic, const RecordInput& record, DeliveryCallback done);
   Status flush();
   Status begin();
   Status begin_with(Consumer& consumer);
@@ -78,6 +80,7 @@ class ProducerCore {
 
   const bool reports_abandoned_;  // see Backend::batching_producers
   ProducerSession session_;
+  Partitioner partitioner_{session_.options().batch_bytes};
   RecordAccumulator accumulator_{session_.options()};
   TransactionWrites writes_{session_};
   BatchSender sender_{session_, writes_};

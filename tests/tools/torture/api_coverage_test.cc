@@ -80,7 +80,7 @@ Names cluster_functions() {
 
 /// These only combine functions that the store workload calls, and have crash sweeps of their own.
 Names combining_functions() {
-  return names_in("Backend::open");
+  return names_in("Backend::open Backend::open_at Consumer::subscribe Producer::send_to");
 }
 
 /// These change only memory, their arguments or a scratch file.
@@ -96,7 +96,7 @@ Names read_only_functions() {
     OffsetStore::groups OffsetStore::stored_groups Consumer::open Consumer::poll Consumer::seek
     OffsetStore::group_type OffsetStore::other_groups OffsetStore::consumer_groups
     coordinator_partition Consumer::prefetch Consumer::rewind Consumer::when broker_preset
-    Producer::begin_with
+    Producer::begin_with application_preset
 
     PartitionInspector::open BatchScanner::open BatchScanner::next BatchScanner::skip_invalid
     find_partition list_partitions list_partition_files identify_file find_absent_partitions

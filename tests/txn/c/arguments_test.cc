@@ -205,6 +205,10 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(producer_begin, producer_);
   ONCELOG_BREAK_EACH(producer_begin_with, producer_, consumer_);
   ONCELOG_BREAK_EACH(backend_open, config(), nullptr, &out.store, &out.offsets, &out.coordinator);
+  ONCELOG_BREAK_EACH(backend_open_at, "t", nullptr, nullptr, &out.store, &out.offsets,
+                     &out.coordinator);
+  ONCELOG_BREAK_EACH(consumer_subscribe, store_, nullptr, &name.topic, 1U, nullptr, &out.consumer);
+  ONCELOG_BREAK_EACH(producer_send_to, producer_, "t", &record);
   ONCELOG_BREAK_EACH(producer_send, producer_, log_, &record);
   ONCELOG_BREAK_EACH(producer_send_offset, producer_, "t", "t", 0, 0);
   ONCELOG_BREAK_EACH(producer_flush, producer_);

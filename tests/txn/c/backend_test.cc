@@ -45,6 +45,16 @@ TEST_F(CBackend, RefusesInvalidArgumentsWithoutKeepingTheLock) {
   ONCELOG_EXPECT_OK(open({.name = "t"}));
 }
 
+TEST_F(CBackend, RefusesAnEmptyPathAndASecondOne) {
+  free_handles();
+
+  ONCELOG_EXPECT_INVALID(
+      oncelog_backend_open_at("", nullptr, nullptr, &store_, &offsets_, &coordinator_));
+  ONCELOG_EXPECT_INVALID(oncelog_backend_open_at(temp_.path("a").c_str(),
+                                                 config({{"log.dirs", temp_.path("b")}}), nullptr,
+                                                 &store_, &offsets_, &coordinator_));
+}
+
 TEST_F(CApi, OverlappingChangesOfSettingsAreAllKept) {
   for (const char* const name : {"retention.ms", "segment.ms"}) {
     ONCELOG_EXPECT_OK(

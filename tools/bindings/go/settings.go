@@ -93,8 +93,8 @@ import (
 //   - group.id: start at this group's committed offsets
 //   - auto.offset.reset (default earliest): the position without one; also "latest"
 //   - isolation.level (default read_committed): also "read_uncommitted"
-//   - fail.on.data.loss (default false): fail instead of skipping deleted or truncated records
-//   - max.poll.records (default unlimited): records of one poll
+//   - fail.on.data.loss (default false; true with Subscribe): fail instead of skipping deleted or truncated records
+//   - max.poll.records (default unlimited; 500 with Subscribe): records of one poll
 //   - fetch.max.bytes (default 50 MiB): memory for the records of all partitions
 //   - max.partition.fetch.bytes (default 1 MiB): bytes of one partition in one poll
 //
@@ -110,6 +110,7 @@ import (
 //
 //   - offsets.topic.num.partitions (default 1): fixed once the topic exists
 //   - offsets.retention.minutes (default 7 days): age at which offsets can be expired
+//   - keep.fingerprinted (default false): never expire the offsets of a producer or consumer
 //   - offset.metadata.max.bytes (default 4096): largest metadata of an offset
 type Settings map[string]string
 

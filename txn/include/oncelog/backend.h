@@ -1,9 +1,10 @@
 // The components that producers and consumers use, and one call that opens them.
 //
-//   auto backend = oncelog::Backend::open({.data_dirs = {"data"}}, {{"orders"}, {"invoices"}});
+//   auto backend = oncelog::Backend::open_at("data", {{"orders"}, {"invoices"}});
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -59,6 +60,12 @@ struct Backend {
   static Result<Backend> open(const StoreOptions& store_options,
                               const std::vector<TopicOptions>& topics = {},
                               const BackendOptions& options = {});
+  /// Calls `open` with the `application_preset` of a data directory. Records are deleted only by
+  /// the retention or compaction that their topic names. Without a `listener`, warnings and errors
+  /// are printed to standard error. Errors: those of `open`.
+  static Result<Backend> open_at(const std::string& path,
+                                 const std::vector<TopicOptions>& topics = {},
+                                 std::function<void(const StoreEvent&)> listener = nullptr);
   /// Closes the coordinator and then the store, even if the former fails.
   /// Errors: the first of TransactionCoordinator::close and Store::close.
   Status close() const;

@@ -1,6 +1,6 @@
-// A consumer of explicitly assigned partitions.
+// A consumer of whole topics, or of explicitly assigned partitions.
 //
-//   auto consumer = oncelog::Consumer::open(backend, {{"orders", 0}}, {.group = "g"});
+//   auto consumer = oncelog::Consumer::subscribe(backend, {"orders"}, {.group = "g"});
 //   auto records = (*consumer)->poll(1000);
 //   for (const oncelog::ConsumedRecord& one : *records) use(*one.partition, one.record);
 //   (*consumer)->commit();
@@ -46,6 +46,17 @@ struct ConsumerOptions {
   std::int64_t memory_bytes_max = 50 << 20;
 };
 
+/// The members of `ConsumerOptions`, with the defaults of `Consumer::subscribe`.
+struct SubscribeOptions {
+  Isolation isolation = Isolation::kReadCommitted;
+  std::string group = {};
+  OffsetReset reset = OffsetReset::kEarliest;
+  std::int64_t bytes_max = 1 << 20;
+  bool fail_on_data_loss = true;
+  std::int64_t records_max = 500;
+  std::int64_t memory_bytes_max = 50 << 20;
+};
+
 /// Borrows the consumer's memory: valid until its next `poll`, `prefetch`, `seek` or `rewind`.
 struct ConsumedRecord {
   const TopicPartition* partition = nullptr;
@@ -71,6 +82,15 @@ class Consumer {
   static Result<std::unique_ptr<Consumer>> open(const Backend& backend,
                                                 const std::vector<TopicPartition>& partitions,
                                                 const ConsumerOptions& options = {});
+  /// Opens a consumer of all partitions of `topics`. It also reads those that are created while it
+  /// is open, from their start. Unlike in Kafka, a group does not divide them among its consumers.
+  /// Errors:
+  /// - kInvalidArgument: `topics` is empty.
+  /// - kNotFound: a topic does not exist.
+  /// - Those of `open`.
+  static Result<std::unique_ptr<Consumer>> subscribe(const Backend& backend,
+                                                     const std::vector<std::string>& topics,
+                                                     const SubscribeOptions& options = {});
   explicit Consumer(std::unique_ptr<ConsumerCore> core);
   Consumer(const Consumer&) = delete;
   Consumer& operator=(const Consumer&) = delete;

@@ -22,4 +22,8 @@ inline StoreOptions broker_preset(std::vector<std::string> data_dirs) {
   return options;
 }
 
+/// The store options of `Backend::open_at`: the shared journal, only the retention and compaction
+/// that a topic names, and a listener that prints warnings and errors to standard error.
+StoreOptions application_preset(std::string path);
+
 }  // namespace oncelog

@@ -2,7 +2,7 @@
 //
 //   auto producer = oncelog::Producer::open(backend, {.transactional_id = "p1"});
 //   (*producer)->begin_with(*consumer);
-//   (*producer)->send({"results", 0}, {.key = "k", .value = "v"});
+//   (*producer)->send_to("results", {.key = "k", .value = "v"});
 //   (*producer)->commit();  // the records and the consumer's positions, atomically
 #pragma once
 
@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "oncelog/backend.h"
@@ -101,6 +102,13 @@ class Producer {
   /// prepared.
   Status send(const TopicPartition& partition, const RecordInput& record,
               std::function<void(Result<Offset>)> done = nullptr);
+  /// As `send`, to the partition that Kafka's Java client chooses for the key. Adding partitions
+  /// changes that choice. Records without a key fill a batch in each partition in turn.
+  /// Errors:
+  /// - kNotFound: the topic does not exist.
+  /// - Those of `send`.
+  Status send_to(std::string_view topic, const RecordInput& record,
+                 std::function<void(Result<Offset>)> done = nullptr);
   /// Sends all buffered records and waits for their acknowledgement. Inside a transaction, also
   /// makes them durable.
   Status flush();

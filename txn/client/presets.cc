@@ -1,0 +1,15 @@
+// The store options of an application.
+#include "oncelog/presets.h"
+
+#include "txn/engine/store/event_sink.h"
+
+namespace oncelog {
+
+StoreOptions application_preset(std::string path) {
+  StoreOptions options = broker_preset({std::move(path)});
+  options.named_cleanup_only = true;
+  options.listener = print_problem;
+  return options;
+}
+
+}  // namespace oncelog
