@@ -10,12 +10,13 @@ static void on_backend_event(void* context, int32_t kind, const char* topic, int
   oncelogGoEvent((uintptr_t)context, (char*)line);
 }
 // cgo allows neither topics nor listener in a field of options.
-static oncelog_error* open_backend(oncelog_config* config, oncelog_backend_options options,
+static oncelog_error* open_backend(char* path, oncelog_config* config, oncelog_backend_options options,
                                    oncelog_topic* topics, uintptr_t listener, oncelog_store** store,
                                    oncelog_offsets** offsets, oncelog_coordinator** coordinator) {
   options.topics = topics;
   options.listener = listener ? on_backend_event : NULL;
   options.context = (void*)listener;
+  if (path) return oncelog_backend_open_at(path, config, &options, store, offsets, coordinator);
   return oncelog_backend_open(config, &options, store, offsets, coordinator);
 }
 */
@@ -49,6 +50,22 @@ type Backend struct {
 	Coordinator *Coordinator
 }
 
+// OpenBackendAt opens the store in path, and creates the missing partitions of topics. Make the same
+// call at every start. It uses the shared journal, runs only the retention and compaction that a
+// topic names, and prints warnings and errors to standard error.
+func OpenBackendAt(path string, topics []Topic) (*Backend, error) {
+	return OpenBackendAtContext(blocking, path, BackendOptions{Topics: topics})
+}
+
+// OpenBackendAtContext is OpenBackendAt with a context and further options, which must name no
+// other path. A listener takes the place of standard error.
+func OpenBackendAtContext(ctx context.Context, path string, options BackendOptions) (*Backend, error) {
+	if err := checkText(path); err != nil {
+		return nil, err
+	}
+	return options.open(ctx, cText(path))
+}
+
 // OpenBackend opens the store in paths with settings, and creates the missing partitions of topics.
 // Make the same call at every start. [Store.FindLog] returns a log.
 func OpenBackend(paths []string, topics []Topic, settings Settings) (*Backend, error) {
@@ -58,6 +75,11 @@ func OpenBackend(paths []string, topics []Topic, settings Settings) (*Backend, e
 // OpenBackendContext is OpenBackend with a context and all options. The partitions that it created
 // are kept if ctx ends.
 func OpenBackendContext(ctx context.Context, options BackendOptions) (*Backend, error) {
+	return options.open(ctx, nil)
+}
+
+// open has the defaults of OpenBackendAt if path is not nil.
+func (options BackendOptions) open(ctx context.Context, path *C.char) (*Backend, error) {
 	store, err := options.Store.checkedCopy(ctx)
 	if err != nil {
 		return nil, err
@@ -73,7 +95,7 @@ func OpenBackendContext(ctx context.Context, options BackendOptions) (*Backend, 
 	return run(ctx, needs{}, func() (backend *Backend, err error) {
 		err = useAll(settings, func(configs []*C.oncelog_config) (err error) {
 			raw := C.oncelog_backend_options{offsets_config: configs[0], coordinator_config: configs[1]}
-			backend, err = openBackend(store, raw, topics, configs[2:])
+			backend, err = openBackend(path, store, raw, topics, configs[2:])
 			return err
 		})
 		return backend, err
@@ -81,7 +103,7 @@ func OpenBackendContext(ctx context.Context, options BackendOptions) (*Backend, 
 }
 
 // openBackend takes the settings of each topic from configs.
-func openBackend(options StoreOptions, raw C.oncelog_backend_options, topics []Topic, configs []*C.oncelog_config) (*Backend, error) {
+func openBackend(path *C.char, options StoreOptions, raw C.oncelog_backend_options, topics []Topic, configs []*C.oncelog_config) (*Backend, error) {
 	rawTopics := make([]C.oncelog_topic, len(topics)+1) // never empty, so that it has an address
 	for i, topic := range topics {
 		name := C.CString(topic.Name)
@@ -97,7 +119,7 @@ func openBackend(options StoreOptions, raw C.oncelog_backend_options, topics []T
 	var coordinator *C.oncelog_coordinator
 	store, err := openStore(options, func(config *C.oncelog_config, listener C.uintptr_t, queue *C.oncelog_queue, store **C.oncelog_store) error {
 		raw.struct_size, raw.topic_count, raw.queue = C.sizeof_oncelog_backend_options, C.size_t(len(topics)), queue
-		return check(C.open_backend(config, raw, &rawTopics[0], listener, store, &offsets, &coordinator))
+		return check(C.open_backend(path, config, raw, &rawTopics[0], listener, store, &offsets, &coordinator))
 	})
 	if err != nil {
 		return nil, err
@@ -113,6 +135,31 @@ func (b *Backend) OpenProducer(settings Settings) (*Producer, error) {
 // OpenConsumer is [Store.OpenConsumer] on this backend.
 func (b *Backend) OpenConsumer(logs []TopicPartition, settings Settings) (*Consumer, error) {
 	return b.Store.OpenConsumer(b.Offsets, logs, settings)
+}
+
+// Subscribe opens a consumer of all partitions of topics, including later ones. By default,
+// max.poll.records is 500 and fail.on.data.loss is true.
+func (b *Backend) Subscribe(topics []string, settings Settings) (*Consumer, error) {
+	return b.SubscribeContext(blocking, topics, settings)
+}
+
+// SubscribeContext is Subscribe with a context.
+func (b *Backend) SubscribeContext(ctx context.Context, topics []string, settings Settings) (*Consumer, error) {
+	if err := checkText(topics...); err != nil {
+		return nil, err
+	}
+	topics = append([]string(nil), topics...)
+	return getWithSettings(ctx, b.Store.handle, settings, func(store *C.oncelog_store, config *C.oncelog_config) (*Consumer, error) {
+		names := make([]*C.char, len(topics)+1) // never empty, so that it has an address
+		for i, topic := range topics {
+			name := C.CString(topic)
+			defer C.free(unsafe.Pointer(name))
+			names[i] = name
+		}
+		return b.Store.newConsumer(b.Offsets, func(offsets *C.oncelog_offsets, raw **C.oncelog_consumer) error {
+			return check(C.oncelog_consumer_subscribe(store, offsets, &names[0], C.size_t(len(topics)), config, raw))
+		})
+	})
 }
 
 // Close closes the store and everything that came from it.

@@ -63,7 +63,7 @@ func (o *OffsetStore) useOptional(call func(*C.oncelog_offsets) error) error {
 // Close releases the offset store. Producers and consumers that use it continue.
 func (o *OffsetStore) Close() error { return o.handle.close() }
 
-// Consumer reads explicitly assigned partitions, by default with read_committed. Its calls run one
+// Consumer reads topics or single partitions, by default with read_committed. Its calls run one
 // at a time, so all but Close wait for a running Poll.
 type Consumer struct {
 	handle *handle[*C.oncelog_consumer]
@@ -96,16 +96,19 @@ func (s *Store) OpenConsumerContext(ctx context.Context, offsets *OffsetStore, l
 			defer C.free(unsafe.Pointer(topic))
 			names[i] = C.oncelog_partition{topic: topic, partition: C.int64_t(name.Partition)}
 		}
-		var raw *C.oncelog_consumer
-		err := offsets.useOptional(func(offsets *C.oncelog_offsets) error {
-			return check(C.oncelog_consumer_open(store, offsets, &names[0], C.size_t(len(logs)), config, &raw))
+		return s.newConsumer(offsets, func(offsets *C.oncelog_offsets, raw **C.oncelog_consumer) error {
+			return check(C.oncelog_consumer_open(store, offsets, &names[0], C.size_t(len(logs)), config, raw))
 		})
-		if err != nil {
-			return nil, err
-		}
-		free := func(raw *C.oncelog_consumer) { C.oncelog_consumer_free(raw) }
-		return &Consumer{ownChild(s.handle, raw, free, nil), make(slots, 1)}, nil
 	})
+}
+
+func (s *Store) newConsumer(offsets *OffsetStore, open func(*C.oncelog_offsets, **C.oncelog_consumer) error) (*Consumer, error) {
+	var raw *C.oncelog_consumer
+	if err := offsets.useOptional(func(offsets *C.oncelog_offsets) error { return open(offsets, &raw) }); err != nil {
+		return nil, err
+	}
+	free := func(raw *C.oncelog_consumer) { C.oncelog_consumer_free(raw) }
+	return &Consumer{ownChild(s.handle, raw, free, nil), make(slots, 1)}, nil
 }
 
 func (c *Consumer) takeTurn(ctx context.Context) error {

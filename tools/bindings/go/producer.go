@@ -95,6 +95,26 @@ func (p *Producer) SendContext(ctx context.Context, log *Log, record Record) err
 	return err
 }
 
+// SendTo is Send to the partition of topic that Kafka's Java client chooses for the key.
+func (p *Producer) SendTo(topic string, record Record) error {
+	return p.SendToContext(blocking, topic, record)
+}
+
+// SendToContext is SendTo with a context.
+func (p *Producer) SendToContext(ctx context.Context, topic string, record Record) error {
+	if err := checkText(topic); err != nil {
+		return err
+	}
+	if ctx.Done() != nil {
+		record = record.clone()
+	}
+	return p.do(ctx, func(raw *C.oncelog_producer) error {
+		return record.use(func(record *C.oncelog_record) error {
+			return check(C.oncelog_producer_send_to(raw, cText(topic), record))
+		})
+	})
+}
+
 // SendAndWait sends a record, waits for its acknowledgement and returns its offset.
 func (p *Producer) SendAndWait(log *Log, record Record) (int64, error) {
 	return p.SendAndWaitContext(blocking, log, record)

@@ -1,9 +1,9 @@
 //! One call that opens everything that producers and consumers need.
 
 use crate::handle::{c_string, config, Handle};
-use crate::{ffi, store::on_event};
+use crate::{ffi, store::c_path, store::Listener};
 use crate::{Consumer, Coordinator, OffsetStore, Producer, Result, Settings, Store};
-use std::{iter, path::Path, ptr, sync::Arc};
+use std::{ffi::CStr, iter, path::Path, ptr, sync::Arc};
 
 /// A topic for [`Backend::open`].
 #[derive(Clone, Copy, Debug)]
@@ -44,11 +44,29 @@ pub struct Backend {
 }
 
 impl Backend {
+    /// Opens the store in `path`, and creates the missing partitions of `topics`. Make the same
+    /// call at every start. It uses the shared journal, runs only the retention and compaction that
+    /// a topic names, and prints warnings and errors to standard error.
+    pub fn open_at(path: impl AsRef<Path>, topics: &[Topic]) -> Result<Self> {
+        Self::open_by(Some(&c_path(path.as_ref())?), &[""; 0], topics, Default::default(), None)
+    }
+
+    /// The same with further settings, and a listener in place of standard error.
+    pub fn open_at_with_options(
+        path: impl AsRef<Path>,
+        topics: &[Topic],
+        options: BackendOptions,
+        listener: impl Fn(&str) + Send + Sync + 'static,
+    ) -> Result<Self> {
+        let path = c_path(path.as_ref())?;
+        Self::open_by(Some(&path), &[""; 0], topics, options, Some(Arc::new(listener)))
+    }
+
     /// Opens the store in `paths` with `settings`, and creates the missing partitions of `topics`.
     /// Make the same call at every start. [`Store::find_log`] returns a log.
     pub fn open(paths: &[impl AsRef<Path>], topics: &[Topic], settings: Settings) -> Result<Self> {
         let options = BackendOptions { store: settings, ..Default::default() };
-        Self::open_with_options(paths, topics, options, |_| {})
+        Self::open_by(None, paths, topics, options, None)
     }
 
     /// The same with all settings, and a listener as for [`Store::open_with_listener`].
@@ -57,6 +75,17 @@ impl Backend {
         topics: &[Topic],
         options: BackendOptions,
         listener: impl Fn(&str) + Send + Sync + 'static,
+    ) -> Result<Self> {
+        Self::open_by(None, paths, topics, options, Some(Arc::new(listener)))
+    }
+
+    /// With `at`, it has the defaults of `open_at`, and `paths` is empty.
+    fn open_by(
+        at: Option<&CStr>,
+        paths: &[impl AsRef<Path>],
+        topics: &[Topic],
+        options: BackendOptions,
+        listener: Option<Listener>,
     ) -> Result<Self> {
         let convert = |topic: &Topic| Ok((c_string(topic.name)?, config(topic.settings)?));
         let converted = topics.iter().map(convert).collect::<Result<Vec<_>>>()?;
@@ -70,19 +99,23 @@ impl Backend {
             .collect();
         let (of_offsets, of_coordinator) = (config(options.offsets)?, config(options.coordinator)?);
         let (mut offsets, mut coordinator) = (ptr::null_mut(), ptr::null_mut());
-        let store = Store::open_by(paths, options.store, Arc::new(listener), |config, context| {
+        let store = Store::open_by(paths, options.store, listener, |config, listener, context| {
             let raw = ffi::BackendOptions {
                 topics: topics.as_ptr(),
                 topic_count: topics.len(),
                 offsets_config: of_offsets.get(),
                 coordinator_config: of_coordinator.get(),
-                listener: Some(on_event),
+                listener,
                 context,
                 ..Default::default()
             };
+            let (offsets, coordinator) = (&mut offsets, &mut coordinator);
             unsafe {
-                Handle::open(ffi::oncelog_store_free, |out| {
-                    ffi::oncelog_backend_open(config, &raw, out, &mut offsets, &mut coordinator)
+                Handle::open(ffi::oncelog_store_free, |out| match at.map(CStr::as_ptr) {
+                    Some(at) => {
+                        ffi::oncelog_backend_open_at(at, config, &raw, out, offsets, coordinator)
+                    }
+                    None => ffi::oncelog_backend_open(config, &raw, out, offsets, coordinator),
                 })
             }
         })?;
@@ -98,6 +131,11 @@ impl Backend {
     /// [`Producer::open`] on this backend.
     pub fn open_producer(&self, settings: Settings) -> Result<Producer> {
         Producer::open(&self.coordinator, Some(&self.offsets), settings)
+    }
+
+    /// [`Consumer::subscribe`] on this backend.
+    pub fn subscribe(&self, topics: &[&str], settings: Settings) -> Result<Consumer> {
+        Consumer::subscribe(&self.store, Some(&self.offsets), topics, settings)
     }
 
     /// [`Consumer::open`] on this backend.

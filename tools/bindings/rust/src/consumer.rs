@@ -55,7 +55,7 @@ pub enum Position {
     Offset(i64),
 }
 
-/// Reads explicitly assigned partitions, by default with `read_committed`.
+/// Reads whole topics or explicitly assigned partitions, by default with `read_committed`.
 #[derive(Debug)]
 pub struct Consumer {
     pub(crate) handle: Exclusive<ffi::Consumer>,
@@ -80,6 +80,27 @@ impl Consumer {
         let handle = unsafe {
             Handle::open(ffi::oncelog_consumer_free, |out| {
                 ffi::oncelog_consumer_open(store.get(), offsets, first, count, config.get(), out)
+            })
+        }?;
+        Ok(Self { handle: Exclusive::new(handle), store })
+    }
+
+    /// Reads all partitions of `topics`, including later ones. By default, `max.poll.records` is
+    /// 500 and `fail.on.data.loss` is true.
+    pub fn subscribe(
+        store: &Store,
+        offsets: Option<&OffsetStore>,
+        topics: &[&str],
+        settings: Settings,
+    ) -> Result<Self> {
+        let (store, offsets) = (store.shared.clone(), OffsetStore::raw(offsets));
+        let config = config(settings)?;
+        let topics = topics.iter().copied().map(c_string).collect::<Result<Vec<_>>>()?;
+        let names: Vec<_> = topics.iter().map(|topic| topic.as_ptr()).collect();
+        let (owner, first, count) = (store.get(), names.as_ptr(), names.len());
+        let handle = unsafe {
+            Handle::open(ffi::oncelog_consumer_free, |out| {
+                ffi::oncelog_consumer_subscribe(owner, offsets, first, count, config.get(), out)
             })
         }?;
         Ok(Self { handle: Exclusive::new(handle), store })

@@ -180,6 +180,14 @@ extern "C" {
         offsets: *mut *mut Offsets,
         coordinator: *mut *mut Coordinator,
     ) -> *mut Error;
+    pub fn oncelog_backend_open_at(
+        path: *const c_char,
+        config: *const Config,
+        options: *const BackendOptions,
+        store: *mut *mut Store,
+        offsets: *mut *mut Offsets,
+        coordinator: *mut *mut Coordinator,
+    ) -> *mut Error;
     pub fn oncelog_buffer_bytes(buffer: *const Buffer, bytes: *mut Bytes) -> *mut Error;
     pub fn oncelog_buffer_copy(
         data: *const c_void,
@@ -255,6 +263,14 @@ extern "C" {
         topic: *const c_char,
         partition: i32,
         offset: i64,
+    ) -> *mut Error;
+    pub fn oncelog_consumer_subscribe(
+        store: *mut Store,
+        offsets: *mut Offsets,
+        topics: *const *const c_char,
+        count: usize,
+        config: *const Config,
+        consumer: *mut *mut Consumer,
     ) -> *mut Error;
     pub fn oncelog_consumer_wait_async(
         consumer: *mut Consumer,
@@ -371,6 +387,11 @@ extern "C" {
         log: *mut Log,
         record: *const Record,
     ) -> *mut Error;
+    pub fn oncelog_producer_send_to(
+        producer: *mut Producer,
+        topic: *const c_char,
+        record: *const Record,
+    ) -> *mut Error;
     pub fn oncelog_producer_send_and_wait(
         producer: *mut Producer,
         log: *mut Log,
@@ -409,7 +430,7 @@ extern "C" {
     pub fn oncelog_store_metrics(store: *mut Store, text: *mut *mut Buffer) -> *mut Error;
     pub fn oncelog_store_open(
         config: *const Config,
-        listener: Listener,
+        listener: Option<Listener>,
         context: *mut c_void,
         store: *mut *mut Store,
     ) -> *mut Error;

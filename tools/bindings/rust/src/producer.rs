@@ -54,8 +54,8 @@ pub struct PreparedToken {
 
 /// An idempotent, optionally transactional producer.
 ///
-/// Dropping it discards unsent records, and leaves an open transaction to its timeout or to the
-/// next producer with the same `transactional.id`.
+/// Dropping it waits for the submitted batches, discards other records with a warning, and leaves
+/// an open transaction to its timeout or to the next producer with the same `transactional.id`.
 #[derive(Debug)]
 pub struct Producer {
     handle: Exclusive<ffi::Producer>,
@@ -108,6 +108,17 @@ impl Producer {
     pub async fn send_async(&mut self, log: &Log, record: &Record<'_>) -> Result<()> {
         let (log, record) = (log.clone(), OwnedRecord::copy_of(record));
         self.run(move |producer| send(producer, &log, &record.borrow())).await
+    }
+
+    /// As [`send`](Self::send), to the partition that Kafka's Java client chooses for the key.
+    pub fn send_to(&mut self, topic: &str, record: &Record) -> Result<()> {
+        send_to(self.handle.lease(), &c_string(topic)?, record)
+    }
+
+    /// The asynchronous form of [`send_to`](Self::send_to).
+    pub async fn send_to_async(&mut self, topic: &str, record: &Record<'_>) -> Result<()> {
+        let (topic, record) = (c_string(topic)?, OwnedRecord::copy_of(record));
+        self.run(move |producer| send_to(producer, &topic, &record.borrow())).await
     }
 
     /// Sends a record, waits for its acknowledgement and returns its offset.
@@ -238,6 +249,11 @@ fn begin_with(producer: Lease<ffi::Producer>, consumer: Lease<ffi::Consumer>) ->
 fn send(producer: Lease<ffi::Producer>, log: &Log, record: &Record) -> Result<()> {
     let (producer, log) = (producer.get(), log.handle.get());
     record.with_raw(|raw| unsafe { check(ffi::oncelog_producer_send(producer, log, raw)) })
+}
+
+fn send_to(producer: Lease<ffi::Producer>, topic: &CStr, record: &Record) -> Result<()> {
+    let (producer, topic) = (producer.get(), topic.as_ptr());
+    record.with_raw(|raw| unsafe { check(ffi::oncelog_producer_send_to(producer, topic, raw)) })
 }
 
 fn send_and_wait(producer: Lease<ffi::Producer>, log: &Log, record: &Record) -> Result<i64> {

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::{ffi::CString, os::unix::ffi::OsStrExt, path::Path};
 
-type Listener = Arc<dyn Fn(&str) + Send + Sync>;
+pub(crate) type Listener = Arc<dyn Fn(&str) + Send + Sync>;
 
 /// C gets an id and not a pointer, because a log can keep its store running after `Store` is gone.
 static LISTENERS: Mutex<Vec<(usize, Listener)>> = Mutex::new(Vec::new());
@@ -36,7 +36,7 @@ fn find_listener(id: usize) -> Option<Listener> {
     LISTENERS.lock().unwrap().iter().find(|entry| entry.0 == id).map(|entry| entry.1.clone())
 }
 
-pub(crate) unsafe extern "C" fn on_event(
+unsafe extern "C" fn on_event(
     id: *mut c_void,
     _: i32,
     _: *const c_char,
@@ -52,6 +52,11 @@ pub(crate) unsafe extern "C" fn on_event(
 
 unsafe extern "C" fn on_log(names: *mut c_void, topic: *const c_char, partition: i32) {
     unsafe { (*names.cast::<Vec<(String, i32)>>()).push((owned_string(topic), partition)) }
+}
+
+pub(crate) fn c_path(path: &Path) -> Result<CString> {
+    CString::new(path.as_os_str().as_bytes())
+        .map_err(|_| Error::invalid(format!("{path:?} contains a NUL byte")))
 }
 
 /// The part of a store that all its values share. Each declares it after its own handle, so that
@@ -81,18 +86,18 @@ impl Drop for OpenStore {
 #[derive(Clone, Debug)]
 pub struct Store {
     pub(crate) shared: Arc<OpenStore>,
-    _listener: Arc<Registration>,
+    _listener: Option<Arc<Registration>>,
 }
 
 impl Store {
     /// Creates or locks the directories in the setting `log.dirs`. It opens no log.
     pub fn open(settings: Settings) -> Result<Self> {
-        Self::open_with_listener(settings, |_| {})
+        Self::open_paths(&[""; 0], settings)
     }
 
     /// The same with `paths` in place of `log.dirs`. A comma or a space is part of its path.
     pub fn open_paths(paths: &[impl AsRef<Path>], settings: Settings) -> Result<Self> {
-        Self::open_paths_with_listener(paths, settings, |_| {})
+        Self::open_alone(paths, settings, None)
     }
 
     /// Also passes each event to `listener` as a logfmt line, on the store's thread, until the
@@ -112,33 +117,47 @@ impl Store {
         settings: Settings,
         listener: impl Fn(&str) + Send + Sync + 'static,
     ) -> Result<Self> {
-        Self::open_by(paths, settings, Arc::new(listener), |config, context| unsafe {
+        Self::open_alone(paths, settings, Some(Arc::new(listener)))
+    }
+
+    fn open_alone(
+        paths: &[impl AsRef<Path>],
+        settings: Settings,
+        listener: Option<Listener>,
+    ) -> Result<Self> {
+        Self::open_by(paths, settings, listener, |config, on_event, context| unsafe {
             let open = |out| ffi::oncelog_store_open(config, on_event, context, out);
             Handle::open(ffi::oncelog_store_free, open)
         })
     }
 
-    /// `open` receives the configuration and the context for `on_event`. Nothing fails after it.
+    /// `open` receives the configuration, the C listener and its context. Nothing fails after it.
     pub(crate) fn open_by(
         paths: &[impl AsRef<Path>],
         settings: Settings,
-        listener: Listener,
-        open: impl FnOnce(*const ffi::Config, *mut c_void) -> Result<Handle<ffi::Store>>,
+        listener: Option<Listener>,
+        open: impl FnOnce(
+            *const ffi::Config,
+            Option<ffi::Listener>,
+            *mut c_void,
+        ) -> Result<Handle<ffi::Store>>,
     ) -> Result<Self> {
         if settings.contains(&("driver", "caller")) {
             return Err(Error::invalid("driver=caller is only available in C and C++".into()));
         }
         let config = config(settings)?;
         for path in paths.iter().map(AsRef::as_ref) {
-            let path = CString::new(path.as_os_str().as_bytes())
-                .map_err(|_| Error::invalid(format!("{path:?} contains a NUL byte")))?;
+            let path = c_path(path)?;
             unsafe { check(ffi::oncelog_config_add_data_dir(config.get(), path.as_ptr())) }?;
         }
         let workers = Workers::new()?;
-        let listener = Registration::new(listener);
-        let handle = open(config.get(), listener.0 as *mut c_void)?;
+        let listener = listener.map(Registration::new);
+        let handle = match &listener {
+            Some(listener) => open(config.get(), Some(on_event), listener.0 as *mut c_void),
+            None => open(config.get(), None, std::ptr::null_mut()),
+        }?;
         let shared = Arc::new(OpenStore { handle: Arc::new(handle), workers });
-        Ok(Self { shared, _listener: Arc::new(listener) })
+        Ok(Self { shared, _listener: listener.map(Arc::new) })
     }
 
     /// Recovers or creates a log. It keeps the stored settings that `settings` does not name, and

@@ -2,7 +2,6 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"log"
 
@@ -21,23 +20,20 @@ func must[T any](value T, err error) T {
 }
 
 func main() {
-	topics := []oncelog.Topic{{Name: "orders"}, {Name: "invoices"}}
-	backend := must(oncelog.OpenBackend([]string{"data"}, topics, nil))
-	orders := must(backend.Store.FindLog("orders", 0))
-	invoices := must(backend.Store.FindLog("invoices", 0))
-	must(orders.Append(oncelog.Batch{Records: []oncelog.Record{{Value: []byte("tea")}}}))
+	backend := must(oncelog.OpenBackendAt("data", []oncelog.Topic{{Name: "orders"}, {Name: "invoices"}}))
+	check(must(backend.OpenProducer(nil)).SendTo("orders", oncelog.Record{Value: []byte("tea")}))
 
-	// Open the producer first: that aborts any transaction left by an earlier run.
 	producer := must(backend.OpenProducer(oncelog.Settings{"transactional.id": "billing"}))
-	input := []oncelog.TopicPartition{{Topic: "orders"}}
-	consumer := must(backend.OpenConsumer(input, oncelog.Settings{"group.id": "billing"}))
+	consumer := must(backend.Subscribe([]string{"orders"}, oncelog.Settings{"group.id": "billing"}))
 
-	check(producer.BeginWith(consumer))
-	for _, order := range must(consumer.Poll(context.Background())) {
-		invoice := fmt.Sprint("invoice for order ", order.Offset)
-		check(producer.Send(invoices, oncelog.Record{Value: []byte(invoice)}))
-		fmt.Println(invoice)
+	for orders := must(consumer.TryPoll()); len(orders) > 0; orders = must(consumer.TryPoll()) {
+		check(producer.BeginWith(consumer))
+		for _, order := range orders { // up to 500
+			invoice := fmt.Sprint("invoice for order ", order.Offset)
+			check(producer.SendTo("invoices", oncelog.Record{Value: []byte(invoice)}))
+			fmt.Println(invoice)
+		}
+		check(producer.Commit()) // the invoices and the consumer's position, or neither
 	}
-	check(producer.Commit()) // the invoices and the consumer's position, or neither
 	check(backend.Close())
 }

@@ -31,13 +31,12 @@ func main() {
 	count := must(strconv.ParseInt(os.Args[1], 10, 64))
 	ctx := context.Background()
 
-	backend := must(oncelog.OpenBackend([]string{"data"}, []oncelog.Topic{{Name: "jobs"}, {Name: "results"}}, nil))
+	backend := must(oncelog.OpenBackendAt("data", []oncelog.Topic{{Name: "jobs"}, {Name: "results"}}))
 	jobs := must(backend.Store.FindLog("jobs", 0))
-	w := worker{results: must(backend.Store.FindLog("results", 0)), tried: map[int64]bool{}}
-	// Open the producer first: that aborts any transaction left by an earlier run.
+	w := worker{tried: map[int64]bool{}}
 	w.producer = must(backend.OpenProducer(oncelog.Settings{"transactional.id": "worker"}))
-	settings := oncelog.Settings{"group.id": "workers", "max.poll.records": "4", "fail.on.data.loss": "true"}
-	w.consumer = must(backend.OpenConsumer([]oncelog.TopicPartition{{Topic: "jobs"}}, settings))
+	settings := oncelog.Settings{"group.id": "workers", "max.poll.records": "4"}
+	w.consumer = must(backend.Subscribe([]string{"jobs"}, settings))
 
 	submitted := make(chan struct{})
 	go func() {
@@ -62,7 +61,6 @@ func submit(ctx context.Context, jobs *oncelog.Log, count int64) {
 type worker struct {
 	consumer *oncelog.Consumer
 	producer *oncelog.Producer
-	results  *oncelog.Log
 	tried    map[int64]bool
 }
 
@@ -84,7 +82,7 @@ func (w *worker) runNextJobs(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		check(w.producer.SendContext(ctx, w.results, oncelog.Record{Value: []byte(result)}))
+		check(w.producer.SendToContext(ctx, "results", oncelog.Record{Value: []byte(result)}))
 	}
 	check(w.producer.CommitContext(ctx))
 	for _, job := range jobs {
@@ -103,7 +101,7 @@ func (w *worker) execute(job oncelog.Record) (string, error) {
 }
 
 func printResults(backend *oncelog.Backend) {
-	reader := must(backend.OpenConsumer([]oncelog.TopicPartition{{Topic: "results"}}, nil))
+	reader := must(backend.Subscribe([]string{"results"}, nil))
 	for results := must(reader.TryPoll()); len(results) > 0; results = must(reader.TryPoll()) {
 		for _, result := range results {
 			fmt.Println(string(result.Value))

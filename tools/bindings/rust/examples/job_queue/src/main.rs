@@ -11,16 +11,13 @@ async fn main() -> Result<()> {
     let count: i64 = std::env::args().nth(1).ok_or("usage: job_queue COUNT")?.parse()?;
 
     // Opening blocks, so do it before starting other tasks.
-    let backend = Backend::open(&["data"], &[Topic::new("jobs"), Topic::new("results")], &[])?;
+    let backend = Backend::open_at("data", &[Topic::new("jobs"), Topic::new("results")])?;
     let jobs = backend.store.find_log("jobs", 0)?;
-    let results = backend.store.find_log("results", 0)?;
-    // Open the producer first: that aborts any transaction left by an earlier run.
     let producer = backend.open_producer(&[("transactional.id", "worker")])?;
-    let settings =
-        [("group.id", "workers"), ("max.poll.records", "4"), ("fail.on.data.loss", "true")];
-    let consumer = backend.open_consumer(&[("jobs", 0)], &settings)?;
+    let settings = [("group.id", "workers"), ("max.poll.records", "4")];
+    let consumer = backend.subscribe(&["jobs"], &settings)?;
 
-    let worker = Worker { consumer, producer, results, tried: HashSet::new() };
+    let worker = Worker { consumer, producer, tried: HashSet::new() };
     tokio::try_join!(submit(jobs, count), worker.run(count))?;
     print_results(&backend)
 } // dropping the last handle closes the store
@@ -37,7 +34,6 @@ async fn submit(jobs: Log, count: i64) -> Result<()> {
 struct Worker {
     consumer: Consumer,
     producer: Producer,
-    results: Log,
     tried: HashSet<i64>,
 }
 
@@ -63,7 +59,7 @@ impl Worker {
         let mut finished = Vec::new();
         for job in jobs.into_iter().map(|job| job.record) {
             let result = execute(&job, self.tried.insert(job.offset))?;
-            self.producer.send_async(&self.results, &Record::new(&result)).await?;
+            self.producer.send_to_async("results", &Record::new(&result)).await?;
             finished.push(job.offset);
         }
         self.producer.commit_async().await?;
@@ -81,7 +77,7 @@ fn execute(job: &Record, is_first_attempt: bool) -> Result<String> {
 }
 
 fn print_results(backend: &Backend) -> Result<()> {
-    let mut reader = backend.open_consumer(&[("results", 0)], &[])?;
+    let mut reader = backend.subscribe(&["results"], &[])?;
     loop {
         let results = reader.poll(std::time::Duration::ZERO)?;
         if results.is_empty() {
