@@ -8,18 +8,16 @@
 using oncelog::Backend, oncelog::Consumer, oncelog::Producer;
 
 static oncelog::Status run() {
-  const auto options = oncelog::broker_preset({"data"});  // new logs keep a week of records
-  ONCELOG_TRY_ASSIGN(auto backend, Backend::open(options, {{"orders"}, {"invoices"}}));
-  // Open the producer first: that aborts any transaction left by an earlier run.
+  ONCELOG_TRY_ASSIGN(auto backend, Backend::open_at("data", {{"orders"}, {"invoices"}}));
   ONCELOG_TRY_ASSIGN(auto producer, Producer::open(backend, {.transactional_id = "billing"}));
-  ONCELOG_TRY_ASSIGN(auto consumer, Consumer::open(backend, {{"orders", 0}}, {.group = "billing"}));
+  ONCELOG_TRY_ASSIGN(auto consumer, Consumer::subscribe(backend, {"orders"}, {.group = "billing"}));
   while (true) {
-    ONCELOG_TRY_ASSIGN(auto orders, consumer->poll(100));  // waits up to 100 ms
+    ONCELOG_TRY_ASSIGN(auto orders, consumer->poll(100));  // up to 500; waits up to 100 ms
     if (orders.empty()) return backend.close();
     ONCELOG_TRY(producer->begin_with(*consumer));
     for (const oncelog::ConsumedRecord& order : orders) {
       const std::string invoice = "invoice for " + std::string(order.record.value_string());
-      ONCELOG_TRY(producer->send({"invoices", 0}, {.value = invoice}));
+      ONCELOG_TRY(producer->send_to("invoices", {.value = invoice}));
     }
     ONCELOG_TRY(producer->commit());  // the invoices and the consumer's position, or neither
     std::cout << "billed " << orders.size() << " orders" << std::endl;

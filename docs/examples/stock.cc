@@ -11,7 +11,7 @@ using Stock = std::map<std::string, long>;
 
 static oncelog::Result<Stock> restore(const Backend& backend) {
   // Without a group, a consumer starts at the beginning of the log.
-  ONCELOG_TRY_ASSIGN(auto reader, Consumer::open(backend, {{"stock", 0}}));
+  ONCELOG_TRY_ASSIGN(auto reader, Consumer::subscribe(backend, {"stock"}));
   for (Stock stock;;) {
     ONCELOG_TRY_ASSIGN(auto changes, reader->poll());
     if (changes.empty()) return stock;
@@ -21,12 +21,11 @@ static oncelog::Result<Stock> restore(const Backend& backend) {
 }
 
 static oncelog::Status run() {
-  const auto options = oncelog::broker_preset({"data"});  // compacts in the background
   const oncelog::TopicOptions changelog{.name = "stock", .config = {{"cleanup.policy", "compact"}}};
-  const oncelog::ConsumerOptions reading{.group = "stock", .fail_on_data_loss = true};
-  ONCELOG_TRY_ASSIGN(auto backend, Backend::open(options, {{"bought"}, {"sold"}, changelog}));
+  const oncelog::SubscribeOptions reading{.group = "stock"};
+  ONCELOG_TRY_ASSIGN(auto backend, Backend::open_at("data", {{"bought"}, {"sold"}, changelog}));
   ONCELOG_TRY_ASSIGN(auto producer, Producer::open(backend, {.transactional_id = "stock"}));
-  ONCELOG_TRY_ASSIGN(auto consumer, Consumer::open(backend, {{"bought", 0}, {"sold", 0}}, reading));
+  ONCELOG_TRY_ASSIGN(auto consumer, Consumer::subscribe(backend, {"bought", "sold"}, reading));
   ONCELOG_TRY_ASSIGN(Stock stock, restore(backend));
   while (true) {
     ONCELOG_TRY_ASSIGN(auto events, consumer->poll(100));
@@ -36,7 +35,7 @@ static oncelog::Status run() {
       const std::string item(record.value_string());
       stock[item] += partition->topic == "bought" ? 1 : -1;
       const std::string count = std::to_string(stock[item]);
-      ONCELOG_TRY(producer->send({"stock", 0}, {.key = item, .value = count}));
+      ONCELOG_TRY(producer->send_to("stock", {.key = item, .value = count}));
     }
     ONCELOG_TRY(producer->commit());
     std::cout << "counted " << events.size() << " events" << std::endl;

@@ -52,7 +52,7 @@ class KilledExample : public ::testing::Test {
     run(program, std::nullopt);
   }
 
-  /// Each batch needs its own transaction, because a poll reads at most 1 MiB of a partition.
+  /// Each batch needs its own transaction, because a poll reads at most 500 records.
   static void append(Store& store, const std::string& topic,
                      const std::function<std::string()>& next_value) {
     const auto log = store.open_log_with({topic, 0}, {.durability = Durability::kWritten}).value();
@@ -75,7 +75,7 @@ class KilledExample : public ::testing::Test {
     }
   }
 
-  static std::string padded(int number) { return std::to_string(number) + std::string(300, '.'); }
+  static std::string padded(int number) { return std::to_string(number) + std::string(1000, '.'); }
 
  private:
   static constexpr int kTransactionsPerFeed = 7;

@@ -26,7 +26,7 @@ if(ONCELOG_BUILD_TOOLS)
     LABELS install TIMEOUT ${ONCELOG_TEST_TIMEOUT_S})
   oncelog_add_install_test(TheCommandsFindTheirHelpers with_prefix.sh tools ./program.sh)
   oncelog_add_install_test(ManPagesAndCompletionMatchTheHelp with_prefix.sh tools ./manual.sh)
-  foreach(part IN ITEMS counter sqlite outbox outbox_journal two_phase two_phase_journal lines
+  foreach(part IN ITEMS counter sqlite outbox outbox_per_log two_phase two_phase_per_log lines
       blocks simulator)
     oncelog_add_install_test(CrashGuide.${part} with_prefix.sh dev,sim,tools ./crash_guide.sh ${part})
     set_tests_properties(Install.CrashGuide.${part} PROPERTIES SKIP_RETURN_CODE 77)

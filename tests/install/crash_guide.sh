@@ -59,10 +59,11 @@ part_sqlite() {
   expect 1 '^FAILED (replay' sh -c "$(sed -n 's/^repeat it with: //p' report)"
 }
 
-use_journal() {
-  sed -i -e 's/{"log.dirs", /{"commit", "shared-journal", "log.dirs", /' \
-    -e 's/^\(.*\)"log.dirs", "data"));/&\n\1"commit", "shared-journal"));/' "c/$1.c"
-  grep -q shared-journal "c/$1.c"
+use_per_log_syncs() {
+  local setup='oncelog_config* syncs = NULL; check(oncelog_config_new(\&syncs));'
+  setup+=' check(oncelog_config_set(syncs, "commit", "per-log"));'
+  sed -i "s/\(check(oncelog_backend_open_at(.data., \)NULL/$setup \1syncs/" "c/$1.c"
+  grep -q per-log "c/$1.c"
 }
 
 # shellcheck disable=SC2317
@@ -80,8 +81,8 @@ part_outbox() {
     test_outbox 5 's/fsync(directory) == 0/directory >= 0/'
 }
 
-part_outbox_journal() {
-  use_journal outbox
+part_outbox_per_log() {
+  use_per_log_syncs outbox
   part_outbox
 }
 
@@ -95,8 +96,8 @@ part_two_phase() {
     lose_power "$PWD/sqlite_orders run 50" "$PWD/sqlite_orders check"
 }
 
-part_two_phase_journal() {
-  use_journal sqlite_orders
+part_two_phase_per_log() {
+  use_per_log_syncs sqlite_orders
   part_two_phase
 }
 

@@ -24,6 +24,12 @@ enum {
   EVENTS_PER_TRIM = 50,
 };
 
+struct backend {
+  oncelog_store* store;
+  oncelog_offsets* offsets;
+  oncelog_coordinator* coordinator;
+};
+
 struct relay {
   oncelog_log* outbox;
   oncelog_consumer* consumer;
@@ -51,29 +57,33 @@ static oncelog_config* new_config(const char* const* pairs) {
   return config;
 }
 
-static oncelog_store* open_store(const char* const* settings) {
-  oncelog_config* config = new_config(settings);
-  oncelog_store* store = NULL;
-  check(oncelog_store_open(config, NULL, NULL, &store));
-  oncelog_config_free(config);
-  return store;
+// This aborts the transaction of a killed run. No topic names a retention, so no record expires.
+static struct backend open_backend(void) {
+  // Small segments free the space of delivered events soon.
+  oncelog_config* small =
+      new_config((const char*[]){"segment.bytes", "4096", "file.delete.delay.ms", "0", NULL});
+  const oncelog_topic topics[] = {
+      {.struct_size = sizeof *topics, .name = "orders"},
+      {.struct_size = sizeof *topics, .name = "outbox", .config = small}};
+  const oncelog_backend_options options = {
+      .struct_size = sizeof options, .topics = topics, .topic_count = 2};
+  struct backend backend = {0};
+  check(oncelog_backend_open_at("data", NULL, &options, &backend.store, &backend.offsets,
+                                &backend.coordinator));
+  oncelog_config_free(small);
+  return backend;
 }
 
-static oncelog_log* open_log(oncelog_store* store, const char* topic, const char* const* settings) {
-  oncelog_config* config = new_config(settings);
+static oncelog_log* find_log(oncelog_store* store, const char* topic) {
   oncelog_log* log = NULL;
-  check(oncelog_store_open_log(store, topic, 0, config, &log));
-  oncelog_config_free(config);
+  check(oncelog_store_find_log(store, topic, 0, &log));
   return log;
 }
 
-// A consumer reads only committed records unless isolation.level is set.
+// It reads only committed records, and fails if any were deleted before it read them.
 static oncelog_consumer* open_consumer(oncelog_store* store, const char* topic) {
-  const oncelog_partition name = {topic, 0};
   oncelog_consumer* consumer = NULL;
-  oncelog_config* config = new_config((const char*[]){"fail.on.data.loss", "true", NULL});
-  check(oncelog_consumer_open(store, NULL, &name, 1, config, &consumer));
-  oncelog_config_free(config);
+  check(oncelog_consumer_subscribe(store, NULL, &topic, 1, NULL, &consumer));
   return consumer;
 }
 
@@ -154,26 +164,26 @@ static void* run_relay(void* argument) {
   return NULL;
 }
 
-static void send_text(oncelog_producer* producer, oncelog_log* log, const char* label,
+static void send_text(oncelog_producer* producer, const char* topic, const char* label,
                       long long number) {
   char text[32];
   snprintf(text, sizeof text, "%s %lld", label, number);
   const oncelog_record record = {.struct_size = sizeof record, .value = {text, strlen(text)}};
-  check(oncelog_producer_send(producer, log, &record));
+  check(oncelog_producer_send_to(producer, topic, &record));
 }
 
-static void place_order(oncelog_producer* producer, oncelog_log* orders, oncelog_log* outbox,
-                        long long number) {
+static void place_order(oncelog_producer* producer, long long number) {
   // Every seventh order is rolled back once. Its records are stored, but no consumer sees them.
   if (number % 7 == 0) {
     check(oncelog_producer_begin(producer));
-    send_text(producer, orders, "declined", number);
-    send_text(producer, outbox, "declined", number);
+    send_text(producer, "orders", "declined", number);
+    send_text(producer, "outbox", "declined", number);
+    check(oncelog_producer_flush(producer));
     check(oncelog_producer_abort(producer));
   }
   check(oncelog_producer_begin(producer));
-  send_text(producer, orders, "order", number);
-  send_text(producer, outbox, "ship", number);
+  send_text(producer, "orders", "order", number);
+  send_text(producer, "outbox", "ship", number);
   check(oncelog_producer_commit(producer));
   printf("placed %lld\n", number);
   fflush(stdout);
@@ -187,18 +197,13 @@ static void back_up(oncelog_log* orders, long long number) {
 }
 
 static void run(long long total) {
-  oncelog_store* store = open_store((const char*[]){"log.dirs", "data", NULL});
-  oncelog_log* orders = open_log(store, "orders", (const char*[]){"retention.ms", "-1", NULL});
-  // Only the relay may delete events. Small segments free their space soon afterwards.
-  oncelog_log* outbox = open_log(store, "outbox",
-                                 (const char*[]){"retention.ms", "-1", "segment.bytes", "4096",
-                                                 "file.delete.delay.ms", "0", NULL});
-  oncelog_coordinator* coordinator = NULL;
+  const struct backend backend = open_backend();
+  oncelog_store* store = backend.store;
+  oncelog_log* orders = find_log(store, "orders");
+  oncelog_log* outbox = find_log(store, "outbox");
   oncelog_producer* producer = NULL;
   oncelog_config* config = new_config((const char*[]){"transactional.id", "shop", NULL});
-  check(oncelog_coordinator_open(store, NULL, &coordinator));
-  // This ends the transaction of a killed run, so the orders that are counted next are final.
-  check(oncelog_producer_open(coordinator, NULL, config, &producer));
+  check(oncelog_producer_open(backend.coordinator, NULL, config, &producer));
   oncelog_config_free(config);
   const long long placed = read_orders(store, NULL);
 
@@ -206,25 +211,33 @@ static void run(long long total) {
   pthread_t thread;
   if (pthread_create(&thread, NULL, run_relay, &relay) != 0) abort();
   for (long long number = placed + 1; number <= total; ++number) {
-    place_order(producer, orders, outbox, number);
+    place_order(producer, number);
     if (number % ORDERS_PER_BACKUP == 0) back_up(orders, number);
   }
   pthread_join(thread, NULL);
 
-  check(oncelog_coordinator_close(coordinator));
+  check(oncelog_coordinator_close(backend.coordinator));
   check(oncelog_store_close(store));
   oncelog_consumer_free(relay.consumer);
   oncelog_producer_free(producer);
-  oncelog_coordinator_free(coordinator);
+  oncelog_coordinator_free(backend.coordinator);
+  oncelog_offsets_free(backend.offsets);
   oncelog_log_free(outbox);
   oncelog_log_free(orders);
   oncelog_store_free(store);
 }
 
+// Opens only the store and one log, so that it adds no topic to a backup.
 static void list(const char* directory) {
-  oncelog_store* store =
-      open_store((const char*[]){"log.dirs", directory, "must.exist", "true", NULL});
-  oncelog_log* orders = open_log(store, "orders", (const char*[]){"must.exist", "true", NULL});
+  oncelog_config* config =
+      new_config((const char*[]){"log.dirs", directory, "must.exist", "true", NULL});
+  oncelog_config* existing = new_config((const char*[]){"must.exist", "true", NULL});
+  oncelog_store* store = NULL;
+  oncelog_log* orders = NULL;
+  check(oncelog_store_open(config, NULL, NULL, &store));
+  check(oncelog_store_open_log(store, "orders", 0, existing, &orders));
+  oncelog_config_free(existing);
+  oncelog_config_free(config);
   read_orders(store, stdout);
   check(oncelog_store_close(store));
   oncelog_log_free(orders);

@@ -12,7 +12,7 @@
 struct shop {
   sqlite3* db;
   oncelog_store* store;
-  oncelog_log* events;
+  oncelog_offsets* offsets;
   oncelog_coordinator* coordinator;
   oncelog_producer* producer;
 };
@@ -41,13 +41,12 @@ static long long query(sqlite3* db, const char* sql) {
 }
 
 static void open_log(struct shop* shop) {
+  const oncelog_topic topic = {.struct_size = sizeof topic, .name = "events"};
+  const oncelog_backend_options options = {
+      .struct_size = sizeof options, .topics = &topic, .topic_count = 1};
+  check(oncelog_backend_open_at("data", NULL, &options, &shop->store, &shop->offsets,
+                                &shop->coordinator));
   oncelog_config* config = NULL;
-  check(oncelog_config_new(&config));
-  check(oncelog_config_set(config, "log.dirs", "data"));
-  check(oncelog_store_open(config, NULL, NULL, &shop->store));
-  oncelog_config_free(config);
-  check(oncelog_store_open_log(shop->store, "events", 0, NULL, &shop->events));
-  check(oncelog_coordinator_open(shop->store, NULL, &shop->coordinator));
   check(oncelog_config_new(&config));
   check(oncelog_config_set(config, "transactional.id", "shop"));
   check(oncelog_config_set(config, "transaction.two.phase.commit.enable", "true"));
@@ -80,7 +79,7 @@ static void place_order(const struct shop* shop, long long number) {
   int64_t id = -1;
   int32_t epoch = -1;
   check(oncelog_producer_begin(shop->producer));
-  check(oncelog_producer_send(shop->producer, shop->events, &record));
+  check(oncelog_producer_send_to(shop->producer, "events", &record));
   check(oncelog_producer_prepare(shop->producer, &id, &epoch));
 
   snprintf(text, sizeof text, "UPDATE token SET id = %lld, epoch = %d; COMMIT", (long long)id,
@@ -92,9 +91,9 @@ static void place_order(const struct shop* shop, long long number) {
 }
 
 static void verify(const struct shop* shop, long long rows) {
-  const oncelog_partition name = {"events", 0};
+  const char* const topic = "events";
   oncelog_consumer* consumer = NULL;
-  check(oncelog_consumer_open(shop->store, NULL, &name, 1, NULL, &consumer));
+  check(oncelog_consumer_subscribe(shop->store, NULL, &topic, 1, NULL, &consumer));
   char text[32];
   long long events = 0;
   size_t count = 0;
@@ -131,7 +130,7 @@ int main(int argc, char** argv) {
   check(oncelog_store_close(shop.store));
   oncelog_producer_free(shop.producer);
   oncelog_coordinator_free(shop.coordinator);
-  oncelog_log_free(shop.events);
+  oncelog_offsets_free(shop.offsets);
   oncelog_store_free(shop.store);
   return sqlite3_close(shop.db) == SQLITE_OK ? 0 : 1;
 }
