@@ -11,10 +11,14 @@ oncelog_add_tests(oncelog_clients_tests unit
   deferred_sync_test.cc
   delivery_callback_test.cc
   exactly_once_test.cc
+  group_progress_test.cc
+  pipeline_test.cc
   poll_limits_test.cc
   prepared_transaction_test.cc
+  producer_lifetime_test.cc
   producer_test.cc
   producer_timeout_test.cc
+  topics_test.cc
   transaction_input_test.cc)
 target_link_libraries(oncelog_clients_tests PRIVATE oncelog_test_support)
 oncelog_add_journal_runs(oncelog_clients_tests unit)

@@ -48,6 +48,15 @@ constexpr std::array kClientCalls{
             {2, 2, 2, 2},
             {6, 6, 6, 6},
             [](CostWorld& w) { run_transaction(w, true); }},
+    CostRow{"Subscribe",
+            {2, 2, 2, 2},
+            {1, 1, 1, 10},
+            {1, 1, 1, 1},
+            [](CostWorld& w) {
+              const Backend backend = w.open_backend();
+              w.restart_count();
+              ASSERT_OK(Consumer::subscribe(backend, {"t"}, {.group = "new"}));
+            }},
     CostRow{"PrepareAndComplete",
             {0, 0, 0, 0},
             {2, 2, 2, 2},
