@@ -166,7 +166,7 @@ impl Bytes {
     }
 }
 
-type Listener = unsafe extern "C" fn(*mut c_void, i32, *const c_char, i32, *const c_char);
+pub type Listener = unsafe extern "C" fn(*mut c_void, i32, *const c_char, i32, *const c_char);
 type LogVisitor = unsafe extern "C" fn(*mut c_void, *const c_char, i32);
 type AppendCallback = unsafe extern "C" fn(*mut c_void, *const Error, *const AppendResult);
 type StatusCallback = unsafe extern "C" fn(*mut c_void, *const Error);
