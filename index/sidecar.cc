@@ -6,6 +6,7 @@
 
 #include "index/damaged.h"
 #include "storage/base/endian.h"
+#include "storage/base/unknown_version.h"
 #include "storage/format/message.h"
 
 namespace oncelog {
@@ -366,7 +367,7 @@ Result<Sidecar> decode_leading_sidecar(std::span<const std::byte> bytes, std::si
   }
   const auto version = load_be<std::int32_t>(bytes, kSidecarVersionAt);
   if (version < kSidecarVersionMin || version > kSidecarVersion) {
-    return damaged_at(kSidecarVersionAt, "sidecar has an unknown version");
+    return damaged_at(kSidecarVersionAt, std::string(kUnknownVersionMessage) + " of the sidecar");
   }
   size = bytes.size();  // the format has no length, so the body is parsed before it is verified
   Result<Sidecar> sidecar = get_sidecar(bytes, version, size);

@@ -7,6 +7,7 @@
 
 #include "index/derived_file.h"
 #include "storage/base/crc32c.h"
+#include "storage/base/unknown_version.h"
 #include "storage/base/xxh3.h"
 
 namespace oncelog {
@@ -53,7 +54,7 @@ Result<StateText> StateFile::decode(std::string_view encoded) const {
   if (last_line != state_checksum_line(*this, covered))
     return invalid("checksum mismatch").at({}, std::ssize(covered));
   if (!covered.starts_with(std::string(version_line) + '\n')) {
-    return make_error(ErrorCode::kDamaged, "unknown version, expected \"" +
+    return make_error(ErrorCode::kDamaged, std::string(kUnknownVersionMessage) + ", expected \"" +
                                                std::string(version_line) +
                                                "\"; use the release that wrote the file")
         .at({}, 0);

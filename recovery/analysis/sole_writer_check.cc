@@ -35,6 +35,8 @@ void SoleWriterCheck::add(const ScannedBatch& batch, Offset expected, Offset seg
   const bool is_truncating = plan_.names.awaits_sidecar;
   is_gap_recorded_ =
       is_covered || is_truncating || header.base_offset <= plan_.checkpointed.gaps_end;
+  // Another release may have written the sidecar that confirms this gap.
+  if (plan_.sidecar.has_unknown_version && is_gap_recorded_) return;
   if (!sidecar && !is_truncating && !finding_) finding_ = gap_;
 }
 
@@ -52,6 +54,7 @@ void SoleWriterCheck::check_segments_adjoin() {
     const Offset first = std::max(before.next_offset, plan_.log_start);
     const Offset next = plan_.segments[i].open.base_offset;
     if (first >= next || (sidecar && next <= sidecar->active.offset)) continue;
+    if (plan_.sidecar.has_unknown_version && next <= plan_.checkpointed.gaps_end) continue;
     found(before.files.log, before.summary.size, first,
           "the log lacks " + offset_range_text(first, next - 1) + ", and no valid " +
               std::string(kSidecarFile) + " lists that gap");

@@ -9,6 +9,7 @@
 #include "index/offset_index.h"
 #include "index/time_index.h"
 #include "recovery/plan/index_check.h"
+#include "storage/base/unknown_version.h"
 #include "storage/format/batch_header.h"
 #include "storage/segment/segment_scanner.h"
 
@@ -353,6 +354,9 @@ Result<SidecarFindings> read_sidecar(FileSystem& files, const std::string& direc
     out.sidecar = std::move(file->sidecar);
     out.stored = file->stored;
     out.entries = std::move(file->entries);
+  } else if (is_unknown_version(file.error())) {
+    out.has_unknown_version = true;
+    out.notes.emplace_back("oncelog.sidecar has an unknown version and is ignored");
   } else {
     out.notes.push_back("oncelog.sidecar is corrupt and ignored: " + file.error().message);
   }

@@ -40,7 +40,8 @@ struct SidecarFindings {
   bool covers = false;
   std::vector<std::string> notes;
   StoredSidecar stored;
-  IndexBytes entries;  ///< see SidecarFile
+  IndexBytes entries;                ///< see SidecarFile
+  bool has_unknown_version = false;  ///< so it is ignored, and rebuilt
 
   /// The offset below which the sidecar proves all data durable; 0 without a trusted sidecar.
   Offset floor() const;

@@ -5,6 +5,7 @@
 
 #include "storage/base/assert.h"
 #include "storage/base/endian.h"
+#include "storage/base/unknown_version.h"
 #include "storage/base/xxh3.h"
 #include "storage/format/batch_header.h"
 
@@ -107,6 +108,22 @@ Result<JournalHeader> decode_journal_header(std::span<const std::byte> block) {
       header.start_position >= kJournalDataBegin && header.start_position % kJournalBlockBytes == 0;
   if (!is_valid) return damaged_journal("invalid start position in the journal header");
   return header;
+}
+
+Status check_journal_version(std::span<const std::byte> blocks) {
+  using namespace header_field;  // NOLINT(google-build-using-namespace): one table
+  if (std::ssize(blocks) != kJournalDataBegin) return {};
+  const auto format = load_be<std::int32_t>(blocks, kFormat.offset);
+  if (format <= kJournalVersion) return {};
+  for (const auto block : {blocks.first(blocks.size() / 2), blocks.last(blocks.size() / 2)}) {
+    if (load_be<std::int32_t>(block, kFormat.offset) != format ||
+        !std::ranges::equal(block.first(kJournalMagic.size()),
+                            std::as_bytes(std::span(kJournalMagic))))
+      return {};
+  }
+  return make_error(ErrorCode::kUnsupportedFormat,
+                    std::string(kUnknownVersionMessage) + ' ' + std::to_string(format) +
+                        " of the journal; run `oncelog recover` of the release that wrote it");
 }
 
 JournalFrameHeader decode_journal_frame_header(std::span<const std::byte> bytes) {

@@ -55,6 +55,9 @@ struct JournalHeader {
 std::vector<std::byte> encode_journal_header(const JournalHeader& header);
 /// Returns kDamaged for an invalid header. REQUIRES: block.size() == kJournalBlockBytes.
 Result<JournalHeader> decode_journal_header(std::span<const std::byte> block);
+/// kUnsupportedFormat if both header blocks name the same later format. The checksum omits that
+/// field, so one block alone may be corrupt.
+Status check_journal_version(std::span<const std::byte> blocks);
 
 /// Identifies a log. The topic id distinguishes it from a deleted log with the same name.
 struct JournalLogName {

@@ -34,6 +34,8 @@ Status JournalReader::read_headers(const std::optional<JournalHeader>& frames) {
   ONCELOG_TRY(update_size());
   ONCELOG_TRY(load(chunks_.front(), 0, kJournalDataBegin));
   ONCELOG_TRY(chunks_.front().fault);
+  if (Status known = check_journal_version(loaded(0, kJournalDataBegin)); !known.ok())
+    return std::move(known).error().at(file_->path(), 0);
   std::optional<JournalHeader> newest;
   std::optional<Error> fault;
   for (std::int64_t at = 0; at < kJournalDataBegin; at += kJournalBlockBytes) {

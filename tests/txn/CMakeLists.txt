@@ -146,6 +146,7 @@ oncelog_add_tests(oncelog_remote_tests unit
   remote/bucket_maintenance_test.cc
   remote/failed_switch_test.cc
   remote/file_object_store_test.cc
+  remote/later_release_test.cc
   remote/local_damage_test.cc
   remote/manifest_test.cc
   remote/kafka_history_test.cc

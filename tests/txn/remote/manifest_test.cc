@@ -61,8 +61,7 @@ TEST(Manifest, AnyChangedOrMissingByteIsDetected) {
 
 TEST(Manifest, ContradictionsAreRefusedDespiteAValidChecksum) {
   for (const auto& [from, to] :
-       std::vector<std::pair<std::string, std::string>>{{"version=1", "version=2"},
-                                                        {"offsets=12 30", "offsets=12 31"},
+       std::vector<std::pair<std::string, std::string>>{{"offsets=12 30", "offsets=12 31"},
                                                         {"offsets=12 30", "offsets=20 30"},
                                                         {"-81 20 ", "-81 19 "},
                                                         {"-5-81", "-5-../x"},

@@ -8,6 +8,7 @@
 
 #include "oncelog/state_file.h"
 
+#include "storage/base/unknown_version.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -173,7 +174,7 @@ Result<CatalogFile> decode_catalog(std::string_view text) {
 Result<std::optional<CatalogFile>> load_catalog(FileSystem& files, const std::string& data_dir) {
   const Result<StateText> text = kStoredCatalog.load(files, data_dir);
   if (!text.ok() && text.error().code == ErrorCode::kNotFound) return std::optional<CatalogFile>();
-  ONCELOG_TRY(text.status());
+  if (!text.ok()) return unsupported_if_unknown_version(text.error());
   ONCELOG_TRY_ASSIGN(CatalogFile file,
                      decode_catalog_lines(*text, kStoredCatalog.path_in(data_dir)));
   return std::optional(std::move(file));

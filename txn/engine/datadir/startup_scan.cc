@@ -2,16 +2,52 @@
 #include "txn/engine/datadir/startup_scan.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <set>
+#include <span>
+#include <string_view>
+
+#include "oncelog/state_file.h"
 
 #include "index/derived_file.h"
+#include "storage/base/unknown_version.h"
 #include "storage/journal/journal_format.h"
 #include "storage/segment/file_names.h"
 #include "txn/engine/datadir/catalog_file.h"
 #include "txn/engine/datadir/legacy_move_markers.h"
 
 namespace oncelog {
+namespace {
+
+bool starts_with_other_version(FileSystem& files, const std::string& path) {
+  const Result<std::shared_ptr<File>> file = files.open(path, OpenMode::kRead);
+  std::array<char, 16> start{};
+  if (!file.ok() || !(*file)->read_at(0, std::as_writable_bytes(std::span(start))).ok())
+    return false;
+  const std::string_view text(start.data(), start.size());
+  return text.starts_with("version=") &&
+         text.substr(0, text.find('\n')) != StateFile().version_line;
+}
+
+}  // namespace
+
+Status check_state_versions(FileSystem& files, const std::string& data_dir,
+                            const std::vector<DirEntry>& entries) {
+  for (const DirEntry& entry : entries) {
+    const std::string& name = entry.name;
+    if (entry.type != FileType::kRegular || !name.starts_with("oncelog.") || name == kCatalogFile ||
+        name.starts_with(kJournalFile) || name.starts_with(kTempPrefix) ||
+        name.starts_with("oncelog.reserve"))
+      continue;
+    const StateFile file{.name = name};
+    if (!starts_with_other_version(files, file.path_in(data_dir))) continue;
+    const Result<StateText> text = file.load(files, data_dir);
+    if (!text.ok() && is_unknown_version(text.error()))
+      return unsupported_if_unknown_version(text.error());
+  }
+  return {};
+}
 
 bool is_blank_listing(const std::vector<DirEntry>& entries) {
   return std::ranges::none_of(entries, [](const DirEntry& entry) {

@@ -18,6 +18,12 @@
 
 namespace oncelog {
 
+/// kUnsupportedFormat if a state file among `entries` is intact, but has an unknown version. This
+/// covers the broker's files, which are read only after the store has changed the directory. Other
+/// faults are left to the file's reader.
+Status check_state_versions(FileSystem& files, const std::string& data_dir,
+                            const std::vector<DirEntry>& entries);
+
 /// Whether a listing shows no sign of use as a data directory, like an empty mount point.
 bool is_blank_listing(const std::vector<DirEntry>& entries);
 /// kNotFound if all of the directories are missing or blank.

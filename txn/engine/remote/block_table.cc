@@ -6,6 +6,7 @@
 #include <string>
 
 #include "storage/base/endian.h"
+#include "storage/base/unknown_version.h"
 
 namespace oncelog {
 namespace {
@@ -55,8 +56,11 @@ Result<BlockTable> decode_block_table(std::span<const std::byte> bytes) {
     return make_error(ErrorCode::kDamaged, "the block table is invalid: " + cause)
         .at({}, static_cast<std::int64_t>(at));
   };
-  if (bytes.size() < kTableHeaderBytes || next() != kBlockTableVersion)
-    return invalid("unknown version");
+  if (bytes.size() < kTableHeaderBytes) return invalid("it is truncated");
+  if (next() != kBlockTableVersion)
+    return make_error(ErrorCode::kDamaged,
+                      std::string(kUnknownVersionMessage) + " of the block table")
+        .at({}, 0);
   const auto count = static_cast<std::size_t>(next());
   const std::size_t rest = bytes.size() - kTableHeaderBytes;
   if (count == 0 || count > rest / kBlockEntryBytes ||

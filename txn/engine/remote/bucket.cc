@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "storage/base/crc32c.h"
+#include "storage/base/unknown_version.h"
 #include "storage/base/xxh3.h"
 #include "txn/engine/remote/manifest.h"
 
@@ -112,6 +113,8 @@ Result<StoredManifest> Bucket::read_manifest() const {
   Result<StoredManifest> stored = read_twice([this]() -> Result<StoredManifest> {
     ONCELOG_TRY_ASSIGN(WholeObject object, get_whole(kManifestObject));
     Result<RemoteManifest> manifest = decode_manifest(object.bytes);
+    if (!manifest.ok() && is_unknown_version(manifest.error()))
+      return failure(kManifestObject, manifest.error());
     if (!manifest.ok())
       return corrupt(kManifestObject, manifest.error().message, manifest.error().position);
     if (manifest->log != log_)
@@ -134,6 +137,7 @@ Result<BlockTable> Bucket::read_table(const RemoteSegment& segment) const {
   const std::string name = segment.name + std::string(kBlockTableSuffix);
   ONCELOG_TRY_ASSIGN(const std::vector<std::byte> bytes, get_hashed(name, segment.table_hash));
   Result<BlockTable> table = decode_block_table(bytes);
+  if (!table.ok() && is_unknown_version(table.error())) return failure(name, table.error());
   if (!table.ok()) return corrupt(name, table.error().message, table.error().position);
   return table;
 }

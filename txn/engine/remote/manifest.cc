@@ -8,6 +8,7 @@
 #include "oncelog/state_file.h"
 
 #include "index/text_files.h"
+#include "storage/base/unknown_version.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -142,6 +143,8 @@ Result<RemoteManifest> decode_manifest(std::span<const std::byte> bytes) {
   };
   const Result<StateText> text =
       kManifestFormat.decode({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
+  if (!text.ok() && is_unknown_version(text.error()))
+    return unsupported_if_unknown_version(text.error());
   if (!text.ok()) return invalid(text.error().message, text.error().position);
   RemoteManifest manifest;
   for (std::string_view rest = text->lines; !rest.empty();) {

@@ -28,7 +28,7 @@ inline constexpr std::string_view kSnapshotSuffix = ".snapshot";
 inline constexpr std::int64_t kWholeObjectBytesMax = 512 << 20;
 
 std::vector<std::byte> encode_manifest(const RemoteManifest& manifest);
-/// Errors: kDamaged with the byte position.
+/// Errors: kDamaged with the byte position; kUnsupportedFormat for an unknown version.
 Result<RemoteManifest> decode_manifest(std::span<const std::byte> bytes);
 
 /// `serial` is that of the only manifest that can be the first to list the segment.

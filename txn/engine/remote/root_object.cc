@@ -4,6 +4,8 @@
 #include <span>
 #include <utility>
 
+#include "storage/base/unknown_version.h"
+
 namespace oncelog {
 
 Result<RootObject::Contents> RootObject::read() const {
@@ -22,6 +24,8 @@ Result<RootObject::Contents> RootObject::read() const {
     return request_failure(store, key, version.error(), stop);
   }
   const Result<StateText> decoded = format.decode(text);
+  if (!decoded.ok() && is_unknown_version(decoded.error()))
+    return request_failure(store, key, unsupported_if_unknown_version(decoded.error()), stop);
   return Contents{*version, decoded.ok() ? std::optional(decoded->lines) : std::nullopt};
 }
 

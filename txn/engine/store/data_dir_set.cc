@@ -12,6 +12,7 @@
 
 #include "storage/base/assert.h"
 #include "storage/base/message_text.h"
+#include "storage/base/unknown_version.h"
 #include "storage/io/shortage.h"
 #include "storage/journal/journal_file.h"
 #include "txn/engine/datadir/node_identity.h"
@@ -164,6 +165,7 @@ Status DataDirSet::lock_and_scan(const std::string& path, StartupScan& scan,
   if (!data_dir.ok()) return leave_out(data_dir.error());
   const Result<std::vector<DirEntry>> entries = io_.files().list(path);
   if (!entries.ok()) return leave_out(entries.error());
+  ONCELOG_TRY(check_state_versions(io_.files(), path, *entries));
   if (const Status added = recovery.add(**data_dir); !added.ok()) return leave_out(added.error());
   data_dirs_.push_back(std::move(*data_dir));
   scan.add(*data_dirs_.back(), *entries);
@@ -317,10 +319,11 @@ StoreIdentity DataDirSet::identity() const {
   return identity;
 }
 
-/// Takes the directory offline if a startup step failed. A shortage or a refused partial replay
-/// fails the startup instead.
+/// Takes the directory offline if a startup step failed. A shortage, a refused partial replay
+/// or the journal of a later release fails the startup instead.
 Status DataDirSet::isolate_failure(DataDir& data_dir, Status status) {
-  if (status.ok() || is_shortage(status.error()) || status.error().code == ErrorCode::kBusy)
+  if (status.ok() || is_shortage(status.error()) || status.error().code == ErrorCode::kBusy ||
+      is_unknown_version(status.error()))
     return status;
   data_dir.fail(status.error());
   data_dir.replayed_journal().abandon();

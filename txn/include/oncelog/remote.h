@@ -165,6 +165,7 @@ Status delete_remote_log(ObjectStore& store, const RemoteLogId& log,
 ///
 /// Errors:
 /// - kDamaged: the file is invalid.
+/// - kUnsupportedFormat: it has the version of a later release.
 /// - kIo: it cannot be read.
 Result<std::optional<RemoteManifest>> read_manifest_copy(FileSystem& files,
                                                          const std::string& directory);
