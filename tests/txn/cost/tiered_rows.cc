@@ -74,6 +74,19 @@ constexpr std::array kTieredCalls{
               w.restart_count();
               EXPECT_GT(w.log().apply_retention().value(), 0U);
             }},
+    CostRow{"ConfirmAndApplyLocalRetention",
+            {0, 0, 0, 0},
+            {1, 1, 1, 1},
+            {5, 5, 5, 5},
+            [](CostWorld& w) {
+              lead_tiered(w);
+              ASSERT_OK(w.log().configure({{"local.retention.bytes", "-2"}}));
+              ASSERT_OK(w.log().sync_remote());
+              ASSERT_OK(w.log().set_options(tiered_options()));
+              w.restart_count();
+              EXPECT_GT(w.log().apply_retention().value(), 0U);
+            },
+            {2, 2, 2, 2}},
     CostRow{"LoadAndFetchRemote",
             {0, 0, 0, 0},
             {0, 0, 0, 0},

@@ -112,5 +112,24 @@ TEST_F(RemoteThreads, ReadersSeeEveryRecordWhileSegmentsMoveToADirectory) {
   second.join();
 }
 
+TEST_F(RemoteThreads, RetentionGivesUpOnAHangingBucketAndBlocksNothing) {
+  StoreOptions options{.data_dirs = {temp_.path("data")}};
+  options.remote = {.store = bucket_, .interval_ms = 0};
+  store_ = Store::open(options).value();
+  log_ = store_->open_log(kTieredLog.name, tiered_options()).value();
+  append(2);
+  ASSERT_OK(log_->roll());
+  ASSERT_OK(log_->sync_remote());
+  ASSERT_OK(log_->close());
+  bucket_->on_request([](const BucketRequest&) { return BucketFault::kHang; });
+  log_ = store_->open_log(kTieredLog.name).value();
+
+  EXPECT_EQ(log_->apply_retention().value(), 0U);
+
+  append(2);
+  EXPECT_OK(log_->truncate(3));
+  EXPECT_OK(store_->close());
+}
+
 }  // namespace
 }  // namespace oncelog::testing

@@ -270,9 +270,9 @@ plant(txn/engine/maintenance/retention.cc
     return copy.segments.empty() || segment.base_offset() >= copy.end ? segment.size() : 0;]])
 
 plant(txn/engine/maintenance/retention.cc
-  [[deletable_segments(copy ? std::min(copy->end, audited_end) : kUnlimited);]]
+  [[deletable_segments(copy ? confirmed_end(*copy) : kUnlimited);]]
   [[deletable_segments(
-        copy && !is_planted("unuploaded-deleted") ? std::min(copy->end, audited_end) : kUnlimited);]])
+        copy && !is_planted("unuploaded-deleted") ? confirmed_end(*copy) : kUnlimited);]])
 
 plant(txn/engine/maintenance/retention.cc
   [[ONCELOG_CO_TRY(co_await raise_log_start(offset));]]

@@ -352,12 +352,6 @@ Result<std::size_t> Log::expire_producers() {
   return run_and_wait<std::size_t>(core_->route(), [&] { return core_->expire_producers(); });
 }
 
-Result<std::size_t> Log::apply_retention() {
-  return wait_for<std::size_t>(core_->route(), [&](std::function<void(Result<std::size_t>)> done) {
-    core_->apply_retention(std::move(done));
-  });
-}
-
 Result<Offset> Log::checkpoint_to(const std::string& data_dir) {
   Io& io = core_->shard().io();
   ScheduledFiles files(io.files(), IoClass::kCopy);

@@ -216,8 +216,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void catch_up_on_retention(bool applies_limits, const Retention::SegmentsDone& done) {
     tasks_.start(retention_.catch_up(applies_limits), done);
   }
-  bool awaits_upload() const { return retention_.awaits_upload(); }
-  Offset expired_end() const { return retention_.expired_end(); }
+  const Retention& retention() const { return retention_; }
   void compact(const std::shared_ptr<CompactionRun>& run, const CompactionStepDone& done) {
     tasks_.start(compactor_.compact(run), done);
   }

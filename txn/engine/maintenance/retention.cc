@@ -151,6 +151,18 @@ bool Retention::awaits_upload() const {
   return copy_.is_tiered() && deletable_segments(kUnlimited) > deletable_segments(copy_.get()->end);
 }
 
+Offset Retention::confirmed_end(const RemoteManifest& copy) const {
+  return std::min(copy.end,
+                  std::max(copy_.sync()->audited_end.load(), segments_.local_start().offset));
+}
+
+bool Retention::needs_check() const {
+  const ManifestCopy::Ptr copy = copy_.get();
+  if (copy == nullptr || !lifecycle_.is_open() || lifecycle_.read_only()) return false;
+  if (copy_.awaits_bucket() && !segments_.embedder_sets_high_watermark()) return false;
+  return deletable_segments(copy->end) > deletable_segments(confirmed_end(*copy));
+}
+
 /// The log start offset that retention.ms and retention.bytes allow for both tiers together.
 Offset Retention::retained_start(const RemoteManifest& copy) const {
   if (copy.end < segments_.local_start().offset)
@@ -237,10 +249,7 @@ Task<Result<std::size_t>> Retention::apply_retention() {
   if (lifecycle_.is_open() && copy_.is_tiered()) ONCELOG_CO_TRY(co_await expire_in_both_tiers());
   if (!lifecycle_.is_open()) co_return std::size_t{0};  // closed, or a write has failed
   const ManifestCopy::Ptr copy = copy_.get();
-  const Offset audited_end =
-      std::max(copy_.sync()->audited_end.load(), segments_.local_start().offset);
-  const std::size_t count =
-      deletable_segments(copy ? std::min(copy->end, audited_end) : kUnlimited);
+  const std::size_t count = deletable_segments(copy ? confirmed_end(*copy) : kUnlimited);
   if (count == 0) co_return count;
   ONCELOG_ASSERT(count < segments_.all().size());  // never the active segment
   const Offset start =

@@ -58,6 +58,8 @@ class Retention {
   bool left_deleted() const { return left_deleted_; }
   /// Whether a segment is kept only because the copy of the manifest does not cover it.
   bool awaits_upload() const;
+  /// Whether a pass could delete more after a check of the bucket (tiering/retention_check.h).
+  bool needs_check() const;
   /// The end of the segments that exceed the local limits, whether or not they can be deleted yet.
   Offset expired_end() const;
 
@@ -66,6 +68,7 @@ class Retention {
   bool has_deleted_segments() const;
   bool should_roll_deleted() const;
   Offset deletable_end() const;
+  Offset confirmed_end(const RemoteManifest& copy) const;
   std::size_t deletable_segments(Offset end) const;
   RetentionSettings local_limits() const;
   bool should_roll_expired(bool are_others_deletable) const;

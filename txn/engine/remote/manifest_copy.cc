@@ -26,6 +26,8 @@ void ManifestCopy::publish(Ptr copy, bool is_tiered) {
   if (!is_tiered || (needs_restart_ && copy->end >= segments_.local_start().offset))
     needs_restart_ = false;
   if (!is_tiered) is_tiered_ = false;
+  // Later uploads of these offsets have other objects.
+  if (copy != nullptr && copy->end < sync_->audited_end) sync_->audited_end = copy->end;
   {
     const MutexLock lock(mutex_);
     copy_.swap(copy);

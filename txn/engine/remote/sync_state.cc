@@ -2,6 +2,7 @@
 #include "txn/engine/remote/sync_state.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace oncelog {
@@ -42,6 +43,23 @@ Status SyncState::last_result() const {
 bool SyncState::schedule(std::int64_t now_ns) {
   const MutexLock lock(mutex_);
   return now_ns >= retry_at_ns_ && !is_scheduled_.exchange(true);
+}
+
+bool SyncState::begin_check() {
+  const std::lock_guard lock(check_mutex_);
+  return !std::exchange(is_checking_, true);
+}
+
+void SyncState::end_check() {
+  const std::lock_guard lock(check_mutex_);
+  is_checking_ = false;
+  checked_.notify_all();
+}
+
+bool SyncState::await_check(std::int64_t wait_ms) {
+  std::unique_lock lock(check_mutex_);
+  return checked_.wait_for(lock, std::chrono::milliseconds(wait_ms),
+                           [this] { return !is_checking_; });
 }
 
 }  // namespace oncelog

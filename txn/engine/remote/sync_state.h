@@ -6,6 +6,7 @@
 #include <atomic>
 #include <condition_variable>
 #include <cstdint>
+#include <mutex>
 
 #include "oncelog/result.h"
 #include "oncelog/types.h"
@@ -29,6 +30,13 @@ class SyncState {
   bool schedule(std::int64_t now_ns) ONCELOG_EXCLUDES(mutex_);
   void unschedule() { is_scheduled_ = false; }
 
+  /// Retention's checks run one at a time, concurrently with the steps. False if one is running.
+  bool begin_check();
+  void end_check();
+  /// Returns whether the running check has ended in time.
+  bool await_check(std::int64_t wait_ms);
+
+  std::atomic<bool> has_failed_check{false};
   /// The bucket may have objects that no manifest lists.
   std::atomic<bool> needs_sweep{true};
   /// A periodic step has left such objects to another thread; the last such deletion has failed.
@@ -40,6 +48,9 @@ class SyncState {
  private:
   std::atomic<bool> is_current_{false};
   std::atomic<bool> is_scheduled_{false};
+  std::mutex check_mutex_;
+  std::condition_variable checked_;
+  bool is_checking_ = false;  // guarded by check_mutex_
   mutable Mutex mutex_;
   std::condition_variable idle_;
   bool is_running_ ONCELOG_GUARDED_BY(mutex_) = false;

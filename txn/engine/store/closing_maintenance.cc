@@ -13,6 +13,7 @@
 #include "txn/engine/log/visit_logs.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/tiering/remote_calls.h"
+#include "txn/engine/tiering/retention_check.h"
 #include "txn/engine/tiering/tier_state.h"
 
 namespace oncelog {
@@ -28,6 +29,7 @@ class ClosingMaintenance {
         deadline_ns_(now_ns() + std::min(budget_ms, kMsMax) * kMillisecondNs) {}
 
   Status upload_due(const Logs& logs) const;
+  void confirm_expired(const Logs& logs) const;
   Status free_space(const Logs& logs) const;
   Status compact_due(const Logs& logs) const;
 
@@ -93,6 +95,13 @@ Status ClosingMaintenance::upload_due(const Logs& logs) const {
     static_cast<void>(call.run());  // it reports a failure
   }
   return {};
+}
+
+void ClosingMaintenance::confirm_expired(const Logs& logs) const {
+  for (const std::shared_ptr<LogCore>& log : logs) {
+    const std::int64_t left_ms = (deadline_ns_ - now_ns()) / kMillisecondNs;
+    if (left_ms > 0) check_for_retention(log, left_ms);
+  }
 }
 
 Status ClosingMaintenance::free_space(const Logs& logs) const {
@@ -161,7 +170,7 @@ bool maintains_at_close(const StoreOptions& options) {
 
 std::int64_t upload_before_close(const StoreOptions& options, Shard& control,
                                  const std::vector<std::shared_ptr<LogCore>>& logs) {
-  if (!maintains_at_close(options) || options.remote.interval_ms == 0) return 0;
+  if (!maintains_at_close(options)) return 0;
   ClosingMaintenance::Logs tiered;
   std::ranges::copy_if(logs, std::back_inserter(tiered), [](const std::shared_ptr<LogCore>& log) {
     return !log->is_closed() && log->manifest_copy().stored() != nullptr &&
@@ -170,7 +179,12 @@ std::int64_t upload_before_close(const StoreOptions& options, Shard& control,
   if (tiered.empty()) return 0;
   const std::int64_t budget_ms = options.close_maintenance_ms - options.close_maintenance_ms / 5;
   const std::int64_t start_ns = control.io().clock().monotonic_ns();
-  static_cast<void>(ClosingMaintenance(options, control, budget_ms).upload_due(tiered));
+  const ClosingMaintenance maintenance(options, control, budget_ms);
+  if (options.remote.interval_ms > 0) {
+    static_cast<void>(maintenance.upload_due(tiered));  // which confirms the objects too
+  } else if (options.retention_interval_ms > 0) {
+    maintenance.confirm_expired(tiered);
+  }
   return std::min(budget_ms, (control.io().clock().monotonic_ns() - start_ns) / 1'000'000);
 }
 

@@ -6,6 +6,7 @@
 
 #include "storage/base/assert.h"
 #include "txn/engine/tiering/remote_calls.h"
+#include "txn/engine/tiering/retention_check.h"
 #include "txn/records/offset_records.h"
 #include "txn/records/txn_log_records.h"
 
@@ -47,8 +48,7 @@ Housekeeping::Housekeeping(const StoreOptions& options, Clock& clock, Shard& sha
                    clock.monotonic_ns()} {}
 
 void Housekeeping::tick(const LogRegistry& logs) {
-  advance(retention_, logs,
-          [](LogCore& log) { log.apply_retention([](const Result<std::size_t>&) {}); });
+  advance(retention_, logs, start_retention);
   advance(expiry_, logs, [](LogCore& log) { static_cast<void>(log.expire_producers()); });
   advance(uploads_, logs, sync_if_due);
   measure_log_state(logs);

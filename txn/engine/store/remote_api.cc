@@ -10,6 +10,7 @@
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/store/store_core.h"
 #include "txn/engine/tiering/remote_calls.h"
+#include "txn/engine/tiering/retention_check.h"
 #include "txn/engine/tiering/tier_state.h"
 
 namespace oncelog {
@@ -115,6 +116,10 @@ BucketIdentity::Sources StoreCore::identity_sources() const {
     return ids;
   };
   return {online_data_dirs, logs_with_manifests};
+}
+
+Result<std::size_t> Log::apply_retention() {
+  return run_retention(core_);
 }
 
 Status Log::sync_remote() {

@@ -46,7 +46,7 @@ Result<TierState> observe_tiers(const LogCore& log) {
                   log.options(),       log.epochs(),         copy.is_paused()};
   state.is_sole = state.leader_epoch && !log.embedder_sets_high_watermark();
   state.is_unconfirmed = copy.is_unconfirmed();
-  if (state.is_tiered) state.expired_end = std::min(log.expired_end(), state.copy->end);
+  if (state.is_tiered) state.expired_end = std::min(log.retention().expired_end(), state.copy->end);
   return state;
 }
 
@@ -64,7 +64,7 @@ bool is_sync_due(const LogCore& log) {
     return true;
   const Offset audited_end = log.manifest_copy().sync()->audited_end;
   if (state->expired_end > std::max(audited_end, state->local.local_start.offset)) return true;
-  if (!state->leader_epoch) return log.awaits_upload();
+  if (!state->leader_epoch) return log.retention().awaits_upload();
   return (state->may_upload() && state->next_upload(state->copy->end)) ||
          state->is_roll_due(log.remote_services());
 }

@@ -247,8 +247,8 @@ class Log {
   Result<std::size_t> expire_producers();
   /// Deletes segments by age, size and log start offset, and returns their number. Also removes
   /// files whose file.delete.delay.ms has passed. A tiered log also applies its local limits to
-  /// the segments that `sync_remote` has found in the bucket since they expired, and rolls an idle
-  /// segment so that it can be uploaded.
+  /// uploaded segments, and rolls an idle segment so that it can be uploaded. It first confirms
+  /// their objects; if the bucket fails or takes 5 s, it keeps them and reports kRemoteFailed.
   Result<std::size_t> apply_retention();
 
   /// Does the periodic work of a tiered log now. Every replica reads the bucket's manifest, and

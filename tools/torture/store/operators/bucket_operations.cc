@@ -27,7 +27,7 @@ void try_to_work(Node& node, std::size_t log, sim::Random& random) {
   for (std::uint64_t left = random.below(4U << random.below(4)); left > 0 && node.can_use(log);
        --left) {
     if (random.percent(20)) {
-      node.attempted("Log::sync_remote", node.handle(log).sync_remote());
+      if (left % 3 != 0) node.attempted("Log::sync_remote", node.handle(log).sync_remote());
       node.attempted("Log::apply_retention", node.handle(log).apply_retention().status());
       continue;
     }
