@@ -187,5 +187,18 @@ TEST_F(BucketMaintenance, ADeletionOutlivesTheSettingThatAllowedIt) {
   EXPECT_EQ(bucket_->keys(), (Values{kIdentityKey, kManifestKey}));
 }
 
+TEST_F(BucketMaintenance, ALostBucketIsReplacedByTurningTieringOffAndOn) {
+  ASSERT_OK(node_.log->set_options({.remote_delete_on_disable = true}));
+  ASSERT_OK(node_.machine.disk().remove_file("/data/oncelog.bucket"));
+  node_.machine.options().remote.store = unmounted_;
+  ASSERT_OK(node_.reopen());
+
+  ASSERT_OK(node_.log->set_options(tiered_options()));
+  node_.tier();
+
+  EXPECT_EQ(count_objects(*unmounted_, ".log"), 2U);
+  EXPECT_EQ(read_values(*node_.log, 0), all_);
+}
+
 }  // namespace
 }  // namespace oncelog::testing

@@ -36,6 +36,11 @@ bool records_disabling(const RemoteManifest& copy) {
          options.remote_delete_on_disable;
 }
 
+bool expects_manifest(const RemoteManifest& copy) {
+  return copy.serial > 0 &&
+         (!copy.segments.empty() || copy.settings.contains("remote.storage.enable"));
+}
+
 Status check_can_enable_tiering(const TopicPartition& name, bool has_topic_id,
                                 const RemoteOptions& remote) {
   const auto refuse = [&name](const std::string& reason) {

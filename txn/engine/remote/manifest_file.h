@@ -21,6 +21,8 @@ inline constexpr std::string_view kUnconfirmedFile = "oncelog.unconfirmed";
 Status mark_unconfirmed(FileSystem& files, const std::string& directory);
 /// Whether the copy was emptied by settings that allowed the deletion of the objects.
 bool records_disabling(const RemoteManifest& copy);
+/// Whether the copy was taken from the bucket, and tiered storage has not been turned off since.
+bool expects_manifest(const RemoteManifest& copy);
 
 /// kInvalidArgument unless tiered storage can be turned on for this log.
 Status check_can_enable_tiering(const TopicPartition& name, bool has_topic_id,

@@ -6,6 +6,7 @@
 #include "oncelog/store.h"
 
 #include "txn/engine/remote/heartbeat.h"
+#include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/remote/remote_logs.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/store/store_core.h"
@@ -111,7 +112,7 @@ BucketIdentity::Sources StoreCore::identity_sources() const {
     std::vector<RemoteLogId> ids;
     for (const std::shared_ptr<LogCore>& log : tiered_logs()) {
       const ManifestCopy::Ptr copy = log->manifest_copy().get();
-      if (copy != nullptr && copy->serial > 0) ids.push_back(copy->log);
+      if (copy != nullptr && expects_manifest(*copy)) ids.push_back(copy->log);
     }
     return ids;
   };

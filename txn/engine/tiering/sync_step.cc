@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "txn/engine/remote/manifest.h"
+#include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/shard/shard_calls.h"
 
 namespace oncelog {
@@ -37,7 +38,7 @@ Status SyncStep::observe() {
 Status SyncStep::read_manifest() {
   ONCELOG_TRY_ASSIGN(stored_, bucket_.read_manifest());
   if (!stored_.version.empty()) return {};
-  return services_.identity().check(state_.copy->serial > 0, stop_);
+  return services_.identity().check(expects_manifest(*state_.copy), stop_);
 }
 
 Error SyncStep::diverged(const Agreement& agreement) const {
