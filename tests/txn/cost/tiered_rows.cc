@@ -38,7 +38,7 @@ constexpr std::array kTieredCalls{
     CostRow{"UploadAllSegments",
             {2100, 19000, 28000, 2100},
             {4, 4, 21, 4},
-            {8, 8, 12, 8},
+            {12, 12, 16, 12},
             [](CostWorld& w) {
               lead_tiered(w);
               ASSERT_OK(w.log().sync_remote());

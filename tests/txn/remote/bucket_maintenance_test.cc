@@ -200,5 +200,22 @@ TEST_F(BucketMaintenance, ALostBucketIsReplacedByTurningTieringOffAndOn) {
   EXPECT_EQ(read_values(*node_.log, 0), all_);
 }
 
+TEST_F(BucketMaintenance, AnotherUrlIsAcceptedOnceNothingUsesTheOldBucket) {
+  const auto io = std::make_shared<SimIo>(std::make_shared<SimDisk>());
+  ASSERT_OK(io->files().make_directory("/other"));
+  node_.machine.options().remote.store = make_file_object_store("/other", io).value();
+  SimDisk& disk = node_.machine.disk();
+  ASSERT_OK(node_.machine.start({"/data"}));
+  EXPECT_ERROR(ErrorCode::kRemoteUnavailable, sync_new_log("with-a-closed-log"));
+  ASSERT_OK(disk.write_file("/data/oncelog.remote-deletion.1", {}));
+  ASSERT_OK(store().delete_log(kTieredLog.name));
+  EXPECT_ERROR(ErrorCode::kRemoteUnavailable, sync_new_log("with-a-pending-deletion"));
+  ASSERT_OK(disk.remove_file("/data/oncelog.remote-deletion.1"));
+
+  EXPECT_OK(sync_new_log("new"));
+
+  EXPECT_NE(bucket_->read(kIdentityKey), disk.read_file("/data/oncelog.bucket").value());
+}
+
 }  // namespace
 }  // namespace oncelog::testing

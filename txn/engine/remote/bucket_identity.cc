@@ -5,17 +5,51 @@
 
 #include "index/text_files.h"
 #include "storage/io/entropy.h"
+#include "storage/segment/file_names.h"
 #include "txn/engine/datadir/data_dir.h"
 #include "txn/engine/remote/root_object.h"
 
 namespace oncelog {
+namespace {
+
+constexpr StateFile kBucketUrlFile{.name = "oncelog.bucket-url", .bytes_max = 8192};
+
+/// Whether a log, open or not, or a deletion that the broker has noted may have objects.
+bool may_use_bucket(FileSystem& files, const std::string& data_dir) {
+  const Result<std::vector<DirEntry>> entries = files.list(data_dir);
+  return !entries.ok() || std::ranges::any_of(*entries, [&](const DirEntry& entry) {
+    const std::optional<PartitionDirectoryName> name = parse_directory_name(entry.name);
+    if (!name || name->state != DirectoryState::kLive)
+      return entry.name.starts_with("oncelog.remote-deletion.");
+    const auto copy = read_manifest_copy(files, data_dir + '/' + entry.name);
+    return !copy.ok() || (copy->has_value() && (*copy)->serial > 0);
+  });
+}
+
+bool save_state_if_changed(const StateFile& file, FileSystem& files, const std::string& data_dir,
+                           const std::string& lines) {
+  const Result<StateText> stored = file.load(files, data_dir);
+  return (stored.ok() && stored->lines == lines) || file.save(files, data_dir, lines).ok();
+}
+
+}  // namespace
+
+/// At the same URL, a bucket without the identity is more likely an empty mount point.
+bool BucketIdentity::has_left_bucket() const {
+  return std::ranges::none_of(sources_.online_data_dirs(), [this](const std::string& data_dir) {
+    const Result<StateText> url = kBucketUrlFile.load(io_.files(), data_dir);
+    const bool may_be_same = url.ok() ? url->lines == store_->location() + '\n'
+                                      : url.error().code != ErrorCode::kNotFound;
+    return may_be_same || may_use_bucket(io_.files(), data_dir);
+  });
+}
 
 std::string BucketIdentity::remembered() {
   const MutexLock lock(mutex_);
-  if (!id_.empty()) return id_;
+  if (id_) return *id_;
   for (const std::string& data_dir : sources_.online_data_dirs()) {
     const Result<StateText> file = kBucketIdentityFile.load(io_.files(), data_dir);
-    if (file.ok()) return id_ = file->lines;
+    if (file.ok()) return id_.emplace(file->lines);
   }
   return {};
 }
@@ -26,9 +60,10 @@ bool BucketIdentity::remember(const std::string& id) {
   id_ = id;
   bool is_saved = true;
   for (const std::string& data_dir : sources_.online_data_dirs()) {
-    const Result<StateText> file = kBucketIdentityFile.load(io_.files(), data_dir);
-    if (file.ok() && file->lines == id) continue;
-    is_saved = kBucketIdentityFile.save(io_.files(), data_dir, id).ok() && is_saved;
+    is_saved =
+        save_state_if_changed(kBucketIdentityFile, io_.files(), data_dir, id) &&
+        save_state_if_changed(kBucketUrlFile, io_.files(), data_dir, store_->location() + '\n') &&
+        is_saved;
   }
   return is_saved;
 }
@@ -38,9 +73,17 @@ Status BucketIdentity::check(bool was_used, const std::stop_token& stop) {
   const std::string id = remembered();
   const RootObject object{*store_, counters_, kBucketIdentityFile, stop};
   ONCELOG_TRY_ASSIGN(const RootObject::Contents found, object.read());
-  if (!id.empty() && found.lines == id) return {};
+  if (!id.empty() && found.lines == id) {
+    if (!is_adopted_) is_adopted_ = remember(id);  // the URL may be new
+    return {};
+  }
   std::vector<RemoteLogId> expected = sources_.logs_with_manifests();
   if (id.empty() && expected.empty() && (found.lines || !was_used)) return {};
+  if (!is_adopted_ && !was_used && expected.empty() && has_left_bucket()) {
+    const MutexLock lock(mutex_);
+    if (id_ == id) id_.emplace();  // a new bucket must not pass for the old one
+    return {};
+  }
   expected.resize(std::min(expected.size(), kProbedLogsMax));
   for (const RemoteLogId& log : expected) {
     const Result<StoredManifest> stored = Bucket(*store_, counters_, log, stop).read_manifest();
@@ -52,9 +95,8 @@ Status BucketIdentity::check(bool was_used, const std::stop_token& stop) {
   return make_error(
              ErrorCode::kRemoteUnavailable,
              "the bucket has neither the identity nor the manifests that this store expects; "
-             "check remote.storage.url, and that its disk is mounted. A store without tiered "
-             "logs accepts a new bucket if it starts without oncelog.bucket in its data "
-             "directories")
+             "check remote.storage.url, and that its disk is mounted. If it is lost, turn tiering "
+             "off and restart without oncelog.bucket in the data directories")
       .at(object.url());
 }
 

@@ -3,11 +3,13 @@
 // A manifest has its log's topic id, and so identifies the bucket by itself. The identity is needed
 // only to believe that a manifest is missing.
 // FORMAT  `oncelog.bucket`, in the bucket and in each data directory: a state file with a random
-// id. THREADS  any thread; calls block.
+// id. `oncelog.bucket-url`, in each data directory: the URL at which that was last found.
+// THREADS  any thread; calls block.
 #pragma once
 
 #include <atomic>
 #include <functional>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <utility>
@@ -34,7 +36,8 @@ class BucketIdentity {
       : store_(store), counters_(counters), io_(io), sources_(std::move(sources)) {}
 
   /// Succeeds if the bucket has the remembered identity or an expected manifest, or if the store
-  /// expects neither. `was_used` says that the bucket cannot be new. Errors: kRemoteUnavailable.
+  /// expects neither, or has left an unused bucket for another URL. `was_used` says that the bucket
+  /// cannot be new. Errors: kRemoteUnavailable.
   Status check(bool was_used, const std::stop_token& stop);
   /// Gives the bucket an identity if it has none, and remembers it.
   /// REQUIRES: it has passed `check`, or has the manifest of one of the store's logs.
@@ -42,6 +45,7 @@ class BucketIdentity {
 
  private:
   std::string remembered() ONCELOG_EXCLUDES(mutex_);
+  bool has_left_bucket() const;
   bool remember(const std::string& id) ONCELOG_EXCLUDES(mutex_);
 
   ObjectStore* const store_;
@@ -50,7 +54,9 @@ class BucketIdentity {
   const Sources sources_;
   std::atomic<bool> is_adopted_{false};
   Mutex mutex_;
-  std::string id_ ONCELOG_GUARDED_BY(mutex_);  // the lines of the file; empty if unknown
+  /// The lines of the file: none until they are read, and empty once the store has left that
+  /// bucket.
+  std::optional<std::string> id_ ONCELOG_GUARDED_BY(mutex_);
 };
 
 }  // namespace oncelog
