@@ -1,4 +1,5 @@
 // What retention needs before it deletes records of a tiered log.
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -74,6 +75,89 @@ TEST_F(TieredRetention, RunsAtACloseWithoutPeriodicUploads) {
   ASSERT_OK(node_.machine.store().close());
 
   EXPECT_EQ(node_.log->offsets().local_start, 4);
+}
+
+/// The backup keeps records for a minute. The bucket keeps them for an hour, and they are older
+/// than a minute.
+class OutdatedRetention : public TieredRetention {
+ protected:
+  void SetUp() override {
+    TieredRetention::SetUp();
+    retain_for("60000");
+    ASSERT_OK(node_.log->sync_remote());
+    ASSERT_OK(node_.log->checkpoint_to("/backup"));
+    retain_for("3600000");
+    ASSERT_OK(node_.log->sync_remote());
+    node_.machine.io().clock().advance_ms(120'000);
+  }
+  void retain_for(const char* ms) { ASSERT_OK(node_.log->configure({{"retention.ms", ms}})); }
+  std::size_t segments_after_expiry() {
+    node_.tier();
+    node_.tier();
+    node_.machine.run_until_idle();
+    return count_objects(*bucket_, ".log");
+  }
+};
+
+TEST_F(OutdatedRetention, TheBucketsLimitStaysInForceAcrossRestarts) {
+  for (int starts = 0; starts < 3; ++starts) {
+    ASSERT_OK(node_.reopen_in("/backup"));
+    EXPECT_EQ(segments_after_expiry(), 2U);
+    EXPECT_EQ(std::ranges::count_if(node_.machine.events(),
+                                    [](const StoreEvent& event) {
+                                      return event.message.starts_with(
+                                          "the bucket has retention.ms=3600000 instead of 60000");
+                                    }),
+              1);
+  }
+
+  node_.machine.io().clock().advance_ms(3'600'000);
+  EXPECT_EQ(segments_after_expiry(), 0U);
+}
+
+TEST_F(OutdatedRetention, ASnapshotThatForksDuringAnOutageDeletesNothing) {
+  ASSERT_OK(node_.machine.disk().remove_file("/backup/orders-0/oncelog.unconfirmed"));
+  set_fault(BucketFault::kOutage);
+  ASSERT_OK(node_.reopen_in("/backup"));
+  retain_for("70000");
+  ASSERT_OK(node_.log->apply_retention());
+  set_fault(BucketFault::kNone);
+
+  EXPECT_EQ(segments_after_expiry(), 2U);
+}
+
+TEST_F(OutdatedRetention, IsSettledBySettingTheBucketsLimit) {
+  ASSERT_OK(node_.reopen_in("/backup"));
+  retain_for("3600000");
+  retain_for("60000");
+
+  EXPECT_EQ(segments_after_expiry(), 0U);
+}
+
+TEST_F(OutdatedRetention, TheLogsOwnUnpublishedChangeWins) {
+  retain_for("60000");
+  set_fault(BucketFault::kOutage);
+  ASSERT_OK(node_.reopen());
+  set_fault(BucketFault::kNone);
+
+  ASSERT_OK(node_.log->apply_retention());
+
+  EXPECT_EQ(node_.log->offsets().log_start, 4);
+}
+
+TEST_F(OutdatedRetention, ACrashDuringTheComparisonForgetsNothing) {
+  ASSERT_OK(node_.machine.start({"/backup"}));
+
+  node_.machine.for_each_crash_state(
+      [&] { ASSERT_OK(node_.machine.store().open_log(kTieredLog.name)); },
+      [&](SimMachine& crashed) {
+        ASSERT_OK(crashed.start({"/backup"}));
+        crashed.io().clock().advance_ms(std::max<std::int64_t>(
+            0, SimClock::kStartMs + 120'000 - crashed.io().clock().wall_ms()));
+        const auto log = crashed.store().open_log(kTieredLog.name).value();
+        ASSERT_OK(log->apply_retention());
+        EXPECT_EQ(log->offsets().log_start, 0);
+      });
 }
 
 }  // namespace

@@ -391,6 +391,7 @@ void LogCore::apply_options(const LogOptions& options) {
   }
   metadata_.set_options(options);
   copy_.end_switch();
+  copy_.limits().settle(options);
   // Gaps are normal in a compacted log. During a reload, `install` clears them instead.
   if (metadata_.options().cleanup_compact && !segments_.list()->gaps.empty() &&
       lifecycle_.is_open()) {

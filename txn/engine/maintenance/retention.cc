@@ -12,6 +12,7 @@
 #include "storage/segment/file_names.h"
 #include "txn/engine/remote/kafka_history.h"
 #include "txn/engine/remote/manifest.h"
+#include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/segment/segment_files.h"
 #include "txn/records/txn_log_records.h"
 
@@ -151,6 +152,16 @@ bool Retention::awaits_upload() const {
   return copy_.is_tiered() && deletable_segments(kUnlimited) > deletable_segments(copy_.get()->end);
 }
 
+RetentionSettings Retention::total_limits() const {
+  return total_retention_of(copy_.limits().extend(metadata_.options()));
+}
+
+/// Any start may be from a snapshot of the disk. Replicas get their limits from the controller.
+bool Retention::awaits_limits(const RemoteManifest& copy) const {
+  return !copy_.limits().are_known() && !segments_.embedder_sets_high_watermark() &&
+         expects_manifest(copy);
+}
+
 Offset Retention::confirmed_end(const RemoteManifest& copy) const {
   return std::min(copy.end,
                   std::max(copy_.sync()->audited_end.load(), segments_.local_start().offset));
@@ -160,6 +171,7 @@ bool Retention::needs_check() const {
   const ManifestCopy::Ptr copy = copy_.get();
   if (copy == nullptr || !lifecycle_.is_open() || lifecycle_.read_only()) return false;
   if (copy_.awaits_bucket() && !segments_.embedder_sets_high_watermark()) return false;
+  if (awaits_limits(*copy) && retained_start(*copy) > copy->start) return true;
   return deletable_segments(copy->end) > deletable_segments(confirmed_end(*copy));
 }
 
@@ -178,7 +190,7 @@ Offset Retention::retained_start(const RemoteManifest& copy) const {
   const std::size_t first_local = segments_.list()->floor(copy.end);
   for (std::size_t i = first_local; i + 1 < local.size(); ++i)
     all.push_back({local[i + 1]->base_offset(), own_bytes(*local[i])});
-  const RetentionSettings settings = total_retention_of(metadata_.options());
+  const RetentionSettings settings = total_limits();
   const TimestampMs now_ms = env_.clock->wall_ms();
   const auto has_expired = [&](std::size_t index) {
     if (index >= copy.segments.size())
@@ -209,13 +221,13 @@ bool Retention::should_roll_expired(bool are_others_deletable) const {
 /// REQUIRES: the log is open and tiered.
 Task<Result<Offset>> Retention::expire_in_both_tiers() {
   const ManifestCopy::Ptr copy = copy_.get();
-  const Offset start = retained_start(*copy);
+  const Offset start = awaits_limits(*copy) ? copy->start : retained_start(*copy);
   if (start > copy->start) {
-    env_.notify(
-        StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
-        "deleting offsets " + std::to_string(copy->start) + " to " + std::to_string(start - 1) +
-            " in both tiers; retention.ms=" + std::to_string(metadata_.options().retention_ms) +
-            ", retention.bytes=" + std::to_string(metadata_.options().retention_bytes));
+    env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
+                "deleting offsets " + std::to_string(copy->start) + " to " +
+                    std::to_string(start - 1) +
+                    " in both tiers; retention.ms=" + std::to_string(total_limits().age_ms) +
+                    ", retention.bytes=" + std::to_string(total_limits().bytes));
   }
   return delete_below(start);
 }

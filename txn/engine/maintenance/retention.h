@@ -73,6 +73,8 @@ class Retention {
   RetentionSettings local_limits() const;
   bool should_roll_expired(bool are_others_deletable) const;
   std::size_t expired_segments(Offset end) const;
+  RetentionSettings total_limits() const;
+  bool awaits_limits(const RemoteManifest& copy) const;
   Offset retained_start(const RemoteManifest& copy) const;
   Task<Result<Offset>> expire_in_both_tiers();
   Task<Result<Offset>> delete_below(Offset offset);

@@ -18,6 +18,7 @@
 
 #include "recovery/plan/recover.h"
 #include "storage/base/thread_annotations.h"
+#include "txn/engine/remote/bucket_limits.h"
 #include "txn/engine/remote/sync_state.h"
 #include "txn/engine/state/log_context.h"
 
@@ -48,6 +49,10 @@ class ManifestCopy {
   /// See `RemoteState::awaits_bucket`.
   bool awaits_bucket() const { return is_tiered() && is_unconfirmed_; }
   const std::shared_ptr<SyncState>& sync() const { return sync_; }
+
+  // ---- retention
+  BucketLimits& limits() { return limits_; }
+  const BucketLimits& limits() const { return limits_; }
 
   // ---- loads
   /// REQUIRES: no other thread can reach the log yet.
@@ -94,6 +99,7 @@ class ManifestCopy {
   const std::function<void()> on_change_;
   const std::shared_ptr<SyncState> sync_ = std::make_shared<SyncState>();
 
+  BucketLimits limits_;
   bool is_saved_ = true;  // the file is known to be the same
   std::atomic<bool> is_switching_{false};
   std::atomic<bool> is_tiered_{false};

@@ -84,7 +84,7 @@ Result<bool> RemoteSync::sync() {
 Result<bool> RemoteSync::lead(LeaderEpoch epoch, Offset start) {
   RemoteManifest claimed = stored_.manifest;
   claimed.writer_epoch = epoch;
-  claimed.settings = stored_config(state_.options);
+  claimed.settings = stored_config(state_.limits.extend(state_.options));
   raise_manifest_start(claimed, start);
   if (claimed != stored_.manifest) {
     core_.manifest_copy().sync()->needs_sweep = true;

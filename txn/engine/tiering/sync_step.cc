@@ -37,8 +37,27 @@ Status SyncStep::observe() {
 
 Status SyncStep::read_manifest() {
   ONCELOG_TRY_ASSIGN(stored_, bucket_.read_manifest());
-  if (!stored_.version.empty()) return {};
-  return services_.identity().check(expects_manifest(*state_.copy), stop_);
+  if (stored_.version.empty())
+    ONCELOG_TRY(services_.identity().check(expects_manifest(*state_.copy), stop_));
+  return std::exchange(state_.compares_limits, false) ? compare_limits() : Status();
+}
+
+Status SyncStep::compare_limits() {
+  return on_shard([this](const Done& done) {
+    ManifestCopy& own = core_.manifest_copy();
+    const ManifestCopy::Ptr copy = own.get();
+    // A manifest that is lost or outdated may be put back with other limits.
+    const bool is_current =
+        copy != nullptr && (copy->segments.empty() || stored_.manifest.serial >= copy->serial);
+    state_.options = core_.options();
+    if (is_current && (!own.limits().are_known() || own.is_unconfirmed())) {
+      std::string warning =
+          own.limits().compare(stored_.manifest, *copy, state_.options, own.is_unconfirmed());
+      if (!warning.empty()) core_.notify(StoreEvent::Kind::kWarning, std::move(warning));
+    }
+    state_.limits = own.limits();
+    done({});
+  });
 }
 
 Error SyncStep::diverged(const Agreement& agreement) const {
@@ -71,6 +90,7 @@ Status SyncStep::take(const RemoteManifest& manifest, Offset start) {
     const std::int64_t serial = std::max(manifest.serial, copy.serial);
     const LeaderEpoch own_epoch = state_.is_sole ? copy.writer_epoch : kNoLeaderEpoch;
     copy = manifest;
+    core_.manifest_copy().limits().record_in(copy, core_.options());
     copy.writer_epoch = std::max(copy.writer_epoch, own_epoch);
     // Without segments the serial number only keeps later ones from repeating earlier ones.
     if (copy.segments.empty()) copy.serial = serial;

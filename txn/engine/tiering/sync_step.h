@@ -4,7 +4,7 @@
 // INVARIANTS
 //   The manifest changes only by a conditional write, and the log copies only what it has read
 //   back.
-// THREADS  one step per log at a time, outside the shards; calls block.
+// THREADS  outside the shards; calls block. One step per log at a time may write or copy.
 #pragma once
 
 #include <functional>
@@ -45,6 +45,8 @@ class SyncStep {
   Status publish(RemoteManifest next);
 
  private:
+  Status compare_limits();
+
   RemoteServices& services_;
   LogCore& core_;
   Log log_;

@@ -24,6 +24,8 @@ struct TierState {
   bool is_sole = false;  ///< it has no replicas, and so is always the leader
   bool is_unconfirmed = false;
   Offset expired_end = 0;  ///< of the uploaded records that exceed the local limits
+  BucketLimits limits = {};
+  bool compares_limits = false;  ///< with the next manifest that is read
 
   bool may_upload() const {
     return is_tiered && leader_epoch && !options.remote_copy_disable && !is_paused;
