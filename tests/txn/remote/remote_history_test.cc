@@ -134,7 +134,7 @@ TEST_F(RemoteHistory, RetentionPassesARecoveryPointThatACrashLeftBehind) {
   EXPECT_EQ(node_.log->offsets().local_start, 4);
 }
 
-TEST_F(RemoteHistory, LocalRetentionStopsAtASegmentThatHasASnapshot) {
+TEST_F(RemoteHistory, LocalRetentionLeavesASegmentThatHasASnapshot) {
   node_.append_segments(2);
   ASSERT_OK(node_.machine.store().close());
   ASSERT_OK(node_.machine.disk().remove_file("/data/orders-0/00000000000000000004.snapshot"));
@@ -142,7 +142,8 @@ TEST_F(RemoteHistory, LocalRetentionStopsAtASegmentThatHasASnapshot) {
   ASSERT_OK(node_.reopen());
 
   node_.tier();
-  EXPECT_EQ(node_.log->offsets().local_start, 2);
+  EXPECT_EQ(node_.log->offsets().local_start, 4);
+  EXPECT_EQ(node_.machine.paths_with("4.snapshot").size(), 1U);
 
   node_.append_segments(1);
   node_.tier();

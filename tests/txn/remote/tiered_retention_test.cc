@@ -77,6 +77,25 @@ TEST_F(TieredRetention, RunsAtACloseWithoutPeriodicUploads) {
   EXPECT_EQ(node_.log->offsets().local_start, 4);
 }
 
+TEST_F(TieredRetention, RebuildsTheSnapshotThatTheFirstLocalSegmentNeeds) {
+  node_.append_in_transaction(7, "x");
+  node_.end_transaction(7, ControlType::kCommit);
+  node_.roll();
+  node_.append("6");
+  ASSERT_OK(node_.machine.store().close());
+  SimDisk& disk = node_.machine.disk();
+  const std::string needed = "/data/orders-0/00000000000000000006.snapshot";
+  const auto original = disk.read_file(needed).value();
+  for (const std::string& path : node_.machine.paths_with(".snapshot"))
+    ASSERT_OK(disk.remove_file(path));
+  ASSERT_OK(node_.reopen());
+
+  node_.tier();
+
+  ASSERT_EQ(node_.log->offsets().local_start, 6);
+  EXPECT_EQ(disk.read_file(needed).value(), original);
+}
+
 /// The backup keeps records for a minute. The bucket keeps them for an hour, and they are older
 /// than a minute.
 class OutdatedRetention : public TieredRetention {

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "storage/segment/file_names.h"
 #include "tools/torture/store/steps.h"
 #include "txn/engine/remote/manifest.h"
 
@@ -21,17 +20,12 @@ std::set<std::string> listed_keys(const RemoteManifest& manifest) {
   return keys;
 }
 
-/// The base offset of the last local segment that begins at or below `offset`, and has a file of
-/// this kind.
-Offset segment_boundary(const Node& node, std::size_t log, Offset offset, FileKind kind) {
-  const std::string directory = node.handle(log).directory();
+/// The base offset of the last local segment that begins at or below `offset`.
+Offset segment_boundary(const Node& node, std::size_t log, Offset offset) {
   Offset boundary = 0;
   const LogState state = node.handle(log).state().value();
   for (const SegmentInfo& segment : state.segments) {
-    const Offset base = segment.base_offset;
-    if (base <= offset &&
-        node.machine.disk().read_file(directory + '/' + file_name(kind, base)).ok())
-      boundary = base;
+    if (segment.base_offset <= offset) boundary = segment.base_offset;
   }
   return boundary;
 }
@@ -152,7 +146,7 @@ void expect_synced(Node& node, std::size_t log) {
 void check_uploads(Node& node, std::size_t log) {
   if (!node.can_use(log)) return;
   const LogOffsets offsets = node.handle(log).offsets();
-  const Offset due = segment_boundary(node, log, offsets.last_stable, FileKind::kLog);
+  const Offset due = segment_boundary(node, log, offsets.last_stable);
   expect_synced(node, log);
   const RemoteManifest manifest = manifest_of(node, log);
   node.expect(
@@ -172,8 +166,7 @@ void check_local_retention(Node& node, std::size_t log, sim::Random& random) {
   if (!node.can_use(log) || !node.judge("flush", node.handle(log).flush())) return;
   finish_background_work(node);
   const Offset synced_end = node.handle(log).state().value().recovery_point;
-  const Offset due = segment_boundary(node, log, std::min(manifest_of(node, log).end, synced_end),
-                                      FileKind::kSnapshot);
+  const Offset due = segment_boundary(node, log, std::min(manifest_of(node, log).end, synced_end));
   expect_synced(node, log);
   apply_retention(node, log, random);
   const Offset start = node.handle(log).offsets().local_start;

@@ -69,6 +69,12 @@ void DerivedFileWriter::load(const LoadedLog& loaded) {
   epochs_text_ = loaded.epochs.encode();
 }
 
+void DerivedFileWriter::add_snapshot_file(Offset offset) {
+  const auto at = std::ranges::lower_bound(snapshots_, offset);
+  if (at == snapshots_.end() || *at != offset) snapshots_.insert(at, offset);
+  last_snapshot_ = std::max(last_snapshot_, offset);
+}
+
 void DerivedFileWriter::add_seal(Seal seal) {
   ONCELOG_ASSERT(seal.segment != nullptr && seal.indexes != nullptr);
   sealed_base_ = seal.segment->base_offset();

@@ -66,7 +66,7 @@ class DerivedFileWriter {
   /// Records that a snapshot at `offset` was taken and will be written.
   void take_snapshot(Offset offset) { last_snapshot_ = offset; }
   const std::vector<Offset>& snapshots() const { return snapshots_; }
-  void add_snapshot_file(Offset offset) { snapshots_.push_back(offset); }
+  void add_snapshot_file(Offset offset);
   void forget_snapshot_file(Offset offset) { std::erase(snapshots_, offset); }
   bool has_seals() const { return !seals_.empty(); }
 

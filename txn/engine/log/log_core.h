@@ -216,6 +216,12 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void catch_up_on_retention(bool applies_limits, const Retention::SegmentsDone& done) {
     tasks_.start(retention_.catch_up(applies_limits), done);
   }
+  void save_snapshot(Offset offset, std::vector<std::byte> bytes,
+                     std::shared_ptr<const SegmentList> source, const std::stop_token& caller,
+                     Done done) {
+    tasks_.start(retention_.save_snapshot(offset, std::move(bytes), std::move(source), caller),
+                 std::move(done));
+  }
   const Retention& retention() const { return retention_; }
   void compact(const std::shared_ptr<CompactionRun>& run, const CompactionStepDone& done) {
     tasks_.start(compactor_.compact(run), done);

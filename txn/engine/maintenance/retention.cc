@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "index/derived_file.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 #include "txn/engine/remote/kafka_history.h"
@@ -135,10 +136,13 @@ Offset Retention::expired_end() const {
 }
 
 /// Those of `expired_segments` that the log no longer needs.
+std::size_t Retention::unneeded_segments(Offset end) const {
+  return expired_segments(std::min({expirable_end(segments_, tail_), deletable_end(), end}));
+}
+
 std::size_t Retention::deletable_segments(Offset end) const {
   const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
-  std::size_t count =
-      expired_segments(std::min({expirable_end(segments_, tail_), deletable_end(), end}));
+  std::size_t count = unneeded_segments(end);
   // A truncation rebuilds the producers of remote batches from the first segment's snapshot, which
   // a crash during its roll can have prevented.
   while (copy_.is_tiered() && count > 0 &&
@@ -149,7 +153,7 @@ std::size_t Retention::deletable_segments(Offset end) const {
 }
 
 bool Retention::awaits_upload() const {
-  return copy_.is_tiered() && deletable_segments(kUnlimited) > deletable_segments(copy_.get()->end);
+  return copy_.is_tiered() && unneeded_segments(kUnlimited) > unneeded_segments(copy_.get()->end);
 }
 
 RetentionSettings Retention::total_limits() const {
@@ -172,7 +176,33 @@ bool Retention::needs_check() const {
   if (copy == nullptr || !lifecycle_.is_open() || lifecycle_.read_only()) return false;
   if (copy_.awaits_bucket() && !segments_.embedder_sets_high_watermark()) return false;
   if (awaits_limits(*copy) && retained_start(*copy) > copy->start) return true;
-  return deletable_segments(copy->end) > deletable_segments(confirmed_end(*copy));
+  return unneeded_segments(copy->end) > deletable_segments(confirmed_end(*copy));
+}
+
+Offset Retention::missing_snapshot() const {
+  const ManifestCopy::Ptr copy = copy_.get();
+  if (copy == nullptr) return kNoOffset;
+  const Offset end = confirmed_end(*copy);
+  const std::size_t count = unneeded_segments(end);
+  return count > deletable_segments(end) ? segments_.all()[count]->base_offset() : kNoOffset;
+}
+
+Task<Status> Retention::save_snapshot(Offset offset, std::vector<std::byte> bytes,
+                                      std::shared_ptr<const SegmentList> source,
+                                      std::stop_token caller) {
+  const Admission admission = co_await gate_.enter(LogOperation::kDeletion);
+  ONCELOG_CO_TRY(lifecycle_.check_writable());
+  // A deletion may have removed an earlier snapshot while this one was built from it.
+  if (caller.stop_requested() || segments_.all().front() != source->segments.front())
+    co_return cancelled_error(metadata_.directory());
+  const Status saved = co_await tasks_.on_executor([&] {
+    return replace_file(*env_.files, metadata_.directory(), file_name(FileKind::kSnapshot, offset),
+                        bytes);
+  });
+  ONCELOG_CO_TRY(saved);
+  derived_files_.add_snapshot_file(offset);
+  sidecar_.mark_stale();
+  co_return Status();
 }
 
 /// The log start offset that retention.ms and retention.bytes allow for both tiers together.

@@ -11,7 +11,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <stop_token>
+#include <vector>
 
 #include "oncelog/result.h"
 #include "oncelog/types.h"
@@ -60,6 +62,11 @@ class Retention {
   bool awaits_upload() const;
   /// Whether a pass could delete more after a check of the bucket (tiering/retention_check.h).
   bool needs_check() const;
+  /// The offset of a producer snapshot without which uploaded segments are kept, or kNoOffset.
+  Offset missing_snapshot() const;
+  /// Stores that snapshot, which the upload `caller` has built from the segments of `source`.
+  Task<Status> save_snapshot(Offset offset, std::vector<std::byte> bytes,
+                             std::shared_ptr<const SegmentList> source, std::stop_token caller);
   /// The end of the segments that exceed the local limits, whether or not they can be deleted yet.
   Offset expired_end() const;
 
@@ -69,6 +76,7 @@ class Retention {
   bool should_roll_deleted() const;
   Offset deletable_end() const;
   Offset confirmed_end(const RemoteManifest& copy) const;
+  std::size_t unneeded_segments(Offset end) const;
   std::size_t deletable_segments(Offset end) const;
   RetentionSettings local_limits() const;
   bool should_roll_expired(bool are_others_deletable) const;

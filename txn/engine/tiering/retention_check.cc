@@ -6,9 +6,11 @@
 #include <stop_token>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/tiering/object_listing.h"
+#include "txn/engine/tiering/segment_uploader.h"
 #include "txn/engine/tiering/sync_step.h"
 
 namespace oncelog {
@@ -39,6 +41,26 @@ Status confirm_expired_objects(SyncStep& step) {
   });
 }
 
+/// Segments can come from Kafka, a repair or a crash without their snapshots.
+Status rebuild_missing_snapshot(SyncStep& step) {
+  LogCore& log = step.core();
+  Offset offset = kNoOffset;
+  ONCELOG_TRY(step.on_shard([&](const Done& done) {
+    offset = log.retention().missing_snapshot();
+    done({});
+  }));
+  if (offset == kNoOffset) return {};
+  ONCELOG_TRY(step.observe());
+  const TierState& state = step.state();
+  if (offset <= state.local.local_start.offset) return {};
+  SegmentUploader builder(step.services(), log, state, step.bucket(), step.stop());
+  ONCELOG_TRY_ASSIGN(std::vector<std::byte> bytes,
+                     builder.snapshot_after(state.list->floor(offset - 1), offset));
+  return step.on_shard([&](const Done& done) {
+    log.save_snapshot(offset, std::move(bytes), state.list, step.stop(), done);
+  });
+}
+
 Status read_bucket_for_retention(const std::shared_ptr<LogCore>& log) {
   RemoteServices& services = log->remote_services();
   ONCELOG_TRY(services.check_usable());
@@ -49,7 +71,8 @@ Status read_bucket_for_retention(const std::shared_ptr<LogCore>& log) {
   ONCELOG_TRY(step.observe());
   if (!step.state().is_tiered) return {};
   ONCELOG_TRY(step.read_manifest());
-  return confirm_expired_objects(step);
+  ONCELOG_TRY(confirm_expired_objects(step));
+  return rebuild_missing_snapshot(step);
 }
 
 /// Reports the first of consecutive failures, unless a sync has reported its own.

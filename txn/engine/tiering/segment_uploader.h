@@ -34,6 +34,8 @@ class SegmentUploader {
   Result<RemoteManifest> replace(const RemoteManifest& manifest, const RemoteSegment& lost);
   /// Checks that the bucket lists every object that it has acknowledged.
   Status confirm() const;
+  /// The producer snapshot at `end`, which is in the segment `index` or at its end.
+  Result<std::vector<std::byte>> snapshot_after(std::size_t index, Offset end);
 
  private:
   struct Contents {
@@ -49,7 +51,6 @@ class SegmentUploader {
   Result<Contents> read(File& file, std::size_t index, Offset from, Offset end);
   Status scan(File& file, const LogSegment& segment, Offset from, Contents& contents);
   Result<std::vector<AbortedRange>> aborted_in(std::size_t index, Offset from, Offset end) const;
-  Result<std::vector<std::byte>> snapshot_after(std::size_t index, Offset end);
   Status put_batches(File& file, const RemoteSegment& segment, const Contents& contents);
   Status put(const std::string& name, const ObjectSource& source);
   Error local_failure(Error error) const;
