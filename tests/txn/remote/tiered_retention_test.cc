@@ -96,6 +96,17 @@ TEST_F(TieredRetention, RebuildsTheSnapshotThatTheFirstLocalSegmentNeeds) {
   EXPECT_EQ(disk.read_file(needed).value(), original);
 }
 
+TEST_F(TieredRetention, AnExpiryListsNothing) {
+  node_.tier();
+  ASSERT_OK(node_.log->delete_records(3));
+  fail_requests(*bucket_, BucketRequest::Kind::kList, "", BucketFault::kOutage);
+
+  ASSERT_OK(node_.log->sync_remote());
+
+  EXPECT_EQ(bucket_->keys().size(), 2U + 3);
+  EXPECT_EQ(read_values(*node_.log, 3), Values{"3:3"});
+}
+
 /// The backup keeps records for a minute. The bucket keeps them for an hour, and they are older
 /// than a minute.
 class OutdatedRetention : public TieredRetention {

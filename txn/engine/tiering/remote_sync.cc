@@ -20,6 +20,16 @@ namespace {
 constexpr std::size_t kSegmentsPerManifestWrite = 16;
 constexpr std::int64_t kBytesPerManifestWrite = 256 << 20;
 
+std::vector<std::string> objects_below(const RemoteManifest& manifest, Offset start) {
+  std::vector<std::string> names;
+  for (const RemoteSegment& segment : manifest.segments) {
+    if (segment.end_offset > start) break;
+    for (const std::string_view suffix : {kBlockTableSuffix, kBatchesSuffix, kSnapshotSuffix})
+      names.push_back(segment.name + std::string(suffix));
+  }
+  return names;
+}
+
 }  // namespace
 
 /// Offsets that are in neither tier become a gap at the end of the last uploaded segment. Without
@@ -85,12 +95,15 @@ Result<bool> RemoteSync::lead(LeaderEpoch epoch, Offset start) {
   RemoteManifest claimed = stored_.manifest;
   claimed.writer_epoch = epoch;
   claimed.settings = stored_config(state_.limits.extend(state_.options));
+  // An expiry alone knows its objects, and so needs no listing of the whole history.
+  if (claimed != stored_.manifest) core_.manifest_copy().sync()->needs_sweep = true;
   raise_manifest_start(claimed, start);
   if (claimed != stored_.manifest) {
-    core_.manifest_copy().sync()->needs_sweep = true;
+    std::vector<std::string> expired = objects_below(stored_.manifest, start);
     claimed.serial = std::max(claimed.serial, state_.copy->serial);
     ONCELOG_TRY(step_.publish(std::move(claimed)));
     ONCELOG_TRY(step_.take(start));
+    garbage_ = std::move(expired);
   }
   has_claimed_ = true;
   // The manifest identifies the bucket meanwhile, which may be too full for another object.
