@@ -107,6 +107,17 @@ TEST_F(TieredRetention, AnExpiryListsNothing) {
   EXPECT_EQ(read_values(*node_.log, 3), Values{"3:3"});
 }
 
+TEST_F(TieredRetention, AFailedRenameIsReportedAndRepeated) {
+  ASSERT_OK(node_.machine.faults().add({.on = FaultPoint::kRename, .file = "*.deleted"}));
+  EXPECT_ERROR(ErrorCode::kIo, node_.log->apply_retention());
+  EXPECT_EQ(node_.count_events(StoreEvent::Kind::kFailed), 1U);
+  EXPECT_EQ(node_.count_events(StoreEvent::Kind::kSegmentsDeleted), 0U);
+
+  ASSERT_OK(node_.log->apply_retention());
+
+  EXPECT_EQ(node_.machine.paths_with(".log").size(), 1U);
+}
+
 /// The backup keeps records for a minute. The bucket keeps them for an hour, and they are older
 /// than a minute.
 class OutdatedRetention : public TieredRetention {

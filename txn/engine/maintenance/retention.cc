@@ -58,15 +58,19 @@ Offset expirable_end(const SegmentSet& segments, const LogTail& tail) {
   return segments.high_watermark();
 }
 
+Status mark_segment_deleted(FileSystem& files, const std::string& directory, Offset base,
+                            std::vector<std::string>& renamed) {
+  constexpr std::array kSnapshotOnly{FileKind::kSnapshot};
+  ONCELOG_TRY(mark_deleted(files, directory, base, kSegmentFileKinds, renamed));
+  return mark_deleted(files, directory, base, kSnapshotOnly, renamed);
+}
+
 Status mark_segments_deleted(FileSystem& files, const std::string& directory,
                              const std::vector<std::shared_ptr<LogSegment>>& deleted,
                              std::vector<std::string>& renamed) {
-  constexpr std::array kSnapshotOnly{FileKind::kSnapshot};
   for (const std::shared_ptr<LogSegment>& segment : deleted) {
     segment->set_suffix(std::string(suffix_of(FileStage::kDeleted)));
-    const Offset base = segment->base_offset();
-    ONCELOG_TRY(mark_deleted(files, directory, base, kSegmentFileKinds, renamed));
-    ONCELOG_TRY(mark_deleted(files, directory, base, kSnapshotOnly, renamed));
+    ONCELOG_TRY(mark_segment_deleted(files, directory, segment->base_offset(), renamed));
   }
   return files.sync_directory(directory);
 }
@@ -263,6 +267,8 @@ Task<Result<Offset>> Retention::expire_in_both_tiers() {
 }
 
 Task<Result<std::size_t>> Retention::apply_retention() {
+  // Its failure was reported, and must not keep the other segments.
+  if (left_deleted()) std::ignore = co_await finish_failed_renames();
   // Removals and the roll can take long, so they precede the admission.
   for (;;) {
     ONCELOG_CO_TRY(co_await gate_.until_resumed());
@@ -327,7 +333,7 @@ bool Retention::should_roll_deleted() const {
 }
 
 std::int64_t Retention::tick() {
-  if (is_freeing_ || !(has_deleted_segments() || should_roll_deleted()))
+  if (is_freeing_ || !(has_deleted_segments() || should_roll_deleted() || left_deleted()))
     return free_at_ns_ = kNoDeadline;
   const std::int64_t now_ns = env_.clock->monotonic_ns();
   free_at_ns_ = std::min(free_at_ns_, now_ns + kFreeDelayNs);
@@ -341,8 +347,10 @@ std::int64_t Retention::tick() {
   if (has_deleted_segments()) {
     derived_files_.retry_seal();
     tasks_.start(drop_deleted_segments(), on_end);
-  } else {
+  } else if (should_roll_deleted()) {
     roller_.roll(on_end);
+  } else {
+    tasks_.start(finish_failed_renames(), on_end);
   }
   return free_at_ns_ = kNoDeadline;
 }
@@ -380,22 +388,49 @@ Task<Result<std::size_t>> Retention::drop_deleted_segments() {
     admission->segments = {deleted.front()->base_offset(), deleted.back()->base_offset()};
     list->segments.erase(list->segments.begin(), list->segments.begin() + std::ssize(deleted));
     tail_.publish_list(list);
-    env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
-                describe_deletion(deleted, list->segments.front()->base_offset(),
-                                  segments_.local_start().offset, metadata_.options()));
     std::vector<std::string> renamed;
     const Status marked = co_await tasks_.on_executor([&] {
       return mark_segments_deleted(*env_.files, metadata_.directory(), deleted, renamed);
     });
     reaper_.add_deleted(renamed);
-    for (const std::shared_ptr<LogSegment>& segment : deleted)
+    if (!marked.ok() && !left_deleted()) {
+      env_.notify(StoreEvent::Kind::kFailed, metadata_.name(),
+                  "cannot delete segments, and will retry: " + to_string(marked.error()));
+    }
+    for (const std::shared_ptr<LogSegment>& segment : deleted) {
       derived_files_.forget_snapshot_file(segment->base_offset());
-    left_deleted_ = left_deleted_ || !marked.ok();
+      if (!marked.ok()) unrenamed_.insert(segment->base_offset());
+    }
     ONCELOG_CO_TRY(marked);
+    env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
+                describe_deletion(deleted, list->segments.front()->base_offset(),
+                                  segments_.local_start().offset, metadata_.options()));
     dropped += deleted.size();
   }
   env_.shard->metrics().count_deleted_segments(dropped);
   co_return dropped;
+}
+
+Task<Status> Retention::finish_failed_renames() {
+  const Admission admission = co_await gate_.enter(LogOperation::kDeletion);
+  ONCELOG_CO_TRY(lifecycle_.check_writable());
+  // After a reload or a truncation, those names can belong to the log again.
+  const Offset first = segments_.all().front()->base_offset();
+  unrenamed_.erase(unrenamed_.lower_bound(first), unrenamed_.end());
+  if (unrenamed_.empty()) co_return Status();
+  std::vector<std::string> renamed;
+  const Status marked = co_await tasks_.on_executor([&]() -> Status {
+    for (const Offset base : unrenamed_)
+      ONCELOG_TRY(mark_segment_deleted(*env_.files, metadata_.directory(), base, renamed));
+    return env_.files->sync_directory(metadata_.directory());
+  });
+  reaper_.add_deleted(renamed);
+  ONCELOG_CO_TRY(marked);
+  env_.shard->metrics().count_deleted_segments(unrenamed_.size());
+  unrenamed_.clear();
+  env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
+              "deleted the segments below offset " + std::to_string(first) + " after a retry");
+  co_return Status();
 }
 
 Task<Result<Offset>> Retention::delete_records(Offset offset, std::stop_token caller) {

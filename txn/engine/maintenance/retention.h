@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <stop_token>
 #include <vector>
 
@@ -57,7 +58,7 @@ class Retention {
   /// `apply_retention`.
   Task<Result<std::size_t>> catch_up(bool applies_limits);
   /// Whether a failed deletion may have left segments below the log start on disk.
-  bool left_deleted() const { return left_deleted_; }
+  bool left_deleted() const { return !unrenamed_.empty(); }
   /// Whether a segment is kept only because the copy of the manifest does not cover it.
   bool awaits_upload() const;
   /// Whether a pass could delete more after a check of the bucket (tiering/retention_check.h).
@@ -88,6 +89,7 @@ class Retention {
   Task<Result<Offset>> delete_below(Offset offset);
   Task<Signal> until_sealed();
   Task<Result<std::size_t>> drop_deleted_segments();
+  Task<Status> finish_failed_renames();
   Task<Status> raise_log_start(Offset start);
 
   const LogEnvironment& env_;
@@ -104,7 +106,7 @@ class Retention {
   ManifestCopy& copy_;
   CheckpointScheduler& checkpoints_;
 
-  bool left_deleted_ = false;
+  std::set<Offset> unrenamed_;  // base offsets of unlisted segments whose renames have failed
   std::int64_t free_at_ns_ = kNoDeadline;
   bool is_freeing_ = false;
 };
