@@ -42,7 +42,7 @@ void Replica::apply(PartitionState state) {
   state_ = std::move(state);
   update_health();
   update_age();
-  tiering_exit_->apply(state_, leader_ && !is_new_epoch);
+  tiering_exit_->apply(state_);
   if (!is_new_epoch) {
     if (leader_) leader_->apply(state_);
     if (follower_) follower_->reconfigure(state_);

@@ -12,9 +12,8 @@ namespace oncelog::tools::broker {
 TieringExit::TieringExit(std::shared_ptr<Log> log, std::shared_ptr<ReplicaCondition> condition)
     : log_(std::move(log)), condition_(std::move(condition)) {}
 
-void TieringExit::apply(const PartitionState& partition, bool keeps_leading) {
+void TieringExit::apply(const PartitionState& partition) {
   const LogOptions options = log_->options();
-  sets_start_ = keeps_leading && (sets_start_ || !is_wanted_);
   is_wanted_ = partition.ends_tiering;
   is_tiered_ = options.remote_storage_enable;
   is_held_ = holds_tiering(options);
@@ -32,7 +31,7 @@ TieringExitStep TieringExit::next_step(const LeaderState& leader) const {
   const FollowerPosition own{.node = leader.partition().leader,
                              .log_start = log_->offsets().log_start,
                              .local_start = local_start()};
-  return next_exit_step(leader, own, sets_start_);
+  return next_exit_step(leader, own);
 }
 
 bool TieringExit::lead(const LeaderState& leader) {

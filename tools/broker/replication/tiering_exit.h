@@ -22,9 +22,8 @@ class TieringExit {
 
   TieringExit(std::shared_ptr<Log> log, std::shared_ptr<ReplicaCondition> condition);
 
-  /// Call after the partition or the log's options have changed. `keeps_leading`: the replica was
-  /// serving in this leader epoch before.
-  void apply(const PartitionState& partition, bool keeps_leading);
+  /// Call after the partition or the log's options have changed.
+  void apply(const PartitionState& partition);
   /// The topic has turned tiered storage off, but the log has not.
   bool is_pending() const { return is_wanted_ && is_tiered_; }
   bool may_disable() const { return is_pending() && is_allowed_; }
@@ -50,7 +49,6 @@ class TieringExit {
   bool is_tiered_ = false;
   bool is_held_ = false;  // the log no longer uploads or deletes local segments
   bool is_allowed_ = false;
-  bool sets_start_ = false;
 };
 
 }  // namespace oncelog::tools::broker

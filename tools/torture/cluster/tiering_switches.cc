@@ -31,7 +31,6 @@ void TieringSwitches::toggle() {
   const char* const kind = is_on_ ? "tiering_turned_on" : "tiering_turned_off";
   run_.trace().line("fault: {}", kind);
   ++run_.findings().faults[kind];
-  if (!is_on_) deciders_.insert(run_.controller().leader_of(name_));
   run_.controller().configure_topic(name_.topic, "remote.log.delete.on.disable", "true");
   run_.controller().configure_topic(name_.topic, "remote.storage.enable",
                                     is_on_ ? "true" : "false");

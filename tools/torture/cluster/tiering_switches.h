@@ -36,7 +36,7 @@ class TieringSwitches final : public Actor {
   const TopicPartition name_{kArchiveTopic, 0};
   bool is_on_ = true;
   Offset uploaded_end_ = 0;
-  std::set<NodeId> deciders_;  // led when it was turned off, or were elected uncleanly
+  std::set<NodeId> deciders_;                         // were elected uncleanly
   std::map<NodeId, std::weak_ptr<Log>> tiered_logs_;  // these know that there are objects
 };
 

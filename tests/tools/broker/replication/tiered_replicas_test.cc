@@ -356,7 +356,7 @@ TEST_F(TieredReplicas, AMemberThatMissedTheDisablingOpensItsLog) {
 
   start({3});
 
-  expect_everywhere({"tail"});
+  expect_everywhere({"a", "tail"});  // the permission to delete ended before all were online
 }
 
 TEST_F(TieredReplicas, TurningItOffCopiesTheLeadersLocalPartToOneReplicaAtATime) {
@@ -385,8 +385,19 @@ TEST_F(TieredReplicas, AReplicaThatIsElectedBeforeItsCopyServesFromTheBucket) {
 
   start({2, 3});
 
-  EXPECT_EQ(stored(leader()), (Values{"tail", "b", "tail"}));
+  EXPECT_EQ(stored(leader()), (Values{"a", "tail", "b", "tail"}));
   start({1});
+  ASSERT_TRUE(cluster_.run_until([&] { return !has_segment_objects(); }));
+  expect_everywhere({"tail", "b", "tail"});
+}
+
+TEST_F(TieredReplicas, TurningItOffUnderANewReplicaKeepsWhatAnyDiskHas) {
+  spread_local_starts();
+  ASSERT_TRUE(cluster_.controller().move_leader(name_, 2));
+  settle();
+
+  turn_off();
+
   ASSERT_TRUE(cluster_.run_until([&] { return !has_segment_objects(); }));
   expect_everywhere({"tail", "b", "tail"});
 }

@@ -5,13 +5,10 @@
 
 namespace oncelog::tools::broker {
 
-TieringExitStep next_exit_step(const LeaderState& leader, const FollowerPosition& own,
-                               bool sets_start) {
+TieringExitStep next_exit_step(const LeaderState& leader, const FollowerPosition& own) {
   if (own.local_start == kUnsettledLocalStart) return {};
   const bool needs_bucket = own.local_start > own.log_start;
-  if (sets_start && needs_bucket) return {.log_start = own.local_start};
-
-  // An earlier leader may have set the start, so all that any replica has on its disk is kept.
+  // A new replica starts at the bucket's end, so all that any replica has on its disk is kept.
   Offset lowest = own.local_start;
   std::int32_t copied = needs_bucket ? own.node : -1;
   bool are_all_in_sync = !leader.proposal() && leader.partition().withdrawn.empty();

@@ -20,8 +20,7 @@ struct TieringExitStep {
   bool may_disable = false;      ///< no replica needs the bucket
 };
 
-/// `own` is the leader's position. `sets_start`: it was leading when the setting changed.
-TieringExitStep next_exit_step(const LeaderState& leader, const FollowerPosition& own,
-                               bool sets_start);
+/// `own` is the leader's position.
+TieringExitStep next_exit_step(const LeaderState& leader, const FollowerPosition& own);
 
 }  // namespace oncelog::tools::broker
