@@ -30,7 +30,13 @@ bool begins_at(const ObjectRange& range, const HttpResponse& response) {
          response.content_range.starts_with("bytes " + std::to_string(range.position) + '-');
 }
 
-/// Returns nothing unless `xml` is a complete page of ascending keys under `root` + `prefix`.
+/// SeaweedFS sorts each directory by itself, so only the keys of one directory are comparable.
+bool may_follow(std::string_view key, std::string_view previous) {
+  return key > previous ||
+         key.substr(0, key.rfind('/') + 1) != previous.substr(0, previous.rfind('/') + 1);
+}
+
+/// Returns nothing unless `xml` is a complete page of ordered keys under `root` + `prefix`.
 std::optional<ObjectList> parse_listing(std::string_view xml, const std::string& root,
                                         const std::string& prefix, std::string last_key) {
   const std::string truncated = xml_text(xml, "IsTruncated");
@@ -44,7 +50,7 @@ std::optional<ObjectList> parse_listing(std::string_view xml, const std::string&
     ObjectEntry entry{.key = key.substr(root.size()), .size = -1};
     const std::string size = xml_text(contents, "Size");
     std::from_chars(size.data(), size.data() + size.size(), entry.size);
-    if (entry.key <= last_key || entry.size < 0) return std::nullopt;
+    if (!may_follow(entry.key, last_key) || entry.size < 0) return std::nullopt;
     last_key = entry.key;
     page.entries.push_back(std::move(entry));
   }

@@ -47,8 +47,9 @@ struct ObjectEntry {
 };
 
 struct ObjectList {
-  std::vector<ObjectEntry> entries;  ///< in bytewise order of their keys
-  bool is_truncated = false;         ///< more follow the last entry
+  /// Keys that are equal up to their last `/` are in bytewise order. Others have any fixed order.
+  std::vector<ObjectEntry> entries;
+  bool is_truncated = false;  ///< more follow the last entry
 };
 
 /// A flat set of objects that are written atomically, with consistent reads and listings. Keys

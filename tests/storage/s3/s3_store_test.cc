@@ -11,6 +11,8 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/remote.h"
+
 #include "storage/s3/s3_client.h"
 #include "tests/storage/s3/buckets.h"
 #include "tests/storage/s3/mock_s3.h"
@@ -254,6 +256,25 @@ TEST_F(S3Requests, RejectAnInvalidListing) {
     mock_.always({200, xml});
     EXPECT_TRUE(is_outage(store_->list("", "a", {}), "listing")) << xml;
   }
+}
+
+TEST_F(S3Requests, FindAllLogsOnAServerThatListsByDirectory) {
+  const auto log = [](const std::string& name) {
+    return entry_of("p/" + name + "/AAAAAAAAQACAAAAAAAAAAQ/manifest");
+  };
+  mock_.on_request([log](MockRequest& request) -> Reply {
+    if (request.query.empty()) return std::nullopt;
+    const bool is_first = request.query.find("start-after=p%2Ft-1-0%2F") == std::string::npos;
+    return MockResponse{
+        200, is_first ? page_of(log("t-1") + log("t-1-0"), "true") : page_of(log("t-1-0-0"))};
+  });
+
+  const std::vector<RemoteLog> logs = list_remote_logs(*store_).value();
+
+  ASSERT_EQ(logs.size(), 3U);
+  EXPECT_EQ(to_string(logs.front().id.name), "t-1-0-0");
+  mock_.always({200, page_of(log("t-1") + log("t-2"), "true")});
+  EXPECT_TRUE(is_outage(list_remote_logs(*store_), "repeats"));
 }
 
 TEST_F(S3Requests, ContinueAfterAnEmptyPageAndDecodeKeys) {

@@ -2,7 +2,9 @@
 #include "txn/engine/remote/remote_logs.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -89,6 +91,30 @@ Status delete_unlisted_log(const Bucket& bucket, const RemoteProgress& progress)
   return objects.empty() ? Status() : remains(objects.front().key);
 }
 
+/// By the prefix of their keys. The bucket may list directories in any order.
+Result<std::map<std::string, RemoteLogId>> list_log_ids(ObjectStore& store,
+                                                        const std::stop_token& stop) {
+  std::map<std::string, RemoteLogId> ids;
+  std::set<std::string> starts;
+  std::string last;
+  while (starts.insert(last).second) {
+    const Result<ObjectList> page = store.list({}, last, stop);
+    if (!page.ok()) return request_failure(store, {}, page.error(), stop);
+    for (const ObjectEntry& entry : page->entries) {
+      last = entry.key;
+      const std::optional<RemoteLogId> id = log_of_key(entry.key);
+      if (!id) continue;
+      const std::string prefix = to_string(id->name) + '/' + id->topic_id + '/';
+      ids.emplace(prefix, *id);
+      // The tilde sorts after every name, so the log's other objects are skipped.
+      last = std::max(entry.key, prefix + '~');
+    }
+    if (!page->is_truncated || page->entries.empty()) return ids;
+  }
+  return request_failure(store, last, make_error(ErrorCode::kIo, "the listing repeats itself"),
+                         stop);
+}
+
 }  // namespace
 
 Result<RemoteManifest> read_remote_manifest(ObjectStore& store, const RemoteLogId& log,
@@ -103,24 +129,15 @@ Result<RemoteManifest> read_remote_manifest(ObjectStore& store, const RemoteLogI
 
 Result<std::vector<RemoteLog>> list_remote_logs(ObjectStore& store, const std::stop_token& stop) {
   std::vector<RemoteLog> logs;
-  for (std::string last;;) {
-    const Result<ObjectList> page = store.list({}, last, stop);
-    if (!page.ok()) return request_failure(store, {}, page.error(), stop);
-    const std::string before = last;
-    for (const ObjectEntry& entry : page->entries) {
-      if (entry.key <= last) continue;
-      const std::optional<RemoteLogId> id = log_of_key(entry.key);
-      // The tilde sorts after every name, so the log's other objects are skipped.
-      last = id ? std::max(entry.key, to_string(id->name) + '/' + id->topic_id + "/~") : entry.key;
-      if (!id || (!logs.empty() && logs.back().id == *id)) continue;
-      Result<RemoteManifest> manifest = read_remote_manifest(store, *id, stop);
-      if (!manifest.ok() && manifest.error().code != ErrorCode::kNotFound &&
-          manifest.error().code != ErrorCode::kRemoteCorrupt)
-        return manifest.error();
-      logs.push_back({*id, std::move(manifest)});
-    }
-    if (!page->is_truncated || last == before) return logs;
+  ONCELOG_TRY_ASSIGN(const auto ids, list_log_ids(store, stop));
+  for (const auto& [prefix, id] : ids) {
+    Result<RemoteManifest> manifest = read_remote_manifest(store, id, stop);
+    if (!manifest.ok() && manifest.error().code != ErrorCode::kNotFound &&
+        manifest.error().code != ErrorCode::kRemoteCorrupt)
+      return manifest.error();
+    logs.push_back({id, std::move(manifest)});
   }
+  return logs;
 }
 
 Result<std::vector<Error>> verify_remote_log(ObjectStore& store, const RemoteManifest& manifest,
