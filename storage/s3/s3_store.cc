@@ -76,8 +76,9 @@ class S3Store final : public ObjectStore {
       if (found.ok()) return {};
       return found.error().code == ErrorCode::kNotFound ? changed(key) : found.error();
     };
-    ONCELOG_TRY_ASSIGN(const HttpResponse response,
-                       client_.put(key, source, checksum, condition, stop, check_exists));
+    ONCELOG_TRY_ASSIGN(
+        const HttpResponse response,
+        client_.put(key, source, checksum, support.adapt(condition), stop, check_exists));
     if (response.ok()) return {};
     if (condition.kind == PutCondition::Kind::kNone || !is_failed_condition(response))
       return client_.refusal("PUT", key, response);

@@ -24,8 +24,7 @@ class WriteProbe {
     ONCELOG_TRY_ASSIGN(const std::string version, choose_checksum());
     const PutCondition current{PutCondition::Kind::kVersion, version};
     ONCELOG_TRY(require_refusal({PutCondition::Kind::kAbsent}, "If-None-Match"));
-    ONCELOG_TRY(require_refusal({PutCondition::Kind::kVersion, kOtherVersion}, "If-Match"));
-    ONCELOG_TRY(require_success(put(current)));
+    ONCELOG_TRY(choose_quoting(current));
     ONCELOG_TRY(remove());
     ONCELOG_TRY_ASSIGN(const HttpResponse response, put(current));
     if (!is_failed_condition(response)) ONCELOG_TRY(require_success(response));
@@ -50,7 +49,8 @@ class WriteProbe {
   Result<HttpResponse> put(const PutCondition& condition, std::string_view claimed = kContent) {
     ONCELOG_TRY_ASSIGN(const std::string checksum,
                        checksum_header(support_.checksum, source_of(claimed), stop_));
-    auto response = client_.put(key_, source_of(kContent), checksum, condition, stop_);
+    auto response =
+        client_.put(key_, source_of(kContent), checksum, support_.adapt(condition), stop_);
     if (response.ok() &&
         (response->ok() || (response->is_repeated && is_failed_condition(*response))))
       has_object_ = true;
@@ -71,6 +71,17 @@ class WriteProbe {
       ONCELOG_TRY(require_success(wrong));
     }
     return unsafe("stores an object whose CRC-32C or Content-MD5 is wrong");
+  }
+
+  /// The chosen form must refuse another version, and accept the current one.
+  Status choose_quoting(const PutCondition& current) {
+    for (const bool is_quoted : {true, false}) {
+      support_.matches_quoted = is_quoted;
+      ONCELOG_TRY(require_refusal({PutCondition::Kind::kVersion, kOtherVersion}, "If-Match"));
+      ONCELOG_TRY_ASSIGN(const HttpResponse response, put(current));
+      if (response.status != 412) return require_success(response);
+    }
+    return unsafe("refuses If-Match with the current ETag (HTTP 412)");
   }
 
   Status require_success(const Result<HttpResponse>& response) const {
@@ -101,6 +112,11 @@ class WriteProbe {
 };
 
 }  // namespace
+
+PutCondition WriteSupport::adapt(PutCondition condition) const {
+  if (!matches_quoted) std::erase(condition.version, '"');
+  return condition;
+}
 
 std::string make_probe_key() {
   const std::string entropy = system_entropy();

@@ -14,6 +14,11 @@ struct WriteSupport {
   Checksum checksum = Checksum::kCrc32c;
   /// Whether If-Match fails if there is no such object. MinIO creates the object instead.
   bool matches_existing_only = true;
+  /// Whether If-Match works with the quotes of an ETag. Some versions of Ceph always refuse those.
+  bool matches_quoted = true;
+
+  /// The condition as the server wants it.
+  PutCondition adapt(PutCondition condition) const;
 };
 
 /// A random key.

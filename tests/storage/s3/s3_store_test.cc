@@ -72,6 +72,21 @@ TEST_F(S3Requests, OfFailedProbesLeaveOneObject) {
   EXPECT_EQ(mock_.objects().size(), 1U);
 }
 
+TEST_F(S3Requests, OmitTheQuotesOfAnETagIfTheServerRefusesThem) {
+  mock_.on_request([](MockRequest& request) -> Reply {
+    const std::string tag = request.header("if-match");
+    if (tag.starts_with('"')) return s3_error(412, "PreconditionFailed");
+    if (!tag.empty()) request.headers["if-match"] = '"' + tag + '"';
+    return std::nullopt;
+  });
+  ASSERT_OK(put_text(*store_, "a", "1"));
+  const auto ignore = [](std::span<const std::byte>) { return Status(); };
+  const PutCondition first{PutCondition::Kind::kVersion, store_->get("a", {}, ignore, {}).value()};
+
+  EXPECT_OK(put_text(*store_, "a", "2", first));
+  EXPECT_ERROR(ErrorCode::kAlreadyExists, put_text(*store_, "a", "3", first));
+}
+
 TEST(S3Checksum, MatchesKnownValues) {
   const auto header = [](s3::Checksum kind, const std::string& text) {
     return s3::checksum_header(kind, chunks_of(text), {}).value();
