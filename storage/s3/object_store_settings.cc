@@ -3,6 +3,7 @@
 
 #include "oncelog/s3.h"
 
+#include "storage/s3/profile.h"
 #include "storage/s3/s3_address.h"
 #include "storage/s3/s3_store.h"
 
@@ -30,6 +31,11 @@ Result<std::shared_ptr<ObjectStore>> make_object_store(const ObjectStoreSettings
                     "remote.storage.url is " + address.location() +
                         ", but oncelog was built without libcurl's headers (libcurl4-openssl-dev)");
 #endif
+}
+
+std::vector<std::string> object_store_warnings(const ObjectStoreSettings& settings) {
+  if (!settings.url.starts_with("s3://") || settings.credentials == "instance-role") return {};
+  return s3::profile_warnings(s3::process_environment());
 }
 
 }  // namespace oncelog

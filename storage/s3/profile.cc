@@ -176,4 +176,16 @@ Profile load_profile(const ProfileLocation& location) {
           load_profile_file(location.config_path, location.name, "profile " + location.name)};
 }
 
+std::vector<std::string> profile_warnings(const Environment& environment) {
+  if (!environment("AWS_ACCESS_KEY_ID").empty() ||
+      !environment("AWS_WEB_IDENTITY_TOKEN_FILE").empty())
+    return {};
+  const Profile profile = load_profile(locate_profile(environment));
+  const Setting key = profile.credentials.find("aws_access_key_id");
+  const Setting role = profile.find("role_arn");
+  if (key.value.empty() || role.value.empty()) return {};
+  return {role.origin + " is ignored, because " + key.origin +
+          " takes precedence; to assume the role, use a profile without keys"};
+}
+
 }  // namespace oncelog::s3

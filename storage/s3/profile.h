@@ -3,6 +3,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "oncelog/result.h"
 
@@ -42,5 +43,7 @@ struct ProfileLocation {
 
 ProfileLocation locate_profile(const Environment& environment);
 Profile load_profile(const ProfileLocation& location);
+/// Empty if the credentials do not come from the profile.
+std::vector<std::string> profile_warnings(const Environment& environment);
 
 }  // namespace oncelog::s3

@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/base/time_text.h"
+#include "storage/s3/profile.h"
 #include "tests/storage/s3/buckets.h"
 #include "tests/storage/s3/mock_s3.h"
 #include "tests/support/assert_ok.h"
@@ -257,6 +258,21 @@ TEST_F(S3Credentials, OfAnInstanceNeedARole) {
     return MockResponse{request.method == "PUT" ? 200 : 404, "k"};
   });
   EXPECT_TRUE(is_outage(open_on_instance()->remove("a", {}), "has no IAM role"));
+}
+
+TEST_F(S3Credentials, KeysThatOverrideARoleCauseAWarning) {
+  Variables variables{{"AWS_SHARED_CREDENTIALS_FILE", file_}, {"AWS_CONFIG_FILE", config_}};
+  const s3::Environment environment = [&variables](const char* name) { return variables[name]; };
+  std::ofstream(file_) << "[default]\naws_access_key_id = hidden\naws_secret_access_key = hidden\n";
+  EXPECT_TRUE(s3::profile_warnings(environment).empty());
+
+  std::ofstream(config_) << "[default]\nrole_arn = arn:role/a\n";
+  const std::string warning = s3::profile_warnings(environment).at(0);
+
+  EXPECT_TRUE(warning.starts_with("role_arn in " + config_)) << warning;
+  EXPECT_EQ(warning.find("hidden"), std::string::npos);
+  variables["AWS_ACCESS_KEY_ID"] = "other";
+  EXPECT_TRUE(s3::profile_warnings(environment).empty());
 }
 
 }  // namespace

@@ -80,6 +80,8 @@ Status apply_bucket_settings(RemoteOptions& options, SettingsReader& settings, b
     return setting_error(find_malformed_setting(store.error()), store.error().message);
   if (is_enabled == "true") {
     options.store = *std::move(store);
+    for (std::string& warning : object_store_warnings(bucket))
+      settings.warn({kBucketUrl, std::move(warning)});
   } else {
     settings.warn(
         {kBucketUrl, text("{} has no effect without {}=true", kBucketUrl, kRemoteSystemEnable)});

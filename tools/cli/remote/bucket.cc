@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "tools/common/cli.h"
 #include "tools/common/text.h"
 #include "tools/common/times.h"
 
@@ -18,6 +19,8 @@ Result<Bucket> read_bucket(const ObjectStoreSettings& settings,
   }
   Bucket bucket;
   ONCELOG_TRY_ASSIGN(bucket.store, make_object_store(settings));
+  for (const std::string& warning : object_store_warnings(settings))
+    print_error(text("warning: {}", warning));
   const Progress progress(text("listing {}", bucket.store->location()));
   ONCELOG_TRY_ASSIGN(bucket.logs, list_remote_logs(*bucket.store));
   for (const std::string& topic : topics) {

@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "oncelog/object_store.h"
 #include "oncelog/result.h"
@@ -41,5 +42,9 @@ struct ObjectStoreSettings {
 /// - kInvalidArgument: a setting, variable or file is malformed; the message begins with its name.
 /// - kUnsupported: libcurl is missing or older than 7.88, or the build lacked its headers.
 Result<std::shared_ptr<ObjectStore>> make_object_store(const ObjectStoreSettings& settings);
+
+/// Messages for the operator about configuration that `make_object_store` ignores, such as a
+/// profile's role_arn that its keys override. Reads only the environment and the profile.
+std::vector<std::string> object_store_warnings(const ObjectStoreSettings& settings);
 
 }  // namespace oncelog
