@@ -16,6 +16,7 @@ import java.util.stream.LongStream;
 import oncelog.cluster.Ledger.Outcome;
 import oncelog.cluster.Ledger.Position;
 import oncelog.support.Clients;
+import oncelog.support.Sandbox;
 import oncelog.support.Wait;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.producer.Producer;
@@ -43,11 +44,17 @@ final class Load implements AutoCloseable {
   private long rounds;
   private volatile boolean isFinished;
 
-  /** Consecutive ids belong to different partitions, so that every coordinator has one. */
   Load(Cluster cluster, Random random) throws Exception {
-    clients = cluster.clients();
-    cluster.createTopic(TOPIC, cluster.spread(PARTITIONS), "min.insync.replicas=2");
-    cluster.box().own(this);
+    this(cluster.box(), withTopic(cluster), random);
+  }
+
+  /**
+   * Uses an existing {@link #TOPIC}. Consecutive ids belong to different partitions, so that every
+   * coordinator has one.
+   */
+  Load(Sandbox box, Clients clients, Random random) {
+    this.clients = clients;
+    box.own(this);
     for (int index = 0; index < Cluster.INTERNAL_PARTITIONS; index++) {
       Writer writer = new Writer("writer-" + index, clients, ledger, random.nextLong());
       writers.add(writer);
@@ -101,6 +108,15 @@ final class Load implements AutoCloseable {
   public void close() {
     isFinished = true;
     threads.shutdownNow();
+  }
+
+  private static Clients withTopic(Cluster cluster) throws Exception {
+    cluster.createTopic(TOPIC, cluster.spread(PARTITIONS), "min.insync.replicas=2");
+    // A leader that starts between a producer's first two batches accepts only the second.
+    for (TopicPartition partition : ALL) {
+      cluster.clients().highWatermark(partition);
+    }
+    return cluster.clients();
   }
 
   private void repeat(Callable<?> step) {

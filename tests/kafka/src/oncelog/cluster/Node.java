@@ -29,6 +29,7 @@ public final class Node implements Broker {
   private final Kafka kafka;
   private Kind kind;
   private List<String> jvm;
+  private Path program;
   private volatile Child process;
   private volatile State state = State.DOWN;
 
@@ -58,6 +59,11 @@ public final class Node implements Broker {
   public Node runAs(Kind next) {
     kind = next;
     return this;
+  }
+
+  /** Chooses the program for the next start as an oncelog node. */
+  void useProgram(Path next) {
+    program = next;
   }
 
   /** Replaces the small JVM of the tests by this command line, up to the main class. */
@@ -174,7 +180,8 @@ public final class Node implements Broker {
       process = kafka.process();
     } else {
       Files.createDirectories(directory());
-      process = box.spawn(Env.program(), "serve", "--config", kafka.writeProperties());
+      process = box.spawn(program == null ? Env.program() : program,
+          "serve", "--config", kafka.writeProperties());
     }
   }
 
