@@ -316,5 +316,11 @@ TEST_F(RemoteUpload, ACrashAtAnyMomentLosesNoRecord) {
       });
 }
 
+TEST_F(RemoteUpload, AnUnfinishedFirstManifestIsNotALostOne) {
+  bucket_->write(kManifestKey + ".part", std::vector<std::byte>(1));
+
+  EXPECT_OK(node_.log->sync_remote());
+}
+
 }  // namespace
 }  // namespace oncelog::testing

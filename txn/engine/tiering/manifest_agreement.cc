@@ -52,7 +52,11 @@ Result<Agreement> compare_with_manifest(const LogCore& log, const TierState& sta
       return make_error(ErrorCode::kBusy, "the manifest was created meanwhile; retry")
           .at(bucket.url_of(kManifestObject));
     }
-    if (!objects.empty())
+    // A directory also lists the temporary file of the first manifest.
+    const auto is_of_segment = [](const ObjectEntry& it) {
+      return serial_of_object(it.key).has_value();
+    };
+    if (std::ranges::any_of(objects, is_of_segment))
       return Agreement{Agreement::Kind::kManifestIsOld, "the log has objects, but no manifest"};
   }
   const Offset local_start = state.local.local_start.offset;
