@@ -118,6 +118,21 @@ TEST_F(TieredRetention, AFailedRenameIsReportedAndRepeated) {
   EXPECT_EQ(node_.machine.paths_with(".log").size(), 1U);
 }
 
+TEST(ReadOnlyRetention, DeletesNoRecordsOnRequest) {
+  TieredNode node(nullptr, {});
+  node.append_segments(3);
+  ASSERT_OK(node.machine.store().close());
+  ASSERT_OK(node.machine.disk().write_file("/data/orders-0/00000000000000000002.log",
+                                           std::vector<std::byte>(70, std::byte{1})));
+  ASSERT_OK(node.machine.start({"/data"}));
+  const auto log = node.machine.store()
+                       .open_log_with(kTieredLog.name, {.on_damage = OnDamage::kReadOnly})
+                       .value();
+
+  EXPECT_ERROR(ErrorCode::kDamaged, log->delete_records(1));
+  EXPECT_EQ(log->offsets().log_start, 0);
+}
+
 /// The backup keeps records for a minute. The bucket keeps them for an hour, and they are older
 /// than a minute.
 class OutdatedRetention : public TieredRetention {

@@ -436,6 +436,7 @@ Task<Status> Retention::finish_failed_renames() {
 Task<Result<Offset>> Retention::delete_records(Offset offset, std::stop_token caller) {
   const Admission admission = co_await gate_.enter(LogOperation::kRetention);
   if (caller.stop_requested()) co_return cancelled_error(metadata_.directory());
+  ONCELOG_CO_TRY(lifecycle_.check_writable());
   co_return co_await delete_below(offset);
 }
 
