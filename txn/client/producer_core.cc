@@ -227,6 +227,7 @@ Status ProducerCore::send_all_records() {
   ONCELOG_TRY(session_.check_not_reopening());
   if (!in_transaction_) return no_transaction();
   ONCELOG_TRY(failure_);
+  if (input_ != nullptr) writes_.expect_offsets(input_->group());
   const ProducerIdentity before = identity();  // changes with each transaction
   while (!accumulator_.open().empty() || sender_.has_submitted()) {
     ONCELOG_TRY(send_batches(accumulator_.open()));

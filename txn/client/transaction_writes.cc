@@ -6,6 +6,7 @@
 
 #include "storage/format/sequence.h"
 #include "txn/engine/log/append_together.h"
+#include "txn/engine/log/visit_logs.h"
 #include "txn/engine/shard/shard_calls.h"
 
 namespace oncelog {
@@ -22,6 +23,13 @@ Result<Sequence> expected_sequence(const LogCore& log, const ProducerIdentity& p
   }
   if (known == nullptr || known->epoch < producer.epoch || !known->has_batches()) return 0;
   return increment_sequence(known->last_sequence(), 1);
+}
+
+/// The shard's driver only.
+Result<VerificationToken> start_guard(LogCore& log, const ProducerIdentity& producer,
+                                      Sequence sequence) {
+  constexpr int kVerificationVersion = 2;  // Kafka's transaction version
+  return log.start_verification(producer.id, producer.epoch, sequence, kVerificationVersion);
 }
 
 /// Makes the producer's batches below `next_sequence` durable. A flush alone does not show that,
@@ -41,6 +49,12 @@ void sync_batches(const std::shared_ptr<LogCore>& log, const ProducerIdentity& p
 
 }  // namespace
 
+void TransactionWrites::expect_offsets(const std::string& group) {
+  const Result<OffsetStore*> offsets = session_.offsets();
+  const Result<TopicPartition> log = offsets.ok() ? (*offsets)->log_of(group) : offsets.error();
+  if (log.ok() && store().find(*log).open != nullptr) expected_log_ = *log;
+}
+
 Status TransactionWrites::join(std::span<PendingBatch* const> batches) {
   std::vector<TopicPartition> joining;
   for (const PendingBatch* const batch : batches) {
@@ -49,15 +63,35 @@ Status TransactionWrites::join(std::span<PendingBatch* const> batches) {
     if (!has_joined(partition)) joining.push_back(batch->partition);
   }
   if (joining.empty()) return {};
+  if (expected_log_) joining.push_back(*expected_log_);
   has_begun_ = true;  // even a failed request may have taken effect
   ONCELOG_TRY(add_partitions(joining));
+  std::vector<PendingBatch*> unguarded;
+  LogCores logs;
   // An abort from here on raises the epoch in these logs, so it cannot leave a batch undecided.
   for (PendingBatch* const batch : batches) {
     const Partition& partition = partitions_.at(batch->partition);
     const std::shared_ptr<LogCore> log = store().find(batch->partition).open;
     if (has_joined(partition) || log == nullptr) continue;  // the append reports a closed log
     ONCELOG_TRY(resend_lost(batch->partition, partition));
-    ONCELOG_TRY_ASSIGN(batch->guard, guard_for(*log, batch->base_sequence));
+    unguarded.push_back(batch);
+    logs.push_back(log);
+  }
+  return logs.empty() ? Status() : set_guards(unguarded, logs);
+}
+
+/// Waits once for all logs.
+Status TransactionWrites::set_guards(const std::vector<PendingBatch*>& batches,
+                                     const LogCores& logs) const {
+  std::vector<Result<VerificationToken>> guards(logs.size(), VerificationToken{0});
+  const auto verify = [&](LogCore& log, std::size_t i) {
+    guards[i] = start_guard(log, session_.identity(), batches[i]->base_sequence);
+  };
+  ONCELOG_TRY(wait_for_status(store().shard(), [&](const Done& done) {
+    visit_logs(store().shard(), logs, verify, [done] { done({}); });
+  }));
+  for (std::size_t i = 0; i < batches.size(); ++i) {
+    ONCELOG_TRY_ASSIGN(batches[i]->guard, std::move(guards[i]));
   }
   return {};
 }
@@ -75,11 +109,8 @@ Status TransactionWrites::add_partitions(const std::vector<TopicPartition>& name
 }
 
 Result<VerificationToken> TransactionWrites::guard_for(LogCore& log, Sequence sequence) const {
-  constexpr int kVerificationVersion = 2;  // Kafka's transaction version
-  const ProducerIdentity& producer = session_.identity();
-  return run_and_wait<VerificationToken>(log.route(), [&] {
-    return log.start_verification(producer.id, producer.epoch, sequence, kVerificationVersion);
-  });
+  return run_and_wait<VerificationToken>(
+      log.route(), [&] { return start_guard(log, session_.identity(), sequence); });
 }
 
 void TransactionWrites::on_stored(PendingBatch& batch, bool is_durable) {
@@ -237,6 +268,7 @@ void TransactionWrites::clear() {
   retained_bytes_ = 0;
   unsynced_logs_.clear();
   unsynced_offsets_.clear();
+  expected_log_.reset();
   has_begun_ = false;
 }
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -25,6 +26,8 @@ class TransactionWrites {
 
   /// Call before the first attempt to send a batch to the partition.
   void track(const TopicPartition& name) { partitions_.try_emplace(name); }
+  /// Has the next `join` add the group's offsets log too, which saves a record of the coordinator.
+  void expect_offsets(const std::string& group);
   /// Adds the partitions to the transaction and sets the guards, before the batches are appended.
   Status join(std::span<PendingBatch* const> batches);
   /// Whether the partition's next batch can be appended without `join`.
@@ -74,6 +77,7 @@ class TransactionWrites {
   }
   Status add_partitions(const std::vector<TopicPartition>& names) const;
   Result<VerificationToken> guard_for(LogCore& log, Sequence sequence) const;
+  Status set_guards(const std::vector<PendingBatch*>& batches, const LogCores& logs) const;
   Status resend_lost(const TopicPartition& name, const Partition& partition) const;
   Status commit_offsets(const std::string& group, const std::vector<GroupOffset>& offsets,
                         AppendSync sync);
@@ -86,6 +90,7 @@ class TransactionWrites {
   std::size_t retained_bytes_ = 0;          // of all unsynced batches
   std::set<TopicPartition> unsynced_logs_;  // written since the last `sync`
   std::vector<UnsyncedOffsets> unsynced_offsets_;
+  std::optional<TopicPartition> expected_log_;
   bool has_begun_ = false;
 };
 

@@ -101,6 +101,20 @@ TEST_F(GroupCommits, WriteOnlyChangedOldAndExplicitOffsets) {
   EXPECT_EQ(written(), 20);
 }
 
+TEST_F(GroupCommits, JoinTheTransactionInOneRecordWithTheOutput) {
+  const std::shared_ptr<Log> state = log({"__transaction_state", 0});
+  const Offset before = state->offsets().log_end;
+
+  ASSERT_OK(producer_->begin_with(*consumer_));
+  ASSERT_OK(producer_->send_to("out", {}));
+  ASSERT_OK(producer_->commit());
+
+  ASSERT_OK(state->flush());
+  // The partition list, decision and completion. Without a journal, the sync repeats the list.
+  const bool has_journal = options_on(machine_).commit == CommitStrategy::kSharedJournal;
+  EXPECT_EQ(state->offsets().log_end - before, has_journal ? 3 : 4);
+}
+
 TEST_F(GroupCommits, WriteAnUnchangedPositionThatWasDeletedOrReplaced) {
   ASSERT_OK(consumer_->commit());
   ASSERT_OK(backend_.offsets->remove("g"));
