@@ -82,17 +82,33 @@ class ProducerRun {
     return {};
   }
 
-  /// Leaves some logs closed.
-  Status restart() {
+  StoreOptions restart_machine() {
     if (machine_.io()) crash();
     machine_.restart(random_.next());
     // Only now, so that the calls of their destructors do not count as journal failures.
     logs_ = {};
     backend_ = {};
-    const StoreOptions store = machine_.draw_store_options(commit_, random_);
+    StoreOptions store = machine_.draw_store_options(commit_, random_);
     note(std::string(machine_.has_journal() ? "journal" : "per-log syncs") +
          ", shards: " + std::to_string(store.shards_per_directory));
-    ONCELOG_TRY_ASSIGN(backend_.store, Store::open(store));
+    return store;
+  }
+
+  /// The transaction must end without a new producer.
+  Status restart_with_backend() {
+    const StoreOptions store = restart_machine();
+    note("Backend::open");
+    if (random_.percent(20)) machine_.stop_process_after(random_.below(500));
+    ONCELOG_TRY_ASSIGN(backend_, Backend::open(store, {{"t", std::int32_t{kTxnLogs}}}));
+    for (std::size_t i = 0; i < kTxnLogs; ++i) {
+      ONCELOG_TRY_ASSIGN(logs_[i], backend_.store->find_log({"t", static_cast<std::int32_t>(i)}));
+    }
+    return check();
+  }
+
+  /// Leaves some logs closed.
+  Status restart() {
+    ONCELOG_TRY_ASSIGN(backend_.store, Store::open(restart_machine()));
     ONCELOG_TRY(open_logs(70));
     if (random_.percent(20)) machine_.stop_process_after(random_.below(150));
     ONCELOG_TRY_ASSIGN(backend_.offsets, OffsetStore::open(backend_.store, {.partitions = 1}));
@@ -113,6 +129,7 @@ class ProducerRun {
   Status try_to_replace_producer() {
     producer_ = nullptr;
     txn_.reset();
+    if (!is_two_phase() && result_.crashes % 6 == 5) ONCELOG_TRY(restart_with_backend());
     ONCELOG_TRY(restart());
     ProducerOptions producer{.transactional_id = "p", .retry_ms = 1, .delivery_timeout_ms = 0};
     producer.two_phase = is_two_phase();
