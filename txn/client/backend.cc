@@ -111,8 +111,10 @@ Status open_components(Backend& backend, const ListedTopics& topics,
   ONCELOG_TRY_ASSIGN(backend.offsets, OffsetStore::open(backend.store, options.offsets));
   ONCELOG_TRY_ASSIGN(backend.coordinator,
                      TransactionCoordinator::open(backend.store, options.coordinator));
-  return wait_for_status(StoreCore::of(*backend.store)->shard(), [&backend](const Done& done) {
-    CoordinatorCore::of(*backend.coordinator).abort_abandoned(ResumingProducer::all(), done);
+  Shard& shard = StoreCore::of(*backend.store)->shard();
+  const std::vector<ProducerId> resuming = ResumingProducer::all(shard.io());
+  return wait_for_status(shard, [&](const Done& done) {
+    CoordinatorCore::of(*backend.coordinator).abort_abandoned(resuming, done);
   });
 }
 

@@ -41,7 +41,7 @@ class ProducerSession {
   const ProducerIdentity& identity() const { return identity_; }
   void set_identity(const ProducerIdentity& identity) {
     identity_ = identity;
-    if (options_.reopen) resuming_.set(identity.id);
+    if (options_.reopen) resuming_.set(identity.id, store().shard().io());
   }
   TransactionalProducer producer() const { return {options_.transactional_id, identity_, 2}; }
 

@@ -10,7 +10,7 @@ namespace {
 
 struct ResumingIds {
   Mutex mutex;
-  std::multiset<ProducerId> ids ONCELOG_GUARDED_BY(mutex);
+  std::multiset<ResumingProducer::Entry> ids ONCELOG_GUARDED_BY(mutex);
 };
 
 /// Never destroyed, because a producer may have static storage.
@@ -19,21 +19,33 @@ ResumingIds& resuming_ids() {
   return *listed;
 }
 
-}  // namespace
-
-std::vector<ProducerId> ResumingProducer::all() {
-  ResumingIds& listed = resuming_ids();
-  const MutexLock lock(listed.mutex);
-  return {listed.ids.begin(), listed.ids.end()};
+std::thread::id simulation_of(Io& io) {
+  return io.has_threads() ? std::thread::id() : std::this_thread::get_id();
 }
 
-void ResumingProducer::set(ProducerId id) {
-  if (id == id_) return;
+}  // namespace
+
+std::vector<ProducerId> ResumingProducer::all(Io& io) {
+  std::vector<ProducerId> ids;
   ResumingIds& listed = resuming_ids();
   const MutexLock lock(listed.mutex);
-  if (id != kNoProducerId) listed.ids.insert(id);
-  if (id_ != kNoProducerId) listed.ids.erase(listed.ids.find(id_));
-  id_ = id;
+  for (const auto& [id, simulation] : listed.ids) {
+    if (simulation == simulation_of(io)) ids.push_back(id);
+  }
+  return ids;
+}
+
+void ResumingProducer::set(ProducerId id, Io& io) {
+  replace({id, simulation_of(io)});
+}
+
+void ResumingProducer::replace(const Entry& entry) {
+  if (entry == entry_) return;
+  ResumingIds& listed = resuming_ids();
+  const MutexLock lock(listed.mutex);
+  if (entry.first != kNoProducerId) listed.ids.insert(entry);
+  if (entry_.first != kNoProducerId) listed.ids.erase(listed.ids.find(entry_));
+  entry_ = entry;
 }
 
 }  // namespace oncelog
