@@ -50,7 +50,7 @@ constexpr std::array kClientCalls{
             [](CostWorld& w) { run_transaction(w, true); }},
     CostRow{"Subscribe",
             {2, 2, 2, 2},
-            {1, 1, 1, 10},
+            {2, 2, 2, 20},
             {1, 1, 1, 1},
             [](CostWorld& w) {
               const Backend backend = w.open_backend();
