@@ -126,7 +126,7 @@ void GroupProgress::on_exported(std::size_t partition, Offset offset) {
 }
 
 void GroupProgress::take_notices() {
-  for (const auto& [name, is_from_consumer] : watchers_.take_notices(watcher_)) {
+  for (const auto& [name, is_from_consumer] : watchers_.take_notices(group_, watcher_)) {
     const auto found = by_name_.find(name);
     if (found == by_name_.end()) continue;  // its `add` has failed
     Notice& notice = notices_[found->second];

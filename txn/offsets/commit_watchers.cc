@@ -22,20 +22,26 @@ class CommitWatchers::Ticket {
   const std::list<Commit>::iterator commit_;
 };
 
-void CommitWatchers::Group::notify(const Commit& commit) const {
-  for (Watcher* const watcher : watchers) {
-    if (watcher == commit.writer) continue;
-    for (const TopicPartition& partition : commit.partitions) {
-      if (watcher->partitions.contains(partition))
-        watcher->notices[partition] |= commit.writer != nullptr;
+void CommitWatchers::Group::notify(const Commit& commit) {
+  const bool is_watcher = commit.writer != nullptr;
+  for (const TopicPartition& partition : commit.partitions) {
+    const auto found = unaware.find(partition);
+    if (found == unaware.end()) continue;
+    std::set<Watcher*>& waiting = is_watcher ? found->second.of_watchers : found->second.of_others;
+    for (Watcher* const watcher : waiting) {
+      if (watcher != commit.writer) watcher->notices[partition] |= is_watcher;
     }
+    std::erase_if(waiting, [&commit](const Watcher* watcher) { return watcher != commit.writer; });
   }
 }
 
 void CommitWatchers::watch(const std::string& group, Watcher& watcher,
                            const std::vector<TopicPartition>& partitions) {
   const MutexLock lock(mutex_);
-  groups_[group].watchers.insert(&watcher);
+  Group& watched = groups_[group];
+  watched.watchers.insert(&watcher);
+  for (const TopicPartition& partition : partitions)
+    watched.unaware[partition].add(watcher);
   watcher.partitions.insert(partitions.begin(), partitions.end());
 }
 
@@ -44,11 +50,19 @@ void CommitWatchers::unwatch(const std::string& group, Watcher& watcher) {
   const auto found = groups_.find(group);
   if (found == groups_.end()) return;
   found->second.watchers.erase(&watcher);
+  for (const TopicPartition& partition : watcher.partitions) {
+    Unaware& left = found->second.unaware[partition];
+    left.of_watchers.erase(&watcher);
+    left.of_others.erase(&watcher);
+    if (left.of_watchers.empty() && left.of_others.empty()) found->second.unaware.erase(partition);
+  }
   erase_if_unused(found);
 }
 
-CommitWatchers::Notices CommitWatchers::take_notices(Watcher& watcher) {
+CommitWatchers::Notices CommitWatchers::take_notices(const std::string& group, Watcher& watcher) {
   const MutexLock lock(mutex_);
+  for (const auto& [partition, is_from_watcher] : watcher.notices)
+    groups_.at(group).unaware[partition].add(watcher);
   return std::exchange(watcher.notices, {});
 }
 

@@ -34,7 +34,7 @@ class CommitWatchers : public std::enable_shared_from_this<CommitWatchers> {
   void watch(const std::string& group, Watcher& watcher,
              const std::vector<TopicPartition>& partitions) ONCELOG_EXCLUDES(mutex_);
   void unwatch(const std::string& group, Watcher& watcher) ONCELOG_EXCLUDES(mutex_);
-  Notices take_notices(Watcher& watcher) ONCELOG_EXCLUDES(mutex_);
+  Notices take_notices(const std::string& group, Watcher& watcher) ONCELOG_EXCLUDES(mutex_);
 
   /// `writer` gets no notice. It may be null, and must otherwise outlive the announcement.
   Announcement announce(const std::string& group, const std::vector<GroupOffset>& offsets,
@@ -49,11 +49,23 @@ class CommitWatchers : public std::enable_shared_from_this<CommitWatchers> {
     std::vector<TopicPartition> partitions;
     const Watcher* writer = nullptr;
   };
+  /// The watchers of a partition that lack a notice. A commit visits only those, so its cost does
+  /// not grow with the group.
+  struct Unaware {
+    std::set<Watcher*> of_watchers;
+    std::set<Watcher*> of_others;
+
+    void add(Watcher& watcher) {
+      of_watchers.insert(&watcher);
+      of_others.insert(&watcher);
+    }
+  };
   struct Group {
     std::set<Watcher*> watchers;
+    std::map<TopicPartition, Unaware> unaware;
     std::list<Commit> commits;
 
-    void notify(const Commit& commit) const;
+    void notify(const Commit& commit);
   };
   using Groups = std::map<std::string, Group>;
   class Ticket;
