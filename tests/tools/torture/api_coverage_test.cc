@@ -37,7 +37,7 @@ Names changing_functions() {
     Log::append Log::set_high_watermark Log::assign_leader_epoch Log::delete_records Log::truncate
     Log::truncate_fully Log::roll Log::flush Log::expire_producers Log::apply_retention
     Log::checkpoint_to Log::scrub Log::compact Log::set_options Log::close
-    Log::resign_leadership Log::configure
+    Log::resign_leadership Log::configure set_log_settings open_logs_as create_logs_as
 
     TransactionCoordinator::open TransactionCoordinator::init_producer
     TransactionCoordinator::add_partitions TransactionCoordinator::add_offsets
@@ -83,6 +83,11 @@ Names combining_functions() {
   return names_in("Backend::open Backend::open_at Consumer::subscribe Producer::send_to");
 }
 
+/// These need a single node with a missing disk, so the test SettingsAlternation calls them.
+Names single_node_functions() {
+  return names_in("save_pending_settings remove_pending_settings");
+}
+
 /// These change only memory, their arguments or a scratch file.
 Names read_only_functions() {
   return names_in(R"(
@@ -106,6 +111,9 @@ Names read_only_functions() {
 
     Log::load_remote list_remote_logs read_remote_manifest verify_remote_log read_manifest_copy
     read_remote_heartbeat
+
+    compare_revisions next_revision encode_revisions decode_revisions is_stored_setting
+    keeps_more_records keeping_records_of read_log_settings log_settings
 
     apply_config validate visible_records decode_internal_record relabel_batch to_string
     parse_partition_name exceeds_decode_limit LatencyHistogram::bucket_end_ns)");
@@ -206,6 +214,7 @@ TEST(ApiCoverage, ListsEveryPublicFunctionAsChangingOrReadOnly) {
   listed.merge(repairing_functions());
   listed.merge(tiering_functions());
   listed.merge(cluster_functions());
+  listed.merge(single_node_functions());
   listed.merge(combining_functions());
   listed.merge(read_only_functions());
 

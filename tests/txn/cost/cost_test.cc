@@ -9,6 +9,7 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/log_settings.h"
 #include "oncelog/partition_copy.h"
 #include "oncelog/read_only_store.h"
 #include "oncelog/repair.h"
@@ -116,6 +117,14 @@ constexpr std::array kLogChanges{
         {2, 2, 2, 2},
         {2, 2, 2, 2},
         [](CostWorld& w) { ASSERT_OK(w.log().configure(stored_config(other_options(w.log())))); }},
+    CostRow{"SetLogSettings",
+            {2, 2, 2, 2},
+            {2, 2, 2, 2},
+            {2, 2, 2, 2},
+            [](CostWorld& w) {
+              const SettingsOrigin origin{.defaults = SettingsDefaults::kBroker};
+              ASSERT_OK(set_log_settings(w.log(), {other_options(w.log()), origin}));
+            }},
     CostRow{"DeleteRecords",
             {0, 0, 0, 0},
             {1, 1, 1, 1},

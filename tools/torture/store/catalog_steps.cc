@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "oncelog/log_settings.h"
+
 #include "tools/torture/store/records.h"
 #include "tools/torture/store/steps.h"
 
@@ -51,12 +53,19 @@ void create_in_bulk(Node& node, const std::vector<std::size_t>& logs, sim::Rando
   }
   Store& store = node.store();
   const auto start = [&](const auto& done) { store.create_logs_async(wanted, done); };
-  const std::vector<OpenOutcome> outcomes = wanted.size() == 2
-                                                ? await_call<std::vector<OpenOutcome>>(store, start)
-                                                : store.create_logs(wanted);
+  std::vector<OpenOutcome> outcomes;
+  const char* call = "Store::create_logs";
+  if (wanted.size() == 2) {
+    call = "Store::create_logs_async";
+    outcomes = await_call<std::vector<OpenOutcome>>(store, start);
+  } else if (wanted.size() == 1 && node.swarm.seed % 3 == 0) {
+    call = "create_logs_as";
+    outcomes = create_logs_as(store, {{wanted.at(0), {.defaults = SettingsDefaults::kBroker}}});
+  } else {
+    outcomes = store.create_logs(wanted);
+  }
   for (std::size_t i = 0; i < logs.size(); ++i) {
-    if (node.succeeded(wanted.size() == 2 ? "Store::create_logs_async" : "Store::create_logs",
-                       outcomes[i].log.status(), {ErrorCode::kAlreadyExists}))
+    if (node.succeeded(call, outcomes[i].log.status(), {ErrorCode::kAlreadyExists}))
       adopt_log(node, logs[i], *outcomes[i].log);
   }
 }

@@ -1,6 +1,8 @@
 // Rolls, retention, compaction, scrubs, uploads and changes of options.
 #include <algorithm>
 
+#include "oncelog/log_settings.h"
+
 #include "tools/torture/store/steps.h"
 
 namespace oncelog::torture::store_level {
@@ -80,13 +82,18 @@ void start_options(Node& node, std::size_t log, const LogOptions& options) {
   const bool by_name = !node.world.is_overlapping && !node.swarm.is_tiered(log) &&
                        handle.options().durability == options.durability &&
                        options.index_interval_bytes > 1;
-  const auto done = node.track([&node, log, options, by_name](const Status& status) {
-    if (!node.succeeded(by_name ? "Log::configure" : "Log::set_options", status)) return;
+  const bool as_broker = !by_name && node.swarm.seed % 3 == 0;
+  const char* const by_value = as_broker ? "set_log_settings" : "Log::set_options";
+  const char* const call = by_name ? "Log::configure" : by_value;
+  const auto done = node.track([&node, log, options, call](const Status& status) {
+    if (!node.succeeded(call, status)) return;
     node.known.options[log] = options;
     // They are not stored on a full disk, and another change may follow.
     node.incarnation(log).store_settings(options,
                                          !node.is_disturbed() && !node.world.is_overlapping);
   });
+  if (as_broker)
+    return set_log_settings(handle, {options, {.defaults = SettingsDefaults::kBroker}}, done);
   by_name ? handle.configure(stored_config(options), done) : handle.set_options(options, done);
 }
 

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "oncelog/log_settings.h"
+
 #include "recovery/inspect/recorded_loss.h"
 #include "storage/journal/journal_loss.h"
 #include "tools/torture/store/steps.h"
@@ -148,8 +150,18 @@ std::vector<OpenOutcome> open_listed_logs(Node& node, sim::Random& random) {
   }
   std::vector<OpenOutcome> outcomes;
   const bool together = random.percent(40);
-  if (together) outcomes = keeps_stored ? store.open_logs_with({}) : store.open_logs(options_of);
-  const char* const bulk_call = keeps_stored ? "Store::open_logs_with" : "Store::open_logs";
+  const char* bulk_call = keeps_stored ? "Store::open_logs_with" : "Store::open_logs";
+  if (together && !keeps_stored && node.swarm.seed % 3 == 0) {
+    bulk_call = "open_logs_as";
+    std::vector<LogWithOrigin> logs;
+    for (const LogSummary& log : store.logs()) {
+      if (!log.open)
+        logs.push_back({{log.name, options_of(log.name)}, {.defaults = SettingsDefaults::kBroker}});
+    }
+    outcomes = open_logs_as(store, logs);
+  } else if (together) {
+    outcomes = keeps_stored ? store.open_logs_with({}) : store.open_logs(options_of);
+  }
   for (const LogSummary& log : together ? std::vector<LogSummary>() : store.logs()) {
     if (log.name.topic == "t" || node.swarm.corrupts)
       outcomes.push_back({log.name, store.open_log(log.name, options_of(log.name))});
