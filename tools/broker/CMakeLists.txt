@@ -187,6 +187,7 @@ add_library(oncelog_broker STATIC
   topics/data_directories.cc
   topics/descriptor_budget.cc
   topics/local_image.cc
+  topics/partition_logs.cc
   topics/recreated_partitions.cc
   topics/remote_deletions.cc
   topics/scrubber.cc
@@ -195,6 +196,7 @@ add_library(oncelog_broker STATIC
   topics/topic_changes.cc
   topics/topic_config.cc
   topics/topic_log_options.cc
+  topics/topic_settings.cc
   topics/topic_startup.cc
   topics/topic_storage.cc
   topics/topics.cc)

@@ -49,6 +49,11 @@ if(ONCELOG_BUILD_TOOLS)
   target_link_libraries(oncelog_state_files_tests PRIVATE
     oncelog_broker oncelog_sim oncelog_test_support GTest::gmock)
   target_compile_definitions(oncelog_state_files_tests PRIVATE ONCELOG_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+  oncelog_add_tests(oncelog_topic_settings_tests unit
+    settings_alternation_test.cc
+    settings_copies_test.cc
+    sim_broker.cc)
+  target_link_libraries(oncelog_topic_settings_tests PRIVATE oncelog_tools oncelog_test_support)
   oncelog_add_tests(oncelog_requests_tests unit
     monitoring_test.cc
     request_cost_test.cc

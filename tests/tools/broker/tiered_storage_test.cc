@@ -14,6 +14,7 @@
 #include "tests/tools/broker/tiered_requests.h"
 #include "tools/broker/cluster/replica_logs.h"
 #include "tools/broker/settings/broker_settings.h"
+#include "tools/common/metadata/topic_origin.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -131,6 +132,7 @@ class TieredBroker : public ::testing::Test {
     FileSystem& files = sim_.io().files();
     TopicFile stored = load_topics(files, "/data").value();
     stored.topics.at("t").config = config;
+    revise(stored.topics.at("t"), "edited");
     ASSERT_OK(save_topics(files, "/data", stored));
     restart();
   }

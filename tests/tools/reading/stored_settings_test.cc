@@ -5,7 +5,7 @@
 #include "oncelog/store.h"
 
 #include "tests/tools/reading/reading_fixture.h"
-#include "tools/common/metadata/topic_catalog.h"
+#include "tools/common/metadata/stored_topic_config.h"
 
 namespace oncelog::tools {
 namespace {
@@ -110,13 +110,24 @@ TEST_F(EmbeddersSettings, AListOfPoliciesMayHaveSpaces) {
   EXPECT_EQ(catalog().topics.at("t").config.at("cleanup.policy"), "compact,delete");
 }
 
-TEST_F(EmbeddersSettings, PartitionsThatDisagreeGiveTheTopicNone) {
+TEST_F(EmbeddersSettings, PartitionsThatDisagreeKeepAllRecords) {
   embed({compacted_, {.retention_ms = 1}});
 
   const TopicCatalog found = catalog();
 
-  EXPECT_TRUE(found.topics.at("t").config.empty());
-  EXPECT_EQ(found.notes.at(0).event, "settings_ignored");
+  EXPECT_FALSE(
+      keeps_more_records({.retention_ms = -1}, library_options_of(found.topics.at("t").config)));
+  EXPECT_EQ(found.notes.at(0).event, "settings_kept");
+}
+
+TEST_F(EmbeddersSettings, ANewPartitionGetsThem) {
+  embed({{.segment_index_bytes = 4096, .retention_ms = -1}});
+
+  output("produce", "d/t-1");
+
+  const auto stored = read_log_settings(make_system_io().value()->files(), at("d/t-1"));
+  EXPECT_EQ(stored.value().value().origin.named,
+            (TopicConfig{{"retention.ms", "-1"}, {"segment.index.bytes", "4096"}}));
 }
 
 TEST_F(EmbeddersSettings, CorruptOnesAreReportedAndDoNotPreventRecovery) {

@@ -18,6 +18,7 @@
 #include "tools/broker/topics/data_directories.h"
 #include "tools/broker/topics/descriptor_budget.h"
 #include "tools/broker/topics/tiered_config.h"
+#include "tools/common/metadata/topic_origin.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -71,6 +72,11 @@ ClusterTopics::ClusterTopics(Loop& loop, const BrokerOptions& options,
                           on_segments_repaired(name, std::move(outcome));
                         },
                         [this] { start_batch(); }}),
+      unconfigured_(loop,
+                    [this](std::set<TopicPartition> names) {
+                      reconfigurations_.merge(names);
+                      start_batch();
+                    }),
       retry_(loop),
       copy_watch_(loop) {}
 
@@ -82,6 +88,7 @@ void ClusterTopics::run(Work work, Done done) {
 TopicSpec ClusterTopics::spec_of(const std::string& name) const {
   const ClusterTopic& topic = image_.topics.at(name);
   TopicSpec spec{topic.id, config_.log_options(name, topic)};
+  spec.origin = origin_of({.config = topic.config});
   // Without another replica, nothing could be done about a finding.
   spec.is_replicated = has_several_replicas(topic);
   spec.options.sole_writer = health_.is_sole_writer() && spec.is_replicated;
@@ -100,16 +107,25 @@ void ClusterTopics::open_existing(CoordinationMode mode, const TopicId& incarnat
          limit = options_.logs_max] { return logs->open_existing(specs, limit); },
         [this, incarnation, done](LocalLogs found) {
           on_opened(std::move(found));
+          if (!check_versions().ok()) return done();
           placement_.load([this, incarnation, done] { health_.assess(held_, incarnation, done); });
         });
   });
+}
+
+Status ClusterTopics::check_versions() const {
+  for (const auto& [name, local] : held_) {
+    if (local.trouble && needs_later_release(*local.trouble)) return *local.trouble;
+  }
+  return {};
 }
 
 void ClusterTopics::on_opened(LocalLogs found) {
   held_ = std::move(found);
   for (const auto& [name, local] : held_) {
     if (local.log) update_uploads(name);
-    if (!local.trouble || shows_damage(*local.trouble)) continue;
+    if (!local.trouble || shows_damage(*local.trouble) || needs_later_release(*local.trouble))
+      continue;
     const bool needs_space =
         local.trouble->code == ErrorCode::kDiskFull || local.trouble->code == ErrorCode::kBusy;
     if (needs_space) uncreated_.insert(name);  // its creation opens what exists
@@ -419,15 +435,19 @@ void ClusterTopics::discard(const TopicPartition& name) {
 
 /// A damaged replica first gets a repair of its segments, which leaves `batch` unchanged.
 void ClusterTopics::add_creation(const TopicPartition& name, LogChanges& batch,
-                                 const LogOptions& options, LocalLogs& refused) {
+                                 const LogSettings& settings, LocalLogs& refused) {
   const ClusterTopic& topic = image_.topics.at(name.topic);
-  TopicSpec spec{topic.id, options, std::nullopt, directories_for(name),
-                 topic.partitions.at(name.partition).replicas.size() > 1};
+  TopicSpec spec{topic.id,
+                 settings.options,
+                 std::nullopt,
+                 directories_for(name),
+                 topic.partitions.at(name.partition).replicas.size() > 1,
+                 settings.origin};
   if (is_repair_due(name, topic)) {
     if (whole_copies_.contains(name)) {
       spec.replaces_damaged = whole_copies_.at(name);
     } else if (held_.contains(name)) {
-      return segment_repairs_.start(name, topic.id, options);
+      return segment_repairs_.start(name, topic.id, settings);
     } else {
       spec.replaces_damaged = {.reason = "the damaged log was not found"};
     }
@@ -445,9 +465,9 @@ void ClusterTopics::add_creation(const TopicPartition& name, LogChanges& batch,
 LogChanges ClusterTopics::next_batch() {
   LogChanges batch;
   std::map<std::string, TopicSpec> specs;
-  const auto options_of = [&](const TopicPartition& name) {
+  const auto settings_of = [&](const TopicPartition& name) {
     if (!specs.contains(name.topic)) specs[name.topic] = spec_of(name.topic);
-    return specs.at(name.topic).options;
+    return LogSettings{specs.at(name.topic).options, specs.at(name.topic).origin};
   };
   for (; !removals_.empty() && batch.size() < kBatchLogsMax; removals_.pop_front())
     batch.removals.push_back(std::move(removals_.front()));
@@ -459,17 +479,17 @@ LogChanges ClusterTopics::next_batch() {
     if (!health_.is_saved(name)) {
       unsaved_.insert(name);
     } else if (!held_.contains(name) || uncreated_.contains(name)) {
-      add_creation(name, batch, options_of(name), refused);
+      add_creation(name, batch, settings_of(name), refused);
     }
   }
   if (!refused.empty()) add_created(refused, config_version_);
   while (!reconfigurations_.empty() && batch.size() < kBatchLogsMax) {
     const auto local = held_.find(take_first(reconfigurations_));
     if (local == held_.end() || !local->second.log) continue;
-    LogOptions options = options_of(local->first);
+    LogSettings settings = settings_of(local->first);
     if (!may_disable_tiering(local->first))
-      options = hold_tiering(local->second.log->options(), options);
-    batch.options.emplace_back(local->second.log, options);
+      settings.options = hold_tiering(local->second.log->options(), settings.options);
+    batch.options.emplace_back(local->second.log, settings);
   }
   return batch;
 }
@@ -488,12 +508,12 @@ void ClusterTopics::start_batch() {
   configured.reserve(batch.options.size());
   for (const auto& [log, options] : batch.options)
     configured.push_back(log->name());
-  const auto failed = std::make_shared<std::vector<TopicPartition>>();
+  const auto failed = std::make_shared<SettingsFailures>();
   run([logs = logs_, batch = std::move(batch), failed] { return logs->apply(batch, failed.get()); },
       [this, configured, failed, version = config_version_](const LocalLogs& created) {
         is_working_ = false;
         if (!is_active()) return;
-        unconfigured_.insert(failed->begin(), failed->end());
+        unconfigured_.add(*failed);
         add_created(created, version);
         // A replica reads its log's options when it is applied.
         for (const TopicPartition& name : configured) {
@@ -523,10 +543,9 @@ void ClusterTopics::add_created(const LocalLogs& created, std::uint64_t config_v
 }
 
 void ClusterTopics::schedule_retry() {
-  if ((uncreated_.empty() && unconfigured_.empty()) || retry_.is_pending()) return;
+  if (uncreated_.empty() || retry_.is_pending()) return;
   retry_.start(kCreationRetryMs, [this] {
     creations_.insert(uncreated_.begin(), uncreated_.end());
-    reconfigurations_.merge(std::exchange(unconfigured_, {}));
     start_batch();
   });
 }
@@ -598,6 +617,7 @@ void ClusterTopics::stop() {
   replicas_ = nullptr;
   directories_ = nullptr;
   settled_ = nullptr;
+  unconfigured_.cancel();
   retry_.cancel();
   copy_watch_.cancel();
   segment_repairs_.stop();

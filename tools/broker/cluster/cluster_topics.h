@@ -49,6 +49,8 @@ class ClusterTopics {
 
   /// Opens and recovers the logs of the topics in the image.
   void open_existing(CoordinationMode mode, const TopicId& incarnation, std::function<void()> done);
+  /// Call when that is done. Errors: kUnsupportedFormat if a later release wrote a file of a log.
+  Status check_versions() const;
   const MemberHealth& health() const { return health_; }
   /// Starts to serve and to change logs. Calls `settled` when all assigned logs exist or have
   /// failed. REQUIRES: `open_existing` is done, and the image has this process's registration.
@@ -93,7 +95,7 @@ class ClusterTopics {
   void on_segments_repaired(const TopicPartition& name, SegmentRepairs::Outcome outcome);
   void release_space(const TopicPartition& name);
   void watch_copies();
-  void add_creation(const TopicPartition& name, LogChanges& batch, const LogOptions& options,
+  void add_creation(const TopicPartition& name, LogChanges& batch, const LogSettings& settings,
                     LocalLogs& refused);
   LogChanges next_batch();
   void start_batch();
@@ -112,7 +114,6 @@ class ClusterTopics {
   const ClusterMetadata& image_;
   const std::shared_ptr<ReplicaLogs> logs_;
   ReplicaConfig config_;
-  std::set<TopicPartition> unconfigured_;  // setting their options failed, and is retried
   UploadGate uploads_{options_, image_};
   CoordinationMode mode_ = CoordinationMode::kFull;
   ReplicaManager* replicas_ = nullptr;
@@ -137,6 +138,7 @@ class ClusterTopics {
   bool is_checking_ = false;
   bool must_check_again_ = false;
   bool is_watching_copies_ = false;
+  SettingsRetry unconfigured_;
   ScopedTimer retry_;
   ScopedTimer copy_watch_;
   Lifetime lifetime_;

@@ -157,6 +157,7 @@ void ClusterMember::open_logs(const Status& prepared) {
 
 void ClusterMember::register_broker() {
   if (state_ != State::kOpeningLogs) return;
+  if (const Status known = topics_->check_versions(); !known.ok()) return fail(known.error());
   const StoreIdentity identity = store_.identity();
   BrokerRegistrationRequest registration;
   registration.incarnation = incarnation_of(options_.seed);

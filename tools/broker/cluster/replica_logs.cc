@@ -9,7 +9,6 @@
 
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/replication/kept_records.h"
-#include "tools/broker/replication/replica_condition.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/broker/topics/descriptor_budget.h"
 #include "tools/broker/topics/remote_deletions.h"
@@ -61,34 +60,6 @@ bool is_not_found(const Status& status) {
   return !status.ok() && status.error().code == ErrorCode::kNotFound;
 }
 
-/// Returns false after a failure that may pass.
-bool configure_log(Log& log, LogOptions options) {
-  const LogOptions current = log.options();
-  // An open log would refuse all the options if this one differed. It applies at the next start.
-  options.segment_index_bytes = current.segment_index_bytes;
-  // A failed change of remote.storage.enable stops the syncs until the options are set again.
-  if (stored_config(options) == stored_config(current) && log.remote_state().last_sync.ok())
-    return true;
-  Status applied = log.set_options(options);
-  if (!applied.ok()) {
-    if (const auto fallback = tiering_fallback(log.name(), options, applied.error()))
-      applied = stored_config(*fallback) == stored_config(current) ? Status()
-                                                                   : log.set_options(*fallback);
-  }
-  if (applied.ok() || applied.error().code == ErrorCode::kNotOpen) return true;
-  log_event(Level::kWarn, "config_not_applied", to_string(log.name()), to_string(applied.error()));
-  return applied.error().code == ErrorCode::kInvalidArgument || shows_damage(applied.error());
-}
-
-/// A broker without a bucket gets a local log for a tiered topic.
-void retry_creation_locally(Store& store, const TopicSpec& topic, const LogOptions& options,
-                            const std::vector<std::string>& data_dirs, OpenOutcome& created) {
-  if (created.log.ok() || created.log.error().code != ErrorCode::kInvalidArgument) return;
-  if (const auto local = tiering_fallback(created.name, options, created.log.error()))
-    created =
-        store.create_logs({{created.name, *local, format_topic_id(topic.id), data_dirs}}).front();
-}
-
 /// A leader gives its followers its own log start offset. If Kafka has tiered the log, that is the
 /// first local offset here, and a Java broker would later delete the remote segments below it.
 void refuse_if_tiered_by_kafka(const LogOptions& wanted, OpenOutcome& opened) {
@@ -110,11 +81,9 @@ void refuse_if_tiered_by_kafka(const LogOptions& wanted, OpenOutcome& opened) {
 }  // namespace
 
 Result<std::shared_ptr<Log>> open_replica_log(Store& store, const TopicPartition& name,
-                                              const LogOptions& options) {
-  OpenOutcome opened{
-      name, store.open_log(name, hold_tiering_at_open(store, name, options), IfMissing::kFail)};
-  retry_with_tiering_fallback(store, options, opened);
-  return std::move(opened.log);
+                                              const LogSettings& settings) {
+  const LogOptions options = hold_tiering_at_open(store, name, settings.options);
+  return open_partition_logs(store, {{{name, options}, settings.origin}}).at(0).log;
 }
 
 StorageFaults find_storage_faults(Store& store) {
@@ -171,19 +140,14 @@ LocalLogs ReplicaLogs::open_existing(const std::map<std::string, TopicSpec>& top
     if (is_known(name)) names.push_back(name);
   }
   const std::set<TopicPartition> excess = logs_beyond_limit(names, logs_max);
-  std::map<TopicPartition, LogOptions> options;
+  std::vector<LogWithOrigin> wanted;
   for (const TopicPartition& name : names) {
+    const TopicSpec& topic = topics.at(name.topic);
     if (!excess.contains(name))
-      options[name] = hold_tiering_at_open(*store_, name, topics.at(name.topic).options);
+      wanted.push_back({{name, hold_tiering_at_open(*store_, name, topic.options)}, topic.origin});
   }
-  std::vector<OpenOutcome> outcomes = store_->open_logs([&](const TopicPartition& name) {
-    // The store rejects invalid options before it touches a directory.
-    return options.contains(name) ? options.at(name) : LogOptions{.segment_bytes = 0};
-  });
-  for (OpenOutcome& opened : outcomes) {
-    if (!is_known(opened.name)) continue;
+  for (OpenOutcome& opened : open_partition_logs(*store_, wanted)) {
     const TopicSpec& topic = topics.at(opened.name.topic);
-    if (!excess.contains(opened.name)) retry_with_tiering_fallback(*store_, topic.options, opened);
     if (topic.is_replicated) refuse_if_tiered_by_kafka(topic.options, opened);
     found[opened.name] = local_log_of(
         topic.id, classify_open(*store_, io_->files(), opened.name, topic, opened.log));
@@ -203,16 +167,14 @@ void ReplicaLogs::restore_claims(const LocalLogs& logs) {
   }
 }
 
-LocalLogs ReplicaLogs::apply(const LogChanges& changes, std::vector<TopicPartition>* unconfigured) {
+LocalLogs ReplicaLogs::apply(const LogChanges& changes, SettingsFailures* unconfigured) {
   delete_damaged_copies_of(*store_, io_->files(), changes.deleted_topics);
   remove(changes.removals);
   LocalLogs created = create(changes.creations);
   const auto may_be_replica = [](const LogRemoval& it) { return it.current_id.has_value(); };
   if (std::ranges::any_of(changes.removals, may_be_replica)) restore_claims(created);
-  for (const auto& [log, options] : changes.options) {
-    if (!configure_log(*log, options) && unconfigured != nullptr)
-      unconfigured->push_back(log->name());
-  }
+  SettingsFailures failures = configure_partition_logs(changes.options);
+  if (unconfigured != nullptr) *unconfigured = std::move(failures);
   return created;
 }
 
@@ -312,14 +274,14 @@ Result<std::string> ReplicaLogs::set_damaged_aside(const LogSummary& existing,
 LocalLogs ReplicaLogs::create(const std::map<TopicPartition, TopicSpec>& creations) {
   LocalLogs created;
   if (creations.empty()) return created;
-  std::vector<NewLog> wanted;
+  std::vector<LogWithOrigin> wanted;
   wanted.reserve(creations.size());
   for (const auto& [name, topic] : creations)
-    wanted.push_back({name, topic.options, format_topic_id(topic.id), topic.data_dirs});
+    wanted.push_back(
+        {{name, topic.options, format_topic_id(topic.id), topic.data_dirs}, topic.origin});
   std::map<TopicPartition, LogSummary> logs;
-  for (OpenOutcome& outcome : store_->create_logs(wanted)) {
+  for (const OpenOutcome& outcome : create_partition_logs(*store_, wanted)) {
     const TopicSpec& topic = creations.at(outcome.name);
-    retry_creation_locally(*store_, topic, topic.options, topic.data_dirs, outcome);
     if (!outcome.log.ok() && logs.empty()) logs = list();
     const bool is_taken = !outcome.log.ok() && logs.contains(outcome.name);
     created[outcome.name] =
@@ -346,7 +308,7 @@ Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
     if (id == topic.id && !topic.replaces_damaged) {
       if (open.ok()) static_cast<void>((*open)->close());
       return classify_open(*store_, io_->files(), existing.name, topic,
-                           open_replica_log(*store_, existing.name, topic.options));
+                           open_replica_log(*store_, existing.name, {topic.options, topic.origin}));
     }
     if (topic.replaces_damaged) {
       // As a leader, the new copy may have to delete the objects.
@@ -368,10 +330,8 @@ Result<std::shared_ptr<Log>> ReplicaLogs::replace(const LogSummary& existing,
   }
   // For a missing directory, the store refuses this while its disk is listed and may come back.
   ONCELOG_TRY(store_->delete_log(existing.name));
-  OpenOutcome created =
-      store_->create_logs({{existing.name, options, format_topic_id(topic.id), data_dirs}}).front();
-  retry_creation_locally(*store_, topic, options, data_dirs, created);
-  return std::move(created.log);
+  const NewLog log{existing.name, options, format_topic_id(topic.id), data_dirs};
+  return create_partition_logs(*store_, {{log, topic.origin}}).at(0).log;
 }
 
 }  // namespace oncelog::tools::broker

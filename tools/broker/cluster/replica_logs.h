@@ -21,6 +21,7 @@
 
 #include "tools/broker/cluster/damaged_copies.h"
 #include "tools/broker/cluster/repair_budget.h"
+#include "tools/broker/topics/partition_logs.h"
 #include "tools/common/metadata/topic_id.h"
 
 namespace oncelog::tools::broker {
@@ -37,6 +38,7 @@ struct TopicSpec {
   std::optional<WholeCopy> replaces_damaged = {};  ///< a creation sets the existing log aside
   std::vector<std::string> data_dirs = {};         ///< for a creation; empty: all
   bool is_replicated = false;  ///< another broker can replace a log that is given up
+  SettingsOrigin origin = {.defaults = SettingsDefaults::kBroker};  ///< of `options`
 };
 
 /// A partition directory of this broker.
@@ -64,7 +66,7 @@ struct LogChanges {
   std::set<TopicId> deleted_topics = {};  ///< their damaged copies are deleted
   std::vector<LogRemoval> removals = {};
   std::map<TopicPartition, TopicSpec> creations = {};
-  std::vector<std::pair<std::shared_ptr<Log>, LogOptions>> options = {};
+  WantedSettings options = {};
 
   std::size_t size() const {
     return deleted_topics.size() + removals.size() + creations.size() + options.size();
@@ -84,7 +86,7 @@ StorageFaults find_storage_faults(Store& store);
 
 /// Opens an existing log. It stays tiered, or local, if the store refuses to change that.
 Result<std::shared_ptr<Log>> open_replica_log(Store& store, const TopicPartition& name,
-                                              const LogOptions& options);
+                                              const LogSettings& settings);
 
 class ReplicaLogs {
  public:
@@ -100,8 +102,8 @@ class ReplicaLogs {
                           std::int64_t logs_max = INT32_MAX);
   /// Returns the outcome of each creation. Other failures are only logged: the next start, or the
   /// next creation of that name, finds what they left. `unconfigured` receives the logs whose
-  /// options should be set again.
-  LocalLogs apply(const LogChanges& changes, std::vector<TopicPartition>* unconfigured = nullptr);
+  /// settings could not be set.
+  LocalLogs apply(const LogChanges& changes, SettingsFailures* unconfigured = nullptr);
 
  private:
   void remove(const std::vector<LogRemoval>& removals);

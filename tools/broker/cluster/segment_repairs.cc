@@ -57,7 +57,7 @@ struct SegmentRepairs::Job {
 
   TopicPartition name;
   TopicId id = {};
-  LogOptions options = {};
+  LogSettings settings = {};
   std::shared_ptr<std::atomic<bool>> is_cancelled = std::make_shared<std::atomic<bool>>(false);
   std::string directory = {};
   std::optional<CommittedEnd> committed = {};
@@ -108,7 +108,7 @@ Status SegmentRepairs::Job::store(std::span<const std::byte> batches) {
 Result<std::shared_ptr<Log>> SegmentRepairs::Job::reopen(Store& store) {
   discard();
   if (Result<std::shared_ptr<Log>> open = store.find_log(name); open.ok()) return open;
-  return open_replica_log(store, name, options);
+  return open_replica_log(store, name, settings);
 }
 
 /// Recovery removes a replacement that remains after a failure.
@@ -149,9 +149,9 @@ void SegmentRepairs::run(Work work, Done done) {
 }
 
 void SegmentRepairs::start(const TopicPartition& name, const TopicId& id,
-                           const LogOptions& options) {
+                           const LogSettings& settings) {
   ONCELOG_ASSERT(!contains(name));
-  ready_.push_back(jobs_[name] = std::make_shared<Job>(Job{name, id, options}));
+  ready_.push_back(jobs_[name] = std::make_shared<Job>(Job{name, id, settings}));
   loop_.post(guard(lifetime_, [this] { start_turn(); }));
 }
 

@@ -45,8 +45,8 @@ class SegmentRepairs {
   SegmentRepairs& operator=(const SegmentRepairs&) = delete;
   ~SegmentRepairs();
 
-  /// Closes the log, and later reopens it with `options`. REQUIRES: nothing else uses the log.
-  void start(const TopicPartition& name, const TopicId& id, const LogOptions& options);
+  /// Closes the log, and later reopens it with `settings`. REQUIRES: nothing else uses the log.
+  void start(const TopicPartition& name, const TopicId& id, const LogSettings& settings);
   bool contains(const TopicPartition& name) const { return jobs_.contains(name); }
   /// Ends a repair without an outcome. Ignores an unknown name.
   void cancel(const TopicPartition& name);

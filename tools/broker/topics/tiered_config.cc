@@ -178,10 +178,4 @@ std::optional<LogOptions> tiering_fallback(const TopicPartition& name, LogOption
   return wanted;
 }
 
-void retry_with_tiering_fallback(Store& store, const LogOptions& wanted, OpenOutcome& opened) {
-  if (opened.log.ok()) return;
-  if (const auto options = tiering_fallback(opened.name, wanted, opened.log.error()))
-    opened.log = store.open_log(opened.name, *options, IfMissing::kFail);
-}
-
 }  // namespace oncelog::tools::broker

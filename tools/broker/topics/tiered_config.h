@@ -49,7 +49,4 @@ LogOptions hold_tiering_at_open(Store& store, const TopicPartition& name, LogOpt
 std::optional<LogOptions> tiering_fallback(const TopicPartition& name, LogOptions wanted,
                                            const Error& error);
 
-/// Opens an existing log with `tiering_fallback`, if `opened` calls for that. Blocks.
-void retry_with_tiering_fallback(Store& store, const LogOptions& wanted, OpenOutcome& opened);
-
 }  // namespace oncelog::tools::broker

@@ -2,16 +2,13 @@
 #include "tools/broker/topics/topic_changes.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "storage/base/assert.h"
 #include "tools/broker/net/ask.h"
-#include "tools/broker/net/countdown.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/topics/tiered_config.h"
 #include "tools/broker/topics/topic_config.h"
-#include "tools/broker/topics/topic_log_options.h"
 #include "tools/common/metadata/metadata_record.h"
 #include "tools/common/text.h"
 
@@ -30,17 +27,6 @@ std::string collision_key(std::string name) {
   return name;
 }
 
-void set_log_options(Loop& loop, const std::shared_ptr<Log>& log, const LogOptions& options,
-                     const TopicChanges::Done& done) {
-  const auto retry = [&loop, log, options, done](const Status& status) {
-    const std::optional<LogOptions> fallback =
-        status.ok() ? std::nullopt : tiering_fallback(log->name(), options, status.error());
-    if (!fallback) return done(status);
-    log->set_options(*fallback, on_loop(loop, done));
-  };
-  log->set_options(options, on_loop<Status>(loop, retry));
-}
-
 }  // namespace
 
 TopicChanges::TopicChanges(Loop& loop, Topics& topics, LocalImage& image,
@@ -57,6 +43,13 @@ Status TopicChanges::load() {
     if (!entry.deleting) publish(name);
   }
   serve(logs);
+  const SettingsFailures failures = storage_->renew_pending();
+  if (!failures.empty() || storage_->has_outdated_copy()) {
+    loop_.post(guard(lifetime_, [this, failures] {
+      retry_.add(failures);
+      retry_.schedule();
+    }));
+  }
   image_.update_all(topics_);
   image_.set_groups(storage_->groups());
   if (std::ssize(logs) > options_.logs_max) {
@@ -182,6 +175,8 @@ void TopicChanges::start_batch() {
       return configure_groups(batch);
     case Kind::kRemove:
       return remove_topics(names_in(batch));
+    case Kind::kRepeat:
+      return repeat_saves(names_in(batch));
   }
 }
 
@@ -212,6 +207,7 @@ void TopicChanges::finish_batch(const TopicFailures& failures) {
     const auto failure = failures.find(change.name);
     change.done(failure == failures.end() ? Status() : failure->second);
   }
+  if (storage_->has_outdated_copy()) retry_.schedule();
   is_busy_ = !waiting_.empty();
   if (is_busy_) loop_.post([this] { start_batch(); });
 }
@@ -256,7 +252,15 @@ void TopicChanges::add_partitions(const TopicEntries& batch) {
 void TopicChanges::configure(const std::string& name, const ConfigChange& change, Done done) {
   const auto plan = [this, name, change]() -> Result<TopicEntry> {
     ONCELOG_TRY_ASSIGN(TopicConfig config, check_config(name, change));
-    return TopicEntry{.config = std::move(config)};
+    // A change can name a kept override without changing its value, so it is tried without them.
+    TopicEntry entry = storage_->entries().at(name);
+    std::erase_if(entry.config, [&](const auto& one) { return entry.kept.contains(one.first); });
+    ONCELOG_TRY_ASSIGN(const TopicConfig named, change(entry.config));
+    std::erase_if(entry.kept, [&](const std::string& key) {
+      return named.contains(key) || !config.contains(key);
+    });
+    entry.config = std::move(config);
+    return entry;
   };
   enqueue({Kind::kConfigure, name, plan, std::move(done)});
 }
@@ -264,32 +268,40 @@ void TopicChanges::configure(const std::string& name, const ConfigChange& change
 void TopicChanges::configure_topics(const TopicEntries& batch) {
   ask(
       loop_, [storage = storage_, batch] { return storage->configure(batch); },
-      [this, batch](const Status& stored) {
-        if (stored.ok()) return apply_configs(batch);
-        finish_batch(for_all(names_in(batch), stored));
+      [this, requested = names_in(batch)](const TopicFailures& failures) {
+        TopicNames names = requested;
+        std::erase_if(names, [&](const std::string& name) { return failures.contains(name); });
+        for (const std::string& name : names) {
+          publish_change(name);
+          image_.update(topics_, name);
+        }
+        apply_settings(names, failures);
       });
 }
 
-/// Reconfigures all open logs at once. The others get their options at the next start.
-void TopicChanges::apply_configs(const TopicEntries& batch) {
-  const auto failures = std::make_shared<TopicFailures>();
-  const Countdown applied([this, failures] { finish_batch(*failures); });
-  for (const auto& [name, entry] : batch) {
-    publish_change(name);
-    image_.update(topics_, name);
-    LogOptions options = topic_log_options(name, options_.log, entry.config, {options_.defaults});
-    for (const std::shared_ptr<Partition>& partition : topics_.all().at(name).partitions) {
-      if (!partition->log) continue;
-      // An open log would refuse all the options if this one differed.
-      options.segment_index_bytes = partition->log->options().segment_index_bytes;
-      const auto done = [failures, topic = name, end = applied.add()](const Status& status) {
-        if (!status.ok()) failures->emplace(topic, status.error());
-        end();
-      };
-      set_log_options(loop_, partition->log, options, done);
-    }
-  }
-  applied.start();
+void TopicChanges::apply_settings(const TopicNames& names, const TopicFailures& earlier) {
+  ask(
+      loop_, [storage = storage_, names] { return storage->apply_settings(names); },
+      guard(lifetime_, [this, earlier](const SettingsFailures& of_logs) {
+        retry_.add(of_logs);
+        TopicFailures failures = earlier;
+        for (const auto& [name, error] : of_logs)
+          failures.emplace(name.topic, error);
+        finish_batch(failures);
+      }));
+}
+
+void TopicChanges::enqueue_repeats(const std::set<TopicPartition>& names) {
+  TopicNames topics{""};  // the topics file is saved even if no log has failed
+  for (const TopicPartition& name : names)
+    topics.insert(name.topic);
+  for (const std::string& name : topics)
+    enqueue({Kind::kRepeat, name, [] { return TopicEntry(); }, [](const Status&) {}});
+}
+
+void TopicChanges::repeat_saves(const TopicNames& names) {
+  loop_.block([storage = storage_] { storage->save_outdated_copies(); },
+              guard(lifetime_, [this, names] { apply_settings(names, {}); }));
 }
 
 void TopicChanges::configure_group(const std::string& group, const ConfigChange& change,

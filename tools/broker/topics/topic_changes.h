@@ -15,6 +15,7 @@
 #include "oncelog/result.h"
 #include "oncelog/store.h"
 
+#include "tools/broker/net/lifetime.h"
 #include "tools/broker/net/loop.h"
 #include "tools/broker/topics/local_image.h"
 #include "tools/broker/topics/topic_activity.h"
@@ -59,6 +60,7 @@ class TopicChanges {
   /// Errors: kNotFound, kPolicyViolation.
   Status check_extension(const std::string& name, std::int32_t partitions) const;
 
+  /// If a log cannot store a committed change, `done` gets the error, and that is retried.
   void configure(const std::string& name, const ConfigChange& change, Done done);
   /// Returns the new overrides. Errors: kNotFound.
   Result<TopicConfig> check_config(const std::string& name, const ConfigChange& change) const;
@@ -71,7 +73,7 @@ class TopicChanges {
   void remove(const std::string& name, Done done);
 
  private:
-  enum class Kind : std::uint8_t { kAddPartitions, kConfigure, kConfigureGroup, kRemove };
+  enum class Kind : std::uint8_t { kAddPartitions, kConfigure, kConfigureGroup, kRemove, kRepeat };
   struct Change {
     Kind kind = Kind::kAddPartitions;
     std::string name;
@@ -85,12 +87,14 @@ class TopicChanges {
   TopicEntries take_batch(Kind kind);
   void finish_batch(const TopicFailures& failures);
   Status check_changeable(const std::string& name) const;
-  // Each of these four leads to a later `finish_batch`.
+  // Each of these five leads to a later `finish_batch`.
   void add_partitions(const TopicEntries& batch);
   void configure_topics(const TopicEntries& batch);
   void configure_groups(const TopicEntries& batch);
   void remove_topics(const TopicNames& names);
-  void apply_configs(const TopicEntries& batch);
+  void repeat_saves(const TopicNames& names);
+  void apply_settings(const TopicNames& names, const TopicFailures& earlier);
+  void enqueue_repeats(const std::set<TopicPartition>& names);
   void clean_up(const TopicNames& names, const CommitPins& commits, const TopicFailures& failures);
   void publish(const std::string& name);
   void publish_change(const std::string& name);
@@ -109,6 +113,9 @@ class TopicChanges {
   std::list<Change> running_;
   std::int64_t new_logs_ = 0;  // that the running batch creates
   bool is_busy_ = false;       // a batch is running, or its start is posted
+  SettingsRetry retry_{loop_,
+                       [this](const std::set<TopicPartition>& names) { enqueue_repeats(names); }};
+  Lifetime lifetime_;
 };
 
 }  // namespace oncelog::tools::broker

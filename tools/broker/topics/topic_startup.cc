@@ -10,9 +10,10 @@
 
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/topics/data_directories.h"
-#include "tools/broker/topics/topic_log_options.h"
+#include "tools/broker/topics/topic_settings.h"
 #include "tools/common/metadata/stored_topic_config.h"
 #include "tools/common/metadata/topic_catalog.h"
+#include "tools/common/metadata/topic_origin.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -34,33 +35,25 @@ bool is_retention_certain(const TopicEntry& entry, const TopicConfig& defaults,
   return config.contains("retention.ms") || policy->second.find("delete") == std::string::npos;
 }
 
-/// Disables retention unless it is known. The overrides are ordinary ones: they are stored, shown
-/// by DescribeConfigs, and can be changed or deleted.
+/// Disables retention unless it is known. DescribeConfigs shows the overrides, and they can be
+/// changed or deleted.
 void keep_until_configured(const std::string& name, TopicEntry& entry, const TopicConfig& defaults,
                            const std::string& cleaner_checkpoint) {
   if (std::exchange(entry.retention_known, true)) return;
   const bool was_compacted = cleaner_checkpoint.find(text("\n{} ", name)) != std::string::npos;
   if (is_retention_certain(entry, defaults, was_compacted)) return;
-  TopicConfig& config = entry.config;
-  config["retention.ms"] = "-1";
+  const TopicConfig& config = entry.config;
+  keep_setting(entry, "retention.ms", "-1");
   const bool is_policy_unknown =
       !entry.kafka_config || (was_compacted && !config.contains("cleanup.policy"));
   if (is_policy_unknown &&
       (defaults.contains("retention.bytes") || config.contains("retention.bytes")))
-    config["retention.bytes"] = "-1";
+    keep_setting(entry, "retention.bytes", "-1");
   if (!entry.kafka_config && defaults.contains("cleanup.policy"))
-    config["cleanup.policy"] = "delete";
+    keep_setting(entry, "cleanup.policy", "delete");
   log_event(Level::kWarn, "retention_disabled", name,
             "the topic's intended retention is unknown; retention.ms was set to -1, which keeps "
             "old records until it is configured");
-}
-
-void confirm_limits(const TopicOptions& options, const std::string& name,
-                    const std::vector<std::string>& unconfirmed, TopicConfig& config) {
-  if (unconfirmed.empty()) return;
-  const LogOptions wanted = topic_log_options(name, options.log, config, {options.defaults});
-  const std::string warning = keep_stored_limits(options.io->files(), unconfirmed, wanted, config);
-  if (!warning.empty()) log_event(Level::kWarn, "settings_kept", name, warning);
 }
 
 /// Empty if all partitions are present.
@@ -149,7 +142,6 @@ Result<StartupPlan> plan_startup(const TopicOptions& options, const Store& store
   StartupPlan plan;
   ONCELOG_TRY_ASSIGN(plan.stored, load_topic_copies(files, options.data_dirs, directories.offline));
   CatalogSources sources{plan.stored.contents, directories.online, options.metadata_dir};
-  sources.checked_in = plan.stored.checked_in;
   if (std::ranges::count(directories.offline, options.metadata_dir) > 0 &&
       !read_cluster_metadata(files, options.metadata_dir).ok()) {
     sources.metadata_dir.clear();
@@ -166,6 +158,9 @@ Result<StartupPlan> plan_startup(const TopicOptions& options, const Store& store
                       "a deleted topic's directory appeared during startup; retry")
         .at(text("{}/{}", stray.data_dir, to_string(stray.name)));
   }
+  const LogOptions defaults = default_log_options(options);
+  for (const auto& topic : catalog.topics)
+    ONCELOG_TRY(reconcile_settings(files, catalog, topic.first, defaults));
   log_notes(plan.stored.notes);
   log_notes(catalog.notes);
   plan.current = {std::move(catalog.topics),
@@ -188,8 +183,10 @@ Result<StartupPlan> plan_startup(const TopicOptions& options, const Store& store
   }
   for (auto& [name, entry] : plan.current.topics) {
     if (entry.deleting) continue;
+    const SettingsOrigin before = origin_of(entry);
     keep_until_configured(name, entry, options.defaults, cleaned);
-    confirm_limits(options, name, catalog.unconfirmed[name], entry.config);
+    fit_kept_settings(entry, defaults);
+    if (before.history.empty() || origin_of(entry) != before) revise_now(options, entry);
     ONCELOG_TRY(plan_missing(options, name, present[name], !directories.offline.empty(), plan));
   }
   std::erase_if(plan.current.topics,

@@ -20,7 +20,7 @@ struct StartupPlan {
 };
 
 /// Logs its warnings and modifies nothing. Errors:
-/// - those of `load_topic_copies` and `read_topic_catalog`.
+/// - those of `load_topic_copies`, `read_topic_catalog` and `reconcile_settings`.
 /// - kNotFound: a part of an internal topic is missing, although no data directory is offline.
 Result<StartupPlan> plan_startup(const TopicOptions& options, const Store& store);
 

@@ -12,7 +12,7 @@
 #include "tools/broker/topics/descriptor_budget.h"
 #include "tools/broker/topics/recreated_partitions.h"
 #include "tools/broker/topics/tiered_config.h"
-#include "tools/broker/topics/topic_log_options.h"
+#include "tools/broker/topics/topic_settings.h"
 #include "tools/broker/topics/topic_startup.h"
 #include "tools/common/text.h"
 
@@ -83,6 +83,9 @@ Result<std::vector<OpenOutcome>> TopicStorage::load() {
               });
   clean_up(names_in(file_.creating));
   std::vector<OpenOutcome> logs = open_logs();
+  for (const OpenOutcome& opened : logs) {
+    if (!opened.log.ok() && needs_later_release(opened.log.error())) return opened.log.error();
+  }
   for (const auto& [name, entry] : plan.to_add) {
     const AddedPartitions added = add_partitions({{name, entry}});
     if (added.failures.empty()) {
@@ -108,39 +111,37 @@ std::vector<std::string> TopicStorage::directories_for(const std::string& name) 
 }
 
 std::vector<OpenOutcome> TopicStorage::open_logs() {
-  std::map<std::string, LogOptions> options;
+  std::map<std::string, LogSettings> settings;
   for (const auto& [name, entry] : file_.topics) {
-    if (!entry.deleting) options[name] = options_of(name, entry.config);
+    if (!entry.deleting) settings[name] = settings_of_topic(options_, name, entry);
   }
   const auto is_partition = [&](const TopicPartition& name) {
     if (options_.is_trial && !options_.internal.contains(name.topic)) return false;
-    return options.contains(name.topic) && name.partition < file_.topics.at(name.topic).partitions;
+    return settings.contains(name.topic) && name.partition < file_.topics.at(name.topic).partitions;
   };
   std::map<TopicPartition, Error> refused;
   std::vector<TopicPartition> names;
   for (const LogSummary& log : store_->logs()) {
     if (!is_partition(log.name)) continue;
     names.push_back(log.name);
-    if (!options_.has_bucket || !options.at(log.name.topic).remote_storage_enable) continue;
+    if (!options_.has_bucket || !settings.at(log.name.topic).options.remote_storage_enable)
+      continue;
     const Status identified =
         identify_recreated_partition(*options_.io, log, file_.topics.at(log.name.topic).id);
     if (!identified.ok()) refused.emplace(log.name, identified.error());
   }
   for (const TopicPartition& name : logs_beyond_limit(names, options_.logs_max))
     refused.emplace(name, descriptor_limit_error(options_.logs_max));
-  std::vector<OpenOutcome> logs = store_->open_logs([&](const TopicPartition& name) {
-    // The store rejects invalid options before it touches a directory.
-    return is_partition(name) && !refused.contains(name) ? options.at(name.topic)
-                                                         : LogOptions{.segment_bytes = 0};
-  });
-  std::erase_if(logs, [&](const OpenOutcome& opened) { return !is_partition(opened.name); });
+  std::vector<LogWithOrigin> wanted;
+  for (const TopicPartition& name : names) {
+    const LogSettings& of_topic = settings.at(name.topic);
+    if (!refused.contains(name)) wanted.push_back({{name, of_topic.options}, of_topic.origin});
+  }
+  std::vector<OpenOutcome> logs = open_partition_logs(*store_, wanted);
+  for (const auto& [name, error] : refused)
+    logs.push_back({name, error});
   TopicNames without_bucket;
-  for (OpenOutcome& opened : logs) {
-    if (refused.contains(opened.name)) {
-      opened.log = refused.at(opened.name);
-    } else {
-      retry_with_tiering_fallback(*store_, options.at(opened.name.topic), opened);
-    }
+  for (const OpenOutcome& opened : logs) {
     if (opened.log.ok() && !options_.has_bucket && (*opened.log)->remote_state().manifest)
       without_bucket.insert(opened.name.topic);
   }
@@ -180,10 +181,6 @@ void TopicStorage::attach(std::shared_ptr<OffsetStore> offsets) {
   TopicEntries deleting = file_.topics;
   std::erase_if(deleting, [](const auto& topic) { return !topic.second.deleting; });
   clean_up(names_in(deleting));
-}
-
-LogOptions TopicStorage::options_of(const std::string& name, const TopicConfig& config) const {
-  return topic_log_options(name, options_.log, config, {options_.defaults});
 }
 
 /// Runs `step` in every online directory, and succeeds if it does in one. The result is kDiskFull
@@ -256,6 +253,7 @@ Result<TopicEntry> TopicStorage::plan_addition(const std::string& name,
   TopicEntry entry = file_.topics.contains(name)
                          ? file_.topics.at(name)
                          : TopicEntry{.config = wanted.config, .id = random_topic_id()};
+  if (entry.revisions.empty()) revise_now(options_, entry);
   const std::int32_t begin = std::exchange(entry.partitions, wanted.partitions);
   const std::vector<LogSummary> foreign = logs_between(name, begin, entry.partitions);
   if (foreign.empty()) return entry;
@@ -296,16 +294,17 @@ AddedPartitions TopicStorage::add_partitions(const TopicEntries& wanted) {
 }
 
 AddedPartitions TopicStorage::create_logs(const TopicEntries& planned) {
-  std::vector<NewLog> wanted;
+  std::vector<LogWithOrigin> wanted;
   for (const auto& [name, entry] : planned) {
-    const LogOptions options = options_of(name, entry.config);
+    const auto [options, origin] = settings_of_topic(options_, name, entry);
     const std::vector<std::string> data_dirs = directories_for(name);
     // This node may be a backup from before the topic was extended for the first time.
     const bool is_new = partitions_of(name) == 0;
     for (std::int32_t i = partitions_of(name); i < entry.partitions; ++i)
-      wanted.push_back({{name, i}, options, format_topic_id(entry.id), data_dirs, is_new});
+      wanted.push_back(
+          {{{name, i}, options, format_topic_id(entry.id), data_dirs, is_new}, origin});
   }
-  AddedPartitions added{store_->create_logs(wanted)};
+  AddedPartitions added{create_logs_as(*store_, wanted)};
   for (const auto& [name, log] : added.logs) {
     if (!log.ok()) {
       added.failures.emplace(name.topic, log.error());
@@ -323,11 +322,41 @@ AddedPartitions TopicStorage::create_logs(const TopicEntries& planned) {
   return added;
 }
 
-Status TopicStorage::configure(const TopicEntries& wanted) {
+TopicFailures TopicStorage::configure(const TopicEntries& wanted) {
   TopicFile next = file_;
   for (const auto& [name, entry] : wanted)
-    next.topics.at(name).config = entry.config;
-  return commit(std::move(next));
+    next.topics.at(name) = configured_entry(options_, file_.topics.at(name), entry);
+  const Status committed = commit(next);
+  TopicFailures failures = for_all(names_in(wanted), committed);
+  if (!failed_with(committed, ErrorCode::kDiskFull)) return failures;
+  for (const std::string& name : names_in(wanted)) {
+    const LogOptions before = settings_of_topic(options_, name, file_.topics.at(name)).options;
+    const LogOptions after = settings_of_topic(options_, name, next.topics.at(name)).options;
+    if (!keeps_more_records(before, after) || keeps_more_records(after, before) ||
+        before.remote_storage_enable != after.remote_storage_enable)
+      continue;
+    file_.topics.at(name) = next.topics.at(name);
+    is_saved_ = false;
+    failures.erase(name);
+  }
+  return failures;
+}
+
+SettingsFailures TopicStorage::apply_settings(const TopicNames& names) {
+  TopicEntries topics;
+  for (const std::string& name : names) {
+    const auto found = file_.topics.find(name);
+    if (found != file_.topics.end() && !found->second.deleting) topics.insert(*found);
+  }
+  return apply_topic_settings(*store_, options_, topics);
+}
+
+SettingsFailures TopicStorage::renew_pending() {
+  return renew_pending_settings(*store_, options_, file_.topics);
+}
+
+void TopicStorage::save_outdated_copies() {
+  if (has_outdated_copy() && write_copies(file_).ok()) is_saved_ = true;
 }
 
 Status TopicStorage::configure_groups(const TopicEntries& wanted) {

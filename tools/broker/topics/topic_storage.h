@@ -26,6 +26,7 @@
 #include "oncelog/store.h"
 
 #include "tools/broker/options/topic_options.h"
+#include "tools/broker/topics/partition_logs.h"
 #include "tools/broker/topics/remote_deletions.h"
 #include "tools/common/metadata/topic_file.h"
 
@@ -66,9 +67,17 @@ class TopicStorage {
 
   /// Creates each topic, or extends it if it exists, to its `partitions`.
   AddedPartitions add_partitions(const TopicEntries& wanted);
-  /// Stores the `config` of each topic. The caller applies it to the open logs.
-  Status configure(const TopicEntries& wanted);
-  /// The same for groups.
+  /// Commits the `config` and `kept` of each topic. On a full disk, a change that only shortens
+  /// retention succeeds, and is saved later.
+  TopicFailures configure(const TopicEntries& wanted);
+  /// Passes the committed settings to the logs of those topics that exist.
+  SettingsFailures apply_settings(const TopicNames& names);
+  /// Call once, after `load`; see `renew_pending_settings`.
+  SettingsFailures renew_pending();
+  /// Whether an online data directory lacks the current topics file.
+  bool has_outdated_copy() const { return !is_saved_ || !outdated_.empty(); }
+  void save_outdated_copies();
+  /// Stores the `config` of each group.
   Status configure_groups(const TopicEntries& wanted);
   /// Commits deletions. After an error, `entries` shows whether the topics may still be served.
   Status mark_deleted(const TopicNames& names);
@@ -84,7 +93,6 @@ class TopicStorage {
   std::vector<OpenOutcome> open_logs();
   std::string marker_path(const std::string& data_dir, const std::string& name) const;
   std::vector<std::string> directories_for(const std::string& name) const;
-  LogOptions options_of(const std::string& name, const TopicConfig& config) const;
   std::int32_t partitions_of(const std::string& name) const;
   Result<TopicEntry> plan_addition(const std::string& name, const TopicEntry& wanted) const;
   AddedPartitions create_logs(const TopicEntries& planned);

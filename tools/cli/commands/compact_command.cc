@@ -82,10 +82,11 @@ Result<LogOptions> configured_compaction(const PartitionPlace& place,
     if (stored) return *stored;
   }
   if (topic == catalog.topics.end()) return options;
-  TopicConfig& config = topic->second.config;
-  const std::string warning = keep_stored_limits(io->files(), catalog.unconfirmed[topic->first],
-                                                 library_options_of(config), config);
-  if (!warning.empty()) print_error(warning);
+  catalog.notes.clear();
+  ONCELOG_TRY(reconcile_settings(io->files(), catalog, topic->first));
+  for (const CatalogNote& note : catalog.notes)
+    print_error(note.message);
+  const TopicConfig& config = topic->second.config;
   options.cleanup_compact = topic->second.adopted || topic->first == "__transaction_state" ||
                             topic->first == "__consumer_offsets";
   std::map<std::string, std::string> settings;

@@ -18,6 +18,7 @@
 #include "tools/common/interrupt.h"
 #include "tools/common/json.h"
 #include "tools/common/line_reader.h"
+#include "tools/common/metadata/stored_topic_config.h"
 #include "tools/common/metadata/topic_catalog.h"
 #include "tools/common/partition/log_edit.h"
 #include "tools/common/partition/log_settings.h"
@@ -90,14 +91,15 @@ Result<ProducerPosition> make_writer(const Log& log, const ProduceArguments& opt
 }
 
 /// Returns whether the topic is known to be compacted, and warns if it lacks this partition.
-/// Refuses settings that a broker would replace with its own.
+/// Refuses settings for one partition of a broker's topic.
 Result<bool> check_produced_topic(const ProduceArguments& options) {
   const std::string& directory = options.directory;
   const auto io = system_io();
   const auto place = partition_place(directory);
   if (!io.ok() || !place.ok()) return false;  // edit_log reports these errors
-  const auto catalog = read_topic_catalog((*io)->files(), place->root);
+  auto catalog = read_topic_catalog((*io)->files(), place->root);
   if (!catalog.ok() || !catalog->topics.contains(place->name.topic)) return false;
+  ONCELOG_TRY(reconcile_settings((*io)->files(), *catalog, place->name.topic));
   const TopicEntry& topic = catalog->topics.at(place->name.topic);
   if (!topic.adopted && place->name.partition >= topic.partitions) {
     print_error(text("topic {} has {}, so a broker may ignore partition {}", place->name.topic,
@@ -107,8 +109,8 @@ Result<bool> check_produced_topic(const ProduceArguments& options) {
   if (!options.settings.empty() && !options.force &&
       !catalog->unlisted.contains(place->name.topic)) {
     return make_error(ErrorCode::kPolicyViolation,
-                      text("a broker has its own configuration of topic {} and would ignore "
-                           "--config; change it with kafka-configs, or use --force",
+                      text("a broker configures all partitions of topic {} alike, and --config "
+                           "changes only one; use kafka-configs, or --force",
                            place->name.topic))
         .at(directory);
   }
@@ -345,7 +347,7 @@ int run(ProduceArguments options) {
                "reset its consumers",
                edited.log.directory()));
     }
-    ONCELOG_TRY(store_setting_changes(edited.io.files(), edited.log, *config));
+    ONCELOG_TRY(store_setting_changes(edited.io, edited.log, *config));
     ONCELOG_TRY_ASSIGN(const ProducerPosition writer, make_writer(edited.log, options));
     LineAppender appender(edited.log, options, writer, edited.io.clock());
     Status appended = append_lines(edited, options, appender);

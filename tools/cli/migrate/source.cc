@@ -2,6 +2,7 @@
 #include "tools/cli/migrate/source.h"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <map>
 #include <optional>
@@ -28,8 +29,12 @@ bool matches_glob(const std::string& pattern, const std::string& name) {
   return ::fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
 }
 
-/// Settings that refer to the old cluster, or that Kafka 4.0 removed.
+/// Settings that refer to the old cluster, that Kafka 4.0 removed, or that its topics never had.
 bool is_unportable(std::string_view name) {
+  constexpr auto kOfLibrary = std::to_array<std::string_view>(
+      {"compression.level", "decompressed.bytes.max", "producer.id.expiration.ms", "producers.max",
+       "queue.bytes.max", "unsynced.bytes.max", "zero.ahead.commits"});
+  if (name.starts_with("log.cleaner.") || std::ranges::count(kOfLibrary, name) > 0) return true;
   return name.ends_with(".throttled.replicas") || name.starts_with("remote.") ||
          name.starts_with("local.retention.") || name == "message.format.version" ||
          name == "message.downconversion.enable" || name == "message.timestamp.difference.max.ms";
@@ -132,7 +137,7 @@ class SourceReader {
         config[name] = value;
       }
     }
-    if (entry.adopted) {
+    if (entry.adopted || entry.defaults == SettingsDefaults::kLibrary) {
       const bool is_known =
           config.contains("cleanup.policy") &&
           (config.contains("retention.ms") || !has_cleanup_policy(config, "delete"));

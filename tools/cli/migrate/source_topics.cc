@@ -83,8 +83,9 @@ class SourceTopicReader {
     }
     ONCELOG_TRY_ASSIGN(TopicCopies stored, load_topic_copies(files_, sources.data_dirs));
     sources.stored = std::move(stored.contents);
-    sources.checked_in = stored.checked_in;
     ONCELOG_TRY_ASSIGN(TopicCatalog catalog, read_topic_catalog(files_, std::move(sources)));
+    for (const auto& topic : catalog.topics)
+      ONCELOG_TRY(reconcile_settings(files_, catalog, topic.first));
     stored.notes.insert(stored.notes.end(), catalog.notes.begin(), catalog.notes.end());
     for (const CatalogNote& note : stored.notes)
       findings_.notes.push_back(text("{}: {}", note.about, note.message));
@@ -92,12 +93,8 @@ class SourceTopicReader {
       out_.excluded[text("{}/{}", stray.data_dir, to_string(stray.name))] =
           text("it belongs to the deleted topic with the id {}", format_topic_id(stray.id));
     }
-    for (auto& [name, entry] : catalog.topics) {
-      const std::string warning = keep_stored_limits(
-          files_, catalog.unconfirmed[name], library_options_of(entry.config), entry.config);
-      if (!warning.empty()) findings_.notes.push_back(text("{}: {}", name, warning));
+    for (const auto& [name, entry] : catalog.topics)
       merge(name, entry);
-    }
     return {};
   }
 

@@ -12,6 +12,7 @@
 #include "oncelog/store.h"
 
 #include "tools/common/metadata/restore_marker.h"
+#include "tools/common/metadata/topic_origin.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::remote {
@@ -75,8 +76,8 @@ Status restore_partition(Store& store, const PlannedTopic& topic, std::int32_t p
   ONCELOG_TRY(opened.status());
   Log& log = **opened;
   ONCELOG_TRY(log.restart_from_remote(std::max(epoch, log.leader_epoch())));
-  if (!topic.suspended_retention.empty())
-    ONCELOG_TRY(log.set_options(without_total_retention(options)));
+  if (!topic.suspended_retention.empty()) options = without_total_retention(options);
+  ONCELOG_TRY(set_log_settings(log, {options, origin_of(topic.entry)}));
   return log.close();
 }
 

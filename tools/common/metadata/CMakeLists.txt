@@ -15,6 +15,7 @@ add_library(oncelog_metadata STATIC
   topic_catalog.cc
   topic_copies.cc
   topic_file.cc
-  topic_id.cc)
+  topic_id.cc
+  topic_origin.cc)
 target_include_directories(oncelog_metadata PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(oncelog_metadata PUBLIC oncelog oncelog_json fmt::fmt PRIVATE oncelog_build_flags)

@@ -15,6 +15,7 @@
 #include "tools/common/metadata/broker_synonyms.h"
 #include "tools/common/metadata/metadata_record.h"
 #include "tools/common/metadata/stored_topic_config.h"
+#include "tools/common/metadata/topic_origin.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
@@ -62,8 +63,7 @@ class CatalogBuilder {
       : files_(files), data_dirs_(std::move(data_dirs)), catalog_{std::move(stored), {}} {}
 
   Result<TopicCatalog> build(const std::optional<ClusterMetadata>& cluster,
-                             const std::vector<TopicPartition>& logs,
-                             const std::vector<std::string>& checked_in) && {
+                             const std::vector<TopicPartition>& logs) && {
     for (const std::string& data_dir : data_dirs_)
       ONCELOG_TRY(list(data_dir));
     for (const TopicPartition& name : logs) {
@@ -86,9 +86,11 @@ class CatalogBuilder {
       if (is_marked && uses[entry.id] == 1) entry.deleting = true;
     }
     for (const auto& [name, data_dir] : homes_) {
-      if (std::ranges::count(checked_in, data_dir) == 0 && is_listed_user_partition(name))
-        catalog_.unconfirmed[name.topic].push_back(path_of(name.topic, name.partition));
+      if (is_user_partition(name))
+        catalog_.unread_settings[name.topic].push_back(path_of(name.topic, name.partition));
     }
+    for (const std::string& name : catalog_.unlisted)
+      ONCELOG_TRY(reconcile_settings(files_, catalog_, name));
     return std::move(catalog_);
   }
 
@@ -107,10 +109,11 @@ class CatalogBuilder {
     return {};
   }
 
-  bool is_listed_user_partition(const TopicPartition& name) const {
+  bool is_user_partition(const TopicPartition& name) const {
     const auto topic = catalog_.topics.find(name.topic);
     return topic != catalog_.topics.end() && name.partition < topic->second.partitions &&
-           !catalog_.unlisted.contains(name.topic) && !is_coordinator_state(name.topic);
+           !topic->second.deleting && present_.at(name.topic).contains(name.partition) &&
+           !is_coordinator_state(name.topic);
   }
 
   const std::string& home_of(const std::string& topic, std::int32_t partition) const {
@@ -261,10 +264,14 @@ class CatalogBuilder {
     const TopicConfig own = entry.config;
     const TopicConfig previous = entry.kafka_config.value_or(TopicConfig());
     for (const auto& [key, value] : previous) {
-      if (!current.contains(key)) entry.config.erase(key);
+      if (current.contains(key)) continue;
+      entry.config.erase(key);
+      entry.kept.erase(key);
     }
     for (const auto& [key, value] : current) {
-      if (!previous.contains(key) || previous.at(key) != value) entry.config[key] = value;
+      if (previous.contains(key) && previous.at(key) == value) continue;
+      entry.config[key] = value;
+      entry.kept.erase(key);
     }
     for (const std::string key : {"cleanup.policy", "retention.ms", "retention.bytes"}) {
       if (entry.kafka_config || !contradicts(own, current, key)) continue;
@@ -277,6 +284,7 @@ class CatalogBuilder {
     }
     entry.kafka_config = current;
     entry.retention_known = false;
+    if (!entry.revisions.empty()) revise(entry, std::to_string(catalog_.metadata_end));
   }
 
   bool is_unfinished(const std::string& name, std::int32_t partition) const {
@@ -339,23 +347,8 @@ class CatalogBuilder {
       if (entry.id != kNoTopicId) continue;
       if (const Result<TopicId> id = stored_id(name, partition); id.ok()) entry.id = *id;
     }
-    if (is_new && entry.partitions > 0) adopt_settings(name, entry);
+    if (is_new && entry.partitions > 0) catalog_.unlisted.insert(name);
     if (entry.partitions == 0) catalog_.topics.erase(name);
-  }
-
-  void adopt_settings(const std::string& name, TopicEntry& entry) {
-    catalog_.unlisted.insert(name);
-    if (is_coordinator_state(name)) return;
-    std::vector<std::string> paths;
-    for (const std::int32_t partition : present_[name]) {
-      if (partition >= entry.partitions) continue;
-      if (offline_.contains({name, partition})) return;
-      paths.push_back(path_of(name, partition));
-    }
-    StoredTopicConfig stored = read_stored_topic_config(files_, paths);
-    entry.config = std::move(stored.config);
-    if (!stored.warning.empty())
-      catalog_.notes.push_back({"settings_ignored", name, stored.warning});
   }
 
   FileSystem& files_;
@@ -382,21 +375,18 @@ Result<std::optional<ClusterMetadata>> read_named_metadata(FileSystem& files,
 Result<TopicCatalog> read_topic_catalog(FileSystem& files, const std::string& data_dir,
                                         const std::string& metadata_dir,
                                         const std::vector<TopicPartition>& logs) {
-  bool is_checked = false;
-  ONCELOG_TRY_ASSIGN(TopicFile stored, load_topics(files, data_dir, &is_checked));
-  std::vector<std::string> checked_in;
-  if (is_checked) checked_in.push_back(data_dir);
+  ONCELOG_TRY_ASSIGN(TopicFile stored, load_topics(files, data_dir));
   ONCELOG_TRY_ASSIGN(const std::optional<ClusterMetadata> cluster,
                      metadata_dir.empty() ? read_cluster_metadata(files, data_dir)
                                           : read_named_metadata(files, metadata_dir));
-  return CatalogBuilder(files, {data_dir}, std::move(stored)).build(cluster, logs, checked_in);
+  return CatalogBuilder(files, {data_dir}, std::move(stored)).build(cluster, logs);
 }
 
 Result<TopicCatalog> read_topic_catalog(FileSystem& files, CatalogSources sources) {
   ONCELOG_TRY_ASSIGN(const std::optional<ClusterMetadata> cluster,
                      read_named_metadata(files, sources.metadata_dir));
   return CatalogBuilder(files, std::move(sources.data_dirs), std::move(sources.stored))
-      .build(cluster, sources.logs, sources.checked_in);
+      .build(cluster, sources.logs);
 }
 
 Result<bool> was_ever_written(FileSystem& files, const std::string& partition_dir) {

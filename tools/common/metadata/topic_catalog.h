@@ -37,9 +37,9 @@ struct TopicCatalog : TopicFile {
   std::vector<StrayPartition> strays = {};  ///< not counted as partitions
   /// The topics that only their directories show. They have the settings stored with their logs.
   std::set<std::string> unlisted = {};
-  /// By listed topic, the partition directories whose data directory has no oncelog.topics with a
-  /// checksum. Their configuration may be corrupt or outdated; see `keep_stored_limits`.
-  std::map<std::string, std::vector<std::string>> unconfirmed = {};
+  /// By topic, the partition directories whose settings may be later than its entry. Call
+  /// `reconcile_settings` before acting on the configuration of a listed topic.
+  std::map<std::string, std::vector<std::string>> unread_settings = {};
 };
 
 /// `metadata_dir` is Kafka's metadata.log.dir; empty means `data_dir`. `logs` are those of an open
@@ -54,7 +54,6 @@ struct CatalogSources {
   std::vector<std::string> data_dirs;  ///< those that can be listed; at least one
   std::string metadata_dir = {};       ///< must have Kafka's metadata log, unless it is empty
   std::vector<TopicPartition> logs = {};
-  std::vector<std::string> checked_in = {};  ///< as in `TopicCopies`
 };
 /// The same for a broker with any number of data directories.
 Result<TopicCatalog> read_topic_catalog(FileSystem& files, CatalogSources sources);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "tools/common/metadata/restore_marker.h"
+#include "tools/common/metadata/topic_origin.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
@@ -35,14 +36,22 @@ std::string policy_of(const TopicConfig& config) {
   return config.contains("cleanup.policy") ? config.at("cleanup.policy") : "";
 }
 
-/// Keeps the topic if either copy does, and all its records if their settings differ.
+/// Keeps the topic if either copy does, and all its records if their settings have forked.
 void merge_entry(const std::string& name, TopicEntry& entry, TopicEntry other,
                  std::vector<CatalogNote>& notes) {
   if (std::pair(other.deleting, other.adopted) < std::pair(entry.deleting, entry.adopted))
     std::swap(entry, other);
   if (other.deleting) return;
   entry.partitions = std::max(entry.partitions, other.partitions);
-  if (entry.config == other.config) return;
+  const SettingsOrder order = compare_revisions(entry.revisions, other.revisions);
+  if (order == SettingsOrder::kEarlier) {
+    entry.config = other.config;
+    set_origin(entry, origin_of(other));
+  }
+  if (order == SettingsOrder::kLater || entry.config == other.config) return;
+  entry.revisions.clear();  // so that the settings of the logs count too
+  entry.defaults = SettingsDefaults::kBroker;
+  entry.kept.merge(other.kept);
   if (policy_of(entry.config) != policy_of(other.config)) entry.config["cleanup.policy"] = "delete";
   entry.config.merge(other.config);
   entry.config["retention.ms"] = entry.config["retention.bytes"] = "-1";
@@ -132,7 +141,6 @@ Result<TopicCopies> load_topic_copies(FileSystem& files, const std::vector<std::
   const bool is_checked = std::ranges::all_of(newest, &TopicCopy::is_checked);
   for (const TopicCopy& copy : copies) {
     if (!is_checked || !copy.is_checked) continue;
-    out.checked_in.push_back(copy.data_dir);
     if (copy.contents == out.contents) out.current_in.push_back(copy.data_dir);
   }
   out.history = std::exchange(out.contents.history, {});

@@ -24,8 +24,6 @@ struct TopicCopies {
   TopicHistory history = {};
   std::vector<std::string> current_in = {};  ///< the data directories whose copy is up to date
   std::vector<CatalogNote> notes = {};
-  /// The data directories whose copy has a checksum. Empty if `contents` come from one without.
-  std::vector<std::string> checked_in = {};
 };
 
 /// Skips a copy that cannot be read if another can, or if its directory is in `offline`. Errors:

@@ -64,6 +64,11 @@ Result<TopicEntry> decode_entry(std::string_view topic, const Json& item) {
   ONCELOG_TRY_ASSIGN(entry.config, decode_config(topic, item["config"]));
   entry.deleting = item["deleting"].as_bool();
   entry.adopted = item["adopted"].as_bool();
+  for (const Json& name : item["kept"].items()) {
+    if (entry.config.contains(std::string(name.as_string()))) entry.kept.emplace(name.as_string());
+  }
+  if (item["defaults"].as_string() == "library") entry.defaults = SettingsDefaults::kLibrary;
+  ONCELOG_TRY_ASSIGN(entry.revisions, decode_revisions(item["revisions"].as_string()));
   if (const Json* const config = item.find("kafka_config")) {
     ONCELOG_TRY_ASSIGN(entry.kafka_config, decode_config(topic, *config));
   }
@@ -98,6 +103,9 @@ std::string encode_topics(const TopicFile& contents) {
     if (entry.deleting) item.set("deleting", true);
     if (entry.adopted) item.set("adopted", true);
     if (!entry.retention_known) item.set("retention_known", false);
+    if (!entry.kept.empty()) item.set("kept", Json::Array(entry.kept.begin(), entry.kept.end()));
+    if (entry.defaults == SettingsDefaults::kLibrary) item.set("defaults", "library");
+    if (!entry.revisions.empty()) item.set("revisions", encode_revisions(entry.revisions));
     list.push(std::move(item));
   }
   Json document = Json::object({{"version", kTopicFileVersion}, {"retention_known", true}});

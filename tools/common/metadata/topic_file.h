@@ -10,11 +10,13 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "oncelog/file_system.h"
+#include "oncelog/log_settings.h"
 #include "oncelog/result.h"
 #include "oncelog/state_file.h"
 #include "oncelog/types.h"
@@ -45,6 +47,10 @@ struct TopicEntry {
   /// True if the topic was found only as directories: its original configuration is unknown, and
   /// `partitions` is a lower bound.
   bool adopted = false;
+  // These three are as in `SettingsOrigin`. Release 0.1.5 ignores them, and drops them in a save.
+  std::set<std::string> kept = {};  ///< the keys of `config` that nobody named
+  SettingsDefaults defaults = SettingsDefaults::kBroker;
+  SettingsHistory revisions = {};
   friend bool operator==(const TopicEntry&, const TopicEntry&) = default;
 };
 using TopicEntries = std::map<std::string, TopicEntry>;  ///< by name

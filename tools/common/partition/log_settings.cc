@@ -7,19 +7,32 @@
 
 #include "tools/common/metadata/stored_topic_config.h"
 #include "tools/common/metadata/topic_catalog.h"
+#include "tools/common/metadata/topic_origin.h"
 #include "tools/common/partition/partition_writer.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
 namespace {
 
-/// Without this, changing one setting of Kafka's compacted topic would store cleanup.policy=delete.
-LogOptions configured_settings(FileSystem& files, const std::string& directory) {
+/// The settings of the topic, for a partition that has none. Without them, changing one setting of
+/// Kafka's compacted topic would store cleanup.policy=delete.
+LogSettings settings_from_topic(FileSystem& files, const std::string& directory,
+                                const SettingChanges& changes) {
   const Result<PartitionPlace> place = partition_place(directory);
   if (!place.ok()) return {};
-  const Result<TopicCatalog> catalog = read_topic_catalog(files, place->root);
-  if (!catalog.ok() || !catalog->topics.contains(place->name.topic)) return {};
-  return library_options_of(catalog->topics.at(place->name.topic).config);
+  Result<TopicCatalog> catalog = read_topic_catalog(files, place->root);
+  const std::string& topic = place->name.topic;
+  if (!catalog.ok() || !catalog->topics.contains(topic) ||
+      !reconcile_settings(files, *catalog, topic).ok())
+    return {};
+  // No file has a broker's defaults, so the partition follows the library's.
+  const SettingsOrigin origin = origin_of(catalog->topics.at(topic));
+  const LogOptions options = library_options_of(overrides_of(origin));
+  // A broker gives a new partition of its topic the settings itself, and only it has a bucket.
+  if (changes.empty() &&
+      (!catalog->unlisted.contains(topic) || options.remote_storage_enable || origin.named.empty()))
+    return {};
+  return {options, {.named = origin.named}};
 }
 
 }  // namespace
@@ -48,19 +61,30 @@ Result<LogOptions> changed_settings(FileSystem& files, const std::string& direct
       found.ok() && found->type == FileType::kDirectory) {
     ONCELOG_TRY_ASSIGN(stored, read_stored_options(files, directory));
   }
-  if (changes.empty()) return stored.value_or(LogOptions());
-  LogOptions options = stored ? *stored : configured_settings(files, directory);
+  LogOptions options = stored ? *stored : settings_from_topic(files, directory, changes).options;
   ONCELOG_TRY(apply_config(options, changes));
   return options;
 }
 
-Status store_setting_changes(FileSystem& files, Log& log, const SettingChanges& changes) {
-  if (changes.empty()) return {};
+Status store_setting_changes(Io& io, Log& log, const SettingChanges& changes) {
+  FileSystem& files = io.files();
   // Not from `log.options()`: maintenance turns off retention and producer expiry in those.
-  ONCELOG_TRY_ASSIGN(LogOptions options, changed_settings(files, log.directory(), changes));
+  ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> found,
+                     read_log_settings(files, log.directory()));
+  if (changes.empty() && (found || log.offsets().log_end > 0)) return {};
+  auto [options, origin] = found ? *found : settings_from_topic(files, log.directory(), changes);
+  if (changes.empty() && origin.named.empty()) return {};
+  ONCELOG_TRY(apply_config(options, changes));
   options.durability = log.options().durability;
   options.visibility = log.options().visibility;
-  return log.set_options(options);
+  SettingChanges values = stored_config(options);
+  for (const auto& [name, value] : changes) {
+    if (!is_stored_setting(name)) continue;
+    origin.named[name] = values.emplace(name, value).first->second;
+    origin.kept.erase(name);
+  }
+  origin.history = next_revision(origin.history, "library", std::to_string(io.clock().wall_ms()));
+  return set_log_settings(log, {options, origin});
 }
 
 }  // namespace oncelog::tools

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "oncelog/file_system.h"
+#include "oncelog/io.h"
 #include "oncelog/log.h"
 #include "oncelog/log_options.h"
 #include "oncelog/result.h"
@@ -28,11 +28,11 @@ Result<SettingChanges> parse_setting_changes(const std::vector<std::string>& set
 Result<LogOptions> changed_settings(FileSystem& files, const std::string& directory,
                                     const SettingChanges& changes);
 
-/// Stores `changed_settings` with a log that was opened for maintenance, and applies them. Does
-/// nothing if there are no changes.
+/// Stores `changed_settings` with a log that was opened for maintenance, and applies them. Without
+/// changes, only a new partition of an embedder's topic stores any: those of that topic.
 ///
 /// Errors:
 /// - Those of `changed_settings` and `Log::set_options`.
-Status store_setting_changes(FileSystem& files, Log& log, const SettingChanges& changes);
+Status store_setting_changes(Io& io, Log& log, const SettingChanges& changes);
 
 }  // namespace oncelog::tools
