@@ -112,9 +112,9 @@ constexpr std::array kLogChanges{
             {2, 2, 2, 2},
             [](CostWorld& w) { ASSERT_OK(w.log().set_options(other_options(w.log()))); }},
     CostRow{
-        "Configure",
+        "Configure",  // names every setting, which doubles the file
         {2, 2, 2, 2},
-        {2, 2, 2, 2},
+        {3, 3, 3, 3},
         {2, 2, 2, 2},
         [](CostWorld& w) { ASSERT_OK(w.log().configure(stored_config(other_options(w.log())))); }},
     CostRow{"SetLogSettings",
