@@ -122,6 +122,7 @@ target_link_libraries(oncelog_offline_tests PRIVATE oncelog_test_support oncelog
 oncelog_add_tests(oncelog_copy_tests unit
   copy/directory_source_test.cc
   copy/log_copy_test.cc
+  copy/store_backup_test.cc
   copy/unsynced_header_test.cc)
 target_link_libraries(oncelog_copy_tests PRIVATE oncelog_test_support oncelog_sim)
 

@@ -7,6 +7,7 @@ string(REPLACE "-O2" "-O1" CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_CXX_FLAGS_REL
 add_library(oncelog_c SHARED
   arguments.cc
   backend.cc
+  backup.cc
   batch.cc
   cluster.cc
   config.cc

@@ -144,6 +144,11 @@ Result<Backend> Backend::open_at(const std::string& path, const std::vector<Topi
   return open(options, topics);
 }
 
+Status Backend::back_up(const std::string& data_dir) const {
+  if (store == nullptr) return make_error(ErrorCode::kInvalidArgument, "the backend has no store");
+  return store->back_up(data_dir);
+}
+
 Status Backend::close() const {
   const Status stopped = coordinator != nullptr ? coordinator->close() : Status();
   const Status closed = store != nullptr ? store->close() : Status();

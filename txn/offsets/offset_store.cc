@@ -12,6 +12,7 @@
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/store/internal_logs.h"
 #include "txn/offsets/client_commits.h"
+#include "txn/offsets/group_lag.h"
 #include "txn/offsets/offset_log.h"
 #include "txn/records/fingerprint.h"
 #include "txn/records/group_records.h"
@@ -41,21 +42,6 @@ Status check_options(const OffsetStoreOptions& options) {
                           std::to_string(options.replication->timeout_ms));
   }
   return {};
-}
-
-GroupOffset to_group_offset(const TopicPartition& partition, const OffsetTable::Entry& entry) {
-  GroupOffset out;
-  out.partition = partition;
-  out.pending = entry.pending > 0;
-  if (!entry.committed) return out;
-  out.offset = entry.committed->offset;
-  out.leader_epoch = entry.committed->leader_epoch;
-  out.metadata = entry.committed->metadata;
-  out.commit_ms = entry.committed->commit_ms;
-  if (!entry.committed->topic_id.is_zero()) out.topic_id = to_string(entry.committed->topic_id);
-  out.expire_ms = entry.committed->expire_ms;
-  out.fingerprint = entry.committed->fingerprint;
-  return out;
 }
 
 Status add_stored_groups(OffsetLog& log, std::vector<GroupMetadata>& out) {
@@ -344,7 +330,9 @@ Result<std::shared_ptr<OffsetStore>> OffsetStore::open(const std::shared_ptr<Sto
   }
   const auto core = std::make_shared<OffsetStoreCore>(StoreCore::of(*store), resolved);
   if (!options.replication) ONCELOG_TRY(core->open_logs());
-  return std::make_shared<OffsetStore>(core);
+  auto offsets = std::make_shared<OffsetStore>(core);
+  if (!options.replication) export_group_lag(*StoreCore::of(*store), offsets);
+  return offsets;
 }
 
 OffsetStore::OffsetStore(std::shared_ptr<OffsetStoreCore> core) : core_(std::move(core)) {}

@@ -28,6 +28,21 @@ GroupType group_type_of_key(std::int16_t record_type) {
 
 }  // namespace
 
+GroupOffset to_group_offset(const TopicPartition& partition, const OffsetTable::Entry& entry) {
+  GroupOffset out;
+  out.partition = partition;
+  out.pending = entry.pending > 0;
+  if (!entry.committed) return out;
+  out.offset = entry.committed->offset;
+  out.leader_epoch = entry.committed->leader_epoch;
+  out.metadata = entry.committed->metadata;
+  out.commit_ms = entry.committed->commit_ms;
+  if (!entry.committed->topic_id.is_zero()) out.topic_id = to_string(entry.committed->topic_id);
+  out.expire_ms = entry.committed->expire_ms;
+  out.fingerprint = entry.committed->fingerprint;
+  return out;
+}
+
 Status OffsetTable::apply(const RecordBatchView& batch) {
   ONCELOG_TRY_ASSIGN(RecordReader reader, RecordReader::open(batch));
   while (true) {

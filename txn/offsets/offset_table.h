@@ -81,4 +81,6 @@ class OffsetTable {
   std::map<ProducerId, std::vector<Pending>> open_;  // open transactions; records in log order
 };
 
+GroupOffset to_group_offset(const TopicPartition& partition, const OffsetTable::Entry& entry);
+
 }  // namespace oncelog

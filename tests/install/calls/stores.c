@@ -40,6 +40,12 @@ static void use_many_logs(void) {
   CHECK_OK(oncelog_store_create_logs(store, logs, 2, note_outcome, NULL));
   CHECK_TEXT(take_notes(), "a-0 ok;a-1 ok;");
   CHECK_OK(oncelog_store_checkpoint(store));
+  CHECK_OK(oncelog_store_back_up(store, "many.backup"));
+  close_store(store);
+
+  store = open_store("many.backup");
+  CHECK_OK(oncelog_store_open_logs(store, NULL, note_outcome, NULL));
+  CHECK_TEXT(take_notes(), "a-0 ok;a-1 ok;");
   close_store(store);
 
   store = open_store("many");

@@ -32,7 +32,7 @@ Names changing_functions() {
     Store::open Store::open_log Store::open_logs Store::create_logs Store::move_log
     Store::delete_log Store::delete_logs Store::poll Store::checkpoint Store::close
     Store::retire_data_dir Store::open_log_with Store::open_logs_with
-    Store::create_logs_async Store::delete_logs_async
+    Store::create_logs_async Store::delete_logs_async Store::back_up
 
     Log::append Log::set_high_watermark Log::assign_leader_epoch Log::delete_records Log::truncate
     Log::truncate_fully Log::roll Log::flush Log::expire_producers Log::apply_retention

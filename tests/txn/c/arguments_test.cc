@@ -225,6 +225,7 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(store_move_log, store_, "t", 0, "t");
   ONCELOG_BREAK_EACH(store_list_data_dirs, store_, ignore, nullptr);
   ONCELOG_BREAK_EACH(store_retire_data_dir, store_, "t");
+  ONCELOG_BREAK_EACH(store_back_up, store_, "t");
   ONCELOG_BREAK_EACH(store_checkpoint, store_);
   ONCELOG_BREAK_EACH(log_sync_remote, log_);
   ONCELOG_BREAK_EACH(log_sync_remote_async, log_, on_status, nullptr);

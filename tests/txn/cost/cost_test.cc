@@ -396,6 +396,11 @@ constexpr std::array kOperatorCalls{
               ASSERT_OK(w.machine().start({"/a", "/b"}));
               ASSERT_OK(w.store().open_logs_with({.visibility = Visibility::kEmbedder}).back().log);
             }},
+    CostRow{"BackUp",
+            {3000, 30000, 30000, 5000},
+            {1500, 15000, 15000, 2500},
+            {307, 307, 451, 2899},
+            [](CostWorld& w) { ASSERT_OK(w.store().back_up("/backup")); }},
     CostRow{"RetireDataDir",
             {2, 2, 2, 15},
             {2, 2, 2, 15},

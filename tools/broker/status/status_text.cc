@@ -87,6 +87,21 @@ Json array_json(const Items& items, Convert convert) {
   return out;
 }
 
+std::string group_lag_text(const BrokerStatus& status) {
+  std::string out =
+      "# HELP oncelog_group_lag_records Records after a group's committed offset.\n"
+      "# TYPE oncelog_group_lag_records gauge\n";
+  for (const GroupStatus& group : status.groups) {
+    for (const GroupStatus::Place& place : group.places) {
+      if (place.lag() < 0) continue;
+      out += text("oncelog_group_lag_records{{group={},topic={},partition=\"{}\"}} {}\n",
+                  quoted_label(group.name), quoted_label(place.partition.topic),
+                  place.partition.partition, place.lag());
+    }
+  }
+  return out;
+}
+
 }  // namespace
 
 std::string metric_header(std::string_view name, std::string_view help) {
@@ -164,17 +179,7 @@ std::string metrics_text(const BrokerStatus& status) {
     out += text("oncelog_group_members{{group={},state={}}} {}\n", quoted_label(group.name),
                 quoted_label(group.state), group.members);
   }
-  out +=
-      "# HELP oncelog_group_lag_records Records after a group's committed offset.\n"
-      "# TYPE oncelog_group_lag_records gauge\n";
-  for (const GroupStatus& group : status.groups) {
-    for (const GroupStatus::Place& place : group.places) {
-      if (place.lag() < 0) continue;
-      out += text("oncelog_group_lag_records{{group={},topic={},partition=\"{}\"}} {}\n",
-                  quoted_label(group.name), quoted_label(place.partition.topic),
-                  place.partition.partition, place.lag());
-    }
-  }
+  if (status.member) out += group_lag_text(status);  // the store of a single node reports it
   out +=
       "# HELP oncelog_transactional_ids Transactional ids by the state of their last transaction.\n"
       "# TYPE oncelog_transactional_ids gauge\n";

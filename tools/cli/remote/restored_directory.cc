@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "oncelog/inspect.h"
+#include "oncelog/startup.h"
 #include "oncelog/store.h"
 
 #include "tools/common/metadata/restore_marker.h"
@@ -138,7 +139,8 @@ Status write_restored_directory(const std::shared_ptr<Io>& io, const std::string
   options.driver = Driver::kCaller;
   options.background = false;
   options.remote.store = bucket;
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, Store::open(options));
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store,
+                     start_store(options, {.is_restoring = true}));
   Status restored = restore_topics(*store, files, data_dir, plan);
   if (restored.ok()) restored = announce_restore(*store, *bucket);
   const Status closed = store->close();

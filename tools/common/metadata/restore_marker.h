@@ -22,7 +22,7 @@ inline Status refuse_unfinished_restore(FileSystem& files, const std::string& da
   if (!has_unfinished_restore(files, data_dir)) return {};
   return make_error(ErrorCode::kPolicyViolation,
                     "the backup or restore into this directory is unfinished; run `oncelog remote "
-                    "restore` again, or repeat `oncelog checkpoint` into an empty directory")
+                    "restore` again, or repeat the backup into an empty directory")
       .at(data_dir);
 }
 

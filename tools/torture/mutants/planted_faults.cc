@@ -41,6 +41,8 @@ constexpr std::array kFaults{
                  Workloads::kStore},
     PlantedFault{"hard-link-kept", "appends reach a segment that a backup shares", true,
                  Workloads::kStore},
+    PlantedFault{"instant-per-log", "a backup of the store copies each log at another time", true,
+                 Workloads::kStore},
     PlantedFault{"write-unsplit", "a write exceeds unsynced_bytes_max", true, Workloads::kStore},
     PlantedFault{"missing-logs-dropped", "the logs of a missing disk count as deleted", true,
                  Workloads::kStore},

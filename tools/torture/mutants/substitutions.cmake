@@ -260,6 +260,11 @@ plant(txn/engine/log/truncation.cc
   [[if (!is_planted("floor-not-lowered"))
     data_dir.set_recovery_point(name, result_->active.recovery_point);]])
 
+plant(txn/engine/log/pinned_log.cc
+  [[ShardRoute& route = log_->route();]]
+  [[if (is_planted("instant-per-log")) ONCELOG_TRY(pin_together(log_->shard(), {this}));
+  ShardRoute& route = log_->route();]])
+
 plant(txn/engine/maintenance/compactor.cc
   [[if (run.cleaner->has_failed())]]
   [[if (run.cleaner->has_failed() && !is_planted("finding-unreported"))]])
@@ -284,7 +289,7 @@ plant(txn/engine/maintenance/retention.cc
   }
   ONCELOG_CO_TRY(co_await raise_log_start(offset));]])
 
-plant(txn/engine/offline/directory_source.cc
+plant(txn/engine/copy/directory_source.cc
   [[segment.fingerprint = {truncations_, xxh3_64(last_batch_.header)};]]
   [[segment.may_hard_link = is_planted("hard-link-kept") && options_.hard_links;
   segment.fingerprint = {truncations_, xxh3_64(last_batch_.header)};]])

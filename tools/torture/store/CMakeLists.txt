@@ -30,6 +30,7 @@ set(sources
   restart_steps.cc
   step_faults.cc
   step_table.cc
+  store_backup_step.cc
   store_model.cc
   store_run.cc
   store_swarm.cc

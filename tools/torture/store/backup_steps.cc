@@ -31,19 +31,6 @@ std::vector<std::string> files_under(const SimDisk& disk, const std::string& pre
   return files;
 }
 
-/// What a copy of the log made now must contain.
-Incarnation copy_of(const Node& node, Incarnation log) {
-  log.sync();
-  log.directory.clear();
-  log.settings.clear();  // a restored log is opened with the options of its name
-  // A record that was not stored yet can be missing, even if its transaction commits later.
-  for (ModelRecord& record : log.records) {
-    if (record.acknowledged || record.transaction == kNoTransaction) continue;
-    if (node.known.outcomes[record.transaction] != Outcome::kCommitted) record.removable = true;
-  }
-  return log;
-}
-
 Backup& add_backup(Node& node) {
   std::vector<Backup>& backups = node.known.backups;
   if (backups.size() == kBackupsMax) backups.erase(backups.begin());
@@ -194,6 +181,18 @@ bool prepare_restorable(Node& node, std::size_t log) {
 }
 
 }  // namespace
+
+Incarnation copy_of(const Node& node, Incarnation log) {
+  log.sync();
+  log.directory.clear();
+  log.settings.clear();  // a restored log is opened with the options of its name
+  // A record that was not stored yet can be missing, even if its transaction commits later.
+  for (ModelRecord& record : log.records) {
+    if (record.acknowledged || record.transaction == kNoTransaction) continue;
+    if (node.known.outcomes[record.transaction] != Outcome::kCommitted) record.removable = true;
+  }
+  return log;
+}
 
 void back_up(Node& node, std::size_t log, sim::Random& random) {
   const Operation operation(node, log, "backup");

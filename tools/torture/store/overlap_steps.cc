@@ -4,6 +4,7 @@
 // a callback are left running. A blocking call starts another at one of its file operations or
 // bucket requests. And the clock jumps, which starts background work. A busy executor stretches
 // the phases that consist of one task, such as an index repair or a deletion.
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <memory>
@@ -190,6 +191,8 @@ class Overlap {
 
   /// Prefers the operations that meet a swap least often.
   const Overlappable& draw_second() {
+    if (first_.name == "backup" && node_.known.options[log_].cleanup_compact && random_.percent(40))
+      return *std::ranges::find(kOverlappable, std::string_view("compaction"), &Overlappable::name);
     const Overlappable& one = draw();
     return first_.name != "compaction" || one.name == "deletion" || one.name == "backup" ? one
                                                                                          : draw();

@@ -39,6 +39,8 @@ class Operation {
 };
 
 // backup_steps.cc
+/// What a copy of the log made now must contain.
+Incarnation copy_of(const Node& node, Incarnation log);
 void back_up(Node& node, std::size_t log, sim::Random& random);
 void forget_backups(Node& node, std::size_t log);
 std::optional<Backup> find_backup(const Node& node, std::size_t log);
@@ -170,6 +172,9 @@ void perform_and_recover(World& world, const Step& step);
 
 // store_run.cc
 Node& add_node(World& world, sim::Random& random);
+
+// store_backup_step.cc
+void back_up_running_store(Node& node, sim::Random& random);
 
 // transaction_steps.cc
 void run_transaction(Node& node, sim::Random& random);

@@ -212,11 +212,14 @@ void run_transaction(Node& node, sim::Random& random) {
   Client& client = node.session.clients[number];
   if (!begin_transaction(node, number, random)) return;
   write_transaction(node, client, random);
-  if (random.percent(40) && node.is_running()) {
+  if (random.percent(40) && node.is_running() && !node.world.is_overlapping) {
     const std::string_view kind =
         one_of(random, {"delete", "delete", "move", "backup", "set_options", "reopen_log"});
     if (node.swarm.has(kind)) perform_within(node, {kind, random.next()});
+    if (kind == "backup" && node.swarm.has("store_backup") && node.is_running())
+      perform_within(node, {"store_backup", random.next()});
   }
+  if (client.transaction == kNoTransaction) return;  // it has ended during the backup
   if (random.percent(20) || !node.is_running()) return;
   end_transaction(node, client, random);
   if (random.percent(30)) init_client(node, number, random);  // syncs the completion record

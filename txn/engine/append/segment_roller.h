@@ -58,6 +58,7 @@ class SegmentRoller {
   bool place(const BatchHeader& header) {
     return placer_.place(header, metadata_.options().index_interval_bytes);
   }
+  const AppendPlacer& placer() const { return placer_; }
   void add_aborted(const AbortedTxn& txn) { accept_indexes_->txn->append(txn); }
 
   /// The writer has reached the oldest pending roll.

@@ -84,6 +84,8 @@ class CopySource {
   /// Checks that the segments of the last description are unchanged, except that retention may
   /// have deleted the oldest. Returns the base offset of the source's first segment, or kBusy.
   virtual Result<Offset> confirm(const SourceFiles& described) = 0;
+  /// An error ends the copy, without another attempt. Called often, so it must not block.
+  virtual Status check_wanted() const { return {}; }
   /// Receives corruption that the copy has found in a confirmed segment.
   virtual void on_corruption(const SegmentFault& /*fault*/) {}
 };

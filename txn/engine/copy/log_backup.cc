@@ -134,6 +134,7 @@ class LogBackup {
         if (copied.ok()) return log;
         log = copied.error();
       }
+      ONCELOG_TRY(source_.check_wanted());
       const ErrorCode code = log.error().code;
       if (code != ErrorCode::kBusy && code != ErrorCode::kNotFound) return log;
       if (attempt == kBackupAttemptsMax) {
@@ -158,7 +159,8 @@ class LogBackup {
   /// With `may_shorten`, removes from `log` the segments that the source has deleted meanwhile.
   /// Otherwise they cost another pass, which copies only the new segments.
   Status copy_once(SourceLog& log, bool may_shorten) {
-    ONCELOG_TRY_ASSIGN(const CopyPass pass, copier_.copy(log.files));
+    const auto is_wanted = [this] { return source_.check_wanted(); };
+    ONCELOG_TRY_ASSIGN(const CopyPass pass, copier_.copy(log.files, is_wanted));
     ONCELOG_TRY_ASSIGN(const Offset first_base, source_.confirm(log.files));
     if (pass.skipped && pass.skipped->base_offset >= first_base) {
       // A segment is briefly unreadable while it is renamed, and permanently if it is corrupt.

@@ -211,6 +211,12 @@ Status LogCore::check_writable_now() const {
   return make_error(ErrorCode::kBusy, "the log is being reloaded; retry").at(directory());
 }
 
+LogPosition LogCore::accepted_position() const {
+  const AppendPlacer& placer = roller_.placer();
+  const Offset end = derived_files_.base_for(tail_.ends().accepted_end());
+  return {placer.base_offset(), placer.size(), placer.empty() ? placer.base_offset() : end};
+}
+
 SegmentWriter* LogCore::stage_appends() {
   const bool is_staged = lifecycle_.is_clear() && preparer_.is_idle() && !appender_.has_waiting() &&
                          tail_.writer().stage_queued();
@@ -413,6 +419,7 @@ void LogCore::on_space_changed() {
   timer_.wake();
   if (lifecycle_.is_open()) appender_.update_writer_options();
   const bool is_full = env_.data_dir->reserve().is_full();
+  if (is_full) gate_.cancel_pinning_backups();
   if (lifecycle_.is(LogPhase::kSuspended) && !is_full) lifecycle_.start_reload();
 }
 

@@ -66,6 +66,13 @@
 
 namespace oncelog {
 
+/// A place between two batches.
+struct LogPosition {
+  Offset segment_base = 0;
+  std::int64_t bytes = 0;  ///< in that segment
+  Offset offset = 0;
+};
+
 class LogCore final : public std::enable_shared_from_this<LogCore> {
  public:
   LogCore(LogEnvironment env, TopicPartition name, std::string directory,
@@ -162,6 +169,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void flush(Done done) { tail_.flush(std::move(done), FlushKind::kSegments); }
   /// As `flush`, but the journal suffices.
   void make_durable(Done done) { tail_.flush(std::move(done), FlushKind::kDurable); }
+  /// The end of the accepted batches. Its segment may not have been created yet.
+  LogPosition accepted_position() const;
   /// Returns the writer if the log is open and `SegmentWriter::stage_queued` succeeds, or else
   /// null.
   SegmentWriter* stage_appends();

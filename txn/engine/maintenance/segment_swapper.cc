@@ -42,8 +42,8 @@ SegmentSwapper::SegmentSwapper(const LogContext& log, const Parts& parts)
 
 Error concurrent_change_error(const std::string& directory) {
   return make_error(ErrorCode::kBusy,
-                    "compaction aborted by a concurrent truncation, reload, move, close or segment "
-                    "deletion")
+                    "compaction aborted by a concurrent truncation, reload, move, close, backup or "
+                    "segment deletion")
       .at(directory);
 }
 

@@ -162,6 +162,18 @@ Result<Offset> PartitionInspector::offset_of_last(std::int64_t count, Isolation 
   return OfflineReader(*files_, *loaded_, isolation).offset_of_last(count);
 }
 
+Status PartitionInspector::read_batches(const BatchVisitor& visit) const {
+  if (!visit) return make_error(ErrorCode::kInvalidArgument, "the batch visitor is null");
+  const auto parse = [&visit](const ScannedBatch& batch, Offset& next) -> Result<bool> {
+    ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(batch.bytes));
+    ONCELOG_TRY(visit(view));
+    next = batch.header.next_offset();
+    return true;
+  };
+  OfflineReader reader(*files_, *loaded_, Isolation::kReadUncommitted);
+  return reader.read_batches(offsets().log_start, parse).status();
+}
+
 Result<Offset> PartitionInspector::read(const RecordReadOptions& options,
                                         const RecordVisitor& visit) const {
   if (!visit) return make_error(ErrorCode::kInvalidArgument, "the record visitor is null");

@@ -77,6 +77,12 @@ OfflineReader::OfflineReader(FileSystem& files, const OfflineLog& loaded, Isolat
       bound_(visible_end(loaded.offsets, isolation)) {}
 
 Result<Offset> OfflineReader::read(Offset from, const Visit& visit) {
+  return read_batches(from, [&](const ScannedBatch& batch, Offset& next) {
+    return read_batch(batch, next, visit);
+  });
+}
+
+Result<Offset> OfflineReader::read_batches(Offset from, const VisitBatch& visit) {
   if (from > loaded_.log.log_end) ONCELOG_TRY(check_nothing_lost(from));
   ONCELOG_TRY(check_offset_in_log(loaded_, from));
   if (isolation_ == Isolation::kReadCommitted) {
@@ -139,7 +145,7 @@ Status OfflineReader::check_nothing_lost(Offset next, Offset end) const {
 }
 
 Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& segment, Offset& next,
-                                                        const Visit& visit) {
+                                                        const VisitBatch& visit) {
   const std::string& directory = loaded_.directory.path;
   const std::string path = directory + "/" + segment.log_file;
   ONCELOG_TRY_ASSIGN(const auto file, files_.open(path, OpenMode::kRead));
@@ -156,7 +162,7 @@ Result<OfflineReader::Stop> OfflineReader::read_segment(const LoadedSegment& seg
     if (expected < bound_) ONCELOG_TRY(check_not_displaced(*file, segment, *batch, expected));
     // A batch that extends past the bound is withheld as a whole.
     if (batch->header.next_offset() > bound_) return Stop::kBound;
-    ONCELOG_TRY_ASSIGN(const bool more, read_batch(*batch, next, visit));
+    ONCELOG_TRY_ASSIGN(const bool more, visit(*batch, next));
     if (!more) return Stop::kVisitor;
   }
   // It was truncated, even if the same batches have been appended again.

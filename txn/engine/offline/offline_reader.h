@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 
 #include "oncelog/inspect.h"
@@ -18,6 +19,9 @@ class OfflineReader {
   OfflineReader(FileSystem& files, const OfflineLog& loaded, Isolation isolation);
 
   Result<Offset> read(Offset from, const Visit& visit);
+  /// Advances `next` past the records that it has used, and returns whether to continue.
+  using VisitBatch = std::function<Result<bool>(const ScannedBatch&, Offset& next)>;
+  Result<Offset> read_batches(Offset from, const VisitBatch& visit);
   Result<Offset> offset_of_last(std::int64_t count);
 
  private:
@@ -26,7 +30,7 @@ class OfflineReader {
     kBound,    ///< the next batch extends past `bound_`
     kVisitor,  ///< the visitor returned false
   };
-  Result<Stop> read_segment(const LoadedSegment& segment, Offset& next, const Visit& visit);
+  Result<Stop> read_segment(const LoadedSegment& segment, Offset& next, const VisitBatch& visit);
   Status check_nothing_lost(Offset next, Offset end = INT64_MAX) const;
   Result<bool> read_batch(const ScannedBatch& batch, Offset& next, const Visit& visit) const;
   bool is_aborted(const BatchHeader& header) const;

@@ -13,69 +13,18 @@
 #include "recovery/inspect/partition_directory.h"
 #include "storage/base/assert.h"
 #include "storage/format/batch_header.h"
-#include "storage/journal/journal_loss.h"
 #include "storage/scheduler/scheduled_files.h"
 #include "storage/segment/file_names.h"
+#include "txn/engine/copy/directory_copy.h"
+#include "txn/engine/copy/directory_source.h"
 #include "txn/engine/copy/log_backup.h"
-#include "txn/engine/copy/log_copier.h"
-#include "txn/engine/datadir/data_dir.h"
-#include "txn/engine/offline/directory_source.h"
-#include "txn/engine/remote/bucket_identity.h"
+#include "txn/engine/datadir/unfinished_copy.h"
 
 namespace oncelog {
 namespace {
 
-/// Exists while a data directory is being filled, also by `oncelog remote restore`.
-constexpr const char* kUnfinishedCopyFile = "/oncelog.restore";
-
 /// For each partition, a file that lists it.
 using ListedPartitions = std::map<TopicPartition, std::string>;
-
-Status copy_whole_file(FileSystem& files, const std::string& from, const std::string& to) {
-  ONCELOG_TRY_ASSIGN(const auto file, files.open(from, OpenMode::kRead));
-  ONCELOG_TRY_ASSIGN(const bool is_whole, copy_file_contents(*file, files, to));
-  return is_whole ? Status{} : source_changed(from);
-}
-
-Status copy_flat_directory(FileSystem& files, const std::string& from, const std::string& to) {
-  ONCELOG_TRY_ASSIGN(const auto entries, files.list(from));
-  ONCELOG_TRY(files.make_directory(to));
-  for (const DirEntry& entry : entries) {
-    if (entry.type != FileType::kRegular || entry.name.ends_with(".deleted")) continue;
-    ONCELOG_TRY(copy_whole_file(files, from + '/' + entry.name, to + '/' + entry.name));
-  }
-  return files.sync_directory(to);
-}
-
-/// Each partition's copy writes its own checkpoint entries. oncelog.catalog is not copied, because
-/// it describes the source's other data directories.
-Status copy_directory_metadata(FileSystem& files, const std::string& from, const std::string& to) {
-  ONCELOG_TRY_ASSIGN(const auto entries, files.list(from));
-  for (const DirEntry& entry : entries) {
-    const std::string& name = entry.name;
-    if (name == "__cluster_metadata-0") {
-      ONCELOG_TRY(copy_flat_directory(files, from + '/' + name, to + '/' + name));
-    } else if (name == kMetaPropertiesFile || name == "bootstrap.checkpoint" ||
-               name == "oncelog.topics" || name == "oncelog.producer-ids" ||
-               name == kBucketIdentityFile.name || parse_journal_loss(name)) {
-      ONCELOG_TRY(copy_whole_file(files, from + '/' + name, to + '/' + name));
-    }
-  }
-  return files.sync_directory(to);
-}
-
-Status require_empty_destination(FileSystem& files, const std::string& path) {
-  const auto entries = files.list(path);
-  if (!entries.ok())
-    return entries.error().code == ErrorCode::kNotFound ? Status{} : entries.status();
-  for (const DirEntry& entry : *entries) {
-    if (entry.name == "lost+found" || entry.name == kLockFile) continue;
-    return make_error(ErrorCode::kAlreadyExists,
-                      "a data directory can only be copied into an empty directory")
-        .at(path + '/' + entry.name);
-  }
-  return {};
-}
 
 /// The partitions in the offset checkpoints. An invalid file lists none, as at startup.
 Result<ListedPartitions> read_checkpointed_partitions(FileSystem& files,
@@ -170,28 +119,6 @@ Status copy_listed_partitions(Io& io, const PartitionListing& listing, const std
   return destination;
 }
 
-Status begin_data_directory(FileSystem& files, const std::string& to) {
-  std::vector<std::string> notes;
-  ONCELOG_TRY_ASSIGN(const auto destination, DataDir::open(files, {to}, notes));
-  ONCELOG_TRY(files.open(destination->path() + kUnfinishedCopyFile, OpenMode::kCreate).status());
-  ONCELOG_TRY(files.sync_directory(destination->path()));
-  return destination->unlock();
-}
-
-/// Runs last, so that the copy knows every topic and producer id that its partitions contain.
-Status finish_data_directory(FileSystem& files, const std::string& from, const std::string& to,
-                             const std::vector<MissingPartition>& missing) {
-  std::vector<std::string> notes;
-  ONCELOG_TRY_ASSIGN(const auto destination, DataDir::open(files, {to}, notes));
-  // With these entries, restoring the backup reports the same partitions as missing.
-  for (const MissingPartition& partition : missing)
-    destination->set_recovery_point(partition.name, 0);
-  ONCELOG_TRY(destination->write());
-  ONCELOG_TRY(copy_directory_metadata(files, from, destination->path()));
-  ONCELOG_TRY(files.unlink(destination->path() + kUnfinishedCopyFile));
-  return files.sync_directory(destination->path());
-}
-
 }  // namespace
 
 Status relabel_batch(std::span<std::byte> batch, ProducerId producer_id, LeaderEpoch leader_epoch) {
@@ -224,7 +151,6 @@ Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path
                       "it has, delete this file")
         .at(listing.data_dir + kUnfinishedCopyFile);
   }
-  ONCELOG_TRY(require_empty_destination(files, data_dir));
   DataDirectoryCopy result;
   ONCELOG_TRY_ASSIGN(
       result.missing,
@@ -235,7 +161,7 @@ Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path
   cached.source_files = &source_files;
   Status copied = copy_listed_partitions(io, listing, data_dir, cached, result);
   if (copied.ok())
-    copied = finish_data_directory(files, listing.data_dir, data_dir, result.missing);
+    copied = finish_data_directory(files, {&listing.data_dir, 1}, data_dir, result.missing);
   if (copied.ok()) return result;
   Error error = copied.error();
   error.message += "; the copy is incomplete";

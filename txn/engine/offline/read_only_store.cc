@@ -11,8 +11,10 @@
 #include "storage/base/xxh3.h"
 #include "storage/segment/file_names.h"
 #include "txn/engine/datadir/startup_scan.h"
+#include "txn/engine/datadir/unfinished_copy.h"
 #include "txn/engine/offline/log_locator.h"
 #include "txn/engine/remote/uploaded_part.h"
+#include "txn/offsets/offset_table.h"
 
 namespace oncelog {
 namespace {
@@ -55,6 +57,20 @@ Status check_not_replaced(const PartitionInspector& view, const VisitedRecord& l
                     "at a visited offset")
       .at(view.directory().path)
       .with_offset(last.offset);
+}
+
+Result<OffsetTable> read_offset_table(const PartitionInspector& log) {
+  OffsetTable table;
+  const auto apply = [&](const RecordBatchView& batch) -> Status {
+    const Status applied = table.apply(batch);
+    if (applied.ok()) return {};
+    return make_error(ErrorCode::kDamaged,
+                      "cannot decode offset commit record: " + applied.error().message)
+        .at(log.directory().path)
+        .with_offset(applied.error().offset);
+  };
+  ONCELOG_TRY(log.read_batches(apply));
+  return table;
 }
 
 }  // namespace
@@ -202,8 +218,11 @@ Result<std::shared_ptr<ReadOnlyStore>> ReadOnlyStore::open(const ReadOnlyOptions
   if (options.data_dirs.empty())
     return make_error(ErrorCode::kInvalidArgument, "data_dirs is empty");
   ONCELOG_TRY_ASSIGN(std::shared_ptr<Io> io, options.io ? options.io : make_system_io());
-  for (const std::string& path : options.data_dirs)
+  for (const std::string& path : options.data_dirs) {
     ONCELOG_TRY(io->files().stat(path).status());
+    if (const auto entries = io->files().list(path); entries.ok())
+      ONCELOG_TRY(refuse_unfinished_copy(path, *entries));
+  }
   ONCELOG_TRY(check_store_exists(io->files(), options.data_dirs));
   return std::make_shared<ReadOnlyStore>(
       std::make_shared<const ReadOnlyDirectories>(options, std::move(io)));
@@ -218,6 +237,22 @@ Result<std::unique_ptr<ReadOnlyLog>> ReadOnlyStore::open_log(const TopicPartitio
   auto log = std::make_unique<ReadOnlyLog>(directories_, name, view);
   ONCELOG_TRY(log->adopt(std::move(view)));
   return log;
+}
+
+Result<std::map<std::string, std::vector<GroupOffset>>> ReadOnlyStore::group_offsets() const {
+  std::map<std::string, std::vector<GroupOffset>> groups;
+  ONCELOG_TRY_ASSIGN(const std::vector<TopicPartition> names, logs());
+  for (const TopicPartition& name : names) {
+    if (name.topic != kOffsetsLogTopic) continue;
+    ONCELOG_TRY_ASSIGN(const std::unique_ptr<ReadOnlyLog> log, open_log(name));
+    const auto read = [&log] { return read_offset_table(log->view_); };
+    ONCELOG_TRY_ASSIGN(const OffsetTable table, log->refreshing<OffsetTable>(read));
+    for (const auto& [group, entries] : table.groups()) {
+      for (const auto& [partition, entry] : entries)
+        groups[group].push_back(to_group_offset(partition, entry));
+    }
+  }
+  return groups;
 }
 
 }  // namespace oncelog

@@ -26,7 +26,7 @@ enum class LogOperation : std::uint8_t {
   kIndexWrite,    ///< from a roll until the segment's derived files are saved
   kIndexRepair,   ///< a step of a scrub
   kScrub,
-  kBackup,
+  kBackup,  ///< it has segments only as part of a backup of the store
   kUpload,  ///< or any other call that compares the log with its bucket
 };
 inline constexpr std::size_t kLogOperationCount = 18;
@@ -58,13 +58,13 @@ inline constexpr std::array<ConflictRow, kLogOperationCount> kConflicts{{
     {"settings",      ".  .  .  w  w  w  w  w  w  .  .  .  .  .  .  .  .  ."},
     {"retention",     ".  .  .  w  w  w  w  w  .  .  .  .  .  .  .  .  .  ."},
     {"manifest save", ".  .  .  w  w  w  w  .  .  w  .  .  .  .  .  .  .  ."},
-    {"deletion",      ".  .  .  w  w  w  w  .  .  .  w  .  w  s  w  .  .  ."},
-    {"compaction",    ".  .  .  r  r  r  r  .  .  .  .  r  r  s  r  .  .  ."},
-    {"swap",          ".  .  .  r  r  r  r  .  .  .  s  .  r  s  r  .  .  ."},
+    {"deletion",      ".  .  .  w  w  w  w  .  .  .  w  .  w  s  w  .  s  ."},
+    {"compaction",    ".  .  .  r  r  r  r  .  .  .  .  r  r  s  r  .  s  ."},
+    {"swap",          ".  .  .  r  r  r  r  .  .  .  s  .  r  s  r  .  s  ."},
     {"index write",   ".  .  .  .  .  .  .  .  .  .  s  .  s  .  s  .  .  ."},
     {"index repair",  ".  .  .  r  r  r  r  .  .  .  s  r  r  s  r  .  .  ."},
     {"scrub",         ".  .  .  w  w  w  w  .  .  .  .  .  .  .  .  .  .  ."},
-    {"backup",        ".  .  .  w  w  w  w  .  .  .  .  .  .  .  .  .  .  ."},
+    {"backup",        ".  .  .  w  w  w  w  .  .  .  .  .  w  .  .  .  .  ."},
     {"upload",        ".  .  w  w  w  w  w  .  .  .  .  .  .  .  .  .  .  ."},
 }};
 // clang-format on

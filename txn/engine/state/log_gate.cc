@@ -110,6 +110,14 @@ void LogGate::cancel_for(LogOperation operation, const std::stop_token& caller) 
     cancel(waiter.entry);
 }
 
+void LogGate::cancel_pinning_backups() {
+  for (const std::weak_ptr<GateEntry>& running : running_) {
+    const Admission entry = running.lock();
+    if (entry && entry->operation == LogOperation::kBackup && entry->segments.last_base >= 0)
+      entry->stop.request_stop();
+  }
+}
+
 /// A suspended log tries again for each new caller. Its settings can change without that, because a
 /// shorter retention is how space is freed.
 bool LogGate::needs_reload(LogOperation operation) const {
@@ -140,7 +148,8 @@ Offset LogGate::available_end(LogOperation wanted, Offset first_base) const {
   Offset end = kUnlimited;
   for (const std::weak_ptr<GateEntry>& running : running_) {
     const Admission entry = running.lock();
-    if (!entry || conflict_of(wanted, entry->operation) != Conflict::kAvoidsSegments) continue;
+    if (!entry || entry->is_cancelled()) continue;
+    if (conflict_of(wanted, entry->operation) != Conflict::kAvoidsSegments) continue;
     const Offset first = std::max(first_base, entry->segments.first_base);
     if (first <= entry->segments.last_base) end = std::min(end, first);
   }

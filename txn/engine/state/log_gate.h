@@ -73,6 +73,8 @@ class LogGate {
   [[nodiscard]] Admission hold(LogOperation operation, SegmentRange segments = {});
   /// Cancels what the arrival of `operation` would.
   void cancel_for(LogOperation operation, const std::stop_token& caller = {});
+  /// Cancels the backups that keep retention from freeing space.
+  void cancel_pinning_backups();
   /// Runs the waiting operations whose turn has come. Call it when the log fails or closes.
   void dispatch();
 

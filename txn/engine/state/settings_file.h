@@ -16,6 +16,8 @@
 namespace oncelog {
 
 inline constexpr std::string_view kSettingsFile = "oncelog.settings";
+/// In a data directory, for the partitions of a topic that were offline.
+inline constexpr std::string_view kPendingSettingsPrefix = "oncelog.pending.";
 
 /// An origin without a history is left out.
 std::vector<std::byte> encode_settings(const LogOptions& options,

@@ -17,6 +17,7 @@
 #include "storage/journal/journal_file.h"
 #include "txn/engine/datadir/node_identity.h"
 #include "txn/engine/datadir/obsolete_copies.h"
+#include "txn/engine/datadir/unfinished_copy.h"
 #include "txn/engine/store/log_prefetch.h"
 #include "txn/engine/store/parallel_for.h"
 
@@ -69,6 +70,7 @@ Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup&
                                                                SharedSync& shared_sync,
                                                                const StartupOptions& startup) {
   ONCELOG_ASSERT(data_dirs_.empty() && shards_.empty());
+  is_restoring_ = startup.is_restoring;
   StartupScan scan(io_, notes_);
   CatalogRecovery recovery(io_, scan);
   ONCELOG_TRY_ASSIGN(const std::optional<MetaProperties> identity, lock_and_check(scan, recovery));
@@ -166,6 +168,7 @@ Status DataDirSet::lock_and_scan(const std::string& path, StartupScan& scan,
   const Result<std::vector<DirEntry>> entries = io_.files().list(path);
   if (!entries.ok()) return leave_out(entries.error());
   ONCELOG_TRY(check_state_versions(io_.files(), path, *entries));
+  if (!is_restoring_) ONCELOG_TRY(refuse_unfinished_copy(path, *entries));
   if (const Status added = recovery.add(**data_dir); !added.ok()) return leave_out(added.error());
   data_dirs_.push_back(std::move(*data_dir));
   scan.add(*data_dirs_.back(), *entries);

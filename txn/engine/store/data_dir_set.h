@@ -109,6 +109,7 @@ class DataDirSet {
   std::vector<std::string> notes_;
   bool was_complete_ = false;  // no directory or log was missing at startup
   PendingSettings pending_settings_;
+  bool is_restoring_ = false;
 };
 
 }  // namespace oncelog

@@ -254,6 +254,17 @@ void add_logs(Page& page, const MetricsPage& metrics) {
   }
 }
 
+/// A replicated broker adds this metric itself, so it has no header without samples.
+void add_lags(Page& page, const std::vector<GroupLag>& lags) {
+  if (lags.empty()) return;
+  page.metric("group_lag_records", "gauge", "Records after a group's committed offset.");
+  for (const GroupLag& lag : lags) {
+    page.sample(label("group", lag.group) + ',' + label("topic", lag.partition.topic) + ',' +
+                    label("partition", std::to_string(lag.partition.partition)),
+                lag.records);
+  }
+}
+
 struct DirectoryGauge {
   std::string_view name;
   std::string_view help;
@@ -335,6 +346,7 @@ std::string encode_metrics(const MetricsPage& page) {
   Page out;
   add_counters(out, page);
   add_logs(out, page);
+  add_lags(out, page.lags);
   out.metric("prepared_transactions", "gauge",
              "Transactions that wait for their application to complete them.");
   out.sample({}, page.prepared_transactions);

@@ -18,6 +18,12 @@
 
 namespace oncelog {
 
+struct GroupLag {
+  std::string group;
+  TopicPartition partition;
+  std::int64_t records = 0;
+};
+
 struct MetricsPage {
   StoreMetrics counters;
   std::array<std::uint64_t, kStoreEventKinds> events{};
@@ -28,6 +34,7 @@ struct MetricsPage {
   std::int64_t prepared_transactions = 0;
   std::int64_t recovery_bytes = 0;
   std::map<std::string, DeviceCost> device_costs = {};  ///< by data directory
+  std::vector<GroupLag> lags = {};
 };
 
 std::string encode_metrics(const MetricsPage& page);

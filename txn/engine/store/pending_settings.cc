@@ -12,8 +12,6 @@
 namespace oncelog {
 namespace {
 
-constexpr std::string_view kPendingSettingsPrefix = "oncelog.pending.";
-
 std::string pending_settings_name(const std::string& topic) {
   return std::string(kPendingSettingsPrefix) +
          std::to_string(xxh3_64(std::as_bytes(std::span(topic))));

@@ -181,6 +181,10 @@ Status Store::move_log(const TopicPartition& name, const std::string& data_dir) 
   return core_->move_log(name, data_dir);
 }
 
+Status Store::back_up(const std::string& data_dir) {
+  return core_->back_up(data_dir);
+}
+
 Status Store::retire_data_dir(const std::string& path) {
   return core_->retire_data_dir(path);
 }

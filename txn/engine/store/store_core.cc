@@ -24,6 +24,7 @@
 #include "txn/engine/store/log_deletion.h"
 #include "txn/engine/store/log_move.h"
 #include "txn/engine/store/metrics_text.h"
+#include "txn/engine/store/store_backup.h"
 #include "txn/engine/tiering/startup_comparison.h"
 
 namespace oncelog {
@@ -387,6 +388,13 @@ Status StoreCore::retire_data_dir(const std::string& path) {
   return retire_directory(*io_, directories_, registry_, path);
 }
 
+Status StoreCore::back_up(const std::string& data_dir) {
+  ONCELOG_TRY(check_not_in_callback());
+  // It does not count as a running call, for which `close` would wait.
+  const auto check_open = [this]() -> Status { return CallGate::Call(calls_).status(); };
+  return back_up_store({*io_, control_, directories_, registry_, check_open}, data_dir);
+}
+
 std::vector<OpenOutcome> StoreCore::create_logs(const std::vector<NewLog>& new_logs) {
   std::vector<LogOpener::Request> wanted;
   wanted.reserve(new_logs.size());
@@ -436,6 +444,16 @@ Status StoreCore::checkpoint() {
   return directories_.write_checkpoints();
 }
 
+void StoreCore::set_lag_source(LagSource source) {
+  const MutexLock lock(lag_mutex_);
+  lag_source_ = std::move(source);
+}
+
+StoreCore::LagSource StoreCore::lag_source() {
+  const MutexLock lock(lag_mutex_);
+  return lag_source_;
+}
+
 Result<std::string> StoreCore::metrics_text(const MetricsTextOptions& options) {
   constexpr std::ptrdiff_t kLogsAtOnce = 64;  // appends wait while the shard reads the gauges
   const CallGate::Call call(calls_);
@@ -462,6 +480,7 @@ Result<std::string> StoreCore::metrics_text(const MetricsTextOptions& options) {
     page.recovery_bytes += data->journal_bytes();
   for (const LogGauges& log : page.logs)
     page.recovery_bytes += log.unsaved_bytes;
+  if (const auto measure = lag_source()) page.lags = measure();
   page.now_ms = io_->clock().wall_ms();
   if (options.sum_internal_topics) sum_internal_logs(page.logs);
   return encode_metrics(page);

@@ -31,6 +31,7 @@
 #include "txn/engine/store/event_sink.h"
 #include "txn/engine/store/log_opener.h"
 #include "txn/engine/store/log_registry.h"
+#include "txn/engine/store/metrics_text.h"
 #include "txn/engine/store/settings_warnings.h"
 #include "txn/engine/store/store_clients.h"
 #include "txn/engine/store/store_watcher.h"
@@ -67,6 +68,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   }
   Status move_log(const TopicPartition& name, const std::string& data_dir);
   Status retire_data_dir(const std::string& path);
+  Status back_up(const std::string& data_dir);
   std::vector<OpenOutcome> create_logs(const std::vector<NewLog>& new_logs);
   const EventSink& events() const { return events_; }
   std::vector<Status> delete_logs(const std::vector<TopicPartition>& names);
@@ -113,6 +115,9 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   Status watch(const std::shared_ptr<StoreWatcher>& observer) { return registry_.watch(observer); }
   void unwatch(const StoreWatcher& observer) { registry_.unwatch(observer); }
   std::shared_ptr<StoreWatcher> watcher() const { return registry_.watcher(); }
+  using LagSource = std::function<std::vector<GroupLag>()>;
+  /// `metrics_text` calls the last one that was set, on its own thread.
+  void set_lag_source(LagSource source);
   /// The control shard.
   Shard& shard() { return control_; }
   Clock& clock() const { return io_->clock(); }
@@ -126,6 +131,7 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
 
   Status close_logs(std::int64_t upload_ms);
   void set_ticks();
+  LagSource lag_source();
 
   const StoreOptions options_;
   const std::shared_ptr<StoreIo> io_;
@@ -144,6 +150,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   CallGate calls_;                          // the calls that use the directories
   mutable std::shared_mutex borrow_mutex_;  // held exclusively while logs are borrowed
   Mutex close_mutex_;                       // held for a whole shutdown, so that a second one waits
+  Mutex lag_mutex_;
+  LagSource lag_source_ ONCELOG_GUARDED_BY(lag_mutex_);
   // Destroyed first, because its tasks use the other members.
   const std::unique_ptr<ShardGroup> shards_;
 };

@@ -66,6 +66,9 @@ struct Backend {
   static Result<Backend> open_at(const std::string& path,
                                  const std::vector<TopicOptions>& topics = {},
                                  std::function<void(const StoreEvent&)> listener = nullptr);
+  /// Copies all logs as of one instant, while producers and consumers continue.
+  /// Errors: those of Store::back_up.
+  Status back_up(const std::string& data_dir) const;
   /// Closes the coordinator and then the store, even if the former fails.
   /// Errors: the first of TransactionCoordinator::close and Store::close.
   Status close() const;

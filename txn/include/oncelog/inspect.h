@@ -112,6 +112,11 @@ class PartitionInspector {
   /// - those of RecordReader.
   /// - kInvalidArgument: `visit` is null.
   Result<Offset> read(const RecordReadOptions& options, const RecordVisitor& visit) const;
+  /// An error ends the read. The batch is valid only during the call.
+  using BatchVisitor = std::function<Status(const RecordBatchView&)>;
+  /// Streams the batches below the high watermark, including markers and those of open and aborted
+  /// transactions. Errors: those of `read`, of `RecordBatchView::parse` and of `visit`.
+  Status read_batches(const BatchVisitor& visit) const;
   /// The first record whose timestamp is at least `timestamp`, if any. Errors: those of `read`.
   Result<std::optional<Offset>> offset_for_time(TimestampMs timestamp) const;
   /// The offset from which `read` returns the last `count` records, or all if there are fewer.

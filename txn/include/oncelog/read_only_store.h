@@ -7,6 +7,7 @@
 //   next = (*log)->read({.from = *next, .isolation = oncelog::Isolation::kReadCommitted}, print);
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,6 +17,7 @@
 #include "oncelog/io.h"
 #include "oncelog/log_options.h"
 #include "oncelog/log_state.h"
+#include "oncelog/offset_store.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
@@ -82,6 +84,7 @@ class ReadOnlyStore {
   /// Errors:
   /// - kInvalidArgument: `data_dirs` is empty.
   /// - kNotFound: a directory does not exist, or none holds a store.
+  /// - kPolicyViolation: a directory is an unfinished backup or restore.
   static Result<std::shared_ptr<ReadOnlyStore>> open(const ReadOnlyOptions& options);
   explicit ReadOnlyStore(std::shared_ptr<const ReadOnlyDirectories> directories);
 
@@ -94,6 +97,10 @@ class ReadOnlyStore {
   /// - kDamaged: the catalog is corrupt.
   /// - Those of `PartitionInspector::open`.
   Result<std::unique_ptr<ReadOnlyLog>> open_log(const TopicPartition& name) const;
+  /// The result of `OffsetStore::offsets` for each group. Errors:
+  /// - kDamaged: a record of __consumer_offsets cannot be decoded.
+  /// - Those of `logs`, `open_log` and `ReadOnlyLog::read`.
+  Result<std::map<std::string, std::vector<GroupOffset>>> group_offsets() const;
 
  private:
   std::shared_ptr<const ReadOnlyDirectories> directories_;

@@ -34,6 +34,9 @@ struct StartupOptions {
   /// If it has records of others, it is kept for the next start. Their logs then fail to open with
   /// kBusy, and calls that would remove the journal, including `close`, fail with kNotOpen.
   std::optional<std::set<std::string>> replayed_topics = {};
+  /// For the program that fills the data directories: opens them although they have the file
+  /// `oncelog.restore`.
+  bool is_restoring = false;
 };
 
 /// `Store::open` with further options.

@@ -262,6 +262,7 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kNotFound: `must_exist` is set and there is no store, or `verify_identity` is set without a
   ///   `cluster_id` and no directory is formatted.
   /// - kLocked: another store or process has locked a directory.
+  /// - kPolicyViolation: a directory is an unfinished backup or restore.
   /// - kAlreadyExists: two data directories contain the same partition.
   /// - kDamaged: a meta.properties or catalog is invalid, or a corrupt journal leaves no usable
   ///   directory.
@@ -373,6 +374,23 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kDamaged: the log is read-only, or a segment is corrupt. The log stays where it is.
   /// - kIo, kDiskFull: copying failed, or the destination is offline.
   Status move_log(const TopicPartition& name, const std::string& data_dir);
+  /// Durably copies all logs, as of one instant, into the new or empty directory `data_dir`.
+  /// Opening the copy is like recovering from a crash at that instant: it has every append that
+  /// completed before the call, and transactions and group offsets agree. It is one data directory,
+  /// even if the store has several.
+  ///
+  /// Blocks only the caller. Retention and compaction skip a log until it has been copied.
+  ///
+  /// Errors, after which an unfinished copy remains, refuses to open and can be deleted:
+  /// - kInvalidArgument: `data_dir` is inside a data directory, or the caller is a callback.
+  /// - kAlreadyExists: `data_dir` is not empty. It is unchanged.
+  /// - kBusy: a log was truncated, reloaded, moved, deleted, closed or opened before it was copied.
+  /// - kPolicyViolation: a log is tiered.
+  /// - kDamaged: a log is corrupt.
+  /// - kDiskFull: the destination or a data directory is full.
+  /// - kIo: I/O failed, or a log or data directory is offline.
+  /// - kNotOpen: the store was closed. `close` does not wait for a backup.
+  Status back_up(const std::string& data_dir);
   /// Closes a log and deletes its directory. Pages that were already fetched remain readable. If
   /// its data directory was left out of `data_dirs`, the files are set aside when that returns.
   /// Its objects in the bucket are kept for other replicas; see `delete_remote`.
@@ -440,7 +458,8 @@ class Store : public std::enable_shared_from_this<Store> {
   /// Counters and latency histograms since the store was opened. Takes no lock.
   StoreMetrics metrics() const;
   /// Append metrics, event counts and gauges of every open log and data directory, in the
-  /// Prometheus text format.
+  /// Prometheus text format. With an open `OffsetStore` that is not replicated, it has the lag of
+  /// each consumer group.
   ///
   /// Errors:
   /// - kInvalidArgument: the caller is a callback.

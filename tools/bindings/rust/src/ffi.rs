@@ -427,6 +427,7 @@ extern "C" {
         visit: LogVisitor,
         context: *mut c_void,
     ) -> *mut Error;
+    pub fn oncelog_store_back_up(store: *mut Store, data_dir: *const c_char) -> *mut Error;
     pub fn oncelog_store_metrics(store: *mut Store, text: *mut *mut Buffer) -> *mut Error;
     pub fn oncelog_store_open(
         config: *const Config,

@@ -19,6 +19,7 @@
 
 mod append;
 mod backend;
+mod backup;
 mod callback;
 mod consumer;
 mod error;

@@ -1,5 +1,5 @@
 // Reads the catalog of a copy's source.
-#include "txn/engine/offline/source_checks.h"
+#include "txn/engine/copy/source_checks.h"
 
 #include <optional>
 #include <string>

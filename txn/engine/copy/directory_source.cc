@@ -1,5 +1,5 @@
 // Describes a log from its files, and detects what its writer changed since.
-#include "txn/engine/offline/directory_source.h"
+#include "txn/engine/copy/directory_source.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -14,7 +14,7 @@
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
-#include "txn/engine/offline/source_checks.h"
+#include "txn/engine/copy/source_checks.h"
 
 namespace oncelog {
 namespace {

@@ -1,0 +1,90 @@
+// Marks a copy as unfinished, and copies the files that belong to no log.
+#include "txn/engine/copy/directory_copy.h"
+
+#include <cstddef>
+
+#include "index/text_files.h"
+#include "storage/journal/journal_loss.h"
+#include "txn/engine/copy/log_copier.h"
+#include "txn/engine/datadir/data_dir.h"
+#include "txn/engine/datadir/unfinished_copy.h"
+#include "txn/engine/remote/bucket_identity.h"
+#include "txn/engine/state/settings_file.h"
+
+namespace oncelog {
+namespace {
+
+Status copy_whole_file(FileSystem& files, const std::string& from, const std::string& to) {
+  ONCELOG_TRY_ASSIGN(const auto file, files.open(from, OpenMode::kRead));
+  ONCELOG_TRY_ASSIGN(const bool is_whole, copy_file_contents(*file, files, to));
+  return is_whole ? Status{} : source_changed(from);
+}
+
+Status copy_flat_directory(FileSystem& files, const std::string& from, const std::string& to) {
+  ONCELOG_TRY_ASSIGN(const auto entries, files.list(from));
+  ONCELOG_TRY(files.make_directory(to));
+  for (const DirEntry& entry : entries) {
+    if (entry.type != FileType::kRegular || entry.name.ends_with(".deleted")) continue;
+    ONCELOG_TRY(copy_whole_file(files, from + '/' + entry.name, to + '/' + entry.name));
+  }
+  return files.sync_directory(to);
+}
+
+/// Each partition's copy writes its own checkpoint entries. oncelog.catalog is not copied, because
+/// it describes the source's other data directories.
+Status copy_directory_metadata(FileSystem& files, const std::string& from, const std::string& to) {
+  ONCELOG_TRY_ASSIGN(const auto entries, files.list(from));
+  for (const DirEntry& entry : entries) {
+    const std::string& name = entry.name;
+    if (name == "__cluster_metadata-0") {
+      ONCELOG_TRY(copy_flat_directory(files, from + '/' + name, to + '/' + name));
+    } else if (name == kMetaPropertiesFile || name == "bootstrap.checkpoint" ||
+               name == "oncelog.topics" || name == "oncelog.producer-ids" ||
+               name == "oncelog.secured" || name == kBucketIdentityFile.name ||
+               name.starts_with(kPendingSettingsPrefix) || parse_journal_loss(name)) {
+      ONCELOG_TRY(copy_whole_file(files, from + '/' + name, to + '/' + name));
+    }
+  }
+  return files.sync_directory(to);
+}
+
+Status require_empty_destination(FileSystem& files, const std::string& path) {
+  const auto entries = files.list(path);
+  if (!entries.ok())
+    return entries.error().code == ErrorCode::kNotFound ? Status{} : entries.status();
+  for (const DirEntry& entry : *entries) {
+    if (entry.name == "lost+found" || entry.name == kLockFile) continue;
+    return make_error(ErrorCode::kAlreadyExists,
+                      "a data directory can only be copied into an empty directory")
+        .at(path + '/' + entry.name);
+  }
+  return {};
+}
+
+}  // namespace
+
+Status begin_data_directory(FileSystem& files, const std::string& to) {
+  ONCELOG_TRY(require_empty_destination(files, to));
+  std::vector<std::string> notes;
+  ONCELOG_TRY_ASSIGN(const auto destination, DataDir::open(files, {to}, notes));
+  ONCELOG_TRY(
+      files.open(destination->path() + kUnfinishedCopyFile, OpenMode::kCreateExclusive).status());
+  ONCELOG_TRY(files.sync_directory(destination->path()));
+  return destination->unlock();
+}
+
+Status finish_data_directory(FileSystem& files, std::span<const std::string> from,
+                             const std::string& to, const std::vector<MissingPartition>& missing) {
+  std::vector<std::string> notes;
+  ONCELOG_TRY_ASSIGN(const auto destination, DataDir::open(files, {to}, notes));
+  // With these entries, restoring the backup reports the same partitions as missing.
+  for (const MissingPartition& partition : missing)
+    destination->set_recovery_point(partition.name, 0);
+  ONCELOG_TRY(destination->write());
+  for (std::size_t i = from.size(); i-- > 0;)
+    ONCELOG_TRY(copy_directory_metadata(files, from[i], destination->path()));
+  ONCELOG_TRY(files.unlink(destination->path() + kUnfinishedCopyFile));
+  return files.sync_directory(destination->path());
+}
+
+}  // namespace oncelog
