@@ -3,6 +3,7 @@ if(ONCELOG_BUILD_TOOLS)
     commands/command_test.cc
     commands/compare_command_test.cc
     commands/full_disk_test.cc
+    commands/groups_command_test.cc
     commands/hostile_use_test.cc
     commands/journal_readers_test.cc
     commands/left_journal_test.cc

@@ -28,6 +28,7 @@ int main(int argc, char** argv) {
   add_compact(cli);
   add_produce(cli);
   add_consume(cli);
+  add_groups(cli);
   add_script(cli);
   add_demo(cli);
   add_torture(cli);

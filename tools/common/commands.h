@@ -25,6 +25,7 @@ void add_view(Cli& cli);
 void add_compact(Cli& cli);
 void add_produce(Cli& cli);
 void add_consume(Cli& cli);
+void add_groups(Cli& cli);
 void add_script(Cli& cli);
 void add_demo(Cli& cli);
 void add_demo_pipeline(Command& demo);

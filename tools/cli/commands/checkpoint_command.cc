@@ -53,8 +53,12 @@ struct SourceLosses {
 Status print_source_notes(FileSystem& files, const PartitionListing& listing) {
   if (listing.partitions.empty()) return {};
   ONCELOG_TRY_ASSIGN(PartitionDirectory first, find_partition(files, listing.partitions.front()));
-  if (first.in_use && listing.is_data_dir)
-    print_error("the source is in use, so its partitions are copied at different moments");
+  if (first.in_use && listing.is_data_dir) {
+    print_error(
+        "the source is in use, so its partitions are copied at different moments, and a job that "
+        "runs on the copy can duplicate or lose records; for a consistent copy, stop the source "
+        "or call Backend::back_up in its program");
+  }
   first.has_journal = false;  // the copy needs no replay
   print_notes(first);
   return {};
@@ -277,7 +281,8 @@ void add_checkpoint(Cli& cli) {
   const auto arguments = std::make_shared<CheckpointArguments>();
   cli.add("checkpoint",
           "Make a durable copy of a partition or data directory.\n"
-          "A broker may be writing to the source, which is not modified. The copy is\n"
+          "A broker may be writing to the source, which is not modified, but the partitions\n"
+          "and group offsets are then copied at different moments. The copy is\n"
           "independent, and uses reflinks where possible. DEST is created if missing and\n"
           "must not be in use. To copy a whole data directory, DEST must be empty.\n"
           "Every batch is checked. Corruption, and any partition that the copy lacks, is\n"
