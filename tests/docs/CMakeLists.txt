@@ -25,6 +25,14 @@ target_compile_definitions(oncelog_readme_tests PRIVATE
   ONCELOG_README_REPLICAS="$<TARGET_FILE:oncelog_readme_replicas>")
 add_dependencies(oncelog_readme_tests oncelog_readme_coordinator
   oncelog_readme_example oncelog_readme_billing oncelog_readme_stock oncelog_readme_replicas)
+add_executable(oncelog_readme_ledger ${PROJECT_SOURCE_DIR}/docs/examples/job/main.cc)
+target_include_directories(oncelog_readme_ledger PRIVATE ${PROJECT_SOURCE_DIR}/docs/examples/job)
+target_link_libraries(oncelog_readme_ledger PRIVATE oncelog oncelog_build_flags)
+target_sources(oncelog_readme_tests PRIVATE job_year_test.cc)
+target_link_libraries(oncelog_readme_tests PRIVATE oncelog_sim)
+target_compile_definitions(oncelog_readme_tests PRIVATE
+  ONCELOG_README_LEDGER="$<TARGET_FILE:oncelog_readme_ledger>")
+add_dependencies(oncelog_readme_tests oncelog_readme_ledger)
 # The installation tests build this example. The target gives the linter its flags.
 add_executable(oncelog_simulator_example EXCLUDE_FROM_ALL
   ${PROJECT_SOURCE_DIR}/docs/examples/simulator.cc)

@@ -138,6 +138,23 @@ TEST_F(Manual, RunbooksRunAsWritten) {
   EXPECT_EQ(shell("'" ONCELOG_PROGRAM "' consume unplugged/orders-0"), shell("seq 501 800"));
 }
 
+TEST_F(Manual, JobGuideQuotesCompiledCodeAndRunsAsWritten) {
+  const char* const page = "docs/guides/running-a-job.md";
+  const std::string compiled =
+      text_of("docs/examples/job/ledger.h") + text_of("docs/examples/job/main.cc");
+  for (const std::string& snippet : all_between(text_of(page), "```cpp\n", "```"))
+    EXPECT_NE(compiled.find(snippet), std::string::npos) << snippet;
+
+  const std::string output =
+      shell("ledger() { '" ONCELOG_README_LEDGER "' \"$@\"; }\n" + commands_of(page) +
+            "ledger; oncelog consume data/statements-0 --read-committed --last 4");
+
+  for (const std::string& shown : all_between(text_of(page), "```text\n", "```"))
+    EXPECT_NE(output.find(shown), std::string::npos) << output;
+  EXPECT_NE(output.find("\nfive\n"), std::string::npos) << output;
+  EXPECT_TRUE(output.ends_with("\n1000 500500\n5 5\n7 12\n7 19\n")) << output;
+}
+
 TEST_F(Manual, ShowsTheOutputOfItsCommandLineExample) {
   EXPECT_EQ(shell("{\n" + commands_of("docs/reference/cli.md") + "} | sed \"s|$(pwd -P)|/srv|\""),
             between(text_of("docs/reference/cli.md"), "```text\n", "```"));
