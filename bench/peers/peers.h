@@ -34,4 +34,7 @@ std::unique_ptr<Engine> open_sqlite(const std::string& directory);
 /// Runs the many-log workload with one synced write batch per group. REQUIRES: RocksDB is loaded.
 void measure_rocksdb_groups(const baseline::Arguments& arguments);
 
+/// Runs the job that copies rows and stores its position. REQUIRES: SQLite is loaded.
+void measure_sqlite_job(const baseline::Arguments& arguments);
+
 }  // namespace oncelog::peers

@@ -1,7 +1,11 @@
 // SQLite with a write-ahead log and synchronous=FULL. It has one writer at a time, so callers take
 // turns on one connection.
+#include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <mutex>
+#include <utility>
+#include <vector>
 
 #include <sqlite3.h>
 
@@ -15,17 +19,19 @@ namespace {
 class Sqlite final : public Engine {
  public:
   explicit Sqlite(const std::string& directory) {
-    check(ONCELOG_LOADED(sqlite3_open)((directory + "/log.sqlite").c_str(), &db_));
+    check(ONCELOG_LOADED(sqlite3_open_v2)(
+        (directory + "/log.sqlite").c_str(), &db_,
+        SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, nullptr));
     run("PRAGMA journal_mode=WAL");
     run("PRAGMA synchronous=FULL");
     run("CREATE TABLE log(key INTEGER PRIMARY KEY, value BLOB)");
-    check(ONCELOG_LOADED(sqlite3_prepare_v2)(db_, "INSERT INTO log VALUES(?, ?)", -1, &insert_,
-                                             nullptr));
+    insert_ = prepare("INSERT INTO log VALUES(?, ?)");
   }
   Sqlite(const Sqlite&) = delete;
   Sqlite& operator=(const Sqlite&) = delete;
   ~Sqlite() override {
-    ONCELOG_LOADED(sqlite3_finalize)(insert_);
+    for (sqlite3_stmt* const statement : statements_)
+      ONCELOG_LOADED(sqlite3_finalize)(statement);
     ONCELOG_LOADED(sqlite3_close)(db_);
   }
 
@@ -37,13 +43,11 @@ class Sqlite final : public Engine {
       check(ONCELOG_LOADED(sqlite3_bind_int64)(insert_, 1, key));
       // A null destructor: the bytes stay as they are until the statement has run.
       check(ONCELOG_LOADED(sqlite3_bind_blob64)(insert_, 2, value.data(), value.size(), nullptr));
-      if (ONCELOG_LOADED(sqlite3_step)(insert_) != SQLITE_DONE) check(SQLITE_ERROR);
-      check(ONCELOG_LOADED(sqlite3_reset)(insert_));
+      run(insert_);
     }
     if (count > 1) run("COMMIT");
   }
 
- private:
   void check(int code) const {
     if (code == SQLITE_OK) return;
     errno = 0;  // the message has the cause
@@ -52,7 +56,18 @@ class Sqlite final : public Engine {
   void run(const char* statement) {
     check(ONCELOG_LOADED(sqlite3_exec)(db_, statement, nullptr, nullptr, nullptr));
   }
+  void run(sqlite3_stmt* statement) const {
+    if (ONCELOG_LOADED(sqlite3_step)(statement) != SQLITE_DONE) check(SQLITE_ERROR);
+    check(ONCELOG_LOADED(sqlite3_reset)(statement));
+  }
+  /// The result lives as long as this object.
+  sqlite3_stmt* prepare(const char* text) {
+    check(ONCELOG_LOADED(sqlite3_prepare_v2)(db_, text, -1, &statements_.emplace_back(), nullptr));
+    return statements_.back();
+  }
 
+ private:
+  std::vector<sqlite3_stmt*> statements_;
   std::mutex mutex_;
   sqlite3* db_ = nullptr;
   sqlite3_stmt* insert_ = nullptr;
@@ -66,6 +81,49 @@ bool load_sqlite() {
 
 std::unique_ptr<Engine> open_sqlite(const std::string& directory) {
   return std::make_unique<Sqlite>(directory);
+}
+
+void measure_sqlite_job(const baseline::Arguments& arguments) {
+  const std::int64_t input_records =
+      std::max<std::int64_t>(arguments.number("input-records", 72'500), 1);
+  Sqlite db(arguments.text("dir"));
+  db.run("PRAGMA locking_mode=EXCLUSIVE");
+  db.run("CREATE TABLE output(value BLOB); CREATE TABLE position(id INTEGER PRIMARY KEY, next)");
+  db.commit(0, static_cast<int>(input_records),
+            std::string(static_cast<std::size_t>(arguments.number("record-bytes", 100)), 'x'));
+  sqlite3_stmt* const select = db.prepare("SELECT value FROM log WHERE key >= ? LIMIT ?");
+  sqlite3_stmt* const insert = db.prepare("INSERT INTO output VALUES(?)");
+  sqlite3_stmt* const save = db.prepare("REPLACE INTO position VALUES(1, ?)");
+  db.check(ONCELOG_LOADED(sqlite3_bind_int64)(select, 2, arguments.number("records", 1)));
+  std::int64_t copied = 0;
+  const auto step = [&] {
+    db.run("BEGIN");
+    db.check(ONCELOG_LOADED(sqlite3_bind_int64)(select, 1, copied % input_records));
+    for (; ONCELOG_LOADED(sqlite3_step)(select) == SQLITE_ROW; ++copied) {
+      db.check(ONCELOG_LOADED(sqlite3_bind_value)(insert, 1,
+                                                  ONCELOG_LOADED(sqlite3_column_value)(select, 0)));
+      db.run(insert);
+    }
+    db.check(ONCELOG_LOADED(sqlite3_reset)(select));
+    db.check(ONCELOG_LOADED(sqlite3_bind_int64)(save, 1, copied));
+    db.run(save);
+    db.run("COMMIT");
+  };
+  const std::int64_t run_ns = arguments.number("ms", 1000) * 1'000'000;
+  for (const std::int64_t end = baseline::now_ns() + run_ns; baseline::now_ns() < end;)
+    step();
+  const std::int64_t copied_before = copied;
+  const std::int64_t begin = baseline::now_ns();
+  std::int64_t now = begin;
+  std::vector<double> micros;
+  while (micros.empty() || now < begin + run_ns) {
+    step();
+    const std::int64_t before = std::exchange(now, baseline::now_ns());
+    micros.push_back(static_cast<double>(now - before) / 1000);
+  }
+  std::printf("{\"per_second\": %.1f, \"p50_us\": %.3f, \"p99_us\": %.3f}\n",
+              static_cast<double>(copied - copied_before) * 1e9 / static_cast<double>(now - begin),
+              baseline::quantile(micros, 0.5), baseline::quantile(micros, 0.99));
 }
 
 }  // namespace oncelog::peers

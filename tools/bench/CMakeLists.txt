@@ -68,6 +68,7 @@ add_library(oncelog_bench_commands STATIC
   workloads/append_work.cc
   workloads/cold_work.cc
   workloads/compare_reads.cc
+  workloads/copy_job.cc
   workloads/crashed_logs.cc
   workloads/fetch_caller.cc
   workloads/fill_log.cc

@@ -19,6 +19,7 @@
 #include "tools/bench/report/report.h"
 #include "tools/bench/workloads/append_load.h"
 #include "tools/bench/workloads/compare_reads.h"
+#include "tools/bench/workloads/copy_job.h"
 #include "tools/common/cli.h"
 #include "tools/common/text.h"
 
@@ -60,6 +61,7 @@ struct CompareArguments {
   ManyLogsArguments many_logs;
 
   bool is_durable_append() const { return workload == "append"; }
+  bool is_job() const { return workload == "job"; }
   bool reads() const { return workload == "fetch" || workload == "recovery"; }
 };
 
@@ -143,9 +145,33 @@ Status warm_up_kafka(bench::KafkaPeer& kafka, const std::string& scratch,
   return {};
 }
 
+std::vector<Contender> job_contenders(const CompareArguments& arguments,
+                                      std::vector<std::string>& missing) {
+  const bench::CopyJob job{arguments.records, arguments.record_bytes, arguments.run_ms,
+                           bench::strategy_named(arguments.commit)};
+  const auto on_oncelog = [job](const std::string& directory) {
+    return bench::measure_copy_job(directory, job);
+  };
+  const auto on_sqlite = [job](const std::string& directory) -> Result<RunFigures> {
+    ONCELOG_TRY_ASSIGN(
+        const Json output,
+        bench::run_program(
+            bench::kPeersProgram,
+            {"sqlite-job", "--dir", directory, "--record-bytes", text("{}", job.record_bytes),
+             "--records", text("{}", job.records), "--input-records",
+             text("{}", job.input_records()), "--ms", text("{}", job.run_ms)}));
+    return bench::figures_in(output);
+  };
+  const Status present = bench::check_peer(bench::kSqlite);
+  if (present.ok()) return {{"oncelog", on_oncelog}, {bench::kSqlite.name, on_sqlite}};
+  missing.push_back(present.error().message);
+  return {{"oncelog", on_oncelog}};
+}
+
 /// The engines other than Kafka that can run the workload. The first is the base of the ratios.
 std::vector<Contender> contenders(const CompareArguments& arguments,
                                   std::vector<std::string>& missing) {
+  if (arguments.is_job()) return job_contenders(arguments, missing);
   std::vector<Contender> all;
   all.push_back({"oncelog", [&arguments](const std::string& directory) {
                    return run_oncelog(directory, arguments);
@@ -187,7 +213,11 @@ struct EngineComparison {
 };
 
 Result<EngineComparison> compare_engines(const CompareArguments& arguments) {
-  if (arguments.reads() && arguments.threads != 1) {
+  if (arguments.is_job() && !arguments.kafka_class_path.empty()) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "--kafka-classpath does not apply to the job workload");
+  }
+  if ((arguments.reads() || arguments.is_job()) && arguments.threads != 1) {
     return make_error(ErrorCode::kInvalidArgument,
                       text("--threads {}: the {} workload uses one thread", arguments.threads,
                            arguments.workload));
@@ -198,7 +228,8 @@ Result<EngineComparison> compare_engines(const CompareArguments& arguments) {
   std::vector<Contender> all = contenders(arguments, result.missing);
   std::unique_ptr<bench::KafkaPeer> kafka;
   if (arguments.kafka_class_path.empty()) {
-    result.missing.emplace_back("Kafka is not measured: --kafka-classpath was not given");
+    if (!arguments.is_job())
+      result.missing.emplace_back("Kafka is not measured: --kafka-classpath was not given");
   } else {
     ONCELOG_TRY_ASSIGN(kafka, bench::KafkaPeer::start(arguments.kafka_class_path, scratch.path()));
     ONCELOG_TRY(warm_up_kafka(*kafka, scratch.path(), arguments));
@@ -224,6 +255,12 @@ void print_engines(const EngineComparison& result, const CompareArguments& argum
     print_line("{} of {} MiB in batches of {} x {} bytes; medians of {} runs\n", arguments.workload,
                arguments.log_mib, arguments.records, arguments.record_bytes, arguments.rounds);
     print_line("{:<10} {:>12} {:>12}", "", "MB/s", "of oncelog");
+  } else if (arguments.is_job()) {
+    print_line(
+        "each transaction copies {} x {} bytes and stores its position; medians of {} runs\n",
+        arguments.records, arguments.record_bytes, arguments.rounds);
+    print_line("{:<10} {:>12} {:>12} {:>10} {:>10}", "", "records/s", "of oncelog", "50 %, µs",
+               "99 %, µs");
   } else {
     const bool durable = arguments.is_durable_append();
     print_line("{} threads, each commits {} x {} bytes {} and waits; medians of {} runs\n",
@@ -233,7 +270,8 @@ void print_engines(const EngineComparison& result, const CompareArguments& argum
                durable ? "of raw log" : "of oncelog", "50 %, µs", "99 %, µs");
   }
   for (const auto& [name, figures] : result.engines) {
-    const double samples = figures.per_second * static_cast<double>(arguments.run_ms) / 1000;
+    const double samples = figures.per_second * static_cast<double>(arguments.run_ms) / 1000 /
+                           static_cast<double>(arguments.is_job() ? arguments.records : 1);
     print_line("{:<10} {:>12.0f} {:>12.2f}{}", name, figures.per_second, result.ratio(figures),
                arguments.reads() ? ""
                                  : text(" {:>10} {:>10}",
@@ -340,13 +378,15 @@ void add_bench_compare(Command& bench) {
       "with --kafka-classpath. Runs are interleaved.\n"
       "The many-logs workload makes durable appends to random logs from one event loop.\n"
       "It runs both commit strategies, one bare journal write and flush per group (the\n"
-      "limit), and RocksDB and raft-engine with one synced write batch per group.",
+      "limit), and RocksDB and raft-engine with one synced write batch per group.\n"
+      "The job workload copies records exactly once with a Consumer and a Producer, and\n"
+      "between two tables of SQLite.",
       "oncelog bench compare --threads 64 --dir /var/tmp");
   bench::add_commit_option(command, arguments->commit);
   command
       .choice("--workload", arguments->workload,
-              {"append", "buffered-append", "fetch", "recovery", "many-logs"},
-              "append and many-logs are durable; the others run only on oncelog and Kafka")
+              {"append", "buffered-append", "fetch", "recovery", "many-logs", "job"},
+              "append, many-logs and job are durable; the others run only on oncelog and Kafka")
       .text("--kafka-classpath", arguments->kafka_class_path,
             "Java class path with Kafka 4.4, such as '/opt/kafka/libs/*'; needs a JDK")
       .seconds("--warm-up", arguments->warm_up_ms,

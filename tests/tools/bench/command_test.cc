@@ -305,6 +305,17 @@ TEST_F(BenchCommands, CompareManyLogsCountsLapsAndWarnsOfTooFew) {
   }));
 }
 
+TEST_F(BenchCommands, CompareRunsTheJobBesideSqlite) {
+  const Json summary = measure("compare --workload job --records 500 --rounds 1 --ms 20");
+
+  const auto& engines = summary["engines"].items();
+  EXPECT_EQ(engines.at(0)["name"].as_string(), "oncelog");
+  EXPECT_EQ(engines.size() + summary["missing"].items().size(), 2U);
+  for (const Json& engine : engines)
+    EXPECT_GT(number_at(engine["per_second"]), 0) << engine["name"].as_string();
+  EXPECT_TRUE(left_nothing());
+}
+
 TEST_F(BenchCommands, CompareReadsWithoutKafka) {
   for (const char* workload : {"fetch", "recovery"}) {
     const Json summary =
@@ -355,6 +366,7 @@ TEST_F(BenchCommands, RefuseWrongUsageWithOneLine) {
                                       "compare --kafka-classpath /nowhere",
                                       "append --commit never",
                                       "compare --logs 4",
+                                      "compare --workload job --threads 2",
                                       "compare --workload many-logs --threads 2",
                                       "compare --workload many-logs --only journal,sqlite",
                                       "compare --workload many-logs --raft-engine /nowhere",
