@@ -28,8 +28,10 @@ UniqueFd open_separately(const std::string& path) {
 }
 
 bool write_back_and_wait(int descriptor, std::int64_t position, std::int64_t bytes) {
-  return ::sync_file_range(descriptor, position, bytes, SYNC_FILE_RANGE_WRITE) == 0 &&
-         ::sync_file_range(descriptor, position, bytes, SYNC_FILE_RANGE_WAIT_BEFORE) == 0;
+  // Only all three flags mark the requests as awaited. The kernel throttles other writeback sooner.
+  constexpr unsigned kWriteAndWait =
+      SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+  return ::sync_file_range(descriptor, position, bytes, kWriteAndWait) == 0;
 }
 
 }  // namespace oncelog

@@ -67,6 +67,8 @@ class JournalClient {
   virtual bool is_durable(const LogMark& end) const = 0;
   /// True if the log has failed, and so will not sync until it is reloaded.
   virtual bool has_failed() const = 0;
+  /// True while a sync of the log's own is running. The log asks for a round when it ends.
+  virtual bool is_syncing() const = 0;
 };
 
 /// Owned by the journal, because entries outlive the log that wrote them.

@@ -159,8 +159,9 @@ void JournalWriter::resize_file(std::int64_t size, bool is_urgent) {
         ScheduledFiles scheduled(files, IoClass::kJournal);
         return resize_journal_file(is_urgent ? files : scheduled, path, kept, size);
       },
-      [this, kept, size](const Status& resized) {
+      [this, kept, size, is_urgent](const Status& resized) {
         if (resized.ok()) {
+          if (is_urgent || !driver_.scheduled) meter_.on_transfer(size - kept);
           frames_.ring().grow(size);
           if (size == kept) size_.file_bytes = size;
         } else if (is_shortage(resized.error()) || resized.error().code == ErrorCode::kDiskFull) {

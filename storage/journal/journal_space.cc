@@ -49,13 +49,20 @@ void JournalWriter::reclaim_space() {
              (is_stuck && oldest == header_.start_sequence)) {
     sync_segments(oldest + (next_sequence() - oldest + 1) / 2);
   }
-  if (shared_sync_.goal != 0 && tails_.is_written_before(shared_sync_.goal)) start_shared_sync();
+  if (is_shared_sync_due()) start_shared_sync();
   advance_start(needs_ring_space_ || !voids_waiting_.empty() || is_oversized());
 }
 
 bool JournalWriter::can_share_sync(std::uint64_t goal) const {
   return shared_sync_.batch != nullptr && SharedSync::is_worthwhile(held_.size()) &&
          !held_.is_oldest_failed() && held_.oldest_frame() < goal;
+}
+
+/// A syncfs releases nothing of a log whose own sync is running, and so would have to be repeated.
+bool JournalWriter::is_shared_sync_due() const {
+  if (shared_sync_.goal == 0 || !tails_.is_written_before(shared_sync_.goal)) return false;
+  return held_.empty() || held_.oldest_frame() >= shared_sync_.goal || held_.is_oldest_failed() ||
+         !held_.oldest_log().client()->is_syncing();
 }
 
 /// Waits while a syncfs is on its way, because that covers the same segments.

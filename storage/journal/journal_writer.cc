@@ -206,8 +206,9 @@ void JournalWriter::on_tail_written(JournalLog& log, std::int64_t memory_bytes) 
 void JournalWriter::write_back(const File& file, std::int64_t position, std::int64_t bytes) {
   tails_.on_writeback_begun();
   driver_.scheduled(
-      [path = file.path(), position, bytes, piece = tails_.piece_bytes_min()] {
-        write_back_range(path, IoClass::kTails, position, bytes, piece);
+      [path = file.path(), position, bytes, piece = tails_.piece_bytes_min(),
+       depth = tails_.writeback_depth()] {
+        write_back_range(path, IoClass::kTails, position, bytes, piece, depth);
         return Status();
       },
       [this](const Status&) {

@@ -241,6 +241,7 @@ class JournalWriter {
   std::int64_t spare_bytes(std::int64_t capacity) const;
   void reclaim_space();
   bool can_share_sync(std::uint64_t goal) const;
+  bool is_shared_sync_due() const;
   void sync_segments(std::uint64_t goal);
   void sync_written_tails();
   void release_old_frames();

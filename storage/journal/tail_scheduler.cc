@@ -100,9 +100,13 @@ void TailScheduler::tick(std::uint64_t next_frame) {
 bool TailScheduler::delays_frame() const {
   const bool is_writing = requests_ > 0 || writebacks_done_ < writebacks_begun_;
   if (!is_writing || ages_.ticks == 0 || ticks_since_write_ == kStalledTicks) return false;
+  return writes_since_frame_ < delaying_writes();
+}
+
+int TailScheduler::delaying_writes() const {
   const double step =
       std::max<double>(kPacedMax, kDelayingLap * static_cast<double>(tails_.size()));
-  return writes_since_frame_ < std::min(static_cast<int>(writes_due_ / step), kDelayingWritesMax);
+  return std::min(static_cast<int>(writes_due_ / step), kDelayingWritesMax);
 }
 
 /// The remaining eighth is for the appends that arrive during the writes.

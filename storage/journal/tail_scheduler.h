@@ -74,6 +74,9 @@ class TailScheduler {
   bool delays_frame() const;
   /// The size below which a writeback is not split; 0 unless the tails are falling behind.
   std::int64_t piece_bytes_min() const;
+  /// How many writebacks may overlap. If frames waited for one after another, the device's latency
+  /// would limit the appends, whatever its bandwidth.
+  int writeback_depth() const { return 1 + delaying_writes(); }
   void on_writeback_begun() { ++writebacks_begun_; }
   void on_writeback_done() { ++writebacks_done_; }
   std::int64_t writebacks_begun() const { return writebacks_begun_; }
@@ -94,6 +97,7 @@ class TailScheduler {
     int ticks = 0;
   };
 
+  int delaying_writes() const;
   bool is_memory_short() const;
   bool may_request() const;
   JournalLog* next_due(std::uint64_t durable_frame);

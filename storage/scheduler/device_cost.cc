@@ -1,6 +1,7 @@
 // Divides the time for which a device was busy between its bytes and its requests.
 #include "storage/scheduler/device_cost.h"
 
+#include <cmath>
 #include <utility>
 
 namespace oncelog {
@@ -9,10 +10,12 @@ namespace {
 /// Longer than the bursts that a volume allows above its limits.
 constexpr std::int64_t kCostPeriodNs = 100'000'000;
 constexpr std::int64_t kCostPeriodRequests = 4;
-/// A lower throughput is put down to the requests. It is what seeks look like at first.
-constexpr double kBandwidthMin = 40e6;
-/// Smaller requests say little about the bandwidth.
-constexpr double kTransferBytesMin = 64 << 10;
+/// Small requests say nothing about the bandwidth, and large ones little about their own cost. The
+/// limits depend on no estimate, so that a wrong one cannot prevent its own correction.
+constexpr double kSmallRequestBytes = 32 << 10;
+constexpr double kLargeRequestBytes = 224 << 10;
+/// The longest seek. The rest of a large request's time is put down to its bytes.
+constexpr double kSeekNsMax = 16e6;
 constexpr double kRequestNsMin = 5e3;
 constexpr double kRequestNsMax = 50e6;
 /// The part of the way to a period's result that an estimate moves.
@@ -52,18 +55,33 @@ void DeviceCostMeter::end_period() {
   // Caches and burst credits make single requests fast, so only a sustained rate counts as proof.
   const double sustained = bytes * 1e9 / period_ns;
   const double proven = std::max(sustained, static_cast<double>(DeviceCost().bytes_per_second));
-  double measured = bandwidth;
-  if (bytes / requests > std::max(kTransferBytesMin, request_ns * bandwidth / 1e9)) {
-    const double transfer_ns = std::max(busy_ns - requests * request_ns, 1.0);
-    measured = std::clamp(bytes * 1e9 / transfer_ns, kBandwidthMin, proven);
-    bandwidth += kEstimateStep * (measured - bandwidth);
+  const double size = bytes / requests;
+  const double time_ns = busy_ns / requests;
+  const double transfer_ns = time_ns - std::min(request_ns, kSeekNsMax);
+  double rest_ns = time_ns - size * 1e9 / bandwidth;
+  if (size >= kLargeRequestBytes)
+    large_rate_ =
+        std::max(bytes * 1e9 / std::max(busy_ns, 1.0), std::min(large_rate_ * 7 / 8, bandwidth));
+  if (size >= kLargeRequestBytes && transfer_ns > time_ns / 2) {
+    const double measured = std::min(size * 1e9 / transfer_ns, proven);
+    rest_ns = time_ns - size * 1e9 / measured;
+    // A cost that is too high can keep all requests large. So it decays until smaller requests
+    // confirm it.
+    rest_ns *= 1 - kUnconfirmedStep / kEstimateStep;
+    bandwidth *= std::sqrt(std::max(measured / bandwidth, 1 / kRiseMax));
+  } else if (sustained > bandwidth) {
+    bandwidth += kEstimateStep * (sustained - bandwidth);
+  } else if (size <= kSmallRequestBytes || bandwidth > proven) {
+    bandwidth += kUnconfirmedStep * (proven - bandwidth);
   } else {
-    bandwidth += (sustained > bandwidth ? kEstimateStep : kUnconfirmedStep) * (proven - bandwidth);
+    // Either cost could explain the time. The larger one gains, because near their balance the
+    // routes mix, and requests become neither small nor large enough to settle the question.
+    const double goal = rest_ns > time_ns / 2 ? 2 * bandwidth : large_rate_;
+    bandwidth += kUnconfirmedStep * (std::min(goal, proven) - bandwidth);
   }
-  const double rest_ns = (busy_ns - bytes * 1e9 / measured) / requests;
   const double rest_ns_max = std::clamp(kRiseMax * request_ns, kBelievedRequestNs, kRequestNsMax);
   request_ns += kEstimateStep * (std::clamp(rest_ns, kRequestNsMin, rest_ns_max) - request_ns);
-  bytes_per_second_ = static_cast<std::int64_t>(bandwidth);
+  bytes_per_second_ = static_cast<std::int64_t>(std::ceil(bandwidth));
   request_ns_ = static_cast<std::int64_t>(request_ns);
 }
 

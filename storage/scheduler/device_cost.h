@@ -48,10 +48,12 @@ class DeviceCostMeter {
   // Of the current period:
   std::atomic<std::int64_t> requests_{0};
   std::atomic<std::int64_t> bytes_{0};
-  std::mutex mutex_;  // guards the times
+  std::mutex mutex_;  // guards the rest
   std::int64_t begun_ns_ = 0;
   std::int64_t busy_until_ns_ = 0;
   std::int64_t busy_ns_ = 0;
+  /// The bytes per second that large requests have recently reached, with their own cost.
+  double large_rate_ = static_cast<double>(DeviceCost().bytes_per_second);
 };
 
 }  // namespace oncelog

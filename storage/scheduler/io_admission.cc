@@ -41,8 +41,9 @@ std::string_view to_string(IoClass kind) noexcept {
   return index_of(kind) < kClassRules.size() ? kClassRules.at(index_of(kind)).name : "";
 }
 
-IoAdmission::Ticket IoAdmission::add(IoClass kind, std::int64_t bytes, std::int64_t now_ns) {
-  return requests_.insert(requests_.end(), {kind, bytes + window_.request_bytes(), now_ns});
+IoAdmission::Ticket IoAdmission::add(IoClass kind, std::int64_t bytes, std::int64_t now_ns,
+                                     int depth) {
+  return requests_.insert(requests_.end(), {kind, bytes + window_.request_bytes(), now_ns, depth});
 }
 
 /// An idle class saves up no credit.
@@ -69,10 +70,19 @@ std::int64_t IoAdmission::weight_in_flight(std::int64_t now_ns) const {
   return weight;
 }
 
+int IoAdmission::depth_max() const {
+  int depth = 1;
+  for (const Request& request : requests_)
+    depth = std::max(depth, request.depth);
+  return depth;
+}
+
 bool IoAdmission::try_start(Ticket ticket, std::int64_t now_ns) {
   ONCELOG_ASSERT(!ticket->is_started);
   window_.update(now_ns);
-  if (window_.is_probing()) {
+  const int depth = depth_max();
+  // A probe waits for commits, so it must not hold back the requests that they wait for.
+  if (window_.is_probing() && depth == 1) {
     changed_ns_ = now_ns;
     return false;
   }
@@ -81,7 +91,8 @@ bool IoAdmission::try_start(Ticket ticket, std::int64_t now_ns) {
   const bool is_largest = window_.piece_bytes() < window_.piece_bytes_max() &&
                           ticket->weight >= window_.piece_bytes() / 2 + window_.request_bytes();
   if (!fits || is_largest) window_.on_limited();
-  if (in_flight > 0 && !fits) return false;
+  if (in_flight > 0 && !fits && std::ranges::count_if(requests_, &Request::is_started) >= depth)
+    return false;
   if (classes_.at(index_of(ticket->kind)).paused_until_ns > now_ns) return false;
   const bool is_device_unused =
       in_flight == 0 && now_ns - std::max(changed_ns_, ticket->since_ns) >= kAbsenceNs;

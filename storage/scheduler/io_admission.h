@@ -29,6 +29,7 @@ class IoAdmission {
     IoClass kind = IoClass::kTails;
     std::int64_t weight = 0;
     std::int64_t since_ns = 0;  ///< when it was added, and then when it started
+    int depth = 1;
     bool is_started = false;
   };
   using Ticket = std::list<Request>::iterator;
@@ -38,7 +39,9 @@ class IoAdmission {
   IoAdmission(CommitLatency& commits, DeviceCostMeter& meter)
       : commits_(commits), meter_(meter), window_(commits, meter) {}
 
-  Ticket add(IoClass kind, std::int64_t bytes, std::int64_t now_ns);
+  /// Until this request has finished, `depth` requests may be in flight whatever the window. More
+  /// than 1 says that commits are waiting.
+  Ticket add(IoClass kind, std::int64_t bytes, std::int64_t now_ns, int depth = 1);
   /// If this returns false, call it again after another request has started or finished, and at
   /// the latest after `retry_ns`.
   bool try_start(Ticket ticket, std::int64_t now_ns);
@@ -51,6 +54,11 @@ class IoAdmission {
     window_.update(now_ns);
     return window_.has_commits();
   }
+  /// See `IoWindow`; also 0 while there are other requests.
+  std::int64_t grant_read_ahead(std::int64_t now_ns) {
+    const std::int64_t bytes = window_.grant_read_ahead(now_ns);
+    return requests_.empty() ? bytes : 0;
+  }
   const IoWindow& window() const { return window_; }
   const Counts& counts() const { return counts_; }
 
@@ -61,6 +69,7 @@ class IoAdmission {
   };
 
   const Request* next_in_turn(std::int64_t now_ns) const;
+  int depth_max() const;
   std::int64_t turn_of(IoClass kind) const;
   std::int64_t weight_in_flight(std::int64_t now_ns) const;
 

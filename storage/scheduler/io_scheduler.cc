@@ -39,12 +39,12 @@ IoScheduler* IoScheduler::of(int descriptor) {
   }
 }
 
-IoScheduler::Turn::Turn(IoScheduler* scheduler, IoClass kind, std::int64_t bytes)
+IoScheduler::Turn::Turn(IoScheduler* scheduler, IoClass kind, std::int64_t bytes, int depth)
     : scheduler_(scheduler), bytes_(bytes) {
   if (scheduler_ == nullptr) return;
   IoAdmission& admission = scheduler_->admission_;
   std::unique_lock lock(scheduler_->mutex_);
-  ticket_ = admission.add(kind, bytes, monotonic_now_ns());
+  ticket_ = admission.add(kind, bytes, monotonic_now_ns(), depth);
   while (!admission.try_start(ticket_, monotonic_now_ns())) {
     scheduler_->changed_.wait_for(
         lock, std::chrono::nanoseconds(admission.retry_ns(ticket_, monotonic_now_ns())));
@@ -70,6 +70,11 @@ void IoScheduler::on_commit(std::int64_t latency_ns) {
 std::int64_t IoScheduler::piece_bytes() {
   const std::lock_guard lock(mutex_);
   return admission_.window().piece_bytes();
+}
+
+std::int64_t IoScheduler::grant_read_ahead() {
+  const std::lock_guard lock(mutex_);
+  return admission_.grant_read_ahead(monotonic_now_ns());
 }
 
 bool IoScheduler::has_commits() {

@@ -24,8 +24,9 @@ class IoScheduler {
 
   class Turn {
    public:
-    /// Blocks until a request of this size may start. A null scheduler imposes no limit.
-    Turn(IoScheduler* scheduler, IoClass kind, std::int64_t bytes);
+    /// Blocks until a request of this size may start. A null scheduler imposes no limit. For
+    /// `depth`, see `IoAdmission::add`.
+    Turn(IoScheduler* scheduler, IoClass kind, std::int64_t bytes, int depth = 1);
     Turn(const Turn&) = delete;
     Turn& operator=(const Turn&) = delete;
     ~Turn();
@@ -43,6 +44,7 @@ class IoScheduler {
   DeviceCostMeter& meter() { return meter_; }
   /// See `IoWindow`.
   std::int64_t piece_bytes();
+  std::int64_t grant_read_ahead();
   bool has_commits();
   IoAdmission::Counts counts();
 

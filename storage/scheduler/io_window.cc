@@ -38,6 +38,17 @@ void IoWindow::update(std::int64_t now_ns) {
   if (now_ns - epoch_begun_ns_ >= length_ns) end_epoch(now_ns);
 }
 
+std::int64_t IoWindow::grant_read_ahead(std::int64_t now_ns) {
+  update(now_ns);
+  const std::int64_t known_commit_ns = read_ahead_from_ns_ - read_pause_ns_;
+  if (last_commit_ns_ > known_commit_ns) {
+    const bool recurs = read_pause_ns_ != 0 && last_commit_ns_ - known_commit_ns < kSecondNs;
+    read_pause_ns_ = recurs ? std::min(2 * read_pause_ns_, kSecondNs) : kEpochMinNs;
+    read_ahead_from_ns_ = last_commit_ns_ + read_pause_ns_;
+  }
+  return now_ns < read_ahead_from_ns_ ? 0 : 2 * piece_bytes_max();
+}
+
 void IoWindow::update_probe(std::int64_t now_ns, const CommitSamples& fresh) {
   const std::int64_t baseline_ns = commits_.baseline_ns();
   settled_ += fresh.settled;

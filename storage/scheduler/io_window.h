@@ -23,6 +23,9 @@ class IoWindow {
   void update(std::int64_t now_ns);
   /// A request had to wait for the window, or was as large as it allows.
   void on_limited() { is_limited_ = true; }
+  /// Returns how far a reader may read beyond the window. That is 0 for a time after a commit,
+  /// which doubles up to a second while readers keep meeting commits.
+  std::int64_t grant_read_ahead(std::int64_t now_ns);
 
   std::int64_t bytes() const { return bytes_; }
   /// The size into which large transfers are split; a multiple of 4 KiB.
@@ -48,6 +51,8 @@ class IoWindow {
   bool is_limited_ = false;  // in this epoch
   bool has_commits_ = false;
   std::int64_t last_commit_ns_ = 0;
+  std::int64_t read_pause_ns_ = 0;
+  std::int64_t read_ahead_from_ns_ = 0;
   std::int64_t settled_ = 0;     // commits since `renewed_ns_`
   std::int64_t renewed_ns_ = 0;  // when the baseline last had enough samples, or a probe gave up
   std::int64_t probe_end_ns_ = 0;

@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <span>
 #include <utility>
-#include <vector>
 
 #include "storage/io/device_calls.h"
 #include "storage/io/disk_share.h"
@@ -139,6 +138,15 @@ Status ScheduledFile::close() {
   return file_->close();
 }
 
+/// Reads single bytes, because the pages of a request arrive together, and a copy would be wasted.
+Status wait_for_pages(File& file, std::int64_t position, std::int64_t bytes) {
+  constexpr std::int64_t kStepBytes = 64 << 10;
+  std::byte discarded{};
+  for (std::int64_t at = position + bytes - 1; at >= position; at -= kStepBytes)
+    ONCELOG_TRY(file.read_at(at, {&discarded, 1}).status());
+  return {};
+}
+
 std::shared_ptr<File> wrap_file(std::shared_ptr<File> file, IoClass kind, bool is_direct) {
   IoScheduler* const scheduler = IoScheduler::of(file->native_handle());
   if (scheduler == nullptr) return file;
@@ -155,29 +163,44 @@ void load_range(File& file, IoClass kind, std::int64_t position, std::int64_t by
   IoScheduler* const scheduler = IoScheduler::of(file.native_handle());
   const auto found = stat_descriptor(file.native_handle());
   if (scheduler == nullptr || !found) return;
-  // Such a range is often cached, so it is not copied. Its last byte usually arrives last.
   const bool is_in_doubt = is_residency_unknown(file.native_handle());
-  std::vector<std::byte> discarded;
   const std::int64_t end = std::min<std::int64_t>(position + bytes, found->size);
   for (std::int64_t size = 0; position < end; position += size) {
-    size = std::min(scheduler->piece_bytes(), end - position);
+    const std::int64_t granted = kind == IoClass::kReads ? scheduler->grant_read_ahead() : 0;
+    size = std::min(std::max(scheduler->piece_bytes(), granted), end - position);
     if (!is_in_doubt && file.is_resident(position, size)) continue;
-    discarded.resize(is_in_doubt ? 1 : static_cast<std::size_t>(size));
     const Turn turn(scheduler, kind, size);
     start_reading(file.native_handle(), position, size);
-    if (!file.read_at(position + size - std::ssize(discarded), discarded).ok()) return;
+    if (!wait_for_pages(file, position, size).ok()) return;
   }
 }
 
+void read_ahead(File& file, std::int64_t position, std::int64_t bytes, std::int64_t end,
+                const std::function<void()>& before_loading) {
+  constexpr std::int64_t kStreamBytesMin = 128 << 10;
+  const int descriptor = file.native_handle();
+  if (descriptor < 0 || bytes < kStreamBytesMin || position < bytes || position + bytes >= end)
+    return;
+  // A search for the position loads the bytes just before it, so those prove nothing.
+  if (file.is_resident(std::min(position + 3 * bytes, end) - 1, 1) ||
+      !file.is_resident(position - bytes / 2, 1))
+    return;
+  IoScheduler* const scheduler = IoScheduler::of(descriptor);
+  const std::int64_t granted = scheduler == nullptr ? 0 : scheduler->grant_read_ahead();
+  if (granted < bytes) return;
+  before_loading();
+  start_reading(descriptor, position, std::min(bytes + granted, end - position));
+}
+
 void write_back_range(const std::string& path, IoClass kind, std::int64_t position,
-                      std::int64_t bytes, std::int64_t piece_bytes_min) {
+                      std::int64_t bytes, std::int64_t piece_bytes_min, int depth) {
   const UniqueFd own = open_separately(path);
   IoScheduler* const scheduler = IoScheduler::of(own.get());
   if (scheduler == nullptr) return;
   const std::int64_t end = position + bytes;
   for (std::int64_t size = 0; position < end; position += size) {
     size = std::min(std::max(scheduler->piece_bytes(), piece_bytes_min), end - position);
-    const Turn turn(scheduler, kind, size);
+    const Turn turn(scheduler, kind, size, depth);
     if (!write_back_and_wait(own.get(), position, size)) return;
   }
 }

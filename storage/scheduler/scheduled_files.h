@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -22,11 +23,17 @@ std::shared_ptr<File> schedule_file(std::shared_ptr<File> file, IoClass kind);
 /// Brings the part of a range that exists into the page cache. Errors are left for its reader.
 void load_range(File& file, IoClass kind, std::int64_t position, std::int64_t bytes);
 
+/// Starts to load the range and some of what follows it before `end`, if the reader has come from
+/// the preceding bytes and has the device to itself. `before_loading` is called first. Does not
+/// wait.
+void read_ahead(File& file, std::int64_t position, std::int64_t bytes, std::int64_t end,
+                const std::function<void()>& before_loading);
+
 /// Writes a file's dirty pages to the device and waits for them, unless the file is gone. It opens
 /// the file itself: the kernel reports an error once per open file, and the writer's sync must see
-/// it.
+/// it. For `depth`, see `IoAdmission::add`.
 void write_back_range(const std::string& path, IoClass kind, std::int64_t position,
-                      std::int64_t bytes, std::int64_t piece_bytes_min = 0);
+                      std::int64_t bytes, std::int64_t piece_bytes_min = 0, int depth = 1);
 
 /// Opens scheduled files, which may outlive it.
 class ScheduledFiles final : public ForwardingFileSystem {

@@ -32,6 +32,8 @@ namespace {
 constexpr std::int64_t kGatheredBytesMin = 4 << 10;
 /// Half a second. Longer syncs have stalled, and may be those of a few files only.
 constexpr int kGatheringTicksMax = 10;
+/// A stream ends after this many syncs without a backlog. A burst has small ones at both ends.
+constexpr std::uint8_t kStreamSyncs = 4;
 
 /// From these sizes, indexing takes longer than the system call that starts the I/O before it.
 constexpr std::size_t kManyAppends = 16;
@@ -162,13 +164,19 @@ void CommitPipeline::commit(SegmentWriter& log) {
   log.end_pump();
 }
 
-/// Whether the disk's bandwidth limits this group, so that a second copy would slow it down.
-bool CommitPipeline::is_bulk(std::int64_t group_bytes) const {
-  return group_bytes >= large_bytes_ || (is_bulk_round_ && group_bytes > request_bytes_);
+/// Whether the disk's bandwidth limits the log's group, so that a second copy would slow it down.
+/// The groups of a *stream* stay small, because each starts at once, but they pile up before their
+/// flush. The log's next burst will probably do the same.
+bool CommitPipeline::is_bulk(const SegmentWriter& log) const {
+  const std::int64_t bytes = log.queued_bytes_;
+  return bytes >= large_bytes_ || (is_bulk_round_ && bytes > request_bytes_) ||
+         (log.stream_syncs_left_ > 0 && bytes >= kGatheredBytesMin);
 }
 
 CommitPipeline::Route CommitPipeline::choose_route(SegmentWriter& log) {
   const std::int64_t bytes = log.queued_bytes_;
+  if (log.unsynced_bytes() > 0 && log.unsynced_bytes() + bytes >= large_bytes_)
+    log.stream_syncs_left_ = kStreamSyncs;
   if (!log.options_.is_durable || bytes >= large_bytes_ || log.has_bulk_group_ ||
       log.options_.is_linked || log.must_split())
     return Route::kSegment;
@@ -177,7 +185,7 @@ CommitPipeline::Route CommitPipeline::choose_route(SegmentWriter& log) {
     if (!gathering_) gathering_ = Gathering{direct_.gathered - large_bytes_ + 1};
     return Route::kLaterRound;
   }
-  if (is_bulk(bytes) || !log.uses_journal()) return Route::kSegment;
+  if (is_bulk(log) || !log.uses_journal()) return Route::kSegment;
   // Waiting logs keep their order, so smaller groups cannot take all the room that becomes free.
   const JournalWriter::Room room =
       is_journal_full_ ? JournalWriter::Room::kLater
@@ -276,7 +284,7 @@ void CommitPipeline::write_directly(SegmentWriter& log) {
   // A smaller group keeps growing during the log's sync.
   if (log.options_.is_durable && !is_large && log.syncs_in_flight_ > 0) return;
   // The group may have to wait for the tail, and would not look like bulk in a round by itself.
-  log.has_bulk_group_ = log.has_bulk_group_ || is_bulk(log.queued_bytes_);
+  log.has_bulk_group_ = log.has_bulk_group_ || is_bulk(log);
   if (!log.drain_tail()) return;
   const bool may_add_zeros = !std::exchange(log.has_bulk_group_, false);  // as a second copy
   if (log.must_split()) return log.write_piece();
@@ -403,6 +411,10 @@ void SegmentWriter::on_frame_durable(const LogMark& end) {
 
 void SegmentWriter::on_synced(const SyncPoint& covered) {
   ONCELOG_ASSERT(covered.end.bytes <= stored_.bytes);
+  const std::int64_t direct_bytes = std::min(covered.end.bytes, direct_end_bytes_) - durable_bytes_;
+  if (direct_bytes > 0 && options_.is_durable && !options_.is_linked)
+    pipeline_->meter().on_transfer(direct_bytes);
+  if (stream_syncs_left_ > 0) --stream_syncs_left_;
   durable_bytes_ = std::max(durable_bytes_, covered.end.bytes);
   watermarks_.on_synced(covered.end.offset);
   if (journal_log_ != nullptr) journal_->on_synced(*journal_log_, covered.first_frame_left);
@@ -413,7 +425,6 @@ void SegmentWriter::on_synced(const SyncPoint& covered) {
 void CommitPipeline::on_synced(SegmentWriter& log) {
   const DirectBytes synced = std::exchange(log.direct_, {});
   if (synced.all == 0) return;
-  meter_.on_transfer(synced.all);
   --syncing_logs_;
   direct_.all -= synced.all;
   direct_.gathered -= synced.gathered;

@@ -69,7 +69,7 @@ class CommitPipeline {
   std::int64_t saving_of_direct(std::int64_t group_bytes) const;
   void gather(std::int64_t saved_bytes);
   void commit(SegmentWriter& log);
-  bool is_bulk(std::int64_t group_bytes) const;
+  bool is_bulk(const SegmentWriter& log) const;
   Route choose_route(SegmentWriter& log);
   void write_directly(SegmentWriter& log);
   void write_frame();

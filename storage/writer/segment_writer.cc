@@ -187,6 +187,7 @@ void SegmentWriter::finish_trim(const Status& status) {
   }
   if (!status.ok()) owner_.on_writer_failed(status.error());
   zeros_.restart(position_);
+  if (journal_log_ != nullptr) pipeline_->want_round(CommitPipeline::Start::kAfterCallbacks);
   notify_and_pump();
 }
 

@@ -157,6 +157,7 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   void on_shared_sync_done() override;
   bool is_durable(const LogMark& end) const override { return end.bytes <= durable_bytes_; }
   bool has_failed() const override { return failed(); }
+  bool is_syncing() const override { return syncs_in_flight_ > 0 || runs(FileTask::kTrim); }
 
   /// Stops submitting, as after a failure, without notifying the owner.
   void abandon(const Error& why);
@@ -323,6 +324,7 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   bool current_dirty_ = false;  // file_ has bytes that no started sync covers
   bool trim_wanted_ = false;
   bool pumping_ = false;
+  std::uint8_t stream_syncs_left_ = 0;  // see `CommitPipeline::is_bulk`
   std::int64_t position_;  // end of what was staged or submitted, in the newest segment
   Watermarks watermarks_;
   LogMark submitted_;                   // end of what was staged or submitted, without zero-fill

@@ -214,7 +214,7 @@ void SegmentWriter::finish_tail_write(const LogMark& end, const Status& status) 
 /// A sync of the log's own that is still running may yet report that it has dropped pages.
 void SegmentWriter::on_shared_sync_done() {
   const std::optional<SyncPoint> covered = std::exchange(shared_sync_covers_, std::nullopt);
-  if (!covered || syncs_in_flight_ > 0 || runs(FileTask::kTrim)) return;
+  if (!covered || is_syncing()) return;
   if (covered->end.bytes == stored_.bytes && !file_busy()) current_dirty_ = false;
   on_synced(*covered);
 }

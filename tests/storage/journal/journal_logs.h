@@ -40,6 +40,7 @@ class JournalledLog final : public JournalClient {
   bool sync_written() override { return false; }
   void on_shared_sync_begun() override {}
   void on_shared_sync_done() override {}
+  bool is_syncing() const override { return false; }
   bool is_durable(const LogMark& end) const override {
     return static_cast<std::size_t>(end.bytes) <= acknowledged_;
   }

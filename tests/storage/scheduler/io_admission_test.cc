@@ -97,6 +97,54 @@ TEST_P(OnAVolume, CommitsThatFillTheDeviceLeaveRoomForCompaction) {
   EXPECT_LT(volume_.share_of(IoClass::kCompaction), 0.5);
 }
 
+TEST_P(OnAVolume, TailsThatCommitsWaitForFillTheDeviceAndStillTakeTurns) {
+  volume_.set_commit_bytes(kSmallCommit);
+  for (int i = 0; i < 4; ++i)
+    volume_.add_thread(IoClass::kTails, 256 << 10, 4);
+  volume_.add_thread(IoClass::kReads);
+  volume_.run_for(kSecond);
+
+  volume_.run_for(kSecond);
+
+  EXPECT_GT(volume_.share_of(IoClass::kTails) + volume_.share_of(IoClass::kReads), 0.88);
+  EXPECT_GT(volume_.share_of(IoClass::kReads), 0.03);
+}
+
+TEST_P(OnAVolume, TheEstimateFindsTheBandwidth) {
+  volume_.set_commit_bytes(kSmallCommit);
+  volume_.run_for(kSecond / 4);
+  volume_.set_commit_bytes(2 << 20);
+
+  volume_.run_for(3 * kSecond);
+
+  EXPECT_NEAR(static_cast<double>(volume_.cost().bytes_per_second) / 1e6 /
+                  static_cast<double>(GetParam().megabytes_per_second),
+              1, 0.15);
+}
+
+TEST(IoAdmission, OnlyAReaderThatHasTheDeviceToItselfMayReadAhead) {
+  CommitLatency commits;
+  DeviceCostMeter meter;
+  IoAdmission admission(commits, meter);
+  const auto may_read_ahead = [&](std::int64_t ms) {
+    return admission.grant_read_ahead(ms * kMs) > 0;
+  };
+
+  commits.record(999 * kMs, 1'000 * kMs);
+  EXPECT_FALSE(may_read_ahead(1'000));
+  EXPECT_TRUE(may_read_ahead(1'020));
+
+  for (std::int64_t ms = 1'100; ms <= 2'000; ms += 100) {
+    commits.record((ms - 1) * kMs, ms * kMs);
+    EXPECT_FALSE(may_read_ahead(ms));
+  }
+  EXPECT_FALSE(may_read_ahead(2'900));
+  EXPECT_TRUE(may_read_ahead(3'000));
+
+  static_cast<void>(admission.add(IoClass::kScrub, 4096, 3'000 * kMs));
+  EXPECT_FALSE(may_read_ahead(3'010));
+}
+
 TEST(IoAdmission, MaintenancePausesIfItsSmallestRequestIsTooSlow) {
   SimulatedVolume volume({10, 3'000, 200 * kUs});
   volume.set_commit_bytes(512);

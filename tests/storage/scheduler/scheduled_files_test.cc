@@ -92,6 +92,18 @@ TEST_F(ScheduledStore, ALargeUncachedFetchIsScheduled) {
   EXPECT_GE(bytes_of(IoClass::kReads), 1 << 20);
 }
 
+TEST_F(ScheduledStore, ALoneSequentialReaderLoadsItsNextPages) {
+  if (!evict()) GTEST_SKIP() << "TMPDIR is not on a block device";
+
+  // Refused at first, because of the recent commits.
+  EXPECT_TRUE(test::eventually([this] {
+    FetchRequest request{.bytes_max = 512 << 10};
+    for (int page = 0; page < 3; ++page)
+      request.offset = log_->fetch(request, buffer_).value().next_offset;
+    return is_range_resident(segment_.get(), 3 << 20, 1);
+  }));
+}
+
 TEST_F(ScheduledStore, AnAsynchronousFetchLeavesNoReadAheadToItsCaller) {
   if (!evict()) GTEST_SKIP() << "TMPDIR is not on a block device";
   FetchRequest request{.bytes_max = 1};

@@ -27,7 +27,9 @@ class SimulatedVolume {
   explicit SimulatedVolume(const VolumeLimits& limits = {}) : limits_(limits) {}
 
   /// Adds a thread that always has work, in requests of `bytes`; 0: as large as the window allows.
-  void add_thread(IoClass kind, std::int64_t bytes = 0) { threads_.push_back({kind, bytes}); }
+  void add_thread(IoClass kind, std::int64_t bytes = 0, int depth = 1) {
+    threads_.push_back({kind, bytes, depth});
+  }
   /// Commits of this size follow each other from now on; 0 stops them.
   void set_commit_bytes(std::int64_t bytes) { commit_bytes_ = bytes; }
 
@@ -46,6 +48,7 @@ class SimulatedVolume {
   std::int64_t commit_ns(std::size_t percentile) const {
     return latencies_.at(latencies_.size() * percentile / 100);
   }
+  DeviceCost cost() const { return meter_.cost(); }
   /// The part of the bandwidth that a class has used.
   double share_of(IoClass kind) const {
     const auto index = static_cast<std::size_t>(kind);
@@ -58,6 +61,7 @@ class SimulatedVolume {
   struct Thread {
     IoClass kind = IoClass::kTails;
     std::int64_t fixed_bytes = 0;
+    int depth = 1;
     std::optional<IoAdmission::Ticket> ticket = {};
     std::int64_t bytes = 0;
     std::int64_t ends_ns = 0;  // 0: not started
@@ -85,12 +89,12 @@ class SimulatedVolume {
     if (thread.ends_ns > now_) return;
     if (thread.ticket && thread.ends_ns != 0) {
       admission_.finish(*thread.ticket, thread.bytes, now_);
-      thread = {thread.kind, thread.fixed_bytes};
+      thread = {thread.kind, thread.fixed_bytes, thread.depth};
     }
     if (!thread.ticket) {
       thread.bytes =
           thread.fixed_bytes > 0 ? thread.fixed_bytes : admission_.window().piece_bytes();
-      thread.ticket = admission_.add(thread.kind, thread.bytes, now_);
+      thread.ticket = admission_.add(thread.kind, thread.bytes, now_, thread.depth);
     }
     if (admission_.try_start(*thread.ticket, now_)) thread.ends_ns = submit(thread.bytes);
   }

@@ -53,6 +53,8 @@ class ResidentFile final : public ReadOnlyFile {
         std::clamp(end_ == 0 ? ahead_ : 0, end - position, stored - position);
     const std::shared_ptr<File> file =
         segment_.tail == nullptr ? segment_.file : segment_.tail->file();
+    if (access_.may_wait())
+      read_ahead(*file, position, length, stored, [&] { unverified_.reset(stored); });
     if (!file->is_resident(position, length)) {
       constexpr std::int64_t kReadAheadBytesMax = 512 << 10;
       unverified_.reset(stored);
