@@ -122,6 +122,7 @@ target_link_libraries(oncelog_offline_tests PRIVATE oncelog_test_support oncelog
 oncelog_add_tests(oncelog_copy_tests unit
   copy/directory_source_test.cc
   copy/log_copy_test.cc
+  copy/store_backup_test.cc
   copy/unsynced_header_test.cc)
 target_link_libraries(oncelog_copy_tests PRIVATE oncelog_test_support oncelog_sim)
 
@@ -146,6 +147,7 @@ oncelog_add_tests(oncelog_remote_tests unit
   remote/bucket_maintenance_test.cc
   remote/failed_switch_test.cc
   remote/file_object_store_test.cc
+  remote/later_release_test.cc
   remote/local_damage_test.cc
   remote/manifest_test.cc
   remote/kafka_history_test.cc
@@ -155,6 +157,7 @@ oncelog_add_tests(oncelog_remote_tests unit
   remote/remote_threads_test.cc
   remote/remote_upload_test.cc
   remote/stale_log_test.cc
+  remote/tiered_retention_test.cc
   remote/upload_timing_test.cc
   remote/tiered_node.cc)
 target_link_libraries(oncelog_remote_tests PRIVATE oncelog_test_support oncelog_sim)

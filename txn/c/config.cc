@@ -196,8 +196,7 @@ Status open_bucket(const ObjectStoreSettings& bucket, RemoteOptions& options) {
 
 }  // namespace
 
-Result<StoreOptions> store_options(const oncelog_config* config) {
-  StoreOptions options;
+Result<StoreOptions> store_options(const oncelog_config* config, StoreOptions options) {
   std::string directories;
   Settings settings(config);
   settings.text("log.dirs", directories);
@@ -225,13 +224,18 @@ Result<StoreOptions> store_options(const oncelog_config* config) {
   settings.number("index.memory.bytes", options.index_memory_bytes, 0);
   settings.number("close.maintenance.ms", options.close_maintenance_ms, 0);
   settings.number("reserve.bytes", options.reserve_bytes, 0);
+  settings.flag("named.cleanup.only", options.named_cleanup_only);
   settings.flag("must.exist", options.must_exist);
   settings.flag("verify.identity", options.verify_identity);
   settings.flag("set.aside.corrupt.journal", options.sets_aside_corrupt_journal);
   const ObjectStoreSettings bucket = read_remote_options(settings, options.remote);
   ONCELOG_TRY(settings.finish("a store"));
   ONCELOG_TRY(open_bucket(bucket, options.remote));
-  ONCELOG_TRY_ASSIGN(options.data_dirs, split_log_dirs(directories));
+  if (options.data_dirs.empty()) {
+    ONCELOG_TRY_ASSIGN(options.data_dirs, split_log_dirs(directories));
+  } else if (!directories.empty()) {
+    return invalid("log.dirs", "cannot be set together with a path");
+  }
   return options;
 }
 
@@ -309,6 +313,7 @@ Result<OffsetStoreOptions> offset_store_options(const oncelog_config* config) {
   settings.number("offsets.topic.num.partitions", options.partitions, 1);
   settings.number("offset.metadata.max.bytes", options.metadata_bytes_max, 0, INT16_MAX);
   settings.number("offsets.retention.minutes", retention_minutes, 1, INT32_MAX);
+  settings.flag("keep.fingerprinted", options.keep_fingerprinted);
   settings.prefixed("topic.", options.log_config);
   ONCELOG_TRY(settings.finish("an offset store"));
   options.retention_ms = retention_minutes * kMsPerMinute;
@@ -337,8 +342,9 @@ Result<ProducerOptions> producer_options(const oncelog_config* config) {
   return options;
 }
 
-Result<ConsumerOptions> consumer_options(const oncelog_config* config) {
-  ConsumerOptions options;
+template <class Options>
+static Result<Options> read_consumer_options(const oncelog_config* config) {
+  Options options;
   Settings settings(config);
   settings.text("group.id", options.group);
   settings.choice("isolation.level", options.isolation,
@@ -354,6 +360,14 @@ Result<ConsumerOptions> consumer_options(const oncelog_config* config) {
   settings.flag("fail.on.data.loss", options.fail_on_data_loss);
   ONCELOG_TRY(settings.finish("a consumer"));
   return options;
+}
+
+Result<ConsumerOptions> consumer_options(const oncelog_config* config) {
+  return read_consumer_options<ConsumerOptions>(config);
+}
+
+Result<SubscribeOptions> subscribe_options(const oncelog_config* config) {
+  return read_consumer_options<SubscribeOptions>(config);
 }
 
 Result<RepairRequest> repair_request(const oncelog_config* config) {

@@ -1,18 +1,18 @@
 // The calls of the producer.
 #include "txn/client/producer_core.h"
 
+#include <algorithm>
 #include <exception>
+#include <iterator>
 #include <utility>
 
 #include "oncelog/consumer.h"
 
 #include "txn/engine/shard/shard_calls.h"
+#include "txn/records/fingerprint.h"
 
 namespace oncelog {
 namespace {
-
-/// Bounds the memory for unsynced batches, over all partitions.
-constexpr std::size_t kRetainedBytesMax = 4 << 20;
 
 Error no_transaction() {
   return make_error(ErrorCode::kInvalidTxnState, "no transaction is open");
@@ -32,6 +32,21 @@ std::string token_text(const PreparedToken& token) {
   if (token == PreparedToken()) return "none";
   return std::to_string(token.id) + ':' + std::to_string(token.epoch);
 }
+
+/// Ends the claim on the input's offsets with the call that made it, or a fenced producer would
+/// block its successor. The offset store then shows them as pending.
+class ClaimScope {
+ public:
+  explicit ClaimScope(std::shared_ptr<TransactionInput> input) : input_(std::move(input)) {}
+  ClaimScope(const ClaimScope&) = delete;
+  ClaimScope& operator=(const ClaimScope&) = delete;
+  ~ClaimScope() {
+    if (input_ != nullptr) input_->release();
+  }
+
+ private:
+  const std::shared_ptr<TransactionInput> input_;
+};
 
 }  // namespace
 
@@ -55,12 +70,13 @@ Result<ProducerIdentity> ProducerCore::new_identity() {
   const auto attempt = [&]() -> Status {
     const auto start = [&](const auto& done) {
       const auto on_identity = [this, done](const Result<ProducerIdentity>& next) {
+        if (next.ok()) session_.take_lease();
         const Status taken = next.ok() && session_.options().two_phase ? take_over() : Status();
         done(taken.ok() ? next : taken.error());
       };
       coordinator().init_producer(request, on_identity,
                                   {session_.sync_mode() == AppendSync::kDeferred, options.two_phase,
-                                   options.keep_prepared});
+                                   options.keep_prepared, true});
     };
     ONCELOG_TRY_ASSIGN(identity, wait_for<ProducerIdentity>(store().shard(), start));
     return {};
@@ -98,6 +114,11 @@ Result<ProducerCore::Partition*> ProducerCore::partition_of(const TopicPartition
   }
   Partition& partition = accumulator_.partition_of(name, identity());
   if (partition.identity.id == kNoProducerId) {
+    if (sender_.has_submitted()) {
+      ONCELOG_TRY(check_not_in_callback());
+      deliver({});
+      return partition_of(name);
+    }
     ONCELOG_TRY_ASSIGN(partition.identity, new_identity());
   }
   return &partition;
@@ -109,7 +130,7 @@ Result<ProducerCore::Partition*> ProducerCore::make_room(const TopicPartition& n
   ONCELOG_TRY_ASSIGN(Partition* const partition, partition_of(name));
   if (accumulator_.has_room(*partition, record)) return partition;
   ONCELOG_TRY(check_not_in_callback());
-  deliver({partition});
+  send_full(*partition);
   return partition_of(name);  // a failed batch or a callback may have changed it
 }
 
@@ -122,9 +143,40 @@ Status ProducerCore::send(const TopicPartition& name, const RecordInput& record,
   }
   accumulator_.add(**partition, record, std::move(done), store().clock());
   if (Shard::in_callback()) return {};  // the next call outside a callback sends it
-  ONCELOG_TRY(send_batches(accumulator_.due(store().clock().monotonic_ns())));
-  if (writes_.retained_bytes() >= kRetainedBytesMax) failure_ = sync();
+  ONCELOG_TRY(send_due(**partition));
+  if (writes_.retained_bytes() < kRetainedBytesMax) return failure_;
+  ONCELOG_TRY(send_batches({}));
+  failure_ = sync();
   return failure_;
+}
+
+Status ProducerCore::send_to(std::string_view topic, const RecordInput& record,
+                             DeliveryCallback done) {
+  const Result<std::int32_t> count = store().partition_count(topic);
+  if (count.ok()) {
+    const std::int32_t partition = partitioner_.choose(topic, *count, record, identity());
+    return send({std::string(topic), partition}, record, std::move(done));
+  }
+  if (in_transaction_ && check_transaction().ok()) failure_ = count.status();
+  if (done) done(count.error());
+  return count.status();
+}
+
+/// `last` has just got a record.
+Status ProducerCore::send_due(Partition& last) {
+  if (session_.options().linger_ms > 0 && accumulator_.is_full(last)) send_full(last);
+  const std::int64_t now_ns = store().clock().monotonic_ns();
+  const std::vector<Partition*> due = accumulator_.due(now_ns);
+  return due.empty() && !sender_.is_due(now_ns) ? take_error() : send_batches(due);
+}
+
+/// Waits only for a partition's first batch, which shows whether its log accepts the producer.
+void ProducerCore::send_full(Partition& partition) {
+  std::vector<PendingBatch> batches = accumulator_.close({&partition});
+  PendingBatch& batch = batches.at(0);
+  const bool must_wait =
+      session_.options().linger_ms <= 0 || is_reporting_ || batch.base_sequence == 0;
+  if (must_wait || !sender_.submit(batch)) deliver(std::move(batches));
 }
 
 Status ProducerCore::flush() {
@@ -135,17 +187,25 @@ Status ProducerCore::flush() {
 }
 
 /// Returns the first unreported error that failed a batch.
-Status ProducerCore::send_batches(const std::vector<Partition*>& partitions) {
-  if (!partitions.empty()) {
-    ONCELOG_TRY(check_not_in_callback());
-    deliver(partitions);
-  }
+Status ProducerCore::take_error() {
   return session_.is_transactional() ? failure_ : std::exchange(send_error_, {});
 }
 
-/// Blocks until each open batch is stored or has failed permanently, and then runs the callbacks.
-void ProducerCore::deliver(const std::vector<Partition*>& partitions) {
-  std::vector<PendingBatch> batches = accumulator_.close(partitions);
+/// Delivers the submitted batches, and the open ones of `partitions`.
+Status ProducerCore::send_batches(const std::vector<Partition*>& partitions) {
+  if (!partitions.empty() || sender_.has_submitted()) {
+    ONCELOG_TRY(check_not_in_callback());
+    deliver(accumulator_.close(partitions));
+  }
+  return take_error();
+}
+
+/// Blocks until these and the submitted batches are stored or have failed permanently, and then
+/// runs the callbacks.
+void ProducerCore::deliver(std::vector<PendingBatch> batches) {
+  // The sequence of an open batch is valid only if the submitted ones succeed.
+  if (sender_.has_submitted())
+    std::ranges::move(accumulator_.close(accumulator_.open()), std::back_inserter(batches));
   const std::exception_ptr interrupted = sender_.deliver(batches);
   // Set aside, so that a call from a callback does not return it in place of this call.
   Status unreported = std::exchange(send_error_, {});
@@ -155,29 +215,33 @@ void ProducerCore::deliver(const std::vector<Partition*>& partitions) {
     if (first.ok()) first = batch.outcome->status();
     if (!session_.is_transactional()) accumulator_.drop_identity(batch.partition);
   }
+  const bool was_reporting = std::exchange(is_reporting_, true);
   const std::exception_ptr thrown = run_callbacks(batches);
+  is_reporting_ = was_reporting;
   if (!unreported.ok()) send_error_ = std::move(unreported);
   if (interrupted || thrown) std::rethrow_exception(interrupted ? interrupted : thrown);
 }
 
-/// Sends the open batches, the records that their callbacks have added, and the input's positions.
-Status ProducerCore::send_whole_transaction() {
+/// Sends the transaction's batches, and the records that their callbacks add.
+Status ProducerCore::send_all_records() {
   ONCELOG_TRY(session_.check_not_reopening());
   if (!in_transaction_) return no_transaction();
   ONCELOG_TRY(failure_);
+  if (input_ != nullptr) writes_.expect_offsets(input_->group());
   const ProducerIdentity before = identity();  // changes with each transaction
-  while (!accumulator_.open().empty()) {
+  while (!accumulator_.open().empty() || sender_.has_submitted()) {
     ONCELOG_TRY(send_batches(accumulator_.open()));
     if (identity() != before)
       return make_error(ErrorCode::kInvalidTxnState, "a callback has ended the transaction");
   }
-  return write_input_positions();
+  return {};
 }
 
 /// Writes them only once, because a commit that is repeated may already be decided.
 Status ProducerCore::write_input_positions() {
   if (input_ == nullptr || has_input_positions_) return {};
-  ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> positions, input_->seal());
+  ONCELOG_TRY(check_not_in_callback());
+  ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> positions, input_->claim());
   if (!positions.empty()) ONCELOG_TRY(write_offsets(input_->group(), positions));
   has_input_positions_ = true;
   return {};
@@ -219,7 +283,14 @@ Status ProducerCore::send_offsets(const std::string& group,
                       "the consumer's positions would overwrite these offsets of group \"" + group +
                           "\"; use begin instead of begin_with");
   }
-  return write_offsets(group, offsets);
+  std::vector<GroupOffset> marked = offsets;  // see OffsetStoreOptions::keep_fingerprinted
+  for (GroupOffset& offset : marked) {
+    if (offset.fingerprint.empty()) offset.fingerprint = encode_fingerprint({});
+  }
+  const Result<OffsetStore*> offset_store = session_.offsets();
+  const CommitWatchers::Announcement announcement =
+      offset_store.ok() ? commit_watchers(**offset_store).announce(group, marked) : nullptr;
+  return write_offsets(group, marked);
 }
 
 Status ProducerCore::write_offsets(const std::string& group,
@@ -228,6 +299,7 @@ Status ProducerCore::write_offsets(const std::string& group,
   ONCELOG_TRY(check_transaction());
   ONCELOG_TRY(session_.offsets().status());
   ONCELOG_TRY(check_not_in_callback());
+  if (sender_.has_submitted()) ONCELOG_TRY(send_all_records());
   // Committing the same offsets again is harmless.
   failure_ = session_.with_retries([&] { return writes_.send_offsets(group, offsets); });
   return failure_;
@@ -249,7 +321,9 @@ Result<bool> ProducerCore::commit_unsynced() {
 }
 
 Status ProducerCore::commit() {
-  ONCELOG_TRY(send_whole_transaction());
+  const ClaimScope scope(input_);
+  ONCELOG_TRY(send_all_records());
+  ONCELOG_TRY(write_input_positions());
   ONCELOG_TRY_ASSIGN(const bool is_committed, commit_unsynced());
   if (!is_committed) {
     ONCELOG_TRY(sync());
@@ -263,9 +337,9 @@ Status ProducerCore::abort() {
   ONCELOG_TRY(session_.check_not_reopening());
   if (!in_transaction_) return no_transaction();
   if (writes_.has_begun() || prepared_) ONCELOG_TRY(check_not_in_callback());
-  if (input_ != nullptr) static_cast<void>(input_->seal());  // no polls while the abort fails
+  if (input_ != nullptr) input_->seal();  // no polls while the abort fails
   const Error aborted = make_error(ErrorCode::kInvalidTxnState, "the transaction is aborted");
-  const std::vector<PendingBatch> discarded = discard_open_batches(aborted);
+  const std::vector<PendingBatch> discarded = discard_batches(aborted);
   // With nothing discarded, a commit whose outcome is unknown can still be repeated.
   if (!discarded.empty() && failure_.ok()) failure_ = aborted;
   Status ended = end(false);
@@ -274,19 +348,29 @@ Status ProducerCore::abort() {
   return ended;
 }
 
-std::vector<PendingBatch> ProducerCore::discard_open_batches(const Error& why) {
-  std::vector<PendingBatch> discarded = accumulator_.close(accumulator_.open());
-  for (PendingBatch& batch : discarded)
-    batch.outcome = Error(why).at(to_string(batch.partition));
-  return discarded;
+/// Returns the submitted and the open batches. Those that are not stored fail with `why`.
+std::vector<PendingBatch> ProducerCore::discard_batches(const Error& why) {
+  std::vector<PendingBatch> batches = sender_.take_submitted();
+  std::ranges::move(accumulator_.close(accumulator_.open()), std::back_inserter(batches));
+  for (PendingBatch& batch : batches) {
+    if (!batch.outcome) batch.outcome = Error(why).at(to_string(batch.partition));
+  }
+  return batches;
 }
 
 void ProducerCore::abandon() {
-  while (reports_abandoned_ && !accumulator_.open().empty()) {
+  session_.stop_reopening();
+  while (!accumulator_.open().empty() || sender_.has_submitted()) {
     // This also keeps a callback from committing the transaction without the discarded records.
     failure_ =
         make_error(ErrorCode::kNotOpen, "the producer was destroyed before it sent the record");
-    static_cast<void>(run_callbacks(discard_open_batches(failure_.error())));
+    std::vector<PendingBatch> batches;
+    // A transaction can no longer commit, so its batches need no retries.
+    if (!session_.is_transactional() && !Shard::in_callback())
+      static_cast<void>(sender_.deliver(batches));
+    std::ranges::move(discard_batches(failure_.error()), std::back_inserter(batches));
+    unsent_.on_destroyed(batches);
+    if (reports_abandoned_) static_cast<void>(run_callbacks(batches));
   }
   if (input_ != nullptr) std::exchange(input_, nullptr)->end(false);
 }
@@ -295,7 +379,9 @@ Result<PreparedToken> ProducerCore::prepare() {
   if (!session_.options().two_phase) return not_two_phase();
   if (!in_transaction_) return no_transaction();
   ONCELOG_TRY(check_not_in_callback());
-  ONCELOG_TRY(send_whole_transaction());
+  const ClaimScope scope(input_);
+  ONCELOG_TRY(send_all_records());
+  ONCELOG_TRY(write_input_positions());
   ONCELOG_TRY(sync());
   const PreparedToken token = prepared_.value_or(identity());
   prepared_ = token;

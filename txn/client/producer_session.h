@@ -9,6 +9,7 @@
 
 #include "oncelog/producer.h"
 
+#include "txn/client/resuming_producer.h"
 #include "txn/coordinator/coordinator_core.h"
 #include "txn/engine/store/store_core.h"
 
@@ -38,7 +39,10 @@ class ProducerSession {
   }
 
   const ProducerIdentity& identity() const { return identity_; }
-  void set_identity(const ProducerIdentity& identity) { identity_ = identity; }
+  void set_identity(const ProducerIdentity& identity) {
+    identity_ = identity;
+    if (options_.reopen) resuming_.set(identity.id, store().shard().io());
+  }
   TransactionalProducer producer() const { return {options_.transactional_id, identity_, 2}; }
 
   StoreCore& store() const { return *StoreCore::of(*backend_.store); }
@@ -47,15 +51,19 @@ class ProducerSession {
   /// Starts at 1, and grows whenever `ProducerOptions::reopen` returns a backend.
   std::uint64_t generation() const { return generation_; }
 
+  /// Keeps the transactional id from expiring. The control shard's driver only.
+  void take_lease();
+  /// For the destructor, when the variables of `ProducerOptions::reopen` may be gone.
+  void stop_reopening() { options_.reopen = nullptr; }
   /// Fails inside `ProducerOptions::reopen`, which runs in the middle of another call.
   Status check_not_reopening() const;
   /// Calls `attempt` until it succeeds, fails permanently, or the delivery timeout expires.
   Status with_retries(const Attempt& attempt);
   /// Whether `with_retries` repeats the current attempt after this error.
   bool may_retry(const Error& error) const;
-  /// Puts why the current call was retried into the error that ends it. A transaction that times
-  /// out on a full disk would otherwise report only an outdated epoch.
-  Error with_retry_cause(Error error) const;
+  /// Adds the causes to the error that ends a call: the transaction's timeout, and why the call was
+  /// retried. A transaction that times out on a full disk would otherwise report only an old epoch.
+  Error with_causes(Error error) const;
   /// If `failed` is due to markers for logs that are not open, repeats `attempt` while they are.
   Status retry_with_closed_logs(Status failed, const Attempt& attempt) const;
 
@@ -63,9 +71,11 @@ class ProducerSession {
   Result<Backend> reopen(const Error& why);
 
   Backend backend_;
-  const ProducerOptions options_;
+  ProducerOptions options_;
   const std::function<std::uint64_t()> count_recoveries_;
   ProducerIdentity identity_;
+  std::shared_ptr<const IdLease> lease_;
+  ResumingProducer resuming_;
   std::uint64_t generation_ = 1;
   std::uint64_t recoveries_before_attempt_ = 0;
   std::optional<Error> retry_cause_;  // the first error of the latest `with_retries`

@@ -16,6 +16,7 @@
 #include "oncelog/types.h"
 
 #include "txn/coordinator/call_deadlines.h"
+#include "txn/coordinator/id_lease.h"
 #include "txn/coordinator/pending_work.h"
 #include "txn/records/txn_log_records.h"
 
@@ -41,10 +42,18 @@ struct Change {
 /// The state of a transactional id. Its address is stable while `change` is set.
 struct TxnMetadata {
   std::string transactional_id;
-  TxnLogValue record;     ///< the last one written; has no producer id before the first write
-  bool unsynced = false;  ///< `record` may not be durable
+  TxnLogValue record;         ///< the last one written; has no producer id before the first write
+  bool unsynced = false;      ///< `record` may not be durable
+  bool is_abandoned = false;  ///< its last producer was a `Producer` that cannot continue
   ProducerEpoch replaced = kNoProducerEpoch;  ///< see `decide_init`
   std::unique_ptr<Change> change;
+  std::shared_ptr<IdLease> lease;  ///< null until it is needed
+
+  const std::shared_ptr<IdLease>& ensure_lease() {
+    if (lease == nullptr) lease = std::make_shared<IdLease>();
+    return lease;
+  }
+  bool has_open_producer() const { return lease.use_count() > 1; }
 };
 
 using TxnsById = std::unordered_map<std::string, TxnMetadata>;

@@ -9,12 +9,14 @@
 // that the marker or tombstone applies to.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -49,8 +51,14 @@ class OffsetLog final : public LedState {
   /// Catches up with the log, and starts to append tombstones for the keys that `choose` returns.
   /// Only a group for which `IsCommitting` is true can commit between the two steps.
   Status remove(const Choose& choose, TimestampMs now_ms, const std::shared_ptr<Removal>& removal);
+  /// How often `remove` has queued tombstones.
+  std::uint64_t removals() const { return removals_; }
   /// Makes the unread commits visible, so that `remove` finds them. Blocks if there are any.
   Status sync_unread();
+
+  /// Notes that `offset` is about to be committed. Returns whether it lacks a fingerprint although
+  /// its key has had one since it was last deleted. Does not read the log.
+  bool inherits_fingerprint(const std::string& group, const GroupOffset& offset);
 
   /// A transactional commit that was acknowledged before the table could read it.
   struct Unread {
@@ -85,6 +93,7 @@ class OffsetLog final : public LedState {
   const std::shared_ptr<LogCore> core_;
   const std::int32_t partition_count_;
   const std::shared_ptr<GroupAppender> group_appender_ = std::make_shared<GroupAppender>();
+  std::atomic<std::uint64_t> removals_{0};
   std::mutex mutex_;
 
   OffsetTable table_;             // guarded by mutex_
@@ -93,6 +102,7 @@ class OffsetLog final : public LedState {
   Status corruption_;             // guarded by mutex_
   FetchBuffer buffer_;            // guarded by mutex_
   std::vector<Unread> unread_;    // guarded by mutex_
+  std::set<Keys::value_type> fingerprinted_;       // guarded by mutex_
   std::map<std::string, std::size_t> committing_;  // guarded by mutex_
 };
 

@@ -11,8 +11,10 @@
 #include "txn/engine/log/append_together.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/store/internal_logs.h"
-#include "txn/offsets/deferred_commit.h"
+#include "txn/offsets/client_commits.h"
+#include "txn/offsets/group_lag.h"
 #include "txn/offsets/offset_log.h"
+#include "txn/records/fingerprint.h"
 #include "txn/records/group_records.h"
 #include "txn/records/name_partition.h"
 
@@ -40,21 +42,6 @@ Status check_options(const OffsetStoreOptions& options) {
                           std::to_string(options.replication->timeout_ms));
   }
   return {};
-}
-
-GroupOffset to_group_offset(const TopicPartition& partition, const OffsetTable::Entry& entry) {
-  GroupOffset out;
-  out.partition = partition;
-  out.pending = entry.pending > 0;
-  if (!entry.committed) return out;
-  out.offset = entry.committed->offset;
-  out.leader_epoch = entry.committed->leader_epoch;
-  out.metadata = entry.committed->metadata;
-  out.commit_ms = entry.committed->commit_ms;
-  if (!entry.committed->topic_id.is_zero()) out.topic_id = to_string(entry.committed->topic_id);
-  out.expire_ms = entry.committed->expire_ms;
-  out.fingerprint = entry.committed->fingerprint;
-  return out;
 }
 
 Status add_stored_groups(OffsetLog& log, std::vector<GroupMetadata>& out) {
@@ -100,30 +87,39 @@ OffsetLog::Choose offsets_of_topic(const std::string& topic) {
   };
 }
 
-bool is_expired(const OffsetTable::Entry& entry, TimestampMs now_ms, std::int64_t retention_ms) {
+bool is_expired(const OffsetTable::Entry& entry, TimestampMs now_ms,
+                const OffsetStoreOptions& options) {
   if (entry.pending > 0 || !entry.committed) return false;
   const OffsetLogValue& value = *entry.committed;
+  if (options.keep_fingerprinted && !value.fingerprint.empty()) return false;
   if (value.expire_ms != kNoTimestamp) return now_ms >= value.expire_ms;
   // Avoids arithmetic on `commit_ms`, which the writer chose and which could overflow.
-  return value.commit_ms <= now_ms - retention_ms;
+  return value.commit_ms <= now_ms - options.retention_ms;
 }
 
 using TopicInUse = std::function<bool(const std::string& group, const std::string& topic)>;
 
 OffsetLog::Choose expired_offsets(const TopicInUse& in_use, TimestampMs now_ms,
-                                  std::int64_t retention_ms) {
-  return [&in_use, now_ms, retention_ms](const OffsetTable& table,
-                                         const OffsetLog::IsCommitting& is_committing) {
+                                  const OffsetStoreOptions& options) {
+  return [&in_use, now_ms, &options](const OffsetTable& table,
+                                     const OffsetLog::IsCommitting& is_committing) {
     OffsetLog::Keys keys;
     for (const auto& [group, entries] : table.groups()) {
       if (is_committing(group)) continue;
       for (const auto& [partition, entry] : entries) {
         if (in_use && in_use(group, partition.topic)) continue;
-        if (is_expired(entry, now_ms, retention_ms)) keys.emplace_back(group, partition);
+        if (is_expired(entry, now_ms, options)) keys.emplace_back(group, partition);
       }
     }
     return keys;
   };
+}
+
+/// Keeps a reset from making a job's offset expire.
+GroupOffset with_blank_fingerprint(GroupOffset offset, const OffsetStoreOptions& options) {
+  offset.fingerprint = encode_fingerprint({});
+  if (options.keep_fingerprinted) offset.expire_ms = kNoTimestamp;  // a record cannot hold both
+  return offset;
 }
 
 Status group_removal_status(const std::string& group, const Result<std::size_t>& removed) {
@@ -152,6 +148,7 @@ class OffsetStoreCore {
   Shard& shard() { return store_->shard(); }
   TimestampMs now_ms() { return store_->clock().wall_ms(); }
   LedPartitions& led() { return *led_; }
+  CommitWatchers& watchers() { return *watchers_; }
   Logs loaded() const { return led_->loaded<OffsetLog>(); }
   Result<std::int32_t> partition_of(const std::string& group) const;
   Result<std::shared_ptr<OffsetLog>> log_of(const std::string& group) const;
@@ -196,6 +193,7 @@ class OffsetStoreCore {
   const std::shared_ptr<StoreCore> store_;
   const OffsetStoreOptions options_;
   const std::shared_ptr<LedPartitions> led_;
+  const std::shared_ptr<CommitWatchers> watchers_ = std::make_shared<CommitWatchers>();
 };
 
 Status OffsetStoreCore::open_logs() {
@@ -271,7 +269,10 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare(const std::string& gr
                             std::to_string(kFingerprintBytesMax) + " bytes");
     }
     const std::string key = encode_offset_log_key({.group = group, .partition = offset.partition});
-    const std::string value = encode_offset_log_value(value_of(offset, now));
+    const std::string value =
+        encode_offset_log_value(out.log->inherits_fingerprint(group, offset)
+                                    ? value_of(with_blank_fingerprint(offset, options_), now)
+                                    : value_of(offset, now));
     batch.add({.timestamp_ms = now, .key = key, .value = value});
   }
   out.batch = std::move(batch).finish();
@@ -329,7 +330,9 @@ Result<std::shared_ptr<OffsetStore>> OffsetStore::open(const std::shared_ptr<Sto
   }
   const auto core = std::make_shared<OffsetStoreCore>(StoreCore::of(*store), resolved);
   if (!options.replication) ONCELOG_TRY(core->open_logs());
-  return std::make_shared<OffsetStore>(core);
+  auto offsets = std::make_shared<OffsetStore>(core);
+  if (!options.replication) export_group_lag(*StoreCore::of(*store), offsets);
+  return offsets;
 }
 
 OffsetStore::OffsetStore(std::shared_ptr<OffsetStoreCore> core) : core_(std::move(core)) {}
@@ -362,20 +365,51 @@ void OffsetStore::set_under_min_isr(std::int32_t partition, bool is_under) {
 
 void OffsetStore::commit(const std::string& group, const std::vector<GroupOffset>& offsets,
                          const OffsetCommit& how, std::function<void(Status)> done) {
-  Result<OffsetStoreCore::Prepared> prepared = core_->prepare(group, offsets, how);
-  if (!prepared.ok()) return core_->write(std::move(prepared), std::move(done));
-  const auto committing = std::make_shared<OffsetLog::Committing>(prepared->log, group);
-  core_->write(std::move(prepared),
-               [core = core_, committing, done = std::move(done)](const Status& written) {
-                 if (done) done(written);
-               });
+  auto finish = [announcement = core_->watchers().announce(group, offsets),
+                 done = std::move(done)](const Status& written) mutable {
+    announcement.reset();
+    if (done) done(written);
+  };
+  commit_announced(*this, group, offsets, how, std::move(finish));
 }
 
 Status OffsetStore::commit(const std::string& group, const std::vector<GroupOffset>& offsets,
                            const OffsetCommit& how) {
-  ONCELOG_TRY_ASSIGN(OffsetStoreCore::Prepared prepared, core_->prepare(group, offsets, how));
+  const CommitWatchers::Announcement announcement = core_->watchers().announce(group, offsets);
+  return commit_announced(*this, group, offsets, how);
+}
+
+void commit_announced(OffsetStore& store, const std::string& group,
+                      const std::vector<GroupOffset>& offsets, const OffsetCommit& how, Done done) {
+  const std::shared_ptr<OffsetStoreCore>& core = OffsetStoreCore::of(store);
+  Result<OffsetStoreCore::Prepared> prepared = core->prepare(group, offsets, how);
+  if (!prepared.ok()) return core->write(std::move(prepared), std::move(done));
+  const auto committing = std::make_shared<OffsetLog::Committing>(prepared->log, group);
+  core->write(std::move(prepared),
+              [core, committing, done = std::move(done)](const Status& written) { done(written); });
+}
+
+Status commit_announced(OffsetStore& store, const std::string& group,
+                        const std::vector<GroupOffset>& offsets, const OffsetCommit& how) {
+  ONCELOG_TRY_ASSIGN(OffsetStoreCore::Prepared prepared,
+                     OffsetStoreCore::of(store)->prepare(group, offsets, how));
   const OffsetLog::Committing committing(prepared.log, group);
   return OffsetStoreCore::write_and_wait(std::move(prepared));
+}
+
+std::int64_t offsets_retention_ms(const OffsetStore& store) {
+  return OffsetStoreCore::of(store)->options().retention_ms;
+}
+
+CommitWatchers& commit_watchers(const OffsetStore& store) {
+  return OffsetStoreCore::of(store)->watchers();
+}
+
+std::optional<std::uint64_t> count_offset_losses(const OffsetStore& store,
+                                                 const std::string& group) {
+  const Result<std::shared_ptr<OffsetLog>> log = OffsetStoreCore::of(store)->log_of(group);
+  if (is_replicated(store) || !log.ok() || !(*log)->core()->view().offsets().open) return {};
+  return (*log)->removals() + (*log)->core()->loads();
 }
 
 bool is_replicated(const OffsetStore& store) {
@@ -491,14 +525,13 @@ Result<std::size_t> OffsetStore::expire(
 }
 
 Result<std::size_t> OffsetStore::expire_by_topic(const TopicInUse& in_use) {
-  return core_->remove_and_wait(
-      core_->loaded(), expired_offsets(in_use, core_->now_ms(), core_->options().retention_ms));
+  return core_->remove_and_wait(core_->loaded(),
+                                expired_offsets(in_use, core_->now_ms(), core_->options()));
 }
 
 void OffsetStore::expire_by_topic(const TopicInUse& in_use,
                                   std::function<void(Result<std::size_t>)> done) {
-  core_->remove(core_->loaded(),
-                expired_offsets(in_use, core_->now_ms(), core_->options().retention_ms),
+  core_->remove(core_->loaded(), expired_offsets(in_use, core_->now_ms(), core_->options()),
                 std::move(done));
 }
 

@@ -11,6 +11,8 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/remote.h"
+
 #include "storage/s3/s3_client.h"
 #include "tests/storage/s3/buckets.h"
 #include "tests/storage/s3/mock_s3.h"
@@ -79,6 +81,21 @@ TEST_F(S3Requests, OfFailedProbesLeaveOneObject) {
   for (int attempt = 0; attempt < 3; ++attempt)
     EXPECT_ERROR(ErrorCode::kRemoteUnavailable, put_text(*store_, "a", "1"));
   EXPECT_EQ(mock_.objects().size(), 1U);
+}
+
+TEST_F(S3Requests, OmitTheQuotesOfAnETagIfTheServerRefusesThem) {
+  mock_.on_request([](MockRequest& request) -> Reply {
+    const std::string tag = request.header("if-match");
+    if (tag.starts_with('"')) return s3_error(412, "PreconditionFailed");
+    if (!tag.empty()) request.headers["if-match"] = '"' + tag + '"';
+    return std::nullopt;
+  });
+  ASSERT_OK(put_text(*store_, "a", "1"));
+  const auto ignore = [](std::span<const std::byte>) { return Status(); };
+  const PutCondition first{PutCondition::Kind::kVersion, store_->get("a", {}, ignore, {}).value()};
+
+  EXPECT_OK(put_text(*store_, "a", "2", first));
+  EXPECT_ERROR(ErrorCode::kAlreadyExists, put_text(*store_, "a", "3", first));
 }
 
 TEST(S3Checksum, MatchesKnownValues) {
@@ -265,6 +282,25 @@ TEST_F(S3Requests, RejectAnInvalidListing) {
     mock_.always({200, xml});
     EXPECT_TRUE(is_outage(store_->list("", "a", {}), "listing")) << xml;
   }
+}
+
+TEST_F(S3Requests, FindAllLogsOnAServerThatListsByDirectory) {
+  const auto log = [](const std::string& name) {
+    return entry_of("p/" + name + "/AAAAAAAAQACAAAAAAAAAAQ/manifest");
+  };
+  mock_.on_request([log](MockRequest& request) -> Reply {
+    if (request.query.empty()) return std::nullopt;
+    const bool is_first = request.query.find("start-after=p%2Ft-1-0%2F") == std::string::npos;
+    return MockResponse{
+        200, is_first ? page_of(log("t-1") + log("t-1-0"), "true") : page_of(log("t-1-0-0"))};
+  });
+
+  const std::vector<RemoteLog> logs = list_remote_logs(*store_).value();
+
+  ASSERT_EQ(logs.size(), 3U);
+  EXPECT_EQ(to_string(logs.front().id.name), "t-1-0-0");
+  mock_.always({200, page_of(log("t-1") + log("t-2"), "true")});
+  EXPECT_TRUE(is_outage(list_remote_logs(*store_), "repeats"));
 }
 
 TEST_F(S3Requests, ContinueAfterAnEmptyPageAndDecodeKeys) {

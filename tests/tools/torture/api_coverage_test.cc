@@ -32,12 +32,12 @@ Names changing_functions() {
     Store::open Store::open_log Store::open_logs Store::create_logs Store::move_log
     Store::delete_log Store::delete_logs Store::poll Store::checkpoint Store::close
     Store::retire_data_dir Store::open_log_with Store::open_logs_with
-    Store::create_logs_async Store::delete_logs_async
+    Store::create_logs_async Store::delete_logs_async Store::back_up
 
     Log::append Log::set_high_watermark Log::assign_leader_epoch Log::delete_records Log::truncate
     Log::truncate_fully Log::roll Log::flush Log::expire_producers Log::apply_retention
     Log::checkpoint_to Log::scrub Log::compact Log::set_options Log::close
-    Log::resign_leadership Log::configure
+    Log::resign_leadership Log::configure set_log_settings open_logs_as create_logs_as
 
     TransactionCoordinator::open TransactionCoordinator::init_producer
     TransactionCoordinator::add_partitions TransactionCoordinator::add_offsets
@@ -80,7 +80,12 @@ Names cluster_functions() {
 
 /// These only combine functions that the store workload calls, and have crash sweeps of their own.
 Names combining_functions() {
-  return names_in("Backend::open");
+  return names_in("Backend::open Backend::open_at Consumer::subscribe Producer::send_to");
+}
+
+/// These need a single node with a missing disk, so the test SettingsAlternation calls them.
+Names single_node_functions() {
+  return names_in("save_pending_settings remove_pending_settings");
 }
 
 /// These change only memory, their arguments or a scratch file.
@@ -96,7 +101,7 @@ Names read_only_functions() {
     OffsetStore::groups OffsetStore::stored_groups Consumer::open Consumer::poll Consumer::seek
     OffsetStore::group_type OffsetStore::other_groups OffsetStore::consumer_groups
     coordinator_partition Consumer::prefetch Consumer::rewind Consumer::when broker_preset
-    Producer::begin_with
+    Producer::begin_with application_preset
 
     PartitionInspector::open BatchScanner::open BatchScanner::next BatchScanner::skip_invalid
     find_partition list_partitions list_partition_files identify_file find_absent_partitions
@@ -106,6 +111,9 @@ Names read_only_functions() {
 
     Log::load_remote list_remote_logs read_remote_manifest verify_remote_log read_manifest_copy
     read_remote_heartbeat
+
+    compare_revisions next_revision encode_revisions decode_revisions is_stored_setting
+    keeps_more_records keeping_records_of read_log_settings log_settings
 
     apply_config validate visible_records decode_internal_record relabel_batch to_string
     parse_partition_name exceeds_decode_limit LatencyHistogram::bucket_end_ns)");
@@ -206,6 +214,7 @@ TEST(ApiCoverage, ListsEveryPublicFunctionAsChangingOrReadOnly) {
   listed.merge(repairing_functions());
   listed.merge(tiering_functions());
   listed.merge(cluster_functions());
+  listed.merge(single_node_functions());
   listed.merge(combining_functions());
   listed.merge(read_only_functions());
 

@@ -205,6 +205,10 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(producer_begin, producer_);
   ONCELOG_BREAK_EACH(producer_begin_with, producer_, consumer_);
   ONCELOG_BREAK_EACH(backend_open, config(), nullptr, &out.store, &out.offsets, &out.coordinator);
+  ONCELOG_BREAK_EACH(backend_open_at, "t", nullptr, nullptr, &out.store, &out.offsets,
+                     &out.coordinator);
+  ONCELOG_BREAK_EACH(consumer_subscribe, store_, nullptr, &name.topic, 1U, nullptr, &out.consumer);
+  ONCELOG_BREAK_EACH(producer_send_to, producer_, "t", &record);
   ONCELOG_BREAK_EACH(producer_send, producer_, log_, &record);
   ONCELOG_BREAK_EACH(producer_send_offset, producer_, "t", "t", 0, 0);
   ONCELOG_BREAK_EACH(producer_flush, producer_);
@@ -221,6 +225,7 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(store_move_log, store_, "t", 0, "t");
   ONCELOG_BREAK_EACH(store_list_data_dirs, store_, ignore, nullptr);
   ONCELOG_BREAK_EACH(store_retire_data_dir, store_, "t");
+  ONCELOG_BREAK_EACH(store_back_up, store_, "t");
   ONCELOG_BREAK_EACH(store_checkpoint, store_);
   ONCELOG_BREAK_EACH(log_sync_remote, log_);
   ONCELOG_BREAK_EACH(log_sync_remote_async, log_, on_status, nullptr);

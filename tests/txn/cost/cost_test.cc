@@ -9,6 +9,7 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/log_settings.h"
 #include "oncelog/partition_copy.h"
 #include "oncelog/read_only_store.h"
 #include "oncelog/repair.h"
@@ -111,11 +112,19 @@ constexpr std::array kLogChanges{
             {2, 2, 2, 2},
             [](CostWorld& w) { ASSERT_OK(w.log().set_options(other_options(w.log()))); }},
     CostRow{
-        "Configure",
+        "Configure",  // names every setting, which doubles the file
         {2, 2, 2, 2},
-        {2, 2, 2, 2},
+        {3, 3, 3, 3},
         {2, 2, 2, 2},
         [](CostWorld& w) { ASSERT_OK(w.log().configure(stored_config(other_options(w.log())))); }},
+    CostRow{"SetLogSettings",
+            {2, 2, 2, 2},
+            {2, 2, 2, 2},
+            {2, 2, 2, 2},
+            [](CostWorld& w) {
+              const SettingsOrigin origin{.defaults = SettingsDefaults::kBroker};
+              ASSERT_OK(set_log_settings(w.log(), {other_options(w.log()), origin}));
+            }},
     CostRow{"DeleteRecords",
             {0, 0, 0, 0},
             {1, 1, 1, 1},
@@ -387,6 +396,11 @@ constexpr std::array kOperatorCalls{
               ASSERT_OK(w.machine().start({"/a", "/b"}));
               ASSERT_OK(w.store().open_logs_with({.visibility = Visibility::kEmbedder}).back().log);
             }},
+    CostRow{"BackUp",
+            {3000, 30000, 30000, 5000},
+            {1500, 15000, 15000, 2500},
+            {307, 307, 451, 2899},
+            [](CostWorld& w) { ASSERT_OK(w.store().back_up("/backup")); }},
     CostRow{"RetireDataDir",
             {2, 2, 2, 15},
             {2, 2, 2, 15},

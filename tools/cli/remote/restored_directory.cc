@@ -9,9 +9,11 @@
 #include <vector>
 
 #include "oncelog/inspect.h"
+#include "oncelog/startup.h"
 #include "oncelog/store.h"
 
 #include "tools/common/metadata/restore_marker.h"
+#include "tools/common/metadata/topic_origin.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::remote {
@@ -75,8 +77,8 @@ Status restore_partition(Store& store, const PlannedTopic& topic, std::int32_t p
   ONCELOG_TRY(opened.status());
   Log& log = **opened;
   ONCELOG_TRY(log.restart_from_remote(std::max(epoch, log.leader_epoch())));
-  if (!topic.suspended_retention.empty())
-    ONCELOG_TRY(log.set_options(without_total_retention(options)));
+  if (!topic.suspended_retention.empty()) options = without_total_retention(options);
+  ONCELOG_TRY(set_log_settings(log, {options, origin_of(topic.entry)}));
   return log.close();
 }
 
@@ -137,7 +139,8 @@ Status write_restored_directory(const std::shared_ptr<Io>& io, const std::string
   options.driver = Driver::kCaller;
   options.background = false;
   options.remote.store = bucket;
-  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, Store::open(options));
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store,
+                     start_store(options, {.is_restoring = true}));
   Status restored = restore_topics(*store, files, data_dir, plan);
   if (restored.ok()) restored = announce_restore(*store, *bucket);
   const Status closed = store->close();

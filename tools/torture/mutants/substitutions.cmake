@@ -260,6 +260,11 @@ plant(txn/engine/log/truncation.cc
   [[if (!is_planted("floor-not-lowered"))
     data_dir.set_recovery_point(name, result_->active.recovery_point);]])
 
+plant(txn/engine/log/pinned_log.cc
+  [[ShardRoute& route = log_->route();]]
+  [[if (is_planted("instant-per-log")) ONCELOG_TRY(pin_together(log_->shard(), {this}));
+  ShardRoute& route = log_->route();]])
+
 plant(txn/engine/maintenance/compactor.cc
   [[if (run.cleaner->has_failed())]]
   [[if (run.cleaner->has_failed() && !is_planted("finding-unreported"))]])
@@ -270,9 +275,9 @@ plant(txn/engine/maintenance/retention.cc
     return copy.segments.empty() || segment.base_offset() >= copy.end ? segment.size() : 0;]])
 
 plant(txn/engine/maintenance/retention.cc
-  [[deletable_segments(copy ? std::min(copy->end, audited_end) : kUnlimited);]]
+  [[deletable_segments(copy ? confirmed_end(*copy) : kUnlimited);]]
   [[deletable_segments(
-        copy && !is_planted("unuploaded-deleted") ? std::min(copy->end, audited_end) : kUnlimited);]])
+        copy && !is_planted("unuploaded-deleted") ? confirmed_end(*copy) : kUnlimited);]])
 
 plant(txn/engine/maintenance/retention.cc
   [[ONCELOG_CO_TRY(co_await raise_log_start(offset));]]
@@ -284,7 +289,7 @@ plant(txn/engine/maintenance/retention.cc
   }
   ONCELOG_CO_TRY(co_await raise_log_start(offset));]])
 
-plant(txn/engine/offline/directory_source.cc
+plant(txn/engine/copy/directory_source.cc
   [[segment.fingerprint = {truncations_, xxh3_64(last_batch_.header)};]]
   [[segment.may_hard_link = is_planted("hard-link-kept") && options_.hard_links;
   segment.fingerprint = {truncations_, xxh3_64(last_batch_.header)};]])

@@ -66,6 +66,13 @@
 
 namespace oncelog {
 
+/// A place between two batches.
+struct LogPosition {
+  Offset segment_base = 0;
+  std::int64_t bytes = 0;  ///< in that segment
+  Offset offset = 0;
+};
+
 class LogCore final : public std::enable_shared_from_this<LogCore> {
  public:
   LogCore(LogEnvironment env, TopicPartition name, std::string directory,
@@ -91,6 +98,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// Makes the store compact this log whenever it has grown, whatever its compaction interval.
   void keep_small() { is_kept_small_ = true; }
   bool is_kept_small() const { return is_kept_small_; }
+  SettingsWriter& settings() { return settings_; }
   DamageMonitor& damage() { return damage_; }
   const TieredReader& tiers() const { return tiers_; }
   /// Only on the shard, because a move changes it.
@@ -161,6 +169,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void flush(Done done) { tail_.flush(std::move(done), FlushKind::kSegments); }
   /// As `flush`, but the journal suffices.
   void make_durable(Done done) { tail_.flush(std::move(done), FlushKind::kDurable); }
+  /// The end of the accepted batches. Its segment may not have been created yet.
+  LogPosition accepted_position() const;
   /// Returns the writer if the log is open and `SegmentWriter::stage_queued` succeeds, or else
   /// null.
   SegmentWriter* stage_appends();
@@ -215,8 +225,13 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void catch_up_on_retention(bool applies_limits, const Retention::SegmentsDone& done) {
     tasks_.start(retention_.catch_up(applies_limits), done);
   }
-  bool awaits_upload() const { return retention_.awaits_upload(); }
-  Offset expired_end() const { return retention_.expired_end(); }
+  void save_snapshot(Offset offset, std::vector<std::byte> bytes,
+                     std::shared_ptr<const SegmentList> source, const std::stop_token& caller,
+                     Done done) {
+    tasks_.start(retention_.save_snapshot(offset, std::move(bytes), std::move(source), caller),
+                 std::move(done));
+  }
+  const Retention& retention() const { return retention_; }
   void compact(const std::shared_ptr<CompactionRun>& run, const CompactionStepDone& done) {
     tasks_.start(compactor_.compact(run), done);
   }
@@ -231,7 +246,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
                     Done done) {
     tasks_.start(repair_indexes(sealed, std::move(indexes)), std::move(done));
   }
-  void change_options(const OptionsChange& change, Done done) {
+  void change_settings(const SettingsChange& change, Done done) {
     tasks_.start(reconfigure(change), std::move(done));
   }
   Result<LogState> state() const;
@@ -267,10 +282,13 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   std::int64_t tick();
   void on_copy_changed();
   Status check_tiering(const LogOptions& options) const;
-  Task<Status> reconfigure(OptionsChange change);
-  Task<Status> store_options(const LogOptions& options);
+  Task<Status> reconfigure(SettingsChange change);
+  Task<Status> store_settings(const LogSettings& settings, const LogOptions& options);
+  bool has_unsaved_settings() const;
+  Task<Status> save_settings_again();
   bool lowers_durability(const LogOptions& options) const;
-  void apply_options(LogOptions options);
+  LogOptions with_replica_modes(LogOptions options) const;
+  void apply_options(const LogOptions& options);
   Task<Status> repair_indexes(ScrubbedSegment sealed, std::shared_ptr<SegmentIndexes> indexes);
   Task<Signal> run_close(Done done, std::shared_ptr<CloseGroup> group);
   Task<Status> sync_for_close(std::shared_ptr<CloseGroup> group);

@@ -8,10 +8,12 @@
 #include <tuple>
 #include <utility>
 
+#include "index/derived_file.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 #include "txn/engine/remote/kafka_history.h"
 #include "txn/engine/remote/manifest.h"
+#include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/segment/segment_files.h"
 #include "txn/records/txn_log_records.h"
 
@@ -56,15 +58,19 @@ Offset expirable_end(const SegmentSet& segments, const LogTail& tail) {
   return segments.high_watermark();
 }
 
+Status mark_segment_deleted(FileSystem& files, const std::string& directory, Offset base,
+                            std::vector<std::string>& renamed) {
+  constexpr std::array kSnapshotOnly{FileKind::kSnapshot};
+  ONCELOG_TRY(mark_deleted(files, directory, base, kSegmentFileKinds, renamed));
+  return mark_deleted(files, directory, base, kSnapshotOnly, renamed);
+}
+
 Status mark_segments_deleted(FileSystem& files, const std::string& directory,
                              const std::vector<std::shared_ptr<LogSegment>>& deleted,
                              std::vector<std::string>& renamed) {
-  constexpr std::array kSnapshotOnly{FileKind::kSnapshot};
   for (const std::shared_ptr<LogSegment>& segment : deleted) {
     segment->set_suffix(std::string(suffix_of(FileStage::kDeleted)));
-    const Offset base = segment->base_offset();
-    ONCELOG_TRY(mark_deleted(files, directory, base, kSegmentFileKinds, renamed));
-    ONCELOG_TRY(mark_deleted(files, directory, base, kSnapshotOnly, renamed));
+    ONCELOG_TRY(mark_segment_deleted(files, directory, segment->base_offset(), renamed));
   }
   return files.sync_directory(directory);
 }
@@ -134,10 +140,13 @@ Offset Retention::expired_end() const {
 }
 
 /// Those of `expired_segments` that the log no longer needs.
+std::size_t Retention::unneeded_segments(Offset end) const {
+  return expired_segments(std::min({expirable_end(segments_, tail_), deletable_end(), end}));
+}
+
 std::size_t Retention::deletable_segments(Offset end) const {
   const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
-  std::size_t count =
-      expired_segments(std::min({expirable_end(segments_, tail_), deletable_end(), end}));
+  std::size_t count = unneeded_segments(end);
   // A truncation rebuilds the producers of remote batches from the first segment's snapshot, which
   // a crash during its roll can have prevented.
   while (copy_.is_tiered() && count > 0 &&
@@ -148,7 +157,56 @@ std::size_t Retention::deletable_segments(Offset end) const {
 }
 
 bool Retention::awaits_upload() const {
-  return copy_.is_tiered() && deletable_segments(kUnlimited) > deletable_segments(copy_.get()->end);
+  return copy_.is_tiered() && unneeded_segments(kUnlimited) > unneeded_segments(copy_.get()->end);
+}
+
+RetentionSettings Retention::total_limits() const {
+  return total_retention_of(copy_.limits().extend(metadata_.options()));
+}
+
+/// Any start may be from a snapshot of the disk. Replicas get their limits from the controller.
+bool Retention::awaits_limits(const RemoteManifest& copy) const {
+  return !copy_.limits().are_known() && !segments_.embedder_sets_high_watermark() &&
+         expects_manifest(copy);
+}
+
+Offset Retention::confirmed_end(const RemoteManifest& copy) const {
+  return std::min(copy.end,
+                  std::max(copy_.sync()->audited_end.load(), segments_.local_start().offset));
+}
+
+bool Retention::needs_check() const {
+  const ManifestCopy::Ptr copy = copy_.get();
+  if (copy == nullptr || !lifecycle_.is_open() || lifecycle_.read_only()) return false;
+  if (copy_.awaits_bucket() && !segments_.embedder_sets_high_watermark()) return false;
+  if (awaits_limits(*copy) && retained_start(*copy) > copy->start) return true;
+  return unneeded_segments(copy->end) > deletable_segments(confirmed_end(*copy));
+}
+
+Offset Retention::missing_snapshot() const {
+  const ManifestCopy::Ptr copy = copy_.get();
+  if (copy == nullptr) return kNoOffset;
+  const Offset end = confirmed_end(*copy);
+  const std::size_t count = unneeded_segments(end);
+  return count > deletable_segments(end) ? segments_.all()[count]->base_offset() : kNoOffset;
+}
+
+Task<Status> Retention::save_snapshot(Offset offset, std::vector<std::byte> bytes,
+                                      std::shared_ptr<const SegmentList> source,
+                                      std::stop_token caller) {
+  const Admission admission = co_await gate_.enter(LogOperation::kDeletion);
+  ONCELOG_CO_TRY(lifecycle_.check_writable());
+  // A deletion may have removed an earlier snapshot while this one was built from it.
+  if (caller.stop_requested() || segments_.all().front() != source->segments.front())
+    co_return cancelled_error(metadata_.directory());
+  const Status saved = co_await tasks_.on_executor([&] {
+    return replace_file(*env_.files, metadata_.directory(), file_name(FileKind::kSnapshot, offset),
+                        bytes);
+  });
+  ONCELOG_CO_TRY(saved);
+  derived_files_.add_snapshot_file(offset);
+  sidecar_.mark_stale();
+  co_return Status();
 }
 
 /// The log start offset that retention.ms and retention.bytes allow for both tiers together.
@@ -166,7 +224,7 @@ Offset Retention::retained_start(const RemoteManifest& copy) const {
   const std::size_t first_local = segments_.list()->floor(copy.end);
   for (std::size_t i = first_local; i + 1 < local.size(); ++i)
     all.push_back({local[i + 1]->base_offset(), own_bytes(*local[i])});
-  const RetentionSettings settings = total_retention_of(metadata_.options());
+  const RetentionSettings settings = total_limits();
   const TimestampMs now_ms = env_.clock->wall_ms();
   const auto has_expired = [&](std::size_t index) {
     if (index >= copy.segments.size())
@@ -197,18 +255,20 @@ bool Retention::should_roll_expired(bool are_others_deletable) const {
 /// REQUIRES: the log is open and tiered.
 Task<Result<Offset>> Retention::expire_in_both_tiers() {
   const ManifestCopy::Ptr copy = copy_.get();
-  const Offset start = retained_start(*copy);
+  const Offset start = awaits_limits(*copy) ? copy->start : retained_start(*copy);
   if (start > copy->start) {
-    env_.notify(
-        StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
-        "deleting offsets " + std::to_string(copy->start) + " to " + std::to_string(start - 1) +
-            " in both tiers; retention.ms=" + std::to_string(metadata_.options().retention_ms) +
-            ", retention.bytes=" + std::to_string(metadata_.options().retention_bytes));
+    env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
+                "deleting offsets " + std::to_string(copy->start) + " to " +
+                    std::to_string(start - 1) +
+                    " in both tiers; retention.ms=" + std::to_string(total_limits().age_ms) +
+                    ", retention.bytes=" + std::to_string(total_limits().bytes));
   }
   return delete_below(start);
 }
 
 Task<Result<std::size_t>> Retention::apply_retention() {
+  // Its failure was reported, and must not keep the other segments.
+  if (left_deleted()) std::ignore = co_await finish_failed_renames();
   // Removals and the roll can take long, so they precede the admission.
   for (;;) {
     ONCELOG_CO_TRY(co_await gate_.until_resumed());
@@ -237,10 +297,7 @@ Task<Result<std::size_t>> Retention::apply_retention() {
   if (lifecycle_.is_open() && copy_.is_tiered()) ONCELOG_CO_TRY(co_await expire_in_both_tiers());
   if (!lifecycle_.is_open()) co_return std::size_t{0};  // closed, or a write has failed
   const ManifestCopy::Ptr copy = copy_.get();
-  const Offset audited_end =
-      std::max(copy_.sync()->audited_end.load(), segments_.local_start().offset);
-  const std::size_t count =
-      deletable_segments(copy ? std::min(copy->end, audited_end) : kUnlimited);
+  const std::size_t count = deletable_segments(copy ? confirmed_end(*copy) : kUnlimited);
   if (count == 0) co_return count;
   ONCELOG_ASSERT(count < segments_.all().size());  // never the active segment
   const Offset start =
@@ -276,7 +333,7 @@ bool Retention::should_roll_deleted() const {
 }
 
 std::int64_t Retention::tick() {
-  if (is_freeing_ || !(has_deleted_segments() || should_roll_deleted()))
+  if (is_freeing_ || !(has_deleted_segments() || should_roll_deleted() || left_deleted()))
     return free_at_ns_ = kNoDeadline;
   const std::int64_t now_ns = env_.clock->monotonic_ns();
   free_at_ns_ = std::min(free_at_ns_, now_ns + kFreeDelayNs);
@@ -290,8 +347,10 @@ std::int64_t Retention::tick() {
   if (has_deleted_segments()) {
     derived_files_.retry_seal();
     tasks_.start(drop_deleted_segments(), on_end);
-  } else {
+  } else if (should_roll_deleted()) {
     roller_.roll(on_end);
+  } else {
+    tasks_.start(finish_failed_renames(), on_end);
   }
   return free_at_ns_ = kNoDeadline;
 }
@@ -329,27 +388,55 @@ Task<Result<std::size_t>> Retention::drop_deleted_segments() {
     admission->segments = {deleted.front()->base_offset(), deleted.back()->base_offset()};
     list->segments.erase(list->segments.begin(), list->segments.begin() + std::ssize(deleted));
     tail_.publish_list(list);
-    env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
-                describe_deletion(deleted, list->segments.front()->base_offset(),
-                                  segments_.local_start().offset, metadata_.options()));
     std::vector<std::string> renamed;
     const Status marked = co_await tasks_.on_executor([&] {
       return mark_segments_deleted(*env_.files, metadata_.directory(), deleted, renamed);
     });
     reaper_.add_deleted(renamed);
-    for (const std::shared_ptr<LogSegment>& segment : deleted)
+    if (!marked.ok() && !left_deleted()) {
+      env_.notify(StoreEvent::Kind::kFailed, metadata_.name(),
+                  "cannot delete segments, and will retry: " + to_string(marked.error()));
+    }
+    for (const std::shared_ptr<LogSegment>& segment : deleted) {
       derived_files_.forget_snapshot_file(segment->base_offset());
-    left_deleted_ = left_deleted_ || !marked.ok();
+      if (!marked.ok()) unrenamed_.insert(segment->base_offset());
+    }
     ONCELOG_CO_TRY(marked);
+    env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
+                describe_deletion(deleted, list->segments.front()->base_offset(),
+                                  segments_.local_start().offset, metadata_.options()));
     dropped += deleted.size();
   }
   env_.shard->metrics().count_deleted_segments(dropped);
   co_return dropped;
 }
 
+Task<Status> Retention::finish_failed_renames() {
+  const Admission admission = co_await gate_.enter(LogOperation::kDeletion);
+  ONCELOG_CO_TRY(lifecycle_.check_writable());
+  // After a reload or a truncation, those names can belong to the log again.
+  const Offset first = segments_.all().front()->base_offset();
+  unrenamed_.erase(unrenamed_.lower_bound(first), unrenamed_.end());
+  if (unrenamed_.empty()) co_return Status();
+  std::vector<std::string> renamed;
+  const Status marked = co_await tasks_.on_executor([&]() -> Status {
+    for (const Offset base : unrenamed_)
+      ONCELOG_TRY(mark_segment_deleted(*env_.files, metadata_.directory(), base, renamed));
+    return env_.files->sync_directory(metadata_.directory());
+  });
+  reaper_.add_deleted(renamed);
+  ONCELOG_CO_TRY(marked);
+  env_.shard->metrics().count_deleted_segments(unrenamed_.size());
+  unrenamed_.clear();
+  env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
+              "deleted the segments below offset " + std::to_string(first) + " after a retry");
+  co_return Status();
+}
+
 Task<Result<Offset>> Retention::delete_records(Offset offset, std::stop_token caller) {
   const Admission admission = co_await gate_.enter(LogOperation::kRetention);
   if (caller.stop_requested()) co_return cancelled_error(metadata_.directory());
+  ONCELOG_CO_TRY(lifecycle_.check_writable());
   co_return co_await delete_below(offset);
 }
 

@@ -11,7 +11,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <set>
 #include <stop_token>
+#include <vector>
 
 #include "oncelog/result.h"
 #include "oncelog/types.h"
@@ -55,9 +58,16 @@ class Retention {
   /// `apply_retention`.
   Task<Result<std::size_t>> catch_up(bool applies_limits);
   /// Whether a failed deletion may have left segments below the log start on disk.
-  bool left_deleted() const { return left_deleted_; }
+  bool left_deleted() const { return !unrenamed_.empty(); }
   /// Whether a segment is kept only because the copy of the manifest does not cover it.
   bool awaits_upload() const;
+  /// Whether a pass could delete more after a check of the bucket (tiering/retention_check.h).
+  bool needs_check() const;
+  /// The offset of a producer snapshot without which uploaded segments are kept, or kNoOffset.
+  Offset missing_snapshot() const;
+  /// Stores that snapshot, which the upload `caller` has built from the segments of `source`.
+  Task<Status> save_snapshot(Offset offset, std::vector<std::byte> bytes,
+                             std::shared_ptr<const SegmentList> source, std::stop_token caller);
   /// The end of the segments that exceed the local limits, whether or not they can be deleted yet.
   Offset expired_end() const;
 
@@ -66,15 +76,20 @@ class Retention {
   bool has_deleted_segments() const;
   bool should_roll_deleted() const;
   Offset deletable_end() const;
+  Offset confirmed_end(const RemoteManifest& copy) const;
+  std::size_t unneeded_segments(Offset end) const;
   std::size_t deletable_segments(Offset end) const;
   RetentionSettings local_limits() const;
   bool should_roll_expired(bool are_others_deletable) const;
   std::size_t expired_segments(Offset end) const;
+  RetentionSettings total_limits() const;
+  bool awaits_limits(const RemoteManifest& copy) const;
   Offset retained_start(const RemoteManifest& copy) const;
   Task<Result<Offset>> expire_in_both_tiers();
   Task<Result<Offset>> delete_below(Offset offset);
   Task<Signal> until_sealed();
   Task<Result<std::size_t>> drop_deleted_segments();
+  Task<Status> finish_failed_renames();
   Task<Status> raise_log_start(Offset start);
 
   const LogEnvironment& env_;
@@ -91,7 +106,7 @@ class Retention {
   ManifestCopy& copy_;
   CheckpointScheduler& checkpoints_;
 
-  bool left_deleted_ = false;
+  std::set<Offset> unrenamed_;  // base offsets of unlisted segments whose renames have failed
   std::int64_t free_at_ns_ = kNoDeadline;
   bool is_freeing_ = false;
 };

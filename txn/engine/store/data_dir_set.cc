@@ -12,10 +12,12 @@
 
 #include "storage/base/assert.h"
 #include "storage/base/message_text.h"
+#include "storage/base/unknown_version.h"
 #include "storage/io/shortage.h"
 #include "storage/journal/journal_file.h"
 #include "txn/engine/datadir/node_identity.h"
 #include "txn/engine/datadir/obsolete_copies.h"
+#include "txn/engine/datadir/unfinished_copy.h"
 #include "txn/engine/store/log_prefetch.h"
 #include "txn/engine/store/parallel_for.h"
 
@@ -68,6 +70,7 @@ Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup&
                                                                SharedSync& shared_sync,
                                                                const StartupOptions& startup) {
   ONCELOG_ASSERT(data_dirs_.empty() && shards_.empty());
+  is_restoring_ = startup.is_restoring;
   StartupScan scan(io_, notes_);
   CatalogRecovery recovery(io_, scan);
   ONCELOG_TRY_ASSIGN(const std::optional<MetaProperties> identity, lock_and_check(scan, recovery));
@@ -164,9 +167,12 @@ Status DataDirSet::lock_and_scan(const std::string& path, StartupScan& scan,
   if (!data_dir.ok()) return leave_out(data_dir.error());
   const Result<std::vector<DirEntry>> entries = io_.files().list(path);
   if (!entries.ok()) return leave_out(entries.error());
+  ONCELOG_TRY(check_state_versions(io_.files(), path, *entries));
+  if (!is_restoring_) ONCELOG_TRY(refuse_unfinished_copy(path, *entries));
   if (const Status added = recovery.add(**data_dir); !added.ok()) return leave_out(added.error());
   data_dirs_.push_back(std::move(*data_dir));
   scan.add(*data_dirs_.back(), *entries);
+  pending_settings_.load(io_.files(), path, *entries);
   return {};
 }
 
@@ -316,10 +322,11 @@ StoreIdentity DataDirSet::identity() const {
   return identity;
 }
 
-/// Takes the directory offline if a startup step failed. A shortage or a refused partial replay
-/// fails the startup instead.
+/// Takes the directory offline if a startup step failed. A shortage, a refused partial replay
+/// or the journal of a later release fails the startup instead.
 Status DataDirSet::isolate_failure(DataDir& data_dir, Status status) {
-  if (status.ok() || is_shortage(status.error()) || status.error().code == ErrorCode::kBusy)
+  if (status.ok() || is_shortage(status.error()) || status.error().code == ErrorCode::kBusy ||
+      is_unknown_version(status.error()))
     return status;
   data_dir.fail(status.error());
   data_dir.replayed_journal().abandon();

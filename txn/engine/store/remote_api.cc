@@ -6,10 +6,12 @@
 #include "oncelog/store.h"
 
 #include "txn/engine/remote/heartbeat.h"
+#include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/remote/remote_logs.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/store/store_core.h"
 #include "txn/engine/tiering/remote_calls.h"
+#include "txn/engine/tiering/retention_check.h"
 #include "txn/engine/tiering/tier_state.h"
 
 namespace oncelog {
@@ -110,11 +112,15 @@ BucketIdentity::Sources StoreCore::identity_sources() const {
     std::vector<RemoteLogId> ids;
     for (const std::shared_ptr<LogCore>& log : tiered_logs()) {
       const ManifestCopy::Ptr copy = log->manifest_copy().get();
-      if (copy != nullptr && copy->serial > 0) ids.push_back(copy->log);
+      if (copy != nullptr && expects_manifest(*copy)) ids.push_back(copy->log);
     }
     return ids;
   };
   return {online_data_dirs, logs_with_manifests};
+}
+
+Result<std::size_t> Log::apply_retention() {
+  return run_retention(core_);
 }
 
 Status Log::sync_remote() {

@@ -19,12 +19,12 @@
 #include "txn/engine/log/log_errors.h"
 #include "txn/engine/log/visit_logs.h"
 #include "txn/engine/shard/shard_calls.h"
-#include "txn/engine/state/settings_file.h"
 #include "txn/engine/store/closing_maintenance.h"
 #include "txn/engine/store/directory_retirement.h"
 #include "txn/engine/store/log_deletion.h"
 #include "txn/engine/store/log_move.h"
 #include "txn/engine/store/metrics_text.h"
+#include "txn/engine/store/store_backup.h"
 #include "txn/engine/tiering/startup_comparison.h"
 
 namespace oncelog {
@@ -184,6 +184,7 @@ LogEnvironment StoreCore::log_environment() {
   environment.codecs = &codecs_;
   environment.remote = &remote_;
   environment.saves_epochs_first = options_.verify_identity;
+  environment.named_cleanup_only = options_.named_cleanup_only;
   environment.clock = &io_->clock();
   environment.notify = std::bind_front(&EventSink::emit, &events_);
   environment.check_settings = std::bind_front(&SettingsWarnings::check, &warnings_);
@@ -224,37 +225,40 @@ Result<std::shared_ptr<Log>> StoreCore::open_log(const LogOpener::Request& wante
       wanted.name,
       opener_.open(wanted, creates ? LogOpener::Mode::kOpenOrCreate : LogOpener::Mode::kOpen));
   compare_opened_logs(remote_, {&opened, 1});
+  if (opened.ok()) clients_.on_log_opened(wanted.name);
   return make_handle(opened);
 }
 
-Result<std::optional<LogOptions>> StoreCore::find_settings(const TopicPartition& name) {
+Result<std::optional<LogSettings>> StoreCore::find_settings(const TopicPartition& name) {
   for (RegisteredLog log = registry_.describe(name); log.exists();) {
     if (log.is_offline()) return offline_log_error(log.location.directory);
     ONCELOG_TRY(log.location.data_dir->failure());
-    Result<std::optional<LogOptions>> stored = load_settings(io_->files(), log.location.directory);
+    auto stored = read_log_settings(io_->files(), log.location.directory);
+    if (stored.ok() && *stored)
+      *stored = directories_.pending_settings().apply(name.topic, **stored);
     const RegisteredLog before = std::exchange(log, registry_.describe(name));
     if (log.location.directory == before.location.directory) return stored;  // else it has moved
   }
-  return std::optional<LogOptions>();
+  return std::optional<LogSettings>();
 }
 
 Result<LogOptions> StoreCore::stored_options(const TopicPartition& name) {
   const CallGate::Call call(calls_);
   ONCELOG_TRY(call.status());
-  ONCELOG_TRY_ASSIGN(const std::optional<LogOptions> stored, find_settings(name));
-  return stored.value_or(LogOptions());
+  ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> stored, find_settings(name));
+  return stored ? stored->options : LogOptions();
 }
 
 LogOpener::Opened StoreCore::borrow(const TopicPartition& name) {
   if (!registry_.find(name).exists)
     return make_error(ErrorCode::kNotFound, "it is not in the store");
-  ONCELOG_TRY_ASSIGN(std::optional<LogOptions> options, find_settings(name));
-  if (!options) return make_error(ErrorCode::kNotOpen, "it has no stored settings; open it first");
+  ONCELOG_TRY_ASSIGN(std::optional<LogSettings> stored, find_settings(name));
+  if (!stored) return make_error(ErrorCode::kNotOpen, "it has no stored settings; open it first");
   // It may be a replica, so a checkpointed high watermark stays as it is.
   const DataDir* const data_dir = registry_.describe(name).location.data_dir;
   if (data_dir != nullptr && data_dir->checkpointed_state_of(name).high_watermark)
-    options->visibility = Visibility::kEmbedder;
-  return opener_.open({name, options}, LogOpener::Mode::kOpen);
+    stored->options.visibility = Visibility::kEmbedder;
+  return opener_.open({name, stored->options}, LogOpener::Mode::kOpen);
 }
 
 Status StoreCore::with_borrowed_logs(const std::vector<TopicPartition>& names,
@@ -325,6 +329,9 @@ std::vector<OpenOutcome> StoreCore::open_batch(const std::vector<LogOpener::Requ
   outcomes.reserve(wanted.size());
   for (std::size_t i = 0; i < wanted.size(); ++i)
     outcomes.push_back({wanted[i].name, make_handle(with_log_name(wanted[i].name, opened.at(i)))});
+  for (const OpenOutcome& outcome : outcomes) {
+    if (outcome.log.ok()) clients_.on_log_opened(outcome.name);
+  }
   return outcomes;
 }
 
@@ -381,6 +388,13 @@ Status StoreCore::retire_data_dir(const std::string& path) {
   return retire_directory(*io_, directories_, registry_, path);
 }
 
+Status StoreCore::back_up(const std::string& data_dir) {
+  ONCELOG_TRY(check_not_in_callback());
+  // It does not count as a running call, for which `close` would wait.
+  const auto check_open = [this]() -> Status { return CallGate::Call(calls_).status(); };
+  return back_up_store({*io_, control_, directories_, registry_, check_open}, data_dir);
+}
+
 std::vector<OpenOutcome> StoreCore::create_logs(const std::vector<NewLog>& new_logs) {
   std::vector<LogOpener::Request> wanted;
   wanted.reserve(new_logs.size());
@@ -430,6 +444,16 @@ Status StoreCore::checkpoint() {
   return directories_.write_checkpoints();
 }
 
+void StoreCore::set_lag_source(LagSource source) {
+  const MutexLock lock(lag_mutex_);
+  lag_source_ = std::move(source);
+}
+
+StoreCore::LagSource StoreCore::lag_source() {
+  const MutexLock lock(lag_mutex_);
+  return lag_source_;
+}
+
 Result<std::string> StoreCore::metrics_text(const MetricsTextOptions& options) {
   constexpr std::ptrdiff_t kLogsAtOnce = 64;  // appends wait while the shard reads the gauges
   const CallGate::Call call(calls_);
@@ -456,6 +480,7 @@ Result<std::string> StoreCore::metrics_text(const MetricsTextOptions& options) {
     page.recovery_bytes += data->journal_bytes();
   for (const LogGauges& log : page.logs)
     page.recovery_bytes += log.unsaved_bytes;
+  if (const auto measure = lag_source()) page.lags = measure();
   page.now_ms = io_->clock().wall_ms();
   if (options.sum_internal_topics) sum_internal_logs(page.logs);
   return encode_metrics(page);
@@ -516,6 +541,7 @@ Status StoreCore::close(std::int64_t broker_epoch) {
   remote_.stop();
   async_.stop();
   if (!calls_.close()) return {};
+  clients_.on_closing();
   // A deletion that fails again only keeps its data directory from getting the clean-shutdown
   // marker.
   static_cast<void>(

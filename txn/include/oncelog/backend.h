@@ -1,9 +1,10 @@
 // The components that producers and consumers use, and one call that opens them.
 //
-//   auto backend = oncelog::Backend::open({.data_dirs = {"data"}}, {{"orders"}, {"invoices"}});
+//   auto backend = oncelog::Backend::open_at("data", {{"orders"}, {"invoices"}});
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -41,10 +42,14 @@ struct Backend {
 
   /// Opens the store, its logs, the offset store and the coordinator, and creates the missing
   /// partitions of `topics`. Make the same call at every start. `Store::find_log` returns a log.
+  /// A new partition gets the settings of its topic's other partitions.
   ///
   /// The default retention could delete the records of a log that has no stored settings, as in a
   /// directory that Kafka wrote. Such a log stays closed unless its topic is listed. It then gets
   /// retention.ms=-1 and a kWarning event, unless the topic names another value.
+  ///
+  /// Aborts the undecided transactions that a `Producer` left behind, unless they are prepared. If
+  /// a marker cannot be written, it reports a kWarning event and retries in the background.
   ///
   /// Errors, after which nothing is open:
   /// - kInvalidArgument: a topic is invalid, internal or listed twice, or `options` selects
@@ -55,6 +60,15 @@ struct Backend {
   static Result<Backend> open(const StoreOptions& store_options,
                               const std::vector<TopicOptions>& topics = {},
                               const BackendOptions& options = {});
+  /// Calls `open` with the `application_preset` of a data directory. Records are deleted only by
+  /// the retention or compaction that their topic names. Without a `listener`, warnings and errors
+  /// are printed to standard error. Errors: those of `open`.
+  static Result<Backend> open_at(const std::string& path,
+                                 const std::vector<TopicOptions>& topics = {},
+                                 std::function<void(const StoreEvent&)> listener = nullptr);
+  /// Copies all logs as of one instant, while producers and consumers continue.
+  /// Errors: those of Store::back_up.
+  Status back_up(const std::string& data_dir) const;
   /// Closes the coordinator and then the store, even if the former fails.
   /// Errors: the first of TransactionCoordinator::close and Store::close.
   Status close() const;

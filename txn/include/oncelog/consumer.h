@@ -1,6 +1,6 @@
-// A consumer of explicitly assigned partitions.
+// A consumer of whole topics, or of explicitly assigned partitions.
 //
-//   auto consumer = oncelog::Consumer::open(backend, {{"orders", 0}}, {.group = "g"});
+//   auto consumer = oncelog::Consumer::subscribe(backend, {"orders"}, {.group = "g"});
 //   auto records = (*consumer)->poll(1000);
 //   for (const oncelog::ConsumedRecord& one : *records) use(*one.partition, one.record);
 //   (*consumer)->commit();
@@ -36,10 +36,24 @@ struct ConsumerOptions {
   /// are gone: after a truncation, a power loss, or a recreation of the log. `reset` then only
   /// selects the first position. Compaction is not reported. Without it, the consumer continues
   /// at a truncation that it sees, and otherwise at `reset`.
+  ///
+  /// With a group, `open` stores the first positions, and an empty poll stores advances past
+  /// markers and aborted records, unless a returned record is uncommitted.
   bool fail_on_data_loss = false;
   std::int64_t records_max = kUnlimited;  ///< max.poll.records, >= 1
   /// fetch.max.bytes, >= 1: the memory for fetched, decompressed and decoded records of all
   /// partitions. One batch may exceed it.
+  std::int64_t memory_bytes_max = 50 << 20;
+};
+
+/// The members of `ConsumerOptions`, with the defaults of `Consumer::subscribe`.
+struct SubscribeOptions {
+  Isolation isolation = Isolation::kReadCommitted;
+  std::string group = {};
+  OffsetReset reset = OffsetReset::kEarliest;
+  std::int64_t bytes_max = 1 << 20;
+  bool fail_on_data_loss = true;
+  std::int64_t records_max = 500;
   std::int64_t memory_bytes_max = 50 << 20;
 };
 
@@ -68,6 +82,15 @@ class Consumer {
   static Result<std::unique_ptr<Consumer>> open(const Backend& backend,
                                                 const std::vector<TopicPartition>& partitions,
                                                 const ConsumerOptions& options = {});
+  /// Opens a consumer of all partitions of `topics`. It also reads those that are created while it
+  /// is open, from their start. Unlike in Kafka, a group does not divide them among its consumers.
+  /// Errors:
+  /// - kInvalidArgument: `topics` is empty.
+  /// - kNotFound: a topic does not exist.
+  /// - Those of `open`.
+  static Result<std::unique_ptr<Consumer>> subscribe(const Backend& backend,
+                                                     const std::vector<std::string>& topics,
+                                                     const SubscribeOptions& options = {});
   explicit Consumer(std::unique_ptr<ConsumerCore> core);
   Consumer(const Consumer&) = delete;
   Consumer& operator=(const Consumer&) = delete;
@@ -118,7 +141,8 @@ class Consumer {
   /// - kUnstableOffsetCommit: an open transaction has an offset for one of the partitions.
   /// - Those of OffsetStore::offsets.
   Status rewind();
-  /// Commits the positions for the group.
+  /// Commits the positions for the group. Skips those that are stored already, unless that was over
+  /// a tenth of OffsetStoreOptions::retention_ms ago.
   /// Errors:
   /// - kInvalidArgument: the consumer has no group.
   /// - Those of OffsetStore::commit.

@@ -247,8 +247,8 @@ class Log {
   Result<std::size_t> expire_producers();
   /// Deletes segments by age, size and log start offset, and returns their number. Also removes
   /// files whose file.delete.delay.ms has passed. A tiered log also applies its local limits to
-  /// the segments that `sync_remote` has found in the bucket since they expired, and rolls an idle
-  /// segment so that it can be uploaded.
+  /// uploaded segments, and rolls an idle segment so that it can be uploaded. It first confirms
+  /// their objects; if the bucket fails or takes 5 s, it keeps them and reports kRemoteFailed.
   Result<std::size_t> apply_retention();
 
   /// Does the periodic work of a tiered log now. Every replica reads the bucket's manifest, and
@@ -357,8 +357,8 @@ class Log {
   void configure(const std::map<std::string, std::string>& config,
                  std::function<void(Status)> done);
   /// Stores the settings durably and reconfigures the log. Lowering durability first records that
-  /// durably. Raising it starts a sync without waiting for it. On a full disk, the settings take
-  /// effect even if they cannot be stored, with a warning event.
+  /// durably. Raising it starts a sync without waiting for it. On a full disk, settings that keep
+  /// no more records take effect with a warning event, and are stored when there is space.
   ///
   /// `options` replaces all settings, so prefer `configure`. A shorter retention is reported in
   /// a warning event. If `visibility` is unset, a log with Visibility::kEmbedder keeps it, and also

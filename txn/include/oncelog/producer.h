@@ -2,7 +2,7 @@
 //
 //   auto producer = oncelog::Producer::open(backend, {.transactional_id = "p1"});
 //   (*producer)->begin_with(*consumer);
-//   (*producer)->send({"results", 0}, {.key = "k", .value = "v"});
+//   (*producer)->send_to("results", {.key = "k", .value = "v"});
 //   (*producer)->commit();  // the records and the consumer's positions, atomically
 #pragma once
 
@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "oncelog/backend.h"
@@ -26,13 +27,17 @@ class ProducerCore;
 
 struct ProducerOptions {
   /// transactional.id. Opening another producer with the same id fences this one and aborts its
-  /// open transaction, unless that is prepared. Empty: idempotent only.
+  /// open transaction, unless that is prepared. The id does not expire while the producer is open.
+  /// Empty: idempotent only.
   std::string transactional_id = {};
   std::int32_t transaction_timeout_ms = 60'000;  ///< an open transaction is aborted after this
   std::size_t batch_bytes = 16'384;              ///< batch.size
   /// linger.ms: how long a batch waits for more records. There is no background thread: the batch
   /// is sent by a later `send`, `flush` or `commit`. 0: `send` returns once its record is stored;
   /// inside a transaction, see `defer_sync` and Backend::batching_producers.
+  ///
+  /// Otherwise `send` submits a full batch and continues. It waits for a partition's first batch,
+  /// and whenever 4 MiB are submitted. A batch that fails also fails those buffered after it.
   std::int64_t linger_ms = 0;
   Codec codec = Codec::kNone;
   std::int64_t retry_ms = 100;                 ///< retry.backoff.ms, >= 1
@@ -82,7 +87,8 @@ class Producer {
   explicit Producer(std::unique_ptr<ProducerCore> core);
   Producer(const Producer&) = delete;
   Producer& operator=(const Producer&) = delete;
-  /// Discards unsent records. An open transaction is left to time out or to the next producer.
+  /// Waits for the submitted batches, and discards the other records with a warning. An open
+  /// transaction is left to time out or to the next producer.
   /// With Backend::batching_producers, the records' callbacks receive kNotOpen, so the variables
   /// that they capture must outlive the producer. Their exceptions are ignored.
   ~Producer();
@@ -96,6 +102,13 @@ class Producer {
   /// prepared.
   Status send(const TopicPartition& partition, const RecordInput& record,
               std::function<void(Result<Offset>)> done = nullptr);
+  /// As `send`, to the partition that Kafka's Java client chooses for the key. Adding partitions
+  /// changes that choice. Records without a key fill a batch in each partition in turn.
+  /// Errors:
+  /// - kNotFound: the topic does not exist.
+  /// - Those of `send`.
+  Status send_to(std::string_view topic, const RecordInput& record,
+                 std::function<void(Result<Offset>)> done = nullptr);
   /// Sends all buffered records and waits for their acknowledgement. Inside a transaction, also
   /// makes them durable.
   Status flush();
@@ -128,6 +141,8 @@ class Producer {
   /// Errors:
   /// - kInvalidTxnState: no transaction is open.
   /// - kConcurrentTransactions: the outcome is decided, but a marker cannot be written yet.
+  /// - kTransactionAbortable: after `begin_with`, another consumer of the group has committed or is
+  ///   committing one of the partitions since this one loaded its offset. Abort, and poll again.
   /// - Those of `send_offsets`, after `begin_with`.
   Status commit();
   /// Discards unsent records and aborts the transaction. Errors: as for `commit`.

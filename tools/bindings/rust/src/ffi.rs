@@ -166,7 +166,7 @@ impl Bytes {
     }
 }
 
-type Listener = unsafe extern "C" fn(*mut c_void, i32, *const c_char, i32, *const c_char);
+pub type Listener = unsafe extern "C" fn(*mut c_void, i32, *const c_char, i32, *const c_char);
 type LogVisitor = unsafe extern "C" fn(*mut c_void, *const c_char, i32);
 type AppendCallback = unsafe extern "C" fn(*mut c_void, *const Error, *const AppendResult);
 type StatusCallback = unsafe extern "C" fn(*mut c_void, *const Error);
@@ -174,6 +174,14 @@ type ValueCallback = unsafe extern "C" fn(*mut c_void, *const Error, i64);
 
 extern "C" {
     pub fn oncelog_backend_open(
+        config: *const Config,
+        options: *const BackendOptions,
+        store: *mut *mut Store,
+        offsets: *mut *mut Offsets,
+        coordinator: *mut *mut Coordinator,
+    ) -> *mut Error;
+    pub fn oncelog_backend_open_at(
+        path: *const c_char,
         config: *const Config,
         options: *const BackendOptions,
         store: *mut *mut Store,
@@ -255,6 +263,14 @@ extern "C" {
         topic: *const c_char,
         partition: i32,
         offset: i64,
+    ) -> *mut Error;
+    pub fn oncelog_consumer_subscribe(
+        store: *mut Store,
+        offsets: *mut Offsets,
+        topics: *const *const c_char,
+        count: usize,
+        config: *const Config,
+        consumer: *mut *mut Consumer,
     ) -> *mut Error;
     pub fn oncelog_consumer_wait_async(
         consumer: *mut Consumer,
@@ -371,6 +387,11 @@ extern "C" {
         log: *mut Log,
         record: *const Record,
     ) -> *mut Error;
+    pub fn oncelog_producer_send_to(
+        producer: *mut Producer,
+        topic: *const c_char,
+        record: *const Record,
+    ) -> *mut Error;
     pub fn oncelog_producer_send_and_wait(
         producer: *mut Producer,
         log: *mut Log,
@@ -406,10 +427,11 @@ extern "C" {
         visit: LogVisitor,
         context: *mut c_void,
     ) -> *mut Error;
+    pub fn oncelog_store_back_up(store: *mut Store, data_dir: *const c_char) -> *mut Error;
     pub fn oncelog_store_metrics(store: *mut Store, text: *mut *mut Buffer) -> *mut Error;
     pub fn oncelog_store_open(
         config: *const Config,
-        listener: Listener,
+        listener: Option<Listener>,
         context: *mut c_void,
         store: *mut *mut Store,
     ) -> *mut Error;
