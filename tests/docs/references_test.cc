@@ -161,7 +161,7 @@ TEST(References, ToMissingFilesAndSectionsAreDetected) {
 }
 
 TEST(References, InPagesExist) {
-  for (const char* folder : {"", "docs/guides", "docs/reference", "docs/internals"}) {
+  for (const char* folder : {"", "docs", "docs/guides", "docs/reference", "docs/internals"}) {
     for (const fs::path& page : files_in(folder, ".md"))
       expect_no_dead_references(page);
   }
@@ -210,11 +210,13 @@ TEST(References, InTestsStayInTheRepository) {
   }
 }
 
-TEST(References, InTheReadmeCoverEveryPage) {
-  const std::string readme = text_of("README.md");
+TEST(References, InTheIndexCoverEveryPage) {
+  const std::string readme = text_of("docs/README.md");
   for (const char* folder : {"docs/guides", "docs/reference", "docs/internals"}) {
     for (const fs::path& page : files_in(folder, ".md"))
-      EXPECT_NE(readme.find("](" + page.string() + ")"), std::string::npos) << page;
+      EXPECT_NE(readme.find("](" + page.lexically_relative("docs").string() + ")"),
+                std::string::npos)
+          << page;
   }
 }
 
