@@ -282,6 +282,26 @@ step_alerts() {
   tests/tools/alerts.sh build/release/bin/oncelog
 }
 
+step_main_long() {
+  ./test long
+  check_skips release
+}
+
+PREVIOUS_RELEASE=d81e2ed0 # 0.1.5
+
+# A node and a cluster go to the previous release and back. ONCELOG_PREVIOUS may name its program.
+step_rollback() {
+  local previous=$PWD/build/release-$PREVIOUS_RELEASE
+  if [[ -z ${ONCELOG_PREVIOUS:-} ]]; then
+    mkdir -p "$previous"
+    project_git archive "$PREVIOUS_RELEASE" | tar -x -C "$previous"
+    cmake -S "$previous" --preset release --log-level=WARNING -DONCELOG_WERROR=OFF \
+      -DONCELOG_BUILD_TESTS=OFF -DONCELOG_WITH_TORTURE=OFF -DONCELOG_WITH_BENCH=OFF
+    cmake --build "$previous/build/release" -j "$(build_jobs /)" --target oncelog_program
+  fi
+  ONCELOG_PREVIOUS=${ONCELOG_PREVIOUS:-$previous/build/release/bin/oncelog} ./test kafka RollbackTest
+}
+
 step_kafka_long() {
   ./test kafka long
 }

@@ -78,7 +78,7 @@ Result<bool> S3Client::remove_together(std::span<const std::string> keys,
                                        const std::stop_token& stop) {
   std::string xml = "<Delete><Quiet>true</Quiet>";
   for (const std::string& key : keys) {
-    if (!is_name(address_.prefix + key, "._-/")) return false;  // XML cannot express every key
+    if (!is_name(address_.prefix + key, "._-/")) return false;      // XML cannot express every key
     if ((key + '/').find("./") != std::string::npos) return false;  // `remove` checks such a key
     xml.append("<Object><Key>").append(address_.prefix).append(key).append("</Key></Object>");
   }

@@ -139,6 +139,7 @@ std::size_t accusations(MetadataMode metadata, Mistake mistake) {
   for (std::uint64_t seed = first; seed < end; ++seed) {
     const auto wrong = Episode(seed, metadata, mistake).run();
     if (wrong && count++ == 0) std::cout << "ONCELOG_SEED=" << seed << ": " << *wrong << '\n';
+    if (wrong && mistake != Mistake::kNone) break;  // one finding is enough
   }
   return count;
 }

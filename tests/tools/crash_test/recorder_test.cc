@@ -1,4 +1,9 @@
 // The recorder reproduces a directory exactly, or refuses the program.
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <cerrno>
 #include <filesystem>
 #include <string>
 
@@ -8,6 +13,12 @@
 
 namespace oncelog::crash_test {
 namespace {
+
+/// A container's filter takes precedence over the recorder's, which then never sees the call.
+bool is_io_uring_filtered() {
+  return ::prctl(PR_GET_SECCOMP) > 0 && ::syscall(SYS_io_uring_setup, 0, nullptr) < 0 &&
+         (errno == EPERM || errno == ENOSYS);
+}
 
 class CallRecorder : public CrashTestFixture {
  protected:
@@ -73,6 +84,7 @@ TEST_F(CallRecorder, StartsTheTimeLimitAtTheFirstLine) {
 }
 
 TEST_F(CallRecorder, RefusesIoUringAndSaysSo) {
+  if (is_io_uring_filtered()) GTEST_SKIP() << "a seccomp filter refuses io_uring";
   ASSERT_TRUE(has_text(run(sample_writer("io_uring"), kSavedCheck), "\npassed"));
 
   ASSERT_EQ(result_.warnings.size(), 1U);
@@ -80,6 +92,7 @@ TEST_F(CallRecorder, RefusesIoUringAndSaysSo) {
 }
 
 TEST_F(CallRecorder, CannotInjectFaultsIntoAProgramThatNeedsIoUring) {
+  if (is_io_uring_filtered()) GTEST_SKIP() << "a seccomp filter refuses io_uring";
   options_.faults = {FaultKind::kSync};
 
   EXPECT_TRUE(has_text(run(sample_writer("io_uring broken"), "true"),

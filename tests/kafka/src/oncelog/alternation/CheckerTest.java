@@ -11,10 +11,12 @@ import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The checker reports each kind of difference between a broker and the history. */
+@Tag("long")
 class CheckerTest {
   @RegisterExtension final Sandbox box = new Sandbox();
   private final History history = new History();

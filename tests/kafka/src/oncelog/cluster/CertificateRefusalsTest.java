@@ -18,6 +18,7 @@ import oncelog.support.Sandbox;
 import oncelog.support.Wait;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * <p>No broker starts with an expired inter-broker certificate. So the controller has a further
  * listener for each flaw, and a leader with that flaw advertises its port.
  */
+@Tag("long")
 class CertificateRefusalsTest {
   /** The name of a listener, and the cause that a member must report. */
   enum Flaw {

@@ -79,6 +79,7 @@ class RefusalsTest {
   }
 
   @Test
+  @Tag("long")
   void aListenerThatTheJavaBrokersLackIsNamed() throws Exception {
     Cluster cluster = new Cluster(box, Mode.DATA_ONLY, JAVA);
     Cluster.startAll(cluster.withoutProxies().nodes());

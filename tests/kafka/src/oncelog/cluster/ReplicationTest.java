@@ -124,6 +124,7 @@ class ReplicationTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void aNewReplicaContinuesAfterRetentionHasEmptiedTheLog(Node.Kind kind) throws Exception {
     TopicPartition partition =
         create("expired-" + kind, List.of(one(kind), cluster.broker(3)), "retention.ms=3600000");
@@ -169,6 +170,7 @@ class ReplicationTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void aFollowerThatMissedTheRecreationOfATopicKeepsNoOldRecord(Node.Kind kind) throws Exception {
     Node follower = opposite(kind);
     List<Node> replicas = List.of(one(kind), follower, cluster.broker(3));
@@ -219,6 +221,7 @@ class ReplicationTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("long")
   void theNextCoordinatorCompletesAPreparedCommit(Node.Kind kind) throws Exception {
     useTransactionVersion((short) 2);
     String id = "prepared-" + kind;

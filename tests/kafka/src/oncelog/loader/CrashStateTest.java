@@ -74,6 +74,7 @@ class CrashStateTest {
   }
 
   @Test
+  @Tag("long")
   void theChecksFindPlantedFaults() throws Exception {
     run("oncelog_torture_tests", "--gtest_filter=BrokerCheck.*:OracleFinds.*");
   }

@@ -17,6 +17,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -89,6 +90,7 @@ class MigrationFaultsTest {
   }
 
   @Test
+  @Tag("long")
   void resumesWithoutTransactionsAfterTheLastRecordInTheTarget() throws Exception {
     var partition = new TopicPartition("t", 0);
     proxy.fail(ApiKeys.PRODUCE, 3, Errors.TOPIC_AUTHORIZATION_FAILED);
@@ -105,6 +107,7 @@ class MigrationFaultsTest {
   }
 
   @Test
+  @Tag("long")
   void doesNotResumeWithoutTransactionsAfterAnotherProducer() throws Exception {
     proxy.fail(ApiKeys.PRODUCE, 2, Errors.TOPIC_AUTHORIZATION_FAILED);
     assertEquals(2, migrate("--no-transactions").status());

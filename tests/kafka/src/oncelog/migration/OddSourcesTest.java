@@ -32,6 +32,7 @@ class OddSourcesTest {
   @RegisterExtension final Sandbox box = new Sandbox();
 
   @Test
+  @Tag("long")
   void intoOncelog() throws Exception {
     check(Migrator.withSystemLibrary(box), null, Env.seed(1), 12);
   }
