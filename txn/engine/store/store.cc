@@ -29,8 +29,12 @@ void fetch_after_download(StoreCore& store, PendingFetch fetch) {
 std::vector<LogOpener::Request> requests_with_origin(const std::vector<LogWithOrigin>& logs) {
   std::vector<LogOpener::Request> wanted;
   wanted.reserve(logs.size());
-  for (const auto& [log, origin] : logs)
-    wanted.push_back({log.name, log.options, log.topic_id, {}, log.data_dirs, log.is_new, origin});
+  for (const auto& [log, origin] : logs) {
+    wanted.push_back({log.name, log.options, log.topic_id});
+    wanted.back().data_dirs = log.data_dirs;
+    wanted.back().is_new = log.is_new;
+    wanted.back().origin = origin;
+  }
   return wanted;
 }
 
