@@ -55,6 +55,22 @@ class SettingsCopies : public ::testing::Test, protected AlternatingStore {
   std::vector<std::string> directories_;
 };
 
+TEST_F(SettingsCopies, ReplacingOtherOverridesKeepsAnEmbeddersRecords) {
+  const auto replace_with = [this](const std::string& name) {
+    constexpr std::int16_t kAlterConfigsKey = 33;
+    AlterConfigsRequest request;
+    request.resources.push_back({2, "t", {{name, "900000000"}}});
+    const auto response = SimClient(sim()).call<AlterConfigsResponse>(kAlterConfigsKey, 1, request);
+    EXPECT_EQ(response.results.at(0).error, KafkaError::kNone);
+    return retention_in(sim().broker().store());
+  };
+  programs_retention();
+  ASSERT_OK(serve(kWeekMs));
+
+  EXPECT_EQ(replace_with("segment.bytes"), -1);
+  EXPECT_EQ(replace_with("retention.ms"), 900'000'000);
+}
+
 TEST_F(SettingsCopies, TheLaterOneWinsInBothDirections) {
   create({{"retention.ms", "50"}});
   stop_serving();

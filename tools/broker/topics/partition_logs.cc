@@ -69,6 +69,7 @@ SettingsFailures configure_partition_logs(WantedSettings wanted) {
     set_log_settings(*wanted[i].first, wanted[i].second, nullptr);
   SettingsFailures failures;
   for (const auto& [log, settings] : wanted) {
+    if (has_settings(*log, settings)) continue;
     const Status applied = configure_log(*log, settings);
     if (applied.ok() || applied.error().code == ErrorCode::kNotOpen) continue;
     log_event(Level::kWarn, "config_not_applied", to_string(log->name()),

@@ -27,6 +27,12 @@ std::string collision_key(std::string name) {
   return name;
 }
 
+/// True for AlterConfigs, which also drops a setting that no request can name.
+bool replaces_all_overrides(const TopicChanges::ConfigChange& change) {
+  const Result<TopicConfig> changed = change({{"", ""}});
+  return changed.ok() && !changed->contains("");
+}
+
 }  // namespace
 
 TopicChanges::TopicChanges(Loop& loop, Topics& topics, LocalImage& image,
@@ -252,8 +258,13 @@ void TopicChanges::add_partitions(const TopicEntries& batch) {
 void TopicChanges::configure(const std::string& name, const ConfigChange& change, Done done) {
   const auto plan = [this, name, change]() -> Result<TopicEntry> {
     ONCELOG_TRY_ASSIGN(TopicConfig config, check_config(name, change));
-    // A change can name a kept override without changing its value, so it is tried without them.
     TopicEntry entry = storage_->entries().at(name);
+    // Nobody named a kept override, so omitting it from the named ones does not delete it.
+    if (replaces_all_overrides(change)) {
+      for (const std::string& key : entry.kept)
+        config.emplace(key, entry.config[key]);
+    }
+    // A change can name a kept override without changing its value, so it is tried without them.
     std::erase_if(entry.config, [&](const auto& one) { return entry.kept.contains(one.first); });
     ONCELOG_TRY_ASSIGN(const TopicConfig named, change(entry.config));
     std::erase_if(entry.kept, [&](const std::string& key) {
