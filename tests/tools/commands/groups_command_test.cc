@@ -164,6 +164,7 @@ TEST_F(GroupsCommand, NamesTheCauseOfEachRefusal) {
   expect_refusal(" --group biling --delete --execute", "\"biling\" has no committed offset");
   expect_refusal(" --group billing --to-offset 11 --execute", "starts at 2 and ends at 10");
   expect_refusal(" --group billing --to-datetime noon", "not noon");
+  expect_refusal(" --group billing --to-datetime 20240501", "not 20240501");
   expect_refusal(reset + " --delete", "mutually exclusive");
   expect_refusal(reset + " --topic order", "no topic order");
   expect_refusal(reset + " --topic orders:0,2", "orders-2");

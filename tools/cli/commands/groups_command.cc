@@ -51,10 +51,15 @@ Result<std::optional<ResetTarget>> reset_target_of(const GroupsArguments& argume
   if (arguments.to_earliest) target = ResetTarget{Kind::kEarliest};
   if (arguments.to_latest) target = ResetTarget{Kind::kLatest};
   if (arguments.to_datetime.empty()) return target;
-  if (const std::optional<TimestampMs> time = parse_time(arguments.to_datetime))
-    return std::optional(ResetTarget{Kind::kTime, *time});
+  // As milliseconds, a date like 20240501 or a time in seconds would select the first record.
+  constexpr std::size_t kMillisecondDigits = 13;
+  const bool is_other_number = arguments.to_datetime.find('-') == std::string::npos &&
+                               arguments.to_datetime.size() != kMillisecondDigits;
+  const std::optional<TimestampMs> time = parse_time(arguments.to_datetime);
+  if (time && !is_other_number) return std::optional(ResetTarget{Kind::kTime, *time});
   return groups_usage_error(
-      text("--to-datetime must be ms since 1970 or a time like 2024-05-01T12:00:00Z, not {}",
+      text("--to-datetime must be 13 digits of ms since 1970 or a time like 2024-05-01T12:00:00Z, "
+           "not {}",
            arguments.to_datetime));
 }
 
