@@ -394,7 +394,8 @@ Task<Result<std::size_t>> Retention::drop_deleted_segments() {
     });
     reaper_.add_deleted(renamed);
     if (!marked.ok() && !left_deleted()) {
-      env_.notify(StoreEvent::Kind::kFailed, metadata_.name(),
+      using Kind = StoreEvent::Kind;
+      env_.notify(is_shortage(marked.error()) ? Kind::kWarning : Kind::kFailed, metadata_.name(),
                   "cannot delete segments, and will retry: " + to_string(marked.error()));
     }
     for (const std::shared_ptr<LogSegment>& segment : deleted) {
