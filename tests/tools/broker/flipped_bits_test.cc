@@ -32,6 +32,7 @@
 #include "txn/engine/datadir/data_dir.h"
 #include "txn/engine/datadir/legacy_move_markers.h"
 #include "txn/engine/remote/bucket_identity.h"
+#include "txn/engine/store/pending_settings.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -62,7 +63,7 @@ TEST(FileKinds, AreAllKnownToTheseTests) {
                   "moves",   "moving",          "remote-deletion", "repairs",
                   "reserve", "security",        "settings",        "sidecar",
                   "topics"};
-  known.insert({"bucket", "heartbeat"});
+  known.insert({"bucket", "bucket-url", "heartbeat", "pending"});
   // Nothing reads the contents of these.
   known.insert({"deleted", "moved", "producer-ids", "restore", "secured", "tmp", "unconfirmed"});
 
@@ -149,6 +150,23 @@ TEST_F(FlippedBits, InTheManifest) {
 TEST_F(FlippedBits, InTheIdentityOfTheBucket) {
   expect_each_flip_refused("/a/oncelog.bucket",
                            std::bind_front(&StateFile::load, kBucketIdentityFile));
+}
+
+TEST_F(FlippedBits, InTheUrlOfTheBucket) {
+  expect_each_flip_refused("/a/oncelog.bucket-url",
+                           std::bind_front(&StateFile::load, StateFile{"oncelog.bucket-url"}));
+}
+
+TEST_F(FlippedBits, InPendingSettings) {
+  const LogSettings settings{{.retention_ms = 5}, {.named = {{"retention.ms", "5"}}}};
+  ASSERT_OK(files().make_directory("/c"));
+  ASSERT_OK(save_pending_settings(files(), "/c", "t", settings));
+  const std::vector<DirEntry> entries = files().list("/c").value();
+  expect_each_flip_noticed("/c/" + entries.at(0).name, [&] {
+    PendingSettings pending;
+    pending.load(files(), "/c", entries);
+    return pending.apply("t", settings).options.retention_ms != -1;
+  });
 }
 
 TEST_F(FlippedBits, InTheHeartbeat) {

@@ -40,9 +40,16 @@ class Monitoring : public ::testing::Test {
 TEST_F(Monitoring, AGroupsLagLeavesOutDeletedRecords) {
   client_.call<ProduceResponse>(kProduce, 7, produce_to("t", 0, batch_));
   ASSERT_OK(sim_.broker().offsets()->commit("g", {{{"t", 0}, 1}}));
-  EXPECT_THAT(metrics_text(status()), HasSubstr("topic=\"t\",partition=\"0\"} 4\n"));
+  const auto expect_lag = [this](const std::string& lag) {
+    const std::string sample = R"(group="g",topic="t",partition="0"} )" + lag + '\n';
+    EXPECT_THAT(sim_.broker().store().metrics_text().value(), HasSubstr(sample));
+    BrokerStatus of_member = status();
+    of_member.member.emplace();
+    EXPECT_THAT(metrics_text(of_member), HasSubstr(sample));
+  };
+  expect_lag("4");
   client_.call<DeleteRecordsResponse>(kDeleteRecords, 1, DeleteRecordsRequest{{{"t", {{0, 3}}}}});
-  EXPECT_THAT(metrics_text(status()), HasSubstr("topic=\"t\",partition=\"0\"} 2\n"));
+  expect_lag("2");
 }
 
 TEST_F(Monitoring, AnUnknownLagHasNoSample) {

@@ -92,6 +92,8 @@ class ListWorld {
     run(*this);
     return measured_;
   }
+  /// New logs save their state after 10 idle seconds, which must not count against a request.
+  void await_idle_saves() { sim_.run_for(10'000); }
   SimClient& client() { return client_; }
 
  private:
@@ -149,7 +151,10 @@ RequestRows topic_rows() {
       {"AlterConfigs", 6,
        [=](ListWorld& it) { it.send(1, AlterConfigsRequest{it.each(replace)}); }},
       {"IncrementalAlterConfigs", 6,
-       [=](ListWorld& it) { it.send(1, ChangeConfigsRequest{it.each(change)}); }},
+       [=](ListWorld& it) {
+         it.await_idle_saves();
+         it.send(1, ChangeConfigsRequest{it.each(change)});
+       }},
       {"IncrementalAlterConfigs", 2,
        [=](ListWorld& it) { it.send(1, ChangeConfigsRequest{it.each(change_group)}); }},
       {"DescribeConfigs", 0,

@@ -50,7 +50,7 @@ TEST_F(OpenedBackend, KeepsTheRecordsOfAListedLogWithoutSettingsUnlessARetention
   ASSERT_OK(reopen());
 
   EXPECT_EQ(log({"in", 0})->options().retention_ms, -1);
-  EXPECT_EQ(log({"in", 1})->options().retention_ms, LogOptions().retention_ms);
+  EXPECT_EQ(log({"in", 1})->options().retention_ms, -1);
   EXPECT_EQ(log({"out", 0})->options().retention_ms, 5);
   EXPECT_EQ(*warned, std::vector<std::string>{"in-0"});
 }
