@@ -86,8 +86,9 @@ TEST_F(Manual, BrokerGuideQuotesOnlyCompiledCode) {
 }
 
 TEST_F(Manual, DrawsEveryOffsetOfALog) {
-  const std::string drawing = between(
-      between(text_of("docs/guides/concepts.md"), "## The offsets", "\n## "), "```text", "```");
+  const std::string drawing =
+      between(between(text_of("docs/guides/building-a-broker.md"), "## The offsets", "\n## "),
+              "```text", "```");
   const auto fields =
       all_between(between(text_of("txn/include/oncelog/log.h"), "struct LogOffsets {", "\n};"),
                   "\n  Offset ", " ");

@@ -86,7 +86,7 @@ enum class Isolation : std::uint8_t {
   kAcknowledged,     ///< up to `LogOffsets::acknowledged_end`: for the fetches of followers
   /// Up to `LogOffsets::unsynced_end`, so that followers flush concurrently with their leader. A
   /// log that discards a batch that was fetched at this level resigns its leadership; see
-  /// docs/reference/library.md#flushing-concurrently.
+  /// docs/guides/building-a-broker.md#flushing-concurrently.
   kUnsynced,
 };
 

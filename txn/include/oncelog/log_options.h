@@ -68,10 +68,10 @@ struct LogOptions {
   /// Declares that only this store has changed the log since it was last open. Opening then reports
   /// as corruption what Kafka could otherwise have done, such as a missing first segment.
   /// OnDamage::kCut cannot repair that, and fails. For replicas; see
-  /// docs/reference/library.md#damaged-replicas.
+  /// docs/guides/building-a-broker.md#damaged-replicas.
   bool sole_writer = false;
   /// Keeps hashes of recent batches. A batch before the producer's last five is then a duplicate if
-  /// its records equal the original's; see docs/reference/library.md#flushing-concurrently.
+  /// its records equal the original's; see docs/guides/building-a-broker.md#flushing-concurrently.
   bool duplicate_search = false;
 
   /// remote.storage.enable: upload sealed segments to `StoreOptions::remote`. retention.ms and
