@@ -161,7 +161,8 @@ TEST(References, ToMissingFilesAndSectionsAreDetected) {
 }
 
 TEST(References, InPagesExist) {
-  for (const char* folder : {"", "docs", "docs/guides", "docs/reference", "docs/internals"}) {
+  for (const char* folder : {"", "docs", "docs/guides", "docs/reference", "docs/internals", "bench",
+                             "tests", "tests/txn/cost"}) {
     for (const fs::path& page : files_in(folder, ".md"))
       expect_no_dead_references(page);
   }

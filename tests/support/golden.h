@@ -1,4 +1,4 @@
-// The fixtures in tests/golden/data, which Apache Kafka wrote. docs/internals/testing.md describes
+// The fixtures in tests/golden/data, which Apache Kafka wrote. tests/README.md describes
 // them.
 #pragma once
 

@@ -1,5 +1,5 @@
 // The I/O of each public call, at a base size and with ten times the bytes, segments and logs.
-// docs/reference/costs.md describes the results; `--gtest_output=json` records the counts.
+// tests/txn/cost/README.md describes the results; `--gtest_output=json` records the counts.
 #include <array>
 #include <cstdint>
 #include <memory>

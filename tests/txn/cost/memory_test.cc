@@ -1,5 +1,5 @@
 // The memory of queues, caches and clients, at a base size and with ten times the logs, records and
-// history. docs/reference/costs.md describes the results; `--gtest_output=json` records them.
+// history. tests/txn/cost/README.md describes the results; `--gtest_output=json` records them.
 #include <array>
 #include <cstdint>
 #include <memory>
