@@ -168,7 +168,7 @@ TEST_F(Manual, SingleBrokerExampleCommitsItsTransaction) {
 }
 
 TEST_F(Manual, ScriptExampleMeetsItsExpectations) {
-  EXPECT_NE(shell(commands_of("docs/reference/scripting.md")).find("\"duplicate\":true"),
+  EXPECT_NE(shell(commands_of("tools/cli/script/README.md")).find("\"duplicate\":true"),
             std::string::npos);
 }
 

@@ -1,5 +1,5 @@
 // `oncelog script`: runs a scenario from a file; the language is described in
-// docs/reference/scripting.md.
+// tools/cli/script/README.md.
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -81,7 +81,7 @@ void add_script(Cli& cli) {
          "Run a scenario of operations and expectations.\n"
          "Reads JSON lines and runs them on a data directory (a temporary one by default) or on a\n"
          "simulated disk. Prints one JSON line per operation and exits with 1 if an expectation\n"
-         "fails. docs/reference/scripting.md lists the operations.",
+         "fails. tools/cli/script/README.md in the source tree lists the operations.",
          "oncelog script scenario.jsonl --sim 7")
       .path("FILE", options->file, "the script")
       .text("--dir", options->directory,
