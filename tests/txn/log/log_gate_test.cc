@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -128,6 +129,31 @@ TEST_F(Gate, KeepsOperationsAwayFromASegmentWhoseIndexesAreUnwritten) {
     EXPECT_EQ(gate.available_end(wanted, 0), 10);
     EXPECT_EQ(gate.available_end(wanted, 21), kUnlimited);
   }
+}
+
+TEST_F(Gate, ExaminesFewOperationsForEachOfManyThatRunOrWait) {
+  std::vector<Admission> running(1000);
+  std::vector<Admission> waiting(1000);
+  std::vector<Admission> saves(1000);
+  Admission settings;
+  for (Admission& one : running)
+    enter(Op::kRetention, one);
+  enter(Op::kSettings, settings);
+  for (Admission& one : waiting)
+    enter(Op::kRetention, one);
+  for (Admission& one : saves)
+    enter(Op::kManifestSave, one);
+
+  for (std::size_t i = 0; i < running.size(); ++i) {
+    EXPECT_TRUE(saves[i] && !settings);
+    saves[i].reset();
+    running[i].reset();
+  }
+  EXPECT_TRUE(settings && !waiting.front());
+  settings.reset();
+
+  EXPECT_TRUE(waiting.back());
+  EXPECT_LT(gate.visits(), 20U * 3000);
 }
 
 // Otherwise a stalled bucket could block a local operation, and its thread would run the waiters.

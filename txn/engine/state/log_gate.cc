@@ -2,7 +2,9 @@
 #include "txn/engine/state/log_gate.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <utility>
+#include <vector>
 
 #include "storage/base/assert.h"
 
@@ -95,26 +97,48 @@ Task<Status> LogGate::until_resumed() {
   co_return lifecycle_.check_open();
 }
 
-void LogGate::cancel_for(LogOperation operation, const std::stop_token& caller) {
-  const auto cancel = [&](const Admission& entry) {
-    if (!entry || conflict_of(operation, entry->operation) != Conflict::kCancels) return false;
-    const bool is_spared = caller.stop_possible() && entry->operation == LogOperation::kUpload;
-    return !is_spared && entry->stop.request_stop();
-  };
-  for (const std::weak_ptr<GateEntry>& running : running_) {
-    if (const Admission entry = running.lock(); cancel(entry)) count_overlap(operation, *entry);
+/// Visits the running operations of a kind that are not cancelled, until one matches.
+template <class Predicate>
+bool LogGate::any_running(LogOperation kind, const Predicate& matches) const {
+  Running& entries = running_.at(row_of(kind));
+  for (auto next = entries.begin(); next != entries.end();) {
+    ++visits_;
+    const Admission entry = next->lock();
+    if (!entry || entry->is_cancelled()) {
+      next = entries.erase(next);
+      continue;
+    }
+    if (matches(*entry)) return true;
+    ++next;
   }
-  // A reload precedes those that wait. Appends cancel nothing, and can wait in large numbers.
-  if (operation == LogOperation::kReload || operation == LogOperation::kAppend) return;
-  for (const Waiter& waiter : waiting_)
-    cancel(waiter.entry);
+  return false;
+}
+
+void LogGate::cancel_for(LogOperation operation, const std::stop_token& caller) {
+  for (std::size_t i = 0; i < kLogOperationCount; ++i) {
+    const auto kind = static_cast<LogOperation>(i);
+    if (conflict_of(operation, kind) != Conflict::kCancels) continue;
+    if (caller.stop_possible() && kind == LogOperation::kUpload) continue;
+    for (const std::weak_ptr<GateEntry>& running : std::exchange(running_.at(i), {})) {
+      ++visits_;
+      const Admission entry = running.lock();
+      if (entry && entry->stop.request_stop()) count_overlap(operation, *entry);
+    }
+    const auto queue = waiting_.find({kind, false});
+    // A reload precedes those that wait.
+    if (queue == waiting_.end() || operation == LogOperation::kReload) continue;
+    for (const Waiter& waiter : queue->second) {
+      ++visits_;
+      if (waiter.entry) waiter.entry->stop.request_stop();
+    }
+  }
 }
 
 void LogGate::cancel_pinning_backups() {
-  for (const std::weak_ptr<GateEntry>& running : running_) {
+  for (const std::weak_ptr<GateEntry>& running :
+       Running(running_.at(row_of(LogOperation::kBackup)))) {
     const Admission entry = running.lock();
-    if (entry && entry->operation == LogOperation::kBackup && entry->segments.last_base >= 0)
-      entry->stop.request_stop();
+    if (entry && entry->segments.last_base >= 0) entry->stop.request_stop();
   }
 }
 
@@ -132,31 +156,39 @@ std::optional<LogOperation> LogGate::blocker(LogOperation wanted, SegmentRange s
 
 std::optional<LogOperation> LogGate::find_blocker(LogOperation wanted, SegmentRange segments,
                                                   const Counts& ahead) const {
-  for (const std::weak_ptr<GateEntry>& running : running_) {
-    const Admission entry = running.lock();
-    if (!entry || entry->is_cancelled()) continue;
-    const bool overlaps = std::max(segments.first_base, entry->segments.first_base) <=
-                          std::min(segments.last_base, entry->segments.last_base);
-    if (excludes(wanted, entry->operation) ||
-        (overlaps && conflict_of(wanted, entry->operation) == Conflict::kAvoidsSegments))
-      return entry->operation;
+  const auto overlaps = [&](const GateEntry& entry) {
+    return std::max(segments.first_base, entry.segments.first_base) <=
+           std::min(segments.last_base, entry.segments.last_base);
+  };
+  for (std::size_t i = 0; i < kLogOperationCount; ++i) {
+    if (running_.at(i).empty()) continue;
+    const auto kind = static_cast<LogOperation>(i);
+    if (excludes(wanted, kind) && any_running(kind, [](const GateEntry&) { return true; }))
+      return kind;
+    if (conflict_of(wanted, kind) == Conflict::kAvoidsSegments &&
+        segments.first_base <= segments.last_base && any_running(kind, overlaps))
+      return kind;
   }
   return waiting_.empty() ? std::nullopt : waiting_blocker(wanted, ahead);
 }
 
 Offset LogGate::available_end(LogOperation wanted, Offset first_base) const {
   Offset end = kUnlimited;
-  for (const std::weak_ptr<GateEntry>& running : running_) {
-    const Admission entry = running.lock();
-    if (!entry || entry->is_cancelled()) continue;
-    if (conflict_of(wanted, entry->operation) != Conflict::kAvoidsSegments) continue;
-    const Offset first = std::max(first_base, entry->segments.first_base);
-    if (first <= entry->segments.last_base) end = std::min(end, first);
+  const auto lower_end = [&](const GateEntry& entry) {
+    const Offset first = std::max(first_base, entry.segments.first_base);
+    if (first <= entry.segments.last_base) end = std::min(end, first);
+    return end == first_base;
+  };
+  for (std::size_t i = 0; i < kLogOperationCount; ++i) {
+    const auto kind = static_cast<LogOperation>(i);
+    if (conflict_of(wanted, kind) == Conflict::kAvoidsSegments && any_running(kind, lower_end))
+      break;
   }
   return end;
 }
 
 bool LogGate::has_turn(const Waiter& waiter, const Counts& ahead) const {
+  ++visits_;
   return !lifecycle_.check_open().ok() ||
          !find_blocker(waiter.operation, {}, waiter.is_step ? Counts{} : ahead);
 }
@@ -170,16 +202,28 @@ Admission LogGate::hold(LogOperation operation, SegmentRange segments) {
 }
 
 void LogGate::admit(LogOperation operation, const Admission& entry) {
-  std::erase_if(running_, [&](const std::weak_ptr<GateEntry>& running) {
-    const Admission other = running.lock();
-    if (other && !other->is_cancelled() && lifecycle_.check_open().ok())
-      count_overlap(operation, *other);
-    return other == nullptr;
-  });
+  if (overlap_counts != nullptr && lifecycle_.check_open().ok()) {
+    for (std::size_t i = 0; i < kLogOperationCount; ++i) {
+      any_running(static_cast<LogOperation>(i), [operation](const GateEntry& other) {
+        count_overlap(operation, other);
+        return true;
+      });
+    }
+  }
   if (entry == nullptr) return;
   // A close waits for everything that anything waits for.
   if (conflict_of(LogOperation::kClose, operation) == Conflict::kWaits) entry->awaited_at = this;
-  running_.push_back(entry);
+  // Checking several entries for each new one keeps the ended ones from accumulating.
+  Running& entries = running_.at(row_of(operation));
+  for (int checked = 0; checked < 3 && !entries.empty(); ++checked) {
+    ++visits_;
+    if (entries.front().expired()) {
+      entries.pop_front();
+    } else {
+      entries.splice(entries.end(), entries, entries.begin());
+    }
+  }
+  entries.push_back(entry);
 }
 
 void LogGate::arrive(Waiter waiter) {
@@ -191,23 +235,40 @@ void LogGate::arrive(Waiter waiter) {
   ++waiting_counts_.at(row_of(waiter.operation));
   lifecycle_.set_appends_wait(waiting_blocker(LogOperation::kAppend, waiting_counts_).has_value());
   const bool is_first = waiter.operation == LogOperation::kReload;
-  waiting_.insert(is_first ? waiting_.begin() : waiting_.end(), std::move(waiter));
+  ++arrivals_;
+  waiter.position = is_first ? -arrivals_ : arrivals_;
+  std::list<Waiter>& queue = waiting_[{waiter.operation, waiter.is_step}];
+  queue.insert(is_first ? queue.begin() : queue.end(), std::move(waiter));
+}
+
+/// Returns the queue of the earliest waiter that has its turn.
+LogGate::Queues::iterator LogGate::find_next() {
+  std::vector<Queues::iterator> queues;
+  queues.reserve(waiting_.size());
+  for (auto queue = waiting_.begin(); queue != waiting_.end(); ++queue)
+    queues.push_back(queue);
+  std::ranges::sort(queues, {},
+                    [](Queues::iterator queue) { return queue->second.front().position; });
+  Counts ahead{};
+  for (const Queues::iterator& queue : queues) {
+    const Waiter& first = queue->second.front();
+    if (has_turn(first, ahead)) return queue;
+    ++ahead.at(row_of(first.operation));
+  }
+  return waiting_.end();
 }
 
 void LogGate::dispatch() {
   if (waiting_.empty() || std::exchange(is_dispatching_, true)) return;
-  for (;;) {
-    Counts ahead{};
-    auto next = waiting_.begin();
-    for (; next != waiting_.end() && !has_turn(*next, ahead); ++next)
-      ++ahead.at(row_of(next->operation));
-    if (next == waiting_.end()) break;
-    if (needs_reload(next->operation)) {
+  for (auto next = find_next(); next != waiting_.end(); next = find_next()) {
+    std::list<Waiter>& queue = next->second;
+    if (needs_reload(queue.front().operation)) {
       lifecycle_.start_reload();
       continue;
     }
-    Waiter waiter = std::move(*next);
-    waiting_.erase(next);
+    Waiter waiter = std::move(queue.front());
+    queue.pop_front();
+    if (queue.empty()) waiting_.erase(next);
     --waiting_counts_.at(row_of(waiter.operation));
     lifecycle_.set_appends_wait(
         waiting_blocker(LogOperation::kAppend, waiting_counts_).has_value());

@@ -4,6 +4,8 @@
 // operation blocks nothing, and starts no further change. A log that has failed or is closing holds
 // nobody back, so each caller checks the lifecycle once it is admitted.
 //
+// Operations are listed by kind, so an admission costs the same however many run or wait.
+//
 // THREADS  the shard's driver. The admission of an operation that can be cancelled may be read and
 // destroyed on any thread, and may outlive the log.
 #pragma once
@@ -12,11 +14,12 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
-#include <vector>
+#include <utility>
 
 #include "oncelog/types.h"
 
@@ -77,6 +80,8 @@ class LogGate {
   void cancel_pinning_backups();
   /// Runs the waiting operations whose turn has come. Call it when the log fails or closes.
   void dispatch();
+  /// How often a running or waiting operation was examined.
+  std::uint64_t visits() const { return visits_; }
 
  private:
   using Counts = std::array<std::uint32_t, kLogOperationCount>;
@@ -85,11 +90,19 @@ class LogGate {
     bool is_step = false;  // it passes those that wait, which may be waiting for its operation
     Admission entry;       // null for `pass` and `resume`
     std::function<void(Admission)> then;
+    std::int64_t position = 0;  // among all waiters
   };
+  /// By operation and `is_step`. Only the first of a queue can have its turn. None is empty.
+  using Queues = std::map<std::pair<LogOperation, bool>, std::list<Waiter>>;
+  /// Entries may end on any thread, so they are removed when they are next visited.
+  using Running = std::list<std::weak_ptr<GateEntry>>;
 
   void request(LogOperation operation, const std::stop_token& caller,
                std::function<void(Admission)> then);
   void arrive(Waiter waiter);
+  template <class Predicate>
+  bool any_running(LogOperation kind, const Predicate& matches) const;
+  Queues::iterator find_next();
   std::optional<LogOperation> find_blocker(LogOperation wanted, SegmentRange segments,
                                            const Counts& ahead) const;
   bool has_turn(const Waiter& waiter, const Counts& ahead) const;
@@ -97,8 +110,10 @@ class LogGate {
   void admit(LogOperation operation, const Admission& entry);
 
   LogLifecycle& lifecycle_;
-  std::vector<std::weak_ptr<GateEntry>> running_;
-  std::list<Waiter> waiting_;
+  mutable std::array<Running, kLogOperationCount> running_;
+  mutable std::uint64_t visits_ = 0;
+  Queues waiting_;
+  std::int64_t arrivals_ = 0;
   Counts waiting_counts_{};
   bool is_dispatching_ = false;
 };
