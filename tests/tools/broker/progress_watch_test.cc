@@ -1,6 +1,13 @@
-// When a stop counts as stalled, and what it reports.
+// When a stop counts as stalled, and what the broker reports.
 #include "tools/broker/net/progress_watch.h"
 
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <array>
+#include <cstddef>
+#include <cstdlib>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -22,6 +29,26 @@ TEST(ProgressReport, StallsOnlyAfterItsPatienceSinceTheLastStep) {
   EXPECT_TRUE(stop.report(50));
   EXPECT_FALSE(stop.report(52));
   EXPECT_NE(last.find("stopping for 52 s: closed 3 of 10 logs"), std::string::npos) << last;
+}
+
+TEST(ServiceManager, IsNotifiedOfReadinessOnAnAbstractSocket) {
+  const std::string name = "@oncelog-test-" + std::to_string(::getpid());
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  name.copy(&address.sun_path[1], name.size() - 1, 1);
+  const int manager = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  ASSERT_EQ(::bind(manager, reinterpret_cast<const sockaddr*>(&address),
+                   static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size())),
+            0);
+  ::setenv("NOTIFY_SOCKET", name.c_str(), 1);  // NOLINT(concurrency-mt-unsafe)
+
+  notify_ready();
+
+  ::unsetenv("NOTIFY_SOCKET");  // NOLINT(concurrency-mt-unsafe)
+  std::array<char, 64> message{};
+  EXPECT_GT(::recv(manager, message.data(), message.size() - 1, 0), 0);
+  EXPECT_STREQ(message.data(), "READY=1");
+  ::close(manager);
 }
 
 }  // namespace

@@ -314,6 +314,7 @@ Status serve(const ServeArguments& arguments) {
   const Status outcome = run_broker(*loop, *threads, *node, server, signals, [&] {
     progress.reset();
     log_start(*node, arguments);
+    broker::notify_ready();
   });
   status.forward_to(nullptr);
   const std::int64_t patience = kStalledSeconds + node->topics().log_count() / kLogsPerExtraSecond;

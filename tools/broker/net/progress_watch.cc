@@ -71,6 +71,10 @@ void note_progress(const StoreProgress& progress) {
   ++latest.steps;
 }
 
+void notify_ready() {
+  notify_service_manager("READY=1");
+}
+
 ProgressReport::ProgressReport(std::string activity, std::int64_t patience_seconds)
     : activity_(std::move(activity)),
       patience_seconds_(patience_seconds),

@@ -17,6 +17,9 @@ namespace oncelog::tools::broker {
 /// Records the latest step of the process's store. THREADS  any.
 void note_progress(const StoreProgress& progress);
 
+/// Notifies systemd that the broker accepts clients, if $NOTIFY_SOCKET is set.
+void notify_ready();
+
 /// Logs the progress of a start or stop, and asks systemd to wait while there is some.
 class ProgressReport {
  public:
