@@ -9,6 +9,7 @@
 
 #include <gtest/gtest.h>
 
+#include "index/derived_file.h"
 #include "tests/support/assert_ok.h"
 #include "tests/txn/log_support.h"
 
@@ -69,6 +70,28 @@ TEST_F(RefilledReserve, IsRemovedWithoutOtherFilesWhenItIsDisabled) {
   const std::vector<DirEntry> left = io_.files().list("data").value();
   ASSERT_EQ(left.size(), 1U);
   EXPECT_EQ(left[0].name, "oncelog.reserve.1.txt");
+}
+
+TEST_F(RefilledReserve, ReplacesDeletedAndTruncatedPiecesWithoutAMargin) {
+  io_.disk().set_capacity(kReserveBytes);
+  ASSERT_OK(remove_if_exists(io_.files(), "data/oncelog.reserve.3"));
+  ASSERT_OK(io_.files().open("data/oncelog.reserve.16", OpenMode::kCreate).value()->truncate(0));
+
+  ASSERT_OK(reserve_.refill());
+
+  EXPECT_EQ(reserve_.take_lost_bytes(), kReserveBytes / 8);
+  EXPECT_EQ(reserve_.held_bytes(), kReserveBytes);
+  EXPECT_EQ(io_.disk().used_bytes(), kReserveBytes);
+}
+
+TEST_F(RefilledReserve, ForgetsDeletedSpares) {
+  ReserveFiles files(io_.files(), "data");
+  ASSERT_OK(files.set_spares(3));
+  ASSERT_OK(remove_if_exists(io_.files(), "data/oncelog.reserve.inode.2"));
+
+  files.forget_lost();
+
+  EXPECT_EQ(files.spares(), 2);
 }
 
 TEST(NewReserve, IsAllocatedAtStartupOnlyOnASmallDisk) {

@@ -200,8 +200,20 @@ bool Reserve::release_piece(Demand& demand) {
   return held_.bytes() < before || held_.spares() < spares;
 }
 
+/// Needs no margin: appends would use up the freed space, and leave none for the next start.
+/// REQUIRES: mutex_ is held.
+Status Reserve::replace_lost() {
+  const std::int64_t bytes = held_.bytes();
+  const std::int64_t spares = held_.spares();
+  held_.forget_lost();
+  lost_bytes_ += bytes - held_.bytes();
+  if (held_.bytes() < bytes) ONCELOG_TRY(held_.reallocate(bytes, base_ > 0 ? base_ : bytes));
+  return held_.set_spares(spares);
+}
+
 Status Reserve::refill() {
   const std::lock_guard lock(mutex_);
+  ONCELOG_TRY(replace_lost());
   ONCELOG_TRY_ASSIGN(const bool has_space, measure_space());
   if (!has_space || !measure_inodes()) return {};
   const std::int64_t held = held_.bytes();

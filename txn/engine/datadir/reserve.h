@@ -6,7 +6,7 @@
 // again when the reserve has been rewritten and some space remains. Only writing proves that
 // there is space, because the free space that a file system reports ignores quotas.
 //
-// The files may be deleted while the store is closed. After a crash on a full disk, startup uses
+// The files may be deleted, and are then replaced. After a crash on a full disk, startup uses
 // the remaining ones, and the directory starts as full if the missing part does not fit.
 //
 // The reserve grows with the files that the logs write when they close. With a journal, it also has
@@ -77,8 +77,11 @@ class Reserve {
   }
   /// Marks the directory full and releases a piece. Returns false if none could be released.
   bool release_piece(Demand& demand);
-  /// Grows the reserve if there is space for the whole missing part and a margin.
+  /// Replaces deleted files, and grows the reserve if there is space for the whole missing part and
+  /// a margin.
   Status refill();
+  /// The bytes that `refill` has found deleted or truncated since the last call. Does not block.
+  std::int64_t take_lost_bytes() { return lost_bytes_.exchange(0); }
 
   bool is_full() const { return is_full_.load(std::memory_order_relaxed); }
   /// Records that a write found no space.
@@ -87,8 +90,6 @@ class Reserve {
   }
   /// Reveals a full period that began and ended between two calls of `is_full`.
   std::uint64_t times_full() const { return times_full_; }
-  /// Whether `refill` has nothing to do or to check.
-  bool is_complete() const { return held_bytes() == whole_bytes() && !has_inode_limit_; }
   /// The size on a disk with enough space.
   std::int64_t whole_bytes() const { return without_tails() + tail_room_; }
   /// The number of spare inodes that the logs need; 0 while the file system has plenty.
@@ -111,6 +112,7 @@ class Reserve {
   bool may_be_partial() const { return least_tail_room_ > 0; }
   std::int64_t closing_bytes() const;
   std::int64_t without_tails() const;
+  Status replace_lost();
   Result<bool> measure_space();
   bool measure_inodes();
   void distrust_free_space();
@@ -131,6 +133,7 @@ class Reserve {
   std::int64_t most_spares_ = 0;  // held so far; at most `wanted_spares_` once that is measured
   bool existed_ = false;
   std::atomic<std::int64_t> most_held_{0};
+  std::atomic<std::int64_t> lost_bytes_{0};
   std::atomic<std::int64_t> wanted_{0};  // the target on this disk; at most `whole_bytes`
   std::atomic<std::int64_t> configured_{0};
   std::atomic<std::int64_t> tail_room_{0};

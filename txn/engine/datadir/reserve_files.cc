@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -87,6 +88,27 @@ Status ReserveFiles::load_piece(std::int64_t number) {
   pieces_.push_back({number, bytes, number == 0 || bytes == 0 || bytes < stat.size});
   bytes_ += bytes;
   return {};
+}
+
+void ReserveFiles::forget_lost() {
+  std::erase_if(pieces_, [this](const Piece& piece) {
+    const std::string path = piece_path(piece.number);
+    const Result<FileStat> stat = files_.stat(path);
+    const bool is_lost = stat.ok() ? stat->size < piece.bytes && remove_if_exists(files_, path).ok()
+                                   : stat.error().code == ErrorCode::kNotFound;
+    if (is_lost) bytes_ -= piece.bytes;
+    return is_lost;
+  });
+  if (spare_numbers_.empty()) return;
+  const Result<std::vector<DirEntry>> entries = files_.list(directory_);
+  if (!entries.ok()) return;
+  std::set<std::int64_t> listed;
+  for (const DirEntry& entry : *entries) {
+    if (const auto number = reserve_file_number(entry.name, kReserveSparePrefix))
+      listed.insert(*number);
+  }
+  std::erase_if(spare_numbers_, [&](std::int64_t number) { return !listed.contains(number); });
+  spares_ = std::ssize(spare_numbers_);
 }
 
 Status ReserveFiles::grow_towards(std::int64_t target, std::int64_t base) {

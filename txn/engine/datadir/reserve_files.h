@@ -30,6 +30,9 @@ class ReserveFiles {
 
   /// Measures the files in this listing of the directory, and changes none.
   Status load(const std::vector<DirEntry>& entries);
+  /// Forgets the files that another program has deleted, and unlinks those that it has truncated.
+  /// A file that cannot be examined still counts.
+  void forget_lost();
   bool empty() const { return pieces_.empty() && spare_numbers_.empty(); }
   /// The space that unlinking all pieces frees.
   std::int64_t bytes() const { return bytes_; }

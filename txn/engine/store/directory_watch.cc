@@ -92,15 +92,32 @@ void DirectoryWatch::probe_or_refill() {
   Reserve& reserve = data_dir_.reserve();
   demanded_bytes_ = reserve.whole_bytes();
   demanded_spares_ = reserve.whole_spares();
-  if (reserve.is_complete() && !is_full_) return;
+  if (demanded_bytes_ == 0 && !is_full_) return;
   const std::int64_t held = reserve.held_bytes();
   const std::int64_t spares = reserve.held_spares();
   run([&reserve] { return reserve.refill(); },
-      [this, &reserve, held, spares](const Status&) {
+      [this, &reserve, held, spares](const Status& refilled) {
+        report_refill(refilled);
         const bool has_grown = reserve.held_bytes() > held || reserve.held_spares() > spares;
         const std::int64_t pause_ns = has_grown ? 0 : is_full_ ? kFullRetryNs : kRefillRetryNs;
         next_ns_ = clock_.monotonic_ns() + pause_ns;
       });
+}
+
+void DirectoryWatch::report_refill(const Status& refilled) {
+  if (const std::int64_t lost = data_dir_.reserve().take_lost_bytes(); lost > 0) {
+    events_.emit(StoreEvent::Kind::kWarning, {},
+                 data_dir_.path() + ": replacing " + std::to_string(lost) +
+                     " deleted bytes of oncelog.reserve*, which recovery needs on a full disk");
+  }
+  if (refilled.ok()) {
+    refill_failures_ = FailureStreak();
+  } else if (!refill_failures_.knows_cause(refilled.error())) {
+    refill_failures_.add(refilled.error(), clock_.monotonic_ns(), {});
+    events_.emit(StoreEvent::Kind::kWarning, {},
+                 data_dir_.path() + ": cannot allocate the reserve, and will retry: " +
+                     to_string(refilled.error()));
+  }
 }
 
 void DirectoryWatch::end_probe(const Status& probed) {

@@ -16,6 +16,7 @@
 
 #include "txn/engine/datadir/data_dir.h"
 #include "txn/engine/shard/shard.h"
+#include "txn/engine/state/failure_streak.h"
 #include "txn/engine/store/event_sink.h"
 
 namespace oncelog {
@@ -36,6 +37,7 @@ class DirectoryWatch {
   void write_checkpoints();
   bool has_demand_risen() const;
   void probe_or_refill();
+  void report_refill(const Status& refilled);
   void run(std::function<Status()> work, std::function<void(Status)> then);
   void end_probe(const Status& probed);
 
@@ -47,6 +49,7 @@ class DirectoryWatch {
   bool is_busy_ = false;
   bool is_suspect_ = false;
   std::size_t failed_probes_ = 0;  // consecutive
+  FailureStreak refill_failures_;
   std::int64_t next_ns_;
   // The whole reserve at the last refill. The first one waits for `next_ns_`.
   std::int64_t demanded_bytes_ = INT64_MAX;
