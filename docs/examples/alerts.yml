@@ -51,6 +51,13 @@ groups:
         annotations:
           summary: "{{ $labels.directory }} will be full within four hours"
           runbook: docs/guides/operations.md#full-disk
+      - alert: OncelogMaintenanceFailing
+        expr: oncelog_log_maintenance_failures > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.task }} task of {{ $labels.topic }}-{{ $labels.partition }} keeps failing"
+          runbook: docs/guides/operations.md#symptoms
       - alert: OncelogHangingTransaction
         expr: oncelog_log_oldest_open_transaction_seconds > 900
         for: 1m

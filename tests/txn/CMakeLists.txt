@@ -40,6 +40,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   log/task_test.cc
   log/log_unreplicated_test.cc
   log/permitted_outcomes_test.cc
+  maintenance/background_tasks_test.cc
   maintenance/log_retention_test.cc
   maintenance/retention_test.cc
   read/fetch_corruption_test.cc

@@ -8,36 +8,12 @@
 #include <gtest/gtest.h>
 
 #include "tests/txn/compaction/compaction_support.h"
+#include "tests/txn/compaction/slow_pass.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {
-
-/// A pass whose steps are made one by one.
-class Steps {
- public:
-  explicit Steps(SimStore& store)
-      : store_(store), log_(StoreCore::of(store.store())->find({"t", 0}).open) {}
-
-  Result<CompactionStep> next() {
-    return wait_for<CompactionStep>(
-        log_->shard(), [&](const CompactionStepDone& done) { log_->compact(run_, done); });
-  }
-  /// The rest of the pass.
-  Result<CompactionStep> finish() {
-    while (true) {
-      Result<CompactionStep> step = next();
-      if (!step.ok() || step->done) return step;
-      store_.io().clock().advance_ms(1);
-    }
-  }
-
- private:
-  SimStore& store_;
-  const std::shared_ptr<LogCore> log_;
-  const std::shared_ptr<CompactionRun> run_ = std::make_shared<CompactionRun>(CompactionOptions{});
-};
 
 // The pass went on, took what was cut for damage, and noted offsets as clean that were given again
 // (H-107).
@@ -50,12 +26,12 @@ TEST(CompactionMeanwhile, ATruncationEndsThePass) {
   const LogState state = log->state().value();
   ASSERT_GT(state.segments.size(), 3U);
   const Offset last_sealed = state.segments[state.segments.size() - 2].base_offset;
-  Steps pass(store);
-  ASSERT_TRUE(pass.next().ok());  // the keys are read
+  SlowPass pass(store.store(), *log);
+  pass.run_for_ms(500);  // the keys are read
 
   ASSERT_TRUE(log->truncate(last_sealed + 1).ok());
 
-  const Result<CompactionStep> ended = pass.finish();
+  const Result<CompactionResult> ended = pass.finish();
   ASSERT_FALSE(ended.ok());
   EXPECT_EQ(ended.error().code, ErrorCode::kBusy) << to_string(ended.error());
   for (int i = 0; i < 20; ++i)
@@ -71,13 +47,13 @@ TEST(CompactionMeanwhile, ADeletionOfItsSegmentsIsNoErrorOfTheDisk) {
   for (int i = 0; i < 100; ++i)
     put(*log, std::to_string(i % 7), std::string(100, 'x'));
   ASSERT_TRUE(log->roll().ok());
-  Steps pass(store);
-  ASSERT_TRUE(pass.next().ok());
+  SlowPass pass(store.store(), *log);
+  pass.run_for_ms(500);
   ASSERT_TRUE(log->delete_records(50).ok());
   ASSERT_GT(log->apply_retention().value(), 1U);
   ASSERT_EQ(log->apply_retention().value(), 0U);  // removes the files, too
 
-  const Result<CompactionStep> ended = pass.finish();
+  const Result<CompactionResult> ended = pass.finish();
 
   ASSERT_FALSE(ended.ok());
   EXPECT_EQ(ended.error().code, ErrorCode::kBusy) << to_string(ended.error());
@@ -119,12 +95,11 @@ TEST(CompactionMeanwhile, NoPassStartsWhileAScrubRewritesIndexes) {
   const auto indexes = std::make_shared<SegmentIndexes>(
       SegmentIndexes{std::make_unique<OffsetIndex>(0, 4096), std::make_unique<TimeIndex>(0, 4096),
                      std::make_unique<TxnIndex>(0)});
-  std::optional<Result<CompactionStep>> during;
+  std::optional<Result<CompactionResult>> during;
 
   const Status repaired = wait_for_status(core->route(), [&](const Done& done) {
     core->save_indexes(core->segments_to_scrub().front(), indexes, done);
-    core->compact(std::make_shared<CompactionRun>(CompactionOptions{}),
-                  [&](const Result<CompactionStep>& step) { during = step; });
+    core->compact({}, [&](const Result<CompactionResult>& step) { during = step; });
   });
 
   ASSERT_TRUE(repaired.ok());

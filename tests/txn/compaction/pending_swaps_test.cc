@@ -10,7 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/txn/compaction/compaction_support.h"
-#include "txn/engine/shard/shard_calls.h"
+#include "tests/txn/compaction/slow_pass.h"
 #include "txn/engine/store/store_core.h"
 
 namespace oncelog::testing {
@@ -96,15 +96,10 @@ class CompactionPending : public ::testing::Test {
     store_->kill_and_reopen(log_, three_batch_segments());
     expect_intact();
   }
-  Result<CompactionStep> step(const std::shared_ptr<CompactionRun>& run) {
-    return wait_for<CompactionStep>(
-        core()->shard(), [&](const CompactionStepDone& done) { core()->compact(run, done); });
-  }
-  std::shared_ptr<CompactionRun> save_two_copies() {
-    auto run = std::make_shared<CompactionRun>(CompactionOptions{});
-    for (int i = 0; i < 10 && run->pending->copies.size() < 2; ++i) {
-      EXPECT_TRUE(step(run).ok());
-    }
+  SlowPass save_two_copies() {
+    SlowPass run(store_->store(), *log_);
+    while (!run.has_ended() && count_files(".index.cleaned") < 2)
+      run.run_for_ms(20);
     EXPECT_EQ(count_files(".index.cleaned"), 2);
     return run;
   }
@@ -170,15 +165,11 @@ class CompactionPending : public ::testing::Test {
 };
 
 TEST_F(CompactionPending, APassThatADeletionEndsLeavesNoCopy) {
-  const std::shared_ptr<CompactionRun> run = save_two_copies();
+  auto run = save_two_copies();
   ASSERT_TRUE(log_->delete_records(3).ok());
   ASSERT_TRUE(log_->apply_retention().ok());
 
-  Result<CompactionStep> last = step(run);
-  while (last.ok() && !last->done)
-    last = step(run);
-
-  EXPECT_FALSE(last.ok());
+  EXPECT_FALSE(run.finish().ok());
   EXPECT_EQ(count_files(".cleaned"), 0);
 }
 
@@ -214,13 +205,16 @@ TEST_F(CompactionPending, AWriteErrorRemovesTheCopies) {
 TEST_F(CompactionPending, CloseRemovesTheCopies) {
   auto run = save_two_copies();
   ASSERT_TRUE(log_->close().ok());
-  run.reset();  // it must not outlive the store
+  EXPECT_FALSE(run.finish().ok());
   EXPECT_EQ(count_files(".cleaned"), 0);
   reopen_and_expect_intact();
 }
 
 TEST_F(CompactionPending, AbandonedCopiesAreRemovedEvenAfterAFailedAttempt) {
-  save_two_copies();
+  auto run = save_two_copies();
+  core()->route().post([this] { core()->gate().cancel_for(LogOperation::kClose); });
+  ASSERT_FALSE(run.finish().ok());
+  ASSERT_EQ(count_files(".index.cleaned"), 2);
   ASSERT_TRUE(log_->delete_records(4).ok());  // no later group has their bases
   ASSERT_EQ(log_->apply_retention().value(), 3U);
   table_ = table_of(contents_of(*log_));
@@ -235,17 +229,16 @@ TEST_F(CompactionPending, RetentionEndsThePass) {
   ASSERT_TRUE(log_->delete_records(1).ok());
   ASSERT_EQ(log_->apply_retention().value(), 1U);
   table_.erase("u0");
-  EXPECT_FALSE(step(run).ok());
+  EXPECT_FALSE(run.finish().ok());
   EXPECT_EQ(count_files(".index.cleaned"), 0);
-  run.reset();
   must_compact(*log_);
   reopen_and_expect_intact();
 }
 
 TEST_F(CompactionPending, TruncationEndsThePass) {
-  const auto run = save_two_copies();
+  auto run = save_two_copies();
   ASSERT_TRUE(log_->truncate(--end_).ok());
-  EXPECT_FALSE(step(run).ok());
+  EXPECT_FALSE(run.finish().ok());
   expect_intact();
 }
 

@@ -49,7 +49,11 @@ Status write_index_files(FileSystem& files, const std::string& directory, Offset
 }
 
 DerivedFileWriter::DerivedFileWriter(const LogContext& log)
-    : env_(log.env), metadata_(log.metadata), tasks_(log.tasks), gate_(log.gate) {}
+    : env_(log.env),
+      metadata_(log.metadata),
+      tasks_(log.tasks),
+      gate_(log.gate),
+      background_(log.background) {}
 
 void DerivedFileWriter::load(const LoadedLog& loaded) {
   ONCELOG_ASSERT(!tasks_.busy());
@@ -133,14 +137,11 @@ void DerivedFileWriter::notify_seal_waiters() {
 void DerivedFileWriter::finish_seal(const Status& status) {
   sealing_ = false;
   if (seals_.empty()) return;  // `drop_seals` ran during the write
+  background_.record(BackgroundTask::kIndexes, status);
   if (!status.ok()) {
     last_error_ = status.error();
-    if (!failed_by_shortage(status)) {
-      env_.notify(StoreEvent::Kind::kFailed, metadata_.name(),
-                  "cannot save indexes: " + to_string(status.error()));
-    }
     notify_seal_waiters();
-    return;  // retried by the next `on_durable`, and on close
+    return;  // retried by the next `on_durable`, after a backoff, and on close
   }
   last_error_.reset();
   const Seal& seal = seals_.front();
@@ -262,6 +263,7 @@ void DerivedFileWriter::write_checkpoint(const Done& ended) {
       [this, after, ended](const Status& saved) {
         if (saved.ok()) saved_entries_ = *after;
         if (!saved.ok()) saved_entries_.sidecar.bytes = 0;
+        background_.record(BackgroundTask::kCheckpoint, saved);
         ended(saved);
       },
       nullptr, is_append);

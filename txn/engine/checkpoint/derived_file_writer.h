@@ -24,6 +24,7 @@
 #include "storage/base/cache_line.h"
 #include "txn/engine/segment/log_segment.h"
 #include "txn/engine/shard/file_update.h"
+#include "txn/engine/state/background_tasks.h"
 #include "txn/engine/state/log_context.h"
 #include "txn/engine/state/log_environment.h"
 #include "txn/engine/state/log_gate.h"
@@ -132,6 +133,7 @@ class DerivedFileWriter {
   const LogMetadata& metadata_;
   LogTasks& tasks_;
   LogGate& gate_;
+  BackgroundTasks& background_;
   bool sealing_ = false;
   std::vector<std::function<void()>> seal_waiters_;
   std::size_t log_start_saves_ = 0;  // in progress; the next two fields describe them

@@ -6,7 +6,6 @@
 
 #include "index/derived_file.h"
 #include "storage/io/disk_share.h"
-#include "storage/io/shortage.h"
 
 namespace oncelog {
 namespace {
@@ -60,7 +59,7 @@ Result<std::int64_t> FileRemoval::step() {
     std::string path = std::move(waiting_.front());
     waiting_.pop_front();
     const Result<RemovedPiece> piece = rename_and_remove_piece(files_, path);
-    if (!piece.ok() && is_shortage(piece.error())) postponed_.push_back(path);
+    if (!piece.ok()) postponed_.push_back(path);
     ONCELOG_TRY(piece.status());
     freed += piece->bytes;
     if (!piece->is_unlinked) waiting_.push_front(std::move(path));

@@ -21,11 +21,12 @@ class FileRemoval {
   explicit FileRemoval(FileSystem& files) : files_(files) {}
 
   void add(std::vector<std::string> paths);
-  /// Frees about one piece and returns the number of bytes. A file whose removal fails is dropped
-  /// from the list, or postponed until `try_again` if descriptors or memory were short.
+  /// Frees about one piece and returns the number of bytes. A file whose removal fails is
+  /// postponed until `try_again`.
   Result<std::int64_t> step();
   /// Whether there is nothing to do, apart from postponed files.
   bool empty() const { return waiting_.empty(); }
+  bool has_postponed() const { return !postponed_.empty(); }
   /// Queues the postponed files again.
   void try_again();
   /// Stops, and returns the paths of the remaining files.

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "storage/base/block_cache.h"
-#include "storage/io/pause.h"
 #include "storage/scheduler/scheduled_files.h"
 #include "txn/engine/copy/log_backup.h"
 #include "txn/engine/log/blocking_poll.h"
@@ -398,17 +397,8 @@ Result<ScrubReport> Log::scrub(const ScrubOptions& options) {
 }
 
 Result<CompactionResult> Log::compact(const CompactionOptions& options) {
-  constexpr std::int64_t kWaitMaxNs = 100'000'000;  // so that a close is noticed promptly
-  const auto run = std::make_shared<CompactionRun>(options);
-  while (true) {
-    ONCELOG_TRY_ASSIGN(
-        CompactionStep step,
-        wait_for<CompactionStep>(
-            core_->route(), [&](const CompactionStepDone& done) { core_->compact(run, done); }));
-    if (step.done) return std::move(step.result);
-    if (step.wait_ns > 0)
-      ONCELOG_TRY(pause(core_->shard().io(), std::min(step.wait_ns, kWaitMaxNs)));
-  }
+  return wait_for<CompactionResult>(
+      core_->route(), [&](const CompactionDone& done) { core_->compact({options}, done); });
 }
 
 Result<LogState> Log::state() const {

@@ -24,6 +24,7 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
       timer_(env_, [this] { return tick(); }),
       tasks_(env_, timer_, [this] { return tail_.drain(); }),
       gate_(lifecycle_),
+      background_(env_, metadata_, lifecycle_, tasks_),
       damage_([this](std::string message) {
         env_.notify(StoreEvent::Kind::kDamaged, metadata_.name(), std::move(message));
       }),
@@ -47,7 +48,7 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
                  checkpoint_scheduler_),
       swapper_(context(),
                {derived_files_, sidecar_, tail_, appender_, checkpoint_scheduler_, reaper_}),
-      compactor_(context(), derived_files_, tail_, checkpoint_scheduler_, swapper_),
+      compactor_(context(), derived_files_, tail_, roller_, checkpoint_scheduler_, swapper_),
       reloader_(context(),
                 {derived_files_, tail_, appender_, preparer_, checkpoint_scheduler_, copy_},
                 [this](LoadedLog loaded) { return install(std::move(loaded)); }) {
@@ -133,10 +134,34 @@ std::int64_t LogCore::tick() {
   if (lifecycle_.is(LogPhase::kReloading) || lifecycle_.is(LogPhase::kSuspended)) return kNextTick;
   if (!lifecycle_.is_open() || lifecycle_.read_only()) return kNoDeadline;
   const std::int64_t checkpoint_ns = checkpoint_scheduler_.tick(appender_.last_append_ns());
-  if (has_unsaved_settings() && settings_.retry_ns() <= env_.clock->monotonic_ns())
-    tasks_.start(save_settings_again());
-  const std::int64_t settings_ns = has_unsaved_settings() ? settings_.retry_ns() : kNoDeadline;
-  return std::min({checkpoint_ns, settings_ns, retention_.tick(), reaper_.tick()});
+  return std::min({checkpoint_ns, repeat_failed_saves(), retention_.tick(), reaper_.tick()});
+}
+
+/// Returns the next deadline.
+std::int64_t LogCore::repeat_failed_saves() {
+  std::int64_t settings_ns = settings_.retry_ns();
+  if (!has_unsaved_settings() || settings_ns <= env_.clock->monotonic_ns()) {
+    settings_ns = background_.start_if(
+        has_unsaved_settings(), BackgroundTask::kSettings,
+        [this](const Done& done) { tasks_.start(save_settings_again(), done); });
+  }
+  // Derived files must not take the space that retention needs. Its return wakes the timer.
+  if (env_.data_dir->reserve().is_full()) return settings_ns;
+  const auto write_indexes = [this](const Done& done) {
+    derived_files_.when_sealed([this, done] {
+      const auto& error = derived_files_.last_error();
+      done(error ? Status(*error) : Status());
+    });
+  };
+  const auto save_sidecar = [this](const Done& done) {
+    checkpoint_scheduler_.save_sidecar(done);
+    tail_.start_sync();
+  };
+  const auto repeat = [this](BackgroundTask task, const BackgroundTasks::Work& work) {
+    return background_.start_if(background_.is_failing(task), task, work);
+  };
+  return std::min({settings_ns, repeat(BackgroundTask::kIndexes, write_indexes),
+                   repeat(BackgroundTask::kCheckpoint, save_sidecar)});
 }
 
 Result<LogState> LogCore::state() const {
@@ -158,6 +183,7 @@ LogGauges LogCore::gauges() const {
   gauges.unsaved_bytes = checkpoint_scheduler_.backlog().file_bytes;
   gauges.corrupt_reads = damage_.corrupt_reads();
   gauges.lost_offsets = damage_.lost_offsets();
+  if (lifecycle_.check_writable().ok()) gauges.maintenance_failures = background_.failures();
   if (copy_.is_tiered())
     measure_tiers(copy_, segments_, leading_epoch() && !metadata_.options().remote_copy_disable,
                   gauges);

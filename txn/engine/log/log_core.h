@@ -55,6 +55,7 @@
 #include "txn/engine/remote/tiered_reader.h"
 #include "txn/engine/segment/read_view.h"
 #include "txn/engine/segment/segment_set.h"
+#include "txn/engine/state/background_tasks.h"
 #include "txn/engine/state/log_context.h"
 #include "txn/engine/state/log_environment.h"
 #include "txn/engine/state/log_gate.h"
@@ -213,6 +214,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
 
   // ---- maintenance
   LogGate& gate() { return gate_; }
+  BackgroundTasks& background() { return background_; }
   /// Starts the periodic work, once the log is open.
   void start_timer() { timer_.wake(); }
   void delete_records(Offset offset, std::function<void(Result<Offset>)> done,
@@ -232,8 +234,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
                  std::move(done));
   }
   const Retention& retention() const { return retention_; }
-  void compact(const std::shared_ptr<CompactionRun>& run, const CompactionStepDone& done) {
-    tasks_.start(compactor_.compact(run), done);
+  void compact(const CompactionRequest& request, const CompactionDone& done) {
+    tasks_.start(compactor_.compact(request), done);
   }
   double compaction_wanted() const { return compactor_.compaction_wanted(); }
   bool has_outgrown_live_state() const { return compactor_.has_outgrown_live_state(); }
@@ -276,10 +278,13 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void abandon(const Error& why);
 
  private:
-  LogContext context() { return {env_, metadata_, lifecycle_, tasks_, segments_, gate_, damage_}; }
+  LogContext context() {
+    return {env_, metadata_, lifecycle_, tasks_, segments_, gate_, damage_, background_};
+  }
   FinalFiles final_files() { return checkpoint_scheduler_.final_files(retention_.left_deleted()); }
   /// Returns the next deadline.
   std::int64_t tick();
+  std::int64_t repeat_failed_saves();
   void on_copy_changed();
   Status check_tiering(const LogOptions& options) const;
   Task<Status> reconfigure(SettingsChange change);
@@ -305,6 +310,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   LogTimer timer_;
   LogTasks tasks_;
   LogGate gate_;
+  BackgroundTasks background_;
   DamageMonitor damage_;
   LogReader reader_;
   [[no_unique_address]] DerivedFileWriter derived_files_;  // shares its last cache line

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string_view>
 
 #include "oncelog/types.h"
 
@@ -33,6 +35,7 @@ struct LogGauges {
   std::int64_t unuploaded_bytes = 0;  ///< of the sealed segments, on a leader that uploads
   bool has_diverged = false;
   std::int64_t unsaved_bytes = 0;  ///< in its segment files, that recovery would scan
+  std::map<std::string_view, std::int64_t> maintenance_failures = {};  ///< consecutive, by task
 };
 
 }  // namespace oncelog

@@ -28,7 +28,8 @@ std::string describe_compaction(const CompactionResult& pass) {
 }  // namespace
 
 Compactor::Compactor(const LogContext& log, DerivedFileWriter& derived_files, LogTail& tail,
-                     CheckpointScheduler& checkpoint_scheduler, SegmentSwapper& swapper)
+                     SegmentRoller& roller, CheckpointScheduler& checkpoint_scheduler,
+                     SegmentSwapper& swapper)
     : env_(log.env),
       metadata_(log.metadata),
       lifecycle_(log.lifecycle),
@@ -36,8 +37,10 @@ Compactor::Compactor(const LogContext& log, DerivedFileWriter& derived_files, Lo
       segments_(log.segments),
       gate_(log.gate),
       damage_(log.damage),
+      background_(log.background),
       derived_files_(derived_files),
       tail_(tail),
+      roller_(roller),
       checkpoint_scheduler_(checkpoint_scheduler),
       swapper_(swapper) {}
 
@@ -99,7 +102,7 @@ bool Compactor::has_outgrown_live_state() const {
          std::max(kGrowthBytesMin, range.clean_bytes / kRewritesPerByteMax);
 }
 
-Status Compactor::check_compaction(const CompactionRun& run) const {
+Status Compactor::check_compaction(const Pass& run) const {
   ONCELOG_TRY(lifecycle_.check_writable());
   if (!metadata_.options().cleanup_compact) {
     return make_error(ErrorCode::kPolicyViolation, "cleanup.policy does not include \"compact\"")
@@ -110,7 +113,7 @@ Status Compactor::check_compaction(const CompactionRun& run) const {
                       "the disk is full, and compaction needs space for the new segments")
         .at(metadata_.directory());
   }
-  if (!lifecycle_.is_open() || run.is_outdated()) {
+  if (!lifecycle_.is_open() || (run.admission && run.admission->is_cancelled())) {
     return concurrent_change_error(metadata_.directory());
   }
   if (run.admission) return {};
@@ -124,49 +127,34 @@ Status Compactor::check_compaction(const CompactionRun& run) const {
       .at(metadata_.directory());
 }
 
-Task<Result<CompactionStep>> Compactor::compact(std::shared_ptr<CompactionRun> run) {
-  Task<Result<CompactionStep>> next = advance(run);
-  Result<CompactionStep> result = co_await next;
-  const bool has_ended = !result.ok() || result->done;
-  if (has_ended) co_await remove_unfinished(*run);
-  co_return result;
-}
-
-/// Removes the copy that a pass was writing when it failed or found corruption. If the log is not
-/// open or this fails too, the reload, close or next pass does so.
-Task<Signal> Compactor::remove_unfinished(CompactionRun& run) {
-  const Offset base = unfinished_base_;
-  if (base == kNoOffset || !run.admission || run.admission->is_cancelled() || !lifecycle_.is_open())
-    co_return Signal();
-  run.has_discarded = true;
-  const auto remove = [&] {
-    return remove_cleaned_files(*env_.files, metadata_.directory(), base);
-  };
-  const Status removed = co_await tasks_.on_executor(remove);
-  if (removed.ok()) unfinished_base_ = kNoOffset;
-  co_return Signal();
-}
-
-Task<Result<CompactionStep>> Compactor::advance(std::shared_ptr<CompactionRun> run) {
+Task<Result<CompactionResult>> Compactor::compact(CompactionRequest request) {
+  if (request.rolls_first) {
+    ONCELOG_CO_TRY(
+        co_await completion<Result<Offset>>([&](const auto& done) { roller_.roll(done); }));
+    // Leaves the writer's callback.
+    co_await completion<Signal>([&](const auto& then) { env_.route->post(then); });
+  }
   // Like any other write, a new pass makes a suspended log reload.
-  if (!run->cleaner && lifecycle_.is(LogPhase::kSuspended) && !env_.data_dir->reserve().is_full())
+  if (lifecycle_.is(LogPhase::kSuspended) && !env_.data_dir->reserve().is_full())
     ONCELOG_CO_TRY(co_await gate_.until_resumed());
-  const Status allowed = check_compaction(*run);
-  if (!allowed.ok()) co_return co_await fail_pass(*run, allowed.error());
-  if (run->cleaner) co_return co_await step(*run);
-
-  if (!run->admission) run->admission = gate_.hold(LogOperation::kCompaction);
-  if (!run->options.only_if_due) ONCELOG_CO_TRY(co_await seal_first());
-  ONCELOG_CO_TRY(check_compaction(*run));
-  run->range = cleanable();
-  if (run->options.only_if_due && !is_due(run->range)) {
-    CompactionStep nothing{.done = true};
-    CompactionResult& result = nothing.result;
-    result.cleaned_from = result.cleaned_to = result.cleanable_to = run->range.first_dirty;
+  Pass run;
+  run.deadline_ns = request.deadline_ns;
+  ONCELOG_CO_TRY(check_compaction(run));
+  run.admission = gate_.hold(LogOperation::kCompaction);
+  if (!request.options.only_if_due) ONCELOG_CO_TRY(co_await seal_first());
+  ONCELOG_CO_TRY(check_compaction(run));
+  run.range = cleanable();
+  if (request.options.only_if_due && !is_due(run.range)) {
+    CompactionResult nothing;
+    nothing.cleaned_from = nothing.cleaned_to = nothing.cleanable_to = run.range.first_dirty;
     co_return nothing;
   }
-  ONCELOG_CO_TRY(co_await start_cleaner(*run));
-  co_return co_await step(*run);
+  ONCELOG_CO_TRY(co_await start_cleaner(run));
+  Result<CompactionResult> result = co_await clean_and_swap(run);
+  const Status status = result.status();
+  co_await remove_copies(run, status);
+  if (status.ok()) background_.record(BackgroundTask::kCompaction, status);  // also if manual
+  co_return result;
 }
 
 /// Waits until the indexes of recently rolled segments are saved, so that the pass can include
@@ -185,7 +173,7 @@ Task<Status> Compactor::seal_first() {
 
 /// Collects the live producers, one bucket of the table per message, so that appends are not
 /// delayed. A producer that appends meanwhile keeps one unnecessary empty batch.
-Task<Status> Compactor::start_cleaner(CompactionRun& run) {
+Task<Status> Compactor::start_cleaner(Pass& run) {
   CleaningTask task;
   const auto add = [&](const KnownProducer& producer) {
     if (!producer.has_batches()) {
@@ -216,17 +204,33 @@ Task<Status> Compactor::start_cleaner(CompactionRun& run) {
   co_return Status();
 }
 
-/// Returns the time until the rate limit allows the next step.
-std::int64_t Compactor::due_in_ns(const CompactionRun& run) const {
-  const std::int64_t passed_ns = env_.clock->monotonic_ns() - run.begun_ns;
+/// Returns the time from which the rate limit allows the next step.
+std::int64_t Compactor::next_step_ns(const Pass& run) const {
   const auto rate = static_cast<double>(metadata_.options().cleaner_bytes_per_second_max);
-  const auto wanted_ns =
-      static_cast<std::int64_t>(static_cast<double>(run.cleaner->bytes_moved()) * 1e9 / rate);
-  return wanted_ns - passed_ns;
+  return run.begun_ns +
+         static_cast<std::int64_t>(static_cast<double>(run.cleaner->bytes_moved()) * 1e9 / rate);
+}
+
+/// Waits for the rate limit, and fails if the pass must end.
+Task<Status> Compactor::until_next_step(const Pass& run) {
+  constexpr std::int64_t kSleepNsMax = 100'000'000;  // to notice a cancellation or a new rate
+  for (;;) {
+    const std::int64_t now_ns = env_.clock->monotonic_ns();
+    if (now_ns >= run.deadline_ns) run.admission->stop.request_stop();
+    ONCELOG_CO_TRY(check_compaction(run));
+    if (run.ahead || now_ns >= next_step_ns(run)) co_return Status();
+    const std::int64_t wake_ns =
+        std::min(next_step_ns(run), std::min(now_ns + kSleepNsMax, run.deadline_ns));
+    const auto sleep = [&](const std::function<void()>& then) {
+      // The log may move to another shard meanwhile.
+      env_.shard->post_at(wake_ns, [route = env_.route, then] { route->post(then); });
+    };
+    co_await completion<Signal>(sleep);
+  }
 }
 
 /// Cleans a few megabytes, and sets `run.ahead`.
-void Compactor::clean_ahead(CompactionRun& run, const Done& done) {
+void Compactor::clean_ahead(Pass& run, const Done& done) {
   const auto clean = [this, &run]() -> Status {
     const Result<Cleaner::Next>& next = run.ahead.emplace(run.cleaner->step());
     if (!next.ok() || *next != Cleaner::Next::kSwap) return {};
@@ -242,33 +246,32 @@ void Compactor::clean_ahead(CompactionRun& run, const Done& done) {
   tasks_.run(clean, end, &env_.maintenance->executor());
 }
 
-Task<Result<CompactionStep>> Compactor::step(CompactionRun& run) {
-  if (!run.ahead) {
-    if (const std::int64_t wait_ns = due_in_ns(run); wait_ns > 0)
-      co_return CompactionStep{.wait_ns = wait_ns};
-    ONCELOG_CO_TRY(co_await completion([&](const Done& done) { clean_ahead(run, done); }));
+Task<Result<CompactionResult>> Compactor::clean_and_swap(Pass& run) {
+  Status corruption;  // ends the cleaning; finished groups are still swapped
+  for (;;) {
+    ONCELOG_CO_TRY(co_await until_next_step(run));
+    if (!run.ahead)
+      ONCELOG_CO_TRY(co_await completion([&](const Done& done) { clean_ahead(run, done); }));
+    const Result<Cleaner::Next> next = *std::exchange(run.ahead, {});
+    if (!next.ok()) {
+      corruption = classify_failure(run, next.error());
+      if (corruption.error().code != ErrorCode::kDamaged) co_return corruption.error();
+    }
+    leftover_bases_.clear();  // the first step has removed their files
+    if (!next.ok() || *next == Cleaner::Next::kDone) break;
+    if (*next == Cleaner::Next::kSwap)
+      ONCELOG_CO_TRY(co_await completion([&](const Done& done) { swap_and_step(run, done); }));
   }
-  Result<Cleaner::Next> next = *std::exchange(run.ahead, {});
-  if (!next.ok()) {
-    const Error error = classify_failure(run, next.error());
-    if (error.code != ErrorCode::kDamaged) co_return co_await fail_pass(run, error);
-    run.corruption = error;
-    next = Cleaner::Next::kDone;
-  }
-  leftover_bases_.clear();  // the first step has removed their files
-  if (*next == Cleaner::Next::kSwap) {
-    ONCELOG_CO_TRY(co_await completion([&](const Done& done) { swap_and_step(run, done); }));
-  } else if (*next == Cleaner::Next::kDone) {
-    if (run.pending->copies.empty()) co_return co_await finish_pass(run);
-    Task<Status> swap = swapper_.swap_all(std::exchange(*run.pending, {}));
+  if (!run.pending.copies.empty()) {
+    Task<Status> swap = swapper_.swap_all(std::exchange(run.pending, {}));
     ONCELOG_CO_TRY(co_await swap);
-    run.ahead = Cleaner::Next::kDone;
+    ONCELOG_CO_TRY(check_compaction(run));
   }
-  co_return CompactionStep();
+  co_return co_await finish_pass(run, corruption);
 }
 
 /// Reports a damaged file of the log, unless retention has removed its segment.
-Error Compactor::classify_failure(const CompactionRun& run, const Error& error) {
+Error Compactor::classify_failure(const Pass& run, const Error& error) {
   const std::optional<Offset> base = segment_of(error);
   const bool is_live =
       base && *base >= segments_.all().front()->base_offset() && !lifecycle_.is(LogPhase::kClosed);
@@ -281,18 +284,9 @@ Error Compactor::classify_failure(const CompactionRun& run, const Error& error) 
   return error;
 }
 
-/// If the log is not open, the reload, close or next pass removes the pending copies.
-Task<Error> Compactor::fail_pass(CompactionRun& run, const Error& error) {
-  if (run.pending->copies.empty() || run.is_outdated() || !lifecycle_.is_open()) co_return error;
-  run.has_discarded = true;
-  Task<Status> discard = swapper_.discard(std::exchange(*run.pending, {}), error);
-  const Status why = co_await discard;
-  co_return why.error();
-}
-
 /// Swaps the finished segment, which is I/O-bound, concurrently with the next cleaning step.
-void Compactor::swap_and_step(CompactionRun& run, const Done& done) {
-  const bool cleans = due_in_ns(run) <= 0;
+void Compactor::swap_and_step(Pass& run, const Done& done) {
+  const bool cleans = next_step_ns(run) <= env_.clock->monotonic_ns();
   const auto first = std::make_shared<std::optional<Status>>();
   const Done end_one = [first, done](const Status& status) {
     if (first->has_value()) return done(status.ok() ? **first : status);
@@ -304,36 +298,53 @@ void Compactor::swap_and_step(CompactionRun& run, const Done& done) {
   tasks_.start(swapper_.add(run.pending, std::move(cleaned)), end_one);
 }
 
-Task<Result<CompactionStep>> Compactor::finish_pass(const CompactionRun& run) {
-  ONCELOG_ASSERT(run.cleaner != nullptr && run.pending->copies.empty());
-  CompactionStep last;
-  last.done = true;
-  last.result = run.cleaner->result();
-  env_.shard->metrics().count_compaction(last.result);
-  if (last.result.records_written < last.result.records_read) {
-    env_.notify(StoreEvent::Kind::kCompacted, metadata_.name(), describe_compaction(last.result));
+Task<Result<CompactionResult>> Compactor::finish_pass(const Pass& run, const Status& corruption) {
+  ONCELOG_ASSERT(run.cleaner != nullptr && run.pending.copies.empty());
+  CompactionResult result = run.cleaner->result();
+  env_.shard->metrics().count_compaction(result);
+  if (result.records_written < result.records_read) {
+    env_.notify(StoreEvent::Kind::kCompacted, metadata_.name(), describe_compaction(result));
   }
-  for (std::size_t i = 0; i < std::min(last.result.skipped.size(), kSkipEventsMax); ++i) {
+  for (std::size_t i = 0; i < std::min(result.skipped.size(), kSkipEventsMax); ++i) {
     env_.notify(StoreEvent::Kind::kDamaged, metadata_.name(),
-                "compaction skipped unreadable data: " + last.result.skipped[i].what);
+                "compaction skipped unreadable data: " + result.skipped[i].what);
   }
-  if (run.corruption) {
-    last.result.cleaned_to = last.result.cleaned_from;
-    last.result.skipped.push_back({run.corruption->offset, to_string(*run.corruption)});
+  if (!corruption.ok()) {
+    result.cleaned_to = result.cleaned_from;
+    result.skipped.push_back({corruption.error().offset, to_string(corruption.error())});
   } else if (const std::optional<CorruptSegment> corrupt = first_corrupt_segment()) {
-    last.result.skipped.push_back({corrupt->error.offset, to_string(corrupt->error)});
+    result.skipped.push_back({corrupt->error.offset, to_string(corrupt->error)});
   }
   // Write the cleaner checkpoint last. If it is lost, the range is only cleaned again.
   env_.data_dir->set_cleaned_to(metadata_.name(),
-                                std::max(run.range.first_dirty, last.result.cleaned_to));
+                                std::max(run.range.first_dirty, result.cleaned_to));
   ONCELOG_CO_TRY(co_await completion(
       [&](const Done& done) { derived_files_.write_offset_checkpoints(done); }));
-  if (!lifecycle_.is_open()) co_return last;
+  if (!lifecycle_.is_open()) co_return result;
   std::ignore = co_await completion([&](const Done& done) {
     checkpoint_scheduler_.save_sidecar(done);
     tail_.start_sync();
   });
-  co_return last;
+  co_return result;
+}
+
+/// Removes the copies that a failure or corruption has left. If the pass was cancelled or this
+/// fails too, the reload, close or next pass does so.
+Task<Signal> Compactor::remove_copies(Pass& run, const Status& why) {
+  const auto owns_files = [&] { return !run.admission->is_cancelled() && lifecycle_.is_open(); };
+  if (!run.pending.copies.empty() && owns_files()) {
+    Task<Status> discard = swapper_.discard(std::exchange(run.pending, {}), why);
+    std::ignore = co_await discard;
+  }
+  const Offset base = unfinished_base_;
+  if (base == kNoOffset || !owns_files()) co_return Signal();
+  const auto remove = [&] {
+    run.cleaner.reset();  // otherwise the shard would free the space, by closing the file
+    return remove_cleaned_files(*env_.files, metadata_.directory(), base);
+  };
+  const Status removed = co_await tasks_.on_executor(remove);
+  if (removed.ok()) unfinished_base_ = kNoOffset;
+  co_return Signal();
 }
 
 std::vector<std::string> Compactor::unfinished_files() const {

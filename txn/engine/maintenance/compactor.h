@@ -1,4 +1,4 @@
-// Runs a compaction pass over an open log, one step at a time.
+// Runs a compaction pass over an open log, as one coroutine.
 //
 //   choose   the cleanable range                                   compaction/cleanable.h
 //   collect  the producers whose last batches must be kept
@@ -7,7 +7,7 @@
 //   finish   the cleaner checkpoint, then a sidecar with the new segments only
 //
 // A truncation, deletion or close between two steps ends the pass. So does a corrupt segment, and
-// later passes stay below it.
+// later passes stay below it. The log is idle while a pass waits for its rate limit.
 //
 // THREADS  the shard's driver; cleaning runs on the maintenance executor.
 #pragma once
@@ -26,56 +26,42 @@
 #include "oncelog/types.h"
 
 #include "txn/engine/append/log_tail.h"
+#include "txn/engine/append/segment_roller.h"
 #include "txn/engine/checkpoint/derived_file_writer.h"
 #include "txn/engine/compaction/cleanable.h"
 #include "txn/engine/compaction/cleaner.h"
 #include "txn/engine/maintenance/checkpoint_scheduler.h"
 #include "txn/engine/maintenance/segment_swapper.h"
 #include "txn/engine/segment/segment_set.h"
+#include "txn/engine/state/background_tasks.h"
 #include "txn/engine/state/log_context.h"
 #include "txn/engine/state/log_environment.h"
 #include "txn/engine/state/log_gate.h"
 #include "txn/engine/state/log_lifecycle.h"
 #include "txn/engine/state/log_metadata.h"
 #include "txn/engine/state/log_tasks.h"
+#include "txn/engine/state/log_timer.h"
 
 namespace oncelog {
 
-/// A compaction pass in progress. The caller keeps it until the last step, or destroys it to cancel
-/// the pass.
-struct CompactionRun {
-  explicit CompactionRun(const CompactionOptions& requested) : options(requested) {}
-
-  const CompactionOptions options;
-  Cleanable range;
-  std::unique_ptr<Cleaner> cleaner;  ///< null until cleaning starts
-  /// The result of the last cleaning step, until it is acted on.
-  std::optional<Result<Cleaner::Next>> ahead;
-  std::shared_ptr<PendingSwaps> pending = std::make_shared<PendingSwaps>();
-  std::optional<Error> corruption;  ///< ended the cleaning; finished groups are still swapped
-  std::int64_t begun_ns = 0;
-  bool has_discarded = false;  ///< pending copies were discarded; swap no later ones
-  Admission admission;         ///< from the first step on
-
-  bool is_outdated() const { return has_discarded || (admission && admission->is_cancelled()); }
+struct CompactionRequest {
+  CompactionOptions options = {};
+  bool rolls_first = false;  ///< so that the pass includes the active segment
+  /// The pass cancels itself at this monotonic time.
+  std::int64_t deadline_ns = kNoDeadline;
 };
 
-struct CompactionStep {
-  bool done = false;
-  std::int64_t wait_ns = 0;      ///< how long the rate limit delays the next step
-  CompactionResult result = {};  ///< set if `done`
-};
-
-using CompactionStepDone = std::function<void(Result<CompactionStep>)>;
+using CompactionDone = std::function<void(Result<CompactionResult>)>;
 
 class Compactor {
  public:
   Compactor(const LogContext& log, DerivedFileWriter& derived_files, LogTail& tail,
-            CheckpointScheduler& checkpoint_scheduler, SegmentSwapper& swapper);
+            SegmentRoller& roller, CheckpointScheduler& checkpoint_scheduler,
+            SegmentSwapper& swapper);
 
-  /// Runs the next step of a pass. kBusy during another pass, or after a truncation or deletion;
+  /// kBusy during another pass, after a truncation or deletion, or at the deadline;
   /// kPolicyViolation without "compact" in cleanup.policy.
-  Task<Result<CompactionStep>> compact(std::shared_ptr<CompactionRun> run);
+  Task<Result<CompactionResult>> compact(CompactionRequest request);
   Cleanable cleanable() const;
   /// The priority of a pass, for comparison with other logs; 0 if none is due.
   double compaction_wanted() const;
@@ -85,21 +71,32 @@ class Compactor {
   std::vector<std::string> unfinished_files() const;
 
  private:
+  /// The state that the functions of one pass share.
+  struct Pass {
+    Admission admission;
+    std::int64_t deadline_ns = kNoDeadline;
+    std::int64_t begun_ns = 0;
+    Cleanable range;
+    std::unique_ptr<Cleaner> cleaner;
+    /// The result of the last cleaning step, until it is acted on.
+    std::optional<Result<Cleaner::Next>> ahead;
+    PendingSwaps pending;
+  };
+
   Offset compactable_end() const;
   std::optional<CorruptSegment> first_corrupt_segment() const;
   bool is_due(const Cleanable& range) const;
-  Status check_compaction(const CompactionRun& run) const;
-  Task<Result<CompactionStep>> advance(std::shared_ptr<CompactionRun> run);
-  Task<Signal> remove_unfinished(CompactionRun& run);
+  Status check_compaction(const Pass& run) const;
   Task<Status> seal_first();
-  Task<Status> start_cleaner(CompactionRun& run);
-  std::int64_t due_in_ns(const CompactionRun& run) const;
-  void clean_ahead(CompactionRun& run, const Done& done);
-  Task<Result<CompactionStep>> step(CompactionRun& run);
-  Error classify_failure(const CompactionRun& run, const Error& error);
-  void swap_and_step(CompactionRun& run, const Done& done);
-  Task<Error> fail_pass(CompactionRun& run, const Error& error);
-  Task<Result<CompactionStep>> finish_pass(const CompactionRun& run);
+  Task<Status> start_cleaner(Pass& run);
+  std::int64_t next_step_ns(const Pass& run) const;
+  Task<Status> until_next_step(const Pass& run);
+  void clean_ahead(Pass& run, const Done& done);
+  Task<Result<CompactionResult>> clean_and_swap(Pass& run);
+  Error classify_failure(const Pass& run, const Error& error);
+  void swap_and_step(Pass& run, const Done& done);
+  Task<Result<CompactionResult>> finish_pass(const Pass& run, const Status& corruption);
+  Task<Signal> remove_copies(Pass& run, const Status& why);
 
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
@@ -108,8 +105,10 @@ class Compactor {
   const SegmentSet& segments_;
   LogGate& gate_;
   DamageMonitor& damage_;
+  BackgroundTasks& background_;
   DerivedFileWriter& derived_files_;
   LogTail& tail_;
+  SegmentRoller& roller_;
   CheckpointScheduler& checkpoint_scheduler_;
   SegmentSwapper& swapper_;
 

@@ -23,7 +23,11 @@ constexpr std::int64_t kClosingBytesMax = 8 << 20;
 }  // namespace
 
 FileReaper::FileReaper(const LogContext& log)
-    : env_(log.env), metadata_(log.metadata), lifecycle_(log.lifecycle), tasks_(log.tasks) {}
+    : env_(log.env),
+      metadata_(log.metadata),
+      lifecycle_(log.lifecycle),
+      tasks_(log.tasks),
+      background_(log.background) {}
 
 void FileReaper::add_deleted(std::vector<std::string>& paths) {
   const std::int64_t now_ms = env_.clock->wall_ms();
@@ -43,12 +47,18 @@ bool FileReaper::take_due_files() {
 std::int64_t FileReaper::tick() {
   constexpr std::int64_t kWaitMaxMs = 1'000;  // the wall clock may jump
   const std::int64_t now_ms = env_.clock->wall_ms();
-  if (!removing_) removal_.try_again();
   begin_removal();
   if (removing_) return kNextTick;
+  const std::int64_t retry_ns = background_.start_if(
+      removal_.has_postponed(), BackgroundTask::kRemoval, [this](const Done& done) {
+        removal_.try_again();
+        begin_removal();
+        when_removed(done);
+      });
   due_ms_.erase(due_ms_.begin(), due_ms_.upper_bound(now_ms));
-  if (due_ms_.empty()) return kNoDeadline;
-  return env_.clock->monotonic_ns() + std::min(*due_ms_.begin() - now_ms, kWaitMaxMs) * 1'000'000;
+  if (due_ms_.empty()) return retry_ns;
+  const std::int64_t wait_ms = std::min(*due_ms_.begin() - now_ms, kWaitMaxMs);
+  return std::min(retry_ns, env_.clock->monotonic_ns() + wait_ms * 1'000'000);
 }
 
 void FileReaper::begin_removal() {
@@ -86,6 +96,7 @@ bool FileReaper::remove_some() {
       },
       [this](const Status& status) {
         env_.maintenance->end_turn();
+        if (!status.ok()) background_.record(BackgroundTask::kRemoval, status);
         if (status.ok() && (!removal_.empty() || take_due_files())) {
           request_removal_step();
         } else {

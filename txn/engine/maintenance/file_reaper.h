@@ -14,6 +14,7 @@
 #include "storage/base/assert.h"
 #include "txn/engine/datadir/deleted_files.h"
 #include "txn/engine/datadir/file_removal.h"
+#include "txn/engine/state/background_tasks.h"
 #include "txn/engine/state/log_context.h"
 #include "txn/engine/state/log_environment.h"
 #include "txn/engine/state/log_lifecycle.h"
@@ -30,8 +31,7 @@ class FileReaper {
   void add_deleted(std::vector<std::string>& paths);
   /// Starts to remove the files that are due. On a full disk all are due.
   void begin_removal();
-  /// As `begin_removal`, including files that were postponed for lack of descriptors or memory.
-  /// Returns the next deadline.
+  /// As `begin_removal`, and repeats failed removals. Returns the next deadline.
   std::int64_t tick();
   bool is_removing() const { return removing_; }
   /// REQUIRES: is_removing().
@@ -54,6 +54,7 @@ class FileReaper {
   const LogMetadata& metadata_;
   const LogLifecycle& lifecycle_;
   LogTasks& tasks_;
+  BackgroundTasks& background_;
 
   DeletedFiles deleted_;
   FileRemoval removal_{*env_.files};  // the files that are due

@@ -86,6 +86,7 @@ Retention::Retention(const LogContext& log, DerivedFileWriter& derived_files,
       tasks_(log.tasks),
       segments_(log.segments),
       gate_(log.gate),
+      background_(log.background),
       derived_files_(derived_files),
       sidecar_(sidecar),
       tail_(tail),
@@ -269,6 +270,7 @@ Task<Result<Offset>> Retention::expire_in_both_tiers() {
 Task<Result<std::size_t>> Retention::apply_retention() {
   // Its failure was reported, and must not keep the other segments.
   if (left_deleted()) std::ignore = co_await finish_failed_renames();
+  Status removed;  // nor must a file that cannot be removed
   // Removals and the roll can take long, so they precede the admission.
   for (;;) {
     ONCELOG_CO_TRY(co_await gate_.until_resumed());
@@ -277,8 +279,15 @@ Task<Result<std::size_t>> Retention::apply_retention() {
     derived_files_.retry_seal();
     reaper_.begin_removal();
     if (!reaper_.is_removing()) break;
-    ONCELOG_CO_TRY(co_await completion([&](const Done& done) { reaper_.when_removed(done); }));
+    const Status last = co_await completion([&](const Done& done) { reaper_.when_removed(done); });
+    if (removed.ok()) removed = last;
   }
+  Result<std::size_t> deleted = co_await apply_limits();
+  if (deleted.ok()) ONCELOG_CO_TRY(removed);
+  co_return deleted;
+}
+
+Task<Result<std::size_t>> Retention::apply_limits() {
   if (copy_.awaits_bucket() && !segments_.embedder_sets_high_watermark()) co_return std::size_t{0};
   // After a crash, the recovery point can be below segments that no seal is left to pass.
   if (!derived_files_.has_seals() &&
@@ -333,26 +342,27 @@ bool Retention::should_roll_deleted() const {
 }
 
 std::int64_t Retention::tick() {
-  if (is_freeing_ || !(has_deleted_segments() || should_roll_deleted() || left_deleted()))
-    return free_at_ns_ = kNoDeadline;
+  const bool is_needed = has_deleted_segments() || should_roll_deleted() || left_deleted();
   const std::int64_t now_ns = env_.clock->monotonic_ns();
-  free_at_ns_ = std::min(free_at_ns_, now_ns + kFreeDelayNs);
-  if (now_ns < free_at_ns_) return free_at_ns_;
-  // What fails, or cannot be deleted yet, is found again by a later tick.
-  const auto on_end = [this, self = tasks_.keep_alive()](const auto&) {
-    is_freeing_ = false;
-    tasks_.check_idle();
-  };
-  is_freeing_ = true;
+  free_at_ns_ = is_needed ? std::min(free_at_ns_, now_ns + kFreeDelayNs) : kNoDeadline;
+  if (is_needed && now_ns < free_at_ns_) return free_at_ns_;
+  return background_.start_if(is_needed, BackgroundTask::kDeletion, [this](const Done& done) {
+    free_at_ns_ = kNoDeadline;
+    tasks_.start(free_deleted(), done);
+  });
+}
+
+/// A later tick finds the segments that cannot be deleted yet.
+Task<Status> Retention::free_deleted() {
   if (has_deleted_segments()) {
     derived_files_.retry_seal();
-    tasks_.start(drop_deleted_segments(), on_end);
+    ONCELOG_CO_TRY(co_await drop_deleted_segments());
   } else if (should_roll_deleted()) {
-    roller_.roll(on_end);
-  } else {
-    tasks_.start(finish_failed_renames(), on_end);
+    ONCELOG_CO_TRY(
+        co_await completion<Result<Offset>>([&](const auto& done) { roller_.roll(done); }));
   }
-  return free_at_ns_ = kNoDeadline;
+  if (!left_deleted()) co_return Status();
+  co_return co_await finish_failed_renames();
 }
 
 Task<Result<std::size_t>> Retention::catch_up(bool applies_limits) {
@@ -393,11 +403,7 @@ Task<Result<std::size_t>> Retention::drop_deleted_segments() {
       return mark_segments_deleted(*env_.files, metadata_.directory(), deleted, renamed);
     });
     reaper_.add_deleted(renamed);
-    if (!marked.ok() && !left_deleted()) {
-      using Kind = StoreEvent::Kind;
-      env_.notify(is_shortage(marked.error()) ? Kind::kWarning : Kind::kFailed, metadata_.name(),
-                  "cannot delete segments, and will retry: " + to_string(marked.error()));
-    }
+    if (!marked.ok()) background_.record(BackgroundTask::kDeletion, marked);
     for (const std::shared_ptr<LogSegment>& segment : deleted) {
       derived_files_.forget_snapshot_file(segment->base_offset());
       if (!marked.ok()) unrenamed_.insert(segment->base_offset());
@@ -429,6 +435,7 @@ Task<Status> Retention::finish_failed_renames() {
   ONCELOG_CO_TRY(marked);
   env_.shard->metrics().count_deleted_segments(unrenamed_.size());
   unrenamed_.clear();
+  background_.record(BackgroundTask::kDeletion, marked);
   env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
               "deleted the segments below offset " + std::to_string(first) + " after a retry");
   co_return Status();

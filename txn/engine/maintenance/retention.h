@@ -28,6 +28,7 @@
 #include "txn/engine/maintenance/retention_rules.h"
 #include "txn/engine/remote/manifest_copy.h"
 #include "txn/engine/segment/segment_set.h"
+#include "txn/engine/state/background_tasks.h"
 #include "txn/engine/state/log_context.h"
 #include "txn/engine/state/log_environment.h"
 #include "txn/engine/state/log_gate.h"
@@ -88,6 +89,8 @@ class Retention {
   Task<Result<Offset>> expire_in_both_tiers();
   Task<Result<Offset>> delete_below(Offset offset);
   Task<Signal> until_sealed();
+  Task<Result<std::size_t>> apply_limits();
+  Task<Status> free_deleted();
   Task<Result<std::size_t>> drop_deleted_segments();
   Task<Status> finish_failed_renames();
   Task<Status> raise_log_start(Offset start);
@@ -98,6 +101,7 @@ class Retention {
   LogTasks& tasks_;
   SegmentSet& segments_;
   LogGate& gate_;
+  BackgroundTasks& background_;
   DerivedFileWriter& derived_files_;
   SidecarBuilder& sidecar_;
   LogTail& tail_;
@@ -108,7 +112,6 @@ class Retention {
 
   std::set<Offset> unrenamed_;  // base offsets of unlisted segments whose renames have failed
   std::int64_t free_at_ns_ = kNoDeadline;
-  bool is_freeing_ = false;
 };
 
 }  // namespace oncelog

@@ -53,19 +53,19 @@ bool SegmentSwapper::is_enough(const PendingSwaps& pending) const {
          pending.bytes >= std::ssize(segments_.all()) * kPendingBytesPerSegment;
 }
 
-Task<Status> SegmentSwapper::add(std::shared_ptr<PendingSwaps> pending, CleanedSegment cleaned) {
+Task<Status> SegmentSwapper::add(PendingSwaps& pending, CleanedSegment cleaned) {
   unswapped_bases_.insert(cleaned.summary.base_offset);
-  pending->bytes += cleaned.summary.size;
+  pending.bytes += cleaned.summary.size;
   for (const std::shared_ptr<LogSegment>& source : cleaned.sources)
-    pending->bytes += source->size();
-  pending->copies.push_back(std::move(cleaned));
+    pending.bytes += source->size();
+  pending.copies.push_back(std::move(cleaned));
   Status saved = co_await tasks_.on_executor(
-      [&] { return save_cleaned(*env_.files, metadata_.directory(), pending->copies.back()); });
-  if (saved.ok() && !is_enough(*pending)) {
-    pending->copies.back().file.reset();  // `swap_one` reopens it
+      [&] { return save_cleaned(*env_.files, metadata_.directory(), pending.copies.back()); });
+  if (saved.ok() && !is_enough(pending)) {
+    pending.copies.back().file.reset();  // `swap_one` reopens it
     co_return saved;
   }
-  PendingSwaps all = std::exchange(*pending, {});
+  PendingSwaps all = std::exchange(pending, {});
   if (saved.ok()) co_return co_await swap_all(std::move(all));
   if (saved.error().code == ErrorCode::kNotFound)
     saved = concurrent_change_error(metadata_.directory());

@@ -63,7 +63,7 @@ class SegmentSwapper {
 
   /// Saves `cleaned` and adds it to `pending`, then calls `swap_all` if enough copies are pending.
   /// An error discards them all. REQUIRES, as do the next two: no swap is in progress.
-  Task<Status> add(std::shared_ptr<PendingSwaps> pending, CleanedSegment cleaned);
+  Task<Status> add(PendingSwaps& pending, CleanedSegment cleaned);
   /// An error before a copy's first rename removes it and the later copies. Any other stops the
   /// log's writer, and recovery completes that swap. REQUIRES: `pending` is not empty.
   Task<Status> swap_all(PendingSwaps pending);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "txn/engine/segment/segment_set.h"
+#include "txn/engine/state/background_tasks.h"
 #include "txn/engine/state/damage_monitor.h"
 #include "txn/engine/state/log_environment.h"
 #include "txn/engine/state/log_gate.h"
@@ -20,6 +21,7 @@ struct LogContext {
   SegmentSet& segments;
   LogGate& gate;
   DamageMonitor& damage;
+  BackgroundTasks& background;
 };
 
 }  // namespace oncelog

@@ -43,7 +43,7 @@ class ClosingMaintenance {
   std::int64_t now_ns() const { return control_.io().clock().monotonic_ns(); }
   Status run_on_each(const Logs& logs, const Work& work) const;
   Status wait(std::int64_t wait_ns) const;
-  Status compact(LogCore& log, const CompactionOptions& pass) const;
+  Status compact(LogCore& log, bool is_outgrown) const;
 
   const StoreOptions& options_;
   Shard& control_;
@@ -107,7 +107,10 @@ void ClosingMaintenance::confirm_expired(const Logs& logs) const {
 Status ClosingMaintenance::free_space(const Logs& logs) const {
   const bool applies = options_.retention_interval_ms > 0;
   return run_on_each(logs, [applies](LogCore& log, const std::function<void()>& done) {
-    log.catch_up_on_retention(applies, [done](const Result<std::size_t>&) { done(); });
+    log.catch_up_on_retention(applies, [&log, done](const Result<std::size_t>& deleted) {
+      log.background().record(BackgroundTask::kRetention, deleted.status());
+      done();
+    });
   });
 }
 
@@ -118,20 +121,21 @@ Status ClosingMaintenance::wait(std::int64_t wait_ns) const {
   });
 }
 
-Status ClosingMaintenance::compact(LogCore& log, const CompactionOptions& pass) const {
+Status ClosingMaintenance::compact(LogCore& log, bool is_outgrown) const {
   constexpr std::int64_t kBusyWaitNs = 10'000'000;
-  auto run = std::make_shared<CompactionRun>(pass);
+  CompactionRequest request{{.only_if_due = !is_outgrown}, is_outgrown, deadline_ns_};
+  // This is the last attempt, so it does not wait for a backoff.
+  const auto run_pass = [&](const Done& done) {
+    log.compact(request, [&log, done](const Result<CompactionResult>& outcome) {
+      log.background().record(BackgroundTask::kCompaction, outcome.status());
+      done(outcome.status());
+    });
+  };
   while (now_ns() < deadline_ns_) {
-    const Result<CompactionStep> step = wait_for<CompactionStep>(
-        log.route(), [&](const CompactionStepDone& done) { log.compact(run, done); });
-    if (step.ok() && step->done) break;
-    if (step.ok()) {
-      if (step->wait_ns > 0) ONCELOG_TRY(wait(step->wait_ns));
-      continue;
-    }
-    if (step.error().code != ErrorCode::kBusy) return step.error();
+    Status status = wait_for_status(log.route(), run_pass);
+    if (status.ok() || status.error().code != ErrorCode::kBusy) return status;
     // A periodic pass is running. The close would abort it.
-    run = std::make_shared<CompactionRun>(CompactionOptions{.only_if_due = true});
+    request = {{.only_if_due = true}, false, deadline_ns_};
     ONCELOG_TRY(wait(kBusyWaitNs));
   }
   return {};
@@ -151,14 +155,8 @@ Status ClosingMaintenance::compact_due(const Logs& logs) const {
   for (std::size_t i = 0; i < logs.size(); ++i) {
     if (priorities[i] > 0) due.emplace(priorities[i], logs[i].get());
   }
-  for (const auto& entry : due) {
-    if (now_ns() >= deadline_ns_) break;
-    LogCore& log = *entry.second;
-    const bool is_outgrown = entry.first >= kOutgrown;
-    const auto roll = [&log](const std::function<void(Result<Offset>)>& done) { log.roll(done); };
-    if (is_outgrown && !wait_for<Offset>(log.route(), roll).ok()) continue;
-    static_cast<void>(compact(log, {.only_if_due = !is_outgrown}));
-  }
+  for (const auto& [priority, log] : due)
+    static_cast<void>(compact(*log, priority >= kOutgrown));  // it reports a failure
   return {};
 }
 

@@ -24,7 +24,8 @@ constexpr std::int64_t kFirstRoundMsMax = 30'000;
 std::shared_ptr<LogCore> find_outgrown_log(const LogRegistry& logs) {
   for (const std::string_view topic : {kOffsetsLogTopic, kTransactionLogTopic}) {
     for (const std::shared_ptr<LogCore>& log : logs.cores_of(topic)) {
-      if (log->is_kept_small() && log->route().is_here() && log->has_outgrown_live_state())
+      if (log->is_kept_small() && log->route().is_here() && log->has_outgrown_live_state() &&
+          log->background().may_start(BackgroundTask::kCompaction))
         return log;
     }
   }
@@ -52,15 +53,10 @@ void Housekeeping::tick(const LogRegistry& logs) {
   advance(expiry_, logs, [](LogCore& log) { static_cast<void>(log.expire_producers()); });
   advance(uploads_, logs, sync_if_due);
   measure_log_state(logs);
-  if (!run_) shrink_internal_log(logs);
-  if (!run_) {
-    advance(compaction_, logs, [this](LogCore& log) {
-      const double priority = log.compaction_wanted();
-      if (priority > 0) due_.emplace(priority, log.weak_from_this());
-    });
-    if (compaction_.remaining.empty()) compact_next();
-  }
-  if (run_ && !stepping_ && clock_.monotonic_ns() >= next_step_ns_) step();
+  if (!is_compacting_) shrink_internal_log(logs);
+  if (is_compacting_) return;
+  advance(compaction_, logs, [this](LogCore& log) { queue_if_due(log); });
+  if (compaction_.remaining.empty()) compact_next();
 }
 
 void Housekeeping::expedite_retention() {
@@ -100,57 +96,48 @@ void Housekeeping::measure_log_state(const LogRegistry& logs) {
 void Housekeeping::shrink_internal_log(const LogRegistry& logs) {
   if (clock_.monotonic_ns() < next_shrink_ns_) return;
   const std::shared_ptr<LogCore> log = find_outgrown_log(logs);
-  if (log == nullptr) return;
-  log_ = log;
-  run_ = std::make_shared<CompactionRun>(CompactionOptions{});
-  stepping_ = true;
-  log->roll([this](const Result<Offset>& rolled) {
-    const Result<CompactionStep> outcome =
-        rolled.ok() ? Result<CompactionStep>(CompactionStep{}) : rolled.error();
-    shard_.dispatch([this, outcome] { end_step(outcome); });
-  });
+  if (log != nullptr) start_pass(*log, {.rolls_first = true});
+}
+
+void Housekeeping::queue_if_due(LogCore& log) {
+  if (const double priority = log.compaction_wanted(); priority > 0) {
+    due_.emplace(priority, log.weak_from_this());
+  } else if (log.background().is_failing(BackgroundTask::kCompaction) &&
+             log.check_writable_now().ok() &&
+             !(log.is_kept_small() && log.has_outgrown_live_state())) {
+    log.background().record(BackgroundTask::kCompaction, {});  // nothing is left to retry
+  }
 }
 
 void Housekeeping::compact_next() {
-  run_.reset();
-  log_.reset();
-  while (!log_ && !due_.empty()) {
-    log_ = due_.begin()->second.lock();
+  while (!is_compacting_ && !due_.empty()) {
+    const std::shared_ptr<LogCore> log = due_.begin()->second.lock();
     due_.erase(due_.begin());
+    if (log && log->route().is_here()) start_pass(*log, {.options = {.only_if_due = true}});
   }
-  if (log_) run_ = std::make_shared<CompactionRun>(CompactionOptions{.only_if_due = true});
 }
 
-void Housekeeping::step() {
-  ONCELOG_ASSERT(log_ != nullptr && run_ != nullptr && !stepping_);
-  if (!log_->route().is_here()) return compact_next();  // it has moved
-  stepping_ = true;
-  // The callback may replace both before the call returns.
-  const std::shared_ptr<LogCore> log = log_;
-  const std::shared_ptr<CompactionRun> run = run_;
-  log->compact(run, [this](const Result<CompactionStep>& outcome) {
-    shard_.dispatch([this, outcome] { end_step(outcome); });
-  });
-}
-
-void Housekeeping::end_step(const Result<CompactionStep>& outcome) {
-  stepping_ = false;
-  const std::int64_t wait_ns = outcome.ok() ? outcome->wait_ns : 0;
-  next_step_ns_ = clock_.monotonic_ns() + wait_ns;
-  // A pass may not have covered the whole log, and other logs may have become due meanwhile.
-  if (outcome.ok() && outcome->result.cleaned_to > outcome->result.cleaned_from)
-    compaction_.is_urgent = true;
-  const bool is_stuck = !outcome.ok() || (outcome->done && outcome->result.cleaned_to <=
-                                                               outcome->result.cleaned_from);
-  if (is_stuck && log_->is_kept_small()) next_shrink_ns_ = clock_.monotonic_ns() + kShrinkRetryNs;
-  if (!outcome.ok() || outcome->done) compact_next();
-  if (!run_ || wait_ns > 0) return;
-  // Posts twice, so that operations waiting for the log to be idle run first and are not starved.
-  shard_.post([this] {
-    shard_.post([this] {
-      if (run_ && !stepping_) step();
+void Housekeeping::start_pass(LogCore& log, const CompactionRequest& request) {
+  ONCELOG_ASSERT(!is_compacting_);
+  const bool is_kept_small = log.is_kept_small();
+  is_compacting_ = log.background().start(BackgroundTask::kCompaction, [&](const Done& done) {
+    log.compact(request, [this, done, is_kept_small](const Result<CompactionResult>& outcome) {
+      done(outcome.status());
+      // The pass may end at once, or on another shard after a move.
+      shard_.post([this, outcome, is_kept_small] { end_pass(outcome, is_kept_small); });
     });
   });
+}
+
+void Housekeeping::end_pass(const Result<CompactionResult>& outcome, bool is_kept_small) {
+  is_compacting_ = false;
+  if (outcome.ok() && outcome->cleaned_to > outcome->cleaned_from) {
+    // A pass may not have covered the whole log, and other logs may have become due meanwhile.
+    compaction_.is_urgent = true;
+  } else if (is_kept_small && (outcome.ok() || outcome.error().code == ErrorCode::kBusy)) {
+    next_shrink_ns_ = clock_.monotonic_ns() + kShrinkRetryNs;
+  }
+  compact_next();
 }
 
 }  // namespace oncelog

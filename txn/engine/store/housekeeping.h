@@ -47,9 +47,10 @@ class Housekeeping {
                const std::function<void(LogCore&)>& task) const;
   void measure_log_state(const LogRegistry& logs);
   void shrink_internal_log(const LogRegistry& logs);
+  void queue_if_due(LogCore& log);
   void compact_next();
-  void step();
-  void end_step(const Result<CompactionStep>& outcome);
+  void start_pass(LogCore& log, const CompactionRequest& request);
+  void end_pass(const Result<CompactionResult>& outcome, bool is_kept_small);
 
   Clock& clock_;
   Shard& shard_;
@@ -63,11 +64,8 @@ class Housekeeping {
   std::int64_t measured_bytes_ = 0;  // of log state, in the current round
   std::int64_t reported_bytes_ = 0;  // to the reserve, after the last one
   std::multimap<double, std::weak_ptr<LogCore>, std::greater<>> due_;  // by priority
-  std::shared_ptr<LogCore> log_;                                       // being compacted
-  std::shared_ptr<CompactionRun> run_;
-  bool stepping_ = false;
-  std::int64_t next_step_ns_ = 0;
-  std::int64_t next_shrink_ns_ = 0;  // later after a pass that failed
+  bool is_compacting_ = false;
+  std::int64_t next_shrink_ns_ = 0;  // later after a pass that could clean nothing
 };
 
 }  // namespace oncelog

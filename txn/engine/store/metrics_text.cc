@@ -245,6 +245,12 @@ void add_logs(Page& page, const MetricsPage& metrics) {
   page.metric("log_corrupt_reads_total", "counter", "Reads that found corruption.");
   for (std::size_t i = 0; i < labels.size(); ++i)
     page.sample(labels[i], metrics.logs[i].corrupt_reads);
+  page.metric("log_maintenance_failures", "gauge",
+              "Consecutive failures of a background task; no sample once it succeeds.");
+  for (std::size_t i = 0; i < labels.size(); ++i) {
+    for (const auto& [task, count] : metrics.logs[i].maintenance_failures)
+      page.sample(labels[i] + ',' + label("task", task), count);
+  }
   page.metric("log_oldest_open_transaction_seconds", "gauge",
               "Age of the transaction that holds the last stable offset.");
   for (std::size_t i = 0; i < labels.size(); ++i) {
@@ -321,6 +327,8 @@ void add_gauges(LogGauges& sum, const LogGauges& log) {
         &LogGauges::lost_offsets})
     sum.*member += log.*member;
   sum.producers_evicted += log.producers_evicted;
+  for (const auto& [task, count] : log.maintenance_failures)
+    sum.maintenance_failures[task] = std::max(sum.maintenance_failures[task], count);
   sum.is_damaged = sum.is_damaged || log.is_damaged;
   sum.is_failed = sum.is_failed || log.is_failed;
   if (log.oldest_txn_ms != kNoTimestamp &&

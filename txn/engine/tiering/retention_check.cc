@@ -101,6 +101,16 @@ void start_retention_check(const std::shared_ptr<LogCore>& log, const std::funct
   report_retention_check(*log, started);
 }
 
+/// Calls `then`, which may be empty, after a pass that has succeeded.
+void start_retention_pass(LogCore& log, const std::function<void()>& then) {
+  log.background().start(BackgroundTask::kRetention, [&](const Done& done) {
+    log.apply_retention([done, then](const Result<std::size_t>& deleted) {
+      done(deleted.status());
+      if (deleted.ok() && then) then();
+    });
+  });
+}
+
 }  // namespace
 
 bool check_for_retention(const std::shared_ptr<LogCore>& log, std::int64_t wait_ms) {
@@ -135,15 +145,14 @@ Result<std::size_t> run_retention(const std::shared_ptr<LogCore>& log) {
 }
 
 void start_retention(LogCore& log) {
-  log.apply_retention([core = log.shared_from_this()](const Result<std::size_t>& deleted) {
-    if (!deleted.ok() || !core->route().is_here() || !core->retention().needs_check()) return;
+  start_retention_pass(log, [core = log.shared_from_this()] {
+    if (!core->route().is_here() || !core->retention().needs_check()) return;
     // Periodic syncs retry with a backoff, and confirm the objects too.
     if (core->remote_services().options().interval_ms > 0 &&
         !core->manifest_copy().sync()->last_result().ok())
       return;
-    start_retention_check(core, [core] {
-      core->route().post([core] { core->apply_retention([](const Result<std::size_t>&) {}); });
-    });
+    start_retention_check(
+        core, [core] { core->route().post([core] { start_retention_pass(*core, nullptr); }); });
   });
 }
 
