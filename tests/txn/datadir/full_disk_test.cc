@@ -81,6 +81,7 @@ TEST_F(FullDisk, AReserveIsNotTakenFromADiskThatHasNoSpaceForIt) {
 
 TEST_F(FullDisk, AppendsAreRefusedWithoutAWord) {
   fill();
+  ASSERT_TRUE(log_->flush().ok());  // waits for the reload after the failed write
   store_.pass_ms(100);
   EXPECT_GE(store_.events(StoreEvent::Kind::kDiskFull), 1);
   const std::uint64_t operations = store_.io().operation_count();
