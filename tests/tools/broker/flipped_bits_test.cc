@@ -63,9 +63,10 @@ TEST(FileKinds, AreAllKnownToTheseTests) {
                   "moves",   "moving",          "remote-deletion", "repairs",
                   "reserve", "security",        "settings",        "sidecar",
                   "topics"};
-  known.insert({"bucket", "bucket-url", "heartbeat", "pending"});
+  known.insert({"bucket", "bucket-url", "heartbeat", "pending", "run"});
   // Nothing reads the contents of these.
-  known.insert({"deleted", "moved", "producer-ids", "restore", "secured", "tmp", "unconfirmed"});
+  known.insert(
+      {"barred", "deleted", "moved", "producer-ids", "restore", "secured", "tmp", "unconfirmed"});
 
   FileKinds named;
   for (const char* const folder :
@@ -155,6 +156,11 @@ TEST_F(FlippedBits, InTheIdentityOfTheBucket) {
 TEST_F(FlippedBits, InTheUrlOfTheBucket) {
   expect_each_flip_refused("/a/oncelog.bucket-url",
                            std::bind_front(&StateFile::load, StateFile{"oncelog.bucket-url"}));
+}
+
+TEST_F(FlippedBits, InTheTokenOfTheRun) {
+  expect_each_flip_refused("/a/oncelog.run",
+                           std::bind_front(&StateFile::load, StateFile{"oncelog.run"}));
 }
 
 TEST_F(FlippedBits, InPendingSettings) {

@@ -44,6 +44,7 @@ std::vector<Omission> omissions() {
       {{"segment_repair.h"}, "this exists for the broker; C can copy a whole replica instead"},
       {{"state_file.h"}, "this exists for the broker's own files, and needs custom I/O"},
       {{"log_settings.h"}, "this exists for a broker that has its own copy of the settings"},
+      {{"bucket_ownership.h"}, "this exists for the broker, and needs its heartbeat"},
       {{"startup.h"}, "this exists for the broker's trial start and its progress reports"},
       {{"Store::metrics"}, "oncelog_store_metrics returns the Prometheus text instead"},
       {{"ProducerOptions::reopen"}, "a C handle belongs to one store; open a new producer instead"},

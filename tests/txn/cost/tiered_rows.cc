@@ -1,6 +1,8 @@
 // The costs of tiered storage, with the requests to the bucket.
 #include <gtest/gtest.h>
 
+#include "oncelog/bucket_ownership.h"
+
 #include "storage/segment/file_names.h"
 #include "tests/txn/cost/cost_row.h"
 
@@ -27,6 +29,14 @@ void move_to_bucket(CostWorld& w) {
   ASSERT_OK(w.log().sync_remote());
   EXPECT_GT(w.log().apply_retention().value(), 0U);
   w.restart_count();
+}
+
+void renew_and_wait(CostWorld& w) {
+  std::optional<Status> renewed;
+  w.store().renew_remote_heartbeat({}, [&](const Status& status) { renewed = status; });
+  while (!renewed)
+    w.store().poll(1'000'000);
+  ASSERT_OK(*renewed);
 }
 
 constexpr std::array kTieredCalls{
@@ -211,17 +221,24 @@ constexpr std::array kTieredCalls{
               ASSERT_OK(w.store().delete_remote_as(id, owner));
             },
             {15, 15, 123, 15}},
+    CostRow{"ClaimBucketAndRenewTwice",
+            {0, 0, 0, 0},
+            {1, 1, 1, 1},
+            {4, 4, 4, 4},
+            [](CostWorld& w) {
+              move_to_bucket(w);
+              require_bucket_ownership(w.store());
+              for (int i = 0; i < 3; ++i)
+                renew_and_wait(w);
+            },
+            {12, 12, 12, 12}},
     CostRow{"RenewHeartbeat",
             {0, 0, 0, 0},
             {0, 0, 0, 0},
             {0, 0, 0, 0},
             [](CostWorld& w) {
               move_to_bucket(w);
-              std::optional<Status> renewed;
-              w.store().renew_remote_heartbeat({}, [&](const Status& status) { renewed = status; });
-              while (!renewed)
-                w.store().poll(1'000'000);
-              ASSERT_OK(*renewed);
+              renew_and_wait(w);
             },
             {4, 4, 4, 4}},
 };

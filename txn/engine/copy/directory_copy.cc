@@ -3,6 +3,8 @@
 
 #include <cstddef>
 
+#include "oncelog/bucket_ownership.h"
+
 #include "index/text_files.h"
 #include "storage/journal/journal_loss.h"
 #include "txn/engine/copy/log_copier.h"
@@ -41,7 +43,8 @@ Status copy_directory_metadata(FileSystem& files, const std::string& from, const
     } else if (name == kMetaPropertiesFile || name == "bootstrap.checkpoint" ||
                name == "oncelog.topics" || name == "oncelog.producer-ids" ||
                name == "oncelog.secured" || name == kBucketIdentityFile.name ||
-               name.starts_with(kPendingSettingsPrefix) || parse_journal_loss(name)) {
+               name == kBarredFile || name.starts_with(kPendingSettingsPrefix) ||
+               parse_journal_loss(name)) {
       ONCELOG_TRY(copy_whole_file(files, from + '/' + name, to + '/' + name));
     }
   }

@@ -30,11 +30,17 @@ ObjectSource ObjectSource::of(std::span<const std::byte> bytes) {
           }};
 }
 
+Error ownership_wait_error() {
+  return make_error(ErrorCode::kBusy,
+                    "changes wait until the heartbeat shows that no other node uses the bucket");
+}
+
 Error request_failure(const ObjectStore& store, const std::string& key, const Error& cause,
                       const std::stop_token& stop) {
   const std::string url = store.location() + '/' + key;
   if (stop.stop_requested())
     return make_error(ErrorCode::kBusy, "the request to the bucket was stopped").at(url);
+  if (Error wait = ownership_wait_error(); cause.message == wait.message) return wait;
   // Without the errno in its field, no caller takes it for a shortage or a fault of a local disk.
   Error described = cause;
   if (!described.path.empty() && url.find(described.path) != std::string::npos)
@@ -63,8 +69,9 @@ Error Bucket::corrupt(std::string_view name, const std::string& what, std::int64
 }
 
 Error Bucket::failure(std::string_view name, const Error& cause) const {
-  if (!stop_.stop_requested()) counters_.add(&RemoteCounts::errors);
-  return request_failure(store_, prefix_ + std::string(name), cause, stop_);
+  Error error = request_failure(store_, prefix_ + std::string(name), cause, stop_);
+  if (error.code != ErrorCode::kBusy) counters_.add(&RemoteCounts::errors);
+  return error;
 }
 
 Result<std::string> Bucket::get(std::string_view name, const ObjectRange& range,

@@ -1,8 +1,9 @@
 // The requests for one log's objects. Everything that it returns is verified, and a wrong or
 // missing object is read a second time.
 //
-// All errors are kRemoteUnavailable or kRemoteCorrupt, except kBusy for a stopped request. A
-// missing object is kRemoteCorrupt with ENOENT. THREADS  any thread; calls block.
+// All errors are kRemoteUnavailable or kRemoteCorrupt, except kBusy for a stopped request and
+// for `ownership_wait_error`. A missing object is kRemoteCorrupt with ENOENT.
+// THREADS  any thread; calls block.
 #pragma once
 
 #include <cstddef>
@@ -47,6 +48,8 @@ struct StoredManifest {
   std::string version;  ///< empty if the bucket has none
 };
 
+/// kBusy, for a change that must wait for the heartbeat. It is not a failure of the bucket.
+Error ownership_wait_error();
 /// The error for a failed call of an ObjectStore.
 Error request_failure(const ObjectStore& store, const std::string& key, const Error& cause,
                       const std::stop_token& stop);

@@ -5,8 +5,6 @@
 #include <sstream>
 #include <string>
 
-#include "txn/engine/remote/root_object.h"
-
 namespace oncelog {
 namespace {
 
@@ -19,42 +17,57 @@ bool is_valid_heartbeat(const RemoteHeartbeat& heartbeat) {
          heartbeat.writer.find('\n') == std::string::npos;
 }
 
-std::optional<RemoteHeartbeat> decode_heartbeat(const RootObject::Contents& contents) {
+StoredHeartbeat decode_heartbeat(const RootObject::Contents& contents) {
   std::istringstream words(contents.lines.value_or(""));
   RemoteHeartbeat heartbeat;
   words >> heartbeat.serial >> heartbeat.interval_ms;
   std::getline(words.ignore(), heartbeat.writer);
-  if (!words || heartbeat.serial == INT64_MAX || !is_valid_heartbeat(heartbeat))
-    return std::nullopt;
-  return heartbeat;
+  if (!words || heartbeat.serial == INT64_MAX || !is_valid_heartbeat(heartbeat)) return {contents};
+  std::string token;
+  std::getline(words, token);
+  return {contents, heartbeat, token};
 }
 
 }  // namespace
 
-Result<bool> write_heartbeat(ObjectStore& store, RemoteCounters& counters,
-                             const RemoteHeartbeat& heartbeat, const std::stop_token& stop) {
-  const std::string interval = std::to_string(heartbeat.interval_ms);
-  if (!is_valid_heartbeat(heartbeat)) {
-    return make_error(ErrorCode::kInvalidArgument,
-                      "a heartbeat needs an interval of 1 to 10000 ms and a writer of one line "
-                      "with at most 1000 bytes, got " +
-                          interval + " ms and \"" + heartbeat.writer + '"');
-  }
-  const RootObject object{store, counters, kHeartbeatFormat, stop};
-  ONCELOG_TRY_ASSIGN(const RootObject::Contents before, object.read());
-  const std::optional<RemoteHeartbeat> last = decode_heartbeat(before);
-  const std::string serial = std::to_string(last ? last->serial + 1 : 1);
-  ONCELOG_TRY(object.replace(before, serial + ' ' + interval + ' ' + heartbeat.writer).status());
-  return last && last->writer != heartbeat.writer;
+Status check_heartbeat(const RemoteHeartbeat& heartbeat) {
+  if (is_valid_heartbeat(heartbeat)) return {};
+  return make_error(ErrorCode::kInvalidArgument,
+                    "a heartbeat needs an interval of 1 to 10000 ms and a writer of one line "
+                    "with at most 1000 bytes, got " +
+                        std::to_string(heartbeat.interval_ms) + " ms and \"" + heartbeat.writer +
+                        '"');
+}
+
+HeartbeatObject::HeartbeatObject(ObjectStore& store, RemoteCounters& counters,
+                                 const std::stop_token& stop)
+    : object_{store, counters, kHeartbeatFormat, stop} {}
+
+Result<StoredHeartbeat> HeartbeatObject::read() const {
+  ONCELOG_TRY_ASSIGN(const RootObject::Contents contents, object_.read());
+  return decode_heartbeat(contents);
+}
+
+Result<StoredHeartbeat> HeartbeatObject::renew(const StoredHeartbeat& last,
+                                               const RemoteHeartbeat& heartbeat,
+                                               const std::string& token) const {
+  const std::string lines = std::to_string(last.next_serial()) + ' ' +
+                            std::to_string(heartbeat.interval_ms) + ' ' + heartbeat.writer + '\n' +
+                            token;
+  ONCELOG_TRY_ASSIGN(const RootObject::Contents contents, object_.replace(last.contents, lines));
+  return decode_heartbeat(contents);
+}
+
+Status HeartbeatObject::rewrite(const StoredHeartbeat& last) const {
+  return last.contents.lines ? object_.write(last.contents, *last.contents.lines) : Status();
 }
 
 Result<std::optional<RemoteHeartbeat>> read_remote_heartbeat(ObjectStore& store,
                                                              const std::stop_token& stop) {
   RemoteCounters counters;
-  const RootObject object{store, counters, kHeartbeatFormat, stop};
-  ONCELOG_TRY_ASSIGN(const RootObject::Contents contents, object.read());
-  std::optional<RemoteHeartbeat> heartbeat = decode_heartbeat(contents);
-  if (heartbeat || contents.version.empty()) return heartbeat;
+  const HeartbeatObject object(store, counters, stop);
+  ONCELOG_TRY_ASSIGN(const StoredHeartbeat stored, object.read());
+  if (stored.beat || stored.is_missing()) return stored.beat;
   return make_error(ErrorCode::kRemoteCorrupt, "the heartbeat is invalid").at(object.url());
 }
 

@@ -1,17 +1,47 @@
-// The object `oncelog.heartbeat`. Its reader is in oncelog/remote.h.
+// The object `oncelog.heartbeat`. Its public reader is in oncelog/remote.h.
 //
-// FORMAT  A state file with the line "SERIAL INTERVAL_MS WRITER".
+// FORMAT  A state file with the line "SERIAL INTERVAL_MS WRITER". The owner of a bucket adds a line
+// with the token of its run, which release 0.1.5 ignores and drops.
+// THREADS  any thread; calls block.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <stop_token>
+#include <string>
 
-#include "txn/engine/remote/bucket.h"
+#include "txn/engine/remote/root_object.h"
 
 namespace oncelog {
 
-/// Returns whether the last renewal was another writer's. Blocks.
-/// Errors: kInvalidArgument, and those of `request_failure`.
-Result<bool> write_heartbeat(ObjectStore& store, RemoteCounters& counters,
-                             const RemoteHeartbeat& heartbeat, const std::stop_token& stop);
+struct StoredHeartbeat {
+  bool is_missing() const { return contents.version.empty(); }
+  std::int64_t next_serial() const { return beat ? beat->serial + 1 : 1; }
+
+  RootObject::Contents contents = {};
+  std::optional<RemoteHeartbeat> beat = {};  ///< none if the object is missing or invalid
+  std::string token = {};                    ///< may be empty
+};
+
+/// Errors: kInvalidArgument.
+Status check_heartbeat(const RemoteHeartbeat& heartbeat);
+
+/// All errors are those of `request_failure`.
+class HeartbeatObject {
+ public:
+  /// Borrows `store` and `counters`.
+  HeartbeatObject(ObjectStore& store, RemoteCounters& counters, const std::stop_token& stop);
+
+  Result<StoredHeartbeat> read() const;
+  /// Returns the result of this write, or of a concurrent one that has replaced `last`.
+  Result<StoredHeartbeat> renew(const StoredHeartbeat& last, const RemoteHeartbeat& heartbeat,
+                                const std::string& token) const;
+  /// Tests whether the bucket accepts writes, by replacing a valid heartbeat with the same bytes.
+  Status rewrite(const StoredHeartbeat& last) const;
+  std::string url() const { return object_.url(); }
+
+ private:
+  RootObject object_;
+};
 
 }  // namespace oncelog

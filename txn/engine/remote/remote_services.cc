@@ -4,12 +4,24 @@
 #include <cstddef>
 #include <utility>
 
+#include "txn/engine/remote/guarded_store.h"
+
 namespace oncelog {
+namespace {
+
+/// `run` keeps the inner store alive.
+RemoteOptions with_guarded_store(RemoteOptions options, BucketRun& run) {
+  if (options.store != nullptr) options.store = std::make_shared<GuardedStore>(*options.store, run);
+  return options;
+}
+
+}  // namespace
 
 RemoteServices::RemoteServices(RemoteOptions options, Shard& control,
                                std::function<Status(Task)> run_in_poll, Notify notify,
                                BucketIdentity::Sources sources)
-    : options_(std::move(options)),
+    : run_(options.store, counters_, control.io(), sources.online_data_dirs),
+      options_(with_guarded_store(std::move(options), run_)),
       control_(control),
       run_in_poll_(std::move(run_in_poll)),
       notify_(std::move(notify)),

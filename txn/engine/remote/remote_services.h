@@ -20,6 +20,7 @@
 #include "storage/io/thread_executor.h"
 #include "txn/engine/remote/bucket.h"
 #include "txn/engine/remote/bucket_identity.h"
+#include "txn/engine/remote/bucket_run.h"
 #include "txn/engine/remote/remote_cache.h"
 #include "txn/engine/shard/shard.h"
 
@@ -41,9 +42,11 @@ class RemoteServices {
   RemoteServices(RemoteOptions options, Shard& control, std::function<Status(Task)> run_in_poll,
                  Notify notify, BucketIdentity::Sources sources);
 
+  /// Its bucket is a GuardedStore.
   const RemoteOptions& options() const { return options_; }
   Io& io() const { return control_.io(); }
   Shard& control() const { return control_; }
+  BucketRun& bucket_run() { return run_; }
   RemoteCache& cache() { return cache_; }
   RemoteCounters& counters() { return counters_; }
   RemoteCounts counts() const;
@@ -70,12 +73,13 @@ class RemoteServices {
   void stop();
 
  private:
+  RemoteCounters counters_;
+  BucketRun run_;
   const RemoteOptions options_;
   Shard& control_;
   const std::function<Status(Task)> run_in_poll_;
   const Notify notify_;
   const ThreadOrigin origin_;
-  RemoteCounters counters_;
   BucketIdentity identity_;
   RemoteCache cache_;
   std::stop_source stop_;

@@ -29,8 +29,7 @@ Result<RootObject::Contents> RootObject::read() const {
   return Contents{*version, decoded.ok() ? std::optional(decoded->lines) : std::nullopt};
 }
 
-Result<RootObject::Contents> RootObject::replace(const Contents& before,
-                                                 const std::string& lines) const {
+Status RootObject::write(const Contents& before, const std::string& lines) const {
   const std::string key(format.name);
   const std::string text = format.encode(lines);
   const auto kind =
@@ -38,12 +37,21 @@ Result<RootObject::Contents> RootObject::replace(const Contents& before,
   counters.add(&RemoteCounts::puts);
   Status written = store.put(key, ObjectSource::of(std::as_bytes(std::span(text))),
                              {kind, before.version}, stop);
+  if (written.ok()) return written;
+  return request_failure(store, key, written.error(), stop);
+}
+
+Result<RootObject::Contents> RootObject::replace(const Contents& before,
+                                                 const std::string& lines) const {
+  const Status written = write(before, lines);
+  if (!written.ok() && written.error().code == ErrorCode::kBusy) return written.error();
   ONCELOG_TRY_ASSIGN(Contents after, read());
   if (!after.version.empty() && after.version != before.version) return after;
-  if (written.ok())
-    written = make_error(ErrorCode::kIo, "the bucket acknowledged a write, but does not return it");
   counters.add(&RemoteCounts::errors);
-  return request_failure(store, key, written.error(), stop);
+  ONCELOG_TRY(written);
+  return request_failure(
+      store, std::string(format.name),
+      make_error(ErrorCode::kIo, "the bucket acknowledged a write, but does not return it"), stop);
 }
 
 }  // namespace oncelog

@@ -20,6 +20,8 @@ struct RootObject {
   };
 
   Result<Contents> read() const;
+  /// A single conditional write, whose result may be wrong.
+  Status write(const Contents& before, const std::string& lines) const;
   /// Succeeds if this write or a concurrent one has replaced `before`, and returns the result.
   Result<Contents> replace(const Contents& before, const std::string& lines) const;
   std::string url() const { return store.location() + '/' + std::string(format.name); }

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "oncelog/bucket_ownership.h"
 #include "oncelog/recorded_loss.h"
 
 #include "storage/base/assert.h"
@@ -167,6 +168,7 @@ Status DataDirSet::lock_and_scan(const std::string& path, StartupScan& scan,
   if (!data_dir.ok()) return leave_out(data_dir.error());
   const Result<std::vector<DirEntry>> entries = io_.files().list(path);
   if (!entries.ok()) return leave_out(entries.error());
+  has_bar_ = has_bar_ || std::ranges::count(*entries, kBarredFile, &DirEntry::name) > 0;
   ONCELOG_TRY(check_state_versions(io_.files(), path, *entries));
   if (!is_restoring_) ONCELOG_TRY(refuse_unfinished_copy(path, *entries));
   if (const Status added = recovery.add(**data_dir); !added.ok()) return leave_out(added.error());

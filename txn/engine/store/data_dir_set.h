@@ -66,6 +66,8 @@ class DataDirSet {
   const UnavailableDirectories& unavailable() const { return unavailable_; }
   Catalog& catalog() { return catalog_; }
   const PendingSettings& pending_settings() const { return pending_settings_; }
+  /// Whether a directory had `kBarredFile` at startup.
+  bool has_bar() const { return has_bar_; }
   /// Renames the obsolete copies of a log to `-stray`, and reports each in an event.
   /// REQUIRES: the caller has claimed the name.
   Status set_aside_obsolete_copies(const TopicPartition& name);
@@ -110,6 +112,7 @@ class DataDirSet {
   bool was_complete_ = false;  // no directory or log was missing at startup
   PendingSettings pending_settings_;
   bool is_restoring_ = false;
+  bool has_bar_ = false;
 };
 
 }  // namespace oncelog

@@ -3,9 +3,9 @@
 #include <optional>
 #include <utility>
 
+#include "oncelog/bucket_ownership.h"
 #include "oncelog/store.h"
 
-#include "txn/engine/remote/heartbeat.h"
 #include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/remote/remote_logs.h"
 #include "txn/engine/shard/shard_calls.h"
@@ -50,12 +50,13 @@ Status delete_unless_open(StoreCore& store, const RemoteLogId& log,
     return make_error(ErrorCode::kBusy, "cannot delete the objects of a log that is open")
         .at(to_string(log.name));
   }
+  ONCELOG_TRY(remote.bucket_run().admit_change());  // saves the reads of each attempt
   Status deleted = delete_remote_objects(remote, log, owner);
   if (!deleted.ok()) ONCELOG_TRY(remote.check_usable());
   return deleted;
 }
 
-Status renew_heartbeat(StoreCore& store, const RemoteHeartbeat& heartbeat) {
+Status check_before_heartbeat(StoreCore& store) {
   const auto is_replaced = [](const std::shared_ptr<LogCore>& log) {
     const Status last = log->manifest_copy().sync()->last_result();
     return log->manifest_copy().awaits_bucket() && !last.ok() &&
@@ -64,16 +65,16 @@ Status renew_heartbeat(StoreCore& store, const RemoteHeartbeat& heartbeat) {
   if (const auto logs = store.tiered_logs();
       !logs.empty() && std::ranges::all_of(logs, is_replaced))
     return make_error(ErrorCode::kFencedLeaderEpoch, "another node has taken over all tiered logs");
+  return store.remote().identity().check(false, store.remote().stop_token());
+}
+
+Status renew_heartbeat(StoreCore& store, const RemoteHeartbeat& heartbeat) {
   RemoteServices& remote = store.remote();
-  const auto renew = [&]() -> Result<bool> {
-    ONCELOG_TRY(remote.identity().check(false, remote.stop_token()));
-    return write_heartbeat(*remote.options().store, remote.counters(), heartbeat,
-                           remote.stop_token());
-  };
-  const Result<bool> is_shared = renew();
-  if (!is_shared.ok()) ONCELOG_TRY(remote.check_usable());
-  if (!is_shared.ok() || !*is_shared) return is_shared.status();
-  // The other writer may be a restore, which an idle log would not notice before its next upload.
+  const Result<bool> must_sync = remote.bucket_run().renew(
+      heartbeat, [&store] { return check_before_heartbeat(store); }, remote.stop_token());
+  if (!must_sync.ok()) ONCELOG_TRY(remote.check_usable());
+  if (!must_sync.ok() || !*must_sync) return must_sync.status();
+  // Another writer may be a restore, which an idle log would not notice before its next upload.
   for (const std::shared_ptr<LogCore>& log : store.tiered_logs()) {
     if (log->options().effective_visibility() == Visibility::kEmbedder) continue;
     log->manifest_copy().sync()->invalidate();
@@ -204,6 +205,14 @@ void Store::renew_remote_heartbeat(const RemoteHeartbeat& heartbeat,
                                    std::function<void(Status)> done) {
   const auto call = [heartbeat](StoreCore& store) { return renew_heartbeat(store, heartbeat); };
   start_on_pool(*core_, RemoteServices::Pool::kHeartbeat, call, std::move(done));
+}
+
+void require_bucket_ownership(Store& store) {
+  StoreCore::of(store)->remote().bucket_run().require_ownership();
+}
+
+BucketOwnership bucket_ownership(const Store& store) {
+  return StoreCore::of(store)->remote().bucket_run().ownership();
 }
 
 }  // namespace oncelog

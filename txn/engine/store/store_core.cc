@@ -161,6 +161,7 @@ Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options,
   ONCELOG_TRY_ASSIGN(const auto found,
                      core->directories_.open(*core->shards_, core->shared_sync_, startup));
   core->registry_.add(found);
+  if (core->directories_.has_bar()) core->remote_.bucket_run().inherit_bar();
   if (options.background) core->set_ticks();
   ONCELOG_TRY(core->shards_->start());
   return core;
@@ -541,6 +542,7 @@ Status StoreCore::close(std::int64_t broker_epoch) {
   remote_.stop();
   async_.stop();
   if (!calls_.close()) return {};
+  remote_.bucket_run().finish();
   clients_.on_closing();
   // A deletion that fails again only keeps its data directory from getting the clean-shutdown
   // marker.
