@@ -116,6 +116,13 @@ groups:
         annotations:
           summary: "The bucket contradicts {{ $labels.topic }}-{{ $labels.partition }}"
           runbook: docs/guides/tiered-storage.md#a-log-has-diverged
+      - alert: OncelogRemoteBarred
+        expr: oncelog_remote_barred > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has found another node using its bucket"
+          runbook: docs/guides/tiered-storage.md#a-node-is-barred
       - alert: OncelogUnderMinIsr
         expr: oncelog_under_min_isr_partitions > 0
         for: 1m

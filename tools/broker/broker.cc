@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "oncelog/bucket_ownership.h"
 #include "oncelog/startup.h"
 
 #include "storage/base/assert.h"
@@ -261,6 +262,7 @@ Status Broker::start_single_node() {
   ONCELOG_TRY_ASSIGN(const std::vector<TopicPartition> strays,
                      set_strays_aside(topic_options(options_)));
   ONCELOG_TRY(open_store());
+  require_bucket_ownership(*store_);
   topic_changes_ =
       std::make_unique<TopicChanges>(loop_, topics_, local_image_, store_, topic_options(options_));
   ONCELOG_TRY(topic_changes_->load());

@@ -8,6 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "oncelog/bucket_ownership.h"
 #include "oncelog/sim_bucket.h"
 
 #include "tests/support/assert_ok.h"
@@ -394,6 +395,11 @@ TEST_F(TieredBroker, DeletesTheObjectsWhereverAPowerLossInterruptsTheDeletion) {
     disk->power_cut(PowerCut::kNoneKept, 1);
     SimBroker again([&](BrokerOptions& options) { options.remote.store = bucket; }, disk);
     again.run_for(20);
+    while (bucket_ownership(again.broker().store()) == BucketOwnership::kWatching) {
+      again.io().clock().sleep_ns(1'000'000'000);
+      again.run_for(5);
+    }
+    again.run_for(120);
     const bool is_deleted = again.broker().topics().find("t") == nullptr;
     EXPECT_EQ(keys_of_logs(*bucket).empty(), is_deleted);
     deleted += is_deleted ? 1 : 0;
@@ -435,6 +441,27 @@ TEST_F(TieredBroker, DeletesTheObjectsOfAReplicaOnlyWithItsTopic) {
 TEST_F(TieredBroker, RenewsItsHeartbeatWhileIdle) {
   sim_.run_for(2500);
   EXPECT_EQ(read_remote_heartbeat(*bucket_).value().value().serial, 3);
+}
+
+TEST_F(TieredBroker, ACloneKeepsItsDeletionsPendingUntilItIsUnbarred) {
+  fill();
+  const std::vector<std::string> keys = keys_of_logs(*bucket_);
+  const std::shared_ptr<SimDisk> disk = disk_->clone();
+  disk->kill(1);
+  SimBroker clone([this](BrokerOptions& options) { options = sim_.options(); }, disk);
+  SimClient(clone).call<DeleteTopicsResponse>(kDeleteTopics, 3, DeleteTopicsRequest{{"t"}, 9});
+  for (int second = 0; second < 4; ++second) {
+    clone.run_for(1000);
+    sim_.run_for(1000);
+  }
+  clone.kill();
+  clone.run_for(7000);
+  EXPECT_EQ(keys_of_logs(*bucket_), keys);
+  expect_records(kRecords);
+
+  ASSERT_OK(disk->remove_file("/data/oncelog.barred"));
+  clone.restart();
+  EXPECT_TRUE(clone.run_until([this] { return keys_of_logs(*bucket_).empty(); }));
 }
 
 TEST_F(TieredBroker, AcceptsRecordsOfANewTopicDuringAnOutage) {

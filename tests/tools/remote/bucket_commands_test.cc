@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/state_file.h"
+
 #include "tests/tools/remote/tiered_node.h"
 
 namespace oncelog::tools {
@@ -75,6 +77,20 @@ TEST_F(BucketCommands, DeleteRemovesOneTopicIdAlsoAfterAnInterruption) {
   const Json left = run_json("remote verify");
   ASSERT_EQ(left["logs"].items().size(), 1U);
   EXPECT_EQ(left["logs"].items().front()["topicId"], Json(kOtherId));
+}
+
+TEST_F(BucketCommands, UnbarNeedsAStoppedNodeAndAConfirmation) {
+  write_log({"orders", 0});
+  expect_refusal("remote unbar data --yes", "none of the directories");
+  std::ofstream("data/oncelog.barred").close();
+  std::ofstream("data/oncelog.remote-deletion.1") << StateFile().encode(text("old-3 {} 0 1", kId));
+  expect_refusal("remote unbar data", "old-3: the deletion of its objects is pending");
+  expect_refusal("remote unbar data --yes --dry-run", "dry run", 0);
+  const auto store = open_with_bucket("data");
+  EXPECT_NE(run_program("remote unbar data --yes").exit_code, 0);
+  ASSERT_OK(store->close());
+  EXPECT_EQ(run_json("remote unbar data --yes")["pendingDeletions"].items().size(), 1U);
+  EXPECT_FALSE(std::filesystem::exists("data/oncelog.barred"));
 }
 
 }  // namespace

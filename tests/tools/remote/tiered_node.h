@@ -150,7 +150,8 @@ class TieredNode : public ::testing::Test {
     ASSERT_OK(log.append(std::move(builder).finish()));
   }
   ProgramRun execute(std::string arguments, int exit_code) const {
-    if (arguments.starts_with("remote ") && arguments.find("--url") == std::string::npos)
+    if (arguments.starts_with("remote ") && !arguments.starts_with("remote unbar") &&
+        arguments.find("--url") == std::string::npos)
       arguments += " --url file://" + root_.path("bucket");
     ProgramRun result = run_program(arguments);
     EXPECT_EQ(result.exit_code, exit_code) << arguments << '\n' << result.out << result.errors;

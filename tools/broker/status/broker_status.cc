@@ -6,6 +6,8 @@
 #include <set>
 #include <utility>
 
+#include "oncelog/bucket_ownership.h"
+
 #include "tools/broker/broker.h"
 #include "tools/broker/cluster/health_table.h"
 #include "tools/broker/cluster/member.h"
@@ -54,6 +56,7 @@ std::shared_ptr<Known> look_around(Broker& broker) {
   known->status.store = broker.store().metrics();
   known->status.offline_directories = broker.offline_directories();
   known->status.has_coordinators = broker.has_coordinators();
+  known->status.is_barred = bucket_ownership(broker.store()) == BucketOwnership::kBarred;
   for (const DiskBacklog::Disk& disk : broker.backlog().disks())
     known->status.stalled_ms[disk.path()] = disk.waiting_ms(known->status.now_ms);
   if (ClusterMember* const member = broker.cluster())

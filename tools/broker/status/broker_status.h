@@ -88,6 +88,7 @@ struct BrokerStatus {
   StoreMetrics store = {};
   std::vector<std::string> offline_directories = {};
   bool has_coordinators = true;
+  bool is_barred = false;  ///< from changing its bucket
   std::optional<MemberStatus> member = {};
   std::vector<DataDirSummary> directories = {};
   /// By data directory: for how long Produce requests have waited without any completing.

@@ -166,6 +166,8 @@ std::string metrics_text(const BrokerStatus& status) {
       "# TYPE oncelog_offline_partitions gauge\n"
       "oncelog_offline_partitions {}\n",
       offline);
+  out += metric_header("remote_barred", "1 if the node has found another one using its bucket.");
+  out += text("oncelog_remote_barred {}\n", status.is_barred ? 1 : 0);
   out += metric_header("directory_stalled_seconds",
                        "Time for which Produce requests have waited without any completing.");
   for (const auto& [path, ms] : status.stalled_ms) {

@@ -1,10 +1,11 @@
-// Shows `oncelog remote restore` that the bucket is in use. Its first renewal also reports a wrong
-// bucket or credential, which may be long before the first upload.
+// Shows `oncelog remote restore` and copies of a single node that the bucket is in use. Its first
+// renewal also reports a wrong bucket or credential, which may be long before the first upload.
 #pragma once
 
 #include <cstdint>
 #include <memory>
 
+#include "oncelog/bucket_ownership.h"
 #include "oncelog/store.h"
 
 #include "tools/broker/net/lifetime.h"
@@ -22,11 +23,13 @@ class BucketHeartbeat {
  private:
   void renew();
   void on_renewed(const Status& renewed);
+  void report_ownership();
 
   Loop& loop_;
   const std::shared_ptr<Store> store_;
   RemoteHeartbeat heartbeat_;
-  std::int64_t failures_ = 0;  // in a row
+  BucketOwnership ownership_ = BucketOwnership::kStarting;  // after the last renewal
+  std::int64_t failures_ = 0;                               // in a row
   ScopedTimer timer_;
   Lifetime lifetime_;
 };

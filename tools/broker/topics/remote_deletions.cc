@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "oncelog/bucket_ownership.h"
 #include "oncelog/inspect.h"
 #include "oncelog/partition_directory.h"
 #include "oncelog/state_file.h"
@@ -193,6 +194,11 @@ std::vector<RemoteDeletions::Note> RemoteDeletions::load_notes(const Store& stor
 }
 
 void RemoteDeletions::start_pass() {
+  constexpr std::int64_t kOwnershipPollMs = 100;
+  const BucketOwnership ownership = bucket_ownership(*store_);
+  if (ownership == BucketOwnership::kBarred) return;  // the notes are kept
+  if (ownership == BucketOwnership::kStarting || ownership == BucketOwnership::kWatching)
+    return timer_.start(kOwnershipPollMs, [this] { start_pass(); });
   has_reported_ = false;
   ask_on(
       loop_, kRemoteDeletionPool,

@@ -4,6 +4,7 @@
 #include "tools/cli/remote/deletion.h"
 #include "tools/cli/remote/inspection.h"
 #include "tools/cli/remote/restore.h"
+#include "tools/cli/remote/unbar.h"
 #include "tools/common/commands.h"
 
 namespace oncelog::tools {
@@ -96,6 +97,24 @@ void add_remote_delete(Command& parent) {
   finish_remote_command(arguments->declare(command), arguments, remote::delete_topic);
 }
 
+void add_remote_unbar(Command& parent) {
+  const auto arguments = std::make_shared<remote::UnbarArguments>();
+  Command command =
+      parent.add("unbar",
+                 "Let a barred single node change its bucket again.\n"
+                 "A node is barred once it finds another running node in its bucket. Stop it, and\n"
+                 "either give it its own copy of the bucket or stop the other node for good.\n"
+                 "After its next start it applies its pending deletions and its retention.\n"
+                 "Without --yes, this prints the deleted partitions and exits with 2.",
+                 "oncelog remote unbar /var/lib/oncelog/data --yes");
+  command.paths("DIR", arguments->data_dirs, "all data directories of the node")
+      .flag("--yes", arguments->is_confirmed, "confirm that no other node needs the bucket");
+  arguments->declare(command).action([arguments] {
+    const Result<int> code = remote::unbar_node(*arguments);
+    return code.ok() ? *code : fail(code.error());
+  });
+}
+
 }  // namespace
 
 void add_remote(Cli& cli) {
@@ -108,6 +127,7 @@ void add_remote(Cli& cli) {
   add_remote_verify(command);
   add_remote_restore(command);
   add_remote_delete(command);
+  add_remote_unbar(command);
 }
 
 }  // namespace oncelog::tools
