@@ -66,7 +66,8 @@ Names repairing_functions() {
 /// These need a bucket, so the tiered workload calls them.
 Names tiering_functions() {
   return names_in(
-      "Log::sync_remote Log::restart_from_remote Store::delete_remote delete_remote_log");
+      "Log::sync_remote Log::restart_from_remote Store::delete_remote delete_remote_log "
+      "require_bucket_ownership");
 }
 
 /// These need several brokers, so `torture cluster` calls them instead of the store workload.
@@ -110,7 +111,7 @@ Names read_only_functions() {
     read_transaction_log list_recorded_losses with_journal_cache SegmentRepair::open
 
     Log::load_remote list_remote_logs read_remote_manifest verify_remote_log read_manifest_copy
-    read_remote_heartbeat
+    read_remote_heartbeat bucket_ownership
 
     compare_revisions next_revision encode_revisions decode_revisions is_stored_setting
     keeps_more_records keeping_records_of read_log_settings log_settings

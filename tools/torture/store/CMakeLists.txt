@@ -18,6 +18,7 @@ set(sources
   maintenance_steps.cc
   operators/bucket_operations.cc
   operators/client_reads.cc
+  operators/clone_step.cc
   operators/progress.cc
   overlap_counter.cc
   overlap_steps.cc

@@ -138,6 +138,7 @@ constexpr auto kStepTable = std::to_array<StepRow>({
     {"lose_object", lose_object, kTieredLog, kNoFaults, 0, 0, 0, 1},
     {"lose_segment", lose_segment, kTieredLog, kNoFaults, 0, 0, 0, 1},
     {"empty_bucket", start_with_empty_bucket, kTieredLog, kNoFaults, 0, 0, 0, 1},
+    {"clone", run_clone, kTieredLog, kNoFaults, 0, 0, 0, 1},
     {"hours", on_node<pass_hours>, kHome, kNoFaults, 0, 0, 0, 0},
     {"progress", on_node<check_progress>, kAnyNode, kNoFaults, 20, 1, 0, 1},
     {"store_backup", on_node<back_up_running_store>, kHome, kIntact, 30, 4, 0, 0},

@@ -261,6 +261,9 @@ void start_with_empty_bucket(Node& node, std::size_t log, sim::Random& random);
 void consume_log(Node& node, std::size_t log, sim::Random& random);
 void read_without_store(Node& node, std::size_t log, sim::Random& random);
 
+// operators/clone_step.cc
+void run_clone(Node& node, std::size_t log, sim::Random& random);
+
 // operators/progress.cc
 Result<AppendResult> append_and_wait(Node& node, std::size_t log, sim::Random& random);
 /// Undoes corruption, ends outages, and restarts the store if it has met a fault.
