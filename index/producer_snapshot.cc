@@ -89,11 +89,14 @@ bool has_duplicates(std::vector<T>& values) {
 }  // namespace
 
 ProducerList list_producers(const ProducerState& state) {
+  return list_producers(ProducerCopy(state.producers()));
+}
+
+ProducerList list_producers(const ProducerCopy& producers) {
   ProducerList out;
-  out.reserve(state.producers().size());
-  for (const auto& producer : state.producers())
-    out.push_back(producer);
-  std::sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
+  out.reserve(producers.size());
+  producers.for_each_sorted(
+      [&out](ProducerId id, const ProducerEntry& entry) { out.emplace_back(id, entry); });
   return out;
 }
 
@@ -117,13 +120,16 @@ Status check_producers(const ProducerList& producers, Offset end) {
 }
 
 std::vector<std::byte> encode_producer_snapshot(const ProducerState& state) {
-  const ProducerList producers = list_producers(state);
+  return encode_producer_snapshot(ProducerCopy(state.producers()));
+}
+
+std::vector<std::byte> encode_producer_snapshot(const ProducerCopy& producers) {
   std::vector<std::byte> bytes(kEntriesAt + producers.size() * kSnapshotEntryBytes);
   std::size_t at = kEntriesAt;
-  for (const auto& [producer_id, entry] : producers) {
+  producers.for_each_sorted([&](ProducerId producer_id, const ProducerEntry& entry) {
     encode_entry(producer_id, entry, std::span(bytes).subspan(at, kSnapshotEntryBytes));
     at += kSnapshotEntryBytes;
-  }
+  });
   store_be(bytes, kSnapshotVersionAt, kSnapshotVersion);
   store_be(bytes, kCountAt, static_cast<std::int32_t>(producers.size()));
   store_be(bytes, kCrcAt, crc32c(std::span(bytes).subspan(kCountAt)));

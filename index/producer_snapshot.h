@@ -14,6 +14,7 @@
 #include "oncelog/file_system.h"
 #include "oncelog/result.h"
 
+#include "index/producer_copy.h"
 #include "index/producer_state.h"
 
 namespace oncelog {
@@ -24,6 +25,7 @@ using ProducerList = std::vector<std::pair<ProducerId, ProducerEntry>>;
 
 /// A copy of the producer table, sorted by id, with all cached batches.
 ProducerList list_producers(const ProducerState& state);
+ProducerList list_producers(const ProducerCopy& producers);
 
 /// Returns kDamaged if the entries are invalid for a state that covers the offsets below `end`: a
 /// batch or open transaction at or above `end`, a negative number, or a duplicate producer id or
@@ -33,6 +35,7 @@ Status check_producers(const ProducerList& producers, Offset end);
 /// Sorts entries by producer id, so that equal states give equal bytes. A producer without a batch
 /// is included, because its state may consist of only a marker or an open transaction.
 std::vector<std::byte> encode_producer_snapshot(const ProducerState& state);
+std::vector<std::byte> encode_producer_snapshot(const ProducerCopy& producers);
 
 /// Returns kDamaged with the byte position if the version, CRC, count or size is wrong, or if
 /// `check_producers` rejects an entry. `end` is the offset in the snapshot's name. Never allocates

@@ -88,9 +88,7 @@ ProducerEntry KnownProducer::entry() const {
   out.coordinator_epoch = coordinator_epoch;
   out.last_timestamp = last_timestamp;
   out.txn_first_offset = txn_first_offset;
-  for (std::size_t i = 0; i + 1 < batch_count_; ++i)
-    out.add(unpacked(older(i)));
-  if (has_batches()) out.add(unpacked(newest_));
+  for_each_batch([&out](const ProducerBatch& batch) { out.add(batch); });
   return out;
 }
 

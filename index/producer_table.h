@@ -37,6 +37,13 @@ class alignas(64) KnownProducer {
   Offset last_offset() const { return has_batches() ? newest_.last_offset : kNoOffset; }
   /// The cached batch with exactly these sequences.
   std::optional<ProducerBatch> find_batch(Sequence first, Sequence last) const;
+  /// Visits the cached batches, oldest first.
+  template <class Visit>
+  void for_each_batch(Visit visit) const {
+    for (std::size_t i = 0; i + 1 < batch_count_; ++i)
+      visit(unpacked(older(i)));
+    if (has_batches()) visit(unpacked(newest_));
+  }
   ProducerEntry entry() const;
   void set(const ProducerEntry& entry);
   void set_batches(const ProducerEntry& entry);

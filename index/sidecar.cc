@@ -320,6 +320,13 @@ bool matches_aborted(const SidecarSegment& segment, const TxnIndex& index) {
          (segment.aborted_hash == 0 || found.aborted_hash == segment.aborted_hash);
 }
 
+Sidecar with_producers(Sidecar sidecar, const CapturedProducers& producers) {
+  sidecar.producers = list_producers(*producers.table);
+  sidecar.recent_batches = producers.recent_batches;
+  sidecar.active.last_stable_offset = producers.last_stable_offset;
+  return sidecar;
+}
+
 std::vector<std::byte> encode_sidecar(const Sidecar& sidecar) {
   const std::vector<RecentBatch>& recent = sidecar.recent_batches.all();
   Writer out(kBodyAt + (sidecar.sealed.size() + sidecar.replaced.size() + 2) * kSegmentBytes +

@@ -9,6 +9,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -78,6 +79,15 @@ struct Sidecar {
   RecentBatches recent_batches;   ///< below active.offset
   friend bool operator==(const Sidecar&, const Sidecar&) = default;
 };
+
+/// The producer state of a sidecar, in a form that is quick to take from an open log.
+struct CapturedProducers {
+  std::shared_ptr<const ProducerCopy> table;
+  RecentBatches recent_batches;
+  Offset last_stable_offset = 0;
+};
+/// Sorts the producers, which can take too long for a shard.
+Sidecar with_producers(Sidecar sidecar, const CapturedProducers& producers);
 
 std::vector<std::byte> encode_sidecar(const Sidecar& sidecar);
 /// Fails with kDamaged and the byte position. Counts are checked against the size before

@@ -132,7 +132,7 @@ Result<SidecarFile> decode_sidecar_file(std::span<const std::byte> bytes) {
   return file;
 }
 
-SidecarWrite encode_sidecar_write(const Sidecar& sidecar, const OffsetIndex* offsets,
+SidecarWrite encode_sidecar_write(Sidecar sidecar, const OffsetIndex* offsets,
                                   const TimeIndex* times, StoredSidecar& stored) {
   const SidecarSegment& active = sidecar.active.segment;
   ONCELOG_ASSERT(offsets == nullptr || offsets->base_offset() == active.base_offset);
@@ -140,10 +140,9 @@ SidecarWrite encode_sidecar_write(const Sidecar& sidecar, const OffsetIndex* off
   std::vector<std::byte> state;
   if (stored.can_append(sidecar)) {
     write.position = stored.bytes;
-    Sidecar checkpoint = sidecar;
-    checkpoint.sealed.clear();
-    checkpoint.replaced.clear();
-    state = encode_sidecar(checkpoint);
+    sidecar.sealed.clear();
+    sidecar.replaced.clear();
+    state = encode_sidecar(sidecar);
   } else {
     const EntryCounts kept =
         stored.base_offset == active.base_offset ? stored.in_index_files : EntryCounts();

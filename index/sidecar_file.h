@@ -65,7 +65,7 @@ struct SidecarWrite {
 
 /// The write that saves `sidecar`. Advances `stored` to its result. The indexes are those of the
 /// active segment; if they are null, no entries are saved.
-SidecarWrite encode_sidecar_write(const Sidecar& sidecar, const OffsetIndex* offsets,
+SidecarWrite encode_sidecar_write(Sidecar sidecar, const OffsetIndex* offsets,
                                   const TimeIndex* times, StoredSidecar& stored);
 
 }  // namespace oncelog

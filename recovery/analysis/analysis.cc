@@ -21,6 +21,8 @@ constexpr std::size_t held_segments_max(AnalysisMode mode) {
   return mode == AnalysisMode::kInspect ? 256 : 8;
 }
 
+thread_local const AnalysisObserver* analysis_observer = nullptr;
+
 RecoveryPlanPtr empty_plan(const std::string& directory, const CheckpointedState& checkpointed,
                            const RecoverOptions& options) {
   RecoveryPlanPtr plan(new RecoveryPlan);
@@ -33,6 +35,10 @@ RecoveryPlanPtr empty_plan(const std::string& directory, const CheckpointedState
 }
 
 }  // namespace
+
+const AnalysisObserver* observe_analyses(const AnalysisObserver* observer) {
+  return std::exchange(analysis_observer, observer);
+}
 
 Analysis::Analysis(FileSystem& files, const std::string& directory,
                    const CheckpointedState& checkpointed, const RecoverOptions& options,
@@ -83,6 +89,7 @@ Result<RecoveryPlanPtr> Analysis::run() {
   sole_writer_.finish();
   end_phase("producers", static_cast<std::int64_t>(plan_->snapshots.size()), 0);
   finish_report();
+  if (analysis_observer != nullptr && mode_ == AnalysisMode::kRecover) (*analysis_observer)(*plan_);
   return std::move(plan_);
 }
 
@@ -185,16 +192,17 @@ void Analysis::find_unchanged_segments() {
 }
 
 /// Takes the segments below the sidecar's checkpoint from the sidecar. False if a derived file that
-/// only a full scan can rebuild is missing or invalid. REQUIRES: the sidecar covers the log.
-Result<bool> Analysis::take_covered_segments() {
-  ONCELOG_ASSERT(plan_->sidecar.covers && plan_->sidecar.sidecar.has_value());
+/// only a full scan can rebuild is missing or invalid.
+/// REQUIRES: the sidecar covers the segments from `first` on.
+Result<bool> Analysis::take_covered_segments(std::size_t first) {
+  ONCELOG_ASSERT(plan_->sidecar.sidecar.has_value());
   const Sidecar& sidecar = *plan_->sidecar.sidecar;
   if (!epochs_.confirm_up_to(sidecar) &&
       sidecar.active.offset != plan_->segments.front().open.base_offset) {
     return false;
   }
   auto listed = sidecar.sealed.begin();
-  std::size_t i = 0;
+  std::size_t i = first;
   for (; plan_->segments[i].open.base_offset < sidecar.active.segment.base_offset; ++i) {
     SegmentPlan& segment = plan_->segments[i];
     while (listed->base_offset < segment.open.base_offset)
@@ -212,18 +220,24 @@ Result<bool> Analysis::take_covered_segments() {
 
 Status Analysis::scan() {
   using SidecarUse = ProducerRecovery::SidecarUse;
-  SidecarUse use = SidecarUse::kNever;
-  std::size_t first = 0;
-  if (!reads_everything_ && plan_->sidecar.covers) {
-    ONCELOG_TRY_ASSIGN(const bool taken, take_covered_segments());
-    use = taken ? SidecarUse::kAtStart : SidecarUse::kWhenReached;
-    if (taken)
-      first = plan_->segments_up_to(plan_->sidecar.sidecar->active.segment.base_offset) - 1;
+  const SidecarFindings& found = plan_->sidecar;
+  const bool covers = found.covers && !reads_everything_;
+  bool skips = false;
+  if (covers) {
+    ONCELOG_TRY_ASSIGN(skips, take_covered_segments(0));
   }
-  ONCELOG_TRY(producers_.begin(use));
+  if (!skips) ONCELOG_TRY(producers_.begin(covers ? SidecarUse::kWhenReached : SidecarUse::kNever));
   bool more = true;
-  for (std::size_t i = first; more && i < plan_->segments.size(); ++i) {
-    ONCELOG_TRY_ASSIGN(more, scan_segment(i, i == first && use == SidecarUse::kAtStart));
+  for (std::size_t i = 0; more && i < plan_->segments.size(); ++i) {
+    if (!reads_everything_ && plan_->segments[i].open.base_offset == found.covers_from &&
+        plan_->report.verdict == Verdict::kNone) {
+      ONCELOG_TRY_ASSIGN(skips, take_covered_segments(i));
+    }
+    if (skips) {
+      i = plan_->segments_up_to(found.sidecar->active.segment.base_offset) - 1;
+      ONCELOG_TRY(producers_.begin(SidecarUse::kAtStart));
+    }
+    ONCELOG_TRY_ASSIGN(more, scan_segment(i, std::exchange(skips, false)));
   }
   return {};
 }
@@ -255,6 +269,7 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
     SegmentScanner scanner(*segment.open.log, options);
     ONCELOG_TRY(read_batches(i, scanner, pass));
     plan_->report.bytes_scanned += scanner.position() - options.begin;
+    segment.bytes_scanned += scanner.position() - options.begin;
     plan_->log_end = scanner.next_offset();
     segment.summary = pass.build.summary();
     segment.next_offset = pass.build.next_offset();

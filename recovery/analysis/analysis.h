@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -57,7 +58,7 @@ class Analysis {
   Status read_topic_id();
   Status find_uncached_tails();
   void find_unchanged_segments();
-  Result<bool> take_covered_segments();
+  Result<bool> take_covered_segments(std::size_t first);
   Status scan();
   Result<bool> scan_segment(std::size_t i, bool at_checkpoint);
   Result<std::optional<SegmentFault>> find_changed_header(std::size_t i);
@@ -83,6 +84,11 @@ class Analysis {
   const SidecarSegment* recorded_ = nullptr;  // for the current segment, until the scan matches it
   std::int64_t phase_begin_ns_ = 0;
 };
+
+using AnalysisObserver = std::function<void(const RecoveryPlan&)>;
+/// Passes the plans of this thread's recoveries to `observer`, which may be null, until the next
+/// call. Returns the previous observer. For simulations.
+const AnalysisObserver* observe_analyses(const AnalysisObserver* observer);
 
 /// As `analyse`, with `Analysis::defer_sealed_checks` if `defers_sealed_checks` is set.
 Result<RecoveryPlanPtr> analyse_for_open(FileSystem& files, const std::string& directory,

@@ -66,7 +66,8 @@ void EpochRecovery::compare_with_sidecar() {
   plan_.epochs = sidecar.epochs;
 }
 
-/// The file is saved independently of the sidecar, so it can be the older of the two.
+/// The file is saved independently of the sidecar, so it can be the older of the two. The plan then
+/// has the sidecar's entries, unless that is of a version without them.
 bool EpochRecovery::confirm_up_to(const Sidecar& sidecar) {
   LeaderEpoch last = last_epoch_of(sidecar.active.segment);
   for (std::size_t i = sidecar.sealed.size(); i-- > 0 && last < 0;)
@@ -75,8 +76,9 @@ bool EpochRecovery::confirm_up_to(const Sidecar& sidecar) {
   const Offset covered =
       std::max({sidecar.active.offset - 1, plan_.checkpointed.log_start.value_or(0),
                 plan_.segments.front().open.base_offset});
-  if (last > on_disk_.epoch_at(covered).value_or(kNoLeaderEpoch)) trusted_ = false;
-  return trusted_;
+  const bool has_last = last <= plan_.epochs.epoch_at(covered).value_or(kNoLeaderEpoch);
+  if (!has_last) trusted_ = false;
+  return has_last && plan_.epochs_on_disk.has_value();
 }
 
 void EpochRecovery::add(const BatchHeader& header) {

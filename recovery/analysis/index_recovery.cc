@@ -531,6 +531,7 @@ Result<bool> IndexRecovery::check_covered_indexes(std::size_t i, bool is_unchang
   ONCELOG_TRY_ASSIGN(const std::int64_t batches, add_batches(reader, build));
   plan_.report.batches_scanned += batches;
   plan_.report.bytes_scanned += reader.position();
+  segment.bytes_scanned += reader.position();
   if (reader.fault()) return false;
   build.close_time_index();
   const auto rebuild = [&](FileKind kind) {

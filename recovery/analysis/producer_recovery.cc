@@ -11,7 +11,7 @@
 namespace oncelog {
 namespace {
 
-constexpr std::size_t kSnapshotsKeptMin = 2;
+constexpr std::size_t kSnapshotsValidated = 2;
 /// Hashing decompresses, so a scan of a whole log does it only at the end. This is twice the
 /// distance between the checkpoints of sidecars.
 constexpr std::int64_t kHashedTailBytes = 128 << 20;
@@ -30,7 +30,7 @@ void ProducerRecovery::distrust(const std::vector<Offset>& snapshots) {
 }
 
 Status ProducerRecovery::begin(SidecarUse use) {
-  ONCELOG_ASSERT(use == SidecarUse::kNever || plan_.sidecar.covers);
+  ONCELOG_ASSERT(use == SidecarUse::kNever || plan_.sidecar.checkpoint == SidecarMatch::kEqual);
   sidecar_use_ = use;
   begin_recent_batches();
   choose_state_snapshots();
@@ -137,14 +137,14 @@ void ProducerRecovery::adopt_sidecar_up_to(Offset offset) {
   replay_.adopt(plan_.sidecar.sidecar->producers, plan_.sidecar.sidecar->active.offset, true);
 }
 
-/// Decides which snapshot files are kept. Like Kafka, it deletes stray ones, those above the log
-/// end, and those at or below the log start, except that it keeps the two newest valid ones.
+/// Deletes the snapshots that are stray, corrupt or above the log end. Unlike Kafka, it keeps those
+/// at or below the log start, because a truncation into the first segment replays from there.
 Status ProducerRecovery::choose_snapshots() {
   const Offset end = plan_.log_end;
   if (at_checkpoint()) {
     // The scan did not read the snapshots, so validate the newest ones now.
     std::size_t good = 0;
-    for (std::size_t i = plan_.state_snapshots.size(); i-- > 0 && good < kSnapshotsKeptMin;) {
+    for (std::size_t i = plan_.state_snapshots.size(); i-- > 0 && good < kSnapshotsValidated;) {
       if (plan_.state_snapshots[i] > end) continue;
       ONCELOG_TRY_ASSIGN(const auto list, load_snapshot(plan_.state_snapshots[i]));
       if (list) ++good;
@@ -155,15 +155,6 @@ Status ProducerRecovery::choose_snapshots() {
     if (!plan_.reset_to_log_start && offset <= end && !bad_snapshots_.contains(offset))
       good.push_back(offset);
   }
-  const auto newest =
-      good.end() - static_cast<std::ptrdiff_t>(std::min(good.size(), kSnapshotsKeptMin));
-  auto first = std::upper_bound(good.begin(), newest, plan_.log_start);
-  // A truncation into the first segment replays from its snapshot.
-  const bool has_earlier_records =
-      plan_.options.is_tiered ||
-      plan_.checkpointed.log_start.value_or(plan_.log_start) < plan_.log_start;
-  if (has_earlier_records && first != good.begin()) --first;
-  good.erase(good.begin(), first);
   plan_.snapshots = good;
   for (const Offset offset : plan_.names.snapshots) {
     if (!std::binary_search(good.begin(), good.end(), offset)) {

@@ -30,7 +30,7 @@ class ProducerRecovery {
 
   /// Treats these snapshots as corrupt even if they decode.
   void distrust(const std::vector<Offset>& snapshots);
-  /// Call once, before the scan.
+  /// Call before the scan, and again if it skips to the checkpoint.
   Status begin(SidecarUse use);
   /// Call before the first batch of segment `i`.
   void enter_segment(std::size_t i);

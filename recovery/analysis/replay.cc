@@ -96,7 +96,7 @@ void Replay::adopt(const ProducerList& saved, Offset offset, bool complete) {
   const auto replace_all = [this](const auto& producers) {
     state_.clear();
     for (const auto& [producer_id, entry] : producers) {
-      if (!is_expired(entry)) state_.restore(producer_id, entry);
+      state_.restore(producer_id, entry);
     }
   };
   if (complete) {
@@ -110,8 +110,9 @@ void Replay::adopt(const ProducerList& saved, Offset offset, bool complete) {
       const std::optional<ProducerEntry> replayed = state_.find(producer_id);
       combined.emplace(producer_id, replayed ? completed(entry, *replayed) : entry);
     }
-    for (const auto& [producer_id, entry] : state_.producers())
-      combined.emplace(producer_id, entry);
+    for (const auto& [producer_id, entry] : state_.producers()) {
+      if (!is_expired(entry)) combined.emplace(producer_id, entry);
+    }
     replace_all(combined);
   }
   state_.set_map_end(offset);

@@ -2,8 +2,8 @@
 //
 // State from a snapshot or the sidecar is adopted at its offset. A snapshot is merged with the
 // replayed state, because it holds one batch per producer where the log may still have five, and a
-// broker that lost its snapshots writes empty ones. A producer is removed only when it expires,
-// never because its batches were deleted.
+// broker that lost its snapshots writes empty ones. A producer is removed only if a snapshot lacks
+// it and it has expired. Its age alone proves nothing, because it chooses its timestamps.
 // THREADS  a value; one thread.
 #pragma once
 

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "recovery/analysis/replay.h"
 #include "recovery/analysis/segment_build.h"
@@ -52,6 +53,32 @@ void restore_duplicate_windows(const ProducerList& current, ProducerState& repla
   }
 }
 
+/// Restores the producers whose remaining batches are all in deleted segments, in case the first
+/// segment has no snapshot. That is possible unless a removed marker may have changed the entry.
+void restore_deleted_producers(const ProducerList& current, Offset first_base, Offset end,
+                               ProducerState& replayed) {
+  for (const auto& [id, before] : current) {
+    const bool stays_open = before.has_open_txn() && before.txn_first_offset < end;
+    if (!stays_open && before.coordinator_epoch != kNoCoordinatorEpoch) continue;
+    if (replayed.producers().find(id) != nullptr) continue;
+    ProducerEntry entry = before;
+    while (entry.batch_count > 0 && entry.cached().back().last_offset >= end)
+      --entry.batch_count;
+    if (entry.batch_count == 0 || entry.cached().back().last_offset >= first_base) continue;
+    entry.last_timestamp = entry.cached().back().timestamp;
+    if (!stays_open) entry.txn_first_offset = kNoOffset;
+    replayed.restore(id, entry);
+  }
+}
+
+std::vector<SidecarSegment> summaries_up_to(const Sidecar& state, Offset offset) {
+  std::vector<SidecarSegment> kept = state.sealed;
+  kept.push_back(state.active.segment);
+  std::erase_if(kept, [offset](const SidecarSegment& one) { return one.base_offset > offset; });
+  ONCELOG_ASSERT(!kept.empty());
+  return kept;
+}
+
 /// Rewinds a log to an offset in or after the last of `segments`.
 class Rewinder {
  public:
@@ -77,6 +104,7 @@ class Rewinder {
   Status adopt_snapshots_up_to(Offset offset);
   Result<bool> was_compacted_away(ProducerId producer, Offset first_offset) const;
   Status end_compacted_transactions(ProducerState& producers) const;
+  Result<std::unique_ptr<TxnIndex>> stored_aborts_below(Offset end) const;
   Result<RewoundLog> finish();
   SegmentBuildOptions index_options() const {
     return {options_.index_interval_bytes, options_.segment_index_bytes};
@@ -317,6 +345,25 @@ Status Rewinder::end_compacted_transactions(ProducerState& producers) const {
   return {};
 }
 
+/// The entries of the last segment. None if its .txnindex is missing or corrupt.
+Result<std::unique_ptr<TxnIndex>> Rewinder::stored_aborts_below(Offset end) const {
+  const SidecarSegment& last = segments_.back();
+  const Offset base = last.base_offset;
+  if (base == source_.state.active.segment.base_offset) return source_.txn_index.copy_below(end);
+  if (last.aborted_hash == 0 || end == base) return std::make_unique<TxnIndex>(base);
+  const auto bytes =
+      read_whole_file(files_, path_of(FileKind::kTxnIndex, base),
+                      static_cast<std::int64_t>(last.aborted_count * kTxnIndexEntryBytes));
+  if (bytes.ok()) {
+    const Result<std::unique_ptr<TxnIndex>> index = TxnIndex::decode(*bytes, base);
+    if (index.ok() && matches_aborted(last, **index)) return (*index)->copy_below(end);
+  } else if (bytes.error().code != ErrorCode::kNotFound &&
+             bytes.error().code != ErrorCode::kDamaged) {
+    return bytes.error();
+  }
+  return std::make_unique<TxnIndex>(base);
+}
+
 Result<RewoundLog> Rewinder::finish() {
   const Offset end = build_->next_offset();
   RewoundLog out;
@@ -325,9 +372,17 @@ Result<RewoundLog> Rewinder::finish() {
   out.txn_index = std::make_unique<TxnIndex>(segments_.back().base_offset);
   for (const AbortedTxn& txn : aborted_)
     out.txn_index->append(txn);
+  // The new sidecar should match the old file too, whose entries can name removed records. Kafka's
+  // cleaner drops entries that an active segment must have.
+  ONCELOG_TRY_ASSIGN(std::unique_ptr<TxnIndex> stored, stored_aborts_below(end));
+  SidecarSegment replayed;
+  set_aborted(replayed, *out.txn_index);
+  if (stored->size() >= aborted_.size() && !matches_aborted(replayed, *stored))
+    out.txn_index = std::move(stored);
   ProducerState producers = replay_->take_state();
   ONCELOG_TRY(end_compacted_transactions(producers));
   restore_duplicate_windows(source_.state.producers, producers);
+  restore_deleted_producers(source_.state.producers, segments_.front().base_offset, end, producers);
 
   Sidecar& state = out.state;
   state.log_start = source_.state.log_start;
@@ -350,12 +405,15 @@ Result<RewoundLog> Rewinder::finish() {
 
 }  // namespace
 
+Result<RewoundLog> rewind_to_segment(FileSystem& files, const RewindSource& source,
+                                     Offset base_offset, const RecoverOptions& options) {
+  const std::vector<SidecarSegment> kept = summaries_up_to(source.state, base_offset);
+  return Rewinder(files, source, kept, base_offset, options).run();
+}
+
 Result<RewoundLog> rewind_log(FileSystem& files, const RewindSource& source, Offset offset,
                               const RecoverOptions& options) {
-  std::vector<SidecarSegment> kept = source.state.sealed;
-  kept.push_back(source.state.active.segment);
-  std::erase_if(kept, [offset](const SidecarSegment& one) { return one.base_offset > offset; });
-  ONCELOG_ASSERT(!kept.empty());
+  std::vector<SidecarSegment> kept = summaries_up_to(source.state, offset);
   while (true) {
     ONCELOG_TRY_ASSIGN(RewoundLog log, Rewinder(files, source, kept, offset, options).run());
     kept.pop_back();

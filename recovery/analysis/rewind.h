@@ -42,5 +42,9 @@ struct RewoundLog {
 /// REQUIRES: `offset` is not below the first segment's base offset.
 Result<RewoundLog> rewind_log(FileSystem& files, const RewindSource& source, Offset offset,
                               const RecoverOptions& options);
+/// As `rewind_log`, but the log ends in this empty segment even if a gap precedes it.
+/// REQUIRES: a segment has this base offset.
+Result<RewoundLog> rewind_to_segment(FileSystem& files, const RewindSource& source,
+                                     Offset base_offset, const RecoverOptions& options);
 
 }  // namespace oncelog

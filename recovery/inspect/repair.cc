@@ -103,7 +103,6 @@ Result<Repair> plan_recovery(FileSystem& files, const std::string& directory,
   Repair repair;
   ONCELOG_TRY_ASSIGN(repair.found, verify_partition(files, directory, checkpointed));
   RecoverOptions recover;
-  recover.is_tiered = options.is_tiered;
   recover.on_damage = options.truncate ? OnDamage::kCut : OnDamage::kFail;
   recover.on_holed_tail = options.truncate ? OnHoledTail::kCut : OnHoledTail::kFail;
   CheckpointedState protective = checkpointed;

@@ -25,6 +25,7 @@ struct SegmentPlan {
   Offset next_offset = 0;
   bool has_hole = false;             ///< corruption was skipped; only in a read-only log
   std::int64_t zero_tail_bytes = 0;  ///< after the last batch; they are truncated
+  std::int64_t bytes_scanned = 0;
   bool needs_sync = false;
   /// Bytes from this position on were not in the page cache, so they were read from the disk.
   std::int64_t on_disk_from = std::numeric_limits<std::int64_t>::max();

@@ -43,11 +43,9 @@ struct RecoverOptions {
   std::int64_t segment_index_bytes = 10485760;
   ProducerStateOptions producers;
   bool hashes_batches = false;  ///< add the scanned batches to the sidecar's RecentBatches
-  TimestampMs now_ms = 0;       ///< for expiring producers; 0 expires none
+  TimestampMs now_ms = 0;       ///< see ReplayOptions
   Clock* clock = nullptr;       ///< times the phases; if null, all durations are 0
   bool sole_writer = false;     ///< see LogOptions
-  /// The records below the log start are in a bucket, so their producers must not be forgotten.
-  bool is_tiered = false;
 };
 
 /// What the data directory's checkpoint files and journal record about one partition.

@@ -56,7 +56,8 @@ class SidecarComparison {
   Result<SidecarMatch> compare_missing_checkpoint() const;
   bool broker_lowered_recovery_point() const;
   bool broker_wrote_final_snapshot(Offset log_end) const;
-  Result<bool> sealed_segments_match();
+  Result<bool> sealed_segments_match(std::span<const OpenSegment> segments);
+  Status compare_sealed_segments();
 
   FileSystem& files_;
   const std::string& directory_;
@@ -192,14 +193,14 @@ Result<SidecarMatch> SidecarComparison::compare_checkpoint() {
   return truncated ? SidecarMatch::kStale : SidecarMatch::kContradicted;
 }
 
-Result<bool> SidecarComparison::sealed_segments_match() {
+Result<bool> SidecarComparison::sealed_segments_match(std::span<const OpenSegment> segments) {
   const Sidecar& sidecar = *out_.sidecar;
   const Offset end = sidecar.active.segment.base_offset;
   auto listed = sidecar.sealed.begin();
-  for (const OpenSegment& segment : query_.segments) {
+  for (const OpenSegment& segment : segments) {
     if (segment.base_offset >= end) break;
     // Retention deleted the listed segments below the first existing one.
-    while (&segment == &query_.segments.front() && listed != sidecar.sealed.end() &&
+    while (&segment == &segments.front() && listed != sidecar.sealed.end() &&
            listed->base_offset < segment.base_offset) {
       ++listed;
     }
@@ -211,9 +212,21 @@ Result<bool> SidecarComparison::sealed_segments_match() {
     }
     ++listed;
   }
-  const bool first_is_checkpoint =
-      !query_.segments.empty() && query_.segments.front().base_offset == end;
+  const bool first_is_checkpoint = !segments.empty() && segments.front().base_offset == end;
   return listed == sidecar.sealed.end() || first_is_checkpoint;
+}
+
+Status SidecarComparison::compare_sealed_segments() {
+  ONCELOG_TRY_ASSIGN(out_.covers, sealed_segments_match(query_.segments));
+  const Offset start = std::min(query_.log_start, out_.sidecar->active.segment.base_offset);
+  std::span<const OpenSegment> live = query_.segments;
+  while (live.size() > 1 && live[1].base_offset <= start)
+    live = live.subspan(1);
+  if (out_.foreign_writer || live.size() == query_.segments.size()) return {};
+  ONCELOG_TRY_ASSIGN(const bool matches,
+                     out_.covers ? Result<bool>(true) : sealed_segments_match(live));
+  if (matches) out_.covers_from = live.front().base_offset;
+  return {};
 }
 
 /// A crash during a compaction swap leaves either the old segments or the new one, and with the new
@@ -248,7 +261,7 @@ Result<SidecarFindings> SidecarComparison::run() {
   ONCELOG_TRY_ASSIGN(out_.checkpoint, compare_checkpoint());
   switch (out_.checkpoint) {
     case SidecarMatch::kEqual: {
-      ONCELOG_TRY_ASSIGN(out_.covers, sealed_segments_match());
+      ONCELOG_TRY(compare_sealed_segments());
       // The other writer may have compacted away batches that the sidecar lists.
       out_.must_be_removed = out_.foreign_writer && !out_.covers;
       if (!out_.covers) {

@@ -38,6 +38,9 @@ struct SidecarFindings {
   /// Every segment below the checkpoint's is listed and matches, so the scan can start at the
   /// checkpoint.
   bool covers = false;
+  /// The base offset from which that holds, if all earlier segments are below the log start offset.
+  /// An interrupted deletion can leave any of their files, listed or not.
+  std::optional<Offset> covers_from;
   std::vector<std::string> notes;
   StoredSidecar stored;
   IndexBytes entries;                ///< see SidecarFile

@@ -77,6 +77,7 @@ target_link_libraries(oncelog_corruption_tests PRIVATE oncelog_test_support once
 oncelog_add_tests(oncelog_cost_tests unit
   cost/cost_test.cc
   cost/cost_world.cc
+  cost/interrupted_work_test.cc
   cost/restart_cost_test.cc
   cost/tiered_rows.cc
   cost/transaction_rows.cc)

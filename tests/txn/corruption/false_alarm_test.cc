@@ -110,7 +110,7 @@ TEST_F(CompactedReplica, OpensAfterATruncationFailedToSaveTheSidecar) {
 
   ASSERT_OK(start());
 
-  EXPECT_EQ(offsets_of(contents_of(*log_)), (Offsets{0, 2, 4}));
+  EXPECT_EQ(offsets_of(contents_of(*log_)), (Offsets{0, 2, 4, 5}));
 }
 
 TEST_F(CompactedReplica, SavesAnEpochWithoutBatchesBeforeAMoveLetsAppendsContinue) {
@@ -205,12 +205,12 @@ TEST_F(CompactedReplica, OpensAfterKillsInACompactionOrRetentionAndItsRecovery) 
   });
 }
 
-TEST_F(CompactedReplica, OpensAfterATruncationFailedToRenameTheSidecarAndARepair) {
+// As release 0.1.5 leaves an interrupted truncation.
+TEST_F(CompactedReplica, OpensWithOnlyATemporarySidecarAfterARepair) {
   fill_with_gaps();
-  ASSERT_OK(machine_.faults().add({.on = FaultPoint::kRename, .file = "*.sidecar", .nth = 2}));
-  ASSERT_FALSE(log_->truncate(5).ok());
-  static_cast<void>(machine_.store().close());
-  ASSERT_TRUE(machine_.paths_with("/oncelog.sidecar").empty());
+  ASSERT_OK(log_->truncate(5));
+  machine_.kill();
+  machine_.rename("/a/t-0/oncelog.sidecar", "/a/t-0/oncelog.tmp.oncelog.sidecar");
   ASSERT_OK(repair_partitions(machine_.io().files(), "/a/t-0"));
 
   ASSERT_OK(start());

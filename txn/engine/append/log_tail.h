@@ -64,8 +64,8 @@ class LogTail {
   /// has discarded them.
   void when_settled(Offset end, const Done& done);
   void when(LongPoll poll);
-  /// Adds the producer state at the accepted end.
-  void fill_producers(Sidecar& sidecar) const;
+  /// The producer state at the accepted end.
+  CapturedProducers capture_producers() const;
   /// An estimate of the indexes, the snapshot and the sidecar that a close would write now.
   std::int64_t state_bytes() const;
 

@@ -75,18 +75,16 @@ void SegmentRoller::start_segment(Offset base, bool may_defer) {
   rolled.indexes->time = std::make_unique<TimeIndex>(base, metadata_.options().segment_index_bytes);
   rolled.indexes->txn = std::make_unique<TxnIndex>(base);
   tail_.producers().set_map_end(base);
+  const bool listed = must_be_listed(base);
+  if (listed) rolled.sidecar_state = std::make_unique<CapturedProducers>(tail_.capture_producers());
   if (derived_files_.wants_snapshot(base)) {
-    rolled.snapshot = encode_producer_snapshot(tail_.producers());
+    rolled.snapshot = listed ? rolled.sidecar_state->table
+                             : std::make_shared<const ProducerCopy>(tail_.producers().producers());
     derived_files_.take_snapshot(base);
   }
-  const bool listed = must_be_listed(base);
   const RollMode unlisted = may_defer ? RollMode::kAny : RollMode::kNow;
   tail_.writer().enqueue_roll(base, listed ? RollMode::kSynced : unlisted);
-  if (listed) {
-    rolled.sidecar_state = std::make_unique<Sidecar>();
-    tail_.fill_producers(*rolled.sidecar_state);
-    sidecar_.set_end_offset(base);
-  }
+  if (listed) sidecar_.set_end_offset(base);
   placer_ = AppendPlacer(summary, *rolled.indexes, env_.clock->wall_ms());
   accept_indexes_ = rolled.indexes;
   rolled_to_.push_back(std::move(rolled));
@@ -118,13 +116,10 @@ void SegmentRoller::finish_roll(Result<std::shared_ptr<File>> file) {
   }
   const RolledSegment& rolled = rolled_to_.front();
   Sidecar sidecar = sidecar_.build();
-  sidecar.producers = std::move(rolled.sidecar_state->producers);
-  sidecar.recent_batches = std::move(rolled.sidecar_state->recent_batches);
-  sidecar.active.last_stable_offset = rolled.sidecar_state->active.last_stable_offset;
   sidecar.sealed.push_back(std::exchange(sidecar.active.segment, {}));
   sidecar.active.segment.base_offset = rolled.segment->base_offset();
   sidecar.active.offset = rolled.segment->base_offset();
-  derived_files_.save_sidecar(sidecar, nullptr,
+  derived_files_.save_sidecar({std::move(sidecar), std::move(*rolled.sidecar_state), nullptr},
                               [this, file = std::move(file)](const Status& saved) {
                                 if (saved.ok()) {
                                   enter_segment(file);

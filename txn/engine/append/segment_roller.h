@@ -40,10 +40,10 @@ class SegmentRoller {
   struct RolledSegment {
     std::shared_ptr<LogSegment> segment;
     std::shared_ptr<SegmentIndexes> indexes;
-    std::optional<std::vector<std::byte>> snapshot;  ///< producer state at its base, if changed
-    std::function<void(Result<Offset>)> done;        ///< of an explicit roll
+    std::shared_ptr<const ProducerCopy> snapshot;  ///< producer state at its base, if changed
+    std::function<void(Result<Offset>)> done;      ///< of an explicit roll
     /// Producer state at its base, if the sidecar must list the segment before its first byte.
-    std::unique_ptr<Sidecar> sidecar_state;
+    std::unique_ptr<CapturedProducers> sidecar_state;
   };
 
   SegmentRoller(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,

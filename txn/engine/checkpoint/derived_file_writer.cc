@@ -13,7 +13,7 @@ namespace oncelog {
 namespace {
 
 /// The write that saves `sidecar`. Advances `stored` to its result. Blocks.
-FileChange sidecar_change(FileSystem& files, const std::string& directory, const Sidecar& sidecar,
+FileChange sidecar_change(FileSystem& files, const std::string& directory, Sidecar sidecar,
                           const SegmentIndexes* indexes, StoredSidecar& stored) {
   const std::string name(kSidecarFile);
   if (stored.bytes > 0) {
@@ -21,9 +21,9 @@ FileChange sidecar_change(FileSystem& files, const std::string& directory, const
     const Result<FileStat> found = files.stat(directory + '/' + name);
     if (!found.ok() || found->link_count > 1 || found->size != stored.bytes) stored.bytes = 0;
   }
-  SidecarWrite write = indexes == nullptr ? encode_sidecar_write(sidecar, nullptr, nullptr, stored)
-                                          : encode_sidecar_write(sidecar, indexes->offset.get(),
-                                                                 indexes->time.get(), stored);
+  const OffsetIndex* const offsets = indexes == nullptr ? nullptr : indexes->offset.get();
+  const TimeIndex* const times = indexes == nullptr ? nullptr : indexes->time.get();
+  SidecarWrite write = encode_sidecar_write(std::move(sidecar), offsets, times, stored);
   return {.name = name, .bytes = std::move(write.bytes), .position = write.position};
 }
 
@@ -36,6 +36,18 @@ std::vector<FileChange> index_file_changes(Offset base_offset, const SegmentInde
   changes.push_back({file_name(FileKind::kTxnIndex, base_offset), std::nullopt});
   if (!indexes.txn->empty()) changes.back().bytes = indexes.txn->encode();
   return changes;
+}
+
+FileUpdate txn_index_update(const std::string& directory,
+                            const std::vector<UnsavedAborts>& segments) {
+  FileUpdate update{directory};
+  if (!segments.empty()) update.stages.emplace_back();
+  for (const UnsavedAborts& segment : segments) {
+    update.stages.back().push_back(
+        {file_name(FileKind::kTxnIndex, segment.summary.base_offset),
+         segment.indexes->txn->copy_below(end_offset_of(segment.summary))->encode()});
+  }
+  return update;
 }
 
 FileChange epoch_file_change(const std::string& text) {
@@ -51,6 +63,7 @@ Status write_index_files(FileSystem& files, const std::string& directory, Offset
 DerivedFileWriter::DerivedFileWriter(const LogContext& log)
     : env_(log.env),
       metadata_(log.metadata),
+      segments_(log.segments),
       tasks_(log.tasks),
       gate_(log.gate),
       background_(log.background) {}
@@ -58,14 +71,14 @@ DerivedFileWriter::DerivedFileWriter(const LogContext& log)
 void DerivedFileWriter::load(const LoadedLog& loaded) {
   ONCELOG_ASSERT(!tasks_.busy());
   seals_.clear();
-  sealed_base_ = kNoOffset;
   saved_sidecar_end_ = 0;
-  saved_entries_ = {loaded.stored_sidecar};
+  stored_sidecar_ = loaded.stored_sidecar;
   snapshots_ = loaded.snapshots;
   last_snapshot_ = snapshots_.empty() ? loaded.log_start : snapshots_.back();
   recovery_point_ = loaded.recovery_point;
   durable_end_ = loaded.log_end;
   const SidecarSegment& active = loaded.segments.back().summary;
+  saved_aborts_ = {active.base_offset, active.aborted_count};
   loaded_data_end_ = active.last_offset == kNoOffset ? active.base_offset : active.last_offset + 1;
   loaded_end_ = loaded.log_end;
   last_error_.reset();
@@ -81,8 +94,8 @@ void DerivedFileWriter::add_snapshot_file(Offset offset) {
 
 void DerivedFileWriter::add_seal(Seal seal) {
   ONCELOG_ASSERT(seal.segment != nullptr && seal.indexes != nullptr);
-  sealed_base_ = seal.segment->base_offset();
-  seal.admission = gate_.hold(LogOperation::kIndexWrite, {sealed_base_, sealed_base_});
+  const Offset base = seal.segment->base_offset();
+  seal.admission = gate_.hold(LogOperation::kIndexWrite, {base, base});
   seals_.push_back(std::move(seal));
 }
 
@@ -90,13 +103,6 @@ void DerivedFileWriter::follow_durable_end(Offset durable_end) {
   const bool advanced = durable_end > std::exchange(durable_end_, durable_end);
   if (advanced && !epochs_.last.ok() && !epochs_.running) write_epochs({});
   start_seal();
-}
-
-/// Whether the segment is sealed and the write of its derived files has not started.
-bool DerivedFileWriter::is_seal_queued(Offset base) const {
-  const auto waiting = seals_.begin() + (sealing_ && !seals_.empty() ? 1 : 0);
-  return std::any_of(waiting, seals_.end(),
-                     [base](const Seal& seal) { return seal.segment->base_offset() == base; });
 }
 
 void DerivedFileWriter::start_seal() {
@@ -112,10 +118,14 @@ void DerivedFileWriter::start_seal() {
         std::vector<FileChange>& changes =
             update.stages.emplace_back(index_file_changes(base, *indexes));
         if (snapshot)
-          changes.insert(changes.begin(), {file_name(FileKind::kSnapshot, end), snapshot});
+          changes.insert(changes.begin(), {file_name(FileKind::kSnapshot, end),
+                                           encode_producer_snapshot(*snapshot)});
         return update;
       },
-      [this](const Status& status) { finish_seal(status); });
+      [this](const Status& status) {
+        finish_seal(status);
+        if (after_seal_) write_checkpoint(std::exchange(after_seal_, nullptr));
+      });
 }
 
 void DerivedFileWriter::drop_seals() {
@@ -147,6 +157,7 @@ void DerivedFileWriter::finish_seal(const Status& status) {
   const Seal& seal = seals_.front();
   const Offset end = seal.end;
   if (seal.snapshot) snapshots_.push_back(end);
+  saved_aborts_ = std::max(saved_aborts_, {end, 0});
   seal.segment->unpin();
   seals_.erase(seals_.begin());
   if (advance_recovery_point(end)) write_offset_checkpoints();
@@ -234,71 +245,83 @@ void DerivedFileWriter::write_epochs(Done done) {
   });
 }
 
-void DerivedFileWriter::save_sidecar(const Sidecar& sidecar,
-                                     std::shared_ptr<SegmentIndexes> indexes, Done done) {
-  checkpoint_ = std::make_shared<Checkpoint>(Checkpoint{sidecar, std::move(indexes)});
-  sidecar_.waiting.emplace_back(
-      [this, end = sidecar.active.offset, done = std::move(done)](const Status& saved) {
-        if (saved.ok()) saved_sidecar_end_ = end;
-        done(saved);
-        start_seal();
-      });
+bool DerivedFileWriter::has_unsaved_aborts(const SidecarSegment& segment) const {
+  return segment.aborted_count > 0 &&
+         std::pair(segment.base_offset, segment.aborted_count) > saved_aborts_;
+}
+
+std::vector<UnsavedAborts> DerivedFileWriter::unsaved_aborts(const Sidecar& sidecar) const {
+  std::vector<UnsavedAborts> unsaved;
+  const auto add = [&](const SidecarSegment& summary) {
+    if (!has_unsaved_aborts(summary)) return;
+    // A segment is listed and pins its indexes until they are saved.
+    const LogSegment& segment = *segments_.all().at(segments_.list()->floor(summary.base_offset));
+    ONCELOG_ASSERT(segment.pinned_indexes() != nullptr);
+    unsaved.push_back({summary, segment.pinned_indexes()});
+  };
+  std::ranges::for_each(sidecar.sealed, add);
+  add(sidecar.active.segment);
+  return unsaved;
+}
+
+void DerivedFileWriter::save_sidecar(Checkpoint checkpoint, Done done) {
+  const Offset end = checkpoint.sidecar.active.offset;
+  checkpoint_ = std::make_shared<Checkpoint>(std::move(checkpoint));
+  sidecar_.waiting.emplace_back([this, end, done = std::move(done)](const Status& saved) {
+    if (saved.ok()) saved_sidecar_end_ = end;
+    done(saved);
+    start_seal();
+  });
   run_coalesced(sidecar_, [this](const Done& ended) { write_checkpoint(ended); });
 }
 
 void DerivedFileWriter::write_checkpoint(const Done& ended) {
-  const std::shared_ptr<Checkpoint> now = std::exchange(checkpoint_, nullptr);
-  const SidecarSegment& active = now->sidecar.active.segment;
-  const Offset base = active.base_offset;
-  if (base <= sealed_base_ && !is_seal_queued(base)) now->indexes = nullptr;  // the seal saves them
-  const auto after = std::make_shared<SavedEntries>();
-  const bool is_append = saved_entries_.aborted == active.aborted_count &&
-                         saved_entries_.sidecar.can_append(now->sidecar);
-  tasks_.save(
-      [&files = *env_.files, directory = metadata_.directory(), now, before = saved_entries_,
-       after] {
-        *after = before;
-        return now->plan(files, directory, *after);
-      },
-      [this, after, ended](const Status& saved) {
-        if (saved.ok()) saved_entries_ = *after;
-        if (!saved.ok()) saved_entries_.sidecar.bytes = 0;
-        background_.record(BackgroundTask::kCheckpoint, saved);
-        ended(saved);
-      },
-      nullptr, is_append);
-  if (std::exchange(is_sidecar_urgent_, false)) tasks_.expedite_saves();
+  const std::shared_ptr<const Checkpoint> now = checkpoint_;
+  const std::vector<UnsavedAborts> unsaved = unsaved_aborts(now->sidecar);
+  if (sealing_ && !unsaved.empty()) {  // it may be writing one of those files
+    after_seal_ = tasks_.track(ended);
+    if (is_sidecar_urgent_) tasks_.expedite_saves();
+    return;
+  }
+  if (!sidecar_.wanted) checkpoint_ = nullptr;
+  const auto after = std::make_shared<StoredSidecar>();
+  const auto plan = [&files = *env_.files, directory = metadata_.directory(), now, unsaved,
+                     before = stored_sidecar_, after] {
+    *after = before;
+    FileUpdate update = txn_index_update(directory, unsaved);
+    update.is_background = true;
+    update.stages.emplace_back().push_back(
+        sidecar_change(files, directory, with_producers(now->sidecar, now->producers),
+                       now->indexes.get(), *after));
+    return update;
+  };
+  const auto finish = [this, after, ended,
+                       active = now->sidecar.active.segment](const Status& saved) {
+    if (saved.ok()) {
+      stored_sidecar_ = *after;
+      saved_aborts_ = std::max(saved_aborts_, {active.base_offset, active.aborted_count});
+    } else {
+      stored_sidecar_.bytes = 0;
+    }
+    background_.record(BackgroundTask::kCheckpoint, saved);
+    ended(saved);
+  };
+  tasks_.save(plan, finish, nullptr, unsaved.empty() && stored_sidecar_.can_append(now->sidecar));
+  if (is_sidecar_urgent_) expedite_sidecar();
 }
 
 Status DerivedFileWriter::save_sidecar_at_open(const Sidecar& sidecar,
                                                const SegmentIndexes* indexes,
                                                const WriteChange& write) {
-  StoredSidecar& stored = saved_entries_.sidecar;
   Status saved =
-      write(sidecar_change(*env_.files, metadata_.directory(), sidecar, indexes, stored));
-  if (!saved.ok()) stored.bytes = 0;
+      write(sidecar_change(*env_.files, metadata_.directory(), sidecar, indexes, stored_sidecar_));
+  if (!saved.ok()) stored_sidecar_.bytes = 0;
   return saved;
 }
 
 void DerivedFileWriter::expedite_sidecar() {
-  is_sidecar_urgent_ = sidecar_.wanted;
+  is_sidecar_urgent_ = sidecar_.wanted || after_seal_ != nullptr;
   tasks_.expedite_saves();
-}
-
-/// The .txnindex comes first, because the next open trusts it up to the sidecar's checkpoint.
-FileUpdate DerivedFileWriter::Checkpoint::plan(FileSystem& files, const std::string& directory,
-                                               SavedEntries& saved) const {
-  FileUpdate update{.directory = directory, .is_background = true};
-  const SidecarSegment& segment = sidecar.active.segment;
-  if (saved.sidecar.base_offset != segment.base_offset) saved.aborted = 0;
-  if (indexes && std::exchange(saved.aborted, segment.aborted_count) != segment.aborted_count) {
-    update.stages.emplace_back().push_back(
-        {file_name(FileKind::kTxnIndex, segment.base_offset),
-         indexes->txn->copy_below(end_offset_of(segment))->encode()});
-  }
-  update.stages.emplace_back().push_back(
-      sidecar_change(files, directory, sidecar, indexes.get(), saved.sidecar));
-  return update;
 }
 
 }  // namespace oncelog

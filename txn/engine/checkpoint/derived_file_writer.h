@@ -7,6 +7,8 @@
 // INVARIANTS
 //   A snapshot or index is put in place only when the log is durable up to its end. The
 //   recovery point passes a segment only after its files are in place.
+//   A sidecar is put in place only after the .txnindex entries that it counts. Recovery would need
+//   the whole log to rebuild them.
 // THREADS  the shard's driver.
 #pragma once
 
@@ -15,6 +17,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "index/leader_epoch_cache.h"
@@ -32,6 +35,12 @@
 
 namespace oncelog {
 
+/// A segment whose .txnindex may lack entries of its summary.
+struct UnsavedAborts {
+  SidecarSegment summary;
+  std::shared_ptr<const SegmentIndexes> indexes;
+};
+
 class DerivedFileWriter {
  public:
   explicit DerivedFileWriter(const LogContext& log);
@@ -43,10 +52,10 @@ class DerivedFileWriter {
   struct Seal {
     std::shared_ptr<LogSegment> segment;
     std::shared_ptr<SegmentIndexes> indexes;
-    Offset end = 0;                                  ///< base of the next segment
-    std::optional<std::vector<std::byte>> snapshot;  ///< at `end`, if producer state changed
-    bool has_successor = true;                       ///< the next segment's file exists
-    Admission admission;                             ///< set by `add_seal`
+    Offset end = 0;                                ///< base of the next segment
+    std::shared_ptr<const ProducerCopy> snapshot;  ///< at `end`, if producer state changed
+    bool has_successor = true;                     ///< the next segment's file exists
+    Admission admission;                           ///< set by `add_seal`
   };
   void add_seal(Seal seal);
   /// The last seal has its successor now.
@@ -104,10 +113,19 @@ class DerivedFileWriter {
   }
   /// Repeats the writes that failed for lack of descriptors or memory, except the sidecar's.
   void retry_after_shortage();
-  /// Schedules a write of the sidecar. The latest value wins. `indexes`, if not null, belong to the
-  /// active segment, which holds the checkpoint. Their entries below the checkpoint are saved
-  /// too, so that the next open need not scan that part to rebuild them.
-  void save_sidecar(const Sidecar& sidecar, std::shared_ptr<SegmentIndexes> indexes, Done done);
+  struct Checkpoint {
+    Sidecar sidecar;  ///< without producer state
+    CapturedProducers producers;
+    /// Of the active segment, or null. Their entries below the checkpoint are saved too, so that
+    /// the next open need not scan that part to rebuild them.
+    std::shared_ptr<SegmentIndexes> indexes;
+  };
+  /// Schedules a write of the sidecar. The latest value wins.
+  void save_sidecar(Checkpoint checkpoint, Done done);
+  /// Whether the segment's .txnindex may lack entries of this summary.
+  bool has_unsaved_aborts(const SidecarSegment& segment) const;
+  /// The segments whose .txnindex must be saved before `sidecar`, ascending.
+  std::vector<UnsavedAborts> unsaved_aborts(const Sidecar& sidecar) const;
   using WriteChange = std::function<Status(const FileChange&)>;
   /// The same before the log is served, on the thread that opens it. Blocks.
   Status save_sidecar_at_open(const Sidecar& sidecar, const SegmentIndexes* indexes,
@@ -125,12 +143,12 @@ class DerivedFileWriter {
   void write_epochs(Done done);
   void follow_durable_end(Offset durable_end);
   void start_seal();
-  bool is_seal_queued(Offset base) const;
   void finish_seal(const Status& status);
   void notify_seal_waiters();
 
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
+  const SegmentSet& segments_;
   LogTasks& tasks_;
   LogGate& gate_;
   BackgroundTasks& background_;
@@ -159,23 +177,13 @@ class DerivedFileWriter {
   std::string epochs_text_;
   CoalescedWrite sidecar_;
   bool is_sidecar_urgent_ = false;  // for its next run
-  /// The index entries of the active segment that the next checkpoint need not write.
-  struct SavedEntries {
-    StoredSidecar sidecar;
-    std::uint32_t aborted = 0;
-  };
-  struct Checkpoint {
-    Sidecar sidecar;
-    std::shared_ptr<SegmentIndexes> indexes;
-
-    /// Advances `saved` to the result of the update.
-    FileUpdate plan(FileSystem& files, const std::string& directory, SavedEntries& saved) const;
-  };
   void write_checkpoint(const Done& ended);
-  SavedEntries saved_entries_;
+  Done after_seal_;  // ends a run of `sidecar_` that waits for the running seal
+  StoredSidecar stored_sidecar_;
+  /// A base offset and a count. All .txnindex entries up to that one are durable.
+  std::pair<Offset, std::uint32_t> saved_aborts_;
   std::shared_ptr<Checkpoint> checkpoint_;  // for the next run of `sidecar_`
   Offset saved_sidecar_end_ = 0;
-  Offset sealed_base_ = kNoOffset;  // of the most recently sealed segment
   std::optional<Error> last_error_;
   alignas(kCacheLineBytes) std::vector<Seal> seals_;  // an append reads the members from here on
   Offset durable_end_ = 0;
@@ -184,6 +192,9 @@ class DerivedFileWriter {
 /// The contents of a segment's .index, .timeindex and .txnindex.
 std::vector<FileChange> index_file_changes(Offset base_offset, const SegmentIndexes& indexes);
 
+/// Has no stage if `segments` is empty.
+FileUpdate txn_index_update(const std::string& directory,
+                            const std::vector<UnsavedAborts>& segments);
 /// `text` is an encoded LeaderEpochCache.
 FileChange epoch_file_change(const std::string& text);
 

@@ -38,17 +38,21 @@ bool is_change_stored(FileSystem& files, const std::string& directory, const Fil
 
 FileUpdate FinalFiles::plan(const std::string& directory) const {
   FileUpdate update{directory};
-  std::vector<FileChange>& changes = update.stages.emplace_back();
-  if (snapshot) changes.push_back({file_name(FileKind::kSnapshot, end), snapshot});
+  std::vector<FileChange>& changes =
+      update.stages.emplace_back(index_file_changes(active_base, *indexes));
+  if (needs_snapshot)
+    changes.push_back(
+        {file_name(FileKind::kSnapshot, end), encode_producer_snapshot(*producers.table)});
   changes.push_back(epoch_file_change(epochs));
-  changes.push_back({std::string(kSidecarFile), sidecar});
-  for (FileChange& change : index_file_changes(active_base, *indexes))
-    changes.push_back(std::move(change));
+  // Without the .txnindex entries that the sidecar counts, recovery would scan the whole log.
+  if (has_unsaved_aborts) update.stages.emplace_back();
+  update.stages.back().push_back(
+      {std::string(kSidecarFile), encode_sidecar(with_producers(sidecar, producers))});
   return update;
 }
 
 bool FinalFiles::are_stored(FileSystem& files, const std::string& directory) const {
-  if (snapshot) return false;
+  if (needs_snapshot || has_unsaved_aborts) return false;
   const FileUpdate update = plan(directory);
   return std::ranges::all_of(update.stages.at(0), [&](const FileChange& change) {
     return is_change_stored(files, directory, change);

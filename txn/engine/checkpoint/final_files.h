@@ -2,16 +2,14 @@
 // closed, moved or copied.
 #pragma once
 
-#include <cstddef>
 #include <memory>
-#include <optional>
 #include <string>
-#include <vector>
 
 #include "oncelog/io.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
+#include "index/sidecar.h"
 #include "txn/engine/datadir/data_dir.h"
 #include "txn/engine/segment/log_segment.h"
 #include "txn/engine/shard/file_update.h"
@@ -22,9 +20,11 @@ struct FinalFiles {
   Offset end = 0;          ///< end of the batches, all of which are durable
   Offset active_base = 0;  ///< base offset of the segment that `indexes` describe
   std::shared_ptr<SegmentIndexes> indexes;
-  std::optional<std::vector<std::byte>> snapshot;  ///< at `end`; unset if no new one is needed
+  bool has_unsaved_aborts = false;  ///< the stored .txnindex may lack entries
+  CapturedProducers producers;
+  bool needs_snapshot = false;  ///< at `end`
   std::string epochs;
-  std::vector<std::byte> sidecar;
+  Sidecar sidecar;                    ///< without producer state
   Offset log_start = kNoOffset;       ///< to checkpoint; kNoOffset if the files imply it
   Offset high_watermark = kNoOffset;  ///< to checkpoint; kNoOffset unless the embedder sets it
 

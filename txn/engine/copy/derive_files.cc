@@ -16,7 +16,6 @@
 #include "storage/segment/file_names.h"
 #include "txn/engine/checkpoint/derived_file_writer.h"
 #include "txn/engine/segment/segment_files.h"
-#include "txn/engine/state/settings_file.h"
 
 namespace oncelog {
 namespace {
@@ -106,12 +105,9 @@ Sidecar sidecar_of_copy(const LoadedLog& log) {
     sidecar.sealed.push_back(log.segments[i].summary);
   sidecar.active.segment = log.segments.back().summary;
   sidecar.active.offset = log.log_end;
-  sidecar.active.last_stable_offset =
-      log.producers.txns().first_unstable(log.log_start).value_or(log.log_end);
   sidecar.active.recovery_point = log.log_end;
   // An unlimited window would excuse records that the copy lacks as an unsynced tail.
   sidecar.active.unsynced_bytes_max = LogOptions().unsynced_bytes_max;
-  sidecar.producers = list_producers(log.producers);
   sidecar.snapshots = log.snapshots;
   sidecar.epochs = log.epochs;
   sidecar.epochs.truncate_from_end(log.log_end);
@@ -128,11 +124,6 @@ Result<FinalFiles> derive_final_files(FileSystem& files, const std::string& dire
   RecoverOptions options = source.options;
   options.on_damage = OnDamage::kFail;
   options.hashes_batches = false;  // a backup outlives every retry
-  // The source of an offline copy has no options. Corrupt settings are reported by the next open.
-  const Result<std::optional<LogOptions>> settings = load_settings(files, directory);
-  if (!settings.ok() && settings.error().code != ErrorCode::kDamaged) return settings.error();
-  if (settings.ok() && *settings)
-    options.is_tiered = options.is_tiered || (*settings)->remote_storage_enable;
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
                      analyse(files, directory, checkpoints_of_copy(source), options));
   ONCELOG_TRY(require_intact(*plan, source.files));
@@ -148,11 +139,14 @@ Result<FinalFiles> derive_final_files(FileSystem& files, const std::string& dire
   last.active_base = log.segments.back().summary.base_offset;
   last.indexes = take_closed_indexes(log.segments.back());
   if (last.end > (log.snapshots.empty() ? 0 : log.snapshots.back())) {
-    last.snapshot = encode_producer_snapshot(log.producers);
+    last.needs_snapshot = true;
     log.snapshots.push_back(last.end);
   }
   last.epochs = log.epochs.encode();
-  last.sidecar = encode_sidecar(sidecar_of_copy(log));
+  last.sidecar = sidecar_of_copy(log);
+  last.producers.table = std::make_shared<const ProducerCopy>(log.producers.producers());
+  last.producers.last_stable_offset =
+      log.producers.txns().first_unstable(log.log_start).value_or(log.log_end);
   last.log_start = log.log_start;
   return last;
 }

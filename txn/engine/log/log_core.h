@@ -155,7 +155,9 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// Records that the log was loaded after a clean shutdown, so its derived files are current and
   /// durable.
   void set_loaded_clean();
-  Sidecar make_sidecar() const { return checkpoint_scheduler_.make_sidecar(); }
+  DerivedFileWriter::Checkpoint make_checkpoint() const {
+    return checkpoint_scheduler_.make_checkpoint();
+  }
   Status save_sidecar_at_open(const DerivedFileWriter::WriteChange& write) {
     return checkpoint_scheduler_.save_sidecar_at_open(write);
   }

@@ -155,6 +155,8 @@ Truncation::Request LogReloader::request_for(const TruncationTarget& target) {
   request.stored_log_start =
       env_.data_dir->stored_log_start(metadata_.name(), segments_.local_start().offset);
   request.indexes = segments_.active()->pinned_indexes();
+  request.unsaved_aborts = derived_files_.unsaved_aborts(request.state);
+  request.is_compacted = metadata_.options().cleanup_compact;
   request.epochs = metadata_.epochs();
   request.gaps = segments_.list()->gaps;
   request.high_watermark =
@@ -204,11 +206,22 @@ Task<Status> LogReloader::truncate_files(Truncation& truncation) {
   ONCELOG_CO_TRY(co_await tasks_.on_executor([&] { return truncation.plan(*env_.files); }));
   ONCELOG_CO_TRY(lifecycle_.check_open());
 
+  if (truncation.has_unsaved_aborts()) {
+    const auto aborts = [&] { return truncation.aborts_update(); };
+    ONCELOG_CO_TRY(co_await completion([&](const Done& done) { tasks_.save(aborts, done); }));
+    truncation.on_aborts_saved();
+    ONCELOG_CO_TRY(lifecycle_.check_open());
+  }
   truncation.prepare_checkpoints(*env_.data_dir);
   ONCELOG_CO_TRY(co_await completion(write_checkpoints));
   ONCELOG_CO_TRY(lifecycle_.check_open());
 
   const TailReaders readers = segments_.readers_from(truncation.offset());
+  while (truncation.has_gap()) {
+    ONCELOG_CO_TRY(co_await tasks_.on_executor(
+        [&] { return truncation.truncate_to_last_gap(*env_.files, readers); }));
+    ONCELOG_CO_TRY(lifecycle_.check_open());
+  }
   const auto update = [&] { return truncation.file_update(readers); };
   ONCELOG_CO_TRY(co_await completion([&](const Done& done) { tasks_.save(update, done); }));
   ONCELOG_CO_TRY(lifecycle_.check_open());
@@ -249,8 +262,6 @@ Task<Status> LogReloader::recover_in_place() {
   truncation.data_end = end_gap_ && end_gap_->last_offset + 1 == end ? end_gap_->first_offset : end;
   if (const std::size_t last = segments_.list()->floor(end - 1); last < segments_.all().size())
     truncation.summary = segments_.all()[last]->summary();
-  // After a roll here, the recovery point covers the segment before its indexes are saved again.
-  truncation.keeps_indexes = derived_files_.recovery_point() >= end;
   truncation.readers = segments_.readers_from(truncation.offset);
   const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
   const std::vector<SidecarSegment> summaries = summaries_below(end, segments_);
@@ -392,7 +403,7 @@ Task<Status> LogReloader::install(Result<LoadedLog> loaded, Offset log_end) {
   }
   if (!covered) {  // I11: without a sidecar, the next open would treat the log as written by Kafka
     ONCELOG_CO_TRY(co_await completion([&](const Done& done) {
-      derived_files_.save_sidecar(checkpoint_scheduler_.make_sidecar(), nullptr, done);
+      derived_files_.save_sidecar(checkpoint_scheduler_.make_checkpoint(), done);
       derived_files_.expedite_sidecar();
     }));
     if (lifecycle_.is(LogPhase::kClosed)) co_return lifecycle_.check_open();

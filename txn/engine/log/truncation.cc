@@ -12,6 +12,18 @@
 #include "txn/engine/segment/segment_files.h"
 
 namespace oncelog {
+namespace {
+
+RewindSource rewind_source_of(const Truncation::Request& request) {
+  const SegmentIndexes& active = *request.indexes;
+  return {request.directory, request.state, *active.offset, *active.time, *active.txn};
+}
+
+SegmentIndexes take_rewound_indexes(RewoundLog& log) {
+  return {std::move(log.offset_index), std::move(log.time_index), std::move(log.txn_index)};
+}
+
+}  // namespace
 
 Status save_summaries_if_damaged(const Status& outcome, FileSystem& files,
                                  const std::string& directory, const Sidecar& state) {
@@ -21,9 +33,8 @@ Status save_summaries_if_damaged(const Status& outcome, FileSystem& files,
 
 Status Truncation::plan_rewind(FileSystem& files) {
   const Sidecar& before = request_.state;
-  const SegmentIndexes& active = *request_.indexes;
-  const RewindSource source{request_.directory, before, *active.offset, *active.time, *active.txn};
-  Result<RewoundLog> rewound = rewind_log(files, source, offset(), request_.options);
+  Result<RewoundLog> rewound =
+      rewind_log(files, rewind_source_of(request_), offset(), request_.options);
   // Retention may remove everything below the log start offset, so its corruption is no obstacle.
   if (!rewound.ok() && rewound.error().code == ErrorCode::kDamaged &&
       offset() <= before.log_start) {
@@ -34,7 +45,15 @@ Status Truncation::plan_rewind(FileSystem& files) {
   ONCELOG_TRY_ASSIGN(RewoundLog log, std::move(rewound));
   result_ = std::move(log.state);
   result_->log_start = std::min(before.log_start, offset());
-  indexes_ = {std::move(log.offset_index), std::move(log.time_index), std::move(log.txn_index)};
+  indexes_ = take_rewound_indexes(log);
+  // A log that ends below its start offset has only deleted records, and recovery restarts it.
+  rewinds_sidecar_ = result_->active.offset >= before.log_start;
+  for (std::size_t i = result_->sealed.size(); i < before.sealed.size(); ++i) {
+    const SidecarSegment& next =
+        i + 1 < before.sealed.size() ? before.sealed[i + 1] : before.active.segment;
+    if (next.base_offset > end_offset_of(before.sealed[i]))
+      bases_after_gaps_.push_back(next.base_offset);
+  }
   return {};
 }
 
@@ -91,22 +110,64 @@ void Truncation::prepare_checkpoints(DataDir& data_dir) const {
   if (!are_files_changed_) {
     data_dir.raise_log_start_max(name, interim_log_start());  // the sidecar will not confirm it
     data_dir.set_log_start(name, entry_for(interim_log_start()).value_or(kNoOffset));
+    // Nor the gaps inside removed segments, which an interrupted compaction has not recorded.
+    if (request_.is_compacted && !restarts() && !removed_segments_.empty())
+      data_dir.raise_gaps_end(name, removed_segments_.front());
   }
   // The log may end below the requested offset, which must not look like a loss.
   data_dir.lower_high_watermark(name, std::min(request_.high_watermark, result_->active.offset));
   data_dir.lower_cleaned_to(name, offset());
 }
 
-/// One at a time and newest first, so that a crash leaves no gap above the log start offset.
-void Truncation::add_segment_removals(FileUpdate& update) const {
-  Offset end = request_.state.active.offset;
+/// Snapshots join the last stage. Segments follow one at a time and newest first, so that a crash
+/// leaves no gap above the log start offset.
+void Truncation::add_removals(const SidecarCheckpoint& end, FileUpdate& update) const {
+  for (const Offset snapshot : removed_snapshots_) {
+    if (restarts() || snapshot > end.offset)
+      update.stages.back().push_back({file_name(FileKind::kSnapshot, snapshot), std::nullopt});
+  }
+  if (restarts()) update.stages.emplace_back().push_back(epoch_file());
+  Offset next_base = request_.state.active.offset;
   bool needs_order = true;
   for (const Offset base : removed_segments_) {
+    if (!restarts() && base <= end.segment.base_offset) break;
     if (needs_order) update.stages.emplace_back();
     for (const FileKind kind : kSegmentFileKinds)
       update.stages.back().push_back({file_name(kind, base), std::nullopt});
-    needs_order = std::exchange(end, base) > interim_log_start();
+    needs_order = std::exchange(next_base, base) > interim_log_start();
   }
+}
+
+FileUpdate Truncation::rewind_update(const Sidecar& state, const SegmentIndexes& indexes,
+                                     TailReaders readers) const {
+  FileUpdate update{request_.directory};
+  update.stages.emplace_back().push_back({std::string(kSidecarFile), encode_sidecar(state)});
+  add_removals(state.active, update);
+  // Recovery adds missing index entries past the checkpoint, but does not remove outdated ones.
+  const SidecarSegment& last = state.active.segment;
+  update.stages.push_back(index_file_changes(last.base_offset, indexes));
+  const SegmentTruncation kept{.size = last.size, .readers = readers, .is_synced = true};
+  update.stages.emplace_back().push_back(
+      {file_name(FileKind::kLog, last.base_offset), std::nullopt, kept});
+  return update;
+}
+
+Status Truncation::truncate_to_last_gap(FileSystem& files, TailReaders readers) {
+  const Offset base = bases_after_gaps_.back();
+  Result<RewoundLog> rewound =
+      rewind_to_segment(files, rewind_source_of(request_), base, request_.options);
+  if (!rewound.ok() && rewound.error().code == ErrorCode::kDamaged) {
+    rewinds_sidecar_ = false;  // `plan` has shown that the truncation removes the corruption
+    return {};
+  }
+  ONCELOG_TRY_ASSIGN(RewoundLog log, std::move(rewound));
+  log.state.active.recovery_point = result_->active.recovery_point;
+  ONCELOG_TRY(apply_update(files, rewind_update(log.state, take_rewound_indexes(log), readers)));
+  const auto is_removed = [base](Offset file) { return file > base; };
+  std::erase_if(removed_segments_, is_removed);
+  std::erase_if(removed_snapshots_, is_removed);
+  bases_after_gaps_.pop_back();
+  return {};
 }
 
 FileChange Truncation::epoch_file() const {
@@ -121,6 +182,11 @@ FileChange Truncation::epoch_file() const {
 FileUpdate Truncation::file_update(TailReaders readers) const {
   FileUpdate update{request_.directory};
   if (are_files_changed_) return update;
+  if (rewinds_sidecar_) {
+    update = rewind_update(*result_, indexes_, readers);
+    update.stages.emplace_back().push_back(epoch_file());
+    return update;
+  }
   std::vector<std::vector<FileChange>>& stages = update.stages;
   const SidecarSegment& active = result_->active.segment;
   const std::string log = file_name(FileKind::kLog, active.base_offset);
@@ -131,10 +197,7 @@ FileUpdate Truncation::file_update(TailReaders readers) const {
   if (!saves_sidecar)
     stages.emplace_back().push_back({temp_file_name(kSidecarFile), std::vector<std::byte>()});
   stages.emplace_back().push_back({std::string(kSidecarFile), std::nullopt});
-  for (const Offset snapshot : removed_snapshots_)
-    stages.back().push_back({file_name(FileKind::kSnapshot, snapshot), std::nullopt});
-  if (restarts()) stages.emplace_back().push_back(epoch_file());
-  add_segment_removals(update);
+  add_removals(result_->active, update);
   if (restarts()) {
     stages.emplace_back().push_back({log, std::vector<std::byte>()});
     if (!result_->snapshots.empty())
@@ -161,10 +224,8 @@ Result<LoadedLog> Truncation::load(FileSystem& files, std::uint64_t device) {
   CheckpointedState checkpointed;
   checkpointed.recovery_point = result_->active.recovery_point;
   checkpointed.log_start = entry_for(result_->log_start);
-  RecoverOptions options = request_.options;
-  options.now_ms = 0;  // `plan` has decided which producers expire
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr recovery,
-                     analyse(files, request_.directory, checkpointed, options));
+                     analyse(files, request_.directory, checkpointed, request_.options));
   // The update has synced everything that its sidecar covers.
   const bool is_covered = report_of(*recovery).sidecar_used;
   RecoveryEffects effects;

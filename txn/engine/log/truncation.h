@@ -2,9 +2,9 @@
 //
 // The steps are declared in their order. Each can be repeated after a failure.
 //
-// INVARIANTS  The checkpoints are lowered and the sidecar is removed before any batch is, so that
-// after a crash neither refers to removed data. The new sidecar is written last.
-// THREADS  one at a time; the steps that take a FileSystem block.
+// INVARIANTS  The checkpoints and the sidecar are rewound before any batch is removed. After a
+// crash neither refers to removed data, and recovery scans only the batches that were to be
+// removed. THREADS  one at a time; the steps that take a FileSystem block.
 #pragma once
 
 #include <cstddef>
@@ -23,6 +23,7 @@
 #include "index/sidecar.h"
 #include "recovery/apply/writable_segment.h"
 #include "recovery/plan/recover.h"
+#include "txn/engine/checkpoint/derived_file_writer.h"
 #include "txn/engine/datadir/data_dir.h"
 #include "txn/engine/segment/log_segment.h"
 #include "txn/engine/shard/file_update.h"
@@ -52,6 +53,8 @@ class Truncation {
     Sidecar state;
     std::optional<Offset> stored_log_start;         ///< see DataDir::stored_log_start
     std::shared_ptr<const SegmentIndexes> indexes;  ///< of the active segment
+    std::vector<UnsavedAborts> unsaved_aborts;
+    bool is_compacted = false;
     LeaderEpochCache epochs;
     std::vector<GapFinding> gaps;
     Offset high_watermark = 0;
@@ -67,8 +70,18 @@ class Truncation {
 
   /// Only reads. Once it has succeeded it does nothing, because the files may have changed.
   Status plan(FileSystem& files);
+  /// Whether the new sidecar needs `aborts_update`.
+  bool has_unsaved_aborts() const { return !restarts() && !request_.unsaved_aborts.empty(); }
+  FileUpdate aborts_update() const {
+    return txn_index_update(request_.directory, request_.unsaved_aborts);
+  }
+  void on_aborts_saved() { request_.unsaved_aborts.clear(); }
   /// The caller then writes the checkpoints.
   void prepare_checkpoints(DataDir& data_dir) const;
+  /// Recovery takes a gap between segments for a loss if it is past the sidecar's checkpoint and
+  /// batches follow it. The sidecar is therefore rewound by one gap at a time.
+  bool has_gap() const { return rewinds_sidecar_ && !bases_after_gaps_.empty(); }
+  Status truncate_to_last_gap(FileSystem& files, TailReaders readers);
   /// Empty once `load` has been called.
   FileUpdate file_update(TailReaders readers) const;
   /// Returns whether the caller has to write the checkpoints again.
@@ -79,7 +92,9 @@ class Truncation {
  private:
   Status plan_rewind(FileSystem& files);
   void plan_restart();
-  void add_segment_removals(FileUpdate& update) const;
+  void add_removals(const SidecarCheckpoint& end, FileUpdate& update) const;
+  FileUpdate rewind_update(const Sidecar& state, const SegmentIndexes& indexes,
+                           TailReaders readers) const;
   FileChange epoch_file() const;
   /// The log start offset while the files are changed.
   Offset interim_log_start() const;
@@ -87,10 +102,12 @@ class Truncation {
   std::optional<Offset> entry_for(Offset log_start) const;
 
   Request request_;
-  std::optional<Sidecar> result_;  // this and the next three are set by `plan`
+  std::optional<Sidecar> result_;  // this and the next five are set by `plan`
   SegmentIndexes indexes_;
   std::vector<Offset> removed_segments_;  // descending
   std::vector<Offset> removed_snapshots_;
+  std::vector<Offset> bases_after_gaps_;  // of removed segments, ascending
+  bool rewinds_sidecar_ = false;          // otherwise it is absent while the segments change
   bool are_files_changed_ = false;
 };
 

@@ -22,7 +22,8 @@ constexpr std::int64_t kSidecarIdleNs = 10'000 * kMs;  // then save a stale side
 constexpr std::int64_t kHighWatermarkNs = 5'000 * kMs;
 constexpr std::int64_t kSidecarRetryNs = 1000 * kMs;
 constexpr std::int64_t kSidecarBytesMin = 64LL << 20;
-constexpr std::int64_t kSidecarEntryBytes = 150;  // approximate size of a producer or a segment
+constexpr std::int64_t kCheapSaveBytes = 64 << 10;  // its syncs cost more than its bytes
+constexpr std::size_t kSidecarEntryBytes = 150;     // approximate size of a producer or a segment
 
 /// After a truncation inside a batch, the high watermark can be above the last stored batch. The
 /// next open would take such a checkpoint for a loss.
@@ -71,10 +72,12 @@ std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
   if (idle_ns >= kIdleNs && derived_files_.advance_recovery_point(below_end)) {
     sidecar_.mark_stale();  // DirectoryWatch writes the recovery points of all logs together
   }
-  const std::int64_t sidecar_bytes = std::max(kSidecarBytesMin, 8 * estimate_sidecar_bytes());
-  const bool is_due = sidecar_.bytes_since_save() >= sidecar_bytes;
+  const std::int64_t save_bytes = estimate_save_bytes();
+  const bool is_due = sidecar_.bytes_since_save() >= std::max(kSidecarBytesMin, 8 * save_bytes);
   // Saving syncs the segment, so an idle log waits until the journal has done that for all logs.
-  const bool wants_sidecar = sidecar_.is_stale() && ends.synced_end() >= ends.durable_end();
+  const bool wants_sidecar =
+      sidecar_.is_stale() && ends.synced_end() >= ends.durable_end() &&
+      (save_bytes <= kCheapSaveBytes || is_save_worthwhile(sidecar_.unsaved_bytes()));
   const bool is_idle_due = wants_sidecar && idle_ns >= kSidecarIdleNs;
   if (is_due || (is_idle_due && env_.checkpoints->admits_idle_save(env_.data_dir->scheduler())))
     save_sidecar({});
@@ -107,9 +110,19 @@ void CheckpointScheduler::record_high_watermark() {
   env_.data_dir->set_high_watermark(metadata_.name(), checkpointed);
 }
 
-std::int64_t CheckpointScheduler::estimate_sidecar_bytes() const {
-  const std::size_t entries = tail_.producers().producers().size() + segments_.all().size();
-  return kSidecarEntryBytes * static_cast<std::int64_t>(entries);
+std::int64_t CheckpointScheduler::estimate_save_bytes() const {
+  const ProducerState& state = tail_.producers();
+  const std::size_t entries = state.producers().size() + segments_.all().size();
+  std::size_t bytes =
+      entries * kSidecarEntryBytes + state.recent_batches().all().size() * sizeof(RecentBatch);
+  const SidecarSegment& active = segments_.active()->summary();
+  if (derived_files_.has_unsaved_aborts(active))
+    bytes += active.aborted_count * kTxnIndexEntryBytes;
+  return static_cast<std::int64_t>(bytes);
+}
+
+bool CheckpointScheduler::is_save_worthwhile(std::int64_t scan_bytes) const {
+  return scan_bytes > 2 * estimate_save_bytes();
 }
 
 CheckpointScheduler::Backlog CheckpointScheduler::backlog() const {
@@ -117,7 +130,7 @@ CheckpointScheduler::Backlog CheckpointScheduler::backlog() const {
   if (unsaved == 0) return {};
   const std::int64_t tail = std::min(unsaved, tail_.writer().unwritten_bytes());
   const std::int64_t due = (running_saves_ > 0 ? sidecar_.bytes_since_save() : unsaved) - tail;
-  return {unsaved - tail, tail, due > 2 * estimate_sidecar_bytes() ? due : 0};
+  return {unsaved - tail, tail, is_save_worthwhile(due) ? due : 0};
 }
 
 void CheckpointScheduler::save_sidecar(Done done) {
@@ -125,8 +138,8 @@ void CheckpointScheduler::save_sidecar(Done done) {
   if (is_awaited) tail_.writer().request_sync();
   // Capture the producer state now, at the accepted end. Capture the segments at the same offset,
   // once everything accepted so far is written. Save the sidecar once that data is durable.
-  auto producers = std::make_shared<Sidecar>();
-  tail_.fill_producers(*producers);
+  auto checkpoint = std::make_shared<DerivedFileWriter::Checkpoint>();
+  checkpoint->producers = tail_.capture_producers();
   const Offset end = tail_.ends().accepted_end();
   sidecar_.on_save_started(derived_files_.base_for(end));
   ++running_saves_;
@@ -136,31 +149,28 @@ void CheckpointScheduler::save_sidecar(Done done) {
     if (failed_by_shortage(saved)) sidecar_.mark_stale();
     if (then) then(saved);
   };
-  tail_.writer().enqueue_barrier([this, self = tasks_.keep_alive(), producers, end, is_awaited,
+  tail_.writer().enqueue_barrier([this, self = tasks_.keep_alive(), checkpoint, end, is_awaited,
                                   done = std::move(done)](const Status& written) mutable {
     if (!written.ok()) {
       done(written);
       return;
     }
-    auto sidecar = std::make_shared<Sidecar>(sidecar_.build());
-    const std::shared_ptr<SegmentIndexes> indexes = segments_.active()->pinned_indexes();
-    sidecar->producers = std::move(producers->producers);
-    sidecar->recent_batches = std::move(producers->recent_batches);
-    sidecar->active.last_stable_offset = producers->active.last_stable_offset;
+    checkpoint->sidecar = sidecar_.build();
+    checkpoint->indexes = segments_.active()->pinned_indexes();
     // A sidecar never gets ahead of the segment files.
     if (!is_awaited) {
       tail_.writer().request_sync_soon();
     } else if (tail_.ends().file_end() < end) {
       tail_.writer().request_sync();
     }
-    tail_.acks().add_flush(
-        end, [this, self, sidecar, indexes, done = std::move(done)](const Status& durable) {
-          if (!durable.ok()) {
-            done(durable);
-            return;
-          }
-          derived_files_.save_sidecar(*sidecar, indexes, done);
-        });
+    tail_.acks().add_flush(end,
+                           [this, self, checkpoint, done = std::move(done)](const Status& durable) {
+                             if (!durable.ok()) {
+                               done(durable);
+                               return;
+                             }
+                             derived_files_.save_sidecar(std::move(*checkpoint), done);
+                           });
     tail_.publish();
   });
   tail_.writer().pump();
@@ -191,12 +201,14 @@ FinalFiles CheckpointScheduler::final_files(bool left_deleted) {
                                   active->summary().largest_timestamp_offset, true);
   tail_.producers().set_map_end(out.end);
   if (derived_files_.wants_snapshot(out.end)) {
-    out.snapshot = encode_producer_snapshot(tail_.producers());
+    out.needs_snapshot = true;
     derived_files_.take_snapshot(out.end);
     derived_files_.add_snapshot_file(out.end);
   }
   out.epochs = metadata_.epochs().encode();
-  out.sidecar = encode_sidecar(make_sidecar());
+  out.sidecar = sidecar_.build();
+  out.producers = tail_.capture_producers();
+  out.has_unsaved_aborts = derived_files_.has_unsaved_aborts(active->summary());
   const Offset first = segments_.all().front()->base_offset();
   const std::optional<Offset> stored =
       env_.data_dir->stored_log_start(metadata_.name(), segments_.local_start().offset);
@@ -206,10 +218,12 @@ FinalFiles CheckpointScheduler::final_files(bool left_deleted) {
   return out;
 }
 
+DerivedFileWriter::Checkpoint CheckpointScheduler::make_checkpoint() const {
+  return {sidecar_.build(), tail_.capture_producers(), nullptr};
+}
+
 Sidecar CheckpointScheduler::make_sidecar() const {
-  Sidecar sidecar = sidecar_.build();
-  tail_.fill_producers(sidecar);
-  return sidecar;
+  return with_producers(sidecar_.build(), tail_.capture_producers());
 }
 
 }  // namespace oncelog

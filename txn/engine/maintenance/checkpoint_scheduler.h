@@ -50,6 +50,8 @@ class CheckpointScheduler {
   /// Whether recovery would need batches below `end` to rebuild the RecentBatches.
   bool has_unsaved_hashes_below(Offset end) const;
   /// REQUIRES: nothing is queued or in flight.
+  DerivedFileWriter::Checkpoint make_checkpoint() const;
+  /// The same, with sorted producers.
   Sidecar make_sidecar() const;
   /// The files that a close or a move writes. `left_deleted`: segments below the log start may
   /// still be on disk. REQUIRES: nothing is queued or in flight.
@@ -57,7 +59,8 @@ class CheckpointScheduler {
 
  private:
   std::int64_t checkpoint_high_watermark(std::int64_t now_ns);
-  std::int64_t estimate_sidecar_bytes() const;
+  std::int64_t estimate_save_bytes() const;
+  bool is_save_worthwhile(std::int64_t scan_bytes) const;
 
   const LogEnvironment& env_;
   const LogMetadata& metadata_;

@@ -47,7 +47,6 @@ Result<Repair> plan_partition_repair(FileSystem& files, const PartitionDirectory
   ONCELOG_ASSERT(directory.name.has_value());
   const std::string& path = directory.path;
   ONCELOG_TRY_ASSIGN(const auto uploaded, read_uploaded_part(files, path, *directory.name));
-  options.is_tiered = uploaded.has_value();
   ONCELOG_TRY_ASSIGN(Repair whole, plan_log_repair(files, path, checkpointed, options));
   const RecoveryReport& found = whole.found.recovery;
   if (!uploaded ||

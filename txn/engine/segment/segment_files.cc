@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "index/derived_file.h"
+#include "index/sidecar.h"
+#include "recovery/plan/sidecar_match.h"
 #include "recovery/plan/verified_reader.h"
 #include "storage/io/background_thread.h"
 #include "storage/segment/file_names.h"
@@ -81,12 +83,27 @@ Status truncate_file(FileSystem& files, const std::string& directory, Offset bas
     // the shard.
     ONCELOG_TRY(open_writable_segment(files, path).status());
   }
-  if (options.keeps_indexes) return {};
-  // The indexes may point past the new end, so recovery rebuilds them from the log.
-  for (const FileKind kind : {FileKind::kOffsetIndex, FileKind::kTimeIndex, FileKind::kTxnIndex}) {
-    ONCELOG_TRY(remove_if_exists(files, directory + '/' + file_name(kind, base_offset)));
-  }
   return {};
+}
+
+/// The sidecar lists an empty segment after a gap before its first write. If that segment is gone,
+/// recovery would scan the whole log.
+Status unlist_removed_segment(FileSystem& files, const std::string& directory, Offset last_base) {
+  ONCELOG_TRY_ASSIGN(SidecarFindings stored, read_sidecar(files, directory));
+  if (!stored.sidecar) return {};
+  Sidecar& sidecar = *stored.sidecar;
+  SidecarCheckpoint& active = sidecar.active;
+  if (active.segment.size > 0 || sidecar.sealed.empty() ||
+      sidecar.sealed.back().base_offset != last_base)
+    return {};
+  const Offset end = end_offset_of(sidecar.sealed.back());
+  if (end == active.offset) return {};
+  active.segment = sidecar.sealed.back();
+  active.offset = end;
+  active.last_stable_offset = std::min(active.last_stable_offset, end);
+  sidecar.sealed.pop_back();
+  sidecar.epochs.truncate_from_end(end);
+  return replace_file(files, directory, std::string(kSidecarFile), encode_sidecar(sidecar), false);
 }
 
 }  // namespace
@@ -136,6 +153,8 @@ Status truncate_segment_files(FileSystem& files, const std::string& directory,
     bases.pop_back();
   }
   if (!bases.empty()) ONCELOG_TRY(truncate_file(files, directory, bases.back(), options));
+  if (bases.size() < live.bases.size())
+    ONCELOG_TRY(unlist_removed_segment(files, directory, bases.back()));
   return files.sync_directory(directory);
 }
 

@@ -40,11 +40,11 @@ struct TruncationOptions {
   SidecarSegment
       summary;  ///< of the last segment that starts below `offset`; its file may end earlier
   TailReaders readers = TailReaders::kNone;
-  bool keeps_indexes = false;  ///< the index files are known to end at `offset`
 };
 /// Removes all batches at or above `offset`, newest segment first, and the snapshots above it. The
 /// segment that contains `offset` is kept, even if it becomes empty, and has no other hard link
 /// afterwards. kDamaged, without truncating it, if the batches that must remain are corrupt.
+/// REQUIRES: its index files have no entry at or above `offset`.
 Status truncate_segment_files(FileSystem& files, const std::string& directory,
                               const TruncationOptions& options);
 

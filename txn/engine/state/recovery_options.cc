@@ -11,7 +11,6 @@ RecoverOptions recover_options_of(const LogOptions& options) {
   recover.segment_index_bytes = options.segment_index_bytes;
   recover.producers = producer_options_of(options);
   recover.hashes_batches = options.duplicate_search;
-  recover.is_tiered = options.remote_storage_enable;
   return recover;
 }
 

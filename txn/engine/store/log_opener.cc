@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstddef>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <utility>
@@ -107,6 +108,8 @@ Status fit_checkpoints(DataDir& data_dir, const TopicPartition& name, const Load
 
 /// A shorter scan costs less than the requests of a save.
 constexpr std::int64_t kScannedBytesWorthSaving = 32 << 10;
+/// A killed start repeats about this much of the scans that it had finished.
+constexpr std::int64_t kScannedBytesPerGroup = 32 << 20;
 
 Result<RecoveryPlanPtr> analyse_tiered(FileSystem& files, const LogLocation& location,
                                        const TopicPartition& name, CheckpointedState& checkpointed,
@@ -209,11 +212,12 @@ std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<Request>& w
   const bool shares_syncs = mode != Mode::kCreate || SharedSync::is_worthwhile(openings.size());
   const SyncBatches batches = shares_syncs ? begin_sync_batches(openings) : SyncBatches();
   load_all(openings, batches);
-  sync_file_systems(openings, &Opening::is_unsynced, batches);
-  for (Opening& opening : openings) {
-    if (opening.status.ok()) opening.status = place_files(opening);
-  }
-  sync_file_systems(openings, &Opening::has_placed_files, batches);
+  std::vector<Opening*> all;
+  all.reserve(openings.size());
+  for (Opening& opening : openings)
+    all.push_back(&opening);
+  sync_and_place(all, batches);
+  sync_file_systems(all, &Opening::has_placed_files, batches);
   std::vector<Opened> results;
   results.reserve(claims.size());
   std::size_t next = 0;
@@ -234,10 +238,24 @@ void LogOpener::load_all(std::vector<Opening>& openings, const SyncBatches& batc
   prefetch_logs(io_, stored, devices);
   const std::uint32_t threads =
       std::max(options_.recovery_threads, threads_for_logs(io_, stored.size(), devices));
+  std::mutex group_mutex;
+  std::vector<Opening*> group;
+  std::int64_t group_bytes = 0;
+  // Returns the group once it is full.
+  const auto join_group = [&](Opening& opening) -> std::vector<Opening*> {
+    const std::lock_guard lock(group_mutex);
+    group.push_back(&opening);
+    group_bytes += opening.log.core->report().bytes_scanned;
+    if (group_bytes < kScannedBytesPerGroup) return {};
+    group_bytes = 0;
+    return std::exchange(group, {});
+  };
   std::atomic<std::int64_t> done{0};
   parallel_for(io_, threads, openings.size(), [&](std::size_t i) {
     openings[i].defers_syncs = batches.contains(openings[i].log.location.data_dir);
     if (openings[i].status.ok()) openings[i].status = check_and_load(openings[i]);
+    if (openings[i].status.ok() && !openings[i].log.core->report().sidecar_used)
+      sync_and_place(join_group(openings[i]), batches);
     events_.report({StoreProgress::Phase::kOpening, ++done, std::ssize(openings)});
   });
 }
@@ -507,7 +525,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
     return analyse_for_open(files, log.location.directory, checkpointed, options, defers_checks);
   };
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
-                     options.is_tiered
+                     opening.options.remote_storage_enable
                          ? analyse_tiered(files, log.location, name, checkpointed, run, events_)
                          : run());
   log.is_damaged = report_of(*plan).verdict == Verdict::kDamage;
@@ -645,18 +663,27 @@ LogOpener::SyncBatches LogOpener::begin_sync_batches(const std::vector<Opening>&
   return batches;
 }
 
+void LogOpener::sync_and_place(std::span<Opening* const> openings,
+                               const SyncBatches& batches) const {
+  sync_file_systems(openings, &Opening::is_unsynced, batches);
+  for (Opening* const opening : openings) {
+    if (opening->status.ok() && std::exchange(opening->is_unsynced, false))
+      opening->status = place_files(*opening);
+  }
+}
+
 /// Syncs each data directory in which a log has the flag `needs_sync`.
-void LogOpener::sync_file_systems(std::vector<Opening>& openings, bool Opening::*needs_sync,
+void LogOpener::sync_file_systems(std::span<Opening* const> openings, bool Opening::*needs_sync,
                                   const SyncBatches& batches) const {
   for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
-    const auto is_waiting = [&](const Opening& opening) {
-      return opening.log.location.data_dir == data_dir.get() && opening.status.ok() &&
-             opening.*needs_sync;
+    const auto is_waiting = [&](const Opening* opening) {
+      return opening->log.location.data_dir == data_dir.get() && opening->status.ok() &&
+             opening->*needs_sync;
     };
     if (std::none_of(openings.begin(), openings.end(), is_waiting)) continue;
     const Status synced = environment_.shared_sync->sync(batches.at(data_dir.get()));
-    for (Opening& opening : openings) {
-      if (is_waiting(opening)) opening.status = synced;
+    for (Opening* const opening : openings) {
+      if (is_waiting(opening)) opening->status = synced;
     }
   }
 }

@@ -2,7 +2,8 @@
 //
 // A bulk open runs in phases: create the missing directories, recover all logs, sync each file
 // system once, rename the new sidecars into place and sync again. Syncing every file would dominate
-// the time to open small logs.
+// the time to open small logs. Logs that were scanned entirely get their sidecars in groups, so
+// that a killed start keeps most of its work.
 //
 // INVARIANTS
 //   I11  A log is returned only when it, and a sidecar that covers it, are durable.
@@ -76,7 +77,8 @@ class LogOpener {
   using SyncBatches = std::map<const DataDir*, SharedSync::Batch>;
   SyncBatches begin_sync_batches(const std::vector<Opening>& openings) const;
   void load_all(std::vector<Opening>& openings, const SyncBatches& batches) const;
-  void sync_file_systems(std::vector<Opening>& openings, bool Opening::*needs_sync,
+  void sync_and_place(std::span<Opening* const> openings, const SyncBatches& batches) const;
+  void sync_file_systems(std::span<Opening* const> openings, bool Opening::*needs_sync,
                          const SyncBatches& batches) const;
   Opened finish(Opening& opening) const;
 

@@ -113,11 +113,13 @@ Result<std::vector<AbortedRange>> SegmentUploader::aborted_in(std::size_t index,
 
 /// This is the state that a truncation would leave. It is the local snapshot if that is valid.
 Result<std::vector<std::byte>> SegmentUploader::snapshot_after(std::size_t index, Offset end) {
-  ONCELOG_TRY_ASSIGN(Sidecar state,
-                     run_and_wait<Sidecar>(log_.route(), [this]() -> Result<Sidecar> {
+  using Checkpoint = DerivedFileWriter::Checkpoint;
+  ONCELOG_TRY_ASSIGN(Checkpoint now,
+                     run_and_wait<Checkpoint>(log_.route(), [this]() -> Result<Checkpoint> {
                        ONCELOG_TRY(check_not_cancelled(log_, stop_));
-                       return log_.make_sidecar();
+                       return log_.make_checkpoint();
                      }));
+  Sidecar state = with_producers(std::move(now.sidecar), now.producers);
   const Offset next_base = state_.list->segments[index + 1]->base_offset();
   state.sealed.clear();
   for (std::size_t i = 0; i <= index; ++i)
