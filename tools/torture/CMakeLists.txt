@@ -47,6 +47,7 @@ add_library(oncelog_torture STATIC
   sim/follow_up.cc
   sim/outage.cc
   sim/run.cc
+  sim/scan_check.cc
   sim/security_run.cc
   sim/seeds.cc
   sim/shrink.cc

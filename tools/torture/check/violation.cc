@@ -54,6 +54,7 @@ constexpr auto kGuaranteeTexts = std::to_array<GuaranteeText>({
     {"bucket_loses", "A manifest is never truncated, and every object that it lists exists."},
     {"deleted_early", "A tiered log loses records only to retention or a request."},
     {"tiering_stuck", "After the faults end, uploads, followers and local retention catch up."},
+    {"scan_unbounded", "A recovery or reload scans at most one segment below its checkpoints."},
 });
 static_assert(kGuaranteeTexts.size() == kInvariants);
 

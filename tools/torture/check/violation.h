@@ -59,8 +59,9 @@ enum class Invariant : std::uint8_t {
   kBucketLoses,
   kDeletedEarly,
   kTieringStuck,
+  kScanUnbounded,
 };
-inline constexpr std::size_t kInvariants = static_cast<std::size_t>(Invariant::kTieringStuck) + 1;
+inline constexpr std::size_t kInvariants = static_cast<std::size_t>(Invariant::kScanUnbounded) + 1;
 /// "acknowledged_lost", ...: the name in reports.
 std::string_view to_string(Invariant invariant) noexcept;
 /// The guarantee as a sentence.

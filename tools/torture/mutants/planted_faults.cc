@@ -29,6 +29,7 @@ constexpr std::array kFaults{
     PlantedFault{"duplicate-window-lost", "only a producer's last batch is remembered", true},
     PlantedFault{"recovery-point-early", "the recovery point passes unsaved indexes", true},
     PlantedFault{"floor-not-lowered", "truncation does not lower the recovery point", true},
+    PlantedFault{"aborts-unsaved", "a sidecar is saved before the aborts that it counts", true},
     PlantedFault{"void-unsaved", "a log is truncated before its void entry is durable", true},
     PlantedFault{"delete-unsaved", "delete_records returns before its checkpoint is durable", true},
     PlantedFault{"newest-taken", "compaction deletes the newest record of a key too", true},

@@ -228,6 +228,10 @@ plant(txn/engine/checkpoint/derived_file_writer.cc
   [[const bool saved = seals_.empty() || is_planted("recovery-point-early");
   const Offset bound = saved ? durable_end : seals_.front().segment->base_offset();]])
 
+plant(txn/engine/checkpoint/derived_file_writer.cc
+  [[if (!has_unsaved_aborts(summary)) return;]]
+  [[if (!has_unsaved_aborts(summary) || is_planted("aborts-unsaved")) return;]])
+
 plant(txn/engine/compaction/batch_filter.cc
   [[return record.value.has_value() || keep_tombstones;]]
   [[if (is_planted("newest-taken")) return false;

@@ -14,6 +14,7 @@
 #include "tools/torture/load/fault_rules.h"
 #include "tools/torture/sim/disk_damage.h"
 #include "tools/torture/sim/outage.h"
+#include "tools/torture/sim/scan_check.h"
 #include "txn/engine/datadir/reserve.h"
 
 namespace oncelog::torture {
@@ -148,6 +149,11 @@ void CrashChecker::examine(const CrashPoint& point) {
   } else if (!needs_replay(state)) {
     check_broker(state, *point.history, random);
   }
+  const bool is_intact = state.corrupted == 0 && !state.faults.has(FaultKind::kDerivedLost);
+  CheckCounts excused;
+  const ScanCheck scans(is_intact ? tally_.checks : excused, [&](const Violation& found) {
+    if (is_intact) report({found}, state);
+  });
   // A crash would lose the report of corruption that the recovery has already truncated.
   if (state.corrupted == 0 && (random.percent(kCrashInRecoveryPercent) || point.in_swap))
     crash_in_recovery(state, random);

@@ -18,6 +18,7 @@
 #include "tools/torture/sim/crash_checker.h"
 #include "tools/torture/sim/describe.h"
 #include "tools/torture/sim/outage.h"
+#include "tools/torture/sim/scan_check.h"
 #include "tools/torture/sim/security_run.h"
 #include "tools/torture/store/store_run.h"
 
@@ -164,6 +165,8 @@ void Run::notice_rewrite(Event::Kind kind) {
 }
 
 RunResult Run::run() {
+  const ScanCheck scans(
+      tally_.checks, [this](const Violation& found) { checker_.note({found}, "the run itself"); });
   const std::vector<Operation> operations =
       options_.operations ? *options_.operations : draw_operations(swarm_);
   if (options_.trace) trace(describe(swarm_));
