@@ -141,6 +141,22 @@ TEST_F(InterruptedWork, AReloadReadsNoSealedSegment) {
   EXPECT_EQ(log_->state().value().aborted_txns.size(), 1U);
 }
 
+TEST_F(InterruptedWork, AReloadThatRemovesASegmentAfterAGapReadsNoSealedOne) {
+  start();
+  add_history();
+  append(plain(600));
+  options_.segment_bytes = 1024;
+  restart();
+  const Buffer batch = plain(600);
+  std::vector<std::byte> bytes(batch.bytes().begin(), batch.bytes().end());
+  bytes.at(7) = std::byte{10};  // the base offset
+  ASSERT_OK(machine_.faults().add({.file = "*10.log", .sys_errno = ENOSPC}));
+  EXPECT_EQ(log_->append(Buffer::copy_of(bytes), {.origin = AppendOrigin::kReplica}).error().code,
+            ErrorCode::kDiskFull);
+  ASSERT_OK(log_->delete_records(1));
+  EXPECT_LT(read_, kHistoryBytes);
+}
+
 TEST_F(InterruptedWork, ACloseLeavesAShortScan) {
   start();
   add_history();
@@ -232,6 +248,16 @@ TEST_F(InterruptedWork, ProducersWithOldOrNoTimestampsAreKept) {
   ASSERT_OK(log_->truncate(3));
   expect_duplicates();  // from a snapshot
   EXPECT_EQ(log_->expire_producers().value(), 2U);
+}
+
+TEST_F(InterruptedWork, ARunShorterThanTheIntervalExpiresProducersAtClose) {
+  machine_.options().background = true;
+  machine_.options().producer_expiry_interval_ms = 600'000;
+  start();
+  append(batch_of(1, false, 5));
+  append(batch_of(2));
+  restart();
+  EXPECT_EQ(log_->state().value().producers.size(), 1U);
 }
 
 TEST_F(InterruptedWork, ATruncationReopensATransactionOfDeletedBatches) {
