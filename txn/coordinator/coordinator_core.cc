@@ -10,6 +10,7 @@
 #include "storage/base/message_text.h"
 #include "storage/base/xxh3.h"
 #include "storage/io/entropy.h"
+#include "txn/coordinator/transaction_listing.h"
 #include "txn/engine/store/internal_logs.h"
 #include "txn/records/name_partition.h"
 #include "txn/records/offset_records.h"
@@ -26,21 +27,6 @@ std::uint64_t random_for_producer_ids(Io& io, std::string seed) {
   seed += std::to_string(io.clock().monotonic_ns());
   if (io.has_threads()) seed += system_entropy();
   return xxh3_64(std::as_bytes(std::span(seed)));
-}
-
-TransactionInfo info_of(const TxnMetadata& txn) {
-  const TxnLogValue& record = txn.record;
-  TransactionInfo info;
-  info.transactional_id = txn.transactional_id;
-  info.state = record.state;
-  info.identity = identity_of(record);
-  info.timeout_ms = record.timeout_ms;
-  info.start_ms = record.start_ms;
-  info.last_update_ms = record.last_update_ms;
-  info.prepared = record.is_in_doubt();
-  info.partitions = partitions_of(record);
-  std::sort(info.partitions.begin(), info.partitions.end());
-  return info;
 }
 
 }  // namespace
@@ -74,8 +60,11 @@ Status CoordinatorCore::open_state_logs() {
       ONCELOG_TRY_ASSIGN(is_read, partition->read_more(end));
     }
     for (auto& [id, txn] : partition->table().all()) {
-      note_interruption(txn.record);
       txn.unsynced = txn.record.defers_sync;  // if only the coordinator was reopened
+      if (!has_library_producer(txn.record)) continue;
+      TxnLogValue record = txn.record;
+      note_interruption(record);
+      partition->table().set_record(txn, std::move(record));
     }
     last_producer_id = std::max(last_producer_id, partition->last_producer_id());
     state_logs_[static_cast<std::size_t>(log->name().partition)] = log;
@@ -303,19 +292,21 @@ Result<TransactionInfo> CoordinatorCore::describe(const std::string& transaction
                     "the transactional id is still being initialized");
 }
 
-Result<std::vector<TransactionInfo>> CoordinatorCore::list() const {
+void CoordinatorCore::list(const ResultCallback<std::vector<TransactionInfo>>& done) const {
+  if (!running_) return done(check_running().error());
+  if (const Status ready = led_->check_none_loading(); !ready.ok()) return done(ready.error());
+  const PartitionCoordinators listed = loaded();
+  list_partitions(context_, listed, [this, listed, done](Result<std::vector<TransactionInfo>> all) {
+    // A partition that was unloaded meanwhile is incomplete.
+    if (loaded() != listed) return list(done);
+    done(std::move(all));
+  });
+}
+
+Result<TransactionSummary> CoordinatorCore::summarize() const {
   ONCELOG_TRY(check_running());
   ONCELOG_TRY(led_->check_none_loading());
-  std::vector<TransactionInfo> all;
-  for (const Partition& partition : loaded()) {
-    for (const auto& [id, txn] : partition->table().all()) {
-      if (txn.record.producer_id != kNoProducerId) all.push_back(info_of(txn));
-    }
-  }
-  std::sort(all.begin(), all.end(), [](const TransactionInfo& a, const TransactionInfo& b) {
-    return a.transactional_id < b.transactional_id;
-  });
-  return all;
+  return summarize_partitions(loaded());
 }
 
 std::vector<TopicPartition> CoordinatorCore::closed_partitions(
@@ -366,10 +357,10 @@ void CoordinatorCore::abort_abandoned(const std::vector<ProducerId>& resuming, c
 
 void CoordinatorCore::warn_about_abandoned() const {
   for (const Partition& partition : loaded()) {
-    for (const auto& [id, txn] : partition->table().all()) {
-      const bool is_open =
-          txn.record.state == TransactionState::kOngoing || is_prepared(txn.record.state);
-      if (!txn.is_abandoned || !is_open || txn.record.is_in_doubt()) continue;
+    for (const TxnMetadata* const unfinished : partition->table().index().unfinished()) {
+      const TxnMetadata& txn = *unfinished;
+      if (!txn.is_abandoned || txn.record.is_in_doubt()) continue;
+      const std::string& id = txn.transactional_id;
       const std::string cause = txn.change && !txn.change->blocked.ok()
                                     ? txn.change->blocked.error().message
                                     : "cannot store the abort of the transaction of \"" + id + '"';
@@ -420,14 +411,14 @@ void CoordinatorCore::on_log_deleted(const TopicPartition& name) {
 
 std::int64_t CoordinatorCore::count_prepared() const {
   if (!running_ || cluster_) return 0;
-  const auto is_in_doubt = [](const auto& entry) { return entry.second.record.is_in_doubt(); };
+  const auto is_in_doubt = [](const TxnMetadata* txn) { return txn->record.is_in_doubt(); };
   std::int64_t count = 0;
   for (const Partition& partition : loaded())
-    count += std::ranges::count_if(partition->table().all(), is_in_doubt);
+    count += std::ranges::count_if(partition->table().index().unfinished(), is_in_doubt);
   return count;
 }
 
-/// Checks one partition per call, so that no append waits for a scan of all ids.
+/// Checks one partition per call, which spreads the aborts and tombstones over time.
 void CoordinatorCore::on_tick() {
   const std::int64_t now_ns = store_.clock().monotonic_ns();
   if (!running_ || now_ns < next_check_ns_) return;

@@ -82,7 +82,8 @@ class CoordinatorCore final : public StoreWatcher,
   void force_abort(const std::string& transactional_id, const Done& done);
   Result<TxnMetadata*> find(const std::string& transactional_id) const;
   Result<TransactionInfo> describe(const std::string& transactional_id) const;
-  Result<std::vector<TransactionInfo>> list() const;
+  void list(const ResultCallback<std::vector<TransactionInfo>>& done) const;
+  Result<TransactionSummary> summarize() const;
   /// The partitions whose markers the id's decided transaction still needs, and that are not open.
   std::vector<TopicPartition> closed_partitions(const std::string& transactional_id);
   void abort_timed_out(const ResultCallback<std::size_t>& done);

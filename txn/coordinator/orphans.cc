@@ -18,12 +18,12 @@ void Orphans::collect(const std::vector<WatchedLog>& logs,
   }
   if (open_txns.empty()) return;
   for (const std::shared_ptr<PartitionCoordinator>& coordinator : coordinators) {
-    for (const auto& [id, txn] : coordinator->table().all()) {
-      for (const ProducerIdentity& identity : txn.record.interrupted) {
+    for (const TxnMetadata* const txn : coordinator->table().index().interrupted()) {
+      for (const ProducerIdentity& identity : txn->record.interrupted) {
         const auto found = open_txns.find(identity.id);
         if (found == open_txns.end()) continue;
         for (const TopicPartition& partition : found->second)
-          unresolved_.push_back({coordinator, id, identity.id, partition});
+          unresolved_.push_back({coordinator, txn->transactional_id, identity.id, partition});
         open_txns.erase(found);
       }
     }

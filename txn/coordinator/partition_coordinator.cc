@@ -30,7 +30,7 @@ PartitionCoordinator::PartitionCoordinator(const CoordinatorContext& context,
       context_(context),
       table_(std::make_shared<CallDeadlines>(context.store.shard(), context.timeout_ms),
              [this](TxnMetadata& txn) { ender_.complete(txn); }),
-      reader_(*log->core(), partition_count, table_.all()),
+      reader_(*log->core(), partition_count, table_),
       writer_(context, log, table_),
       ender_(context, table_, writer_),
       requests_(context, table_, writer_, ender_) {}
@@ -46,12 +46,15 @@ void PartitionCoordinator::on_unloaded() {
       ErrorCode::kNotCoordinator,
       log()->epoch() ? "the partition was unloaded" : "the transaction coordinator is closed"));
   context_.partitions.cancel_markers(writer_.log().name().partition);
+  if (table_.all().size() > kIdsPerStep)
+    context_.store.shard().background([idle = table_.release_idle()] {}, [] {});
 }
 
 void PartitionCoordinator::complete_decided(const std::shared_ptr<Pass>& pass) {
-  for (auto& [id, txn] : table_.all()) {
+  for (TxnMetadata* const unfinished : table_.index().unfinished()) {
+    TxnMetadata& txn = *unfinished;
     if (!is_prepared(txn.record.state)) continue;
-    TransactionTable::begin_change(txn);
+    table_.begin_change(txn);
     txn.change->unmarked = partitions_of(txn.record);
     txn.change->is_inherited = log()->epoch() && txn.record.client_transaction_version < 2;
     pass->begin();
@@ -71,7 +74,8 @@ void PartitionCoordinator::abort(TxnMetadata& txn, bool fences, const std::share
 }
 
 void PartitionCoordinator::abort_abandoned(const std::shared_ptr<Pass>& pass) {
-  for (auto& [id, txn] : table_.all()) {
+  for (TxnMetadata* const unfinished : table_.index().unfinished()) {
+    TxnMetadata& txn = *unfinished;
     const bool is_open = txn.record.state == TransactionState::kOngoing;
     if (txn.is_abandoned && is_open && !txn.change && !txn.record.is_in_doubt())
       abort(txn, true, pass);
@@ -85,11 +89,13 @@ void PartitionCoordinator::abort_timed_out(const std::shared_ptr<Pass>& pass) {
   std::size_t count = 0;
   std::string named;
   const TimestampMs now = context_.now_ms();
-  for (auto& [id, txn] : table_.all()) {
+  for (TxnMetadata* const unfinished : table_.index().unfinished()) {
+    TxnMetadata& txn = *unfinished;
     if (txn.change || !is_timed_out(txn.record, now)) continue;
     txn.ensure_lease()->on_timeout(identity_of(txn.record));
     if (++count <= kNamedMax)
-      named += (count == 1 ? "" : ", ") + escape_controls(id.substr(0, kShownBytes));
+      named +=
+          (count == 1 ? "" : ", ") + escape_controls(txn.transactional_id.substr(0, kShownBytes));
     // Without the fence, the producer's own abort is handled as a retry of this one.
     abort(txn, !context_.options.resume_after_timeout || txn.record.client_transaction_version < 2,
           pass);
@@ -101,20 +107,19 @@ void PartitionCoordinator::abort_timed_out(const std::shared_ptr<Pass>& pass) {
       "aborting transactions that exceeded transaction.timeout.ms: " + named);
 }
 
+/// Writes one batch of tombstones, and continues when that is stored.
 void PartitionCoordinator::expire_idle(const std::shared_ptr<Pass>& pass) {
   const TimestampMs now = context_.now_ms();
   RecordBatchBuilder tombstones;
   std::vector<TxnMetadata*> txns;
-  for (auto& [id, txn] : table_.all()) {
-    if (txn.change || txn.has_open_producer()) continue;
-    if (!is_idle(txn.record, context_.options.id_expiration_ms, now)) continue;
-    const std::string key = encode_txn_log_key(id);
+  for (TxnMetadata* const txn : table_.index().expirable()) {
+    if (!is_idle(txn->record, context_.options.id_expiration_ms, now)) break;
+    if (txn->change || txn->has_open_producer()) continue;
+    const std::string key = encode_txn_log_key(txn->transactional_id);
     tombstones.add({.timestamp_ms = now, .key = key});
-    TransactionTable::begin_change(txn);
-    txns.push_back(&txn);
-    if (tombstones.size_bytes() < kTombstoneBytesMax) continue;
-    append_tombstones(std::move(tombstones).finish(), std::exchange(txns, {}), pass);
-    tombstones = RecordBatchBuilder();
+    table_.begin_change(*txn);
+    txns.push_back(txn);
+    if (txns.size() == kIdsPerStep || tombstones.size_bytes() >= kTombstoneBytesMax) break;
   }
   if (!txns.empty()) append_tombstones(std::move(tombstones).finish(), txns, pass);
 }
@@ -124,12 +129,13 @@ void PartitionCoordinator::append_tombstones(Buffer tombstones,
                                              const std::shared_ptr<Pass>& pass) {
   pass->begin();
   const Then report =
-      table_.deadlines().bound(Then([pass, count = txns.size()](const Status& stored) {
+      table_.deadlines().bound(Then([this, pass, count = txns.size()](const Status& stored) {
+        if (stored.ok() && table_.running().ok()) expire_idle(pass);
         pass->end(stored, stored.ok() ? count : 0);
       }));
   writer_.append(std::move(tombstones), [this, txns, report](const Status& stored) {
     for (TxnMetadata* const txn : txns) {
-      if (stored.ok()) txn->record = {};
+      if (stored.ok()) table_.set_record(*txn, {});
       table_.end_change(*txn);
     }
     report(stored);

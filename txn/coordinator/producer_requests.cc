@@ -23,7 +23,7 @@ bool has_added(const TxnMetadata& txn, const std::vector<TopicPartition>& partit
 void ProducerRequests::run_on_logs(TxnMetadata& txn, const LogCores& logs,
                                    std::function<void(LogCore&, std::size_t)> visit, Then then) {
   if (logs.empty()) return then({});
-  TransactionTable::begin_change(txn);
+  table_.begin_change(txn);
   table_.wait(txn, std::move(then));
   const Then visited =
       table_.keep_alive_for(Then([this, &txn](const Status&) { table_.end_change(txn); }));
@@ -108,7 +108,7 @@ void ProducerRequests::init_next_epoch(TxnMetadata& txn, const InitRequest& requ
                      if (!status.ok()) return init_new_id(txn, request, done);
                      ONCELOG_ASSERT(txn.record.producer_epoch < kProducerEpochMax);
                      const auto epoch = static_cast<ProducerEpoch>(txn.record.producer_epoch + 1);
-                     TransactionTable::begin_change(txn);
+                     table_.begin_change(txn);
                      store_identity(txn, {txn.record.producer_id, epoch}, request,
                                     table_.deadlines().bound(done));
                    });
@@ -116,7 +116,7 @@ void ProducerRequests::init_next_epoch(TxnMetadata& txn, const InitRequest& requ
 
 void ProducerRequests::init_new_id(TxnMetadata& txn, const InitRequest& request,
                                    const IdentityDone& done) {
-  TransactionTable::begin_change(txn);
+  table_.begin_change(txn);
   const IdentityDone reply = table_.deadlines().bound(done);
   ResultCallback<ProducerId> with_id = [this, &txn, request,
                                         reply](const Result<ProducerId>& next) {

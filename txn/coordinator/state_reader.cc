@@ -57,7 +57,7 @@ Status StateReader::apply(const RecordView& record) {
         .with_offset(record.offset);
   }
   if (!record.value) {
-    txns_.erase(*id);
+    table_.load(*id, {});
     return {};
   }
   Result<TxnLogValue> value = decode_txn_log_value(*record.value);
@@ -71,9 +71,7 @@ Status StateReader::apply(const RecordView& record) {
     return {};
   }
   last_producer_id_ = std::max({last_producer_id_, value->producer_id, value->next_producer_id});
-  TxnMetadata& txn = txns_[*id];
-  txn.transactional_id = std::move(*id);
-  txn.record = std::move(*value);
+  table_.load(*id, std::move(*value));
   return {};
 }
 

@@ -21,8 +21,8 @@ inline constexpr std::string_view kProducerIdsKey = "oncelog.producer-ids";
 
 class StateReader {
  public:
-  StateReader(const LogCore& log, std::int32_t partitions, TxnsById& txns)
-      : log_(log), partitions_(partitions), txns_(txns) {}
+  StateReader(const LogCore& log, std::int32_t partitions, TransactionTable& table)
+      : log_(log), partitions_(partitions), table_(table) {}
 
   /// Returns true once the log is read up to `end`. Fails with kDamaged for a record that cannot be
   /// decoded, because a partial state could admit fenced producers, and with kInvalidArgument if a
@@ -36,7 +36,7 @@ class StateReader {
 
   const LogCore& log_;
   const std::int32_t partitions_;
-  TxnsById& txns_;
+  TransactionTable& table_;
   Offset next_ = 0;
   ProducerId last_producer_id_ = kNoProducerId;
 };

@@ -53,9 +53,9 @@ void StateWriter::append_decision(const std::shared_ptr<DecisionWrite>& write, T
 void StateWriter::store(TxnMetadata& txn, const TxnLogValue& value, const Then& then,
                         AppendSync sync) {
   ONCELOG_ASSERT(txn.change != nullptr);
-  const auto apply = [&txn, value, then, sync](const Status& stored) {
+  const auto apply = [this, &txn, value, then, sync](const Status& stored) {
     if (stored.ok()) {
-      txn.record = value;
+      table_.set_record(txn, value);
       txn.unsynced = sync == AppendSync::kDeferred;
     }
     then(stored);
@@ -68,9 +68,9 @@ void StateWriter::store_before(TxnMetadata& txn, const TxnLogValue& value,
   if (log_->epoch()) return store(txn, value, then);  // a journal orders nothing on other replicas
   ONCELOG_ASSERT(txn.change != nullptr);
   const auto is_ordered = std::make_shared<bool>(false);
-  const Then done = track([&txn, value, is_ordered, then](const Status& stored) {
+  const Then done = track([this, &txn, value, is_ordered, then](const Status& stored) {
     if (stored.ok()) {
-      txn.record = value;
+      table_.set_record(txn, value);
       txn.unsynced = *is_ordered;
     }
     then(stored);

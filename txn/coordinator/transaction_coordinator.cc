@@ -197,11 +197,21 @@ Result<TransactionInfo> TransactionCoordinator::describe(const std::string& tran
 void TransactionCoordinator::list(std::function<void(Result<std::vector<TransactionInfo>>)> done) {
   const auto reply =
       make_reply<Result<std::vector<TransactionInfo>>>(store_->shard(), std::move(done));
-  store_->shard().post([core = core_, reply] { reply(core->list()); });
+  store_->shard().post([core = core_, reply] { core->list(reply); });
 }
 
 Result<std::vector<TransactionInfo>> TransactionCoordinator::list() {
-  return run_and_wait<std::vector<TransactionInfo>>(store_->shard(), [&] { return core_->list(); });
+  return wait_for<std::vector<TransactionInfo>>(store_->shard(),
+                                                [&](const auto& done) { core_->list(done); });
+}
+
+void TransactionCoordinator::summarize(std::function<void(Result<TransactionSummary>)> done) {
+  const auto reply = make_reply<Result<TransactionSummary>>(store_->shard(), std::move(done));
+  store_->shard().post([core = core_, reply] { reply(core->summarize()); });
+}
+
+Result<TransactionSummary> TransactionCoordinator::summarize() {
+  return run_and_wait<TransactionSummary>(store_->shard(), [&] { return core_->summarize(); });
 }
 
 Result<std::size_t> TransactionCoordinator::abort_timed_out() {

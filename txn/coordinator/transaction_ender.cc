@@ -72,7 +72,7 @@ void TransactionEnder::end(const TransactionalProducer& producer, const EndTrans
   Decision decision;
   decision.commit = how.commit;
   decision.transaction_version = producer.transaction_version;
-  TransactionTable::begin_change(txn);
+  table_.begin_change(txn);
   txn.change->unsynced = unsynced;
   if (!how.commit) return make_decision(txn, decision, decided);
   sync_written_logs(txn, [this, &txn, decision, decided](const Status& synced) {
@@ -114,7 +114,7 @@ void TransactionEnder::sync_written_logs(const TxnMetadata& txn, const Then& the
 
 void TransactionEnder::begin_decision(TxnMetadata& txn, const Decision& decision,
                                       const Then& decided) {
-  TransactionTable::begin_change(txn);
+  table_.begin_change(txn);
   make_decision(txn, decision, decided);
 }
 
@@ -196,7 +196,7 @@ void TransactionEnder::decide(TxnMetadata& txn, const Decision& decision, const 
                     logs_on_one_shard(txn), txn.change->unsynced});
   const Then on_stored = [this, &txn, value, write, decided](const Status& stored) {
     if (stored.ok()) {
-      txn.record = value;
+      table_.set_record(txn, value);
       txn.unsynced = false;
     }
     decided(stored);

@@ -265,10 +265,13 @@ bool is_timed_out(const TxnLogValue& record, TimestampMs now_ms) {
   return record.state == TransactionState::kOngoing && record.start_ms < now_ms - record.timeout_ms;
 }
 
-bool is_idle(const TxnLogValue& record, std::int64_t expiration_ms, TimestampMs now_ms) {
+bool can_expire(const TxnLogValue& record) {
   if (record.committed_token.id != kNoProducerId) return false;
-  const bool nothing_open = record.state == TransactionState::kEmpty || is_complete(record.state);
-  return nothing_open && record.last_update_ms <= now_ms - expiration_ms;
+  return record.state == TransactionState::kEmpty || is_complete(record.state);
+}
+
+bool is_idle(const TxnLogValue& record, std::int64_t expiration_ms, TimestampMs now_ms) {
+  return can_expire(record) && record.last_update_ms <= now_ms - expiration_ms;
 }
 
 }  // namespace oncelog

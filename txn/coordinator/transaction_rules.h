@@ -106,5 +106,7 @@ bool is_timed_out(const TxnLogValue& record, TimestampMs now_ms);
 /// Whether the id has no open transaction and was not updated for `expiration_ms`. An id with a
 /// committed token is never idle, because its application will ask for that outcome.
 bool is_idle(const TxnLogValue& record, std::int64_t expiration_ms, TimestampMs now_ms);
+/// Whether time alone can make the id idle.
+bool can_expire(const TxnLogValue& record);
 
 }  // namespace oncelog

@@ -6,9 +6,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -18,6 +18,7 @@
 #include "txn/coordinator/call_deadlines.h"
 #include "txn/coordinator/id_lease.h"
 #include "txn/coordinator/pending_work.h"
+#include "txn/coordinator/transaction_index.h"
 #include "txn/records/txn_log_records.h"
 
 namespace oncelog {
@@ -28,6 +29,7 @@ struct UnsyncedCommit;
 struct Change {
   /// Each gets success if its request should be retried, or else the error to fail it with.
   std::vector<Then> waiters;
+  std::size_t position = 0;  ///< in the table's list of changes
 
   std::shared_ptr<UnsyncedCommit> unsynced;  ///< of the commit that is being decided, if any
 
@@ -40,6 +42,7 @@ struct Change {
 };
 
 /// The state of a transactional id. Its address is stable while `change` is set.
+/// Change `record` only through `TransactionTable::set_record`.
 struct TxnMetadata {
   std::string transactional_id;
   TxnLogValue record;         ///< the last one written; has no producer id before the first write
@@ -56,7 +59,11 @@ struct TxnMetadata {
   bool has_open_producer() const { return lease.use_count() > 1; }
 };
 
-using TxnsById = std::unordered_map<std::string, TxnMetadata>;
+/// The most ids that one step of a listing or an expiry handles on the shard.
+inline constexpr std::size_t kIdsPerStep = 1024;
+
+/// A tree, because it never pauses to rehash, and a listing can resume from a key.
+using TxnsById = std::map<std::string, TxnMetadata>;
 
 class TransactionTable {
  public:
@@ -77,6 +84,13 @@ class TransactionTable {
   CallDeadlines& deadlines() { return *deadlines_; }
   TxnsById& all() { return txns_; }
   const TxnsById& all() const { return txns_; }
+  const TransactionIndex& index() const { return index_; }
+  void set_record(TxnMetadata& txn, TxnLogValue record);
+  /// Applies a record of the log. One without a producer id deletes the id.
+  void load(const std::string& transactional_id, TxnLogValue record);
+  /// Removes the ids that have no change, and returns their memory for any thread to free.
+  /// REQUIRES: the table has stopped.
+  std::shared_ptr<void> release_idle();
 
   /// Fails the waiting calls and later requests.
   void stop(const Error& why);
@@ -89,7 +103,7 @@ class TransactionTable {
   /// The caller must begin a change if the id is new.
   Result<TxnMetadata*> find_or_add(const std::string& transactional_id);
 
-  static void begin_change(TxnMetadata& txn);
+  void begin_change(TxnMetadata& txn);
   /// Begins a change, and returns the function that passes its outcome to `done` and ends it.
   Then begin_request(TxnMetadata& txn, const Then& done);
   /// Retries the waiting requests. Destroys `txn` if the id has no record.
@@ -114,6 +128,8 @@ class TransactionTable {
   const std::function<void(TxnMetadata&)> unblock_;
   std::weak_ptr<void> owner_;
   TxnsById txns_;
+  TransactionIndex index_;
+  std::vector<TxnMetadata*> changing_;
   Status running_;
   Status failure_;
 };

@@ -77,9 +77,10 @@ std::function<void(Outcome)> make_reply(Shard& shard, std::function<void(Outcome
   }
   const auto held = std::make_shared<std::function<void(Outcome)>>(std::move(callback));
   return [&shard, held](Outcome outcome) {
-    shard.call_back([callback = std::exchange(*held, nullptr), outcome = std::move(outcome)] {
-      if (callback) callback(outcome);  // the caller may pass an empty callback
-    });
+    shard.call_back(
+        [callback = std::exchange(*held, nullptr), outcome = std::move(outcome)]() mutable {
+          if (callback) callback(std::move(outcome));  // the caller may pass an empty callback
+        });
   };
 }
 

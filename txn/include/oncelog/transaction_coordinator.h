@@ -94,6 +94,11 @@ struct TransactionInfo {
   bool prepared = false;                   ///< kOngoing, and waiting for Producer::complete
 };
 
+struct TransactionSummary {
+  std::map<TransactionState, std::int64_t> ids;  ///< how many are in each state, unless none is
+  std::vector<TransactionInfo> unfinished;       ///< open or decided, sorted by id
+};
+
 /// Stores its state in the __transaction_state topic, in Kafka's format. Opening it enables
 /// LogOptions::txn_verification for every log of the store.
 ///
@@ -226,11 +231,15 @@ class TransactionCoordinator {
   void describe(const std::string& transactional_id,
                 std::function<void(Result<TransactionInfo>)> done);
   Result<TransactionInfo> describe(const std::string& transactional_id);
-  /// Returns the state of every transactional id of the loaded partitions, sorted by id.
+  /// Returns the state of every transactional id of the loaded partitions, sorted by id. Other
+  /// requests continue during a long listing, so its entries may be from different instants.
   /// Errors:
   /// - kCoordinatorLoading: a partition is loading.
   void list(std::function<void(Result<std::vector<TransactionInfo>>)> done);
   Result<std::vector<TransactionInfo>> list();
+  /// For monitoring: its cost does not depend on the number of finished ids. Errors: as `list`.
+  void summarize(std::function<void(Result<TransactionSummary>)> done);
+  Result<TransactionSummary> summarize();
 
   /// Aborts timed-out transactions, fences their producers, waits for the markers, and returns the
   /// count. With StoreOptions::background, this and `expire_idle` run every 10 seconds.

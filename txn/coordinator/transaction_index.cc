@@ -1,0 +1,36 @@
+// Keeps the counts and subsets of transactional ids up to date.
+#include "txn/coordinator/transaction_index.h"
+
+#include <tuple>
+
+#include "txn/coordinator/transaction_rules.h"
+#include "txn/coordinator/transaction_table.h"
+
+namespace oncelog {
+
+bool TransactionIndex::OldestFirst::operator()(const TxnMetadata* a, const TxnMetadata* b) const {
+  return std::tie(a->record.last_update_ms, a->transactional_id) <
+         std::tie(b->record.last_update_ms, b->transactional_id);
+}
+
+TransactionIndex::ByLastUpdate* TransactionIndex::subset_of(const TxnMetadata& txn) {
+  const TransactionState state = txn.record.state;
+  if (state == TransactionState::kOngoing || is_prepared(state)) return &unfinished_;
+  return can_expire(txn.record) ? &expirable_ : nullptr;
+}
+
+void TransactionIndex::add(TxnMetadata& txn) {
+  if (txn.record.producer_id == kNoProducerId) return;
+  ++counts_[txn.record.state];
+  if (ByLastUpdate* const subset = subset_of(txn)) subset->insert(subset->end(), &txn);
+  if (!txn.record.interrupted.empty()) interrupted_.insert(&txn);
+}
+
+void TransactionIndex::remove(TxnMetadata& txn) {
+  if (txn.record.producer_id == kNoProducerId) return;
+  --counts_[txn.record.state];
+  if (ByLastUpdate* const subset = subset_of(txn)) subset->erase(&txn);
+  if (!txn.record.interrupted.empty()) interrupted_.erase(&txn);
+}
+
+}  // namespace oncelog
