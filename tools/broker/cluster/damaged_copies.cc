@@ -126,7 +126,8 @@ void delete_damaged_copies(Store& store, FileSystem& files, const Log& log) {
                   text("the new copy is intact; deleted {}", copy.path));
       continue;
     }
-    if (!log.state().ok()) return;  // it was closed meanwhile, so the comparison proves nothing
+    if (!log.partial_state().ok())
+      return;  // it was closed meanwhile, so the comparison proves nothing
     if (is_replica) {
       log_event(Level::kError, "damaged_files_kept", name,
                 text("the leader may lack committed records below offset {} that {} has",

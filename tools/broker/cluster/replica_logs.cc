@@ -66,7 +66,7 @@ void refuse_if_tiered_by_kafka(const LogOptions& wanted, OpenOutcome& opened) {
   if (!opened.log.ok() || !wanted.remote_storage_enable) return;
   const std::shared_ptr<Log> log = *opened.log;
   if (log->options().remote_storage_enable) return;
-  const Result<LogState> state = log->state();
+  const Result<LogState> state = log->partial_state();
   if (!state.ok() || state->leader_epochs.empty()) return;
   const Offset first = state->leader_epochs.front().start_offset;
   if (first >= state->log_start) return;

@@ -36,7 +36,7 @@ Result<RemoteManifest> read_bucket_manifest(ObjectStore* bucket, const Log& log,
 
 /// Returns the text of the event; empty if nothing had to be kept.
 Result<std::string> keep_records_against(Io& io, const Log& log, const RemoteManifest& manifest) {
-  ONCELOG_TRY_ASSIGN(const LogState state, log.state());
+  ONCELOG_TRY_ASSIGN(const LogState state, log.partial_state());
   const LogOffsets offsets = log.offsets();
   const Offset divergence =
       first_divergence(state.leader_epochs, manifest.leader_epochs, manifest.end);

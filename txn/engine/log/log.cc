@@ -402,7 +402,13 @@ Result<CompactionResult> Log::compact(const CompactionOptions& options) {
 }
 
 Result<LogState> Log::state() const {
-  Result<LogState> state = run_and_wait<LogState>(core_->route(), [&] { return core_->state(); });
+  return partial_state({.idle_producers = true, .aborted_txns = true});
+}
+
+Result<LogState> Log::partial_state(const LogStateParts& parts) const {
+  Result<LogState> state =
+      run_and_wait<LogState>(core_->route(), [&] { return core_->state(parts); });
+  if (state.ok()) std::ranges::sort(state->producers, {}, &ProducerInfo::producer_id);
   if (!state.ok()) core_->damage().on_read_error("state query", state.error());
   return state;
 }

@@ -164,9 +164,9 @@ std::int64_t LogCore::repeat_failed_saves() {
                    repeat(BackgroundTask::kCheckpoint, save_sidecar)});
 }
 
-Result<LogState> LogCore::state() const {
+Result<LogState> LogCore::state(const LogStateParts& parts) const {
   ONCELOG_TRY(lifecycle_.check_open());
-  Result<LogState> state = describe_log(metadata_, segments_, tail_, derived_files_);
+  Result<LogState> state = describe_log(metadata_, segments_, tail_, derived_files_, parts);
   if (!state.ok() || !copy_.is_tiered()) return state;
   const LogOffsets offsets = tiers_.offsets();
   state->log_start = offsets.log_start;

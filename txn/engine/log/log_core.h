@@ -95,6 +95,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   std::uint64_t loads() const { return loads_; }
   std::uint64_t recoveries() const { return reloader_.recoveries(); }
   ReloadWatchers& reload_watchers() { return reload_watchers_; }
+  CompactionFollowers& compaction_followers() { return compactor_.followers(); }
   WaitId next_wait_id() { return ++last_wait_id_; }
   /// Makes the store compact this log whenever it has grown, whatever its compaction interval.
   void keep_small() { is_kept_small_ = true; }
@@ -253,7 +254,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   void change_settings(const SettingsChange& change, Done done) {
     tasks_.start(reconfigure(change), std::move(done));
   }
-  Result<LogState> state() const;
+  /// The producers are not sorted.
+  Result<LogState> state(const LogStateParts& parts) const;
   LogGauges gauges() const;
   std::int64_t state_bytes() const { return is_closed() ? 0 : tail_.state_bytes(); }
 

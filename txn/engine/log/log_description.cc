@@ -11,33 +11,45 @@
 #include "index/ongoing_txns.h"
 
 namespace oncelog {
+namespace {
+
+ProducerInfo describe_producer_entry(ProducerId id, const ProducerEntry& entry) {
+  ProducerInfo info;
+  info.producer_id = id;
+  info.epoch = entry.epoch;
+  info.coordinator_epoch = entry.coordinator_epoch;
+  info.last_timestamp = entry.last_timestamp;
+  info.txn_first_offset = entry.txn_first_offset;
+  info.batches.reserve(entry.cached().size());
+  for (const ProducerBatch& batch : entry.cached()) {
+    info.batches.push_back({batch.first_sequence(), batch.last_sequence, batch.first_offset(),
+                            batch.last_offset, batch.timestamp});
+  }
+  return info;
+}
+
+}  // namespace
 
 Result<LogState> describe_log(const LogMetadata& metadata, const SegmentSet& segments,
-                              const LogTail& tail, const DerivedFileWriter& derived_files) {
+                              const LogTail& tail, const DerivedFileWriter& derived_files,
+                              const LogStateParts& parts) {
   LogState state;
-  for (const auto& [id, entry] : tail.producers().producers()) {
-    ProducerInfo info;
-    info.producer_id = id;
-    info.epoch = entry.epoch;
-    info.coordinator_epoch = entry.coordinator_epoch;
-    info.last_timestamp = entry.last_timestamp;
-    info.txn_first_offset = entry.txn_first_offset;
-    for (const ProducerBatch& batch : entry.cached()) {
-      info.batches.push_back({batch.first_sequence(), batch.last_sequence, batch.first_offset(),
-                              batch.last_offset, batch.timestamp});
-    }
-    state.producers.push_back(std::move(info));
+  const ProducerTable& producers = tail.producers().producers();
+  if (parts.idle_producers) {
+    state.producers.reserve(producers.size());
+    for (const auto& [id, entry] : producers)
+      state.producers.push_back(describe_producer_entry(id, entry));
   }
-  std::sort(
-      state.producers.begin(), state.producers.end(),
-      [](const ProducerInfo& a, const ProducerInfo& b) { return a.producer_id < b.producer_id; });
   for (const OngoingTxn& txn : tail.producers().txns().open()) {
     state.open_txns.push_back({txn.producer_id, txn.first_offset});
+    if (parts.idle_producers) continue;
+    if (const KnownProducer* const producer = producers.find(txn.producer_id))
+      state.producers.push_back(describe_producer_entry(producer->id, producer->entry()));
   }
   for (const std::shared_ptr<LogSegment>& segment : segments.all()) {
     state.segments.push_back(
         {segment->base_offset(), segment->size(), segment->largest_timestamp()});
-    if (segment->aborted_count() == 0) continue;
+    if (!parts.aborted_txns || segment->aborted_count() == 0) continue;
     const Result<std::shared_ptr<const SegmentIndexes>> indexes = segment->indexes();
     if (!indexes.ok()) return busy_if_reloading(tail.current_offsets(), indexes.error());
     for (std::size_t i = 0; i < (*indexes)->txn->size(); ++i) {

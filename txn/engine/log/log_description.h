@@ -17,9 +17,10 @@
 
 namespace oncelog {
 
-/// Reads the aborted transaction indexes, and returns their errors.
+/// May read the aborted transaction indexes, and returns their errors.
 Result<LogState> describe_log(const LogMetadata& metadata, const SegmentSet& segments,
-                              const LogTail& tail, const DerivedFileWriter& derived_files);
+                              const LogTail& tail, const DerivedFileWriter& derived_files,
+                              const LogStateParts& parts);
 LogGauges measure_log(const LogMetadata& metadata, const LogLifecycle& lifecycle,
                       const SegmentSet& segments, const LogTail& tail, const Compactor& compactor);
 

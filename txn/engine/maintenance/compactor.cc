@@ -187,7 +187,17 @@ Task<Status> Compactor::start_cleaner(Pass& run) {
     co_await completion<Signal>([&](const auto& then) { env_.route->post(then); });
     ONCELOG_CO_TRY(check_compaction(run));
   }
-  task.producers.sort();
+  if (followers_.empty() && tail_.producers().producers().bucket_count() <= 1) {
+    task.producers.sort();
+  } else {
+    const auto prepare = [&] {
+      task.producers.sort();
+      followers_.catch_up();
+      return Status();
+    };
+    ONCELOG_CO_TRY(co_await tasks_.on_executor(prepare));
+    ONCELOG_CO_TRY(check_compaction(run));
+  }
   task.files = env_.files;
   task.directory = metadata_.directory();
   task.list = segments_.view().segments();

@@ -31,6 +31,7 @@
 #include "txn/engine/compaction/cleanable.h"
 #include "txn/engine/compaction/cleaner.h"
 #include "txn/engine/maintenance/checkpoint_scheduler.h"
+#include "txn/engine/maintenance/compaction_followers.h"
 #include "txn/engine/maintenance/segment_swapper.h"
 #include "txn/engine/segment/segment_set.h"
 #include "txn/engine/state/background_tasks.h"
@@ -69,6 +70,8 @@ class Compactor {
   bool has_outgrown_live_state() const;
   /// The paths of the files that an unfinished pass was writing.
   std::vector<std::string> unfinished_files() const;
+  /// Any thread.
+  CompactionFollowers& followers() { return followers_; }
 
  private:
   /// The state that the functions of one pass share.
@@ -111,6 +114,7 @@ class Compactor {
   SegmentRoller& roller_;
   CheckpointScheduler& checkpoint_scheduler_;
   SegmentSwapper& swapper_;
+  CompactionFollowers followers_;
 
   Offset unfinished_base_ = kNoOffset;  // of the group whose files are being written
   std::set<Offset> leftover_bases_;     // of earlier passes' files, until a pass has removed them

@@ -203,7 +203,7 @@ Result<std::vector<Buffer>> StaleLog::missing_markers() {
   const RemoteManifest& manifest = stored_.manifest;
   std::vector<Buffer> markers;
   if (manifest.segments.empty()) return markers;
-  ONCELOG_TRY_ASSIGN(const LogState state, step_.log().state());
+  ONCELOG_TRY_ASSIGN(const LogState state, step_.log().partial_state());
   std::optional<BlockTable> table;
   std::optional<UploadedProducers> uploaded;
   for (const ProducerInfo& producer : state.producers) {

@@ -335,7 +335,10 @@ class Log {
   Result<CompactionResult> compact(const CompactionOptions& options = {});
 
   /// A consistent snapshot of producers, transactions, leader epochs and segments.
+  /// Appends wait while it is taken, so monitoring should use `partial_state`.
   Result<LogState> state() const;
+  /// As `state`, without the parts that are not selected. Errors: as `state`.
+  Result<LogState> partial_state(const LogStateParts& parts = {}) const;
   const TopicPartition& name() const;
   const std::string& directory() const;
   /// 16 bytes as 22 characters of URL-safe base64; empty when the log has none.

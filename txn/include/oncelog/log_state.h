@@ -51,6 +51,12 @@ struct SegmentInfo {
   TimestampMs largest_timestamp = kNoTimestamp;
 };
 
+/// Selects the parts of a `LogState` that can be large.
+struct LogStateParts {
+  bool idle_producers = false;  ///< those without an open transaction
+  bool aborted_txns = false;    ///< reads the index of each segment that has one
+};
+
 struct LogState {
   std::vector<ProducerInfo> producers;       ///< by id
   std::vector<OpenTxnInfo> open_txns;        ///< by first offset

@@ -57,7 +57,7 @@ DescribeLogDirsResponse::Directory measure_log_dir(const DataDirSummary& directo
   for (const auto& [name, log] : logs) {
     const bool is_future = data_dir_of(log->directory()) != path;
     if (is_future && (!moves.contains(name) || moves.at(name) != path)) continue;
-    const Result<LogState> state = log->state();
+    const Result<LogState> state = log->partial_state();
     if (!state.ok()) continue;  // deleted or taken offline since the request began
     std::int64_t bytes = 0;
     for (const SegmentInfo& segment : state->segments)
