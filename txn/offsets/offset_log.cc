@@ -25,6 +25,17 @@ bool extends_segments(const std::shared_ptr<const SegmentList>& before,
 
 }  // namespace
 
+std::shared_ptr<OffsetLog> OffsetLog::create(const std::shared_ptr<LeaderLog>& leader,
+                                             std::int32_t partition_count) {
+  auto created = std::make_shared<OffsetLog>(leader, partition_count);
+  created->core_->compaction_followers().add(created, [&self = *created] {
+    const std::lock_guard lock(self.mutex_);
+    // The next lookup reports an error that persists.
+    if (!self.catch_up().ok()) self.is_following_ = false;
+  });
+  return created;
+}
+
 Result<bool> OffsetLog::read_more(Offset) {
   const std::lock_guard lock(mutex_);
   ONCELOG_TRY(catch_up());
@@ -38,6 +49,7 @@ Result<bool> OffsetLog::read_more(Offset) {
         .at(core_->directory());
   };
   group_appender_->reset(table_.group_keys());
+  const std::lock_guard commit_lock(commit_mutex_);  // no commit can start before the load ends
   for (const auto& [group, entries] : table_.groups()) {
     ONCELOG_TRY(check(group));
     for (const auto& [name, entry] : entries) {
@@ -58,7 +70,7 @@ Status OffsetLog::with_table(const std::function<void(const OffsetTable&)>& visi
 }
 
 bool OffsetLog::inherits_fingerprint(const std::string& group, const GroupOffset& offset) {
-  const std::lock_guard lock(mutex_);
+  const std::lock_guard lock(commit_mutex_);
   if (offset.fingerprint.empty())
     return !fingerprinted_.empty() && fingerprinted_.contains({group, offset.partition});
   fingerprinted_.insert({group, offset.partition});
@@ -91,6 +103,14 @@ void OffsetLog::reset_table() {
   table_ = OffsetTable();
   next_ = 0;
   corruption_ = {};
+  is_following_ = false;
+}
+
+bool OffsetLog::must_start_over(const OffsetSnapshot& now, std::uint64_t loads) const {
+  // A truncation lowers the high watermark before it reloads the log.
+  return loads != loads_ || now.high_watermark < seen_.high_watermark ||
+         now.local_start != seen_.local_start ||
+         (!is_following_ && now.generation != seen_.generation);
 }
 
 Status OffsetLog::catch_up() {
@@ -102,16 +122,20 @@ Status OffsetLog::catch_up() {
     const OffsetSnapshot offsets = core_->view().offsets();
     if (!offsets.open)
       return make_error(ErrorCode::kNotOpen, "the log is closed").at(core_->directory());
-    if (std::exchange(generation_, offsets.generation) != offsets.generation) reset_table();
+    const std::uint64_t loads = core_->loads();
+    if (must_start_over(offsets, loads)) reset_table();
+    seen_ = offsets;
+    loads_ = loads;
     if (!corruption_.ok()) return corruption_;
     next_ = std::max(next_, offsets.local_start.offset);
-    if (next_ >= offsets.high_watermark) return {};
+    if (next_ >= offsets.high_watermark) break;
     request.offset = next_;
     const Result<FetchPage> page = core_->fetch(request, buffer_);
     if (!page.ok()) return page.error();
     // A new segment list is published just before the generation moves, so check both.
     const auto before = std::exchange(segments, core_->view().segments());
-    if (core_->view().generation() != offsets.generation || !extends_segments(before, segments)) {
+    if (must_start_over(core_->view().offsets(), core_->loads()) ||
+        (!is_following_ && !extends_segments(before, segments))) {
       reset_table();
       continue;
     }
@@ -125,9 +149,11 @@ Status OffsetLog::catch_up() {
                         .with_offset(applied.error().offset);
       return corruption_;
     }
-    if (page->next_offset <= next_) return {};
+    if (page->next_offset <= next_) break;
     next_ = page->next_offset;
   }
+  is_following_ = true;
+  return {};
 }
 
 Status OffsetLog::sync_unread() {
@@ -141,47 +167,63 @@ Status OffsetLog::sync_unread() {
 
 Status OffsetLog::remove(const Choose& choose, TimestampMs now_ms,
                          const std::shared_ptr<Removal>& removal) {
-  // The tombstones are queued under the lock, so they precede every commit that begins later.
-  return with_table([&](const OffsetTable& table) {
-    const auto is_committing = [this](const std::string& group) {
-      return committing_.contains(group);
-    };
-    append_tombstones(choose(table, is_committing), now_ms, removal);
-  });
+  const std::lock_guard lock(mutex_);
+  // From here on, each commit is either read by `catch_up` or listed in `committing_`.
+  set_removing(true);
+  const std::unique_ptr<OffsetLog, void (*)(OffsetLog*)> removing(  // `choose` may throw
+      this, [](OffsetLog* self) { self->set_removing(false); });
+  if (const Status read = catch_up(); !read.ok()) return log()->coordinator_error(read.error());
+  append_tombstones(choose.keys(table_), choose.spares_committing, now_ms, removal);
+  return {};
 }
 
-void OffsetLog::append_tombstones(const Keys& keys, TimestampMs now_ms,
+void OffsetLog::set_removing(bool is_removing) {
+  const std::lock_guard lock(commit_mutex_);
+  is_removing_ = is_removing;
+  std::erase_if(committing_, [](const auto& group) { return group.second == 0; });
+}
+
+void OffsetLog::append_tombstones(const Keys& keys, bool spares_committing, TimestampMs now_ms,
                                   const std::shared_ptr<Removal>& removal) {
   const auto bytes_max =
       static_cast<std::size_t>(std::min(kTombstoneBatchBytes, core_->options().message_bytes_max));
-  for (auto key = keys.begin(); key != keys.end();) {
+  for (std::size_t next = 0; next < keys.size();) {
     RecordBatchBuilder batch;
-    const auto first = key;
-    for (; key != keys.end(); ++key) {
-      const std::string bytes =
-          encode_offset_log_key({.group = key->first, .partition = key->second});
-      if (key != first && batch.size_bytes() + bytes.size() + kTombstoneOverheadBytes > bytes_max)
-        break;
-      batch.add({.timestamp_ms = now_ms, .key = bytes});
-      fingerprinted_.erase(*key);
+    std::vector<std::string> encoded;
+    for (std::size_t i = next, bytes = kBatchHeaderBytes; i < keys.size(); ++i) {
+      std::string key =
+          encode_offset_log_key({.group = keys[i].first, .partition = keys[i].second});
+      bytes += key.size() + kTombstoneOverheadBytes;
+      if (i > next && bytes > bytes_max) break;
+      encoded.push_back(std::move(key));
     }
-    log()->append(std::move(batch).finish(), 0, AppendSync::kNow,
-                  removal->add_batch(static_cast<std::size_t>(key - first)));
+    // The batch is queued under the lock, so it precedes every commit that begins later.
+    const std::lock_guard lock(commit_mutex_);
+    std::size_t count = 0;
+    for (const std::string& bytes : encoded) {
+      const Keys::value_type& key = keys[next++];
+      if (spares_committing && committing_.contains(key.first)) continue;
+      batch.add({.timestamp_ms = now_ms, .key = bytes});
+      fingerprinted_.erase(key);
+      ++count;
+    }
+    if (count == 0) continue;
+    log()->append(std::move(batch).finish(), 0, AppendSync::kNow, removal->add_batch(count));
     ++removals_;
   }
 }
 
 OffsetLog::Committing::Committing(std::shared_ptr<OffsetLog> log, std::string group)
     : log_(std::move(log)), group_(std::move(group)) {
-  const std::lock_guard lock(log_->mutex_);
+  const std::lock_guard lock(log_->commit_mutex_);
   ++log_->committing_[group_];
 }
 
 OffsetLog::Committing::~Committing() {
-  const std::lock_guard lock(log_->mutex_);
+  const std::lock_guard lock(log_->commit_mutex_);
   const auto found = log_->committing_.find(group_);
   ONCELOG_ASSERT(found != log_->committing_.end() && found->second > 0);
-  if (--found->second == 0) log_->committing_.erase(found);
+  if (--found->second == 0 && !log_->is_removing_) log_->committing_.erase(found);
 }
 
 }  // namespace oncelog

@@ -4,9 +4,10 @@
 // handles the store's own commits, a coordinator's markers, crash recovery and logs that Kafka
 // wrote.
 //
-// The table is rebuilt whenever the log loses records. Truncation reuses offsets, and compaction
-// can remove a marker or tombstone that the table has not read yet, although it holds the records
-// that the marker or tombstone applies to.
+// A table that has reached the high watermark *follows* the log: each compaction pass lets it catch
+// up first, so it is rebuilt only after a reload, a truncation or a deletion of records. Until
+// then, and after it has failed to catch up, it also starts over after a compaction. That may have
+// removed a marker or tombstone for records that the table already holds.
 #pragma once
 
 #include <atomic>
@@ -34,6 +35,8 @@ namespace oncelog {
 /// THREADS  any thread.
 class OffsetLog final : public LedState {
  public:
+  static std::shared_ptr<OffsetLog> create(const std::shared_ptr<LeaderLog>& leader,
+                                           std::int32_t partition_count);
   OffsetLog(const std::shared_ptr<LeaderLog>& leader, std::int32_t partition_count)
       : LedState(leader), core_(leader->core()), partition_count_(partition_count) {}
 
@@ -46,10 +49,12 @@ class OffsetLog final : public LedState {
   GroupAppender& group_appender() { return *group_appender_; }
 
   using Keys = std::vector<std::pair<std::string, TopicPartition>>;
-  using IsCommitting = std::function<bool(const std::string& group)>;
-  using Choose = std::function<Keys(const OffsetTable&, const IsCommitting&)>;
-  /// Catches up with the log, and starts to append tombstones for the keys that `choose` returns.
-  /// Only a group for which `IsCommitting` is true can commit between the two steps.
+  struct Choose {
+    std::function<Keys(const OffsetTable&)> keys;
+    bool spares_committing = false;  ///< skips the groups that have a commit which the table lacks
+  };
+  /// Catches up with the log, and starts to append tombstones for the chosen keys. Commits continue
+  /// meanwhile.
   Status remove(const Choose& choose, TimestampMs now_ms, const std::shared_ptr<Removal>& removal);
   /// How often `remove` has queued tombstones.
   std::uint64_t removals() const { return removals_; }
@@ -85,9 +90,11 @@ class OffsetLog final : public LedState {
 
  private:
   Status catch_up();
+  bool must_start_over(const OffsetSnapshot& now, std::uint64_t loads) const;
   void reset_table();
+  void set_removing(bool is_removing);
   void forget_unread_below(Offset end);
-  void append_tombstones(const Keys& keys, TimestampMs now_ms,
+  void append_tombstones(const Keys& keys, bool spares_committing, TimestampMs now_ms,
                          const std::shared_ptr<Removal>& removal);
 
   const std::shared_ptr<LogCore> core_;
@@ -96,14 +103,20 @@ class OffsetLog final : public LedState {
   std::atomic<std::uint64_t> removals_{0};
   std::mutex mutex_;
 
-  OffsetTable table_;             // guarded by mutex_
-  Offset next_ = 0;               // guarded by mutex_: the next offset to read
-  std::uint64_t generation_ = 0;  // guarded by mutex_: log generation the table was read from
-  Status corruption_;             // guarded by mutex_
-  FetchBuffer buffer_;            // guarded by mutex_
-  std::vector<Unread> unread_;    // guarded by mutex_
-  std::set<Keys::value_type> fingerprinted_;       // guarded by mutex_
-  std::map<std::string, std::size_t> committing_;  // guarded by mutex_
+  OffsetTable table_;           // guarded by mutex_
+  Offset next_ = 0;             // guarded by mutex_: the next offset to read
+  OffsetSnapshot seen_;         // guarded by mutex_: the log at the last read
+  std::uint64_t loads_ = 0;     // guarded by mutex_: likewise
+  bool is_following_ = false;   // guarded by mutex_
+  Status corruption_;           // guarded by mutex_
+  FetchBuffer buffer_;          // guarded by mutex_
+  std::vector<Unread> unread_;  // guarded by mutex_
+
+  // Shards and network loops take this one, so it is never held for long. Taken after `mutex_`.
+  std::mutex commit_mutex_;
+  std::set<Keys::value_type> fingerprinted_;       // guarded by commit_mutex_
+  std::map<std::string, std::size_t> committing_;  // guarded by commit_mutex_
+  bool is_removing_ = false;  // guarded by commit_mutex_: `committing_` keeps the counts of 0
 };
 
 }  // namespace oncelog

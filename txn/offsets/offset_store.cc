@@ -62,7 +62,7 @@ Status add_stored_groups(OffsetLog& log, std::vector<GroupMetadata>& out) {
 // The three selections for removal refer to their arguments.
 OffsetLog::Choose offsets_of_group(const std::string& group,
                                    const std::vector<TopicPartition>& partitions) {
-  return [&](const OffsetTable& table, const OffsetLog::IsCommitting&) {
+  return {[&](const OffsetTable& table) {
     OffsetLog::Keys keys;
     const OffsetTable::Entries* const entries = table.find(group);
     if (entries == nullptr) return keys;
@@ -71,11 +71,11 @@ OffsetLog::Choose offsets_of_group(const std::string& group,
       if (named.empty() || named.contains(partition)) keys.emplace_back(group, partition);
     }
     return keys;
-  };
+  }};
 }
 
 OffsetLog::Choose offsets_of_topic(const std::string& topic) {
-  return [&](const OffsetTable& table, const OffsetLog::IsCommitting&) {
+  return {[&](const OffsetTable& table) {
     OffsetLog::Keys keys;
     for (const std::string& group : table.groups_of(topic)) {
       const OffsetTable::Entries& entries = table.groups().at(group);
@@ -84,7 +84,7 @@ OffsetLog::Choose offsets_of_topic(const std::string& topic) {
         keys.emplace_back(group, it->first);
     }
     return keys;
-  };
+  }};
 }
 
 bool is_expired(const OffsetTable::Entry& entry, TimestampMs now_ms,
@@ -101,11 +101,9 @@ using TopicInUse = std::function<bool(const std::string& group, const std::strin
 
 OffsetLog::Choose expired_offsets(const TopicInUse& in_use, TimestampMs now_ms,
                                   const OffsetStoreOptions& options) {
-  return [&in_use, now_ms, &options](const OffsetTable& table,
-                                     const OffsetLog::IsCommitting& is_committing) {
+  const auto find = [&in_use, now_ms, &options](const OffsetTable& table) {
     OffsetLog::Keys keys;
     for (const auto& [group, entries] : table.groups()) {
-      if (is_committing(group)) continue;
       for (const auto& [partition, entry] : entries) {
         if (in_use && in_use(group, partition.topic)) continue;
         if (is_expired(entry, now_ms, options)) keys.emplace_back(group, partition);
@@ -113,6 +111,7 @@ OffsetLog::Choose expired_offsets(const TopicInUse& in_use, TimestampMs now_ms,
     }
     return keys;
   };
+  return {.keys = find, .spares_committing = true};
 }
 
 /// Keeps a reset from making a job's offset expire.
@@ -198,8 +197,7 @@ class OffsetStoreCore {
 
 Status OffsetStoreCore::open_logs() {
   const auto read = [this](const std::shared_ptr<LogCore>& core) -> Status {
-    const auto log =
-        std::make_shared<OffsetLog>(std::make_shared<LeaderLog>(core), options_.partitions);
+    const auto log = OffsetLog::create(std::make_shared<LeaderLog>(core), options_.partitions);
     ONCELOG_TRY(log->read_more(core->view().offsets().high_watermark));
     led_->add(core->name().partition, log);
     return {};
@@ -348,7 +346,7 @@ void OffsetStore::load(const LedPartition& led, std::function<void(Status)> done
     return reply(
         make_error(ErrorCode::kInvalidArgument, "load needs OffsetStoreOptions::replication"));
   const auto make = [&led, timeout_ms = replication->timeout_ms](std::shared_ptr<LogCore> log) {
-    return std::make_shared<OffsetLog>(
+    return OffsetLog::create(
         std::make_shared<LeaderLog>(std::move(log), led.leader_epoch, timeout_ms),
         led.partition_count);
   };
@@ -356,7 +354,14 @@ void OffsetStore::load(const LedPartition& led, std::function<void(Status)> done
 }
 
 void OffsetStore::unload(std::int32_t partition) {
-  if (core_->options().replication) core_->led().unload(partition);
+  if (!core_->options().replication) return;
+  Result<std::shared_ptr<OffsetLog>> found = core_->led().find<OffsetLog>(partition);
+  core_->led().unload(partition);
+  if (!found.ok()) return;
+  // Frees the table on the executor.
+  core_->shard().post([&shard = core_->shard(), log = std::move(found).value()]() mutable {
+    shard.background([unloaded = std::move(log)] {}, [] {});
+  });
 }
 
 void OffsetStore::set_under_min_isr(std::int32_t partition, bool is_under) {

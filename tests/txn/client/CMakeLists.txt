@@ -1,6 +1,7 @@
 # Committed offsets, producers and consumers.
 oncelog_add_tests(oncelog_clients_tests unit
   ../offsets/internal_partitions_test.cc
+  ../offsets/offset_log_test.cc
   ../offsets/offset_store_test.cc
   ../offsets/offset_table_test.cc
   backend_test.cc

@@ -20,7 +20,7 @@ Result<LogOptions> internal_log_options(std::string_view topic,
   options.cleanup_delete = false;
   options.cleanup_compact = true;
   options.compression = Codec::kNone;
-  // The store's own readers start over after a pass, so they cannot miss a tombstone or a marker.
+  // The store's own readers catch up before a pass, so they cannot miss a tombstone or a marker.
   options.delete_retention_ms = 0;
   options.file_delete_delay_ms = 0;
   if (Status applied = apply_config(options, config); !applied.ok())
