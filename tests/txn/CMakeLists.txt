@@ -134,6 +134,7 @@ oncelog_add_tests(oncelog_shard_tests unit
   shard/journal_identity_test.cc
   shard/sharded_store_test.cc
   shard/sharded_threads_test.cc
+  shard/stall_detector_test.cc
   shard/transaction_outage_test.cc)
 target_link_libraries(oncelog_shard_tests PRIVATE oncelog_test_support oncelog_sim)
 

@@ -46,6 +46,8 @@ std::vector<Omission> omissions() {
       {{"log_settings.h"}, "this exists for a broker that has its own copy of the settings"},
       {{"bucket_ownership.h"}, "this exists for the broker, and needs its heartbeat"},
       {{"startup.h"}, "this exists for the broker's trial start and its progress reports"},
+      {{"stall_detector.h", "Log::partial_state", "TransactionCoordinator::summarize"},
+       "these exist for the broker's monitoring; C has oncelog_store_metrics and the full forms"},
       {{"Store::metrics"}, "oncelog_store_metrics returns the Prometheus text instead"},
       {{"ProducerOptions::reopen"}, "a C handle belongs to one store; open a new producer instead"},
       {{"apply_repair"}, "oncelog_repair plans again under the lock, so no plan is kept"},

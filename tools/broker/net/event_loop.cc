@@ -6,7 +6,10 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <utility>
+
+#include "tools/broker/net/event_log.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -125,10 +128,13 @@ Status EventLoop::drive(int descriptor, Task poll) {
 
 void EventLoop::run() {
   while (!stopped_) {
+    const StallDetector::Start begun = StallDetector::begin();
     run_events(timeout_ms());
     run_timers();
     run_tasks();
     if (poll_) poll_();
+    if (const std::optional<std::string> warning = stalls_.end(begun))
+      log_event(Level::kWarn, "loop_stalled", "broker", *warning);
   }
   stopped_ = false;
 }

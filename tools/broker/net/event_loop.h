@@ -12,6 +12,7 @@
 
 #include "oncelog/io.h"
 #include "oncelog/result.h"
+#include "oncelog/stall_detector.h"
 
 #include "tools/broker/net/descriptor.h"
 #include "tools/broker/net/loop.h"
@@ -30,6 +31,7 @@ class EventLoop final : public Loop {
   ~EventLoop() override;
 
   std::int64_t now_ms() override;
+  std::int64_t longest_iteration_ns() const override { return stalls_.longest_ns(); }
   void post(Task task) override;
   Timer after(std::int64_t ms, Task task) override;
   void cancel(Timer timer) override;
@@ -71,6 +73,7 @@ class EventLoop final : public Loop {
   std::uint32_t watch_count_ = 0;
   TimerQueue timers_;  // by the monotonic clock, in ns
   Task poll_;
+  StallDetector stalls_;
   bool stopped_ = false;
   std::mutex mutex_;
   std::vector<Task> tasks_;  // guarded by mutex_

@@ -24,6 +24,8 @@ class Loop : public CompletionQueue {
 
   /// The wall clock, in ms since the Unix epoch; may jump.
   virtual std::int64_t now_ms() = 0;
+  /// See `StallDetector::longest_ns`. Any thread. A simulated loop measures nothing.
+  virtual std::int64_t longest_iteration_ns() const { return 0; }
 
   /// Runs `task` once, `ms` from now (not by the wall clock).
   virtual Timer after(std::int64_t ms, Task task) = 0;

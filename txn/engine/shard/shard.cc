@@ -331,6 +331,8 @@ bool Shard::goes_first() const {
 
 std::size_t Shard::drive_once(std::int64_t timeout_ns, DriverKind driver, const Waiter* own) {
   const RingAvoidance avoidance(driver == DriverKind::kBlockingCaller);
+  const bool has_threads = io_->has_threads();
+  const StallDetector::Start begun = has_threads ? StallDetector::begin() : StallDetector::Start();
   driven = this;
   driver_ = driver;
   io_went_first_ = goes_first();
@@ -341,7 +343,7 @@ std::size_t Shard::drive_once(std::int64_t timeout_ns, DriverKind driver, const 
   }
   if (own != nullptr && own->done_) timeout_ns = 0;
   if (handled > 0 && in_flight_.count() == 0) timeout_ns = 0;
-  if (!io_->has_threads() && background_count_ > 0 && handled == 0 && io_->executor().run_one()) {
+  if (!has_threads && background_count_ > 0 && handled == 0 && io_->executor().run_one()) {
     timeout_ns = 0;
     ++handled;
   }
@@ -358,6 +360,10 @@ std::size_t Shard::drive_once(std::int64_t timeout_ns, DriverKind driver, const 
   if (!timers_.empty()) timers_.run(io_->clock().monotonic_ns());
   end_round(driver);
   driven = nullptr;
+  if (has_threads) {
+    const std::optional<std::string> warning = stalls_.end(begun);
+    if (warning && warn_of_stall_) warn_of_stall_(*warning);
+  }
   return handled;
 }
 

@@ -42,12 +42,14 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <thread>
 #include <utility>
 #include <vector>
 
 #include "oncelog/io.h"
 #include "oncelog/result.h"
+#include "oncelog/stall_detector.h"
 
 #include "storage/base/assert.h"
 #include "storage/base/thread_annotations.h"
@@ -104,6 +106,10 @@ class Shard {
 
   /// Runs `tick` on the driver about every `interval_ms` (0: never). Call before the first message.
   void add_tick(std::int64_t interval_ms, std::function<void()> tick);
+  /// The driver calls `warn` after a long round. Call before the first message.
+  void on_stall(std::function<void(const std::string&)> warn) { warn_of_stall_ = std::move(warn); }
+  /// Any thread. It measures nothing in the simulator.
+  StallDetector& stalls() { return stalls_; }
   /// Names the device of the shard's commits. Call before the first message.
   void set_device(IoScheduler* scheduler, DeviceCostMeter& meter) {
     in_flight_.set_device(scheduler, meter);
@@ -233,6 +239,8 @@ class Shard {
   std::vector<Waiter*> finished_;    // blocking calls that ended in this round
   bool io_went_first_ = false;       // the last round skipped the messages
 
+  StallDetector stalls_;
+  std::function<void(const std::string&)> warn_of_stall_;
   ShardTimers timers_;
   std::int64_t thread_waits_until_ns_ = 0;  // guarded by token_mutex_; 0 if it is not waiting
   std::uint64_t callback_runs_ = 0;         // guarded by token_mutex_; odd during a run

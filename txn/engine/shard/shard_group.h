@@ -37,6 +37,7 @@ class ShardGroup {
   Status start();
 
   Shard& control() const { return *shards_.front(); }
+  const std::vector<std::unique_ptr<Shard>>& all() const { return shards_; }
   Shard& data_shard(std::size_t index) const {
     return *shards_.at(shards_.size() == 1 ? index : index + 1);
   }

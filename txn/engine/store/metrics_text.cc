@@ -271,6 +271,14 @@ void add_lags(Page& page, const std::vector<GroupLag>& lags) {
   }
 }
 
+void add_longest_iterations(Page& page, const std::vector<std::int64_t>& longest_ns) {
+  page.metric("shard_longest_iteration_seconds", "gauge",
+              "CPU time of a shard's longest iteration in the last one to two minutes.");
+  for (std::size_t i = 0; i < longest_ns.size(); ++i)
+    page.sample(label("shard", std::to_string(i)),
+                seconds(static_cast<double>(longest_ns[i]) / 1e9));
+}
+
 struct DirectoryGauge {
   std::string_view name;
   std::string_view help;
@@ -355,6 +363,7 @@ std::string encode_metrics(const MetricsPage& page) {
   add_counters(out, page);
   add_logs(out, page);
   add_lags(out, page.lags);
+  add_longest_iterations(out, page.longest_iterations_ns);
   out.metric("prepared_transactions", "gauge",
              "Transactions that wait for their application to complete them.");
   out.sample({}, page.prepared_transactions);

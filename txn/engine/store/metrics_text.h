@@ -35,6 +35,7 @@ struct MetricsPage {
   std::int64_t recovery_bytes = 0;
   std::map<std::string, DeviceCost> device_costs = {};  ///< by data directory
   std::vector<GroupLag> lags = {};
+  std::vector<std::int64_t> longest_iterations_ns = {};  ///< by shard
 };
 
 std::string encode_metrics(const MetricsPage& page);

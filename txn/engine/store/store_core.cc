@@ -208,6 +208,12 @@ void StoreCore::set_ticks() {
   control_.add_tick(kTickMs, [this] {
     if (const std::shared_ptr<StoreWatcher> observer = watcher()) observer->on_tick();
   });
+  for (std::size_t i = 0; i < shards_->all().size(); ++i) {
+    shards_->all()[i]->on_stall([this, i](const std::string& warning) {
+      events_.emit(StoreEvent::Kind::kWarning, {},
+                   "shard " + std::to_string(i) + " stalled: " + warning);
+    });
+  }
 }
 
 Result<std::shared_ptr<Log>> StoreCore::make_handle(const LogOpener::Opened& opened) {
@@ -481,6 +487,8 @@ Result<std::string> StoreCore::metrics_text(const MetricsTextOptions& options) {
     page.recovery_bytes += data->journal_bytes();
   for (const LogGauges& log : page.logs)
     page.recovery_bytes += log.unsaved_bytes;
+  for (const std::unique_ptr<Shard>& one : shards_->all())
+    page.longest_iterations_ns.push_back(one->stalls().longest_ns());
   if (const auto measure = lag_source()) page.lags = measure();
   page.now_ms = io_->clock().wall_ms();
   if (options.sum_internal_topics) sum_internal_logs(page.logs);
