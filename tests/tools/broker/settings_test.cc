@@ -168,11 +168,24 @@ TEST(BrokerSettings, ApplyToTheInternalTopicsUnlessTheyCouldBreakThem) {
     const LogOptions options = sim.broker().topics().find(topic, 0)->log->options();
     EXPECT_EQ(options.cleaner_memory_bytes_max, 2'097'152);
     EXPECT_EQ(options.cleaner_bytes_per_second_max, 1'000'000);
-    EXPECT_EQ(options.delete_retention_ms, 86'400'000);
+    EXPECT_EQ(options.delete_retention_ms, 0);
     EXPECT_EQ(options.message_bytes_max, 1'048'588);
     EXPECT_EQ(options.compression, Codec::kNone);
     EXPECT_TRUE(options.cleanup_compact && !options.cleanup_delete);
   }
+}
+
+TEST(BrokerSettings, KeepDeadMarkersOfInternalTopicsOnlyWhileTheOperatorAsks) {
+  SimBroker sim;
+  const auto retention_after_restart = [&] {
+    sim.restart();
+    return sim.broker().topics().find("__consumer_offsets", 0)->log->options().delete_retention_ms;
+  };
+  EXPECT_EQ(retention_after_restart(), 0);
+  ASSERT_OK(apply_settings(sim.options(), {{"log.cleaner.delete.retention.ms", "86400000"}}));
+  EXPECT_EQ(retention_after_restart(), 86'400'000);
+  sim.options().topic_defaults.clear();
+  EXPECT_EQ(retention_after_restart(), 0);
 }
 
 TEST(BrokerSettings, RaiseTheSizeLimitOfAnOffsetCommit) {

@@ -57,9 +57,19 @@ LogOptions default_log_options(const TopicOptions& options) {
   return topic_log_options("broker", options.log, {}, {options.defaults});
 }
 
+TopicConfig single_node_config(const std::string& name, TopicConfig config,
+                               const TopicConfig& defaults) {
+  if (name != kOffsetsTopic && name != kTransactionsTopic) return config;
+  for (const char* const setting : {"delete.retention.ms", "file.delete.delay.ms"}) {
+    if (!defaults.contains(setting)) config.emplace(setting, "0");
+  }
+  return config;
+}
+
 LogSettings settings_of_topic(const TopicOptions& options, const std::string& name,
                               const TopicEntry& entry) {
-  return {topic_log_options(name, options.log, entry.config, {options.defaults}), origin_of(entry)};
+  const TopicConfig config = single_node_config(name, entry.config, options.defaults);
+  return {topic_log_options(name, options.log, config, {options.defaults}), origin_of(entry)};
 }
 
 void revise_now(const TopicOptions& options, TopicEntry& entry) {

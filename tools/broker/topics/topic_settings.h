@@ -17,6 +17,10 @@ namespace oncelog::tools::broker {
 LogOptions default_log_options(const TopicOptions& options);
 LogSettings settings_of_topic(const TopicOptions& options, const std::string& name,
                               const TopicEntry& entry);
+/// A topic's overrides as a single node applies them. Its coordinators' topics have no replica that
+/// could lag, so they keep dead markers and old files only if the operator has set a time.
+TopicConfig single_node_config(const std::string& name, TopicConfig config,
+                               const TopicConfig& defaults);
 /// Gives the entry a new revision.
 void revise_now(const TopicOptions& options, TopicEntry& entry);
 /// `entry` after a client's change, which results in `wanted.config` without naming `wanted.kept`.

@@ -17,6 +17,7 @@
 #include "tools/broker/settings/replica_config.h"
 #include "tools/broker/topics/topic_changes.h"
 #include "tools/broker/topics/topic_config.h"
+#include "tools/broker/topics/topic_settings.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -37,7 +38,11 @@ DescribeConfigsResponse::Result describe_resource(AdminServices& broker,
   const auto type = static_cast<ConfigResource>(resource.type);
   if (type == ConfigResource::kTopic) {
     if (const Topic* const topic = broker.topics().find(resource.name)) {
-      out.configs = describe_topic_config(broker.options(), topic->config, dynamic);
+      const TopicConfig config =
+          broker.is_member()
+              ? topic->config
+              : single_node_config(resource.name, topic->config, broker.options().topic_defaults);
+      out.configs = describe_topic_config(broker.options(), config, dynamic);
     } else {
       out.error = check_name(resource.name).ok() ? KafkaError::kUnknownTopicOrPartition
                                                  : KafkaError::kInvalidTopic;
