@@ -23,9 +23,10 @@ class Monitoring : public ::testing::Test {
  protected:
   Monitoring() { create_topic(client_, "t"); }
 
-  BrokerStatus status() {
+  BrokerStatus status(StatusDetail detail = StatusDetail::kAll) {
     std::optional<BrokerStatus> found;
-    collect_status(sim_.broker(), [&](const BrokerStatus& collected) { found = collected; });
+    collect_status(
+        sim_.broker(), [&](const BrokerStatus& collected) { found = collected; }, detail);
     EXPECT_TRUE(sim_.run_until([&] { return found.has_value(); }));
     return found.value_or(BrokerStatus());
   }
@@ -50,6 +51,16 @@ TEST_F(Monitoring, AGroupsLagLeavesOutDeletedRecords) {
   expect_lag("4");
   client_.call<DeleteRecordsResponse>(kDeleteRecords, 1, DeleteRecordsRequest{{{"t", {{0, 3}}}}});
   expect_lag("2");
+}
+
+TEST_F(Monitoring, OnlyTheFullStatusCopiesFinishedTransactionalIds) {
+  ASSERT_OK(sim_.broker().coordinator().init_producer({"finished"}));
+  for (const auto detail : {StatusDetail::kMetrics, StatusDetail::kSummary, StatusDetail::kAll}) {
+    const BrokerStatus known = status(detail);
+    EXPECT_EQ(known.transactions.size(), detail == StatusDetail::kAll ? 1U : 0U);
+    EXPECT_THAT(metrics_text(known), HasSubstr("transactional_ids{state=\"Empty\"} 1\n"));
+    EXPECT_THAT(to_text(to_json(known)), HasSubstr(R"("transactionalIds":1,)"));
+  }
 }
 
 TEST_F(Monitoring, AnUnknownLagHasNoSample) {

@@ -89,6 +89,21 @@ TEST_F(CrowdedBroker, DescribesATransactionWithoutListingAll) {
   }
   EXPECT_LT(bytes_held_by<DescribeTransactionsResponse>(kDescribeTransactions, 0, request),
             kListBytesMin / 2);
+  const ListTransactionsRequest only_open{{"Ongoing"}, {}};
+  EXPECT_LT(bytes_held_by<ListTransactionsResponse>(kListTransactions, 0, only_open),
+            kListBytesMin / 2);
+}
+
+TEST_F(CrowdedBroker, ForgetsUnusedGroupsInSeveralSteps) {
+  Groups& groups = sim_.broker().groups();
+  for (int i = 0; i < kCrowd; ++i)
+    groups.ensure_exists(text("name-{}", i));
+  bool has_ended = false;
+  groups.expire([&] { has_ended = true; });
+  ASSERT_TRUE(sim_.run_until([&] { return std::ssize(groups.all()) < kCrowd; }));
+  EXPECT_FALSE(groups.all().empty());
+  ASSERT_TRUE(sim_.run_until([&] { return has_ended; }));
+  EXPECT_TRUE(groups.all().empty());
 }
 
 TEST(TopicIndexes, FollowCreationDeletionAndOfflineDirectories) {

@@ -15,6 +15,7 @@ namespace oncelog::tools::broker {
 namespace {
 
 constexpr std::string_view kDead = "Dead";
+constexpr std::size_t kGroupsForgottenPerStep = 512;
 
 /// A group that never had members exists while it has offsets. Blocks.
 void describe_from_offsets(OffsetStore& offsets, DescribeGroupsResponse::Group& group) {
@@ -103,11 +104,16 @@ void Groups::adopt(const LedPartition& led, const StoredGroups& stored) {
   add(stored);
 }
 
+void Groups::put(const std::string& name, std::shared_ptr<CoordinatedGroup> group) {
+  if (partition_count_ > 0) names_by_partition_[partition_of(name, partition_count_)].insert(name);
+  groups_[name] = std::move(group);
+}
+
 void Groups::add(const StoredGroups& stored) {
   for (const auto& [name, state] : stored.consumer)
-    groups_[name] = std::make_shared<ConsumerGroup>(consumer_world_, name, state, true);
+    put(name, std::make_shared<ConsumerGroup>(consumer_world_, name, state, true));
   for (const GroupMetadata& group : stored.classic)
-    groups_[group.group] = std::make_shared<Group>(world_, group);
+    put(group.group, std::make_shared<Group>(world_, group));
   others_.insert(stored.others.begin(), stored.others.end());
 }
 
@@ -117,10 +123,9 @@ void Groups::drop(std::int32_t partition) {
   const auto is_dropped = [&](const auto& entry) {
     return partition_of(entry.first, partition_count_) == partition;
   };
-  for (const auto& entry : groups_) {
-    if (is_dropped(entry)) entry.second->resign();
+  for (const std::string& name : std::exchange(names_by_partition_[partition], {})) {
+    if (const auto group = groups_.extract(name)) group.mapped()->resign();
   }
-  std::erase_if(groups_, is_dropped);
   std::erase_if(others_, is_dropped);
 }
 
@@ -137,7 +142,7 @@ const ConsumerState* Groups::find_consumers(const std::string& name) const {
 void Groups::make_classic_group(const GroupMetadata& metadata) {
   if (CoordinatedGroup* const former = find(metadata.group)) former->resign();
   const auto group = std::make_shared<Group>(world_, metadata);
-  groups_[metadata.group] = group;
+  put(metadata.group, group);
   if (metadata.members.empty()) return;
   world_.activity.log(Level::kInfo, "group_converted", metadata.group,
                       text("group {} now uses the classic protocol", metadata.group));
@@ -166,7 +171,7 @@ Refusal Groups::make_consumer_group(const ConsumerHeartbeatRequest& request) {
     world_.activity.log(Level::kInfo, "group_converted", name,
                         text("group {} now uses the consumer protocol", name));
   }
-  groups_[name] = std::make_shared<ConsumerGroup>(consumer_world_, name, std::move(*state), false);
+  put(name, std::make_shared<ConsumerGroup>(consumer_world_, name, std::move(*state), false));
   return {};
 }
 
@@ -238,7 +243,7 @@ LeaveGroupResponse Groups::leave(const LeaveGroupRequest& request) {
 
 void Groups::ensure_exists(const std::string& name) {
   if (!groups_.contains(name) && !is_listed_by_type(other_type(name)))
-    groups_.emplace(name, std::make_shared<Group>(world_, name));
+    put(name, std::make_shared<Group>(world_, name));
 }
 
 KafkaError Groups::check_commit(const std::string& group, const Committer& who,
@@ -301,7 +306,7 @@ void Groups::list(const std::vector<std::string>& states, const Reply<ListGroups
               add(name, to_string(GroupState::kEmpty), {});
           }
         }
-        reply(response);
+        reply(std::move(response));
       });
 }
 
@@ -357,6 +362,7 @@ void Groups::finish_removal(DeleteGroupsResponse::Group& outcome, const Status& 
 /// Its record goes behind all that were stored before, and in front of what a successor stores.
 void Groups::forget(const std::string& name) {
   if (const auto group = groups_.extract(name)) group.mapped()->resign();
+  if (partition_count_ > 0) names_by_partition_[partition_of(name, partition_count_)].erase(name);
   others_.erase(name);
   offsets_->forget_group(name, [](const Status&) {});
 }
@@ -370,9 +376,8 @@ void Groups::expire(std::function<void()> done) {
     if (!group->is_unused() || summary.state_ms > now_ms - options_.retention_ms)
       in_use[name] = summary.has_settled_topics ? group->subscribed_topics() : std::nullopt;
   }
-  const auto is_used = [in_use = std::move(in_use), has_all = has_all_partitions_,
-                        adopted = adopted_, count = partition_count_](const std::string& group,
-                                                                      const std::string& topic) {
+  auto is_used = [in_use = std::move(in_use), has_all = has_all_partitions_, adopted = adopted_,
+                  count = partition_count_](const std::string& group, const std::string& topic) {
     // The members of a loaded partition are unknown until it is adopted.
     if (!has_all && !adopted.contains(partition_of(group, count))) return true;
     const auto found = in_use.find(group);
@@ -380,7 +385,7 @@ void Groups::expire(std::function<void()> done) {
   };
   ask_async<Result<std::size_t>>(
       loop_,
-      [offsets = offsets_, is_used](const auto& answer) {
+      [offsets = offsets_, is_used = std::move(is_used)](const auto& answer) {
         offsets->expire_by_topic(is_used, answer);
       },
       [this, done = std::move(done)](const Result<std::size_t>& expired) {
@@ -404,9 +409,11 @@ void Groups::forget_unused(std::function<void()> done) {
         for (const auto& [name, group] : groups_) {
           if (group->is_unused() && !std::ranges::binary_search(*with_offsets, name))
             over.push_back(name);
+          if (over.size() == kGroupsForgottenPerStep) break;
         }
         for (const std::string& name : over)
           forget(name);
+        if (over.size() == kGroupsForgottenPerStep) return forget_unused(done);
         done();
       });
 }

@@ -94,6 +94,7 @@ class Groups {
     const auto found = groups_.find(name);
     return found == groups_.end() ? nullptr : dynamic_cast<Kind*>(found->second.get());
   }
+  void put(const std::string& name, std::shared_ptr<CoordinatedGroup> group);
   void add(const StoredGroups& stored);
   Refusal make_consumer_group(const ConsumerHeartbeatRequest& request);
   void make_classic_group(const GroupMetadata& metadata);
@@ -111,6 +112,7 @@ class Groups {
   GroupWorld world_;
   ConsumerWorld consumer_world_;
   std::map<std::string, std::shared_ptr<CoordinatedGroup>> groups_;
+  std::map<std::int32_t, std::set<std::string>> names_by_partition_;  // of `groups_`, in a cluster
   std::map<std::string, GroupType> others_;
   std::set<std::int32_t> adopted_;
   std::int32_t partition_count_ = 0;  // 0 until the first `adopt`

@@ -21,6 +21,7 @@ namespace {
 /// What the loop knows, for who looks further on another thread.
 struct Known {
   BrokerStatus status;
+  StatusDetail detail = StatusDetail::kAll;
   std::map<TopicPartition, std::shared_ptr<Log>> logs;
   std::set<TopicPartition> out_of_sync;  // their high watermarks may be far behind
   std::shared_ptr<OffsetStore> offsets;
@@ -57,6 +58,9 @@ std::shared_ptr<Known> look_around(Broker& broker) {
   known->status.offline_directories = broker.offline_directories();
   known->status.has_coordinators = broker.has_coordinators();
   known->status.is_barred = bucket_ownership(broker.store()) == BucketOwnership::kBarred;
+  known->status.longest_iterations_ns.push_back(broker.loop().longest_iteration_ns());
+  for (const Loop* const loop : broker.options().network_loops)
+    known->status.longest_iterations_ns.push_back(loop->longest_iteration_ns());
   for (const DiskBacklog::Disk& disk : broker.backlog().disks())
     known->status.stalled_ms[disk.path()] = disk.waiting_ms(known->status.now_ms);
   if (ClusterMember* const member = broker.cluster())
@@ -92,7 +96,7 @@ std::shared_ptr<Known> look_around(Broker& broker) {
 using TransactionsByProducer = std::map<ProducerId, const TransactionInfo*>;
 
 std::optional<LsoHolder> find_holder(const Log& log, const TransactionsByProducer& known) {
-  const Result<LogState> state = log.state();
+  const Result<LogState> state = log.partial_state();
   if (!state.ok() || state->open_txns.empty()) return std::nullopt;
   const OpenTxnInfo& open = state->open_txns.front();
   LsoHolder holder{.producer_id = open.producer_id, .first_offset = open.first_offset};
@@ -117,7 +121,8 @@ void look_at_logs(Known& known) {
     partition.offsets = log->second->offsets();
     if (const Status intact = log->second->integrity(); !intact.ok())
       partition.damage = to_string(intact.error());
-    if (partition.offsets.last_stable < partition.offsets.high_watermark)
+    if (known.detail != StatusDetail::kMetrics &&
+        partition.offsets.last_stable < partition.offsets.high_watermark)
       partition.holder = find_holder(*log->second, transactions);
   }
 }
@@ -134,6 +139,8 @@ void look_at_offsets(Known& known) {
       // The group has offsets, but never had members.
       group = groups.insert(groups.end(), {.name = name, .state = "Empty", .places = {}});
     }
+    // The store of a single node reports the lags itself.
+    if (known.detail == StatusDetail::kMetrics && !known.status.member) continue;
     const Result<std::vector<GroupOffset>> offsets = known.offsets->offsets(name);
     if (!offsets.ok()) continue;
     group->places.reserve(offsets->size());
@@ -151,24 +158,40 @@ void look_at_offsets(Known& known) {
 
 }  // namespace
 
-void collect_status(Broker& broker, std::function<void(const BrokerStatus&)> done) {
+void collect_status(Broker& broker, std::function<void(const BrokerStatus&)> consume,
+                    StatusDetail detail) {
   const std::shared_ptr<Known> known = look_around(broker);
-  const auto look_further = [&loop = broker.loop(), known,
-                             done = std::move(done)](const auto& transactions) {
-    if (transactions.ok()) known->status.transactions = *transactions;
-    loop.block_on(
-        kReportPool,
-        [known] {
-          look_at_logs(*known);
-          known->status.directories = known->store->data_dirs();
-          if (known->offsets) look_at_offsets(*known);
-        },
-        [known, done] { done(known->status); });
+  known->detail = detail;
+  const auto finish = [known, consume = std::move(consume)] {
+    BrokerStatus& status = known->status;
+    if (known->detail == StatusDetail::kAll) {
+      for (const TransactionInfo& transaction : status.transactions)
+        ++status.transactional_ids[transaction.state];
+    }
+    look_at_logs(*known);
+    status.directories = known->store->data_dirs();
+    if (known->offsets) look_at_offsets(*known);
+    consume(status);
+    status = BrokerStatus();  // frees it on this thread
   };
-  if (!broker.has_coordinators())
-    return look_further(Result<std::vector<TransactionInfo>>(std::vector<TransactionInfo>()));
-  broker.coordinator().list(
-      on_loop<Result<std::vector<TransactionInfo>>>(broker.loop(), look_further));
+  Loop& loop = broker.loop();
+  const auto on_worker = [&loop, known, finish] { loop.block_on(kReportPool, finish, [known] {}); };
+  if (!broker.has_coordinators()) return on_worker();
+  if (detail == StatusDetail::kAll) {
+    using Listed = Result<std::vector<TransactionInfo>>;
+    return broker.coordinator().list(on_loop<Listed>(loop, [known, on_worker](Listed all) {
+      if (all.ok()) known->status.transactions = std::move(all).value();
+      on_worker();
+    }));
+  }
+  using Summary = Result<TransactionSummary>;
+  broker.coordinator().summarize(on_loop<Summary>(loop, [known, on_worker](Summary summary) {
+    if (summary.ok()) {
+      known->status.transactions = std::move(summary->unfinished);
+      known->status.transactional_ids = std::move(summary->ids);
+    }
+    on_worker();
+  }));
 }
 
 }  // namespace oncelog::tools::broker

@@ -84,7 +84,7 @@ struct BrokerStatus {
   std::string cluster_id;
   std::vector<PartitionStatus> partitions;    ///< by name; in a cluster, this broker's replicas
   std::vector<GroupStatus> groups;            ///< by name
-  std::vector<TransactionInfo> transactions;  ///< by id
+  std::vector<TransactionInfo> transactions;  ///< by id; see `StatusDetail`
   StoreMetrics store = {};
   std::vector<std::string> offline_directories = {};
   bool has_coordinators = true;
@@ -93,10 +93,20 @@ struct BrokerStatus {
   std::vector<DataDirSummary> directories = {};
   /// By data directory: for how long Produce requests have waited without any completing.
   std::map<std::string, std::int64_t> stalled_ms = {};
+  std::map<TransactionState, std::int64_t> transactional_ids = {};
+  std::vector<std::int64_t> longest_iterations_ns = {};  ///< the main loop, then the network loops
 };
 
-/// Looks at everything; what waits does so apart from the loop. Nothing of it is one instant.
-void collect_status(Broker& broker, std::function<void(const BrokerStatus&)> done);
+enum class StatusDetail : std::uint8_t {
+  kMetrics,  ///< only what `metrics_text` needs
+  kSummary,  ///< everything but the transactional ids whose transaction has finished
+  kAll,
+};
+
+/// The parts of the status are from different instants. It can be large, so `consume` runs on a
+/// worker thread.
+void collect_status(Broker& broker, std::function<void(const BrokerStatus&)> consume,
+                    StatusDetail detail = StatusDetail::kAll);
 
 Json to_json(const BrokerStatus& status);
 /// Offline partitions, groups and transactions in Prometheus' text format; the store has the rest.

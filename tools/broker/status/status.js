@@ -64,7 +64,7 @@ function heldText(partition, nowMs) {
   const holder = partition.holder;
   if (!holder) return ['stop ' + held, 'held'];
   const who = holder.transactionalId ? 'transaction ' + holder.transactionalId
-                                     : 'a transaction of nobody known';
+                                     : 'a transaction that this coordinator does not have open';
   return ['stop ' + held + ': ' + who + ' (producer ' + holder.producerId + ') is open since ' +
           spanText(nowMs - holder.sinceMs), 'held'];
 }
@@ -185,7 +185,7 @@ function drawTransactions(status) {
   const open = status.transactions.filter(
       one => one.state === 'Ongoing' || one.state.startsWith('Prepare'));
   open.sort((a, b) => a.startMs - b.startMs);
-  const others = status.transactions.length - open.length;
+  const others = status.transactionalIds - open.length;
   const shown = open.filter(one => matches(one.id));
   find('transactions').replaceChildren(
       ...(open.length ? [table('open transactions',
@@ -266,7 +266,7 @@ function draw(status) {
 
 async function refresh() {
   try {
-    const answer = await fetch('/status.json');
+    const answer = await fetch('/summary.json');
     if (!answer.ok) throw new Error(answer.statusText);
     draw(await answer.json());
   } catch (error) {

@@ -6,7 +6,6 @@
 
 #include "tools/broker/broker.h"
 #include "tools/broker/cluster/member.h"
-#include "tools/broker/net/ask.h"
 #include "tools/broker/status/broker_status.h"
 #include "tools/broker/status/page_source.h"
 #include "tools/broker/status/request_text.h"
@@ -51,20 +50,24 @@ HttpAnswer readiness_of(const Broker& broker) {
   return {200, "text/plain", "ready\n"};
 }
 
-/// The store's own page takes a look at every log, so it is made apart from the loop.
-void answer_metrics(Broker& broker, const TlsContexts& tls, const BrokerStatus& status,
-                    const HttpServer::Reply& reply) {
-  const auto make_page = [store = broker.store().shared_from_this(),
-                          own = metrics_text(status) +
-                                request_metrics_text(broker.request_metrics()) +
-                                security_metrics_text(broker, tls)]() -> Result<std::string> {
-    ONCELOG_TRY_ASSIGN(const std::string logs, store->metrics_text());
-    return with_valid_labels(logs + own);
+void answer_metrics(Broker& broker, const TlsContexts& tls, const HttpServer::Reply& reply) {
+  const auto format = [store = broker.store().shared_from_this(),
+                       requests = request_metrics_text(broker.request_metrics()) +
+                                  security_metrics_text(broker, tls),
+                       send = on_loop(broker.loop(), reply)](const BrokerStatus& status) {
+    Result<std::string> page = store->metrics_text();
+    if (!page.ok()) return send({503, "text/plain", to_string(page.error()) + '\n'});
+    page->append(metrics_text(status)).append(requests);
+    send({200, "text/plain; version=0.0.4; charset=utf-8", with_valid_labels(*page)});
   };
-  ask_on(broker.loop(), kReportPool, make_page, [reply](const Result<std::string>& page) {
-    if (!page.ok()) return reply({503, "text/plain", to_string(page.error()) + '\n'});
-    reply({200, "text/plain; version=0.0.4; charset=utf-8", *page});
-  });
+  collect_status(broker, format, StatusDetail::kMetrics);
+}
+
+void answer_status_json(Broker& broker, StatusDetail detail, const HttpServer::Reply& reply) {
+  const auto format = [send = on_loop(broker.loop(), reply)](const BrokerStatus& status) {
+    send({200, "application/json", to_text(to_json(status))});
+  };
+  collect_status(broker, format, detail);
 }
 
 }  // namespace
@@ -76,13 +79,11 @@ HttpServer::Handler status_pages(Broker& broker, TlsContexts tls) {
     } else if (path == "/readyz") {
       reply(readiness_of(broker));
     } else if (path == "/status.json") {
-      collect_status(broker, [reply](const BrokerStatus& status) {
-        reply({200, "application/json", to_text(to_json(status))});
-      });
+      answer_status_json(broker, StatusDetail::kAll, reply);
+    } else if (path == "/summary.json") {
+      answer_status_json(broker, StatusDetail::kSummary, reply);
     } else if (path == "/metrics") {
-      collect_status(broker, [&broker, tls, reply](const BrokerStatus& status) {
-        answer_metrics(broker, tls, status, reply);
-      });
+      answer_metrics(broker, tls, reply);
     } else {
       reply({404, "text/plain", "not found; try /, /status.json, /metrics, /livez or /readyz\n"});
     }

@@ -1,4 +1,4 @@
-// The status page of a running broker: `/`, its data `/status.json`, and `/metrics` for Prometheus.
+// The status page of a running broker: `/`, its data as JSON, and `/metrics` for Prometheus.
 #pragma once
 
 #include <string>

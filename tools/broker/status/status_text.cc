@@ -128,6 +128,9 @@ std::string quoted_label(std::string_view value) {
 
 Json to_json(const BrokerStatus& status) {
   const StoreMetrics& store = status.store;
+  std::int64_t ids = 0;
+  for (const auto& [state, count] : status.transactional_ids)
+    ids += count;
   return Json::object({{"nowMs", status.now_ms},
                        {"clusterId", status.cluster_id},
                        {"member", status.member ? to_json(*status.member) : Json()},
@@ -139,6 +142,7 @@ Json to_json(const BrokerStatus& status) {
                        {"partitions", array_json(status.partitions, partition_json)},
                        {"groups", array_json(status.groups, group_json)},
                        {"transactions", array_json(status.transactions, transaction_json)},
+                       {"transactionalIds", ids},
                        {"steps", Json::object({{"validate", histogram_json(store.validate)},
                                                {"queue", histogram_json(store.queue)},
                                                {"write", histogram_json(store.write)},
@@ -189,9 +193,15 @@ std::string metrics_text(const BrokerStatus& status) {
                                TransactionState::kPrepareCommit,  TransactionState::kPrepareAbort,
                                TransactionState::kCompleteCommit, TransactionState::kCompleteAbort};
   for (const TransactionState state : kStates) {
+    const auto found = status.transactional_ids.find(state);
     out += text("oncelog_transactional_ids{{state=\"{}\"}} {}\n", to_string(state),
-                std::count_if(status.transactions.begin(), status.transactions.end(),
-                              [&](const TransactionInfo& one) { return one.state == state; }));
+                found == status.transactional_ids.end() ? 0 : found->second);
+  }
+  out += metric_header("loop_longest_iteration_seconds",
+                       "CPU time of a loop's longest iteration in the last one to two minutes.");
+  for (std::size_t i = 0; i < status.longest_iterations_ns.size(); ++i) {
+    out += text("oncelog_loop_longest_iteration_seconds{{loop=\"{}\"}} {}\n", i,
+                static_cast<double>(status.longest_iterations_ns[i]) / 1e9);
   }
   if (status.member) out += member_metrics_text(status, *status.member);
   return out;

@@ -9,6 +9,7 @@
 #include "tools/broker/coordination/markers.h"
 #include "tools/broker/handlers/coordinators/services.h"
 #include "tools/broker/handlers/coordinators/transaction_apis.h"
+#include "tools/broker/net/ask.h"
 #include "tools/broker/replication/leadership.h"
 #include "tools/broker/requests/repeated.h"
 #include "tools/broker/topics/disk_work.h"
@@ -19,7 +20,7 @@ namespace {
 DescribeProducersResponse::Partition describe_log(const Log& log, std::int32_t partition) {
   DescribeProducersResponse::Partition out;
   out.partition = partition;
-  const Result<LogState> state = log.state();
+  const Result<LogState> state = log.partial_state({.idle_producers = true});
   if (!state.ok()) {
     out.error = error_of(state.error());
     return out;
@@ -55,6 +56,38 @@ bool is_state(std::string_view name) {
     if (to_string(static_cast<TransactionState>(state)) == name) return true;
   }
   return false;
+}
+
+using ListedTransactions = Result<std::vector<TransactionInfo>>;
+
+bool may_select_finished(const ListTransactionsRequest& request) {
+  return request.states.empty() || std::ranges::any_of(request.states, [](std::string_view state) {
+           return state == to_string(TransactionState::kEmpty) ||
+                  state == to_string(TransactionState::kCompleteCommit) ||
+                  state == to_string(TransactionState::kCompleteAbort);
+         });
+}
+
+ListTransactionsResponse select_transactions(const ListTransactionsRequest& request,
+                                             ListedTransactions all, std::int64_t now_ms) {
+  ListTransactionsResponse response;
+  response.error = error_of(all.status());
+  std::copy_if(request.states.begin(), request.states.end(),
+               std::back_inserter(response.unknown_states),
+               [](const std::string& state) { return !is_state(state); });
+  if (!all.ok()) return response;
+  const std::set<std::string> states(request.states.begin(), request.states.end());
+  const std::set<ProducerId> ids(request.producer_ids.begin(), request.producer_ids.end());
+  for (TransactionInfo& one : *all) {
+    const std::string state(to_string(one.state));
+    const bool wanted =
+        (states.empty() || states.contains(state)) &&
+        (ids.empty() || ids.contains(one.identity.id)) &&
+        (request.older_than_ms < 0 || now_ms - one.start_ms > request.older_than_ms);
+    if (wanted)
+      response.transactions.push_back({std::move(one.transactional_id), one.identity.id, state});
+  }
+  return response;
 }
 
 }  // namespace
@@ -118,28 +151,22 @@ void describe_transactions(CoordinatorServices& broker, const RequestContext&,
 
 void list_transactions(CoordinatorServices& broker, const RequestContext&,
                        ListTransactionsRequest request, Reply<ListTransactionsResponse> reply) {
-  const auto done = [&broker, request = std::move(request),
-                     reply](const Result<std::vector<TransactionInfo>>& all) {
-    ListTransactionsResponse response;
-    response.error = error_of(all.status());
-    std::copy_if(request.states.begin(), request.states.end(),
-                 std::back_inserter(response.unknown_states),
-                 [](const std::string& state) { return !is_state(state); });
-    if (!all.ok()) return reply(std::move(response));
-    const std::int64_t now_ms = broker.loop().now_ms();
-    const std::set<std::string> states(request.states.begin(), request.states.end());
-    const std::set<ProducerId> ids(request.producer_ids.begin(), request.producer_ids.end());
-    for (const TransactionInfo& one : *all) {
-      const std::string state(to_string(one.state));
-      const bool wanted =
-          (states.empty() || states.contains(state)) &&
-          (ids.empty() || ids.contains(one.identity.id)) &&
-          (request.older_than_ms < 0 || now_ms - one.start_ms > request.older_than_ms);
-      if (wanted) response.transactions.push_back({one.transactional_id, one.identity.id, state});
-    }
-    reply(std::move(response));
+  Loop& loop = broker.loop();
+  const auto wanted = std::make_shared<ListTransactionsRequest>(std::move(request));
+  const auto select = [&loop, wanted, reply](ListedTransactions listed) {
+    const auto all = std::make_shared<ListedTransactions>(std::move(listed));
+    const auto filter = [wanted, all, now_ms = loop.now_ms()] {
+      return select_transactions(*wanted, std::move(*all), now_ms);
+    };
+    ask(loop, filter, reply);
   };
-  broker.coordinator().list(on_loop<Result<std::vector<TransactionInfo>>>(broker.loop(), done));
+  if (may_select_finished(*wanted))
+    return broker.coordinator().list(on_loop<ListedTransactions>(loop, select));
+  using Summary = Result<TransactionSummary>;
+  broker.coordinator().summarize(on_loop<Summary>(loop, [select](Summary summary) {
+    if (!summary.ok()) return select(summary.error());
+    select(std::move(summary->unfinished));
+  }));
 }
 
 void write_txn_markers(CoordinatorServices& broker, const RequestContext&,
