@@ -161,6 +161,7 @@ oncelog_add_tests(oncelog_remote_tests unit
   remote/remote_threads_test.cc
   remote/remote_upload_test.cc
   remote/stale_log_test.cc
+  remote/tier_mode_test.cc
   remote/tiered_retention_test.cc
   remote/upload_timing_test.cc
   remote/tiered_node.cc)

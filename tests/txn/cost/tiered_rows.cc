@@ -2,9 +2,11 @@
 #include <gtest/gtest.h>
 
 #include "oncelog/bucket_ownership.h"
+#include "oncelog/sim_bucket.h"
 
 #include "storage/segment/file_names.h"
 #include "tests/txn/cost/cost_row.h"
+#include "txn/engine/remote/manifest.h"
 
 namespace oncelog::testing {
 namespace {
@@ -153,6 +155,21 @@ constexpr std::array kTieredCalls{
               ASSERT_OK(log->restart_from_remote(2));
             },
             {4, 4, 4, 4}},
+    CostRow{"SetRecordsAside",
+            {700, 6300, 700, 700},
+            {700, 6300, 700, 700},
+            {8, 8, 8, 8},
+            [](CostWorld& w) {
+              lead_tiered(w);
+              ASSERT_OK(w.log().sync_remote());
+              RemoteManifest purged = *w.log().remote_state().manifest;
+              reset_manifest(purged, w.end());
+              std::static_pointer_cast<SimBucket>(w.machine().options().remote.store)
+                  ->write("t-0/" + w.log().topic_id() + "/manifest", encode_manifest(purged));
+              w.restart_count();
+              ASSERT_OK(w.log().restart_from_remote(1));
+            },
+            {1, 1, 1, 1}},
     CostRow{"UploadAMissingObjectAgain",
             {700, 6300, 700, 700},
             {3, 3, 8, 3},

@@ -138,6 +138,21 @@ TEST_F(RemoteReplica, ARestartFailsWithoutBothASnapshotAndItsBatches) {
   EXPECT_EQ(other_.log->offsets().log_end, 0);
 }
 
+TEST_F(RemoteReplica, AFollowerShortensItsRetentionOnceTheLeaderHasPublishedThat) {
+  leader_.append_segments(1);
+  other_.follow(leader_, 2);
+  ASSERT_OK(leader_.log->sync_remote());
+  ASSERT_OK(other_.log->configure({{"retention.bytes", "0"}}));
+  other_.tier();
+  EXPECT_EQ(other_.log->offsets().log_start, 0);
+
+  ASSERT_OK(leader_.log->configure({{"retention.bytes", "0"}}));
+  ASSERT_OK(leader_.log->sync_remote());
+  other_.tier();
+
+  EXPECT_EQ(other_.log->offsets().log_start, 2);
+}
+
 TEST_F(RemoteReplica, UncommittedRecordsAreNotUploaded) {
   leader_.append_segments(2);
   ASSERT_OK(leader_.log->set_high_watermark(3));

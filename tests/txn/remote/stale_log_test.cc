@@ -1,7 +1,12 @@
 // Logs without replicas that are older than their bucket, or have lost it to a restore.
+#include <algorithm>
+#include <cerrno>
 #include <memory>
 #include <optional>
+#include <set>
+#include <span>
 #include <string>
+#include <utility>
 
 #include <gtest/gtest.h>
 
@@ -9,6 +14,22 @@
 
 namespace oncelog::testing {
 namespace {
+
+/// The first offsets of the batches in stray directories.
+std::set<Offset> stray_offsets(SimMachine& machine) {
+  std::set<Offset> offsets;
+  for (const std::string& path : machine.disk().paths()) {
+    if (path.find("-stray/0") == std::string::npos) continue;
+    const auto bytes = machine.disk().read_file(path).value();
+    std::span<const std::byte> rest = bytes;
+    for (auto batch = RecordBatchView::parse(rest); batch.ok() && batch->crc_matches();
+         batch = RecordBatchView::parse(rest)) {
+      offsets.insert(batch->header().base_offset);
+      rest = rest.subspan(batch->bytes().size());
+    }
+  }
+  return offsets;
+}
 
 /// The backup has offsets 0 to 2, of which the last is not uploaded.
 class StaleLog : public ::testing::Test {
@@ -34,6 +55,16 @@ class StaleLog : public ::testing::Test {
     set_fault(BucketFault::kOutage);
     ASSERT_OK(node_.reopen_in("/backup"));
     set_fault(BucketFault::kNone);
+  }
+  void expect_continues_at(Offset end, const std::set<Offset>& set_aside) {
+    ASSERT_OK(node_.log->sync_remote());
+    EXPECT_EQ(node_.log->append(batch_of("x")).value().first_offset, end);
+    EXPECT_EQ(stray_offsets(node_.machine), set_aside);
+    node_.machine.run_until_idle();
+    EXPECT_EQ(std::ranges::count_if(
+                  node_.machine.events(),
+                  [](const StoreEvent& event) { return event.message.ends_with("-stray"); }),
+              set_aside.empty() ? 0 : 1);
   }
   void expect_both_kept(ErrorCode code) {
     const auto manifest = bucket_->read(kManifestKey);
@@ -123,19 +154,119 @@ TEST_F(StaleLog, AnUnmarkedCopyIsComparedWhenItOpens) {
   return_unnoticed();
   ASSERT_OK(node_.reopen());
 
-  EXPECT_EQ(node_.log->append(batch_of("7")).value().first_offset, 7);
+  expect_continues_at(7, {});
 }
 
-TEST_F(StaleLog, OtherRecordsAreKeptEvenIfTheLastIsTheSame) {
+TEST_F(StaleLog, OtherRecordsAreSetAsideEvenIfTheLastIsTheSame) {
   upload_more();
   return_unnoticed();
   node_.append("other");
   node_.append("4");
+
+  expect_continues_at(7, {2, 3, 4});
+  EXPECT_EQ(read_values(*node_.log, 3).front(), "3:3");
+}
+
+TEST_F(StaleLog, ACrashWhileItSetsRecordsAsideLosesNone) {
+  upload_more();
+  return_unnoticed();
+  for (int i = 0; i < 6; ++i)
+    node_.append("other");
+  node_.roll();  // the bucket ends within this segment
+  node_.append("other");
+
+  node_.machine.for_each_crash_state(
+      [&] { ASSERT_OK(node_.log->sync_remote()); },
+      [&](SimMachine& crashed) {
+        ASSERT_OK(crashed.start({"/backup"}));
+        const auto log = crashed.store().open_log(kTieredLog.name).value();
+        EXPECT_EQ(read_values(*log, 5), (Values{"5:5", "6:6"}));
+        EXPECT_EQ(stray_offsets(crashed), (std::set<Offset>{2, 3, 4, 5, 6, 7, 8, 9}));
+      });
+}
+
+TEST_F(StaleLog, RecordsThatCannotBeSetAsideStayInTheLog) {
+  upload_more();
+  return_unnoticed();
+  node_.append("other");
+  ASSERT_OK(node_.machine.faults().add({.file = "/backup/*-stray/*", .sys_errno = ENOSPC}));
+
+  expect_both_kept(ErrorCode::kDiskFull);
+  expect_continues_at(7, {2, 3});
+}
+
+TEST_F(StaleLog, ARunningLogDoesNotYieldItsRecordsToAnotherWriter) {
+  TieredNode rival(bucket_);
+  ASSERT_OK(rival.log->restart_from_remote(0));
+  rival.append("other");
+  rival.roll();
+  rival.tier();
   expect_both_kept(ErrorCode::kRemoteCorrupt);
 
-  set_fault(BucketFault::kOutage);
   ASSERT_OK(node_.reopen());
-  EXPECT_TRUE(node_.log->remote_state().awaits_bucket);
+  expect_continues_at(3, {2});
+}
+
+TEST_F(StaleLog, ABackupWhoseRecordsHaveAllExpiredContinues) {
+  upload_more();
+  ASSERT_OK(node_.log->delete_records(7));
+  node_.tier();
+  ASSERT_OK(node_.reopen_in("/backup"));
+
+  expect_continues_at(7, {2});
+}
+
+TEST_F(StaleLog, ASnapshotThatMissedOnlyADeletionSetsThoseRecordsAside) {
+  node_.append_segments(1);
+  ASSERT_OK(node_.log->sync_remote());
+  ASSERT_OK(node_.log->checkpoint_to("/later"));
+  ASSERT_OK(node_.machine.disk().remove_file("/later/orders-0/oncelog.unconfirmed"));
+  ASSERT_OK(node_.log->delete_records(4));
+  node_.tier();
+  ASSERT_OK(node_.reopen_in("/later"));
+
+  expect_continues_at(5, {2, 3, 4});
+}
+
+TEST_F(StaleLog, OneStaleLogMakesTheOthersWaitForTheirComparison) {
+  for (const std::string topic : {"before", "after"}) {
+    const auto log = node_.machine.store().open_log({topic, 0}, tiered_options()).value();
+    ASSERT_OK(log->sync_remote());
+    ASSERT_OK(log->checkpoint_to("/backup"));
+    ASSERT_OK(node_.machine.disk().remove_file("/backup/" + topic + "-0/oncelog.unconfirmed"));
+  }
+  upload_more();
+  return_unnoticed();
+  const auto before = node_.machine.store().open_log({"before", 0}).value();
+  ASSERT_OK(before->append(batch_of("x")));
+
+  ASSERT_OK(node_.log->sync_remote());
+  set_fault(BucketFault::kOutage);
+  const auto after = node_.machine.store().open_log({"after", 0}).value();
+  set_fault(BucketFault::kNone);
+
+  for (const auto& log : {before, after}) {
+    EXPECT_ERROR(ErrorCode::kRemoteUnavailable, log->append(batch_of("x")));
+    ASSERT_OK(log->sync_remote());
+    EXPECT_OK(log->append(batch_of("x")));
+  }
+}
+
+TEST_F(StaleLog, OneFailedRequestAtStartupIsNotAnOutage) {
+  ASSERT_OK(node_.machine.store()
+                .open_log({"other", 0}, tiered_options())
+                .value()
+                ->checkpoint_to("/backup"));
+  ASSERT_OK(node_.machine.disk().remove_file("/backup/orders-0/oncelog.unconfirmed"));
+  upload_more();
+  ASSERT_OK(node_.machine.start({"/backup"}));
+  bucket_->on_request(
+      [fault = std::make_shared<BucketFault>(BucketFault::kOutage)](const BucketRequest& request) {
+        return request.key == kManifestKey ? std::exchange(*fault, BucketFault::kNone)
+                                           : BucketFault::kNone;
+      });
+
+  EXPECT_EQ(node_.machine.store().open_logs_with({}).front().log.value()->offsets().log_end, 7);
 }
 
 TEST_F(StaleLog, APurgedBucketDeletesNoNewRecords) {
@@ -145,7 +276,7 @@ TEST_F(StaleLog, APurgedBucketDeletesNoNewRecords) {
   return_unnoticed();
   node_.append_segments(3);
 
-  expect_both_kept(ErrorCode::kRemoteCorrupt);
+  expect_continues_at(9, {2, 3, 4, 5, 6});
 }
 
 TEST_F(StaleLog, APurgedBucketDeletesNoRecordsOfALaterLeader) {
@@ -168,7 +299,7 @@ TEST_F(StaleLog, ABackupKeepsRecordsWhoseObjectIsMissing) {
                  std::nullopt);
   ASSERT_OK(node_.reopen_in("/backup"));
 
-  expect_both_kept(ErrorCode::kRemoteCorrupt);
+  expect_continues_at(7, {2});
 }
 
 TEST_F(StaleLog, ACrashWhileItContinuesLosesNoRecordOrOutcome) {
@@ -258,11 +389,10 @@ TEST_F(StaleLog, AFencedLogDeletesNoObjects) {
   EXPECT_EQ(read_values(*restored.log, 0), (Values{"0:0", "1:1"}));
 }
 
-TEST_F(StaleLog, ADivergedLogLeavesTheObjectsWhenTieringEnds) {
+TEST_F(StaleLog, AStaleLogLeavesTheObjectsWhenTieringEnds) {
   upload_more();
   return_unnoticed();
   node_.append("other");
-  EXPECT_ERROR(ErrorCode::kRemoteCorrupt, node_.log->sync_remote());
   const Values keys = bucket_->keys();
 
   ASSERT_OK(node_.log->set_options({.remote_delete_on_disable = true}));

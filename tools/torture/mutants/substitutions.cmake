@@ -279,9 +279,13 @@ plant(txn/engine/maintenance/retention.cc
     return copy.segments.empty() || segment.base_offset() >= copy.end ? segment.size() : 0;]])
 
 plant(txn/engine/maintenance/retention.cc
-  [[deletable_segments(copy ? confirmed_end(*copy) : kUnlimited);]]
-  [[deletable_segments(
-        copy && !is_planted("unuploaded-deleted") ? confirmed_end(*copy) : kUnlimited);]])
+  [[count = deletable_segments(copy_.deletable_end());]]
+  [[count =
+      deletable_segments(is_planted("unuploaded-deleted") ? kUnlimited : copy_.deletable_end());]])
+
+plant(txn/engine/maintenance/retention.cc
+  [[ONCELOG_ASSERT(!copy ||]]
+  [[ONCELOG_ASSERT(!copy || is_planted("unuploaded-deleted") ||]])
 
 plant(txn/engine/maintenance/retention.cc
   [[ONCELOG_CO_TRY(co_await raise_log_start(offset));]]
@@ -335,8 +339,8 @@ plant(txn/engine/tiering/object_listing.cc
   [[if (*serial <= manifest.serial || is_planted("sweep-too-wide")) {]])
 
 plant(txn/engine/tiering/stale_log.cc
-  [[if (!manifest.segments.empty()) {]]
-  [[if (!manifest.segments.empty() && !is_planted("restart-without-producers")) {]])
+  [[is_replaced && !manifest.segments.empty()) {]]
+  [[is_replaced && !manifest.segments.empty() && !is_planted("restart-without-producers")) {]])
 
 plant(txn/engine/tiering/stale_log.cc
   [[return txn.producer_id == producer.producer_id && txn.last_offset >= manifest.end;]]

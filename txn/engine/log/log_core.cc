@@ -119,9 +119,7 @@ Status LogCore::install(LoadedLog loaded) {
 void LogCore::on_copy_changed() {
   const ManifestCopy::Ptr copy = copy_.get();
   tail_.acks().set_remote_start(copy ? copy->start : kUnlimited);
-  // A replica must be able to follow its leader meanwhile.
-  const bool waits = copy_.awaits_bucket() && !segments_.embedder_sets_high_watermark();
-  lifecycle_.set_needs_restart(copy_.needs_restart() || waits);
+  lifecycle_.set_needs_restart(copy_.needs_restart() || copy_.refuses_changes());
 }
 
 void LogCore::set_loaded_clean() {
@@ -205,11 +203,13 @@ bool LogCore::is_usable() {
 void LogCore::assign_leader_epoch(LeaderEpoch epoch, Done done) {
   const bool is_new = leading_epoch() != epoch;  // a broker repeats the call to probe the disk
   if (is_new) copy_.sync()->invalidate();
+  copy_.set_assigned_epoch(epoch);
   gate_.pass(is_new ? LogOperation::kRoleChange : LogOperation::kFlush,
              [this, epoch, done = std::move(done)] { appender_.assign_leader_epoch(epoch, done); });
 }
 
 void LogCore::resign_leadership(const Done& done) {
+  copy_.set_assigned_epoch(kNoLeaderEpoch);
   if (!lifecycle_.is_open()) appender_.stop_leading();  // its waiters do not wait for the reload
   gate_.pass(LogOperation::kRoleChange, [this, done] { appender_.resign_leadership(done); });
 }
@@ -314,7 +314,7 @@ Task<Status> LogCore::repair_indexes(ScrubbedSegment sealed,
 
 Status LogCore::check_tiering(const LogOptions& options) const {
   if (copy_.is_tiered() && metadata_.options().remote_storage_enable)
-    return check_keeps_history(name(), options);
+    return plan_switch(name(), copy_.mode(), metadata_.options(), options).status();
   if (!options.remote_storage_enable) return {};
   const Offset first = segments_.local_start().offset;
   ONCELOG_TRY(check_no_kafka_history(name(), first, env_.data_dir->stored_log_start(name(), first),
@@ -373,19 +373,20 @@ Task<Status> LogCore::save_settings_again() {
 /// `options` are those that `settings` put in force.
 Task<Status> LogCore::store_settings(const LogSettings& settings, const LogOptions& options) {
   const bool was_switching = copy_.is_switching();
-  if (was_switching || options.remote_storage_enable != copy_.is_tiered()) {
+  const Result<SwitchPlan> plan = plan_switch(name(), copy_.mode(), metadata_.options(), options);
+  ONCELOG_CO_TRY(plan.status());
+  if (plan->interim == TierMode::kSwitching) {
     ONCELOG_CO_TRY(co_await retention_.store_visible_start());
     ONCELOG_CO_TRY(
-        co_await completion([&](const Done& done) { copy_.begin_switch(options, done); }));
+        co_await completion([&](const Done& done) { copy_.begin_switch(*plan, options, done); }));
   }
   const Status saved = co_await settings_.save(settings, copy_.is_switching());
   if (!saved.ok() && !was_switching && copy_.is_switching() && !options.remote_storage_enable) {
     // A full disk usually leaves the file as it was, and then needs local retention.
     const bool is_unchanged = co_await settings_.are_stored_as_tiered();
-    if (is_unchanged) copy_.end_switch();
+    if (is_unchanged) copy_.settle();
   }
   ONCELOG_CO_TRY(saved);
-  ONCELOG_CO_TRY(co_await completion([&](const Done& done) { copy_.apply(options, done); }));
 
   ONCELOG_CO_TRY(lifecycle_.check_open());
   if (lowers_durability(options)) {
@@ -397,7 +398,9 @@ Task<Status> LogCore::store_settings(const LogSettings& settings, const LogOptio
     ONCELOG_CO_TRY(
         co_await completion([&](const Done& done) { checkpoint_scheduler_.save_sidecar(done); }));
   }
-  co_return Status();
+  ONCELOG_CO_TRY(
+      co_await completion([&](const Done& done) { copy_.finish_switch(*plan, options, done); }));
+  co_return lifecycle_.check_open();
 }
 
 LogOptions LogCore::with_replica_modes(LogOptions options) const {
@@ -422,8 +425,7 @@ void LogCore::apply_options(const LogOptions& options) {
     segments_.disable_embedder_high_watermark();
   }
   metadata_.set_options(options);
-  copy_.end_switch();
-  copy_.limits().settle(options);
+  copy_.settle();
   // Gaps are normal in a compacted log. During a reload, `install` clears them instead.
   if (metadata_.options().cleanup_compact && !segments_.list()->gaps.empty() &&
       lifecycle_.is_open()) {

@@ -13,7 +13,6 @@
 #include "storage/segment/file_names.h"
 #include "txn/engine/remote/kafka_history.h"
 #include "txn/engine/remote/manifest.h"
-#include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/segment/segment_files.h"
 #include "txn/records/txn_log_records.h"
 
@@ -117,20 +116,13 @@ Offset Retention::deletable_end() const {
       gate_.available_end(LogOperation::kDeletion, segments_.all().front()->base_offset()));
 }
 
-RetentionSettings Retention::local_limits() const {
-  const LogOptions& options = metadata_.options();
-  return copy_.is_tiered() && !copy_.is_paused() && !copy_.is_switching()
-             ? local_retention_of(options)
-             : total_retention_of(options);
-}
-
 /// Counts only segments that end at or below `end`.
 std::size_t Retention::expired_segments(Offset end) const {
   const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();
   std::vector<RetentionSegment> sealed;
   for (std::size_t i = 0; i + 1 < segments.size(); ++i)
     sealed.push_back({segments[i + 1]->base_offset(), segments[i]->size()});
-  const RetentionSettings settings = local_limits();
+  const RetentionSettings settings = copy_.local_limits();
   const RetentionLimits limits{segments_.local_start().offset, end, settings.bytes};
   return count_deletable(sealed, segments.back()->size(), limits,
                          [&](std::size_t i) { return is_expired(*segments[i], settings.age_ms); });
@@ -161,33 +153,17 @@ bool Retention::awaits_upload() const {
   return copy_.is_tiered() && unneeded_segments(kUnlimited) > unneeded_segments(copy_.get()->end);
 }
 
-RetentionSettings Retention::total_limits() const {
-  return total_retention_of(copy_.limits().extend(metadata_.options()));
-}
-
-/// Any start may be from a snapshot of the disk. Replicas get their limits from the controller.
-bool Retention::awaits_limits(const RemoteManifest& copy) const {
-  return !copy_.limits().are_known() && !segments_.embedder_sets_high_watermark() &&
-         expects_manifest(copy);
-}
-
-Offset Retention::confirmed_end(const RemoteManifest& copy) const {
-  return std::min(copy.end,
-                  std::max(copy_.sync()->audited_end.load(), segments_.local_start().offset));
-}
-
 bool Retention::needs_check() const {
   const ManifestCopy::Ptr copy = copy_.get();
   if (copy == nullptr || !lifecycle_.is_open() || lifecycle_.read_only()) return false;
-  if (copy_.awaits_bucket() && !segments_.embedder_sets_high_watermark()) return false;
-  if (awaits_limits(*copy) && retained_start(*copy) > copy->start) return true;
-  return unneeded_segments(copy->end) > deletable_segments(confirmed_end(*copy));
+  if (copy_.refuses_changes()) return false;
+  if (copy_.awaits_limits() && retained_start(*copy) > copy->start) return true;
+  return unneeded_segments(copy->end) > deletable_segments(copy_.deletable_end());
 }
 
 Offset Retention::missing_snapshot() const {
-  const ManifestCopy::Ptr copy = copy_.get();
-  if (copy == nullptr) return kNoOffset;
-  const Offset end = confirmed_end(*copy);
+  if (!copy_.is_tiered()) return kNoOffset;
+  const Offset end = copy_.deletable_end();
   const std::size_t count = unneeded_segments(end);
   return count > deletable_segments(end) ? segments_.all()[count]->base_offset() : kNoOffset;
 }
@@ -225,7 +201,7 @@ Offset Retention::retained_start(const RemoteManifest& copy) const {
   const std::size_t first_local = segments_.list()->floor(copy.end);
   for (std::size_t i = first_local; i + 1 < local.size(); ++i)
     all.push_back({local[i + 1]->base_offset(), own_bytes(*local[i])});
-  const RetentionSettings settings = total_limits();
+  const RetentionSettings settings = copy_.total_limits();
   const TimestampMs now_ms = env_.clock->wall_ms();
   const auto has_expired = [&](std::size_t index) {
     if (index >= copy.segments.size())
@@ -244,7 +220,7 @@ Offset Retention::retained_start(const RemoteManifest& copy) const {
 bool Retention::should_roll_expired(bool are_others_deletable) const {
   const LogSegment& active = *segments_.active();
   if (active.size() == 0 || !tail_.writer().idle()) return false;
-  const std::int64_t age_ms = local_limits().age_ms;
+  const std::int64_t age_ms = copy_.local_limits().age_ms;
   if (copy_.is_tiered()) {
     const std::int64_t segment_ms = metadata_.options().segment_ms;
     return is_expired(active, age_ms < 0 ? segment_ms : std::min(age_ms, segment_ms));
@@ -256,13 +232,13 @@ bool Retention::should_roll_expired(bool are_others_deletable) const {
 /// REQUIRES: the log is open and tiered.
 Task<Result<Offset>> Retention::expire_in_both_tiers() {
   const ManifestCopy::Ptr copy = copy_.get();
-  const Offset start = awaits_limits(*copy) ? copy->start : retained_start(*copy);
+  const Offset start = copy_.awaits_limits() ? copy->start : retained_start(*copy);
   if (start > copy->start) {
     env_.notify(StoreEvent::Kind::kSegmentsDeleted, metadata_.name(),
                 "deleting offsets " + std::to_string(copy->start) + " to " +
                     std::to_string(start - 1) +
-                    " in both tiers; retention.ms=" + std::to_string(total_limits().age_ms) +
-                    ", retention.bytes=" + std::to_string(total_limits().bytes));
+                    " in both tiers; retention.ms=" + std::to_string(copy_.total_limits().age_ms) +
+                    ", retention.bytes=" + std::to_string(copy_.total_limits().bytes));
   }
   return delete_below(start);
 }
@@ -288,7 +264,7 @@ Task<Result<std::size_t>> Retention::apply_retention() {
 }
 
 Task<Result<std::size_t>> Retention::apply_limits() {
-  if (copy_.awaits_bucket() && !segments_.embedder_sets_high_watermark()) co_return std::size_t{0};
+  if (copy_.refuses_changes()) co_return std::size_t{0};
   // After a crash, the recovery point can be below segments that no seal is left to pass.
   if (!derived_files_.has_seals() &&
       derived_files_.advance_recovery_point(segments_.active()->base_offset()))
@@ -305,8 +281,7 @@ Task<Result<std::size_t>> Retention::apply_limits() {
   Admission admission = co_await gate_.enter(LogOperation::kRetention);
   if (lifecycle_.is_open() && copy_.is_tiered()) ONCELOG_CO_TRY(co_await expire_in_both_tiers());
   if (!lifecycle_.is_open()) co_return std::size_t{0};  // closed, or a write has failed
-  const ManifestCopy::Ptr copy = copy_.get();
-  const std::size_t count = deletable_segments(copy ? confirmed_end(*copy) : kUnlimited);
+  const std::size_t count = deletable_segments(copy_.deletable_end());
   if (count == 0) co_return count;
   ONCELOG_ASSERT(count < segments_.all().size());  // never the active segment
   const Offset start =
@@ -469,8 +444,7 @@ Task<Result<Offset>> Retention::delete_below(Offset offset) {
     }
     if (copy == nullptr || offset == copy->start) break;
     // The bucket may have other records at these offsets.
-    if (copy_.awaits_bucket() && !segments_.embedder_sets_high_watermark())
-      ONCELOG_CO_TRY(lifecycle_.check_appendable());
+    if (copy_.refuses_changes()) ONCELOG_CO_TRY(lifecycle_.check_appendable());
     // The copy comes first, because the local start must not pass its end. The leader's next sync
     // deletes the objects.
     const Status saved =
@@ -503,6 +477,8 @@ Task<Status> Retention::store_visible_start() {
 /// Makes `start` durable first, so that the records hidden from readers cannot reappear.
 Task<Status> Retention::raise_log_start(Offset start) {
   ONCELOG_ASSERT(lifecycle_.is_open());
+  const ManifestCopy::Ptr copy = copy_.get();
+  ONCELOG_ASSERT(!copy || start <= std::max(copy->end, segments_.local_start().offset));
   ONCELOG_CO_TRY(co_await completion([&](const Done& done) {
     derived_files_.save_log_start(segments_.local_start().offset, start, done);
   }));

@@ -77,14 +77,10 @@ class Retention {
   bool has_deleted_segments() const;
   bool should_roll_deleted() const;
   Offset deletable_end() const;
-  Offset confirmed_end(const RemoteManifest& copy) const;
   std::size_t unneeded_segments(Offset end) const;
   std::size_t deletable_segments(Offset end) const;
-  RetentionSettings local_limits() const;
   bool should_roll_expired(bool are_others_deletable) const;
   std::size_t expired_segments(Offset end) const;
-  RetentionSettings total_limits() const;
-  bool awaits_limits(const RemoteManifest& copy) const;
   Offset retained_start(const RemoteManifest& copy) const;
   Task<Result<Offset>> expire_in_both_tiers();
   Task<Result<Offset>> delete_below(Offset offset);

@@ -39,9 +39,10 @@ std::string BucketLimits::compare(const RemoteManifest& manifest, const RemoteMa
     const auto [name, member] = kBucketLimits.at(i);
     const std::int64_t stored = limit_in_manifest(manifest, name).value_or(0);
     const std::optional<std::int64_t> seen = limit_in_manifest(copy, name);
-    // A crash can keep the log's own last write from its copy.
-    const bool is_own = !is_unconfirmed && seen.value_or(stored) == stored &&
-                        manifest.serial <= copy.serial + (seen ? 1 : 0);
+    // A crash can keep the log's own last write from its copy. A replica misses any number.
+    const bool is_recent = manifest.serial <= copy.serial + (seen ? 1 : 0) ||
+                           (seen && options.effective_visibility() == Visibility::kEmbedder);
+    const bool is_own = !is_unconfirmed && seen.value_or(stored) == stored && is_recent;
     const std::int64_t kept = !is_own && outlasts_limit(stored, options.*member) ? stored : 0;
     if (std::exchange(kept_.at(i), kept) == kept || kept == 0) continue;
     longer.append(longer.empty() ? "" : " and ")

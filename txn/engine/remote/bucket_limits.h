@@ -1,5 +1,5 @@
-// The bucket's retention.ms and retention.bytes, where they overrule those of a log without
-// replicas. See docs/internals/tiered-storage.md#stale-logs. No I/O.
+// The bucket's retention.ms and retention.bytes, where they overrule those of a log.
+// See docs/internals/tiered-storage.md#stale-logs. No I/O.
 #pragma once
 
 #include <array>
@@ -15,6 +15,7 @@ class BucketLimits {
  public:
   /// False until the first `compare`.
   bool are_known() const { return are_known_; }
+  bool overrules() const { return kept_[0] != 0 || kept_[1] != 0; }
   /// Keeps each limit of `manifest` that is longer than that of `options`, unless `copy` shows that
   /// the log has shortened it since. Returns a warning about those that are new, or nothing.
   std::string compare(const RemoteManifest& manifest, const RemoteManifest& copy,

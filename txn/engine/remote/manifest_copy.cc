@@ -1,9 +1,11 @@
 // Every change is durable before readers see it, except a truncation, which a load would repeat.
 #include "txn/engine/remote/manifest_copy.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "txn/engine/remote/manifest.h"
 #include "txn/engine/remote/manifest_file.h"
 
@@ -22,17 +24,54 @@ ManifestCopy::Ptr ManifestCopy::stored() const {
   return copy_;
 }
 
+bool ManifestCopy::awaits_bucket() const {
+  if (!is_tiered()) return false;
+  const LeaderEpoch epoch = assigned_epoch_;
+  return is_unconfirmed() || (epoch >= 0 && epoch < required_epoch_) ||
+         segments_.view().offsets().written_end < required_end_;
+}
+
+void ManifestCopy::require_position_of(const RemoteManifest& manifest) {
+  required_end_ = manifest.end;
+  required_epoch_ = manifest.writer_epoch;
+}
+
+bool ManifestCopy::refuses_changes() const {
+  return is_tiered() && is_unconfirmed() && !segments_.embedder_sets_high_watermark();
+}
+
+RetentionSettings ManifestCopy::local_limits() const {
+  return is_tiered() && !is_switching() && !is_paused_ ? local_retention_of(metadata_.options())
+                                                       : total_retention_of(metadata_.options());
+}
+
+RetentionSettings ManifestCopy::total_limits() const {
+  return total_retention_of(limits_.extend(metadata_.options()));
+}
+
+bool ManifestCopy::awaits_limits() const {
+  return is_tiered() && !limits_.are_known() && expects_manifest(*stored());
+}
+
+Offset ManifestCopy::deletable_end() const {
+  if (!is_tiered()) return kUnlimited;
+  return std::min(stored()->end,
+                  std::max(sync_->audited_end.load(), segments_.local_start().offset));
+}
+
 void ManifestCopy::publish(Ptr copy, bool is_tiered) {
+  ONCELOG_ASSERT(is_tiered ? copy != nullptr : copy == nullptr || copy->segments.empty());
+  ONCELOG_ASSERT(copy == nullptr || copy->start <= copy->end);
   if (!is_tiered || (needs_restart_ && copy->end >= segments_.local_start().offset))
     needs_restart_ = false;
-  if (!is_tiered) is_tiered_ = false;
+  if (!is_tiered) mode_ = copy != nullptr ? TierMode::kDeleting : TierMode::kOff;
   // Later uploads of these offsets have other objects.
   if (copy != nullptr && copy->end < sync_->audited_end) sync_->audited_end = copy->end;
   {
     const MutexLock lock(mutex_);
     copy_.swap(copy);
   }
-  is_tiered_ = is_tiered;
+  if (is_tiered && !has_tiers(mode_)) mode_ = TierMode::kSwitching;
   on_change_();
 }
 
@@ -40,6 +79,13 @@ void ManifestCopy::open(std::optional<RemoteManifest> copy) {
   if (!copy) return;
   publish(std::make_shared<const RemoteManifest>(*std::move(copy)),
           metadata_.options().remote_storage_enable);
+  settle();
+}
+
+void ManifestCopy::settle() {
+  ONCELOG_ASSERT(is_tiered() == metadata_.options().remote_storage_enable);
+  if (is_tiered()) mode_ = tier_mode_of(metadata_.options());
+  limits_.settle(metadata_.options());
 }
 
 Offset ManifestCopy::on_load(const LoadedLog& loaded) {
@@ -90,68 +136,43 @@ void ManifestCopy::update(Change change, Done done) {
     if (before == nullptr) return end(make_error(ErrorCode::kBusy, "tiered storage was disabled"));
     const auto copy = std::make_shared<RemoteManifest>(*before);
     if (const Status changed = change(*copy); !changed.ok()) return end(changed);
-    is_saved_&&* copy == *before ? end({}) : save(copy, true, end);
+    if (is_saved_ && *copy == *before) return end({});
+    save(copy, true, end);
   };
   enqueue(start, std::move(done));
 }
 
-/// A copy without segments, at the local start.
-ManifestCopy::Ptr ManifestCopy::emptied() const {
-  const Ptr before = stored();
-  RemoteManifest copy =
-      before ? *before : RemoteManifest{.log = {metadata_.name(), metadata_.topic_id()}};
-  reset_manifest(copy, segments_.local_start().offset);
-  return std::make_shared<const RemoteManifest>(std::move(copy));
-}
-
 Status ManifestCopy::check_not_switching() const {
-  if (!is_switching_) return {};
+  if (!is_switching()) return {};
   return make_error(ErrorCode::kBusy,
                     "a change of remote.storage.enable is unfinished; if it has failed, set the "
                     "options again");
 }
 
-void ManifestCopy::begin_switch(const LogOptions& options, Done done) {
-  const bool was_switching = is_switching_.exchange(true);
-  if (!options.remote_storage_enable) return done({});
-  // If the log is tiered already, a failed attempt to turn that off may have emptied the file.
-  enqueue([this](const Done& end) { switch_to(is_tiered() ? stored() : emptied(), true, end); },
-          [this, was_switching, done = std::move(done)](const Status& saved) {
-            if (!saved.ok()) is_switching_ = was_switching;
-            done(saved);
-          });
+void ManifestCopy::begin_switch(const SwitchPlan& plan, const LogOptions& next, Done done) {
+  ONCELOG_ASSERT(plan.interim == TierMode::kSwitching);
+  if (is_tiered()) mode_ = plan.interim;  // otherwise once it has a manifest
+  save_edit(plan.before_settings, next, std::move(done));
 }
 
-void ManifestCopy::switch_to(const Ptr& copy, bool is_tiered, const Done& done) {
-  save(copy, is_tiered, [this, done](const Status& saved) {
-    gate_.cancel_for(LogOperation::kRoleChange);  // a sync may be about to empty the manifest
-    done(saved);
-  });
+void ManifestCopy::finish_switch(const SwitchPlan& plan, const LogOptions& next, Done done) {
+  ONCELOG_ASSERT(is_switching() == (plan.interim == TierMode::kSwitching));
+  save_edit(plan.after_settings, next, std::move(done));
 }
 
-/// Replicas hold these settings before they turn tiered storage off. If this one resumes instead,
-/// another may have deleted the objects, so it must read the manifest before it deletes a segment.
-bool ManifestCopy::may_be_obsolete(const LogOptions& next) const {
-  const LogOptions& now = metadata_.options();
-  return is_tiered() && now.remote_copy_disable && now.remote_delete_on_disable &&
-         !next.remote_copy_disable && stored()->start == segments_.local_start().offset;
-}
-
-void ManifestCopy::apply(const LogOptions& options, Done done) {
-  const auto is_unchanged = [this, options] {
-    return options.remote_storage_enable == is_tiered() &&
-           metadata_.options().remote_storage_enable == is_tiered() && !may_be_obsolete(options);
-  };
-  if (is_unchanged()) return done({});
-  const auto start = [this, options, is_unchanged](const Done& end) {
-    if (is_unchanged()) return end({});
-    const auto copy = std::make_shared<RemoteManifest>(*emptied());
-    if (options.remote_storage_enable) {
-      copy->settings.clear();
-    } else if (options.remote_delete_on_disable) {
-      copy->settings = stored_config(options);  // see `records_disabling`
-    }
-    switch_to(copy, options.remote_storage_enable, end);
+void ManifestCopy::save_edit(ManifestEdit edit, const LogOptions& next, Done done) {
+  if (edit == ManifestEdit::kNone) return done({});
+  const auto start = [this, edit, next](const Done& end) {
+    const Ptr before = stored();
+    const auto copy = std::make_shared<RemoteManifest>(
+        before ? *before : RemoteManifest{.log = {metadata_.name(), metadata_.topic_id()}});
+    apply_edit(edit, next, segments_.local_start().offset, *copy);
+    if (edit == ManifestEdit::kEmptyIfAllLocal && before && *copy == *before) return end({});
+    if (!is_tiered()) require_position_of({});
+    save(copy, next.remote_storage_enable, [this, end](const Status& saved) {
+      gate_.cancel_for(LogOperation::kRoleChange);  // a sync may be about to empty the manifest
+      end(saved);
+    });
   };
   enqueue(start, std::move(done));
 }
@@ -161,14 +182,15 @@ void ManifestCopy::remove(Done done) {
           std::move(done));
 }
 
-void ManifestCopy::set_unconfirmed(bool is_unconfirmed) {
-  if (is_unconfirmed_.exchange(is_unconfirmed) != is_unconfirmed) on_change_();
+void ManifestCopy::set_standing(BucketStanding standing) {
+  if (needs_confirmation(standing_.exchange(standing)) != needs_confirmation(standing))
+    on_change_();
 }
 
-void ManifestCopy::save_unconfirmed(Done done) {
+void ManifestCopy::save_standing(Done done) {
   const auto start = [this](const Done& end) {
     FileChange change{std::string(kUnconfirmedFile), std::nullopt};
-    if (is_unconfirmed_) change.bytes.emplace();
+    if (is_unconfirmed()) change.bytes.emplace();
     tasks_.save(
         [directory = metadata_.directory(), change] {
           return FileUpdate{directory, {{change}}};

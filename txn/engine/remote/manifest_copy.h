@@ -18,8 +18,10 @@
 
 #include "recovery/plan/recover.h"
 #include "storage/base/thread_annotations.h"
+#include "txn/engine/maintenance/retention_rules.h"
 #include "txn/engine/remote/bucket_limits.h"
 #include "txn/engine/remote/sync_state.h"
+#include "txn/engine/remote/tier_mode.h"
 #include "txn/engine/state/log_context.h"
 
 namespace oncelog {
@@ -33,26 +35,44 @@ class ManifestCopy {
   ManifestCopy(const LogContext& log, std::function<void()> on_change);
 
   // ---- any thread
-  bool is_tiered() const { return is_tiered_.load(std::memory_order_acquire); }
+  TierMode mode() const { return mode_.load(std::memory_order_acquire); }
+  bool is_tiered() const { return has_tiers(mode()); }
   /// Null unless the log is tiered.
   Ptr get() const { return is_tiered() ? stored() : nullptr; }
   /// As `get`, and after disabling also the empty copy that waits for the objects' deletion.
   Ptr stored() const ONCELOG_EXCLUDES(mutex_);
-  /// See `begin_switch`. The check fails with kBusy.
-  bool is_switching() const { return is_switching_; }
+  bool is_switching() const { return mode() == TierMode::kSwitching; }
+  /// Errors: kBusy.
   Status check_not_switching() const;
   bool needs_restart() const { return needs_restart_; }
   /// See `Log::pause_uploads`.
   bool is_paused() const { return is_paused_; }
   void set_paused(bool is_paused) { is_paused_ = is_paused; }
-  bool is_unconfirmed() const { return is_unconfirmed_; }
+  BucketStanding standing() const { return standing_; }
+  bool is_unconfirmed() const { return needs_confirmation(standing_); }
   /// See `RemoteState::awaits_bucket`.
-  bool awaits_bucket() const { return is_tiered() && is_unconfirmed_; }
+  bool awaits_bucket() const;
   const std::shared_ptr<SyncState>& sync() const { return sync_; }
 
   // ---- retention
   BucketLimits& limits() { return limits_; }
   const BucketLimits& limits() const { return limits_; }
+  /// Whether appends and deletions wait for the bucket. A replica must be able to follow meanwhile.
+  bool refuses_changes() const;
+  /// For the local segments, and for both tiers together.
+  RetentionSettings local_limits() const;
+  RetentionSettings total_limits() const;
+  /// Nothing expires meanwhile, because any start may be from a snapshot of the disk.
+  bool awaits_limits() const;
+  /// Local retention stops here; kUnlimited if the log is not tiered.
+  Offset deletable_end() const;
+
+  // ---- replicas
+  /// Takes the first manifest that is read after the open. A cleanly elected leader is behind its
+  /// end or its epoch only if the cluster has returned from snapshots.
+  void require_position_of(const RemoteManifest& manifest);
+  /// -1 after a resignation.
+  void set_assigned_epoch(LeaderEpoch epoch) { assigned_epoch_ = epoch; }
 
   // ---- loads
   /// REQUIRES: no other thread can reach the log yet.
@@ -67,28 +87,24 @@ class ManifestCopy {
   // ---- changes. They are made one at a time, in order, and never during a reload.
   /// kBusy if the log is not tiered by then.
   void update(Change change, Done done);
-  /// Precedes the storing of settings that turn tiered storage on or off. The next open may find
-  /// them stored even after an error, so until `end_switch` the log must suit both: the copy holds
-  /// the log start offset, the bucket is not used, and local retention deletes nothing.
-  void begin_switch(const LogOptions& options, Done done);
-  void end_switch() { is_switching_ = false; }
-  /// Turns tiered storage on or off, as settings that were just stored say.
-  void apply(const LogOptions& options, Done done);
+  /// The parts of `plan` before and after the storing of the settings.
+  void begin_switch(const SwitchPlan& plan, const LogOptions& next, Done done);
+  void finish_switch(const SwitchPlan& plan, const LogOptions& next, Done done);
+  /// The log's options are the stored ones, which ends kSwitching.
+  void settle();
   /// Removes the file, unless the log is tiered.
   void remove(Done done);
-  /// Takes effect immediately, and is durable after `save_unconfirmed`.
-  void set_unconfirmed(bool is_unconfirmed);
-  void save_unconfirmed(Done done);
+  /// Takes effect immediately, and is durable after `save_standing`.
+  void set_standing(BucketStanding standing);
+  void save_standing(Done done);
 
  private:
   using Start = std::function<void(const Done&)>;
 
-  Ptr emptied() const;
-  bool may_be_obsolete(const LogOptions& next) const;
+  void save_edit(ManifestEdit edit, const LogOptions& next, Done done);
   void enqueue(Start start, Done done);
   Task<Status> run_change(Start start);
   void save(const Ptr& copy, bool is_tiered, const Done& done);
-  void switch_to(const Ptr& copy, bool is_tiered, const Done& done);
   void publish(Ptr copy, bool is_tiered) ONCELOG_EXCLUDES(mutex_);
 
   const LogMetadata& metadata_;
@@ -101,11 +117,13 @@ class ManifestCopy {
 
   BucketLimits limits_;
   bool is_saved_ = true;  // the file is known to be the same
-  std::atomic<bool> is_switching_{false};
-  std::atomic<bool> is_tiered_{false};
+  std::atomic<TierMode> mode_{TierMode::kOff};
+  std::atomic<BucketStanding> standing_{BucketStanding::kConfirmed};
   std::atomic<bool> needs_restart_{false};
   std::atomic<bool> is_paused_{false};
-  std::atomic<bool> is_unconfirmed_{false};
+  std::atomic<Offset> required_end_{0};
+  std::atomic<LeaderEpoch> required_epoch_{kNoLeaderEpoch};
+  std::atomic<LeaderEpoch> assigned_epoch_{kNoLeaderEpoch};
   mutable Mutex mutex_;
   Ptr copy_ ONCELOG_GUARDED_BY(mutex_);
 };

@@ -55,45 +55,39 @@ Status check_can_enable_tiering(const TopicPartition& name, bool has_topic_id,
   return {};
 }
 
-Status check_keeps_history(const TopicPartition& name, const LogOptions& next) {
-  if (next.remote_storage_enable || next.remote_delete_on_disable) return {};
-  return make_error(ErrorCode::kPolicyViolation,
-                    "the log is tiered, but the options have remote.storage.enable=false; set "
-                    "remote.log.copy.disable=true to stop uploads, or "
-                    "remote.log.delete.on.disable=true to delete its records in the bucket")
-      .at(to_string(name));
-}
-
 Status CopyOpener::read(FileSystem& files, const std::string& directory, const TopicPartition& name,
                         const std::optional<LogOptions>& stored, bool is_tool,
                         LogOptions& options) {
-  was_on_ = stored && stored->remote_storage_enable;
-  was_off_ = stored && !stored->remote_storage_enable;
+  if (stored) stored_mode_ = tier_mode_of(*stored);
+  LogOptions current = stored.value_or(LogOptions());
   Result<std::optional<RemoteManifest>> file = read_manifest_copy(files, directory);
   if (!file.ok() && file.error().code != ErrorCode::kDamaged) return file.error();
-  if (!was_off_ || stored->remote_delete_on_disable) fault_ = file.status();
+  if (!was_off() || current.remote_delete_on_disable) fault_ = file.status();
   if (file.ok()) stored_ = std::move(file).value();
   const bool was_tiered =
-      stored ? was_on_ : !fault_.ok() || (stored_ && !stored_->segments.empty());
+      stored ? was_on() : !fault_.ok() || (stored_ && !stored_->segments.empty());
   if (was_tiered && is_tool && !options.remote_storage_enable) {
     options.remote_storage_enable = options.remote_copy_disable = true;
     ONCELOG_TRY(validate(options));
   }
-  if (was_tiered) ONCELOG_TRY(check_keeps_history(name, options));
-  is_wanted_ = options.remote_storage_enable;
-  is_replica_ = options.effective_visibility() == Visibility::kEmbedder;
+  if (!stored) current.remote_storage_enable = was_tiered || options.remote_storage_enable;
   // A crash can separate the settings that turn tiered storage off from the change of the copy.
-  if (!is_wanted_ && was_off_ && stored->remote_delete_on_disable) disabled_by_ = stored;
-  if (!is_wanted_ && was_tiered) disabled_by_ = options;
-  if (!is_wanted_ && !stored_) return {};
+  const bool stays_off = !current.remote_storage_enable && !options.remote_storage_enable;
+  next_ = stays_off ? current : options;
+  const TierMode mode = stays_off ? TierMode::kSwitching : tier_mode_of(current);
+  ONCELOG_TRY_ASSIGN(const SwitchPlan plan, plan_switch(name, mode, current, next_));
+  // Nothing uses the log meanwhile, so one write is enough.
+  edit_ = is_wanted() ? plan.before_settings : plan.after_settings;
+  if (is_wanted()) standing_ = BucketStanding::kUncompared;
+  if (!is_wanted() && !stored_) return {};
   const Result<FileStat> marker = files.stat(directory + '/' + std::string(kUnconfirmedFile));
-  was_unconfirmed_ = marker.ok();
+  if (marker.ok()) standing_ = BucketStanding::kUnconfirmed;
   return marker.ok() || marker.error().code == ErrorCode::kNotFound ? Status() : marker.status();
 }
 
 /// The next sidecar has the new start, so a loss that was accepted is not recorded again.
 Status CopyOpener::record_lost_start(FileSystem& files, const RecoveryPlan& plan) const {
-  if (is_replica_ || !was_on_ || !stored_ || plan.read_only) return {};
+  if (is_replica() || !was_on() || !stored_ || plan.read_only) return {};
   const auto& sidecar = plan.sidecar.sidecar;
   const Offset first = std::max(
       {stored_->end, plan.checkpointed.log_start.value_or(0), sidecar ? sidecar->log_start : 0});
@@ -105,7 +99,7 @@ Status CopyOpener::record_lost_start(FileSystem& files, const RecoveryPlan& plan
 Result<std::optional<RemoteManifest>> CopyOpener::fit(const TopicPartition& name,
                                                       const RemoteOptions& remote,
                                                       const LoadedLog& loaded) {
-  if (is_wanted_ && !loaded.topic_id && (was_on_ || (stored_ && !stored_->segments.empty()))) {
+  if (is_wanted() && !loaded.topic_id && (was_on() || (stored_ && !stored_->segments.empty()))) {
     return make_error(ErrorCode::kDamaged,
                       "the tiered log has lost the topic id under which the bucket stores it; "
                       "restore it with `oncelog repair " +
@@ -114,23 +108,22 @@ Result<std::optional<RemoteManifest>> CopyOpener::fit(const TopicPartition& name
                                    : "ID`, with the id from `oncelog remote list`"))
         .at(loaded.directory + "/partition.metadata");
   }
-  if (is_wanted_ && (was_off_ || !loaded.topic_id))
+  if (is_wanted() && (was_off() || !loaded.topic_id))
     ONCELOG_TRY(check_can_enable_tiering(name, loaded.topic_id.has_value(), remote));
   const RemoteLogId log{name, loaded.topic_id ? to_string(*loaded.topic_id) : std::string()};
   // The log may be a backup under another name, which must not use the original's objects.
   const bool is_usable = stored_ && stored_->log == log;
-  if (!is_wanted_ && !is_usable) return std::optional<RemoteManifest>();
+  if (!is_wanted() && !is_usable) return std::optional<RemoteManifest>();
   // Without a copy, any offset may be in the bucket.
   const RemoteManifest before = is_usable ? *stored_ : RemoteManifest{.log = log};
   RemoteManifest copy = before;
-  if (was_off_ || !is_wanted_) reset_manifest(copy, loaded.log_start);
-  if (disabled_by_) copy.settings = stored_config(*disabled_by_);
-  const bool is_recreated = !was_on_ && !was_off_ && !is_usable && loaded.log_end == 0;
-  is_stale_ = is_wanted_ && !is_replica_ && (is_recreated || copy.end > loaded.log_end);
+  apply_edit(edit_, next_, loaded.log_start, copy);
+  const bool is_recreated = !stored_mode_ && !is_usable && loaded.log_end == 0;
+  is_stale_ = is_wanted() && !is_replica() && (is_recreated || copy.end > loaded.log_end);
   truncate_manifest(copy, loaded.log_end);
-  const bool is_changed =
-      is_wanted_ ? copy != before
-                 : !before.segments.empty() || records_disabling(copy) != records_disabling(before);
+  const bool is_changed = is_wanted() ? copy != before
+                                      : !before.segments.empty() ||
+                                            records_disabling(copy) != records_disabling(before);
   changed_ = is_changed ? std::optional(copy) : std::nullopt;
   return std::optional(std::move(copy));
 }

@@ -12,6 +12,7 @@
 #include "oncelog/remote.h"
 
 #include "recovery/plan/recover.h"
+#include "txn/engine/remote/tier_mode.h"
 
 namespace oncelog {
 
@@ -27,8 +28,6 @@ bool expects_manifest(const RemoteManifest& copy);
 /// kInvalidArgument unless tiered storage can be turned on for this log.
 Status check_can_enable_tiering(const TopicPartition& name, bool has_topic_id,
                                 const RemoteOptions& remote);
-/// kPolicyViolation if `next` would turn tiered storage off without allowing the deletion.
-Status check_keeps_history(const TopicPartition& name, const LogOptions& next);
 
 /// The steps of opening a log that concern its copy, in their order.
 class CopyOpener {
@@ -49,24 +48,26 @@ class CopyOpener {
   Status save(FileSystem& files, const std::string& directory) const;
 
   /// Whether the log may not open unless its new settings are stored.
-  bool changes_tiering() const { return is_wanted_ != was_on_; }
-  /// Whether the log must wait for its bucket.
-  bool is_unconfirmed() const { return was_unconfirmed_ || is_stale_; }
+  bool changes_tiering() const { return is_wanted() != was_on(); }
+  BucketStanding standing() const { return is_stale_ ? BucketStanding::kUnconfirmed : standing_; }
   /// Whether tiered storage is wanted, and nothing shows that the log has used it so far.
   bool starts_tiering() const {
-    return is_wanted_ && (was_off_ || (!was_on_ && !stored_ && fault_.ok()));
+    return is_wanted() && (was_off() || (!was_on() && !stored_ && fault_.ok()));
   }
   /// Why the file was ignored, if it was.
   const Status& fault() const { return fault_; }
 
  private:
-  bool is_wanted_ = false;
-  bool was_on_ = false;  // neither is set if the stored settings are unknown
-  bool was_off_ = false;
-  bool is_replica_ = false;
-  bool was_unconfirmed_ = false;
-  bool is_stale_ = false;
-  std::optional<LogOptions> disabled_by_;  // settings that allow the deletion of the objects
+  bool is_wanted() const { return next_.remote_storage_enable; }
+  bool is_replica() const { return next_.effective_visibility() == Visibility::kEmbedder; }
+  bool was_on() const { return stored_mode_ && has_tiers(*stored_mode_); }
+  bool was_off() const { return stored_mode_ == TierMode::kOff; }
+
+  std::optional<TierMode> stored_mode_;  // none if the stored settings are unknown
+  LogOptions next_;                      // those of `edit_`
+  ManifestEdit edit_ = ManifestEdit::kNone;
+  BucketStanding standing_ = BucketStanding::kConfirmed;  // as the files have it
+  bool is_stale_ = false;                                 // as recovery has found it
   Status fault_;
   std::optional<RemoteManifest> stored_;
   std::optional<RemoteManifest> changed_;

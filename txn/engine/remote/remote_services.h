@@ -21,6 +21,7 @@
 #include "txn/engine/remote/bucket.h"
 #include "txn/engine/remote/bucket_identity.h"
 #include "txn/engine/remote/bucket_run.h"
+#include "txn/engine/remote/node_staleness.h"
 #include "txn/engine/remote/remote_cache.h"
 #include "txn/engine/shard/shard.h"
 
@@ -54,6 +55,7 @@ class RemoteServices {
   /// For 30 seconds after `note_outage`, opening a log does not wait for the bucket.
   bool has_outage() const { return io().clock().monotonic_ns() < outage_end_ns_; }
   void note_outage() { outage_end_ns_ = io().clock().monotonic_ns() + 30'000'000'000; }
+  NodeStaleness& staleness() { return staleness_; }
   /// Requested when the store closes.
   std::stop_token stop_token() const { return stop_.get_token(); }
   /// Errors: kRemoteUnavailable if the store has no bucket; kNotOpen.
@@ -85,6 +87,7 @@ class RemoteServices {
   std::stop_source stop_;
   std::atomic<std::int64_t> next_report_ns_{0};
   std::atomic<std::int64_t> outage_end_ns_{0};
+  NodeStaleness staleness_;
   std::deque<Task> simulated_downloads_;
   std::mutex mutex_;
   std::array<std::unique_ptr<ThreadExecutor>, 5> pools_;  // by Pool; guarded by mutex_

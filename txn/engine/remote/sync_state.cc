@@ -30,6 +30,8 @@ Status SyncState::end_step(const Status& result, std::int64_t now_ns) {
   }
   // An interrupted step says nothing about the bucket.
   if (!result.ok() && result.error().code == ErrorCode::kBusy) return last_result_;
+  // An attempt during the backoff does not prolong it.
+  if (!result.ok() && now_ns < retry_at_ns_) return std::exchange(last_result_, result);
   backoff_ns_ = result.ok() ? 0 : std::clamp(2 * backoff_ns_, kBackoffMinNs, kBackoffMaxNs);
   retry_at_ns_ = now_ns + backoff_ns_;
   return std::exchange(last_result_, result);

@@ -605,7 +605,7 @@ Status LogOpener::load(Opening& opening) const {
   ONCELOG_TRY_ASSIGN(std::optional<RemoteManifest> copy,
                      opening.manifest.fit(opening.name, options_.remote, loaded));
   if (!is_read_only) ONCELOG_TRY(opening.manifest.save(*environment_.files, directory));
-  core.manifest_copy().set_unconfirmed(opening.manifest.is_unconfirmed());
+  core.manifest_copy().set_standing(opening.manifest.standing());
   core.manifest_copy().open(std::move(copy));
   ONCELOG_TRY(core.install(std::move(loaded)));
   core.damage().set_lost_offsets(opening.lost_offsets);

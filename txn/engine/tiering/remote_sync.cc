@@ -4,9 +4,12 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "txn/engine/remote/manifest.h"
 #include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/tiering/same_history.h"
@@ -103,7 +106,7 @@ Result<bool> RemoteSync::lead(LeaderEpoch epoch, Offset start) {
     claimed.serial = std::max(claimed.serial, state_.copy->serial);
     ONCELOG_TRY(step_.publish(std::move(claimed)));
     ONCELOG_TRY(step_.take(start));
-    garbage_ = std::move(expired);
+    set_garbage(std::move(expired));
   }
   has_claimed_ = true;
   // The manifest identifies the bucket meanwhile, which may be too full for another object.
@@ -188,9 +191,19 @@ Result<bool> RemoteSync::repair(const RemoteSegment& lost) {
   return true;
 }
 
+void RemoteSync::set_garbage(std::vector<std::string> objects) {
+  std::set<std::string_view> segments;
+  for (const std::string_view object : objects)
+    segments.insert(object.substr(0, object.find('.')));
+  ONCELOG_ASSERT(!segments.contains(kManifestObject));
+  for (const RemoteSegment& listed : stored_.manifest.segments)
+    ONCELOG_ASSERT(!segments.contains(listed.name));
+  garbage_ = std::move(objects);
+}
+
 void RemoteSync::sweep(const ObjectListing& listing) {
   UnlistedObjects unlisted = listing.unlisted_by(stored_.manifest);
-  garbage_ = std::move(unlisted.garbage);
+  set_garbage(std::move(unlisted.garbage));
   core_.manifest_copy().sync()->needs_sweep = unlisted.has_undecided;
 }
 
@@ -198,7 +211,10 @@ void RemoteSync::sweep(const ObjectListing& listing) {
 Result<bool> RemoteSync::delete_after_disabling() {
   if (state_.options.remote_delete_on_disable || records_disabling(*state_.copy))
     ONCELOG_TRY(step_.read_manifest());
-  if (state_.is_sole && state_.is_unconfirmed && stored_.manifest.serial > state_.copy->serial) {
+  const bool may_be_stale =
+      needs_confirmation(state_.standing) ||
+      (!stored_.manifest.segments.empty() && stored_.manifest.end > state_.local.written_end);
+  if (state_.is_sole && may_be_stale && stored_.manifest.serial > state_.copy->serial) {
     core_.notify(
         StoreEvent::Kind::kWarning,
         "tiered storage is off, but the objects are kept, because another log has written " +

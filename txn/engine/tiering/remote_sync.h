@@ -32,6 +32,7 @@ class RemoteSync {
   Result<bool> upload();
   Result<bool> audit();
   Result<bool> repair(const RemoteSegment& lost);
+  void set_garbage(std::vector<std::string> objects);
   void sweep(const ObjectListing& listing);
   Result<bool> delete_after_disabling();
   Status take_prefix();

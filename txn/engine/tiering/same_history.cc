@@ -70,16 +70,17 @@ Offset first_uncompared(const TierState& state) {
   return std::max(state.copy->end, state.local.local_start.offset);
 }
 
-Error unproven_history(const TierState& state, const Bucket& bucket, const std::string& cause) {
-  return make_error(ErrorCode::kRemoteCorrupt,
-                    cause + "; both are kept, and the log's records from offset " +
-                        std::to_string(first_uncompared(state)) + " on may exist nowhere else")
-      .at(bucket.url_of(kManifestObject));
-}
-
-std::string describe_deleted_history(const RemoteManifest& manifest) {
-  return "the bucket's history starts at offset " + std::to_string(manifest.start) +
-         ", and has no record to compare with the log";
+/// The last batch comes first, so that a different log usually downloads one block.
+Result<bool> has_same_batches(const LogCore& log, const RemoteManifest& manifest,
+                              const Bucket& bucket, Offset first, Offset end) {
+  if (first >= end || end > manifest.end) return first >= end;
+  for (const Offset from : {end - 1, first}) {
+    ONCELOG_TRY_ASSIGN(const std::int64_t local, hash_local_batches(log, {from, end}));
+    ONCELOG_TRY_ASSIGN(const std::int64_t remote,
+                       hash_remote_batches(manifest, bucket, {from, end}));
+    if (local != remote) return false;
+  }
+  return true;
 }
 
 }  // namespace
@@ -93,39 +94,49 @@ Status check_start_applies(const TierState& state, const RemoteManifest& manifes
   if (!state.is_sole && state.leader_epoch != manifest.writer_epoch &&
       state.epochs.epoch_at(manifest.start - 1) <= manifest.writer_epoch)
     return {};
-  return unproven_history(state, bucket, describe_deleted_history(manifest));
+  return make_error(ErrorCode::kRemoteCorrupt,
+                    "the bucket's history starts at offset " + std::to_string(manifest.start) +
+                        ", and has no record to compare with the log; both are kept, and the log's "
+                        "records from offset " +
+                        std::to_string(first_uncompared(state)) + " on may exist nowhere else")
+      .at(bucket.url_of(kManifestObject));
 }
 
-Status check_bucket_has_log(const LogCore& log, const TierState& state,
-                            const RemoteManifest& manifest, const Bucket& bucket) {
+std::string LocalOnlyRecords::describe() const {
+  const std::string offsets = "offsets " + std::to_string(first) + " to " + std::to_string(end - 1);
+  if (cause == Cause::kDifferent) return "the bucket and the log differ within " + offsets;
+  if (cause == Cause::kUnreadable)
+    return "an object or a segment is missing or corrupt within " + offsets;
+  return offsets + " have expired or were deleted in the bucket";
+}
+
+Result<LocalOnlyRecords> find_local_only_records(const LogCore& log, const TierState& state,
+                                                 const RemoteManifest& manifest,
+                                                 const Bucket& bucket, bool is_replaced) {
+  using Cause = LocalOnlyRecords::Cause;
+  const Offset start = std::max(state.copy->start, state.local.local_start.offset);
   const Offset end = state.local.written_end;
-  const auto differs = [&] {
-    return unproven_history(state, bucket,
-                            "the bucket and the log have different records at the same offsets");
+  LocalOnlyRecords found{start, std::min(manifest.start, end)};
+  if (first_uncompared(state) < found.end && (manifest.segments.empty() || found.end == end))
+    found.cause = Cause::kUncomparable;
+  if (!is_replaced || std::max(start, manifest.start) >= end) return found;
+
+  const auto add_from = [&](Offset first, Cause cause) {
+    found = {found.first < found.end ? std::min(found.first, first) : first, end, cause};
   };
-  if (end > manifest.end) return differs();
-  if (end == state.local.local_start.offset) return {};
-  if (first_uncompared(state) < end) {
-    if (end <= manifest.start)
-      return unproven_history(state, bucket, describe_deleted_history(manifest));
-    // The last batch comes first, so that a diverged log downloads one block for each attempt.
-    for (const Offset from : {end - 1, std::max(first_uncompared(state), manifest.start)}) {
-      ONCELOG_TRY_ASSIGN(const std::int64_t local, hash_local_batches(log, {from, end}));
-      ONCELOG_TRY_ASSIGN(const std::int64_t remote,
-                         hash_remote_batches(manifest, bucket, {from, end}));
-      if (local != remote) return differs();
-    }
-  }
-  const Offset local_start = state.local.local_start.offset;
-  ONCELOG_TRY_ASSIGN(const ObjectListing listing,
-                     ObjectListing::read(bucket, manifest, local_start));
-  const RemoteSegment* const incomplete = listing.first_incomplete(manifest, local_start);
-  if (incomplete == nullptr || incomplete->base_offset >= end) return {};
-  return make_error(ErrorCode::kRemoteCorrupt,
-                    "the log is older than the bucket, but is kept because an object of this "
-                    "segment is missing")
-      .at(bucket.url_of(incomplete->name))
-      .with_offset(incomplete->base_offset);
+  ONCELOG_TRY_ASSIGN(const ObjectListing listing, ObjectListing::read(bucket, manifest, start));
+  const RemoteSegment* const incomplete = listing.first_incomplete(manifest, start);
+  if (incomplete != nullptr && incomplete->base_offset < end)
+    add_from(std::max(start, incomplete->base_offset), Cause::kUnreadable);
+  const Offset first = std::max(first_uncompared(state), manifest.start);
+  const Result<bool> is_same = has_same_batches(log, manifest, bucket, first, end);
+  constexpr std::array kLasting{ErrorCode::kRemoteCorrupt, ErrorCode::kDamaged,
+                                ErrorCode::kOffsetGap};
+  if (!is_same.ok() && std::ranges::count(kLasting, is_same.error().code) == 0)
+    return is_same.error();
+  if (!is_same.ok() || !*is_same)
+    add_from(first, is_same.ok() ? Cause::kDifferent : Cause::kUnreadable);
+  return found;
 }
 
 }  // namespace oncelog

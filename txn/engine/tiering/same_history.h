@@ -1,8 +1,10 @@
 // The evidence that is needed before a manifest may remove local records.
 //
-// The records below the end of the log's copy were compared earlier. Both checks fail with
-// kRemoteCorrupt if the evidence is lacking.
+// The records below the end of the log's copy were compared earlier.
 #pragma once
+
+#include <cstdint>
+#include <string>
 
 #include "txn/engine/remote/bucket.h"
 #include "txn/engine/tiering/tier_state.h"
@@ -10,13 +12,29 @@
 namespace oncelog {
 
 /// For a log that agrees with `manifest`: checks that its records below the manifest's start are
-/// those that the manifest's writer has deleted.
+/// those that the manifest's writer has deleted. Errors: kRemoteCorrupt.
 Status check_start_applies(const TierState& state, const RemoteManifest& manifest,
                            const Bucket& bucket);
 
-/// Checks that replacing the log by the bucket's history discards nothing. Blocks.
-/// REQUIRES: the log accepts no appends.
-Status check_bucket_has_log(const LogCore& log, const TierState& state,
-                            const RemoteManifest& manifest, const Bucket& bucket);
+/// A range of offsets that includes all local records that the bucket lacks. It may be empty.
+struct LocalOnlyRecords {
+  enum class Cause : std::uint8_t {
+    kDeleted,       ///< by a writer with the same history
+    kUncomparable,  ///< deleted, and no batch is left to compare the histories
+    kUnreadable,
+    kDifferent,
+  };
+  Offset first = 0;
+  Offset end = 0;
+  Cause cause = Cause::kDeleted;
+
+  std::string describe() const;
+};
+
+/// Finds the records that the log would lose by taking the manifest's start, or, if it
+/// `is_replaced`, by restarting at its end. Blocks. REQUIRES: the log accepts no appends.
+Result<LocalOnlyRecords> find_local_only_records(const LogCore& log, const TierState& state,
+                                                 const RemoteManifest& manifest,
+                                                 const Bucket& bucket, bool is_replaced);
 
 }  // namespace oncelog

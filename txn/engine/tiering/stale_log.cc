@@ -8,10 +8,12 @@
 
 #include "oncelog/control_record.h"
 
+#include "storage/base/assert.h"
 #include "txn/engine/log/shard_append.h"
 #include "txn/engine/remote/manifest.h"
 #include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/tiering/same_history.h"
+#include "txn/engine/tiering/stray_segments.h"
 #include "txn/engine/tiering/uploaded_history.h"
 
 namespace oncelog {
@@ -26,27 +28,30 @@ bool has_batch_from(Offset start, ProducerId producer, const ProducerList& produ
 }  // namespace
 
 Status StaleLog::refuse_appends() {
-  if (state_.is_unconfirmed) return {};
+  if (needs_confirmation(state_.standing)) return {};
   return step_.on_shard([this](const Done& done) {
-    core_.manifest_copy().set_unconfirmed(true);
-    core_.manifest_copy().save_unconfirmed(done);
+    const bool was_confirmed = state_.standing == BucketStanding::kConfirmed;
+    core_.manifest_copy().set_standing(was_confirmed ? BucketStanding::kContradicted
+                                                     : BucketStanding::kUnconfirmed);
+    core_.manifest_copy().save_standing(done);
   });
 }
 
 /// No other append can precede the markers, and a crash before they are durable repeats them.
 Status StaleLog::accept_appends(std::vector<Buffer> markers) {
   ManifestCopy& copy = core_.manifest_copy();
-  if (!copy.is_unconfirmed()) return {};
+  if (copy.standing() == BucketStanding::kConfirmed) return {};
   std::size_t pending = markers.size() + 1;
   Status outcome;
   return step_.on_shard([&](const Done& done) {
-    const Done appended = [&, done](const Status& status) {
+    const BucketStanding before = copy.standing();
+    const Done appended = [&, before, done](const Status& status) {
       if (outcome.ok()) outcome = status;
       if (--pending > 0) return;
-      copy.set_unconfirmed(!outcome.ok());
-      outcome.ok() ? copy.save_unconfirmed(done) : done(outcome);
+      if (!outcome.ok()) copy.set_standing(before);
+      outcome.ok() && needs_confirmation(before) ? copy.save_standing(done) : done(outcome);
     };
-    copy.set_unconfirmed(false);
+    copy.set_standing(BucketStanding::kConfirmed);
     for (Buffer& marker : markers)
       ShardAppend::start(core_, std::move(marker), appended, AppendSync::kNow);
     appended({});
@@ -56,7 +61,9 @@ Status StaleLog::accept_appends(std::vector<Buffer> markers) {
 /// A manifest can also be ahead of the copy because the log's own last step was interrupted.
 Result<bool> StaleLog::may_be_stale() {
   const RemoteManifest& manifest = stored_.manifest;
-  if (state_.is_unconfirmed) return true;
+  if (needs_confirmation(state_.standing)) return true;
+  // The log raises its own start before it publishes that.
+  if (manifest.start > std::max(state_.copy->start, state_.local.local_start.offset)) return true;
   if (manifest.end <= state_.copy->end) return false;
   ONCELOG_TRY_ASSIGN(const Agreement agreement,
                      compare_with_manifest(core_, state_, stored_, step_.bucket()));
@@ -79,7 +86,12 @@ Status StaleLog::reconcile(LeaderEpoch epoch) {
   }
   Status owns = step_.check_not_fenced(epoch);
   ONCELOG_TRY_ASSIGN(const bool is_suspect, owns.ok() ? may_be_stale() : true);
-  if (!is_suspect) return {};
+  if (!is_suspect)
+    return stored_.manifest.serial >= state_.copy->serial ? accept_appends() : Status();
+  if (state_.standing == BucketStanding::kUncompared ||
+      (state_.standing == BucketStanding::kUnconfirmed &&
+       stored_.manifest.end > state_.local.written_end))
+    step_.services().staleness().report_stale_log();
   ONCELOG_TRY(refuse_appends());
   ONCELOG_TRY(std::move(owns));
   ONCELOG_TRY(step_.log().flush());
@@ -98,17 +110,14 @@ Status StaleLog::reconcile(LeaderEpoch epoch) {
 /// The leader epoch stays the same, so this fences nobody, and a backup can be restored again.
 Status StaleLog::continue_from_bucket(const Agreement& agreement) {
   const RemoteManifest& manifest = stored_.manifest;
-  if (agreement.kind == Agreement::Kind::kAgrees) {
-    ONCELOG_TRY(check_start_applies(state_, manifest, step_.bucket()));
-  } else {
-    const Offset end = state_.local.written_end;
-    ONCELOG_TRY(check_bucket_has_log(core_, state_, manifest, step_.bucket()));
-    ONCELOG_TRY(replace_log());
+  const Offset end = state_.local.written_end;
+  const bool has_rival = state_.standing == BucketStanding::kContradicted;
+  ONCELOG_TRY(adopt_history(agreement, has_rival ? LocalOnly::kRefused : LocalOnly::kSetAside));
+  if (agreement.kind != Agreement::Kind::kAgrees) {
     core_.notify(StoreEvent::Kind::kWarning, "the log ended at offset " + std::to_string(end) +
                                                  ", and continues the bucket's history at offset " +
                                                  std::to_string(manifest.end));
   }
-  ONCELOG_TRY(step_.take(std::max(agreement.start, manifest.start)));
   ONCELOG_TRY(step_.on_shard([this](const Done& done) {
     const LeaderEpoch epoch = core_.leading_epoch().value_or(kNoLeaderEpoch);
     epoch >= 0 && !core_.epochs().latest() ? core_.assign_leader_epoch(epoch, done) : done({});
@@ -120,12 +129,13 @@ Status StaleLog::continue_from_bucket(const Agreement& agreement) {
 Status StaleLog::compare() {
   core_.manifest_copy().sync()->invalidate();  // the rest of a step is still due
   ONCELOG_TRY(step_.observe());
-  if (!state_.is_tiered || !state_.leader_epoch) return {};
-  const LeaderEpoch epoch = *state_.leader_epoch;
+  if (!state_.is_tiered) return {};
   ONCELOG_TRY(step_.read_manifest());
+  if (!state_.is_sole) return {};
+  const LeaderEpoch epoch = state_.leader_epoch.value_or(kNoLeaderEpoch);
+  if (state_.copy->serial > 0 || step_.check_not_fenced(epoch).ok()) return reconcile(epoch);
   // Without a copy, the log may not know its leader epoch until the caller has assigned it.
-  const bool is_blank = state_.copy->serial == 0;
-  return is_blank && !step_.check_not_fenced(epoch).ok() ? Status() : reconcile(epoch);
+  return stored_.manifest.end > state_.local.written_end ? refuse_appends() : Status();
 }
 
 Status StaleLog::restart(LeaderEpoch epoch) {
@@ -149,13 +159,9 @@ Status StaleLog::restart(LeaderEpoch epoch) {
     }
     ONCELOG_TRY(step_.publish(std::move(claimed)));
   }
-  if (agreement.kind != Agreement::Kind::kAgrees) {
-    if (epoch >= 0) ONCELOG_TRY(forget_unproven_start());
-    ONCELOG_TRY(replace_log());
-  }
-  if (step_.log().offsets().high_watermark < stored_.manifest.end)
-    ONCELOG_TRY(step_.log().set_high_watermark(stored_.manifest.end).status());
-  ONCELOG_TRY(step_.take(std::max(agreement.start, stored_.manifest.start)));
+  const bool follows = epoch < 0 && !state_.is_sole;
+  ONCELOG_TRY(adopt_history(agreement, follows ? LocalOnly::kDiscarded : LocalOnly::kSetAside));
+  if (epoch >= 0) core_.manifest_copy().require_position_of({});
   core_.manifest_copy().sync()->invalidate();  // a leader has not published its settings
   ONCELOG_TRY(accept_appends());
   if (epoch < 0) return {};
@@ -177,23 +183,54 @@ Status StaleLog::forget_unproven_start() {
   return step_.on_shard([&](const Done& done) { core_.manifest_copy().update(lower, done); });
 }
 
-/// The log is truncated before its start rises, and the copy is written last. So a crash leaves
-/// a prefix of the old log, or the state that `ManifestCopy::needs_restart` reports.
-Status StaleLog::replace_log() {
+Status StaleLog::set_records_aside(bool is_replaced, LocalOnly fate) {
+  using Cause = LocalOnlyRecords::Cause;
+  ONCELOG_TRY_ASSIGN(
+      const LocalOnlyRecords records,
+      find_local_only_records(core_, state_, stored_.manifest, step_.bucket(), is_replaced));
+  if (records.first >= records.end) return {};
+  if (fate == LocalOnly::kRefused && records.cause != Cause::kDeleted) {
+    return step_.diverged({.reason = records.describe() +
+                                     "; both are kept. Stop any other writer of the bucket, and "
+                                     "restart to set the log's records aside"});
+  }
+  ONCELOG_TRY_ASSIGN(const std::string directory,
+                     keep_stray_segments(step_, records.first, records.end));
+  core_.notify(records.cause == Cause::kDifferent ? StoreEvent::Kind::kRemoteDiverged
+                                                  : StoreEvent::Kind::kWarning,
+               records.describe() + "; the log's records are set aside in " + directory);
+  return {};
+}
+
+/// The path of every backup, snapshot and replica to the bucket's history. The log is truncated
+/// before its start rises, and the copy is written last. So a crash leaves a prefix of the old log,
+/// or the state that `ManifestCopy::needs_restart` reports.
+Status StaleLog::adopt_history(const Agreement& agreement, LocalOnly fate) {
+  ONCELOG_ASSERT(agreement.kind != Agreement::Kind::kManifestIsOld &&
+                 agreement.kind != Agreement::Kind::kManifestIsShort);
   const RemoteManifest& manifest = stored_.manifest;
+  const bool is_replaced = agreement.kind != Agreement::Kind::kAgrees;
   TruncationTarget target{manifest.end, TruncationTarget::Kind::kRestore};
-  if (!manifest.segments.empty()) {
+  if (is_replaced && !manifest.segments.empty()) {
     ONCELOG_TRY_ASSIGN(UploadedProducers last,
                        read_uploaded_producers(core_, step_.bucket(), manifest));
     target.snapshot = std::move(last.snapshot);
     target.producers = std::move(last.producers);
   }
-  const auto truncate = [this](const TruncationTarget& to) {
-    return step_.on_shard([&](const Done& done) { core_.truncate(to, done, step_.stop()); });
-  };
-  if (state_.local.written_end > manifest.end) ONCELOG_TRY(truncate({manifest.end}));
-  ONCELOG_TRY(truncate(target));
-  return step_.observe();
+  // No request follows, so an outage cannot make each attempt leave a directory.
+  if (fate != LocalOnly::kDiscarded) ONCELOG_TRY(set_records_aside(is_replaced, fate));
+  if (is_replaced) {
+    const auto truncate = [this](const TruncationTarget& to) {
+      return step_.on_shard([&](const Done& done) { core_.truncate(to, done, step_.stop()); });
+    };
+    if (fate == LocalOnly::kSetAside) ONCELOG_TRY(forget_unproven_start());
+    if (state_.local.written_end > manifest.end) ONCELOG_TRY(truncate({manifest.end}));
+    ONCELOG_TRY(truncate(target));
+    ONCELOG_TRY(step_.observe());
+  }
+  if (!state_.is_sole && step_.log().offsets().high_watermark < manifest.end)
+    ONCELOG_TRY(step_.log().set_high_watermark(manifest.end).status());
+  return step_.take(std::max(agreement.start, manifest.start));
 }
 
 /// A transaction is uploaded only when it is decided, but its marker may have been lost since.

@@ -1,10 +1,11 @@
 // Decides whether a log that may lack uploaded records accepts appends, and lets it continue the
 // bucket's history.
 //
-// INVARIANTS  Only `restart` discards records that the bucket lacks.
+// INVARIANTS  Only a follower discards records that the bucket lacks. Other logs set them aside.
 // THREADS  as SyncStep.
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "txn/engine/tiering/sync_step.h"
@@ -24,11 +25,20 @@ class StaleLog {
   Status accept_appends(std::vector<Buffer> markers = {});
 
  private:
+  /// The fate of local records that the bucket lacks.
+  enum class LocalOnly : std::uint8_t {
+    kDiscarded,  ///< a follower's leader has decided
+    kSetAside,
+    kRefused,  ///< unless they were deleted; two running writers would displace each other's
+               ///< records
+  };
+
   Result<bool> may_be_stale();
   Status continue_from_bucket(const Agreement& agreement);
   Status refuse_appends();
   Status forget_unproven_start();
-  Status replace_log();
+  Status adopt_history(const Agreement& agreement, LocalOnly fate);
+  Status set_records_aside(bool is_replaced, LocalOnly fate);
   Result<std::vector<Buffer>> missing_markers();
 
   SyncStep& step_;

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "storage/base/assert.h"
 #include "txn/engine/remote/manifest.h"
 #include "txn/engine/remote/manifest_file.h"
 #include "txn/engine/shard/shard_calls.h"
@@ -36,10 +37,19 @@ Status SyncStep::observe() {
 }
 
 Status SyncStep::read_manifest() {
+  const bool is_first = stored_.version.empty();
   ONCELOG_TRY_ASSIGN(stored_, bucket_.read_manifest());
   if (stored_.version.empty())
     ONCELOG_TRY(services_.identity().check(expects_manifest(*state_.copy), stop_));
-  return std::exchange(state_.compares_limits, false) ? compare_limits() : Status();
+  return is_first && state_.is_tiered && has_open_limits(state_.limits, state_.standing)
+             ? compare_limits()
+             : Status();
+}
+
+/// A replica's leader may since have published the shorter limits.
+bool SyncStep::has_open_limits(const BucketLimits& limits, BucketStanding standing) const {
+  return !limits.are_known() || needs_confirmation(standing) ||
+         (limits.overrules() && state_.is_replica());
 }
 
 Status SyncStep::compare_limits() {
@@ -50,7 +60,11 @@ Status SyncStep::compare_limits() {
     const bool is_current =
         copy != nullptr && (copy->segments.empty() || stored_.manifest.serial >= copy->serial);
     state_.options = core_.options();
-    if (is_current && (!own.limits().are_known() || own.is_unconfirmed())) {
+    if (is_current && has_open_limits(own.limits(), own.standing())) {
+      if (state_.is_replica() && own.standing() == BucketStanding::kUncompared) {
+        own.require_position_of(stored_.manifest);
+        own.set_standing(BucketStanding::kConfirmed);
+      }
       std::string warning =
           own.limits().compare(stored_.manifest, *copy, state_.options, own.is_unconfirmed());
       if (!warning.empty()) core_.notify(StoreEvent::Kind::kWarning, std::move(warning));
@@ -116,6 +130,11 @@ Status SyncStep::remember_epoch(LeaderEpoch epoch) {
 
 /// A write can succeed although it fails, and the reverse, so the next read decides.
 Status SyncStep::publish(RemoteManifest next) {
+  const RemoteManifest& last = stored_.manifest;
+  ONCELOG_ASSERT(next.log == last.log && next.start <= next.end);
+  ONCELOG_ASSERT(next.serial >= last.serial && next.writer_epoch >= last.writer_epoch);
+  ONCELOG_ASSERT(state_.is_tiered ? next.start >= last.start && next.end >= last.end
+                                  : next.segments.empty());
   if (stored_.version.empty()) ONCELOG_TRY(services_.identity().adopt(stop_));
   if (state_.is_sole && state_.is_tiered && next.writer_epoch > stored_.manifest.writer_epoch)
     ONCELOG_TRY(remember_epoch(next.writer_epoch));

@@ -45,6 +45,7 @@ class SyncStep {
   Status publish(RemoteManifest next);
 
  private:
+  bool has_open_limits(const BucketLimits& limits, BucketStanding standing) const;
   Status compare_limits();
 
   RemoteServices& services_;

@@ -45,10 +45,8 @@ Result<TierState> observe_tiers(const LogCore& log) {
                   log.leading_epoch(), log.view().offsets(), log.view().segments(),
                   log.options(),       log.epochs(),         copy.is_paused()};
   state.is_sole = state.leader_epoch && !log.embedder_sets_high_watermark();
-  state.is_unconfirmed = copy.is_unconfirmed();
+  state.standing = copy.standing();
   state.limits = copy.limits();
-  state.compares_limits = state.is_tiered && !log.embedder_sets_high_watermark() &&
-                          (!state.limits.are_known() || state.is_unconfirmed);
   if (state.is_tiered) state.expired_end = std::min(log.retention().expired_end(), state.copy->end);
   return state;
 }

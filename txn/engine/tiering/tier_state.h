@@ -22,11 +22,11 @@ struct TierState {
   LeaderEpochCache epochs;  ///< of `list`, which a later deletion does not shorten
   bool is_paused = false;
   bool is_sole = false;  ///< it has no replicas, and so is always the leader
-  bool is_unconfirmed = false;
+  BucketStanding standing = BucketStanding::kConfirmed;
   Offset expired_end = 0;  ///< of the uploaded records that exceed the local limits
   BucketLimits limits = {};
-  bool compares_limits = false;  ///< with the next manifest that is read
 
+  bool is_replica() const { return options.effective_visibility() == Visibility::kEmbedder; }
   bool may_upload() const {
     return is_tiered && leader_epoch && !options.remote_copy_disable && !is_paused;
   }

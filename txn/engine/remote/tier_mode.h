@@ -1,0 +1,65 @@
+// The states of a log's tiered storage, and the plan for a change of its settings. No I/O.
+// See docs/internals/tiered-storage.md#states.
+#pragma once
+
+#include <cstdint>
+
+#include "oncelog/log_options.h"
+#include "oncelog/remote.h"
+#include "oncelog/result.h"
+
+namespace oncelog {
+
+enum class TierMode : std::uint8_t {
+  kOff,
+  kDeleting,  ///< off, with an empty `oncelog.manifest` until the objects are deleted
+  /// The next open may find tiered storage on or off, so the log suits both: `oncelog.manifest`
+  /// holds the log start offset, the bucket is not used, and local retention deletes nothing.
+  kSwitching,
+  kOn,
+  kHeld,  ///< on, without uploads; another replica may turn it off and delete the objects
+};
+
+constexpr bool has_tiers(TierMode mode) {
+  return mode != TierMode::kOff && mode != TierMode::kDeleting;
+}
+/// kOff, kOn or kHeld.
+TierMode tier_mode_of(const LogOptions& options);
+
+/// A log's relation to its bucket.
+enum class BucketStanding : std::uint8_t {
+  kUncompared,  ///< since it was opened; nothing suggests that it is stale
+  kConfirmed,
+  kUnconfirmed,   ///< it may be stale, and has the file `oncelog.unconfirmed`
+  kContradicted,  ///< the same after kConfirmed, so another writer may be running
+};
+
+constexpr bool needs_confirmation(BucketStanding standing) {
+  return standing == BucketStanding::kUnconfirmed || standing == BucketStanding::kContradicted;
+}
+
+/// A write of `oncelog.manifest`. An empty one has no segments, and starts at the local start.
+enum class ManifestEdit : std::uint8_t {
+  kNone,
+  kRewrite,  ///< a failed attempt to turn tiered storage off may have emptied the file
+  kEmpty,
+  kEmptyForUploads,   ///< also withdraws the permission to delete the objects
+  kEmptyForDeletion,  ///< also stores that permission
+  kEmptyIfAllLocal,   ///< as kEmptyForUploads, unless records are only in the bucket
+};
+
+struct SwitchPlan {
+  TierMode interim = TierMode::kOff;  ///< while the settings are stored
+  ManifestEdit before_settings = ManifestEdit::kNone;
+  ManifestEdit after_settings = ManifestEdit::kNone;
+};
+
+/// Plans the change from `current`, the options in force, to `next`.
+/// Errors: kPolicyViolation if it would turn tiered storage off without allowing the deletion.
+Result<SwitchPlan> plan_switch(const TopicPartition& name, TierMode mode, const LogOptions& current,
+                               const LogOptions& next);
+
+void apply_edit(ManifestEdit edit, const LogOptions& next, Offset local_start,
+                RemoteManifest& manifest);
+
+}  // namespace oncelog
