@@ -9,7 +9,6 @@
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/replication/context.h"
-#include "tools/broker/replication/kept_records.h"
 #include "tools/broker/replication/replica_condition.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/common/failure_cause.h"
@@ -34,18 +33,18 @@ Result<RemoteManifest> read_bucket_manifest(ObjectStore* bucket, const Log& log,
   return manifest;
 }
 
-/// Returns the text of the event; empty if nothing had to be kept.
-Result<std::string> keep_records_against(Io& io, const Log& log, const RemoteManifest& manifest) {
+/// Returns the text of the event; empty if the bucket contradicts no committed record.
+Result<std::string> describe_contradiction(const Log& log, const RemoteManifest& manifest) {
   ONCELOG_TRY_ASSIGN(const LogState state, log.partial_state());
   const LogOffsets offsets = log.offsets();
   const Offset divergence =
       first_divergence(state.leader_epochs, manifest.leader_epochs, manifest.end);
   const Offset first = std::max(divergence, offsets.local_start);
   if (divergence == manifest.end || first >= offsets.high_watermark) return std::string();
-  ONCELOG_TRY_ASSIGN(const std::string directory, keep_records_from(io, log, first));
   return text(
-      "the bucket has other records than the committed offsets {} to {}; they are kept in {}",
-      first, offsets.high_watermark - 1, directory);
+      "the bucket has other records than the committed offsets {} to {}; they are kept in "
+      "{}.*-stray",
+      first, offsets.high_watermark - 1, log.directory());
 }
 
 }  // namespace
@@ -74,26 +73,24 @@ void RemoteTakeover::read_manifest(std::function<void(LogEnd)> read) {
 void RemoteTakeover::lead(std::function<void(Status)> done) {
   ONCELOG_ASSERT(!done_ && !is_pausing_ && !stop_.stop_requested());
   done_ = std::move(done);
-  keep_contradicted_records();
+  report_contradiction();
 }
 
-void RemoteTakeover::keep_contradicted_records() {
-  if (has_kept_records_) return restart_log();
-  const auto kept = [this](const Result<std::string>& event) {
+void RemoteTakeover::report_contradiction() {
+  if (has_compared_) return restart_log();
+  const auto compared = [this](const Result<std::string>& event) {
     if (event.ok() && !event->empty()) {
       ++context_->counters.committed_truncations;
       log_event(Level::kError, "committed_records_truncated", to_string(log_->name()), *event);
     }
-    has_kept_records_ = event.ok();
+    has_compared_ = event.ok();
     if (stop_.stop_requested()) return finish(make_error(ErrorCode::kBusy, "the role has ended"));
     event.ok() ? restart_log() : on_step_failed(event.error());
   };
   ask_on(
       context_->loop, data_dir_of(log_->directory()),
-      [io = context_->options.io, log = log_, manifest = manifest_] {
-        return keep_records_against(*io, *log, manifest);
-      },
-      context_->guard(weak_from_this(), kept));
+      [log = log_, manifest = manifest_] { return describe_contradiction(*log, manifest); },
+      context_->guard(weak_from_this(), compared));
 }
 
 void RemoteTakeover::restart_log() {
@@ -116,7 +113,7 @@ void RemoteTakeover::restart_log() {
 void RemoteTakeover::on_step_failed(const Error& error) {
   if (error.code == ErrorCode::kFencedLeaderEpoch) return finish(error);
   if (!shows_damage(error) && log_->remote_state().manifest)
-    return retry_later(error, [this] { keep_contradicted_records(); });
+    return retry_later(error, [this] { report_contradiction(); });
   log_->assign_leader_epoch(
       epoch_, on_loop<Status>(context_->loop,
                               context_->guard(weak_from_this(),

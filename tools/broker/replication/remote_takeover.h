@@ -1,6 +1,6 @@
 // Starts a leader epoch on a tiered log that may lack uploaded records. It reads the manifest while
-// the survey runs. If the replica remains the leader, it keeps the committed records that
-// contradict the bucket, and makes the log continue the bucket's history.
+// the survey runs. If the replica remains the leader, the log continues the bucket's history,
+// and sets aside the records that the bucket lacks.
 #pragma once
 
 #include <functional>
@@ -34,7 +34,7 @@ class RemoteTakeover : public std::enable_shared_from_this<RemoteTakeover> {
   bool is_failing() const { return failures_ > 0; }
 
  private:
-  void keep_contradicted_records();
+  void report_contradiction();
   void restart_log();
   void on_step_failed(const Error& error);
   void retry_later(const Error& error, const std::function<void()>& step);
@@ -46,7 +46,7 @@ class RemoteTakeover : public std::enable_shared_from_this<RemoteTakeover> {
   std::stop_source stop_;
   RemoteManifest manifest_;
   std::function<void(Status)> done_;  // set from `lead` until it is called
-  bool has_kept_records_ = false;
+  bool has_compared_ = false;
   bool is_pausing_ = false;
   int failures_ = 0;
   std::string logged_cause_;

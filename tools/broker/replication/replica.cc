@@ -104,6 +104,7 @@ bool Replica::tick() {
   watch_disk();
   continue_survey();
   look_for_successor();
+  resign_if_behind_bucket();
   if (leader_) leader_->tick();
   continue_tiering_exit();
   // A follower that has been fenced no longer holds the low watermark back.
@@ -235,15 +236,25 @@ void Replica::start_role() {
 bool Replica::may_lack_uploaded_records() const {
   const RemoteState remote = log_->remote_state();
   if (!remote.manifest || condition_->is_read_only() || has_resigned()) return false;
-  if (remote.awaits_bucket) return true;  // it was restored from a backup
+  if (remote.awaits_bucket) return true;  // it was restored from a backup or a snapshot
   return remote.needs_restart || state_.is_recovering || health().is_incomplete();
+}
+
+/// After a return from snapshots, elections raise the epoch to that of the bucket. A log that could
+/// not be compared before its election gets its takeover in the next one.
+void Replica::resign_if_behind_bucket() {
+  if (!leader_ || condition_->is_read_only() || takeover_epoch_ == state_.leader_epoch ||
+      !log_->remote_state().awaits_bucket)
+    return;
+  resign("the bucket has later records or a later leader epoch");
+  log_->resign_leadership(nullptr);
 }
 
 /// A takeover can replace the log. The metadata may have skipped another leader's epoch, so appends
 /// of earlier epochs can still be waiting.
 void Replica::start_takeover() {
   abandon_waiters();
-  elected_since_ = state_.leader_epoch;
+  elected_since_ = takeover_epoch_ = state_.leader_epoch;
   takeover_ = std::make_shared<RemoteTakeover>(context_, log_, state_.leader_epoch);
   takeover_->read_manifest(context_->guard(weak_from_this(), [this](LogEnd uploaded) {
     survey_->set_uploaded(uploaded);

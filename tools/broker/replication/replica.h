@@ -122,6 +122,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   void on_log_idle();
   void start_role();
   bool may_lack_uploaded_records() const;
+  void resign_if_behind_bucket();
   void start_takeover();
   void start_leading();
   void start_survey(bool is_unusable);
@@ -150,6 +151,7 @@ class Replica : public std::enable_shared_from_this<Replica> {
   bool is_withdrawn_ = false;
   LeaderEpoch elected_since_ = kNoLeaderEpoch;  // -1 unless the metadata names this broker
   LeaderEpoch resigned_epoch_ = kNoLeaderEpoch;
+  LeaderEpoch takeover_epoch_ = kNoLeaderEpoch;  // the last that began with a takeover
   WaitId resignation_poll_ = 0;
   std::shared_ptr<LeaderRole> leader_;
   std::shared_ptr<FollowerRole> follower_;

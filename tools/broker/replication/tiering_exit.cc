@@ -15,14 +15,17 @@ TieringExit::TieringExit(std::shared_ptr<Log> log, std::shared_ptr<ReplicaCondit
 void TieringExit::apply(const PartitionState& partition) {
   const LogOptions options = log_->options();
   is_wanted_ = partition.ends_tiering;
-  is_tiered_ = options.remote_storage_enable;
-  is_held_ = holds_tiering(options);
-  is_allowed_ = is_pending() && (is_allowed_ || partition.replicas.size() == 1);
+  if (!options.remote_storage_enable) {
+    phase_ = Phase::kUntiered;
+  } else if (is_wanted_ && (may_disable() || partition.replicas.size() == 1)) {
+    phase_ = Phase::kAllowed;
+  } else {
+    phase_ = is_wanted_ && holds_tiering(options) ? Phase::kHeld : Phase::kTiered;
+  }
 }
 
 Offset TieringExit::local_start() const {
-  if (!is_tiered_ || is_allowed_) return kNoOffset;
-  if (!is_wanted_ || !is_held_) return kUnsettledLocalStart;
+  if (phase_ != Phase::kHeld) return phase_ == Phase::kTiered ? kUnsettledLocalStart : kNoOffset;
   const Offset start = log_->offsets().local_start;  // first, because corruption can raise it
   return !condition_->health().is_damaged && log_->integrity().ok() ? start : kUnsettledLocalStart;
 }
@@ -56,10 +59,10 @@ KafkaError TieringExit::order_for(const LeaderState& leader, std::int32_t node) 
 }
 
 bool TieringExit::obey(KafkaError error) {
-  if (!is_pending() || is_allowed_) return false;
-  if (error == kDisableOrder) is_allowed_ = true;
+  if (!is_pending() || may_disable()) return false;
+  if (error == kDisableOrder) phase_ = Phase::kAllowed;
   const LogOffsets offsets = log_->offsets();
-  if (error != kCopyOrder || offsets.local_start == offsets.log_start) return is_allowed_;
+  if (error != kCopyOrder || offsets.local_start == offsets.log_start) return may_disable();
   condition_->set_damaged(
       text("tiered storage is being turned off, and the replica must be copied again because its "
            "disk lacks the records before offset {}",

@@ -25,8 +25,8 @@ class TieringExit {
   /// Call after the partition or the log's options have changed.
   void apply(const PartitionState& partition);
   /// The topic has turned tiered storage off, but the log has not.
-  bool is_pending() const { return is_wanted_ && is_tiered_; }
-  bool may_disable() const { return is_pending() && is_allowed_; }
+  bool is_pending() const { return is_wanted_ && phase_ != Phase::kUntiered; }
+  bool may_disable() const { return phase_ == Phase::kAllowed; }
   /// For `FollowerPosition::local_start`.
   Offset local_start() const;
 
@@ -41,14 +41,19 @@ class TieringExit {
   void on_takeover_failure(bool is_unclean);
 
  private:
+  enum class Phase : std::uint8_t {
+    kTiered,
+    kHeld,     ///< the log no longer uploads or deletes local segments
+    kAllowed,  ///< the leader has found that no replica needs the bucket
+    kUntiered,
+  };
+
   TieringExitStep next_step(const LeaderState& leader) const;
 
   const std::shared_ptr<Log> log_;
   const std::shared_ptr<ReplicaCondition> condition_;
-  bool is_wanted_ = false;
-  bool is_tiered_ = false;
-  bool is_held_ = false;  // the log no longer uploads or deletes local segments
-  bool is_allowed_ = false;
+  bool is_wanted_ = false;  // by the topic
+  Phase phase_ = Phase::kUntiered;
 };
 
 }  // namespace oncelog::tools::broker
