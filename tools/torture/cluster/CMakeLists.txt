@@ -25,6 +25,7 @@ set(sources
   ledger.cc
   log_audit.cc
   log_operations.cc
+  lost_future.cc
   new_epoch_damage.cc
   offset_committer.cc
   partition_reader.cc

@@ -12,6 +12,7 @@
 #include "tools/torture/cluster/commit_steps.h"
 #include "tools/torture/cluster/group_members.h"
 #include "tools/torture/cluster/log_operations.h"
+#include "tools/torture/cluster/lost_future.h"
 #include "tools/torture/cluster/new_epoch_damage.h"
 #include "tools/torture/cluster/offset_committer.h"
 #include "tools/torture/cluster/partition_reader.h"
@@ -73,8 +74,9 @@ class ClusterRun {
       faults_.end();
       if (bucket_faults_) bucket_faults_->end();
       recover_and_verify();
-      if (scenario_.loses_all_disks && run_.findings().violations.empty())
-        recover_from_the_bucket();
+      if (scenario_.theme == Theme::kTiered && cluster.older_members().empty() &&
+          run_.findings().violations.empty())
+        scenario_.loses_all_disks ? recover_from_the_bucket() : return_from_snapshots();
     }
     faults_.review_problems();
     Findings& findings = run_.findings();
@@ -284,6 +286,41 @@ class ClusterRun {
     bucket_faults_->end();
     await(Invariant::kTransactionHangs, [&] { return watch_.open_transaction(); });
     watch_.verify_all();
+  }
+
+  /// All replicas must continue after the bucket's end, and the leader must upload again.
+  void return_from_snapshots() {
+    SimCluster& cluster = run_.cluster();
+    const TopicPartition name{kEventsTopic, 0};
+    const ModelPartition before = run_.controller().at(name);
+    if (before.leader == kNoNode) return;
+    run_.trace().line("fault: the cluster returns from snapshots");
+    ++run_.findings().faults["return_from_snapshots"];
+    cluster.on_logs_changed([](NodeId) {});  // the ledger does not know the future's batches
+    cluster.network().intercept([](const Packet& packet) {
+      return packet.from == kClientNode ? Fate::kLost : Fate::kDelivered;
+    });
+    for (const NodeId node : cluster.nodes())
+      cluster.machine(node).crash(Crash::kKill);
+    const Result<RemoteManifest> future =
+        upload_lost_future(cluster.machine(before.leader), name,
+                           {before.leader_epoch + static_cast<LeaderEpoch>(run_.between(0, 8)),
+                            static_cast<int>(run_.between(0, 3))});
+    if (!run_.check(Invariant::kUnexpectedError, future.ok(),
+                    [&] { return to_string(future.error()); }))
+      return;
+    if (run_.random().percent(30)) bucket_faults_->inject_any();
+    await(Invariant::kTieringStuck, [&] {
+      if (std::string found = cluster.instability(); !found.empty()) return found;
+      for (const NodeId node : before.replicas) {
+        const std::shared_ptr<Log> log = cluster.log(node, name);
+        if (!log || log->offsets().log_end < future->end ||
+            run_.controller().at(name).leader_epoch < future->writer_epoch)
+          return text("broker {} is behind the bucket of {}", node, to_string(name));
+      }
+      return tiering_->unfinished();
+    });
+    bucket_faults_->end();
   }
 
   const Scenario& scenario_;

@@ -498,6 +498,9 @@ store_level::StoreSwarm store_swarm_of(const RunOptions& options) {
   if (options.workloads == Workloads::kTiered) subset = Subset::kTiered;
   if (options.workloads == Workloads::kMixed) subset = Subset::kMixed;
   store_level::StoreSwarm swarm = draw_store_swarm(options.seed, subset);
+  // A quarter of all crash states then have a bucket.
+  if (options.workloads == Workloads::kBoth && swarm.has_bucket()) swarm.crash_point_percent *= 10;
+  swarm.crash_point_percent = options.crash_point_percent.value_or(swarm.crash_point_percent);
   swarm.skipped = options.skipped_steps;
   return swarm;
 }

@@ -50,6 +50,8 @@ struct RunOptions {
   /// If set, gets the requests and responses of the log workload in place of `trace`.
   std::function<void(const Event&)> on_event = nullptr;
   store_level::StepNames skipped_steps = {};
+  /// For the simulated store, instead of the one that `workloads` implies.
+  std::optional<std::uint64_t> crash_point_percent = {};
 };
 
 struct RunResult {

@@ -71,6 +71,7 @@ std::optional<Shrunk> shrink(const RunOptions& options,
                                  Workloads::kMixed};
   const store_level::StoreSwarm swarm = store_swarm_of(options);
   run.workloads = kOfSubset.at(static_cast<std::size_t>(swarm.subset));
+  run.crash_point_percent = swarm.crash_point_percent;
   if (!run.steps) run.steps = draw_steps(swarm);
   std::optional<Shrunk> shrunk = shrink_list(run, &RunOptions::steps, progress);
   if (shrunk || options.workloads != Workloads::kBoth) return shrunk;

@@ -14,6 +14,7 @@
 #include "tests/tools/broker/tiered_requests.h"
 #include "tools/broker/cluster/member.h"
 #include "tools/broker/replication/replica_manager.h"
+#include "tools/torture/cluster/lost_future.h"
 #include "tools/torture/cluster/machines/sim_cluster.h"
 
 namespace oncelog::tools::broker {
@@ -129,6 +130,12 @@ class TieredReplicas : public ::testing::Test {
     cluster_.run_for(4'000);
     ASSERT_EQ(leader(), node);
   }
+  /// The epoch of `future` counts from the present one.
+  void stop_behind_the_bucket(simulation::LostFuture future) {
+    stop({3, 2, 1});
+    future.epoch += cluster_.controller().at(name_).leader_epoch;
+    ASSERT_OK(upload_lost_future(cluster_.machine(1), name_, future));
+  }
   void set_outage(bool is_down) {
     bucket_->on_request([is_down](const BucketRequest&) {
       return is_down ? BucketFault::kOutage : BucketFault::kNone;
@@ -219,6 +226,42 @@ TEST_F(TieredReplicas, ACleanElectionDoesNotWaitForTheBucket) {
   start({2, 3});
 
   EXPECT_EQ(produce("b"), KafkaError::kNone);
+}
+
+TEST_F(TieredReplicas, SnapshotsContinueAfterTheBucketsEndAndKeepItsRetention) {
+  configure("retention.bytes", "300");
+  fill({"a"});
+  stop_behind_the_bucket({.epoch = 1, .batches = 3, .settings = {{"retention.bytes", "-1"}}});
+
+  start({1, 2, 3});
+  fill({"b"});
+
+  expect_everywhere({"a", "tail", "future", "future", "future", "b", "tail"});
+  EXPECT_EQ(log(leader())->offsets().remote_end, 6);
+  EXPECT_TRUE(has_logged("the bucket has retention.bytes=-1 instead of 300"));
+}
+
+TEST_F(TieredReplicas, SnapshotsThatLackOnlyLeaderEpochsUploadAgain) {
+  fill({"a"});
+  stop_behind_the_bucket({.epoch = 5});
+
+  start({1, 2, 3});
+  settle();
+  fill({"b"});
+
+  EXPECT_EQ(log(leader())->offsets().remote_end, 3);
+}
+
+TEST_F(TieredReplicas, SnapshotsThatStartDuringAnOutageSetTheirNewRecordsAside) {
+  stop_behind_the_bucket({.epoch = 1, .batches = 2});
+  set_outage(true);
+  start({1, 2, 3});
+  ASSERT_EQ(produce("forked"), KafkaError::kNone);
+
+  set_outage(false);
+  ASSERT_TRUE(cluster_.run_until([&] { return has_logged("records are set aside"); }));
+
+  expect_everywhere({"future", "future"});
 }
 
 TEST_F(TieredReplicas, AnUncleanLeaderWaitsForTheBucketAndContinuesIt) {

@@ -1,10 +1,15 @@
 // What operators do to a tiered log, on purpose or by accident. The steps only describe the effect
 // on the model. The usual checks of reads and of the bucket then decide whether records are lost.
 #include <algorithm>
+#include <cerrno>
+#include <set>
+#include <span>
+#include <string>
 
 #include "storage/segment/file_names.h"
 #include "tools/torture/store/steps.h"
 #include "txn/engine/remote/manifest.h"
+#include "txn/engine/remote/manifest_file.h"
 
 namespace oncelog::torture::store_level {
 namespace {
@@ -92,6 +97,58 @@ void set_tiering(Node& node, std::size_t log, bool is_enabled) {
   node.drain();
 }
 
+/// Half of the switches meet an I/O error. Another attempt or the next start completes them.
+void switch_tiering(Node& node, std::size_t log, bool is_enabled, sim::Random& random) {
+  if (random.percent(50)) {
+    node.machine.inject({.on = FaultPoint::kChange,
+                         .nth = draw_offset(1, is_enabled ? 16 : 11, random),
+                         .times = one_of<std::int64_t>(random, {1, 1, 20}),
+                         .sys_errno = one_of(random, {EIO, ENOSPC})},
+                        FaultKind::kWriteError);
+  }
+  set_tiering(node, log, is_enabled);
+  node.machine.clear_faults();
+  if (!node.machine.met_fault()) return;
+  // A refusal leaves local retention running, which raises the start of the untiered log.
+  if (node.can_use(log) && (is_enabled || !node.handle(log).remote_state().last_sync.ok()))
+    try_to_work(node, log, random);
+  if (node.can_use(log) && random.percent(50)) set_tiering(node, log, is_enabled);
+  end_faults(node, random);
+}
+
+/// The last offsets of the batches in the directories whose paths contain `part` and end as given.
+std::set<Offset> batches_under(const SimDisk& disk, const std::string& part,
+                               const std::string& ending) {
+  std::set<Offset> offsets;
+  for (const std::string& path : disk.paths()) {
+    const std::string directory = '/' + path.substr(0, path.rfind('/'));
+    if (!path.ends_with(".log") || !directory.ends_with(ending) ||
+        directory.find(part) == std::string::npos)
+      continue;
+    const Bytes bytes = disk.read_file(path).value();
+    std::span<const std::byte> rest = bytes;
+    for (auto batch = RecordBatchView::parse(rest); batch.ok();
+         batch = RecordBatchView::parse(rest)) {
+      offsets.insert(batch->header().last_offset());
+      rest = rest.subspan(batch->bytes().size());
+    }
+  }
+  return offsets;
+}
+
+/// The backup's records that the bucket has deleted since must be in a stray directory.
+void check_set_aside(Node& node, std::size_t log, const Backup& backup, Offset bucket_start) {
+  const std::string name = '/' + to_string(name_of_log(log));
+  const SimDisk& disk = node.machine.disk();
+  const Offset start = History(backup.logs.at(log).candidates.back()).deletable_end();
+  const std::set<Offset> kept = batches_under(disk, name + '.', "-stray");
+  for (const Offset offset : batches_under(disk, backup.path + '/', name)) {
+    if (offset < start || offset >= bucket_start) continue;
+    node.expect(kept.contains(offset), Invariant::kDeletedEarly, log,
+                "offset " + std::to_string(offset) + " of the backup was not set aside");
+  }
+}
+
 /// The fenced node does whatever could delete objects, and ends by deleting its topic.
 void retire_fenced_log(Node& node, std::size_t log, sim::Random& random) {
   const RemoteLogId id{name_of_log(log), node.handle(log).topic_id()};
@@ -124,7 +181,14 @@ void return_from_backup(Node& node, std::size_t log, sim::Random& random) {
   node.incarnation(log).end_truncation(std::max(copy_end, manifest.end));
   forget_backups(node, log);
   copy_back(node, log, *backup, random);
-  if (random.percent(40)) arm_bucket_faults(node.world, random);
+  if (random.percent(40)) {
+    arm_bucket_faults(node.world, random);
+  } else if (random.percent(70)) {
+    node.trace("  as a snapshot, which only the bucket shows to be stale");
+    static_cast<void>(node.machine.disk().remove_file(node.incarnation(log).directory + '/' +
+                                                      to_string(id.name) + '/' +
+                                                      std::string(kUnconfirmedFile)));
+  }
   start_store(node, random, false);
   try_to_work(node, log, random);
   if (random.percent(30)) restart_store(node, random);
@@ -133,12 +197,8 @@ void return_from_backup(Node& node, std::size_t log, sim::Random& random) {
   // an epoch that its backup lacks from that of another node.
   if (manifest.writer_epoch >= 0 && node.can_use(log)) change_leader(node, log);
   try_to_work(node, log, random);
-  // If the bucket has no batch to compare, only the operator knows that the history is the same.
-  if (node.can_use(log) && (manifest.segments.empty() || manifest.start >= copy_end) &&
-      !node.attempted("Log::sync_remote", node.handle(log).sync_remote()))
-    expect_completed(node, log, "restart_from_remote",
-                     [&] { return node.handle(log).restart_from_remote(); });
   expect_whole(node, log, random);
+  if (node.can_use(log)) check_set_aside(node, log, *backup, manifest.start);
 }
 
 void replace_running_node(Node& node, std::size_t log, sim::Random& random) {
@@ -177,10 +237,10 @@ void toggle_tiering(Node& node, std::size_t log, sim::Random& random) {
     node.incarnation(log).allow_removal_below(node.swarm.maintains ? offsets.last_stable
                                                                    : offsets.local_start);
     node.incarnation(log).uploaded_end = 0;
-    set_tiering(node, log, false);
+    switch_tiering(node, log, false, random);
     try_to_work(node, log, random);
   }
-  if (node.can_use(log) && random.percent(75)) set_tiering(node, log, true);
+  if (node.can_use(log) && random.percent(75)) switch_tiering(node, log, true, random);
   expect_whole(node, log, random);
 }
 
