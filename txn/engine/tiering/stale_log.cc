@@ -111,8 +111,10 @@ Status StaleLog::reconcile(LeaderEpoch epoch) {
 Status StaleLog::continue_from_bucket(const Agreement& agreement) {
   const RemoteManifest& manifest = stored_.manifest;
   const Offset end = state_.local.written_end;
-  const bool has_rival = state_.standing == BucketStanding::kContradicted;
-  ONCELOG_TRY(adopt_history(agreement, has_rival ? LocalOnly::kRefused : LocalOnly::kSetAside));
+  // A log that has seen this manifest has truncated itself, so its records are the later ones.
+  const bool is_outdated =
+      state_.standing != BucketStanding::kContradicted && manifest.serial > state_.copy->serial;
+  ONCELOG_TRY(adopt_history(agreement, is_outdated ? LocalOnly::kSetAside : LocalOnly::kRefused));
   if (agreement.kind != Agreement::Kind::kAgrees) {
     core_.notify(StoreEvent::Kind::kWarning, "the log ended at offset " + std::to_string(end) +
                                                  ", and continues the bucket's history at offset " +
@@ -190,9 +192,10 @@ Status StaleLog::set_records_aside(bool is_replaced, LocalOnly fate) {
       find_local_only_records(core_, state_, stored_.manifest, step_.bucket(), is_replaced));
   if (records.first >= records.end) return {};
   if (fate == LocalOnly::kRefused && records.cause != Cause::kDeleted) {
-    return step_.diverged({.reason = records.describe() +
-                                     "; both are kept. Stop any other writer of the bucket, and "
-                                     "restart to set the log's records aside"});
+    return step_.diverged(
+        {.reason = records.describe() +
+                   "; both are kept, because the log was truncated or the bucket has another "
+                   "writer. Stop such a writer and restart, or set the partition aside"});
   }
   ONCELOG_TRY_ASSIGN(const std::string directory,
                      keep_stray_segments(step_, records.first, records.end));
