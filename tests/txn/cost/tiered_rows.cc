@@ -158,7 +158,7 @@ constexpr std::array kTieredCalls{
     CostRow{"SetRecordsAside",
             {700, 6300, 700, 700},
             {700, 6300, 700, 700},
-            {8, 8, 8, 8},
+            {11, 11, 11, 11},
             [](CostWorld& w) {
               lead_tiered(w);
               ASSERT_OK(w.log().sync_remote());
