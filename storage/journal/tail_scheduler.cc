@@ -125,6 +125,9 @@ std::int64_t TailScheduler::piece_bytes_min() const {
 bool TailScheduler::may_request() const {
   const auto writebacks = static_cast<std::size_t>(writebacks_begun_ - writebacks_done_);
   if (is_paced() && requests_ + writebacks >= kPacedMax) return false;
+  // A busy shard has few rounds per frame. With a few writes in each, frames would wait for the
+  // handovers although the device has time.
+  if (is_paced() && piece_bytes_min() > 0) return true;
   return requests_ < kRequestsMin || (requests_ < kRequestsMax && requested_bytes_ < large_bytes_);
 }
 
