@@ -138,15 +138,17 @@ Result<VerificationGuard> ProducerState::start_verification(ProducerId producer_
   return verification.guard;
 }
 
-std::size_t ProducerState::expire(TimestampMs now_ms) {
+std::size_t ProducerState::expire(TimestampMs now_ms, std::optional<std::size_t> bucket) {
   // Producers choose their timestamps, so subtracting one could overflow. Compare them instead.
   const TimestampMs limit =
       now_ms - std::clamp<std::int64_t>(options_.expiration_ms, 0, INT64_MAX / 2);
   std::erase_if(verifications_,
                 [limit](const auto& entry) { return entry.second.created_ms <= limit; });
-  const std::size_t expired = producers_.erase_if([limit](const KnownProducer& producer) {
+  const auto is_idle = [limit](const KnownProducer& producer) {
     return !producer.has_open_txn() && producer.last_timestamp <= limit;
-  });
+  };
+  const std::size_t expired =
+      bucket ? producers_.erase_in_bucket(*bucket, is_idle) : producers_.erase_if(is_idle);
   recent_batches_.remove_unknown(producers_);
   return expired;
 }

@@ -145,7 +145,8 @@ class ProducerState {
 
   /// Removes producers without an open transaction for which now - last_timestamp >= expiration_ms,
   /// and pending verifications of that age. Returns the number of producers removed.
-  std::size_t expire(TimestampMs now_ms);
+  /// With `bucket`, it visits only that part of the table.
+  std::size_t expire(TimestampMs now_ms, std::optional<std::size_t> bucket = std::nullopt);
   std::uint64_t evicted_count() const { return evicted_count_; }
 
   /// Inserts an entry from a snapshot or the sidecar, and recreates its open transaction. Call it

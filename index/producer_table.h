@@ -90,6 +90,9 @@ class ProducerTable {
   /// Scans the whole table. Returns the number of producers erased.
   template <class Predicate>
   std::size_t erase_if(Predicate should_erase);
+  /// The same for one bucket, if it exists.
+  template <class Predicate>
+  std::size_t erase_in_bucket(std::size_t index, Predicate should_erase);
   void clear() { *this = ProducerTable(); }
 
   /// Calls `visit` for the producers in bucket `turn` modulo the bucket count. These are about
@@ -140,18 +143,26 @@ class ProducerTable::Iterator {
 template <class Predicate>
 std::size_t ProducerTable::erase_if(Predicate should_erase) {
   const std::size_t before = size_;
-  for (Bucket& bucket : buckets_) {
-    const std::size_t count = bucket.count;
-    for (KnownProducer& producer : bucket.slots) {
-      if (producer.id == kNoProducerId || !should_erase(std::as_const(producer))) continue;
-      producer = KnownProducer();
-      --bucket.count;
-    }
-    if (bucket.count == count) continue;
-    size_ -= count - bucket.count;
-    resize(bucket, bucket.count);  // rehash, because the freed slots would cut probes short
-  }
+  for (std::size_t index = 0; index < buckets_.size(); ++index)
+    erase_in_bucket(index, should_erase);
   return before - size_;
+}
+
+template <class Predicate>
+std::size_t ProducerTable::erase_in_bucket(std::size_t index, Predicate should_erase) {
+  if (index >= buckets_.size()) return 0;
+  Bucket& bucket = buckets_[index];
+  std::size_t erased = 0;
+  for (KnownProducer& producer : bucket.slots) {
+    if (producer.id == kNoProducerId || !should_erase(std::as_const(producer))) continue;
+    producer = KnownProducer();
+    ++erased;
+  }
+  bucket.count -= erased;
+  size_ -= erased;
+  // Rehash, because the freed slots would cut probes short.
+  if (erased > 0) resize(bucket, bucket.count);
+  return erased;
 }
 
 template <class Visit>

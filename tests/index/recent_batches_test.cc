@@ -96,6 +96,22 @@ TEST_F(KeptHashes, ExpireWithTheirProducer) {
   EXPECT_EQ(state.recent_batches().all(), std::vector{recent_.all().back()});
 }
 
+TEST_F(KeptHashes, ExpireWithTheirBucketOfProducers) {
+  constexpr ProducerId kCount = 140'000;
+  add(1, 0, 1);
+  ProducerState state({.expiration_ms = 10});
+  for (ProducerId id = 0; id < kCount; ++id)
+    state.restore(id, {.last_timestamp = id == 2 ? 100 : 0});
+  state.recent_batches() = recent_;
+
+  for (std::size_t bucket = 0; bucket <= state.producers().bucket_count(); ++bucket) {
+    EXPECT_LT(state.expire(100, bucket), 100'000U);
+    EXPECT_EQ(state.recent_batches().all().empty(), !state.find(1).has_value());
+  }
+
+  EXPECT_EQ(state.producers().size(), 1U);
+}
+
 TEST_F(KeptHashes, ExtendAVersion4SidecarToVersion5) {
   add(7, 3, 2);
   Sidecar sidecar;

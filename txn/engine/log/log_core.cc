@@ -270,6 +270,13 @@ Result<std::size_t> LogCore::expire_producers() {
   return tail_.producers().expire(env_.clock->wall_ms());
 }
 
+void LogCore::expire_producers_from(std::size_t bucket) {
+  if (!lifecycle_.check_open().ok()) return;
+  tail_.producers().expire(env_.clock->wall_ms(), bucket);
+  if (bucket + 1 < tail_.producers().producers().bucket_count())
+    route().post([self = shared_from_this(), bucket] { self->expire_producers_from(bucket + 1); });
+}
+
 std::vector<ScrubbedSegment> LogCore::segments_to_scrub() const {
   std::vector<ScrubbedSegment> out;
   const std::vector<std::shared_ptr<LogSegment>>& segments = segments_.all();

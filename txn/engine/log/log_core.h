@@ -214,6 +214,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// Called if the store has a transaction coordinator. The opening thread may call it too.
   void require_verification();
   Result<std::size_t> expire_producers();
+  /// Visits one bucket of the table per message, so that appends are not delayed.
+  void expire_producers_from(std::size_t bucket);
 
   // ---- maintenance
   LogGate& gate() { return gate_; }

@@ -50,7 +50,7 @@ Housekeeping::Housekeeping(const StoreOptions& options, Clock& clock, Shard& sha
 
 void Housekeeping::tick(const LogRegistry& logs) {
   advance(retention_, logs, start_retention);
-  advance(expiry_, logs, [](LogCore& log) { static_cast<void>(log.expire_producers()); });
+  advance(expiry_, logs, [](LogCore& log) { log.expire_producers_from(0); });
   advance(uploads_, logs, sync_if_due);
   measure_log_state(logs);
   if (!is_compacting_) shrink_internal_log(logs);
