@@ -36,9 +36,9 @@ struct Timing {
 using Timings = Result<std::vector<Timing>>;
 
 struct Workload {
-  const char* name;
-  int percent;  // of N
-  Timings (*measure)(const Workload& workload, int count, const std::string& root);
+  const char* name = "";
+  int percent = 0;  // of N
+  Timings (*measure)(const Workload& workload, int count, const std::string& root) = nullptr;
   Status (*add)(Log& log, int i) = nullptr;
   bool merges = true;  // whether compaction may merge segments
 };

@@ -119,7 +119,8 @@ TEST_F(BatchCrash, ANewLogIsCompleteOrAbsent) {
 TEST_F(BatchCrash, TheCleanMarkerFollowsTheFilesOfAllLogs) {
   populate();
   const Files before = log_files(*disk_);
-  const Disks disks = crashes_during([&] { EXPECT_TRUE(store_->close().ok()); }, 2);
+  // The logs have unsaved aborts, so one syncfs separates each .txnindex from its sidecar.
+  const Disks disks = crashes_during([&] { EXPECT_TRUE(store_->close().ok()); }, 3);
   const Files after = log_files(*disk_);
 
   EXPECT_TRUE(disks.back()->read_file("one/.kafka_cleanshutdown").ok());
