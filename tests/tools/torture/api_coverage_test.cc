@@ -98,6 +98,7 @@ Names read_only_functions() {
     ReadOnlyStore::open ReadOnlyLog::refresh ReadOnlyLog::read ReadOnlyLog::offset_for_time
     ReadOnlyLog::state ReadOnlyLog::options ReadOnlyLog::refreshing ReadOnlyLog::adopt
     TransactionCoordinator::verify TransactionCoordinator::describe TransactionCoordinator::list
+    TransactionCoordinator::summarize
     OffsetStore::start_verification OffsetStore::offsets OffsetStore::stable_offsets
     OffsetStore::groups OffsetStore::stored_groups Consumer::open Consumer::poll Consumer::seek
     OffsetStore::group_type OffsetStore::other_groups OffsetStore::consumer_groups
