@@ -25,7 +25,6 @@
 #include "txn/engine/checkpoint/sidecar_builder.h"
 #include "txn/engine/maintenance/checkpoint_scheduler.h"
 #include "txn/engine/maintenance/file_reaper.h"
-#include "txn/engine/maintenance/retention_rules.h"
 #include "txn/engine/remote/manifest_copy.h"
 #include "txn/engine/segment/segment_set.h"
 #include "txn/engine/state/background_tasks.h"
@@ -35,6 +34,7 @@
 #include "txn/engine/state/log_lifecycle.h"
 #include "txn/engine/state/log_metadata.h"
 #include "txn/engine/state/log_tasks.h"
+#include "txn/engine/state/retention_rules.h"
 
 namespace oncelog {
 

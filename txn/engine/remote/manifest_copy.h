@@ -18,11 +18,11 @@
 
 #include "recovery/plan/recover.h"
 #include "storage/base/thread_annotations.h"
-#include "txn/engine/maintenance/retention_rules.h"
 #include "txn/engine/remote/bucket_limits.h"
 #include "txn/engine/remote/sync_state.h"
 #include "txn/engine/remote/tier_mode.h"
 #include "txn/engine/state/log_context.h"
+#include "txn/engine/state/retention_rules.h"
 
 namespace oncelog {
 

@@ -1,5 +1,5 @@
 // The retention decision. Sizes are summed in 64 bits, because a log can exceed 2 GiB.
-#include "txn/engine/maintenance/retention_rules.h"
+#include "txn/engine/state/retention_rules.h"
 
 namespace oncelog {
 
