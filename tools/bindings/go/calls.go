@@ -19,6 +19,11 @@ func (s slots) acquire(ctx context.Context, closing <-chan struct{}) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	select { // much cheaper than the select below
+	case s <- struct{}{}:
+		return nil
+	default:
+	}
 	select {
 	case s <- struct{}{}:
 		return nil

@@ -192,6 +192,9 @@ func (c *Consumer) poll() (records []ConsumedRecord, err error) {
 		}
 		record := C.oncelog_record{struct_size: C.sizeof_oncelog_record}
 		var name C.oncelog_partition
+		if count > 0 {
+			records = make([]ConsumedRecord, 0, count)
+		}
 		for i := C.size_t(0); i < count; i++ {
 			if err := check(C.oncelog_consumer_record(raw, i, &record, &name)); err != nil {
 				return err

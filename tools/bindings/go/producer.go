@@ -87,7 +87,25 @@ func (p *Producer) BeginWithContext(ctx context.Context, consumer *Consumer) err
 }
 
 // Send sends a record. With linger.ms or in a transaction, Flush or Commit acknowledges it.
-func (p *Producer) Send(log *Log, record Record) error { return p.SendContext(blocking, log, record) }
+func (p *Producer) Send(log *Log, record Record) error {
+	return p.withRecord(&record, func(raw *C.oncelog_producer, record *C.oncelog_record) error {
+		return log.handle.use(func(log *C.oncelog_log) error { return check(C.oncelog_producer_send(raw, log, record)) })
+	})
+}
+
+// withRecord runs call on the caller's goroutine. Unlike do, it therefore allocates no closures.
+func (p *Producer) withRecord(record *Record, call func(*C.oncelog_producer, *C.oncelog_record) error) error {
+	if p.handle == nil {
+		return errClosed()
+	}
+	if err := p.turn.acquire(blocking, p.handle.closing); err != nil {
+		return err
+	}
+	defer p.turn.release()
+	return p.handle.use(func(raw *C.oncelog_producer) error {
+		return record.use(func(record *C.oncelog_record) error { return call(raw, record) })
+	})
+}
 
 // SendContext is Send with a context.
 func (p *Producer) SendContext(ctx context.Context, log *Log, record Record) error {
@@ -97,7 +115,12 @@ func (p *Producer) SendContext(ctx context.Context, log *Log, record Record) err
 
 // SendTo is Send to the partition of topic that Kafka's Java client chooses for the key.
 func (p *Producer) SendTo(topic string, record Record) error {
-	return p.SendToContext(blocking, topic, record)
+	if err := checkText(topic); err != nil {
+		return err
+	}
+	return p.withRecord(&record, func(raw *C.oncelog_producer, record *C.oncelog_record) error {
+		return check(C.oncelog_producer_send_to(raw, cText(topic), record))
+	})
 }
 
 // SendToContext is SendTo with a context.

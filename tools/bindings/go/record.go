@@ -4,7 +4,11 @@ package oncelog
 // #include <stdlib.h>
 import "C"
 
-import "unsafe"
+import (
+	"runtime"
+	"sync"
+	"unsafe"
+)
 
 // Header is a record header. A nil value differs from an empty one.
 type Header struct {
@@ -21,20 +25,59 @@ type Record struct {
 	Headers     []Header
 }
 
+// scratch is C memory. Small ones are reused, because each call into C costs more than the copy.
+type scratch struct{ memory unsafe.Pointer }
+
+const scratchBytes = 4096
+
+var scratches sync.Pool
+
+// takeScratch returns size bytes, zeroed as Go's write barrier requires, or nil.
+func takeScratch(size int) *scratch {
+	if size <= scratchBytes {
+		if reused, found := scratches.Get().(*scratch); found {
+			bytes := unsafe.Slice((*byte)(reused.memory), size)
+			for i := range bytes {
+				bytes[i] = 0
+			}
+			return reused
+		}
+		size = scratchBytes
+	}
+	s := &scratch{C.calloc(1, C.size_t(size))}
+	if s.memory == nil {
+		return nil
+	}
+	if size == scratchBytes {
+		runtime.SetFinalizer(s, func(s *scratch) { C.free(s.memory) })
+	}
+	return s
+}
+
+// release takes the size that was passed to takeScratch.
+func (s *scratch) release(size int) {
+	if size <= scratchBytes {
+		scratches.Put(s)
+	} else {
+		C.free(s.memory)
+	}
+}
+
 // use copies the record into one C allocation, because cgo forbids Go pointers inside a struct and
 // Go 1.19 cannot pin them.
 func (r *Record) use(call func(*C.oncelog_record) error) error {
-	arrayBytes := len(r.Headers) * C.sizeof_oncelog_header
-	size := arrayBytes + len(r.Key) + len(r.Value) + 1 // an empty last field needs an address
+	structBytes := C.sizeof_oncelog_record + len(r.Headers)*C.sizeof_oncelog_header
+	size := structBytes + len(r.Key) + len(r.Value) + 1 // an empty last field needs an address
 	for _, header := range r.Headers {
 		size += len(header.Key) + len(header.Value)
 	}
-	memory := C.calloc(1, C.size_t(size)) // zeroed, as Go's write barrier requires
-	if memory == nil {
+	space := takeScratch(size)
+	if space == nil {
 		return newError(ErrNoMemory, "cannot allocate %d bytes for a record", size)
 	}
-	defer C.free(memory)
-	rest := unsafe.Slice((*byte)(memory), size)[arrayBytes:]
+	defer space.release(size)
+	memory := space.memory
+	rest := unsafe.Slice((*byte)(memory), size)[structBytes:]
 	put := func(field []byte) (stored C.oncelog_bytes) {
 		if field != nil {
 			stored = C.oncelog_bytes{data: unsafe.Pointer(&rest[0]), size: C.size_t(len(field))}
@@ -42,19 +85,20 @@ func (r *Record) use(call func(*C.oncelog_record) error) error {
 		}
 		return stored
 	}
-	raw := C.oncelog_record{
+	raw := (*C.oncelog_record)(memory)
+	*raw = C.oncelog_record{
 		struct_size:  C.sizeof_oncelog_record,
 		timestamp_ms: C.int64_t(r.TimestampMs),
 		key:          put(r.Key),
 		value:        put(r.Value),
-		headers:      (*C.oncelog_header)(memory),
+		headers:      (*C.oncelog_header)(unsafe.Add(memory, C.sizeof_oncelog_record)),
 		header_count: C.size_t(len(r.Headers)),
 	}
 	headers := unsafe.Slice(raw.headers, len(r.Headers))
 	for i, header := range r.Headers {
 		headers[i] = C.oncelog_header{key: put([]byte(header.Key)), value: put(header.Value)}
 	}
-	return call(&raw)
+	return call(raw)
 }
 
 func cloneBytes(bytes []byte) []byte {
