@@ -20,8 +20,8 @@ std::string describe_compaction(const CompactionResult& pass) {
   text += std::to_string(pass.records_read - pass.records_written) + " of " +
           std::to_string(pass.records_read) + " records below offset " +
           std::to_string(pass.cleaned_to) + " (" + std::to_string(pass.records_without_key) +
-          " without a key); " + std::to_string(pass.bytes_read) + " bytes before, " +
-          std::to_string(pass.bytes_written) + " after";
+          " without a key); " + std::to_string(pass.bytes_read) + " bytes read, " +
+          std::to_string(pass.bytes_written) + " written";
   return text;
 }
 
