@@ -40,7 +40,7 @@ smoke oncelog bench disk --ms 20 .
 smoke oncelog bench compare --ms 20 --rounds 1
 smoke oncelog bench compare --workload many-logs --logs 16 --journal-mib 1 --ms 20 --rounds 1
 ONCELOG_BENCH_DIR=$scratch smoke "$cloud_volume" "$bin/oncelog" --engines oncelog,rocksdb --smoke
-for workload in buffered-append fetch recovery job; do
+for workload in buffered-append fetch recovery job fetch-latency; do
   smoke oncelog bench compare --workload "$workload" --log-mib 1 --ms 20 --rounds 1
 done
 

@@ -14,12 +14,15 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.ControlRecordType;
+import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.FileRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -41,6 +44,7 @@ import org.apache.kafka.storage.log.metrics.BrokerTopicStats;
  */
 public final class LogPeer {
   private static final int FETCH_BYTES = 1 << 20;
+  private static final int TIMED_FETCH_BYTES = 64 << 10;
   private static final BrokerTopicStats STATS = new BrokerTopicStats();
   // Has room for a batch that is larger than the fetch size.
   private static final ByteBuffer PAGE = ByteBuffer.allocateDirect(2 * FETCH_BYTES);
@@ -48,6 +52,7 @@ public final class LogPeer {
   private final KafkaScheduler scheduler = new KafkaScheduler(1);
   private final String workload;
   private final int threads;
+  private final SimpleRecord[] batchRecords;
   private final byte[] batch;
   private final long runNanos;
   private final long logBytes;
@@ -57,7 +62,8 @@ public final class LogPeer {
     String[] words = request.split(" ", 7);
     workload = words[0];
     threads = Integer.parseInt(words[1]);
-    batch = encodeBatch(Integer.parseInt(words[2]), Integer.parseInt(words[3]));
+    batchRecords = makeRecords(Integer.parseInt(words[2]), Integer.parseInt(words[3]));
+    batch = encodeBatch(batchRecords);
     runNanos = Long.parseLong(words[4]) * 1_000_000;
     logBytes = Long.parseLong(words[5]);
     directory = Path.of(words[6], "bench-0");
@@ -77,11 +83,15 @@ public final class LogPeer {
     }
   }
 
-  private static byte[] encodeBatch(int count, int valueBytes) {
+  private static SimpleRecord[] makeRecords(int count, int valueBytes) {
     byte[] value = new byte[valueBytes];
     Arrays.fill(value, (byte) 'x');
     SimpleRecord[] records = new SimpleRecord[count];
     Arrays.fill(records, new SimpleRecord(System.currentTimeMillis(), value));
+    return records;
+  }
+
+  private static byte[] encodeBatch(SimpleRecord[] records) {
     ByteBuffer encoded = MemoryRecords.withRecords(Compression.NONE, records).buffer();
     byte[] bytes = new byte[encoded.remaining()];
     encoded.get(bytes);
@@ -95,6 +105,7 @@ public final class LogPeer {
         case "append" -> append(Map.of("flush.messages", "1"));
         case "buffered-append" -> append(Map.of());
         case "fetch" -> fetch();
+        case "tailing", "cached", "cold", "committed" -> fetchLatency();
         case "recovery" -> recover();
         default -> throw new IllegalArgumentException("unknown workload " + workload);
       };
@@ -129,10 +140,7 @@ public final class LogPeer {
       if (workload.equals("append") && log.recoveryPoint() != log.logEndOffset()) {
         throw new IllegalStateException("flushed only up to offset " + log.recoveryPoint());
       }
-      long[] nanos = all.build().sorted().toArray();
-      return String.format(Locale.ROOT, "{\"per_second\": %f, \"p50_us\": %f, \"p99_us\": %f}",
-          nanos.length * 1e9 / elapsed, nanos[nanos.length / 2] / 1e3,
-          nanos[(int) (nanos.length * 0.99)] / 1e3);
+      return "{" + latencyFigures(all.build().sorted().toArray(), elapsed) + "}";
     } finally {
       pool.shutdown();
     }
@@ -153,10 +161,40 @@ public final class LogPeer {
 
   private void fill(UnifiedLog log) throws IOException {
     for (long bytes = 0; bytes < logBytes; bytes += batch.length) {
-      log.appendAsLeader(nextBatch(), 0);
+      if (workload.equals("committed")) {
+        appendTransaction(log, (int) (bytes / batch.length));
+      } else {
+        log.appendAsLeader(nextBatch(), 0);
+      }
     }
     log.flush(false);
-    log.updateHighWatermark(log.logEndOffset());
+    log.updateHighWatermark(log.logEndOffsetMetadata());
+  }
+
+  /** Every tenth transaction is aborted. */
+  private void appendTransaction(UnifiedLog log, int index) {
+    log.appendAsFollower(MemoryRecords.withTransactionalRecords(log.logEndOffset(),
+        Compression.NONE, 1, (short) 0, index * batchRecords.length, 0, batchRecords), 0);
+    var outcome = index % 10 == 0 ? ControlRecordType.ABORT : ControlRecordType.COMMIT;
+    log.appendAsFollower(MemoryRecords.withEndTransactionMarker(log.logEndOffset(),
+        System.currentTimeMillis(), 0, 1, (short) 0, new EndTransactionMarker(outcome, 0)), 0);
+  }
+
+  private record Page(int bytes, long nextOffset) {}
+
+  /** Copies whole batches into memory, and verifies their CRCs. */
+  private static Page read(UnifiedLog log, long offset, int bytesMax, FetchIsolation isolation)
+      throws IOException {
+    var slice = (FileRecords) log.read(offset, bytesMax, isolation, true).records;
+    slice.readInto(PAGE.clear().limit(slice.sizeInBytes()), 0);
+    int bytes = 0;
+    long next = offset;
+    for (RecordBatch fetched : MemoryRecords.readableRecords(PAGE).batches()) {
+      fetched.ensureValid();
+      bytes += fetched.sizeInBytes();
+      next = fetched.nextOffset();
+    }
+    return new Page(bytes, next);
   }
 
   private String fetch() throws IOException {
@@ -166,18 +204,69 @@ public final class LogPeer {
       long bytes = 0;
       long begin = System.nanoTime();
       do {
-        var slice = (FileRecords) log.read(offset, FETCH_BYTES, FetchIsolation.HIGH_WATERMARK, true)
-            .records;
-        slice.readInto(PAGE.clear().limit(slice.sizeInBytes()), 0);
-        for (RecordBatch fetched : MemoryRecords.readableRecords(PAGE).batches()) {
-          fetched.ensureValid();
-          bytes += fetched.sizeInBytes();
-          offset = fetched.nextOffset();
-        }
-        offset %= log.logEndOffset();
+        Page page = read(log, offset, FETCH_BYTES, FetchIsolation.HIGH_WATERMARK);
+        bytes += page.bytes();
+        offset = page.nextOffset() % log.logEndOffset();
       } while (System.nanoTime() - begin < runNanos);
       return throughput(bytes, begin);
     }
+  }
+
+  private String fetchLatency() throws Exception {
+    boolean isTailing = workload.equals("tailing");
+    var isolation =
+        workload.equals("committed") ? FetchIsolation.TXN_COMMITTED : FetchIsolation.HIGH_WATERMARK;
+    try (UnifiedLog log = open(isTailing ? Map.of("flush.messages", "1") : Map.of())) {
+      if (!isTailing) {
+        fill(log);
+      }
+      var random = new Random(1);
+      LongStream.Builder latencies = LongStream.builder();
+      long bytes = 0;
+      long deviceBytes = deviceBytesRead();
+      long begin = System.nanoTime();
+      do {
+        long offset = isTailing ? appendVisibly(log) : random.nextLong(log.logEndOffset());
+        if (workload.equals("cold")) {
+          evict(log);
+        }
+        long before = System.nanoTime();
+        bytes += read(log, offset, TIMED_FETCH_BYTES, isolation).bytes();
+        latencies.add(System.nanoTime() - before);
+      } while (System.nanoTime() - begin < runNanos);
+      long[] nanos = latencies.build().sorted().toArray();
+      return String.format(Locale.ROOT, "{%s, \"read_bytes\": %d, \"read_device_bytes\": %d}",
+          latencyFigures(nanos, runNanos), bytes / nanos.length,
+          (deviceBytesRead() - deviceBytes) / nanos.length);
+    }
+  }
+
+  /** Returns the offset of a new batch, which is below the high watermark. */
+  private long appendVisibly(UnifiedLog log) throws IOException {
+    long offset = log.appendAsLeader(nextBatch(), 0).firstOffset();
+    log.maybeIncrementHighWatermark(log.logEndOffsetMetadata());
+    return offset;
+  }
+
+  /** Java 17 cannot call posix_fadvise, so dd does. */
+  private static void evict(UnifiedLog log) throws IOException, InterruptedException {
+    String segment = log.activeSegment().log().file().getPath();
+    var dd = new ProcessBuilder("dd", "if=" + segment, "iflag=nocache", "count=0", "status=none");
+    if (dd.start().waitFor() != 0) {
+      throw new IOException("dd cannot evict " + segment);
+    }
+  }
+
+  private static long deviceBytesRead() throws IOException {
+    String counters = Files.readString(Path.of("/proc/thread-self/io"));
+    return Long.parseLong(counters.replaceAll("(?s).*read_bytes: (\\d+).*", "$1"));
+  }
+
+  private static String latencyFigures(long[] sortedNanos, long elapsed) {
+    int count = sortedNanos.length;
+    return String.format(Locale.ROOT, "\"per_second\": %f, \"p50_us\": %f, \"p99_us\": %f",
+        count * 1e9 / elapsed, sortedNanos[count / 2] / 1e3,
+        sortedNanos[(int) (count * 0.99)] / 1e3);
   }
 
   private String recover() throws IOException {

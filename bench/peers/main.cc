@@ -67,6 +67,11 @@ std::vector<baseline::Mode> engines() {
                      "[--ms 1000] [--warm-up-mib N] [--cold-read 0]: per_second, p50_us, p99_us, "
                      "cpu_us; with --cold-read 1 also read_ms, read_bytes, read_device_bytes",
                      measure_rocksdb_groups});
+    modes.push_back({"rocksdb-fetches",
+                     "--dir D --kind tailing|cached|cold [--bytes 1024] [--log-bytes 1048576] "
+                     "[--fetch-bytes 65536] [--ms 1000]: per_second, p50_us, p99_us, read_bytes, "
+                     "read_device_bytes",
+                     measure_rocksdb_fetches});
   }
 #endif
 #ifdef ONCELOG_PEER_SQLITE

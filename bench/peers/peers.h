@@ -34,6 +34,9 @@ std::unique_ptr<Engine> open_sqlite(const std::string& directory);
 /// Runs the many-log workload with one synced write batch per group. REQUIRES: RocksDB is loaded.
 void measure_rocksdb_groups(const baseline::Arguments& arguments);
 
+/// Times single fetches from one log. REQUIRES: RocksDB is loaded.
+void measure_rocksdb_fetches(const baseline::Arguments& arguments);
+
 /// Runs the job that copies rows and stores its position. REQUIRES: SQLite is loaded.
 void measure_sqlite_job(const baseline::Arguments& arguments);
 

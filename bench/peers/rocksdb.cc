@@ -1,6 +1,5 @@
 // RocksDB with synced writes: with its defaults, and tuned as a store of many logs.
 #include <fcntl.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -20,24 +19,10 @@
 #include "bench/baseline/group_load.h"
 #include "bench/peers/library.h"
 #include "bench/peers/peers.h"
+#include "bench/peers/rocksdb_database.h"
 
 namespace oncelog::peers {
 namespace {
-
-/// `trouble` is what the C interface leaves behind: a text, or null.
-void check(const char* trouble) {
-  if (trouble == nullptr) return;
-  errno = 0;  // the message has the cause
-  baseline::fail(std::string("rocksdb: ") + trouble);
-}
-
-/// Keys that sort by their number.
-std::array<char, 8> key_bytes(std::uint64_t key) {
-  std::array<char, 8> bytes{};
-  for (std::size_t i = 0; i < bytes.size(); ++i)
-    bytes[i] = static_cast<char>(key >> (56 - 8 * i));
-  return bytes;
-}
 
 /// Recycled WAL files spare each sync the file's metadata. RocksDB recycles them only in this
 /// recovery mode. Universal compaction rewrites appended data least often, and with blob files it
@@ -52,77 +37,6 @@ void tune_for_logs(rocksdb_options_t* options, std::int64_t memtable_bytes) {
   ONCELOG_LOADED(rocksdb_options_set_enable_blob_files)(options, 1);
 }
 
-class RocksDb final : public Engine {
- public:
-  /// Takes ownership of `options`.
-  RocksDb(const std::string& directory, rocksdb_options_t* options) {
-    ONCELOG_LOADED(rocksdb_options_set_create_if_missing)(options, 1);
-    ONCELOG_LOADED(rocksdb_options_set_compression)(options, rocksdb_no_compression);
-    char* trouble = nullptr;
-    db_ = ONCELOG_LOADED(rocksdb_open)(options, directory.c_str(), &trouble);
-    check(trouble);
-    ONCELOG_LOADED(rocksdb_options_destroy)(options);
-    ONCELOG_LOADED(rocksdb_writeoptions_set_sync)(synced_, 1);
-  }
-  RocksDb(const RocksDb&) = delete;
-  RocksDb& operator=(const RocksDb&) = delete;
-  ~RocksDb() override {
-    ONCELOG_LOADED(rocksdb_writeoptions_destroy)(synced_);
-    ONCELOG_LOADED(rocksdb_close)(db_);
-  }
-
-  void commit(std::uint64_t first_key, int count, const std::string& value) override {
-    rocksdb_writebatch_t* const batch = ONCELOG_LOADED(rocksdb_writebatch_create)();
-    for (int i = 0; i < count; ++i) {
-      const auto key = key_bytes(first_key + static_cast<std::uint64_t>(i));
-      ONCELOG_LOADED(rocksdb_writebatch_put)
-      (batch, key.data(), key.size(), value.data(), value.size());
-    }
-    write(batch);
-    ONCELOG_LOADED(rocksdb_writebatch_destroy)(batch);
-  }
-
-  void write(rocksdb_writebatch_t* batch) {
-    char* trouble = nullptr;
-    ONCELOG_LOADED(rocksdb_write)(db_, synced_, batch, &trouble);
-    check(trouble);
-  }
-
-  /// Writes the memtable to a table file.
-  void flush() {
-    rocksdb_flushoptions_t* const waiting = ONCELOG_LOADED(rocksdb_flushoptions_create)();
-    char* error = nullptr;
-    ONCELOG_LOADED(rocksdb_flush)(db_, waiting, &error);
-    check(error);
-    ONCELOG_LOADED(rocksdb_flushoptions_destroy)(waiting);
-  }
-
-  /// Reads the values of all keys before `end` and returns their total size.
-  std::uint64_t read_until(const std::array<char, 8>& end) {
-    rocksdb_readoptions_t* const options = ONCELOG_LOADED(rocksdb_readoptions_create)();
-    ONCELOG_LOADED(rocksdb_readoptions_set_iterate_upper_bound)(options, end.data(), end.size());
-    rocksdb_iterator_t* const at = ONCELOG_LOADED(rocksdb_create_iterator)(db_, options);
-    std::uint64_t total = 0;
-    ONCELOG_LOADED(rocksdb_iter_seek_to_first)(at);
-    while (ONCELOG_LOADED(rocksdb_iter_valid)(at) != 0) {
-      std::size_t bytes = 0;
-      ONCELOG_LOADED(rocksdb_iter_value)(at, &bytes);
-      total += bytes;
-      ONCELOG_LOADED(rocksdb_iter_next)(at);
-    }
-    char* error = nullptr;
-    ONCELOG_LOADED(rocksdb_iter_get_error)(at, &error);
-    check(error);
-    ONCELOG_LOADED(rocksdb_iter_destroy)(at);
-    ONCELOG_LOADED(rocksdb_readoptions_destroy)(options);
-    return total;
-  }
-
- private:
-  rocksdb_t* db_ = nullptr;
-  rocksdb_writeoptions_t* synced_ = ONCELOG_LOADED(rocksdb_writeoptions_create)();
-};
-
 void evict_files(const std::string& directory) {
   for (const auto& entry : std::filesystem::directory_iterator(directory)) {
     const int file = ::open(entry.path().c_str(), O_RDONLY | O_CLOEXEC);
@@ -130,12 +44,6 @@ void evict_files(const std::string& directory) {
       baseline::fail("cannot evict " + entry.path().string());
     ::close(file);
   }
-}
-
-std::int64_t device_bytes_read() {
-  rusage usage{};
-  ::getrusage(RUSAGE_SELF, &usage);
-  return usage.ru_inblock * 512;
 }
 
 /// Opens the closed database without compactions, which would compete with the read, evicts its

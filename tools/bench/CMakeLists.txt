@@ -13,6 +13,7 @@ add_library(oncelog_bench_commands STATIC
   bench_command.cc
   broker_command.cc
   compare_command.cc
+  compare_fetch_latency.cc
   compare_many_logs.cc
   coordinator_command.cc
   disk_command.cc
@@ -75,7 +76,8 @@ add_library(oncelog_bench_commands STATIC
   workloads/journal_progress.cc
   workloads/keyed_log.cc
   workloads/many_logs.cc
-  workloads/mixed_load.cc)
+  workloads/mixed_load.cc
+  workloads/timed_fetches.cc)
 
 pkg_check_modules(oncelog_fuse IMPORTED_TARGET GLOBAL fuse3>=3.12)
 if(oncelog_fuse_FOUND)

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "tools/bench/commands.h"
+#include "tools/bench/compare_fetch_latency.h"
 #include "tools/bench/compare_many_logs.h"
 #include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/default_directory.h"
@@ -63,6 +64,7 @@ struct CompareArguments {
   bool is_durable_append() const { return workload == "append"; }
   bool is_job() const { return workload == "job"; }
   bool reads() const { return workload == "fetch" || workload == "recovery"; }
+  bench::FillShape shape() const { return {log_mib << 20, records, record_bytes}; }
 };
 
 using bench::RunFigures;
@@ -83,8 +85,7 @@ Result<RunFigures> run_other(std::string_view program, std::vector<std::string> 
 Result<RunFigures> run_oncelog(const std::string& directory, const CompareArguments& arguments) {
   const CommitStrategy commit = bench::strategy_named(arguments.commit);
   if (arguments.reads()) {
-    const bench::FillShape shape{arguments.log_mib << 20, arguments.records,
-                                 arguments.record_bytes};
+    const bench::FillShape shape = arguments.shape();
     ONCELOG_TRY_ASSIGN(const double rate,
                        arguments.workload == "fetch"
                            ? bench::measure_log_fetch(directory, shape, arguments.run_ms, commit)
@@ -112,37 +113,23 @@ Result<RunFigures> run_kafka(bench::KafkaPeer& kafka, const std::string& directo
   return bench::figures_in(output);
 }
 
-/// Whether the median of the last third of the rates is at most 3% above that of the third before.
-bool is_steady(const std::vector<double>& rates) {
-  constexpr std::ptrdiff_t kThirdMin = 5;
-  const std::ptrdiff_t third = std::ssize(rates) / 3;
-  if (third < kThirdMin) return false;
-  const auto median_before = [third](std::vector<double>::const_iterator end) {
-    std::vector<double> part(end - third, end);
-    std::ranges::sort(part);
-    return part[part.size() / 2];
-  };
-  return median_before(rates.end()) <= 1.03 * median_before(rates.end() - third);
-}
-
-/// Repeats short runs for the JIT compiler until their rate is steady. Durable appends alternate
-/// with buffered ones, because a slow disk allows too few of them to trigger compilation.
+/// Durable appends alternate with buffered ones, because a slow disk allows too few of them to
+/// trigger compilation.
 Status warm_up_kafka(bench::KafkaPeer& kafka, const std::string& scratch,
                      const CompareArguments& arguments) {
-  if (arguments.warm_up_ms == 0) return {};
   CompareArguments brief = arguments;
   brief.run_ms = std::min<std::int64_t>(arguments.run_ms, 250);
   brief.log_mib = std::min<std::int64_t>(arguments.log_mib, 32);
-  const std::int64_t end_ns = bench::real_clock().now_ns() + arguments.warm_up_ms * 1'000'000;
-  std::vector<double> rates;
-  for (int turn = 0; bench::real_clock().now_ns() < end_ns || !is_steady(rates); ++turn) {
-    if (arguments.is_durable_append())
-      brief.workload = turn % 2 == 0 ? "append" : "buffered-append";
+  const auto rate_of = [&](const std::string& workload) -> Result<double> {
+    brief.workload = workload;
     ONCELOG_TRY_ASSIGN(const TemporaryDirectory own, TemporaryDirectory::make_in(scratch, "run"));
     ONCELOG_TRY_ASSIGN(const RunFigures run, run_kafka(kafka, own.path(), brief));
-    if (!brief.is_durable_append()) rates.push_back(run.per_second);
-  }
-  return {};
+    return run.per_second;
+  };
+  return bench::warm_up_jvm(arguments.warm_up_ms, [&] {
+    const Result<double> rate = rate_of(arguments.workload);
+    return rate.ok() && arguments.is_durable_append() ? rate_of("buffered-append") : rate;
+  });
 }
 
 std::vector<Contender> job_contenders(const CompareArguments& arguments,
@@ -217,19 +204,13 @@ Result<EngineComparison> compare_engines(const CompareArguments& arguments) {
     return make_error(ErrorCode::kInvalidArgument,
                       "--kafka-classpath does not apply to the job workload");
   }
-  if ((arguments.reads() || arguments.is_job()) && arguments.threads != 1) {
-    return make_error(ErrorCode::kInvalidArgument,
-                      text("--threads {}: the {} workload uses one thread", arguments.threads,
-                           arguments.workload));
-  }
   ONCELOG_TRY_ASSIGN(const TemporaryDirectory scratch,
                      TemporaryDirectory::make_in(arguments.directory, "oncelog-bench"));
   EngineComparison result;
   std::vector<Contender> all = contenders(arguments, result.missing);
   std::unique_ptr<bench::KafkaPeer> kafka;
   if (arguments.kafka_class_path.empty()) {
-    if (!arguments.is_job())
-      result.missing.emplace_back("Kafka is not measured: --kafka-classpath was not given");
+    if (!arguments.is_job()) result.missing.emplace_back(bench::kKafkaIsMissing);
   } else {
     ONCELOG_TRY_ASSIGN(kafka, bench::KafkaPeer::start(arguments.kafka_class_path, scratch.path()));
     ONCELOG_TRY(warm_up_kafka(*kafka, scratch.path(), arguments));
@@ -352,6 +333,21 @@ int run_compare(CompareArguments& arguments) {
   }
   arguments.run_ms = arguments.given_run_ms.value_or(arguments.run_ms);
   arguments.rounds = arguments.given_rounds.value_or(arguments.rounds);
+  if (!arguments.workload.ends_with("append") && arguments.threads != 1) {
+    return fail(make_error(ErrorCode::kInvalidArgument,
+                           text("--threads {}: the {} workload uses one thread", arguments.threads,
+                                arguments.workload)));
+  }
+  if (arguments.workload == "fetch-latency") {
+    const Status compared = bench::compare_fetch_latency(
+        {.work = {arguments.shape(), arguments.run_ms, bench::strategy_named(arguments.commit)},
+         .rounds = arguments.rounds,
+         .kafka_class_path = arguments.kafka_class_path,
+         .warm_up_ms = arguments.warm_up_ms,
+         .directory = arguments.directory,
+         .json = arguments.json});
+    return compared.ok() ? kExitFine : fail(compared.error());
+  }
   const Result<EngineComparison> result = compare_engines(arguments);
   if (!result.ok()) return fail(result.error());
   const auto environment = bench::Environment::of_directory(arguments.directory);
@@ -380,13 +376,17 @@ void add_bench_compare(Command& bench) {
       "It runs both commit strategies, one bare journal write and flush per group (the\n"
       "limit), and RocksDB and raft-engine with one synced write batch per group.\n"
       "The job workload copies records exactly once with a Consumer and a Producer, and\n"
-      "between two tables of SQLite.",
+      "between two tables of SQLite.\n"
+      "The fetch-latency workload times tailing, cached, cold and read_committed fetches\n"
+      "on oncelog, RocksDB and Kafka.",
       "oncelog bench compare --threads 64 --dir /var/tmp");
   bench::add_commit_option(command, arguments->commit);
   command
-      .choice("--workload", arguments->workload,
-              {"append", "buffered-append", "fetch", "recovery", "many-logs", "job"},
-              "append, many-logs and job are durable; the others run only on oncelog and Kafka")
+      .choice(
+          "--workload", arguments->workload,
+          {"append", "buffered-append", "fetch", "recovery", "many-logs", "job", "fetch-latency"},
+          "append, many-logs and job are durable; buffered-append, fetch and recovery run only on "
+          "oncelog and Kafka")
       .text("--kafka-classpath", arguments->kafka_class_path,
             "Java class path with Kafka 4.4, such as '/opt/kafka/libs/*'; needs a JDK")
       .seconds("--warm-up", arguments->warm_up_ms,

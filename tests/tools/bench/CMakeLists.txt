@@ -9,6 +9,7 @@ if(ONCELOG_BUILD_TOOLS)
     disk_facts_test.cc
     disk_model_test.cc
     e2e_command_test.cc
+    fetch_latency_test.cc
     histogram_test.cc
     load_test.cc
     many_logs_test.cc

@@ -12,7 +12,7 @@ struct RunFigures {
   double p50_us = 0;
   double p99_us = 0;
   double cpu_us = 0;  ///< CPU time of the process per operation
-  // The read of one whole, uncached log after the run; 0 if there was none.
+  // The read of one whole, uncached log after the run, or the mean timed fetch; otherwise 0.
   double read_ms = 0;
   double read_bytes = 0;
   double read_device_bytes = 0;

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -14,6 +15,7 @@
 #include <spawn.h>
 
 #include "storage/io/os_error.h"
+#include "tools/bench/measure/load.h"
 #include "tools/bench/peers/argument_vector.h"
 #include "tools/bench/peers/kafka_peer_source.h"
 #include "tools/common/child_process.h"
@@ -35,7 +37,31 @@ std::string jvm_failure_in(const std::string& path) {
   return last;
 }
 
+/// Whether the median of the last third of the rates is at most 3% above that of the third before.
+bool is_steady(const std::vector<double>& rates) {
+  constexpr std::ptrdiff_t kThirdMin = 5;
+  const std::ptrdiff_t third = std::ssize(rates) / 3;
+  if (third < kThirdMin) return false;
+  const auto median_before = [third](std::vector<double>::const_iterator end) {
+    std::vector<double> part(end - third, end);
+    std::ranges::sort(part);
+    return part[part.size() / 2];
+  };
+  return median_before(rates.end()) <= 1.03 * median_before(rates.end() - third);
+}
+
 }  // namespace
+
+Status warm_up_jvm(std::int64_t minimum_ms, const std::function<Result<double>()>& run) {
+  if (minimum_ms == 0) return {};
+  const std::int64_t end_ns = real_clock().now_ns() + minimum_ms * 1'000'000;
+  std::vector<double> rates;
+  while (real_clock().now_ns() < end_ns || !is_steady(rates)) {
+    ONCELOG_TRY_ASSIGN(const double rate, run());
+    rates.push_back(rate);
+  }
+  return {};
+}
 
 Result<std::unique_ptr<KafkaPeer>> KafkaPeer::start(const std::string& class_path,
                                                     const std::string& scratch) {

@@ -3,6 +3,8 @@
 
 #include <sys/types.h>
 
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -13,6 +15,13 @@
 #include "tools/common/json.h"
 
 namespace oncelog::tools::bench {
+
+inline constexpr std::string_view kKafkaIsMissing =
+    "Kafka is not measured: --kafka-classpath was not given";
+
+/// Repeats a short run for the JIT compiler, until the rate that it returns is steady. A minimum
+/// of 0 means no warm-up.
+Status warm_up_jvm(std::int64_t minimum_ms, const std::function<Result<double>()>& run);
 
 /// One JVM serves all runs, so that they share its compiled code. It is idle between them.
 class KafkaPeer {

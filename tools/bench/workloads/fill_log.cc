@@ -54,16 +54,35 @@ Buffer abort_of(ProducerId producer) {
 
 }  // namespace
 
-Status fill_log(Log& log, const FillShape& shape) {
+Buffer batch_of_shape(const FillShape& shape, RecordBatchBuilder builder) {
   const std::string value(static_cast<std::size_t>(shape.value_bytes), 'x');
+  for (std::int64_t i = 0; i < shape.records; ++i)
+    builder.add({.timestamp_ms = 0, .value = value});
+  return std::move(builder).finish();
+}
+
+Status fill_log(Log& log, const FillShape& shape) {
   BatchAppender appender(log);
   for (std::int64_t done = 0; done < shape.bytes;) {
-    RecordBatchBuilder builder;
-    for (std::int64_t i = 0; i < shape.records; ++i)
-      builder.add({.timestamp_ms = 0, .value = value});
-    Buffer batch = std::move(builder).finish();
+    Buffer batch = batch_of_shape(shape);
     done += static_cast<std::int64_t>(batch.size());
     ONCELOG_TRY(appender.add(std::move(batch)));
+  }
+  return appender.flush();
+}
+
+Status fill_transactions(Log& log, const FillShape& shape) {
+  const ProducerIdentity producer{.id = 1, .epoch = 0};
+  BatchAppender appender(log);
+  for (std::int64_t i = 0, done = 0; done < shape.bytes; ++i) {
+    Buffer batch = batch_of_shape(
+        shape, RecordBatchBuilder({.producer = producer,
+                                   .base_sequence = static_cast<Sequence>(i * shape.records),
+                                   .transactional = true}));
+    done += static_cast<std::int64_t>(batch.size());
+    ONCELOG_TRY(appender.add(std::move(batch)));
+    const ControlType outcome = i % 10 == 0 ? ControlType::kAbort : ControlType::kCommit;
+    ONCELOG_TRY(appender.add(make_end_txn_marker(producer, {.type = outcome}, 0)));
   }
   return appender.flush();
 }

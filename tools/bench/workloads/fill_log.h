@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "oncelog/log.h"
+#include "oncelog/record_batch.h"
 
 namespace oncelog::tools::bench {
 
@@ -13,8 +14,12 @@ struct FillShape {
   std::int64_t value_bytes = 1 << 10;  ///< per record
 };
 
+Buffer batch_of_shape(const FillShape& shape, RecordBatchBuilder builder = RecordBatchBuilder());
+
 /// Appends batches as a replica does: many at a time. Fastest with Durability::kWritten.
 Status fill_log(Log& log, const FillShape& shape);
+/// The same with a transaction for each batch, of which every tenth is aborted.
+Status fill_transactions(Log& log, const FillShape& shape);
 
 struct AbortedShape {
   std::int64_t segments = 1000;

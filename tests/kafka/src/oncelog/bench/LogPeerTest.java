@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import oncelog.support.Sandbox;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,6 +24,25 @@ class LogPeerTest {
   @Test
   void kafkasFetchIsMeasured() throws Exception {
     kafkaIsMeasured("fetch");
+  }
+
+  @Test
+  void kafkasTimedFetchesReturnAsMuchAsOncelogs() throws Exception {
+    JsonNode summary = box.oncelog("bench", "compare", "--workload", "fetch-latency",
+        "--dir", Files.createDirectories(box.path("with space")), "--log-mib", 2, "--ms", 20,
+        "--kafka-classpath", System.getProperty("java.class.path"), "--rounds", 1, "--warm-up", 0,
+        "--json").ok().json();
+
+    Map<String, Double> bytes = new HashMap<>();
+    for (JsonNode row : summary.get("engines")) {
+      bytes.put(row.get("name").asText() + " " + row.get("fetch").asText(),
+          row.get("read_bytes").asDouble());
+    }
+    assertEquals(bytes.get("oncelog tailing"), bytes.get("Kafka tailing"));
+    for (String fetch : List.of("cached", "cold", "committed")) {
+      // A fetch near the log end is shorter.
+      assertEquals(bytes.get("oncelog " + fetch), bytes.get("Kafka " + fetch), 32_768, fetch);
+    }
   }
 
   @Tag("long")
