@@ -41,4 +41,9 @@ void release_memory(void* memory, std::size_t bytes, std::size_t alignment) noex
   }
 }
 
+void use_small_pages(std::span<std::byte> allocation) noexcept {
+  if (allocation.size() >= kHugePageBytes)
+    static_cast<void>(::madvise(allocation.data(), allocation.size(), MADV_NOHUGEPAGE));
+}
+
 }  // namespace oncelog

@@ -16,6 +16,9 @@ inline constexpr std::size_t kHugePageBytes = std::size_t{2} << 20;
 /// heap. Throws std::bad_alloc. Pass the same size and alignment to `release_memory`.
 void* allocate_memory(std::size_t bytes, std::size_t alignment);
 void release_memory(void* memory, std::size_t bytes, std::size_t alignment) noexcept;
+/// The first write to a huge page can take milliseconds. This makes an untouched allocation use
+/// ordinary pages, which spreads that time over many writes.
+void use_small_pages(std::span<std::byte> allocation) noexcept;
 
 /// An uninitialized buffer that shares no page with other data, which makes it safe for O_DIRECT
 /// during a fork: a store to such a page would copy it, and the device would fill the child's.

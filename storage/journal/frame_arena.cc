@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::size_t kChunkBytesMin = std::size_t{64} << 10;
 constexpr std::size_t kSpareChunksMax = 2;
+/// Smaller frames mean a light load, where latency matters more than the CPU time of page faults.
+constexpr std::size_t kHugePageFrameBytesMin = std::size_t{32} << 10;
 
 }  // namespace
 
@@ -28,6 +30,7 @@ std::span<std::byte> FrameArena::room(std::size_t bytes_min) {
 
 void FrameArena::take(std::size_t bytes) {
   ONCELOG_ASSERT(bytes <= room_.size());
+  last_frame_bytes_ = bytes;
   // A frame that outgrows its chunk is copied, so skip a rest that a similar frame would not fit.
   room_ = room_.subspan(room_.size() < 2 * bytes ? room_.size() : bytes);
 }
@@ -37,7 +40,11 @@ void FrameArena::replace_chunk(std::size_t bytes_min) {
   const std::size_t size = std::max(std::min(grown, chunk_bytes_max_), std::bit_ceil(bytes_min));
   if (chunk_) held_.push_back(std::move(chunk_));
   std::erase_if(spare_, [size](const FrameChunk& spare) { return spare->bytes().size() < size; });
-  if (spare_.empty()) spare_.push_back(std::make_shared<ReadMemory>(size));
+  if (spare_.empty()) {
+    spare_.push_back(std::make_shared<ReadMemory>(size));
+    if (std::max(last_frame_bytes_, bytes_min) < kHugePageFrameBytesMin)
+      use_small_pages(spare_.back()->bytes());
+  }
   chunk_ = std::move(spare_.back());
   spare_.pop_back();
   room_ = chunk_->bytes();

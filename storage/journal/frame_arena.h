@@ -40,6 +40,7 @@ class FrameArena {
   void replace_chunk(std::size_t bytes_min);
 
   std::size_t chunk_bytes_max_ = 0;
+  std::size_t last_frame_bytes_ = 0;
   FrameChunk chunk_;
   std::span<std::byte> room_;
   std::vector<FrameChunk> held_;

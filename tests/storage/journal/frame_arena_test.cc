@@ -1,8 +1,11 @@
 // Frames in an arena: their batches stay intact while held, and their memory is reused afterwards.
 #include "storage/journal/frame_arena.h"
 
+#include <sys/mman.h>
+
 #include <algorithm>
 #include <set>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -71,6 +74,17 @@ TEST(FrameArena, GrowsToHugePagesAndReleasesThem) {
   arena.release();
 
   EXPECT_TRUE(std::ranges::all_of(chunks, [](const auto& chunk) { return chunk.expired(); }));
+}
+
+TEST(FrameArena, ASmallFrameDoesNotWaitForAWholeHugePage) {
+  FrameArena arena(32 << 20);
+  std::span<std::byte> chunk;
+  while (chunk.size() < kHugePageBytes)
+    chunk = commit_filled(arena, 1).chunk->bytes();
+
+  std::vector<unsigned char> resident(kHugePageBytes / 4096);
+  ASSERT_EQ(::mincore(chunk.data(), chunk.size(), resident.data()), 0);
+  EXPECT_LE(std::ranges::count(resident, 1), 3);
 }
 
 }  // namespace
