@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <optional>
 #include <random>
 #include <string>
 #include <vector>
@@ -40,7 +41,7 @@ void evict_tables(const std::string& directory) {
   }
 }
 
-/// Keeps one iterator for all fetches, which saves creating one for each.
+/// Keeps its iterator between fetches, which saves creating one for each.
 class BatchReader {
  public:
   BatchReader(RocksDb& db, const std::string& kind, std::size_t fetch_bytes) {
@@ -102,7 +103,7 @@ void measure_rocksdb_fetches(const baseline::Arguments& arguments) {
   }
   if (kind == "cached") db.read_until(key_bytes(end));
 
-  BatchReader reader(db, kind, fetch_bytes);
+  std::optional<BatchReader> reader(std::in_place, db, kind, fetch_bytes);
   std::mt19937_64 random(1);
   std::vector<double> micros;
   std::size_t bytes = 0;
@@ -111,10 +112,13 @@ void measure_rocksdb_fetches(const baseline::Arguments& arguments) {
   const std::int64_t end_ns = baseline::now_ns() + run_ms * 1'000'000;
   do {
     if (kind == "tailing") db.commit(end++, 1, batch);
-    if (kind == "cold") evict_tables(directory);
+    if (kind == "cold") {
+      evict_tables(directory);
+      reader.emplace(db, kind, fetch_bytes);  // an iterator does not read ahead after a seek back
+    }
     const std::uint64_t first = kind == "tailing" ? end - 1 : random() % end;
     const std::int64_t before_ns = baseline::now_ns();
-    bytes += reader.fetch(first, std::min(per_fetch, end - first));
+    bytes += reader->fetch(first, std::min(per_fetch, end - first));
     micros.push_back(static_cast<double>(baseline::now_ns() - before_ns) / 1000);
   } while (baseline::now_ns() < end_ns);
   const auto count = static_cast<double>(micros.size());
