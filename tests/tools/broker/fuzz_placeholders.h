@@ -56,10 +56,10 @@ class FuzzPlaceholders {
 
   /// Recreates the group, because the seeds have generation 1. Returns the member id.
   std::string join_new_group() {
-    enum Key : std::int16_t { kJoin = 11, kLeave = 13, kDescribe = 15, kDelete = 42 };
+    enum Key : std::int16_t { kJoin = 11, kLeave = 13, kDescribeGroups = 15, kDeleteGroups = 42 };
     SimClient client(sim_);
     const auto described =
-        client.call<DescribeGroupsResponse>(kDescribe, 4, DescribeGroupsRequest{{"orders"}});
+        client.call<DescribeGroupsResponse>(kDescribeGroups, 4, DescribeGroupsRequest{{"orders"}});
     LeaveGroupRequest leave{"orders", {}};
     for (const DescribeGroupsResponse::Member& member : described.groups.at(0).members)
       leave.members.push_back({member.id, member.instance});
@@ -70,7 +70,7 @@ class FuzzPlaceholders {
       sim_.io().clock().sleep_ns(std::int64_t{GroupOptions{}.session_timeout_max_ms} * 1'000'000);
       sim_.run_for(1);
     }
-    client.call<DeleteGroupsResponse>(kDelete, 2, DeleteGroupsRequest{{"orders"}});
+    client.call<DeleteGroupsResponse>(kDeleteGroups, 2, DeleteGroupsRequest{{"orders"}});
     const JoinGroupRequest join{"orders", 6000, 100, "", "one", "work", {{"even", "wishes"}}};
     return client.call<JoinGroupResponse>(kJoin, 5, join).member;
   }
