@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kChunkBytesMin = std::size_t{64} << 10;
 constexpr std::size_t kSpareChunksMax = 2;
 /// Smaller frames mean a light load, where latency matters more than the CPU time of page faults.
-constexpr std::size_t kHugePageFrameBytesMin = std::size_t{32} << 10;
+constexpr std::size_t kHugePageFrameBytesMin = std::size_t{16} << 10;
 
 }  // namespace
 
