@@ -109,7 +109,7 @@ void print_fetch_rows(const std::vector<FetchRow>& rows, const FetchLatencyCompa
              kTimedFetchBytes >> 10, shape.bytes >> 20, shape.records, shape.value_bytes,
              comparison.rounds);
   print_line("{:<20} {:>10} {:>10} {:>15} {:>16}", "", "50 %, µs", "99 %, µs", "bytes returned",
-             "from the device");
+             "device bytes");
   for (const auto& [kind, engine, figures] : rows) {
     const double samples = figures.per_second * static_cast<double>(comparison.work.run_ms) / 1000;
     print_line("{:<10} {:<9} {:>10} {:>10} {:>15.0f} {:>16.0f}", fetch_name(kind), engine,
@@ -117,6 +117,7 @@ void print_fetch_rows(const std::vector<FetchRow>& rows, const FetchLatencyCompa
                micros_cell(figures.p99_us, kP99, samples), figures.read_bytes,
                figures.read_device_bytes);
   }
+  print_line("A dash marks a percentile with too few samples; raise --ms.");
 }
 
 Json fetch_rows_json(const std::vector<FetchRow>& rows, const FetchLatencyComparison& comparison) {
@@ -142,6 +143,13 @@ Json fetch_rows_json(const std::vector<FetchRow>& rows, const FetchLatencyCompar
 }  // namespace
 
 Status compare_fetch_latency(const FetchLatencyComparison& comparison) {
+  const FillShape& shape = comparison.work.shape;
+  if (shape.records * shape.value_bytes > kTimedFetchBytes) {
+    return make_error(
+        ErrorCode::kInvalidArgument,
+        text("--records {} with --record-bytes {}: a batch exceeds the fetch size of {} bytes",
+             shape.records, shape.value_bytes, kTimedFetchBytes));
+  }
   ONCELOG_TRY_ASSIGN(const TemporaryDirectory scratch,
                      TemporaryDirectory::make_in(comparison.directory, "oncelog-bench"));
   std::vector<FetchEngine> engines{{"oncelog", time_fetches}};

@@ -35,6 +35,14 @@ TEST(FetchLatency, EachEngineReturnsOneBatchIfTwoExceedTheFetchSize) {
   EXPECT_EQ(fetches["oncelog"], "tailing cached cold committed ");
 }
 
+TEST(FetchLatency, RefusesABatchAboveTheFetchSize) {
+  const ProgramRun ran = tools::run_program("bench compare --workload fetch-latency --records 65");
+
+  EXPECT_NE(ran.exit_code, 0);
+  EXPECT_NE(ran.errors.find("--records 65 with --record-bytes 1024"), std::string::npos)
+      << ran.errors;
+}
+
 TEST(FetchLatency, EveryTenthTransactionOfTheLogIsAborted) {
   const Result<TemporaryDirectory> directory = TemporaryDirectory::make("oncelog-test");
   ASSERT_OK(directory);
