@@ -8,7 +8,15 @@ ip link set lo up
 program=$(readlink -f "$1")
 rules=$(dirname "$(readlink -f "$0")")/../../docs/examples/alerts.yml
 work=$(mktemp -d)
-trap 'cd /; umount -l "$work/data"; rm -rf "$work"' EXIT
+servers=()
+clean_up() {
+  # A running server would create files while they are being removed.
+  { kill -KILL "${servers[@]}" && wait "${servers[@]}"; } 2>/dev/null || true
+  cd /
+  umount -l "$work/data"
+  rm -rf "$work"
+}
+trap clean_up EXIT
 cd "$work"
 mkdir data
 mount -t tmpfs -o size=96m none data
@@ -73,8 +81,10 @@ echo first | "$program" produce data/tiered-0 >/dev/null
   --override remote.log.storage.system.enable=true --override "remote.storage.url=file://$work/bucket" \
   --override remote.log.manager.task.interval.ms=200 --override log.retention.check.interval.ms=200 \
   2>serve.log &
+servers+=($!)
 prometheus --config.file=prometheus.yml --storage.tsdb.path=tsdb \
   --web.listen-address=127.0.0.1:9090 2>prometheus.log &
+servers+=($!)
 await 'oncelog_damaged_logs == 0'
 expect_alert OncelogHangingTransaction open_transaction
 expect_alert OncelogCorruptLog corrupt_log
