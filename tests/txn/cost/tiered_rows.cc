@@ -154,7 +154,7 @@ constexpr std::array kTieredCalls{
               w.restart_count();
               ASSERT_OK(log->restart_from_remote(2));
             },
-            {4, 4, 4, 4}},
+            {10, 10, 20, 10}},
     CostRow{"SetRecordsAside",
             {700, 6300, 700, 700},
             {700, 6300, 700, 700},

@@ -29,6 +29,21 @@ class RemoteReplica : public ::testing::Test {
     commit();
     leader_.tier();
   }
+  /// Uploads `count` batches of one producer, each in its own segment.
+  void upload_sequences(Sequence count) {
+    for (Sequence sequence = 0; sequence < count; ++sequence) {
+      ASSERT_OK(leader_.log->append(batch_of("b", {{9, 0}, sequence})));
+      leader_.roll();
+    }
+    commit();
+    leader_.tier();
+    ASSERT_EQ(leader_.log->offsets().remote_end, count);
+  }
+  /// Retries one of those batches on the other replica.
+  bool is_duplicate(Sequence sequence) const {
+    const auto retried = other_.log->append(batch_of("b", {{9, 0}, sequence}));
+    return retried.ok() && retried->duplicate;
+  }
   /// Deletes offset 0. The other replica then leads with only offset 1, in a sealed segment.
   void elect_other_after_deletion() {
     commit();
@@ -175,6 +190,41 @@ TEST_F(RemoteReplica, ANewOneStartsAtTheRemoteEndWithTheProducers) {
 
   EXPECT_EQ(read_values(*other_.log, 0), (Values{"1:a", "2:b"}));
   EXPECT_TRUE(other_.log->append(batch_of("b", {{9, 0}, 0})).value().duplicate);
+}
+
+TEST_F(RemoteReplica, ANewOneRecognizesRetriesOfTheLastFiveUploadedBatches) {
+  upload_sequences(6);
+
+  ASSERT_OK(other_.log->restart_from_remote());
+  other_.machine.lose_power();
+  ASSERT_OK(other_.reopen());
+  ASSERT_OK(other_.log->assign_leader_epoch(2));
+  ASSERT_OK(other_.log->append(batch_of("uncommitted", {{7, 0}, 0})));
+  ASSERT_OK(other_.log->truncate(6));
+
+  for (Sequence sequence = 1; sequence < 6; ++sequence)
+    EXPECT_TRUE(is_duplicate(sequence)) << sequence;
+  EXPECT_EQ(other_.log->offsets().log_end, 6);
+}
+
+TEST_F(RemoteReplica, ALostObjectCostsANewOneOnlyTheRetriesUpToIt) {
+  upload_sequences(4);
+  const std::string name = leader_.log->remote_state().manifest->segments.at(1).name;
+  bucket_->write(kTieredPrefix + name + ".log", std::nullopt);
+
+  ASSERT_OK(other_.log->restart_from_remote(2));
+
+  EXPECT_FALSE(is_duplicate(1));
+  EXPECT_TRUE(is_duplicate(2));
+  EXPECT_EQ(other_.log->offsets().log_end, 4);
+}
+
+TEST_F(RemoteReplica, ANewOneDownloadsOnlyTheEndOfALongHistory) {
+  upload_sequences(30);
+
+  ASSERT_OK(other_.log->restart_from_remote());
+
+  EXPECT_LE(other_.machine.store().metrics().remote.gets, 20U);
 }
 
 TEST_F(RemoteReplica, AMissingSnapshotIsRebuilt) {

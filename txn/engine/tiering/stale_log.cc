@@ -217,6 +217,7 @@ Status StaleLog::adopt_history(const Agreement& agreement, LocalOnly fate) {
   if (is_replaced && !manifest.segments.empty()) {
     ONCELOG_TRY_ASSIGN(UploadedProducers last,
                        read_uploaded_producers(core_, step_.bucket(), manifest));
+    ONCELOG_TRY(add_earlier_batches(core_, step_.bucket(), manifest, last.producers));
     target.snapshot = std::move(last.snapshot);
     target.producers = std::move(last.producers);
   }

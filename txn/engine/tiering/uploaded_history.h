@@ -24,6 +24,12 @@ struct UploadedProducers {
 Result<UploadedProducers> read_uploaded_producers(const LogCore& log, const Bucket& bucket,
                                                   const RemoteManifest& manifest);
 
+/// A snapshot has one batch of each producer, but a client may retry its last five. This adds those
+/// that are near the manifest's end to `producers`. A corrupt object causes only a warning.
+/// REQUIRES: the manifest lists a segment.
+Status add_earlier_batches(const LogCore& log, const Bucket& bucket, const RemoteManifest& manifest,
+                           ProducerList& producers);
+
 /// For a log that ends below the manifest's end: the manifest up to the last segment that the log
 /// has committed. Nothing if its copy covers that already, or its last batch there differs.
 Result<std::optional<RemoteManifest>> find_confirmed_prefix(const LogCore& log,
