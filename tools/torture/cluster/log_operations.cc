@@ -1,5 +1,6 @@
-// A running operation is recognised by the files that it changes. A move or backup is then
-// suspended, and the others are slowed down, so that the second operation finds it unfinished.
+// A running operation is recognised by the files that it changes, or by its event. A move or backup
+// is then suspended, and the others are slowed down, so that the second operation finds it
+// unfinished.
 #include "tools/torture/cluster/log_operations.h"
 
 #include <array>
@@ -50,6 +51,17 @@ std::optional<Operation> operation_changing(const std::string& path, bool is_rem
   return path.starts_with("/backup") ? Operation::kBackup : Operation::kMove;
 }
 
+/// A truncation that keeps records replaces the sidecar as a checkpoint does, so only its event
+/// identifies it.
+std::optional<TopicPartition> partition_truncated_in(std::string_view event) {
+  constexpr std::string_view kBefore = "event=replica_truncated about=";
+  const std::size_t start = event.find(kBefore);
+  if (start == std::string_view::npos) return std::nullopt;
+  event.remove_prefix(start + kBefore.size());
+  const std::size_t end = event.find(" message=\"truncating");
+  return end == std::string_view::npos ? std::nullopt : parse_partition_name(event.substr(0, end));
+}
+
 /// Also for a file in a staging directory.
 std::optional<TopicPartition> partition_of_file(const std::string& path) {
   const std::string directory = path.substr(0, path.rfind('/'));
@@ -71,6 +83,11 @@ LogOperations::LogOperations(RunContext& run, Ledger& ledger, RecordDeletions& d
           on_file_change(node, path, is_removed);
         });
   }
+  run_.cluster().on_event([this](NodeId node, std::string_view event) {
+    const std::optional<TopicPartition> name = partition_truncated_in(event);
+    if (name && has_node(run_.cluster().nodes(), node))
+      overlap(Operation::kTruncation, {node, *name});
+  });
   for (const Operation started : kOperations) {
     for (const Operation running : kOperations) {
       if (started != running) run_.findings().faults.emplace(name_of_overlap(started, running), 0);
@@ -80,6 +97,7 @@ LogOperations::LogOperations(RunContext& run, Ledger& ledger, RecordDeletions& d
 }
 
 LogOperations::~LogOperations() {
+  run_.cluster().on_event(nullptr);
   for (const NodeId node : run_.cluster().nodes())
     run_.cluster().machine(node).on_file_change(nullptr);
 }
@@ -209,24 +227,27 @@ void LogOperations::diverge(const Target& target) {
 }
 
 void LogOperations::on_file_change(NodeId node, const std::string& path, bool is_removed) {
-  SimCluster& cluster = run_.cluster();
-  if (overlaps_left_ == 0 || run_.is_calm() || cluster.elapsed_ms() < next_overlap_ms_) return;
   const std::optional<Operation> running = operation_changing(path, is_removed);
   const std::optional<TopicPartition> name = running ? partition_of_file(path) : std::nullopt;
-  if (!running || !name) return;
-  BrokerMachine& machine = cluster.machine(node);
+  if (running && name) overlap(*running, {node, *name});
+}
+
+void LogOperations::overlap(Operation running, const Target& target) {
+  SimCluster& cluster = run_.cluster();
+  if (overlaps_left_ == 0 || run_.is_calm() || cluster.elapsed_ms() < next_overlap_ms_) return;
+  BrokerMachine& machine = cluster.machine(target.node);
   const bool is_copy = running == Operation::kMove || running == Operation::kBackup;
   if (is_copy ? !machine.can_suspend_job() : machine.is_in_job()) return;
   // Compaction changes files so often that it would take all overlaps.
   if (!run_.random().percent(running == Operation::kCompaction ? 10 : 60)) return;
   --overlaps_left_;
   next_overlap_ms_ = cluster.elapsed_ms() + 2 * kOverlapMs;
-  run_.after(0, 0, [this, operation = *running, target = Target{node, *name}] {
-    if (const std::optional<Operation> started = start_any(target, operation))
-      ++run_.findings().faults[name_of_overlap(*started, operation)];
+  run_.after(0, 0, [this, running, target] {
+    if (const std::optional<Operation> started = start_any(target, running))
+      ++run_.findings().faults[name_of_overlap(*started, running)];
   });
-  run_.trace().line("broker {}: {} of {} is delayed", node, name_of_operation(*running),
-                    to_string(*name));
+  run_.trace().line("broker {}: {} of {} is delayed", target.node, name_of_operation(running),
+                    to_string(target.name));
   if (is_copy) {
     const std::int64_t ms = run_.between(5, kOverlapMs);
     machine.suspend_job([&] { cluster.run_until([&] { return machine.is_ending(); }, ms); });

@@ -22,7 +22,7 @@ class LogOperations {
     TopicPartition name;
   };
 
-  /// Subscribes to the file changes of all machines.
+  /// Subscribes to the file changes and events of all machines.
   LogOperations(RunContext& run, Ledger& ledger, RecordDeletions& deletions);
   LogOperations(const LogOperations&) = delete;
   LogOperations& operator=(const LogOperations&) = delete;
@@ -42,6 +42,8 @@ class LogOperations {
   void move(const Target& target, const Log& log);
   void diverge(const Target& target);
   void on_file_change(NodeId node, const std::string& path, bool is_removed);
+  /// May delay `running`, and start another operation meanwhile.
+  void overlap(Operation running, const Target& target);
 
   RunContext& run_;
   Ledger& ledger_;

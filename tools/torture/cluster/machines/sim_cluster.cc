@@ -98,6 +98,7 @@ void SimCluster::report(NodeId node, const std::string& what) {
 void SimCluster::trace_log_line(const std::string& line) const {
   const NodeId node = running_ != kNoNode ? running_ : network_.receiver();
   const std::string_view rest = std::string_view(line).substr(line.find(' ') + 1);
+  if (on_event_) on_event_(node, rest);
   if (node == kNoNode) return trace_.line("  {}", rest);
   trace_.line("broker {}: {}", node, rest);
 }

@@ -42,6 +42,8 @@ struct SimClusterOptions {
 
 class SimCluster {
  public:
+  using EventListener = std::function<void(NodeId, std::string_view line)>;
+
   /// A failure of a broker, a connection that it closed, or a malformed message.
   struct Problem {
     NodeId node = kNoNode;
@@ -73,6 +75,8 @@ class SimCluster {
   const std::vector<Problem>& problems() const { return problems_; }
   /// Sets the function that is called whenever a log of that broker may have changed.
   void on_logs_changed(std::function<void(NodeId)> listener) { on_logs_ = std::move(listener); }
+  /// Sets the function that receives each line of a broker's event log.
+  void on_event(EventListener listener) { on_event_ = std::move(listener); }
 
   /// Returns false if `done` is still false after `limit_ms`, or if time stops advancing.
   bool run_until(const std::function<bool()>& done, std::int64_t limit_ms = 60'000);
@@ -108,6 +112,7 @@ class SimCluster {
   const Trace trace_;
   NodeId running_ = kNoNode;  // the broker that takes a step
   std::vector<Problem> problems_;
+  EventListener on_event_;
   SimLoop loop_;
   SimNetwork network_;
   const CapturedEventLog captured_log_;
