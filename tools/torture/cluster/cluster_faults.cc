@@ -90,6 +90,7 @@ std::vector<ClusterFaults::Kind> ClusterFaults::controller_kinds() {
 void ClusterFaults::begin(std::vector<Kind> others, std::int64_t interval_ms_max,
                           std::string_view favoured) {
   constexpr std::size_t kFavouredWeight = 200;
+  favoured_ = favoured;
   for (const std::vector<Kind>& group :
        {machine_kinds(), network_kinds(), controller_kinds(), std::move(others)}) {
     for (const Kind& kind : group) {
@@ -137,7 +138,7 @@ void ClusterFaults::start_damage() {
 }
 
 void ClusterFaults::damage_victim() {
-  if (const auto name = damage_replica(run_, run_.cluster().machine(run_.victim())))
+  if (const auto name = damage_replica(run_, run_.cluster().machine(run_.victim()), favoured_))
     damaged_(*name);
 }
 

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -86,6 +87,7 @@ class ClusterFaults {
   RunContext& run_;
   const bool has_version_1_;
   std::vector<Kind> kinds_;  // each as often as its weight
+  std::string favoured_;
   std::map<NodeId, Host> hosts_;
   std::function<void(const TopicPartition&)> damaged_;
   std::uint32_t lost_isr_response_percent_ = 0;

@@ -25,6 +25,7 @@ enum class Aim : std::uint8_t {
   kBatchStart,   ///< truncates there, so that every remaining batch is valid
   kAbortMarker,  ///< without which the later records of its producer seem aborted
   kDigit,        ///< so that a text file still parses
+  kEntry,        ///< gives the replica an arbitrary offset in a checkpoint
   kUsed,         ///< not the zero-fill
   kDirectory,    ///< removes all files next to this one
 };
@@ -52,6 +53,7 @@ constexpr auto kDamageKinds = std::to_array<DamageKind>({
     {"damaged_topic_id", "partition.metadata"},
     {"damaged_epochs", "leader-epoch-checkpoint", Aim::kDigit},
     {"damaged_log_starts", "log-start-offset-checkpoint", Aim::kDigit},
+    {"false_log_start", "log-start-offset-checkpoint", Aim::kEntry},
     {"damaged_checkpoint", "-offset-checkpoint", Aim::kDigit},
     {"damaged_checkpoint_copy", "oncelog.log-starts", Aim::kDigit},
     {"damaged_checkpoint_copy", "oncelog.high-watermarks", Aim::kDigit},
@@ -141,6 +143,15 @@ std::string damage_file(RunContext& run, BrokerMachine& machine, const std::stri
   return way == 2 ? text("truncated to {} bytes", at) : text("bit {} of byte {} flipped", bit, at);
 }
 
+std::string replace_entries(RunContext& run, SimDisk& disk, const std::string& path,
+                            const TopicPartition& name) {
+  const std::string entry = text("{} {} {}", name.topic, name.partition, run.between(1, 20));
+  const std::string contents = text("0\n1\n{}\n", entry);
+  const Status written = disk.write_file(path, std::as_bytes(std::span(contents)));
+  ONCELOG_ASSERT(written.ok());
+  return text("replaced by the entry '{}'", entry);
+}
+
 std::string parent_of(const std::string& path) {
   return path.substr(0, path.rfind('/'));
 }
@@ -181,7 +192,9 @@ std::optional<StoredReplica> damage_kind(RunContext& run, BrokerMachine& machine
     });
     if (paths.empty()) continue;
     const std::string path = run.any_of(paths);
-    const std::string what = damage_file(run, machine, path, kind.aim);
+    const std::string what = kind.aim == Aim::kEntry
+                                 ? replace_entries(run, machine.disk(), path, replica.name)
+                                 : damage_file(run, machine, path, kind.aim);
     if (what.empty()) continue;
     run.trace().line("broker {}: damage: {}: {}", machine.id(), path, what);
     ++run.findings().faults[kind.name];
@@ -190,14 +203,17 @@ std::optional<StoredReplica> damage_kind(RunContext& run, BrokerMachine& machine
   return std::nullopt;
 }
 
-/// Tries the preferred kinds first. Returns the replica that was hit.
+/// Tries the favoured kind first, and then the preferred ones. Returns the replica that was hit.
 std::optional<StoredReplica> damage_one(RunContext& run, BrokerMachine& machine,
                                         const std::vector<StoredReplica>& replicas,
-                                        bool (*is_preferred)(const DamageKind&)) {
+                                        bool (*is_preferred)(const DamageKind&),
+                                        std::string_view favoured = {}) {
   std::vector<DamageKind> kinds(kDamageKinds.begin(), kDamageKinds.end());
   if (run.is_tiered(kEventsTopic)) kinds.insert(kinds.end(), 4, kManifestDamage);
   run.random().shuffle(kinds);
   std::stable_partition(kinds.begin(), kinds.end(), is_preferred);
+  std::stable_partition(kinds.begin(), kinds.end(),
+                        [&](const DamageKind& kind) { return kind.name == favoured; });
   for (const DamageKind& kind : kinds) {
     if (machine.is_running() && !kind.may_be_live) continue;
     if (std::optional<StoredReplica> hit = damage_kind(run, machine, replicas, kind)) return hit;
@@ -214,7 +230,8 @@ void declare_damage_kinds(RunContext& run) {
     run.findings().faults.emplace(name, 0);
 }
 
-std::optional<TopicPartition> damage_replica(RunContext& run, BrokerMachine& machine) {
+std::optional<TopicPartition> damage_replica(RunContext& run, BrokerMachine& machine,
+                                             std::string_view favoured) {
   // Each segment counts, so that replicas on which maintenance has work are hit more often.
   std::vector<StoredReplica> replicas;
   for (const std::string& path : machine.files()) {
@@ -229,7 +246,7 @@ std::optional<TopicPartition> damage_replica(RunContext& run, BrokerMachine& mac
   constexpr std::array kFirst{is_abort_marker, is_segment, is_segment, is_other_file,
                               is_other_file};
   const std::optional<StoredReplica> hit =
-      damage_one(run, machine, replicas, kFirst.at(run.random().below(kFirst.size())));
+      damage_one(run, machine, replicas, kFirst.at(run.random().below(kFirst.size())), favoured);
   if (!hit) return std::nullopt;
   if (is_internal(hit->name.topic)) ++run.findings().faults["damaged_internal_topic"];
   constexpr std::array kSecond{is_evidence, is_evidence, is_segment, is_other_file};

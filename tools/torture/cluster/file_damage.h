@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 
 #include "tools/torture/cluster/run_context.h"
 
@@ -11,7 +12,9 @@ namespace oncelog::tools::broker::simulation {
 void declare_damage_kinds(RunContext& run);
 
 /// Damages one or two files, and returns their replica; nothing if the disk has no suitable file.
-/// While the broker runs, only segments and indexes are damaged.
-std::optional<TopicPartition> damage_replica(RunContext& run, BrokerMachine& machine);
+/// While the broker runs, only segments and indexes are damaged. If `favoured` names a kind of
+/// damage, that kind is tried first.
+std::optional<TopicPartition> damage_replica(RunContext& run, BrokerMachine& machine,
+                                             std::string_view favoured);
 
 }  // namespace oncelog::tools::broker::simulation
