@@ -74,7 +74,7 @@ void read_deletion_note(FileSystem& files, const std::string& text) {
   put_file(files, "note", StateFile().encode(text));
   const auto logs = broker::load_deletion_note(files, std::string(kDataDir) + "/note");
   if (!is_valid(logs.status())) return;
-  for (const RemoteLogId& log : *logs)
+  for (const broker::DeletedRemoteLog& log : *logs)
     require(!log.topic_id.empty() && text.find(log.name.topic) != std::string::npos);
 }
 
