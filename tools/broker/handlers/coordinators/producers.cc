@@ -1,7 +1,9 @@
 // The state of producers and transactions, and markers from coordinators and operators.
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "oncelog/transaction_state.h"
@@ -90,6 +92,26 @@ ListTransactionsResponse select_transactions(const ListTransactionsRequest& requ
   return response;
 }
 
+/// By producer, topic and partition.
+using MarkerOutcomes =
+    std::map<ProducerId, std::map<std::string, std::map<std::int32_t, KafkaError>>>;
+
+/// After a failover, a Java coordinator may send several entries for one producer. It reads only
+/// the response's last entry for that producer, and never retries a partition that this one lacks.
+WriteTxnMarkersResponse marker_response(const MarkerOutcomes& outcomes) {
+  WriteTxnMarkersResponse response;
+  for (const auto& [producer_id, topics] : outcomes) {
+    WriteTxnMarkersResponse::Marker& out = response.markers.emplace_back();
+    out.producer_id = producer_id;
+    for (const auto& [topic, partitions] : topics) {
+      out.topics.push_back({topic, {}});
+      for (const auto& [partition, error] : partitions)
+        out.topics.back().partitions.push_back({partition, error});
+    }
+  }
+  return response;
+}
+
 }  // namespace
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of APIs gives requests away.
@@ -172,32 +194,28 @@ void list_transactions(CoordinatorServices& broker, const RequestContext&,
 void write_txn_markers(CoordinatorServices& broker, const RequestContext&,
                        WriteTxnMarkersRequest request, Reply<WriteTxnMarkersResponse> reply) {
   struct Pending {
-    WriteTxnMarkersResponse response;
+    MarkerOutcomes outcomes;
     std::size_t left = 1;
   };
   const auto pending = std::make_shared<Pending>();
   const auto finish_one = [pending, reply] {
-    if (--pending->left == 0) reply(std::move(pending->response));
+    if (--pending->left == 0) reply(marker_response(pending->outcomes));
   };
-  const auto outcome_into = [&finish_one](WriteTxnMarkersResponse::Partition& partition) {
-    return [&partition, finish_one](KafkaError error) {
-      partition.error = error;
+  const auto outcome_into = [&finish_one](KafkaError& outcome) {
+    return [&outcome, finish_one](KafkaError error) {
+      if (error != KafkaError::kNone) outcome = error;
       finish_one();
     };
   };
-  pending->response.markers.reserve(request.markers.size());
   for (const WriteTxnMarkersRequest::Marker& marker : request.markers) {
-    WriteTxnMarkersResponse::Marker& out = pending->response.markers.emplace_back();
-    out.producer_id = marker.producer.id;
+    auto& outcomes = pending->outcomes[marker.producer.id];
     const TransactionMarker end{marker.producer, marker.commit, marker.coordinator_epoch,
                                 marker.transaction_version >= 2 ? 2 : 1};
-    out.topics = answer_each(marker.topics, [](const std::string&, std::int32_t partition) {
-      return WriteTxnMarkersResponse::Partition{partition};
-    });
-    for (ByTopic<WriteTxnMarkersResponse::Partition>& topic : out.topics) {
-      for (WriteTxnMarkersResponse::Partition& partition : topic.partitions) {
+    for (const ByTopic<std::int32_t>& topic : marker.topics) {
+      for (const std::int32_t partition : topic.partitions) {
         ++pending->left;
-        append_marker(broker, {topic.topic, partition.partition}, end, outcome_into(partition));
+        append_marker(broker, {topic.topic, partition}, end,
+                      outcome_into(outcomes[topic.topic][partition]));
       }
     }
   }

@@ -36,6 +36,12 @@ import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
+import org.apache.kafka.common.message.WriteTxnMarkersResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.WriteTxnMarkersResponse;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -247,6 +253,27 @@ class ReplicationTest {
     awaitMarkers(output);
     assertEquals(List.of("1"), clients.values(id));
     assertEquals(Map.of(output, 1L), clients.groupOffsets(id));
+  }
+
+  /** A Java coordinator sends such a request when one broker succeeds two failed leaders. */
+  @ParameterizedTest
+  @EnumSource
+  void severalMarkerEntriesOfOneProducerShareOneResult(Node.Kind kind) throws Exception {
+    long producerId = 1_000_000;
+    TopicPartition first = create("first-marker-" + kind, List.of(one(kind), opposite(kind)));
+    TopicPartition second = create("second-marker-" + kind, List.of(one(kind), opposite(kind)));
+    var request = new WriteTxnMarkersRequestData();
+    for (TopicPartition partition : List.of(first, second)) {
+      clients.produce(partition.topic(), "the leader is ready");
+      request.markers().add(new WritableTxnMarker().setProducerId(producerId).setTopics(List.of(
+          new WritableTxnMarkerTopic().setName(partition.topic())
+              .setPartitionIndexes(List.of(0)))));
+    }
+
+    var response = (WriteTxnMarkersResponseData) BOX.own(new RawClient(one(kind))).call(request, 1);
+
+    assertEquals(Map.of(producerId, Map.of(first, Errors.NONE, second, Errors.NONE)),
+        new WriteTxnMarkersResponse(response).errorsByProducerId());
   }
 
   @Test
