@@ -19,7 +19,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  *
  * <p>ONCELOG_SEED determines the faults and their victims, but not their timing. ONCELOG_FAULTS
  * sets their number in the long tests. Those also cut Java brokers off, whose coordinator can then
- * fail a commit with INVALID_TXN_STATE, as {@link ReplicationTest} shows.
+ * fail a commit with INVALID_TXN_STATE, as {@link ReplicationTest} shows. That error is accepted
+ * only as often as a Java broker has logged it.
  */
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class FaultsTest {

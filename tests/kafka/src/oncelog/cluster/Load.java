@@ -56,9 +56,12 @@ final class Load implements AutoCloseable {
     this.clients = clients;
     box.own(this);
     for (int index = 0; index < Cluster.INTERNAL_PARTITIONS; index++) {
-      Writer writer = new Writer("writer-" + index, clients, ledger, random.nextLong());
+      Writer writer = new Writer("writer-" + index, box, clients, ledger, random.nextLong());
       writers.add(writer);
-      repeat(Executors.callable(writer::step));
+      repeat(() -> {
+        writer.step();
+        return null;
+      });
     }
     var idempotent = clients.producer("linger.ms=0", "delivery.timeout.ms=" + Integer.MAX_VALUE);
     repeat(() -> sendBurst(idempotent));

@@ -1,5 +1,9 @@
 package oncelog.cluster;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Random;
@@ -7,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.Future;
 import oncelog.cluster.Ledger.Outcome;
 import oncelog.support.Clients;
+import oncelog.support.Sandbox;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.Producer;
@@ -21,6 +26,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class Writer {
   private final String id;
+  private final Sandbox box;
   private final Clients clients;
   private final Ledger ledger;
   private final Random random;
@@ -30,10 +36,12 @@ final class Writer {
   private long number;
   private long lastCommitted = -1;
   private long inDoubt = -1;
+  private long fatalErrors;
   private volatile long commits;
 
-  Writer(String id, Clients clients, Ledger ledger, long seed) {
+  Writer(String id, Sandbox box, Clients clients, Ledger ledger, long seed) {
     this.id = id;
+    this.box = box;
     this.clients = clients;
     this.ledger = ledger;
     random = new Random(seed);
@@ -45,7 +53,7 @@ final class Writer {
   }
 
   /** Runs one transaction. After an error, a new producer completes or aborts it. */
-  void step() {
+  void step() throws IOException {
     try {
       if (producer == null) {
         restart();
@@ -54,7 +62,7 @@ final class Writer {
     } catch (KafkaException | IllegalStateException failure) {
       String cause = "" + (failure.getCause() == null ? failure : failure.getCause());
       System.out.printf(" [%s: %s]", id, cause);
-      if (cause.contains(Errors.INVALID_TXN_STATE.message())) {
+      if (cause.contains(Errors.INVALID_TXN_STATE.message()) && ++fatalErrors > javaRefusals()) {
         ledger.problem("%s got an error that is fatal for applications: %s", id, cause);
       }
       if (producer != null) {
@@ -75,6 +83,22 @@ final class Writer {
       producer = null;
       throw failure;
     }
+  }
+
+  /**
+   * How often a Java coordinator has refused to end a transaction whose start it had missed. See
+   * {@link ReplicationTest#aReplacedJavaCoordinatorFailsTheCommit}.
+   */
+  private long javaRefusals() throws IOException {
+    String refusal = "TransactionalId: " + id + "'s state is COMPLETE_";
+    long count = 0;
+    try (var logs = Files.newDirectoryStream(box.path("logs"), "*-java.err")) {
+      for (Path log : logs) {
+        count += Files.readString(log, StandardCharsets.ISO_8859_1).lines()
+            .filter(line -> line.contains(refusal)).count();
+      }
+    }
+    return count;
   }
 
   private void transact() {
