@@ -227,6 +227,47 @@ TEST_F(RemoteReplica, ANewOneDownloadsOnlyTheEndOfALongHistory) {
   EXPECT_LE(other_.machine.store().metrics().remote.gets, 20U);
 }
 
+TEST_F(RemoteReplica, ANewOneDownloadsOnlyTheEndOfALargeSegment) {
+  for (Sequence sequence = 0; sequence < 16; ++sequence)
+    ASSERT_OK(leader_.log->append(batch_of(std::string(1'000'000, 'b'), {{9, 0}, sequence})));
+  leader_.roll();
+  commit();
+  leader_.tier();
+
+  ASSERT_OK(other_.log->restart_from_remote(2));
+
+  EXPECT_LT(other_.machine.store().metrics().remote.downloaded_bytes, 11'000'000U);
+  EXPECT_TRUE(is_duplicate(11));
+}
+
+TEST_F(RemoteReplica, ANewOneCountsTheBatchesOfAPartlyReplacedSegmentOnce) {
+  leader_.machine.options().remote.block_bytes = 4096;
+  ASSERT_OK(leader_.reopen());
+  ASSERT_OK(leader_.log->assign_leader_epoch(1));
+  for (Sequence sequence = 0; sequence < 5; ++sequence)
+    ASSERT_OK(leader_.log->append(batch_of("b", {{9, 0}, sequence})));
+  leader_.roll();
+  TieredNode successor(bucket_, replica_options());
+  successor.follow(leader_, 3);  // inside a block
+  successor.roll();
+  successor.follow(leader_, 5);
+  leader_.tier();
+  ASSERT_OK(successor.log->sync_remote());
+  ASSERT_OK(successor.log->apply_retention());
+  ASSERT_EQ(successor.log->offsets().local_start, 3);
+  successor.roll();
+  const std::string name = leader_.log->remote_state().manifest->segments.at(0).name;
+  bucket_->write(kTieredPrefix + name + ".snapshot", std::nullopt);
+  ASSERT_OK(successor.log->assign_leader_epoch(2));
+  successor.tier();
+  ASSERT_EQ(successor.log->remote_state().manifest->segments.at(0).end_offset, 3);
+
+  ASSERT_OK(other_.log->restart_from_remote(3));
+
+  for (Sequence sequence = 0; sequence < 5; ++sequence)
+    EXPECT_TRUE(is_duplicate(sequence)) << sequence;
+}
+
 TEST_F(RemoteReplica, AMissingSnapshotIsRebuilt) {
   ASSERT_OK(leader_.log->append(batch_of("b", {{9, 0}, 0})));
   leader_.append_segments(1);
