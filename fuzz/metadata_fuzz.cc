@@ -82,6 +82,12 @@ void read_settings(FileSystem& files, const std::string& text) {
   const std::uint32_t checksum = crc32c(std::as_bytes(std::span(text)));
   put_file(files, kSettingsFile, text + "crc32c=" + std::to_string(checksum) + '\n');
   const Result<std::optional<LogOptions>> options = load_settings(files, kDataDir);
+  // An intact file of another version is not corrupt, because a corrupt one would be replaced.
+  const bool is_intact = text.empty() || text.ends_with('\n');
+  if (is_intact && !text.starts_with("version=1\n")) {
+    require(!options.ok() && options.error().code == ErrorCode::kUnsupportedFormat);
+    return;
+  }
   if (!is_valid(options.status())) return;
   const std::vector<std::byte> encoded = encode_settings(options->value());
   put_file(files, kSettingsFile, {reinterpret_cast<const char*>(encoded.data()), encoded.size()});
