@@ -204,8 +204,10 @@ void Broker::start_background_work() {
       const auto& address = options_.listeners.front().advertised;
       writer += text(" at {}:{}", address.host, address.port);
     }
+    // A replacement that waits for its predecessor to leave the cluster is not a clone.
+    const auto has_joined = [this] { return !cluster_ || cluster_->has_replicas(); };
     bucket_heartbeat_ = std::make_unique<BucketHeartbeat>(
-        loop_, store_, RemoteHeartbeat{writer, options_.remote.interval_ms});
+        loop_, store_, RemoteHeartbeat{writer, options_.remote.interval_ms}, has_joined);
   }
 }
 
@@ -238,6 +240,7 @@ Status Broker::start_member(const ClusterOptions& cluster) {
   ONCELOG_TRY(
       check_member_directories(options_.io->files(), options_.data_dirs, cluster.cluster_id));
   ONCELOG_TRY(open_store());
+  require_bucket_ownership(*store_, text("{} {}", cluster.cluster_id, options_.node_id));
   if (options_.is_trial) return {};
   for (const std::string& data_dir : data_directories_of(*store_).online) {
     // A full or failing disk must not keep the broker from serving its other directories.

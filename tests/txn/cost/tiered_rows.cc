@@ -249,6 +249,17 @@ constexpr std::array kTieredCalls{
                 renew_and_wait(w);
             },
             {12, 12, 12, 12}},
+    CostRow{"ClaimAsMemberAndRenewTwice",
+            {0, 0, 0, 0},
+            {1, 1, 1, 1},
+            {4, 4, 4, 4},
+            [](CostWorld& w) {
+              move_to_bucket(w);
+              require_bucket_ownership(w.store(), "member 1");
+              for (int i = 0; i < 3; ++i)
+                renew_and_wait(w);
+            },
+            {21, 21, 21, 21}},
     CostRow{"RenewHeartbeat",
             {0, 0, 0, 0},
             {0, 0, 0, 0},

@@ -15,11 +15,17 @@ constexpr std::int64_t kBucketBeatMsMin = 1000;
 }  // namespace
 
 BucketHeartbeat::BucketHeartbeat(Loop& loop, std::shared_ptr<Store> store,
-                                 RemoteHeartbeat heartbeat)
+                                 RemoteHeartbeat heartbeat, std::function<bool()> is_ready)
     : loop_(loop), store_(std::move(store)), heartbeat_(std::move(heartbeat)), timer_(loop) {
   heartbeat_.interval_ms =
       std::clamp(heartbeat_.interval_ms, kBucketBeatMsMin, RemoteHeartbeat::kIntervalMsMax);
-  timer_.start(0, [this] { renew(); });
+  timer_.start(0, [this, is_ready = std::move(is_ready)] { start_when(is_ready); });
+}
+
+void BucketHeartbeat::start_when(const std::function<bool()>& is_ready) {
+  constexpr std::int64_t kReadyPollMs = 20;
+  if (is_ready()) return renew();
+  timer_.start(kReadyPollMs, [this, is_ready] { start_when(is_ready); });
 }
 
 void BucketHeartbeat::renew() {

@@ -1,8 +1,9 @@
-// Shows `oncelog remote restore` and copies of a single node that the bucket is in use. Its first
+// Shows `oncelog remote restore` and copies of this node that the bucket is in use. Its first
 // renewal also reports a wrong bucket or credential, which may be long before the first upload.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 
 #include "oncelog/bucket_ownership.h"
@@ -18,9 +19,12 @@ namespace oncelog::tools::broker {
 class BucketHeartbeat {
  public:
   /// `store` has a bucket. The heartbeat's interval is limited to between 1 and 10 seconds.
-  BucketHeartbeat(Loop& loop, std::shared_ptr<Store> store, RemoteHeartbeat heartbeat);
+  /// Renewals begin when `is_ready` returns true.
+  BucketHeartbeat(Loop& loop, std::shared_ptr<Store> store, RemoteHeartbeat heartbeat,
+                  std::function<bool()> is_ready);
 
  private:
+  void start_when(const std::function<bool()>& is_ready);
   void renew();
   void on_renewed(const Status& renewed);
   void report_ownership();

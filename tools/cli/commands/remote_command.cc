@@ -101,7 +101,7 @@ void add_remote_unbar(Command& parent) {
   const auto arguments = std::make_shared<remote::UnbarArguments>();
   Command command =
       parent.add("unbar",
-                 "Let a barred single node change its bucket again.\n"
+                 "Let a barred node change its bucket again.\n"
                  "A node is barred once it finds another running node in its bucket. Stop it, and\n"
                  "either give it its own copy of the bucket or stop the other node for good.\n"
                  "After its next start it applies its pending deletions and its retention.\n"

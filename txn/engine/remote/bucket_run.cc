@@ -26,9 +26,10 @@ Error barred_error() {
 
 }  // namespace
 
-void BucketRun::require_ownership() {
+void BucketRun::require_ownership(std::string_view member) {
+  const MutexLock lock(mutex_);
   BucketOwnership shared = BucketOwnership::kShared;
-  ownership_.compare_exchange_strong(shared, BucketOwnership::kStarting);
+  if (ownership_.compare_exchange_strong(shared, BucketOwnership::kStarting)) member_ = member;
 }
 
 Status BucketRun::admit_change() {
@@ -47,16 +48,14 @@ Result<bool> BucketRun::renew(const RemoteHeartbeat& heartbeat,
                               const std::function<Status()>& check_bucket,
                               const std::stop_token& stop) {
   ONCELOG_TRY(check_heartbeat(heartbeat));
-  const HeartbeatObject object(*store_, counters_, stop);
   if (ownership_ == BucketOwnership::kShared) {
     ONCELOG_TRY(check_bucket());
-    ONCELOG_TRY_ASSIGN(const StoredHeartbeat last, object.read());
-    ONCELOG_TRY(object.renew(last, heartbeat, {}).status());
-    return last.beat && last.beat->writer != heartbeat.writer;
+    return renew_shared(heartbeat, stop);
   }
   const MutexLock lock(mutex_);
   if (ownership_ == BucketOwnership::kBarred) return save_bar();
   if (token_.empty()) begin(heartbeat);
+  const HeartbeatObject object(*store_, counters_, stop, member_);
   // A slow bucket also delays the other run, so only the time between the requests counts.
   const std::int64_t start_ns = now_ns();
   watch_.quiet_ns += std::min(start_ns - renewal_end_ns_, heartbeat.interval_ms * 1'000'000);
@@ -67,9 +66,23 @@ Result<bool> BucketRun::renew(const RemoteHeartbeat& heartbeat,
   // After an outage, a request of the other run may take as long to time out as this one did.
   if (!must_sync.ok()) watch_.quiet_ns = start_ns - renewal_end_ns_;
   if (ownership_ == BucketOwnership::kBarred) return save_bar();
+  if (must_sync.ok() && ownership_ == BucketOwnership::kOwner && !member_.empty()) {
+    // A restore and a single node watch only the heartbeat of the whole bucket.
+    if (Result<bool> shared = renew_shared(heartbeat, stop); !shared.ok())
+      must_sync = std::move(shared);
+  }
   const MutexLock failure_lock(failure_mutex_);
   last_renewal_ = must_sync.status();
   return must_sync;
+}
+
+/// Writes the bucket's heartbeat without a token. Returns whether it had another writer.
+Result<bool> BucketRun::renew_shared(const RemoteHeartbeat& heartbeat,
+                                     const std::stop_token& stop) const {
+  const HeartbeatObject object(*store_, counters_, stop);
+  ONCELOG_TRY_ASSIGN(const StoredHeartbeat last, object.read());
+  ONCELOG_TRY(object.renew(last, heartbeat, {}).status());
+  return last.beat && last.beat->writer != heartbeat.writer;
 }
 
 void BucketRun::begin(const RemoteHeartbeat& heartbeat) {

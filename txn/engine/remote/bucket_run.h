@@ -10,6 +10,7 @@
 #include <memory>
 #include <stop_token>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -32,7 +33,7 @@ class BucketRun {
         online_data_dirs_(std::move(online_data_dirs)) {}
 
   BucketOwnership ownership() const { return ownership_; }
-  void require_ownership();
+  void require_ownership(std::string_view member) ONCELOG_EXCLUDES(mutex_);
   /// A data directory has the bar of an earlier run.
   void inherit_bar() { ownership_ = BucketOwnership::kBarred; }
 
@@ -55,6 +56,7 @@ class BucketRun {
 
   RunFiles files() const { return {io_.files(), online_data_dirs_()}; }
   std::int64_t now_ns() const { return io_.clock().monotonic_ns(); }
+  Result<bool> renew_shared(const RemoteHeartbeat& heartbeat, const std::stop_token& stop) const;
   void begin(const RemoteHeartbeat& heartbeat) ONCELOG_REQUIRES(mutex_);
   bool is_own(const StoredHeartbeat& found) const ONCELOG_REQUIRES(mutex_);
   void extend_lease(const RemoteHeartbeat& heartbeat) ONCELOG_REQUIRES(mutex_);
@@ -74,6 +76,7 @@ class BucketRun {
   Status last_renewal_ ONCELOG_GUARDED_BY(failure_mutex_);
 
   Mutex mutex_;                                           // held during a renewal
+  std::string member_ ONCELOG_GUARDED_BY(mutex_);         // empty for a single node
   std::string token_ ONCELOG_GUARDED_BY(mutex_);          // empty until the first renewal
   std::string stopped_token_ ONCELOG_GUARDED_BY(mutex_);  // of the previous run; may be empty
   std::int64_t sent_serial_ ONCELOG_GUARDED_BY(mutex_) = 0;

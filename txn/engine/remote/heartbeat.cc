@@ -2,14 +2,23 @@
 #include "txn/engine/remote/heartbeat.h"
 
 #include <optional>
+#include <span>
 #include <sstream>
 #include <string>
+
+#include "storage/base/xxh3.h"
 
 namespace oncelog {
 namespace {
 
-constexpr StateFile kHeartbeatFormat{.name = "oncelog.heartbeat", .bytes_max = 4096};
 constexpr std::size_t kHeartbeatWriterBytesMax = 1000;
+
+/// The name is hashed, because a cluster id can have characters that a key cannot.
+std::string heartbeat_key(std::string_view member) {
+  std::string key = "oncelog.heartbeat";
+  if (!member.empty()) key += '.' + std::to_string(xxh3_64(std::as_bytes(std::span(member))));
+  return key;
+}
 
 bool is_valid_heartbeat(const RemoteHeartbeat& heartbeat) {
   return heartbeat.interval_ms >= 1 && heartbeat.interval_ms <= RemoteHeartbeat::kIntervalMsMax &&
@@ -40,8 +49,8 @@ Status check_heartbeat(const RemoteHeartbeat& heartbeat) {
 }
 
 HeartbeatObject::HeartbeatObject(ObjectStore& store, RemoteCounters& counters,
-                                 const std::stop_token& stop)
-    : object_{store, counters, kHeartbeatFormat, stop} {}
+                                 const std::stop_token& stop, std::string_view member)
+    : key_(heartbeat_key(member)), object_{store, counters, format_, stop} {}
 
 Result<StoredHeartbeat> HeartbeatObject::read() const {
   ONCELOG_TRY_ASSIGN(const RootObject::Contents contents, object_.read());

@@ -1,7 +1,8 @@
 // The object `oncelog.heartbeat`. Its public reader is in oncelog/remote.h.
 //
 // FORMAT  A state file with the line "SERIAL INTERVAL_MS WRITER". The owner of a bucket adds a line
-// with the token of its run, which release 0.1.5 ignores and drops.
+// with the token of its run, which release 0.1.5 ignores and drops. A member of a cluster keeps its
+// token in an object of its own, `oncelog.heartbeat.HASH`.
 // THREADS  any thread; calls block.
 #pragma once
 
@@ -9,6 +10,7 @@
 #include <optional>
 #include <stop_token>
 #include <string>
+#include <string_view>
 
 #include "txn/engine/remote/root_object.h"
 
@@ -29,8 +31,11 @@ Status check_heartbeat(const RemoteHeartbeat& heartbeat);
 /// All errors are those of `request_failure`.
 class HeartbeatObject {
  public:
-  /// Borrows `store` and `counters`.
-  HeartbeatObject(ObjectStore& store, RemoteCounters& counters, const std::stop_token& stop);
+  /// Borrows `store` and `counters`. Without a `member`, it is the heartbeat of the whole bucket.
+  HeartbeatObject(ObjectStore& store, RemoteCounters& counters, const std::stop_token& stop,
+                  std::string_view member = {});
+  HeartbeatObject(const HeartbeatObject&) = delete;
+  HeartbeatObject& operator=(const HeartbeatObject&) = delete;
 
   Result<StoredHeartbeat> read() const;
   /// Returns the result of this write, or of a concurrent one that has replaced `last`.
@@ -41,6 +46,8 @@ class HeartbeatObject {
   std::string url() const { return object_.url(); }
 
  private:
+  const std::string key_;
+  const StateFile format_{.name = key_, .bytes_max = 4096};
   RootObject object_;
 };
 

@@ -207,8 +207,8 @@ void Store::renew_remote_heartbeat(const RemoteHeartbeat& heartbeat,
   start_on_pool(*core_, RemoteServices::Pool::kHeartbeat, call, std::move(done));
 }
 
-void require_bucket_ownership(Store& store) {
-  StoreCore::of(store)->remote().bucket_run().require_ownership();
+void require_bucket_ownership(Store& store, std::string_view member) {
+  StoreCore::of(store)->remote().bucket_run().require_ownership(member);
 }
 
 BucketOwnership bucket_ownership(const Store& store) {

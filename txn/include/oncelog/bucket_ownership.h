@@ -1,4 +1,4 @@
-// Keeps a copy of a node without replicas from changing the bucket while the original runs.
+// Keeps a copy of a node from changing the bucket while the original runs.
 //
 // THREADS  any thread.
 #pragma once
@@ -25,9 +25,12 @@ enum class BucketOwnership : std::uint8_t {
 /// Lets the store change its bucket only as the owner. Call it before opening a tiered log, and
 /// then repeat `Store::renew_remote_heartbeat`, which decides the ownership. Does no I/O.
 ///
+/// If several nodes share the bucket, each passes a `member` name that is unique in the bucket and
+/// the same after a restart. It then competes only with stores of that name.
+///
 /// A refused change fails with kRemoteUnavailable if the store is barred or its last renewal has
 /// failed, and otherwise with kBusy.
-void require_bucket_ownership(Store& store);
+void require_bucket_ownership(Store& store, std::string_view member = {});
 
 BucketOwnership bucket_ownership(const Store& store);
 

@@ -28,10 +28,10 @@ bool renew_source(Node& node) {
   return renew_after_interval(node.machine, node.store(), "source") == BucketOwnership::kOwner;
 }
 
-bool start_as_owner(Node& node, std::size_t log, sim::Random& random) {
+bool start_as_owner(Node& node, std::size_t log, const std::string& member, sim::Random& random) {
   start_store(node, random);
   if (!node.can_use(log)) return false;
-  require_bucket_ownership(node.store());
+  require_bucket_ownership(node.store(), member);
   ++node.report.tally.calls["require_bucket_ownership"];
   for (int beat = 0; beat < kBeatsAboveWatch; ++beat) {
     if (renew_source(node)) return true;
@@ -42,9 +42,10 @@ bool start_as_owner(Node& node, std::size_t log, sim::Random& random) {
 
 class NodeClone {
  public:
-  NodeClone(Node& source, std::size_t log, std::shared_ptr<SimDisk> disk)
+  NodeClone(Node& source, std::size_t log, std::string member, std::shared_ptr<SimDisk> disk)
       : source_(source),
         number_(log),
+        member_(std::move(member)),
         id_{name_of_log(log), source.handle(log).topic_id()},
         machine_(std::move(disk), source.world.now_ms(), nullptr) {}
   NodeClone(const NodeClone&) = delete;
@@ -78,7 +79,7 @@ class NodeClone {
     source_.expect_ok(store.status(), Invariant::kDoesNotOpen, number_, "opening a clone");
     if (!store.ok()) return;
     store_ = *store;
-    require_bucket_ownership(*store_);
+    require_bucket_ownership(*store_, member_);
     if (const auto log = store_->open_log(id_.name, IfMissing::kFail); log.ok()) log_ = *log;
   }
 
@@ -102,6 +103,7 @@ class NodeClone {
 
   Node& source_;
   const std::size_t number_;
+  const std::string member_;
   const RemoteLogId id_;
   Machine machine_;
   std::shared_ptr<Store> store_;
@@ -128,14 +130,15 @@ void run_clone(Node& node, std::size_t log, sim::Random& random) {
   end_faults(node, random);
   if (!node.is_running()) return;
   close_store(node);
-  if (!start_as_owner(node, log, random)) return;
+  const std::string member = random.percent(40) ? "member 1" : "";
+  if (!start_as_owner(node, log, member, random)) return;
   expect_synced(node, log);
   const bool copies_stopped_node = random.percent(50);
   if (copies_stopped_node) close_store(node);
   std::shared_ptr<SimDisk> disk = node.machine.disk().clone();
-  if (copies_stopped_node && !start_as_owner(node, log, random)) return;
+  if (copies_stopped_node && !start_as_owner(node, log, member, random)) return;
 
-  NodeClone clone(node, log, std::move(disk));
+  NodeClone clone(node, log, member, std::move(disk));
   if (random.percent(30)) share_outage(node, clone, random);
   for (int beat = 0; beat < 5 && node.can_use(log); ++beat) {
     clone.take_turn(beat < 2 && random.percent(30), random);
