@@ -68,6 +68,21 @@ TEST_F(FileBucket, AFullDiskStillAcceptsReplacementsButNoUploads) {
   }
 }
 
+TEST_F(FileBucket, AFullDiskAcceptsFirstHeartbeatsAndKeepsSpaceForReplacements) {
+  const PutCondition absent{PutCondition::Kind::kAbsent};
+  const std::string block(4096, 'x');
+  ASSERT_OK(put("log/m", block, absent));
+  disk_->set_capacity(disk_->used_bytes());
+
+  EXPECT_ERROR(ErrorCode::kDiskFull, put("log/new", block, absent));
+  int created = 0;
+  while (created < 20 && put("heartbeat." + std::to_string(created), block, absent).ok())
+    ++created;
+
+  EXPECT_EQ(created, 8);
+  EXPECT_OK(put("log/m", block, {PutCondition::Kind::kVersion, get("log/m").value()}));
+}
+
 TEST_F(FileBucket, ListsInTheOrderOfWholeKeys) {
   for (const char* key : {"a-1/x", "a-1-0/x", "a-10/x", "a-1/y/z"})
     ASSERT_OK(put(key, "", {PutCondition::Kind::kAbsent}));

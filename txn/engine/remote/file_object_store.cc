@@ -162,9 +162,13 @@ Status FileObjectStore::put(const std::string& key, const ObjectSource& source,
   ONCELOG_TRY(check(key, condition, stop));
   const std::int64_t wanted_bytes = std::max({reserve_bytes(), 2 * source.size, kReserveStepBytes});
   Status stored = replace(key, source, stop);
-  // A new object would keep the space, whereas a replacement returns that of the old one.
-  if (!stored.ok() && stored.error().code == ErrorCode::kDiskFull &&
-      condition.kind == PutCondition::Kind::kVersion && files().unlink(reserve_path()).ok()) {
+  // A new object would keep the space, whereas a replacement returns that of the old one. But a
+  // node deletes nothing before its first heartbeat, so new objects at the root may take half.
+  const bool may_use_reserve = condition.kind == PutCondition::Kind::kVersion ||
+                               (key.find('/') == std::string::npos &&
+                                reserve_bytes() - source.size >= kReserveStepBytes / 2);
+  if (!stored.ok() && stored.error().code == ErrorCode::kDiskFull && may_use_reserve &&
+      files().unlink(reserve_path()).ok()) {
     stored = files().sync_directory(root_);
     if (stored.ok()) stored = replace(key, source, stop);
   }
