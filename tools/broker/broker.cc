@@ -200,8 +200,9 @@ void Broker::start_background_work() {
     remote_deletions_ =
         std::make_unique<RemoteDeletions>(loop_, store_, options_.io, options_.remote.interval_ms);
     std::string writer = text("node {}", options_.node_id);
-    if (!options_.listeners.empty()) {
-      const auto& address = options_.listeners.front().advertised;
+    const auto& listeners = options_.cluster ? options_.cluster->listeners : options_.listeners;
+    if (!listeners.empty()) {
+      const auto& address = listeners.front().advertised;
       writer += text(" at {}:{}", address.host, address.port);
     }
     // A replacement that waits for its predecessor to leave the cluster is not a clone.

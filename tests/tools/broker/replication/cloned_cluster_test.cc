@@ -136,7 +136,9 @@ TEST_F(ClonedCluster, TheSourceRenewsTheHeartbeatThatARestoreWatches) {
 
   source_.run_for(1'500);
 
-  EXPECT_GT(read_remote_heartbeat(*bucket_).value().value().serial, serial);
+  const RemoteHeartbeat heartbeat = read_remote_heartbeat(*bucket_).value().value();
+  EXPECT_GT(heartbeat.serial, serial);
+  EXPECT_NE(heartbeat.writer.find(" at "), std::string::npos) << heartbeat.writer;
 }
 
 }  // namespace
