@@ -36,6 +36,7 @@ class HeartbeatObject {
                   std::string_view member = {});
   HeartbeatObject(const HeartbeatObject&) = delete;
   HeartbeatObject& operator=(const HeartbeatObject&) = delete;
+  ~HeartbeatObject() = default;
 
   Result<StoredHeartbeat> read() const;
   /// Returns the result of this write, or of a concurrent one that has replaced `last`.
