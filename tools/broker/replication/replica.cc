@@ -242,11 +242,22 @@ bool Replica::may_lack_uploaded_records() const {
 
 /// After a return from snapshots, elections raise the epoch to that of the bucket. A log that could
 /// not be compared before its election gets its takeover in the next one.
+///
+/// A log that has lost its copy of the manifest has lost its start offset too. If the bucket cannot
+/// supply that, another leader can. It resigns only once, because the bucket may be at fault.
 void Replica::resign_if_behind_bucket() {
-  if (!leader_ || condition_->is_read_only() || takeover_epoch_ == state_.leader_epoch ||
-      !log_->remote_state().awaits_bucket)
+  if (!leader_ || condition_->is_read_only() || takeover_epoch_ == state_.leader_epoch) return;
+  const RemoteState remote = log_->remote_state();
+  const bool lacks_start = remote.manifest && !remote.last_sync.ok() &&
+                           remote.last_sync.error().code == ErrorCode::kRemoteCorrupt &&
+                           remote.manifest->end < log_->offsets().local_start;
+  if (remote.awaits_bucket) {
+    resign("the bucket has later records or a later leader epoch");
+  } else if (lacks_start && state_.isr.size() > 1 && resigned_epoch_ == kNoLeaderEpoch) {
+    resign("neither its copy of the manifest nor the bucket reaches its local segments");
+  } else {
     return;
-  resign("the bucket has later records or a later leader epoch");
+  }
   log_->resign_leadership(nullptr);
 }
 

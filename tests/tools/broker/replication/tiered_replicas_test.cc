@@ -215,6 +215,25 @@ TEST_F(TieredReplicas, ALostSegmentThatWasNotUploadedIsDamageAlsoWithoutOtherEvi
   expect_everywhere({"a", "tail", "b", "tail"});
 }
 
+TEST_F(TieredReplicas, ALeaderThatLostAnUnpublishedStartLearnsItFromAnotherReplica) {
+  fill({"a"});
+  set_outage(true);
+  fill({"b"});
+  ASSERT_OK(log(1)->delete_records(3));
+  settle();
+  stop({3, 2, 1});
+  ASSERT_OK(cluster_.machine(1).disk().remove_file("/data/t-0/oncelog.manifest"));
+  set_outage(false);
+  start({1});
+  ASSERT_EQ(leader(), 1);
+
+  start({2, 3});
+
+  EXPECT_TRUE(has_logged("reaches its local segments"));
+  expect_everywhere({"tail"});
+  EXPECT_OK(log(leader())->remote_state().last_sync);
+}
+
 TEST_F(TieredReplicas, ACleanElectionDoesNotWaitForTheBucket) {
   fill({"a"});
   set_outage(true);
