@@ -374,7 +374,8 @@ Result<Sidecar> decode_leading_sidecar(std::span<const std::byte> bytes, std::si
   }
   const auto version = load_be<std::int32_t>(bytes, kSidecarVersionAt);
   if (version < kSidecarVersionMin || version > kSidecarVersion) {
-    return damaged_at(kSidecarVersionAt, std::string(kUnknownVersionMessage) + " of the sidecar");
+    return unknown_version_error(ErrorCode::kDamaged, " of the sidecar")
+        .at({}, static_cast<std::int64_t>(kSidecarVersionAt));
   }
   size = bytes.size();  // the format has no length, so the body is parsed before it is verified
   Result<Sidecar> sidecar = get_sidecar(bytes, version, size);

@@ -54,9 +54,8 @@ Result<StateText> StateFile::decode(std::string_view encoded) const {
   if (last_line != state_checksum_line(*this, covered))
     return invalid("checksum mismatch").at({}, std::ssize(covered));
   if (!covered.starts_with(std::string(version_line) + '\n')) {
-    return make_error(ErrorCode::kDamaged, std::string(kUnknownVersionMessage) + ", expected \"" +
-                                               std::string(version_line) +
-                                               "\"; use the release that wrote the file")
+    return unknown_version_error(ErrorCode::kDamaged, ", expected \"" + std::string(version_line) +
+                                                          "\"; use the release that wrote the file")
         .at({}, 0);
   }
   return StateText{std::string(covered.substr(version_line.size() + 1)),

@@ -1,17 +1,21 @@
 // Distinguishes the intact file of another release from a corrupt one.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "oncelog/result.h"
 
 namespace oncelog {
 
-/// Begins the message of such an error. The public `StateFile` gives it the code kDamaged.
-inline constexpr std::string_view kUnknownVersionMessage = "unknown version";
+/// The message is "unknown version" followed by `rest`. The public `StateFile` uses kDamaged.
+inline Error unknown_version_error(ErrorCode code, std::string_view rest) {
+  return make_error(code, std::string("unknown version").append(rest))
+      .with_cause(Error::Cause::kUnknownVersion);
+}
 
 inline bool is_unknown_version(const Error& error) {
-  return error.message.starts_with(kUnknownVersionMessage);
+  return error.cause == Error::Cause::kUnknownVersion;
 }
 
 /// Callers replace or set aside a file that is kDamaged, which must not happen to this one.

@@ -121,9 +121,10 @@ Status check_journal_version(std::span<const std::byte> blocks) {
                             std::as_bytes(std::span(kJournalMagic))))
       return {};
   }
-  return make_error(ErrorCode::kUnsupportedFormat,
-                    std::string(kUnknownVersionMessage) + ' ' + std::to_string(format) +
-                        " of the journal; run `oncelog recover` of the release that wrote it");
+  return unknown_version_error(
+      ErrorCode::kUnsupportedFormat,
+      ' ' + std::to_string(format) +
+          " of the journal; run `oncelog recover` of the release that wrote it");
 }
 
 JournalFrameHeader decode_journal_frame_header(std::span<const std::byte> bytes) {

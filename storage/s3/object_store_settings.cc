@@ -14,11 +14,13 @@ Result<std::shared_ptr<ObjectStore>> make_object_store(const ObjectStoreSettings
   if (settings.url.starts_with("file:///")) {
     if (!settings.endpoint.empty()) {
       return make_error(ErrorCode::kInvalidArgument,
-                        "remote.storage.endpoint needs an s3:// URL in remote.storage.url");
+                        "remote.storage.endpoint needs an s3:// URL in remote.storage.url")
+          .with_cause(Error::Cause::kBucketEndpoint);
     }
     if (!settings.credentials.empty() && settings.credentials != "default") {
       return make_error(ErrorCode::kInvalidArgument,
-                        "remote.storage.credentials needs an s3:// URL in remote.storage.url");
+                        "remote.storage.credentials needs an s3:// URL in remote.storage.url")
+          .with_cause(Error::Cause::kBucketCredentials);
     }
     return make_file_object_store(settings.url.substr(kFileScheme.size()));
   }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <initializer_list>
 #include <string_view>
+#include <utility>
 
 #include <arpa/inet.h>
 
@@ -127,7 +128,8 @@ Result<std::string> choose_region(const std::string& setting, const SharedSettin
                                     shared.find("AWS_DEFAULT_REGION", "region"),
                                     {"us-east-1"}});
   if (is_name(region.value, "_-")) return region.value;
-  return malformed(region.origin, region.value, "a name such as eu-west-1");
+  return malformed(region.origin, region.value, "a name such as eu-west-1")
+      .with_cause(setting.empty() ? Error::Cause::kUnspecified : Error::Cause::kBucketRegion);
 }
 
 std::string amazon_domain(const std::string& region) {
@@ -139,7 +141,10 @@ Status choose_endpoint(const std::string& setting, const SharedSettings& shared,
   const Setting given =
       first_set({{setting, address.endpoint_origin}, shared.endpoint("AWS_ENDPOINT_URL_S3", "s3")});
   if (!given.value.empty()) {
-    ONCELOG_TRY_ASSIGN(address.endpoint, parse_endpoint(given));
+    Result<std::string> endpoint = parse_endpoint(given);
+    if (!endpoint.ok() && !setting.empty())
+      return std::move(endpoint).error().with_cause(Error::Cause::kBucketEndpoint);
+    ONCELOG_TRY_ASSIGN(address.endpoint, std::move(endpoint));
     address.endpoint_origin = given.origin;
     address.bucket_url = address.endpoint + '/' + address.bucket;
     return {};
@@ -171,12 +176,14 @@ Result<std::string> choose_instance_endpoint(const std::string& setting,
   if (setting != "instance-role") {
     // The value is not quoted, because it may be a key.
     return make_error(ErrorCode::kInvalidArgument,
-                      "remote.storage.credentials must be default or instance-role");
+                      "remote.storage.credentials must be default or instance-role")
+        .with_cause(Error::Cause::kBucketCredentials);
   }
   if (lower_case(shared.variable("AWS_EC2_METADATA_DISABLED").value) == "true") {
     return make_error(
-        ErrorCode::kInvalidArgument,
-        "remote.storage.credentials is instance-role, but AWS_EC2_METADATA_DISABLED is true");
+               ErrorCode::kInvalidArgument,
+               "remote.storage.credentials is instance-role, but AWS_EC2_METADATA_DISABLED is true")
+        .with_cause(Error::Cause::kBucketCredentials);
   }
   const Setting mode =
       shared.find("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE", "ec2_metadata_service_endpoint_mode");

@@ -8,6 +8,7 @@
 
 #include "oncelog/sim.h"
 
+#include "storage/base/unknown_version.h"
 #include "tests/support/assert_ok.h"
 
 namespace oncelog {
@@ -63,6 +64,29 @@ TEST(StateFile, RefusesAnotherVersion) {
     const std::string encoded = StateFile{.version_line = version}.encode("t-0\n");
     EXPECT_TRUE(kLenientState.decode(encoded).error().message.starts_with("unknown version"));
   }
+}
+
+TEST(StateFile, AnotherVersionIsRecognisedAfterContextIsAdded) {
+  const Error original =
+      kStrictState.decode(StateFile{.version_line = "version=2"}.encode("t-0\n")).error();
+  EXPECT_EQ(original.code, ErrorCode::kDamaged);
+  Error prefixed = original;
+  prefixed.message = "cannot load the state: " + original.message;
+  const Error rebuilt = make_error(original.code, prefixed.message).with_cause_of(original);
+
+  EXPECT_EQ(unsupported_if_unknown_version(prefixed).code, ErrorCode::kUnsupportedFormat);
+  EXPECT_EQ(unsupported_if_unknown_version(rebuilt).code, ErrorCode::kUnsupportedFormat);
+}
+
+TEST(StateFile, CorruptionIsNotTakenForAnotherVersionBecauseOfItsMessage) {
+  std::string encoded = StateFile{.version_line = "version=2"}.encode("t-0\n");
+  const std::string message = kStrictState.decode(encoded).error().message;
+  encoded.at(10) = 'u';
+  Error corruption = kStrictState.decode(encoded).error();
+  corruption.message = message;
+
+  EXPECT_FALSE(is_unknown_version(corruption));
+  EXPECT_EQ(unsupported_if_unknown_version(corruption).code, ErrorCode::kDamaged);
 }
 
 class StoredState : public ::testing::Test {

@@ -38,7 +38,9 @@ Status check_complete(const DataDirectoryCopy& copy, const std::string& data_dir
   std::string message = "the copy is incomplete";
   for (const MissingPartition& missing : copy.missing)
     message += "; " + to_string(missing.name) + ": " + to_string(missing.reason);
-  return make_error(copy.missing.front().reason.code, message).at(data_dir);
+  return make_error(copy.missing.front().reason.code, message)
+      .with_cause_of(copy.missing.front().reason)
+      .at(data_dir);
 }
 
 }  // namespace

@@ -82,7 +82,8 @@ void ClusterPartitions::on_attempt_done(std::uint64_t id, const Status& outcome)
   const auto is = [&outcome](ErrorCode code) { return outcome.error().code == code; };
   Status result;
   if (!outcome.ok() && is(ErrorCode::kCoordinatorFenced)) {
-    result = make_error(ErrorCode::kNotCoordinator, outcome.error().message);
+    result = make_error(ErrorCode::kNotCoordinator, outcome.error().message)
+                 .with_cause_of(outcome.error());
   } else if (!outcome.ok() && !is(ErrorCode::kNotFound) && !is(ErrorCode::kInvalidProducerEpoch)) {
     std::int64_t& backoff_ms = found->second.backoff_ms;
     store_.shard().post_at(deadline_after(store_.clock(), backoff_ms),
@@ -123,7 +124,8 @@ void ClusterPartitions::on_block(const Result<ProducerIdBlock>& block) {
   }
   for (const IdCallback& done : std::exchange(id_waiters_, {})) {
     done(make_error(ErrorCode::kCoordinatorLoading,
-                    "cannot allocate a producer id: " + valid.error().message));
+                    "cannot allocate a producer id: " + valid.error().message)
+             .with_cause_of(valid.error()));
   }
 }
 

@@ -69,7 +69,8 @@ void ProducerIds::on_saved(ProducerId end, const Status& saved) {
   if (!saved.ok()) {
     for (const Callback& done : waiting) {
       done(make_error(ErrorCode::kCoordinatorLoading,
-                      "cannot allocate a producer id: " + saved.error().message));
+                      "cannot allocate a producer id: " + saved.error().message)
+               .with_cause_of(saved.error()));
     }
     return;
   }

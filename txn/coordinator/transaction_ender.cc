@@ -79,7 +79,8 @@ void TransactionEnder::end(const TransactionalProducer& producer, const EndTrans
     Status ready = table_.running();
     if (ready.ok() && !synced.ok()) {
       ready = make_error(ErrorCode::kCoordinatorNotAvailable,
-                         "cannot sync the transaction's batches: " + to_string(synced.error()));
+                         "cannot sync the transaction's batches: " + to_string(synced.error()))
+                  .with_cause_of(synced.error());
     }
     if (ready.ok()) return make_decision(txn, decision, decided);
     decided(ready);

@@ -72,12 +72,24 @@ std::int16_t kafka_error_of(ErrorCode code) noexcept;
 
 /// Why a call failed and where. `path`, `position` and `offset` are set when they are known.
 struct Error {
+  /// Distinguishes failures that have the same code. Test this instead of the words of `message`.
+  /// Later releases may add values.
+  enum class Cause : std::uint8_t {
+    kUnspecified,
+    kUnknownVersion,     ///< a file or object has the format version of another release
+    kOwnershipWait,      ///< a change to the bucket must wait for the heartbeat
+    kBucketEndpoint,     ///< the setting remote.storage.endpoint is invalid
+    kBucketRegion,       ///< the setting remote.storage.region is invalid
+    kBucketCredentials,  ///< the setting remote.storage.credentials is invalid
+  };
+
   ErrorCode code = ErrorCode::kIo;
   std::string message;         ///< one sentence without final period, in lower case
   int sys_errno = 0;           ///< errno of the OS, 0 when none
   std::string path;            ///< file or directory, empty when none
   std::int64_t position = -1;  ///< byte position in `path`, -1 when none
   std::int64_t offset = -1;    ///< record offset, -1 when none
+  Cause cause = Cause::kUnspecified;
 
   Error&& at(std::string file) && {
     path = std::move(file);
@@ -92,13 +104,22 @@ struct Error {
     offset = record_offset;
     return std::move(*this);
   }
+  Error&& with_cause(Cause known_cause) && {
+    cause = known_cause;
+    return std::move(*this);
+  }
+  /// Keeps the cause of `source` in a new error that restates it or adds context to it.
+  Error&& with_cause_of(const Error& source) && {
+    cause = source.cause;
+    return std::move(*this);
+  }
 };
 
 /// Formats the message and any path, position, offset and errno as one line.
 std::string to_string(const Error& error);
 
 inline Error make_error(ErrorCode code, std::string message) {
-  return Error{code, std::move(message), 0, {}, -1, -1};
+  return Error{code, std::move(message), 0, {}, -1, -1, Error::Cause::kUnspecified};
 }
 
 /// The error storage of Status and Result: one pointer, null on success. This keeps success cheap

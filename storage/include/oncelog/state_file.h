@@ -48,7 +48,8 @@ struct StateFile {
   /// Adds the version, the checksum and, if the last of `lines` lacks it, a newline.
   std::string encode(std::string_view lines) const;
   /// Errors, with a position:
-  /// - kDamaged: the checksum is wrong or missing, or the version is another.
+  /// - kDamaged: the checksum is wrong or missing, or the version is another. Only the latter has
+  ///   the cause kUnknownVersion.
   Result<StateText> decode(std::string_view encoded) const;
 
   /// Reads and decodes the file. Errors, with its path:

@@ -15,6 +15,7 @@
 #include "tests/tools/broker/tiered_requests.h"
 #include "tools/broker/cluster/replica_logs.h"
 #include "tools/broker/settings/broker_settings.h"
+#include "tools/broker/topics/partition_logs.h"
 #include "tools/common/metadata/topic_origin.h"
 
 namespace oncelog::tools::broker {
@@ -54,6 +55,7 @@ TEST(BucketSettings, NameTheOneThatIsWrong) {
                                                   {"remote.storage.cache.bytes", "-1"},
                                                   {"remote.storage.upload.wait.max.ms", "-2"},
                                                   {"remote.storage.credentials", "role"},
+                                                  {"remote.storage.endpoint", "http://127.0.0.1:9"},
                                                   {"remote.storage.endpiont", "http://127.0.0.1:9"},
                                                   {"log.local.retention.ms", "604800001"}}) {
     BrokerSettings settings{{"remote.log.storage.system.enable", "true"},
@@ -63,6 +65,25 @@ TEST(BucketSettings, NameTheOneThatIsWrong) {
     const auto applied = apply_settings(options, settings);
     EXPECT_EQ(applied.ok() ? "accepted" : applied.error().path, name);
   }
+}
+
+TEST(BucketSettings, NameTheOneThatIsWrongForS3) {
+  for (const char* const name :
+       {"remote.storage.endpoint", "remote.storage.region", "remote.storage.credentials"}) {
+    BrokerSettings settings{{"remote.storage.url", "s3://logs"},
+                            {"remote.storage.endpoint", "http://127.0.0.1:9"}};
+    settings[name] = "a:b";
+    BrokerOptions options;
+    const auto applied = apply_settings(options, settings);
+    EXPECT_EQ(applied.ok() ? "accepted" : applied.error().path, name);
+  }
+}
+
+TEST(NeedsLaterRelease, DependsOnTheCauseAndNotOnTheMessage) {
+  constexpr ErrorCode kCode = ErrorCode::kUnsupportedFormat;
+  EXPECT_TRUE(needs_later_release(
+      make_error(kCode, "cannot open: unknown version").with_cause(Error::Cause::kUnknownVersion)));
+  EXPECT_FALSE(needs_later_release(make_error(kCode, "unknown version")));
 }
 
 class TieredBroker : public ::testing::Test {

@@ -12,6 +12,7 @@
 #include "oncelog/state_file.h"
 
 #include "tests/txn/remote/tiered_node.h"
+#include "txn/engine/remote/bucket.h"
 
 namespace oncelog::testing {
 namespace {
@@ -246,6 +247,16 @@ TEST_F(BucketOwner, ABackupOfABarredNodeIsBarred) {
   ASSERT_OK(clone.machine.store().back_up("/backup"));
   ASSERT_OK(clone.machine.start({"/backup"}));
   EXPECT_EQ(bucket_ownership(clone.machine.store()), BucketOwnership::kBarred);
+}
+
+TEST(OwnershipWait, IsRecognisedByItsCauseAndNotByItsMessage) {
+  const SimBucket bucket;
+  Error wait = ownership_wait_error();
+  const Error lookalike = make_error(wait.code, wait.message);
+  wait.message = "cannot upload: " + wait.message;
+
+  EXPECT_EQ(request_failure(bucket, "key", wait, {}).code, ErrorCode::kBusy);
+  EXPECT_EQ(request_failure(bucket, "key", lookalike, {}).code, ErrorCode::kRemoteUnavailable);
 }
 
 }  // namespace

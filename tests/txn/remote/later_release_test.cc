@@ -11,6 +11,7 @@
 
 #include "storage/journal/journal_format.h"
 #include "tests/txn/remote/tiered_node.h"
+#include "txn/engine/remote/bucket.h"
 
 namespace oncelog::testing::later_release {
 namespace {
@@ -42,6 +43,7 @@ class LaterRelease : public ::testing::Test {
     const Status opened = node_.reopen();
     ASSERT_FALSE(opened.ok()) << path;
     EXPECT_EQ(opened.error().code, ErrorCode::kUnsupportedFormat);
+    EXPECT_EQ(opened.error().cause, Error::Cause::kUnknownVersion);
     EXPECT_EQ(opened.error().path, path);
     EXPECT_TRUE(files_in(unchanged_directory) == before) << path;
     EXPECT_TRUE(disk_.read_file(path).ok());
@@ -91,6 +93,15 @@ TEST_F(LaterRelease, AManifestInTheBucketIsNeitherDivergedNorDeleted) {
   ASSERT_OK(node_.machine.store().delete_log(kTieredLog.name));
   EXPECT_ERROR(ErrorCode::kRemoteUnavailable, node_.machine.store().delete_remote(kTieredLog));
   EXPECT_EQ(bucket_->keys(), Values{kManifestKey});
+}
+
+TEST_F(LaterRelease, AFailedRequestKeepsTheCause) {
+  const Error later = StateFile().decode(kLaterState.encode("new")).error();
+
+  const Error failure = request_failure(*bucket_, "key", later, {});
+
+  EXPECT_EQ(failure.code, ErrorCode::kRemoteUnavailable);
+  EXPECT_EQ(failure.cause, Error::Cause::kUnknownVersion);
 }
 
 TEST_F(LaterRelease, AJournalIsNotSetAside) {

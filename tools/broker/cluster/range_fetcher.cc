@@ -29,8 +29,9 @@ Result<RangeFetcher::Batches> batches_of(
     const Result<Received<FetchPartitionsResponse>>& received) {
   if (!received.ok()) {
     return make_error(
-        received.error().code == ErrorCode::kIo ? ErrorCode::kIo : ErrorCode::kUnsupported,
-        text("cannot fetch from broker {}: {}", request.node, to_string(received.error())));
+               received.error().code == ErrorCode::kIo ? ErrorCode::kIo : ErrorCode::kUnsupported,
+               text("cannot fetch from broker {}: {}", request.node, to_string(received.error())))
+        .with_cause_of(received.error());
   }
   const FetchPartitionsResponse& response = received->body;
   if (response.error != KafkaError::kNone) return range_error(request, response.error);

@@ -280,9 +280,10 @@ void SegmentRepairs::store_batches(const RangeFetcher::Batches& batches) {
   run(work, [this](const Status& stored) {
     Job& job = *active_;
     if (!stored.ok() && stored.error().code == ErrorCode::kCorruptBatch) {
-      return on_source_failed(make_error(
-          ErrorCode::kUnsupported,
-          text("broker {} has other batches: {}", job.copy.source, to_string(stored.error()))));
+      return on_source_failed(
+          make_error(ErrorCode::kUnsupported, text("broker {} has other batches: {}",
+                                                   job.copy.source, to_string(stored.error())))
+              .with_cause_of(stored.error()));
     }
     if (!stored.ok()) return on_disk_error(stored.error());
     if (job.copy.has_begun) return fetch_batches();

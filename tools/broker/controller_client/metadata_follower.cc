@@ -89,9 +89,10 @@ class MetadataFollower::Fetcher {
 
   void on_failure(const Error& error) {
     if (error.code == ErrorCode::kUnsupported && !quorum_.active()) {
-      return fail(make_error(
-          ErrorCode::kUnsupported,
-          text("{} is not a controller listener of Kafka 4.4: {}", where(), error.message)));
+      return fail(make_error(ErrorCode::kUnsupported,
+                             text("{} is not a controller listener of Kafka 4.4: {}", where(),
+                                  error.message))
+                      .with_cause_of(error));
     }
     const std::string reason = to_string(error);
     quorum_.skip_candidate();

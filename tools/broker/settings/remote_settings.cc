@@ -18,9 +18,9 @@ constexpr const char* kBucketCacheBytes = "remote.storage.cache.bytes";
 
 /// The setting that an error of `make_object_store` is about. A wrong variable counts for the URL.
 const char* find_malformed_setting(const Error& error) {
-  for (const char* const name : {kBucketEndpoint, kBucketRegion, kBucketCredentials}) {
-    if (error.message.starts_with(name)) return name;
-  }
+  if (error.cause == Error::Cause::kBucketEndpoint) return kBucketEndpoint;
+  if (error.cause == Error::Cause::kBucketRegion) return kBucketRegion;
+  if (error.cause == Error::Cause::kBucketCredentials) return kBucketCredentials;
   return kBucketUrl;
 }
 
@@ -77,7 +77,8 @@ Status apply_bucket_settings(RemoteOptions& options, SettingsReader& settings, b
   // Checked also while it is unused, because DescribeConfigs must not show a credential in a URL.
   Result<std::shared_ptr<ObjectStore>> store = make_object_store(bucket);
   if (!store.ok())
-    return setting_error(find_malformed_setting(store.error()), store.error().message);
+    return setting_error(find_malformed_setting(store.error()), store.error().message)
+        .with_cause_of(store.error());
   if (is_enabled == "true") {
     options.store = *std::move(store);
     for (std::string& warning : object_store_warnings(bucket))

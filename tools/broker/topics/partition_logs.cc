@@ -56,7 +56,7 @@ std::vector<OpenOutcome> create_partition_logs(Store& store,
 
 bool needs_later_release(const Error& error) {
   return error.code == ErrorCode::kUnsupportedFormat &&
-         error.message.starts_with("unknown version");
+         error.cause == Error::Cause::kUnknownVersion;
 }
 
 SettingsFailures configure_partition_logs(WantedSettings wanted) {

@@ -169,7 +169,9 @@ class Verification {
   static Status verify_copy_is_finished(FileSystem& files, const std::string& data_dir) {
     const Status finished = refuse_unfinished_restore(files, data_dir);
     if (finished.ok()) return {};
-    return make_error(ErrorCode::kDamaged, finished.error().message).at(data_dir);
+    return make_error(ErrorCode::kDamaged, finished.error().message)
+        .with_cause_of(finished.error())
+        .at(data_dir);
   }
 
   void verify_security_file(FileSystem& files, const std::string& data_dir) {

@@ -61,7 +61,8 @@ int Runner::run(const std::vector<Step>& steps) {
 
 Result<Json> Runner::run_step(Step step) {
   const auto cannot = [&](const Error& error) {
-    return make_error(error.code, "line " + std::to_string(step.line) + ": " + error.message);
+    return make_error(error.code, "line " + std::to_string(step.line) + ": " + error.message)
+        .with_cause_of(error);
   };
   for (Json* part : {&step.fields, &step.expect}) {
     const Status status = substitute(*part, saved_);

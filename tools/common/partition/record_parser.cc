@@ -67,6 +67,7 @@ Result<std::optional<ParsedRecord>> RecordParser::next() {
     Result<std::optional<ParsedRecord>> record = parse(*line);
     if (!record.ok()) {
       return make_error(record.error().code, text("line {}: {}", line_, record.error().message))
+          .with_cause_of(record.error())
           .at("standard input");
     }
     if (record->has_value()) return record;

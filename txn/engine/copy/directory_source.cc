@@ -120,6 +120,7 @@ Result<SourceLog> DirectorySource::describe() {
   // A full truncation removes all segments before it creates one.
   if (!listed.ok() && listed.error().code == ErrorCode::kNotFound && partition.in_use)
     return make_error(ErrorCode::kBusy, listed.error().message + "; a truncation may be unfinished")
+        .with_cause_of(listed.error())
         .at(directory_);
   ONCELOG_TRY_ASSIGN(const std::vector<Offset> bases, std::move(listed));
   ONCELOG_TRY_ASSIGN(active_, view_.files().open(segment_path(bases.back()), OpenMode::kRead));

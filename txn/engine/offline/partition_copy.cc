@@ -173,8 +173,10 @@ Result<std::vector<PartitionCopy>> copy_data_directory(Io& io, const std::string
                                                        const CopyOptions& options) {
   ONCELOG_TRY_ASSIGN(DataDirectoryCopy copy, back_up_data_directory(io, path, data_dir, options));
   if (copy.missing.empty()) return std::move(copy.partitions);
-  const ErrorCode code = copy.missing.front().reason.code;
-  return naming_missing(make_error(code, "the copy is incomplete").at(data_dir), copy.missing);
+  const Error& first = copy.missing.front().reason;
+  return naming_missing(
+      make_error(first.code, "the copy is incomplete").with_cause_of(first).at(data_dir),
+      copy.missing);
 }
 
 Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,

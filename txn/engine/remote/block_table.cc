@@ -58,9 +58,7 @@ Result<BlockTable> decode_block_table(std::span<const std::byte> bytes) {
   };
   if (bytes.size() < kTableHeaderBytes) return invalid("it is truncated");
   if (next() != kBlockTableVersion)
-    return make_error(ErrorCode::kDamaged,
-                      std::string(kUnknownVersionMessage) + " of the block table")
-        .at({}, 0);
+    return unknown_version_error(ErrorCode::kDamaged, " of the block table").at({}, 0);
   const auto count = static_cast<std::size_t>(next());
   const std::size_t rest = bytes.size() - kTableHeaderBytes;
   if (count == 0 || count > rest / kBlockEntryBytes ||

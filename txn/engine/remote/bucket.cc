@@ -32,7 +32,8 @@ ObjectSource ObjectSource::of(std::span<const std::byte> bytes) {
 
 Error ownership_wait_error() {
   return make_error(ErrorCode::kBusy,
-                    "changes wait until the heartbeat shows that no other node uses the bucket");
+                    "changes wait until the heartbeat shows that no other node uses the bucket")
+      .with_cause(Error::Cause::kOwnershipWait);
 }
 
 Error request_failure(const ObjectStore& store, const std::string& key, const Error& cause,
@@ -40,12 +41,15 @@ Error request_failure(const ObjectStore& store, const std::string& key, const Er
   const std::string url = store.location() + '/' + key;
   if (stop.stop_requested())
     return make_error(ErrorCode::kBusy, "the request to the bucket was stopped").at(url);
-  if (Error wait = ownership_wait_error(); cause.message == wait.message) return wait;
+  if (cause.code == ErrorCode::kBusy && cause.cause == Error::Cause::kOwnershipWait)
+    return ownership_wait_error();
   // Without the errno in its field, no caller takes it for a shortage or a fault of a local disk.
   Error described = cause;
   if (!described.path.empty() && url.find(described.path) != std::string::npos)
     described.path.clear();
-  return make_error(ErrorCode::kRemoteUnavailable, to_string(described)).at(url);
+  return make_error(ErrorCode::kRemoteUnavailable, to_string(described))
+      .with_cause_of(cause)
+      .at(url);
 }
 
 bool is_missing_object(const Error& error) {

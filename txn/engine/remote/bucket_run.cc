@@ -41,7 +41,8 @@ Status BucketRun::admit_change() {
   const MutexLock lock(failure_mutex_);
   if (last_renewal_.ok()) return ownership_wait_error();
   return make_error(ErrorCode::kRemoteUnavailable,
-                    "cannot renew the heartbeat: " + to_string(last_renewal_.error()));
+                    "cannot renew the heartbeat: " + to_string(last_renewal_.error()))
+      .with_cause_of(last_renewal_.error());
 }
 
 Result<bool> BucketRun::renew(const RemoteHeartbeat& heartbeat,

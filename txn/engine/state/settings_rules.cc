@@ -116,7 +116,8 @@ Status check_origin(const SettingsOrigin& origin) {
   }
   const Status decoded = decode_revisions(encode_revisions(origin.history)).status();
   if (decoded.ok()) return {};
-  return make_error(ErrorCode::kInvalidArgument, decoded.error().message);
+  return make_error(ErrorCode::kInvalidArgument, decoded.error().message)
+      .with_cause_of(decoded.error());
 }
 
 Result<LogSettings> settings_after(const LogSettings& current, const SettingsChange& change,

@@ -282,9 +282,10 @@ Status StoreCore::with_borrowed_logs(const std::vector<TopicPartition>& names,
       compare_opened_logs(remote_, {&log, 1});
       borrowed.push_back(*log);
     } else {
-      status = make_error(ErrorCode::kNotOpen,
-                          "the previous transaction needs a marker in " + to_string(*name) +
-                              ", which is not open: " + to_string(log.error()));
+      status = make_error(ErrorCode::kNotOpen, "the previous transaction needs a marker in " +
+                                                   to_string(*name) +
+                                                   ", which is not open: " + to_string(log.error()))
+                   .with_cause_of(log.error());
     }
   }
   if (status.ok()) status = work();

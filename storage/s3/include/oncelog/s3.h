@@ -40,6 +40,7 @@ struct ObjectStoreSettings {
 ///
 /// Errors:
 /// - kInvalidArgument: a setting, variable or file is malformed; the message begins with its name.
+///   `Error::cause` identifies the settings `endpoint`, `region` and `credentials`.
 /// - kUnsupported: libcurl is missing or older than 7.88, or the build lacked its headers.
 Result<std::shared_ptr<ObjectStore>> make_object_store(const ObjectStoreSettings& settings);
 
