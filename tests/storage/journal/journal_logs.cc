@@ -132,14 +132,17 @@ void JournalledLog::sync_file() {
   journal_.on_synced(log_, frames_.empty() ? journal_.next_sequence() : frames_.front());
 }
 
+std::size_t JournalledLog::end_without(std::size_t count) const {
+  return count < batches_.size() ? batches_[batches_.size() - count - 1].end : 0;
+}
+
 void JournalledLog::cut(std::size_t count, std::function<void(Status)> done) {
   sync_file();
   journal_.void_entries(
       log_, kAllEntries, [this, count, done = std::move(done)](const Status& status) {
         if (status.ok()) {
-          const std::size_t kept = batches_.size() - std::min(count, batches_.size());
-          const std::size_t end = kept < batches_.size() ? batches_[kept].begin : bytes_.size();
-          batches_.resize(kept);
+          const std::size_t end = end_without(count);
+          batches_.resize(batches_.size() - std::min(count, batches_.size()));
           bytes_.resize(end);
           staged_ = released_ = written_ = acknowledged_ = end;
           EXPECT_TRUE(file_->truncate(static_cast<std::int64_t>(end)).ok());

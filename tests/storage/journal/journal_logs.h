@@ -30,6 +30,8 @@ class JournalledLog final : public JournalClient {
   void append(std::size_t bytes, std::uint64_t tag);
   /// The last `count` batches go: synced, made void, cut. `done` hears of it.
   void cut(std::size_t count, std::function<void(Status)> done);
+  /// The size of the log without its last `count` batches.
+  std::size_t end_without(std::size_t count) const;
 
   void take_turn();
   void on_frame_durable(const LogMark& end) override;

@@ -1,5 +1,5 @@
-// Logs append, are cut and sync; the power goes at any moment; the replay must bring every log back
-// to what it had acknowledged, and to no more than it was given.
+// Logs append, truncate and sync, and the power fails at any moment. The replay must restore what
+// each log had acknowledged, and nothing that it was not given.
 //
 // ONCELOG_SEED=N runs that one episode.
 #include <algorithm>
@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,17 +23,25 @@ namespace {
 
 constexpr std::uint64_t kEpisodes = 400;
 
-/// What of a log's history the disk may hold: all acknowledged bytes, then any part of the rest.
+/// What a log may hold after a crash: all acknowledged bytes, then any part of the rest.
 struct Expectation {
   std::vector<std::byte> bytes;
   std::size_t acknowledged = 0;
+  /// During a truncation, the log may also end exactly here.
+  std::optional<std::size_t> truncated_end = std::nullopt;
 };
 
 std::string wrong_in(const std::vector<std::byte>& found, const Expectation& expected) {
-  if (found.size() < expected.acknowledged) return "acknowledged bytes are missing";
-  const std::size_t common = std::min(found.size(), expected.acknowledged);
-  const auto end = found.begin() + static_cast<std::ptrdiff_t>(common);
-  return std::equal(found.begin(), end, expected.bytes.begin()) ? "" : "other bytes than appended";
+  if (found.size() > expected.bytes.size()) return "more bytes than appended";
+  if (found.size() < expected.acknowledged && found.size() != expected.truncated_end)
+    return "acknowledged bytes are missing";
+  for (std::size_t i = 0; i < found.size(); ++i) {
+    // The parts of a torn write that did not reach the disk read as zeros.
+    const bool is_unwritten = i >= expected.acknowledged && found[i] == std::byte{0};
+    if (found[i] != expected.bytes[i] && !is_unwritten)
+      return "byte " + std::to_string(i) + " differs from the appended one";
+  }
+  return "";
 }
 
 void check_crash(const JournalledLogs& logs, const SimDisk& now,
@@ -61,34 +70,47 @@ void check_crash(const JournalledLogs& logs, const SimDisk& now,
   }
 }
 
-void run_episode(std::uint64_t seed) {
+void run_episode(std::uint64_t seed, std::uint64_t& crashes_in_truncations) {
   sim::Random random(seed);
   const auto disk = std::make_shared<SimDisk>(random.percent(50) ? MetadataMode::kStrict
                                                                  : MetadataMode::kJournalled);
   JournalledLogs logs(disk, seed, 3);
-  std::vector<bool> cutting(logs.size());
-  for (std::uint64_t step = 0; step < 120; ++step) {
+  std::vector<std::optional<Expectation>> truncating(logs.size());
+  const auto crash = [&] {
+    std::vector<Expectation> expected;
+    for (std::size_t n = 0; n < logs.size(); ++n) {
+      const Expectation steady{logs.log(n).bytes(), logs.log(n).acknowledged()};
+      expected.push_back(truncating[n].value_or(steady));
+    }
+    check_crash(logs, *disk, expected, random);
+  };
+  // A truncation has several steps within one round, so its crashes are drawn by operation.
+  logs.io().on_operation([&](const SimOperation&) {
+    const bool is_truncating =
+        std::ranges::any_of(truncating, [](const auto& one) { return one.has_value(); });
+    if (!is_truncating || !random.percent(15) || ::testing::Test::HasFailure()) return;
+    ++crashes_in_truncations;
+    crash();
+  });
+  for (std::uint64_t step = 0; step < 120 && !::testing::Test::HasFailure(); ++step) {
     const std::size_t i = random.below(logs.size());
+    JournalledLog& log = logs.log(i);
     const std::uint64_t dice = random.below(100);
-    if (!cutting[i] && dice < 60) logs.log(i).append(random.below(900), seed * 1000 + step);
-    if (!cutting[i] && dice >= 60 && dice < 66 && logs.log(i).is_quiet()) {
-      cutting[i] = true;
-      logs.log(i).cut(1 + random.below(3), [&cutting, i](const Status& status) {
+    if (!truncating[i] && dice < 60) log.append(random.below(900), seed * 1000 + step);
+    if (!truncating[i] && dice >= 60 && dice < 66 && log.is_quiet()) {
+      const std::size_t count = 1 + random.below(3);
+      truncating[i] = Expectation{log.bytes(), log.acknowledged(), log.end_without(count)};
+      log.cut(count, [&truncating, i](const Status& status) {
         EXPECT_TRUE(status.ok());
-        cutting[i] = false;
+        truncating[i].reset();
       });
     }
     if (dice >= 97) logs.journal().tick();
-    std::vector<Expectation> expected;
-    for (std::size_t n = 0; n < logs.size(); ++n)
-      expected.push_back({logs.log(n).bytes(), logs.log(n).acknowledged()});
-    // A cut that is on its way may have happened or not: both are right until it is answered.
-    const bool steady = std::none_of(cutting.begin(), cutting.end(), [](bool one) { return one; });
-    if (steady && random.percent(20)) check_crash(logs, *disk, expected, random);
-    if (::testing::Test::HasFailure()) return;
+    if (random.percent(20)) crash();
     for (std::uint64_t rounds = random.below(4); rounds > 0; --rounds)
       logs.step();
   }
+  logs.io().on_operation([](const SimOperation&) {});
 }
 
 TEST(JournalTorture, EveryPowerCutLeavesWhatWasAcknowledged) {
@@ -99,11 +121,13 @@ TEST(JournalTorture, EveryPowerCutLeavesWhatWasAcknowledged) {
     std::from_chars(text.data(), text.data() + text.size(), first);
     last = first;
   }
+  std::uint64_t crashes_in_truncations = 0;
   for (std::uint64_t seed = first; seed <= last; ++seed) {
     SCOPED_TRACE("ONCELOG_SEED=" + std::to_string(seed));
-    run_episode(seed);
+    run_episode(seed, crashes_in_truncations);
     if (::testing::Test::HasFailure()) return;
   }
+  EXPECT_GE(crashes_in_truncations, last - first);
 }
 
 /// Appends for some laps of the ring. `after_step` may look at what is acknowledged.
