@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Runs clang-tidy on whole files, including tests, except for those in .ci/lint-baseline.
 
-By default it checks the files that the last 50 commits or the working tree changed. A commit does not
-count for a file that it only moves, or in which it changes only includes or comments. A change of a
-header or of the rules can also cause a finding in another file, which `--all` finds.
+With `--base`, it checks only the files that changed since that commit, in later commits or in the
+working tree. A file does not count if it was only moved, or if only its includes or comments changed.
+A change of a header or of the rules can also cause a finding in another file, which a run without
+`--base` finds.
 
 Most of clang-tidy's time goes to the standard headers, so related sources are concatenated and
 checked together. Unlike #include, concatenation keeps the checks that look only at the main file.
@@ -11,6 +12,7 @@ checked together. Unlike #include, concatenation keeps the checks that look only
 
 import argparse
 import functools
+import hashlib
 import json
 import os
 import re
@@ -25,7 +27,6 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 BASELINE = ROOT / ".ci/lint-baseline"
-RECENT_COMMITS = 50
 EXEMPTIONS_MAX = 250  # only files that predate the check are exempt
 SOURCES = ("*.cc", "*.h")
 GROUP_FILES_MAX = 90
@@ -69,26 +70,51 @@ def substance(blob: str) -> list[str]:
     return code.split() + re.findall(r"NOLINT\S*", text)
 
 
-def changes_in(*command):
-    """Yields (old path, new path, whether its code changed) for the sources that a diff lists."""
-    rows = git(*command, "--raw", "--no-abbrev", "--find-renames", "-l0", "--", *SOURCES)
+def changed_since(base: str) -> set[str]:
+    """The current paths of the files whose code differs between `base` and the working tree."""
+    changed = set(git("ls-files", "--others", "--exclude-standard").splitlines())
+    rows = git("diff", base, "--raw", "--no-abbrev", "--find-renames", "-l0", "--", *SOURCES)
     for row in rows.splitlines():
         fields, *paths = row.split("\t")
         *_, old, new, status = fields.split()
-        is_comparable = status[0] in "MR" and not fields.startswith("::") and new.strip("0")
-        is_same = is_comparable and (old == new or substance(old) == substance(new))
-        yield paths[0], paths[-1], not is_same
+        # Git gives no hash for a file with unstaged changes.
+        is_comparable = status[0] in "MR" and new.strip("0")
+        if not (is_comparable and (old == new or substance(old) == substance(new))):
+            changed.add(paths[-1])
+    return changed
 
 
-def recently_changed(files: set[str]) -> set[str]:
-    """The current paths of the files that the last commits or the working tree changed."""
-    commits = git("rev-list", f"--max-count={RECENT_COMMITS}", "--date-order", "HEAD").split()
-    # A commit whose parents a shallow clone lacks appears to add every file.
-    steps = [changes_in("diff-tree", "-r", "--root", "--cc", "--no-commit-id", c) for c in commits]
-    changed = set(git("ls-files", "--others", "--exclude-standard").splitlines())
-    for step in [*reversed(steps), changes_in("diff", "HEAD")]:
-        changed |= {new for old, new, is_edited in step if is_edited or old in changed}
-    return changed & files
+class CleanResults:
+    """Remembers the groups that had no finding, as empty files named by a hash of their inputs."""
+
+    def __init__(self, folder: Path | None, exempt: set[tuple[str, ...]]) -> None:
+        self.folder = folder
+        self.exempt = exempt
+        version = subprocess.run(["clang-tidy", "--version"], capture_output=True, check=True).stdout
+        rules = [*git("ls-files", "--", "*.clang-tidy").splitlines(), BASELINE, __file__]
+        self.rules = version.split(b"Host CPU")[0] + b"".join(map(file_hash, rules))
+
+    def entry(self, source: Path, name: str, flags: list[str], checks: str) -> Path | None:
+        """The file that stands for this run, or None if the run's inputs cannot be listed."""
+        if self.folder is None:
+            return None
+        command = ["clang++", "-M", "-w", *flags, source]
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            return None
+        headers = shlex.split(done.stdout.replace("\\\n", " "))[2:]
+        # Checkouts in different folders share their results.
+        text = "\0".join([name, source.read_text(), checks, *flags, *headers]).replace(str(ROOT), "")
+        inputs = self.rules + text.encode() + b"".join(map(file_hash, headers))
+        return self.folder / hashlib.sha256(inputs).hexdigest()
+
+    def is_clean(self, findings: list[Finding]) -> bool:
+        return all({(f.path, "*"), (f.path, f.check)} & self.exempt for f in findings)
+
+
+@functools.cache
+def file_hash(path: str | Path) -> bytes:
+    return hashlib.sha256((ROOT / path).read_bytes()).digest()
 
 
 def read_commands(build):
@@ -173,7 +199,7 @@ def concatenate(paths):
     return "\n".join(text) + "\n", origins
 
 
-def check_group(flags, paths, checks, scratch):
+def check_group(flags, paths, checks, scratch, clean):
     """Returns the findings in a group, and the output of runs that could not check their file."""
     text, origins = concatenate(paths)
     source = scratch / (paths[0] + ".group.cc")
@@ -181,7 +207,11 @@ def check_group(flags, paths, checks, scratch):
     source.write_text(text)
     options = ["--quiet", f"--checks={checks}", "--warnings-as-errors=-*", "--header-filter=.*"]
     # The install tests have no compile command, and borrow one that lacks this folder.
-    command = ["clang-tidy", *options, source, "--", *flags, f"-I{ROOT}/storage/s3/include"]
+    all_flags = [*flags, f"-I{ROOT}/storage/s3/include"]
+    entry = clean.entry(source, " ".join(paths), all_flags, checks)
+    if entry and entry.exists():
+        return [], []
+    command = ["clang-tidy", *options, source, "--", *all_flags]
     if checks == ANALYZER_CHECKS:
         command += ANALYZER_FLAGS
     done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
@@ -193,20 +223,30 @@ def check_group(flags, paths, checks, scratch):
         error = re.search(r"error: (.*)|$", done.stdout)[1]
         print(f"splitting the group of {paths[0]}, which does not compile: {error}", flush=True)
         middle = len(paths) // 2
-        left = check_group(flags, paths[:middle], checks, scratch)
-        right = check_group(flags, paths[middle:], checks, scratch)
-        return left[0] + right[0], left[1] + right[1]
+        left = check_group(flags, paths[:middle], checks, scratch, clean)
+        right = check_group(flags, paths[middle:], checks, scratch, clean)
+        findings, failures = left[0] + right[0], left[1] + right[1]
+    else:
+        findings, failures = read_findings(done.stdout, source, origins, paths), []
+    if entry and not failures and clean.is_clean(findings):
+        entry.touch()
+    return findings, failures
+
+
+def read_findings(
+    output: str, source: Path, origins: list[tuple[str, int]], paths: list[str]
+) -> list[Finding]:
     findings = []
-    for file, line, message, check in DIAGNOSTIC.findall(done.stdout):
+    for file, line, message, check in DIAGNOSTIC.findall(output):
         if file == str(source):
             findings.append(Finding(*origins[int(line) - 1], message, check))
         else:
             path = os.path.relpath(file) if file else paths[0]
             findings.append(Finding(path, int(line or 1), message, check))
-    return findings, []
+    return findings
 
 
-def check_groups(groups, checks, jobs):
+def check_groups(groups, checks, jobs, clean):
     findings, failures = set(), []
     with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(jobs) as pool:
         scratch = Path(folder)
@@ -214,7 +254,8 @@ def check_groups(groups, checks, jobs):
             (scratch / config).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(config, scratch / config)
         largest_first = sorted(groups, key=lambda group: -len(group[1]))
-        for found, failed in pool.map(lambda g: check_group(*g, checks, scratch), largest_first):
+        results = pool.map(lambda group: check_group(*group, checks, scratch, clean), largest_first)
+        for found, failed in results:
             findings.update(found)
             failures += failed
     return findings, failures
@@ -225,7 +266,8 @@ def parse_arguments():
     parser.add_argument("prefixes", nargs="*", help="check only paths that start with these")
     parser.add_argument("--build", default="build/lint", help="folder of compile_commands.json")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
-    parser.add_argument("--all", action="store_true", help="also check files without recent changes")
+    parser.add_argument("--base", help="check only the files that changed since this commit")
+    parser.add_argument("--cache", type=Path, help="an existing folder that keeps clean results")
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--analyzer", action="store_true", help="run clang-analyzer-*, not on tests")
     mode.add_argument("--list", action="store_true", help="print the groups without checking them")
@@ -245,7 +287,7 @@ def main():
     checked = {path for path in files if (path, "*") not in exempt}
     if arguments.analyzer:  # each assertion of a test multiplies its paths
         checked = {path for path in checked if not path.startswith("tests/")}
-    due = checked if arguments.all or arguments.analyzer else recently_changed(checked)
+    due = checked & changed_since(arguments.base) if arguments.base else checked
     selected = {path for path in due if path.startswith(tuple(arguments.prefixes) or "")}
 
     groups = make_groups(selected, files, read_commands(Path(arguments.build)))
@@ -255,7 +297,8 @@ def main():
         return 0
 
     checks = ANALYZER_CHECKS if arguments.analyzer else "-clang-analyzer-*"
-    findings, failures = check_groups(groups, checks, arguments.jobs)
+    clean = CleanResults(arguments.cache, exempt)
+    findings, failures = check_groups(groups, checks, arguments.jobs, clean)
     findings = {f for f in findings if f.path in selected and (f.path, f.check) not in exempt}
     for failure in failures:
         print(f"{failure.path}: clang-tidy failed\n{failure.output}")

@@ -1,12 +1,14 @@
 # shellcheck shell=bash disable=SC2034  # the package lists are for the scripts that source this
 # Shared by ./demo, ./run, ./test, ./package and .ci/run: packages and the release build. Sourced.
 
-# ccache is used where it is there: a first build only takes longer with it.
+# Only .ci/run installs ccache, because a first build takes longer with it.
 DEMO_PACKAGES=(cmake ninja-build g++ pkg-config
   liburing-dev libxxhash-dev liblz4-dev libzstd-dev zlib1g-dev libsnappy-dev libisal-dev
   libfmt-dev libcli11-dev nlohmann-json3-dev librdkafka-dev)
-BUILD_PACKAGES=("${DEMO_PACKAGES[@]}"
-  libfuse3-dev libssl-dev libpcre2-dev libre2-dev libseccomp-dev libdw-dev libcurl4-openssl-dev)
+# The library with its S3 client, and the commands that every build has.
+BASE_PACKAGES=("${DEMO_PACKAGES[@]}" libcurl4-openssl-dev)
+BUILD_PACKAGES=("${BASE_PACKAGES[@]}"
+  libfuse3-dev libssl-dev libpcre2-dev libre2-dev libseccomp-dev libdw-dev)
 # The mkfs tools are for torture on real file systems; what lacks them skips it.
 TEST_PACKAGES=(libgtest-dev libgmock-dev mold e2fsprogs xfsprogs btrfs-progs sqlite3 libsqlite3-dev)
 # For ./package: CPack's tools, the headers of the peers in `bench compare`, and libbz2 for the
@@ -125,20 +127,66 @@ configure() {
   printf '%s\n' "$wanted" >"$stamp"
 }
 
-# The program needs none of the test packages. A working configuration left by ./test is kept only
-# so that the tests are not rebuilt afterwards.
+# The optional parts of the program, as in the options ONCELOG_WITH_*. The last two need the first.
+PROGRAM_PARTS=(BROKER TORTURE BENCH)
+
+# parts_for [COMMAND]: the parts that the command needs. The demo of a plain ./run, and options such
+# as --help, get the whole program.
+parts_for() {
+  case ${1:--} in
+    serve | scram-user) echo BROKER ;;
+    torture) printf '%s\n' BROKER TORTURE ;;
+    bench) printf '%s\n' BROKER BENCH ;;
+    -* | write-manual) printf '%s\n' "${PROGRAM_PARTS[@]}" ;;
+  esac
+}
+
+# omitted_parts [PART...]: the options that turn off each part that is neither listed nor already
+# part of the release build.
+omitted_parts() {
+  local part
+  for part in "${PROGRAM_PARTS[@]}"; do
+    [[ " $* " == *" $part "* ]] ||
+      cache_holds build/release -DONCELOG_WITH_BROKER=ON "-DONCELOG_WITH_$part=ON" ||
+      echo "-DONCELOG_WITH_$part=OFF"
+  done
+}
+
+# configure_for_program [PART...]: adds these parts to the release build, and turns none off. The
+# program needs none of the test packages. A working configuration left by ./test is kept only so
+# that the tests are not rebuilt afterwards.
 configure_for_program() {
+  local -a omitted
+  mapfile -t omitted < <(omitted_parts "$@")
   if ! cache_holds build/release -DONCELOG_BUILD_TESTS=ON ||
-    ! configure release -DONCELOG_BUILD_TESTS=ON 2>/dev/null; then
-    configure release -DONCELOG_BUILD_TESTS=OFF -DONCELOG_BUILD_BENCH=OFF
+    ! configure release -DONCELOG_BUILD_TESTS=ON "${omitted[@]}" 2>/dev/null; then
+    configure release -DONCELOG_BUILD_TESTS=OFF -DONCELOG_BUILD_BENCH=OFF "${omitted[@]}"
   fi
 }
 
-# The demo needs none of the broker's packages. A working configuration of the whole program is
-# kept, so that `cmake --install` still installs all of it.
-configure_for_demo() {
-  if ! cache_holds build/release -DONCELOG_WITH_BROKER=ON || ! configure_for_program 2>/dev/null; then
-    configure release -DONCELOG_BUILD_TESTS=OFF -DONCELOG_BUILD_BENCH=OFF -DONCELOG_WITH_BROKER=OFF
+# test_selection short|long [CTEST-ARGUMENT...]: prints these arguments, restricted to the short or
+# the long tests, each followed by a NUL. ctest runs a test that matches every -L, but excludes one
+# only if it matches every -LE. So the label `long` has to join each -LE of the caller.
+test_selection() {
+  local length=$1 excludes_long=
+  shift
+  while [[ $# -gt 0 ]]; do
+    if [[ $length == short && $1 =~ ^(-LE|--label-exclude)= ]]; then
+      set -- -LE "${1#*=}" "${@:2}"
+    fi
+    if [[ $length == short && $1 =~ ^(-LE|--label-exclude)$ && $# -gt 1 ]]; then
+      printf '%s\0' -LE "^long\$|$2"
+      excludes_long=yes
+      shift
+    else
+      printf '%s\0' "$1"
+    fi
+    shift
+  done
+  if [[ $length == long ]]; then
+    printf '%s\0' -L '^long$'
+  elif [[ -z $excludes_long ]]; then
+    printf '%s\0' -LE '^long$'
   fi
 }
 

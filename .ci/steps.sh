@@ -3,14 +3,35 @@
 #
 # With `set -e` a step stops at its first failing command, unless it is called inside a condition.
 
-CHECK_PACKAGES=(git python3 shellcheck clang clang-tidy clang-format libclang-rt-dev)
+CHECK_PACKAGES=(git python3 ccache shellcheck clang clang-tidy clang-format libclang-rt-dev)
 BENCH_PACKAGES=(libbenchmark-dev librocksdb-dev libsqlite3-dev valgrind)
 
 MAIN_REPORT=build/ctest-main.txt
+PREVIOUS_RELEASE=92018cf4 # 0.1.6
+
+# Points ccache and the linter to the cache, or turns both caches off if it cannot be written.
+use_cache() {
+  local folder=${ONCELOG_CACHE-${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/oncelog}
+  if [[ -n $folder ]] && mkdir -p "$folder"/{objects,lint} 2>/dev/null &&
+    [[ -w $folder/objects && -w $folder/lint ]]; then
+    folder=$(realpath "$folder")
+    echo "objects and clean lint results are cached in $folder"
+    export CCACHE_DIR=$folder/objects
+    LINT_OPTIONS=(--cache "$folder/lint")
+  else
+    echo "running without a cache${folder:+, because $folder cannot be written}"
+    export CCACHE_DISABLE=1
+    LINT_OPTIONS=()
+  fi
+}
 
 # git, in a clone that may belong to another user.
 project_git() {
   git -c safe.directory='*' "$@"
+}
+
+has_commit() {
+  project_git rev-parse --quiet --verify "$1^{commit}" >/dev/null
 }
 
 # run_tests PRESET [CTEST-ARGUMENT...]: prints the failures and the totals.
@@ -122,20 +143,26 @@ install_minio() {
   [[ -x $MINIO ]] || conda_create build/minio 'minio-server>=2025'
 }
 
-# The S3 client and a tiered log against a real server, and the benchmark of both at a tiny size.
+# The S3 client and a tiered log against a real server.
 # ./test ran the other S3 tests with the system's libcurl; this repeats all with the current one.
 step_minio() {
   local bin=build/release/bin
   install_minio
   [[ -e build/libcurl/lib/libcurl.so.4 ]] || conda_create build/libcurl 'libcurl>=8.14'
-  configure release -DONCELOG_BUILD_TESTS=ON -DONCELOG_BUILD_BENCH=ON
-  build release oncelog_s3_tests oncelog_bench_tiered
+  build_release oncelog_s3_tests
   tests/storage/s3/with_minio.sh "$MINIO" "$bin/oncelog_s3_tests" --gtest_filter='*/RealServer' \
     --gtest_brief=1 | tee build/minio.txt
   grep -q 'PASSED  ] [1-9]' build/minio.txt
   tests/storage/s3/with_minio.sh "$MINIO" env LD_LIBRARY_PATH="$PWD/build/libcurl/lib" \
     "$bin/oncelog_s3_tests" --gtest_brief=1
-  MIB=8 ROUNDS=2 bench/tiered_storage.sh "$bin/oncelog-bench-tiered" "$MINIO"
+}
+
+# The benchmark of the S3 client and a tiered log, at a tiny size.
+step_minio_bench() {
+  install_minio
+  configure release -DONCELOG_BUILD_TESTS=ON -DONCELOG_BUILD_BENCH=ON
+  build release oncelog_bench_tiered
+  MIB=8 ROUNDS=2 bench/tiered_storage.sh build/release/bin/oncelog-bench-tiered "$MINIO"
 }
 
 # The I/O tests as in a container, whose seccomp filter refuses io_uring.
@@ -179,22 +206,27 @@ step_torture() {
 lint() {
   configure lint
   build lint build.ninja
-  python3 .ci/lint.py "$@"
+  python3 .ci/lint.py "${LINT_OPTIONS[@]}" "$@"
 }
 
 step_tidy() {
-  # Without the parents of the last 50 commits, the linter would check every file.
-  if [[ $(project_git rev-parse --is-shallow-repository) == true ]]; then
-    project_git fetch --quiet --deepen=50 || echo "could not deepen the shallow clone" >&2
+  local base=${ONCELOG_LINT_BASE:-$PREVIOUS_RELEASE}
+  if ! has_commit "$base" && [[ $(project_git rev-parse --is-shallow-repository) == true ]]; then
+    project_git fetch --quiet --unshallow || echo "could not deepen the shallow clone" >&2
   fi
-  lint
+  if has_commit "$base" || [[ -n ${ONCELOG_LINT_BASE:-} ]]; then
+    lint --base "$base"
+  else
+    echo "this clone lacks the last release's commit, so every file is checked"
+    lint
+  fi
 }
 
-# The quick tests of the library and of the broker's parsers under ASan, unoptimised so that the build
-# is short. This also compiles both with clang's warnings, including its lock analysis.
-step_asan_short() {
-  local area areas=(format index recovery txn store remote s3 parser) targets=()
-  for area in "${areas[@]}"; do targets+=("oncelog_${area}_tests"); done
+# asan_areas SLOW-TESTS AREA...: the other tests of these areas under ASan, unoptimised so that the
+# build is short. This also compiles the library with clang's warnings, including its lock analysis.
+asan_areas() {
+  local area targets=()
+  for area in "${@:2}"; do targets+=("oncelog_${area}_tests"); done
   configure asan-short
   build asan-short "${targets[@]}"
   local slow='^(MoveLog|ProducerTable|CrashState|Mutation|DamagedReplica|UnsyncedTail|ToyLog|Cost'
@@ -202,7 +234,17 @@ step_asan_short() {
   slow+='|RepeatedRecovery|CrashInRecovery)\.|^OffsetOverflow\.SurvivesTwo'
   slow+='|^(LogCompaction(Property|Faults|Cut)|Compaction(Pending|Trap)|FullDisk|Golden)|Scaling|Sweep'
   slow+='|WhereverItCrashes'
-  run_tests asan-short -L "^($(IFS='|' && echo "${areas[*]}"))\$" -E "$slow"
+  run_tests asan-short -L "^($(shift && IFS='|' && echo "$*"))\$" -E "$slow|$1"
+}
+
+# The code that parses files and requests.
+step_asan_short() {
+  asan_areas '^$' format index recovery txn store remote s3 parser
+}
+
+# The code that hands buffers and callbacks between threads.
+step_asan_threads() {
+  asan_areas '^RandomJournal\.' clients coordinator c journal write_behind io shard embedding
 }
 
 # The steps of `.ci/run long` follow.
@@ -237,7 +279,7 @@ step_headers() {
 }
 
 step_tidy_all() {
-  lint --all
+  lint
 }
 
 step_analyzer() {
@@ -286,8 +328,6 @@ step_main_long() {
   ./test long
   check_skips release
 }
-
-PREVIOUS_RELEASE=d81e2ed0 # 0.1.5
 
 # A node and a cluster go to the previous release and back. ONCELOG_PREVIOUS may name its program.
 step_rollback() {

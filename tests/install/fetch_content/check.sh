@@ -18,7 +18,7 @@ build/readme_example | grep -x 'tea at offset 0'
 
 # The library is an optimized unity build, and the parent's sources keep their own flags.
 grep '"command".*oncelog\.dir/' build/compile_commands.json >commands
-grep -q Unity/ commands
+grep -q /unity/ commands
 sed '/ -O2 /d' commands | diff /dev/null -
 grep '"command".*/consumer\.dir/' build/compile_commands.json | grep -vE ' -(O2|w) ' >/dev/null
 
