@@ -104,6 +104,7 @@ class MessageWriter {
  public:
   explicit MessageWriter(MessageForm form) : form_(form) {}
 
+  void reserve(std::size_t bytes) { out_.reserve(bytes); }
   template <std::integral T>
   void integer(T value) {
     out_ += bytes_of(value);

@@ -140,6 +140,7 @@ void append_record(std::vector<std::byte>& out, const ParsedRecord& record,
   }
   ONCELOG_ASSERT(body <= std::numeric_limits<std::int32_t>::max());
 
+  if (out.capacity() == 0) out.reserve(kVarintBytesMax + body);
   append_varint(out, static_cast<std::int32_t>(body));
   const std::size_t body_begin = out.size();
   out.push_back(std::byte{0});

@@ -11,6 +11,7 @@
 
 #include "storage/base/assert.h"
 #include "storage/io/os_error.h"
+#include "storage/io/request_check.h"
 
 namespace oncelog {
 namespace {
@@ -34,11 +35,16 @@ std::int64_t call(IoRequest& request, const Transfer& transfer) {
   const int fd = request.file->native_handle();
   const std::size_t begin = transfer.bytes_done();
   const std::int64_t position = request.position + static_cast<std::int64_t>(begin);
-  std::array<iovec, kPartsOnStack> parts{};
+  // Clearing the array would cost more than the rest of a small write. `list` fills what is used.
+  std::array<iovec, kPartsOnStack> parts;  // NOLINT(cppcoreguidelines-pro-type-member-init)
   const auto list = [&] { return static_cast<int>(list_parts(request.buffers, begin, parts)); };
   std::int64_t result = -1;
   switch (request.kind) {
     case IoRequest::Kind::kWrite:
+      if (syncs_by_flag(request)) {
+        result = ::pwritev2(fd, parts.data(), list(), position, RWF_DSYNC);
+        if (result >= 0 || !drop_refused_sync_flag(request, errno)) break;
+      }
       result = ::pwritev(fd, parts.data(), list(), position);
       break;
     case IoRequest::Kind::kSync:
@@ -64,6 +70,20 @@ std::size_t list_parts(std::span<Buffer> buffers, std::size_t begin, std::span<i
     parts[count++] = {buffer.mutable_bytes().data() + skipped, buffer.size() - skipped};
   }
   return count;
+}
+
+bool syncs_by_flag(const IoRequest& request) {
+  return request.kind == IoRequest::Kind::kWrite && request.then_sync && request.sync_bytes > 0 &&
+         static_cast<std::size_t>(request.sync_bytes) <= request_bytes(request);
+}
+
+/// If the cause is another one, the plain write or its sync fails with the same error.
+bool drop_refused_sync_flag(IoRequest& request, int error_number) {
+  const bool is_refusal = error_number == EOPNOTSUPP || error_number == ENOSYS ||
+                          error_number == EPERM || error_number == EINVAL;
+  if (!is_refusal || !syncs_by_flag(request)) return false;
+  request.sync_bytes = 0;
+  return true;
 }
 
 Error transfer_error(const IoRequest& request, const Transfer& transfer) {
@@ -92,6 +112,7 @@ IoCompletion execute(IoRequest request, Transfer transfer) {
   } else if (request.kind == IoRequest::Kind::kRead) {
     completion.bytes = static_cast<std::int64_t>(transfer.bytes_done());
   }
+  completion.synced = completion.status.ok() && syncs_by_flag(request);
   completion.buffers = std::move(request.buffers);
   return completion;  // the file is released before the completion is delivered
 }

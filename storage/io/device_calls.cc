@@ -3,9 +3,13 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
+
+#include <linux/magic.h>
 
 namespace oncelog {
 
@@ -13,6 +17,16 @@ std::optional<DescriptorStat> stat_descriptor(int descriptor) {
   struct ::stat found {};
   if (descriptor < 0 || ::fstat(descriptor, &found) != 0) return std::nullopt;
   return DescriptorStat{found.st_dev, found.st_size};
+}
+
+bool honours_sync_flag(int descriptor) {
+  constexpr std::array<std::uint32_t, 6> kKnown{EXT4_SUPER_MAGIC,  XFS_SUPER_MAGIC,
+                                                BTRFS_SUPER_MAGIC, F2FS_SUPER_MAGIC,
+                                                TMPFS_MAGIC,       OVERLAYFS_SUPER_MAGIC};
+  struct ::statfs found {};
+  if (descriptor < 0) return true;
+  return ::fstatfs(descriptor, &found) == 0 &&
+         std::ranges::count(kKnown, static_cast<std::uint32_t>(found.f_type)) > 0;
 }
 
 void start_reading(int descriptor, std::int64_t position, std::int64_t bytes) {

@@ -48,7 +48,7 @@ IoCompletion execute_on_worker(IoRequest request) {
   if (request.kind == IoRequest::Kind::kWrite && request.then_sync) sync.file = request.file;
   IoCompletion completion = check_and_execute(std::move(request));
   if (completion.path == IoPath::kBlocking) completion.path = IoPath::kWorker;
-  if (sync.file == nullptr || !completion.status.ok()) return completion;
+  if (sync.file == nullptr || !completion.status.ok() || completion.synced) return completion;
   completion.status = check_and_execute(std::move(sync)).status;
   completion.synced = true;
   return completion;

@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <sys/eventfd.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -205,15 +206,20 @@ void UringIoQueue::fill_ring() {
     ++in_kernel_;
     operations_[index].entries_in_kernel = 1;
     operations_[index].sync_result.reset();
-    link_sync(index, *entry);
+    add_sync(index, *entry);
     hand_over(&operations_[index]);
   }
 }
 
-/// Does nothing if the rings have no room. The caller of `submit` then syncs the file itself.
-void UringIoQueue::link_sync(std::size_t index, io_uring_sqe& write) {
+/// Adds the sync of `then_sync` to a write. If that needs a second entry and the rings have no
+/// room, the caller of `submit` syncs the file itself.
+void UringIoQueue::add_sync(std::size_t index, io_uring_sqe& write) {
   Operation& operation = operations_[index];
   const IoRequest& request = operation.request;
+  if (syncs_by_flag(request)) {
+    write.rw_flags = RWF_DSYNC;
+    return;
+  }
   // With more buffers, the entry could succeed and still leave some for the next one.
   const bool is_whole_write = request.kind == IoRequest::Kind::kWrite &&
                               request.buffers.size() == 1 &&
@@ -355,6 +361,9 @@ void UringIoQueue::finish(std::uint64_t token, std::int64_t result,
     }
     return;
   }
+  if (operation.result < 0 &&
+      drop_refused_sync_flag(operation.request, static_cast<int>(-operation.result)))
+    return waiting_.push_front(index);
   switch (operation.transfer.advance(operation.result)) {
     case Transfer::Next::kDone:
       release_done(index, done);
@@ -383,8 +392,9 @@ void UringIoQueue::release_done(std::size_t index, std::vector<IoCompletion>& do
     status = as_sync_failure(
         os_error(sync.error_number(), "cannot sync", operation.request.file->path()));
   }
+  const bool is_synced = has_run || syncs_by_flag(operation.request);
   release(index, std::move(status), done);
-  done.back().synced = has_run;
+  done.back().synced = is_synced;
 }
 
 void UringIoQueue::wake() {

@@ -9,8 +9,10 @@
 // `may_block`, `poll` uses blocking calls for small writes (see small_writes.h) and for a single
 // operation that it would sleep for. Everything else runs concurrently in the ring.
 //
-// A write with `then_sync` is linked to its sync, so that the sync starts without the driver. A
-// link holds only within one submission, so the sync is dropped if the kernel takes just the write.
+// A write that has to sync only its own bytes carries RWF_DSYNC, which needs no kernel thread if
+// the write is direct. Any other write with `then_sync` is linked to its sync, so that the sync
+// starts without the driver. A link holds only within one submission, so the sync is dropped if the
+// kernel takes just the write.
 //
 // A request that the ring fails to run (Transfer::is_ring_failure) is submitted once more, and then
 // executed by a blocking call, which needs no kernel thread.
@@ -88,7 +90,7 @@ class UringIoQueue final : public IoQueue {
   /// Moves operations from the FIFO to the submission ring while both rings have room.
   void fill_ring();
   void prepare(Operation& operation, io_uring_sqe& entry);
-  void link_sync(std::size_t index, io_uring_sqe& write);
+  void add_sync(std::size_t index, io_uring_sqe& write);
   void prepare_write(Operation& operation, io_uring_sqe& entry);
   /// Passes the submission ring to the kernel. Returns whether it took an entry.
   bool submit_entries();

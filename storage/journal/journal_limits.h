@@ -22,16 +22,17 @@ struct JournalLimits {
 
 struct JournalDemand {
   std::int64_t busy_logs = 0;
-  std::int64_t bytes_per_second = 0;  ///< of frames
+  std::int64_t bytes_per_second = 0;  ///< of entries
   std::int64_t file_bytes = 0;        ///< the present size, as far as a recent load has needed it
   std::int64_t disk_bytes = 0;        ///< the journal's share of the disk
   DeviceCost cost = {};
 };
 
 struct JournalLimitRules {
-  /// A few logs are cheap to sync, so the smallest size follows their number.
-  static constexpr std::int64_t kFileBytesPerLog = 8 << 20;
+  /// Fewer logs than this are cheap to sync, so they start with a small file.
   static constexpr std::int64_t kFewLogs = 8;
+  static constexpr std::int64_t kFewLogsFileBytes = 8 << 20;
+  static constexpr std::int64_t kManyLogsFileBytes = 64 << 20;
   static constexpr std::int64_t kUsualFileBytes = 256 << 20;
   static constexpr std::int64_t kFileToMemory = 3;
   /// Zero-filling slows commits, so a journal grows only until it holds some seconds of frames. A
@@ -61,7 +62,7 @@ struct JournalLimitRules {
         return std::max(demand.file_bytes, seconds * demand.bytes_per_second);
       };
       const std::int64_t bytes_min =
-          std::clamp<std::int64_t>(demand.busy_logs, 1, kFewLogs) * kFileBytesPerLog;
+          demand.busy_logs < kFewLogs ? kFewLogsFileBytes : kManyLogsFileBytes;
       const std::int64_t for_rate =
           std::clamp(lasting(kFewLogsSeconds), bytes_min, kUsualFileBytes);
       const std::int64_t for_logs =

@@ -55,7 +55,7 @@ JournalLimits JournalWriter::wanted_limits() const {
       std::min(frames_.ring().ready_end(),
                JournalLimitRules::many_logs_seconds(cost) * load_.peak_second_bytes);
   return options_.limits.limits_for(
-      {load_.busy_logs, load_.bytes_per_second(), kept, size_.disk_bytes, cost});
+      {load_.busy_logs, load_.entries.bytes_per_second(), kept, size_.disk_bytes, cost});
 }
 
 /// New limits apply only afterwards, when the reserve knows how much room the tails need.

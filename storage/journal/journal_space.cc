@@ -27,8 +27,10 @@ std::uint64_t JournalWriter::oldest_held_frame() const {
 /// writes the metadata of all logs in a burst that cannot be scheduled, so it should be rare.
 std::int64_t JournalWriter::spare_bytes(std::int64_t capacity) const {
   constexpr std::int64_t kSeconds = 4;
+  // A fast device has synced before the rest is used, and its tails grow longer meanwhile.
+  if (tails_.writes_bursts()) return capacity / 4;
   if (!driver_.scheduled || load_.ticks < kAgeTicks) return capacity / 2;
-  return std::clamp(kSeconds * load_.bytes_per_second(), capacity / 8, capacity / 2);
+  return std::clamp(kSeconds * load_.frames.bytes_per_second(), capacity / 8, capacity / 2);
 }
 
 void JournalWriter::reclaim_space() {
@@ -47,7 +49,8 @@ void JournalWriter::reclaim_space() {
   } else if (frames_.ring().distance(frames_.position_of(oldest), frames_.ring().end()) >
                  capacity - spare_bytes(capacity) ||
              (is_stuck && oldest == header_.start_sequence)) {
-    sync_segments(oldest + (next_sequence() - oldest + 1) / 2);
+    const std::uint64_t parts = tails_.writes_bursts() ? 3 : 2;
+    sync_segments(oldest + (next_sequence() - oldest + parts - 1) / parts);
   }
   if (is_shared_sync_due()) start_shared_sync();
   advance_start(needs_ring_space_ || !voids_waiting_.empty() || is_oversized());
@@ -281,11 +284,11 @@ void JournalWriter::tick() {
   if (++load_.ticks % kAgeTicks == 0) {
     release_deleted();
     load_.busy_logs -= (load_.busy_logs + kBusyDecay - 1) / kBusyDecay;
-    // Halved, so that the growth that a burst asked for is finished after it.
-    load_.last_second_bytes =
-        std::max(std::exchange(load_.this_second_bytes, 0), load_.last_second_bytes / 2);
-    load_.peak_second_bytes = std::max(
-        load_.last_second_bytes, load_.peak_second_bytes - load_.peak_second_bytes / kBusyDecay);
+    load_.frames.end_second();
+    load_.entries.end_second();
+    load_.peak_second_bytes =
+        std::max(load_.entries.last_second_bytes,
+                 load_.peak_second_bytes - load_.peak_second_bytes / kBusyDecay);
   }
   const bool is_space_check_due = ++size_.ticks >= kAgeTicks;
   if (wants_retry_ && (!lacks_space_ || is_space_check_due)) resume();

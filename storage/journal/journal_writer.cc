@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/io/device_calls.h"
 #include "storage/io/shortage.h"
 #include "storage/scheduler/scheduled_files.h"
 
@@ -38,6 +39,7 @@ void JournalWriter::start() {
     std::optional<SharedSync::Batch> batch;
     JournalHeader header;
     std::int64_t disk_bytes = 0;
+    bool syncs_ranges = false;
   };
   const auto opened = std::make_shared<Opened>();
   opened->header = header_;
@@ -51,6 +53,7 @@ void JournalWriter::start() {
         ONCELOG_TRY_ASSIGN(opened->file, create_journal_file(files, options.directory,
                                                              opened->header, size, options.number));
         opened->file->use_direct_io();
+        opened->syncs_ranges = honours_sync_flag(opened->file->native_handle());
         // Before the first tail is written, so that it sees every write-back error.
         if (options.shared_sync != nullptr)
           opened->batch = options.shared_sync->begin(options.directory, options.device);
@@ -60,6 +63,7 @@ void JournalWriter::start() {
         --pending_operations_;
         if (created.ok()) {
           file_ = std::move(opened->file);
+          syncs_ranges_ = opened->syncs_ranges;
           shared_sync_ = {};
           if (opened->batch)
             shared_sync_.batch = std::make_shared<SharedSync::Batch>(*std::move(opened->batch));
@@ -148,12 +152,15 @@ std::int64_t JournalWriter::write_frame() {
   const std::int64_t bytes = std::ssize(frame.bytes);
   size_.written_bytes += bytes;
   unrecorded_.bytes += bytes;
-  load_.this_second_bytes += bytes;
+  load_.frames.this_second_bytes += bytes;
+  load_.entries.this_second_bytes += bytes - kJournalBlockBytes;
   // Otherwise the syncs that free the ring have the tails written in time.
   if (limits_.memory_bytes < limits_.file_bytes) tails_.on_frame(bytes);
   voids_in_flight_.swap(voids_added_);
+  if (driver_.now_ns) frame_begun_ns_ = driver_.now_ns();
   write_durably(std::move(frame.bytes), frame.position, [this, bytes](const Status& status) {
     meter_.on_transfer(bytes);
+    if (status.ok()) time_frame(bytes);
     finish_frame(status);
   });
   reclaim_space();
@@ -166,10 +173,18 @@ void JournalWriter::end_round() {
   sync_written_tails();
 }
 
+/// The group that crosses the limit for tails must fit on the disk too.
+bool JournalWriter::accepts_group(std::int64_t bytes) const {
+  return state_ == State::kOpen && !(allowance_ && bytes + kJournalBlockBytes > *allowance_ / 4);
+}
+
+bool JournalWriter::has_room_for(std::int64_t entries_bytes) const {
+  return accepts_group(entries_bytes) && frames_.has_room(entries_bytes, kVoidReserveBytes) &&
+         tails_.has_memory(entries_bytes);
+}
+
 JournalWriter::Room JournalWriter::ask_for_room(const JournalLog& log, std::int64_t batches_bytes) {
-  if (state_ != State::kOpen) return Room::kNo;
-  // The group that crosses the limit for tails must fit on the disk too.
-  if (allowance_ && batches_bytes + kJournalBlockBytes > *allowance_ / 4) return Room::kNo;
+  if (!accepts_group(batches_bytes)) return Room::kNo;
   const std::int64_t entry = FrameQueue::entry_bytes(log, batches_bytes);
   const bool fits = frames_.has_room(entry, kVoidReserveBytes);
   if (fits && tails_.has_memory()) return Room::kYes;
@@ -224,6 +239,14 @@ void JournalWriter::on_synced(JournalLog& log, std::uint64_t first_frame_left) {
   if (has_held || state_ == State::kFailed) driver_.want_round();
 }
 
+void JournalWriter::time_frame(std::int64_t bytes) {
+  if (!driver_.now_ns) return;
+  const std::int64_t now_ns = driver_.now_ns();
+  if (now_ns == frame_begun_ns_ && driver_.ignores_instant_commits) return;
+  tails_.device().on_commit(bytes, frame_begun_ns_, now_ns);
+  if (tails_.writes_bursts() && driver_.on_fast_frame) driver_.on_fast_frame();
+}
+
 void JournalWriter::finish_frame(const Status& status) {
   frames_.on_write_ended();
   driver_.want_round();  // the next frame may be waiting
@@ -240,7 +263,7 @@ void JournalWriter::finish_frame(const Status& status) {
   }
 }
 
-/// Writes `bytes` to the journal, then syncs it.
+/// Writes `bytes` to the journal and makes them durable, with one request if the queue can.
 void JournalWriter::write_durably(Buffer bytes, std::int64_t position,
                                   std::function<void(Status)> done) {
   ++pending_operations_;
@@ -249,23 +272,25 @@ void JournalWriter::write_durably(Buffer bytes, std::int64_t position,
     done(status);
     maybe_remove_file();
   };
-  IoRequest write;
-  write.kind = IoRequest::Kind::kWrite;
-  write.file = file_;
-  write.position = position;
+  const std::int64_t sync_bytes = syncs_ranges_ ? std::ssize(bytes) : 0;
+  IoRequest write{.kind = IoRequest::Kind::kWrite,
+                  .file = file_,
+                  .position = position,
+                  .buffers = {},
+                  .then_sync = true,
+                  .sync_bytes = sync_bytes};
   write.buffers.push_back(std::move(bytes));
-  write.then_sync = true;
-  driver_.submit(std::move(write), [this, file = file_, end](IoCompletion&& written) {
+  const auto on_written = [this, file = file_, position, sync_bytes, end](IoCompletion&& written) {
     written.buffers.clear();  // so that the frame's memory can be reused
-    if (!written.status.ok() || written.synced) {
-      end(written.status);
-      return;
-    }
-    IoRequest sync;
-    sync.kind = IoRequest::Kind::kSync;
-    sync.file = file;
-    driver_.submit(std::move(sync), [end](IoCompletion&& synced) { end(synced.status); });
-  });
+    if (!written.status.ok() || written.synced) return end(written.status);
+    driver_.submit({.kind = IoRequest::Kind::kSync,
+                    .file = file,
+                    .position = position,
+                    .buffers = {},
+                    .sync_bytes = sync_bytes},
+                   [end](IoCompletion&& synced) { end(synced.status); });
+  };
+  driver_.submit(std::move(write), on_written);
 }
 
 void JournalWriter::note_failure(const Error& cause) {

@@ -9,6 +9,8 @@
 // INVARIANTS
 //   No header is written concurrently with a frame: a failed sync can drop the pages of both, and
 //   only one sync would report it.
+//   The flush of a frame or a header covers only its own bytes (RWF_DSYNC). Everything else that
+//   writes the file, such as its creation and growth, syncs it before a frame depends on it.
 //   Space is reused only after the header on disk has moved past it.
 //   No frame is written after a failed write or sync. The logs sync their segments, and then the
 //   file is removed. Until then no log may be truncated; see `void_entries`.
@@ -78,6 +80,12 @@ class JournalWriter {
     Background scheduled = nullptr;
     /// Optional. Reports that the ring is full, and unusable until this failed log is restored.
     std::function<void(const TopicPartition&)> on_pinned = nullptr;
+    /// Optional. Without it, the device never counts as fast.
+    std::function<std::int64_t()> now_ns = nullptr;
+    /// Optional. Reports a frame that has become durable on a fast device.
+    std::function<void()> on_fast_frame = nullptr;
+    /// For a simulated disk, which takes no time unless it was given a speed.
+    bool ignores_instant_commits = false;
   };
 
   JournalWriter(FileSystem& files, DeviceCostMeter& meter, Driver driver, const Options& options);
@@ -115,6 +123,8 @@ class JournalWriter {
   };
   /// Starts making room if the answer is kLater.
   Room ask_for_room(const JournalLog& log, std::int64_t batches_bytes);
+  /// Whether the next frame takes entries of this total size now, however they are divided.
+  bool has_room_for(std::int64_t entries_bytes) const;
   /// A frame is written once something wants it, or after a tick or two. Add to it only while
   /// `is_open`.
   FrameQueue& frames() { return frames_; }
@@ -177,16 +187,25 @@ class JournalWriter {
     bool is_running = false;
   };
 
-  struct LoadState {
-    std::int64_t busy_logs = 0;          // with entries, at a recent peak
-    std::int64_t last_second_bytes = 0;  // of frames
+  struct Rate {
+    std::int64_t last_second_bytes = 0;
     std::int64_t this_second_bytes = 0;
-    std::int64_t peak_second_bytes = 0;  // of the last minutes
-    std::size_t ticks = 0;
 
     std::int64_t bytes_per_second() const { return std::max(last_second_bytes, this_second_bytes); }
+    /// The last second is halved, so that the growth that a burst asked for is finished after it.
+    void end_second() {
+      last_second_bytes = std::max(std::exchange(this_second_bytes, 0), last_second_bytes / 2);
+    }
   };
-
+  struct LoadState {
+    std::int64_t busy_logs = 0;  // with entries, at a recent peak
+    Rate frames;                 // at which the ring fills
+    // Without each frame's last block. That is mostly padding, and zero-filling a larger ring for
+    // small commits would cost more than the additional syncs of their few records.
+    Rate entries;
+    std::int64_t peak_second_bytes = 0;  // of the entries, in the last minutes
+    std::size_t ticks = 0;
+  };
   struct SizeState {
     std::int64_t disk_bytes = 0;       // the journal's share of the disk
     std::int64_t budget_bytes = 0;     // the size that the file may have
@@ -219,8 +238,10 @@ class JournalWriter {
   // journal_writer.cc
   bool is_disk_full() const { return driver_.is_disk_full && driver_.is_disk_full(); }
   void want_frame();
+  bool accepts_group(std::int64_t bytes) const;
   Room wait_for_ring();
   void report_pinned();
+  void time_frame(std::int64_t bytes);
   void finish_frame(const Status& status);
   void write_durably(Buffer bytes, std::int64_t position, std::function<void(Status)> done);
   void fail(const Error& cause);
@@ -267,7 +288,8 @@ class JournalWriter {
   std::optional<std::int64_t> allowance_;  // at the start of the round
   State state_ = State::kNone;
   std::shared_ptr<File> file_;
-  JournalHeader header_;  // the last durable header
+  bool syncs_ranges_ = false;  // its file system can sync a write by itself
+  JournalHeader header_;       // the last durable header
   UnrecordedFrames unrecorded_;
   std::optional<ReducedJournalEnd> reduced_end_;  // while void entries can be appended there
   std::uint32_t joined_logs_ = 0;
@@ -283,8 +305,9 @@ class JournalWriter {
   std::vector<PendingVoid> voids_waiting_;
   std::vector<PendingVoid> voids_added_;  // to the next frame
   std::vector<PendingVoid> voids_in_flight_;
-  std::uint64_t last_void_ = 0;  // the newest frame with a void entry; 0: none
-  bool is_filling_ = false;      // between `begin_round` and `write_frame`
+  std::int64_t frame_begun_ns_ = 0;  // of the one in flight
+  std::uint64_t last_void_ = 0;      // the newest frame with a void entry; 0: none
+  bool is_filling_ = false;          // between `begin_round` and `write_frame`
   bool header_in_flight_ = false;
   bool needs_ring_space_ = false;  // a log waits for it
   bool removing_ = false;

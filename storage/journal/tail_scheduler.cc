@@ -12,6 +12,7 @@ namespace {
 constexpr std::size_t kRequestsMin = 2;
 /// Small writes are handed over in greater numbers, because a handover takes a round.
 constexpr std::size_t kRequestsMax = 32;
+constexpr std::size_t kBurstRequestsMax = 128;
 /// Enough to keep the device busy, and few enough that a syncfs finds little to write.
 constexpr std::size_t kPacedMax = 8;
 /// The part of the arena that fills up while each tail is written once.
@@ -128,7 +129,18 @@ bool TailScheduler::may_request() const {
   // A busy shard has few rounds per frame. With a few writes in each, frames would wait for the
   // handovers although the device has time.
   if (is_paced() && piece_bytes_min() > 0) return true;
-  return requests_ < kRequestsMin || (requests_ < kRequestsMax && requested_bytes_ < large_bytes_);
+  const std::size_t requests_max = writes_bursts() ? kBurstRequestsMax : kRequestsMax;
+  return requests_ < kRequestsMin || (requests_ < requests_max && requested_bytes_ < large_bytes_);
+}
+
+/// Small tails that are due wait until they make a burst, unless something waits for them. They are
+/// the oldest ones, which have about twice the mean size.
+bool TailScheduler::awaits_burst() const {
+  if (!writes_bursts() || is_urgent() || !large_.empty() || !is_written_before(write_before_))
+    return false;
+  const double part = writes_due_ / static_cast<double>(tails_.size() + 1);
+  return part < 2 * kLateLap &&
+         2 * part * static_cast<double>(memory_bytes_) < static_cast<double>(large_bytes_);
 }
 
 JournalLog* TailScheduler::next_due(std::uint64_t durable_frame) {
@@ -148,6 +160,7 @@ JournalLog* TailScheduler::next_due(std::uint64_t durable_frame) {
 }
 
 void TailScheduler::run(std::uint64_t durable_frame) {
+  if (awaits_burst()) return;
   while (may_request()) {
     JournalLog* const log = next_due(durable_frame);
     if (log == nullptr) return;

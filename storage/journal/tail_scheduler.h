@@ -4,6 +4,9 @@
 // once. While appends are about to wait for the tails, they are written without waiting for the
 // device.
 //
+// A fast device (fast_device.h) gets the tails in bursts instead, so that most frames have it to
+// themselves.
+//
 // THREADS  the shard's driver only.
 #pragma once
 
@@ -13,6 +16,8 @@
 #include <deque>
 #include <set>
 
+#include "storage/journal/fast_device.h"
+#include "storage/journal/journal_limits.h"
 #include "storage/journal/journal_log.h"
 #include "storage/scheduler/device_cost.h"
 
@@ -25,10 +30,15 @@ class TailScheduler {
     memory_bytes_max_ = std::min(memory_bytes_max, allowed_bytes);
     arena_bytes_max_ = std::max(memory_bytes_max, kArenaBytesMin);
   }
-  void set_cost(const DeviceCost& cost) { large_bytes_ = cost.large_bytes(); }
+  void set_cost(const DeviceCost& cost) {
+    large_bytes_ = device_.is_fast() ? FastDevice::kBurstBytes : cost.large_bytes();
+  }
+  FastDevice& device() { return device_; }
+  bool writes_bursts() const { return device_.is_fast(); }
   std::int64_t memory_bytes() const { return memory_bytes_; }
-  bool has_memory() const {
-    return memory_bytes_ < memory_bytes_max_ && arena_bytes_ < arena_bytes_max_;
+  /// Whether a tail may grow, after others have grown by `added_bytes`.
+  bool has_memory(std::int64_t added_bytes = 0) const {
+    return memory_bytes_ + added_bytes < memory_bytes_max_ && arena_bytes_ < arena_bytes_max_;
   }
   /// The frames that tails keep in memory. They include the batches of tails that were written.
   void set_arena_bytes(std::int64_t bytes) { arena_bytes_ = bytes; }
@@ -62,7 +72,12 @@ class TailScheduler {
   /// From now on, the caller reports writebacks.
   void enable_pacing() { paces_ = true; }
   /// Whether a tail that is written now gets a scheduled writeback.
-  bool is_paced() const { return paces_ && !is_urgent(); }
+  /// With many logs on a fast device, the handoffs to the scheduler would cost more than the
+  /// writes.
+  bool is_paced() const {
+    return paces_ && !is_urgent() &&
+           !(writes_bursts() && std::ssize(tails_) >= JournalLimitRules::kFewLogs);
+  }
   /// The store closes, so the remaining tails are left to one syncfs, which merges their requests.
   void drain() {
     paces_ = false;
@@ -100,6 +115,7 @@ class TailScheduler {
   int delaying_writes() const;
   bool is_memory_short() const;
   bool may_request() const;
+  bool awaits_burst() const;
   JournalLog* next_due(std::uint64_t durable_frame);
   void set_first_unwritten(JournalLog& log, std::uint64_t frame);
   void set_memory(JournalLog& log, std::int64_t bytes);
@@ -110,6 +126,7 @@ class TailScheduler {
   std::int64_t arena_bytes_max_ = kArenaBytesMin;
   std::int64_t arena_bytes_ = 0;
   double writes_due_ = 0;  // to keep pace with the frames and their age
+  FastDevice device_;
   Ages ages_;
   int writes_since_frame_ = 0;
   int ticks_since_write_ = 0;

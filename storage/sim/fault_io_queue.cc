@@ -76,6 +76,7 @@ void FaultIoQueue::submit_whole(std::uint64_t token, Operation& operation) {
   inner.may_block = operation.request.may_block;
   inner.file = operation.file == nullptr ? operation.request.file : operation.file->inner();
   inner.position = operation.request.position;
+  inner.sync_bytes = operation.request.sync_bytes;
   inner.buffers = std::move(operation.request.buffers);
   operation.whole = true;
   inner_->submit(std::move(inner));

@@ -91,9 +91,14 @@ Status SimFile::sync() {
   return apply_sync(begin(SimOperationKind::kSync), process_->disk().last_sequence());
 }
 
-Status SimFile::apply_sync(const Status& begun, std::uint64_t sequence) {
+Status SimFile::apply_sync(const Status& begun, std::uint64_t sequence, std::int64_t position,
+                           std::int64_t bytes) {
   if (begun.ok()) {
-    process_->disk().sync(inode_, sequence);
+    if (bytes > 0) {
+      process_->disk().sync_range(inode_, position, position + bytes);
+    } else {
+      process_->disk().sync(inode_, sequence);
+    }
     const std::uint64_t losses = process_->disk().file(inode_).losses();
     return status_of(std::exchange(losses_reported_, losses) == losses ? 0 : EIO);
   }

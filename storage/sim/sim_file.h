@@ -49,7 +49,9 @@ class SimFile final : public File, public DamageableFile {
   bool is_open() const { return open_; }
   Result<std::size_t> apply_read(std::int64_t position, std::span<std::byte> into);
   Status apply_write(std::int64_t position, std::span<const std::byte> bytes);
-  Status apply_sync(const Status& begun, std::uint64_t sequence);
+  /// With positive `bytes`, only that range becomes durable, as with RWF_DSYNC.
+  Status apply_sync(const Status& begun, std::uint64_t sequence, std::int64_t position = 0,
+                    std::int64_t bytes = 0);
 
  private:
   /// Checks that the file is open and the range is valid, then numbers the operation.

@@ -125,11 +125,13 @@ Status SimIoQueue::run(Operation& operation, std::int64_t& bytes) {
   ONCELOG_TRY(check(operation));
   IoRequest& request = operation.request;
   SimFile& file = *operation.file;
+  const std::int64_t position = request.kind == IoRequest::Kind::kSync ? 0 : request.position;
   Status begun = process_->begin(
-      {kind_of(request.kind), file.path(), request.position, bytes_of(request.buffers), true});
+      {kind_of(request.kind), file.path(), position, bytes_of(request.buffers), true});
   // A dead process's write stays in flight, so that the crash decides whether it persists.
   if (!process_->dead()) process_->disk().remove_in_flight(operation.in_flight_id);
-  if (request.kind == IoRequest::Kind::kSync) return file.apply_sync(begun, operation.sequence);
+  if (request.kind == IoRequest::Kind::kSync)
+    return file.apply_sync(begun, operation.sequence, request.position, request.sync_bytes);
   if (!begun.ok()) return begun;
   if (request.kind == IoRequest::Kind::kWrite)
     return file.apply_write(request.position, *operation.bytes);

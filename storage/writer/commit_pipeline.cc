@@ -144,6 +144,13 @@ bool SegmentWriter::stage_queued() {
   return !has_unsynced_direct();
 }
 
+/// `choose_route` never delays a group below `kGatheredBytesMin`, or sends it to the segment, as
+/// long as the journal has room.
+bool SegmentWriter::can_stage(std::int64_t bytes, std::int64_t others_bytes) {
+  return bytes < kGatheredBytesMin && unsynced_bytes() + bytes <= options_.unsynced_bytes_max &&
+         journal_->has_room_for(FrameQueue::entry_bytes(journal_log(), bytes) + others_bytes);
+}
+
 void CommitPipeline::commit_now(SegmentWriter& log) {
   if (round_.empty()) gather(saving_of_direct(log.queued_bytes_));
   commit(log);
@@ -262,7 +269,7 @@ bool SegmentWriter::stage_group() {
   return true;
 }
 
-/// The frame's write is linked to its flush, so this is step 4 for journaled groups too.
+/// The frame's write includes its flush, so this is step 4 for journaled groups too.
 void CommitPipeline::write_frame() {
   const std::int64_t bytes = journal_->write_frame();
   if (bytes == 0) return;

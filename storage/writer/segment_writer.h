@@ -137,6 +137,9 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   /// Stages the queue now. Returns whether everything accepted is staged or durable, and so
   /// precedes the journal's next entry.
   bool stage_queued();
+  /// Whether an append of `bytes` is certain to join the next frame, even if other logs first add
+  /// entries of `others_bytes` to it. REQUIRES: `stage_queued` has just returned true.
+  bool can_stage(std::int64_t bytes, std::int64_t others_bytes);
   /// Nothing more becomes durable or reaches a file before all entries that the journal has now.
   /// REQUIRES: `stage_queued` has just returned true.
   void follow_journal() {

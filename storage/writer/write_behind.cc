@@ -23,13 +23,15 @@ struct TailWrite {
   std::int64_t position = 0;
   std::int64_t bytes = 0;
   bool starts_writeback = false;
-  bool is_postponed = false;  // the first `run` has written nothing
+  bool checks_residency = true;  // on a fast device, the check costs more than a rare read
+  bool is_postponed = false;     // the first `run` has written nothing
 
   /// To append to a page that was evicted, the kernel first reads it. The first call only starts
   /// that read, so that the thread can write other tails meanwhile.
   Status run() {
     constexpr std::int64_t kPageBytes = 4096;
-    if (!is_postponed && position % kPageBytes != 0 && !file->is_resident(position - 1, 1)) {
+    if (checks_residency && !is_postponed && position % kPageBytes != 0 &&
+        !file->is_resident(position - 1, 1)) {
       start_reading(file->native_handle(), position - 1, 1);
       is_postponed = true;
       return {};
@@ -182,8 +184,9 @@ void SegmentWriter::start_tail_write() {
   const bool is_paced = journal_->tails().is_paced() && stored_.offset >= sync_wanted_end_;
   const bool starts_writeback = !is_paced && !journal_->tails().is_draining();
   const std::int64_t position = tail->stored_end();
-  const auto write = std::make_shared<TailWrite>(
-      TailWrite{file_, tail, tail->front(bytes), position, bytes, starts_writeback});
+  const auto write =
+      std::make_shared<TailWrite>(TailWrite{file_, tail, tail->front(bytes), position, bytes,
+                                            starts_writeback, !journal_->tails().writes_bursts()});
   const auto run = [write] { return write->run(); };
   const auto finish = [this, end, position, bytes, is_paced](const Status& written) {
     if (is_paced && written.ok() && !failed()) journal_->write_back(*file_, position, bytes);
@@ -204,7 +207,10 @@ void SegmentWriter::finish_tail_write(const LogMark& end, const Status& status) 
   }
   if (!status.ok()) return fail(status.error());
   (is_rolling() ? sealed_tail_ : tail_)->drop_front(end.bytes - stored_.bytes);
+  // Leaving this sync to the ring's syncfs would save flushes on a fast device. But the ring would
+  // then stay full, and a restart would read up to twice as much.
   journal_->written().add(*journal_log_, end.bytes - stored_.bytes);
+  journal_->tails().device().on_tail(end.bytes - stored_.bytes);
   stored_ = end;
   watermarks_.on_in_file(end.offset);
   journal_->on_tail_written(*journal_log_, tail_memory_bytes());

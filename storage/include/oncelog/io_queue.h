@@ -26,6 +26,10 @@ struct IoRequest {
   /// kWrite: asks for a sync of the file directly after a complete write. A queue may ignore this;
   /// see `IoCompletion::synced`.
   bool then_sync = false;
+  /// kSync and `then_sync`: if positive, only this many bytes at `position` have to become durable.
+  /// Other writes to the file may then be lost. A write that syncs only its own bytes needs one
+  /// system call, with RWF_DSYNC. A queue may ignore this and sync the whole file.
+  std::int64_t sync_bytes = 0;
 };
 
 /// How a queue ran an operation.
@@ -45,7 +49,7 @@ struct IoCompletion {
   std::vector<Buffer> buffers;
   IoPath path = IoPath::kOther;
   /// The sync of `IoRequest::then_sync` ran, and `status` is its result. Otherwise the caller has
-  /// to submit one.
+  /// to submit one. A failed write with `IoRequest::sync_bytes` may have failed in either step.
   bool synced = false;
 };
 

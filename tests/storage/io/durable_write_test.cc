@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -20,6 +21,9 @@
 #include <gtest/gtest.h>
 #include <malloc.h>
 
+#include "oncelog/sim.h"
+
+#include "storage/io/device_calls.h"
 #include "storage/io/huge_pages.h"
 #include "storage/io/memory_file.h"
 #include "storage/io/uring_io_queue.h"
@@ -184,6 +188,101 @@ TEST_F(LinkedSync, CountsOnlyIfTheKernelTookItTogetherWithItsWrite) {
       EXPECT_EQ(completion.synced, completion.token != 1) << completion.token;
     }
   }
+}
+
+IoRequest self_syncing_write(std::shared_ptr<File> file, std::size_t bytes, bool may_block) {
+  IoRequest request = linked_write(std::move(file), 0, buffer_of(std::string(bytes, 'x')));
+  request.sync_bytes = static_cast<std::int64_t>(bytes);
+  request.may_block = may_block;
+  return request;
+}
+
+/// Writes to a new file on each backend, blocking and not, and counts the completions that
+/// `is_right` rejects.
+int count_wrong_writes(const std::string& path, std::size_t bytes,
+                       const std::function<bool(const IoCompletion&)>& is_right) {
+  int wrong = 0;
+  for (const IoBackend backend : {IoBackend::kAutomatic, IoBackend::kPosix}) {
+    for (const bool may_block : {false, true}) {
+      std::filesystem::remove(path);
+      const std::shared_ptr<Io> io = make_system_io({.backend = backend}).value();
+      const auto file = io->files().open(path, OpenMode::kCreate).value();
+      const IoCompletion done = complete_on(*io, self_syncing_write(file, bytes, may_block));
+      wrong += check(is_right(done), io->description() + (may_block ? ", blocking" : ""));
+    }
+  }
+  return wrong;
+}
+
+TEST(SyncFlag, NeedsNoSecondSystemCall) {
+  const test::TempDirectory directory;
+  const int code = run_in_child([&] {
+    refuse_call(SYS_fdatasync, EIO);
+    return count_wrong_writes(directory.path("a"), 5000, [](const IoCompletion& done) {
+      return done.status.ok() && done.synced;
+    });
+  });
+
+  if (code == kSandboxSkipped) GTEST_SKIP() << "no seccomp";
+  EXPECT_EQ(code, 0);
+}
+
+TEST(SyncFlag, IsReplacedByASyncWhereItIsRefused) {
+  const test::TempDirectory directory;
+  const int code = run_in_child([&] {
+    refuse_call(SYS_pwritev2, EOPNOTSUPP);
+    refuse_call(SYS_fdatasync, EIO);  // shows who has called it
+    return count_wrong_writes(directory.path("a"), 5000, [&](const IoCompletion& done) {
+      const bool is_written = std::filesystem::file_size(directory.path("a")) == 5000;
+      if (done.path == IoPath::kRing) return is_written && done.status.ok() && done.synced;
+      // A worker runs the sync, and a blocking write leaves it to the caller.
+      return is_written && done.synced == (done.path == IoPath::kWorker) &&
+             done.status.ok() != done.synced;
+    });
+  });
+
+  if (code == kSandboxSkipped) GTEST_SKIP() << "no seccomp";
+  EXPECT_EQ(code, 0);
+}
+
+TEST(SyncFlag, DoesNotReportAShortWriteAsSynced) {
+  const test::TempDirectory directory;
+  const int code = run_in_child([&] {
+    std::signal(SIGXFSZ, SIG_IGN);
+    const rlimit limit{10'000, 10'000};
+    ::setrlimit(RLIMIT_FSIZE, &limit);
+    return count_wrong_writes(directory.path("a"), 20'000, [](const IoCompletion& done) {
+      return !done.status.ok() && done.status.error().code == ErrorCode::kDiskFull && !done.synced;
+    });
+  });
+
+  EXPECT_EQ(code, 0);
+}
+
+TEST(SyncFlag, IsNotTrustedOnAnUnknownFileSystem) {
+  const UniqueFd file(::open("/proc/self/status", O_RDONLY | O_CLOEXEC));
+  ASSERT_TRUE(file.valid());
+  EXPECT_FALSE(honours_sync_flag(file.get()));
+}
+
+TEST(SyncFlag, CoversNoOtherWriteInTheSimulator) {
+  const auto disk = std::make_shared<SimDisk>();
+  ASSERT_OK(disk->write_file("a", std::vector<std::byte>(8192)));
+  SimIo io(disk);
+  const auto file = io.files().open("a", OpenMode::kReadWrite).value();
+  ASSERT_OK(file->write_at(0, bytes_of("x")));
+  ASSERT_OK(file->write_at(4096, bytes_of("y")));
+
+  ASSERT_OK(complete_on(io, {.kind = IoRequest::Kind::kSync,
+                             .file = file,
+                             .position = 4096,
+                             .buffers = {},
+                             .sync_bytes = 1})
+                .status);
+
+  disk->power_cut(PowerCut::kNoneKept, 1);
+  EXPECT_EQ(disk->read_file("a")->at(0), std::byte{0});
+  EXPECT_EQ(disk->read_file("a")->at(4096), std::byte{'y'});
 }
 
 TEST(MemoryFile, NeedsNoMemfdCreate) {

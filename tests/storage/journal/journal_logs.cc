@@ -138,18 +138,18 @@ std::size_t JournalledLog::end_without(std::size_t count) const {
 
 void JournalledLog::cut(std::size_t count, std::function<void(Status)> done) {
   sync_file();
-  journal_.void_entries(
-      log_, kAllEntries, [this, count, done = std::move(done)](const Status& status) {
-        if (status.ok()) {
-          const std::size_t end = end_without(count);
-          batches_.resize(batches_.size() - std::min(count, batches_.size()));
-          bytes_.resize(end);
-          staged_ = released_ = written_ = acknowledged_ = end;
-          EXPECT_TRUE(file_->truncate(static_cast<std::int64_t>(end)).ok());
-          EXPECT_TRUE(file_->sync().ok());
-        }
-        done(status);
-      });
+  journal_.void_entries(log_, kAllEntries,
+                        [this, count, done = std::move(done)](const Status& status) {
+                          if (status.ok()) {
+                            const std::size_t end = end_without(count);
+                            batches_.resize(batches_.size() - std::min(count, batches_.size()));
+                            bytes_.resize(end);
+                            staged_ = released_ = written_ = acknowledged_ = end;
+                            EXPECT_TRUE(file_->truncate(static_cast<std::int64_t>(end)).ok());
+                            EXPECT_TRUE(file_->sync().ok());
+                          }
+                          done(status);
+                        });
 }
 
 JournalledLogs::JournalledLogs(std::shared_ptr<SimDisk> disk, std::uint64_t seed, std::size_t logs,

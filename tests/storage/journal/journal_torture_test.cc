@@ -35,9 +35,11 @@ std::string wrong_in(const std::vector<std::byte>& found, const Expectation& exp
   if (found.size() > expected.bytes.size()) return "more bytes than appended";
   if (found.size() < expected.acknowledged && found.size() != expected.truncated_end)
     return "acknowledged bytes are missing";
+  // The parts of a torn write that did not reach the disk read as zeros. So do the pages that a
+  // truncation has freed, if the file's new size was lost.
+  const std::size_t exact_end = expected.truncated_end.value_or(expected.acknowledged);
   for (std::size_t i = 0; i < found.size(); ++i) {
-    // The parts of a torn write that did not reach the disk read as zeros.
-    const bool is_unwritten = i >= expected.acknowledged && found[i] == std::byte{0};
+    const bool is_unwritten = i >= exact_end && found[i] == std::byte{0};
     if (found[i] != expected.bytes[i] && !is_unwritten)
       return "byte " + std::to_string(i) + " differs from the appended one";
   }

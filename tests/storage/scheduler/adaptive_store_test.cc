@@ -122,7 +122,7 @@ TEST_P(OnEachDisk, TailsGrowUntilTheyAreWorthARequest) {
   ASSERT_OK(logs_[0]->flush());
   const Offset written = logs_[0]->file_end();
 
-  run_for_ms(150, 1);
+  run_for_ms(GetParam().request_ns == kNvmeSpeed.request_ns ? 300 : 150, 1);  // a burst is larger
 
   EXPECT_EQ(logs_[0]->file_end() == written, seeks());
 }

@@ -100,6 +100,22 @@ class LoadedStore : public ::testing::Test {
   std::vector<std::shared_ptr<Log>> logs_;
 };
 
+using QuickDisk = LoadedStore;
+
+TEST_F(QuickDisk, GetsBurstsOnlyIfTheyDoNotDelayCommits) {
+  const auto share_of_fast_frames = [this](const SimSpeed& speed) {
+    const StoreMetrics before = machine_.store().metrics();
+    run(speed, 40);
+    const StoreMetrics during = machine_.store().metrics().since(before);
+    return static_cast<double>(during.fast_device_frames) /
+           static_cast<double>(during.sync.count());
+  };
+  start({.logs = 1, .bytes = 1000, .in_flight = 8});
+
+  EXPECT_GT(share_of_fast_frames({2000, 50'000}), 0.9);
+  EXPECT_LT(share_of_fast_frames({100, 50'000}), 0.3);
+}
+
 /// The MB/s that the disk has at first, and then.
 using Speeds = std::tuple<std::int64_t, std::int64_t>;
 

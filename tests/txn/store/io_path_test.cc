@@ -1,5 +1,6 @@
 // Which threads wait for the disk, on the real backends.
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -24,11 +25,14 @@ struct SyncGate {
   std::atomic<int> waiting{0};
   std::atomic<int> calls{0};
 
-  int call(long number, int descriptor) {
+  void pass() {
     ++calls;
     ++waiting;
     oncelog::test::eventually([this] { return !closed; });
     --waiting;
+  }
+  int call(long number, int descriptor) {
+    pass();
     return static_cast<int>(::syscall(number, descriptor));
   }
 };
@@ -41,6 +45,12 @@ SyncGate syncfs_gate;
 // NOLINTBEGIN(readability-inconsistent-declaration-parameter-name): libc uses reserved names
 extern "C" int fdatasync(int descriptor) {
   return fdatasync_gate.call(SYS_fdatasync, descriptor);
+}
+
+extern "C" ssize_t pwritev2(int descriptor, const iovec* parts, int count, off_t position,
+                            int flags) {
+  if ((flags & RWF_DSYNC) != 0) fdatasync_gate.pass();
+  return ::syscall(SYS_pwritev2, descriptor, parts, count, position, 0L, flags);
 }
 
 extern "C" int syncfs(int descriptor) noexcept {

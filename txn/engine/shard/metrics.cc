@@ -74,6 +74,8 @@ StoreMetrics StoreMetrics::since(const StoreMetrics& earlier) const {
   later.compaction_bytes_read = compaction_bytes_read - earlier.compaction_bytes_read;
   later.compaction_bytes_written = compaction_bytes_written - earlier.compaction_bytes_written;
   later.compaction_skips = compaction_skips - earlier.compaction_skips;
+  later.single_frame_commits = single_frame_commits - earlier.single_frame_commits;
+  later.fast_device_frames = fast_device_frames - earlier.fast_device_frames;
   later.writes = paths_since(writes, earlier.writes);
   later.syncs = paths_since(syncs, earlier.syncs);
   later.remote = remote;
@@ -157,6 +159,8 @@ void MetricsRecorder::add_to(StoreMetrics& out) const {
   out.compaction_bytes_read += compaction_bytes_read_.load(std::memory_order_relaxed);
   out.compaction_bytes_written += compaction_bytes_written_.load(std::memory_order_relaxed);
   out.compaction_skips += compaction_skips_.load(std::memory_order_relaxed);
+  out.single_frame_commits += single_frame_commits_.load(std::memory_order_relaxed);
+  out.fast_device_frames += fast_device_frames_.load(std::memory_order_relaxed);
 }
 
 void StepTimer::start(MetricsRecorder& metrics) {

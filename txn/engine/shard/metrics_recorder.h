@@ -61,6 +61,8 @@ class MetricsRecorder {
     return events_.at(kind).load(std::memory_order_relaxed);
   }
   void count_deleted_segments(std::size_t count) { segments_deleted_ += count; }
+  void count_single_frame_commit() { ++single_frame_commits_; }
+  void count_fast_device_frame() { ++fast_device_frames_; }
   void count_untimed_segment() { ++segments_untimed_; }
   void count_compaction(const CompactionResult& pass);
   /// The driver only. Call when an operation completes, before its handler runs.
@@ -86,6 +88,8 @@ class MetricsRecorder {
   std::atomic<std::uint64_t> compaction_bytes_read_{0};
   std::atomic<std::uint64_t> compaction_bytes_written_{0};
   std::atomic<std::uint64_t> compaction_skips_{0};
+  std::atomic<std::uint64_t> single_frame_commits_{0};
+  std::atomic<std::uint64_t> fast_device_frames_{0};
   LatencyRecorder write_;
   LatencyRecorder sync_;
   IoPathRecorder write_paths_;

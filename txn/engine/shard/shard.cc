@@ -136,8 +136,7 @@ bool Shard::is_driven_here() const {
   return driven == this;
 }
 
-void Shard::dispatch(Message message) {
-  if (driven == this) return message();
+void Shard::post_after_round(Message message) {
   ONCELOG_ASSERT(driven != nullptr);
   driven->after_round([this, sent = std::move(message)]() mutable { post(std::move(sent)); });
 }
@@ -160,6 +159,14 @@ Status Shard::run_blocking(const std::function<void(Waiter&)>& start) {
     while (!waiter.done_)
       drive_once(-1, DriverKind::kBlockingCaller, &waiter);
     lock.lock();
+    // A journal frame ends by asking for another round, which usually finds nothing to do. Left in
+    // the mailbox, that message would wake the shard's thread after every commit. The caller runs
+    // only one round, and only on an otherwise idle shard, so it cannot be kept from returning.
+    if (mailbox_size_ == 1 && in_flight_.count() == 0 && asleep_.empty()) {
+      lock.unlock();
+      drive_once(0, DriverKind::kBlockingCaller, &waiter);
+      lock.lock();
+    }
     Waiter* const next = release_token(has_work(), !callbacks_.empty());
     lock.unlock();
     wake(next);

@@ -81,7 +81,14 @@ class Shard {
   void post(Message message);
   /// Runs `message` at once if the calling thread drives this shard. Otherwise posts it when the
   /// caller's round has ended. REQUIRES: called by a driver.
-  void dispatch(Message message);
+  template <class Function>
+  void dispatch(Function message) {
+    if (is_driven_here()) {
+      message();
+    } else {
+      post_after_round(std::move(message));
+    }
+  }
   /// Whether the calling thread is inside a round of this shard.
   bool is_driven_here() const;
   bool is_control() const { return &control_ == this; }
@@ -183,6 +190,7 @@ class Shard {
   /// callbacks are queued that this driver runs afterwards.
   std::size_t drive_once(std::int64_t timeout_ns, DriverKind driver, const Waiter* own = nullptr);
   bool enqueue(Message&& message);
+  void post_after_round(Message message);
   std::size_t run_messages();
   void end_round(DriverKind driver);
   void sleep(Waiter& waiter, std::unique_lock<std::mutex> lock);

@@ -161,6 +161,9 @@ JournalWriter::Driver DirectoryJournal::make_driver(std::size_t shards) {
     if (bytes) *bytes /= static_cast<std::int64_t>(shards);
     return bytes;
   };
+  driver.now_ns = [this] { return shard_.metrics().now_ns(); };
+  driver.on_fast_frame = [this] { shard_.metrics().count_fast_device_frame(); };
+  driver.ignores_instant_commits = !shard_.io().has_threads();
   driver.is_disk_full = [this] { return data_dir_.reserve().is_full(); };
   driver.budget = [this, shards](const JournalUsage& usage) {
     return data_dir_.reserve().journal_budget(number_, usage) / static_cast<std::int64_t>(shards);

@@ -81,6 +81,11 @@ struct StoreMetrics {
   std::array<IoClassCounts, kIoClassesMax> background = {};
 
   RemoteCounts remote = {};
+  /// Transactions that a `Producer` sent together with their decision, in one journal frame.
+  std::uint64_t single_frame_commits = 0;
+  /// Journal frames that were written while their device counted as fast; see
+  /// docs/internals/journal.md#fast-devices.
+  std::uint64_t fast_device_frames = 0;
 
   /// The difference from `earlier`, an older snapshot of the same store.
   StoreMetrics since(const StoreMetrics& earlier) const;
