@@ -22,6 +22,8 @@ class BatchSender {
   BatchSender(ProducerSession& session, TransactionWrites& writes)
       : session_(session), writes_(writes) {}
 
+  /// Notes the log of this attempt in `batch`, and returns a copy to append to it.
+  LogAppend prepare_append(PendingBatch& batch) const;
   /// Takes the batch and starts to append it, unless that needs `deliver`.
   bool submit(PendingBatch& batch);
   bool has_submitted() const { return !pipeline_.empty(); }
@@ -40,7 +42,6 @@ class BatchSender {
   std::uint64_t count_recoveries() const;
 
  private:
-  LogAppend prepare_append(PendingBatch& batch) const;
   void join_submitted(std::vector<PendingBatch>& batches);
   std::exception_ptr send_round();
   Status try_to_send();

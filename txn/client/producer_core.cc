@@ -320,8 +320,91 @@ Result<bool> ProducerCore::commit_unsynced() {
   return !unsynced->needs_sync;
 }
 
+/// An offset that is reported to a callback must be durable, and a prepared transaction needs a
+/// record of its own before the decision.
+bool ProducerCore::is_small_and_unsent() const {
+  const bool is_unsent = in_transaction_ && failure_.ok() && !writes_.has_begun() &&
+                         !sender_.has_submitted() && !has_input_positions_;
+  return is_unsent && session_.sync_mode() == AppendSync::kDeferred &&
+         !session_.options().two_phase && store().uses_journal() && !Shard::in_callback() &&
+         session_.check_not_reopening().ok() &&
+         accumulator_.open_bytes() <= SmallTransaction::kBytesMax && !accumulator_.has_callbacks();
+}
+
+/// Returns whether the transaction is committed. This reports no error: the usual steps follow, and
+/// report or retry whatever stopped it.
+bool ProducerCore::commit_in_one_message() {
+  const Result<std::vector<GroupOffset>> positions =
+      input_ == nullptr ? std::vector<GroupOffset>() : input_->claim();
+  if (!positions.ok() || (positions->empty() && accumulator_.open().empty())) return false;
+  SmallTransaction transaction(store().shard(), session_.producer(),
+                               accumulator_.open().size() + (positions->empty() ? 0 : 1));
+  std::optional<OffsetsAppend> offsets;
+  Result<OffsetsAppend::Batch> encoded = OffsetsAppend::Batch();
+  if (!positions->empty()) {
+    const Result<OffsetStore*> offset_store = session_.offsets();
+    if (!offset_store.ok() || is_replicated(**offset_store)) return false;
+    encoded = OffsetsAppend::encode(**offset_store, input_->group(), *positions,
+                                    {.producer = identity()});
+    if (!encoded.ok()) return false;
+    offsets.emplace(encoded->log, input_->group(), *positions);
+  }
+  std::vector<PendingBatch> batches = accumulator_.close(accumulator_.open());
+  const auto add = [&](PendingBatch& batch) {
+    LogAppend append = sender_.prepare_append(batch);
+    return transaction.add(append.log, std::move(append.bytes), AppendOrigin::kClient);
+  };
+  if (std::ranges::all_of(batches, add) &&
+      (!offsets ||
+       transaction.add(offsets->log(), std::move(encoded->bytes), AppendOrigin::kCoordinator))) {
+    // It fails only inside a callback, and the transaction has then not begun.
+    static_cast<void>(store().shard().run_blocking(
+        [&](Shard::Waiter& waiter) { coordinator().commit(transaction, waiter); }));
+  }
+  if (transaction.outcome() != SmallTransaction::Outcome::kCommitted) {
+    continue_after(transaction, std::move(batches), offsets);
+    return false;
+  }
+  session_.set_identity(transaction.next_identity());
+  return true;
+}
+
+/// Brings the producer to the state that the usual steps would have left, and delivers the batches
+/// that no log has accepted. Once the decision may be stored, nothing may be sent until the
+/// coordinator has been asked, because the producer's epoch may have ended. A batch then counts as
+/// stored even if its log has since failed, and `sync` sends it again if it was lost.
+void ProducerCore::continue_after(const SmallTransaction& transaction,
+                                  std::vector<PendingBatch> batches,
+                                  const std::optional<OffsetsAppend>& offsets) {
+  const bool has_begun = transaction.outcome() != SmallTransaction::Outcome::kNotBegun;
+  may_be_decided_ = transaction.outcome() == SmallTransaction::Outcome::kInDoubt;
+  const auto stored = [&](std::size_t i) -> std::optional<AppendResult> {
+    if (has_begun && transaction.result(i).ok()) return *transaction.result(i);
+    return may_be_decided_ ? std::optional(AppendResult()) : std::nullopt;
+  };
+  if (has_begun) writes_.on_begun();
+  if (input_ != nullptr) writes_.expect_offsets(input_->group());
+  if (const std::optional<AppendResult> result = offsets ? stored(batches.size()) : std::nullopt) {
+    writes_.on_offsets_stored(input_->group(), offsets->offsets(), offsets->log()->name(),
+                              offsets->on_appended(*result));
+    has_input_positions_ = true;
+  }
+  for (std::size_t i = 0; i < batches.size(); ++i) {
+    const std::optional<AppendResult> result = stored(i);
+    if (!result) continue;
+    writes_.track(batches[i].partition);
+    writes_.on_stored(batches[i], result->durable);
+    batches[i].outcome = result->first_offset;
+  }
+  deliver(std::move(batches));
+}
+
 Status ProducerCore::commit() {
   const ClaimScope scope(input_);
+  if (is_small_and_unsent() && commit_in_one_message()) {
+    on_ended(true);
+    return {};
+  }
   ONCELOG_TRY(send_all_records());
   ONCELOG_TRY(write_input_positions());
   ONCELOG_TRY_ASSIGN(const bool is_committed, commit_unsynced());

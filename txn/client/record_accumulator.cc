@@ -59,6 +59,20 @@ void RecordAccumulator::add(Partition& partition, const RecordInput& record, Del
   if (!was_full && is_full(partition)) ++full_batches_;
 }
 
+std::size_t RecordAccumulator::open_bytes() const {
+  std::size_t bytes = 0;
+  for (const Partition* const partition : open_)
+    bytes += partition->open_batch->size_bytes();
+  return bytes;
+}
+
+bool RecordAccumulator::has_callbacks() const {
+  return std::ranges::any_of(open_, [](const Partition* partition) {
+    return std::ranges::any_of(partition->callbacks,
+                               [](const DeliveryCallback& done) { return done != nullptr; });
+  });
+}
+
 std::vector<RecordAccumulator::Partition*> RecordAccumulator::due(std::int64_t now_ns) const {
   const std::int64_t lingered_ns = now_ns - saturated_ns(options_.linger_ms);
   std::vector<Partition*> due;

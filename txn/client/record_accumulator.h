@@ -43,6 +43,9 @@ class RecordAccumulator {
   const std::vector<Partition*>& open() const { return open_; }
   /// Of the open batches. Any thread.
   std::size_t record_count() const { return record_count_.load(std::memory_order_relaxed); }
+  /// The size of the open batches before compression.
+  std::size_t open_bytes() const;
+  bool has_callbacks() const;
   /// Those whose batch is full or has lingered long enough.
   std::vector<Partition*> due(std::int64_t now_ns) const;
   /// Closes the open batches of `partitions`.

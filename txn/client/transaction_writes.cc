@@ -172,9 +172,17 @@ Status TransactionWrites::commit_offsets(const std::string& group,
   if (sync == AppendSync::kNow) return commit_announced(*offset_store, group, offsets, how);
   ONCELOG_TRY_ASSIGN(const DeferredCommit commit,
                      commit_deferred(*offset_store, group, offsets, how));
+  on_offsets_stored(group, offsets, log, commit);
+  return {};
+}
+
+void TransactionWrites::on_offsets_stored(const std::string& group,
+                                          const std::vector<GroupOffset>& offsets,
+                                          const TopicPartition& log, const DeferredCommit& commit) {
+  track(log);
+  unsynced_logs_.insert(log);
   if (!commit.is_durable || !unsynced_offsets_.empty())
     unsynced_offsets_.push_back({group, offsets, log, commit});
-  return {};
 }
 
 Status TransactionWrites::sync() {

@@ -36,6 +36,11 @@ class TransactionWrites {
   void on_stored(PendingBatch& batch, bool is_durable);
   Status send_offsets(const std::string& group, const std::vector<GroupOffset>& offsets);
 
+  /// For offsets that the caller has appended.
+  void on_offsets_stored(const std::string& group, const std::vector<GroupOffset>& offsets,
+                         const TopicPartition& log, const DeferredCommit& commit);
+  void on_begun() { has_begun_ = true; }
+
   /// Makes the batches, the offsets and the list of partitions durable.
   Status sync();
   /// What the coordinator must check to commit without `sync`.

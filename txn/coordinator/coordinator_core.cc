@@ -279,6 +279,13 @@ void CoordinatorCore::end(const TransactionalProducer& producer, const EndTransa
   (*partition)->ender().end(producer, how, done, unsynced);
 }
 
+void CoordinatorCore::commit(SmallTransaction& transaction, Shard::Waiter& waiter) {
+  const Result<Partition> partition = coordinator_of(transaction.producer().transactional_id);
+  // A journal orders nothing on other replicas.
+  if (!partition.ok() || cluster_) return waiter.finish();
+  transaction.commit(**partition, waiter);
+}
+
 void CoordinatorCore::force_abort(const std::string& transactional_id, const Done& done) {
   const Result<Partition> partition = coordinator_of(transactional_id);
   if (!partition.ok()) return done(partition.status());

@@ -32,6 +32,7 @@
 #include "txn/coordinator/orphans.h"
 #include "txn/coordinator/partition_coordinator.h"
 #include "txn/coordinator/producer_ids.h"
+#include "txn/coordinator/small_transaction.h"
 #include "txn/engine/store/led_partitions.h"
 #include "txn/engine/store/store_core.h"
 
@@ -79,6 +80,7 @@ class CoordinatorCore final : public StoreWatcher,
   void end(const TransactionalProducer& producer, const EndTransaction& how,
            const ResultCallback<TransactionEnd>& done,
            const std::shared_ptr<UnsyncedCommit>& unsynced = nullptr);
+  void commit(SmallTransaction& transaction, Shard::Waiter& waiter);
   void force_abort(const std::string& transactional_id, const Done& done);
   Result<TxnMetadata*> find(const std::string& transactional_id) const;
   Result<TransactionInfo> describe(const std::string& transactional_id) const;

@@ -8,47 +8,47 @@
 namespace oncelog {
 namespace {
 
-void write_with_markers(LogCore& log, const std::shared_ptr<DecisionWrite>& write,
-                        const ShardAppend::Then& done) {
-  struct Progress {
-    std::size_t left = 2;  // the decision, and this function
-    Status decided;
-  };
-  const auto progress = std::make_shared<Progress>();
-  const auto finish_one = [progress, done] {
-    if (--progress->left == 0) done(progress->decided);
-  };
-  const auto on_decided = [progress, finish_one](const Status& status) {
-    progress->decided = status;
-    finish_one();
+/// `done` owns the write, so it is moved out to break that cycle.
+void finish_write(DecisionWrite& write) {
+  if (--write.writes_left == 0) std::exchange(write.done, nullptr)(write.decided);
+}
+
+void write_with_markers(LogCore& log, const std::shared_ptr<DecisionWrite>& write) {
+  write->writes_left = 2;  // the decision, and this function
+  const auto on_decided = [write](const Status& status) {
+    write->decided = status;
+    finish_write(*write);
   };
   if (!append_in_order(log, std::move(write->record), write->logs, AppendSync::kNow, on_decided))
-    return finish_one();
+    return finish_write(*write);
+  write->unmarked.emplace();
   for (const std::shared_ptr<LogCore>& partition : write->logs) {
-    ++progress->left;
-    write_marker(partition, write->marker,
-                 [&shard = log.shard(), write, partition, finish_one](const Status& status) {
-                   shard.dispatch([write, partition, finish_one, status] {  // it may have moved
-                     if (status.ok()) write->marked.push_back(partition->name());
-                     finish_one();
-                   });
-                 });
+    ++write->writes_left;
+    write_marker(
+        partition, write->marker, [&shard = log.shard(), write, &partition](const Status& status) {
+          shard.dispatch([write, &partition, is_marked = status.ok()] {  // it may have moved
+            if (!is_marked) write->unmarked->push_back(partition->name());
+            finish_write(*write);
+          });
+        });
   }
-  finish_one();
+  finish_write(*write);
 }
 
 void append_decision(LogCore& log, const std::shared_ptr<DecisionWrite>& write,
-                     const ShardAppend::Then& done) {
-  const bool is_shared = !write->logs.empty() && share_journal(log, write->logs);
+                     ShardAppend::Then done) {
+  const bool is_shared = share_journal(log, write->logs);
   if (UnsyncedCommit* const unsynced = write->unsynced.get()) {
     const auto has_batches = [unsynced](const std::shared_ptr<LogCore>& partition) {
-      return unsynced->has_batches(*partition);
+      return !unsynced->has_batches || unsynced->has_batches(*partition);
     };
     if (!is_shared || !std::ranges::all_of(write->logs, has_batches))
       return done(unsynced->refuse());
   }
-  if (is_shared) return write_with_markers(log, write, done);
-  ShardAppend::start(log, std::move(write->record), done, AppendSync::kNow);
+  if (!is_shared)
+    return ShardAppend::start(log, std::move(write->record), std::move(done), AppendSync::kNow);
+  write->done = std::move(done);
+  write_with_markers(log, write);
 }
 
 }  // namespace
@@ -60,8 +60,8 @@ Error UnsyncedCommit::refuse() {
 
 void write_decision(const std::shared_ptr<LogCore>& log, std::shared_ptr<DecisionWrite> write,
                     ShardAppend::Then done) {
-  log->route().dispatch([log, decision = std::move(write), then = std::move(done)] {
-    append_decision(*log, decision, then);
+  log->route().dispatch([log, decision = std::move(write), then = std::move(done)]() mutable {
+    append_decision(*log, decision, std::move(then));
   });
 }
 

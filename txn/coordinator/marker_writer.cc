@@ -32,7 +32,7 @@ void confirm_stale_marker(const std::shared_ptr<LogCore>& log, ProducerId produc
 }
 
 void append_marker(const std::shared_ptr<LogCore>& log, const MarkerRequest& request,
-                   const ShardAppend::Then& done) {
+                   ShardAppend::Then done) {
   if (!log->has_current_producers()) {
     // A flush waits for the reload, and starts one if the log is suspended.
     return log->make_durable([log, request, done](const Status& loaded) {
@@ -50,20 +50,20 @@ void append_marker(const std::shared_ptr<LogCore>& log, const MarkerRequest& req
   // A store has one coordinator, so a higher coordinator epoch was imported with the partition.
   const EndTxnMarker marker{commit ? ControlType::kCommit : ControlType::kAbort,
                             std::max(request.coordinator_epoch, known.coordinator_epoch)};
-  const auto appended = [log, id = request.producer.id, done](const Status& marked) {
+  auto appended = [log, id = request.producer.id, done = std::move(done)](const Status& marked) {
     if (marked.ok() || !is_stale_marker(marked.error())) return done(marked);
     log->route().post([log, id, marked, done] { confirm_stale_marker(log, id, marked, done); });
   };
-  ShardAppend::start(*log, make_end_txn_marker(request.producer, marker, request.now_ms), appended,
-                     AppendSync::kNow);
+  ShardAppend::start(*log, make_end_txn_marker(request.producer, marker, request.now_ms),
+                     std::move(appended), AppendSync::kNow);
 }
 
 }  // namespace
 
 void write_marker(const std::shared_ptr<LogCore>& log, MarkerRequest request,
                   ShardAppend::Then done) {
-  log->route().dispatch([log, marker = std::move(request), then = std::move(done)] {
-    append_marker(log, marker, then);
+  log->route().dispatch([log, marker = std::move(request), then = std::move(done)]() mutable {
+    append_marker(log, marker, std::move(then));
   });
 }
 

@@ -7,17 +7,21 @@ namespace oncelog {
 
 Then PendingWork::track(Then then) {
   ++count_;
-  const auto held = std::make_shared<Then>(std::move(then));
-  return [this, owner = keep_alive(), held](const Status& status) {
-    const auto finish = [this, held, status] {
-      ONCELOG_ASSERT(*held != nullptr && count_ > 0);
-      std::exchange(*held, nullptr)(status);
-      if (--count_ > 0) return;
-      for (const std::function<void()>& idle : std::exchange(idle_, {}))
-        idle();
-    };
-    control_.dispatch([this, owner, finish] { control_.at_round_end(owner, finish); });
+  return [this, tracked = std::make_shared<Tracked>(Tracked{keep_alive(), std::move(then), {}})](
+             const Status& status) {
+    tracked->status = status;
+    control_.dispatch([this, tracked] {
+      control_.at_round_end(tracked, [this, ended = tracked.get()] { finish(*ended); });
+    });
   };
+}
+
+void PendingWork::finish(Tracked& tracked) {
+  ONCELOG_ASSERT(tracked.then != nullptr && count_ > 0);
+  std::exchange(tracked.then, nullptr)(tracked.status);
+  if (--count_ > 0) return;
+  for (const std::function<void()>& idle : std::exchange(idle_, {}))
+    idle();
 }
 
 void PendingWork::when_idle(std::function<void()> idle) {

@@ -31,6 +31,14 @@ class PendingWork {
   void when_idle(std::function<void()> idle);
 
  private:
+  struct Tracked {
+    std::shared_ptr<void> owner;
+    Then then;
+    Status status;
+  };
+
+  void finish(Tracked& tracked);
+
   Shard& control_;
   std::weak_ptr<void> owner_;
   std::size_t count_ = 0;

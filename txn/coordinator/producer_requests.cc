@@ -206,6 +206,35 @@ void ProducerRequests::add_partitions(const TransactionalProducer& producer,
   check_collisions(txn, joining, add);
 }
 
+bool ProducerRequests::add_without_record(const TransactionalProducer& producer,
+                                          const LogCores& logs,
+                                          const std::vector<TopicPartition>& partitions,
+                                          std::int64_t entries_bytes) {
+  const Result<TxnMetadata*> found =
+      table_.find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
+  if (!found.ok()) return false;
+  TxnMetadata& txn = **found;
+  // At the last epoch, the decision would wait for a new producer id.
+  if (txn.change || txn.record.state == TransactionState::kOngoing || !may_defer_sync(txn.record) ||
+      txn.record.producer_epoch >= kProducerEpochMax || !check_writer(txn.record, producer).ok())
+    return false;
+  LogCore& state_log = writer_.log();
+  if (!state_log.route().is_here() || !share_journal(state_log, logs)) return false;
+  for (const std::shared_ptr<LogCore>& log : logs) {
+    const PartitionProducer known =
+        find_producer(log->producers().producers(), producer.identity.id);
+    if (known.has_open_txn || !check_collision(txn, *log, known).ok()) return false;
+  }
+  TxnLogValue ongoing =
+      with_partitions(txn.record, partitions, producer.transaction_version, context_.now_ms());
+  if (!state_log.can_stage(StateWriter::batch_bytes_max(txn.transactional_id, ongoing),
+                           entries_bytes))
+    return false;
+  table_.set_record(txn, std::move(ongoing));
+  txn.unsynced = true;
+  return true;
+}
+
 void ProducerRequests::prepare(const TransactionalProducer& producer, const Done& done) {
   const Result<TxnMetadata*> found =
       table_.find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);

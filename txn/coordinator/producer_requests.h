@@ -48,6 +48,12 @@ class ProducerRequests {
   void add_partitions(const TransactionalProducer& producer,
                       const std::vector<TopicPartition>& partitions, const Done& done,
                       AppendSync sync);
+  /// As `add_partitions` for a new transaction, but changes only the record in memory. Returns
+  /// false, and changes nothing, unless the transaction's decision can share the journal's next
+  /// frame with entries of `entries_bytes`. See small_transaction.h.
+  bool add_without_record(const TransactionalProducer& producer, const LogCores& logs,
+                          const std::vector<TopicPartition>& partitions,
+                          std::int64_t entries_bytes);
   void begin_write(const TransactionalProducer& producer, const TopicPartition& partition,
                    Sequence first_sequence, const ResultCallback<VerificationToken>& done);
   /// REQUIRES: the transaction's batches are durable, and all its partitions were added.

@@ -23,8 +23,16 @@ Buffer StateWriter::encode(std::string_view transactional_id, const TxnLogValue&
   return std::move(batch).finish();
 }
 
+std::int64_t StateWriter::batch_bytes_max(std::string_view transactional_id,
+                                          const TxnLogValue& value) {
+  constexpr std::size_t kRecordAndKeyBytesMax = 20;
+  return static_cast<std::int64_t>(kBatchHeaderBytes + kRecordAndKeyBytesMax +
+                                   transactional_id.size() + txn_log_value_bytes_max(value));
+}
+
 Then StateWriter::track(Then then) {
-  Then convert = [this, then = std::move(then)](const Status& appended) {
+  Then convert = [this, owner = table_.keep_alive(),
+                  then = std::move(then)](const Status& appended) {
     if (appended.ok()) return then(appended);
     Error why = appended.error();
     if (why.code == ErrorCode::kCoordinatorNotAvailable || why.code == ErrorCode::kDiskFull ||
@@ -36,7 +44,7 @@ Then StateWriter::track(Then then) {
     }
     then(why);
   };
-  return context_.work.track(table_.keep_alive_for(std::move(convert)));
+  return context_.work.track(std::move(convert));
 }
 
 void StateWriter::append(Buffer bytes, Then then, AppendSync sync) {
@@ -44,23 +52,23 @@ void StateWriter::append(Buffer bytes, Then then, AppendSync sync) {
 }
 
 void StateWriter::append_decision(const std::shared_ptr<DecisionWrite>& write, Then then) {
-  if (write->logs.empty() && !write->unsynced)
-    return append(std::move(write->record), std::move(then));
+  if (write->logs.empty()) return append(std::move(write->record), std::move(then));
   ONCELOG_ASSERT(!log_->epoch());
   write_decision(log_->core(), write, track(std::move(then)));
 }
 
-void StateWriter::store(TxnMetadata& txn, const TxnLogValue& value, const Then& then,
-                        AppendSync sync) {
+void StateWriter::store(TxnMetadata& txn, TxnLogValue value, Then then, AppendSync sync) {
   ONCELOG_ASSERT(txn.change != nullptr);
-  const auto apply = [this, &txn, value, then, sync](const Status& stored) {
+  Buffer record = encode(txn.transactional_id, value);
+  auto apply = [this, &txn, value = std::move(value), then = std::move(then),
+                sync](const Status& stored) mutable {
     if (stored.ok()) {
-      table_.set_record(txn, value);
+      table_.set_record(txn, std::move(value));
       txn.unsynced = sync == AppendSync::kDeferred;
     }
     then(stored);
   };
-  append(encode(txn.transactional_id, value), apply, sync);
+  append(std::move(record), std::move(apply), sync);
 }
 
 void StateWriter::store_before(TxnMetadata& txn, const TxnLogValue& value,

@@ -22,17 +22,19 @@ class StateWriter {
       : context_(context), log_(std::move(log)), table_(table) {}
 
   const LogCore& log() const { return *log_->core(); }
+  LogCore& log() { return *log_->core(); }
   CoordinatorEpoch coordinator_epoch() const;
   Buffer encode(std::string_view transactional_id, const TxnLogValue& value) const;
 
+  /// An upper bound on the size of that batch, also once the transaction is decided.
+  static std::int64_t batch_bytes_max(std::string_view transactional_id, const TxnLogValue& value);
   /// Retriable errors become kCoordinatorNotAvailable. Any other error except kMessageTooLarge
   /// becomes kNotCoordinator and fails the table.
   void append(Buffer bytes, Then then, AppendSync sync = AppendSync::kNow);
   /// As `append`, with the markers that can share its journal frame.
   void append_decision(const std::shared_ptr<DecisionWrite>& write, Then then);
   /// T1: the record takes effect when its append succeeds. REQUIRES: a change is in progress.
-  void store(TxnMetadata& txn, const TxnLogValue& value, const Then& then,
-             AppendSync sync = AppendSync::kNow);
+  void store(TxnMetadata& txn, TxnLogValue value, Then then, AppendSync sync = AppendSync::kNow);
   /// As `store`, but it is enough that no later append to `next` can become durable first.
   void store_before(TxnMetadata& txn, const TxnLogValue& value,
                     const std::shared_ptr<LogCore>& next, const Then& then);

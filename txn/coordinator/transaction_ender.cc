@@ -39,7 +39,7 @@ void TransactionEnder::end(const TransactionalProducer& producer, const EndTrans
     // A restart may have lost partitions of the list, or the whole transaction.
     const bool is_listed = txn.record.state == TransactionState::kOngoing &&
                            has_partitions(txn.record, unsynced->partitions);
-    if (!step.ok() || !is_listed || logs_on_one_shard(txn).empty()) return done(unsynced->refuse());
+    if (!step.ok() || !is_listed) return done(unsynced->refuse());
   }
   if (!step.ok()) {
     // Kafka Streams recovers from a timeout only if its commit is reported as fenced.
@@ -55,7 +55,7 @@ void TransactionEnder::end(const TransactionalProducer& producer, const EndTrans
       done(confirmed.ok() ? Result<TransactionEnd>(ended) : confirmed.error());
     });
   }
-  const Then decided = [this, &txn, how, done](const Status& status) {
+  Then decided = [this, &txn, how, done](const Status& status) {
     if (!status.ok()) {
       done(status.error());
       return;
@@ -74,7 +74,8 @@ void TransactionEnder::end(const TransactionalProducer& producer, const EndTrans
   decision.transaction_version = producer.transaction_version;
   table_.begin_change(txn);
   txn.change->unsynced = unsynced;
-  if (!how.commit) return make_decision(txn, decision, decided);
+  // An unsynced commit is decided only if one journal has all batches ahead of the decision.
+  if (!how.commit || unsynced) return make_decision(txn, decision, std::move(decided));
   sync_written_logs(txn, [this, &txn, decision, decided](const Status& synced) {
     Status ready = table_.running();
     if (ready.ok() && !synced.ok()) {
@@ -121,12 +122,11 @@ void TransactionEnder::begin_decision(TxnMetadata& txn, const Decision& decision
 
 /// Allocates the next producer id if one is needed, then decides.
 /// REQUIRES: a change is in progress.
-void TransactionEnder::make_decision(TxnMetadata& txn, const Decision& decision,
-                                     const Then& unbounded) {
+void TransactionEnder::make_decision(TxnMetadata& txn, const Decision& decision, Then unbounded) {
   ONCELOG_ASSERT(txn.change != nullptr);
-  const Then decided = table_.deadlines().bound(unbounded);
+  Then decided = table_.deadlines().bound(std::move(unbounded));
   if (!needs_producer_id(txn.record, decision)) {
-    decide(txn, decision, decided);
+    decide(txn, decision, std::move(decided));
     return;
   }
   ResultCallback<ProducerId> with_id = [this, &txn, decision,
@@ -171,7 +171,9 @@ LogCores TransactionEnder::logs_on_one_shard(const TxnMetadata& txn) const {
   if (!context_.store.uses_journal()) return {};
   const Shard& shard = writer_.log().shard();
   LogCores logs;
-  for (const TopicPartition& partition : partitions_of(txn.record)) {
+  const std::vector<TopicPartition> partitions = partitions_of(txn.record);
+  logs.reserve(partitions.size());
+  for (const TopicPartition& partition : partitions) {
     logs.push_back(context_.partitions.sole_log(partition));
     const LogCore* const log = logs.back().get();
     if (log == nullptr || &log->shard() != &shard) return {};
@@ -190,26 +192,28 @@ MarkerRequest TransactionEnder::marker_of(const TxnLogValue& record) const {
 }
 
 /// `decided` runs when the decision is committed. REQUIRES: a change is in progress.
-void TransactionEnder::decide(TxnMetadata& txn, const Decision& decision, const Then& decided) {
-  const TxnLogValue value = prepared(txn.record, decision, context_.now_ms());
+void TransactionEnder::decide(TxnMetadata& txn, const Decision& decision, Then decided) {
+  LogCores logs = logs_on_one_shard(txn);
+  if (logs.empty() && txn.change->unsynced) {
+    decided(txn.change->unsynced->refuse());
+    return table_.end_change(txn);
+  }
+  TxnLogValue value = prepared(txn.record, decision, context_.now_ms());
   const auto write = std::make_shared<DecisionWrite>(
-      DecisionWrite{writer_.encode(txn.transactional_id, value), marker_of(value),
-                    logs_on_one_shard(txn), txn.change->unsynced});
-  const Then on_stored = [this, &txn, value, write, decided](const Status& stored) {
+      DecisionWrite{writer_.encode(txn.transactional_id, value), marker_of(value), std::move(logs),
+                    txn.change->unsynced});
+  auto on_stored = [this, &txn, record = std::move(value), write,
+                    decided = std::move(decided)](const Status& stored) mutable {
     if (stored.ok()) {
-      table_.set_record(txn, value);
+      table_.set_record(txn, std::move(record));
       txn.unsynced = false;
     }
     decided(stored);
     if (!stored.ok()) return table_.end_change(txn);
-    txn.change->unmarked = partitions_of(txn.record);
-    std::sort(write->marked.begin(), write->marked.end());
-    std::erase_if(txn.change->unmarked, [&write](const TopicPartition& partition) {
-      return std::binary_search(write->marked.begin(), write->marked.end(), partition);
-    });
+    txn.change->unmarked = write->unmarked ? *write->unmarked : partitions_of(txn.record);
     complete(txn);
   };
-  writer_.append_decision(write, on_stored);
+  writer_.append_decision(write, std::move(on_stored));
 }
 
 void TransactionEnder::complete(TxnMetadata& txn) {

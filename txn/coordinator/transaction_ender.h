@@ -36,8 +36,8 @@ class TransactionEnder {
 
  private:
   void sync_written_logs(const TxnMetadata& txn, const Then& then);
-  void make_decision(TxnMetadata& txn, const Decision& decision, const Then& unbounded);
-  void decide(TxnMetadata& txn, const Decision& decision, const Then& decided);
+  void make_decision(TxnMetadata& txn, const Decision& decision, Then unbounded);
+  void decide(TxnMetadata& txn, const Decision& decision, Then decided);
   LogCores logs_on_one_shard(const TxnMetadata& txn) const;
   MarkerRequest marker_of(const TxnLogValue& record) const;
   void repeat_decision(TxnMetadata& txn);

@@ -2,6 +2,7 @@
 #include "txn/coordinator/transaction_index.h"
 
 #include <tuple>
+#include <utility>
 
 #include "txn/coordinator/transaction_rules.h"
 #include "txn/coordinator/transaction_table.h"
@@ -22,14 +23,19 @@ TransactionIndex::ByLastUpdate* TransactionIndex::subset_of(const TxnMetadata& t
 void TransactionIndex::add(TxnMetadata& txn) {
   if (txn.record.producer_id == kNoProducerId) return;
   ++counts_[txn.record.state];
-  if (ByLastUpdate* const subset = subset_of(txn)) subset->insert(subset->end(), &txn);
+  if (ByLastUpdate* const subset = subset_of(txn); subset != nullptr && spare_node_.empty()) {
+    subset->insert(subset->end(), &txn);
+  } else if (subset != nullptr) {
+    spare_node_.value() = &txn;
+    subset->insert(subset->end(), std::exchange(spare_node_, {}));
+  }
   if (!txn.record.interrupted.empty()) interrupted_.insert(&txn);
 }
 
 void TransactionIndex::remove(TxnMetadata& txn) {
   if (txn.record.producer_id == kNoProducerId) return;
   --counts_[txn.record.state];
-  if (ByLastUpdate* const subset = subset_of(txn)) subset->erase(&txn);
+  if (ByLastUpdate* const subset = subset_of(txn)) spare_node_ = subset->extract(&txn);
   if (!txn.record.interrupted.empty()) interrupted_.erase(&txn);
 }
 

@@ -40,6 +40,7 @@ class TransactionIndex {
   ByLastUpdate unfinished_;
   ByLastUpdate expirable_;
   ByLastUpdate interrupted_;
+  ByLastUpdate::node_type spare_node_;  // saves an allocation each time that a record changes
 };
 
 }  // namespace oncelog

@@ -74,10 +74,12 @@ class TransactionTable {
 
   /// Names the object that contains this one.
   void set_owner(std::weak_ptr<void> owner) { owner_ = std::move(owner); }
+  /// Keeps the table and the ids with a change alive.
+  std::shared_ptr<void> keep_alive() const { return owner_.lock(); }
   /// Wraps a continuation, so that the table and the ids with a change outlive it.
   template <class Outcome>
   std::function<void(Outcome)> keep_alive_for(std::function<void(Outcome)> then) const {
-    return [owner = owner_.lock(), then = std::move(then)](Outcome outcome) {
+    return [owner = keep_alive(), then = std::move(then)](Outcome outcome) {
       then(std::forward<Outcome>(outcome));
     };
   }

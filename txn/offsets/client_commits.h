@@ -12,6 +12,7 @@
 
 #include "txn/engine/log/log_core.h"
 #include "txn/offsets/commit_watchers.h"
+#include "txn/offsets/offset_log.h"
 
 namespace oncelog {
 
@@ -40,6 +41,33 @@ Status commit_announced(OffsetStore& store, const std::string& group,
                         const std::vector<GroupOffset>& offsets, const OffsetCommit& how);
 void commit_announced(OffsetStore& store, const std::string& group,
                       const std::vector<GroupOffset>& offsets, const OffsetCommit& how, Done done);
+
+/// A commit whose batch the caller appends. Keep it until that append has ended.
+class OffsetsAppend {
+ public:
+  struct Batch {
+    std::shared_ptr<OffsetLog> log;
+    Buffer bytes;
+  };
+  static Result<Batch> encode(OffsetStore& store, const std::string& group,
+                              const std::vector<GroupOffset>& offsets, const OffsetCommit& how);
+
+  /// `group` and `offsets` must outlive this object.
+  OffsetsAppend(const std::shared_ptr<OffsetLog>& log, const std::string& group,
+                const std::vector<GroupOffset>& offsets);
+
+  const std::shared_ptr<LogCore>& log() const { return log_.core(); }
+  const std::vector<GroupOffset>& offsets() const { return offsets_; }
+  /// Has the offsets count as pending until readers of the log see them.
+  DeferredCommit on_appended(const AppendResult& result) const;
+
+ private:
+  const OffsetLog::Committing committing_;  // keeps the log alive
+  OffsetLog& log_;
+  const std::string& group_;
+  const std::vector<GroupOffset>& offsets_;
+  const std::uint64_t loads_;
+};
 
 /// As the blocking `OffsetStore::commit`, but returns before the commit is durable if the log is on
 /// the control shard. The offsets still count as pending at once.

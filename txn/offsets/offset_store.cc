@@ -421,29 +421,12 @@ bool is_replicated(const OffsetStore& store) {
   return OffsetStoreCore::of(store)->options().replication.has_value();
 }
 
-Result<DeferredCommit> commit_deferred(OffsetStore& store, const std::string& group,
-                                       const std::vector<GroupOffset>& offsets,
-                                       const OffsetCommit& how) {
-  const std::shared_ptr<OffsetStoreCore>& core = OffsetStoreCore::of(store);
-  ONCELOG_TRY_ASSIGN(OffsetStoreCore::Prepared prepared, core->prepare(group, offsets, how));
-  const OffsetLog::Committing committing(prepared.log, group);
-  const std::shared_ptr<LogCore>& log = prepared.log->core();
-  DeferredCommit commit{log, log->loads()};
-  std::vector<LogAppend> append;
-  const AppendOptions options{.origin = AppendOrigin::kCoordinator,
-                              .durability = Durability::kDurable,
-                              .guard = prepared.guard};
-  append.push_back({log, std::move(prepared.batch), options, log->shard().is_control()});
-  const std::vector<Result<AppendResult>> results = append_together(std::move(append));
-  ONCELOG_TRY(results.at(0).status());
-  const AppendResult& result = *results.at(0);
-  commit.is_durable = result.durable;
-  if (result.durable) return commit;
-  OffsetLog::Unread unread{{}, result.last_offset + 1, commit.loads};
-  for (const GroupOffset& offset : offsets)
-    unread.keys.emplace_back(group, offset.partition);
-  prepared.log->add_unread(std::move(unread));
-  return commit;
+Result<OffsetsAppend::Batch> OffsetsAppend::encode(OffsetStore& store, const std::string& group,
+                                                   const std::vector<GroupOffset>& offsets,
+                                                   const OffsetCommit& how) {
+  ONCELOG_TRY_ASSIGN(OffsetStoreCore::Prepared prepared,
+                     OffsetStoreCore::of(store)->prepare(group, offsets, how));
+  return Batch{std::move(prepared.log), std::move(prepared.batch)};
 }
 
 Result<VerificationToken> OffsetStore::start_verification(const std::string& group,

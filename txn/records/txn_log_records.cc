@@ -75,7 +75,9 @@ TaggedField identities_field(std::uint32_t tag, const std::vector<ProducerIdenti
 
 /// Omits fields that have their default value.
 std::vector<TaggedField> tagged_fields_of(const TxnLogValue& value) {
+  constexpr std::size_t kUsualFields = 4;
   std::vector<TaggedField> fields = value.unknown_fields;
+  fields.reserve(fields.size() + kUsualFields);
   if (value.previous_producer_id != kNoProducerId)
     fields.push_back({kPreviousProducerIdTag, MessageWriter::bytes_of(value.previous_producer_id)});
   if (value.next_producer_id != kNoProducerId)
@@ -155,9 +157,29 @@ Result<std::string> decode_txn_log_key(std::span<const std::byte> key) {
   return transactional_id;
 }
 
+std::size_t txn_log_value_bytes_max(const TxnLogValue& value) {
+  constexpr std::size_t kFixedBytesMax = 128;  // with every known tagged field
+  constexpr std::size_t kIdentityBytes = sizeof(ProducerId) + sizeof(ProducerEpoch);
+  const auto bytes_of_fields = [](const std::vector<TaggedField>& fields) {
+    std::size_t bytes = 0;
+    for (const TaggedField& field : fields)
+      bytes += 3 * kVarintBytesMax + field.data.size();
+    return bytes;
+  };
+  std::size_t bytes = kFixedBytesMax + value.interrupted.size() * kIdentityBytes +
+                      bytes_of_fields(value.unknown_fields);
+  if (!value.topics) return bytes;
+  for (const TxnLogValue::Topic& topic : *value.topics) {
+    bytes += 2 * kVarintBytesMax + topic.name.size() +
+             topic.partitions.size() * sizeof(std::int32_t) + bytes_of_fields(topic.unknown_fields);
+  }
+  return bytes;
+}
+
 std::string encode_txn_log_value(const TxnLogValue& value) {
   ONCELOG_ASSERT(value.version >= 0 && value.version <= kLastVersion);
   MessageWriter out(form_of(value.version));
+  out.reserve(txn_log_value_bytes_max(value));
   out.integer(value.version);
   out.integer(value.producer_id);
   out.integer(value.producer_epoch);

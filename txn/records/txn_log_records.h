@@ -73,6 +73,8 @@ struct TxnLogValue {
 
 /// REQUIRES: version 0 or 1, and in version 0 topic names of at most 32,767 bytes.
 std::string encode_txn_log_value(const TxnLogValue& value);
+/// An upper bound on its size, whatever the producer ids, epochs and state.
+std::size_t txn_log_value_bytes_max(const TxnLogValue& value);
 /// Fails with kUnsupportedFormat for an unknown version, and kInvalidRecord for malformed bytes. A
 /// reader that needs the state must not skip such a record.
 Result<TxnLogValue> decode_txn_log_value(std::span<const std::byte> bytes);

@@ -110,9 +110,9 @@ TEST_F(GroupCommits, JoinTheTransactionInOneRecordWithTheOutput) {
   ASSERT_OK(producer_->commit());
 
   ASSERT_OK(state->flush());
-  // The partition list, decision and completion. Without a journal, the sync repeats the list.
+  // The decision and completion. Without a journal, the partition list and its sync come first.
   const bool has_journal = options_on(machine_).commit == CommitStrategy::kSharedJournal;
-  EXPECT_EQ(state->offsets().log_end - before, has_journal ? 3 : 4);
+  EXPECT_EQ(state->offsets().log_end - before, has_journal ? 2 : 4);
 }
 
 TEST_F(GroupCommits, WriteAnUnchangedPositionThatWasDeletedOrReplaced) {

@@ -48,6 +48,23 @@ constexpr std::array kClientCalls{
             {2, 2, 2, 2},
             {6, 6, 6, 6},
             [](CostWorld& w) { run_transaction(w, true); }},
+    CostRow{"CommitSmallTransactionInOneFrame",
+            {0, 0, 0, 0},
+            {5, 5, 5, 5},
+            {1, 1, 1, 1},
+            [](CostWorld& w) {
+              w.machine().options().commit = CommitStrategy::kSharedJournal;
+              ASSERT_OK(w.machine().start({"/c"}));
+              ASSERT_OK(w.store().open_log({"t", 0}));
+              const auto producer =
+                  Producer::open(w.open_backend(), {.transactional_id = "p", .linger_ms = 1000})
+                      .value();
+              w.restart_count();
+              ASSERT_OK(producer->begin());
+              ASSERT_OK(producer->send({"t", 0}, {.key = "k", .value = "v"}));
+              ASSERT_OK(producer->commit());
+              EXPECT_EQ(w.store().metrics().single_frame_commits, 1U);
+            }},
     CostRow{"Subscribe",
             {2, 2, 2, 2},
             {2, 2, 2, 20},

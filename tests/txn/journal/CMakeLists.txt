@@ -16,6 +16,7 @@ oncelog_add_tests(oncelog_write_behind_tests unit
   replay_cost_test.cc
   replay_memory_test.cc
   small_disk_test.cc
+  small_transaction_test.cc
   space_budget_test.cc
   tail_fetch_test.cc
   tail_write_test.cc

@@ -22,7 +22,7 @@ bool share_journal(LogCore& log, const LogCores& others) {
 }
 
 bool append_in_order(LogCore& log, Buffer record, const LogCores& others, AppendSync sync,
-                     const ShardAppend::Then& done) {
+                     ShardAppend::Then done) {
   SegmentWriter& writer = *log.stage_appends();
   FrameQueue& journal = writer.journal()->frames();
   journal.add_fence(nullptr);
@@ -38,11 +38,11 @@ bool append_in_order(LogCore& log, Buffer record, const LogCores& others, Append
     return false;
   }
   if (log.stage_appends() == nullptr) {
-    log.make_durable(done);
+    log.make_durable(std::move(done));
     return false;
   }
   // The frame decides the outcome, even if `log` fails meanwhile.
-  journal.add_fence(done);
+  journal.add_fence(std::move(done));
   if (sync == AppendSync::kNow) writer.want_frames();
   for (const std::shared_ptr<LogCore>& other : others)
     other->follow_journal();

@@ -27,6 +27,6 @@ bool share_journal(LogCore& log, const LogCores& others);
 /// that depend on the record must then wait for `done`.
 /// REQUIRES: share_journal(log, others).
 bool append_in_order(LogCore& log, Buffer record, const LogCores& others, AppendSync sync,
-                     const ShardAppend::Then& done);
+                     ShardAppend::Then done);
 
 }  // namespace oncelog

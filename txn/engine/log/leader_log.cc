@@ -65,9 +65,9 @@ Status LeaderLog::check_epoch() const {
 }
 
 void LeaderLog::append(Buffer bytes, VerificationToken guard, AppendSync sync, Done done) {
-  log_->route().dispatch([self = shared_from_this(),
-                          batch = std::make_shared<Buffer>(std::move(bytes)), guard, sync,
-                          then = std::move(done)]() mutable {
+  if (log_->route().is_here()) return start(std::move(bytes), guard, sync, std::move(done));
+  log_->route().post([self = shared_from_this(), batch = std::make_shared<Buffer>(std::move(bytes)),
+                      guard, sync, then = std::move(done)]() mutable {
     self->start(std::move(*batch), guard, sync, std::move(then));
   });
 }

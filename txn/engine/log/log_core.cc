@@ -249,6 +249,17 @@ SegmentWriter* LogCore::stage_appends() {
   return is_staged ? &tail_.writer() : nullptr;
 }
 
+bool LogCore::can_stage(std::int64_t bytes, std::int64_t others_bytes) {
+  constexpr TimestampMs kMarginMs = 1000;  // the record gets its timestamp a little later
+  SegmentWriter* const writer = stage_appends();
+  if (writer == nullptr || appender_.leadership().has_resigned() ||
+      bytes > metadata_.options().message_bytes_max)
+    return false;
+  const AppendPlacer::Incoming incoming{bytes, accepted_end(), env_.clock->wall_ms() + kMarginMs};
+  return !roller_.placer().roll_needed(incoming, metadata_.options(), *env_.clock) &&
+         writer->can_stage(bytes, others_bytes);
+}
+
 std::vector<OngoingTxn> LogCore::undecided_txns() const {
   return tail_.producers().txns().undecided(segments_.view().offsets().written_end);
 }

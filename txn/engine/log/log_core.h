@@ -178,6 +178,10 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   /// Returns the writer if the log is open and `SegmentWriter::stage_queued` succeeds, or else
   /// null.
   SegmentWriter* stage_appends();
+  /// Whether a record of at most `bytes` that is appended now is accepted and joins the journal's
+  /// next frame, after other logs' entries of `others_bytes`.
+  bool can_stage(std::int64_t bytes, std::int64_t others_bytes);
+  Offset accepted_end() const { return tail_.ends().accepted_end(); }
   void follow_journal() {
     segments_.withhold_unsynced();
     tail_.writer().follow_journal();
