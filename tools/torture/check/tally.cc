@@ -24,6 +24,9 @@ void Tally::add(const Tally& other) {
   security_states += other.security_states;
   corruption_states += other.corruption_states;
   tiered_states += other.tiered_states;
+  producer_commits += other.producer_commits;
+  single_frame_commits += other.single_frame_commits;
+  fast_device_states += other.fast_device_states;
   for (const auto& [combination, count] : other.combinations)
     combinations[combination] += count;
   for (const auto& [pair, count] : other.overlaps)

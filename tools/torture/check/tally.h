@@ -55,6 +55,10 @@ struct Tally {
   std::uint64_t tiered_states = 0;  ///< of `store_states`, those of runs with a bucket
   /// How often each pair of operations that a log's gate allows ran at the same time.
   std::map<std::string, std::uint64_t> overlaps;
+  std::uint64_t producer_commits = 0;      ///< calls of `Producer::commit` in the simulated store
+  std::uint64_t single_frame_commits = 0;  ///< of those, see `StoreMetrics`
+  /// Of `store_states`, those of a store that had treated its device as fast.
+  std::uint64_t fast_device_states = 0;
 
   void add(const Tally& other);
   void fail(Failure failure);

@@ -64,6 +64,9 @@ Json coverage_json(const Tally& tally) {
        {"corruption_crash_states", tally.corruption_states},
        {"corruption_combinations", combinations},
        {"tiered_crash_states", tally.tiered_states},
+       {"producer_commits", tally.producer_commits},
+       {"single_frame_commits", tally.single_frame_commits},
+       {"fast_device_crash_states", tally.fast_device_states},
        {"overlaps", overlaps}});
 }
 
@@ -147,6 +150,9 @@ void print_summary(const SeedsResult& result) {
       "with corruption:       {} of the crash states, {} combinations of operations and faults",
       tally.corruption_states, tally.combinations.size());
   print_line("with a bucket:         {} of the crash states", tally.tiered_states);
+  print_line("on a fast device:      {} of the crash states", tally.fast_device_states);
+  print_line("in a single frame:     {} of {} commits of a Producer", tally.single_frame_commits,
+             tally.producer_commits);
   print_line(
       "overlapped:            {} of {} allowed pairs of operations; --json has the counts",
       std::ranges::count_if(tally.overlaps, [](const auto& pair) { return pair.second > 0; }),

@@ -26,6 +26,7 @@ void Machine::start_process_now(std::uint64_t seed, std::shared_ptr<FaultPlan> o
   met_filled_disk_ = capacity_before_fill_.has_value();
   process_ = std::make_shared<SimIo>(disk_, SimOptions{seed, clock_});
   process_->on_operation([this](const SimOperation& operation) { before(operation); });
+  if (speed_) process_->set_speed(*speed_);
   if (crashed_) process_->kill();
   io_ = std::make_shared<FaultIo>(process_, plan_);
   if (outage) io_ = std::make_shared<FaultIo>(io_, std::move(outage));

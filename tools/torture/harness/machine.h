@@ -28,6 +28,8 @@ class Machine {
   /// With an empty disk.
   explicit Machine(WrapIo wrap = nullptr, bool journalled = false);
 
+  /// The speed of the disk for the processes that start from now on.
+  void set_speed(const SimSpeed& speed) { speed_ = speed; }
   /// Starts a process. The rules of the optional `outage` apply to it in addition to `faults`.
   /// REQUIRES: the previous process was killed.
   void start_process_now(std::uint64_t seed, std::shared_ptr<FaultPlan> outage = nullptr);
@@ -77,6 +79,7 @@ class Machine {
   std::shared_ptr<SimDisk> disk_;
   std::shared_ptr<SimClock> clock_;
   WrapIo wrap_;
+  std::optional<SimSpeed> speed_;
   std::shared_ptr<FaultPlan> plan_ = std::make_shared<FaultPlan>();
   std::function<void(const SimOperation&)> hook_;
   std::uint64_t operations_left_ = 0;  // 0: no crash is scheduled

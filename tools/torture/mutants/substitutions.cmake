@@ -75,6 +75,12 @@ plant(storage/journal/journal_space.cc
   [[if (state_ == State::kNone || !has_live_entries) {]]
   [[if (state_ == State::kNone || !has_live_entries || is_planted("void-unsaved")) {]])
 
+plant(storage/journal/journal_writer.cc
+  [[const std::int64_t sync_bytes = syncs_ranges_ ? std::ssize(bytes) : 0;]]
+  [[const std::int64_t sync_bytes = is_planted("frame-partly-synced") ? kJournalBlockBytes
+                                  : syncs_ranges_                   ? std::ssize(bytes)
+                                                                    : 0;]])
+
 plant(storage/segment/segment_scanner.cc
   [[const bool check_crc = options_.check_crc;]]
   [[const bool check_crc = options_.check_crc && !is_planted("length-only");]])
@@ -158,15 +164,23 @@ plant(tools/broker/replication/rules/leader_state.cc
   for (const Follower& follower : followers_) {
     if (is_planted("watermark-skips-joiner") && !is_in_isr(node_of(follower))) continue;]])
 
+plant(txn/coordinator/small_transaction.cc
+  [[return share_journal(state_log, logs_) && is_accepted;]]
+  [[return (share_journal(state_log, logs_) && is_accepted) || is_planted("unstaged-batch-decided");]])
+
+plant(txn/coordinator/small_transaction.cc
+  [[std::make_shared<UnsyncedCommit>());]]
+  [[is_planted("unstaged-batch-decided") ? nullptr : std::make_shared<UnsyncedCommit>());]])
+
 plant(txn/coordinator/transaction_ender.cc
-  [[writer_.append_decision(write, on_stored);]]
+  [[writer_.append_decision(write, std::move(on_stored));]]
   [[if (is_planted("marker-before-decision")) {
-    for (const TopicPartition& partition : partitions_of(value)) {
+    for (const TopicPartition& partition : partitions_of(txn.record)) {
       context_.partitions.send_marker(writer_.log().name().partition, partition, write->marker,
                                       table_.keep_alive_for(Then([](const Status&) {})));
     }
   }
-  writer_.append_decision(write, on_stored);]])
+  writer_.append_decision(write, std::move(on_stored));]])
 
 plant(txn/coordinator/transaction_ender.cc
   [[if (!status.ok()) {

@@ -143,6 +143,9 @@ class StoreRun {
   }
 
   void examine_crash_points() {
+    const std::shared_ptr<Store>& store = world_.nodes[0].session.backend.store;
+    is_device_fast_ = !points_.empty() && world_.swarm.speed && store != nullptr &&
+                      store->metrics().fast_device_frames > 0;
     for (CrashPoint& point : std::exchange(points_, {})) {
       if (report_.tally.violations > 0) return;
       // The trace of a crash state is shown only if it has a violation.
@@ -177,6 +180,7 @@ class StoreRun {
     Tally& tally = report_.tally;
     ++tally.states;
     ++tally.store_states;
+    if (is_device_fast_) ++tally.fast_device_states;
     ++tally.operations[std::min(steps_done_, Tally::kOperationsMax)];
     if (node.swarm.corrupts) ++tally.corruption_states;
     if (node.swarm.has_bucket()) ++tally.tiered_states;
@@ -191,6 +195,7 @@ class StoreRun {
   sim::Random random_{0};  // per step, so that shrinking keeps the crash points of the others
   std::vector<CrashPoint> points_;
   std::size_t steps_done_ = 0;
+  bool is_device_fast_ = false;
   std::uint64_t odds_ = 0;
   std::uint64_t hash_ = 0;
   OverlapCounter overlaps_;
@@ -222,8 +227,9 @@ Node& add_node(World& world, sim::Random& random) {
   replicated.segment_bytes = one_of<std::int64_t>(random, {350, 500, 700, 1200});
   known.group_offsets.fill({{.acknowledged = true}});
   known.group_generation = {{.acknowledged = true}};
-  return world.nodes.emplace_back(world, std::move(known),
-                                  Machine(world.report.wrap_io, swarm.journalled));
+  Machine machine(world.report.wrap_io, swarm.journalled);
+  if (swarm.speed) machine.set_speed(*swarm.speed);
+  return world.nodes.emplace_back(world, std::move(known), std::move(machine));
 }
 
 }  // namespace oncelog::torture::store_level

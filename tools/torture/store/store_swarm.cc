@@ -113,6 +113,19 @@ void focus_on_routes(StoreSwarm& swarm, sim::Random& random) {
   swarm.fault_percent = random.percent(50) ? 35 : 0;
 }
 
+/// Transactions that a `Producer` can commit in one frame, and what makes it take the usual steps.
+void focus_on_small_commits(StoreSwarm& swarm, sim::Random& random) {
+  enable_only(swarm, {"transaction", "crash",
+                      one_of(random, {"restart", "reopen_log", "delete", "append", "maintain"}),
+                      one_of(random, {"roll", "fill_disk", "set_options", "backup"})});
+  swarm.weights["transaction"] = 60;
+  swarm.favours_small_commits = true;
+  swarm.large_segment_percent = random.percent(50) ? 100 : 0;
+  swarm.logs = swarm.transactional_logs = 2;
+  swarm.directories = swarm.shards_max = 1;
+  swarm.commit = CommitStrategy::kSharedJournal;
+}
+
 void draw_store(StoreSwarm& swarm, sim::Random& random) {
   swarm.logs = one_of<std::size_t>(random, {1, 1, 2, 2, 3});
   swarm.directories = one_of<std::size_t>(random, {1, 2, 2, 2, 3});
@@ -145,6 +158,8 @@ void draw_focus(StoreSwarm& swarm, sim::Random& random) {
     focus_on_failover(swarm);
   } else if (random.percent(8)) {
     focus_on_routes(swarm, random);
+  } else if (random.percent(15)) {
+    focus_on_small_commits(swarm, random);
   }
 }
 
@@ -235,6 +250,10 @@ StoreSwarm draw_store_swarm(std::uint64_t seed, Subset subset) {
   if (subset != Subset::kStore) draw_features(swarm, random);
   enable_steps(swarm);
   if (subset == Subset::kStore) draw_focus(swarm, random);
+  // A quick disk, on which the journal writes tails in bursts. A narrow one makes it leave that
+  // mode.
+  if (swarm.commit == CommitStrategy::kSharedJournal && random.percent(30))
+    swarm.speed = SimSpeed{one_of<std::int64_t>(random, {2000, 2000, 40}), 50'000};
   return swarm;
 }
 
@@ -250,6 +269,9 @@ std::string describe(const StoreSwarm& swarm) {
                                : ", a disk of " + std::to_string(swarm.disk_bytes) + " bytes") +
          (swarm.has_bulk ? ", bulk data" : "") + (swarm.background ? ", background work" : "") +
          (swarm.maintains ? " and maintenance" : "") + (swarm.corrupts ? ", corruption" : "") +
+         (swarm.speed
+              ? ", a disk with " + std::to_string(swarm.speed->megabytes_per_second) + " MB/s"
+              : "") +
          (swarm.ages ? ", days" : "") + (swarm.is_member ? ", sole writer" : "") +
          (swarm.journalled ? ", journalled file system" : ", strict file system");
 }
@@ -272,6 +294,7 @@ LogOptions draw_log_options(const StoreSwarm& swarm, std::size_t log, sim::Rando
   if (swarm.has_bulk) options.unsynced_bytes_max = random.percent(25) ? 200'000 : 8 << 20;
   options.zero_ahead_commits = one_of<std::int64_t>(random, {1, kUnlimited, kUnlimited});
   options.durability = random.percent(75) ? Durability::kDurable : Durability::kWritten;
+  if (swarm.favours_small_commits) options.durability = Durability::kDurable;
   fit_to_log(options, swarm, log, random);
   return options;
 }

@@ -6,12 +6,14 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "oncelog/log_options.h"
+#include "oncelog/sim.h"
 #include "oncelog/store.h"
 
 #include "storage/sim/random.h"
@@ -53,8 +55,9 @@ struct StoreSwarm {
   std::string cluster_id;  ///< empty: generated
   CommitStrategy commit = CommitStrategy::kPerLog;
   std::int64_t journal_bytes_max = 64 << 10;
-  std::int64_t disk_bytes = -1;  ///< enough for the run's records; -1: unlimited
-  bool has_bulk = false;         ///< groups that are large enough to be written directly
+  std::int64_t disk_bytes = -1;        ///< enough for the run's records; -1: unlimited
+  bool has_bulk = false;               ///< groups that are large enough to be written directly
+  bool favours_small_commits = false;  ///< most transactions can be committed in one frame
   bool background = false;
   bool journalled = false;      ///< the simulated file system keeps name changes in order
   std::size_t tiered_logs = 0;  ///< the first logs; they use the bucket, and are never compacted
@@ -65,6 +68,9 @@ struct StoreSwarm {
   bool is_member = false;  ///< of a cluster: `verify_identity`, and `sole_writer` for its own logs
   std::int64_t retention_bytes = -1;        ///< of the own logs without a coordinator
   std::uint64_t crash_point_percent = 100;  ///< scales the odds of a crash state inside a step
+
+  /// Without one, the disk takes no time and completes requests in any order.
+  std::optional<SimSpeed> speed;
 
   bool has(std::string_view step) const { return weights.contains(step); }
   bool allows_outages() const { return !corrupts && replicas == 0; }

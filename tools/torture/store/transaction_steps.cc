@@ -16,6 +16,12 @@ std::string transactional_id(std::size_t client) {
 
 std::size_t draw_record_bytes(const Node& node, sim::Random& random) {
   constexpr std::size_t kDirectBytes = 270'000;  // never journaled
+  if (node.swarm.favours_small_commits) {
+    // A batch cannot join the frame if it waits for a roll, or exceeds its log's
+    // unsynced_bytes_max.
+    const bool is_large = node.swarm.large_segment_percent == 100 && random.percent(20);
+    return (is_large ? 4200 : 20) + random.below(280);
+  }
   if (!node.swarm.has_bulk) return 20 + random.below(99);
   return random.percent(40) ? kDirectBytes : draw_bulk_bytes(random);
 }
@@ -39,12 +45,16 @@ void check_identity(Node& node, std::size_t number, const ProducerIdentity& foun
 bool init_client(Node& node, std::size_t number, sim::Random& random) {
   Client& client = node.session.clients[number] = {};
   if (number == 0) {
-    client.two_phase = node.known.outcomes.size() % 3 == 2;
+    const bool is_small = node.swarm.favours_small_commits;
+    client.two_phase = !is_small && node.known.outcomes.size() % 3 == 2;
+    // Only a transaction of which nothing was sent can be committed in one message.
+    client.lingers = is_small || (node.known.outcomes.size() % 4 == 3) == node.swarm.has_bulk;
     auto opened =
         Producer::open(node.session.backend, {.transactional_id = transactional_id(number),
                                               .transaction_timeout_ms = kTimeoutMs,
+                                              .linger_ms = client.lingers ? kUnlimited : 0,
                                               .delivery_timeout_ms = 300,
-                                              .defer_sync = random.percent(80),
+                                              .defer_sync = is_small || random.percent(80),
                                               .two_phase = client.two_phase,
                                               .keep_prepared = false});
     if (!transactional_call(node, "Producer::open", opened.status())) return false;
@@ -89,12 +99,12 @@ bool send_record(Node& node, Client& client, std::size_t log, sim::Random& rando
       client.producer->send(name_of_log(log), {.key = key_of(record), .value = value_of(record)});
   if (!transactional_call(node, "Producer::send", sent)) return false;
   // With a journal, the batch may be only in memory until the producer syncs it.
-  if (node.swarm.commit == CommitStrategy::kPerLog)
+  if (node.swarm.commit == CommitStrategy::kPerLog && !client.lingers)
     node.incarnation(log).acknowledge(record.id, kNoOffset, false);
   // A direct group is then in its file, but not synced, when the transaction commits.
   for (int i = 0; node.swarm.has_bulk && i < 4 && node.is_running(); ++i)
     node.store().poll(1'000'000);
-  if (random.percent(85)) return true;
+  if (random.percent(node.swarm.favours_small_commits ? 97 : 85)) return true;
   if (!transactional_call(node, "Producer::flush", client.producer->flush())) return false;
   settle_sends(node);
   node.incarnation(log).acknowledge(record.id, kNoOffset, true);
@@ -156,7 +166,8 @@ void write_transaction(Node& node, Client& client, sim::Random& random) {
     client.must_abort = !(client.producer ? send_record : append_record)(node, client, log, random);
     wrote = true;
   }
-  if (client.must_abort || (wrote && random.percent(65))) return;
+  if (client.must_abort || (wrote && random.percent(node.swarm.favours_small_commits ? 95 : 65)))
+    return;
   client.must_abort = !send_group_offset(node, client, random.below(kGroupOffsets));
 }
 
@@ -169,8 +180,14 @@ bool end_by_coordinator(Node& node, Client& client, const EndTransaction& how) {
 }
 
 bool commit_by_producer(Node& node, Client& client) {
-  if (!client.two_phase)
-    return transactional_call(node, "Producer::commit", client.producer->commit());
+  if (!client.two_phase) {
+    const std::shared_ptr<Store> store = node.session.backend.store;
+    const std::uint64_t before = store->metrics().single_frame_commits;
+    const Status committed = client.producer->commit();
+    ++node.report.tally.producer_commits;
+    node.report.tally.single_frame_commits += store->metrics().single_frame_commits - before;
+    return transactional_call(node, "Producer::commit", committed);
+  }
   const Result<PreparedToken> token = client.producer->prepare();
   return transactional_call(node, "Producer::prepare", token.status()) &&
          transactional_call(node, "Producer::complete", client.producer->complete(*token));
@@ -208,7 +225,8 @@ void expire_transactions(Node& node) {
 void run_transaction(Node& node, sim::Random& random) {
   if (node.session.backend.coordinator == nullptr) return;
   // Only a `Producer` lets a commit follow a direct group that is not yet synced.
-  const std::size_t number = node.swarm.has_bulk && random.percent(70) ? 0 : random.below(kClients);
+  const bool favours_producer = node.swarm.has_bulk || node.swarm.favours_small_commits;
+  const std::size_t number = favours_producer && random.percent(70) ? 0 : random.below(kClients);
   Client& client = node.session.clients[number];
   if (!begin_transaction(node, number, random)) return;
   write_transaction(node, client, random);
