@@ -123,6 +123,7 @@ void MessageWriter::array_count(std::optional<std::size_t> count) {
 
 void MessageWriter::tagged_fields(std::vector<TaggedField> fields) {
   if (form_ == MessageForm::kPlain) return;
+  if (fields.empty()) return unsigned_varint(0);
   std::sort(fields.begin(), fields.end(),
             [](const TaggedField& a, const TaggedField& b) { return a.tag < b.tag; });
   unsigned_varint(static_cast<std::uint32_t>(fields.size()));

@@ -11,8 +11,8 @@ namespace {
 constexpr std::int64_t kQuickCommitNs = 300'000;
 /// A frame is allowed its transfer at 1 GB/s in addition, so that large frames can be quick too.
 constexpr std::int64_t kTransferNsPerByte = 1;
-/// The time that a device with 350 MB/s needs for one burst.
-constexpr std::int64_t kDelayedCommitNs = 3'000'000;
+/// The time that a device with 260 MB/s needs for one burst.
+constexpr std::int64_t kDelayedCommitNs = 4'000'000;
 constexpr int kDelayingBurstsMax = 4;
 constexpr int kHarmlessBurstsToForget = 256;
 constexpr std::int64_t kLastBackoffNs = 1'024'000'000'000;

@@ -71,7 +71,7 @@ bool JournalWriter::is_shared_sync_due() const {
 /// Waits while a syncfs is on its way, because that covers the same segments.
 void JournalWriter::sync_written_tails() {
   if (shared_sync_.is_running || shared_sync_.goal != 0) return;
-  written_.run(tails_.writebacks_begun(), tails_.writebacks_done());
+  written_.run(tails_.writebacks_begun(), tails_.writebacks_done(), tails_.writes_bursts());
 }
 
 bool JournalWriter::drain_before(std::uint64_t goal) {
@@ -107,6 +107,7 @@ void JournalWriter::start_shared_sync() {
         --pending_operations_;
         shared_sync_.is_running = false;
         if (!synced.ok()) shared_sync_.batch.reset();
+        if (synced.ok() && tails_.writes_bursts()) written_.postpone();
         driver_.want_round();
         maybe_remove_file();
       });

@@ -22,9 +22,11 @@ void WrittenTails::add(JournalLog& log, std::int64_t bytes) {
   if (!std::exchange(log.awaits_sync_, true)) filling_.push_back(&log);
 }
 
-void WrittenTails::run(std::int64_t writebacks_begun, std::int64_t writebacks_done) {
+void WrittenTails::run(std::int64_t writebacks_begun, std::int64_t writebacks_done,
+                       bool is_device_fast) {
   if (due_.empty()) {
-    if (filling_.size() < kSetLogsMax && bytes_ < kSetBytesMax && ticks_ < kSetTicksMax) return;
+    const bool has_room = is_device_fast || filling_.size() < kSetLogsMax;
+    if (has_room && bytes_ < kSetBytesMax && ticks_ < kSetTicksMax) return;
     due_.assign(filling_.begin(), filling_.end());
     filling_.clear();
     bytes_ = 0;

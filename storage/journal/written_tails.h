@@ -2,6 +2,11 @@
 //
 // The logs are synced in sets, which share one commit of the file system's own journal. A syncfs
 // would also write every changed inode in place, in a burst that cannot be scheduled.
+//
+// On a fast device, a set is not limited to a number of logs, and a syncfs that the ring needs
+// anyway restarts its wait. A small ring then saves the syncs of each log. Dropping the sets there
+// would not do: a large ring would stay full, and a restart would read up to twice as much.
+//
 // THREADS  the shard's driver only.
 #pragma once
 
@@ -19,11 +24,17 @@ class WrittenTails {
   void add(JournalLog& log, std::int64_t bytes);
   /// A sync of the log has ended, or none will.
   void on_synced(JournalLog& log) { std::erase(syncing_, &log); }
+  /// A syncfs has covered what was written so far, except for logs that were busy with their own
+  /// sync.
+  void postpone() {
+    bytes_ = 0;
+    ticks_ = 0;
+  }
   /// About every 50 ms.
   void tick() { ticks_ += filling_.empty() ? 0 : 1; }
   /// Starts the syncs that are due. The arguments count the scheduled writebacks so far; a set
   /// waits for those that began before it was complete.
-  void run(std::int64_t writebacks_begun, std::int64_t writebacks_done);
+  void run(std::int64_t writebacks_begun, std::int64_t writebacks_done, bool is_device_fast);
 
  private:
   std::vector<JournalLog*> filling_;

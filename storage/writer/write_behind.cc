@@ -207,8 +207,6 @@ void SegmentWriter::finish_tail_write(const LogMark& end, const Status& status) 
   }
   if (!status.ok()) return fail(status.error());
   (is_rolling() ? sealed_tail_ : tail_)->drop_front(end.bytes - stored_.bytes);
-  // Leaving this sync to the ring's syncfs would save flushes on a fast device. But the ring would
-  // then stay full, and a restart would read up to twice as much.
   journal_->written().add(*journal_log_, end.bytes - stored_.bytes);
   journal_->tails().device().on_tail(end.bytes - stored_.bytes);
   stored_ = end;
