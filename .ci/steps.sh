@@ -244,7 +244,9 @@ step_asan_short() {
 
 # The code that hands buffers and callbacks between threads.
 step_asan_threads() {
-  asan_areas '^RandomJournal\.' clients coordinator c journal write_behind io shard embedding
+  local slow='(RandomJournal|ReplayCost|ManyBusyLogs)\.|InAnyCrashState|NoCrashLeaves|AtEveryStep'
+  slow+='|AtAnyPoint|WaitsForARoll|IoContract.*retried_faults'
+  asan_areas "$slow" clients coordinator c journal write_behind io shard embedding
 }
 
 # The steps of `.ci/run long` follow.
