@@ -244,8 +244,9 @@ step_asan_short() {
 
 # The code that hands buffers and callbacks between threads.
 step_asan_threads() {
-  local slow='(RandomJournal|ReplayCost|ManyBusyLogs)\.|InAnyCrashState|NoCrashLeaves|AtEveryStep'
-  slow+='|AtAnyPoint|WaitsForARoll|IoContract.*retried_faults'
+  local slow='(RandomJournal|ReplayCost|ReplayMemory|ManyBusyLogs)\.|In(Any|Every)CrashState'
+  slow+='|NoCrashLeaves|AtEveryStep|AtAnyPoint|WaitsForARoll|AfterTheLastEpoch'
+  slow+='|IoContract.*retried_faults'
   asan_areas "$slow" clients coordinator c journal write_behind io shard embedding
 }
 
