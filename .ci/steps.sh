@@ -246,7 +246,7 @@ step_asan_short() {
 step_asan_threads() {
   local slow='(RandomJournal|ReplayCost|ReplayMemory|ManyBusyLogs)\.|In(Any|Every)CrashState'
   slow+='|NoCrashLeaves|AtEveryStep|AtAnyPoint|WaitsForARoll|AfterTheLastEpoch'
-  slow+='|IoContract.*retried_faults'
+  slow+='|IoContract.*retried_faults|Faults/(FailedFrame|SmallJobFault)'
   asan_areas "$slow" clients coordinator c journal write_behind io shard embedding
 }
 
