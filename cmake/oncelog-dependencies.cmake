@@ -59,7 +59,8 @@ foreach(oncelog_result IN ITEMS oncelog_links oncelog_includes oncelog_missing
   unset(${oncelog_result})
 endforeach()
 oncelog_find_dependency(uring MODULE liburing>=2.3 HEADER liburing.h SYMBOL io_uring_get_events)
-oncelog_find_dependency(xxhash MODULE libxxhash HEADER xxhash.h PACKAGE xxHash TARGETS xxHash::xxhash)
+oncelog_find_dependency(xxhash MODULE libxxhash>=0.8.0 HEADER xxhash.h SYMBOL "XXH_VERSION_MINOR +([89]|[1-9][0-9])|XXH_VERSION_MAJOR +[1-9]"
+  PACKAGE xxHash TARGETS xxHash::xxhash)
 oncelog_find_dependency(lz4 MODULE liblz4 HEADER lz4frame.h
   PACKAGE lz4 TARGETS LZ4::lz4_shared LZ4::lz4_static)
 oncelog_find_dependency(zstd MODULE libzstd HEADER zstd.h

@@ -73,7 +73,7 @@ set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_LIBRARY_DESCRIPTION
   "The static C and C++ libraries and their headers, the S3 client, the simulator,\nthe Rust crate, the Go module, and examples.")
 string(JOIN ", " CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS "liboncelog-c1 (= ${PROJECT_VERSION})"
-  "liburing-dev (>= 2.3)" libxxhash-dev liblz4-dev libzstd-dev zlib1g-dev libisal-dev libsnappy-dev)
+  "liburing-dev (>= 2.3)" "libxxhash-dev (>= 0.8.0)" liblz4-dev libzstd-dev zlib1g-dev libisal-dev libsnappy-dev)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_RECOMMENDS "pkg-config, g++")
 include(CPack)
 

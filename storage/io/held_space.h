@@ -8,6 +8,9 @@
 
 namespace oncelog {
 
+/// The free space of a file system that reports no size. Only a failed write shows that it is full.
+inline constexpr std::int64_t kUnknownFreeBytes = std::int64_t{1} << 60;
+
 /// The bytes that unlinking the file is sure to free: its allocated blocks, or 0 if a hard link, a
 /// reflink or a snapshot shares them. Empty if there is no descriptor, as in the simulator.
 std::optional<std::int64_t> exclusive_bytes(int descriptor);

@@ -223,7 +223,9 @@ Status PosixFile::set_modified_ms(std::int64_t modified_ms) {
   times[0].tv_nsec = UTIME_OMIT;  // keeps the access time
   times[1].tv_sec = modified_ms / 1000;
   times[1].tv_nsec = (modified_ms % 1000) * 1'000'000;
-  if (::futimens(fd_.get(), times.data()) != 0)
+  // Only the file's owner may set a time, and some mounts give all files to one user. The file then
+  // keeps a later time, which can delay retention but never hasten it.
+  if (::futimens(fd_.get(), times.data()) != 0 && errno != EPERM)
     return failed(errno, "cannot set the modification time");
   return {};
 }

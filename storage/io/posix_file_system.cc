@@ -18,6 +18,7 @@
 
 #include <linux/magic.h>
 
+#include "storage/io/held_space.h"
 #include "storage/io/kernel_version.h"
 #include "storage/io/os_error.h"
 #include "storage/io/posix_file.h"
@@ -149,6 +150,13 @@ Result<std::shared_ptr<File>> PosixFileSystem::open(const std::string& path, Ope
   const int how = open_flags(mode) | O_NONBLOCK;
   Result<UniqueFd> opened =
       inherit_ownership_ ? open_inheriting(path, how) : open_descriptor(path, how);
+  // With that flag, a lease on a regular file also fails the open, after asking its holder to give
+  // it up. File servers take such leases, so wait for that as an ordinary open does.
+  if (!opened.ok() && opened.error().sys_errno == EWOULDBLOCK) {
+    const Result<FileStat> leased = stat(path);
+    if (leased.ok() && leased->type == FileType::kRegular)
+      opened = open_descriptor(path, open_flags(mode));
+  }
   const bool refused = !opened.ok() && opened.error().sys_errno == EINVAL;
   if (refused && mode == OpenMode::kReadDirect) return open(path, OpenMode::kRead);
   ONCELOG_TRY_ASSIGN(UniqueFd fd, std::move(opened));
@@ -196,6 +204,7 @@ Result<std::int64_t> PosixFileSystem::free_bytes(const std::string& path) {
     result = ::statvfs(path.c_str(), &found);
   } while (result != 0 && errno == EINTR);
   if (result != 0) return os_error(errno, "cannot query free space", path);
+  if (found.f_blocks == 0) return kUnknownFreeBytes;  // such as tmpfs without a size
   return static_cast<std::int64_t>(found.f_bavail) * static_cast<std::int64_t>(found.f_frsize);
 }
 

@@ -503,6 +503,34 @@ TEST_F(SystemIoTest, APipeNamedLikeAFileStopsNobody) {
   EXPECT_EQ((*(*io)->files().list(root_))[0].type, FileType::kOther);
 }
 
+TEST_F(SystemIoTest, AnOpenWaitsForALeaseToBeGivenUp) {
+  expect_in_child([this] {
+    static int leased = -1;
+    ::close(::creat(path("a").c_str(), 0600));
+    leased = ::open(path("a").c_str(), O_RDONLY | O_CLOEXEC);
+    // Closing the file ends the lease. That takes place only once the first open has failed.
+    static_cast<void>(std::signal(SIGIO, [](int) { ::close(leased); }));
+    const auto io = make_on_this_machine(IoBackend::kPosix);
+    if (::fcntl(leased, F_SETLEASE, F_RDLCK) != 0) return kSandboxSkipped;
+    return check((*io)->files().open(path("a"), OpenMode::kReadWrite).ok(), "the open failed");
+  });
+}
+
+TEST_F(SystemIoTest, AFileOfAnotherOwnerKeepsItsTimeWithoutAnError) {
+  expect_in_child([this] {
+    const auto io = make_on_this_machine(IoBackend::kPosix);
+    const auto file = (*io)->files().open(path("a"), OpenMode::kCreate);
+    refuse_call(SYS_utimensat, EPERM);
+    return check((*file)->set_modified_ms(1000).ok() && (*file)->stat()->modified_ms > 1000,
+                 "EPERM is an error");
+  });
+}
+
+TEST_F(SystemIoTest, AFileSystemWithoutASizeIsNotFull) {
+  const auto io = make_on_this_machine(IoBackend::kPosix);
+  EXPECT_GT((*io)->files().free_bytes("/proc").value(), 0);
+}
+
 TEST_F(SystemIoTest, ListFollowsLinks) {
   const auto io = make_on_this_machine(IoBackend::kPosix);
   fs::create_directory(path("d"));

@@ -31,24 +31,41 @@ TEST(ProgressReport, StallsOnlyAfterItsPatienceSinceTheLastStep) {
   EXPECT_NE(last.find("stopping for 52 s: closed 3 of 10 logs"), std::string::npos) << last;
 }
 
-TEST(ServiceManager, IsNotifiedOfReadinessOnAnAbstractSocket) {
+/// Expects the notification on an abstract socket, whose queue may be full at first.
+void expect_readiness(bool is_queue_full) {
   const std::string name = "@oncelog-test-" + std::to_string(::getpid());
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   name.copy(&address.sun_path[1], name.size() - 1, 1);
-  const int manager = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  ASSERT_EQ(::bind(manager, reinterpret_cast<const sockaddr*>(&address),
-                   static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size())),
-            0);
+  const int manager = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  const auto* const generic = reinterpret_cast<const sockaddr*>(&address);
+  const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size());
+  ASSERT_EQ(::bind(manager, generic, size), 0);
+  int queued = 0;
+  while (is_queue_full) {  // a new sender each time, because its own buffer is limited too
+    const int other = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    is_queue_full = ::sendto(other, "x", 1, 0, generic, size) == 1;
+    queued += is_queue_full ? 1 : 0;
+    ::close(other);
+  }
   ::setenv("NOTIFY_SOCKET", name.c_str(), 1);  // NOLINT(concurrency-mt-unsafe)
 
   notify_ready();
 
   ::unsetenv("NOTIFY_SOCKET");  // NOLINT(concurrency-mt-unsafe)
   std::array<char, 64> message{};
-  EXPECT_GT(::recv(manager, message.data(), message.size() - 1, 0), 0);
+  for (int i = 0; i <= queued; ++i)
+    EXPECT_GT(::recv(manager, message.data(), message.size() - 1, 0), 0);
   EXPECT_STREQ(message.data(), "READY=1");
   ::close(manager);
+}
+
+TEST(ServiceManager, IsNotifiedOfReadinessOnAnAbstractSocket) {
+  expect_readiness(false);
+}
+
+TEST(ServiceManager, IsNotifiedOnceItsQueueHasRoom) {
+  expect_readiness(true);
 }
 
 }  // namespace

@@ -5,10 +5,13 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <chrono>
 #include <cstddef>
 #include <cstdlib>
+#include <memory>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "tools/broker/net/event_log.h"
@@ -45,21 +48,33 @@ std::string describe_step(const StoreProgress& step) {
 }
 
 /// Does nothing unless a service manager has asked for messages. Errors are ignored.
-void notify_service_manager(const std::string& message) {
+std::string service_manager_path() {
   const char* const variable = std::getenv("NOTIFY_SOCKET");  // NOLINT(concurrency-mt-unsafe)
-  const std::string_view path = variable == nullptr ? "" : variable;
+  return variable == nullptr ? "" : variable;
+}
+
+/// Returns false if the manager's queue is full and `waits` is not set.
+bool notify_service_manager(const std::string& path, const std::string& message,
+                            bool waits = false) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   const bool is_abstract = path.starts_with('@');
-  if ((!is_abstract && !path.starts_with('/')) || path.size() >= sizeof(address.sun_path)) return;
+  if ((!is_abstract && !path.starts_with('/')) || path.size() >= sizeof(address.sun_path))
+    return true;
   path.copy(&address.sun_path[0], path.size());
   if (is_abstract) address.sun_path[0] = '\0';
-  const int socket = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  if (socket < 0) return;
-  ::sendto(socket, message.data(), message.size(), MSG_NOSIGNAL,
-           reinterpret_cast<const sockaddr*>(&address),
-           static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + path.size()));
+  const int socket = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | (waits ? 0 : SOCK_NONBLOCK), 0);
+  if (socket < 0) return true;
+  int error = EINTR;
+  while (error == EINTR) {
+    const ssize_t sent =
+        ::sendto(socket, message.data(), message.size(), MSG_NOSIGNAL,
+                 reinterpret_cast<const sockaddr*>(&address),
+                 static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + path.size()));
+    error = sent < 0 ? errno : 0;
+  }
   ::close(socket);
+  return error != EAGAIN;
 }
 
 }  // namespace
@@ -72,7 +87,18 @@ void note_progress(const StoreProgress& progress) {
 }
 
 void notify_ready() {
-  notify_service_manager("READY=1");
+  auto path = std::make_unique<std::string>(service_manager_path());
+  if (notify_service_manager(*path, "READY=1")) return;
+  // Without this message the unit never starts. Clients must not wait for it, so a thread does.
+  const auto repeat = [](void* argument) -> void* {
+    const std::unique_ptr<std::string> manager(static_cast<std::string*>(argument));
+    notify_service_manager(*manager, "READY=1", true);
+    return nullptr;
+  };
+  pthread_t thread{};
+  if (::pthread_create(&thread, nullptr, repeat, path.get()) != 0) return;
+  std::ignore = path.release();
+  ::pthread_detach(thread);
 }
 
 ProgressReport::ProgressReport(std::string activity, std::int64_t patience_seconds)
@@ -90,7 +116,8 @@ bool ProgressReport::report(std::int64_t seconds) {
             text("{} for {} s{}", activity_, seconds, last_step_));
   const std::int64_t left = last_step_seconds_ + patience_seconds_ - seconds;
   if (left <= 0) return false;
-  notify_service_manager(text("EXTEND_TIMEOUT_USEC={}", (left + 2 * kReportSeconds) * 1'000'000));
+  notify_service_manager(service_manager_path(),
+                         text("EXTEND_TIMEOUT_USEC={}", (left + 2 * kReportSeconds) * 1'000'000));
   return true;
 }
 
