@@ -237,7 +237,7 @@ ProducerUpdate::Working& AppendCheck::working_copy(ProducerId producer_id) {
     working.epoch = stored_->epoch;
     working.coordinator_epoch = stored_->coordinator_epoch;
     working.last_timestamp = stored_->last_timestamp;
-    working.txn_first_offset = stored_->txn_first_offset;
+    working.txn_first_offset = stored_->txn_first_offset();
     working.has_batches = stored_->has_batches();
     working.last_sequence = stored_->last_sequence();
   }

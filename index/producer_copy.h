@@ -27,6 +27,7 @@ class ProducerCopy {
     ProducerId id = kNoProducerId;
     Offset txn_first_offset = kNoOffset;
     TimestampMs last_timestamp = kNoTimestamp;
+    TimestampMs last_append_ms = kNoTimestamp;
     CoordinatorEpoch coordinator_epoch = kNoCoordinatorEpoch;
     ProducerEpoch epoch = kNoProducerEpoch;
     std::uint8_t batch_count = 0;

@@ -30,12 +30,14 @@ struct ProducerEntry {
   Offset txn_first_offset = kNoOffset;  ///< -1 if no transaction is open
   std::uint8_t batch_count = 0;
   std::array<ProducerBatch, kProducerBatchesMax> batches{};  ///< oldest first, batch_count valid
+  /// The log's clock at the last append. -1 if it is unknown, or while a transaction is open.
+  TimestampMs last_append_ms = kNoTimestamp;
 
   bool has_open_txn() const { return txn_first_offset != kNoOffset; }
   std::span<const ProducerBatch> cached() const { return std::span(batches).first(batch_count); }
   Sequence last_sequence() const;        ///< -1 without batches
   void add(const ProducerBatch& batch);  ///< evicts the oldest batch if the cache is full
-  /// Ignores slots beyond `batch_count`.
+  /// Ignores slots beyond `batch_count`, and `last_append_ms`, which may be an estimate.
   friend bool operator==(const ProducerEntry& a, const ProducerEntry& b);
 };
 

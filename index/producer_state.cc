@@ -49,10 +49,12 @@ KnownProducer* ProducerState::find_continued(const BatchHeader& header) {
   return continues ? stored : nullptr;
 }
 
-void ProducerState::apply_continued(KnownProducer& producer, const BatchHeader& header) {
+void ProducerState::apply_continued(KnownProducer& producer, const BatchHeader& header,
+                                    TimestampMs now_ms) {
   producer.add({header.last_sequence(), header.last_offset(), header.last_offset_delta,
                 header.max_timestamp});
   producer.last_timestamp = header.max_timestamp;
+  producer.set_activity(producer.txn_first_offset(), now_ms);
   map_end_ = header.next_offset();
 }
 
@@ -62,7 +64,7 @@ ProducerState::Applied ProducerState::apply(const ProducerUpdate& update) {
     stored.epoch = working.epoch;
     stored.coordinator_epoch = working.coordinator_epoch;
     stored.last_timestamp = working.last_timestamp;
-    stored.txn_first_offset = working.txn_first_offset;
+    stored.set_activity(working.txn_first_offset, update.append_ms);
   }
   for (const ProducerUpdate::CacheChange& change : update.batches) {
     KnownProducer& stored = producers_.insert(change.producer_id);
@@ -81,13 +83,14 @@ ProducerState::Applied ProducerState::apply(const ProducerUpdate& update) {
   return applied;
 }
 
-ProducerState::Applied ProducerState::replay(const ProducerInput& batch) {
+ProducerState::Applied ProducerState::replay(const ProducerInput& batch, TimestampMs append_ms) {
   CheckContext context;
   context.origin = AppendOrigin::kReplica;
   Result<ProducerDecision> decision = check(std::span(&batch, 1), context);
   ONCELOG_ASSERT(decision.ok());  // replica batches are never rejected
   auto* const update = std::get_if<ProducerUpdate>(&*decision);
   ONCELOG_ASSERT(update != nullptr);  // nor treated as duplicates
+  update->append_ms = append_ms;
   Applied applied = apply(*update);
   applied.notes = std::move(update->notes);
   return applied;
@@ -138,19 +141,28 @@ Result<VerificationGuard> ProducerState::start_verification(ProducerId producer_
   return verification.guard;
 }
 
-std::size_t ProducerState::expire(TimestampMs now_ms, std::optional<std::size_t> bucket) {
-  // Producers choose their timestamps, so subtracting one could overflow. Compare them instead.
-  const TimestampMs limit =
-      now_ms - std::clamp<std::int64_t>(options_.expiration_ms, 0, INT64_MAX / 2);
+std::size_t ProducerState::expire(TimestampMs now_ms, std::optional<std::size_t> bucket,
+                                  const Selector& is_spared) {
+  const ExpiryRule rule(now_ms, options_);
   std::erase_if(verifications_,
-                [limit](const auto& entry) { return entry.second.created_ms <= limit; });
-  const auto is_idle = [limit](const KnownProducer& producer) {
-    return !producer.has_open_txn() && producer.last_timestamp <= limit;
+                [&rule](const auto& entry) { return rule.is_old(entry.second.created_ms); });
+  const auto is_idle = [&](const KnownProducer& producer) {
+    return rule.has_expired(producer.has_open_txn(), producer.last_timestamp,
+                            producer.last_append_ms()) &&
+           !(is_spared && is_spared(producer));
   };
   const std::size_t expired =
       bucket ? producers_.erase_in_bucket(*bucket, is_idle) : producers_.erase_if(is_idle);
   recent_batches_.remove_unknown(producers_);
   return expired;
+}
+
+void ProducerState::complete_append_times(
+    const std::function<TimestampMs(const KnownProducer&)>& estimate) {
+  producers_.change_each([&estimate](KnownProducer& producer) {
+    if (!producer.has_open_txn() && producer.last_append_ms() == kNoTimestamp)
+      producer.set_activity(kNoOffset, estimate(producer));
+  });
 }
 
 /// Examines one bucket of the table per append. A bucket is an unbiased sample, so eviction costs
@@ -167,7 +179,7 @@ void ProducerState::enforce_producers_max(const ProducerUpdate& update) {
   producers_.visit_sample(next_evict_bucket_++, [&](const KnownProducer& producer) {
     ++sampled;
     if (!producer.has_open_txn() && in_this_append.count(producer.id) == 0) {
-      idle.emplace_back(producer.last_timestamp, producer.id);
+      idle.emplace_back(std::max(producer.last_timestamp, producer.last_append_ms()), producer.id);
     }
   });
   // Evict up to a sixteenth at once, to amortize the scan over many new producers.

@@ -6,7 +6,9 @@
 // recovery.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -60,9 +62,10 @@ struct ProducerUpdate {
   ShortVector<Working> producers;
   ShortVector<CacheChange> batches;  ///< in log order
   ShortVector<OngoingTxn> started;
-  ShortVector<CompletedTxn> completed;  ///< in log order
-  Offset next_offset = 0;               ///< the state's `map_end` after the update
-  std::vector<std::string> notes;       ///< kReplica: rule violations that were tolerated
+  ShortVector<CompletedTxn> completed;   ///< in log order
+  Offset next_offset = 0;                ///< the state's `map_end` after the update
+  TimestampMs append_ms = kNoTimestamp;  ///< the log's clock; set by the caller of `apply`
+  std::vector<std::string> notes;        ///< kReplica: rule violations that were tolerated
 };
 
 using ProducerDecision = std::variant<ProducerUpdate, DuplicateBatch>;
@@ -73,6 +76,29 @@ struct ProducerStateOptions {
   /// bucket of the table at a time.
   std::size_t producers_max = 5'000'000;
   bool verification = false;  ///< transaction.partition.verification.enable
+};
+
+/// The rule for expiry: a producer has expired if it has no open transaction, and both its last
+/// timestamp and its last append are at least `producer.id.expiration.ms` old.
+///
+/// Kafka uses the timestamp alone. That forgets an active producer that copies old records, and
+/// then stores its retry twice. Never forgetting is wrong too: a program that reuses its producer
+/// id starts at sequence 0 again, and its new records would be dropped as duplicates.
+class ExpiryRule {
+ public:
+  /// Producers choose their timestamps, so subtracting one from the time could overflow.
+  ExpiryRule(TimestampMs now_ms, const ProducerStateOptions& options)
+      : limit_ms_(now_ms - std::clamp<std::int64_t>(options.expiration_ms, 0, INT64_MAX / 2)) {}
+
+  bool is_old(TimestampMs time_ms) const { return time_ms <= limit_ms_; }
+  /// If the time of the append is unknown, the timestamp decides.
+  bool has_expired(bool has_open_txn, TimestampMs last_timestamp, TimestampMs append_ms) const {
+    return !has_open_txn && is_old(last_timestamp) &&
+           (append_ms == kNoTimestamp || is_old(append_ms));
+  }
+
+ private:
+  TimestampMs limit_ms_;
 };
 
 /// Proof that the coordinator has added this partition to the producer's transaction. 0: none.
@@ -101,7 +127,8 @@ class ProducerState {
   /// and neither starts nor ends a transaction. Null for any other batch.
   /// LIFETIME  valid until a producer is added or removed.
   KnownProducer* find_continued(const BatchHeader& header);
-  void apply_continued(KnownProducer& producer, const BatchHeader& header);
+  void apply_continued(KnownProducer& producer, const BatchHeader& header,
+                       TimestampMs now_ms = kNoTimestamp);
 
   /// Clears the verification state of the producer of each transactional batch that passed `check`.
   void consume_guards(std::span<const ProducerInput> batches);
@@ -118,7 +145,7 @@ class ProducerState {
   };
   Applied apply(const ProducerUpdate& update);
   /// For recovery: checks a batch that is already in the log as kReplica, and applies it.
-  Applied replay(const ProducerInput& batch);
+  Applied replay(const ProducerInput& batch, TimestampMs append_ms = kNoTimestamp);
 
   /// Returns a guard for a producer that has no open transaction in this partition. A pending guard
   /// is reused, which may lower its lowest sequence or raise its epoch. Returns kNoGuard, which
@@ -143,10 +170,14 @@ class ProducerState {
   Offset map_end() const { return map_end_; }
   void set_map_end(Offset end) { map_end_ = end; }
 
-  /// Removes producers without an open transaction for which now - last_timestamp >= expiration_ms,
-  /// and pending verifications of that age. Returns the number of producers removed.
-  /// With `bucket`, it visits only that part of the table.
-  std::size_t expire(TimestampMs now_ms, std::optional<std::size_t> bucket = std::nullopt);
+  using Selector = std::function<bool(const KnownProducer&)>;
+  /// Removes the producers that have expired by the ExpiryRule, and pending verifications of that
+  /// age. Returns the number of producers removed. With `bucket`, it visits only that part of the
+  /// table. Producers for which `is_spared` holds are kept.
+  std::size_t expire(TimestampMs now_ms, std::optional<std::size_t> bucket = std::nullopt,
+                     const Selector& is_spared = nullptr);
+  /// Asks `estimate` for the time of the last append of each producer that lacks it.
+  void complete_append_times(const std::function<TimestampMs(const KnownProducer&)>& estimate);
   std::uint64_t evicted_count() const { return evicted_count_; }
 
   /// Inserts an entry from a snapshot or the sidecar, and recreates its open transaction. Call it

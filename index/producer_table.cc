@@ -87,7 +87,8 @@ ProducerEntry KnownProducer::entry() const {
   out.epoch = epoch;
   out.coordinator_epoch = coordinator_epoch;
   out.last_timestamp = last_timestamp;
-  out.txn_first_offset = txn_first_offset;
+  out.txn_first_offset = txn_first_offset();
+  out.last_append_ms = last_append_ms();
   for_each_batch([&out](const ProducerBatch& batch) { out.add(batch); });
   return out;
 }
@@ -96,7 +97,7 @@ void KnownProducer::set(const ProducerEntry& entry) {
   epoch = entry.epoch;
   coordinator_epoch = entry.coordinator_epoch;
   last_timestamp = entry.last_timestamp;
-  txn_first_offset = entry.txn_first_offset;
+  set_activity(entry.txn_first_offset, entry.last_append_ms);
   set_batches(entry);
 }
 

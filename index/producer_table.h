@@ -6,6 +6,7 @@
 // THREADS  Not thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -26,12 +27,20 @@ namespace oncelog {
 class alignas(64) KnownProducer {
  public:
   ProducerId id = kNoProducerId;  ///< -1: a free slot
-  Offset txn_first_offset = kNoOffset;
   TimestampMs last_timestamp = kNoTimestamp;
   CoordinatorEpoch coordinator_epoch = kNoCoordinatorEpoch;
   ProducerEpoch epoch = kNoProducerEpoch;
 
-  bool has_open_txn() const { return txn_first_offset != kNoOffset; }
+  bool has_open_txn() const { return txn_or_append_ >= 0; }
+  Offset txn_first_offset() const { return has_open_txn() ? txn_or_append_ : kNoOffset; }
+  /// See ProducerEntry.
+  TimestampMs last_append_ms() const { return has_open_txn() ? kNoTimestamp : -2 - txn_or_append_; }
+  /// Sets both. The time is kept only if no transaction is open.
+  void set_activity(Offset txn_first_offset, TimestampMs append_ms) {
+    txn_or_append_ = txn_first_offset != kNoOffset
+                         ? txn_first_offset
+                         : -2 - std::clamp<TimestampMs>(append_ms, kNoTimestamp, INT64_MAX - 1);
+  }
   bool has_batches() const { return batch_count_ > 0; }
   Sequence last_sequence() const { return has_batches() ? newest_.last_sequence : kNoSequence; }
   Offset last_offset() const { return has_batches() ? newest_.last_offset : kNoOffset; }
@@ -65,6 +74,9 @@ class alignas(64) KnownProducer {
 
   std::uint8_t batch_count_ = 0;
   std::uint8_t oldest_ = 0;  // in `older_`
+  // The cache line has no room for both. Only expiry needs the time of the last append, and a
+  // producer with an open transaction does not expire, so a negative value encodes that time.
+  std::int64_t txn_or_append_ = kNoOffset;
   Batch newest_;
   std::unique_ptr<OlderBatches> older_;  // holds batch_count_ - 1; stays allocated once used
 };
@@ -93,6 +105,9 @@ class ProducerTable {
   /// The same for one bucket, if it exists.
   template <class Predicate>
   std::size_t erase_in_bucket(std::size_t index, Predicate should_erase);
+  /// Calls `change` for each producer. It must not change the id.
+  template <class Change>
+  void change_each(Change change);
   void clear() { *this = ProducerTable(); }
 
   /// Calls `visit` for the producers in bucket `turn` modulo the bucket count. These are about
@@ -163,6 +178,15 @@ std::size_t ProducerTable::erase_in_bucket(std::size_t index, Predicate should_e
   // Rehash, because the freed slots would cut probes short.
   if (erased > 0) resize(bucket, bucket.count);
   return erased;
+}
+
+template <class Change>
+void ProducerTable::change_each(Change change) {
+  for (Bucket& bucket : buckets_) {
+    for (KnownProducer& producer : bucket.slots) {
+      if (producer.id != kNoProducerId) change(producer);
+    }
+  }
 }
 
 template <class Visit>

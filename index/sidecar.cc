@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string>
 
+#include "index/append_times.h"
 #include "index/damaged.h"
 #include "storage/base/endian.h"
 #include "storage/base/unknown_version.h"
@@ -328,6 +329,12 @@ Sidecar with_producers(Sidecar sidecar, const CapturedProducers& producers) {
 }
 
 std::vector<std::byte> encode_sidecar(const Sidecar& sidecar) {
+  std::vector<std::byte> file = encode_sidecar_state(sidecar);
+  encode_append_times(sidecar.producers, xxh3_64(file), file);
+  return file;
+}
+
+std::vector<std::byte> encode_sidecar_state(const Sidecar& sidecar) {
   const std::vector<RecentBatch>& recent = sidecar.recent_batches.all();
   Writer out(kBodyAt + (sidecar.sealed.size() + sidecar.replaced.size() + 2) * kSegmentBytes +
              sidecar.producers.size() * (kProducerBytesMin + kBatchBytes) +
@@ -388,7 +395,9 @@ Result<Sidecar> decode_leading_sidecar(std::span<const std::byte> bytes, std::si
 Result<Sidecar> decode_sidecar(std::span<const std::byte> bytes) {
   std::size_t size = 0;
   Result<Sidecar> sidecar = decode_leading_sidecar(bytes, size);
-  if (sidecar.ok() && size != bytes.size()) return damaged_at(size, "sidecar has trailing bytes");
+  if (!sidecar.ok() || size == bytes.size()) return sidecar;
+  size += decode_append_times(bytes.subspan(size), xxh3_64(bytes.first(size)), sidecar->producers);
+  if (size != bytes.size()) return damaged_at(size, "sidecar has trailing bytes");
   return sidecar;
 }
 

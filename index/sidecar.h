@@ -89,11 +89,14 @@ struct CapturedProducers {
 /// Sorts the producers, which can take too long for a shard.
 Sidecar with_producers(Sidecar sidecar, const CapturedProducers& producers);
 
+/// A whole file without records: the state, and then the producers' append times.
 std::vector<std::byte> encode_sidecar(const Sidecar& sidecar);
+/// The same without the append times.
+std::vector<std::byte> encode_sidecar_state(const Sidecar& sidecar);
 /// Fails with kDamaged and the byte position. Counts are checked against the size before
 /// allocating.
 Result<Sidecar> decode_sidecar(std::span<const std::byte> bytes);
-/// As `decode_sidecar`, but other bytes may follow. Sets `size` to that of the sidecar.
+/// Decodes only the state, which other bytes may follow. Sets `size` to that of the state.
 Result<Sidecar> decode_leading_sidecar(std::span<const std::byte> bytes, std::size_t& size);
 
 /// Continues a segment's header chain: XXH3-128 of the previous hash (high, low, big-endian) and

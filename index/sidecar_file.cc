@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "index/append_times.h"
 #include "storage/base/assert.h"
 #include "storage/base/endian.h"
 
@@ -129,6 +130,8 @@ Result<SidecarFile> decode_sidecar_file(std::span<const std::byte> bytes) {
   SidecarFile file{std::move(sidecar), stored};
   while (apply_record(bytes.subspan(size), file))
     size = static_cast<std::size_t>(file.stored.bytes);
+  file.stored.times_bytes = static_cast<std::int64_t>(
+      decode_append_times(bytes.subspan(size), file.stored.hash, file.sidecar.producers));
   return file;
 }
 
@@ -142,27 +145,29 @@ SidecarWrite encode_sidecar_write(Sidecar sidecar, const OffsetIndex* offsets,
     write.position = stored.bytes;
     sidecar.sealed.clear();
     sidecar.replaced.clear();
-    state = encode_sidecar(sidecar);
+    state = encode_sidecar_state(sidecar);
   } else {
     const EntryCounts kept =
         stored.base_offset == active.base_offset ? stored.in_index_files : EntryCounts();
-    write.bytes = encode_sidecar(sidecar);
+    write.bytes = encode_sidecar_state(sidecar);
     stored = without_records(sidecar, write.bytes);
     stored.in_index_files = stored.entries = kept;
   }
   const EntryCounts counts{count_unstored(offsets, stored.entries.offsets, active.last_offset),
                            count_unstored(times, stored.entries.times, active.last_offset)};
-  if (state.empty() && counts.offsets == 0) return write;
-
-  std::vector<std::byte> record(state_position(counts));
-  store_entry_counts(record, kRecordFirstAt, stored.entries);
-  store_entry_counts(record, kRecordCountsAt, counts);
-  store_be(record, kRecordStateBytesAt, static_cast<std::uint32_t>(state.size()));
-  if (offsets != nullptr && times != nullptr) store_entries(record, *offsets, *times);
-  record.insert(record.end(), state.begin(), state.end());
-  store_be(record, 0, chained_hash(record, stored));
-  pass_record(record, stored);
-  write.bytes.insert(write.bytes.end(), record.begin(), record.end());
+  if (!state.empty() || counts.offsets > 0) {
+    std::vector<std::byte> record(state_position(counts));
+    store_entry_counts(record, kRecordFirstAt, stored.entries);
+    store_entry_counts(record, kRecordCountsAt, counts);
+    store_be(record, kRecordStateBytesAt, static_cast<std::uint32_t>(state.size()));
+    if (offsets != nullptr && times != nullptr) store_entries(record, *offsets, *times);
+    record.insert(record.end(), state.begin(), state.end());
+    store_be(record, 0, chained_hash(record, stored));
+    pass_record(record, stored);
+    write.bytes.insert(write.bytes.end(), record.begin(), record.end());
+  }
+  stored.times_bytes =
+      static_cast<std::int64_t>(encode_append_times(sidecar.producers, stored.hash, write.bytes));
   return write;
 }
 

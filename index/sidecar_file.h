@@ -1,6 +1,6 @@
 // The file oncelog.sidecar: an encoded Sidecar, followed by a record for each later checkpoint. A
 // record also has the entries that the active segment's .index and .timeindex lack, so most saves
-// are one small append.
+// are one small append. The file ends with the producers' append times (index/append_times.h).
 //
 // The index files themselves are only replaced, because a torn append could leave zeros, which
 // recovery takes for Kafka's preallocation.
@@ -37,7 +37,8 @@ struct StoredSidecar {
   std::uint64_t layout = 0;        ///< a hash of what records cannot change
   Offset base_offset = kNoOffset;  ///< of the active segment
   EntryCounts in_index_files = {};
-  EntryCounts entries = {};  ///< in those files or in the records
+  EntryCounts entries = {};      ///< in those files or in the records
+  std::int64_t times_bytes = 0;  ///< of the append times after `bytes`, which a record overwrites
 
   /// Whether a record can describe `next`, and outdated ones do not yet make up most of the file.
   bool can_append(const Sidecar& next) const;

@@ -125,6 +125,7 @@ Status Analysis::open_segments() {
     }
     segment.open.size = stat.size;
     segment.device = stat.device;
+    segment.modified_ms = stat.modified_ms;
     segment.summary.base_offset = names.base_offset;
     segment.next_offset = names.base_offset;
     plan_->segments.push_back(std::move(segment));
@@ -258,6 +259,7 @@ Result<bool> Analysis::scan_segment(std::size_t i, bool at_checkpoint) {
                      at_checkpoint ? indexes_.begin_pass_at_checkpoint(i) : indexes_.begin_pass(i));
   // A raised base offset makes the replay adopt later snapshots, in which these have ended.
   const Offset undecided_at_start = producers_.first_unstable().value_or(pass.build.next_offset());
+  if (mode_ == AnalysisMode::kRecover) ONCELOG_TRY(producers_.rebuild_snapshot(i));
   TailClassifier::Resume resume{Next::kResume, pass.build.summary().size};
   while (resume.next == Next::kResume) {
     SegmentPlan& segment = plan_->segments[i];

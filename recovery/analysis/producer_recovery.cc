@@ -12,6 +12,9 @@ namespace oncelog {
 namespace {
 
 constexpr std::size_t kSnapshotsValidated = 2;
+/// After a scan of the whole log. Each costs as much as the state, and truncations are near the
+/// end.
+constexpr std::size_t kSnapshotsRebuilt = 2;
 /// Hashing decompresses, so a scan of a whole log does it only at the end. This is twice the
 /// distance between the checkpoints of sidecars.
 constexpr std::int64_t kHashedTailBytes = 128 << 20;
@@ -35,12 +38,35 @@ Status ProducerRecovery::begin(SidecarUse use) {
   begin_recent_batches();
   choose_state_snapshots();
   if (at_checkpoint()) {
-    replay_.adopt(plan_.sidecar.sidecar->producers, plan_.sidecar.sidecar->active.offset, true);
+    adopt(plan_.sidecar.sidecar->producers, plan_.sidecar.sidecar->active.offset,
+          std::string(kSidecarFile));
     plan_.sidecar.sidecar->producers = ProducerList();  // frees it before snapshots are read
   } else if (!plan_.segments.empty()) {
     ONCELOG_TRY(adopt_snapshots_up_to(plan_.segments.front().open.base_offset));
   }
   return {};
+}
+
+void ProducerRecovery::adopt(const ProducerList& saved, Offset offset, std::string file) {
+  replay_.adopt(saved, offset, file == kSidecarFile);
+  saved_file_ = std::move(file);
+  saved_offset_ = next_offset_ = offset;
+  marked_.clear();
+  lacks_batches_ = false;
+}
+
+void ProducerRecovery::add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted) {
+  const BatchHeader& header = batch.header;
+  lacks_batches_ = lacks_batches_ || header.base_offset > next_offset_;
+  next_offset_ = header.next_offset();
+  if (header.is_control()) marked_.insert(header.producer_id);
+  replay_.add(batch, aborted, segment_ms_);
+  if (plan_.options.hashes_batches) add_recent_batch(batch);
+}
+
+void ProducerRecovery::forget() {
+  replay_.forget();
+  lacks_batches_ = true;
 }
 
 /// The stored hashes stay true when their batches are deleted, but not when those are truncated.
@@ -73,6 +99,8 @@ void ProducerRecovery::add_recent_batch(const ScannedBatch& batch) {
 void ProducerRecovery::enter_segment(std::size_t i) {
   const Offset base = plan_.segments[i].open.base_offset;
   segment_base_ = base;
+  segment_ms_ = written_ms(plan_.segments[i]);
+  if (next_offset_ == kNoOffset) next_offset_ = base;
   if (i == 0 || !at_checkpoint()) return;
   if (base == plan_.segments[i - 1].next_offset) return;
   if (base <= plan_.sidecar.sidecar->active.segment.base_offset) return;  // the sidecar is newer
@@ -80,6 +108,58 @@ void ProducerRecovery::enter_segment(std::size_t i) {
   const std::vector<Offset>& snapshots = plan_.state_snapshots;
   while (next_snapshot_ < snapshots.size() && snapshots[next_snapshot_] < base)
     ++next_snapshot_;
+}
+
+/// Without a snapshot at its base offset, a truncation into a segment replays the earlier ones, and
+/// loses their producers once they are deleted. After a gap the state may be incomplete, and a
+/// snapshot would make it look authoritative.
+Status ProducerRecovery::rebuild_snapshot(std::size_t i) {
+  if (i == 0 || (!at_checkpoint() && i + kSnapshotsRebuilt < plan_.segments.size())) return {};
+  const Offset base = plan_.segments[i].open.base_offset;
+  ONCELOG_TRY(adopt_snapshots_up_to(base));
+  const bool exists = plan_.is_state_snapshot(base) && !bad_snapshots_.contains(base);
+  if (!exists && !lacks_batches_ && next_offset_ == base)
+    plan_.new_snapshots[base] = encode_producer_snapshot(replay_.state());
+  return {};
+}
+
+/// A time at which all batches of the segment had been appended. A replay of the journal has
+/// modified the segments that it restored, so it reports the time that they had before.
+TimestampMs ProducerRecovery::written_ms(const SegmentPlan& segment) const {
+  const CheckpointedState& checkpointed = plan_.checkpointed;
+  const TimestampMs now_ms = plan_.options.now_ms > 0 ? plan_.options.now_ms : INT64_MAX;
+  TimestampMs time_ms = segment.modified_ms > 0 ? std::min(segment.modified_ms, now_ms) : now_ms;
+  if (checkpointed.journal_ms && segment.open.base_offset < checkpointed.journal_end.value_or(0))
+    time_ms = std::min(time_ms, *checkpointed.journal_ms);
+  return time_ms == INT64_MAX ? kNoTimestamp : time_ms;
+}
+
+/// Snapshots, and the sidecars of earlier releases, do not say when a producer last appended. It
+/// was before that file was written, and before the segment of its last batch was. The time of the
+/// open would be simpler, but then a program that restarts often would never forget a producer.
+void ProducerRecovery::estimate_append_times() {
+  std::optional<TimestampMs> saved_ms;
+  plan_.producers.complete_append_times([&](const KnownProducer& producer) {
+    const TimestampMs now_ms = plan_.options.now_ms;
+    if (!saved_ms) {
+      const Result<FileStat> file = files_.stat(plan_.path_of(saved_file_));
+      saved_ms = file.ok() ? file->modified_ms : now_ms;
+      if (now_ms > 0) saved_ms = std::min(*saved_ms, now_ms);
+    }
+    const std::size_t count = plan_.segments_up_to(producer.last_offset());
+    const bool may_have_marker = producer.coordinator_epoch != kNoCoordinatorEpoch;
+    if (count == 0 || may_have_marker) return *saved_ms;
+    return std::min(*saved_ms, written_ms(plan_.segments[count - 1]));
+  });
+}
+
+/// A producer whose batch the last saved state lacks may have missed its acknowledgement in the
+/// crash. Its retry must be a duplicate, however long the log was down.
+void ProducerRecovery::expire_unless_replayed() {
+  if (plan_.options.now_ms <= 0 || !plan_.options.expires_producers) return;
+  plan_.producers.expire(plan_.options.now_ms, std::nullopt, [this](const KnownProducer& producer) {
+    return producer.last_offset() >= saved_offset_ || marked_.contains(producer.id);
+  });
 }
 
 void ProducerRecovery::choose_state_snapshots() {
@@ -121,7 +201,7 @@ Status ProducerRecovery::adopt_snapshots_up_to(Offset offset) {
     adopt_sidecar_up_to(at);
     ONCELOG_TRY_ASSIGN(const auto list, load_snapshot(at));
     if (!list) continue;
-    replay_.adopt(*list, at, false);
+    adopt(*list, at, file_name(FileKind::kSnapshot, at));
     plan_.report.snapshot_used = at;
   }
   adopt_sidecar_up_to(offset);
@@ -134,7 +214,8 @@ void ProducerRecovery::adopt_sidecar_up_to(Offset offset) {
   const bool usable = sidecar_use_ == SidecarUse::kWhenReached;
   if (sidecar_adopted_ || !usable || plan_.sidecar.sidecar->active.offset > offset) return;
   sidecar_adopted_ = true;
-  replay_.adopt(plan_.sidecar.sidecar->producers, plan_.sidecar.sidecar->active.offset, true);
+  adopt(plan_.sidecar.sidecar->producers, plan_.sidecar.sidecar->active.offset,
+        std::string(kSidecarFile));
 }
 
 /// Deletes the snapshots that are stray, corrupt or above the log end. Unlike Kafka, it keeps those
@@ -156,6 +237,9 @@ Status ProducerRecovery::choose_snapshots() {
       good.push_back(offset);
   }
   plan_.snapshots = good;
+  std::erase_if(plan_.new_snapshots, [this](const auto& snapshot) {
+    return plan_.reset_to_log_start || plan_.segments_up_to(snapshot.first) > plan_.segments_kept;
+  });
   for (const Offset offset : plan_.names.snapshots) {
     if (!std::binary_search(good.begin(), good.end(), offset)) {
       plan_.snapshot_removals.push_back(offset);
@@ -174,11 +258,16 @@ Status ProducerRecovery::finish() {
     report.snapshot_used = kNoOffset;
     return {};
   }
+  if (!at_checkpoint() && report.verdict != Verdict::kDamage && !plan_.segments.empty())
+    replay_.end_compacted_transactions(
+        std::max(plan_.segments.front().open.base_offset, plan_.log_start));
   plan_.producers = replay_.take_state();
   recent_batches_.truncate(plan_.log_end);
   plan_.producers.recent_batches() = std::move(recent_batches_);
   plan_.producers.txns().on_log_start(plan_.log_start);
   plan_.producers.set_map_end(plan_.log_end);
+  estimate_append_times();
+  expire_unless_replayed();
   const bool from_the_start =
       !plan_.segments.empty() && plan_.segments.front().open.base_offset == 0;
   report.duplicate_window_full =

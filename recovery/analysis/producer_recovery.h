@@ -1,5 +1,5 @@
 // Recovers producer state from the sidecar, snapshots and the scanned batches, and decides which
-// snapshot files are kept.
+// snapshot files are kept or rebuilt. Expires the producers that were already idle.
 // THREADS  one thread. Borrows the plan.
 #pragma once
 
@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -34,15 +35,14 @@ class ProducerRecovery {
   Status begin(SidecarUse use);
   /// Call before the first batch of segment `i`.
   void enter_segment(std::size_t i);
+  /// Call after `enter_segment`. Plans a snapshot at the segment's base offset if it has none.
+  Status rebuild_snapshot(std::size_t i);
   /// Call before each batch, with its base offset, and with the log end after the last one.
   Status adopt_snapshots_up_to(Offset offset);
   /// Appends the transactions that the batch aborts to `aborted`.
-  void add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted) {
-    replay_.add(batch, aborted);
-    if (plan_.options.hashes_batches) add_recent_batch(batch);
-  }
+  void add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted);
   std::optional<Offset> first_unstable() const { return replay_.state().txns().first_unstable(0); }
-  void forget() { replay_.forget(); }
+  void forget();
   /// Sets the plan's producers and snapshots. REQUIRES: its log start and end are final.
   Status finish();
   const std::vector<std::string>& notes() const { return replay_.notes(); }
@@ -54,7 +54,11 @@ class ProducerRecovery {
   void choose_state_snapshots();
   Result<std::optional<ProducerList>> load_snapshot(Offset offset);
   void adopt_sidecar_up_to(Offset offset);
+  void adopt(const ProducerList& saved, Offset offset, std::string file);
   Status choose_snapshots();
+  TimestampMs written_ms(const SegmentPlan& segment) const;
+  void estimate_append_times();
+  void expire_unless_replayed();
 
   FileSystem& files_;
   RecoveryPlan& plan_;
@@ -65,6 +69,13 @@ class ProducerRecovery {
   std::size_t next_snapshot_ = 0;
   std::set<Offset> bad_snapshots_;
   RecentBatches recent_batches_;
+  // The state that was adopted last, and what the replay has found since.
+  std::string saved_file_;
+  Offset saved_offset_ = 0;
+  std::unordered_set<ProducerId> marked_;  // the producers of markers
+  bool lacks_batches_ = false;             // the offsets had a gap
+  Offset next_offset_ = kNoOffset;
+  TimestampMs segment_ms_ = kNoTimestamp;        // see `written_ms`
   Offset segment_base_ = 0;                      // of the segment being scanned
   std::pair<Offset, std::int64_t> hashed_from_;  // a base offset and a position
 };

@@ -14,6 +14,7 @@ constexpr std::size_t kNotesMax = 100;
 /// The saved entry, with the replayed entry's longer batch history if both end with the same batch.
 ProducerEntry completed(const ProducerEntry& saved, const ProducerEntry& replayed) {
   ProducerEntry out = saved;
+  if (saved.last_timestamp == replayed.last_timestamp) out.last_append_ms = replayed.last_append_ms;
   if (saved.epoch != replayed.epoch || saved.batch_count == 0 || replayed.batch_count == 0) {
     return out;
   }
@@ -46,13 +47,6 @@ Result<std::optional<EndTxnMarker>> marker_of(const ScannedBatch& batch) {
 
 Replay::Replay(const ReplayOptions& options) : options_(options), state_(options.producers) {}
 
-bool Replay::is_expired(const ProducerEntry& entry) const {
-  if (options_.now_ms <= 0 || entry.has_open_txn()) return false;
-  const std::int64_t age_max =
-      std::clamp<std::int64_t>(options_.producers.expiration_ms, 0, INT64_MAX / 2);
-  return entry.last_timestamp <= options_.now_ms - age_max;
-}
-
 /// Updates only the saved producers. Without expiry the table holds every producer ever seen, so
 /// rebuilding it for each snapshot would be quadratic.
 void Replay::merge(const ProducerList& saved) {
@@ -68,8 +62,33 @@ void Replay::merge(const ProducerList& saved) {
   }
 }
 
-/// An old snapshot can show a transaction as open whose records and marker were compacted away.
-/// If its producer has expired too, its absence from the next snapshot is the only sign of its end.
+void Replay::restart_transaction(ProducerId producer_id, Offset first_offset) {
+  open_without_records_.erase(producer_id);
+  std::optional<ProducerEntry> entry = state_.find(producer_id);
+  if (!entry || entry->txn_first_offset == first_offset) return;
+  entry->txn_first_offset = first_offset;
+  merge({{producer_id, *entry}});
+}
+
+/// The marker may also have fenced the producer.
+void Replay::end_at_empty_marker(const BatchHeader& header) {
+  std::optional<ProducerEntry> entry = state_.find(header.producer_id);
+  if (!entry || !entry->has_open_txn()) return;
+  restart_transaction(header.producer_id, kNoOffset);
+  if (header.producer_epoch <= entry->epoch) return;
+  state_.restore(header.producer_id,
+                 {header.producer_epoch, entry->coordinator_epoch, entry->last_timestamp});
+}
+
+void Replay::end_compacted_transactions(Offset first_base) {
+  for (const ProducerId producer_id : std::exchange(open_without_records_, {})) {
+    const KnownProducer* const producer = state_.producers().find(producer_id);
+    if (producer != nullptr && producer->txn_first_offset() >= first_base)
+      restart_transaction(producer_id, kNoOffset);
+  }
+}
+
+/// If the producer has expired too, its absence from the next snapshot is the only sign of the end.
 void Replay::end_vanished_transactions(const ProducerList& saved) {
   std::unordered_set<ProducerId> vanished = std::exchange(open_without_records_, {});
   for (const auto& [producer_id, entry] : saved) {
@@ -79,12 +98,8 @@ void Replay::end_vanished_transactions(const ProducerList& saved) {
     if (had_no_records || !replayed || !replayed->has_open_txn())
       open_without_records_.insert(producer_id);
   }
-  ProducerList ended;
-  for (const ProducerId producer_id : vanished) {
-    if (const auto entry = state_.find(producer_id))
-      ended.emplace_back(producer_id, *entry).second.txn_first_offset = kNoOffset;
-  }
-  if (!ended.empty()) merge(ended);
+  for (const ProducerId producer_id : vanished)
+    restart_transaction(producer_id, kNoOffset);
 }
 
 void Replay::adopt(const ProducerList& saved, Offset offset, bool complete) {
@@ -110,20 +125,26 @@ void Replay::adopt(const ProducerList& saved, Offset offset, bool complete) {
       const std::optional<ProducerEntry> replayed = state_.find(producer_id);
       combined.emplace(producer_id, replayed ? completed(entry, *replayed) : entry);
     }
+    // The snapshot's writer has judged the time of the last append, which is only estimated here.
+    const ExpiryRule rule(options_.now_ms, options_.producers);
     for (const auto& [producer_id, entry] : state_.producers()) {
-      if (!is_expired(entry)) combined.emplace(producer_id, entry);
+      if (!rule.has_expired(entry.has_open_txn(), entry.last_timestamp, kNoTimestamp))
+        combined.emplace(producer_id, entry);
     }
     replace_all(combined);
   }
   state_.set_map_end(offset);
 }
 
-void Replay::add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted) {
+void Replay::add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted,
+                 TimestampMs append_ms) {
   if (!batch.header.has_producer()) {
     state_.set_map_end(batch.header.next_offset());
     return;
   }
   if (batch.header.record_count > 0) open_without_records_.erase(batch.header.producer_id);
+  if (batch.header.record_count == 0 && batch.header.is_control())
+    end_at_empty_marker(batch.header);
   ProducerInput input{batch.header, std::nullopt};
   Result<std::optional<EndTxnMarker>> marker = marker_of(batch);
   if (marker.ok()) {
@@ -132,7 +153,7 @@ void Replay::add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted) {
     note("offset " + std::to_string(batch.header.base_offset) +
          ": control record cannot be read and has no effect: " + marker.error().message);
   }
-  const ProducerState::Applied applied = state_.replay(input);
+  const ProducerState::Applied applied = state_.replay(input, append_ms);
   for (const ProducerState::Applied::Aborted& entry : applied.aborted) {
     aborted.push_back({entry.txn.producer_id, entry.txn.first_offset, entry.txn.last_offset,
                        entry.last_stable_offset});

@@ -3,7 +3,13 @@
 // State from a snapshot or the sidecar is adopted at its offset. A snapshot is merged with the
 // replayed state, because it holds one batch per producer where the log may still have five, and a
 // broker that lost its snapshots writes empty ones. A producer is removed only if a snapshot lacks
-// it and it has expired. Its age alone proves nothing, because it chooses its timestamps.
+// it and its timestamp is old enough for it to have expired.
+//
+// Compaction removes the records of an ended transaction, later empties its marker, and at last
+// removes that too. It does not rewrite snapshots, so an old one can show a transaction as open
+// whose end no marker will ever show. Such a transaction would hold back the last stable offset for
+// good. It has ended if the replay reaches its empty marker, if a later snapshot does not show it,
+// or if the log has none of its batches, because the cleaner never passes an open transaction.
 // THREADS  a value; one thread.
 #pragma once
 
@@ -44,7 +50,13 @@ class Replay {
   /// Discards the replayed state.
   void forget() { state_.clear(); }
   /// Replays the next batch, and appends the transactions that it aborts to `aborted`.
-  void add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted);
+  void add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted,
+           TimestampMs append_ms = kNoTimestamp);
+  /// Makes the producer's open transaction begin at `first_offset`, or ends it if that is -1.
+  void restart_transaction(ProducerId producer_id, Offset first_offset);
+  /// Ends the transactions that begin at or after `first_base` and have no record in the log.
+  /// REQUIRES: every batch from `first_base` on was replayed.
+  void end_compacted_transactions(Offset first_base);
 
   const ProducerState& state() const { return state_; }
   ProducerState take_state() { return std::move(state_); }
@@ -52,7 +64,7 @@ class Replay {
   const std::vector<std::string>& notes() const { return notes_; }
 
  private:
-  bool is_expired(const ProducerEntry& entry) const;
+  void end_at_empty_marker(const BatchHeader& header);
   void merge(const ProducerList& saved);
   void end_vanished_transactions(const ProducerList& saved);
   void note(std::string text);

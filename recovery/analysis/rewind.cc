@@ -1,4 +1,26 @@
 // Replays the end of a log up to a truncation offset.
+//
+// A truncation needs the producers, the indexes and the summary that the log had at that offset.
+// Reading whole batches from the start of the log would always give them, but a failover truncates
+// thousands of logs by a few batches each. So the rewind tries three sources, cheapest first:
+//
+//   starts at                 reads          is used if
+//   the sidecar's checkpoint  batch headers  the checkpoint is in the active segment, at or below
+//                                            the offset, and the segment's header chain matches
+//   a snapshot                batch headers  the header chain of each segment from there matches
+//   the same snapshot         whole batches  a chain differs, so that a segment is corrupt
+//
+// The header chain is a hash of all batch headers of a segment, kept in memory since the appends.
+// It is known only for the whole segment, so a header scan also reads the headers that will be
+// removed. Markers are always read whole, because their type is in the record. The snapshot is the
+// newest intact one at a base offset that has every producer known to be older. Without one, the
+// replay starts at the first segment.
+//
+// The last source lets a truncation remove corruption. It succeeds only if the fault is in the
+// removed batches: otherwise the new summary would be computed from corrupt bytes and hide them. A
+// batch's CRC covers neither its base offset nor its leader epoch, so each kept batch must also
+// continue the previous offset and have the epoch that the log lists. Where it cannot be confirmed
+// that way, a removed batch has to explain why the chain differs.
 #include "recovery/analysis/rewind.h"
 
 #include <algorithm>
@@ -34,6 +56,21 @@ bool has_all_producers(ProducerList snapshot, Offset offset, const ProducerList&
     const bool is_older = (entry.has_open_txn() && entry.txn_first_offset < offset) ||
                           (entry.batch_count > 0 && entry.cached().front().last_offset < offset);
     return !is_older || std::ranges::binary_search(snapshot, producer.first, {}, kId);
+  });
+}
+
+/// REQUIRES: the list is sorted by id.
+const ProducerEntry* find_listed(const ProducerList& producers, ProducerId id) {
+  const auto found = std::ranges::lower_bound(producers, id, {}, &ProducerList::value_type::first);
+  return found != producers.end() && found->first == id ? &found->second : nullptr;
+}
+
+/// Neither snapshots nor batches have the time of an append. A producer that the log no longer knew
+/// had expired, and the replay must not renew it.
+void restore_append_times(const ProducerList& current, ProducerState& replayed) {
+  replayed.complete_append_times([&current](const KnownProducer& producer) {
+    const ProducerEntry* const known = find_listed(current, producer.id);
+    return known == nullptr ? TimestampMs{0} : known->last_append_ms;
   });
 }
 
@@ -102,8 +139,8 @@ class Rewinder {
   Status add(const ScannedBatch& batch);
   Result<std::optional<ProducerList>> load_snapshot(Offset offset) const;
   Status adopt_snapshots_up_to(Offset offset);
-  Result<bool> was_compacted_away(ProducerId producer, Offset first_offset) const;
-  Status end_compacted_transactions(ProducerState& producers) const;
+  Result<Offset> first_surviving_offset(const OngoingTxn& txn) const;
+  Status settle_compacted_transactions();
   Result<std::unique_ptr<TxnIndex>> stored_aborts_below(Offset end) const;
   Result<RewoundLog> finish();
   SegmentBuildOptions index_options() const {
@@ -299,48 +336,53 @@ Status Rewinder::adopt_snapshots_up_to(Offset offset) {
   return {};
 }
 
-/// Whether the kept segments cover `first_offset`, but have no batch of the producer from there on.
-Result<bool> Rewinder::was_compacted_away(ProducerId producer, Offset first_offset) const {
-  if (first_offset < segments_.front().base_offset) return false;
+/// Where a transaction that the replay left open begins in the kept segments, or -1 if compaction
+/// has removed all of it. Without a gap in the offsets, neither a batch nor a marker can be
+/// missing.
+Result<Offset> Rewinder::first_surviving_offset(const OngoingTxn& txn) const {
+  const bool began_in_deleted = txn.first_offset < segments_.front().base_offset;
+  if (began_in_deleted && source_.is_tiered) return txn.first_offset;  // the bucket has records
+  Offset expected = std::max(txn.first_offset, segments_.front().base_offset);
+  bool has_gap = false;
   for (const SidecarSegment& segment : segments_) {
-    if (segment.last_offset < first_offset) continue;
+    if (segment.last_offset < expected) continue;
     const auto file = files_.open(path_of(FileKind::kLog, segment.base_offset), OpenMode::kRead);
-    if (!file.ok() && file.error().code == ErrorCode::kNotFound) return false;
+    if (!file.ok() && file.error().code == ErrorCode::kNotFound) return txn.first_offset;
     ONCELOG_TRY(file.status());
     VerifiedReader reader(**file, segment,
                           {.headers_only = true, .chunk_bytes = kHeaderScanChunkBytes});
-    while (true) {
+    while (expected < offset_) {
       Result<std::optional<ScannedBatch>> next = reader.next();
-      if (reader.fault()) return false;
+      if (reader.fault()) return txn.first_offset;
       ONCELOG_TRY_ASSIGN(const auto batch, std::move(next));
       if (!batch) break;
-      const Offset last = batch->header.last_offset();
-      if (batch->header.producer_id == producer && last >= first_offset && last < offset_)
-        return false;
+      const BatchHeader& header = batch->header;
+      if (header.last_offset() < expected) continue;
+      has_gap = has_gap || header.base_offset > expected;
+      expected = header.next_offset();
+      if (header.producer_id == txn.producer_id && expected <= offset_ &&
+          header.is_transactional() && !header.is_control())
+        return has_gap ? header.base_offset : txn.first_offset;
     }
   }
-  return true;
+  return has_gap || expected < offset_ ? kNoOffset : txn.first_offset;
 }
 
-/// A snapshot can show a transaction as open whose records and marker were compacted away. The
-/// truncation removes the later snapshots that show its end, and no second marker will arrive.
-Status Rewinder::end_compacted_transactions(ProducerState& producers) const {
-  const std::vector<OngoingTxn> open = producers.txns().open();
-  for (const OngoingTxn& txn : open) {
-    const auto is_still_open = [&txn](const ProducerList::value_type& current) {
-      return current.second.txn_first_offset == txn.first_offset;
-    };
-    if (txn.first_offset >= segments_.back().base_offset ||
-        std::ranges::any_of(source_.state.producers, is_still_open))
-      continue;
-    ONCELOG_TRY_ASSIGN(const bool has_ended, was_compacted_away(txn.producer_id, txn.first_offset));
-    if (!has_ended) continue;
-    ProducerList all = list_producers(producers);
-    producers.clear();
-    for (auto& [id, entry] : all) {
-      if (id == txn.producer_id) entry.txn_first_offset = kNoOffset;
-      producers.restore(id, entry);
+/// Applies the rule of replay.h to the transactions that a snapshot shows as open. The state before
+/// the truncation takes the place of a later snapshot. The replay has skipped the segments before
+/// its own snapshot, so they are searched here.
+Status Rewinder::settle_compacted_transactions() {
+  const ProducerList& current = source_.state.producers;
+  for (const OngoingTxn& txn : replay_->state().txns().open()) {
+    if (txn.first_offset >= segments_.back().base_offset &&
+        segments_.back().base_offset == source_.state.active.segment.base_offset)
+      continue;  // the cleaner has not seen it
+    const ProducerEntry* const known = find_listed(current, txn.producer_id);
+    Offset first = known == nullptr ? kNoOffset : known->txn_first_offset;
+    if (first == kNoOffset || first >= build_->next_offset()) {
+      ONCELOG_TRY_ASSIGN(first, first_surviving_offset(txn));
     }
+    replay_->restart_transaction(txn.producer_id, first);
   }
   return {};
 }
@@ -379,10 +421,11 @@ Result<RewoundLog> Rewinder::finish() {
   set_aborted(replayed, *out.txn_index);
   if (stored->size() >= aborted_.size() && !matches_aborted(replayed, *stored))
     out.txn_index = std::move(stored);
+  ONCELOG_TRY(settle_compacted_transactions());
   ProducerState producers = replay_->take_state();
-  ONCELOG_TRY(end_compacted_transactions(producers));
   restore_duplicate_windows(source_.state.producers, producers);
   restore_deleted_producers(source_.state.producers, segments_.front().base_offset, end, producers);
+  restore_append_times(source_.state.producers, producers);
 
   Sidecar& state = out.state;
   state.log_start = source_.state.log_start;

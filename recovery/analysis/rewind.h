@@ -24,10 +24,11 @@ namespace oncelog {
 /// A log as it is in memory. The indexes are those of its active segment.
 struct RewindSource {
   const std::string& directory;
-  const Sidecar& state;
+  const Sidecar& state;  ///< its producers are sorted by id
   const OffsetIndex& offset_index;
   const TimeIndex& time_index;
   const TxnIndex& txn_index;
+  bool is_tiered = false;  ///< a bucket may have records below the first segment
 };
 
 struct RewoundLog {

@@ -265,10 +265,17 @@ Status PlanExecutor::write_derived_files() {
   if (plan_.write_topic_id) {
     ONCELOG_TRY(write_text(kPartitionMetadataFile, encode_partition_metadata(*plan_.topic_id)));
   }
-  if (!plan_.write_snapshot) return {};
-  plan_.snapshots.push_back(plan_.log_end);
-  return replace_file(files_, plan_.directory, file_name(FileKind::kSnapshot, plan_.log_end),
-                      encode_producer_snapshot(plan_.producers), false);
+  for (const auto& [offset, bytes] : plan_.new_snapshots) {
+    const Status written =
+        replace_file(files_, plan_.directory, file_name(FileKind::kSnapshot, offset), bytes, false);
+    if (!written.ok() && !plan_.requires_snapshots) {
+      plan_.report.notes.push_back("a snapshot is not rebuilt: " + to_string(written.error()));
+      continue;
+    }
+    ONCELOG_TRY(written);
+    plan_.snapshots.insert(std::ranges::upper_bound(plan_.snapshots, offset), offset);
+  }
+  return {};
 }
 
 Status PlanExecutor::remove_snapshots() {
@@ -391,7 +398,7 @@ bool PlanExecutor::is_unordered() const {
   return !names && plan_.splits.empty() && !plan_.read_only && !keeps_bytes &&
          !plan_.lowers_floor && !plan_.removes_sidecar &&
          plan_.segments_kept == plan_.segments.size() && plan_.segments_kept > 0 && !writes &&
-         !plan_.write_epochs && !plan_.write_snapshot && !plan_.write_topic_id;
+         !plan_.write_epochs && plan_.new_snapshots.empty() && !plan_.write_topic_id;
 }
 
 Result<bool> PlanExecutor::is_on(std::uint64_t device) const {

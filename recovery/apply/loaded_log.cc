@@ -145,7 +145,8 @@ std::vector<std::string> actions_of(const RecoveryPlan& plan) {
     out.push_back("create " + file_name(FileKind::kLog, plan.log_end));
   }
   if (plan.write_epochs) out.push_back("write " + std::string(kLeaderEpochFile));
-  if (plan.write_snapshot) out.push_back("write " + file_name(FileKind::kSnapshot, plan.log_end));
+  for (const auto& snapshot : plan.new_snapshots)
+    out.push_back("write " + file_name(FileKind::kSnapshot, snapshot.first));
   if (plan.write_topic_id) out.push_back("write " + std::string(kPartitionMetadataFile));
   return out;
 }

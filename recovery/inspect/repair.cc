@@ -128,7 +128,9 @@ Result<Repair> plan_recovery(FileSystem& files, const std::string& directory,
   }
   repair.plan = std::move(plan).value();
   complete_active_indexes(*repair.plan);
-  repair.plan->write_snapshot = lacks_snapshot(*repair.plan);
+  if (RecoveryPlan& planned = *repair.plan; lacks_snapshot(planned))
+    planned.new_snapshots[planned.log_end] = encode_producer_snapshot(planned.producers);
+  repair.plan->requires_snapshots = true;
   if (options.topic_id && repair.plan->topic_id != options.topic_id) {
     repair.plan->topic_id = options.topic_id;
     repair.plan->write_topic_id = true;

@@ -170,6 +170,7 @@ class JournalReplayer {
   std::uint64_t durable_sequence_ = 0;           // its last frame that is known to be durable
   std::set<TopicPartition> orphaned_;            // its vanished logs with live entries
   std::unique_ptr<FileSystemSync> file_system_;  // null: files are synced individually
+  TimestampMs written_ms_ = 0;                   // see ReplayedLog
   JournalReplay out_;
 };
 
@@ -227,6 +228,8 @@ Result<JournalTarget*> JournalReplayer::target_of(const JournalEntry& entry, boo
     if (options_.topics && !options_.topics->contains(name.topic)) {
       log.target->skip();
       out_.left_out.insert(name);
+    } else if (options_.claim_log) {
+      ONCELOG_TRY(skip_if_failed(*log.target, options_.claim_log(name)));
     }
   }
   return log.target->is_skipped() ? nullptr : log.target.get();
@@ -403,6 +406,8 @@ Status JournalReplayer::replay(JournalNumber number) {
   Result<std::shared_ptr<File>> file = files_.open(path_, OpenMode::kReadDirect);
   if (!file.ok())
     return file.error().code == ErrorCode::kNotFound ? note_if_lost(number) : file.status();
+  const Result<FileStat> stat = (*file)->stat();
+  written_ms_ = std::max(written_ms_, stat.ok() ? stat->modified_ms : INT64_MAX);
   ONCELOG_TRY_ASSIGN(JournalReader reader, open_reader(*file));
   if (options_.may_sync_file_system && !out_.found) {
     // If the error lasts, the individual syncs report it.
@@ -457,7 +462,9 @@ Result<JournalReplay> JournalReplayer::finish() {
   out_.logs.reserve(targets_.size());
   for (const JournalTarget* target : targets_) {
     out_.bytes_written += target->bytes_written();
-    if (!target->is_skipped()) out_.logs.push_back(target->result());
+    if (target->is_skipped()) continue;
+    ReplayedLog& log = out_.logs.emplace_back(target->result());
+    log.written_ms = std::max(log.written_ms, written_ms_);
   }
   return std::move(out_);
 }

@@ -44,6 +44,8 @@ struct ReplayedLog {
   std::optional<DamageFinding> set_aside;
   /// The written entries continue the log's recovery point without a gap up to this offset.
   Offset contiguous_end = 0;
+  /// The latest modification time that the journals and the written segments had before the replay.
+  TimestampMs written_ms = 0;
 };
 
 /// Adds a log's `ReplayedLog::durable_end` to its checkpoints. A clean shutdown saves the log end
@@ -105,6 +107,8 @@ struct JournalReplayOptions {
   std::function<bool()> free_space = {};
   /// If set, only the logs of these topics are written.
   std::optional<std::set<std::string>> topics = {};
+  /// Called before a log's first entry is written. An error counts as a failure of that log.
+  std::function<Status(const TopicPartition&)> claim_log = {};
   /// Called after each chunk, with the bytes of the journal's frames so far.
   std::function<void(std::int64_t)> on_progress = {};
 };

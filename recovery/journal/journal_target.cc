@@ -351,6 +351,7 @@ Status JournalTarget::write(std::span<const JournalEntry> run, std::size_t on_de
   if (is_first) {
     ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
     segment.device = stat.device;
+    if (stat.size > 0) result_.written_ms = std::max(result_.written_ms, stat.modified_ms);
     if (files_to_hold_-- > 0) segment.file = file;
   }
   if (const std::span<const JournalEntry> rest = run.subspan(on_device); !rest.empty()) {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,7 +21,8 @@ namespace oncelog {
 struct SegmentPlan {
   SegmentFiles files;  ///< names as they are before `apply`
   OpenSegment open;
-  std::uint64_t device = 0;  ///< FileStat::device of the .log
+  std::uint64_t device = 0;     ///< FileStat::device of the .log
+  TimestampMs modified_ms = 0;  ///< of the .log; 0 if unknown
   SidecarSegment summary;
   Offset next_offset = 0;
   bool has_hole = false;             ///< corruption was skipped; only in a read-only log
@@ -98,9 +100,10 @@ struct RecoveryPlan {
   std::vector<SmallFileFault> small_file_faults;
   bool write_epochs = false;
   std::optional<Uuid> topic_id;
-  bool write_topic_id = false;            ///< set only by a repair
-  bool write_snapshot = false;            ///< at the log end; set only by a repair
-  std::vector<Offset> snapshots;          ///< snapshots to keep
+  bool write_topic_id = false;                             ///< set only by a repair
+  std::map<Offset, std::vector<std::byte>> new_snapshots;  ///< encoded
+  bool requires_snapshots = false;  ///< a failed write of one is an error; set only by a repair
+  std::vector<Offset> snapshots;    ///< snapshots to keep
   std::vector<Offset> snapshot_removals;  ///< snapshots to remove
   /// Snapshots that can describe this log: those at a segment's base offset, and the highest other
   /// one if it is in or after the last segment, as a clean close leaves it. The rest are stray.

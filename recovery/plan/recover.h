@@ -42,10 +42,11 @@ struct RecoverOptions {
   std::int64_t index_interval_bytes = 4096;
   std::int64_t segment_index_bytes = 10485760;
   ProducerStateOptions producers;
-  bool hashes_batches = false;  ///< add the scanned batches to the sidecar's RecentBatches
-  TimestampMs now_ms = 0;       ///< see ReplayOptions
-  Clock* clock = nullptr;       ///< times the phases; if null, all durations are 0
-  bool sole_writer = false;     ///< see LogOptions
+  bool hashes_batches = false;    ///< add the scanned batches to the sidecar's RecentBatches
+  TimestampMs now_ms = 0;         ///< see ReplayOptions
+  Clock* clock = nullptr;         ///< times the phases; if null, all durations are 0
+  bool sole_writer = false;       ///< see LogOptions
+  bool expires_producers = true;  ///< at `now_ms`, except those whose batches are replayed
 };
 
 /// What the data directory's checkpoint files and journal record about one partition.
@@ -63,6 +64,7 @@ struct CheckpointedState {
   bool in_use = false;       ///< for offline readers: another process has the data directory open
   /// The segments below this offset are not read, but renamed to oncelog-damaged-*.
   Offset set_aside_below = 0;
+  std::optional<TimestampMs> journal_ms = {};  ///< see ReplayedLog::written_ms
 };
 
 struct LoadedSegment {

@@ -5,6 +5,8 @@ oncelog_add_tests(oncelog_txn_tests unit
   append/log_durability_test.cc
   append/log_fsync_test.cc
   append/log_idempotence_test.cc
+  append/producer_expiry_test.cc
+  log/rebuilt_state_test.cc
   append/log_journal_test.cc
   append/log_roll_test.cc
   append/log_zero_ahead_test.cc
@@ -54,6 +56,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   segment/hard_link_test.cc
   segment/lent_pages_test.cc
   store/housekeeping_test.cc
+  store/shared_directory_test.cc
   store/move_log_test.cc)
 target_link_libraries(oncelog_txn_tests PRIVATE oncelog_test_support oncelog_sim)
 

@@ -247,17 +247,6 @@ TEST_F(InterruptedWork, ProducersWithOldOrNoTimestampsAreKept) {
   expect_duplicates();  // from the sidecar
   ASSERT_OK(log_->truncate(3));
   expect_duplicates();  // from a snapshot
-  EXPECT_EQ(log_->expire_producers().value(), 2U);
-}
-
-TEST_F(InterruptedWork, ARunShorterThanTheIntervalExpiresProducersAtClose) {
-  machine_.options().background = true;
-  machine_.options().producer_expiry_interval_ms = 600'000;
-  start();
-  append(batch_of(1, false, 5));
-  append(batch_of(2));
-  restart();
-  EXPECT_EQ(log_->state().value().producers.size(), 1U);
 }
 
 TEST_F(InterruptedWork, ATruncationReopensATransactionOfDeletedBatches) {

@@ -153,6 +153,35 @@ TEST_F(BackgroundWork, RepeatsTheIndexesOfASealedSegment) {
   expect_one_event_and_retries("indexes");
 }
 
+TEST_F(BackgroundWork, RepeatsTheEpochFile) {
+  keep_all();
+  fail(FaultPoint::kRename, "*leader-epoch*");
+  ASSERT_FALSE(log_->assign_leader_epoch(3).ok());
+  expect_one_event_and_retries("epochs");
+}
+
+TEST_F(BackgroundWork, AppendsDoNotRepeatAFailedSave) {
+  keep_all();
+  ASSERT_OK(log_->configure({{"segment.bytes", "1000000"}}));
+  fail(FaultPoint::kRename, "*.snapshot*");
+  fail(FaultPoint::kRename, "*leader-epoch*");
+  fill(*log_);
+  ASSERT_FALSE(log_->assign_leader_epoch(3).ok());
+  const std::int64_t attempts = machine_.faults().hits();
+  for (int i = 0; i < 100; ++i)
+    put(*log_, "k", "v");
+  EXPECT_LE(machine_.faults().hits(), attempts + 2);
+}
+
+TEST_F(BackgroundWork, ReportsOffsetCheckpointsThatLackADescriptor) {
+  keep_all();
+  fail(FaultPoint::kCreate, "*recovery-point-offset*", EMFILE);
+  fill(*log_);
+  pass_seconds(60);
+  EXPECT_EQ(events(Kind::kWarning, "cannot save the offset checkpoints"), 1);
+  EXPECT_LE(machine_.faults().hits(), 100);
+}
+
 TEST_F(BackgroundWork, AFullDiskEndsTheBackoffOfFreeingSpace) {
   fail(FaultPoint::kUnlink, "*.log.deleted");
   expire_all();

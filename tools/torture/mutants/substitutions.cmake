@@ -17,6 +17,18 @@ plant(index/producer_state.cc
   [[if (change.clears_cache()) stored.clear_batches();]]
   [[if (change.clears_cache() || is_planted("duplicate-window-lost")) stored.clear_batches();]])
 
+plant(index/producer_state.cc
+  [[producer.last_append_ms()) &&]]
+  [[is_planted("append-time-ignored") ? kNoTimestamp : producer.last_append_ms()) &&]])
+
+plant(recovery/analysis/producer_recovery.cc
+  [[expire_unless_replayed();]]
+  [[if (!is_planted("open-expires-nothing")) expire_unless_replayed();]])
+
+plant(recovery/analysis/rewind.cc
+  [[replay_->restart_transaction(txn.producer_id, first);]]
+  [[if (!is_planted("compacted-txn-reopened")) replay_->restart_transaction(txn.producer_id, first);]])
+
 plant(recovery/analysis/replay.cc
   [[for (const auto& [producer_id, entry] : producers) {]]
   [[for (const auto& [producer_id, stored] : producers) {
@@ -230,12 +242,10 @@ plant(txn/engine/checkpoint/derived_file_writer.cc
     changes.back().bytes = indexes.txn->encode();]])
 
 plant(txn/engine/checkpoint/derived_file_writer.cc
-  [[start_seal();
-}]]
-  [[if (is_planted("recovery-point-early") && advance_recovery_point(durable_end))
-    write_offset_checkpoints();
-  start_seal();
-}]])
+  [[durable_end_ = durable_end;]]
+  [[durable_end_ = durable_end;
+  if (is_planted("recovery-point-early") && advance_recovery_point(durable_end))
+    write_offset_checkpoints();]])
 
 plant(txn/engine/checkpoint/derived_file_writer.cc
   [[const Offset bound = seals_.empty() ? durable_end : seals_.front().segment->base_offset();]]

@@ -290,7 +290,7 @@ void Appender::accept(AppendOp& op) {
   KnownProducer* const producer = producers.find_continued(header);
   if (producer == nullptr && header.has_producer()) return check_and_store(op, *bytes);
   store_accepted(op, *bytes);
-  producer != nullptr ? producers.apply_continued(*producer, header)
+  producer != nullptr ? producers.apply_continued(*producer, header, env_.clock->wall_ms())
                       : producers.set_map_end(op.end);
 }
 
@@ -308,8 +308,9 @@ void Appender::check_and_store(AppendOp& op, std::int64_t bytes) {
   tail_.producers().consume_guards(op.input.batches);
   store_accepted(op, bytes);
   auto& update = std::get<ProducerUpdate>(*decision);
+  update.append_ms = env_.clock->wall_ms();
   for (OngoingTxn& started : update.started)
-    started.since_ms = env_.clock->wall_ms();  // a producer's timestamps may be event times
+    started.since_ms = update.append_ms;  // a producer's timestamps may be event times
   for (const ProducerState::Applied::Aborted& aborted : tail_.producers().apply(update).aborted) {
     // Added before the last stable offset advances, because readers load that offset first.
     roller_.add_aborted({aborted.txn.producer_id, aborted.txn.first_offset, aborted.txn.last_offset,

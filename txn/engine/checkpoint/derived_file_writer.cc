@@ -1,4 +1,24 @@
 // Writes the files of sealed segments, the epoch file, the sidecar and the offset checkpoints.
+//
+// Each of these files lets recovery skip some work, so it must not become durable before the things
+// that the skipped work would have rebuilt. For a segment that was rolled at offset 100:
+//
+//   step  becomes durable                 why not earlier
+//   1     the batches below 100, and the  all other files describe them
+//         next segment's file
+//   2     100.snapshot and the indexes,   a snapshot above the log end would add producers whose
+//         in any order                    batches were lost
+//   3     the recovery point at 100       Kafka does not check the segments below it. Without a
+//                                         .txnindex it would expose aborted records, and a missing
+//                                         leader epoch would never be added
+//
+// The sidecar has its own schedule, and waits only for what recovery cannot rebuild from its
+// checkpoint on: the batches below it, the .txnindex entries that it counts, and the snapshots
+// below it. If step 2 has not saved those yet, the sidecar's save does so first. Offset and time
+// indexes need no such order, because one segment's batches are enough to rebuild them.
+//
+// Writing all files during the roll would be simpler, but appends would then wait for several
+// syncs.
 #include "txn/engine/checkpoint/derived_file_writer.h"
 
 #include <algorithm>
@@ -6,7 +26,6 @@
 
 #include "index/derived_file.h"
 #include "storage/base/assert.h"
-#include "storage/io/shortage.h"
 #include "storage/segment/file_names.h"
 
 namespace oncelog {
@@ -19,7 +38,8 @@ FileChange sidecar_change(FileSystem& files, const std::string& directory, Sidec
   if (stored.bytes > 0) {
     // A hard-linked backup must not change, and nothing may follow the remains of a failed write.
     const Result<FileStat> found = files.stat(directory + '/' + name);
-    if (!found.ok() || found->link_count > 1 || found->size != stored.bytes) stored.bytes = 0;
+    if (!found.ok() || found->link_count > 1 || found->size != stored.bytes + stored.times_bytes)
+      stored.bytes = 0;
   }
   const OffsetIndex* const offsets = indexes == nullptr ? nullptr : indexes->offset.get();
   const TimeIndex* const times = indexes == nullptr ? nullptr : indexes->time.get();
@@ -63,6 +83,7 @@ Status write_index_files(FileSystem& files, const std::string& directory, Offset
 DerivedFileWriter::DerivedFileWriter(const LogContext& log)
     : env_(log.env),
       metadata_(log.metadata),
+      lifecycle_(log.lifecycle),
       segments_(log.segments),
       tasks_(log.tasks),
       gate_(log.gate),
@@ -76,6 +97,7 @@ void DerivedFileWriter::load(const LoadedLog& loaded) {
   snapshots_ = loaded.snapshots;
   last_snapshot_ = snapshots_.empty() ? loaded.log_start : snapshots_.back();
   recovery_point_ = loaded.recovery_point;
+  sealed_end_ = 0;
   durable_end_ = loaded.log_end;
   const SidecarSegment& active = loaded.segments.back().summary;
   saved_aborts_ = {active.base_offset, active.aborted_count};
@@ -100,12 +122,15 @@ void DerivedFileWriter::add_seal(Seal seal) {
 }
 
 void DerivedFileWriter::follow_durable_end(Offset durable_end) {
-  const bool advanced = durable_end > std::exchange(durable_end_, durable_end);
-  if (advanced && !epochs_.last.ok() && !epochs_.running) write_epochs({});
+  durable_end_ = durable_end;
   start_seal();
 }
 
 void DerivedFileWriter::start_seal() {
+  if (!last_error_ || !seal_waiters_.empty()) retry_seal();
+}
+
+void DerivedFileWriter::retry_seal() {
   if (sealing_ || seals_.empty() || seals_.front().end > durable_end_) return;
   if (!seals_.front().has_successor) return;  // retention could delete the only segment file
   if (sidecar_.running) return;  // it may write the same index files, and calls this when done
@@ -151,21 +176,27 @@ void DerivedFileWriter::finish_seal(const Status& status) {
   if (!status.ok()) {
     last_error_ = status.error();
     notify_seal_waiters();
-    return;  // retried by the next `on_durable`, after a backoff, and on close
+    return;  // BackgroundTasks repeats it
   }
   last_error_.reset();
   const Seal& seal = seals_.front();
   const Offset end = seal.end;
-  if (seal.snapshot) snapshots_.push_back(end);
+  if (seal.snapshot) add_snapshot_file(end);
   saved_aborts_ = std::max(saved_aborts_, {end, 0});
   seal.segment->unpin();
   seals_.erase(seals_.begin());
-  if (advance_recovery_point(end)) write_offset_checkpoints();
+  sealed_end_ = end;
+  cover_sealed_segments();
   start_seal();
   if (seals_.empty()) notify_seal_waiters();
 }
 
+void DerivedFileWriter::cover_sealed_segments() {
+  if (advance_recovery_point(sealed_end_)) write_offset_checkpoints();
+}
+
 bool DerivedFileWriter::advance_recovery_point(Offset durable_end) {
+  if (!are_epochs_saved()) return false;
   const Offset bound = seals_.empty() ? durable_end : seals_.front().segment->base_offset();
   Offset point = std::min(durable_end, bound);
   if (point <= loaded_end_) point = std::min(point, loaded_data_end_);
@@ -227,13 +258,6 @@ void DerivedFileWriter::ensure_epochs_saved(Done done) {
   write_epochs(std::move(done));
 }
 
-void DerivedFileWriter::retry_after_shortage() {
-  if (tasks_.busy()) return;  // overlapping retries would never let the log become idle
-  if (last_error_ && is_shortage(*last_error_)) start_seal();
-  if (failed_by_shortage(epochs_.last)) write_epochs({});
-  if (failed_by_shortage(offset_checkpoints_.last)) write_offset_checkpoints();
-}
-
 void DerivedFileWriter::write_epochs(Done done) {
   if (done) epochs_.waiting.push_back(std::move(done));
   run_coalesced(epochs_, [this](Done ended) {
@@ -241,8 +265,20 @@ void DerivedFileWriter::write_epochs(Done done) {
         [directory = metadata_.directory(), text = epochs_text_] {
           return FileUpdate{directory, {{epoch_file_change(text)}}};
         },
-        std::move(ended));
+        [this, ended = std::move(ended)](const Status& saved) {
+          background_.record(BackgroundTask::kEpochs, saved);
+          ended(saved);
+          if (lifecycle_.is_open()) cover_sealed_segments();
+        });
   });
+}
+
+DerivedFileWriter::Snapshots DerivedFileWriter::unsaved_snapshots_below(Offset end) const {
+  Snapshots unsaved;
+  for (const Seal& seal : seals_) {
+    if (seal.snapshot && seal.end < end) unsaved.emplace(seal.end, seal.snapshot);
+  }
+  return unsaved;
 }
 
 bool DerivedFileWriter::has_unsaved_aborts(const SidecarSegment& segment) const {
@@ -278,7 +314,9 @@ void DerivedFileWriter::save_sidecar(Checkpoint checkpoint, Done done) {
 void DerivedFileWriter::write_checkpoint(const Done& ended) {
   const std::shared_ptr<const Checkpoint> now = checkpoint_;
   const std::vector<UnsavedAborts> unsaved = unsaved_aborts(now->sidecar);
-  if (sealing_ && !unsaved.empty()) {  // it may be writing one of those files
+  const Snapshots snapshots = unsaved_snapshots_below(now->sidecar.active.offset);
+  const bool is_alone = unsaved.empty() && snapshots.empty();
+  if (sealing_ && !is_alone) {  // it may be writing one of those files
     after_seal_ = tasks_.track(ended);
     if (is_sidecar_urgent_) tasks_.expedite_saves();
     return;
@@ -286,19 +324,29 @@ void DerivedFileWriter::write_checkpoint(const Done& ended) {
   if (!sidecar_.wanted) checkpoint_ = nullptr;
   const auto after = std::make_shared<StoredSidecar>();
   const auto plan = [&files = *env_.files, directory = metadata_.directory(), now, unsaved,
-                     before = stored_sidecar_, after] {
+                     snapshots, before = stored_sidecar_, after] {
     *after = before;
     FileUpdate update = txn_index_update(directory, unsaved);
     update.is_background = true;
+    if (!snapshots.empty()) update.stages.resize(1);
+    for (const auto& [offset, producers] : snapshots) {
+      update.stages.front().push_back(
+          {file_name(FileKind::kSnapshot, offset), encode_producer_snapshot(*producers)});
+    }
     update.stages.emplace_back().push_back(
         sidecar_change(files, directory, with_producers(now->sidecar, now->producers),
                        now->indexes.get(), *after));
     return update;
   };
-  const auto finish = [this, after, ended,
+  const auto finish = [this, after, ended, snapshots,
                        active = now->sidecar.active.segment](const Status& saved) {
     if (saved.ok()) {
       stored_sidecar_ = *after;
+      for (Seal& seal : seals_) {
+        if (!snapshots.contains(seal.end)) continue;
+        add_snapshot_file(seal.end);
+        seal.snapshot = nullptr;
+      }
       saved_aborts_ = std::max(saved_aborts_, {active.base_offset, active.aborted_count});
     } else {
       stored_sidecar_.bytes = 0;
@@ -306,7 +354,7 @@ void DerivedFileWriter::write_checkpoint(const Done& ended) {
     background_.record(BackgroundTask::kCheckpoint, saved);
     ended(saved);
   };
-  tasks_.save(plan, finish, nullptr, unsaved.empty() && stored_sidecar_.can_append(now->sidecar));
+  tasks_.save(plan, finish, nullptr, is_alone && stored_sidecar_.can_append(now->sidecar));
   if (is_sidecar_urgent_) expedite_sidecar();
 }
 

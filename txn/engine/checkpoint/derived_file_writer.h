@@ -6,14 +6,17 @@
 //
 // INVARIANTS
 //   A snapshot or index is put in place only when the log is durable up to its end. The
-//   recovery point passes a segment only after its files are in place.
+//   recovery point passes a segment only after its files are in place, and a batch only after
+//   the epoch file has its leader epoch.
 //   A sidecar is put in place only after the .txnindex entries that it counts. Recovery would need
 //   the whole log to rebuild them.
+//   It also follows the snapshots below its checkpoint, where recovery starts to rebuild them.
 // THREADS  the shard's driver.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -107,12 +110,10 @@ class DerivedFileWriter {
   bool are_epochs_saved() const { return epochs_.last.ok() && !epochs_.running; }
   /// The result of the last write of the epoch file.
   const Status& epochs_status() const { return epochs_.last; }
-  /// Writes a rolled segment's derived files again if that failed, whatever the cause.
-  void retry_seal() {
-    if (last_error_) start_seal();
-  }
-  /// Repeats the writes that failed for lack of descriptors or memory, except the sidecar's.
-  void retry_after_shortage();
+  /// The epoch file was saved among the files of a close.
+  void on_final_epochs_saved() { epochs_.last = {}; }
+  /// Starts to write a rolled segment's derived files, even if the last attempt has failed.
+  void retry_seal();
   struct Checkpoint {
     Sidecar sidecar;  ///< without producer state
     CapturedProducers producers;
@@ -140,14 +141,19 @@ class DerivedFileWriter {
   const std::optional<Error>& last_error() const { return last_error_; }
 
  private:
+  using Snapshots = std::map<Offset, std::shared_ptr<const ProducerCopy>>;
+
   void write_epochs(Done done);
   void follow_durable_end(Offset durable_end);
   void start_seal();
+  void cover_sealed_segments();
+  Snapshots unsaved_snapshots_below(Offset end) const;
   void finish_seal(const Status& status);
   void notify_seal_waiters();
 
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
+  const LogLifecycle& lifecycle_;
   const SegmentSet& segments_;
   LogTasks& tasks_;
   LogGate& gate_;
@@ -160,6 +166,7 @@ class DerivedFileWriter {
   std::vector<Offset> snapshots_;
   Offset last_snapshot_ = 0;
   Offset recovery_point_ = 0;
+  Offset sealed_end_ = 0;  // the segments below it have their derived files
   // After a truncation inside a batch, the log ends at the requested offset but its data ends
   // earlier. Offsets in (loaded_data_end_, loaded_end_] therefore prove nothing about the files.
   Offset loaded_data_end_ = 0;

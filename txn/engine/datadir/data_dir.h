@@ -162,6 +162,8 @@ class DataDir {
   /// Kafka deletes its lock file at shutdown. In maintenance, this restores that state. Nothing may
   /// be modified afterwards.
   Status remove_borrowed_lock_file();
+  /// False if its files are not the kernel's, as in a simulation.
+  bool is_native() const { return is_native_; }
   /// Releases the lock.
   Status unlock();
 
@@ -189,6 +191,7 @@ class DataDir {
   OffsetCheckpoint found_ends_;  // each log reached at least this offset at startup
   std::atomic<bool> has_lost_data_{false};
   bool created_lock_file_ = false;
+  bool is_native_ = lock_->native_handle() >= 0;
   bool is_borrowed_ = false;  // in maintenance, and it had partitions at startup
   std::optional<MetaProperties> meta_;
   const std::unique_ptr<ReplayedJournal> replayed_journal_;

@@ -66,7 +66,8 @@ Result<JournalReplay> ReplayedJournal::replay(
   options.may_sync_file_system = true;  // no shard has started yet
   std::map<TopicPartition, Status> held;
   options.skip_failed_log = [&held](const TopicPartition& name, const Error& error) {
-    if (held.size() == kSkippedLogsMax || error.code != ErrorCode::kIo || is_shortage(error))
+    const bool is_unwritable = error.code == ErrorCode::kIo && !is_shortage(error);
+    if (error.code != ErrorCode::kLocked && (!is_unwritable || held.size() >= kSkippedLogsMax))
       return false;
     held[name] = restore_failure(error);
     return true;

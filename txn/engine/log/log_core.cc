@@ -155,11 +155,14 @@ std::int64_t LogCore::repeat_failed_saves() {
     checkpoint_scheduler_.save_sidecar(done);
     tail_.start_sync();
   };
-  const auto repeat = [this](BackgroundTask task, const BackgroundTasks::Work& work) {
-    return background_.start_if(background_.is_failing(task), task, work);
-  };
-  return std::min({settings_ns, repeat(BackgroundTask::kIndexes, write_indexes),
-                   repeat(BackgroundTask::kCheckpoint, save_sidecar)});
+  const auto save_epochs = [this](const Done& done) { derived_files_.ensure_epochs_saved(done); };
+  return std::min({settings_ns,
+                   background_.start_if(derived_files_.last_error().has_value(),
+                                        BackgroundTask::kIndexes, write_indexes),
+                   background_.start_if(!derived_files_.epochs_status().ok(),
+                                        BackgroundTask::kEpochs, save_epochs),
+                   background_.start_if(background_.is_failing(BackgroundTask::kCheckpoint),
+                                        BackgroundTask::kCheckpoint, save_sidecar)});
 }
 
 Result<LogState> LogCore::state(const LogStateParts& parts) const {
@@ -554,7 +557,10 @@ Task<Status> LogCore::sync_for_close(std::shared_ptr<CloseGroup> group) {
   co_await tasks_.until_idle();
   // First save the derived files of rolled segments. There is one attempt, and its error becomes
   // the result of the close.
-  if (lifecycle_.is(LogPhase::kClosing)) derived_files_.on_durable(tail_.ends().synced_end());
+  if (lifecycle_.is(LogPhase::kClosing)) {
+    derived_files_.on_durable(tail_.ends().synced_end());
+    derived_files_.retry_seal();
+  }
   co_await completion<Signal>([&](const auto& then) {
     tasks_.when_idle([joined = std::move(group), then] { joined->when_all_ready(then); });
   });
@@ -588,6 +594,7 @@ Task<Status> LogCore::write_final_files() {
   ONCELOG_CO_TRY(
       co_await completion([&](const Done& done) { tasks_.save(plan, done, close_file); }));
   if (lifecycle_.is(LogPhase::kClosing)) {
+    derived_files_.on_final_epochs_saved();
     derived_files_.advance_recovery_point(last.end);
     last.record_offsets(*env_.data_dir, metadata_.name(),
                         derived_files_.recovery_point());  // even if it is 0, as Kafka does

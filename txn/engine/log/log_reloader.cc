@@ -157,6 +157,7 @@ Truncation::Request LogReloader::request_for(const TruncationTarget& target) {
   request.indexes = segments_.active()->pinned_indexes();
   request.unsaved_aborts = derived_files_.unsaved_aborts(request.state);
   request.is_compacted = metadata_.options().cleanup_compact;
+  request.is_tiered = copy_.is_tiered();
   request.epochs = metadata_.epochs();
   request.gaps = segments_.list()->gaps;
   request.high_watermark =
@@ -218,8 +219,8 @@ Task<Status> LogReloader::truncate_files(Truncation& truncation) {
 
   const TailReaders readers = segments_.readers_from(truncation.offset());
   while (truncation.has_gap()) {
-    ONCELOG_CO_TRY(co_await tasks_.on_executor(
-        [&] { return truncation.truncate_to_last_gap(*env_.files, readers); }));
+    ONCELOG_CO_TRY(
+        co_await tasks_.on_executor([&] { return truncation.truncate_to_last_gap(*env_.files); }));
     ONCELOG_CO_TRY(lifecycle_.check_open());
   }
   const auto update = [&] { return truncation.file_update(readers); };
@@ -322,9 +323,11 @@ Task<Status> LogReloader::release_files() {
     env_.cache->forget(*segment);
   tail_.writer().release_files();
   // Recovery reads the epoch file, and does not scan every batch.
-  if (failed_by_shortage(derived_files_.epochs_status()))
-    ONCELOG_CO_TRY(
-        co_await completion([&](const Done& done) { derived_files_.ensure_epochs_saved(done); }));
+  if (!derived_files_.epochs_status().ok()) {
+    const Status saved =
+        co_await completion([&](const Done& done) { derived_files_.ensure_epochs_saved(done); });
+    if (failed_by_shortage(saved)) co_return saved;
+  }
   if (lifecycle_.is(LogPhase::kClosed)) co_return lifecycle_.check_open();
   const auto background = [this](std::function<Status()> work, Done then) {
     tasks_.run_retrying(std::move(work), std::move(then));

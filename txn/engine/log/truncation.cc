@@ -16,7 +16,8 @@ namespace {
 
 RewindSource rewind_source_of(const Truncation::Request& request) {
   const SegmentIndexes& active = *request.indexes;
-  return {request.directory, request.state, *active.offset, *active.time, *active.txn};
+  return {request.directory, request.state, *active.offset,
+          *active.time,      *active.txn,   request.is_tiered};
 }
 
 SegmentIndexes take_rewound_indexes(RewoundLog& log) {
@@ -152,7 +153,7 @@ FileUpdate Truncation::rewind_update(const Sidecar& state, const SegmentIndexes&
   return update;
 }
 
-Status Truncation::truncate_to_last_gap(FileSystem& files, TailReaders readers) {
+Status Truncation::truncate_to_last_gap(FileSystem& files) {
   const Offset base = bases_after_gaps_.back();
   Result<RewoundLog> rewound =
       rewind_to_segment(files, rewind_source_of(request_), base, request_.options);
@@ -162,7 +163,9 @@ Status Truncation::truncate_to_last_gap(FileSystem& files, TailReaders readers) 
   }
   ONCELOG_TRY_ASSIGN(RewoundLog log, std::move(rewound));
   log.state.active.recovery_point = result_->active.recovery_point;
-  ONCELOG_TRY(apply_update(files, rewind_update(log.state, take_rewound_indexes(log), readers)));
+  // A page may pin this segment too, so a new, empty file takes its place.
+  ONCELOG_TRY(apply_update(
+      files, rewind_update(log.state, take_rewound_indexes(log), TailReaders::kFileRanges)));
   const auto is_removed = [base](Offset file) { return file > base; };
   std::erase_if(removed_segments_, is_removed);
   std::erase_if(removed_snapshots_, is_removed);

@@ -55,6 +55,7 @@ class Truncation {
     std::shared_ptr<const SegmentIndexes> indexes;  ///< of the active segment
     std::vector<UnsavedAborts> unsaved_aborts;
     bool is_compacted = false;
+    bool is_tiered = false;
     LeaderEpochCache epochs;
     std::vector<GapFinding> gaps;
     Offset high_watermark = 0;
@@ -81,7 +82,7 @@ class Truncation {
   /// Recovery takes a gap between segments for a loss if it is past the sidecar's checkpoint and
   /// batches follow it. The sidecar is therefore rewound by one gap at a time.
   bool has_gap() const { return rewinds_sidecar_ && !bases_after_gaps_.empty(); }
-  Status truncate_to_last_gap(FileSystem& files, TailReaders readers);
+  Status truncate_to_last_gap(FileSystem& files);
   /// Empty once `load` has been called.
   FileUpdate file_update(TailReaders readers) const;
   /// Returns whether the caller has to write the checkpoints again.

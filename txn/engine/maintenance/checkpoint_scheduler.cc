@@ -39,13 +39,13 @@ CheckpointScheduler::CheckpointScheduler(const LogContext& log, DerivedFileWrite
     : env_(log.env),
       metadata_(log.metadata),
       tasks_(log.tasks),
+      background_(log.background),
       segments_(log.segments),
       derived_files_(derived_files),
       sidecar_(sidecar),
       tail_(tail) {}
 
 std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
-  derived_files_.retry_after_shortage();
   const std::int64_t now = env_.clock->monotonic_ns();
   const Watermarks& ends = tail_.ends();
   const std::int64_t idle_ns = now - last_append_ns;
@@ -73,10 +73,11 @@ std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
     sidecar_.mark_stale();  // DirectoryWatch writes the recovery points of all logs together
   }
   const std::int64_t save_bytes = estimate_save_bytes();
-  const bool is_due = sidecar_.bytes_since_save() >= std::max(kSidecarBytesMin, 8 * save_bytes);
+  const bool is_due =
+      may_save() && sidecar_.bytes_since_save() >= std::max(kSidecarBytesMin, 8 * save_bytes);
   // Saving syncs the segment, so an idle log waits until the journal has done that for all logs.
   const bool wants_sidecar =
-      sidecar_.is_stale() && ends.synced_end() >= ends.durable_end() &&
+      may_save() && sidecar_.is_stale() && ends.synced_end() >= ends.durable_end() &&
       (save_bytes <= kCheapSaveBytes || is_save_worthwhile(sidecar_.unsaved_bytes()));
   const bool is_idle_due = wants_sidecar && idle_ns >= kSidecarIdleNs;
   if (is_due || (is_idle_due && env_.checkpoints->admits_idle_save(env_.data_dir->scheduler())))
@@ -130,7 +131,7 @@ CheckpointScheduler::Backlog CheckpointScheduler::backlog() const {
   if (unsaved == 0) return {};
   const std::int64_t tail = std::min(unsaved, tail_.writer().unwritten_bytes());
   const std::int64_t due = (running_saves_ > 0 ? sidecar_.bytes_since_save() : unsaved) - tail;
-  return {unsaved - tail, tail, is_save_worthwhile(due) ? due : 0};
+  return {unsaved - tail, tail, may_save() && is_save_worthwhile(due) ? due : 0};
 }
 
 void CheckpointScheduler::save_sidecar(Done done) {
@@ -146,7 +147,6 @@ void CheckpointScheduler::save_sidecar(Done done) {
   done = [this, bytes = sidecar_.started_bytes(), then = std::move(done)](const Status& saved) {
     --running_saves_;
     if (saved.ok()) sidecar_.on_saved(bytes);
-    if (failed_by_shortage(saved)) sidecar_.mark_stale();
     if (then) then(saved);
   };
   tail_.writer().enqueue_barrier([this, self = tasks_.keep_alive(), checkpoint, end, is_awaited,

@@ -42,7 +42,8 @@ class CheckpointScheduler {
   struct Backlog {
     std::int64_t file_bytes = 0;  ///< in segment files
     std::int64_t tail_bytes = 0;  ///< in memory; a save has to write them
-    /// The part of `file_bytes` that no running save covers; 0 if a save costs more than its scan.
+    /// The part of `file_bytes` that no running save covers; 0 if a save costs more than its scan,
+    /// or has failed.
     std::int64_t due_bytes = 0;
   };
   Backlog backlog() const;
@@ -58,6 +59,8 @@ class CheckpointScheduler {
   FinalFiles final_files(bool left_deleted);
 
  private:
+  /// After a failure, BackgroundTasks decides when the next save starts.
+  bool may_save() const { return !background_.is_failing(BackgroundTask::kCheckpoint); }
   std::int64_t checkpoint_high_watermark(std::int64_t now_ns);
   std::int64_t estimate_save_bytes() const;
   bool is_save_worthwhile(std::int64_t scan_bytes) const;
@@ -65,6 +68,7 @@ class CheckpointScheduler {
   const LogEnvironment& env_;
   const LogMetadata& metadata_;
   LogTasks& tasks_;
+  const BackgroundTasks& background_;
   const SegmentSet& segments_;
   DerivedFileWriter& derived_files_;
   SidecarBuilder& sidecar_;

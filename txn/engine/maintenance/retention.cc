@@ -330,7 +330,7 @@ std::int64_t Retention::tick() {
 /// A later tick finds the segments that cannot be deleted yet.
 Task<Status> Retention::free_deleted() {
   if (has_deleted_segments()) {
-    derived_files_.retry_seal();
+    if (background_.may_start(BackgroundTask::kIndexes)) derived_files_.retry_seal();
     ONCELOG_CO_TRY(co_await drop_deleted_segments());
   } else if (should_roll_deleted()) {
     ONCELOG_CO_TRY(

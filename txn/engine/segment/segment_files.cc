@@ -69,7 +69,9 @@ Status truncate_file(FileSystem& files, const std::string& directory, Offset bas
   const std::string path = directory + '/' + file_name(FileKind::kLog, base_offset);
   ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kRead));
   std::int64_t position = 0;
-  if (base_offset < options.offset) {
+  // After a truncation inside a batch, a failed roll leaves an empty segment at the end of the
+  // data.
+  if (base_offset < options.data_end) {
     if (base_offset != options.summary.base_offset)
       return make_error(ErrorCode::kDamaged, "the segment is missing or unknown").at(path);
     ONCELOG_TRY_ASSIGN(position, truncation_position(*file, options));

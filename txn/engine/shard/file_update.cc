@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "index/derived_file.h"
+#include "index/sidecar.h"
 #include "storage/base/assert.h"
 #include "storage/io/os_error.h"
 #include "storage/scheduler/io_scheduler.h"
@@ -127,7 +128,9 @@ Status apply_change(FileSystem& files, const FileUpdate& update, const FileChang
     return as_rewritable(file->sync());
   }
   if (change.bytes) return replace_file(files, directory, change.name, *change.bytes, false);
-  if (!writes_file(update, change.name)) return remove_if_exists(files, path);
+  // A temporary file is overwritten in place, so a segment that a page pins must not become one.
+  if (change.name != kSidecarFile || !writes_file(update, change.name))
+    return remove_if_exists(files, path);
   Status renamed = files.rename(path, directory + '/' + temp_file_name(change.name));
   if (!renamed.ok() && renamed.error().code == ErrorCode::kNotFound) return {};
   return renamed;

@@ -26,6 +26,7 @@ constexpr std::array<BackgroundPolicy, kBackgroundTaskCount> kBackgroundPolicies
     {"indexes", "save indexes", {1'000, 30'000}},
     {"checkpoint", "save the sidecar", {1'000, 30'000}},
     {"settings", "store the settings", {1'000, 5'000}},
+    {"epochs", "save the leader epochs", {1'000, 30'000}},
 }};
 
 std::size_t background_index(BackgroundTask task) {

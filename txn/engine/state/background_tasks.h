@@ -3,6 +3,9 @@
 // A cause is reported once, and again only after the tasks that it affected have succeeded. Each
 // task has its own backoff. On a full disk, the tasks that free space have none.
 //
+// Once a save has failed, nothing else repeats it, unless a caller waits for the result. On a full
+// disk, a retry by every append would write the same large file thousands of times.
+//
 // THREADS  the shard's driver.
 #pragma once
 
@@ -31,8 +34,9 @@ enum class BackgroundTask : std::uint8_t {
   kIndexes,     ///< saves the derived files of sealed segments
   kCheckpoint,  ///< saves the sidecar
   kSettings,
+  kEpochs,  ///< saves the leader epoch file
 };
-inline constexpr std::size_t kBackgroundTaskCount = 7;
+inline constexpr std::size_t kBackgroundTaskCount = 8;
 
 class BackgroundTasks {
  public:

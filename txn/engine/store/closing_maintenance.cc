@@ -28,7 +28,6 @@ class ClosingMaintenance {
         control_(control),
         deadline_ns_(now_ns() + std::min(budget_ms, kMsMax) * kMillisecondNs) {}
 
-  void expire_producers(const Logs& logs) const;
   Status upload_due(const Logs& logs) const;
   void confirm_expired(const Logs& logs) const;
   Status free_space(const Logs& logs) const;
@@ -73,14 +72,6 @@ Status ClosingMaintenance::run_on_each(const Logs& logs, const Work& work) const
     if (progress->waiter != nullptr)
       control_.post_at(deadline_ns_, [progress] { progress->end(); });
   });
-}
-
-void ClosingMaintenance::expire_producers(const Logs& logs) const {
-  if (options_.producer_expiry_interval_ms == 0) return;
-  static_cast<void>(run_on_each(logs, [](LogCore& log, const std::function<void()>& done) {
-    static_cast<void>(log.expire_producers());
-    done();
-  }));
 }
 
 Status ClosingMaintenance::upload_due(const Logs& logs) const {
@@ -200,7 +191,6 @@ void maintain_before_close(const StoreOptions& options, Shard& control,
                            std::int64_t spent_ms) {
   if (!maintains_at_close(options) || logs.empty()) return;
   const ClosingMaintenance maintenance(options, control, options.close_maintenance_ms - spent_ms);
-  maintenance.expire_producers(logs);
   if (maintenance.free_space(logs).ok()) static_cast<void>(maintenance.compact_due(logs));
 }
 

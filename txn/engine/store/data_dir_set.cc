@@ -14,6 +14,7 @@
 #include "storage/base/assert.h"
 #include "storage/base/message_text.h"
 #include "storage/base/unknown_version.h"
+#include "storage/io/held_space.h"
 #include "storage/io/shortage.h"
 #include "storage/journal/journal_file.h"
 #include "txn/engine/datadir/node_identity.h"
@@ -245,6 +246,9 @@ Status DataDirSet::prepare(DataDir& data_dir, const std::optional<MetaProperties
   replay.has_vanished = [&](const TopicPartition& name) {
     return recovery.has_vanished(data_dir, name);
   };
+  replay.claim_log = [&](const TopicPartition& name) {
+    return claims_.claim(io_.files(), {&data_dir, partition_path(data_dir, name)});
+  };
   replay.topics = startup.replayed_topics;
   replay.on_progress = [this](std::int64_t bytes) {
     events_.report({StoreProgress::Phase::kReplaying, bytes});
@@ -385,7 +389,7 @@ std::vector<DataDirSummary> DataDirSet::summaries() const {
     if (data_dir->reserve().is_full()) summary.state = DataDirSummary::State::kFull;
     if (data_dir->has_failed()) summary.state = DataDirSummary::State::kFailed;
     const Result<std::int64_t> free_bytes = io_.files().free_bytes(data_dir->path());
-    if (free_bytes.ok()) summary.free_bytes = *free_bytes;
+    if (free_bytes.ok() && *free_bytes != kUnknownFreeBytes) summary.free_bytes = *free_bytes;
     summary.reserve_bytes = data_dir->reserve().held_bytes();
   }
   for (const UnavailableDirectories::Directory& directory : unavailable_.all())
@@ -441,6 +445,7 @@ void DataDirSet::stop_background_work() {
 }
 
 Status DataDirSet::unlock() {
+  claims_.release_all();
   Status first;
   for (const std::unique_ptr<DataDir>& data_dir : data_dirs_)
     keep_first_error(first, data_dir->remove_borrowed_lock_file());

@@ -21,6 +21,7 @@
 #include "txn/engine/datadir/catalog.h"
 #include "txn/engine/datadir/catalog_recovery.h"
 #include "txn/engine/datadir/data_dir.h"
+#include "txn/engine/datadir/directory_claims.h"
 #include "txn/engine/datadir/partition_directory.h"
 #include "txn/engine/datadir/startup_scan.h"
 #include "txn/engine/datadir/store_io.h"
@@ -81,6 +82,7 @@ class DataDirSet {
   void abandon_replays();
   /// Unlocks without writing checkpoints. REQUIRES: all logs are closed or abandoned.
   void abandon();
+  DirectoryClaims& claims() { return claims_; }
 
  private:
   Result<std::optional<MetaProperties>> lock_and_check(StartupScan& scan,
@@ -106,6 +108,7 @@ class DataDirSet {
   std::vector<DataDir*> started_;  // those that did not fail during `open`
   UnavailableDirectories unavailable_;
   Catalog catalog_;
+  DirectoryClaims claims_;
   std::vector<std::unique_ptr<DataShard>> shards_;
   std::map<const DataDir*, ShardAssignment> assignments_;  // one for each of `started_`
   std::vector<std::string> notes_;

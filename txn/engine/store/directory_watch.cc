@@ -36,7 +36,9 @@ DirectoryWatch::DirectoryWatch(DataDir& data_dir, Shard& shard, const EventSink&
 void DirectoryWatch::tick() {
   if (is_stopped_) return;
   report_space();
-  if ((data_dir_.take_probe_request() || data_dir_.last_write_failed()) && !is_suspect_) {
+  const bool repeats_write =
+      data_dir_.last_write_failed() && clock_.monotonic_ns() >= write_failures_.retry_ns();
+  if ((data_dir_.take_probe_request() || repeats_write) && !is_suspect_) {
     is_suspect_ = true;
     next_ns_ = clock_.monotonic_ns();
   }
@@ -120,7 +122,24 @@ void DirectoryWatch::report_refill(const Status& refilled) {
   }
 }
 
+/// Any other error takes the directory offline, which has an event of its own.
+void DirectoryWatch::report_write(const Status& written) {
+  if (written.ok()) {
+    write_failures_ = FailureStreak();
+    return;
+  }
+  const Error& error = written.error();
+  if (error.code != ErrorCode::kDiskFull && !is_shortage(error)) return;
+  const bool is_reported = write_failures_.knows_cause(error);
+  write_failures_.add(error, clock_.monotonic_ns(), {kProbeNs / kMs, kProbeNs / kMs});
+  if (is_reported) return;
+  events_.emit(StoreEvent::Kind::kWarning, {},
+               data_dir_.path() +
+                   ": cannot save the offset checkpoints, and will retry: " + to_string(error));
+}
+
 void DirectoryWatch::end_probe(const Status& probed) {
+  report_write(data_dir_.last_write_failed() ? probed : Status());
   if (probed.ok() || probed.error().code == ErrorCode::kDiskFull) {
     is_suspect_ = false;
     failed_probes_ = 0;

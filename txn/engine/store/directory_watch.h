@@ -39,6 +39,7 @@ class DirectoryWatch {
   void probe_or_refill();
   void report_refill(const Status& refilled);
   void run(std::function<Status()> work, std::function<void(Status)> then);
+  void report_write(const Status& written);
   void end_probe(const Status& probed);
 
   DataDir& data_dir_;
@@ -50,6 +51,7 @@ class DirectoryWatch {
   bool is_suspect_ = false;
   std::size_t failed_probes_ = 0;  // consecutive
   FailureStreak refill_failures_;
+  FailureStreak write_failures_;
   std::int64_t next_ns_;
   // The whole reserve at the last refill. The first one waits for `next_ns_`.
   std::int64_t demanded_bytes_ = INT64_MAX;

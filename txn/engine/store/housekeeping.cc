@@ -46,7 +46,10 @@ Housekeeping::Housekeeping(const StoreOptions& options, Clock& clock, Shard& sha
       uploads_{options.remote.store ? options.remote.interval_ms : 0, kChecksPerTick,
                clock.monotonic_ns()},
       measurement_{options.reserve_bytes > 0 ? kMeasurementMs : 0, kChecksPerTick,
-                   clock.monotonic_ns()} {}
+                   clock.monotonic_ns()} {
+  // The open has just expired producers. Those that it spared get a whole interval to retry.
+  expiry_.has_run = true;
+}
 
 void Housekeeping::tick(const LogRegistry& logs) {
   advance(retention_, logs, start_retention);

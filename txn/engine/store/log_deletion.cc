@@ -48,6 +48,8 @@ Status begin_deletion(Io& io, DataDirSet& directories, const TopicPartition& nam
   }
   DataDir& home = *log.location.data_dir;
   ONCELOG_TRY(home.failure());
+  ONCELOG_TRY(
+      directories.claims().claim_to_delete(io.files(), log.location, directories.data_dirs()));
   ONCELOG_TRY(catalog.confirm_id(home));
   log.is_unclean = true;
   home.note_data_loss();
@@ -145,6 +147,7 @@ std::vector<Status> delete_together(Io& io, DataDirSet& directories, LogRegistry
     Shard* const shard = &directories.shard_of(*deletion.renamed.data_dir, deletion.name).shard();
     if (std::ranges::find(shards, shard) == shards.end()) shards.push_back(shard);
   }
+  directories.claims().release_unused(files);
   for (Shard* const shard : shards)
     static_cast<void>(shard->drain_callbacks());  // fails only inside a callback
   return results;

@@ -340,7 +340,10 @@ Status LogOpener::choose_directory(Opening& opening, Mode mode,
                      directories_.choose_for_new_log(log_counts, opening.allowed_dirs));
   const std::string path = data_dir->path() + '/' + to_string(opening.name);
   const Result<FileStat> found = environment_.files->stat(path);
-  if (found.ok()) return appeared_after_startup(path);
+  if (found.ok()) {
+    ONCELOG_TRY(check_own_name(*environment_.files, *data_dir, opening.name));
+    return appeared_after_startup(path);
+  }
   if (found.error().code != ErrorCode::kNotFound) return found.error();
   DirectoryJournal& journal = directories_.shard_of(*data_dir, opening.name).journal();
   ONCELOG_TRY(journal.void_deleted(opening.name));
@@ -382,6 +385,7 @@ Status LogOpener::check_and_load(Opening& opening) const {
   // Recovering a log whose journal entries were not restored would drop acknowledged records.
   ONCELOG_TRY(data_dir.failure());
   ONCELOG_TRY(data_dir.replayed_journal().failure(opening.name));
+  ONCELOG_TRY(directories_.claims().claim(*environment_.files, opening.log.location));
   ONCELOG_TRY(resolve_legacy_move_source(
       *environment_.files, opening.log.location.directory,
       [this](const std::string& path) { return directories_.find_online(path).ok(); }));
@@ -425,6 +429,8 @@ Status LogOpener::create(Opening& opening) const {
     create_all_in(*data_dir, {&opening, 1});
     return opening.status;
   }
+  ONCELOG_TRY(check_own_name(*environment_.files, *data_dir, opening.name));
+  ONCELOG_TRY(directories_.claims().claim(*environment_.files, location));
   // The directory has appeared since the store was opened. Checkpoints may remain of an earlier log
   // of this name that was not deleted completely.
   ONCELOG_TRY(data_dir->forget(opening.name));
@@ -509,6 +515,8 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   DataDir& data_dir = *log.location.data_dir;
   RecoverOptions options = recover_options_of(opening.options);
   options.now_ms = environment_.clock->wall_ms();
+  // A tool cannot know the limit of the broker whose directory it changes.
+  options.expires_producers = !options_.maintenance;
   options.clock = environment_.clock;
   options.sole_writer = opening.options.sole_writer;
   ONCELOG_TRY(data_dir.reconcile(name));
