@@ -17,7 +17,7 @@ set(ONCELOG_UNITY_GROUPS
   "broker=tools/(broker|common/metadata)"
   "bench=tools/bench"
   "simulated_cluster=tools/torture/cluster"
-  "simulated_torture=tools/torture/(load|mutants|sim|store)"
+  "simulated_torture=tools/torture/(load|mutants|producers|sim|store)"
   "torture=tools/torture"
   "tools=tools/"
   "log_tests=tests/txn/(append|log|read|segment|records)"

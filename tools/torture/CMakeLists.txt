@@ -49,6 +49,8 @@ add_library(oncelog_torture STATIC
   sim/run.cc
   sim/scan_check.cc
   sim/security_run.cc
+  producers/producer_model.cc
+  producers/producer_workload.cc
   sim/seeds.cc
   sim/shrink.cc
   txn/commit_settings.cc

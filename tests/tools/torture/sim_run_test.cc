@@ -238,6 +238,16 @@ TEST(SecurityWorkload, PassesAndCountsItsStatesSeparately) {
   EXPECT_EQ(tally.states, 0U);
 }
 
+TEST(ProducerWorkload, PassesAndChecksRetriesAndPinnedPages) {
+  Tally tally;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed)
+    tally.add(run_seed({.seed = seed, .workloads = Workloads::kProducers}).tally);
+  EXPECT_EQ(tally.violations, 0U) << tally.failures.front().violation.what;
+  EXPECT_GT(tally.producer_states, 500U);
+  EXPECT_GT(tally.checks.of(Invariant::kSequenceTwice), 100U);
+  EXPECT_GT(tally.checks.of(Invariant::kValueChanged), 100U);
+}
+
 TEST(SecurityWorkload, FindsAMissingSync) {
   for (const char* const fault : {"security-unsynced", "security-name-unsynced"}) {
     const Tally tally = run_security_seeds(fault);

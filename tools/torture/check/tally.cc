@@ -22,6 +22,7 @@ void Tally::add(const Tally& other) {
   states += other.states;
   store_states += other.store_states;
   security_states += other.security_states;
+  producer_states += other.producer_states;
   corruption_states += other.corruption_states;
   tiered_states += other.tiered_states;
   producer_commits += other.producer_commits;

@@ -59,6 +59,7 @@ struct Tally {
   std::uint64_t single_frame_commits = 0;  ///< of those, see `StoreMetrics`
   /// Of `store_states`, those of a store that had treated its device as fast.
   std::uint64_t fast_device_states = 0;
+  std::uint64_t producer_states = 0;  ///< restarts of the producer workload; not part of `states`
 
   void add(const Tally& other);
   void fail(Failure failure);

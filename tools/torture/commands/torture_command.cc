@@ -43,7 +43,7 @@ struct TortureSeedArguments {
 };
 
 constexpr const char* kWorkloadHelp =
-    "run only this workload: log, store, security, corruption, tiered or mixed";
+    "run only this workload: log, store, security, producers, corruption, tiered or mixed";
 
 constexpr const char* kSkipStepsHelp =
     "leave out these steps of the simulated store, separated by commas";
@@ -52,13 +52,15 @@ Result<torture::Workloads> parse_workload(const std::string& name) {
   if (name.empty()) return torture::Workloads::kBoth;
   if (name == "log") return torture::Workloads::kLog;
   if (name == "store") return torture::Workloads::kStore;
+  if (name == "producers") return torture::Workloads::kProducers;
   if (name == "security") return torture::Workloads::kSecurity;
   if (name == "corruption") return torture::Workloads::kCorruption;
   if (name == "tiered") return torture::Workloads::kTiered;
   if (name == "mixed") return torture::Workloads::kMixed;
   return make_error(
       ErrorCode::kInvalidArgument,
-      "--workload must be log, store, security, corruption, tiered or mixed, got '" + name + "'");
+      "--workload must be log, store, security, producers, corruption, tiered or mixed, got '" +
+          name + "'");
 }
 
 Result<torture::RunOptions> choose_run(const std::string& workload, const std::string& skipped) {

@@ -59,6 +59,7 @@ Json coverage_json(const Tally& tally) {
        {"shared_journal_percent", rounded(percent(tally.shared_journal, tally.states))},
        {"store_workload_percent", rounded(percent(tally.store_states, tally.states))},
        {"security_crash_states", tally.security_states},
+       {"producer_restarts", tally.producer_states},
        {"operations_median", tally.operations_median()},
        {"fault_percent", faults},
        {"corruption_crash_states", tally.corruption_states},
@@ -146,6 +147,7 @@ void print_summary(const SeedsResult& result) {
   print_line("workload:              simulated store {:.1f} %, otherwise log",
              percent(tally.store_states, tally.states));
   print_line("security workload:     {} further crash states", tally.security_states);
+  print_line("producer workload:     {} further restarts", tally.producer_states);
   print_line(
       "with corruption:       {} of the crash states, {} combinations of operations and faults",
       tally.corruption_states, tally.combinations.size());

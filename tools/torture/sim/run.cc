@@ -14,6 +14,7 @@
 #include "tools/torture/harness/sim_crash.h"
 #include "tools/torture/load/fault_rules.h"
 #include "tools/torture/load/workload.h"
+#include "tools/torture/producers/producer_workload.h"
 #include "tools/torture/sim/ack_check.h"
 #include "tools/torture/sim/crash_checker.h"
 #include "tools/torture/sim/describe.h"
@@ -508,11 +509,13 @@ store_level::StoreSwarm store_swarm_of(const RunOptions& options) {
 RunResult run_seed(const RunOptions& options) {
   const RepeatableNumbers repeatable_ids;
   if (options.workloads == Workloads::kSecurity) return {run_security_workload(options)};
+  if (options.workloads == Workloads::kProducers) return {run_producer_workload(options)};
   if (options.workloads == Workloads::kLog) return Run(options).run();
   RunResult result;
   if (options.workloads == Workloads::kBoth) {
     result = Run(options).run();
     result.tally.add(run_security_workload(options));
+    result.tally.add(run_producer_workload(options));
   }
   const store_level::StoreSwarm swarm = store_swarm_of(options);
   const store_level::StoreRunResult store = run_store_workload(

@@ -1,4 +1,4 @@
-// One seed of `torture sim`: the log workload, the security workload and the simulated store.
+// One seed of `torture sim`: the log, security and producer workloads, and the simulated store.
 //
 // A run of the log workload is a configuration and a list of operations, both drawn from the seed.
 // The disk is cloned at some I/O operations, and each clone is crashed, recovered and checked. The
@@ -24,8 +24,8 @@
 
 namespace oncelog::torture {
 
-/// kStore, kCorruption, kTiered and kMixed are subsets of the simulated store. kBoth runs the log
-/// and security workloads, and the subset that the seed draws.
+/// kStore, kCorruption, kTiered and kMixed are subsets of the simulated store. kBoth runs the log,
+/// security and producer workloads, and the subset that the seed draws.
 enum class Workloads : std::uint8_t {
   kBoth,
   kLog,
@@ -33,7 +33,8 @@ enum class Workloads : std::uint8_t {
   kSecurity,
   kCorruption,
   kTiered,
-  kMixed
+  kMixed,
+  kProducers
 };
 
 struct RunOptions {

@@ -84,8 +84,9 @@ class Pool {
  private:
   std::optional<std::uint64_t> take() {
     const std::lock_guard lock(mutex_);
-    const std::uint64_t states =
-        options_.workloads == Workloads::kSecurity ? so_far_.security_states : so_far_.states;
+    std::uint64_t states = so_far_.states;
+    if (options_.workloads == Workloads::kSecurity) states = so_far_.security_states;
+    if (options_.workloads == Workloads::kProducers) states = so_far_.producer_states;
     if (options_.states > 0 && states >= options_.states) return std::nullopt;
     const std::optional<std::uint64_t> seed = seeds_.next();
     if (seed) started_.try_emplace(*seed);

@@ -46,9 +46,9 @@ std::optional<Shrunk> shrink_list(RunOptions run, std::optional<List> RunOptions
   }
 }
 
-/// The security workload has at most nine changes.
-std::optional<Shrunk> unshrunk_security_failure(RunOptions run) {
-  run.workloads = Workloads::kSecurity;
+/// For the security and producer workloads, whose runs are short.
+std::optional<Shrunk> unshrunk_failure(RunOptions run, Workloads workload) {
+  run.workloads = workload;
   const std::optional<Failure> failure = failure_of(run, std::nullopt);
   if (!failure) return std::nullopt;
   return Shrunk{run, *failure, 0, 0, 1};
@@ -60,7 +60,8 @@ std::optional<Shrunk> shrink(const RunOptions& options,
                              const std::function<void(std::size_t)>& progress) {
   RunOptions run = options;
   run.trace = nullptr;
-  if (options.workloads == Workloads::kSecurity) return unshrunk_security_failure(run);
+  if (options.workloads == Workloads::kSecurity || options.workloads == Workloads::kProducers)
+    return unshrunk_failure(run, options.workloads);
   if (options.workloads == Workloads::kBoth || options.workloads == Workloads::kLog) {
     run.workloads = Workloads::kLog;
     if (!run.operations) run.operations = draw_operations(draw_swarm(run.seed));
@@ -75,7 +76,8 @@ std::optional<Shrunk> shrink(const RunOptions& options,
   if (!run.steps) run.steps = draw_steps(swarm);
   std::optional<Shrunk> shrunk = shrink_list(run, &RunOptions::steps, progress);
   if (shrunk || options.workloads != Workloads::kBoth) return shrunk;
-  return unshrunk_security_failure(run);
+  shrunk = unshrunk_failure(run, Workloads::kSecurity);
+  return shrunk ? shrunk : unshrunk_failure(run, Workloads::kProducers);
 }
 
 }  // namespace oncelog::torture

@@ -1,0 +1,414 @@
+// The steps of the workload, its faults, and its restarts.
+#include "tools/torture/producers/producer_workload.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <deque>
+#include <string>
+#include <utility>
+
+#include "oncelog/control_record.h"
+#include "oncelog/store.h"
+
+#include "tools/torture/harness/sim_crash.h"
+#include "tools/torture/producers/producer_model.h"
+
+namespace oncelog::torture {
+namespace {
+
+using store_level::draw_offset;
+using store_level::kHourMs;
+using store_level::one_of;
+
+constexpr std::int64_t kExpirationMs = 24 * kHourMs;
+constexpr std::int64_t kExpiryIntervalMs = 600'000;
+constexpr ProducerId kFirstTransactionalId = 3;  // lower ids are idempotent
+constexpr ProducerId kProducerIds = 5;
+
+/// A page that a slow consumer holds, and the bytes that its first file range had.
+struct PinnedPage {
+  FetchBuffer buffer;
+  FetchPage page;
+  std::vector<std::byte> bytes;
+
+  std::vector<std::byte> read() const {
+    const FileRange& range = page.file_ranges().front();
+    std::vector<std::byte> found(static_cast<std::size_t>(range.bytes));
+    const Result<std::size_t> count = range.file->read_at(range.position, found);
+    found.resize(count.ok() ? *count : 0);
+    return found;
+  }
+};
+
+class ProducerWorkload {
+ public:
+  explicit ProducerWorkload(const RunOptions& options)
+      : options_(options),
+        random_(sim::Random(options.seed ^ 0x70726F64U).next()),
+        machine_(options.wrap_io, random_.percent(50)) {
+    log_options_.segment_bytes = one_of<std::int64_t>(random_, {400, 900});
+    log_options_.segment_index_bytes = 4096;
+    log_options_.cleanup_compact = random_.percent(75);
+    log_options_.cleaner_memory_bytes_max = 16 << 10;
+    log_options_.retention_ms = -1;
+    log_options_.delete_retention_ms = 1000;
+    log_options_.file_delete_delay_ms = 0;
+    log_options_.producer_expiration_ms = kExpirationMs;
+    store_options_.data_dirs = {"/one", "/two"};
+    store_options_.driver = Driver::kCaller;
+    store_options_.recovery_threads = 1;
+    store_options_.reserve_bytes = random_.percent(50) ? 0 : 64 << 10;
+    store_options_.journal_bytes_max = 64 << 10;
+    store_options_.commit =
+        one_of(random_, {CommitStrategy::kPerLog, CommitStrategy::kSharedJournal});
+    store_options_.producer_expiry_interval_ms = random_.percent(50) ? kExpiryIntervalMs : 0;
+    store_options_.listener = [this](const StoreEvent& event) {
+      if (event.kind == StoreEvent::Kind::kDamaged)
+        fail({Invariant::kFalseAlarm, 0, event.message});
+    };
+  }
+
+  Tally run() {
+    start();
+    for (std::uint64_t left = 30 + random_.below(50); left > 0 && tally_.violations == 0; --left)
+      run_step();
+    drop_process(SimCrash());
+    return tally_;
+  }
+
+ private:
+  using Expiry = ProducerModel::Expiry;
+  struct Step {
+    const char* name;
+    Status (ProducerWorkload::*run)();
+    std::uint64_t weight;  // of 100
+  };
+
+  void run_step() {
+    static constexpr std::array kSteps{Step{"append", &ProducerWorkload::append, 34},
+                                       Step{"marker", &ProducerWorkload::end_transaction, 14},
+                                       Step{"retry", &ProducerWorkload::retry, 5},
+                                       Step{"roll", &ProducerWorkload::roll, 6},
+                                       Step{"compact", &ProducerWorkload::compact, 9},
+                                       Step{"delete_records", &ProducerWorkload::delete_records, 3},
+                                       Step{"truncate", &ProducerWorkload::truncate, 8},
+                                       Step{"pin", &ProducerWorkload::pin, 5},
+                                       Step{"move", &ProducerWorkload::move, 1},
+                                       Step{"hours", &ProducerWorkload::pass_hours, 6},
+                                       Step{"lost_response", &ProducerWorkload::lose_response, 2},
+                                       Step{"restart", &ProducerWorkload::restart, 7}};
+    const Step* step = kSteps.data();
+    for (std::uint64_t at = random_.below(100); at >= step->weight; ++step)
+      at -= step->weight;
+    step_name_ = step->name;
+    trace("step " + step_name_);
+    const bool has_fault = random_.percent(12);
+    if (has_fault) arm_fault();
+    const Status status = (this->*step->run)();
+    const bool is_disturbed = machine_.met_fault() || machine_.has_crashed();
+    if (!status.ok()) trace(to_string(status.error()));
+    if (!status.ok() && !is_disturbed)
+      return fail({Invariant::kUnexpectedError, 0, to_string(status.error())});
+    if (is_disturbed) model_.lose_times(now_ms(), true);
+    // A failed roll changes no record, so the log must go on once the cause has passed.
+    const bool continues = log_ != nullptr && !machine_.has_crashed() &&
+                           (status.ok() || step->run == &ProducerWorkload::roll);
+    machine_.clear_faults();
+    machine_.reboot();
+    if (!continues) {
+      crash();
+      return start();
+    }
+    if (is_disturbed) idle(1500);
+    if (is_disturbed) model_.lose_times(now_ms(), true);
+    check(Expiry::kNone);
+  }
+
+  void arm_fault() {
+    const std::uint64_t kind = random_.below(4);
+    trace("  with fault " + std::to_string(kind));
+    if (kind < 2) return machine_.crash_after(random_.below(8U << random_.below(5)));
+    if (kind == 2) return machine_.fill_disk(one_of<std::int64_t>(random_, {0, 4 << 10}));
+    machine_.inject({.on = FaultPoint::kCreate,
+                     .file = one_of(random_, {"*snapshot*", "*sidecar*", "*index*", "*.log"}),
+                     .times = -1,
+                     .sys_errno = EMFILE},
+                    FaultKind::kNoDescriptors);
+  }
+
+  TimestampMs draw_timestamp() {
+    return now_ms() - one_of<std::int64_t>(random_, {0, 0, 20 * kHourMs, 100 * kHourMs});
+  }
+
+  /// Continues what the log knows of the producer. If it knows nothing, the id starts anew.
+  Result<Buffer> draw_batch(ProducerId id) {
+    ONCELOG_TRY_ASSIGN(const LogState state, log_->state());
+    RecordBatchOptions options;
+    if (id != kNoProducerId) {
+      options = {.producer = {id, model_.epoch_of(id)},
+                 .base_sequence = 0,
+                 .transactional = id >= kFirstTransactionalId};
+      const auto known = std::ranges::find(state.producers, id, &ProducerInfo::producer_id);
+      if (known != state.producers.end()) {
+        options.producer.epoch = known->epoch;
+        if (!known->batches.empty())
+          options.base_sequence = known->batches.back().last_sequence + 1;
+      }
+    }
+    RecordBatchBuilder builder(options);
+    const TimestampMs timestamp = draw_timestamp();
+    for (std::uint64_t left = 1 + random_.below(3); left > 0; --left) {
+      const std::string key = std::to_string(random_.below(4));
+      const std::string value = std::to_string(random_.next());
+      builder.add({.timestamp_ms = timestamp, .key = key, .value = value});
+    }
+    return std::move(builder).finish();
+  }
+
+  Status store(Buffer batch, AppendOrigin origin) {
+    ONCELOG_TRY_ASSIGN(const RecordBatchView view, RecordBatchView::parse(batch.bytes()));
+    BatchHeader header = view.header();
+    header.base_offset = log_->offsets().log_end;
+    trace("  producer " + std::to_string(header.producer_id) + " epoch " +
+          std::to_string(header.producer_epoch) + " at " + std::to_string(header.base_offset));
+    model_.append({header, {batch.bytes().begin(), batch.bytes().end()}, now_ms()});
+    ONCELOG_TRY_ASSIGN(const AppendResult result,
+                       log_->append(std::move(batch), {.origin = origin}));
+    if (result.duplicate) fail({Invariant::kAcknowledgedLost, 0, "a new batch is a duplicate"});
+    model_.append_returned(header.producer_id, now_ms());
+    return {};
+  }
+
+  Status append() {
+    ONCELOG_TRY_ASSIGN(Buffer batch, draw_batch(draw_offset(-1, kProducerIds - 1, random_)));
+    return store(std::move(batch), AppendOrigin::kClient);
+  }
+
+  /// A higher epoch stands for a timeout, or for transaction version 2.
+  Status end_transaction() {
+    ONCELOG_TRY_ASSIGN(const LogState state, log_->state());
+    if (state.open_txns.empty()) return append();
+    const ProducerId id = state.open_txns[random_.below(state.open_txns.size())].producer_id;
+    ProducerEpoch epoch = std::ranges::find(state.producers, id, &ProducerInfo::producer_id)->epoch;
+    if (random_.percent(50)) ++epoch;
+    const ControlType type = random_.percent(60) ? ControlType::kAbort : ControlType::kCommit;
+    return store(make_end_txn_marker({id, epoch}, {type, 0}, draw_timestamp()),
+                 AppendOrigin::kCoordinator);
+  }
+
+  Status expect_duplicate(const ProducerModel::Batch& batch) {
+    ONCELOG_TRY_ASSIGN(const AppendResult result, log_->append(Buffer(batch.bytes)));
+    tally_.checks.count(Invariant::kSequenceTwice);
+    if (!result.duplicate || result.first_offset != batch.header.base_offset) {
+      fail(
+          {Invariant::kSequenceTwice, 0,
+           "the retry of offset " + std::to_string(batch.header.base_offset) + " is stored again"});
+    }
+    return {};
+  }
+
+  Status retry() {
+    const auto* const batch = model_.retriable(draw_offset(0, kProducerIds - 1, random_), now_ms());
+    return batch == nullptr ? Status() : expect_duplicate(*batch);
+  }
+
+  /// The process dies right after an append, and returns days later.
+  Status lose_response() {
+    machine_.clear_faults();
+    machine_.reboot();
+    ONCELOG_TRY_ASSIGN(Buffer bytes, draw_batch(0));
+    ONCELOG_TRY(store(std::move(bytes), AppendOrigin::kClient));
+    const ProducerModel::Batch batch = *model_.retriable(0, now_ms());
+    crash();
+    machine_.clock().advance_ms(2 * kExpirationMs);
+    ONCELOG_TRY(open());
+    return expect_duplicate(batch);
+  }
+
+  Status roll() { return log_->roll().status(); }
+
+  /// The passes remove a transaction's records, empty its marker, and remove that.
+  Status compact() {
+    if (!log_options_.cleanup_compact) return {};
+    for (std::uint64_t left = 1 + random_.below(4); left > 0; --left) {
+      model_.allow_compaction(log_->offsets().log_end);
+      if (random_.percent(50)) ONCELOG_TRY(roll());
+      ONCELOG_TRY(log_->compact().status());
+      machine_.clock().advance_ms(1500);
+    }
+    return {};
+  }
+
+  Status delete_records() {
+    const LogOffsets offsets = log_->offsets();
+    const Offset offset = draw_offset(offsets.log_start, offsets.high_watermark, random_);
+    ONCELOG_TRY(log_->delete_records(std::min(offset, offsets.log_start + 12)).status());
+    return log_->apply_retention().status();
+  }
+
+  Status truncate() {
+    const LogOffsets offsets = log_->offsets();
+    const Offset lowest = random_.percent(70) ? offsets.log_end - 10 : 0;
+    const Offset offset =
+        draw_offset(std::max(lowest, offsets.log_start), offsets.log_end, random_);
+    trace("  to " + std::to_string(offset));
+    if (random_.percent(6)) return truncate_fully();
+    model_.begin_truncation(offset, offsets.log_start, now_ms());
+    ONCELOG_TRY(log_->truncate(offset));
+    model_.end_at(log_->offsets().log_end);
+    return {};
+  }
+
+  /// To the base offset of a segment, whose file the new one replaces.
+  Status truncate_fully() {
+    machine_.clear_faults();
+    machine_.reboot();
+    ONCELOG_TRY_ASSIGN(const LogState state, log_->state());
+    model_ = ProducerModel(kExpirationMs);
+    return log_->truncate_fully(state.segments[random_.below(state.segments.size())].base_offset);
+  }
+
+  Status pin() {
+    if (pages_.size() == 3) pages_.pop_front();
+    const LogOffsets offsets = log_->offsets();
+    PinnedPage& pinned = pages_.emplace_back();
+    const Offset offset = draw_offset(offsets.log_start, offsets.log_end, random_);
+    Result<FetchPage> page =
+        log_->fetch({.offset = offset, .file_ranges_only = true}, pinned.buffer);
+    if (!page.ok() || page->file_ranges().empty()) {
+      pages_.pop_back();
+      return page.status();
+    }
+    pinned.page = std::move(page).value();
+    pinned.bytes = pinned.read();
+    return {};
+  }
+
+  Status move() {
+    model_.lose_times(now_ms(), true);
+    return store_->move_log(log_->name(), log_->directory().starts_with("/one") ? "/two" : "/one");
+  }
+
+  void idle(std::int64_t duration_ms) {
+    for (const TimestampMs end_ms = now_ms() + duration_ms;
+         now_ms() < end_ms && !machine_.has_crashed();)
+      store_->poll(100'000'000);
+  }
+
+  std::int64_t draw_hours_ms() { return one_of<std::int64_t>(random_, {1, 13, 13, 50}) * kHourMs; }
+
+  Status pass_hours() {
+    machine_.clock().advance_ms(draw_hours_ms());
+    const TimestampMs due_ms = now_ms();
+    const bool is_periodic = store_options_.producer_expiry_interval_ms > 0;
+    idle(300);
+    if (!is_periodic && random_.percent(40)) return {};
+    if (!is_periodic) ONCELOG_TRY(log_->expire_producers().status());
+    if (!machine_.met_fault() && !machine_.has_crashed()) check(Expiry::kAll, due_ms);
+    return {};
+  }
+
+  Status restart() {
+    if (random_.percent(40)) {
+      crash();
+    } else {
+      ONCELOG_TRY(store_->close());
+      const bool is_clean = !machine_.met_fault() && !machine_.has_crashed();
+      if (is_clean) model_.on_clean_close();
+      if (!is_clean) model_.lose_times(now_ms(), true);
+      drop_process(SimCrash());
+      if (is_clean && random_.percent(15)) remove_derived_files();
+    }
+    if (random_.percent(60)) machine_.clock().advance_ms(draw_hours_ms());
+    return open();
+  }
+
+  void remove_derived_files() {
+    const bool removes_snapshots = random_.percent(40);
+    trace(removes_snapshots ? "  without the sidecar and snapshots" : "  without the sidecar");
+    for (const std::string& path : machine_.disk().paths()) {
+      if (path.ends_with("oncelog.sidecar") || (removes_snapshots && path.ends_with(".snapshot")))
+        static_cast<void>(machine_.disk().remove_file(path));
+    }
+    model_.lose_times(now_ms(), true);
+    if (removes_snapshots) model_.lose_snapshots();
+  }
+
+  void crash() {
+    const SimCrash how = SimCrash::draw(random_, 50, kLossyPowerCuts);
+    trace("  " + how.describe());
+    model_.lose_times(now_ms(), how.power_loss.has_value());
+    drop_process(how);
+  }
+
+  void drop_process(const SimCrash& how) {
+    how.apply(machine_.disk());
+    pages_.clear();
+    log_ = nullptr;
+    store_ = nullptr;
+    store_options_.io = nullptr;
+  }
+
+  Status open() {
+    machine_.start_process(random_.next());
+    const TimestampMs due_ms = now_ms();
+    store_options_.io = machine_.io();
+    ONCELOG_TRY_ASSIGN(store_, Store::open(store_options_));
+    ONCELOG_TRY_ASSIGN(log_, store_->open_log({"t", 0}, log_options_));
+    ++tally_.producer_states;
+    model_.end_at(log_->offsets().log_end);
+    if (!machine_.met_fault() && !machine_.has_crashed()) check(Expiry::kSaved, due_ms);
+    return {};
+  }
+
+  void start() {
+    if (const Status opened = open(); !opened.ok())
+      fail({Invariant::kDoesNotOpen, 0, to_string(opened.error())});
+  }
+
+  /// The log has expired producers at `due_ms` or later.
+  void check(Expiry expiry, TimestampMs due_ms = 0) {
+    const Result<LogState> state = log_->state();
+    if (!state.ok()) return fail({Invariant::kUnexpectedError, 0, to_string(state.error())});
+    tally_.checks.count(Invariant::kLsoWrong);
+    if (const auto wrong = model_.check(*state, now_ms(), expiry, due_ms)) return fail(*wrong);
+    for (const PinnedPage& pinned : pages_) {
+      tally_.checks.count(Invariant::kValueChanged);
+      if (pinned.read() != pinned.bytes && !machine_.has_crashed())
+        return fail({Invariant::kValueChanged, 0, "a pinned file range has other bytes"});
+    }
+  }
+
+  void fail(Violation violation) {
+    if (tally_.violations > 0) return;
+    trace("VIOLATION: " + violation.what);
+    tally_.fail({options_.seed, tally_.producer_states, "producer workload: " + step_name_,
+                 std::move(violation)});
+  }
+
+  void trace(const std::string& line) const {
+    if (options_.trace) options_.trace("producers: " + line);
+  }
+  TimestampMs now_ms() const { return machine_.clock().wall_ms(); }
+
+  const RunOptions& options_;
+  sim::Random random_;
+  Machine machine_;
+  Tally tally_;
+  std::string step_name_ = "the first start";
+  ProducerModel model_{kExpirationMs};
+  StoreOptions store_options_;
+  LogOptions log_options_;
+  std::shared_ptr<Store> store_;
+  std::shared_ptr<Log> log_;
+  std::deque<PinnedPage> pages_;
+};
+
+}  // namespace
+
+Tally run_producer_workload(const RunOptions& options) {
+  return ProducerWorkload(options).run();
+}
+
+}  // namespace oncelog::torture

@@ -1,0 +1,16 @@
+// A workload of `torture sim` in which producer state outlives the batches that it came from.
+//
+// One log lives for weeks. Its producers use old timestamps and reuse their ids. It is compacted,
+// loses its oldest segments, and is truncated at any offset while pages pin its files. Any step can
+// meet a full disk, a failing file or a crash. It has its own disk and random numbers.
+#pragma once
+
+#include "tools/torture/check/tally.h"
+#include "tools/torture/sim/run.h"
+
+namespace oncelog::torture {
+
+/// Counts its restarts in `Tally::producer_states`, not in `Tally::states`.
+Tally run_producer_workload(const RunOptions& options);
+
+}  // namespace oncelog::torture
