@@ -1,4 +1,35 @@
-// The parts of JournalWriter that reclaim ring space, write void entries and remove the file.
+// The parts of JournalWriter that reclaim ring space, write cancellation records (*void entries*)
+// and remove the file.
+//
+// A log *holds* its entries until their batches are synced in its segments, and the ring's start
+// cannot pass a held entry. When the free part of the ring falls below `spare_bytes`, the older
+// half of the held frames is synced, or the oldest third on a fast device. A header then moves the
+// start.
+//
+// A journal that has failed cannot simply be deleted, because it may have the only durable copy of
+// acknowledged batches. Nor can it simply be left: a replay would bring back batches that a log has
+// truncated since, and no frame can be written to cancel them. So it passes through these states,
+// of which the middle three are all `kFailed`:
+//
+//   State     Changes when                                                        To
+//   kOpen     a write, sync or truncation of the file fails                       syncing
+//   kOpen     a cancellation does not fit, because a failed log pins the ring     syncing
+//   syncing   every log has written and synced its own segments                   kNone
+//   syncing   only failed logs, which cannot sync, still hold entries             kept
+//   kept      a log needs a cancellation, as before a truncation                  reduced
+//   kept, or  the last failed log is restored or deleted                          kNone
+//     reduced
+//   kNone     `tick` creates a new file, if the cause was temporary               kOpen
+//
+// In every state but `kOpen`, appends continue, and each log syncs its own segment. The file is
+// removed on the way to `kNone`, which also satisfies the waiting cancellations. To reduce it is to
+// replace it atomically with a copy that has only the failed logs' entries. Later cancellations are
+// appended to that copy. One for a partition that still holds entries fails with `kIo`.
+//
+// The temporary causes are a pinned ring, a lack of descriptors or memory, and a full disk, which
+// is tried again once a second. After any other error, the shard has no journal until the store is
+// reopened. The old file is never written again as a ring, because a failed sync may have dropped
+// its pages.
 #include <algorithm>
 #include <utility>
 
@@ -14,7 +45,8 @@ namespace {
 constexpr std::size_t kAgeTicks = 20;
 /// A header delays the next frame, so one that only records durable frames waits five seconds.
 constexpr std::size_t kUnrecordedTicksMax = 100;
-/// A peak of the load falls by this part in that time: to a tenth in about two minutes.
+/// The remembered peaks of the load lose 1/64 of their value each second, and so fall to a tenth in
+/// about two and a half minutes.
 constexpr std::int64_t kBusyDecay = 64;
 
 }  // namespace
@@ -23,11 +55,13 @@ std::uint64_t JournalWriter::oldest_held_frame() const {
   return held_.empty() ? next_sequence() : held_.oldest_frame();
 }
 
-/// The free space at which the segments are synced: enough for some seconds of frames. A syncfs
-/// writes the metadata of all logs in a burst that cannot be scheduled, so it should be rare.
+/// The free space in the ring below which the segments are synced: room for four seconds of frames,
+/// within 1/8 to 1/2 of the ring. That is as late as is safe, because a syncfs writes the metadata
+/// of all logs in a burst that cannot be scheduled.
 std::int64_t JournalWriter::spare_bytes(std::int64_t capacity) const {
   constexpr std::int64_t kSeconds = 4;
-  // A fast device has synced before the rest is used, and its tails grow longer meanwhile.
+  // A fast device finishes the syncs before the last quarter is used. Starting that late lets the
+  // write buffers grow, so fewer writes are needed.
   if (tails_.writes_bursts()) return capacity / 4;
   if (!driver_.scheduled || load_.ticks < kAgeTicks) return capacity / 2;
   return std::clamp(kSeconds * load_.frames.bytes_per_second(), capacity / 8, capacity / 2);
@@ -38,7 +72,8 @@ void JournalWriter::reclaim_space() {
   if (has_reported_pinned_ && !held_.is_oldest_failed()) has_reported_pinned_ = false;
   adjust_size();
   const std::uint64_t oldest = oldest_held_frame();
-  // New space is out of reach for frames that have wrapped around.
+  // Growth adds space at the end of the file. While the live frames wrap around, the next frame
+  // cannot reach it.
   const bool grows = can_grow() && frames_.ring().start() <= frames_.ring().end();
   const std::int64_t capacity =
       (grows ? size_.budget_bytes : frames_.ring().ready_end()) - kJournalDataBegin;
@@ -61,7 +96,8 @@ bool JournalWriter::can_share_sync(std::uint64_t goal) const {
          !held_.is_oldest_failed() && held_.oldest_frame() < goal;
 }
 
-/// A syncfs releases nothing of a log whose own sync is running, and so would have to be repeated.
+/// Whether the planned syncfs can start. It waits for the write buffers, and for a running sync of
+/// the oldest log: a syncfs releases no entry of such a log, and would have to be repeated.
 bool JournalWriter::is_shared_sync_due() const {
   if (shared_sync_.goal == 0 || !tails_.is_written_before(shared_sync_.goal)) return false;
   return held_.empty() || held_.oldest_frame() >= shared_sync_.goal || held_.is_oldest_failed() ||
@@ -90,7 +126,8 @@ void JournalWriter::sync_segments(std::uint64_t goal) {
   driver_.want_round();
 }
 
-/// After a failure, each segment's own sync shows whether it was affected.
+/// If the syncfs fails, it does not say which file was affected. It is then not used again, and
+/// each segment's own sync reports that.
 void JournalWriter::start_shared_sync() {
   shared_sync_.goal = 0;
   shared_sync_.is_running = true;
@@ -142,7 +179,8 @@ void JournalWriter::advance_start(bool force) {
   const bool announces_voids = header_.has_no_voids && !next.has_no_voids;
   next.file_bytes_min = frames_.ring().ready_end();
   next.start_position = frames_.position_of(next.start_sequence);
-  // An empty ring starts over, so that its end can be given up.
+  // If the file should shrink and the ring is empty, restart at its beginning, so that the end of
+  // the file can be truncated.
   if (is_oversized() && next.start_sequence == next_sequence())
     next.start_position = kJournalDataBegin;
   // A header delays the next frame, so growth is not recorded until that frame needs it.
@@ -194,8 +232,8 @@ void JournalWriter::void_entries(JournalLog& log, Offset end, std::function<void
   maybe_remove_file();
 }
 
-/// A caller waits for all running voids, because a late one would cancel the entries of a new log
-/// with the same topic id.
+/// Each caller waits for all cancellations in flight, not only its own. One that is written late
+/// would also cancel the entries of a new log with the same topic id.
 void JournalWriter::void_deleted(const TopicPartition& partition,
                                  std::function<void(Status)> done) {
   const auto finish_one = [this] {

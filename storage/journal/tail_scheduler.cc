@@ -1,4 +1,39 @@
-// Accounts for the memory of tails, and requests their writes.
+// Accounts for the memory of the logs' write buffers (*tails*), and requests their writes.
+//
+// The buffers refer to batches in the frame memory (the *arena*), whose chunks are shared by all
+// logs. A chunk is freed only when every log with a batch in it has been written. The simple
+// design, to write when memory runs out, therefore makes all logs due at once, and appends stop
+// until nearly all are written. Writing early avoids that, but makes the writes small, and wastes
+// requests.
+//
+// So the writes are paced, oldest buffer first. Once the frame memory is 1/8 full, each frame adds
+// to `writes_due_`, at a rate that completes one pass over all logs (a *lap*) while 3/4 of the
+// memory fills. If the writes are late by a share x of a pass, the memory is 3/4 * (1 + x) full.
+// The other constants follow from that. With 1,000 logs and 256 MiB, a frame of 1 MiB makes five
+// writes due, and:
+//
+//   Late by  Writes due  Memory  Response
+//   0        0           75%     writebacks are split as the I/O scheduler wants
+//   1/32     33          77%     a buffer of up to `large_bytes_` is written back in one request
+//   1/24     42          78%     each frame waits for one write, and one more per further 1/24;
+//                                as many more writebacks may overlap
+//   1/6      167         7/8     each frame waits for four; the memory is short, so buffers are
+//                                written without waiting for the scheduler
+//   1/3      333         full    appends wait
+//
+// 3/4 is a choice: it makes the writes large, and leaves 1/8 for lateness and 1/8 for the appends
+// that arrive during an unscheduled burst. 1/24 divides the allowed lateness of 1/6 into four
+// steps, so that appends slow down gradually. 1/32 comes just before the first step, so that the
+// cheaper remedy is tried first.
+//
+// To check the values, run a steady load on many logs, below the device's bandwidth. If
+// `is_memory_short` becomes true, which shows as recurring spikes of the append latency, 3/4 is too
+// high or the responses come too late. If frames are delayed although the lateness would have
+// passed by itself, they come too early. If the small writes use up the device's requests while
+// memory is unused, 3/4 is too low.
+//
+// A buffer is also written when it reaches `large_bytes_`, because larger writes gain little and
+// delay frames; when the ring needs its entries' space; and when it is old (see `tick`).
 #include "storage/journal/tail_scheduler.h"
 
 #include <utility>
@@ -8,18 +43,22 @@
 namespace oncelog {
 namespace {
 
-/// One write runs while the next is handed over.
+/// At least two writes may be requested at once, so that one runs while the next is passed to the
+/// writing thread.
 constexpr std::size_t kRequestsMin = 2;
-/// Small writes are handed over in greater numbers, because a handover takes a round.
+/// Passing writes to that thread takes a round of the commit pipeline, so small ones are passed in
+/// greater numbers.
 constexpr std::size_t kRequestsMax = 32;
 constexpr std::size_t kBurstRequestsMax = 128;
-/// Enough to keep the device busy, and few enough that a syncfs finds little to write.
+/// The most paced writes and writebacks in flight: enough to keep the device busy, and few enough
+/// that a syncfs finds little to write.
 constexpr std::size_t kPacedMax = 8;
-/// The part of the arena that fills up while each tail is written once.
+/// Each log's buffer should be written once while this share of the frame memory fills.
 constexpr double kArenaLap = 0.75;
-/// The part of a lap by which the writes may be late. The memory is short at about a sixth.
+/// If more than this share of the buffers is overdue, their writebacks are no longer split.
 constexpr double kLateLap = 1.0 / 32;
-/// A frame waits for one write for each such part, up to a limit, unless the writes have stalled.
+/// For each such share of the buffers that is overdue, the next frame waits for one write, up to
+/// `kDelayingWritesMax`. It does not wait if no write has ended for `kStalledTicks`.
 constexpr double kDelayingLap = 1.0 / 24;
 constexpr int kDelayingWritesMax = 4;
 constexpr int kStalledTicks = 3;
@@ -73,8 +112,7 @@ void TailScheduler::remove(JournalLog& log) {
   on_write_done(log, 0);
 }
 
-/// Nearly every busy log has batches in the oldest chunk. Waiting until that chunk is needed would
-/// make all of them due at once.
+/// Makes the frame's share of a pass over all logs due.
 void TailScheduler::on_frame(std::int64_t bytes) {
   writes_since_frame_ = 0;
   if (arena_bytes_ <= arena_bytes_max_ / 8) return;
@@ -91,7 +129,8 @@ void TailScheduler::tick(std::uint64_t next_frame) {
         tails_, [this](const auto& tail) { return tail.frame < ages_.recent_before; });
     ages_ = {next_frame, ages_.recent_before, ages_.old_before, old, old};
   }
-  // The writes that free memory take the oldest tails too, and often suffice.
+  // Only the old buffers that exceed an even pace become due. The writes that free memory also take
+  // the oldest buffers first, and often keep that pace by themselves.
   const double allowed =
       static_cast<double>(ages_.old_tails) * std::max(0.0, 1 - ages_.ticks / kAgeWriteTicks);
   const double late = static_cast<double>(ages_.old_tails_left) - allowed;
@@ -110,14 +149,15 @@ int TailScheduler::delaying_writes() const {
   return std::min(static_cast<int>(writes_due_ / step), kDelayingWritesMax);
 }
 
-/// The remaining eighth is for the appends that arrive during the writes.
+/// The memory is short at 7/8. The rest is for the appends that arrive during the writes.
 bool TailScheduler::is_memory_short() const {
   return memory_bytes_ > memory_bytes_max_ - memory_bytes_max_ / 8 ||
          arena_bytes_ > arena_bytes_max_ - arena_bytes_max_ / 8;
 }
 
-/// Writebacks run one at a time, so the device's latency limits the rate of small pieces. Whole
-/// tails delay commits much less than the burst that follows once the memory is short.
+/// Writebacks usually run one at a time, so if they are split into small requests, the device's
+/// latency limits their rate. Once they are late, whole buffers are the lesser harm: they delay
+/// commits much less than the burst that follows when the memory is short.
 std::int64_t TailScheduler::piece_bytes_min() const {
   const bool is_behind = writes_due_ > 1 + kLateLap * static_cast<double>(tails_.size());
   return is_behind ? large_bytes_ : 0;
@@ -126,15 +166,16 @@ std::int64_t TailScheduler::piece_bytes_min() const {
 bool TailScheduler::may_request() const {
   const auto writebacks = static_cast<std::size_t>(writebacks_begun_ - writebacks_done_);
   if (is_paced() && requests_ + writebacks >= kPacedMax) return false;
-  // A busy shard has few rounds per frame. With a few writes in each, frames would wait for the
-  // handovers although the device has time.
+  // When the writes are late, request as many as pacing allows. A busy shard has few rounds per
+  // frame, so with only a few writes in each, frames would wait although the device has time.
   if (is_paced() && piece_bytes_min() > 0) return true;
   const std::size_t requests_max = writes_bursts() ? kBurstRequestsMax : kRequestsMax;
   return requests_ < kRequestsMin || (requests_ < requests_max && requested_bytes_ < large_bytes_);
 }
 
-/// Small tails that are due wait until they make a burst, unless something waits for them. They are
-/// the oldest ones, which have about twice the mean size.
+/// On a fast device, small buffers that are due wait until they add up to a burst, unless something
+/// waits for them or 1/16 of all are due. Their bytes are estimated: the due buffers are the
+/// oldest, which have about twice the mean size.
 bool TailScheduler::awaits_burst() const {
   if (!writes_bursts() || is_urgent() || !large_.empty() || !is_written_before(write_before_))
     return false;

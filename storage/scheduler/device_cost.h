@@ -1,7 +1,7 @@
 // Estimates what a device's requests cost, from the I/O that the store does anyway. Routing, the
 // size of tails and the scheduler's pieces all follow from the result.
 //
-// METHOD  docs/internals/architecture.md#the-cost-model
+// METHOD  see device_cost.cc.
 // THREADS  any thread. No call waits, because commits report here.
 #pragma once
 

@@ -5,11 +5,49 @@
 //                  batching window. They wait only for the work that preceded them.
 //   2 route        A group goes to the shared journal, or directly to its segment if that is
 //                  cheaper than writing it twice. Without a journal, all groups are direct.
-//   3 write        Journaled groups are *staged*: copied into one frame, to which each log's tail
-//                  in memory refers. A direct group is one vectored write.
+//   3 write        Journaled groups are *staged*: copied into one frame, to which each log's write
+//                  buffer (its *tail*) refers. A direct group is one vectored write.
 //   4 sync         One flush for the frame. The segments of a round are synced concurrently, so
 //                  they share the file system's commits.
 //   5 acknowledge  The log's ends advance, and its owner completes the appends below them.
+//
+// Neither route suits every load. Journaling everything writes each byte twice, which halves the
+// throughput of bulk data. Writing everything directly costs a sync per log, so 1,000 logs with
+// small appends run into the disk's request limit. A fixed size limit does not work either, because
+// the break-even point differs 40-fold between devices. So `choose_route` uses two sizes from the
+// measured `DeviceCost`:
+//
+//                                                                       cloud volume  hard disk
+//   R  `request_bytes_`: the bytes that take as long as one request     from 24 KiB   about 1 MB
+//   L  `large_bytes_`: twice R, and at least 256 KiB                    256 KiB       about 2 MB
+//
+// The first row that applies decides:
+//
+//   The group                     Route    Workload, and what would happen without the row
+//   is of a `kWritten` log        segment  It waits for no sync, so a frame would only add a copy.
+//   has L or more                 segment  Large batches. The second copy would take longer than
+//                                          the sync that it saves.
+//   was found to be bulk earlier  segment  Bulk data that waited for its log's write buffer. Alone
+//                                          in a later round, it would be journaled after all.
+//   is on another file system     segment  For safety: neither the journal's syncfs nor the reserve
+//                                          covers that log.
+//   starts with an append above   segment  For correctness: it is written and synced in parts, and
+//     `unsynced_bytes_max`                 a journal entry holds only whole appends.
+//   has 4 KiB or more, while      later    Many logs on a saturated disk. The group would only
+//     direct groups below L, with round    queue in the device. Here it grows, so each sync carries
+//     L in all, await their syncs          more. A group that waits for the journal is exempt.
+//   has over R in a bulk round    segment  Many logs with medium batches, which would lose half of
+//                                          the bandwidth. On an idle disk, one frame is quicker.
+//   has 4 KiB or more, and its    segment  One producer with many small batches in flight. Each
+//     producer is pipelining               group looks small, so all would be written twice.
+//   cannot use the journal        segment  There is none, it has failed, or it cannot make room.
+//   must wait for journal room    later    Overload. If every log synced its own segment instead,
+//                                 round    the journal would not catch up.
+//   is any other                  journal  Small appends to many logs share one flush.
+//
+// A direct group saves the device its size minus R. A round is *bulk* if these savings, plus the
+// direct bytes that still await a sync, reach L - R. With R = 24 KiB, five groups of 64 KiB save
+// 200 KiB and are journaled. Six save 240 KiB, which exceeds 232 KiB, so all six are direct.
 //
 // INVARIANTS  I2 (watermarks.h), and J2 and J9 (docs/internals/journal.md#invariants).
 //   A direct group is written only after the log's tail, so a file never has a hole, and after the
@@ -28,14 +66,18 @@
 namespace oncelog {
 namespace {
 
-/// Smaller groups would not grow enough by waiting, and hardly delay the others.
+/// While the disk is busy, groups of this size or more wait for a later round. Smaller ones would
+/// not grow enough by waiting, and hardly delay the others.
 constexpr std::int64_t kGatheredBytesMin = 4 << 10;
-/// Half a second. Longer syncs have stalled, and may be those of a few files only.
+/// Groups wait for a busy disk for at most half a second. Syncs that take longer have stalled,
+/// possibly on a few files only, and must not stop the other logs.
 constexpr int kGatheringTicksMax = 10;
-/// A stream ends after this many syncs without a backlog. A burst has small ones at both ends.
+/// A producer counts as pipelining until its log has had this many syncs without a backlog. One
+/// sync is too little evidence, because a burst of appends begins and ends with small groups.
 constexpr std::uint8_t kStreamSyncs = 4;
 
-/// From these sizes, indexing takes longer than the system call that starts the I/O before it.
+/// With this many appends or bytes, indexing them takes longer than a system call. An extra call
+/// then starts the I/O first, so that the disk works during the indexing.
 constexpr std::size_t kManyAppends = 16;
 constexpr std::int64_t kLongFrameBytes = 32 << 10;
 
@@ -47,7 +89,7 @@ constexpr std::int64_t kCrowdedSyncsReported = 10'000;
 // ---- 1 gather
 
 void SegmentWriter::enqueue_write(QueuedWrite& write) {
-  // Behind other items, the writer reaches this append by itself.
+  // If other items are queued, the writer reaches this append after them, and needs no new round.
   const bool is_first = !appends_.has_queued();
   trim_wanted_ = false;  // the log is no longer idle
   queued_bytes_ += std::ssize(write.bytes);
@@ -79,7 +121,8 @@ void CommitPipeline::want_round(Start start) {
   if (!std::exchange(is_scheduled_, true)) driver_.schedule(start);
 }
 
-/// Everything that a log can wait for asks for a round when it ends.
+/// A log that cannot proceed does not poll. Each operation that it can wait for requests a new
+/// round when it ends.
 void CommitPipeline::run_round() {
   ONCELOG_ASSERT(is_scheduled_ && round_.empty());
   is_scheduled_ = false;
@@ -117,7 +160,8 @@ std::int64_t CommitPipeline::saving_of_direct(std::int64_t group_bytes) const {
 }
 
 void CommitPipeline::gather(std::int64_t saved_bytes) {
-  // A round with direct groups waits for the file system's commit, which a frame avoids.
+  // A direct sync waits for the file system's own commit, which a frame avoids. So medium groups
+  // are direct only if together they save as much as one large group.
   is_bulk_round_ = saved_bytes + direct_.all >= saving_of_direct(large_bytes_);
   is_disk_busy_ = direct_.gathered >= large_bytes_;
 }
@@ -135,7 +179,8 @@ void CommitPipeline::tick() {
     advance_gathering(gathering_->bytes_left);
 }
 
-/// A decision may follow in the journal only if this returns true. Otherwise it waits for a sync.
+/// A transaction's decision must not become durable before its batches. If this returns true, the
+/// journal's order ensures that. Otherwise the caller has to wait for a sync first.
 bool SegmentWriter::stage_queued() {
   if (pumping_ || !uses_journal()) return false;
   if (appends_.has_queued()) pipeline_->commit_now(*this);
@@ -172,8 +217,9 @@ void CommitPipeline::commit(SegmentWriter& log) {
 }
 
 /// Whether the disk's bandwidth limits the log's group, so that a second copy would slow it down.
-/// The groups of a *stream* stay small, because each starts at once, but they pile up before their
-/// flush. The log's next burst will probably do the same.
+/// The groups of a pipelining producer stay small, because each starts as soon as it arrives.
+/// `choose_route` recognises such a producer when its unsynced groups add up to a large write, and
+/// sets `stream_syncs_left_`, because its next burst will probably do the same.
 bool CommitPipeline::is_bulk(const SegmentWriter& log) const {
   const std::int64_t bytes = log.queued_bytes_;
   return bytes >= large_bytes_ || (is_bulk_round_ && bytes > request_bytes_) ||
@@ -205,7 +251,8 @@ CommitPipeline::Route CommitPipeline::choose_route(SegmentWriter& log) {
   return room == JournalWriter::Room::kYes ? Route::kJournal : Route::kSegment;
 }
 
-/// A backlog is journaled in parts, so the size of a frame cannot force it onto the slower route.
+/// After a stall, a group can exceed a frame and still be too small for a direct write to pay off,
+/// as on a hard disk. Such a group is journaled in parts of a quarter of a frame.
 std::int64_t SegmentWriter::next_entry_bytes() const {
   constexpr std::int64_t kPartBytes = kJournalFrameBytesMax / 4;
   if (queued_bytes_ <= kPartBytes) return queued_bytes_;
@@ -288,7 +335,8 @@ void SegmentWriter::index_staged() {
 
 void CommitPipeline::write_directly(SegmentWriter& log) {
   const bool is_large = log.queued_bytes_ >= large_bytes_;
-  // A smaller group keeps growing during the log's sync.
+  // While the log has a sync in flight, only a large group is written. A smaller one waits and
+  // grows, because it could not start its own sync yet anyway.
   if (log.options_.is_durable && !is_large && log.syncs_in_flight_ > 0) return;
   // The group may have to wait for the tail, and would not look like bulk in a round by itself.
   log.has_bulk_group_ = log.has_bulk_group_ || is_bulk(log);
@@ -409,7 +457,8 @@ void SegmentWriter::finish_sync(const Status& status) {
 
 void SegmentWriter::on_frame_durable(const LogMark& end) {
   owner_.prefetch();
-  // Even if the log has failed: other entries of the frame may depend on this one.
+  // Advance the ends even if the log has failed since it staged these batches. Other entries of the
+  // frame, such as a transaction's decision, may depend on them.
   durable_bytes_ = std::max(durable_bytes_, end.bytes);
   watermarks_.on_durable(end.offset);
   release_tail(end);  // J9

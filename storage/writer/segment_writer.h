@@ -1,8 +1,34 @@
-// The end of one log, as the commit pipeline sees it: its appends, its ends, its tail in memory and
-// its segment file. It deals in bytes and offsets, not in indexes.
+// The end of one log, as the commit pipeline sees it: its appends, its ends, its write buffer (the
+// *tail*) and its segment file. It deals in bytes and offsets, not in indexes.
 //
 // commit_pipeline.cc has the steps of a commit, segment_writer.cc the rolls and failures, and
 // write_behind.cc the later writes of journaled batches.
+//
+// The writer tracks its progress twice. `Watermarks` has six offsets, which readers and
+// acknowledgements use. The writer's own marks also count bytes, which size the writes and limit
+// the unsynced data. Offsets alone would not do: a very large append is written and synced in
+// parts, and no offset advances until the last one. An append moves both sets like this:
+//
+//   Event                           Marks that pass it             Ends that pass it
+//   `enqueue_write`                 none (see `queued_bytes_`)     accepted
+//   through the journal:
+//     it is copied into a frame     `submitted_`                   staged, once it is indexed
+//     the frame is durable          `released_`, `durable_bytes_`  written, durable
+//     the write buffer is written   `stored_`                      file
+//     the segment is synced         none                           synced
+//   directly to the segment:
+//     the write starts              `submitted_`                   none
+//     the write ends                `stored_`                      staged, written, file
+//     the segment is synced         `durable_bytes_`               durable, synced
+//
+// So `stored_.offset` is the file end, `durable_bytes_` is the durable end in bytes, and the
+// written end is the higher of those two ends. Either can lead: a journaled batch is durable before
+// it is in the file, and a direct one afterwards. `submitted_` is at or past all other marks.
+//
+// `released_` has no counterpart among the ends. It is the end of the journaled batches that may be
+// written to the segment (J9), and direct writes do not move it. It passes `durable_bytes_` only
+// after a journal failure, when the batches of a failed frame must be written in order to become
+// durable.
 //
 // INVARIANTS
 //   I7  after a failure nothing is submitted, and the owner fails every pending append. A failed
@@ -122,11 +148,12 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   void request_durable();
   /// Requests a sync of the segment files that covers everything accepted so far.
   void request_sync();
-  /// The same for everything staged or written, but at the pace of the journal's other tails.
+  /// Requests a sync of everything staged or written, without urgency: the write buffer is written
+  /// now, and its segment is synced later together with those of the journal's other logs.
   void request_sync_soon();
   /// Removes the zero-fill once the queue is empty and no write or sync is in flight.
   void request_trim() { trim_wanted_ = true; }
-  /// Starts what was requested; cheap when there is nothing to do.
+  /// Starts the pending I/O that the calls above have requested; cheap when there is none.
   void pump();
   /// Completes the roll that `on_roll_needed` requested. `tail` is the new segment of a log with a
   /// journal, unless `on_roll_staged` has returned it.
@@ -140,12 +167,12 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   /// Whether an append of `bytes` is certain to join the next frame, even if other logs first add
   /// entries of `others_bytes` to it. REQUIRES: `stage_queued` has just returned true.
   bool can_stage(std::int64_t bytes, std::int64_t others_bytes);
-  /// Nothing more becomes durable or reaches a file before all entries that the journal has now.
-  /// REQUIRES: `stage_queued` has just returned true.
+  /// Orders the log after the journal's present entries: none of its later batches becomes durable
+  /// or reaches a file before they are durable. REQUIRES: `stage_queued` has just returned true.
   void follow_journal() {
     if (journal_->frames().follow(journal_log(), submitted_)) ++pending_frames_;
   }
-  /// Has the frames that the log waits for written without further delay.
+  /// Asks the journal to write the frames that this log waits for, without further delay.
   void want_frames() const {
     if (pending_frames_ > 0) journal_->want_entries_of(*journal_log_);
   }
@@ -164,8 +191,9 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
 
   /// Stops submitting, as after a failure, without notifying the owner.
   void abandon(const Error& why);
-  /// If the log will be reloaded after `why` and has staged appends, lets those complete and then
-  /// fails. They would otherwise be rejected and still be stored. Returns whether it does so.
+  /// After a full disk, or a lack of descriptors or memory, the log is reloaded. Appends that are
+  /// already in a frame would then be stored although they were rejected. So this lets them
+  /// complete, and fails the writer afterwards. Returns false if that does not apply.
   bool fail_after_frames(const Error& why);
   /// Releases all files, the pipeline and the journal after the last write. REQUIRES: quiet().
   void release_files();
@@ -269,7 +297,8 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   void end_pump();
   void request_room();
   void note_last_batch(std::int64_t position, std::span<const std::byte> batches);
-  /// A larger append is written in pieces, and counts as written after the last one.
+  /// An append above `unsynced_bytes_max` is written in parts (*pieces*), and counts as written
+  /// after the last one.
   bool must_split() const {
     const QueuedWrite* const next = appends_.next_to_start();
     ONCELOG_ASSERT(next != nullptr);
@@ -311,7 +340,8 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   void leave_arena();
   std::shared_ptr<UnsyncedTail> unsynced_tail() const;
 
-  // The hot block: a journaled append uses only the members up to `last_batch_`.
+  // A journaled append uses only the members up to `last_batch_`. They are adjacent, so that
+  // `prefetch` loads them in a few cache lines. Add other members after them.
   Owner& owner_;
   CommitPipeline* pipeline_;  // null once the files are released, because the log may then move
   AppendList appends_;
