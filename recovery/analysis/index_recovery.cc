@@ -1,4 +1,39 @@
 // Decides which indexes of a segment are kept and which are rebuilt.
+//
+// The transaction index is the hard case. An entry has a producer id, the first offset of an
+// aborted transaction, the offset of its marker, and the last stable offset (LSO) after it. The
+// file has no checksum, and a missing entry shows aborted records to `read_committed` consumers, so
+// it cannot be trusted. But it cannot be required to equal the index that a replay rebuilds either.
+// It was written when the log had other batches, so `verify` would call intact logs corrupt.
+//
+// `explains` therefore accepts these differences. An offset is *removed* if no batch contains it,
+// and a file is *confirmed* if it matches the segment's summary in the recovery checkpoint
+// (sidecar).
+//
+//   The stored file             Legal if                              Cause
+//   lacks an entry              the transaction has no record left,   Kafka's cleaner drops the
+//                               and see below                         entry before the marker
+//   has an additional entry     its abort marker exists, and its      compaction or retention
+//                               first offset is removed               removed all the records
+//   has a lower first offset    the stored offset is removed          they removed the first
+//     or LSO                                                          batches of a transaction
+//   has a higher first offset   the rebuilt offset is removed from    replay began at a snapshot
+//     or LSO                    inside the log, and no record of the  with an open transaction,
+//                               transaction precedes the stored one   since compacted away
+//   differs from an entry that  the file is confirmed                 the same, in a segment that
+//     starts below the log                                            has since been deleted
+//   has a higher LSO where      it is the start of a later            a Kafka follower opens all
+//     replay has marker + 1     transaction in the segment, or is     transactions of a fetch
+//                               removed                               before it ends any
+//
+// Recovery accepts a lacking entry only in a sealed segment, and only if the log has no sidecar or
+// the file is confirmed. Inspection accepts it if any one of those three holds. Finally, a file
+// that differs from the rebuilt index must not contradict its summary. Any other difference is
+// corruption, and the rebuilt index replaces the file.
+//
+// For example, a transaction has batches at offsets 10 and 20, and is aborted at 30. If retention
+// has deleted the segment with offset 10, a replay without a snapshot finds the first offset 20.
+// The stored 10 is legal, because no batch contains it. A stored 25 would expose the batch at 20.
 #include "recovery/analysis/index_recovery.h"
 
 #include <algorithm>
@@ -56,8 +91,8 @@ std::optional<SegmentBuild> build_from_entries(const SidecarSegment& checkpoint,
                       build_options(options));
 }
 
-/// Whether `recorded` describes the start of the scanned segment, but other entries than `file`
-/// has.
+/// Whether the summary `recorded` still describes the scanned segment or its beginning, and `file`
+/// has other entries for that part than the summary recorded.
 bool contradicts_summary(const TxnIndex& file, const SidecarSegment* recorded,
                          const SidecarSegment& scanned) {
   if (recorded == nullptr) return false;
@@ -139,7 +174,8 @@ Result<std::vector<std::byte>> IndexRecovery::read_index(const std::string& name
   return read_whole_file(*file, kDerivedFileBytesMax);
 }
 
-/// A missing file (no name) gets no check, an oversized one a check that has failed.
+/// Reads an index and sets up its `check`. That stays empty if the file is missing, which an empty
+/// `name` means. An oversized file gets a check that has already failed.
 template <class Check>
 Result<std::vector<std::byte>> IndexRecovery::start_check(const std::string& name, Offset base,
                                                           std::optional<Check>& check) const {
@@ -346,7 +382,8 @@ Status IndexRecovery::finish_txn_index(std::size_t i, SegmentPass& pass) {
   if (file != nullptr) {
     ONCELOG_TRY_ASSIGN(keep, explains(*file, *rebuilt, pass));
   }
-  // A corrupt entry can name removed data too, which only the summary reveals.
+  // Corruption can change an offset to one that happens to be removed, which `explains` accepts.
+  // Only the hash in the summary reveals that.
   if (keep && contradicts_summary(*file, recorded_summary(plan_.sidecar, base), segment.summary) &&
       file->encode() != rebuilt->encode()) {
     keep = false;
@@ -369,8 +406,8 @@ Result<bool> IndexRecovery::was_compacted_away(Offset offset) const {
   return !covered;
 }
 
-/// The stored and the replayed entry may differ where the lower offset names removed data. Replay
-/// has the lower one if a snapshot opened a transaction whose marker was later compacted away.
+/// Whether two entries for the same marker differ only legally. In general, the lower of two
+/// offsets must be one that no batch contains; the table at the top of this file has the cases.
 Result<bool> IndexRecovery::explains_entry(const AbortedTxn& entry, const AbortedTxn& replayed,
                                            const SegmentPass& pass) const {
   const auto agree = [&](Offset stored, Offset derived) -> Result<bool> {
@@ -402,11 +439,13 @@ Result<bool> IndexRecovery::explains_entry(const AbortedTxn& entry, const Aborte
 /// once the transaction has no records left.
 Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebuilt,
                                      SegmentPass& pass) {
-  // The cleaner never touches the active segment, but a repair can make a cleaned one active, and
-  // leaves no sidecar. Recovery restores the entries of oncelog's logs, and of any active segment.
+  // A cleaner drops entries only in sealed segments. But a repair can make a cleaned segment the
+  // active one, and it removes the sidecar, so inspection accepts lacking entries there too.
+  // Recovery is stricter, because it can restore them.
   const bool is_sealed = pass.build.summary().base_offset < plan_.segments.back().open.base_offset;
   const bool has_sidecar = plan_.sidecar.sidecar.has_value();
-  // A file that its summary confirms is as compaction wrote it, or a truncation without a snapshot.
+  // If the summary confirms the file, oncelog wrote it like this: in a compaction, or in a
+  // truncation that had no snapshot to start from.
   const SidecarSegment& scanned = pass.build.summary();
   const SidecarSegment* const recorded = recorded_summary(plan_.sidecar, scanned.base_offset);
   const bool is_confirmed = recorded != nullptr && recorded->headers_hash == scanned.headers_hash &&

@@ -1,5 +1,34 @@
 // Replays journal entries into one log. An entry is written if it continues or equals what its
-// segment holds, and is set aside otherwise.
+// segment holds, and is quarantined (*set aside*) otherwise.
+//
+// The directory may no longer hold the log that wrote the entries: the topic can have been deleted
+// and recreated. Comparing topic ids is not enough, because `partition.metadata` has no checksum.
+// One flipped bit would make the log look recreated, and its acknowledged records would be dropped
+// without a trace. So `identify` also uses the batches as evidence.
+//
+// Under every `Identity`, an entry is written only if the segment has the entry's preceding batch,
+// has no other valid batch in its range, and is not already complete without it. The rest depends
+// on what the segment holds in that range:
+//
+//   Identity    Evidence                             Same bytes  Part of them,  Invalid bytes
+//                                                                or nothing
+//   kSameId     the topic ids are equal              written     written        written
+//   kUnproven   segments, but no valid topic id      written     quarantined    quarantined
+//   kSameBatch  as kUnproven, but a batch matched    written     written        quarantined
+//   kOtherId    the ids differ in one character, or  written     quarantined    quarantined
+//               the first entry continues a batch
+//   kDeleted    any other id; or no id or segment    dropped     dropped        dropped
+//
+// `kUnproven` becomes `kSameBatch` at the first entry that equals the stored bytes or follows its
+// preceding batch, and that entry already gets the new rule. Only `kSameId` and `kSameBatch` create
+// a missing segment. Equal bytes are written again unless they were read from the device, because a
+// failed sync can leave them only in the page cache (J6).
+//
+// A quarantined entry is saved in an `oncelog-damaged-*` file and reported as lost, unless it is
+// below the log start offset. Under `kSameId` it also raises the known durable offset, so that
+// recovery reports a log that ends too early, unless the log has shown a different history. Dropped
+// entries belong to a deleted log. If its directory is gone although the catalog still lists it,
+// journal_replay.cc reports the loss.
 //
 // THREADS  `take` changes only `queued_`, which `write_staged` does not use.
 #include "recovery/journal/journal_target.h"
@@ -30,15 +59,16 @@ constexpr std::int64_t kIdFileBytesMax = 1 << 16;
 /// Limit the memory for comparing a run with its segment.
 constexpr std::int64_t kRunBytesMax = 512 << 10;
 constexpr std::size_t kRunEntriesMax = 1024;
-/// Later entries are compared with the bytes that follow the first one. The kernel's read-ahead
-/// would fetch them in several small requests.
+/// The size of the first read of a segment. It includes the bytes that later entries are compared
+/// with, which the kernel's read-ahead would fetch in several small requests.
 constexpr std::int64_t kFirstReadBytes = 256 << 10;
 
 std::int64_t end_position_of(const JournalEntry& entry) {
   return entry.position + std::ssize(entry.batches);
 }
 
-/// Generated ids never do.
+/// Two random topic ids practically never differ in only one character. If these do,
+/// `partition.metadata` is corrupt, and the topic was not recreated.
 bool differ_in_one_character(const Uuid& left, const Uuid& right) {
   const std::string left_text = to_string(left);
   const std::string right_text = to_string(right);
@@ -259,7 +289,8 @@ Status JournalTarget::create_segment_of(const JournalEntry& entry) {
   return {};
 }
 
-/// Call it before the first read of the segment, which fills the page cache.
+/// Notes whether the segment's bytes will come from the device. Call it before the first read of
+/// the segment, because that fills the page cache.
 void JournalTarget::begin_segment(const JournalEntry& first, File& file, std::int64_t file_bytes) {
   compared_base_ = first.segment_base;
   uncached_from_.reset();
@@ -412,7 +443,8 @@ void JournalTarget::add_note(const std::string& text) {
 
 Status JournalTarget::finish() {
   ONCELOG_ASSERT(queued_.empty() && staged_.empty());
-  // Even if the segment existed: a killed process may not have synced its name.
+  // Sync the directory even if the new segment already existed: a killed process may have created
+  // the file without making its name durable.
   if (has_new_segment_) ONCELOG_TRY(files_.sync_directory(directory_));
   if (has_doubtful_id()) {
     add_note(std::string(kPartitionMetadataFile) + (identity_ == Identity::kOtherId

@@ -1,4 +1,36 @@
-// Compares the positions that the sidecar records with the log.
+// Compares the positions that the recovery checkpoint (the *sidecar*) records with the log.
+//
+// The sidecar proves that the log was durable up to an offset. But Kafka does not know the file,
+// and leaves it unchanged when it truncates, compacts or deletes. So a mismatch has two
+// explanations. Always trusting the sidecar would refuse logs that Kafka has changed legally.
+// Always discarding it would let a log that has lost acknowledged records open without an error.
+//
+// The rule is that a writer leaves valid batches and traces of its own work, while a loss leaves
+// invalid or missing bytes and nothing else. The first row that applies decides:
+//
+//   The checkpoint's segment                                                     Result
+//   has the recorded size or more, and the recorded last batch header            kEqual
+//   has that batch with a changed field outside its CRC, and neither another     kContradicted
+//     writer nor a new entry in the leader epoch file explains that
+//   has another valid batch at or across the recorded position                   kStale
+//   is the last, ends early at a batch boundary, and has a trace of truncation   kStale
+//   exists in any other state                                                    kContradicted
+//   is missing, and a later segment is the first, or starts at or below the      kRetired
+//     log start offset
+//   is missing, and there is a trace of truncation                               kStale
+//   is missing otherwise                                                         kContradicted
+//
+// A truncation by Kafka leaves one of two traces. It lowers the recovery point in the data
+// directory's checkpoint file. Or there is a producer snapshot at the new log end, which the
+// sidecar does not list and which is not at a segment boundary. For example, the sidecar records
+// offset 500, and the log ends cleanly at 400. With a recovery point of 400, down from 500, Kafka
+// truncated it. With a recovery point of 500 and no snapshot at 400, offsets 400 to 499 were lost.
+//
+// Separately, `detect_foreign_writer` finds out whether Kafka has opened the log at all: from a
+// clean shutdown at another offset, a segment that the sidecar does not list, or preallocated
+// indexes. The sidecar's segment summaries and its limit of unsynced bytes then no longer apply.
+// That alone does not excuse a log that ends early. File times and inodes are no evidence, because
+// copying a directory changes them.
 #include "recovery/plan/sidecar_match.h"
 
 #include <algorithm>
@@ -143,7 +175,9 @@ bool SidecarComparison::broker_wrote_final_snapshot(Offset log_end) const {
 Result<SidecarMatch> SidecarComparison::compare_missing_checkpoint() const {
   const Offset base = out_.sidecar->active.segment.base_offset;
   const std::span<const OpenSegment> segments = query_.segments;
-  // A power loss during the deletion can bring back earlier segments without this one.
+  // Retention deleted it if a later segment is now the first, or starts at or below the log start
+  // offset. The second case is a power loss during the deletion, which can bring back earlier
+  // segments without this one.
   const auto next = std::ranges::upper_bound(segments, base, {}, &OpenSegment::base_offset);
   if (next != segments.end() && (next == segments.begin() || next->base_offset <= query_.log_start))
     return SidecarMatch::kRetired;
@@ -170,8 +204,9 @@ Result<SidecarMatch> SidecarComparison::compare_checkpoint() {
   if (equal) return SidecarMatch::kEqual;
   ONCELOG_TRY_ASSIGN(const std::optional<BatchHeader> moved, find_last_batch(entry, *segment));
   if (moved && !out_.foreign_writer) {
-    // Only a field outside the CRC differs. A broker that copied the batch again in a later epoch
-    // has listed that epoch.
+    // The batch is the same, but a field outside its CRC differs. That is corruption, unless a
+    // follower truncated the batch and fetched it again with another leader epoch. The epoch file
+    // then has that epoch, and the sidecar does not.
     const bool is_copy = moved->last_offset() == entry.last_offset &&
                          query_.epochs.epoch_at(moved->base_offset) == moved->leader_epoch &&
                          out_.sidecar->epochs.epoch_at(moved->base_offset) != moved->leader_epoch;
@@ -270,8 +305,9 @@ Result<SidecarFindings> SidecarComparison::run() {
       break;
     }
     case SidecarMatch::kRetired:
-      // Only the window W still matters. If another writer opened the log, remove the sidecar now,
-      // before a later close erases the signs of that writer.
+      // Only the sidecar's limit of unsynced bytes still matters, and it is wrong if another writer
+      // has opened the log. Remove the sidecar now in that case, before a later close erases the
+      // signs of that writer.
       out_.must_be_removed = out_.foreign_writer;
       break;
     case SidecarMatch::kStale:
