@@ -1,4 +1,31 @@
 // The calls of the producer.
+//
+// A commit can fail after the coordinator has stored its decision: a marker cannot be written yet,
+// or the store fails before the result arrives. The producer cannot treat that as an abort, because
+// the application would then send committed records again. Nor can it treat it as a commit. So the
+// transaction stays open here, `failure_` stays clear, and the producer keeps its old epoch. Ending
+// a transaction raises the epoch by one, which lets the coordinator recognise a repeated request.
+//
+// After a commit whose outcome is unknown:
+//
+//   Call             If the decision was stored               If it was not
+//   `commit`         succeeds once all markers are written    commits now, if it still can
+//   `abort`          fails, with kInvalidTxnState once the    aborts
+//                    markers are written; `commit` still works
+//   `begin`          fails with kInvalidTxnState              the same
+//   `flush`          does not show the outcome, and may fail  syncs the transaction's batches
+//   a new producer   completes the commit                     aborts, unless it is prepared
+//
+// So the caller repeats `commit` until it succeeds, or reports that the producer was fenced or the
+// transaction timed out. The repetition writes no record or input position twice. If the first
+// attempt relied on the journal's order instead of a sync (`may_be_decided_`), it asks the
+// coordinator before it syncs or resends anything, because the logs reject the old epoch once they
+// have their markers.
+//
+// The caller must not send records or offsets in this state, although nothing here rejects that
+// yet. If the decision was stored, they belong to an epoch that has ended. Their failure sets
+// `failure_`, which `commit` then returns although the transaction has committed, and which no
+// `abort` can clear.
 #include "txn/client/producer_core.h"
 
 #include <algorithm>
@@ -207,7 +234,8 @@ void ProducerCore::deliver(std::vector<PendingBatch> batches) {
   if (sender_.has_submitted())
     std::ranges::move(accumulator_.close(accumulator_.open()), std::back_inserter(batches));
   const std::exception_ptr interrupted = sender_.deliver(batches);
-  // Set aside, so that a call from a callback does not return it in place of this call.
+  // Hold the unreported error outside `send_error_` while the callbacks run. Otherwise a producer
+  // call from a callback would return it, instead of this call.
   Status unreported = std::exchange(send_error_, {});
   for (const PendingBatch& batch : batches) {
     if (!batch.outcome || batch.outcome->ok()) continue;
@@ -237,7 +265,8 @@ Status ProducerCore::send_all_records() {
   return {};
 }
 
-/// Writes them only once, because a commit that is repeated may already be decided.
+/// Adds the consumer's positions to the transaction, but only once: when a commit is repeated, the
+/// transaction may already be decided, and would reject them.
 Status ProducerCore::write_input_positions() {
   if (input_ == nullptr || has_input_positions_) return {};
   ONCELOG_TRY(check_not_in_callback());
@@ -423,7 +452,9 @@ Status ProducerCore::abort() {
   if (input_ != nullptr) input_->seal();  // no polls while the abort fails
   const Error aborted = make_error(ErrorCode::kInvalidTxnState, "the transaction is aborted");
   const std::vector<PendingBatch> discarded = discard_batches(aborted);
-  // With nothing discarded, a commit whose outcome is unknown can still be repeated.
+  // If the abort fails, the transaction must not be committed without the discarded records. If
+  // there were none, leave `failure_` clear, so that a commit whose outcome is unknown can still be
+  // repeated.
   if (!discarded.empty() && failure_.ok()) failure_ = aborted;
   Status ended = end(false);
   if (ended.ok()) on_ended(false);

@@ -1,4 +1,33 @@
 // Merges the catalog files and reconciles them with the partition directories that were found.
+//
+// Neither source can simply win. The catalog misses whatever Kafka or an operator did while the
+// store was closed. The listings cannot distinguish a deleted log from one on a missing disk, or a
+// log from the outdated copy that a move or deletion left behind.
+//
+// The catalog files are merged first. For each log, the entry with the highest generation wins, and
+// a directory that any file calls retired is retired. An entry names the log's current copy and its
+// *obsolete* ones, each by data directory and topic id. Then, for each log:
+//
+//   Directories found       The catalog's current copy           Result
+//   one, not obsolete       is anywhere, or there is none        the directory wins: it is the log
+//   none, or only obsolete  is in a usable or retired data       the listing wins: the log counts
+//                           directory                            as deleted
+//   none, or only obsolete  is in an absent or failed one        the catalog wins: it is offline
+//   only obsolete           does not exist                       the catalog wins: it stays deleted
+//   two or more, not        is anywhere, or there is none        neither: startup fails with
+//     obsolete                                                   kAlreadyExists
+//
+// The first row has a consequence: if the log was recorded on a disk that is absent, and is found
+// under another path, it was restored. The recorded copy becomes obsolete, so that it cannot
+// replace the log when its disk returns.
+//
+// There are two exceptions. An obsolete directory becomes the log again if it has the current topic
+// id and the current copy has vanished from a usable data directory, because an operator kept that
+// one of the two. And of two directories, one wins if an earlier release marked it as the
+// destination of a move.
+//
+// A data directory is identified by the id in its own catalog file, so it may be mounted at a new
+// path. A retired one is refused.
 #include "txn/engine/datadir/catalog_recovery.h"
 
 #include <algorithm>
@@ -128,7 +157,8 @@ Result<CatalogContents> CatalogRecovery::recover(std::vector<std::string>& notes
     if (may_be_blank(source)) continue;
     CatalogMember& member = contents.members[source.id];
     if (member.is_retired) {
-      // An operator discards the disk on this answer, so a power loss must not undo the retirement.
+      // An operator who sees this error will discard the disk. Make the catalogs durable first, so
+      // that a power loss cannot undo the retirement.
       for (const Source& witness : sources_)
         ONCELOG_TRY(io_.files().sync_directory(witness.data_dir->path()));
       return make_error(ErrorCode::kInvalidArgument,
@@ -165,7 +195,8 @@ Result<CatalogContents> CatalogRecovery::recover(std::vector<std::string>& notes
   return contents;
 }
 
-/// The original of a restored log must not replace it when its disk returns.
+/// Whether the log was found under another path while its recorded data directory is absent. It was
+/// then restored, and the original must not replace it when its disk returns.
 bool CatalogRecovery::is_restored_elsewhere(const CatalogContents& contents,
                                             const LogCopy& recorded, const LogCopy& found) const {
   return find_source(recorded.directory) == nullptr &&

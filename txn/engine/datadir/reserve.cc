@@ -1,4 +1,34 @@
 // Sizes, releases and refills the reserve.
+//
+// The reserve has two parts. The *base* lets transactions end and logs close on a full disk. The
+// rest is room for the write buffers (*tails*), whose acknowledged batches must still fit into
+// their segments. A fixed size would waste much of a small disk. So the second part shrinks as
+// records fill the disk, and `journal_allowance` shrinks the buffers with it.
+//
+//   `tail_room_`  the room that the buffers would like: 4/3 of their memory limit
+//   `base_`       the part that must be held again before a full directory accepts appends
+//   `wanted_`     the target: `base_`, plus as much of `tail_room_` as the disk can afford
+//   `most_held_`  the most that was ever held since `watch`
+//
+// This is a disk of 1 GiB as it fills, with the defaults, one journal and a few logs. *Space* is
+// all that records do not occupy: the free bytes, the reserve and the journal. Sizes are in MiB.
+//
+//   Space  tail_room_  base_  wanted_  most_held_
+//   1024   43          16     59       0, then 59  `refill` allocates the reserve
+//   146    43          16     59       59          below this, the buffers get less room
+//   96     43          16     40       59          they get 3/4 of (space / 2 - 16)
+//   32     43          16     16       59          they must fit into the base
+//   20     43          16     16       59          `divide_space` offers a base of only 10
+//
+// In the last row, `most_held_` keeps the base at 16. Otherwise the base would shrink with the
+// space, and appends would use up the reserve. Only a store that starts on such a disk gets the
+// smaller base.
+//
+// When a write then finds no space, the directory is full, and `release_piece` frees about 1 MiB at
+// a time. Logs may use 12 MiB. The last quarter is for the data directory's own files. If 10 MiB
+// are left, `refill` waits until the file system reports the missing 6 MiB as free, plus a margin
+// of 4. Appends resume once it has allocated those 6 MiB, which also proves that no quota is in the
+// way.
 #include "txn/engine/datadir/reserve.h"
 
 #include <algorithm>
@@ -13,15 +43,20 @@
 namespace oncelog {
 namespace {
 
-/// The last block of three indexes, a snapshot and the epoch checkpoint.
+/// The space that a log may need to close: one more block for each of three indexes, a snapshot and
+/// the epoch checkpoint.
 constexpr std::int64_t kClosingBytesPerLog = 20 << 10;
-/// Those files and the segment of a deferred roll, in the three quarters that logs may use.
+/// Inodes reserved per log, as empty files (*spares*). A close can create six files: three indexes,
+/// a snapshot, the epoch checkpoint and the segment of a deferred roll. Logs may use only 3/4 of
+/// the reserve, so each needs eight.
 constexpr std::int64_t kSparesPerLog = 8;
 constexpr std::int64_t kSparesPerDirectory = 32;
 constexpr std::int64_t kSparesPerRefill = 512;
-/// With more, spares would only clutter the directory. The pieces hold some inodes in any case.
+/// If the file system has this many free inodes beyond those that the logs need, none are reserved:
+/// the empty files would only clutter the directory. The reserve files hold a few in any case.
 constexpr std::int64_t kPlentyOfInodes = 100'000;
-/// About a minute, on a disk that is short of space.
+/// After a write has hit a quota, the free space that was reported then is ignored for this many
+/// measurements. That is about a minute on a disk that is short of space.
 constexpr std::int64_t kUnusableMeasurements = 1200;
 /// With this many times the reserve free, appends are unlikely to fill the disk before it is
 /// written.
@@ -82,8 +117,8 @@ std::int64_t Reserve::closing_bytes() const {
   return logs_ * kClosingBytesPerLog + log_state_bytes_;
 }
 
-/// Closing may take half of the configured size. The rest is added in steps, so that it rarely
-/// changes.
+/// The base on a large disk. It is the configured size, as long as half of that lets all logs
+/// close. Beyond that it grows in large steps, so that it rarely changes.
 std::int64_t Reserve::without_tails() const {
   const std::int64_t configured = configured_;
   const std::int64_t missing = room_for(closing_bytes()) - configured / 2;
@@ -114,7 +149,8 @@ Result<bool> Reserve::measure_space() {
   const std::int64_t base_max = without_tails();
   const SpaceBudget budget = divide_space(space, base_max, tail_room_);
   journal_budget_ = budget.journal_bytes;
-  // Never less than was held, or appends would get the space that a full disk has released.
+  // The base never falls below what was once held. Otherwise it would shrink as the disk fills, and
+  // appends would get the space that was meant for markers and checkpoints.
   base_ = std::max({budget.base_bytes, std::min(most_held_.load(), base_max),
                     may_be_partial() ? 0 : configured_.load()});
   if (is_watched_) {
@@ -122,7 +158,8 @@ Result<bool> Reserve::measure_space() {
     is_disk_large_ = usable / kLargeDiskFactor >= base_max + least_tail_room_;
     // The tails in memory keep their room until they are written; see `journal_allowance`.
     const std::int64_t needed = std::max<std::int64_t>(wanted_, 2 * tail_bytes);
-    // A size that follows the load or the free space fluctuates.
+    // A target that depends on the load or the free space fluctuates, so tolerate some excess
+    // before shrinking the files.
     const bool is_steady = needed == base_max + least_tail_room_;
     if (held_.bytes() - needed > (is_steady ? 0 : budget.tail_bytes / 4)) {
       ONCELOG_TRY(held_.reallocate(needed, base_));
@@ -200,8 +237,9 @@ bool Reserve::release_piece(Demand& demand) {
   return held_.bytes() < before || held_.spares() < spares;
 }
 
-/// Needs no margin: appends would use up the freed space, and leave none for the next start.
-/// REQUIRES: mutex_ is held.
+/// Recreates the reserve files that another program has deleted. Unlike growth, this does not wait
+/// for a margin of free space: appends would use up the freed space, and leave none for the next
+/// start. REQUIRES: mutex_ is held.
 Status Reserve::replace_lost() {
   const std::int64_t bytes = held_.bytes();
   const std::int64_t spares = held_.spares();

@@ -1,4 +1,30 @@
 // Retention and delete_records of an open log.
+//
+// A segment that exceeds the retention limits cannot always be deleted. Three functions count the
+// oldest sealed segments, and each count is at most the previous one. They are separate because the
+// differences show what a tiered log has to do next.
+//
+//   expired    The settings no longer want it: it is too old, the log is large enough without it,
+//              or it is below the start offset. A tiered log uses its local limits.
+//   unneeded   It is expired, and the log does not depend on it. It ends at or below the high
+//              watermark, the recovery point, and the start of any open transaction of the store's
+//              own coordinator. No backup or index write is using it.
+//   deletable  It is unneeded, and in a tiered log the first segment that remains has a producer
+//              snapshot. Without tiered storage, every unneeded segment is deletable.
+//
+// Each function also stops at an offset `end`. For a deletion in a tiered log, that is the end of
+// the uploaded records according to the local manifest (the *copy*), as far as a check of the
+// bucket has confirmed them.
+//
+// For example, a tiered log has segments at offsets 0, 100, 200 and 300, all too old, and the
+// active one at 400. Four are expired. A transaction is open from offset 350, so three are
+// unneeded. The bucket has the offsets below 200, so only two of them count, and `awaits_upload` is
+// true. If there is a snapshot at 100 but none at 200, one is deletable, and `missing_snapshot`
+// returns 200 so that the uploader builds it.
+//
+// A deletion then has three steps: make the new start offset durable, rename the files to
+// `.deleted`, and let `FileReaper` remove them. The start offset comes first, so that a crash
+// cannot bring deleted records back.
 #include "txn/engine/maintenance/retention.h"
 
 #include <algorithm>
@@ -244,14 +270,16 @@ Task<Result<Offset>> Retention::expire_in_both_tiers() {
 }
 
 Task<Result<std::size_t>> Retention::apply_retention() {
-  // Its failure was reported, and must not keep the other segments.
+  // Retry the renames that an earlier deletion left undone. Ignore a new error: the first was
+  // reported, and one stuck file must not stop the deletion of other segments.
   if (left_deleted()) std::ignore = co_await finish_failed_renames();
-  Status removed;  // nor must a file that cannot be removed
+  Status removed;  // a failed removal is returned only after the other deletions
   // Removals and the roll can take long, so they precede the admission.
   for (;;) {
     ONCELOG_CO_TRY(co_await gate_.until_resumed());
     if (lifecycle_.read_only()) co_return std::size_t{0};
-    // A full disk refuses the appends that would retry it, and the segment could never be deleted.
+    // A segment cannot be deleted until its indexes are saved. If that has failed, retry it here:
+    // usually an append does so, but a full disk rejects appends.
     derived_files_.retry_seal();
     reaper_.begin_removal();
     if (!reaper_.is_removing()) break;
@@ -265,7 +293,8 @@ Task<Result<std::size_t>> Retention::apply_retention() {
 
 Task<Result<std::size_t>> Retention::apply_limits() {
   if (copy_.refuses_changes()) co_return std::size_t{0};
-  // After a crash, the recovery point can be below segments that no seal is left to pass.
+  // Saving a rolled segment's indexes normally advances the recovery point. After a crash it can be
+  // lower although no save is pending, which would keep those segments from being deleted.
   if (!derived_files_.has_seals() &&
       derived_files_.advance_recovery_point(segments_.active()->base_offset()))
     sidecar_.mark_stale();
@@ -354,7 +383,8 @@ Task<Result<std::size_t>> Retention::catch_up(bool applies_limits) {
 /// Deletes the sealed segments below the log start. Other operations get a turn after each task.
 Task<Result<std::size_t>> Retention::drop_deleted_segments() {
   const Offset start = segments_.local_start().offset;
-  // Recovery cannot hash a deleted batch. Freeing space comes first, so the save may fail.
+  // `duplicate_search` keeps hashes of batches, which recovery cannot compute again once they are
+  // deleted. So save them first, but ignore a failure, because freeing space matters more.
   const bool can_save =
       lifecycle_.is_open() && !lifecycle_.read_only() && !env_.data_dir->reserve().is_full();
   if (can_save && checkpoints_.has_unsaved_hashes_below(start))
@@ -452,7 +482,9 @@ Task<Result<Offset>> Retention::delete_below(Offset offset) {
     copy_.sync()->invalidate();
     ONCELOG_CO_TRY(saved);
   }
-  // Earlier records may be in Kafka's tiered storage, which only the stored log start gives up.
+  // If Kafka tiered this log, the stored start offset is below the first local segment. A deletion
+  // up to that segment changes nothing locally, but must still be stored, to give up the remote
+  // records.
   const Offset first = segments_.local_start().offset;
   const bool ends_history =
       !copy_.is_tiered() && offset == first &&

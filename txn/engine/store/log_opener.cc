@@ -1,5 +1,30 @@
 // The steps of opening a log: claim the name, create, record it in the catalog, recover, write the
-// sidecar, register.
+// sidecar (the recovery checkpoint), register.
+//
+// Syncing each changed file would dominate the time to open thousands of small logs. So `open_all`
+// shares two syncfs calls per data directory, where that call is reliable. One is not enough: the
+// disk may persist unsynced changes in any order, so a new sidecar could survive a power loss
+// without the batches that it calls durable.
+//
+//   Change                                     Before the first sync    Between the two syncs
+//   truncating a torn write, rewriting bytes   done in place
+//     that may be unsynced, removing snapshots
+//   new leader epoch file, sidecar, settings   written to a temporary   renamed
+//                                              file
+//   a checkpoint to append to the sidecar      kept in memory           appended
+//
+// A log is returned only after the second sync, so no crash before it loses an acknowledged append.
+// A crash before the first leaves the old files under their final names, some temporary files, and
+// any subset of the changes in place. The next recovery repeats those. A crash between the two
+// leaves each file old or new, and a new one describes only durable data.
+//
+// These do not wait for the shared syncs, and are durable before the next step:
+//
+//   - new directories and their catalog entries, records of a loss, and a lowered high watermark;
+//   - a recovery whose steps depend on each other, as when it rebuilds an index, drops a segment or
+//     saves the truncated bytes. The log's epoch file and sidecar are then replaced at once too;
+//   - the files of a log on another file system, which the syncfs does not cover;
+//   - everything in `open`, and in a creation of too few logs to be worth a syncfs.
 #include "txn/engine/store/log_opener.h"
 
 #include <algorithm>
@@ -106,9 +131,11 @@ Status fit_checkpoints(DataDir& data_dir, const TopicPartition& name, const Load
   return {};
 }
 
-/// A shorter scan costs less than the requests of a save.
+/// After recovery has scanned this much of a log, its sidecar is saved, so that another crash does
+/// not repeat the scan. Repeating a shorter scan costs less than the save.
 constexpr std::int64_t kScannedBytesWorthSaving = 32 << 10;
-/// A killed start repeats about this much of the scans that it had finished.
+/// Logs that were scanned without a sidecar get their new ones whenever this much has been scanned.
+/// A startup that is killed therefore repeats only about this much of its finished scans.
 constexpr std::int64_t kScannedBytesPerGroup = 32 << 20;
 
 Result<RecoveryPlanPtr> analyse_tiered(FileSystem& files, const LogLocation& location,
@@ -124,7 +151,8 @@ Result<RecoveryPlanPtr> analyse_tiered(FileSystem& files, const LogLocation& loc
   return plan;
 }
 
-/// Follows the renames, because segments below the stored start offset would be deleted.
+/// Stores the start offset of a tiered log whose first segments recovery has quarantined. Call it
+/// only after their renames, because segments below the stored start offset would be deleted.
 Status record_set_aside(DataDir& data_dir, const TopicPartition& name,
                         const CheckpointedState& checkpointed) {
   if (checkpointed.set_aside_below == 0) return {};
@@ -405,7 +433,9 @@ Status LogOpener::check_and_load(Opening& opening) const {
 
 Status LogOpener::plan_new_log(Opening& opening) const {
   const Request& wanted = *opening.wanted;
-  // A first revision cannot be a fork, so it needs no time.
+  // The id of a settings revision includes the time, so that two copies that make the same change
+  // independently get different ids. A new log that inherits no settings has no other copy, so pass
+  // 0.
   const TimestampMs now_ms = wanted.inherited ? environment_.clock->wall_ms() : 0;
   ONCELOG_TRY_ASSIGN(opening.settings,
                      settings_after(wanted.inherited ? *wanted.inherited : LogSettings(),
@@ -477,7 +507,8 @@ Result<std::optional<LogOptions>> LogOpener::read_settings(Opening& opening) con
   return stored;
 }
 
-/// A full disk fails the open only if it must, because a shorter retention is how space is freed.
+/// On a full disk, the open succeeds and the settings are stored later, because a shorter retention
+/// is how space is freed. It fails only if they keep more records or switch tiered storage.
 Status LogOpener::save_settings(Opening& opening) const {
   if (!opening.has_new_settings) return {};
   FileSystem& files = *environment_.files;
@@ -553,7 +584,8 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
     return data_dir.write();
   };
   if (opening.defers_syncs) effects.synced_later = data_dir.device();
-  // Recovery drops a leader epoch without batches, as every idle partition of a leader has.
+  // Recovery drops a leader epoch that has no batches, and every idle partition of a leader has
+  // one. Write that file here, because in the plan it would make each such log sync by itself.
   const bool defers_epochs =
       opening.defers_syncs && !plan->read_only && std::exchange(plan->write_epochs, false);
   ONCELOG_TRY_ASSIGN(LoadedLog loaded, apply(files, std::move(plan), effects));

@@ -1,4 +1,37 @@
 // Holds back appends, and replaces a log with the end of its bucket's history.
+//
+// A log that returns from a backup or disk snapshot looks intact, but its bucket may have later
+// records. If it accepted appends, it would assign their offsets again. Letting the bucket always
+// win is not safe either: the URL may be wrong, the bucket may be the older copy, or another writer
+// may be running. So a log without replicas has a comparison state (`BucketStanding`):
+//
+//   State          Appends   Meaning                                    If it may be stale
+//   kUncompared    accepted  just opened, with no sign of being stale   becomes kUnconfirmed
+//   kConfirmed     accepted  it was compared with the bucket            becomes kContradicted
+//   kUnconfirmed   refused   it may be a backup
+//   kContradicted  refused   the bucket changed while the log was open
+//
+// `reconcile` suspects a log in the last two states, and one whose bucket has a start or end that
+// the log cannot account for. It confirms any other, unless the manifest is older than the log
+// remembers. If a later leader epoch wrote the manifest, the log is fenced and keeps refusing
+// appends. For other suspects the `Agreement` decides who is right, and success ends in kConfirmed:
+//
+//   kAgrees           Both. The log takes over the manifest and its start offset.
+//   kLogIsShort,      The bucket. The log restarts at the manifest's end, with the uploaded
+//     kLogDiffers     producer state.
+//   kManifestIsShort  The log, which is ahead of the bucket and stays as it is.
+//   kManifestIsOld    Neither. The step fails with kRemoteCorrupt, and both are kept. So does every
+//                     result but kAgrees if the manifest is missing.
+//
+// Following the bucket can remove local records that it lacks. The state decides whether that is
+// allowed. With kUnconfirmed, and a manifest that is newer than the local one (the *copy*), the log
+// is outdated, and those records are quarantined in a `-stray` directory. With kContradicted, or a
+// manifest that the log has already seen, they may be the newer ones. The step then fails and keeps
+// both, unless the bucket has merely deleted them from the same history.
+//
+// `restart` is the caller's explicit choice of the bucket, in any state. It fails for
+// kManifestIsShort and kManifestIsOld. A follower discards the records that the bucket lacks, and
+// any other log quarantines them.
 #include "txn/engine/tiering/stale_log.h"
 
 #include <algorithm>
@@ -37,7 +70,9 @@ Status StaleLog::refuse_appends() {
   });
 }
 
-/// No other append can precede the markers, and a crash before they are durable repeats them.
+/// Confirms the log and appends `markers` in one step on its shard, so that no other append can
+/// precede them. The new state is saved only once they are durable, so a crash repeats the
+/// comparison and the markers.
 Status StaleLog::accept_appends(std::vector<Buffer> markers) {
   ManifestCopy& copy = core_.manifest_copy();
   if (copy.standing() == BucketStanding::kConfirmed) return {};
@@ -58,7 +93,9 @@ Status StaleLog::accept_appends(std::vector<Buffer> markers) {
   });
 }
 
-/// A manifest can also be ahead of the copy because the log's own last step was interrupted.
+/// Whether the bucket may have history that the log lacks. A manifest that is ahead of the local
+/// one is not proof of that: the log's own last upload may have been interrupted before it was
+/// recorded locally.
 Result<bool> StaleLog::may_be_stale() {
   const RemoteManifest& manifest = stored_.manifest;
   if (needs_confirmation(state_.standing)) return true;
@@ -111,7 +148,8 @@ Status StaleLog::reconcile(LeaderEpoch epoch) {
 Status StaleLog::continue_from_bucket(const Agreement& agreement) {
   const RemoteManifest& manifest = stored_.manifest;
   const Offset end = state_.local.written_end;
-  // A log that has seen this manifest has truncated itself, so its records are the later ones.
+  // If the log has already seen this manifest and now differs from it, the log was truncated since.
+  // Its records are then newer than the bucket's, and must not be replaced.
   const bool is_outdated =
       state_.standing != BucketStanding::kContradicted && manifest.serial > state_.copy->serial;
   ONCELOG_TRY(adopt_history(agreement, is_outdated ? LocalOnly::kSetAside : LocalOnly::kRefused));
@@ -205,9 +243,9 @@ Status StaleLog::set_records_aside(bool is_replaced, LocalOnly fate) {
   return {};
 }
 
-/// The path of every backup, snapshot and replica to the bucket's history. The log is truncated
-/// before its start rises, and the copy is written last. So a crash leaves a prefix of the old log,
-/// or the state that `ManifestCopy::needs_restart` reports.
+/// Makes the log continue the bucket's history, whether it is a backup, a disk snapshot or a
+/// replica. The log is truncated before its start rises, and the local manifest is written last. So
+/// a crash leaves a prefix of the old log, or the state that `ManifestCopy::needs_restart` reports.
 Status StaleLog::adopt_history(const Agreement& agreement, LocalOnly fate) {
   ONCELOG_ASSERT(agreement.kind != Agreement::Kind::kManifestIsOld &&
                  agreement.kind != Agreement::Kind::kManifestIsShort);
@@ -221,7 +259,8 @@ Status StaleLog::adopt_history(const Agreement& agreement, LocalOnly fate) {
     target.snapshot = std::move(last.snapshot);
     target.producers = std::move(last.producers);
   }
-  // No request follows, so an outage cannot make each attempt leave a directory.
+  // Quarantine the records only after the bucket was read above. Otherwise each attempt during an
+  // outage would leave another `-stray` directory.
   if (fate != LocalOnly::kDiscarded) ONCELOG_TRY(set_records_aside(is_replaced, fate));
   if (is_replaced) {
     const auto truncate = [this](const TruncationTarget& to) {
