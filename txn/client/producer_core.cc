@@ -13,6 +13,7 @@
 //   `abort`          fails, with kInvalidTxnState once the    aborts
 //                    markers are written; `commit` still works
 //   `begin`          fails with kInvalidTxnState              the same
+//   a send           fails with kInvalidTxnState              the same
 //   `flush`          does not show the outcome, and may fail  syncs the transaction's batches
 //   a new producer   completes the commit                     aborts, unless it is prepared
 //
@@ -22,10 +23,9 @@
 // coordinator before it syncs or resends anything, because the logs reject the old epoch once they
 // have their markers.
 //
-// The caller must not send records or offsets in this state, although nothing here rejects that
-// yet. If the decision was stored, they belong to an epoch that has ended. Their failure sets
-// `failure_`, which `commit` then returns although the transaction has committed, and which no
-// `abort` can clear.
+// Records and offsets are refused in this state. If the decision was stored, they would belong to
+// an epoch that has ended. Their failure would set `failure_`, which `commit` would then return
+// although the transaction has committed.
 #include "txn/client/producer_core.h"
 
 #include <algorithm>
@@ -53,6 +53,13 @@ Error not_two_phase() {
 
 Error awaits_completion() {
   return make_error(ErrorCode::kInvalidTxnState, "a transaction is prepared; complete it first");
+}
+
+/// Whether the coordinator has certainly not decided the transaction, or was never asked.
+bool is_refusal(const Error& error) {
+  return error.code == ErrorCode::kProducerFenced ||
+         error.code == ErrorCode::kInvalidProducerEpoch ||
+         error.code == ErrorCode::kInvalidTxnState || error.code == ErrorCode::kInvalidArgument;
 }
 
 std::string token_text(const PreparedToken& token) {
@@ -127,6 +134,10 @@ Status ProducerCore::check_transaction() const {
   ONCELOG_TRY(session_.check_not_reopening());
   if (prepared_) return awaits_completion();
   ONCELOG_TRY(failure_);
+  if (is_commit_in_doubt_) {
+    return make_error(ErrorCode::kInvalidTxnState,
+                      "the last commit may have succeeded; call commit again before sending");
+  }
   if (session_.is_transactional() == in_transaction_) return {};
   return no_transaction();
 }
@@ -521,7 +532,9 @@ Status ProducerCore::try_end(bool commit, const std::shared_ptr<UnsyncedCommit>&
     coordinator().end(session_.producer(), {.commit = commit, .until_complete = true}, done,
                       unsynced);
   };
-  ONCELOG_TRY_ASSIGN(const TransactionEnd ended, wait_for<TransactionEnd>(store().shard(), start));
+  const Result<TransactionEnd> result = wait_for<TransactionEnd>(store().shard(), start);
+  if (commit && (result.ok() || !is_refusal(result.error()))) is_commit_in_doubt_ = true;
+  ONCELOG_TRY_ASSIGN(const TransactionEnd ended, result);
   if (!ended.complete) {
     return make_error(ErrorCode::kConcurrentTransactions,
                       "the transaction is decided, but a marker cannot be written yet; retry");
@@ -551,7 +564,7 @@ void ProducerCore::on_ended(bool commit) {
   has_input_positions_ = false;
   accumulator_.clear();
   writes_.clear();
-  may_be_decided_ = false;
+  may_be_decided_ = is_commit_in_doubt_ = false;
   in_transaction_ = false;
   failure_ = {};
 }

@@ -93,7 +93,8 @@ class ProducerCore {
   bool has_input_positions_ = false;         // they are written to the transaction
   bool is_reporting_ = false;                // `deliver` is running callbacks
   bool in_transaction_ = false;
-  bool may_be_decided_ = false;            // a commit without a sync was attempted
+  bool may_be_decided_ = false;      // a commit without a sync was attempted
+  bool is_commit_in_doubt_ = false;  // the coordinator was asked to commit, and did not refuse
   std::optional<PreparedToken> prepared_;  // the coordinator may have stored this token
   PreparedToken committed_;
   Status failure_;     // fails the transaction until `abort`

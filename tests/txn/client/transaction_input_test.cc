@@ -164,6 +164,19 @@ TEST_F(JoinedConsumer, SurvivesARepeatedCommitThatWasAlreadyDecided) {
   EXPECT_EQ(poll(*consumer_), "b");
 }
 
+TEST_F(JoinedConsumer, ASendDoesNotHideACommitThatWasAlreadyDecided) {
+  copy_next();
+  ASSERT_OK(producer_->flush());
+  ASSERT_OK(log({"out", 0})->close());
+  EXPECT_ERROR(ErrorCode::kConcurrentTransactions, producer_->commit());
+  ASSERT_OK(backend_.store->open_log({"out", 0}));
+
+  EXPECT_ERROR(ErrorCode::kInvalidTxnState, producer_->send({"out", 0}, {.value = "late"}));
+
+  ASSERT_OK(producer_->commit());
+  EXPECT_EQ(committed(backend_, "out"), "a");
+}
+
 TEST_F(JoinedConsumer, IsExactAfterACrashAtAnyPoint) {
   machine_.for_each_crash_state([&] { copy_all(backend_); },
                                 [](SimMachine& crashed) {

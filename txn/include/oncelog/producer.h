@@ -137,7 +137,7 @@ class Producer {
   /// - Those of TransactionCoordinator::add_offsets and OffsetStore::commit.
   Status send_offsets(const std::string& group, const std::vector<GroupOffset>& offsets);
   /// Flushes, commits, and waits until every partition has its marker. Safe to call again if the
-  /// outcome is unknown.
+  /// outcome is unknown. Until then, or until an abort succeeds, sends fail with kInvalidTxnState.
   /// Errors:
   /// - kInvalidTxnState: no transaction is open.
   /// - kConcurrentTransactions: the outcome is decided, but a marker cannot be written yet.
