@@ -79,7 +79,7 @@ class File {
   virtual Status sync() = 0;
   virtual Result<FileStat> stat() = 0;
   /// Sets the modification time, so that a rewritten file keeps its age. The next write updates it,
-  /// and a power loss may undo it.
+  /// and a power loss may undo it. It has no effect on a file of another owner.
   virtual Status set_modified_ms(std::int64_t modified_ms) = 0;
   /// Whether the page cache may hold part of the range. After a failed sync, cached bytes may
   /// differ from the disk; uncached ones cannot.
@@ -138,6 +138,7 @@ class FileSystem {
   /// Errors:
   /// - kNotFound: the path does not exist.
   virtual Result<FileStat> stat(const std::string& path) = 0;
+  /// Returns 2^60 if the file system reports no size.
   virtual Result<std::int64_t> free_bytes(const std::string& path) = 0;
   virtual Status rename(const std::string& from, const std::string& to) = 0;
   virtual Status unlink(const std::string& path) = 0;

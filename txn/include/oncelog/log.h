@@ -243,7 +243,8 @@ class Log {
   void start_verification(ProducerId producer_id, ProducerEpoch epoch, Sequence sequence,
                           int transaction_version,
                           std::function<void(Result<VerificationToken>)> done);
-  /// Expires idle producers and returns their number.
+  /// Expires the producers that have no open transaction, and whose last timestamp and last append
+  /// are both `producer_expiration_ms` old. Returns their number. Opening a log does the same.
   Result<std::size_t> expire_producers();
   /// Deletes segments by age, size and log start offset, and returns their number. Also removes
   /// files whose file.delete.delay.ms has passed. A tiered log also applies its local limits to

@@ -88,8 +88,8 @@ struct StoreOptions {
   bool background = true;
   /// With `background`, the intervals at which `Log::apply_retention`, `expire_producers` and
   /// `compact` run on every open log; 0 disables one. Kafka's defaults are 300000, 600000 and
-  /// 15000. The first run is after at most 30 s. Each shard compacts its logs one at a time, the
-  /// dirtiest first.
+  /// 15000. The first run is after at most 30 s, except for expiry, which an open applies anyway.
+  /// Each shard compacts its logs one at a time, the dirtiest first.
   std::int64_t retention_interval_ms = 0;
   std::int64_t producer_expiry_interval_ms = 0;
   std::int64_t compaction_interval_ms = 0;
