@@ -70,8 +70,10 @@ void Replay::restart_transaction(ProducerId producer_id, Offset first_offset) {
   merge({{producer_id, *entry}});
 }
 
-/// The marker may also have fenced the producer.
+/// As in Kafka, such a batch does not end a transaction that has records, because it no longer says
+/// whether they are committed. The marker may also have fenced the producer.
 void Replay::end_at_empty_marker(const BatchHeader& header) {
+  if (!open_without_records_.contains(header.producer_id)) return;
   std::optional<ProducerEntry> entry = state_.find(header.producer_id);
   if (!entry || !entry->has_open_txn()) return;
   restart_transaction(header.producer_id, kNoOffset);

@@ -27,10 +27,12 @@ std::shared_ptr<Log> with_unsaved_epoch(SimStore& store, std::int64_t failures) 
   return log;
 }
 
-TEST(LogEpochFile, IsWrittenAgainAfterTheNextCommit) {
+TEST(LogEpochFile, IsWrittenAgainByTheFirstCommitAfterItsBackoff) {
   SimStore store;
   const auto log = with_unsaved_epoch(store, 1);
 
+  store.io().clock().advance_ms(1000);
+  must_append(*log, make_batch({}));
   store.io().executor().run_pending();
 
   const auto bytes = store.disk().read_file(log->directory() + "/leader-epoch-checkpoint");

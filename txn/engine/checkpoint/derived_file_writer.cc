@@ -121,13 +121,18 @@ void DerivedFileWriter::add_seal(Seal seal) {
   seals_.push_back(std::move(seal));
 }
 
+/// A store without background work has no timer, so its commits also repeat the failed saves whose
+/// backoff has passed.
 void DerivedFileWriter::follow_durable_end(Offset durable_end) {
   durable_end_ = durable_end;
+  if (!epochs_.last.ok() && !epochs_.running && background_.may_start(BackgroundTask::kEpochs))
+    write_epochs({});
   start_seal();
 }
 
 void DerivedFileWriter::start_seal() {
-  if (!last_error_ || !seal_waiters_.empty()) retry_seal();
+  if (!last_error_ || !seal_waiters_.empty() || background_.may_start(BackgroundTask::kIndexes))
+    retry_seal();
 }
 
 void DerivedFileWriter::retry_seal() {

@@ -3,8 +3,9 @@
 // A cause is reported once, and again only after the tasks that it affected have succeeded. Each
 // task has its own backoff. On a full disk, the tasks that free space have none.
 //
-// Once a save has failed, nothing else repeats it, unless a caller waits for the result. On a full
-// disk, a retry by every append would write the same large file thousands of times.
+// Once a save has failed, only this class decides when it is repeated, unless a caller waits for
+// the result. On a full disk, a retry by every append would write the same large file thousands of
+// times.
 //
 // THREADS  the shard's driver.
 #pragma once
