@@ -1,20 +1,67 @@
-// Looks up the index of a data directory.
+// Looks up the index and the journals of a data directory.
 #include "recovery/inspect/journal_cache.h"
 
+#include <algorithm>
+
+#include "storage/scheduler/scheduled_files.h"
+
 namespace oncelog {
+namespace {
+
+/// A directory's modification time can miss a change, because the clock of the file system is
+/// coarse. This looks for the known journals and the next one.
+bool has_same_journals(FileSystem& files, const std::string& data_dir,
+                       const std::vector<JournalNumber>& known) {
+  std::vector<JournalNumber> numbers = known;
+  JournalNumber next = 0;
+  while (std::ranges::binary_search(known, next))
+    ++next;
+  numbers.push_back(next);
+  return std::ranges::all_of(numbers, [&](JournalNumber number) {
+    const Result<FileStat> found = files.stat(journal_path(data_dir, number));
+    if (found.ok()) return number != next;
+    if (found.error().code != ErrorCode::kNotFound) return false;
+    const Result<bool> is_lost = is_journal_lost(files, data_dir, number);
+    return is_lost.ok() && *is_lost == (number != next);
+  });
+}
+
+}  // namespace
+
+JournalCache* JournalCache::of(FileSystem& files) {
+  if (auto* const scheduled = dynamic_cast<ScheduledFiles*>(&files)) return of(scheduled->base());
+  auto* const outer = dynamic_cast<JournalCache*>(&files);
+  JournalCache* const inner = outer == nullptr ? nullptr : of(outer->base());
+  return inner != nullptr ? inner : outer;
+}
 
 std::shared_ptr<JournalIndex> JournalCache::index_of(FileSystem& files, const std::string& data_dir,
                                                      const TopicPartition& name) {
-  JournalCache* cache = nullptr;
-  for (auto* inner = dynamic_cast<JournalCache*>(&files); inner != nullptr;
-       inner = dynamic_cast<JournalCache*>(&inner->base())) {
-    cache = inner;
-  }
+  JournalCache* const cache = of(files);
   if (cache == nullptr) return std::make_shared<JournalIndex>(files, data_dir, name);
   const MutexLock lock(cache->mutex_);
   std::shared_ptr<JournalIndex>& index = cache->indexes_[data_dir];
-  if (!index) index = std::make_shared<JournalIndex>(cache->base(), data_dir);
+  if (!index) index = std::make_shared<JournalIndex>(*cache, data_dir);
   return index;
+}
+
+Result<std::vector<JournalNumber>> JournalCache::journals_of(FileSystem& files,
+                                                             const std::string& data_dir) {
+  JournalCache* const cache = of(files);
+  // Without a large checkpoint file, the directory is small too.
+  if (cache == nullptr || cache->decodings() == 0) return list_journals(files, data_dir);
+  Listing listing{.decodings = cache->decodings()};
+  ONCELOG_TRY_ASSIGN(listing.directory, files.stat(data_dir));
+  const MutexLock lock(cache->mutex_);
+  const auto known = cache->listings_.find(data_dir);
+  // A new checkpoint can cover the batches of a new journal.
+  if (known != cache->listings_.end() && known->second.decodings == listing.decodings &&
+      is_same_version(known->second.directory, listing.directory) &&
+      has_same_journals(files, data_dir, known->second.journals))
+    return known->second.journals;
+  ONCELOG_TRY_ASSIGN(listing.journals, list_journals(files, data_dir));
+  cache->listings_[data_dir] = listing;
+  return listing.journals;
 }
 
 }  // namespace oncelog

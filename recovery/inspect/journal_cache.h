@@ -4,30 +4,45 @@
 // THREADS  any.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "oncelog/file_system.h"
-#include "oncelog/forwarding_io.h"
 #include "oncelog/result.h"
 
 #include "recovery/inspect/journal_index.h"
+#include "recovery/plan/decoded_files.h"
 #include "storage/base/thread_annotations.h"
 
 namespace oncelog {
 
-class JournalCache final : public ForwardingFileSystem {
+class JournalCache final : public DecodedFiles {
  public:
   /// If `files` is a JournalCache, its indexes are used. It must outlive this object.
-  explicit JournalCache(FileSystem& files) : ForwardingFileSystem(files) {}
+  explicit JournalCache(FileSystem& files) : DecodedFiles(files) {}
 
   /// The cached index if `files` is a JournalCache, and otherwise a new one for only `name`.
   static std::shared_ptr<JournalIndex> index_of(FileSystem& files, const std::string& data_dir,
                                                 const TopicPartition& name);
+  /// As `list_journals`. A JournalCache lists a large directory again only after it has changed.
+  static Result<std::vector<JournalNumber>> journals_of(FileSystem& files,
+                                                        const std::string& data_dir);
 
  private:
+  struct Listing {
+    std::uint64_t decodings = 0;
+    FileStat directory = {};
+    std::vector<JournalNumber> journals = {};
+  };
+
+  /// The innermost one, or null.
+  static JournalCache* of(FileSystem& files);
+
   Mutex mutex_;
+  std::map<std::string, Listing> listings_ ONCELOG_GUARDED_BY(mutex_);
   std::map<std::string, std::shared_ptr<JournalIndex>> indexes_ ONCELOG_GUARDED_BY(mutex_);
 };
 

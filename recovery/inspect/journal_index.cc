@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <span>
 
+#include "recovery/inspect/journal_cache.h"
 #include "storage/base/message_text.h"
 #include "storage/base/xxh3.h"
 #include "storage/journal/journal_loss.h"
@@ -22,7 +23,7 @@ Result<JournalReader> open_journal_in_use(const std::shared_ptr<File>& file) {
 }  // namespace
 
 Result<std::vector<JournalNumber>> find_journals(FileSystem& files, const std::string& data_dir) {
-  Result<std::vector<JournalNumber>> journals = list_journals(files, data_dir);
+  Result<std::vector<JournalNumber>> journals = JournalCache::journals_of(files, data_dir);
   if (journals.ok() || journals.error().sys_errno != EACCES) return journals;
   // A copied partition may be in a directory that the user can enter but not list.
   const auto stat = files.stat(journal_path(data_dir, 0));

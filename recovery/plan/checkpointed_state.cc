@@ -1,7 +1,6 @@
 // Reads one partition's entries in the data directory's checkpoint files.
-#include <algorithm>
-
 #include "index/derived_file.h"
+#include "recovery/plan/decoded_files.h"
 #include "recovery/plan/recover.h"
 
 namespace oncelog {
@@ -20,15 +19,20 @@ std::optional<Offset> read_entry(FileSystem& files, const std::string& data_dir,
                                  std::string_view name, const TopicPartition& partition,
                                  std::vector<std::string>& notes, std::vector<Error>* read_errors) {
   const std::string path = data_dir + '/' + std::string(name);
-  const auto bytes = read_whole_file(files, path, kCheckpointFileBytesMax);
-  if (!bytes.ok()) {
-    note_unreadable(bytes.error(), notes, read_errors);
+  struct Checkpoint {
+    Result<OffsetCheckpoint> offsets;
+  };
+  const auto load = [&]() -> Result<Checkpoint> {
+    ONCELOG_TRY_ASSIGN(const auto bytes, read_whole_file(files, path, kCheckpointFileBytesMax));
+    return Checkpoint{
+        decode_offset_checkpoint({reinterpret_cast<const char*>(bytes.data()), bytes.size()})};
+  };
+  const auto read = DecodedFiles::get<Checkpoint>(files, path, load);
+  if (!read.ok()) {
+    note_unreadable(read.error(), notes, read_errors);
     return std::nullopt;
   }
-  std::string text(bytes->size(), '\0');
-  std::transform(bytes->begin(), bytes->end(), text.begin(),
-                 [](std::byte b) { return static_cast<char>(std::to_integer<unsigned char>(b)); });
-  const Result<OffsetCheckpoint> checkpoint = decode_offset_checkpoint(text);
+  const Result<OffsetCheckpoint>& checkpoint = (*read)->offsets;
   if (!checkpoint.ok()) {
     notes.push_back(std::string(name) + ": malformed, ignored: " + checkpoint.error().message);
     return std::nullopt;

@@ -2,13 +2,13 @@
 #include "txn/engine/copy/directory_copy.h"
 
 #include <cstddef>
+#include <utility>
 
 #include "oncelog/bucket_ownership.h"
 
 #include "index/text_files.h"
 #include "storage/journal/journal_loss.h"
 #include "txn/engine/copy/log_copier.h"
-#include "txn/engine/datadir/data_dir.h"
 #include "txn/engine/datadir/unfinished_copy.h"
 #include "txn/engine/remote/bucket_identity.h"
 #include "txn/engine/state/settings_file.h"
@@ -32,7 +32,7 @@ Status copy_flat_directory(FileSystem& files, const std::string& from, const std
   return files.sync_directory(to);
 }
 
-/// Each partition's copy writes its own checkpoint entries. oncelog.catalog is not copied, because
+/// Each partition's copy sets its own checkpoint entries. oncelog.catalog is not copied, because
 /// it describes the source's other data directories.
 Status copy_directory_metadata(FileSystem& files, const std::string& from, const std::string& to) {
   ONCELOG_TRY_ASSIGN(const auto entries, files.list(from));
@@ -51,6 +51,8 @@ Status copy_directory_metadata(FileSystem& files, const std::string& from, const
   return files.sync_directory(to);
 }
 
+}  // namespace
+
 Status require_empty_destination(FileSystem& files, const std::string& path) {
   const auto entries = files.list(path);
   if (!entries.ok())
@@ -64,30 +66,30 @@ Status require_empty_destination(FileSystem& files, const std::string& path) {
   return {};
 }
 
-}  // namespace
-
-Status begin_data_directory(FileSystem& files, const std::string& to) {
-  ONCELOG_TRY(require_empty_destination(files, to));
-  std::vector<std::string> notes;
-  ONCELOG_TRY_ASSIGN(const auto destination, DataDir::open(files, {to}, notes));
-  ONCELOG_TRY(
-      files.open(destination->path() + kUnfinishedCopyFile, OpenMode::kCreateExclusive).status());
-  ONCELOG_TRY(files.sync_directory(destination->path()));
-  return destination->unlock();
+DataDirCopy::DataDirCopy(FileSystem& files, std::vector<std::string> from, std::string to)
+    : from_(std::move(from)), to_(std::move(to)), files_(files, to_) {
+  files_.set_data_dirs(from_);
 }
 
-Status finish_data_directory(FileSystem& files, std::span<const std::string> from,
-                             const std::string& to, const std::vector<MissingPartition>& missing) {
+Status DataDirCopy::begin() {
+  ONCELOG_TRY(require_empty_destination(files_, to_));
   std::vector<std::string> notes;
-  ONCELOG_TRY_ASSIGN(const auto destination, DataDir::open(files, {to}, notes));
+  ONCELOG_TRY_ASSIGN(data_dir_, DataDir::open(files_, {to_}, notes));
+  ONCELOG_TRY(files_.open(to_ + kUnfinishedCopyFile, OpenMode::kCreateExclusive).status());
+  return files_.sync_directory(to_);
+}
+
+Status DataDirCopy::finish(const std::vector<MissingPartition>& missing) {
   // With these entries, restoring the backup reports the same partitions as missing.
   for (const MissingPartition& partition : missing)
-    destination->set_recovery_point(partition.name, 0);
-  ONCELOG_TRY(destination->write());
-  for (std::size_t i = from.size(); i-- > 0;)
-    ONCELOG_TRY(copy_directory_metadata(files, from[i], destination->path()));
-  ONCELOG_TRY(files.unlink(destination->path() + kUnfinishedCopyFile));
-  return files.sync_directory(destination->path());
+    data_dir_->set_recovery_point(partition.name, 0);
+  ONCELOG_TRY(data_dir_->write());
+  // This also makes the names of the partitions durable.
+  for (std::size_t i = from_.size(); i-- > 0;)
+    ONCELOG_TRY(copy_directory_metadata(files_, from_[i], to_));
+  ONCELOG_TRY(files_.unlink(to_ + kUnfinishedCopyFile));
+  ONCELOG_TRY(files_.sync_directory(to_));
+  return data_dir_->unlock();
 }
 
 }  // namespace oncelog

@@ -1,9 +1,10 @@
-// The first and the last step of copying whole data directories. The logs are copied in between.
+// The destination of a copy of whole data directories. It stays open and locked while the logs are
+// copied, and its checkpoints are written once. Until then, a marker file keeps it from being used.
 //
-// THREADS  any thread; blocks.
+// THREADS  one at a time; calls block.
 #pragma once
 
-#include <span>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -11,15 +12,35 @@
 #include "oncelog/partition_copy.h"
 #include "oncelog/result.h"
 
+#include "txn/engine/copy/restricted_files.h"
+#include "txn/engine/datadir/data_dir.h"
+
 namespace oncelog {
 
-/// Creates `to` if it is missing, and durably marks it as unfinished. kAlreadyExists unless it is
-/// empty.
-Status begin_data_directory(FileSystem& files, const std::string& to);
+class DataDirCopy {
+ public:
+  /// Borrows `files`.
+  DataDirCopy(FileSystem& files, std::vector<std::string> from, std::string to);
 
-/// Copies the directories' own files, each from the first that has it, and removes that mark. It
-/// runs last, so that the copy knows every topic and producer id that its partitions contain.
-Status finish_data_directory(FileSystem& files, std::span<const std::string> from,
-                             const std::string& to, const std::vector<MissingPartition>& missing);
+  /// Creates the destination if it is missing, and durably marks it as unfinished. kAlreadyExists
+  /// unless it is empty.
+  Status begin();
+  /// REQUIRES: `begin` has succeeded.
+  DataDir& data_dir() { return *data_dir_; }
+  /// For the files that belong to no log.
+  FileSystem& files() { return files_; }
+  /// Copies the directories' own files, each from the first that has it, and removes that mark. It
+  /// runs last, so that the copy knows every topic and producer id that its partitions contain.
+  Status finish(const std::vector<MissingPartition>& missing);
+
+ private:
+  const std::vector<std::string> from_;
+  const std::string to_;
+  RestrictedFiles files_;
+  std::unique_ptr<DataDir> data_dir_;
+};
+
+/// kAlreadyExists unless the directory is missing or empty.
+Status require_empty_destination(FileSystem& files, const std::string& path);
 
 }  // namespace oncelog

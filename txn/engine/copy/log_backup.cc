@@ -72,18 +72,25 @@ Status require_unused_name(FileSystem& files, const std::string& data_dir,
 
 class LogBackup {
  public:
-  LogBackup(Io& io, CopySource& source, const TopicPartition& name, const std::string& data_dir)
+  LogBackup(Io& io, CopySource& source, const TopicPartition& name, const std::string& data_dir,
+            DataDirCopy* whole)
       : io_(io),
-        files_(io.files(), IoClass::kCopy),
+        scheduled_(io.files(), IoClass::kCopy),
         source_(source),
         name_(name),
         data_dir_(data_dir),
+        whole_(whole),
         staging_(staging_path(io, name, data_dir)),
+        files_(scheduled_, staging_),
         copier_(files_, staging_) {}
 
   Result<PartitionCopy> run() {
     Result<PartitionCopy> copy = build_and_install();
     if (destination_ == nullptr) return copy;
+    if (whole_ != nullptr) {
+      if (!copy.ok()) static_cast<void>(remove_partition_directory(files_, staging_));
+      return copy;
+    }
     // Best effort, because the next open removes the checkpoints and the directory too.
     if (!copy.ok() && (!has_only_checkpoints_ || destination_->forget(name_).ok()))
       static_cast<void>(remove_partition_directory(files_, staging_));
@@ -115,7 +122,7 @@ class LogBackup {
       const auto name = parse_file_name(entry.name);
       return name && name->kind == FileKind::kLog;
     });
-    if (log.has_corrupt_journal) ONCELOG_TRY(record_journal_loss(files_, data_dir_, {}));
+    if (log.has_corrupt_journal) ONCELOG_TRY(record_journal_loss(*data_dir_files_, data_dir_, {}));
     ONCELOG_TRY(install(log, copy));
     if (!settings.ok() && !copy.corruption) {
       copy.corruption = settings.error();
@@ -129,7 +136,7 @@ class LogBackup {
     for (int attempt = 1;; ++attempt) {
       Result<SourceLog> log = source_.describe();
       if (log.ok()) {
-        if (destination_ == nullptr) ONCELOG_TRY(open_destination());
+        if (destination_ == nullptr) ONCELOG_TRY(open_destination(log->files.directory));
         const Status copied = copy_once(*log, attempt > kExactAttemptsMax);
         if (copied.ok()) return log;
         log = copied.error();
@@ -148,10 +155,22 @@ class LogBackup {
     }
   }
 
-  Status open_destination() {
+  Status open_destination(const std::string& source) {
+    files_.set_partition(source);
+    if (whole_ != nullptr) {
+      destination_ = &whole_->data_dir();
+      data_dir_files_ = &whole_->files();
+      return files_.make_directory(staging_);
+    }
+    // The files of a directory that is in use belong to its other logs too.
+    if (require_empty_destination(files_, data_dir_).ok()) {
+      new_data_dir_.set_data_dirs({data_dir_above(source)});
+      data_dir_files_ = &new_data_dir_;
+    }
     std::vector<std::string> notes;
-    ONCELOG_TRY_ASSIGN(destination_,
-                       DataDir::open(io_.files(), {.path = data_dir_, .maintenance = true}, notes));
+    ONCELOG_TRY_ASSIGN(
+        opened_, DataDir::open(*data_dir_files_, {.path = data_dir_, .maintenance = true}, notes));
+    destination_ = opened_.get();
     ONCELOG_TRY(require_unused_name(files_, data_dir_, name_));
     return files_.make_directory(staging_);
   }
@@ -235,14 +254,8 @@ class LogBackup {
     return files_.sync_directory(data_dir_);
   }
 
-  /// Writes the checkpoints before the rename, so that deleted records cannot reappear.
-  Status install(const SourceLog& log, const PartitionCopy& copy) {
-    // A killed deletion may have freed the name without syncing. That log must not come back under
-    // the copy's checkpoints.
-    ONCELOG_TRY(files_.sync_directory(data_dir_));
+  void set_checkpoints(const SourceLog& log, const PartitionCopy& copy) {
     DataDir& destination = *destination_;
-    ONCELOG_TRY(destination.forget(name_));
-    has_only_checkpoints_ = true;
     const Offset first_base = log.files.segments.front().base_offset;
     const Offset stored = log.stored_log_start.value_or(first_base);
     destination.set_log_start(name_, stored != first_base ? stored : kNoOffset);
@@ -252,23 +265,44 @@ class LogBackup {
       const Offset high_watermark = std::max(*log.high_watermark, log.log_start);
       destination.set_high_watermark(name_, std::min(high_watermark, copy.log_end));
     }
-    ONCELOG_TRY(destination.write());
+  }
+
+  /// Writes the checkpoints before the rename, so that deleted records cannot reappear. The marker
+  /// of an unfinished copy prevents that too.
+  Status install(const SourceLog& log, const PartitionCopy& copy) {
+    if (whole_ != nullptr) {
+      ONCELOG_TRY(files_.rename(staging_, copy.path));
+      set_checkpoints(log, copy);
+      return {};
+    }
+    // A killed deletion may have freed the name without syncing. That log must not come back under
+    // the copy's checkpoints.
+    ONCELOG_TRY(files_.sync_directory(data_dir_));
+    ONCELOG_TRY(destination_->forget(name_));
+    has_only_checkpoints_ = true;
+    set_checkpoints(log, copy);
+    ONCELOG_TRY(destination_->write());
     ONCELOG_TRY(files_.rename(staging_, copy.path));
     has_only_checkpoints_ = false;
     return files_.sync_directory(data_dir_);
   }
 
   Io& io_;
-  ScheduledFiles files_;
+  ScheduledFiles scheduled_;
   CopySource& source_;
   const TopicPartition& name_;
   const std::string& data_dir_;
+  DataDirCopy* const whole_;  // null if only this log is copied
   const std::string staging_;
+  RestrictedFiles files_;
+  RestrictedFiles new_data_dir_{io_.files(), data_dir_};
+  FileSystem* data_dir_files_ = &io_.files();
   LogCopier copier_;
-  std::unique_ptr<DataDir> destination_;  // opened once the source is known to be readable
-  std::optional<Error> unexplained_;      // why an unchanged segment could not be copied
-  int unexplained_count_ = 0;             // attempts that ended that way
-  bool has_only_checkpoints_ = false;     // the destination lists the copy, which has no name yet
+  std::unique_ptr<DataDir> opened_;
+  DataDir* destination_ = nullptr;     // set once the source is known to be readable
+  std::optional<Error> unexplained_;   // why an unchanged segment could not be copied
+  int unexplained_count_ = 0;          // attempts that ended that way
+  bool has_only_checkpoints_ = false;  // the destination lists the copy, which has no name yet
 };
 
 }  // namespace
@@ -276,7 +310,12 @@ class LogBackup {
 Result<PartitionCopy> back_up_log(Io& io, CopySource& source, const TopicPartition& name,
                                   const std::string& data_dir) {
   if (data_dir.empty()) return make_error(ErrorCode::kInvalidArgument, "the destination is empty");
-  return LogBackup(io, source, name, data_dir).run();
+  return LogBackup(io, source, name, data_dir, nullptr).run();
+}
+
+Result<PartitionCopy> back_up_log(Io& io, CopySource& source, const TopicPartition& name,
+                                  DataDirCopy& destination) {
+  return LogBackup(io, source, name, destination.data_dir().path(), &destination).run();
 }
 
 }  // namespace oncelog

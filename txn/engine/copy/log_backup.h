@@ -13,6 +13,7 @@
 #include "oncelog/types.h"
 
 #include "txn/engine/copy/copy_source.h"
+#include "txn/engine/copy/directory_copy.h"
 
 namespace oncelog {
 
@@ -20,5 +21,9 @@ namespace oncelog {
 /// source is copied as it is, without a sidecar. Errors are those of `copy_partition_directory`.
 Result<PartitionCopy> back_up_log(Io& io, CopySource& source, const TopicPartition& name,
                                   const std::string& data_dir);
+/// The same for one of many logs. The copy's name and checkpoints are durable only after
+/// `DataDirCopy::finish`.
+Result<PartitionCopy> back_up_log(Io& io, CopySource& source, const TopicPartition& name,
+                                  DataDirCopy& destination);
 
 }  // namespace oncelog

@@ -9,6 +9,7 @@
 #include "recovery/plan/plan.h"
 #include "storage/base/assert.h"
 #include "storage/io/clone_file.h"
+#include "storage/io/permissions.h"
 #include "storage/segment/copy_bytes.h"
 #include "storage/segment/file_names.h"
 #include "txn/engine/checkpoint/derived_file_writer.h"
@@ -208,7 +209,7 @@ Result<std::optional<Error>> LogCopier::copy_segment(const SourceFiles& source,
     const Result<std::shared_ptr<File>> from = segment.open();
     if (!from.ok() && from.error().code == ErrorCode::kNotFound) return std::optional(from.error());
     ONCELOG_TRY(from.status());
-    ONCELOG_TRY_ASSIGN(bool is_whole, link_segment(source, segment));
+    ONCELOG_TRY_ASSIGN(bool is_whole, link_segment(source, segment, **from));
     if (!is_whole) {
       Result<bool> copied = copy_batches(**from, segment, is_wanted);
       if (!copied.ok() && is_segment_change(copied.error()))
@@ -234,8 +235,10 @@ Result<std::optional<Error>> LogCopier::copy_segment(const SourceFiles& source,
 }
 
 /// Returns false if the segment has to be copied instead.
-Result<bool> LogCopier::link_segment(const SourceFiles& source, const SourceSegment& segment) {
-  if (!segment.may_hard_link) return false;
+Result<bool> LogCopier::link_segment(const SourceFiles& source, const SourceSegment& segment,
+                                     const File& original) {
+  // A link shares the mode of its original.
+  if (!segment.may_hard_link || !is_writable_by_owner(original)) return false;
   ONCELOG_ASSERT(segment.object == nullptr);  // a later pass could extend the link
   const std::string from = source.directory + '/' + file_name(FileKind::kLog, segment.base_offset);
   const std::string path = segment_path(segment.base_offset);

@@ -65,7 +65,8 @@ class LogCopier {
   Status copy_other_files(const SourceFiles& source);
   Result<std::optional<Error>> copy_segment(const SourceFiles& source, const SourceSegment& segment,
                                             const IsWanted& is_wanted);
-  Result<bool> link_segment(const SourceFiles& source, const SourceSegment& segment);
+  Result<bool> link_segment(const SourceFiles& source, const SourceSegment& segment,
+                            const File& original);
   Result<bool> copy_batches(File& from, const SourceSegment& segment, const IsWanted& is_wanted);
   Status copy_indexes(const SourceFiles& source, const SourceSegment& segment);
   Result<bool> copy_if_present(const SourceFiles& source, const std::string& name);

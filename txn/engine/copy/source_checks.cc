@@ -5,6 +5,7 @@
 #include <string>
 
 #include "recovery/journal/journal_target.h"
+#include "recovery/plan/decoded_files.h"
 #include "storage/base/assert.h"
 #include "txn/engine/datadir/catalog_file.h"
 
@@ -12,8 +13,11 @@ namespace oncelog {
 
 Status require_not_obsolete(FileSystem& files, const PartitionDirectory& partition) {
   ONCELOG_ASSERT(partition.name.has_value());
-  ONCELOG_TRY_ASSIGN(const std::optional<CatalogFile> catalog,
-                     load_catalog(files, partition.data_dir));
+  const std::string path = partition.data_dir + '/' + std::string(kCatalogFile);
+  const auto load = [&] { return load_catalog(files, partition.data_dir); };
+  ONCELOG_TRY_ASSIGN(const auto loaded,
+                     DecodedFiles::get<std::optional<CatalogFile>>(files, path, load));
+  const std::optional<CatalogFile>& catalog = *loaded;
   if (!catalog || !catalog->contents.entries.contains(*partition.name)) return {};
   const CatalogEntry& entry = catalog->contents.entries.at(*partition.name);
   const LogCopy* const obsolete = entry.obsolete_in(catalog->self);

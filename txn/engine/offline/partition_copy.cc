@@ -92,8 +92,20 @@ Error naming_missing(Error error, const std::vector<MissingPartition>& missing) 
   return error;
 }
 
+/// `destination` is an argument of `back_up_log`.
+template <class Destination>
+Result<PartitionCopy> copy_one_partition(Io& io, const std::string& path, Destination& destination,
+                                         const CopyOptions& options) {
+  FileSystem& files = options.source_files != nullptr ? *options.source_files : io.files();
+  ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files, path));
+  ONCELOG_TRY(require_partition_name(partition));
+  ScheduledFiles scheduled(files, IoClass::kCopy);
+  DirectorySource source(scheduled, partition.path, options);
+  return back_up_log(io, source, *partition.name, destination);
+}
+
 /// Fails only if the destination cannot take any more partitions.
-Status copy_listed_partitions(Io& io, const PartitionListing& listing, const std::string& data_dir,
+Status copy_listed_partitions(Io& io, const PartitionListing& listing, DataDirCopy& data_dir,
                               const CopyOptions& options, DataDirectoryCopy& result) {
   for (const std::string& path : listing.unreadable) {
     result.missing.push_back(
@@ -107,14 +119,13 @@ Status copy_listed_partitions(Io& io, const PartitionListing& listing, const std
       result.missing.push_back({name, make_error(destination.error().code, "not attempted")});
       continue;
     }
-    Result<PartitionCopy> copy = copy_partition_directory(io, path, data_dir, options);
+    Result<PartitionCopy> copy = copy_one_partition(io, path, data_dir, options);
     if (copy.ok()) {
       result.partitions.push_back(std::move(copy).value());
       continue;
     }
     result.missing.push_back({name, copy.error()});
-    if (copy.error().code == ErrorCode::kLocked || copy.error().code == ErrorCode::kDiskFull)
-      destination = copy.error();
+    if (copy.error().code == ErrorCode::kDiskFull) destination = copy.error();
   }
   return destination;
 }
@@ -155,13 +166,14 @@ Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path
   ONCELOG_TRY_ASSIGN(
       result.missing,
       find_lost_partitions(files, listing, std::move(checkpointed).value(), expected));
-  ONCELOG_TRY(begin_data_directory(files, data_dir));
+  ONCELOG_TRY_ASSIGN(const std::string absolute, files.absolute_path(data_dir));
+  DataDirCopy destination(files, {listing.data_dir}, absolute);
+  ONCELOG_TRY(destination.begin());
   JournalCache source_files(options.source_files != nullptr ? *options.source_files : files);
   CopyOptions cached = options;
   cached.source_files = &source_files;
-  Status copied = copy_listed_partitions(io, listing, data_dir, cached, result);
-  if (copied.ok())
-    copied = finish_data_directory(files, {&listing.data_dir, 1}, data_dir, result.missing);
+  Status copied = copy_listed_partitions(io, listing, destination, cached, result);
+  if (copied.ok()) copied = destination.finish(result.missing);
   if (copied.ok()) return result;
   Error error = copied.error();
   error.message += "; the copy is incomplete";
@@ -187,14 +199,9 @@ Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
 Result<PartitionCopy> copy_partition_directory(Io& io, const std::string& path,
                                                const std::string& data_dir,
                                                const CopyOptions& options) {
-  FileSystem& files = options.source_files != nullptr ? *options.source_files : io.files();
   if (data_dir.empty()) return make_error(ErrorCode::kInvalidArgument, "the destination is empty");
   ONCELOG_TRY_ASSIGN(const std::string destination, io.files().absolute_path(data_dir));
-  ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files, path));
-  ONCELOG_TRY(require_partition_name(partition));
-  ScheduledFiles scheduled(files, IoClass::kCopy);
-  DirectorySource source(scheduled, partition.path, options);
-  return back_up_log(io, source, *partition.name, destination);
+  return copy_one_partition(io, path, destination, options);
 }
 
 }  // namespace oncelog

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "recovery/inspect/journal_cache.h"
 #include "storage/scheduler/scheduled_files.h"
 #include "txn/engine/copy/directory_copy.h"
 #include "txn/engine/copy/directory_source.h"
@@ -60,14 +61,15 @@ class StoreBackup {
       ONCELOG_TRY(require_outside(io_.files(), destination_, path));
       sources.push_back(std::move(path));
     }
-    ONCELOG_TRY(begin_data_directory(io_.files(), destination_));
+    DataDirCopy destination(io_.files(), sources, destination_);
+    ONCELOG_TRY(destination.begin());
     ONCELOG_TRY(choose_instant());
     for (; !left_.empty(); left_.pop_front()) {
-      const Status copied = copy_log(left_.front());
+      const Status copied = copy_log(left_.front(), destination);
       ONCELOG_TRY(check_wanted());  // first, because it may be the cause
       ONCELOG_TRY(copied);
     }
-    return finish_data_directory(io_.files(), sources, destination_, {});
+    return destination.finish({});
   }
 
  private:
@@ -77,7 +79,10 @@ class StoreBackup {
     std::unique_ptr<PinnedLog> pinned;  // null for a log that is not open
   };
 
-  Status check_wanted() const {
+  /// Each call checks some of the remaining logs, so that a backup which is bound to fail ends
+  /// early. A log is also checked while it is copied.
+  Status check_wanted() {
+    constexpr std::size_t kLogsPerCheck = 32;
     ONCELOG_TRY(store_.check_open());
     if (const auto missing = store_.directories.unavailable().all(); !missing.empty())
       return missing.front().error;
@@ -88,7 +93,8 @@ class StoreBackup {
                         "the disk is full, and a backup would keep retention from freeing space")
           .at(data_dir->path());
     }
-    for (const Source& log : left_) {
+    for (std::size_t i = 0; i <= std::min(kLogsPerCheck, left_.size()) && !left_.empty(); ++i) {
+      const Source& log = left_[i == 0 ? 0 : ++checks_ % left_.size()];
       if (log.pinned) ONCELOG_TRY(log.pinned->check_pinned());
     }
     return {};
@@ -132,18 +138,18 @@ class StoreBackup {
     return PinnedLog::pin_together(store_.control, open);
   }
 
-  Result<PartitionCopy> copy_closed_log(const Source& log) {
-    DirectorySource source(files_, log.listed.location.directory, {});
-    Result<PartitionCopy> copy = back_up_log(io_, source, log.name, destination_);
+  Result<PartitionCopy> copy_closed_log(const Source& log, DataDirCopy& destination) {
+    DirectorySource source(closed_files_, log.listed.location.directory, {});
+    Result<PartitionCopy> copy = back_up_log(io_, source, log.name, destination);
     if (is_as_listed(log)) return copy;
     return make_error(ErrorCode::kBusy, "the log was opened or deleted during the backup")
         .at(to_string(log.name));
   }
 
-  Status copy_log(const Source& log) {
-    ONCELOG_TRY_ASSIGN(
-        const PartitionCopy copy,
-        log.pinned ? back_up_log(io_, *log.pinned, log.name, destination_) : copy_closed_log(log));
+  Status copy_log(const Source& log, DataDirCopy& destination) {
+    ONCELOG_TRY_ASSIGN(const PartitionCopy copy,
+                       log.pinned ? back_up_log(io_, *log.pinned, log.name, destination)
+                                  : copy_closed_log(log, destination));
     if (copy.corruption) {
       Error error = *copy.corruption;
       error.message += "; run `oncelog verify` on its source " + log.listed.location.directory;
@@ -162,9 +168,12 @@ class StoreBackup {
 
   const BackupSource& store_;
   ScheduledFiles files_;
+  JournalCache cache_{store_.io.files()};
+  ScheduledFiles closed_files_{cache_, IoClass::kCopy};
   Io& io_;  // for the destination: a close waits for the changes that are made through `store_.io`
   const std::string destination_;
   std::deque<Source> left_;  // the logs that have not been copied yet
+  std::size_t checks_ = 0;
 };
 
 }  // namespace

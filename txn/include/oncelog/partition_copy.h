@@ -51,7 +51,8 @@ struct CopyOptions {
 /// independent of the source, uses reflinks where possible, and includes the batches that are only
 /// in the source's journal. Every batch is checked and the derived files are written; then the copy
 /// appears atomically, and is durable on return. It may lack segments that retention deletes
-/// meanwhile. `data_dir` keeps its clean-shutdown marker unless the copy is corrupt. Blocks.
+/// meanwhile. `data_dir` keeps its clean-shutdown marker unless the copy is corrupt. The copy gives
+/// its group and others no permission that the source lacks, and its owner can write it. Blocks.
 /// Errors:
 /// - those of `find_partition` (oncelog/partition_directory.h).
 /// - kInvalidArgument: the source is not named <topic>-<partition>, or is the obsolete copy of a

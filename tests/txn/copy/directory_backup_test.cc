@@ -1,0 +1,152 @@
+// What a copy of a data directory costs, and who may read it.
+#include <sys/stat.h>
+
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "oncelog/journal_view.h"
+#include "oncelog/oncelog.h"
+#include "oncelog/partition_copy.h"
+#include "oncelog/partition_directory.h"
+
+#include "tests/support/sim_machine.h"
+#include "tests/support/temp_directory.h"
+
+namespace oncelog::testing::directory_backup {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// So few logs make large checkpoint files.
+std::string long_topic() {
+  std::string name(200, 't');
+  return name;
+}
+
+Status append_record(Log& log) {
+  RecordBatchBuilder batch;
+  batch.add({.value = "v"});
+  return log.append(std::move(batch).finish()).status();
+}
+
+Status fill_store(Store& store, int logs) {
+  for (int i = 0; i < logs; ++i) {
+    ONCELOG_TRY_ASSIGN(const auto log, store.open_log({long_topic(), i}));
+    ONCELOG_TRY(append_record(*log));
+    ONCELOG_TRY(log->roll().status());
+    ONCELOG_TRY(append_record(*log));
+  }
+  return store.checkpoint();
+}
+
+/// The listings of data directories, and the reads and writes of their checkpoint files.
+int count_shared_operations(int logs) {
+  SimMachine machine;
+  machine.options().commit = CommitStrategy::kSharedJournal;
+  machine.options().journal_bytes_max = 256 << 10;
+  EXPECT_OK(machine.start({"/a"}));
+  EXPECT_OK(fill_store(machine.store(), logs));
+  int count = 0;
+  machine.on_operation([&count](const SimOperation& operation) {
+    const bool transfers =
+        operation.kind == SimOperationKind::kRead || operation.kind == SimOperationKind::kWrite;
+    if (operation.kind == SimOperationKind::kList && operation.path.size() == 2) ++count;
+    if (transfers && operation.path.ends_with("recovery-point-offset-checkpoint")) ++count;
+  });
+  EXPECT_OK(machine.store().back_up("/b"));
+  EXPECT_OK(copy_data_directory(machine.io(), "/b", "/c"));
+  EXPECT_OK(copy_data_directory(machine.io(), "/a", "/d"));  // in use, with a journal
+  machine.on_operation(nullptr);
+  return count;
+}
+
+TEST(DirectoryBackup, UsesTheSharedFilesEquallyOftenForAnyNumberOfLogs) {
+  EXPECT_EQ(count_shared_operations(8), count_shared_operations(16));
+}
+
+TEST(DirectoryBackup, NoticesNewCheckpointsAndJournalsOfALargeSource) {
+  SimMachine machine;
+  ASSERT_OK(machine.start({"/a"}));
+  ASSERT_OK(fill_store(machine.store(), 8));
+  SimIo reader(std::shared_ptr<SimDisk>(&machine.disk(), [](SimDisk*) {}));
+  const std::shared_ptr<FileSystem> cached = with_journal_cache(reader.files());
+  const auto find = [&] { return find_partition(*cached, "/a/" + long_topic() + "-0").value(); };
+  ASSERT_EQ(find().checkpoints.recovery_point, 1);
+  ASSERT_OK(append_record(*machine.store().find_log({long_topic(), 0}).value()));
+  ASSERT_OK(machine.store().close());
+
+  EXPECT_EQ(find().checkpoints.recovery_point, 3);
+  EXPECT_FALSE(find().has_journal);
+  ASSERT_OK(reader.files().open("/a/oncelog.journal", OpenMode::kCreate));
+  EXPECT_TRUE(find().has_journal);
+}
+
+class CopyPermissions : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    store_ = Store::open({.data_dirs = {source_}, .io = io_, .background = false}).value();
+    ASSERT_OK(fill_store(*store_, 1));
+  }
+  void TearDown() override {
+    set_modes(0700, 0600);
+    ::umask(umask_);
+  }
+  void set_modes(unsigned of_directories, unsigned of_files) const {
+    fs::permissions(source_, static_cast<fs::perms>(of_directories));
+    for (const fs::directory_entry& entry : fs::recursive_directory_iterator(source_))
+      fs::permissions(entry,
+                      static_cast<fs::perms>(entry.is_directory() ? of_directories : of_files));
+  }
+  static unsigned mode_of(const fs::path& path) {
+    return static_cast<unsigned>(fs::status(path).permissions());
+  }
+  void expect_modes(const std::string& copy, unsigned of_directories, unsigned of_files) const {
+    for (const fs::directory_entry& entry : fs::recursive_directory_iterator(temp_.path(copy)))
+      EXPECT_EQ(mode_of(entry), entry.is_directory() ? of_directories : of_files) << entry;
+  }
+
+  const mode_t umask_ = ::umask(022);
+  const test::TempDirectory temp_;
+  const std::string source_ = temp_.path("source");
+  const std::shared_ptr<Io> io_ = make_system_io().value();
+  std::shared_ptr<Store> store_;
+};
+
+TEST_F(CopyPermissions, AreThoseOfTheSourceInEveryKindOfCopy) {
+  set_modes(0750, 0640);
+
+  ASSERT_OK(store_->back_up(temp_.path("store")));
+  ASSERT_OK(store_->find_log({long_topic(), 0}).value()->checkpoint_to(temp_.path("log")));
+  ASSERT_OK(copy_data_directory(*io_, source_, temp_.path("directory/")));
+
+  for (const char* const copy : {"store", "log", "directory"}) {
+    EXPECT_EQ(mode_of(temp_.path(copy)), 0750U) << copy;
+    expect_modes(copy, 0750, 0640);
+  }
+}
+
+TEST_F(CopyPermissions, FollowAPrivateDataDirectoryIntoOneThatExists) {
+  fs::permissions(source_, fs::perms::owner_all);
+  fs::create_directory(temp_.path("copy"));
+
+  ASSERT_OK(store_->back_up(temp_.path("copy")));
+
+  EXPECT_EQ(mode_of(temp_.path("copy")), 0755U);
+  expect_modes("copy", 0700, 0600);
+}
+
+TEST_F(CopyPermissions, LetTheOwnerWriteTheCopyOfAReadOnlySource) {
+  ASSERT_OK(store_->close());
+  set_modes(0555, 0444);
+
+  ASSERT_OK(copy_data_directory(*io_, source_, temp_.path("copy"), {.hard_links = true}));
+
+  expect_modes("copy", 0755, 0644);
+}
+
+}  // namespace
+}  // namespace oncelog::testing::directory_backup
