@@ -46,54 +46,63 @@ Result<ListedTopics> index_topics(const std::vector<TopicOptions>& topics) {
 
 /// Kafka keeps a log's settings elsewhere, so the default retention could delete records that their
 /// owner has kept on purpose.
-Status keep_records_without_settings(StoreCore& store, LogOpener::Request& request) {
-  constexpr const char* kRetention = "retention.ms";
-  if (request.changes.config.contains(kRetention) || !store.find(request.name).exists) return {};
-  ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> settings, store.find_settings(request.name));
-  if (settings) return {};
-  request.changes.config.emplace(kRetention, "-1");
+void keep_records_without_settings(StoreCore& store, LogOpener::Request& request) {
+  if (!request.changes.config.emplace("retention.ms", "-1").second) return;
   store.events().emit(StoreEvent::Kind::kWarning, request.name,
                       "the log has no stored settings, so its records do not expire; to change "
                       "that, name retention.ms for its topic");
-  return {};
 }
 
-/// The settings for a new partition. If the others differ, one that keeps more records decides.
-Result<std::shared_ptr<const LogSettings>> settings_of_topic(StoreCore& store,
-                                                             const std::set<TopicPartition>& names,
-                                                             const std::string& topic) {
-  std::shared_ptr<const LogSettings> chosen;
+/// The stored settings of a listed topic's partitions.
+struct StoredTopic {
+  /// For a new partition. If the others differ, one that keeps more records decides.
+  std::shared_ptr<const LogSettings> inherited;
+  std::shared_ptr<ListedTopic> listed;
+  std::set<TopicPartition> without_settings;
+};
+
+Result<StoredTopic> read_stored_topic(StoreCore& store, const std::set<TopicPartition>& names,
+                                      const std::string& topic) {
+  StoredTopic stored;
+  ListedValues last;
+  bool has_settings = false;
   for (auto name = names.lower_bound({topic, 0}); name != names.end() && name->topic == topic;
        ++name) {
     if (!store.find(*name).exists) continue;
-    ONCELOG_TRY_ASSIGN(std::optional<LogSettings> found, store.find_settings(*name));
-    // See keep_records_without_settings.
-    if (!found) found = LogSettings{{.retention_ms = -1}, {.named = {{"retention.ms", "-1"}}}};
-    if (!chosen || keeps_more_records(found->options, chosen->options))
-      chosen = std::make_shared<const LogSettings>(*found);
+    ListedValues listed;
+    ONCELOG_TRY_ASSIGN(std::optional<LogSettings> found, store.find_settings(*name, &listed));
+    last.merge(listed);
+    has_settings = has_settings || found.has_value();
+    if (!found) {  // see keep_records_without_settings
+      stored.without_settings.insert(*name);
+      found = LogSettings{{.retention_ms = -1}, {.named = {{"retention.ms", "-1"}}}};
+    }
+    if (!stored.inherited || keeps_more_records(found->options, stored.inherited->options))
+      stored.inherited = std::make_shared<const LogSettings>(*found);
   }
-  return chosen;
+  // A new partition must treat the list as such logs do, for which every value is new.
+  stored.listed = std::make_shared<ListedTopic>(has_settings ? last : first_listing());
+  return stored;
 }
 
 /// Opens all logs in one batch, so that they share their flushes.
 Status open_application_logs(StoreCore& store, const ListedTopics& topics) {
-  const std::vector<TopicPartition> stored = store.closed_logs();
-  std::set<TopicPartition> names(stored.begin(), stored.end());
-  std::map<std::string, std::shared_ptr<const LogSettings>> inherited;
+  const std::vector<TopicPartition> existing = store.closed_logs();
+  std::set<TopicPartition> names(existing.begin(), existing.end());
+  std::map<std::string, StoredTopic> stored;
   for (const auto& [name, topic] : topics) {
-    const std::size_t known = names.size();
+    ONCELOG_TRY_ASSIGN(stored[name], read_stored_topic(store, names, name));
     for (std::int32_t partition = 0; partition < topic.partitions; ++partition)
       names.insert({name, partition});
-    if (names.size() == known) continue;
-    ONCELOG_TRY_ASSIGN(inherited[name], settings_of_topic(store, names, name));
   }
   std::vector<LogOpener::Request> wanted;
   for (const TopicPartition& name : names) {
     if (const auto listed = topics.find(name.topic); listed != topics.end()) {
-      wanted.push_back({name});
+      const StoredTopic& topic = stored.at(name.topic);
+      wanted.push_back({.name = name, .inherited = topic.inherited, .listed = topic.listed});
       wanted.back().changes.config = listed->second.config;
-      ONCELOG_TRY(keep_records_without_settings(store, wanted.back()));
-      wanted.back().inherited = inherited[name.topic];
+      if (topic.without_settings.contains(name))
+        keep_records_without_settings(store, wanted.back());
     } else if (!is_coordinator_topic(name.topic)) {
       ONCELOG_TRY_ASSIGN(const std::optional<LogSettings> settings, store.find_settings(name));
       if (settings) wanted.push_back({name});

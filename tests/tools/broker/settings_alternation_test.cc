@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <optional>
 #include <random>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -39,6 +41,17 @@ class RetentionModel {
     wishes_.insert(wish);
     is_settled_ = is_acknowledged && !is_full;
   }
+  /// A list that has not changed leaves a longer retention in force. The first one may.
+  void listed(std::int64_t wish) {
+    const std::optional<std::int64_t> last = std::exchange(last_listed_, wish);
+    if (last && last != wish) return asked(wish, true, false);
+    for (const std::int64_t one : std::exchange(wishes_, {})) {
+      const bool is_certain = last && one >= -1;
+      if (!is_certain || limit(one) > limit(wish)) wishes_.insert(one);
+      if (!is_certain || limit(one) <= limit(wish)) wishes_.insert(wish);
+      if (!is_certain) unsettle();
+    }
+  }
   /// A change has not reached all copies, so the topic may keep more until the next one does.
   void unsettle() { is_settled_ = false; }
   bool has_named_retention() const { return *wishes_.begin() >= -1; }
@@ -60,6 +73,7 @@ class RetentionModel {
 
   std::set<std::int64_t> wishes_{kLibrarysDefault};  // those that may be in force
   bool is_settled_ = true;
+  std::optional<std::int64_t> last_listed_;
 };
 
 class Alternation {
@@ -141,7 +155,8 @@ class Alternation {
     if (one_in(3)) {
       const std::int64_t wish = draw_retention();
       topic.config["retention.ms"] = std::to_string(wish);
-      asked(wish, true, false);
+      trace_ += text(", lists retention {}", wish);
+      model_.listed(wish);
     }
     if (has_outdated_log_) model_.unsettle();
     const Result<Backend> backend = store_.open_backend({topic});

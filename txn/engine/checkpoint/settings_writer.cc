@@ -35,14 +35,14 @@ void SettingsWriter::save_later() {
 
 Task<Status> SettingsWriter::write(const LogSettings& settings, LogOptions& stored) {
   const std::string& directory = metadata_.directory();
-  const std::vector<std::byte> bytes = encode_settings(settings.options, settings.origin);
+  const std::vector<std::byte> bytes = encode_settings(settings.options, settings.origin, listed_);
   const bool may_skip = !has_failed_;
   bool is_first = true;
   const auto plan = [&] {
     if (std::exchange(is_first, false)) {
       const auto read = read_log_settings(*env_.files, directory);
       if (read.ok() && *read) {
-        stored = (*read)->options;
+        stored = options_in_force(**read, env_.named_cleanup_only);
         if (may_skip && are_same_settings(**read, settings)) return FileUpdate{directory};
       }
     }

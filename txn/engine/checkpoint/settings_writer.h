@@ -5,11 +5,13 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "oncelog/log_settings.h"
 #include "oncelog/result.h"
 
 #include "storage/base/thread_annotations.h"
+#include "txn/engine/state/listed_settings.h"
 #include "txn/engine/state/log_context.h"
 #include "txn/engine/state/log_tasks.h"
 
@@ -24,8 +26,10 @@ class SettingsWriter {
 
   /// Any thread.
   LogSettings get() const ONCELOG_EXCLUDES(mutex_);
-  /// The opening thread may call this and the next.
+  /// The opening thread may call this and the next two.
   void set(const LogSettings& settings) ONCELOG_EXCLUDES(mutex_);
+  /// Every save repeats these, whoever changes the settings.
+  void set_listed(ListedValues listed) { listed_ = std::move(listed); }
   /// The file lacks the current settings.
   void save_later();
 
@@ -40,7 +44,7 @@ class SettingsWriter {
   Task<bool> are_stored_as_tiered();
 
  private:
-  /// Sets `stored` to the options that the file had, if it can be read.
+  /// Sets `stored` to the options that the file put in force, if it can be read.
   Task<Status> write(const LogSettings& settings, LogOptions& stored);
 
   const LogEnvironment& env_;
@@ -50,6 +54,7 @@ class SettingsWriter {
 
   mutable Mutex mutex_;
   LogSettings current_ ONCELOG_GUARDED_BY(mutex_);
+  ListedValues listed_;
   std::int64_t retry_ns_ = kNoDeadline;
   bool has_failed_ = false;  // the file may be renamed but not durable
 };

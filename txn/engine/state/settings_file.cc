@@ -23,6 +23,7 @@ constexpr StateFile kStoredSettings{
 /// Earlier releases reject an unknown name, but never read the value of this one. In the same file,
 /// the origin changes atomically with the values.
 constexpr std::string_view kOriginPrefix = "preallocate=";
+constexpr std::string_view kListedPrefix = "listed:";
 
 struct SettingsLines {
   std::map<std::string, std::string> values;
@@ -75,7 +76,8 @@ Result<LogSettings> decode_settings(SettingsLines lines) {
 
 }  // namespace
 
-std::vector<std::byte> encode_settings(const LogOptions& options, const SettingsOrigin& origin) {
+std::vector<std::byte> encode_settings(const LogOptions& options, const SettingsOrigin& origin,
+                                       const ListedValues& listed) {
   std::string text;
   for (const auto& [name, value] : stored_config(options))
     text.append(name).append("=").append(value).append("\n");
@@ -91,6 +93,8 @@ std::vector<std::byte> encode_settings(const LogOptions& options, const Settings
     for (const auto& [name, value] : origin.kept)
       add("kept:" + name, value);
   }
+  for (const auto& [name, value] : listed)
+    add(std::string(kListedPrefix) + name, value);
   text = kStoredSettings.encode(text);
   const std::span<const std::byte> bytes = std::as_bytes(std::span(text));
   return {bytes.begin(), bytes.end()};
@@ -98,13 +102,17 @@ std::vector<std::byte> encode_settings(const LogOptions& options, const Settings
 
 Result<std::optional<LogSettings>> read_settings_file(FileSystem& files,
                                                       const std::string& directory,
-                                                      std::string_view name) {
+                                                      std::string_view name, ListedValues* listed) {
   StateFile file = kStoredSettings;
   file.name = name;
   const Result<StateText> text = file.load(files, directory);
   if (!text.ok() && text.error().code == ErrorCode::kNotFound) return std::optional<LogSettings>();
   if (!text.ok()) return unsupported_if_unknown_version(text.error());
   ONCELOG_TRY_ASSIGN(SettingsLines lines, split_settings(*text, file.path_in(directory)));
+  for (const auto& [key, value] : lines.origin) {
+    if (listed != nullptr && key.starts_with(kListedPrefix))
+      (*listed)[key.substr(kListedPrefix.size())] = value;
+  }
   Result<LogSettings> settings = decode_settings(std::move(lines));
   if (!settings.ok()) return file.invalid(settings.error().message).at(file.path_in(directory));
   return std::optional(std::move(settings).value());

@@ -13,6 +13,8 @@
 #include "oncelog/log_settings.h"
 #include "oncelog/result.h"
 
+#include "txn/engine/state/listed_settings.h"
+
 namespace oncelog {
 
 inline constexpr std::string_view kSettingsFile = "oncelog.settings";
@@ -20,12 +22,13 @@ inline constexpr std::string_view kSettingsFile = "oncelog.settings";
 inline constexpr std::string_view kPendingSettingsPrefix = "oncelog.pending.";
 
 /// An origin without a history is left out.
-std::vector<std::byte> encode_settings(const LogOptions& options,
-                                       const SettingsOrigin& origin = {});
-/// As `read_log_settings`, for a file of any name.
+std::vector<std::byte> encode_settings(const LogOptions& options, const SettingsOrigin& origin = {},
+                                       const ListedValues& listed = {});
+/// As `read_log_settings`, for a file of any name. Sets `listed`, unless it is null.
 Result<std::optional<LogSettings>> read_settings_file(FileSystem& files,
                                                       const std::string& directory,
-                                                      std::string_view name);
+                                                      std::string_view name,
+                                                      ListedValues* listed = nullptr);
 /// The stored settings as the library sees them, or nothing if `directory` has no such file.
 /// kDamaged if it is corrupt.
 Result<std::optional<LogOptions>> load_settings(FileSystem& files, const std::string& directory);

@@ -101,11 +101,11 @@ Result<LogOptions> changed_options(LogOptions options, const OpenLogOptions& cha
   return options;
 }
 
-/// Borrows `wanted`.
-SettingsChange requested_change(const LogOpener::Request& wanted) {
+/// Borrows both arguments. `changes` replaces `wanted.changes`.
+SettingsChange requested_change(const LogOpener::Request& wanted, const OpenLogOptions& changes) {
   if (wanted.options) return settings_replaced_by(*wanted.options, wanted.origin);
-  return {[&wanted](const LogOptions& stored) { return changed_options(stored, wanted.changes); },
-          wanted.changes.config};
+  return {[&changes](const LogOptions& stored) { return changed_options(stored, changes); },
+          changes.config};
 }
 
 /// Recovery rewrites cached bytes, in case their sync has failed. Those that the journal's replay
@@ -193,6 +193,7 @@ struct LogOpener::Opening {
   Status status = {};
   CopyOpener manifest = {};
   LogSettings settings = {};
+  ListedValues listed = {};
 };
 
 LogOpener::LogOpener(Io& io, LogEnvironment environment, DataDirSet& directories,
@@ -386,10 +387,11 @@ void LogOpener::create_all_in(DataDir& data_dir, std::span<Opening> openings) co
   for (const Opening& opening : openings) {
     if (opening.create_in != &data_dir) continue;
     const Uuid generated = make_uuid(data_dir.path(), clock.wall_ms(), clock.monotonic_ns());
-    created.push_back({opening.name, opening.topic_id.value_or(generated),
-                       options_.maintenance
-                           ? std::vector<std::byte>()
-                           : encode_settings(opening.settings.options, opening.settings.origin)});
+    created.push_back(
+        {opening.name, opening.topic_id.value_or(generated),
+         options_.maintenance
+             ? std::vector<std::byte>()
+             : encode_settings(opening.settings.options, opening.settings.origin, opening.listed)});
     created.back().awaits_bucket = !opening.is_new && opening.options.remote_storage_enable &&
                                    opening.options.effective_visibility() != Visibility::kEmbedder;
   }
@@ -428,7 +430,34 @@ Status LogOpener::check_and_load(Opening& opening) const {
   ONCELOG_TRY(data_dir.reserve().run(Reserve::Use::kLog, [&] { return load(opening); }));
   if (options_.maintenance) opening.settings.options = opening.options;  // see CopyOpener::read
   opening.log.core->settings().set(opening.settings);
+  opening.log.core->settings().set_listed(opening.listed);
   return opening.log.is_damaged && !opening.must_store_settings ? Status{} : save_settings(opening);
+}
+
+/// Computes the log's settings. `stored` is null if it has none. Returns whether they keep more
+/// records than before.
+Result<bool> LogOpener::apply_request(Opening& opening, const LogSettings* stored,
+                                      TimestampMs now_ms) const {
+  const Request& wanted = *opening.wanted;
+  LogSettings before = stored != nullptr ? *stored : LogSettings();
+  OpenLogOptions changes = wanted.changes;
+  bool pins_retention = false;
+  if (wanted.listed != nullptr) {
+    opening.listed.insert(wanted.listed->last().begin(), wanted.listed->last().end());
+    ONCELOG_TRY_ASSIGN(Listing listing, resolve_listing(changes.config, stored, opening.listed,
+                                                        options_.named_cleanup_only));
+    for (const std::string& warning : listing.warnings) {
+      if (wanted.listed->is_new_warning(warning))
+        events_.emit(StoreEvent::Kind::kWarning, opening.name, warning);
+    }
+    changes.config = std::move(listing.config);
+    opening.listed = std::move(listing.listed);
+    pins_retention = listing.pins_retention;
+  }
+  ONCELOG_TRY_ASSIGN(opening.settings,
+                     settings_after(before, requested_change(wanted, changes), now_ms));
+  if (pins_retention) before.options.retention_ms = -1;  // it was in force already
+  return keeps_more_records(opening.settings.options, before.options);
 }
 
 Status LogOpener::plan_new_log(Opening& opening) const {
@@ -437,9 +466,7 @@ Status LogOpener::plan_new_log(Opening& opening) const {
   // independently get different ids. A new log that inherits no settings has no other copy, so pass
   // 0.
   const TimestampMs now_ms = wanted.inherited ? environment_.clock->wall_ms() : 0;
-  ONCELOG_TRY_ASSIGN(opening.settings,
-                     settings_after(wanted.inherited ? *wanted.inherited : LogSettings(),
-                                    requested_change(wanted), now_ms));
+  ONCELOG_TRY(apply_request(opening, wanted.inherited.get(), now_ms).status());
   opening.options = opening.settings.options;
   if (!opening.options.remote_storage_enable) return {};
   return check_can_enable_tiering(opening.name, true, options_.remote);
@@ -477,7 +504,9 @@ Status LogOpener::create(Opening& opening) const {
 /// Returns the stored ones, unless they are missing, or are invalid and replaced.
 Result<std::optional<LogOptions>> LogOpener::read_settings(Opening& opening) const {
   const Request& wanted = *opening.wanted;
-  const auto read = read_log_settings(*environment_.files, opening.log.location.directory);
+  ListedValues listed;
+  const auto read = read_settings_file(*environment_.files, opening.log.location.directory,
+                                       kSettingsFile, &listed);
   const bool is_replaced = !read.ok() && read.error().code == ErrorCode::kDamaged && wanted.options;
   if (!is_replaced) ONCELOG_TRY(read.status());
   std::optional<LogOptions> stored;
@@ -492,18 +521,18 @@ Result<std::optional<LogOptions>> LogOpener::read_settings(Opening& opening) con
                  "a broker changed the topic while this log was offline, so it keeps the records "
                  "that either setting keeps; start the broker with all its disks to settle that");
   }
-  const SettingsChange change = requested_change(wanted);
-  ONCELOG_TRY_ASSIGN(opening.settings,
-                     settings_after(current, change, environment_.clock->wall_ms()));
+  opening.listed = listed;
+  ONCELOG_TRY_ASSIGN(const bool keeps_more, apply_request(opening, stored ? &current : nullptr,
+                                                          environment_.clock->wall_ms()));
   opening.options = options_in_force(opening.settings, options_.named_cleanup_only);
-  if (options_.maintenance || (change.config && change.config->empty())) return stored;
-  if (stored && change.is_by_value())
+  const bool names_nothing = !wanted.options && wanted.changes.config.empty() && !wanted.listed;
+  if (options_.maintenance || names_nothing) return stored;
+  if (stored && wanted.options && !wanted.origin)
     warn_of_shorter_retention(events_, opening.name, current.options, opening.settings.options);
   // An earlier attempt may have renamed the file without making that durable.
-  opening.has_new_settings =
-      !stored || !are_same_settings(current, opening.settings) || opening.log.has_unsynced_settings;
-  opening.must_store_settings =
-      stored && !wanted.origin && keeps_more_records(opening.settings.options, current.options);
+  opening.has_new_settings = !stored || !are_same_settings(current, opening.settings) ||
+                             opening.listed != listed || opening.log.has_unsynced_settings;
+  opening.must_store_settings = stored && !wanted.origin && keeps_more;
   return stored;
 }
 
@@ -515,7 +544,7 @@ Status LogOpener::save_settings(Opening& opening) const {
   const std::string& directory = opening.log.location.directory;
   const std::string file(kSettingsFile);
   const std::vector<std::byte> bytes =
-      encode_settings(opening.settings.options, opening.settings.origin);
+      encode_settings(opening.settings.options, opening.settings.origin, opening.listed);
   opening.log.has_unsynced_settings = true;
   DataDir& data_dir = *opening.log.location.data_dir;
   bool is_deferred = opening.defers_syncs;

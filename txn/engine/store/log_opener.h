@@ -24,6 +24,7 @@
 
 #include "recovery/plan/recover.h"
 #include "txn/engine/log/log_core.h"
+#include "txn/engine/state/listed_settings.h"
 #include "txn/engine/state/log_environment.h"
 #include "txn/engine/store/data_dir_set.h"
 #include "txn/engine/store/event_sink.h"
@@ -45,6 +46,7 @@ class LogOpener {
     bool is_new = false;                                     ///< see NewLog
     std::optional<SettingsOrigin> origin = {};               ///< of `options`
     std::shared_ptr<const LogSettings> inherited = nullptr;  ///< by a log that is created
+    std::shared_ptr<ListedTopic> listed = nullptr;  ///< if `changes.config` is its topic's list
   };
 
   /// Borrows the references. Each log gets a copy of `environment` with its own placement.
@@ -66,6 +68,7 @@ class LogOpener {
   void create_all_in(DataDir& data_dir, std::span<Opening> openings) const;
   Status check_and_load(Opening& opening) const;
   Status plan_new_log(Opening& opening) const;
+  Result<bool> apply_request(Opening& opening, const LogSettings* stored, TimestampMs now_ms) const;
   Status create(Opening& opening) const;
   Result<std::optional<LogOptions>> read_settings(Opening& opening) const;
   Status save_settings(Opening& opening) const;

@@ -19,6 +19,7 @@
 #include "txn/engine/log/log_errors.h"
 #include "txn/engine/log/visit_logs.h"
 #include "txn/engine/shard/shard_calls.h"
+#include "txn/engine/state/settings_file.h"
 #include "txn/engine/store/closing_maintenance.h"
 #include "txn/engine/store/directory_retirement.h"
 #include "txn/engine/store/log_deletion.h"
@@ -236,11 +237,12 @@ Result<std::shared_ptr<Log>> StoreCore::open_log(const LogOpener::Request& wante
   return make_handle(opened);
 }
 
-Result<std::optional<LogSettings>> StoreCore::find_settings(const TopicPartition& name) {
+Result<std::optional<LogSettings>> StoreCore::find_settings(const TopicPartition& name,
+                                                            ListedValues* listed) {
   for (RegisteredLog log = registry_.describe(name); log.exists();) {
     if (log.is_offline()) return offline_log_error(log.location.directory);
     ONCELOG_TRY(log.location.data_dir->failure());
-    auto stored = read_log_settings(io_->files(), log.location.directory);
+    auto stored = read_settings_file(io_->files(), log.location.directory, kSettingsFile, listed);
     if (stored.ok() && *stored)
       *stored = directories_.pending_settings().apply(name.topic, **stored);
     const RegisteredLog before = std::exchange(log, registry_.describe(name));

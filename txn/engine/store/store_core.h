@@ -55,7 +55,8 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   // The functions of Store.
   Result<std::shared_ptr<Log>> open_log(const LogOpener::Request& wanted, IfMissing if_missing);
   /// Empty if the log does not exist or has no stored settings.
-  Result<std::optional<LogSettings>> find_settings(const TopicPartition& name);
+  Result<std::optional<LogSettings>> find_settings(const TopicPartition& name,
+                                                   ListedValues* listed = nullptr);
   Result<LogOptions> stored_options(const TopicPartition& name);
   std::vector<TopicPartition> closed_logs() const;
   std::vector<LogSummary> logs() const { return registry_.summaries(); }

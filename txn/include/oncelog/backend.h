@@ -21,7 +21,9 @@ struct TopicOptions {
   std::string name;
   /// The minimum number of partitions, 1..100,000. Missing ones are created, and none is deleted.
   std::int32_t partitions = 1;
-  /// The settings to change and store in every partition, by the names of `apply_config`.
+  /// The settings to change and store in every partition, by the names of `apply_config`. A value
+  /// that is the same as at the last open does not replace one that keeps more records; see
+  /// docs/reference/configuration.md#listed-settings.
   std::map<std::string, std::string> config = {};
 };
 
@@ -61,8 +63,9 @@ struct Backend {
                               const std::vector<TopicOptions>& topics = {},
                               const BackendOptions& options = {});
   /// Calls `open` with the `application_preset` of a data directory. Records are deleted only by
-  /// the retention or compaction that their topic names. Without a `listener`, warnings and errors
-  /// are printed to standard error. Errors: those of `open`.
+  /// the retention or compaction that their topic names. A listed topic that follows the library's
+  /// defaults and names no retention.ms gets -1. Without a `listener`, warnings and errors are
+  /// printed to standard error. Errors: those of `open`.
   static Result<Backend> open_at(const std::string& path,
                                  const std::vector<TopicOptions>& topics = {},
                                  std::function<void(const StoreEvent&)> listener = nullptr);

@@ -1,0 +1,56 @@
+// Which of the settings that a program lists at every start take effect. No I/O. See
+// docs/reference/configuration.md#listed-settings.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oncelog/log_settings.h"
+#include "oncelog/result.h"
+
+#include "storage/base/thread_annotations.h"
+
+namespace oncelog {
+
+/// For each setting that decides which records are kept, the value that was last listed. It is
+/// empty if the topic has only been listed without the setting, and missing if that is unknown.
+using ListedValues = std::map<std::string, std::string>;
+
+/// What the partitions of a listed topic share while they are opened. THREADS  any.
+class ListedTopic {
+ public:
+  explicit ListedTopic(ListedValues last) : last_(std::move(last)) {}
+
+  /// Those of any partition, for the partitions that have none themselves.
+  const ListedValues& last() const { return last_; }
+  /// False if another partition has caused this warning.
+  bool is_new_warning(const std::string& warning) ONCELOG_EXCLUDES(mutex_) {
+    const MutexLock lock(mutex_);
+    return warnings_.insert(warning).second;
+  }
+
+ private:
+  const ListedValues last_;
+  Mutex mutex_;
+  std::set<std::string> warnings_ ONCELOG_GUARDED_BY(mutex_);
+};
+
+struct Listing {
+  std::map<std::string, std::string> config;  ///< the settings to change
+  ListedValues listed;                        ///< to store with them
+  std::vector<std::string> warnings;
+  /// `config` has retention.ms=-1 only to store the value that `named_cleanup_only` puts in force.
+  bool pins_retention = false;
+};
+
+/// Those of a topic that has never had settings.
+ListedValues first_listing();
+/// `stored` is null for a log without settings. Errors: those of `apply_config`.
+Result<Listing> resolve_listing(const std::map<std::string, std::string>& config,
+                                const LogSettings* stored, const ListedValues& last,
+                                bool named_cleanup_only);
+
+}  // namespace oncelog
