@@ -64,9 +64,13 @@ Offset AssignedPartition::offset_of(OffsetReset where) const {
   return std::max(start, limit_of(options_.isolation, core_->view().offsets()));
 }
 
-void AssignedPartition::seek(Offset offset) {
+void AssignedPartition::forget_losses() {
   loss_ = {};
   reloads_->lowest_end = kUnlimited;
+}
+
+void AssignedPartition::seek(Offset offset) {
+  forget_losses();
   start_ = position_ = read_position(offset);
   is_verified_ = true;
 }
@@ -81,8 +85,9 @@ void AssignedPartition::resume_at(const GroupOffset& committed) {
 }
 
 void AssignedPartition::move_back(const Position& position) {
-  // Seeking to the offset in the error would now skip records. A loss that remains is found again.
-  if (!loss_.ok() && position.offset <= loss_.error().offset) loss_ = {};
+  // Only a truncation that is below both positions cannot be found again.
+  if (!loss_.ok() && std::min(position.offset, position_.offset) <= loss_.error().offset)
+    loss_ = {};
   position_ = position;
   is_verified_ = false;
 }

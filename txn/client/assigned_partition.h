@@ -34,7 +34,7 @@ class AssignedPartition {
   /// the records that were read count as prefetched.
   bool publish();
   GroupProgress::Position published() const {
-    return {to_commit(published_), start_.offset, published_.returned_end};
+    return {to_commit(published_), published_.returned_end};
   }
   /// As `Consumer::position_at`.
   Result<GroupOffset> to_commit_at(Offset offset) const;
@@ -43,6 +43,9 @@ class AssignedPartition {
   void seek(OffsetReset where);
   /// Moves to a committed offset, which the next `fetch` compares with the log.
   void resume_at(const GroupOffset& committed);
+  /// Forgets a loss or truncation that it has seen. The check after `resume_at` finds one that
+  /// concerns the new position.
+  void forget_losses();
   /// Moves back to the last `seek` or `resume_at`.
   void restart() { move_back(start_); }
   void return_to_published() {

@@ -21,7 +21,7 @@ Result<std::unique_ptr<Consumer>> Consumer::open(const Backend& backend,
                           std::to_string(options.memory_bytes_max));
   }
   auto core = std::make_unique<ConsumerCore>(backend, options);
-  ONCELOG_TRY(core->add(partitions, options.reset));
+  ONCELOG_TRY(core->add(partitions));
   return std::make_unique<Consumer>(std::move(core));
 }
 

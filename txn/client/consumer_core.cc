@@ -9,6 +9,21 @@
 #include "txn/offsets/client_commits.h"
 
 namespace oncelog {
+namespace {
+
+/// For each topic, the first partition that the offsets show to be newer than their group.
+std::map<std::string, std::int32_t> first_added_partitions(const GroupProgress::Offsets& stored) {
+  std::map<std::string, std::int32_t> firsts;
+  for (const auto& [name, offset] : stored) {
+    const std::int32_t count = offset.origin.partition_count;
+    if (count <= 0) continue;
+    std::int32_t& first = firsts.try_emplace(name.topic, count).first->second;
+    first = std::min(first, count);
+  }
+  return firsts;
+}
+
+}  // namespace
 
 ConsumerCore::ConsumerCore(Backend backend, ConsumerOptions options)
     : backend_(std::move(backend)),
@@ -23,7 +38,7 @@ ConsumerCore::~ConsumerCore() {
   active_->signal();
 }
 
-Status ConsumerCore::add(const std::vector<TopicPartition>& partitions, OffsetReset reset) {
+Status ConsumerCore::add(const std::vector<TopicPartition>& partitions, bool are_new) {
   std::vector<TopicPartition> names;
   std::map<TopicPartition, std::shared_ptr<LogCore>> logs;
   for (const TopicPartition& name : partitions) {
@@ -32,10 +47,12 @@ Status ConsumerCore::add(const std::vector<TopicPartition>& partitions, OffsetRe
     if (log == nullptr) return make_error(ErrorCode::kNotOpen, to_string(name) + " is not open");
     if (logs.emplace(name, log).second) names.push_back(name);
   }
-  GroupProgress::Offsets committed;
+  GroupProgress::Offsets stored;
   if (progress_ != nullptr) {
-    ONCELOG_TRY_ASSIGN(committed, progress_->add(names));
+    ONCELOG_TRY_ASSIGN(stored, progress_->add(names));
   }
+  std::map<std::string, std::int32_t> first_added;
+  if (subscription_ != nullptr) first_added = first_added_partitions(stored);
   for (const TopicPartition& name : names) {
     const std::size_t index = partitions_.size();
     const auto on_reload = [active = active_, index] {
@@ -46,11 +63,17 @@ Status ConsumerCore::add(const std::vector<TopicPartition>& partitions, OffsetRe
     AssignedPartition& partition = *partitions_.emplace_back(std::make_unique<AssignedPartition>(
         logs.at(name), StoreCore::of(*backend_.store), options_, on_reload));
     by_name_[name] = index;
-    const auto found = committed.find(name);
-    found == committed.end() ? partition.seek(reset) : partition.resume_at(found->second);
+    const auto first = first_added.find(name.topic);
+    const bool is_new = are_new || (first != first_added.end() && name.partition >= first->second);
+    const auto found = stored.find(name);
+    found == stored.end() ? partition.seek(is_new ? OffsetReset::kEarliest : options_.reset)
+                          : partition.resume_at(found->second);
     on_moved(index);
+    if (progress_ != nullptr && (options_.fail_on_data_loss || is_new))
+      progress_->require_start(index);
   }
-  store_idle_advances();
+  if (progress_ != nullptr && subscription_ != nullptr) progress_->on_subscribed();
+  store_unrequested(false);
   return {};
 }
 
@@ -58,14 +81,14 @@ Status ConsumerCore::subscribe(const std::vector<std::string>& topics) {
   for (const std::string& topic : topics)
     ONCELOG_TRY(store().partition_count(topic).status());
   subscription_ = std::make_unique<Subscription>(store(), *active_, topics);
-  return add(subscription_->partitions(), options_.reset);
+  return add(subscription_->partitions());
 }
 
 Status ConsumerCore::add_new_partitions() {
   if (subscription_ == nullptr) return {};
   const std::uint64_t openings = subscription_->openings();
   if (openings == known_openings_) return {};
-  ONCELOG_TRY(add(subscription_->partitions(), OffsetReset::kEarliest));
+  ONCELOG_TRY(add(subscription_->partitions(), true));
   known_openings_ = openings;
   return {};
 }
@@ -131,11 +154,12 @@ Status ConsumerCore::read() {
   if (has_prefetched_ && std::ranges::none_of(collector_.visited(), was_reloaded)) return {};
   discard_prefetched();
   ONCELOG_TRY(add_new_partitions());
+  begin_reading(true);
   Status collected = collector_.collect();
   has_prefetched_ = !collector_.records().empty();
   if (!has_prefetched_) {
     publish_visited();
-    store_idle_advances();
+    store_unrequested(options_.fail_on_data_loss);
   }
   return collected;
 }
@@ -151,16 +175,22 @@ void ConsumerCore::publish_visited() {
 void ConsumerCore::on_moved(std::size_t index) {
   active_->activate(index);
   partitions_[index]->publish();
-  if (progress_ != nullptr) progress_->set_position(index, partitions_[index]->published());
+  if (progress_ != nullptr) progress_->set_start(index, partitions_[index]->published().next);
 }
 
-/// Without a first position, the next run could not notice a deletion. Without the advances, it
-/// would take deleted markers for lost records. A failure must not stop the reading.
-void ConsumerCore::store_idle_advances() {
-  if (!options_.fail_on_data_loss || progress_ == nullptr) return;
-  Write write = progress_->claim_idle_advances();
+void ConsumerCore::begin_reading(bool may_block) {
+  if (std::exchange(is_reading_, true) || progress_ == nullptr) return;
+  progress_->on_reading();
+  store_unrequested(false, may_block);
+}
+
+/// Without a start, the next run could not notice a deletion. Without the advances, it would
+/// take deleted markers for lost records. A failure must not stop the reading.
+void ConsumerCore::store_unrequested(bool with_advances, bool may_block) {
+  if (progress_ == nullptr) return;
+  Write write = progress_->claim_unrequested(with_advances);
   if (write.offsets.empty()) return;
-  if (Shard::in_callback() || is_replicated(*backend_.offsets))
+  if (!may_block || Shard::in_callback() || is_replicated(*backend_.offsets))
     return commit(std::move(write), nullptr);
   const Status stored = commit(std::move(write));
   if (std::exchange(has_warned_, !stored.ok()) || stored.ok()) return;
@@ -192,6 +222,7 @@ Result<bool> ConsumerCore::prefetch() {
 }
 
 void ConsumerCore::when(Done ready) {
+  begin_reading(false);
   active_->watch_all(partitions_);
   if (has_prefetched_) active_->signal();
   active_->when(make_reply(store().shard(), std::move(ready)));
@@ -264,12 +295,13 @@ Status ConsumerCore::rewind() {
 
 /// The records of the last poll remain valid.
 Status ConsumerCore::move_to_committed() {
-  ONCELOG_TRY_ASSIGN(const GroupProgress::Offsets committed, progress_->reload());
+  ONCELOG_TRY_ASSIGN(const std::vector<GroupProgress::Resume> resumes, progress_->reload());
   discard_prefetched();
-  for (const auto& [name, index] : by_name_) {
+  for (std::size_t index = 0; index < partitions_.size(); ++index) {
     AssignedPartition& partition = *partitions_[index];
-    const auto found = committed.find(name);
-    found == committed.end() ? partition.restart() : partition.resume_at(found->second);
+    const GroupProgress::Resume& resume = resumes.at(index);
+    if (resume.is_from_another) partition.forget_losses();
+    resume.offset ? partition.resume_at(*resume.offset) : partition.restart();
     on_moved(index);
   }
   return {};
@@ -292,7 +324,8 @@ Result<ConsumerCore::Write> ConsumerCore::to_commit(const TopicPartition& name, 
 Status ConsumerCore::commit(Result<Write> write) {
   ONCELOG_TRY(write.status());
   if (write->offsets.empty()) return check_not_in_callback();
-  Status stored = commit_announced(*backend_.offsets, options_.group, write->offsets, {});
+  Status stored =
+      commit_announced(*backend_.offsets, options_.group, write->offsets, {}, write->origins);
   progress_->finish(*write, stored.ok());
   return stored;
 }
@@ -301,7 +334,7 @@ void ConsumerCore::commit(Result<Write> write, Done done) {
   if (!write.ok() || write->offsets.empty())
     return make_reply(store().shard(), std::move(done))(write.status());
   const auto held = std::make_shared<Write>(std::move(write).value());
-  commit_announced(*backend_.offsets, options_.group, held->offsets, {},
+  commit_announced(*backend_.offsets, options_.group, held->offsets, held->origins,
                    [progress = progress_, held, done = std::move(done)](const Status& stored) {
                      progress->finish(*held, stored.ok());
                      if (done) done(stored);

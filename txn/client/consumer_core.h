@@ -31,8 +31,9 @@ class ConsumerCore {
   ConsumerCore& operator=(const ConsumerCore&) = delete;
   ~ConsumerCore();
 
-  /// A partition without a committed offset starts at `reset`. An error adds none.
-  Status add(const std::vector<TopicPartition>& partitions, OffsetReset reset);
+  /// A partition without a stored offset starts at `reset`, unless it was added to a subscribed
+  /// topic: `are_new` or the group's offsets show that. An error adds none.
+  Status add(const std::vector<TopicPartition>& partitions, bool are_new = false);
   Status subscribe(const std::vector<std::string>& topics);
   void wake_up() { active_->interrupt(); }
   Result<std::span<const ConsumedRecord>> poll(std::int64_t timeout_ms);
@@ -47,8 +48,8 @@ class ConsumerCore {
     ONCELOG_TRY(check_not_joined());
     discard_records();
     partitions_[index]->seek(where);
+    if (progress_ != nullptr) progress_->on_seek(index);
     on_moved(index);
-    if (progress_ != nullptr) progress_->on_seek(index, partitions_[index]->position());
     return {};
   }
   Status rewind();
@@ -71,7 +72,8 @@ class ConsumerCore {
   Status collect();
   void publish_visited();
   void on_moved(std::size_t index);
-  void store_idle_advances();
+  void begin_reading(bool may_block);
+  void store_unrequested(bool with_advances, bool may_block = true);
   Status move_to_committed();
   void discard_prefetched();
   void discard_records();
@@ -89,7 +91,8 @@ class ConsumerCore {
   std::shared_ptr<TransactionInput> transaction_;  // until its outcome has been applied
   /// The positions were rewound, but the caller may still be using the collector's records.
   bool has_aborted_records_ = false;
-  bool has_warned_ = false;  // about the last attempt of `store_idle_advances`
+  bool is_reading_ = false;  // the application has polled or waited
+  bool has_warned_ = false;  // about the last attempt of `store_unrequested`
 };
 
 }  // namespace oncelog

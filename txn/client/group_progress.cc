@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "txn/offsets/client_commits.h"
+#include "txn/records/fingerprint.h"
 
 namespace oncelog {
 
@@ -19,18 +20,44 @@ GroupProgress::~GroupProgress() {
   watchers_.unwatch(group_, watcher_);
 }
 
-/// Whether the consumer can continue from a stored offset without repeating another's work.
-bool GroupProgress::Partition::accepts(Offset offset, bool is_from_consumer) const {
-  if (offset == base() || offset == sought || offset == attempted) return true;
-  return !is_from_consumer && offset > sought.value_or(base()) && offset <= exported_max;
+/// Whether the consumer can continue after the group has got `offset`, without repeating work.
+bool GroupProgress::Partition::continues(const StoredOffset& offset) const {
+  if (offset.origin.kind != OffsetKind::kCommit) return true;
+  if (is_sought && offset.offset == start.offset) return true;
+  if (offset.offset != base()) return false;
+  if (!stored) return true;
+  // After a truncation, the same offset can follow other records.
+  const Fingerprint::Batch before = decode_fingerprint(stored->fingerprint).batch;
+  const Fingerprint::Batch now = decode_fingerprint(offset.fingerprint).batch;
+  return before.base_offset < 0 || now.base_offset < 0 || before == now;
+}
+
+/// Whether a commit can skip the position.
+bool GroupProgress::Partition::is_committed() const {
+  if (!stored || must_write || !movers.empty()) return false;
+  if (has(OffsetKind::kProvisional) || (has(OffsetKind::kStart) && is_sought)) return false;
+  return base() == position.next.offset && stored->fingerprint == position.next.fingerprint;
+}
+
+/// Whether the consumer has read from the stored offset to its position, and found no record.
+bool GroupProgress::Partition::can_advance() const {
+  if (!stored || has(OffsetKind::kProvisional) || base() >= position.next.offset) return false;
+  // An operator has moved the offset, because the job has had no record to commit.
+  if (movers.contains(CommitWatchers::kUnknownWriter) && position.returned_end == kNoOffset)
+    return false;
+  return std::max(start.offset, position.returned_end) <= base();
+}
+
+/// A fingerprint keeps a broker from expiring the offset.
+bool GroupProgress::Partition::is_incomplete(bool is_reading) const {
+  if (!stored) return needs_start;
+  if (!is_reading || stored->offset < 0) return false;
+  return needs_start || stored->fingerprint.empty() ||
+         stored->origin.partition_count < partition_count;
 }
 
 Result<GroupProgress::Offsets> GroupProgress::load() const {
-  ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> list, offsets_->offsets(group_));
-  Offsets offsets;
-  for (const GroupOffset& offset : list)
-    offsets.emplace(offset.partition, offset);
-  return offsets;
+  return stored_offsets(*offsets_, group_);
 }
 
 Status GroupProgress::check_stable(const Offsets& offsets, const TopicPartition& name) const {
@@ -55,35 +82,68 @@ Result<GroupProgress::Offsets> GroupProgress::add(const std::vector<TopicPartiti
   return offsets;
 }
 
-Result<GroupProgress::Offsets> GroupProgress::reload() {
+void GroupProgress::require_start(std::size_t partition) {
   const MutexLock lock(mutex_);
-  take_notices();
-  ONCELOG_TRY_ASSIGN(Offsets offsets, load());
-  for (const auto& [name, index] : by_name_)
-    ONCELOG_TRY(check_stable(offsets, name));
-  for (const auto& [name, index] : by_name_) {
-    adopt(index, offsets);
-    Partition& partition = partitions_[index];
-    partition.attempted.reset();
-    partition.exported_max = kNoOffset;
-    if (partition.has_commit) partition.sought.reset();
-    if (partition.sought) offsets.erase(name);  // a stored first position does not undo a seek
-  }
-  return offsets;
+  if (!partitions_[partition].stored) partitions_[partition].needs_start = true;
+  classify(partition);
 }
 
-/// Takes the partition's stored offset from the group's `offsets`.
+void GroupProgress::on_subscribed() {
+  const MutexLock lock(mutex_);
+  const TopicPartition* highest = nullptr;
+  for (auto one = by_name_.rbegin(); one != by_name_.rend(); ++one) {
+    if (highest == nullptr || highest->topic != one->first.topic) highest = &one->first;
+    partitions_[one->second].partition_count = highest->partition + 1;
+    classify(one->second);
+  }
+}
+
+void GroupProgress::on_reading() {
+  const MutexLock lock(mutex_);
+  is_reading_ = true;
+  for (std::size_t index = 0; index < partitions_.size(); ++index)
+    classify(index);
+}
+
+Result<std::vector<GroupProgress::Resume>> GroupProgress::reload() {
+  const MutexLock lock(mutex_);
+  take_notices();
+  ONCELOG_TRY_ASSIGN(const Offsets offsets, load());
+  for (const auto& [name, index] : by_name_)
+    ONCELOG_TRY(check_stable(offsets, name));
+  std::vector<Resume> resumes(partitions_.size());
+  for (std::size_t index = 0; index < partitions_.size(); ++index) {
+    adopt(index, offsets);
+    Partition& partition = partitions_[index];
+    if (partition.has(OffsetKind::kCommit)) partition.is_sought = false;
+    if (!partition.is_sought) resumes[index].offset = partition.stored;
+    // A commit of exactly the returned records shares their fate, whoever has written it.
+    resumes[index].is_from_another = partition.has(OffsetKind::kCommit) &&
+                                     !partition.movers.empty() &&
+                                     partition.base() != partition.position.returned_end;
+    partition.movers.clear();
+    classify(index);
+  }
+  return resumes;
+}
+
+/// Takes the partition's stored offset from the group's `offsets`, and its writers from the notice.
 void GroupProgress::adopt(std::size_t index, const Offsets& offsets) {
   Partition& partition = partitions_[index];
-  if (const auto found = offsets.find(partition.position.next.partition); found != offsets.end()) {
-    if (!partition.stored || partition.stored->offset != found->second.offset)
-      partition.has_commit = true;
-    partition.stored = found->second;
-    oldest_ms_ = std::min(oldest_ms_, found->second.commit_ms);
-  } else {
+  Notice notice;
+  if (auto node = notices_.extract(index)) notice = std::move(node.mapped());
+  partition.reviewed = std::max(partition.reviewed, notice.number);
+  const auto found = offsets.find(partition.position.next.partition);
+  if (found == offsets.end()) {
     partition.stored.reset();
+    partition.movers.clear();
+    return classify(index);
   }
-  notices_.erase(index);
+  const StoredOffset& now = found->second;
+  if (!partition.continues(now)) partition.movers.merge(notice.writers);
+  partition.stored = now;
+  partition.needs_start = partition.has(OffsetKind::kProvisional);
+  oldest_ms_ = std::min(oldest_ms_, now.commit_ms);
   classify(index);
 }
 
@@ -96,63 +156,92 @@ void GroupProgress::classify(std::size_t index) {
     }
   };
   const Partition& partition = partitions_[index];
-  const auto& [next, start, returned_end] = partition.position;
-  const Offset base = partition.base();
   const bool is_known = partition.writing == 0 && !notices_.contains(index);
-  const bool is_stored =
-      partition.stored && base == next.offset && partition.stored->fingerprint == next.fingerprint;
-  const bool has_advanced = partition.stored ? base < next.offset : base <= next.offset;
-  include_if(changed_, !is_known || !is_stored || partition.must_write);
-  include_if(idle_advances_, is_known && has_advanced && std::max(start, returned_end) <= base);
-  include_if(with_uncommitted_records_, returned_end > base);
+  include_if(changed_, !is_known || !partition.is_committed());
+  include_if(moved_, !partition.movers.empty());
+  include_if(incomplete_, is_known && partition.is_incomplete(is_reading_));
+  include_if(idle_advances_, is_known && partition.can_advance());
+  include_if(with_uncommitted_records_, partition.position.returned_end > partition.base());
+}
+
+void GroupProgress::set_start(std::size_t partition, GroupOffset start) {
+  const MutexLock lock(mutex_);
+  Partition& known = partitions_[partition];
+  if (known.first == kNoOffset) known.first = start.offset;
+  known.position = {start};
+  known.exported_max = kNoOffset;
+  known.start = std::move(start);
+  classify(partition);
 }
 
 void GroupProgress::set_position(std::size_t partition, Position position) {
   const MutexLock lock(mutex_);
-  Partition& known = partitions_[partition];
-  if (known.first == kNoOffset) known.first = position.next.offset;
-  known.position = std::move(position);
+  partitions_[partition].position = std::move(position);
   classify(partition);
 }
 
-void GroupProgress::on_seek(std::size_t partition, Offset offset) {
+void GroupProgress::on_seek(std::size_t partition) {
   const MutexLock lock(mutex_);
-  partitions_[partition].sought = offset;
+  take_notices();  // earlier commits are judged by the position that they followed
+  partitions_[partition].is_sought = true;
+  classify(partition);
 }
 
 void GroupProgress::on_exported(std::size_t partition, Offset offset) {
   const MutexLock lock(mutex_);
+  take_notices();  // earlier commits are judged by the earlier exports
   partitions_[partition].exported_max = std::max(partitions_[partition].exported_max, offset);
 }
 
 void GroupProgress::take_notices() {
-  for (const auto& [name, is_from_consumer] : watchers_.take_notices(group_, watcher_)) {
+  for (auto& [name, taken] : watchers_.take_notices(group_, watcher_)) {
     const auto found = by_name_.find(name);
     if (found == by_name_.end()) continue;  // its `add` has failed
+    // `OffsetStore::commit` does not know its caller, who may have taken this consumer's position.
+    const Partition& partition = partitions_[found->second];
+    const Offset from = partition.is_sought ? partition.start.offset : partition.base();
+    if (taken.of_unknown_writer >= std::min(from, partition.exported_max) &&
+        taken.of_unknown_writer <= partition.exported_max && partition.exported_max >= 0)
+      taken.writers.erase(CommitWatchers::kUnknownWriter);
     Notice& notice = notices_[found->second];
-    notice = {++last_number_, notice.is_from_consumer || is_from_consumer};
+    notice.number = ++last_number_;
+    notice.writers.merge(taken.writers);
     classify(found->second);
   }
 }
 
-/// Drops the notices of commits that failed or are harmless, and fails if any other is left.
-Status GroupProgress::review_notices() {
+/// Loads the offsets of `indexes` and of the partitions that have a notice. One that is pending
+/// keeps its notice, and fails the call.
+Status GroupProgress::review(Indexes indexes) {
   take_notices();
-  if (notices_.empty()) return {};
+  for (const auto& [index, notice] : notices_)
+    indexes.insert(index);
+  if (indexes.empty()) return {};
   ONCELOG_TRY_ASSIGN(const Offsets offsets, load());
   Status status;
-  for (const auto& [index, notice] : std::map<std::size_t, Notice>(notices_)) {
-    const Partition& partition = partitions_[index];
-    const auto found = offsets.find(partition.position.next.partition);
-    if (found == offsets.end() ||
-        (!found->second.pending &&
-         partition.accepts(found->second.offset, notice.is_from_consumer))) {
+  for (const std::size_t index : indexes) {
+    const auto found = offsets.find(partitions_[index].position.next.partition);
+    if (found == offsets.end() || !found->second.pending) {
       adopt(index, offsets);
-    } else if (status.ok()) {
-      status = commit_conflict(group_, found->second);
+      continue;
     }
+    notices_.try_emplace(index);
+    classify(index);
+    if (status.ok()) status = commit_conflict(group_, found->second);
   }
   return status;
+}
+
+/// Only the transaction's own producer may have moved an offset.
+Status GroupProgress::check_movers(CommitWatchers::Writer producer) {
+  for (const std::size_t index : Indexes(moved_)) {
+    Partition& partition = partitions_[index];
+    partition.movers.erase(producer);
+    classify(index);
+    if (!partition.movers.empty() && partition.stored)
+      return commit_conflict(group_, *partition.stored);
+  }
+  return {};
 }
 
 /// An unchanged offset is written again long before it could expire.
@@ -185,16 +274,39 @@ GroupProgress::Write GroupProgress::select(const Indexes& indexes) const {
   return write;
 }
 
+/// The write raises the partition counts together with the starts of the added partitions.
+GroupProgress::Write GroupProgress::select_unrequested(bool with_advances) const {
+  const bool advances = with_advances && with_uncommitted_records_.empty();
+  Indexes indexes = incomplete_;
+  if (advances) indexes.insert(idle_advances_.begin(), idle_advances_.end());
+  Write write;
+  for (const std::size_t index : indexes) {
+    const Partition& partition = partitions_[index];
+    StoredOffset next{partition.start, {OffsetKind::kProvisional}};
+    if (partition.stored && !partition.needs_start) {
+      next = *partition.stored;
+      if (next.fingerprint.empty()) next.fingerprint = encode_fingerprint({});
+      next.commit_ms = next.expire_ms = kNoTimestamp;
+    } else if (is_reading_) {
+      next.origin.kind = OffsetKind::kStart;
+    }
+    const bool is_advance = advances && idle_advances_.contains(index);
+    write.partitions.push_back(index);
+    write.offsets.push_back(is_advance ? partition.position.next : next);
+    write.origins.push_back(
+        {next.origin.kind, std::max(next.origin.partition_count, partition.partition_count)});
+  }
+  return write;
+}
+
 GroupProgress::Write GroupProgress::begin(Write write) {
   if (write.announcement == nullptr)
-    write.announcement = watchers_.announce(group_, write.offsets, &watcher_);
+    write.announcement = watchers_.announce(group_, write.offsets, watcher_.id);
   write.time_ms = clock_.wall_ms();
   write.number = ++last_number_;
-  for (std::size_t i = 0; i < write.partitions.size(); ++i) {
-    Partition& partition = partitions_[write.partitions[i]];
-    partition.writing = write.number;
-    partition.attempted = write.offsets[i].offset;
-    classify(write.partitions[i]);
+  for (const std::size_t index : write.partitions) {
+    partitions_[index].writing = write.number;
+    classify(index);
   }
   return write;
 }
@@ -215,24 +327,28 @@ GroupProgress::Write GroupProgress::write_changed() {
   return begin(select(changed_));
 }
 
-Result<GroupProgress::Write> GroupProgress::claim_changed() {
+Result<GroupProgress::Write> GroupProgress::claim_changed(CommitWatchers::Writer producer) {
   const MutexLock lock(mutex_);
   while (true) {
-    ONCELOG_TRY(review_notices());
+    ONCELOG_TRY(review({}));
+    ONCELOG_TRY(check_movers(producer));
     find_outdated();
     Write write = select(changed_);
-    ONCELOG_TRY_ASSIGN(write.announcement, watchers_.claim(group_, write.offsets, watcher_));
+    ONCELOG_TRY_ASSIGN(write.announcement, watchers_.claim(group_, write.offsets, watcher_, true));
     if (write.announcement != nullptr) return begin(std::move(write));
   }
 }
 
-GroupProgress::Write GroupProgress::claim_idle_advances() {
+GroupProgress::Write GroupProgress::claim_unrequested(bool with_advances) {
   const MutexLock lock(mutex_);
-  static_cast<void>(review_notices());  // a partition that keeps its notice is not selected
-  if (idle_advances_.empty() || !with_uncommitted_records_.empty()) return {};
-  Write write = select(idle_advances_);
-  write.is_requested = false;
-  auto claimed = watchers_.claim(group_, write.offsets, watcher_);
+  if (!with_advances && incomplete_.empty() && notices_.empty()) return {};
+  // A deletion causes no notice, and the write must not undo it.
+  const Status reviewed = review(is_reading_ ? incomplete_ : Indexes());
+  // A partition that keeps its notice is not selected.
+  if (!reviewed.ok() && reviewed.error().code != ErrorCode::kTransactionAbortable) return {};
+  Write write = select_unrequested(with_advances);
+  if (write.offsets.empty()) return {};
+  auto claimed = watchers_.claim(group_, write.offsets, watcher_, false);
   if (!claimed.ok() || *claimed == nullptr) return {};
   write.announcement = std::move(claimed).value();
   return begin(std::move(write));
@@ -247,17 +363,31 @@ void GroupProgress::finish(Write& write, bool is_stored) {
     if (partition.writing != write.number) continue;  // a later write decides
     partition.writing = 0;
     partition.must_write = !is_stored;
-    if (is_stored) {
-      partition.stored.emplace(std::move(write.offsets[i])).commit_ms = write.time_ms;
-      oldest_ms_ = std::min(oldest_ms_, write.time_ms);
-      const auto notice = notices_.find(index);
-      if (notice != notices_.end() && notice->second.number < write.number) notices_.erase(notice);
-    }
-    if (is_stored && write.is_requested) {
-      partition.has_commit = true;
-      partition.sought.reset();
-    }
+    if (is_stored) on_stored(write, i);
     classify(index);
+  }
+}
+
+void GroupProgress::on_stored(Write& write, std::size_t i) {
+  const std::size_t index = write.partitions[i];
+  Partition& partition = partitions_[index];
+  const bool is_commit = write.origins.empty();
+  // A commit keeps the partition count; see `OffsetLog::note_write`.
+  const std::int32_t count =
+      partition.stored ? partition.stored->origin.partition_count : partition.partition_count;
+  partition.stored = {std::move(write.offsets[i]),
+                      is_commit ? OffsetOrigin{OffsetKind::kCommit, count} : write.origins[i]};
+  partition.stored->commit_ms = write.time_ms;
+  partition.needs_start = partition.has(OffsetKind::kProvisional);
+  oldest_ms_ = std::min(oldest_ms_, write.time_ms);
+  if (is_commit) partition.is_sought = false;
+  if (is_commit && partition.exported_max <= partition.base()) partition.exported_max = kNoOffset;
+  if (partition.reviewed > write.number) {
+    notices_[index].number = ++last_number_;  // another's write may have followed this one
+  } else if (is_commit) {
+    partition.movers.clear();
+    const auto notice = notices_.find(index);
+    if (notice != notices_.end() && notice->second.number < write.number) notices_.erase(notice);
   }
 }
 

@@ -281,7 +281,7 @@ Status ProducerCore::send_all_records() {
 Status ProducerCore::write_input_positions() {
   if (input_ == nullptr || has_input_positions_) return {};
   ONCELOG_TRY(check_not_in_callback());
-  ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> positions, input_->claim());
+  ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> positions, input_->claim(writer_));
   if (!positions.empty()) ONCELOG_TRY(write_offsets(input_->group(), positions));
   has_input_positions_ = true;
   return {};
@@ -329,7 +329,8 @@ Status ProducerCore::send_offsets(const std::string& group,
   }
   const Result<OffsetStore*> offset_store = session_.offsets();
   const CommitWatchers::Announcement announcement =
-      offset_store.ok() ? commit_watchers(**offset_store).announce(group, marked) : nullptr;
+      offset_store.ok() ? commit_watchers(**offset_store).announce(group, marked, writer_)
+                        : nullptr;
   return write_offsets(group, marked);
 }
 
@@ -375,7 +376,7 @@ bool ProducerCore::is_small_and_unsent() const {
 /// report or retry whatever stopped it.
 bool ProducerCore::commit_in_one_message() {
   const Result<std::vector<GroupOffset>> positions =
-      input_ == nullptr ? std::vector<GroupOffset>() : input_->claim();
+      input_ == nullptr ? std::vector<GroupOffset>() : input_->claim(writer_);
   if (!positions.ok() || (positions->empty() && accumulator_.open().empty())) return false;
   SmallTransaction transaction(store().shard(), session_.producer(),
                                accumulator_.open().size() + (positions->empty() ? 0 : 1));

@@ -27,7 +27,7 @@ void TransactionInput::seal() {
   state_ = State::kEnding;
 }
 
-Result<std::vector<GroupOffset>> TransactionInput::claim() {
+Result<std::vector<GroupOffset>> TransactionInput::claim(CommitWatchers::Writer producer) {
   const MutexLock lock(mutex_);
   state_ = State::kEnding;
   if (needs_poll_) {
@@ -37,7 +37,7 @@ Result<std::vector<GroupOffset>> TransactionInput::claim() {
                           "\" was not polled after an abort rewound it; abort and poll again");
   }
   if (write_) return write_->offsets;
-  ONCELOG_TRY_ASSIGN(GroupProgress::Write write, progress_->claim_changed());
+  ONCELOG_TRY_ASSIGN(GroupProgress::Write write, progress_->claim_changed(producer));
   return write_.emplace(std::move(write)).offsets;
 }
 

@@ -43,7 +43,7 @@ class TransactionInput {
   /// Makes the positions final.
   void seal() ONCELOG_EXCLUDES(mutex_);
   /// Seals, and returns the offsets to write. Other consumers cannot claim them until `release`.
-  Result<std::vector<GroupOffset>> claim() ONCELOG_EXCLUDES(mutex_);
+  Result<std::vector<GroupOffset>> claim(CommitWatchers::Writer producer) ONCELOG_EXCLUDES(mutex_);
   void release() ONCELOG_EXCLUDES(mutex_);
   void end(bool is_committed) ONCELOG_EXCLUDES(mutex_);
 

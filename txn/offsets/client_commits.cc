@@ -33,8 +33,8 @@ Result<DeferredCommit> commit_deferred(OffsetStore& store, const std::string& gr
   const AppendOptions options{
       .origin = AppendOrigin::kCoordinator, .durability = Durability::kDurable, .guard = how.guard};
   std::vector<LogAppend> append;
-  append.push_back(
-      {commit.log(), std::move(batch.bytes), options, commit.log()->shard().is_control()});
+  append.push_back({commit.log(), std::move(batch.bytes), options,
+                    commit.log()->shard().is_control(), BatchLimit::kNone});
   const std::vector<Result<AppendResult>> results = append_together(std::move(append));
   ONCELOG_TRY(results.at(0).status());
   return commit.on_appended(*results.at(0));

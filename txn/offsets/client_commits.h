@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -13,6 +15,7 @@
 #include "txn/engine/log/log_core.h"
 #include "txn/offsets/commit_watchers.h"
 #include "txn/offsets/offset_log.h"
+#include "txn/offsets/stored_offset.h"
 
 namespace oncelog {
 
@@ -36,11 +39,21 @@ CommitWatchers& commit_watchers(const OffsetStore& store);
 std::optional<std::uint64_t> count_offset_losses(const OffsetStore& store,
                                                  const std::string& group);
 
-/// As `OffsetStore::commit`.
+/// As `OffsetStore::offsets`, with the provisional ones.
+Result<std::map<TopicPartition, StoredOffset>> stored_offsets(const OffsetStore& store,
+                                                              const std::string& group);
+
+/// As `OffsetStore::commit`. `origins` is empty for a commit, or has one element for each offset.
+///
+/// The offsets are one batch, whatever max.message.bytes says. A job cannot choose how many it
+/// has, and outside a transaction nothing else would make them atomic. Readers of a log accept
+/// larger batches anyway, because the setting can be lowered.
 Status commit_announced(OffsetStore& store, const std::string& group,
-                        const std::vector<GroupOffset>& offsets, const OffsetCommit& how);
+                        const std::vector<GroupOffset>& offsets, const OffsetCommit& how,
+                        std::span<const OffsetOrigin> origins = {});
 void commit_announced(OffsetStore& store, const std::string& group,
-                      const std::vector<GroupOffset>& offsets, const OffsetCommit& how, Done done);
+                      const std::vector<GroupOffset>& offsets,
+                      std::span<const OffsetOrigin> origins, Done done);
 
 /// A commit whose batch the caller appends. Keep it until that append has ended.
 class OffsetsAppend {

@@ -1,7 +1,7 @@
 // Tracks the offset commits in progress, and the consumers that they concern.
 #include "txn/offsets/commit_watchers.h"
 
-#include <algorithm>
+#include <atomic>
 #include <utility>
 
 namespace oncelog {
@@ -22,27 +22,44 @@ class CommitWatchers::Ticket {
   const std::list<Commit>::iterator commit_;
 };
 
+CommitWatchers::Writer CommitWatchers::new_writer() {
+  static std::atomic<Writer> last{kUnknownWriter};
+  return ++last;
+}
+
 void CommitWatchers::Group::notify(const Commit& commit) {
-  const bool is_watcher = commit.writer != nullptr;
-  for (const TopicPartition& partition : commit.partitions) {
-    const auto found = unaware.find(partition);
-    if (found == unaware.end()) continue;
-    std::set<Watcher*>& waiting = is_watcher ? found->second.of_watchers : found->second.of_others;
-    for (Watcher* const watcher : waiting) {
-      if (watcher != commit.writer) watcher->notices[partition] |= is_watcher;
+  // A watcher can accept itself, its producer and the unknown writer. One more shows a conflict.
+  constexpr std::size_t kWritersMax = 4;
+  ++notifications;
+  for (const auto& [partition, offset] : commit.offsets) {
+    const auto found = partitions.find(partition);
+    if (found == partitions.end()) continue;
+    Watched& watched = found->second;
+    const auto is_other = [&commit](const Watcher* one) { return one->id != commit.writer; };
+    for (Watcher* const watcher : watched.unaware) {
+      if (is_other(watcher)) watcher->written.insert(partition);
     }
-    std::erase_if(waiting, [&commit](const Watcher* watcher) { return watcher != commit.writer; });
+    std::erase_if(watched.unaware, is_other);
+    if (!commit.names_writer) continue;
+    if (commit.writer == kUnknownWriter) watched.of_unknown_writer = offset;
+    std::erase_if(watched.writers, [&](const auto& one) { return one.first == commit.writer; });
+    if (watched.writers.size() == kWritersMax) watched.writers.erase(watched.writers.begin());
+    watched.writers.emplace_back(commit.writer, notifications);
   }
 }
 
 void CommitWatchers::watch(const std::string& group, Watcher& watcher,
                            const std::vector<TopicPartition>& partitions) {
   const MutexLock lock(mutex_);
-  Group& watched = groups_[group];
-  watched.watchers.insert(&watcher);
-  for (const TopicPartition& partition : partitions)
-    watched.unaware[partition].add(watcher);
-  watcher.partitions.insert(partitions.begin(), partitions.end());
+  Group& found = groups_[group];
+  found.watchers.insert(&watcher);
+  if (watcher.written.empty()) watcher.seen = found.notifications;
+  for (const TopicPartition& partition : partitions) {
+    if (!watcher.partitions.insert(partition).second) continue;
+    Watched& watched = found.partitions[partition];
+    ++watched.watchers;
+    watched.unaware.insert(&watcher);
+  }
 }
 
 void CommitWatchers::unwatch(const std::string& group, Watcher& watcher) {
@@ -51,52 +68,59 @@ void CommitWatchers::unwatch(const std::string& group, Watcher& watcher) {
   if (found == groups_.end()) return;
   found->second.watchers.erase(&watcher);
   for (const TopicPartition& partition : watcher.partitions) {
-    Unaware& left = found->second.unaware[partition];
-    left.of_watchers.erase(&watcher);
-    left.of_others.erase(&watcher);
-    if (left.of_watchers.empty() && left.of_others.empty()) found->second.unaware.erase(partition);
+    Watched& watched = found->second.partitions.at(partition);
+    watched.unaware.erase(&watcher);
+    if (--watched.watchers == 0) found->second.partitions.erase(partition);
   }
   erase_if_unused(found);
 }
 
 CommitWatchers::Notices CommitWatchers::take_notices(const std::string& group, Watcher& watcher) {
   const MutexLock lock(mutex_);
-  for (const auto& [partition, is_from_watcher] : watcher.notices)
-    groups_.at(group).unaware[partition].add(watcher);
-  return std::exchange(watcher.notices, {});
+  Notices notices;
+  if (watcher.written.empty()) return notices;
+  Group& found = groups_.at(group);
+  for (const TopicPartition& partition : std::exchange(watcher.written, {})) {
+    Watched& watched = found.partitions.at(partition);
+    watched.unaware.insert(&watcher);
+    Notice& notice = notices[partition];
+    notice.of_unknown_writer = watched.of_unknown_writer;
+    for (const auto& [writer, notification] : watched.writers) {
+      if (notification > watcher.seen && writer != watcher.id) notice.writers.insert(writer);
+    }
+  }
+  watcher.seen = found.notifications;
+  return notices;
 }
 
 CommitWatchers::Announcement CommitWatchers::announce(const std::string& group,
                                                       const std::vector<GroupOffset>& offsets,
-                                                      const Watcher* writer) {
+                                                      Writer writer) {
   const MutexLock lock(mutex_);
-  return add(groups_.try_emplace(group).first, offsets, writer);
+  return add(groups_.try_emplace(group).first, offsets, {{}, writer});
 }
 
 Result<CommitWatchers::Announcement> CommitWatchers::claim(const std::string& group,
                                                            const std::vector<GroupOffset>& offsets,
-                                                           const Watcher& writer) {
+                                                           const Watcher& writer, bool is_commit) {
   const MutexLock lock(mutex_);
-  if (!writer.notices.empty()) return Announcement();
+  if (!writer.written.empty()) return Announcement();
   const auto found = groups_.try_emplace(group).first;
   for (const Commit& other : found->second.commits) {
-    if (other.writer == &writer) continue;
-    for (const TopicPartition& partition : other.partitions) {
-      if (writer.partitions.contains(partition) &&
-          std::ranges::count(offsets, partition, &GroupOffset::partition) > 0)
-        return commit_conflict(group, {.partition = partition, .pending = true});
+    if (other.writer == writer.id) continue;
+    for (const GroupOffset& offset : offsets) {
+      if (other.offsets.contains(offset.partition))
+        return commit_conflict(group, {.partition = offset.partition, .pending = true});
     }
   }
-  return add(found, offsets, &writer);
+  return add(found, offsets, {{}, writer.id, is_commit});
 }
 
 CommitWatchers::Announcement CommitWatchers::add(Groups::iterator group,
                                                  const std::vector<GroupOffset>& offsets,
-                                                 const Watcher* writer) {
-  Commit commit{{}, writer};
-  commit.partitions.reserve(offsets.size());
+                                                 Commit commit) {
   for (const GroupOffset& offset : offsets)
-    commit.partitions.push_back(offset.partition);
+    commit.offsets[offset.partition] = offset.offset;
   group->second.notify(commit);
   return std::make_shared<Ticket>(shared_from_this(), group, std::move(commit));
 }

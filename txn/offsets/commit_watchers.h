@@ -1,14 +1,17 @@
-// Notifies the open consumers of a group of the offsets that others commit. A consumer therefore
-// reads the offsets log only after such a commit.
+// Notifies the open consumers of a group of the offsets that others write, and of the writers. A
+// consumer therefore reads the offsets log only after such a write.
 //
 // THREADS  any.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <list>
 #include <map>
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "oncelog/offset_store.h"
@@ -19,13 +22,25 @@ namespace oncelog {
 
 class CommitWatchers : public std::enable_shared_from_this<CommitWatchers> {
  public:
-  /// The partitions that others have begun or finished committing, successfully or not. The value
-  /// is whether one of them was a watcher.
-  using Notices = std::map<TopicPartition, bool>;
+  /// Identifies a `Consumer` or `Producer` object.
+  using Writer = std::uint64_t;
+  using Writers = std::set<Writer>;
+  /// The caller of `OffsetStore::commit`.
+  static constexpr Writer kUnknownWriter = 0;
+  static Writer new_writer();
+
+  /// Others have begun or finished writing a partition's offset, successfully or not.
+  struct Notice {
+    Writers writers;                       ///< of the last few commits
+    Offset of_unknown_writer = kNoOffset;  ///< the last offset of that writer, if it is listed
+  };
+  using Notices = std::map<TopicPartition, Notice>;
   /// Only `CommitWatchers` uses the fields, under its mutex.
   struct Watcher {
+    const Writer id = new_writer();
     std::set<TopicPartition> partitions;
-    Notices notices;
+    std::set<TopicPartition> written;  ///< by others, after the notification `seen`
+    std::uint64_t seen = 0;
   };
   /// Hold it from before a commit's append until `OffsetStore::offsets` shows the outcome.
   using Announcement = std::shared_ptr<const void>;
@@ -36,42 +51,43 @@ class CommitWatchers : public std::enable_shared_from_this<CommitWatchers> {
   void unwatch(const std::string& group, Watcher& watcher) ONCELOG_EXCLUDES(mutex_);
   Notices take_notices(const std::string& group, Watcher& watcher) ONCELOG_EXCLUDES(mutex_);
 
-  /// `writer` gets no notice. It may be null, and must otherwise outlive the announcement.
+  /// A watcher gets no notice of its own writes.
   Announcement announce(const std::string& group, const std::vector<GroupOffset>& offsets,
-                        const Watcher* writer = nullptr) ONCELOG_EXCLUDES(mutex_);
-  /// As `announce`, for a commit that must not replace another one. Returns null if `writer` has
-  /// notices to take first, and `commit_conflict` if another is committing one of the partitions.
+                        Writer writer) ONCELOG_EXCLUDES(mutex_);
+  /// As `announce`, for a write that must not replace another one. Returns null if `writer` has
+  /// notices to take first, and `commit_conflict` if another is writing one of the partitions.
+  /// Without `is_commit`, the write passes no record, so the notices do not name its writer.
   Result<Announcement> claim(const std::string& group, const std::vector<GroupOffset>& offsets,
-                             const Watcher& writer) ONCELOG_EXCLUDES(mutex_);
+                             const Watcher& writer, bool is_commit) ONCELOG_EXCLUDES(mutex_);
 
  private:
   struct Commit {
-    std::vector<TopicPartition> partitions;
-    const Watcher* writer = nullptr;
+    std::map<TopicPartition, Offset> offsets;
+    Writer writer = kUnknownWriter;
+    bool names_writer = true;
   };
-  /// The watchers of a partition that lack a notice. A commit visits only those, so its cost does
-  /// not grow with the group.
-  struct Unaware {
-    std::set<Watcher*> of_watchers;
-    std::set<Watcher*> of_others;
-
-    void add(Watcher& watcher) {
-      of_watchers.insert(&watcher);
-      of_others.insert(&watcher);
-    }
+  struct Watched {
+    std::size_t watchers = 0;
+    /// Those that lack a notice. A commit visits only them, so its cost does not grow with the
+    /// group.
+    std::set<Watcher*> unaware;
+    /// The last writers, each with the number of its last notification, oldest first.
+    std::vector<std::pair<Writer, std::uint64_t>> writers;
+    Offset of_unknown_writer = kNoOffset;
   };
   struct Group {
     std::set<Watcher*> watchers;
-    std::map<TopicPartition, Unaware> unaware;
+    std::map<TopicPartition, Watched> partitions;
     std::list<Commit> commits;
+    std::uint64_t notifications = 0;
 
     void notify(const Commit& commit);
   };
   using Groups = std::map<std::string, Group>;
   class Ticket;
 
-  Announcement add(Groups::iterator group, const std::vector<GroupOffset>& offsets,
-                   const Watcher* writer) ONCELOG_REQUIRES(mutex_);
+  Announcement add(Groups::iterator group, const std::vector<GroupOffset>& offsets, Commit commit)
+      ONCELOG_REQUIRES(mutex_);
   void remove(Groups::iterator group, std::list<Commit>::iterator commit) ONCELOG_EXCLUDES(mutex_);
   void erase_if_unused(Groups::iterator group) ONCELOG_REQUIRES(mutex_);
 

@@ -53,7 +53,8 @@ Result<bool> OffsetLog::read_more(Offset) {
   for (const auto& [group, entries] : table_.groups()) {
     ONCELOG_TRY(check(group));
     for (const auto& [name, entry] : entries) {
-      if (entry.has_had_fingerprint) fingerprinted_.emplace(group, name);
+      if (entry.has_had_fingerprint)
+        of_jobs_[{group, name}] = entry.committed ? entry.committed->origin.partition_count : 0;
     }
   }
   for (const auto& [group, record] : table_.group_records())
@@ -69,12 +70,17 @@ Status OffsetLog::with_table(const std::function<void(const OffsetTable&)>& visi
   return {};
 }
 
-bool OffsetLog::inherits_fingerprint(const std::string& group, const GroupOffset& offset) {
+std::optional<std::int32_t> OffsetLog::note_write(const std::string& group,
+                                                  const GroupOffset& offset, std::int32_t given,
+                                                  std::int32_t current) {
   const std::lock_guard lock(commit_mutex_);
-  if (offset.fingerprint.empty())
-    return !fingerprinted_.empty() && fingerprinted_.contains({group, offset.partition});
-  fingerprinted_.insert({group, offset.partition});
-  return false;
+  if (offset.fingerprint.empty() &&
+      (of_jobs_.empty() || !of_jobs_.contains({group, offset.partition})))
+    return {};
+  std::int32_t& count = of_jobs_[{group, offset.partition}];
+  if (given > 0) count = given;
+  if (count <= 0) count = current;
+  return count;
 }
 
 void OffsetLog::forget_unread_below(Offset end) {
@@ -204,7 +210,7 @@ void OffsetLog::append_tombstones(const Keys& keys, bool spares_committing, Time
       const Keys::value_type& key = keys[next++];
       if (spares_committing && committing_.contains(key.first)) continue;
       batch.add({.timestamp_ms = now_ms, .key = bytes});
-      fingerprinted_.erase(key);
+      of_jobs_.erase(key);
       ++count;
     }
     if (count == 0) continue;

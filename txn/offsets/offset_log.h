@@ -17,7 +17,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
-#include <set>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -61,9 +61,12 @@ class OffsetLog final : public LedState {
   /// Makes the unread commits visible, so that `remove` finds them. Blocks if there are any.
   Status sync_unread();
 
-  /// Notes that `offset` is about to be committed. Returns whether it lacks a fingerprint although
-  /// its key has had one since it was last deleted. Does not read the log.
-  bool inherits_fingerprint(const std::string& group, const GroupOffset& offset);
+  /// Notes that `offset` is about to be written. A key belongs to a job from its first offset with
+  /// a fingerprint until it is deleted. For such a key, this returns the partition count to store:
+  /// `given` unless that is 0, or else the key's last one, or else `current`. Does not read the
+  /// log.
+  std::optional<std::int32_t> note_write(const std::string& group, const GroupOffset& offset,
+                                         std::int32_t given, std::int32_t current);
 
   /// A transactional commit that was acknowledged before the table could read it.
   struct Unread {
@@ -114,8 +117,8 @@ class OffsetLog final : public LedState {
 
   // Shards and network loops take this one, so it is never held for long. Taken after `mutex_`.
   std::mutex commit_mutex_;
-  std::set<Keys::value_type> fingerprinted_;       // guarded by commit_mutex_
-  std::map<std::string, std::size_t> committing_;  // guarded by commit_mutex_
+  std::map<Keys::value_type, std::int32_t> of_jobs_;  // guarded by commit_mutex_
+  std::map<std::string, std::size_t> committing_;     // guarded by commit_mutex_
   bool is_removing_ = false;  // guarded by commit_mutex_: `committing_` keeps the counts of 0
 };
 

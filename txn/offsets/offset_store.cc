@@ -121,6 +121,21 @@ GroupOffset with_blank_fingerprint(GroupOffset offset, const OffsetStoreOptions&
   return offset;
 }
 
+bool is_provisional(const OffsetTable::Entry& entry) {
+  return entry.committed && entry.committed->origin.kind == OffsetKind::kProvisional;
+}
+
+/// The stored entries, with the commits that the table has not read yet as pending.
+Result<OffsetTable::Entries> entries_of_group(OffsetLog& log, const std::string& group) {
+  OffsetTable::Entries entries;
+  ONCELOG_TRY(log.with_table([&](const OffsetTable& table) {
+    if (const OffsetTable::Entries* const stored = table.find(group)) entries = *stored;
+    for (const TopicPartition& partition : log.unread_partitions(group))
+      ++entries[partition].pending;
+  }));
+  return entries;
+}
+
 Status group_removal_status(const std::string& group, const Result<std::size_t>& removed) {
   if (!removed.ok() || *removed > 0) return removed.status();
   return make_error(ErrorCode::kNotFound, "group \"" + group + "\" has no such offset");
@@ -128,7 +143,7 @@ Status group_removal_status(const std::string& group, const Result<std::size_t>&
 
 }  // namespace
 
-class OffsetStoreCore {
+class OffsetStoreCore : public std::enable_shared_from_this<OffsetStoreCore> {
  public:
   using Logs = std::vector<std::shared_ptr<OffsetLog>>;
 
@@ -156,13 +171,16 @@ class OffsetStoreCore {
     std::shared_ptr<OffsetLog> log;
     Buffer batch;
     VerificationToken guard = 0;
+    BatchLimit limit = BatchLimit::kOfLog;
 
     void append(Done done) {
-      log->log()->append(std::move(batch), guard, AppendSync::kNow, std::move(done));
+      log->log()->append(std::move(batch), guard, AppendSync::kNow, std::move(done), limit);
     }
   };
+  /// `origins` is empty, or has one element for each offset.
   Result<Prepared> prepare(const std::string& group, const std::vector<GroupOffset>& offsets,
-                           const OffsetCommit& how);
+                           const OffsetCommit& how, BatchLimit limit,
+                           std::span<const OffsetOrigin> origins = {});
   /// `change` is an argument of `make_group_batch`.
   template <class Change>
   void write_group(const std::string& group, const Change& change, const Done& done) {
@@ -179,13 +197,15 @@ class OffsetStoreCore {
       log->group_appender().append(*log->log(), batch, now_ms(), std::move(done));
     });
   }
-  void write(Result<Prepared> prepared, std::function<void(Status)> done);
-  static Status write_and_wait(Result<Prepared> prepared);
+  void write(const std::string& group, Result<Prepared> prepared, Done done);
+  static Status write_and_wait(const std::string& group, Result<Prepared> prepared);
 
   void remove(const Logs& logs, const OffsetLog::Choose& choose, Removal::Callback done);
   Result<std::size_t> remove_and_wait(const Logs& logs, const OffsetLog::Choose& choose);
 
  private:
+  Status check_offset(const GroupOffset& offset, const OffsetCommit& how) const;
+  std::int32_t count_partitions(const std::string& topic) const;
   OffsetLogValue value_of(const GroupOffset& offset, TimestampMs now_ms) const;
   std::shared_ptr<Removal> start_removal(const Logs& logs, const OffsetLog::Choose& choose);
 
@@ -236,56 +256,76 @@ OffsetLogValue OffsetStoreCore::value_of(const GroupOffset& offset, TimestampMs 
   return value;
 }
 
+Status OffsetStoreCore::check_offset(const GroupOffset& offset, const OffsetCommit& how) const {
+  ONCELOG_TRY(check_topic_name(offset.partition.topic));
+  if (!offset.topic_id.empty() && !parse_uuid(offset.topic_id).ok())
+    return make_error(ErrorCode::kInvalidArgument, "invalid topic id " + offset.topic_id);
+  if ((offset.offset < 0 && !how.allow_negative) || offset.partition.partition < 0) {
+    return make_error(ErrorCode::kInvalidArgument, "negative offset or partition: offset " +
+                                                       std::to_string(offset.offset) + " for " +
+                                                       to_string(offset.partition));
+  }
+  if (static_cast<std::int64_t>(offset.metadata.size()) > options_.metadata_bytes_max) {
+    return make_error(ErrorCode::kOffsetMetadataTooLarge,
+                      "the metadata of " + to_string(offset.partition) + " is longer than " +
+                          std::to_string(options_.metadata_bytes_max) + " bytes");
+  }
+  if (offset.fingerprint.size() <= kFingerprintBytesMax) return {};
+  return make_error(ErrorCode::kInvalidArgument,
+                    "the fingerprint of " + to_string(offset.partition) + " is longer than " +
+                        std::to_string(kFingerprintBytesMax) + " bytes");
+}
+
+/// 0 if it is unknown. The store of a replicated broker has only some partitions.
+std::int32_t OffsetStoreCore::count_partitions(const std::string& topic) const {
+  if (options_.replication) return 0;
+  const Result<std::int32_t> count = store_->partition_count(topic);
+  return count.ok() ? *count : 0;
+}
+
 Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare(const std::string& group,
                                                            const std::vector<GroupOffset>& offsets,
-                                                           const OffsetCommit& how) {
-  Prepared out;
-  ONCELOG_TRY_ASSIGN(out.log, log_of(group));
+                                                           const OffsetCommit& how,
+                                                           BatchLimit limit,
+                                                           std::span<const OffsetOrigin> origins) {
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<OffsetLog> log, log_of(group));
   if (offsets.empty()) return make_error(ErrorCode::kInvalidArgument, "no offset to commit");
+  for (const GroupOffset& offset : offsets)
+    ONCELOG_TRY(check_offset(offset, how));
   const bool transactional = how.producer.id != kNoProducerId;
   RecordBatchBuilder batch({.producer = how.producer,
                             .base_sequence = transactional ? 0 : kNoSequence,
                             .transactional = transactional});
   const TimestampMs now = now_ms();
-  for (const GroupOffset& offset : offsets) {
-    ONCELOG_TRY(check_topic_name(offset.partition.topic));
-    if (!offset.topic_id.empty() && !parse_uuid(offset.topic_id).ok())
-      return make_error(ErrorCode::kInvalidArgument, "invalid topic id " + offset.topic_id);
-    if ((offset.offset < 0 && !how.allow_negative) || offset.partition.partition < 0) {
-      return make_error(ErrorCode::kInvalidArgument, "negative offset or partition: offset " +
-                                                         std::to_string(offset.offset) + " for " +
-                                                         to_string(offset.partition));
-    }
-    if (static_cast<std::int64_t>(offset.metadata.size()) > options_.metadata_bytes_max) {
-      return make_error(ErrorCode::kOffsetMetadataTooLarge,
-                        "the metadata of " + to_string(offset.partition) + " is longer than " +
-                            std::to_string(options_.metadata_bytes_max) + " bytes");
-    }
-    if (offset.fingerprint.size() > kFingerprintBytesMax) {
-      return make_error(ErrorCode::kInvalidArgument,
-                        "the fingerprint of " + to_string(offset.partition) + " is longer than " +
-                            std::to_string(kFingerprintBytesMax) + " bytes");
-    }
+  for (std::size_t i = 0; i < offsets.size(); ++i) {
+    const GroupOffset& offset = offsets[i];
+    const OffsetOrigin origin = origins.empty() ? OffsetOrigin() : origins[i];
+    const bool is_blank = offset.fingerprint.empty();
+    const std::optional<std::int32_t> of_job =
+        log->note_write(group, offset, origin.partition_count,
+                        is_blank ? 0 : count_partitions(offset.partition.topic));
+    OffsetLogValue value = of_job && is_blank
+                               ? value_of(with_blank_fingerprint(offset, options_), now)
+                               : value_of(offset, now);
+    if (!value.fingerprint.empty()) value.origin = {origin.kind, of_job.value_or(0)};
     const std::string key = encode_offset_log_key({.group = group, .partition = offset.partition});
-    const std::string value =
-        encode_offset_log_value(out.log->inherits_fingerprint(group, offset)
-                                    ? value_of(with_blank_fingerprint(offset, options_), now)
-                                    : value_of(offset, now));
-    batch.add({.timestamp_ms = now, .key = key, .value = value});
+    const std::string bytes = encode_offset_log_value(value);
+    batch.add({.timestamp_ms = now, .key = key, .value = bytes});
   }
-  out.batch = std::move(batch).finish();
-  out.guard = how.guard;
-  return out;
+  return Prepared{log, std::move(batch).finish(), how.guard, limit};
 }
 
-void OffsetStoreCore::write(Result<Prepared> prepared, std::function<void(Status)> done) {
-  const Done reply = make_reply<Status>(shard(), std::move(done));
-  if (!prepared.ok()) return reply(prepared.error());
-  prepared->append(reply);
+void OffsetStoreCore::write(const std::string& group, Result<Prepared> prepared, Done done) {
+  if (!prepared.ok()) return make_reply<Status>(shard(), std::move(done))(prepared.error());
+  const auto committing = std::make_shared<OffsetLog::Committing>(prepared->log, group);
+  const Done finish = [self = shared_from_this(), committing,
+                       done = std::move(done)](const Status& written) { done(written); };
+  prepared->append(make_reply<Status>(shard(), finish));
 }
 
-Status OffsetStoreCore::write_and_wait(Result<Prepared> prepared) {
+Status OffsetStoreCore::write_and_wait(const std::string& group, Result<Prepared> prepared) {
   ONCELOG_TRY(prepared.status());
+  const OffsetLog::Committing committing(prepared->log, group);
   LeaderLog& log = *prepared->log->log();
   return wait_for_status(log.core()->route(),
                          [&](Done done) { prepared->append(std::move(done)); });
@@ -370,36 +410,48 @@ void OffsetStore::set_under_min_isr(std::int32_t partition, bool is_under) {
 
 void OffsetStore::commit(const std::string& group, const std::vector<GroupOffset>& offsets,
                          const OffsetCommit& how, std::function<void(Status)> done) {
-  auto finish = [announcement = core_->watchers().announce(group, offsets),
+  auto finish = [announcement =
+                     core_->watchers().announce(group, offsets, CommitWatchers::kUnknownWriter),
                  done = std::move(done)](const Status& written) mutable {
     announcement.reset();
     if (done) done(written);
   };
-  commit_announced(*this, group, offsets, how, std::move(finish));
+  core_->write(group, core_->prepare(group, offsets, how, BatchLimit::kOfLog), std::move(finish));
 }
 
 Status OffsetStore::commit(const std::string& group, const std::vector<GroupOffset>& offsets,
                            const OffsetCommit& how) {
-  const CommitWatchers::Announcement announcement = core_->watchers().announce(group, offsets);
-  return commit_announced(*this, group, offsets, how);
+  const CommitWatchers::Announcement announcement =
+      core_->watchers().announce(group, offsets, CommitWatchers::kUnknownWriter);
+  return OffsetStoreCore::write_and_wait(group,
+                                         core_->prepare(group, offsets, how, BatchLimit::kOfLog));
 }
 
 void commit_announced(OffsetStore& store, const std::string& group,
-                      const std::vector<GroupOffset>& offsets, const OffsetCommit& how, Done done) {
-  const std::shared_ptr<OffsetStoreCore>& core = OffsetStoreCore::of(store);
-  Result<OffsetStoreCore::Prepared> prepared = core->prepare(group, offsets, how);
-  if (!prepared.ok()) return core->write(std::move(prepared), std::move(done));
-  const auto committing = std::make_shared<OffsetLog::Committing>(prepared->log, group);
-  core->write(std::move(prepared),
-              [core, committing, done = std::move(done)](const Status& written) { done(written); });
+                      const std::vector<GroupOffset>& offsets,
+                      std::span<const OffsetOrigin> origins, Done done) {
+  OffsetStoreCore& core = *OffsetStoreCore::of(store);
+  core.write(group, core.prepare(group, offsets, {}, BatchLimit::kNone, origins), std::move(done));
 }
 
 Status commit_announced(OffsetStore& store, const std::string& group,
-                        const std::vector<GroupOffset>& offsets, const OffsetCommit& how) {
-  ONCELOG_TRY_ASSIGN(OffsetStoreCore::Prepared prepared,
-                     OffsetStoreCore::of(store)->prepare(group, offsets, how));
-  const OffsetLog::Committing committing(prepared.log, group);
-  return OffsetStoreCore::write_and_wait(std::move(prepared));
+                        const std::vector<GroupOffset>& offsets, const OffsetCommit& how,
+                        std::span<const OffsetOrigin> origins) {
+  return OffsetStoreCore::write_and_wait(
+      group, OffsetStoreCore::of(store)->prepare(group, offsets, how, BatchLimit::kNone, origins));
+}
+
+Result<std::map<TopicPartition, StoredOffset>> stored_offsets(const OffsetStore& store,
+                                                              const std::string& group) {
+  ONCELOG_TRY_ASSIGN(const auto log, OffsetStoreCore::of(store)->log_of(group));
+  ONCELOG_TRY_ASSIGN(const OffsetTable::Entries entries, entries_of_group(*log, group));
+  std::map<TopicPartition, StoredOffset> out;
+  for (const auto& [partition, entry] : entries) {
+    out.emplace_hint(out.end(), partition,
+                     StoredOffset{to_group_offset(partition, entry),
+                                  entry.committed ? entry.committed->origin : OffsetOrigin()});
+  }
+  return out;
 }
 
 std::int64_t offsets_retention_ms(const OffsetStore& store) {
@@ -425,7 +477,7 @@ Result<OffsetsAppend::Batch> OffsetsAppend::encode(OffsetStore& store, const std
                                                    const std::vector<GroupOffset>& offsets,
                                                    const OffsetCommit& how) {
   ONCELOG_TRY_ASSIGN(OffsetStoreCore::Prepared prepared,
-                     OffsetStoreCore::of(store)->prepare(group, offsets, how));
+                     OffsetStoreCore::of(store)->prepare(group, offsets, how, BatchLimit::kNone));
   return Batch{std::move(prepared.log), std::move(prepared.batch)};
 }
 
@@ -440,15 +492,15 @@ Result<VerificationToken> OffsetStore::start_verification(const std::string& gro
 
 Result<std::vector<GroupOffset>> OffsetStore::offsets(const std::string& group) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<OffsetLog> log, core_->log_of(group));
+  ONCELOG_TRY_ASSIGN(OffsetTable::Entries entries, entries_of_group(*log, group));
   std::vector<GroupOffset> out;
-  ONCELOG_TRY(log->with_table([&](const OffsetTable& table) {
-    const OffsetTable::Entries* const stored = table.find(group);
-    OffsetTable::Entries entries = stored == nullptr ? OffsetTable::Entries() : *stored;
-    for (const TopicPartition& partition : log->unread_partitions(group))
-      ++entries[partition].pending;
-    for (const auto& [partition, entry] : entries)
-      out.push_back(to_group_offset(partition, entry));
-  }));
+  for (auto& [partition, entry] : entries) {
+    if (is_provisional(entry)) {
+      if (entry.pending == 0) continue;
+      entry.committed.reset();
+    }
+    out.push_back(to_group_offset(partition, entry));
+  }
   return out;
 }
 
@@ -468,8 +520,12 @@ Result<std::vector<std::string>> OffsetStore::groups() {
   std::vector<std::string> out;
   for (const std::shared_ptr<OffsetLog>& log : core_->loaded()) {
     ONCELOG_TRY(log->with_table([&](const OffsetTable& table) {
-      for (const auto& [group, entries] : table.groups())
-        out.push_back(group);
+      const auto is_shown = [](const auto& one) {
+        return !is_provisional(one.second) || one.second.pending > 0;
+      };
+      for (const auto& [group, entries] : table.groups()) {
+        if (std::ranges::any_of(entries, is_shown)) out.push_back(group);
+      }
     }));
   }
   std::sort(out.begin(), out.end());

@@ -14,6 +14,8 @@ constexpr std::int16_t kEpochVersion = 3;
 constexpr std::int16_t kFlexibleVersion = 4;
 constexpr std::uint32_t kTopicIdTag = 0;
 constexpr std::uint32_t kFingerprintTag = 16000;
+constexpr std::uint32_t kOffsetKindTag = 16001;
+constexpr std::uint32_t kPartitionCountTag = 16002;
 
 Error unknown_version(std::string_view what, std::int16_t version) {
   return make_error(ErrorCode::kUnsupportedFormat, std::string(what) + " version " +
@@ -79,6 +81,10 @@ std::string encode_offset_log_value(const OffsetLogValue& value) {
     fields.push_back({kTopicIdTag, {value.topic_id.bytes.begin(), value.topic_id.bytes.end()}});
   }
   if (!value.fingerprint.empty()) fields.push_back({kFingerprintTag, value.fingerprint});
+  if (const auto kind = static_cast<std::int8_t>(value.origin.kind); kind != 0)
+    fields.push_back({kOffsetKindTag, MessageWriter::bytes_of(kind)});
+  if (value.origin.partition_count != 0)
+    fields.push_back({kPartitionCountTag, MessageWriter::bytes_of(value.origin.partition_count)});
   out.tagged_fields(std::move(fields));
   return std::move(out).take();
 }
@@ -103,6 +109,10 @@ Result<OffsetLogValue> decode_offset_log_value(std::span<const std::byte> bytes)
     value.fingerprint = std::move(found->data);
     fields.erase(found);
   }
+  const auto kind = in.integer_of<std::int8_t>(fields, kOffsetKindTag, 0);
+  if (kind > 0 && kind <= static_cast<std::int8_t>(OffsetKind::kStart))
+    value.origin.kind = static_cast<OffsetKind>(kind);
+  value.origin.partition_count = in.integer_of<std::int32_t>(fields, kPartitionCountTag, 0);
   value.unknown_fields = std::move(fields);
   ONCELOG_TRY(in.finish("__consumer_offsets value"));
   return value;

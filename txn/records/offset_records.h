@@ -41,6 +41,21 @@ std::string encode_offset_log_key(const OffsetLogKey& key);
 /// kInvalidRecord for malformed bytes.
 Result<OffsetLogKey> decode_offset_log_key(std::span<const std::byte> bytes);
 
+enum class OffsetKind : std::int8_t {
+  kCommit,       ///< an application or an operator wrote it
+  kProvisional,  ///< a consumer has opened here, and has not begun to read
+  kStart,        ///< a consumer has begun to read here
+};
+
+/// Why a group has an offset.
+struct OffsetOrigin {
+  OffsetKind kind = OffsetKind::kCommit;
+  /// The partitions of the topic from this number on were added after the group began, and no
+  /// subscription has read them yet. 0: unknown.
+  std::int32_t partition_count = 0;
+  friend bool operator==(const OffsetOrigin&, const OffsetOrigin&) = default;
+};
+
 struct OffsetLogValue {
   std::int16_t version = 3;  ///< 0, 2: no epoch; 1: no epoch, but an expiry; 4: flexible
   Offset offset = 0;
@@ -51,6 +66,7 @@ struct OffsetLogValue {
   Uuid topic_id = {};                    ///< in version 4; zeros: none
   std::vector<TaggedField> unknown_fields = {};
   std::string fingerprint = {};  ///< in version 4
+  OffsetOrigin origin = {};      ///< in version 4
   friend bool operator==(const OffsetLogValue&, const OffsetLogValue&) = default;
 };
 

@@ -89,6 +89,7 @@ TEST_F(GroupCommits, WriteOnlyChangedOldAndExplicitOffsets) {
   EXPECT_EQ(written(), 20);
   feed({{.value = "a"}});
   ASSERT_EQ(poll(*consumer_), "a");
+  EXPECT_EQ(written(), 20);  // the starts replace the provisional ones
 
   ASSERT_OK(commit_with(*consumer_));
   EXPECT_EQ(written(), 2);  // with the marker
@@ -158,14 +159,126 @@ TEST_F(GroupCommits, StoreNoAdvanceOverAnothersCommit) {
   EXPECT_EQ(stored(), 1);
 }
 
-TEST_F(GroupCommits, NeitherStoreNorUndoASeekBeforeTheFirstOne) {
+TEST_F(GroupCommits, StoreAndDoNotUndoASeekBeforeTheFirstPoll) {
   feed({{.value = "a"}});
   consumer_ = subscribe();
   ASSERT_OK(consumer_->seek({"in", 0}, 1));
   ASSERT_OK(consumer_->rewind());
 
   EXPECT_EQ(poll(*consumer_), "");
-  EXPECT_EQ(stored(), 0);
+  EXPECT_EQ(stored(), 1);
+}
+
+TEST_F(GroupCommits, HideAProvisionalStartButResumeAtIt) {
+  const SubscribeOptions latest{.group = "g", .reset = OffsetReset::kLatest};
+  ASSERT_OK(Consumer::subscribe(backend_, {"in"}, latest));
+  feed({{.value = "a"}});
+  ASSERT_OK(reopen());
+
+  EXPECT_EQ(stored(), kNoOffset);
+  EXPECT_TRUE(backend_.offsets->groups().value().empty());
+  EXPECT_EQ(poll(*Consumer::subscribe(backend_, {"in"}, latest).value()), "a");
+}
+
+TEST_F(GroupCommits, StoreTheStartWhenTheConsumerWaits) {
+  feed({{.value = "a"}});
+  consumer_ = subscribe();
+  ASSERT_OK(consumer_->seek({"in", 0}, 1));
+
+  consumer_->when([](const Status&) {});
+  ASSERT_OK(backend_.offsets->commit("other", {{{"in", 0}, 0}}));  // drives the store
+
+  EXPECT_EQ(stored(), 1);
+}
+
+TEST_F(GroupCommits, LetASeekOutrankTheStartOfAnEarlierRunButNoCommit) {
+  feed({{.value = "a"}, {.value = "b"}, {.value = "c"}});
+  ASSERT_EQ(poll(*subscribe()), "a");
+  consumer_ = subscribe();
+  ASSERT_OK(consumer_->seek({"in", 0}, 1));
+  ASSERT_OK(consumer_->rewind());
+  EXPECT_EQ(poll(*consumer_), "b");
+
+  ASSERT_OK(consumer_->commit());
+  ASSERT_OK(consumer_->seek({"in", 0}, 0));
+  ASSERT_OK(consumer_->rewind());
+  EXPECT_EQ(poll(*consumer_), "c");
+}
+
+TEST_F(GroupCommits, AcceptOnlyTheirOwnProducersOffsets) {
+  feed({{.value = "a"}, {.value = "b"}});
+  const auto send = [](Producer& producer, Offset offset) -> Status {
+    ONCELOG_TRY(producer.begin());
+    ONCELOG_TRY(producer.send_offsets("g", {{{"in", 0}, offset}}));
+    return producer.commit();
+  };
+  ASSERT_EQ(poll(*consumer_), "a");
+  ASSERT_OK(send(*producer_, 1));
+  EXPECT_OK(commit_with(*consumer_));
+
+  ASSERT_EQ(poll(*consumer_), "b");
+  ASSERT_OK(send(*open_producer("other"), consumer_->positions().at(0).offset));
+  ASSERT_EQ(poll(*consumer_), "");
+  EXPECT_ERROR(ErrorCode::kTransactionAbortable, commit_with(*consumer_));
+}
+
+TEST_F(GroupCommits, OfAnotherWorkerEndTheReportOfATruncation) {
+  feed({{.value = "a"}});
+  consumer_ = subscribe();
+  ASSERT_EQ(poll(*consumer_), "a");
+  ASSERT_OK(log({"in", 0})->truncate(0));
+  feed({{.value = "b"}, {.value = "c"}});
+  const auto other = subscribe();
+  ASSERT_EQ(poll(*other), "b");
+  ASSERT_EQ(poll(*other), "c");
+  ASSERT_OK(other->commit());
+
+  ASSERT_OK(consumer_->rewind());
+
+  EXPECT_EQ(poll(*consumer_), "");
+}
+
+TEST_F(GroupCommits, ShowThatAPartitionWasAddedUntilItIsRead) {
+  const auto read_latest = [this] {
+    const SubscribeOptions latest{.group = "g", .reset = OffsetReset::kLatest};
+    return poll(*Consumer::subscribe(backend_, {"in"}, latest).value());
+  };
+  ASSERT_EQ(read_latest(), "");
+  ASSERT_OK(reopen({{"in", 2}}));
+  ASSERT_OK(backend_.offsets->commit("g", {{{"in", 0}, 0}}));  // a reset keeps the evidence
+  ASSERT_OK(open_producer("")->send({"in", 1}, {.value = "a"}));
+
+  EXPECT_EQ(read_latest(), "a");
+  ASSERT_OK(backend_.offsets->remove("g", {{"in", 1}}));
+  EXPECT_EQ(read_latest(), "");
+}
+
+TEST_F(GroupCommits, OfAJobMayExceedTheSizeLimitOfOthers) {
+  ASSERT_OK(backend_.close());
+  const BackendOptions small{.offsets = {.log_config = {{"max.message.bytes", "500"}}}};
+  backend_ = Backend::open(options_on(machine_), {{"in", 20}}, small).value();
+  producer_ = open_producer();
+  consumer_ = subscribe();
+  const std::shared_ptr<Log> offsets = log({"__consumer_offsets", 0});
+  FetchBuffer buffer;
+  EXPECT_EQ(offsets->fetch({}, buffer).value().batches().size(), 1U);
+
+  EXPECT_OK(commit_with(*consumer_));
+  EXPECT_EQ(backend_.offsets->offsets("g").value().size(), 20U);
+  EXPECT_ERROR(ErrorCode::kMessageTooLarge, backend_.offsets->commit("g", consumer_->positions()));
+}
+
+TEST_F(GroupCommits, OfOthersDoNotExpireOnceAJobHasPolled) {
+  ASSERT_OK(backend_.close());
+  backend_ =
+      Backend::open(options_on(machine_), {}, {.offsets = {.keep_fingerprinted = true}}).value();
+  ASSERT_OK(
+      backend_.offsets->commit("g", {{.partition = {"in", 0}, .offset = 0, .metadata = "m"}}));
+  ASSERT_EQ(poll(*open_consumer()), "");
+  machine_.io().clock().advance_ms(8 * kDayMs);
+
+  EXPECT_EQ(backend_.offsets->expire().value(), 0U);
+  EXPECT_EQ(backend_.offsets->offsets("g").value().at(0).metadata, "m");
 }
 
 TEST_F(GroupCommits, OfTheLibraryOutlastABrokersExpiryEvenAfterAReset) {

@@ -16,13 +16,24 @@ namespace {
 
 constexpr const char* kKafkaGroupTool = "start the broker and use kafka-consumer-groups.sh";
 
+/// A job with thousands of partitions has more offsets than one commit can hold.
+Status commit_in_parts(OffsetStore& store, const std::string& group,
+                       const std::vector<GroupOffset>& offsets) {
+  Status committed = store.commit(group, offsets);
+  if (committed.ok() || committed.error().code != ErrorCode::kMessageTooLarge || offsets.size() < 2)
+    return committed;
+  const auto middle = offsets.begin() + std::ssize(offsets) / 2;
+  ONCELOG_TRY(commit_in_parts(store, group, {offsets.begin(), middle}));
+  return commit_in_parts(store, group, {middle, offsets.end()});
+}
+
 Status reset_positions(OffsetStore& store, const std::string& group,
                        const std::vector<GroupPosition>& positions) {
   std::vector<GroupOffset> offsets;
   offsets.reserve(positions.size());
   for (const GroupPosition& position : positions)
     offsets.push_back({.partition = position.stored.partition, .offset = position.target});
-  return store.commit(group, offsets);
+  return commit_in_parts(store, group, offsets);
 }
 
 Status delete_positions(OffsetStore& store, const PositionQuery& query,

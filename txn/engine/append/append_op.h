@@ -17,6 +17,9 @@
 
 namespace oncelog {
 
+/// Whether max.message.bytes and segment.bytes limit the size of a batch.
+enum class BatchLimit : std::uint8_t { kOfLog, kNone };
+
 /// LIFETIME  the caller creates and owns it. The log keeps a pointer to it from `LogCore::append`
 /// until it completes.
 /// For a retry, `end` is that of the original append.
@@ -41,6 +44,7 @@ class AppendOp : public QueuedWrite {
   bool may_wait = false;  ///< the caller blocks: wait for room instead of kBusy
   /// Acknowledge once written or staged, even on a durable log. The caller makes it durable later.
   bool defer_sync = false;
+  BatchLimit limit = BatchLimit::kOfLog;
   bool needs_validation = false;  ///< `input` is not set yet
 
   // Set by the log when it accepts the append.

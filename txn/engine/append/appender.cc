@@ -148,6 +148,8 @@ ValidationRules Appender::rules_for(const AppendOp& op) const {
   rules.origin = op.options.origin;
   // The leader may have accepted a batch before segment.bytes was lowered.
   if (rules.origin == AppendOrigin::kReplica) rules.segment_bytes_max = kSegmentBytesMax;
+  if (op.limit == BatchLimit::kNone)
+    rules.message_bytes_max = rules.segment_bytes_max = kSegmentBytesMax;
   rules.now_ms = env_.clock->wall_ms();
   return rules;
 }

@@ -17,6 +17,7 @@ struct LogAppend {
   Buffer bytes;
   AppendOptions options;
   bool defer_sync = false;  ///< see AppendOp
+  BatchLimit limit = BatchLimit::kOfLog;
 };
 
 /// Returns one result per append, in order, each as a blocking `Log::append` would.

@@ -64,15 +64,17 @@ Status LeaderLog::check_epoch() const {
       .at(to_string(log_->name()));
 }
 
-void LeaderLog::append(Buffer bytes, VerificationToken guard, AppendSync sync, Done done) {
-  if (log_->route().is_here()) return start(std::move(bytes), guard, sync, std::move(done));
+void LeaderLog::append(Buffer bytes, VerificationToken guard, AppendSync sync, Done done,
+                       BatchLimit limit) {
+  if (log_->route().is_here()) return start(std::move(bytes), guard, sync, std::move(done), limit);
   log_->route().post([self = shared_from_this(), batch = std::make_shared<Buffer>(std::move(bytes)),
-                      guard, sync, then = std::move(done)]() mutable {
-    self->start(std::move(*batch), guard, sync, std::move(then));
+                      guard, sync, limit, then = std::move(done)]() mutable {
+    self->start(std::move(*batch), guard, sync, std::move(then), limit);
   });
 }
 
-void LeaderLog::start(Buffer bytes, VerificationToken guard, AppendSync sync, Done done) {
+void LeaderLog::start(Buffer bytes, VerificationToken guard, AppendSync sync, Done done,
+                      BatchLimit limit) {
   if (has_resigned_) return done(check_epoch());
   if (is_under_min_isr_) {
     return done(make_error(ErrorCode::kCoordinatorNotAvailable,
@@ -83,6 +85,7 @@ void LeaderLog::start(Buffer bytes, VerificationToken guard, AppendSync sync, Do
   op->options.origin = AppendOrigin::kCoordinator;
   op->options.leader_epoch = epoch_;
   op->options.guard = guard;
+  op->limit = limit;
   if (!epoch_) {
     op->options.durability = Durability::kDurable;
     op->defer_sync = sync == AppendSync::kDeferred;

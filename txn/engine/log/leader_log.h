@@ -36,7 +36,8 @@ class LeaderLog : public std::enable_shared_from_this<LeaderLog> {
   /// Appends with coordinator origin, in the order of the calls, and calls `done` once the batch is
   /// committed. kDeferred applies only without replication. With it, errors are converted by
   /// `coordinator_error`, and kCoordinatorNotAvailable also reports a small ISR or a timeout.
-  void append(Buffer bytes, VerificationToken guard, AppendSync sync, Done done);
+  void append(Buffer bytes, VerificationToken guard, AppendSync sync, Done done,
+              BatchLimit limit = BatchLimit::kOfLog);
   /// Returns the log end once the high watermark has reached it. Has no timeout.
   void await_end(std::function<void(Result<Offset>)> done);
   /// Fails waiting and later appends with kNotCoordinator. No effect without replication.
@@ -55,7 +56,7 @@ class LeaderLog : public std::enable_shared_from_this<LeaderLog> {
 
   // The log's shard only.
   Status check_epoch() const;
-  void start(Buffer bytes, VerificationToken guard, AppendSync sync, Done done);
+  void start(Buffer bytes, VerificationToken guard, AppendSync sync, Done done, BatchLimit limit);
   void await_commit(Uncommitted append);
   void advance();
   void on_polled(const Result<WaitOutcome>& outcome);

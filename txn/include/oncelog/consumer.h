@@ -37,8 +37,9 @@ struct ConsumerOptions {
   /// selects the first position. Compaction is not reported. Without it, the consumer continues
   /// at a truncation that it sees, and otherwise at `reset`.
   ///
-  /// With a group, `open` stores the first positions, and an empty poll stores advances past
-  /// markers and aborted records, unless a returned record is uncommitted.
+  /// With a group, `open` stores provisional starts, which the first poll or wait replaces with the
+  /// positions where reading begins. An empty poll stores advances past markers and aborted
+  /// records, unless a returned record is uncommitted. See docs/reference/library.md#positions.
   bool fail_on_data_loss = false;
   std::int64_t records_max = kUnlimited;  ///< max.poll.records, >= 1
   /// fetch.max.bytes, >= 1: the memory for fetched, decompressed and decoded records of all
@@ -82,8 +83,10 @@ class Consumer {
   static Result<std::unique_ptr<Consumer>> open(const Backend& backend,
                                                 const std::vector<TopicPartition>& partitions,
                                                 const ConsumerOptions& options = {});
-  /// Opens a consumer of all partitions of `topics`. It also reads those that are created while it
-  /// is open, from their start. Unlike in Kafka, a group does not divide them among its consumers.
+  /// Opens a consumer of all partitions of `topics`. It reads a partition from its start, whatever
+  /// `reset` says, if it is created while the consumer is open, or if the group's offsets show that
+  /// it was added after the group began. Unlike in Kafka, a group does not divide the partitions
+  /// among its consumers.
   /// Errors:
   /// - kInvalidArgument: `topics` is empty.
   /// - kNotFound: a topic does not exist.
@@ -134,7 +137,7 @@ class Consumer {
   Status seek(const TopicPartition& partition, Offset offset);
   Status seek(const TopicPartition& partition, OffsetReset where);
   /// Moves all positions back to the group's committed offsets. A partition without one returns to
-  /// its first position or its last `seek`. Call it after aborting a transaction of
+  /// its last `seek`, or else to its start. Call it after aborting a transaction of
   /// Producer::begin, or the next commit skips its input. Producer::begin_with does not need it.
   /// Errors, after which no position has changed:
   /// - kInvalidArgument: the consumer has no group.

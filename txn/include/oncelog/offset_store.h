@@ -116,6 +116,7 @@ class OffsetStore {
   /// Errors:
   /// - kInvalidArgument: `offsets` is empty, a topic name or id is invalid, an offset or
   ///   partition is negative, or a fingerprint is too long.
+  /// - kMessageTooLarge: the offsets exceed max.message.bytes of `log_config`.
   /// - kOffsetMetadataTooLarge: metadata exceeds `metadata_bytes_max`.
   /// - kInvalidProducerEpoch: the producer is fenced.
   /// - kInvalidTxnState: the verification guard is missing or stale.
@@ -130,7 +131,8 @@ class OffsetStore {
                                                const ProducerIdentity& producer,
                                                int transaction_version = 2);
 
-  /// Returns the group's committed and pending offsets, sorted by partition.
+  /// Returns the group's committed and pending offsets, sorted by partition. Like `groups`, it
+  /// omits the provisional start of a `Consumer` that has not begun to read.
   Result<std::vector<GroupOffset>> offsets(const std::string& group);
   /// Like `offsets`, for a consumer that must not reprocess the input of a transaction that is
   /// about to commit.

@@ -141,8 +141,9 @@ class Producer {
   /// Errors:
   /// - kInvalidTxnState: no transaction is open.
   /// - kConcurrentTransactions: the outcome is decided, but a marker cannot be written yet.
-  /// - kTransactionAbortable: after `begin_with`, another consumer of the group has committed or is
-  ///   committing one of the partitions since this one loaded its offset. Abort, and poll again.
+  /// - kTransactionAbortable: after `begin_with`, another worker of the group has committed or is
+  ///   committing one of the partitions since the consumer loaded its offset. This producer's own
+  ///   `send_offsets` does not count. Abort, and poll again.
   /// - Those of `send_offsets`, after `begin_with`.
   Status commit();
   /// Discards unsent records and aborts the transaction. Errors: as for `commit`.

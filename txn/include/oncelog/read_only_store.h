@@ -97,7 +97,8 @@ class ReadOnlyStore {
   /// - kDamaged: the catalog is corrupt.
   /// - Those of `PartitionInspector::open`.
   Result<std::unique_ptr<ReadOnlyLog>> open_log(const TopicPartition& name) const;
-  /// The result of `OffsetStore::offsets` for each group. Errors:
+  /// The result of `OffsetStore::offsets` for each group, with the provisional starts, so that an
+  /// operator can reset them. Errors:
   /// - kDamaged: a record of __consumer_offsets cannot be decoded.
   /// - Those of `logs`, `open_log` and `ReadOnlyLog::read`.
   Result<std::map<std::string, std::vector<GroupOffset>>> group_offsets() const;
