@@ -310,7 +310,7 @@ step_asan_all() {
 # Omits the long simulations. Each has one thread, and ThreadSanitizer slows it down 50 times.
 step_tsan() {
   local simulated='tidy|sweep|clients_sweep|sim|cost|format|recovery|replication|groups|topics'
-  simulated+='|scripts|torture|torture_cluster|torture_tiered'
+  simulated+='|scripts|torture|torture_cluster|torture_tiered|job_model'
   local suites='JournalTorture|RandomJournal|FailedFrame|MoveLog|LogCompactionCrash|ProducerTable'
   sanitize tsan "$simulated" "(^|/)($suites|LeaderChange|LogShortageSweep)\."
 }

@@ -25,6 +25,10 @@ oncelog_add_tests(oncelog_clients_tests unit
 target_link_libraries(oncelog_clients_tests PRIVATE oncelog_test_support)
 oncelog_add_journal_runs(oncelog_clients_tests unit)
 
+# Random sequences of a job's and an operator's actions, compared with a model of the manual.
+oncelog_add_tests(oncelog_job_model_tests unit job_model_test.cc)
+target_link_libraries(oncelog_job_model_tests PRIVATE oncelog_test_support)
+
 # A crash at every I/O operation of transactions, from the coordinator to the consumer.
 oncelog_add_tests(oncelog_clients_sweep_tests crash
   clients_sweep_test.cc
