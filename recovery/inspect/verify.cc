@@ -33,11 +33,12 @@ std::string snapshot_removal_reason(const RecoveryPlan& plan, Offset offset) {
 class Verifier {
  public:
   Verifier(FileSystem& files, const std::string& directory, const CheckpointedState& checkpointed,
-           const VerifyOptions& options)
+           const VerifyOptions& options, const ContentCheck& check_content)
       : files_(files),
         directory_(directory),
         checkpointed_(checkpointed),
         options_(options),
+        check_content_(check_content),
         snapshot_check_(checkpointed.log_start.value_or(0)) {}
 
   Result<VerifyReport> run();
@@ -74,6 +75,7 @@ class Verifier {
   const std::string& directory_;
   const CheckpointedState& checkpointed_;
   const VerifyOptions& options_;
+  const ContentCheck& check_content_;
   VerifyReport out_;
   VerifyRecorder recorder_{out_, options_};
   std::vector<Offset> snapshots_;
@@ -163,6 +165,10 @@ Status Verifier::on_batch(const SegmentPlan& segment, const ScannedBatch& batch)
   ONCELOG_TRY(check_snapshots_up_to(batch.header.base_offset));
   check_epoch(segment, batch);
   recorder_.check_batch(segment.files.log, batch);
+  if (check_content_) {
+    recorder_.check_contents(segment.files.log, batch, checkpointed_.log_start.value_or(0),
+                             check_content_);
+  }
   snapshot_check_.add(batch);
   last_log_ = segment.files.log;
   last_position_ = batch.position;
@@ -429,8 +435,9 @@ bool VerifyReport::has_errors() const {
 
 Result<VerifyReport> verify_partition(FileSystem& files, const std::string& directory,
                                       const CheckpointedState& checkpointed,
-                                      const VerifyOptions& options) {
-  return Verifier(files, directory, checkpointed, options).run();
+                                      const VerifyOptions& options,
+                                      const ContentCheck& check_content) {
+  return Verifier(files, directory, checkpointed, options, check_content).run();
 }
 
 }  // namespace oncelog

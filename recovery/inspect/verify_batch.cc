@@ -104,4 +104,20 @@ void VerifyRecorder::check_batch(const std::string& file, const ScannedBatch& ba
     add({file, batch.position, header.base_offset, Severity::kError, std::move(what)});
 }
 
+void VerifyRecorder::check_contents(const std::string& file, const ScannedBatch& batch, Offset from,
+                                    const std::function<Status(const RecordView&)>& check) {
+  const Result<RecordBatchView> view = RecordBatchView::parse(batch.bytes);
+  if (!view.ok() || view->header().is_control()) return;
+  const Result<Records> read = read_records(*view);
+  if (!read.ok()) return;  // `check_batch` reports malformed records
+  for (const RecordView& record : read->records) {
+    const Status valid = record.offset < from ? Status() : check(record);
+    if (valid.ok()) continue;
+    const bool is_valid_in_kafka = valid.error().code == ErrorCode::kUnsupported;
+    if (!is_valid_in_kafka) ++report_.affected_records;
+    add({file, batch.position, record.offset,
+         is_valid_in_kafka ? Severity::kNote : Severity::kError, valid.error().message});
+  }
+}
+
 }  // namespace oncelog

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 
+#include "oncelog/record_batch.h"
 #include "oncelog/verify.h"
 
 #include "storage/segment/segment_scanner.h"
@@ -19,6 +21,9 @@ class VerifyRecorder {
   void add(VerifyFinding finding);
   /// Checks the header and the records of a batch with a valid CRC, and counts it.
   void check_batch(const std::string& file, const ScannedBatch& batch);
+  /// Reports each data record from offset `from` that `check` rejects.
+  void check_contents(const std::string& file, const ScannedBatch& batch, Offset from,
+                      const std::function<Status(const RecordView&)>& check);
 
  private:
   VerifyReport& report_;

@@ -103,6 +103,15 @@ oncelog_add_tests(oncelog_host_tests unit
   host/throwing_callback_test.cc)
 target_link_libraries(oncelog_host_tests PRIVATE oncelog_test_support oncelog_sim)
 
+# The calls that every broker makes, and the mistakes that its author or its clients can make.
+oncelog_add_tests(oncelog_embedding_tests unit
+  embedding/fetch_wait_test.cc
+  embedding/internal_topics_test.cc
+  embedding/produce_test.cc
+  embedding/queue_lifetime_test.cc
+  embedding/topic_lifetime_test.cc)
+target_link_libraries(oncelog_embedding_tests PRIVATE oncelog_test_support oncelog_sim)
+
 # The calls of a broker that replicates.
 oncelog_add_tests(oncelog_log_replication_tests unit
   log/duplicate_search_test.cc

@@ -168,6 +168,8 @@ int exit_code_of(const Error& error) {
     case ErrorCode::kOffsetOutOfRange:
     case ErrorCode::kFencedLeaderEpoch:
     case ErrorCode::kUnknownLeaderEpoch:
+    case ErrorCode::kInvalidTopic:
+    case ErrorCode::kNotEnoughReplicas:
     case ErrorCode::kPolicyViolation:
     case ErrorCode::kLocked:
     case ErrorCode::kBusy:

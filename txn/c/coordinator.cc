@@ -24,11 +24,14 @@ Result<InitRequest> import_init(const char* transactional_id, std::int32_t timeo
   InitRequest request;
   request.init.timeout_ms = timeout_ms;
   if (transactional_id != nullptr) request.init.transactional_id = transactional_id;
-  if (expected != nullptr) {
-    ONCELOG_TRY_ASSIGN(const auto producer, import_identity(expected));
-    request.init.expected = producer.identity;
-    request.transaction_version = producer.transaction_version;
-  }
+  if (expected == nullptr) return request;
+  ONCELOG_TRY_ASSIGN(oncelog_identity given, import_struct("expected", expected));
+  const bool is_new =
+      given.producer_id == kNoProducerId && given.producer_epoch == kNoProducerEpoch;
+  if (is_new) given = {sizeof(given), 0, 0, given.transaction_version};  // only the version counts
+  ONCELOG_TRY_ASSIGN(const auto producer, import_identity(is_new ? &given : expected));
+  if (!is_new) request.init.expected = producer.identity;
+  request.transaction_version = producer.transaction_version;
   return request;
 }
 

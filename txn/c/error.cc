@@ -109,6 +109,10 @@ std::int32_t c_code_of(ErrorCode code) {
       return ONCELOG_ERR_REMOTE_UNAVAILABLE;
     case ErrorCode::kRemoteCorrupt:
       return ONCELOG_ERR_REMOTE_CORRUPT;
+    case ErrorCode::kInvalidTopic:
+      return ONCELOG_ERR_INVALID_TOPIC;
+    case ErrorCode::kNotEnoughReplicas:
+      return ONCELOG_ERR_NOT_ENOUGH_REPLICAS;
   }
   return ONCELOG_ERR_INTERNAL;
 }

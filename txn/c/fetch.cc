@@ -51,6 +51,31 @@ Result<FetchRequest> import_fetch_request(const oncelog_fetch_request* request) 
   return result;
 }
 
+struct WaitArguments {
+  std::vector<WaitPosition> positions;
+  Isolation isolation = Isolation::kReadUncommitted;
+  std::int64_t timeout_ms = 0;
+};
+
+Result<WaitArguments> import_wait(const oncelog_store* store, const oncelog_wait_request* request) {
+  ONCELOG_REQUIRE(store);
+  ONCELOG_REQUIRE(request);
+  ONCELOG_TRY_ASSIGN(const auto given, import_struct("request", request));
+  ONCELOG_TRY(check_range("isolation", given.isolation, 0, ONCELOG_READ_UNSYNCED));
+  ONCELOG_TRY(check_range("timeout_ms", given.timeout_ms, -1));
+  ONCELOG_TRY_ASSIGN(const auto positions,
+                     import_array("positions", given.positions, given.position_count));
+  if (positions.empty()) return invalid("positions", "is empty");
+  WaitArguments wait{{}, static_cast<Isolation>(given.isolation), given.timeout_ms};
+  for (const oncelog_wait_position& position : positions) {
+    ONCELOG_TRY(check_log_of(*store->owner, position.log));
+    ONCELOG_TRY(check_range("offset", position.offset, 0));
+    ONCELOG_TRY(check_range("flags", position.flags, 0, ONCELOG_WAIT_ALLOW_FOLLOWER));
+    wait.positions.push_back({position.log->log, position.offset, position.flags != 0});
+  }
+  return wait;
+}
+
 oncelog_fetch_result export_fetch(const FetchPage& page) {
   return {.struct_size = sizeof(oncelog_fetch_result),
           .batch_count = page.batches().size(),
@@ -250,6 +275,33 @@ oncelog_error* oncelog_log_cancel_waits(oncelog_log* log) {
     const oncelog_log held = *log;  // a poll's callback may free the handle
     held.log->cancel_waits();
     return {};
+  });
+}
+
+oncelog_error* oncelog_store_wait_any(oncelog_store* store, const oncelog_wait_request* request,
+                                      int32_t* outcome) {
+  return guarded([&]() -> Status {
+    ONCELOG_TRY_ASSIGN(const WaitArguments wait, import_wait(store, request));
+    ONCELOG_REQUIRE(outcome);
+    ONCELOG_TRY_ASSIGN(
+        const WaitOutcome ended,
+        store->owner->store->wait_any(wait.positions, wait.isolation, wait.timeout_ms));
+    *outcome = static_cast<std::int32_t>(ended);
+    return {};
+  });
+}
+
+oncelog_error* oncelog_store_wait_any_async(oncelog_store* store,
+                                            const oncelog_wait_request* request,
+                                            oncelog_value_callback done, void* context,
+                                            uint64_t* id) {
+  return guarded([&]() -> Status {
+    ONCELOG_TRY_ASSIGN(const WaitArguments wait, import_wait(store, request));
+    return start_async(*store, done, context, [&](auto callback) {
+      const WaitTicket ticket = store->owner->store->when_any(wait.positions, wait.isolation,
+                                                              wait.timeout_ms, std::move(callback));
+      if (id != nullptr) *id = ticket.id;
+    });
   });
 }
 

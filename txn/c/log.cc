@@ -42,6 +42,21 @@ Result<AppendOptions> import_append_options(const oncelog_append_options* option
   return result;
 }
 
+Result<ProduceOptions> import_produce(const oncelog_coordinator* coordinator,
+                                      const oncelog_log* log,
+                                      const oncelog_produce_options* options) {
+  ONCELOG_REQUIRE(coordinator);
+  ONCELOG_TRY(check_log_of(*coordinator->owner, log));
+  ONCELOG_REQUIRE(options);
+  ONCELOG_TRY_ASSIGN(const auto given, import_struct("options", options));
+  ONCELOG_TRY(check_flags(given.flags, ONCELOG_APPEND_DURABLE));
+  ONCELOG_TRY(check_range("api_version", given.api_version, 0, INT16_MAX));
+  ProduceOptions result{.api_version = static_cast<std::int16_t>(given.api_version)};
+  if (given.transactional_id != nullptr) result.transactional_id = given.transactional_id;
+  if (given.flags != 0) result.durability = Durability::kDurable;
+  return result;
+}
+
 oncelog_append_result export_append(const AppendResult& result) {
   return {.struct_size = sizeof(oncelog_append_result),
           .first_offset = result.first_offset,
@@ -81,6 +96,38 @@ oncelog_error* oncelog_log_append_async(oncelog_log* log, oncelog_buffer* buffer
     ONCELOG_TRY_ASSIGN(const AppendOptions checked, import_append_options(options, *buffer));
     const auto start = [&](auto callback) {
       log->log->append(std::move(buffer->bytes), checked, std::move(callback));
+    };
+    return start_async(*log, done, context, start, export_append);
+  });
+}
+
+oncelog_error* oncelog_coordinator_produce(oncelog_coordinator* coordinator, oncelog_log* log,
+                                           oncelog_buffer* buffer,
+                                           const oncelog_produce_options* options,
+                                           oncelog_append_result* result) {
+  return guarded([&]() -> Status {
+    const std::unique_ptr<oncelog_buffer> consumed(buffer);
+    ONCELOG_TRY_ASSIGN(const ProduceOptions checked, import_produce(coordinator, log, options));
+    ONCELOG_REQUIRE(buffer);
+    ONCELOG_TRY(check_struct("result", result));
+    ONCELOG_TRY_ASSIGN(const auto appended, coordinator->coordinator->produce(
+                                                *log->log, std::move(buffer->bytes), checked));
+    export_struct(export_append(appended), result);
+    return {};
+  });
+}
+
+oncelog_error* oncelog_coordinator_produce_async(oncelog_coordinator* coordinator, oncelog_log* log,
+                                                 oncelog_buffer* buffer,
+                                                 const oncelog_produce_options* options,
+                                                 oncelog_append_callback done, void* context) {
+  return guarded([&]() -> Status {
+    const std::unique_ptr<oncelog_buffer> consumed(buffer);
+    ONCELOG_TRY_ASSIGN(const ProduceOptions checked, import_produce(coordinator, log, options));
+    ONCELOG_REQUIRE(buffer);
+    const oncelog_coordinator held = *coordinator;  // `done` may free the handle
+    const auto start = [&](auto callback) {
+      held.coordinator->produce(*log->log, std::move(buffer->bytes), checked, std::move(callback));
     };
     return start_async(*log, done, context, start, export_append);
   });

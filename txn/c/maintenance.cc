@@ -102,9 +102,12 @@ oncelog_error* oncelog_log_compact(oncelog_log* log, uint32_t flags, oncelog_fin
                                    void* context, oncelog_compaction_result* result) {
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(log);
-    ONCELOG_TRY(check_flags(flags, ONCELOG_COMPACT_ONLY_IF_DUE));
+    ONCELOG_TRY(check_flags(flags, ONCELOG_COMPACT_ONLY_IF_DUE | ONCELOG_COMPACT_DROP_UNDECODABLE));
     ONCELOG_TRY(check_struct("result", result));
-    ONCELOG_TRY_ASSIGN(const auto compacted, log->log->compact({.only_if_due = flags != 0}));
+    const CompactionOptions options{
+        .only_if_due = (flags & ONCELOG_COMPACT_ONLY_IF_DUE) != 0,
+        .drop_undecodable = (flags & ONCELOG_COMPACT_DROP_UNDECODABLE) != 0};
+    ONCELOG_TRY_ASSIGN(const auto compacted, log->log->compact(options));
     for (const CompactionResult::Skip& skip : compacted.skipped) {
       const oncelog_finding finding = export_skip(skip);
       if (visit != nullptr) visit(context, &finding);

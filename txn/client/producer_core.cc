@@ -37,6 +37,7 @@
 
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/records/fingerprint.h"
+#include "txn/records/internal_records.h"
 
 namespace oncelog {
 namespace {
@@ -165,6 +166,11 @@ Result<ProducerCore::Partition*> ProducerCore::partition_of(const TopicPartition
 /// Returns the partition, after sending its open batch if `record` does not fit into it.
 Result<ProducerCore::Partition*> ProducerCore::make_room(const TopicPartition& name,
                                                          const RecordInput& record) {
+  if (is_internal_topic(name.topic)) {
+    const Status refused = check_not_internal(name.topic);
+    if (in_transaction_ && check_transaction().ok()) failure_ = refused;
+    return refused.error();
+  }
   ONCELOG_TRY_ASSIGN(Partition* const partition, partition_of(name));
   if (accumulator_.has_room(*partition, record)) return partition;
   ONCELOG_TRY(check_not_in_callback());

@@ -195,12 +195,20 @@ void CoordinatorCore::init_producer(const InitProducer& request,
                         std::to_string(options_.timeout_max_ms) + " ms"));
     return;
   }
+  std::optional<ProducerIdentity> expected = request.expected;
+  if (expected == ProducerIdentity{}) expected.reset();
+  if (expected && (expected->id == kNoProducerId || expected->epoch == kNoProducerEpoch)) {
+    return done(
+        make_error(ErrorCode::kInvalidArgument,
+                   "the expected producer id and epoch must both be -1 or both be set, got " +
+                       std::to_string(expected->id) + " and " + std::to_string(expected->epoch)));
+  }
   const Result<Partition> partition = coordinator_of(*request.transactional_id);
   if (!partition.ok()) return done(partition.error());
   (*partition)
       ->requests()
       .init({*request.transactional_id, mode.two_phase ? kTwoPhaseTimeoutMs : request.timeout_ms,
-             request.expected, request.expected ? request.expected->epoch : kNoProducerEpoch, mode},
+             expected, expected ? expected->epoch : kNoProducerEpoch, mode},
             done);
 }
 

@@ -2,22 +2,18 @@
 #include "txn/coordinator/state_reader.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "txn/records/internal_records.h"
 #include "txn/records/name_partition.h"
 
 namespace oncelog {
 namespace {
 
 constexpr std::int64_t kPageBytes = 4 << 20;
-
-Error invalid_record(const LogCore& log, Offset offset, const std::string& why) {
-  return make_error(ErrorCode::kDamaged, "the transaction coordinator cannot start: " + why)
-      .at(log.directory())
-      .with_offset(offset);
-}
 
 }  // namespace
 
@@ -41,37 +37,34 @@ Result<bool> StateReader::read_page(Offset end) {
 
 Status StateReader::apply(const RecordView& record) {
   const std::int32_t partition = log_.name().partition;
-  if (!record.key) return invalid_record(log_, record.offset, "a record has no key");
-  Result<std::string> id = decode_txn_log_key(*record.key);
-  if (!id.ok()) {
-    // Kafka skips unknown key versions, which are reserved for other record types.
-    if (id.error().code == ErrorCode::kUnsupportedFormat) return {};
-    return invalid_record(log_, record.offset, id.error().message);
+  Result<std::optional<TxnLogRecord>> decoded = decode_txn_log_record(record);
+  if (!decoded.ok()) {
+    return make_error(ErrorCode::kDamaged, "the transaction coordinator cannot start: " +
+                                               describe_undecodable(decoded.error()))
+        .at(log_.directory())
+        .with_offset(record.offset);
   }
-  if (partition_of_name(*id, partitions_) != partition) {
+  if (!*decoded) return {};
+  const std::string& id = (*decoded)->transactional_id;
+  std::optional<TxnLogValue>& value = (*decoded)->value;
+  if (partition_of_name(id, partitions_) != partition) {
     return make_error(ErrorCode::kInvalidArgument,
                       "wrong partition count " + std::to_string(partitions_) +
-                          " for __transaction_state: transactional id \"" + *id +
+                          " for __transaction_state: transactional id \"" + id +
                           "\" is stored in partition " + std::to_string(partition))
         .at(log_.directory())
         .with_offset(record.offset);
   }
-  if (!record.value) {
-    table_.load(*id, {});
+  if (!value) {
+    table_.load(id, {});
     return {};
   }
-  Result<TxnLogValue> value = decode_txn_log_value(*record.value);
-  if (!value.ok()) return invalid_record(log_, record.offset, value.error().message);
-  const bool is_stored_state = value->state <= TransactionState::kCompleteAbort;
-  if (!is_stored_state || value->producer_id < 0 || value->producer_epoch < 0) {
-    return invalid_record(log_, record.offset, "invalid state for transactional id \"" + *id + '"');
-  }
-  if (*id == kProducerIdsKey) {
+  if (id == kProducerIdsKey) {
     last_producer_id_ = std::max(last_producer_id_, value->producer_id - 1);
     return {};
   }
   last_producer_id_ = std::max({last_producer_id_, value->producer_id, value->next_producer_id});
-  table_.load(*id, std::move(*value));
+  table_.load(id, std::move(*value));
   return {};
 }
 

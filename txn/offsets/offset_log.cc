@@ -5,6 +5,7 @@
 
 #include "storage/base/assert.h"
 #include "txn/engine/shard/shard_calls.h"
+#include "txn/records/internal_records.h"
 #include "txn/records/name_partition.h"
 
 namespace oncelog {
@@ -149,8 +150,7 @@ Status OffsetLog::catch_up() {
       const Status applied = table_.apply(batch);
       if (applied.ok()) continue;
       // Skipping the record could rewind a group to a much older offset.
-      corruption_ = make_error(ErrorCode::kDamaged,
-                               "cannot decode offset commit record: " + applied.error().message)
+      corruption_ = make_error(ErrorCode::kDamaged, describe_undecodable(applied.error()))
                         .at(core_->directory())
                         .with_offset(applied.error().offset);
       return corruption_;

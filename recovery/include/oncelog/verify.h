@@ -71,7 +71,8 @@ struct VerifyReport {
 
 /// Verifies the partition directory at `path`. Corruption is a finding, not a failure of the call:
 /// check `has_errors()`. Includes the batches that are only in a journal, and reports a corrupt
-/// journal. Restarts if a concurrent writer deletes a segment. Errors:
+/// journal. In __consumer_offsets and __transaction_state, reports each record that the coordinator
+/// cannot decode. Restarts if a concurrent writer deletes a segment. Errors:
 /// - those of `find_partition`.
 /// - kInvalidArgument: an option is out of range.
 /// - kIo: a file of the partition, or a checkpoint file, cannot be read.

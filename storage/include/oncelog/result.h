@@ -60,6 +60,11 @@ enum class ErrorCode : std::uint8_t {
   // Errors of tiered storage. They say nothing about the local files.
   kRemoteUnavailable,  ///< a request to the bucket failed, or there is no bucket; retry
   kRemoteCorrupt,      ///< an object is missing or wrong, or the manifest contradicts the log
+  // Errors of producers.
+  kInvalidTopic,  ///< a producer cannot write to an internal topic
+  /// The response to a Produce request whose transaction cannot be verified now. Kafka uses this
+  /// code because clients of every version retry it.
+  kNotEnoughReplicas,
 };
 
 /// The name that tools print: Kafka's where one exists, such as "OUT_OF_ORDER_SEQUENCE_NUMBER", and

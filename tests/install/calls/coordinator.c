@@ -51,6 +51,72 @@ static void commit_offsets_in_a_transaction(struct engine engine) {
   CHECK(complete && offset == 7);
 }
 
+static oncelog_buffer* transactional_batch(const oncelog_identity* identity, int32_t sequence) {
+  const oncelog_batch_options options = {.struct_size = sizeof options,
+                                         .flags = ONCELOG_BATCH_TRANSACTIONAL,
+                                         .producer_id = identity->producer_id,
+                                         .producer_epoch = identity->producer_epoch,
+                                         .base_sequence = sequence};
+  const oncelog_record record = record_of("k", "v");
+  oncelog_builder* builder = NULL;
+  oncelog_buffer* batch = NULL;
+  CHECK_OK(oncelog_builder_new(&options, &builder));
+  CHECK_OK(oncelog_builder_add(builder, &record));
+  CHECK_OK(oncelog_builder_finish(builder, &batch));
+  oncelog_builder_free(builder);
+  return batch;
+}
+
+static void on_produced(void* context, const oncelog_error* error,
+                        const oncelog_append_result* result) {
+  on_value(context, error, result != NULL ? result->first_offset : -1);
+}
+
+static void serve_produce(struct engine engine) {
+  oncelog_identity identity = {sizeof identity, -1, -1, 1};
+  for (int start = 0; start < 2; ++start) {
+    const oncelog_identity none = {sizeof none, -1, -1, 1};
+    CHECK_OK(oncelog_coordinator_init_producer(engine.coordinator, "s", 900000, &none, &identity));
+  }
+  CHECK(identity.producer_epoch == 1 && identity.transaction_version == 1);
+  oncelog_produce_options options = {sizeof options, "s", 7, ONCELOG_APPEND_DURABLE};
+  CHECK_FAILS(oncelog_coordinator_produce(engine.coordinator, engine.log,
+                                          transactional_batch(&identity, 0), &options, NULL),
+              ONCELOG_ERR_INVALID_TXN_STATE);
+  CHECK_OK(oncelog_coordinator_add_partitions(engine.coordinator, "s", &identity, &kLog, 1));
+  CHECK_OK(oncelog_coordinator_produce(engine.coordinator, engine.log,
+                                       transactional_batch(&identity, 0), &options, NULL));
+  CHECK_OK(oncelog_coordinator_produce_async(engine.coordinator, engine.log,
+                                             transactional_batch(&identity, 1), &options,
+                                             on_produced, NULL));
+  CHECK(wait_for_callback(engine.store) == 1);
+  options.api_version = 0;
+  CHECK_FAILS(oncelog_coordinator_produce(engine.coordinator, engine.log,
+                                          transactional_batch(&identity, 2), &options, NULL),
+              ONCELOG_ERR_INVALID_ARGUMENT);
+}
+
+/// The log has two records of an open transaction.
+static void serve_long_polls(struct engine engine) {
+  oncelog_wait_position positions[] = {{sizeof *positions, engine.log, 2, 0},
+                                       {sizeof *positions, engine.log, 1, 0}};
+  oncelog_wait_request request = {sizeof request, positions, 2, ONCELOG_READ_UNCOMMITTED, -1};
+  int32_t outcome = -1;
+  CHECK_OK(oncelog_store_wait_any(engine.store, &request, &outcome));
+  CHECK(outcome == ONCELOG_WAIT_READY);
+  uint64_t id = 0;
+  request.isolation = ONCELOG_READ_COMMITTED;
+  CHECK_OK(oncelog_store_wait_any_async(engine.store, &request, on_value, NULL, &id));
+  CHECK_OK(oncelog_log_cancel_wait(engine.log, id));
+  CHECK(wait_for_callback(engine.store) == ONCELOG_WAIT_CANCELLED);
+  positions[1].offset = 3;
+  CHECK_FAILS(oncelog_store_wait_any(engine.store, &request, &outcome),
+              ONCELOG_ERR_OFFSET_OUT_OF_RANGE);
+  positions[1].log = NULL;
+  CHECK_FAILS(oncelog_store_wait_any(engine.store, &request, &outcome),
+              ONCELOG_ERR_INVALID_ARGUMENT);
+}
+
 static void abort_as_an_operator(struct engine engine) {
   oncelog_coordinator* coordinator = engine.coordinator;
   const oncelog_identity identity = init_producer(engine, "r");
@@ -102,4 +168,9 @@ void use_coordinator(void) {
   abort_as_an_operator(engine);
   close_engine(engine);
   delete_an_absent_topic();
+
+  const struct engine broker = open_engine("requests");
+  serve_produce(broker);
+  serve_long_polls(broker);
+  close_engine(broker);
 }

@@ -100,6 +100,26 @@ TEST(CAbi, StructsKeepTheirLayout) {
   }
 }
 
+TEST(CAbi, TheStructsOfProduceAndFetchKeepTheirLayout) {
+  {
+    using S = oncelog_produce_options;
+    EXPECT_EQ((Numbers{offsetof(S, transactional_id), offsetof(S, api_version), offsetof(S, flags),
+                       sizeof(S)}),
+              (Numbers{8, 16, 20, 24}));
+  }
+  {
+    using S = oncelog_wait_position;
+    EXPECT_EQ((Numbers{offsetof(S, log), offsetof(S, offset), offsetof(S, flags), sizeof(S)}),
+              (Numbers{8, 16, 24, 32}));
+  }
+  {
+    using S = oncelog_wait_request;
+    EXPECT_EQ((Numbers{offsetof(S, positions), offsetof(S, position_count), offsetof(S, isolation),
+                       offsetof(S, timeout_ms), sizeof(S)}),
+              (Numbers{8, 16, 24, 32, 40}));
+  }
+}
+
 TEST(CAbi, StructsOfTheSecondVersionNodeKeepTheirLayout) {
   {
     using S = oncelog_transaction;
@@ -308,7 +328,9 @@ TEST(CAbi, ConstantsKeepTheirValues) {
                           ONCELOG_ERR_OFFSET_METADATA_TOO_LARGE,
                           ONCELOG_ERR_NOT_LEADER,
                           ONCELOG_ERR_REMOTE_UNAVAILABLE,
-                          ONCELOG_ERR_REMOTE_CORRUPT});
+                          ONCELOG_ERR_REMOTE_CORRUPT,
+                          ONCELOG_ERR_INVALID_TOPIC,
+                          ONCELOG_ERR_NOT_ENOUGH_REPLICAS});
   expect_consecutive(0, {ONCELOG_CODEC_NONE, ONCELOG_CODEC_GZIP, ONCELOG_CODEC_SNAPPY,
                          ONCELOG_CODEC_LZ4, ONCELOG_CODEC_ZSTD});
   EXPECT_EQ(ONCELOG_BATCH_IDEMPOTENT, 1);

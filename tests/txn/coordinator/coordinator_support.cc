@@ -120,7 +120,7 @@ void Machine::store_record(const std::string& transactional_id, const TxnLogValu
   const std::string key = encode_txn_log_key(transactional_id);
   const std::string bytes = encode_txn_log_value(value);
   batch.add({.timestamp_ms = kNow, .key = key, .value = bytes});
-  must_append(**log, std::move(batch).finish());
+  must_append(**log, std::move(batch).finish(), as_coordinator());
   ASSERT_TRUE((*log)->close().ok());
 }
 

@@ -43,6 +43,20 @@ constexpr std::array kClientCalls{
               ASSERT_OK(backend.coordinator->abort_timed_out());
               ASSERT_OK(backend.coordinator->expire_idle());
             }},
+    CostRow{"Produce",
+            {0, 0, 0, 0},
+            {1, 1, 1, 1},
+            {2, 2, 2, 2},
+            [](CostWorld& w) {
+              const Backend backend = w.open_backend();
+              const ProducerIdentity identity = backend.coordinator->init_producer({"p"}).value();
+              RecordBatchBuilder batch(
+                  {.producer = identity, .base_sequence = 0, .transactional = true});
+              batch.add({.key = "k", .value = "v"});
+              w.restart_count();
+              ASSERT_OK(backend.coordinator->produce(*backend.store->find_log({"t", 0}).value(),
+                                                     std::move(batch).finish(), {12, "p"}));
+            }},
     CostRow{"CommitTransaction",
             {0, 0, 0, 0},
             {2, 2, 2, 2},

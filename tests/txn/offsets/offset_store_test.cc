@@ -255,7 +255,7 @@ TEST(OffsetStore, ServesNothingOfALogThatItDoesNotUnderstand) {
   value[1] = 9;  // a version that nobody knows
   RecordBatchBuilder batch;
   batch.add({.timestamp_ms = kNow, .key = key, .value = value});
-  must_append(*clients.log_of("g"), std::move(batch).finish());
+  must_append(*clients.log_of("g"), std::move(batch).finish(), as_coordinator());
 
   EXPECT_EQ(code_of(clients.offsets().offsets("g").status()), ErrorCode::kDamaged);
   EXPECT_EQ(code_of(OffsetStore::open(clients.store(), {.partitions = 2}).status()),

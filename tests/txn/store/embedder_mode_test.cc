@@ -16,9 +16,9 @@ class EmbedderMode : public ::testing::Test {
   /// A log of two records, of which one is replicated.
   std::shared_ptr<Log> open_replica(const std::string& topic, const LogOptions& options) {
     std::shared_ptr<Log> log = machine_.store().open_log({topic, 0}, options).value();
-    must_append(*log, make_batch({}));
+    must_append(*log, make_batch({}), as_coordinator());
     EXPECT_OK(log->set_high_watermark(1));
-    must_append(*log, make_batch({}));
+    must_append(*log, make_batch({}), as_coordinator());
     return log;
   }
 

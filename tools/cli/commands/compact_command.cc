@@ -24,6 +24,7 @@ struct CompactArguments : WriteFlags {
   std::string directory;
   std::string metadata_dir;
   bool force = false;
+  bool drop_undecodable = false;
   std::optional<std::int64_t> segment_bytes;
   std::optional<std::int64_t> delete_retention_ms;
   std::int64_t memory_bytes = LogOptions{}.cleaner_memory_bytes_max;
@@ -130,6 +131,7 @@ Result<LogOptions> compaction_options(const CompactArguments& arguments) {
 
 Result<CompactionResult> compact(const CompactArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const LogOptions options, compaction_options(arguments));
+  const CompactionOptions how{.drop_undecodable = arguments.drop_undecodable};
   CompactionResult result;
   std::optional<LogOffsets> seen;
   const auto run_pass = [&](const EditedLog& edited) -> Status {
@@ -144,12 +146,12 @@ Result<CompactionResult> compact(const CompactArguments& arguments) {
         text("{} {}", is_preview ? "checking" : "compacting", arguments.directory));
     if (is_preview) edited.preview->discard_contents_of(".log.cleaned");
     ONCELOG_TRY(edited.log.roll());  // a pass leaves out the active segment
-    ONCELOG_TRY_ASSIGN(result, edited.log.compact());
+    ONCELOG_TRY_ASSIGN(result, edited.log.compact(how));
     // A pass stops when it discovers corruption. The next one compacts the segments before it.
     if (!result.skipped.empty() && result.segments_read == 0) {
-      ONCELOG_TRY_ASSIGN(result, edited.log.compact());
+      ONCELOG_TRY_ASSIGN(result, edited.log.compact(how));
     }
-    if (is_preview && !arguments.force && result.records_without_key > 0) {
+    if (is_preview && !arguments.force && !how.drop_undecodable && result.records_without_key > 0) {
       return refuse_compaction(arguments, text("compaction would delete {} without a key",
                                                count_text(result.records_without_key, "record")));
     }
@@ -160,7 +162,8 @@ Result<CompactionResult> compact(const CompactArguments& arguments) {
                         .dry_run = arguments.dry_run,
                         .previews_first = !arguments.force},
                        run_pass));
-  if (seen) warn_of_lagging_high_watermark(*seen, "the segments from there on were not compacted");
+  if (seen && !how.drop_undecodable)
+    warn_of_lagging_high_watermark(*seen, "the segments from there on were not compacted");
   return result;
 }
 
@@ -196,6 +199,8 @@ void add_compact(Cli& cli) {
           "--delete-retention-ms", arguments->delete_retention_ms,
           "how long to retain tombstones and transaction markers after they are first compacted", 0)
       .number("--memory", arguments->memory_bytes, "size of the key map in bytes, 24 per key", 1024)
+      .flag("--drop-undecodable", arguments->drop_undecodable,
+            "in an internal topic, delete only the records that its coordinator cannot decode")
       .text("--metadata-dir", arguments->metadata_dir,
             "Kafka's metadata.log.dir, if it is another directory")
       .flag("--force", arguments->force, "ignore cleanup.policy, and delete records without a key");

@@ -212,7 +212,10 @@ class LineAppender {
     const std::int32_t count = builder_->record_count();
     Buffer batch = std::move(*builder_).finish();
     builder_.reset();
-    const Result<AppendResult> appended = log_.append(std::move(batch));
+    // Only --force reaches an internal topic, where a client's records would have to be decodable.
+    const AppendOrigin origin = is_coordinator_topic(log_.name().topic) ? AppendOrigin::kCoordinator
+                                                                        : AppendOrigin::kClient;
+    const Result<AppendResult> appended = log_.append(std::move(batch), {.origin = origin});
     if (!appended.ok()) {
       Error error = appended.error();
       if (error.path == to_string(log_.name())) error.path = log_.directory();

@@ -33,6 +33,7 @@
 #include "storage/format/batch_header.h"
 #include "storage/io/shortage.h"
 #include "txn/engine/append/linked_io.h"
+#include "txn/records/internal_records.h"
 
 namespace oncelog {
 namespace {
@@ -99,7 +100,8 @@ void submit_for_log(const LogEnvironment& env, const LogTasks& tasks, IoRequest&
 
 Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
                    LogTail& tail, SegmentRoller& roller)
-    : env_(log.env),
+    : is_internal_(is_internal_topic(log.metadata.name().topic)),
+      env_(log.env),
       metadata_(log.metadata),
       lifecycle_(log.lifecycle),
       tasks_(log.tasks),
@@ -156,6 +158,11 @@ ValidationRules Appender::rules_for(const AppendOp& op) const {
 
 Status Appender::validate(AppendOp& op) const {
   const ValidationRules rules = rules_for(op);
+  if (is_internal_ && op.options.origin == AppendOrigin::kClient) {
+    ONCELOG_TRY(validate_append(op.bytes, rules, op.input));
+    ONCELOG_TRY_ASSIGN(const RecordBatchView batch, RecordBatchView::parse(op.bytes.bytes()));
+    return check_internal_batch(metadata_.name(), batch, internal_partitions_);
+  }
   op.needs_validation =
       op.options.validate_in_background && is_costly_to_validate(op.bytes.bytes(), rules);
   return op.needs_validation ? Status() : validate_append(op.bytes, rules, op.input);
@@ -434,6 +441,13 @@ void Appender::when_replicated(LongPoll poll, LeaderEpoch epoch) {
                   .at(metadata_.directory()));
     return;
   }
+  poll.needs_leadership = true;
+  tail_.when(std::move(poll));
+}
+
+void Appender::when_leading(LongPoll poll) {
+  if (lifecycle_.check_open().ok() && leadership_.has_resigned())
+    return poll.done(resigned_error());
   poll.needs_leadership = true;
   tail_.when(std::move(poll));
 }

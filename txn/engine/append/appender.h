@@ -8,6 +8,7 @@
 // THREADS  the shard's driver; `validate` from any thread.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -47,6 +48,7 @@ class Appender final : public SegmentWriter::Owner {
   /// Checks the `bytes` of `op` under its `options`, and sets its `input`.
   Status validate(AppendOp& op) const;
   ValidationRules rules_for(const AppendOp& op) const;
+  void set_internal_partitions(std::int32_t count) { internal_partitions_ = count; }
   Status check_space(const AppendOp& op) const;
   /// Whether `op` may join a queue that holds `queued` bytes.
   Status check_room(const AppendOp& op, std::int64_t queued) const;
@@ -61,6 +63,8 @@ class Appender final : public SegmentWriter::Owner {
   void stop_leading();
   /// Batches that were fetched with Isolation::kUnsynced are being discarded.
   void on_exposed_discarded();
+  /// Adds a long poll that fails if the log has resigned, or does so later.
+  void when_leading(LongPoll poll);
   /// Adds a long poll that fails unless the log remains the leader that it was in `epoch`.
   void when_replicated(LongPoll poll, LeaderEpoch epoch);
   const Leadership& leadership() const { return leadership_; }
@@ -107,6 +111,8 @@ class Appender final : public SegmentWriter::Owner {
   void check_and_store(AppendOp& op, std::int64_t bytes);
   void write_markers(IoRequest request, const Shard::IoDone& done, Reserve::Demand demand);
 
+  const bool is_internal_;
+  std::atomic<std::int32_t> internal_partitions_{0};  // 0 until a coordinator loads the log
   const LogEnvironment& env_;
   LogMetadata& metadata_;
   LogLifecycle& lifecycle_;

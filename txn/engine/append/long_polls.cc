@@ -26,6 +26,7 @@ void LongPolls::complete_if(const Predicate& is_due, const Result<WaitOutcome>& 
 
 void LongPolls::add(LongPoll poll) {
   set_alarm(poll.deadline_ns);
+  checks_range_ = checks_range_ || poll.needs_offset_in_range;
   polls_.push_back(std::move(poll));
   if (polls_.size() <= kPollsMax) return;
   const LongPoll oldest = std::move(polls_.front());
@@ -38,6 +39,18 @@ void LongPolls::advance(const OffsetSnapshot& offsets) {
   if (polls_.empty()) return;
   complete_if([&](const LongPoll& poll) { return poll.offset < limit_of(poll.isolation, offsets); },
               WaitOutcome::kReady);
+  if (checks_range_) fail_out_of_range(offsets);
+}
+
+void LongPolls::fail_out_of_range(const OffsetSnapshot& offsets) {
+  const auto is_past_end = [&offsets](const LongPoll& poll) {
+    return poll.needs_offset_in_range &&
+           poll.offset > std::max(offsets.written_end, limit_of(poll.isolation, offsets));
+  };
+  if (std::ranges::none_of(polls_, is_past_end)) return;
+  complete_if(is_past_end, make_error(ErrorCode::kOffsetOutOfRange,
+                                      "the awaited offset is past the log end offset " +
+                                          std::to_string(offsets.written_end)));
 }
 
 void LongPolls::cancel(WaitId first, WaitId last) {

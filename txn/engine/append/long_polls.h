@@ -18,13 +18,16 @@
 
 namespace oncelog {
 
+using PollDone = std::function<void(Result<WaitOutcome>)>;
+
 struct LongPoll {
   Offset offset = 0;
   Isolation isolation = Isolation::kReadUncommitted;
-  std::function<void(Result<WaitOutcome>)> done = nullptr;
+  PollDone done = nullptr;
   WaitId id = 0;  ///< 0: it cannot be cancelled
   std::int64_t deadline_ns = kNoDeadline;
   bool needs_leadership = false;
+  bool needs_offset_in_range = false;  ///< fails once `offset` is past the log end
 };
 
 class LongPolls {
@@ -35,7 +38,7 @@ class LongPolls {
   LongPolls(const LogEnvironment& env, const LogTasks& tasks) : env_(env), tasks_(tasks) {}
 
   void add(LongPoll poll);
-  /// Completes the polls that `offsets` satisfies.
+  /// Completes the polls that `offsets` satisfies, and fails those that it puts out of range.
   void advance(const OffsetSnapshot& offsets);
   /// Cancels the polls whose ids are in `first`..`last`. REQUIRES: `first` > 0.
   void cancel(WaitId first, WaitId last);
@@ -46,6 +49,7 @@ class LongPolls {
  private:
   template <class Predicate>
   void complete_if(const Predicate& is_due, const Result<WaitOutcome>& outcome);
+  void fail_out_of_range(const OffsetSnapshot& offsets);
   void set_alarm(std::int64_t at_ns);
   void expire();
 
@@ -54,6 +58,7 @@ class LongPolls {
   const LogTasks& tasks_;
   // A shard's timers cannot be cancelled, so only the earliest deadline has one.
   std::int64_t alarm_ns_ = kNoDeadline;
+  bool checks_range_ = false;  // some poll has had `needs_offset_in_range`
 };
 
 }  // namespace oncelog

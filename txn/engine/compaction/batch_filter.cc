@@ -33,7 +33,14 @@ struct Survivors {
 /// Whether compaction retains the record.
 bool should_retain(const BatchHeader& header, Offset offset, const ParsedRecord& record,
                    bool keep_tombstones, const FilterRules& rules) {
-  if (header.is_control() || offset >= rules.mapped_end) return true;
+  if (header.is_control()) return true;
+  if (rules.is_unwanted) {
+    RecordView view;
+    view.key = record.key;
+    view.value = record.value;
+    return !rules.is_unwanted(view);
+  }
+  if (offset >= rules.mapped_end) return true;
   if (!record.key || offset < rules.newest->find(xxh3_128(*record.key))) return false;
   return record.value.has_value() || keep_tombstones;
 }
@@ -136,7 +143,8 @@ Result<FilteredBatch> filter_batch(const RecordBatchView& batch, const BatchFate
   out.without_key = kept.without_key;
   if (kept.records.empty()) return without_records(header, fate, std::move(out));
   out.records_kept = static_cast<std::int64_t>(kept.records.size());
-  const bool set_horizon = (kept.tombstone || fate.dead) && !header.has_delete_horizon();
+  const bool set_horizon =
+      (kept.tombstone || fate.dead) && !header.has_delete_horizon() && !rules.is_unwanted;
   if (out.records_kept == header.record_count && !set_horizon) {
     out.kind = FilteredBatch::Kind::kSame;
     return out;

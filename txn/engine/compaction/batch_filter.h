@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "oncelog/buffer.h"
@@ -49,6 +50,8 @@ struct FilterRules {
   TimestampMs now_ms = 0;
   std::int64_t delete_retention_ms = 0;
   DecompressLimits limits = {};
+  /// If set, removes exactly the data records for which it is true, and sets no delete horizon.
+  std::function<bool(const RecordView&)> is_unwanted = nullptr;
 };
 
 struct FilteredBatch {

@@ -86,6 +86,8 @@ Status Cleaner::begin_groups() {
   rules_.end = task_.end;
   rules_.build = {task_.options.index_interval_bytes, task_.options.segment_index_bytes};
   walk_ = std::make_unique<SegmentWalk>(task_.list, 0);
+  rules_.filter.is_unwanted = task_.is_unwanted;
+  if (task_.is_unwanted) walk_->mark_unread();  // keeps every entry of the transaction indexes
   return {};
 }
 

@@ -12,6 +12,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -38,6 +39,7 @@ struct CleaningTask {
   /// The base offsets of ".cleaned" files that earlier passes left. They are removed first, because
   /// recovery would take them as a sign that a later swap was not committed.
   std::vector<Offset> leftover_bases;
+  std::function<bool(const RecordView&)> is_unwanted;  ///< see FilterRules
 };
 
 class Cleaner {

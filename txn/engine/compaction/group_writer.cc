@@ -24,6 +24,7 @@ Offset base_of(const std::vector<std::shared_ptr<LogSegment>>& sources) {
 /// Makes the decisions that apply to a whole batch.
 BatchFate fate_of(const WalkedBatch& walked, bool unread, const CleaningRules& rules) {
   const BatchHeader& header = walked.batch.header;
+  if (rules.filter.is_unwanted) return {.keep_empty = true};
   BatchFate fate;
   fate.dead = walked.dead;
   fate.keep_expired_tombstones = unread;

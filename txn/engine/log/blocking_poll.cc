@@ -4,6 +4,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <memory>
 #include <mutex>
 #include <utility>
 
@@ -55,21 +56,13 @@ class PendingPoll {
 
 }  // namespace
 
-Result<WaitOutcome> wait_for_poll(const std::shared_ptr<LogCore>& log, LongPoll poll) {
-  if (!log->shard().has_thread()) {
-    return wait_for<WaitOutcome>(log->route(), [&](std::function<void(Result<WaitOutcome>)> done) {
-      poll.done = std::move(done);
-      log->when(poll);
-    });
-  }
-  ONCELOG_TRY(check_not_in_callback());
-  const OffsetSnapshot offsets = log->view().offsets();
-  if (offsets.open && !log->has_failed() && poll.offset < limit_of(poll.isolation, offsets))
-    return WaitOutcome::kReady;
+Result<WaitOutcome> wait_for_poll(LogCore& log, const std::function<void(PollDone)>& start) {
+  if (!log.shard().has_thread()) return wait_for<WaitOutcome>(log.route(), start);
   const auto pending = std::make_shared<PendingPoll>();
-  poll.done = [pending](Result<WaitOutcome> outcome) { pending->finish(std::move(outcome)); };
-  log->route().post([log, poll = std::move(poll)] { log->when(poll); });
-  return pending->wait(*log);
+  log.route().post([start, pending] {
+    start([pending](Result<WaitOutcome> outcome) { pending->finish(std::move(outcome)); });
+  });
+  return pending->wait(log);
 }
 
 }  // namespace oncelog

@@ -1,16 +1,17 @@
 // The blocking form of a long poll.
 #pragma once
 
-#include <memory>
+#include <functional>
 
 #include "txn/engine/log/log_core.h"
 
 namespace oncelog {
 
-/// Adds `poll`, whose `done` it sets, and returns its outcome.
+/// Runs `start(done)` on the log's shard, where `done` must be called too, and returns the outcome.
 ///
 /// Unlike other blocking calls, it leaves the driving to the shard's thread. It can wait for long,
 /// and all logs of the shard would be served at the caller's priority meanwhile.
-Result<WaitOutcome> wait_for_poll(const std::shared_ptr<LogCore>& log, LongPoll poll);
+/// REQUIRES: the caller is not a callback.
+Result<WaitOutcome> wait_for_poll(LogCore& log, const std::function<void(PollDone)>& start);
 
 }  // namespace oncelog

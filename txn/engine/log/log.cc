@@ -77,22 +77,22 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
     if (has_own_queue(done_))
       return Shard::forward([this] {
         const std::unique_ptr<CallbackAppend> owner(this);
-        run();
+        timer.end(shard_.metrics().wake_up);
+        post_to_own_queue(shard_, done_, take_outcome());
       });
     shard_.call_back(std::unique_ptr<Shard::Callback>(this));
   }
   void run() override {
     timer.end(shard_.metrics().wake_up);
-    if (!done_) return;
-    done_(failure_ ? Result<AppendResult>(std::move(failure_)) : result);
+    if (done_) done_(take_outcome());
   }
 
  private:
+  Result<AppendResult> take_outcome() {
+    return failure_ ? Result<AppendResult>(std::move(failure_)) : result;
+  }
   [[gnu::cold]] void refuse() {
-    complete(make_error(ErrorCode::kBusy, "the store's append queue is full: the log's shard has " +
-                                              std::to_string(shard_.append_budget().limit()) +
-                                              " bytes of queue_memory_bytes (queue.memory.bytes)")
-                 .at(log_->directory()));
+    complete(append_budget_error(shard_.append_budget().limit()).at(log_->directory()));
   }
 
   Shard& shard_;
@@ -103,13 +103,6 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
   std::int64_t budget_bytes_ = 0;
 };
 static_assert(sizeof(CallbackAppend) <= kAppendOverheadBytes - 32);
-
-std::int64_t poll_deadline_ns(const LogCore& core, std::int64_t timeout_ms) {
-  constexpr std::int64_t kMillisecondNs = 1'000'000;
-  const std::int64_t now_ns = core.shard().io().clock().monotonic_ns();
-  const bool ends = timeout_ms >= 0 && timeout_ms < (kNoDeadline - now_ns) / kMillisecondNs;
-  return ends ? now_ns + timeout_ms * kMillisecondNs : kNoDeadline;
-}
 
 /// As `make_reply`, and names the log in an error.
 template <class Outcome>
@@ -199,21 +192,26 @@ void Log::when(Offset offset, Isolation isolation, std::function<void(Status)> r
 WaitId Log::when(Offset offset, Isolation isolation, std::int64_t timeout_ms,
                  std::function<void(Result<WaitOutcome>)> done) {
   const LongPoll poll{offset, isolation, reply_of(*core_, std::move(done)), core_->next_wait_id(),
-                      poll_deadline_ns(*core_, timeout_ms)};
+                      core_->deadline_after(timeout_ms)};
   core_->route().post([core = core_, poll] { core->when(poll); });
   return poll.id;
 }
 
 Result<WaitOutcome> Log::wait(Offset offset, Isolation isolation, std::int64_t timeout_ms) {
-  const std::int64_t deadline_ns = poll_deadline_ns(*core_, timeout_ms);
-  return with_log_name(name(), wait_for_poll(core_, {offset, isolation, nullptr,
-                                                     core_->next_wait_id(), deadline_ns}));
+  ONCELOG_TRY(with_log_name(name(), check_not_in_callback()));
+  if (core_->shard().has_thread() && core_->is_readable(offset, isolation))
+    return WaitOutcome::kReady;
+  const auto start = [core = core_, offset, isolation, id = core_->next_wait_id(),
+                      deadline_ns = core_->deadline_after(timeout_ms)](PollDone done) {
+    core->when({offset, isolation, std::move(done), id, deadline_ns});
+  };
+  return with_log_name(name(), wait_for_poll(*core_, start));
 }
 
 WaitId Log::when_replicated(Offset offset, LeaderEpoch epoch, std::int64_t timeout_ms,
                             std::function<void(Result<WaitOutcome>)> done) {
   const LongPoll poll{offset, Isolation::kReadUncommitted, reply_of(*core_, std::move(done)),
-                      core_->next_wait_id(), poll_deadline_ns(*core_, timeout_ms)};
+                      core_->next_wait_id(), core_->deadline_after(timeout_ms)};
   core_->route().post([core = core_, poll, epoch] { core->when_replicated(poll, epoch); });
   return poll.id;
 }

@@ -199,6 +199,18 @@ Result<Admission> LogCore::wait_for_admission(LogOperation operation) {
   return wait_for<Admission>(route_, [&](const auto& then) { gate_.enter(operation, then); });
 }
 
+std::int64_t LogCore::deadline_after(std::int64_t timeout_ms) const {
+  constexpr std::int64_t kMillisecondNs = 1'000'000;
+  const std::int64_t now_ns = shard().io().clock().monotonic_ns();
+  const bool ends = timeout_ms >= 0 && timeout_ms < (kNoDeadline - now_ns) / kMillisecondNs;
+  return ends ? now_ns + timeout_ms * kMillisecondNs : kNoDeadline;
+}
+
+bool LogCore::is_readable(Offset offset, Isolation isolation) const {
+  const OffsetSnapshot offsets = view().offsets();
+  return offsets.open && !has_failed() && offset < limit_of(isolation, offsets);
+}
+
 bool LogCore::is_usable() {
   return wait_for_status(route_, [this](const Done& done) { done(lifecycle_.check_open()); }).ok();
 }
@@ -522,12 +534,7 @@ Task<Signal> LogCore::run_close(Done done, std::shared_ptr<CloseGroup> group) {
   tail_.polls().fail(make_error(ErrorCode::kNotOpen, "the log was closed").at(directory()));
   lifecycle_.transition(LogPhase::kClosed);
   tail_.publish();
-  for (const std::shared_ptr<LogSegment>& segment : segments_.all()) {
-    segment->unpin();
-    env_.cache->forget(*segment);
-  }
-  // The store keeps its closed logs, possibly thousands, so release their descriptors.
-  tail_.writer().release_files();
+  release_files();
   const Status removed = co_await completion(
       [&](const Done& then) { reaper_.remove_last_files(compactor_.unfinished_files(), then); });
   const Status saved = co_await completion([&](const Done& then) {
@@ -603,6 +610,15 @@ Task<Status> LogCore::write_final_files() {
   co_return Status();
 }
 
+/// The store keeps its closed logs, possibly thousands, and an application may keep its handle to a
+/// deleted one. Neither may hold descriptors, or with them the space of deleted files. Running
+/// reads and pages of file ranges have their own references.
+void LogCore::release_files() {
+  for (const std::shared_ptr<LogSegment>& segment : segments_.all())
+    segment->close();
+  tail_.writer().release_files();
+}
+
 Status LogCore::abandon_and_wait(const std::string& reason) {
   return route_.run_blocking([&](Shard::Waiter& waiter) {
     abandon(make_error(ErrorCode::kNotOpen, reason).at(directory()));
@@ -619,7 +635,7 @@ void LogCore::abandon(const Error& why) {
   lifecycle_.transition(LogPhase::kClosed);
   tail_.publish_generation();
   gate_.dispatch();
-  tasks_.when_idle([this] { tail_.writer().release_files(); });
+  tasks_.when_idle([this] { release_files(); });
   if (!lifecycle_.is_closing()) lifecycle_.end_close({});
 }
 

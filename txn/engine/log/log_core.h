@@ -97,6 +97,12 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   ReloadWatchers& reload_watchers() { return reload_watchers_; }
   CompactionFollowers& compaction_followers() { return compactor_.followers(); }
   WaitId next_wait_id() { return ++last_wait_id_; }
+  /// kNoDeadline if `timeout_ms` is negative or too large.
+  std::int64_t deadline_after(std::int64_t timeout_ms) const;
+  /// Whether a long poll for `offset` would be ready at once.
+  bool is_readable(Offset offset, Isolation isolation) const;
+  /// For a log of an internal topic: the partition count that its coordinator uses.
+  void set_internal_partitions(std::int32_t count) { appender_.set_internal_partitions(count); }
   /// Makes the store compact this log whenever it has grown, whatever its compaction interval.
   void keep_small() { is_kept_small_ = true; }
   bool is_kept_small() const { return is_kept_small_; }
@@ -188,6 +194,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   }
   void roll(std::function<void(Result<Offset>)> done) { roller_.roll(std::move(done)); }
   void when(LongPoll poll) { tail_.when(std::move(poll)); }
+  void when_leading(LongPoll poll) { appender_.when_leading(std::move(poll)); }
   void cancel_waits(WaitId first, WaitId last) { tail_.polls().cancel(first, last); }
   Result<Offset> set_high_watermark(Offset offset) {
     timer_.wake();
@@ -308,6 +315,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   Task<Signal> run_close(Done done, std::shared_ptr<CloseGroup> group);
   Task<Status> sync_for_close(std::shared_ptr<CloseGroup> group);
   Task<Status> write_final_files();
+  void release_files();
 
   // Each part keeps what an append uses at its start, or at its end next to the following part's.
   // bench/append_counts.sh counts the cache lines.

@@ -9,6 +9,7 @@
 #include "storage/segment/file_names.h"
 #include "txn/engine/compaction/group_writer.h"
 #include "txn/engine/segment/segment_files.h"
+#include "txn/records/internal_records.h"
 
 namespace oncelog {
 namespace {
@@ -23,6 +24,17 @@ std::string describe_compaction(const CompactionResult& pass) {
           " without a key); " + std::to_string(pass.bytes_read) + " bytes read, " +
           std::to_string(pass.bytes_written) + " written";
   return text;
+}
+
+Status check_compaction_options(const TopicPartition& name, const CompactionOptions& options) {
+  if (!options.drop_undecodable || (is_internal_topic(name.topic) && !options.only_if_due))
+    return {};
+  return make_error(ErrorCode::kInvalidArgument,
+                    options.only_if_due
+                        ? "drop_undecodable and only_if_due exclude each other"
+                        : "only __consumer_offsets and __transaction_state have records that a "
+                          "coordinator decodes")
+      .at(to_string(name));
 }
 
 }  // namespace
@@ -56,7 +68,7 @@ std::optional<CorruptSegment> Compactor::first_corrupt_segment() const {
   return corrupt.empty() ? std::nullopt : std::optional(std::move(corrupt.front()));
 }
 
-Cleanable Compactor::cleanable() const {
+Cleanable Compactor::cleanable(bool drops_undecodable) const {
   std::vector<CleanableSegment> segments;
   segments.reserve(segments_.all().size());
   for (const std::shared_ptr<LogSegment>& segment : segments_.all()) {
@@ -68,11 +80,12 @@ Cleanable Compactor::cleanable() const {
   limits.log_start = segments_.local_start().offset;
   limits.log_end = offsets.written_end;
   limits.cleaned_to = env_.data_dir->cleaned_to(metadata_.name());
-  limits.safe_end = std::min(offsets.last_stable, compactable_end());
+  limits.safe_end =
+      drops_undecodable ? compactable_end() : std::min(offsets.last_stable, compactable_end());
   if (const std::optional<CorruptSegment> corrupt = first_corrupt_segment())
     limits.safe_end = std::min(limits.safe_end, corrupt->base_offset);
   limits.now_ms = env_.clock->wall_ms();
-  limits.lag_min_ms = metadata_.options().min_compaction_lag_ms;
+  limits.lag_min_ms = drops_undecodable ? 0 : metadata_.options().min_compaction_lag_ms;
   limits.lag_max_ms = metadata_.options().max_compaction_lag_ms;
   return find_cleanable(segments, limits);
 }
@@ -128,6 +141,7 @@ Status Compactor::check_compaction(const Pass& run) const {
 }
 
 Task<Result<CompactionResult>> Compactor::compact(CompactionRequest request) {
+  ONCELOG_CO_TRY(check_compaction_options(metadata_.name(), request.options));
   if (request.rolls_first) {
     ONCELOG_CO_TRY(
         co_await completion<Result<Offset>>([&](const auto& done) { roller_.roll(done); }));
@@ -143,7 +157,8 @@ Task<Result<CompactionResult>> Compactor::compact(CompactionRequest request) {
   run.admission = gate_.hold(LogOperation::kCompaction);
   if (!request.options.only_if_due) ONCELOG_CO_TRY(co_await seal_first());
   ONCELOG_CO_TRY(check_compaction(run));
-  run.range = cleanable();
+  run.drops_undecodable = request.options.drop_undecodable;
+  run.range = cleanable(run.drops_undecodable);
   if (request.options.only_if_due && !is_due(run.range)) {
     CompactionResult nothing;
     nothing.cleaned_from = nothing.cleaned_to = nothing.cleanable_to = run.range.first_dirty;
@@ -203,6 +218,12 @@ Task<Status> Compactor::start_cleaner(Pass& run) {
   task.list = segments_.view().segments();
   task.first_dirty = run.range.first_dirty;
   task.end = run.range.end;
+  if (run.drops_undecodable) {
+    task.first_dirty = task.end;  // no key is mapped
+    task.is_unwanted = [name = metadata_.name()](const RecordView& record) {
+      return !check_internal_record(name, record).ok();
+    };
+  }
   task.options = metadata_.options();
   task.now_ms = env_.clock->wall_ms();
   leftover_bases_.merge(swapper_.take_unswapped_bases());
@@ -326,8 +347,8 @@ Task<Result<CompactionResult>> Compactor::finish_pass(const Pass& run, const Sta
     result.skipped.push_back({corrupt->error.offset, to_string(corrupt->error)});
   }
   // Write the cleaner checkpoint last. If it is lost, the range is only cleaned again.
-  env_.data_dir->set_cleaned_to(metadata_.name(),
-                                std::max(run.range.first_dirty, result.cleaned_to));
+  const Offset mapped_end = run.drops_undecodable ? 0 : result.cleaned_to;
+  env_.data_dir->set_cleaned_to(metadata_.name(), std::max(run.range.first_dirty, mapped_end));
   ONCELOG_CO_TRY(co_await completion(
       [&](const Done& done) { derived_files_.write_offset_checkpoints(done); }));
   if (!lifecycle_.is_open()) co_return result;

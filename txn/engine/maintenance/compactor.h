@@ -63,7 +63,7 @@ class Compactor {
   /// kBusy during another pass, after a truncation or deletion, or at the deadline;
   /// kPolicyViolation without "compact" in cleanup.policy.
   Task<Result<CompactionResult>> compact(CompactionRequest request);
-  Cleanable cleanable() const;
+  Cleanable cleanable(bool drops_undecodable = false) const;
   /// The priority of a pass, for comparison with other logs; 0 if none is due.
   double compaction_wanted() const;
   /// Whether enough was appended since the last pass to be worth a roll and another pass.
@@ -79,6 +79,7 @@ class Compactor {
     Admission admission;
     std::int64_t deadline_ns = kNoDeadline;
     std::int64_t begun_ns = 0;
+    bool drops_undecodable = false;
     Cleanable range;
     std::unique_ptr<Cleaner> cleaner;
     /// The result of the last cleaning step, until it is acted on.

@@ -143,6 +143,7 @@ ReadableSegmentPtr SegmentCache::keep(const LogSegment& segment, ReadableSegment
   std::vector<ReadableSegmentPtr> closed;  // likewise
   auto kept = std::make_shared<const ReadableSegment>(open);
   const MutexLock lock(mutex_);
+  if (segment.is_closed_) return kept;
   replaced = segment.set_cached(std::move(open));
   const auto [found, is_new] = by_segment_.try_emplace(&segment);
   if (is_new) found->second = entries_.insert(entries_.begin(), {&segment});
@@ -304,6 +305,12 @@ std::shared_ptr<TailFile> LogSegment::unwritten_tail() const {
 
 void LogSegment::unpin() {
   pin(nullptr, nullptr);
+}
+
+void LogSegment::close() {
+  is_closed_ = true;
+  unpin();
+  cache_.forget(*this);
 }
 
 ReadableSegmentPtr LogSegment::set_cached(ReadableSegment cached) const {

@@ -166,6 +166,8 @@ class LogSegment {
   std::shared_ptr<TailFile> unwritten_tail() const;
   /// Releases the pinned file and indexes. Later reads use the cache.
   void unpin();
+  /// Releases the pinned and cached files for good. A read that is still running caches nothing.
+  void close();
   /// The pinned indexes, null when not pinned. Driver only.
   const std::shared_ptr<SegmentIndexes>& pinned_indexes() const { return pinned_indexes_; }
 
@@ -187,6 +189,7 @@ class LogSegment {
   std::atomic<std::uint32_t> aborted_count_;
   mutable std::atomic<bool> recently_read_{false};  // cleared by the cache's eviction scan
   mutable std::atomic<bool> are_offsets_confirmed_{false};
+  std::atomic<bool> is_closed_{false};
   mutable std::atomic<Offset> page_end_{0};  // the highest end offset of any page so far
   std::shared_ptr<const char> page_token_ = std::make_shared<const char>('p');
   mutable std::mutex mutex_;

@@ -64,18 +64,31 @@ bool has_own_queue(const std::function<void(Outcome)>& callback) {
   return *type.name() == *queued.name() && type == queued;
 }
 
+/// Posts `callback(outcome)` to the callback's queue, and leaves `callback` without a reference to
+/// the user's function. If the queue is destroyed, that function is destroyed by the thread that
+/// runs the store's callbacks. REQUIRES: `has_own_queue(callback)`.
+template <class Outcome>
+void post_to_own_queue(Shard& shard, std::function<void(Outcome)>& callback, Outcome outcome) {
+  std::function<void()> refused =
+      callback.template target<QueuedCallback<Outcome>>()->hand_over(std::move(outcome));
+  if (refused) shard.call_back([dropped = std::move(refused)] {});
+}
+
 /// Returns a function, to be called once, that queues `callback(outcome)`. It moves the callback
 /// into the queue, because the callback may own the last reference to the store, which must not be
 /// destroyed inside a round.
 template <class Outcome>
 std::function<void(Outcome)> make_reply(Shard& shard, std::function<void(Outcome)> callback) {
-  if (has_own_queue(callback)) {
-    return [callback = std::move(callback)](Outcome outcome) {
-      Shard::forward(
-          [callback, outcome = std::move(outcome)]() mutable { callback(std::move(outcome)); });
+  const auto held = std::make_shared<std::function<void(Outcome)>>(std::move(callback));
+  if (has_own_queue(*held)) {
+    return [&shard, held](Outcome outcome) {
+      if (*held == nullptr) return;
+      Shard::forward([&shard, callback = std::exchange(*held, nullptr),
+                      outcome = std::move(outcome)]() mutable {
+        post_to_own_queue(shard, callback, std::move(outcome));
+      });
     };
   }
-  const auto held = std::make_shared<std::function<void(Outcome)>>(std::move(callback));
   return [&shard, held](Outcome outcome) {
     shard.call_back(
         [callback = std::exchange(*held, nullptr), outcome = std::move(outcome)]() mutable {

@@ -121,15 +121,8 @@ Status open_internal_logs(StoreCore& store, std::string_view topic, std::int32_t
     TopicPartition name{std::string(topic), partition};
     (store.find(name).exists ? present : missing).push_back(std::move(name));
   }
-  // The highest partition is created first, so that an interrupted creation leaves a gap and is not
-  // mistaken for a complete topic with fewer partitions.
-  std::vector<TopicPartition> highest;
-  if (!missing.empty()) {
-    highest.push_back(std::move(missing.back()));
-    missing.pop_back();
-  }
   std::vector<std::shared_ptr<LogCore>> loaded;
-  for (const std::vector<TopicPartition>& names : {present, highest, missing}) {
+  for (const std::vector<TopicPartition>& names : {present, missing}) {
     ONCELOG_TRY(open_all(store, names, options));
     for (const TopicPartition& name : names) {
       const std::shared_ptr<LogCore> log = store.find(name).open;
@@ -141,8 +134,10 @@ Status open_internal_logs(StoreCore& store, std::string_view topic, std::int32_t
       loaded.push_back(log);
     }
   }
-  for (const std::shared_ptr<LogCore>& log : loaded)
+  for (const std::shared_ptr<LogCore>& log : loaded) {
     log->keep_small();
+    log->set_internal_partitions(partitions);
+  }
   return {};
 }
 

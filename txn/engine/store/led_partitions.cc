@@ -101,6 +101,7 @@ void LedPartitions::load(const LedPartition& led, const MakeState& make, const D
       if (slot != nullptr) replaced = std::move(slots_.extract(found).mapped());
     } else {
       count_ = led.partition_count;
+      log->set_internal_partitions(led.partition_count);
       state->log()->set_under_min_isr(under_min_isr_.contains(led.partition));
       replaced = std::exchange(slots_[led.partition], {state, false, {done}});
     }

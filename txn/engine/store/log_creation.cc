@@ -1,9 +1,13 @@
 // The steps of creating partition directories.
 #include "txn/engine/store/log_creation.h"
 
+#include <algorithm>
 #include <bit>
 #include <functional>
+#include <map>
+#include <optional>
 #include <span>
+#include <string_view>
 
 #include "index/derived_file.h"
 #include "storage/base/assert.h"
@@ -64,43 +68,92 @@ Status place_new_directory(FileSystem& files, const DataDir& data_dir, NewDirect
   return {};
 }
 
-}  // namespace
+using NewDirectories = std::vector<NewDirectory*>;
 
-void create_partition_directories(Io& io, SharedSync& shared, DataDir& data_dir,
-                                  std::vector<NewDirectory>& directories) {
-  FileSystem& files = io.files();
-  const auto for_each = [&](const std::function<Status(NewDirectory&)>& step) {
-    for (NewDirectory& directory : directories) {
-      if (directory.status.ok()) directory.status = step(directory);
-    }
-  };
-  const auto for_all = [&](const Status& status) {
-    for_each([&](const NewDirectory&) { return status; });
-  };
+/// Runs `step` for each directory that has not failed.
+void advance_each(const NewDirectories& directories,
+                  const std::function<Status(NewDirectory&)>& step) {
+  for (NewDirectory* const directory : directories) {
+    if (directory->status.ok()) directory->status = step(*directory);
+  }
+}
 
+void advance_all(const NewDirectories& directories, const Status& status) {
+  advance_each(directories, [&](const NewDirectory&) { return status; });
+}
+
+/// Groups those that have not failed by data directory, in an order that a simulated run repeats.
+std::vector<NewDirectories> by_data_dir(const NewDirectories& directories) {
+  std::vector<NewDirectories> groups;
+  for (NewDirectory* const directory : directories) {
+    if (!directory->status.ok()) continue;
+    const auto group = std::ranges::find(
+        groups, directory->data_dir, [](const NewDirectories& one) { return one[0]->data_dir; });
+    (group == groups.end() ? groups.emplace_back() : *group).push_back(directory);
+  }
+  return groups;
+}
+
+/// Makes the contents durable under temporary names. REQUIRES: all are in one data directory.
+void stage_together(Io& io, SharedSync& shared, const NewDirectories& directories) {
+  DataDir& data_dir = *directories.front()->data_dir;
   // Checkpoints may remain of an earlier log of the same name that was not deleted completely.
-  for (const NewDirectory& directory : directories)
-    data_dir.erase(directory.name);
-  if (data_dir.dirty()) for_all(data_dir.write());
+  for (const NewDirectory* const directory : directories)
+    data_dir.erase(directory->name);
+  if (data_dir.dirty()) advance_all(directories, data_dir.write());
 
   std::optional<SharedSync::Batch> batch;
   if (SharedSync::is_worthwhile(directories.size()))
     batch = shared.begin(data_dir.path(), data_dir.device());
-  const bool shares_syncs = batch.has_value();
-  for_each([&](NewDirectory& one) { return stage_new_directory(io, data_dir, shares_syncs, one); });
-  if (shares_syncs) {
-    for_all(shared.sync(*batch));
-    for_each([&](const NewDirectory& one) {
-      return place_file(files, one.path, std::string(kPartitionMetadataFile));
-    });
-    for_all(shared.sync(*batch));
+  advance_each(directories, [&](NewDirectory& one) {
+    return stage_new_directory(io, data_dir, batch.has_value(), one);
+  });
+  if (!batch) return;
+  advance_all(directories, shared.sync(*batch));
+  advance_each(directories, [&](const NewDirectory& one) {
+    return place_file(io.files(), one.path, std::string(kPartitionMetadataFile));
+  });
+  advance_all(directories, shared.sync(*batch));
+}
+
+void place_durably(FileSystem& files, const NewDirectories& directories) {
+  for (const NewDirectories& group : by_data_dir(directories)) {
+    const DataDir& data_dir = *group.front()->data_dir;
+    advance_each(group,
+                 [&](NewDirectory& one) { return place_new_directory(files, data_dir, one); });
+    advance_all(group, files.sync_directory(data_dir.path()));
   }
-  for_each([&](NewDirectory& one) { return place_new_directory(files, data_dir, one); });
-  for_all(files.sync_directory(data_dir.path()));
+}
+
+}  // namespace
+
+void create_partition_directories(Io& io, SharedSync& shared,
+                                  std::vector<NewDirectory>& directories) {
+  NewDirectories all;
+  std::map<std::string_view, const NewDirectory*> highest_of;
+  for (NewDirectory& directory : directories) {
+    all.push_back(&directory);
+    const NewDirectory*& highest = highest_of[directory.name.topic];
+    if (highest == nullptr || highest->name.partition < directory.name.partition)
+      highest = &directory;
+  }
+  NewDirectories first;
+  NewDirectories rest;
+  for (NewDirectory* const directory : all)
+    (highest_of.at(directory->name.topic) == directory ? first : rest).push_back(directory);
+
+  for (const NewDirectories& group : by_data_dir(all))
+    stage_together(io, shared, group);
+  place_durably(io.files(), first);
+  advance_each(rest, [&](const NewDirectory& one) {
+    return one.is_replica ? Status() : highest_of.at(one.name.topic)->status;
+  });
+  place_durably(io.files(), rest);
 
   for (const NewDirectory& directory : directories) {
     if (directory.is_placed || directory.path.empty()) continue;
-    static_cast<void>(remove_partition_directory(files, directory.path));  // or at the next startup
+    // After a failure, the next startup removes it.
+    static_cast<void>(remove_partition_directory(io.files(), directory.path));
   }
 }
 

@@ -232,10 +232,9 @@ std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<Request>& w
   std::map<const DataDir*, std::size_t> log_counts = registry_.count_by_directory();
   for (Opening& opening : openings)
     opening.status = choose_directory(opening, mode, log_counts);
-  for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs()) {
-    create_all_in(*data_dir, openings);
+  create_directories(openings);
+  for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs())
     record_new_logs(*data_dir, openings);
-  }
 
   // Logs are created while the store is busy, when a syncfs has the most unrelated data to write.
   const bool shares_syncs = mode != Mode::kCreate || SharedSync::is_worthwhile(openings.size());
@@ -381,28 +380,30 @@ Status LogOpener::choose_directory(Opening& opening, Mode mode,
   return {};
 }
 
-void LogOpener::create_all_in(DataDir& data_dir, std::span<Opening> openings) const {
+/// Includes the new logs that have already failed, because one may be its topic's highest.
+void LogOpener::create_directories(std::span<Opening> openings) const {
   Clock& clock = *environment_.clock;
+  std::vector<Opening*> new_logs;
   std::vector<NewDirectory> created;
-  for (const Opening& opening : openings) {
-    if (opening.create_in != &data_dir) continue;
-    const Uuid generated = make_uuid(data_dir.path(), clock.wall_ms(), clock.monotonic_ns());
-    created.push_back(
-        {opening.name, opening.topic_id.value_or(generated),
-         options_.maintenance
-             ? std::vector<std::byte>()
-             : encode_settings(opening.settings.options, opening.settings.origin, opening.listed)});
-    created.back().awaits_bucket = !opening.is_new && opening.options.remote_storage_enable &&
-                                   opening.options.effective_visibility() != Visibility::kEmbedder;
-  }
-  if (created.empty()) return;
-  create_partition_directories(io_, *environment_.shared_sync, data_dir, created);
-  std::size_t next = 0;
   for (Opening& opening : openings) {
-    if (opening.create_in != &data_dir) continue;
-    const NewDirectory& directory = created.at(next++);
-    opening.status = directory.status;
-    if (directory.is_placed) opening.log.location = {&data_dir, directory.path};
+    if (opening.log.exists()) continue;
+    new_logs.push_back(&opening);
+    NewDirectory& directory = created.emplace_back(NewDirectory{
+        .name = opening.name, .data_dir = opening.create_in, .status = opening.status});
+    if (opening.create_in == nullptr) continue;
+    directory.topic_id = opening.topic_id.value_or(
+        make_uuid(opening.create_in->path(), clock.wall_ms(), clock.monotonic_ns()));
+    if (!options_.maintenance)
+      directory.settings =
+          encode_settings(opening.settings.options, opening.settings.origin, opening.listed);
+    directory.is_replica = opening.options.effective_visibility() == Visibility::kEmbedder;
+    directory.awaits_bucket =
+        !opening.is_new && opening.options.remote_storage_enable && !directory.is_replica;
+  }
+  create_partition_directories(io_, *environment_.shared_sync, created);
+  for (std::size_t i = 0; i < created.size(); ++i) {
+    new_logs[i]->status = created[i].status;
+    if (created[i].is_placed) new_logs[i]->log.location = {created[i].data_dir, created[i].path};
   }
 }
 
@@ -483,7 +484,7 @@ Status LogOpener::create(Opening& opening) const {
   if (const Result<FileStat> found = environment_.files->stat(location.directory); !found.ok()) {
     if (found.error().code != ErrorCode::kNotFound) return found.error();
     opening.create_in = data_dir;
-    create_all_in(*data_dir, {&opening, 1});
+    create_directories({&opening, 1});
     return opening.status;
   }
   ONCELOG_TRY(check_own_name(*environment_.files, *data_dir, opening.name));

@@ -65,7 +65,7 @@ class LogOpener {
   void record_new_logs(DataDir& data_dir, std::span<Opening> openings) const;
   Status choose_directory(Opening& opening, Mode mode,
                           std::map<const DataDir*, std::size_t>& log_counts) const;
-  void create_all_in(DataDir& data_dir, std::span<Opening> openings) const;
+  void create_directories(std::span<Opening> openings) const;
   Status check_and_load(Opening& opening) const;
   Status plan_new_log(Opening& opening) const;
   Result<bool> apply_request(Opening& opening, const LogSettings* stored, TimestampMs now_ms) const;

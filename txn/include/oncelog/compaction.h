@@ -14,6 +14,9 @@ struct CompactionOptions {
   /// Compact only if min.cleanable.dirty.ratio or max.compaction.lag.ms is exceeded. If false, a
   /// pass always runs, which also removes expired tombstones.
   bool only_if_due = false;
+  /// For __consumer_offsets and __transaction_state: remove the records that the coordinator cannot
+  /// decode, and no others. The pass covers all sealed segments, also past the last stable offset.
+  bool drop_undecodable = false;
 };
 
 struct CompactionResult {

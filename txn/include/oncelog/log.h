@@ -23,6 +23,7 @@
 
 namespace oncelog {
 
+class Log;
 class LogCore;
 class StoreCore;
 
@@ -71,6 +72,22 @@ enum class WaitOutcome : std::uint8_t { kReady, kTimedOut, kCancelled };
 /// Identifies a long poll of one log. Never 0.
 using WaitId = std::uint64_t;
 
+/// One partition of a Fetch request, for `Store::when_any`.
+struct WaitPosition {
+  std::shared_ptr<Log> log;
+  Offset offset = 0;
+  bool allows_follower = false;  ///< keep waiting although the log has resigned
+};
+
+/// Identifies a call of `Store::when_any`. Dropping it does not cancel the wait.
+struct WaitTicket {
+  std::shared_ptr<Log> log = nullptr;  ///< the first of the list
+  WaitId id = 0;                       ///< 0 if the wait ended at once
+
+  /// Ends the wait with kCancelled, unless it ends otherwise first. Does not block.
+  void cancel() const;
+};
+
 /// A partition log. Functions list their errors in addition to these common ones:
 /// - kNotOpen: the log is closed or deleted.
 /// - kIo: I/O failed. After EMFILE, ENFILE or ENOMEM, retry. After a failed write or sync, the log
@@ -94,6 +111,8 @@ class Log {
   ///
   /// Errors:
   /// - kCorruptBatch, kInvalidRecord: the batch or a record is malformed.
+  /// - kInvalidRecord: a client's record for __consumer_offsets or __transaction_state is not one
+  ///   that the topic's coordinator could load from this partition.
   /// - kUnsupportedFormat, kUnsupportedCompression: unsupported magic or codec.
   /// - kInvalidTimestamp: a timestamp is outside the configured range.
   /// - kMessageTooLarge: the batch exceeds max.message.bytes or a decoding limit.
@@ -329,6 +348,8 @@ class Log {
   ///
   /// Errors:
   /// - kPolicyViolation: cleanup.policy does not include "compact".
+  /// - kInvalidArgument: `drop_undecodable` is set for a topic that is not internal, or together
+  ///   with `only_if_due`.
   /// - kBusy: another pass or a scrub's repair is running, or a truncation or segment deletion
   ///   aborted this pass.
   /// - kDiskFull: the disk or the shared journal is full.
@@ -383,6 +404,8 @@ class Log {
 
  private:
   friend struct OptionsEditor;
+  friend class Store;
+  friend class TransactionCoordinator;
   std::shared_ptr<StoreCore> store_;  // kept alive, so calls can fail safely after a close
   std::shared_ptr<LogCore> core_;
 };

@@ -100,6 +100,7 @@ class Producer {
   /// Errors:
   /// - kInvalidTxnState: the producer is transactional and no transaction is open, or it is
   /// prepared.
+  /// - kInvalidTopic: the topic is __consumer_offsets or __transaction_state.
   Status send(const TopicPartition& partition, const RecordInput& record,
               std::function<void(Result<Offset>)> done = nullptr);
   /// As `send`, to the partition that Kafka's Java client chooses for the key. Adding partitions

@@ -321,7 +321,10 @@ class Store : public std::enable_shared_from_this<Store> {
   /// As `open_logs`, but opens each log as `open_log_with` does.
   std::vector<OpenOutcome> open_logs_with(const OpenLogOptions& options);
   /// Creates and opens logs, which share their flushes. Returns one outcome per log, in order. Each
-  /// appears atomically with its topic id, but a crash can leave any subset of them.
+  /// appears atomically with its topic id. A crash can leave only some of them, but each topic's
+  /// highest new partition is durable first, so the remains have a gap and do not pass for a
+  /// smaller topic. If that partition cannot be created, the topic's others fail with the same
+  /// error, unless they have Visibility::kEmbedder.
   ///
   /// Errors, for each log:
   /// - those of `open_log`. After kIo or kDiskFull the log may exist, empty and closed.
@@ -339,6 +342,22 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kNotFound: the log does not exist.
   /// - kNotOpen: the log or the store is not open.
   Result<std::shared_ptr<Log>> find_log(const TopicPartition& name);
+
+  /// The long poll of a Fetch request: calls `done` once, as soon as one of the offsets is readable
+  /// at `isolation`, after `timeout_ms` (negative: never), or when the ticket is cancelled. It also
+  /// ends with the first error of any log, which `Error::path` names. Whatever the outcome, fetch
+  /// from all the logs afterwards. Does not block, and is allowed in a callback.
+  ///
+  /// Errors:
+  /// - kOffsetOutOfRange: an offset is past its log's end, at the start or after a truncation.
+  /// - kNotLeader: a log has resigned, before or during the wait; see `allows_follower`.
+  /// - kNotOpen, kIo, kBusy: as for `Log::when`.
+  /// - kInvalidArgument: the list is empty, or a log is null or belongs to another store.
+  WaitTicket when_any(const std::vector<WaitPosition>& positions, Isolation isolation,
+                      std::int64_t timeout_ms, std::function<void(Result<WaitOutcome>)> done);
+  /// The blocking form. `Log::cancel_waits` on any of its logs cancels it.
+  Result<WaitOutcome> wait_any(const std::vector<WaitPosition>& positions, Isolation isolation,
+                               std::int64_t timeout_ms);
 
   /// All logs, open or not, sorted by name. Includes the logs of missing data directories.
   std::vector<LogSummary> logs() const;
@@ -482,6 +501,9 @@ class Store : public std::enable_shared_from_this<Store> {
 
  private:
   friend class StoreCore;  // gives the coordinator, offset store and clients access to `core_`
+  /// The cores of the positions' logs, which must be this store's.
+  Result<std::vector<std::shared_ptr<LogCore>>> cores_of(
+      const std::vector<WaitPosition>& positions) const;
   std::shared_ptr<StoreCore> core_;
 };
 

@@ -1,12 +1,12 @@
 // The transaction coordinator: atomic writes to several partitions, and producer fencing.
 //
 //   1. init_producer    assigns a producer id and epoch, and aborts a transaction left open
-//   2. begin_write      once per partition: adds it to the transaction and returns a guard
-//   3. Log::append      with that guard
+//   2. add_partitions   only with transaction version 1
+//   3. produce          verifies a client's batch with `begin_write`, and appends it with the guard
 //   4. end              stores the decision durably, then writes a marker to every partition
 //
-// In a cluster, the partition's leader performs step 2 in two halves: `Log::start_verification` on
-// its own log, and then `verify` (version 1) or `add_partitions` (version 2) on the coordinator.
+// In a cluster, the partition's leader performs step 3 itself: `Log::start_verification` on its own
+// log, `verify` (version 1) or `add_partitions` (version 2) on the coordinator, and `Log::append`.
 #pragma once
 
 #include <cstddef>
@@ -58,7 +58,8 @@ struct InitProducer {
   std::optional<std::string> transactional_id = {};
   std::int32_t timeout_ms = 60'000;  ///< after which an open transaction is aborted
   /// The caller's identity when it recovers from an error. The call is fenced if another producer
-  /// has taken the transactional id since.
+  /// has taken the transactional id since. {-1, -1}, which a new producer sends, is the same as
+  /// unset.
   std::optional<ProducerIdentity> expected = {};
 };
 
@@ -68,8 +69,30 @@ struct TransactionalProducer {
   ProducerIdentity identity = {};
   /// 2: each transaction has a new epoch, so a delayed request cannot affect the next transaction.
   /// 1: the older protocol, which keeps the epoch.
+  /// A broker must set it for each request, with `transaction_version_of`.
   int transaction_version = 2;
 };
+
+/// The Kafka requests whose version selects the transaction version. AddPartitionsToTxn and
+/// AddOffsetsToTxn from a client always mean version 1.
+enum class TransactionRequest : std::uint8_t { kProduce, kTxnOffsetCommit, kEndTxn };
+
+/// 2 from Produce 12, TxnOffsetCommit 5 and EndTxn 5, and otherwise 1.
+constexpr int transaction_version_of(TransactionRequest request, std::int16_t api_version) {
+  return api_version >= (request == TransactionRequest::kProduce ? 12 : 5) ? 2 : 1;
+}
+
+/// The fields of a Produce request that apply to all its batches.
+struct ProduceOptions {
+  std::int16_t api_version = -1;  ///< of the request; must be set
+  std::optional<std::string> transactional_id = {};
+  std::optional<Durability> durability = {};  ///< as in AppendOptions
+};
+
+/// Replaces an error of a transaction's verification or of an append with the one that Kafka
+/// returns to a Produce request of `api_version`, so that the client retries, aborts or gives up.
+/// `TransactionCoordinator::produce` applies it.
+ErrorCode produce_error_of(ErrorCode code, std::int16_t api_version) noexcept;
 
 struct EndTransaction {
   bool commit = true;
@@ -166,6 +189,7 @@ class TransactionCoordinator {
   /// Errors:
   /// - kInvalidTransactionTimeout: `timeout_ms` is not in 1..timeout_max_ms.
   /// - kCoordinatorLoading: no producer id can be allocated now.
+  /// - kInvalidArgument: only one of the id and the epoch in `expected` is -1.
   void init_producer(const InitProducer& request,
                      std::function<void(Result<ProducerIdentity>)> done);
   Result<ProducerIdentity> init_producer(const InitProducer& request);
@@ -199,6 +223,24 @@ class TransactionCoordinator {
                    Sequence first_sequence, std::function<void(Result<VerificationToken>)> done);
   Result<VerificationToken> begin_write(const TransactionalProducer& producer,
                                         const TopicPartition& partition, Sequence first_sequence);
+  /// Handles one partition of a Produce request on a broker without replication: verifies a
+  /// transactional batch as `begin_write` does, and appends it. Other batches are only appended,
+  /// and the message sets of versions 0 to 2 are converted first. A producer's batches are appended
+  /// in the order of the calls. Validation runs on the calling thread.
+  /// Errors, for which `kafka_error_of` gives the code of the response:
+  /// - kInvalidTopic: the log belongs to __consumer_offsets or __transaction_state.
+  /// - kUnsupportedCompression: zstd needs version 7.
+  /// - kInvalidProducerEpoch: the producer is fenced.
+  /// - kInvalidTxnState: the batch is transactional, but the request has no transactional id. Or
+  ///   the partition was not added to the transaction, which from version 11 is
+  ///   kTransactionAbortable.
+  /// - kNotEnoughReplicas: the coordinator is unavailable; retry. Or the previous transaction is
+  ///   still completing, which from version 12 is kConcurrentTransactions.
+  /// - kInvalidArgument: `api_version` is unset or too low for a transactional id, the log belongs
+  ///   to another store, or the coordinator has `CoordinatorOptions::cluster`.
+  /// - kInvalidProducerIdMapping, and those of Log::append.
+  void produce(Log& log, Buffer batch, const ProduceOptions& options, AppendCallback done);
+  Result<AppendResult> produce(Log& log, Buffer batch, const ProduceOptions& options);
   /// Checks that a version 1 producer has added the partitions to its open transaction.
   /// Errors:
   /// - kTransactionAbortable: a partition was not added.

@@ -272,9 +272,10 @@ void txn_offset_commit(CoordinatorServices& broker, const RequestContext& contex
   if (!partition || !partition->log)
     return answer(reply, early.answers, KafkaError::kNotCoordinator);
   // From version 5 the commit itself adds the offsets partition to the transaction.
-  broker.coordination().begin_writes(broker.loop(), request.transactional_id,
-                                     context.version >= 5 ? 2 : 1,
-                                     {{*log, partition->log, producer, 0}}, verified);
+  broker.coordination().begin_writes(
+      broker.loop(), request.transactional_id,
+      transaction_version_of(TransactionRequest::kTxnOffsetCommit, context.version),
+      {{*log, partition->log, producer, 0}}, verified);
 }
 
 void offset_fetch(CoordinatorServices& broker, const RequestContext&, OffsetFetchRequest request,

@@ -41,7 +41,7 @@ void init_producer_id(CoordinatorServices& broker, const RequestContext& context
   InitProducer wanted;
   wanted.transactional_id = std::move(request.transactional_id);
   wanted.timeout_ms = request.timeout_ms;
-  if (request.producer.id != kNoProducerId) wanted.expected = request.producer;
+  wanted.expected = request.producer;
   const bool is_half_given =
       (request.producer.id == kNoProducerId) != (request.producer.epoch == kNoProducerEpoch);
   if (is_half_given || (wanted.transactional_id && wanted.transactional_id->empty())) {
@@ -101,9 +101,9 @@ void add_offsets_to_txn(CoordinatorServices& broker, const RequestContext& conte
 void end_txn(CoordinatorServices& broker, const RequestContext& context, EndTxnRequest request,
              Reply<EndTxnResponse> reply) {
   constexpr std::int16_t kFencedFrom = 2;
-  constexpr std::int16_t kNewEpochFrom = 5;
   TransactionalProducer producer = producer_of(request);
-  if (context.version >= kNewEpochFrom) producer.transaction_version = 2;
+  producer.transaction_version =
+      transaction_version_of(TransactionRequest::kEndTxn, context.version);
   const auto decided = [&broker, context, reply](const Result<TransactionEnd>& end) {
     EndTxnResponse response;
     response.error = for_version(coordinator_error(broker, end.status()), context, kFencedFrom);

@@ -8,7 +8,6 @@
 //
 // THREADS  the connection's loop. Codecs run on workers.
 #include <algorithm>
-#include <array>
 #include <map>
 #include <memory>
 #include <optional>
@@ -18,6 +17,7 @@
 
 #include "oncelog/message_set.h"
 #include "oncelog/record_batch.h"
+#include "oncelog/transaction_coordinator.h"
 
 #include "tools/broker/handlers/records/handlers.h"
 #include "tools/broker/handlers/records/record_errors.h"
@@ -36,23 +36,13 @@ namespace {
 constexpr std::int16_t kProduceBatchesFrom = 3;
 constexpr std::int16_t kProduceZstdFrom = 7;
 constexpr std::int16_t kProduceRecordErrorsFrom = 8;
-constexpr std::int16_t kProduceAbortableFrom = 11;
-constexpr std::int16_t kProduceTransactionsV2From = 12;
 
 /// Per response. A small compressed batch can hold millions of invalid records.
 constexpr std::size_t kRecordErrorsMax = 10'000;
 
-/// Maps coordinator errors to ones that make a client of this version retry, abort or give up.
-KafkaError produce_error(const Partition& partition, const Error& error, std::int16_t version) {
-  constexpr std::array kRetriable{ErrorCode::kCoordinatorLoading,
-                                  ErrorCode::kCoordinatorNotAvailable, ErrorCode::kNotCoordinator};
-  if (error.code == ErrorCode::kProducerFenced) return KafkaError::kInvalidProducerEpoch;
-  if (error.code == ErrorCode::kTransactionAbortable && version < kProduceAbortableFrom)
-    return KafkaError::kInvalidTxnState;
-  if (error.code == ErrorCode::kConcurrentTransactions && version < kProduceTransactionsV2From)
-    return KafkaError::kNotEnoughReplicas;
-  return std::ranges::count(kRetriable, error.code) > 0 ? KafkaError::kNotEnoughReplicas
-                                                        : log_error(partition, error);
+KafkaError produce_error(const Partition& partition, Error error, std::int16_t version) {
+  error.code = produce_error_of(error.code, version);
+  return log_error(partition, error);
 }
 
 /// The message for an error that depends only on the partition's state.
@@ -201,9 +191,10 @@ void ProduceCall::verify_all() {
     }
     self->append_all();
   };
-  broker_.coordination().begin_writes(loop_, request_.transactional_id.value_or(""),
-                                      context_.version >= kProduceTransactionsV2From ? 2 : 1,
-                                      std::move(writes), std::move(done));
+  broker_.coordination().begin_writes(
+      loop_, request_.transactional_id.value_or(""),
+      transaction_version_of(TransactionRequest::kProduce, context_.version), std::move(writes),
+      std::move(done));
 }
 
 /// Legacy messages are copied into a batch, and may be compressed.
