@@ -33,10 +33,15 @@ target_link_libraries(oncelog_readme_tests PRIVATE oncelog_sim)
 target_compile_definitions(oncelog_readme_tests PRIVATE
   ONCELOG_README_LEDGER="$<TARGET_FILE:oncelog_readme_ledger>")
 add_dependencies(oncelog_readme_tests oncelog_readme_ledger)
-# The installation tests build this example. The target gives the linter its flags.
+# The installation tests build these examples. The targets give the linter their flags.
 add_executable(oncelog_simulator_example EXCLUDE_FROM_ALL
   ${PROJECT_SOURCE_DIR}/docs/examples/simulator.cc)
 target_link_libraries(oncelog_simulator_example PRIVATE oncelog_sim oncelog oncelog_build_flags)
+set(single_dir ${PROJECT_SOURCE_DIR}/docs/examples/single_broker)
+add_executable(oncelog_single_broker_example EXCLUDE_FROM_ALL
+  ${single_dir}/coordinators.cc ${single_dir}/main.cc ${single_dir}/records.cc)
+target_include_directories(oncelog_single_broker_example PRIVATE ${single_dir})
+target_link_libraries(oncelog_single_broker_example PRIVATE oncelog oncelog_build_flags)
 if(ONCELOG_BUILD_TOOLS)
   target_compile_definitions(oncelog_readme_tests PRIVATE
     ONCELOG_PROGRAM="$<TARGET_FILE:oncelog_program>")

@@ -70,10 +70,11 @@ TEST_F(Manual, ReplicationExampleDivergesAndReconciles) {
 }
 
 TEST_F(Manual, BrokerGuideQuotesOnlyCompiledCode) {
-  std::string compiled = text_of("docs/examples/coordinator.cc");
-  for (const auto& file :
-       std::filesystem::directory_iterator(repository() / "docs/examples/broker"))
-    compiled += text_of(file.path());
+  std::string compiled;
+  for (const char* const example : {"docs/examples/single_broker", "docs/examples/broker"}) {
+    for (const auto& file : std::filesystem::directory_iterator(repository() / example))
+      compiled += text_of(file.path());
+  }
   const auto snippets = all_between(text_of("docs/guides/building-a-broker.md"), "```cpp\n", "```");
 
   ASSERT_FALSE(snippets.empty());

@@ -16,6 +16,10 @@ endfunction()
 oncelog_add_install_test(AnOutsiderBuildsAgainstThePackage consumer/check.sh)
 oncelog_add_install_test(TheExamplesBuildAndRun with_prefix.sh dev ./examples.sh c epoll)
 oncelog_add_install_test(TheOutboxExampleStaysExactUnderKills with_prefix.sh dev ./examples.sh outbox)
+oncelog_add_install_test(TheExampleBrokerKeepsTransactionsExactUnderKills with_prefix.sh dev
+  ./single_broker/check.sh)
+set_tests_properties(Install.TheExampleBrokerKeepsTransactionsExactUnderKills PROPERTIES
+  SKIP_RETURN_CODE 77)
 oncelog_add_install_test(ProgramsUseEveryNewCall with_prefix.sh dev ./calls/check.sh)
 oncelog_add_install_test(AnOldCompilerIsRefused requirements.sh old_compiler)
 oncelog_add_install_test(BuildJobsFitTheMemoryLimit requirements.sh memory_limit)

@@ -85,7 +85,9 @@ Status become_leader(const Broker& broker, Log& log, LeaderEpoch epoch, bool may
 
 Status become_follower(const Broker& broker, Log& log) {
   stop_coordinating(broker, log.name());
-  return log.resign_leadership();
+  Status resigned = log.resign_leadership();
+  log.cancel_waits();  // so that waiting fetches find the new leader
+  return resigned;
 }
 
 Status reconfigure(Log& log, const TopicConfig& changes) {

@@ -53,14 +53,16 @@ Result<Offset> send_batches(Log& log, Offset offset, std::int64_t wait_ms, int s
                                 .isolation = Isolation::kReadCommitted,
                                 .file_ranges_only = true,
                                 .range_check = oncelog::RangeCheck::kWhenInDoubt};
-  ONCELOG_TRY(log.wait(offset, request.isolation, wait_ms));
   for (oncelog::FetchBuffer buffer;;) {
     ONCELOG_TRY_ASSIGN(const oncelog::FetchPage page, log.fetch(request, buffer));
     for (const oncelog::FileRange& range : page.file_ranges())
       ONCELOG_TRY(send_range(socket, range));  // from the disk, with sendfile
     for (const oncelog::RecordBatchView& batch : page.batches())
       ONCELOG_TRY(send_bytes(socket, batch.bytes()));  // from the bucket
-    if (page.bytes > 0 || page.next_offset <= request.offset) return page.next_offset;
+    const bool is_at_end = page.next_offset <= request.offset;
+    if (page.bytes > 0 || (is_at_end && wait_ms == 0)) return page.next_offset;
+    if (is_at_end)
+      ONCELOG_TRY(log.wait(request.offset, request.isolation, std::exchange(wait_ms, 0)));
     request.offset = page.next_offset;  // skips a gap in the offsets
   }
 }

@@ -1,0 +1,89 @@
+// A single-node broker for Kafka's clients. docs/guides/building-a-broker.md explains it.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <oncelog/oncelog.h>
+
+#include "wire.h"
+
+namespace example {
+
+using oncelog::Result, oncelog::Status, oncelog::TopicPartition;
+
+/// Shared by all connections. The library is thread-safe, and the rest is constant.
+struct Broker {
+  oncelog::Backend backend;
+  std::map<std::string, std::int32_t> partition_counts;
+  std::int32_t port = 0;
+};
+
+/// One request. Its handler reads the body from `in`, and writes that of the response to `out`.
+struct Call {
+  const Broker& broker;
+  std::shared_ptr<std::vector<std::byte>> memory;  ///< of the request
+  Reader in;
+  Writer out = {};
+  std::int16_t version = 0;
+  bool responds = true;
+};
+
+/// The error code for a response. Most of the versions served here predate PRODUCER_FENCED.
+inline std::int16_t code_of(const Status& status) {
+  if (status.ok()) return 0;
+  const oncelog::ErrorCode code = status.error().code;
+  const bool is_fenced = code == oncelog::ErrorCode::kProducerFenced;
+  return kafka_error_of(is_fenced ? oncelog::ErrorCode::kInvalidProducerEpoch : code);
+}
+
+/// Reads an array of topics, each with an array of partitions, and writes the same arrays to `out`.
+/// `handle` reads and writes the fields that follow a partition's number, without tagged fields.
+template <class Handle>
+void for_each_partition(Reader& in, Writer& out, const Handle& handle) {
+  const std::int64_t topics = std::max<std::int64_t>(in.length(), 0);
+  out.length(topics);
+  for (std::int64_t i = 0; i < topics; ++i) {
+    TopicPartition name{in.string(), 0};
+    const std::int64_t partitions = std::max<std::int64_t>(in.length(), 0);
+    out.string(name.topic).length(partitions);
+    for (std::int64_t j = 0; j < partitions; ++j) {
+      name.partition = in.int32();
+      out.int32(name.partition);
+      handle(name);
+      out.tags();
+    }
+    in.tags();
+    out.tags();
+  }
+}
+
+/// The first pass over a request whose response depends on all its partitions. It writes nothing,
+/// and returns a reader for the second pass.
+template <class Handle>
+Reader collect_partitions(Reader& in, const Handle& handle) {
+  const Reader start = in;
+  Writer unused;
+  for_each_partition(in, unused, handle);
+  return start;
+}
+
+// records.cc
+void produce(Call& call);
+void fetch(Call& call);
+void list_offsets(Call& call);
+
+// coordinators.cc
+void init_producer_id(Call& call);
+void add_partitions_to_txn(Call& call);
+void add_offsets_to_txn(Call& call);
+void end_txn(Call& call);
+void offset_commit(Call& call);
+void txn_offset_commit(Call& call);
+void offset_fetch(Call& call);
+
+}  // namespace example
