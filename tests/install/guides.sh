@@ -38,8 +38,9 @@ documented_settings() {
   grep -oP '^\| \x60\K[a-z.]+' "$bindings/rust/src/settings.md"
 }
 
+# Without the session on a fixed port; single_broker/check.sh runs that broker.
 guide_broker() {
-  commands building-a-broker.md | follow | tail -n 1 | diff - <(echo paid)
+  commands building-a-broker.md | grep -vE '^(\./my_broker|kill)|kcat' | follow | grep -x paid >/dev/null
 }
 
 # guide_latency [SED-SCRIPT]: without `bench slow-disk`, which needs root and has its own tests.
@@ -59,7 +60,7 @@ guide_rust() {
   target/debug/billing | diff - <(echo 'invoice for order 1')
   expect_self_contained target/debug/billing
   cp -r "$bindings/rust/tests" .
-  timeout 1200 cargo test --test api --test asynchronous
+  timeout 1200 cargo test --test api --test asynchronous --test broker
   cargo test --doc -p oncelog
   sed -nE 's/^ *(\w+) = (-?[0-9]+),$/\U\1=\2/p' "$bindings/rust/src/error.rs" | diff - <(error_codes)
   comm -23 <(documented_settings | sort -u) \

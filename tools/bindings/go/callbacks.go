@@ -34,3 +34,20 @@ func oncelogGoDone(context C.uintptr_t, err *C.oncelog_error) {
 	done.Value().(chan error) <- copyError(err)
 	done.Delete()
 }
+
+//export oncelogGoProduced
+func oncelogGoProduced(context C.uintptr_t, err *C.oncelog_error, result *C.oncelog_append_result) {
+	ended := outcome[Produced]{err: copyError(err)}
+	if result != nil {
+		ended.value = Produced{appendedFrom(result), int64(result.log_start), int64(result.log_append_time_ms)}
+	}
+	done := cgo.Handle(context)
+	done.Value().(chan outcome[Produced]) <- ended
+	done.Delete()
+}
+
+//export oncelogGoOffset
+func oncelogGoOffset(context C.uintptr_t, offset *C.oncelog_group_offset) {
+	offsets := cgo.Handle(context).Value().(*[]GroupOffset)
+	*offsets = append(*offsets, groupOffsetFrom(offset))
+}

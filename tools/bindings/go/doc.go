@@ -3,10 +3,13 @@
 //
 // Open a [Backend], and use a [Producer] and a [Consumer]. To append and fetch on a [Log], a
 // [Store] is enough.
+// A broker serves Kafka's clients with the requests of a [Coordinator] and an [OffsetStore],
+// [Log.FetchBatches] and [Store.WaitAny].
 // [Settings] lists the settings, and [Code] the errors.
 //
-// All methods are safe for concurrent use. Returned records are copies, and arguments are not
-// retained. Close returns when everything is released, also when it is repeated or called
+// All methods are safe for concurrent use. Returned records are copies, unlike the batches of a
+// [BatchPage], and arguments are not retained.
+// Close returns when everything is released, also when it is repeated or called
 // concurrently. Other calls after it fail with [ErrNotOpen].
 //
 // # Contexts

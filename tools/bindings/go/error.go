@@ -4,6 +4,8 @@ package oncelog
 import "C"
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"syscall"
 )
@@ -99,6 +101,10 @@ const (
 	ErrRemoteUnavailable Code = C.ONCELOG_ERR_REMOTE_UNAVAILABLE
 	// An object in the bucket is missing or wrong, or its manifest contradicts the log.
 	ErrRemoteCorrupt Code = C.ONCELOG_ERR_REMOTE_CORRUPT
+	// A producer cannot write to __consumer_offsets or __transaction_state.
+	ErrInvalidTopic Code = C.ONCELOG_ERR_INVALID_TOPIC
+	// The transaction of a Produce request cannot be verified now. Retry.
+	ErrNotEnoughReplicas Code = C.ONCELOG_ERR_NOT_ENOUGH_REPLICAS
 )
 
 var codeNames = map[Code]string{
@@ -145,6 +151,8 @@ var codeNames = map[Code]string{
 	ErrNotLeader:                 "not leader",
 	ErrRemoteUnavailable:         "bucket unavailable",
 	ErrRemoteCorrupt:             "corrupt data in the bucket",
+	ErrInvalidTopic:              "invalid topic",
+	ErrNotEnoughReplicas:         "not enough replicas",
 }
 
 // Error returns the code's name, as in "oncelog: disk full".
@@ -163,6 +171,28 @@ type Error struct {
 	Offset   int64         // of the record, or -1; after a gap or data loss, where to resume
 	Path     string        // the file, directory or partition concerned, or ""
 	Position int64         // in that file, or -1
+
+	kafkaCode int16 // 0 unless the library made the error
+}
+
+// KafkaCode returns the closest error code of the Kafka protocol, for a response. It is 0 for nil,
+// REQUEST_TIMED_OUT if a context has ended, and UNKNOWN_SERVER_ERROR for other packages' errors.
+func KafkaCode(err error) int16 {
+	const unknownServerError, notLeaderOrFollower, requestTimedOut, invalidRequest = -1, 6, 7, 42
+	var failure *Error
+	switch {
+	case err == nil:
+		return 0
+	case errors.As(err, &failure) && failure.kafkaCode != 0:
+		return failure.kafkaCode
+	case errors.Is(err, ErrNotOpen):
+		return notLeaderOrFollower
+	case errors.Is(err, ErrInvalidArgument):
+		return invalidRequest
+	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
+		return requestTimedOut
+	}
+	return unknownServerError
 }
 
 func (e *Error) Error() string { return "oncelog: " + e.Message }
@@ -193,6 +223,8 @@ func copyError(raw *C.oncelog_error) error {
 		Offset:   int64(C.oncelog_error_offset(raw)),
 		Path:     C.GoString(C.oncelog_error_path(raw)),
 		Position: int64(C.oncelog_error_position(raw)),
+
+		kafkaCode: int16(C.oncelog_error_kafka_code(raw)),
 	}
 }
 

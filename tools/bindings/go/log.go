@@ -62,7 +62,7 @@ func (l *Log) AppendContext(ctx context.Context, batch Appendable) (Appended, er
 	}
 	select {
 	case outcome := <-l.AppendAsync(batch):
-		if !errors.Is(outcome.Err, ErrBusy) {
+		if _, isConsumed := batch.(*ReceivedBatch); isConsumed || !errors.Is(outcome.Err, ErrBusy) {
 			return outcome.Appended, outcome.Err
 		}
 	case <-ctx.Done():

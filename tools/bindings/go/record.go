@@ -166,7 +166,25 @@ type Batch struct {
 // EncodedBatch is a batch in Kafka's format, as in a Produce request. The append validates it.
 type EncodedBatch []byte
 
-// Appendable is a [Batch] or an [EncodedBatch].
+// TransactionalBatch is a batch of a transaction, as a client sends it to [Coordinator.Produce].
+type TransactionalBatch struct {
+	Records  []Record
+	Codec    Codec
+	Sequence Sequence
+}
+
+func (b TransactionalBatch) plain() Batch { return Batch{b.Records, b.Codec, &b.Sequence} }
+
+func (b TransactionalBatch) clone() Appendable {
+	b.Records = b.plain().clone().(Batch).Records
+	return b
+}
+
+func (b TransactionalBatch) encode(buffer **C.oncelog_buffer) error {
+	return b.plain().encodeAs(C.ONCELOG_BATCH_TRANSACTIONAL, buffer)
+}
+
+// Appendable is a [Batch], a [TransactionalBatch], an [EncodedBatch] or a [ReceivedBatch].
 type Appendable interface {
 	encode(buffer **C.oncelog_buffer) error
 	clone() Appendable
@@ -187,9 +205,14 @@ func (b Batch) clone() Appendable {
 func (b EncodedBatch) clone() Appendable { return EncodedBatch(cloneBytes(b)) }
 
 func (b Batch) encode(buffer **C.oncelog_buffer) error {
+	return b.encodeAs(C.ONCELOG_BATCH_IDEMPOTENT, buffer)
+}
+
+// encodeAs applies flags if there is a sequence.
+func (b Batch) encodeAs(flags C.uint32_t, buffer **C.oncelog_buffer) error {
 	options := C.oncelog_batch_options{struct_size: C.sizeof_oncelog_batch_options, codec: C.int32_t(b.Codec)}
 	if b.Sequence != nil {
-		options.flags = C.ONCELOG_BATCH_IDEMPOTENT
+		options.flags = flags
 		options.producer_id = C.int64_t(b.Sequence.ProducerID)
 		options.producer_epoch = C.int32_t(b.Sequence.ProducerEpoch)
 		options.base_sequence = C.int32_t(b.Sequence.Base)

@@ -17,23 +17,29 @@ pub struct Appended {
     pub duplicate: bool,
     /// The batch was synced before the acknowledgement.
     pub durable: bool,
+    /// The time that the log assigned, if it uses `LogAppendTime`.
+    pub log_append_time_ms: Option<i64>,
+    /// The log start offset, for a Produce response.
+    pub log_start: i64,
 }
 
 impl Appended {
-    fn from_raw(raw: &ffi::AppendResult) -> Self {
+    pub(crate) fn from_raw(raw: &ffi::AppendResult) -> Self {
         Self {
             first_offset: raw.first_offset,
             last_offset: raw.last_offset,
             duplicate: raw.duplicate != 0,
             durable: raw.durable != 0,
+            log_append_time_ms: Some(raw.log_append_time_ms).filter(|&time| time >= 0),
+            log_start: raw.log_start,
         }
     }
 }
 
-/// The outcome of [`Log::append_async`], for any executor. Dropping it does not cancel the append.
+/// The outcome of an asynchronous append, for any executor. Dropping it does not cancel the append.
 #[derive(Debug)]
 #[must_use = "an append is acknowledged only when its future succeeds"]
-pub struct PendingAppend(Pending<Result<Appended>>);
+pub struct PendingAppend(pub(crate) Pending<Result<Appended>>);
 
 impl Future for PendingAppend {
     type Output = Result<Appended>;
@@ -43,7 +49,7 @@ impl Future for PendingAppend {
     }
 }
 
-unsafe extern "C" fn on_append(
+pub(crate) unsafe extern "C" fn on_append(
     context: *mut c_void,
     error: *const ffi::Error,
     result: *const ffi::AppendResult,

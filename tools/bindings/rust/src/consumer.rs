@@ -12,7 +12,7 @@ use std::{ffi::CStr, ptr, time::Duration};
 #[derive(Clone, Debug)]
 pub struct OffsetStore {
     handle: Arc<Handle<ffi::Offsets>>,
-    _store: Arc<OpenStore>,
+    pub(crate) store: Arc<OpenStore>,
 }
 
 impl OffsetStore {
@@ -27,7 +27,7 @@ impl OffsetStore {
     }
 
     pub(crate) fn new(handle: Handle<ffi::Offsets>, store: Arc<OpenStore>) -> Self {
-        Self { handle: Arc::new(handle), _store: store }
+        Self { handle: Arc::new(handle), store }
     }
 
     pub(crate) fn raw(offsets: Option<&Self>) -> *mut ffi::Offsets {

@@ -113,6 +113,10 @@ error_kinds! {
     RemoteUnavailable = 40,
     /// An object in the bucket is missing or wrong, or its manifest contradicts the log.
     RemoteCorrupt = 41,
+    /// A producer cannot write to `__consumer_offsets` or `__transaction_state`.
+    InvalidTopic = 42,
+    /// The transaction of a Produce request cannot be verified now. Retry.
+    NotEnoughReplicas = 43,
 }
 
 /// A failed call. It displays as one line with the cause and the values involved.
@@ -129,17 +133,31 @@ pub struct Error {
     /// The byte position in that file.
     pub position: Option<i64>,
     message: String,
+    kafka_code: i16,
 }
 
+const INVALID_REQUEST: i16 = 42;
+const KAFKA_STORAGE_ERROR: i16 = 56;
+
 impl Error {
+    /// The closest error code of the Kafka protocol, for a response.
+    pub fn kafka_code(&self) -> i16 {
+        self.kafka_code
+    }
+
     pub(crate) fn invalid(message: String) -> Self {
-        let kind = ErrorKind::InvalidArgument;
-        Self { kind, errno: None, offset: None, path: None, position: None, message }
+        let (kind, kafka_code) = (ErrorKind::InvalidArgument, INVALID_REQUEST);
+        Self { kind, errno: None, offset: None, path: None, position: None, message, kafka_code }
     }
 
     pub(crate) fn io(action: &str, cause: &io::Error) -> Self {
         let message = format!("{action}: {cause}");
-        Self { kind: ErrorKind::Io, errno: cause.raw_os_error(), ..Self::invalid(message) }
+        Self {
+            kind: ErrorKind::Io,
+            errno: cause.raw_os_error(),
+            kafka_code: KAFKA_STORAGE_ERROR,
+            ..Self::invalid(message)
+        }
     }
 
     /// # Safety
@@ -153,6 +171,7 @@ impl Error {
                 path: Some(owned_string(ffi::oncelog_error_path(error))).filter(|p| !p.is_empty()),
                 position: Some(ffi::oncelog_error_position(error)).filter(|&at| at >= 0),
                 message: owned_string(ffi::oncelog_error_message(error)),
+                kafka_code: ffi::oncelog_error_kafka_code(error) as i16,
             }
         }
     }

@@ -30,7 +30,7 @@ pub struct FetchRequest {
 
 /// Memory that fetches reuse.
 #[derive(Debug)]
-pub struct FetchBuffer(Exclusive<ffi::Page>);
+pub struct FetchBuffer(pub(crate) Exclusive<ffi::Page>);
 
 impl FetchBuffer {
     /// An empty buffer.
@@ -132,9 +132,9 @@ impl Log {
 }
 
 /// Cancels a long poll when it is dropped, unless `id` is 0.
-struct Wait<'a> {
-    log: &'a Log,
-    id: u64,
+pub(crate) struct Wait<'a> {
+    pub log: &'a Log,
+    pub id: u64,
 }
 
 impl Drop for Wait<'_> {

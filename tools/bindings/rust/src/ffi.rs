@@ -4,7 +4,15 @@ use std::os::raw::{c_char, c_void};
 use std::{mem, ptr, slice};
 
 pub const APPEND_VALIDATE_IN_BACKGROUND: u32 = 4;
+pub const APPEND_DURABLE: u32 = 1;
 pub const BATCH_IDEMPOTENT: u32 = 1;
+pub const BATCH_TRANSACTIONAL: u32 = 2;
+pub const FETCH_STRICT_SIZE: u32 = 1;
+pub const ABORT: i32 = 1;
+pub const COMMIT: i32 = 2;
+pub const COMMIT_ALLOW_NEGATIVE: i64 = 1;
+pub const OFFSET_HAS_LEADER_EPOCH: u32 = 1;
+pub const OFFSET_PENDING: u32 = 2;
 pub const WAIT_READY: i32 = 0;
 pub const SEEK_LATEST: i64 = -1;
 pub const SEEK_EARLIEST: i64 = -2;
@@ -30,6 +38,79 @@ macro_rules! sized {
 }
 sized!(AppendOptions AppendResult BatchOptions FetchRequest FetchResult Record Watermarks);
 sized!(BackendOptions Topic);
+sized!(Batch GroupOffset Identity OffsetCommit ProduceOptions WaitPosition WaitRequest);
+
+#[repr(C)]
+pub struct Batch {
+    pub struct_size: usize,
+    pub bytes: Bytes,
+    pub base_offset: i64,
+    pub last_offset: i64,
+    pub max_timestamp_ms: i64,
+    pub producer_id: i64,
+    pub producer_epoch: i32,
+    pub base_sequence: i32,
+    pub leader_epoch: i32,
+    pub record_count: i32,
+    pub codec: i32,
+    pub flags: u32,
+}
+
+#[repr(C)]
+pub struct GroupOffset {
+    pub struct_size: usize,
+    pub name: Partition,
+    pub offset: i64,
+    pub flags: u32,
+    pub leader_epoch: i32,
+    pub metadata: Bytes,
+    pub commit_ms: i64,
+    pub expire_ms: i64,
+}
+
+#[repr(C)]
+pub struct Identity {
+    pub struct_size: usize,
+    pub producer_id: i64,
+    pub producer_epoch: i32,
+    pub transaction_version: i32,
+}
+
+#[repr(C)]
+pub struct OffsetCommit {
+    pub struct_size: usize,
+    pub group: *const c_char,
+    pub offsets: *const GroupOffset,
+    pub offset_count: usize,
+    pub identity: *const Identity,
+    pub guard: i64,
+    pub flags: i64,
+}
+
+#[repr(C)]
+pub struct ProduceOptions {
+    pub struct_size: usize,
+    pub transactional_id: *const c_char,
+    pub api_version: i32,
+    pub flags: u32,
+}
+
+#[repr(C)]
+pub struct WaitPosition {
+    pub struct_size: usize,
+    pub log: *mut Log,
+    pub offset: i64,
+    pub flags: i64,
+}
+
+#[repr(C)]
+pub struct WaitRequest {
+    pub struct_size: usize,
+    pub positions: *const WaitPosition,
+    pub position_count: usize,
+    pub isolation: i64,
+    pub timeout_ms: i64,
+}
 
 #[repr(C)]
 pub struct AppendOptions {
@@ -168,6 +249,7 @@ impl Bytes {
 
 pub type Listener = unsafe extern "C" fn(*mut c_void, i32, *const c_char, i32, *const c_char);
 type LogVisitor = unsafe extern "C" fn(*mut c_void, *const c_char, i32);
+type OffsetVisitor = unsafe extern "C" fn(*mut c_void, *const GroupOffset);
 type AppendCallback = unsafe extern "C" fn(*mut c_void, *const Error, *const AppendResult);
 type StatusCallback = unsafe extern "C" fn(*mut c_void, *const Error);
 type ValueCallback = unsafe extern "C" fn(*mut c_void, *const Error, i64);
@@ -187,6 +269,13 @@ extern "C" {
         store: *mut *mut Store,
         offsets: *mut *mut Offsets,
         coordinator: *mut *mut Coordinator,
+    ) -> *mut Error;
+    pub fn oncelog_buffer_adopt(
+        data: *mut c_void,
+        size: usize,
+        release: unsafe extern "C" fn(*mut c_void),
+        context: *mut c_void,
+        buffer: *mut *mut Buffer,
     ) -> *mut Error;
     pub fn oncelog_buffer_bytes(buffer: *const Buffer, bytes: *mut Bytes) -> *mut Error;
     pub fn oncelog_buffer_copy(
@@ -278,16 +367,66 @@ extern "C" {
         context: *mut c_void,
     ) -> *mut Error;
     pub fn oncelog_consumer_wake_up(consumer: *mut Consumer) -> *mut Error;
+    pub fn oncelog_coordinator_add_offsets(
+        coordinator: *mut Coordinator,
+        transactional_id: *const c_char,
+        identity: *const Identity,
+        group: *const c_char,
+    ) -> *mut Error;
+    pub fn oncelog_coordinator_add_partitions(
+        coordinator: *mut Coordinator,
+        transactional_id: *const c_char,
+        identity: *const Identity,
+        names: *const Partition,
+        count: usize,
+    ) -> *mut Error;
     pub fn oncelog_coordinator_close(coordinator: *mut Coordinator) -> *mut Error;
+    pub fn oncelog_coordinator_end(
+        coordinator: *mut Coordinator,
+        transactional_id: *const c_char,
+        identity: *const Identity,
+        outcome: i32,
+        next: *mut Identity,
+    ) -> *mut Error;
     pub fn oncelog_coordinator_free(coordinator: *mut Coordinator);
+    pub fn oncelog_coordinator_init_producer(
+        coordinator: *mut Coordinator,
+        transactional_id: *const c_char,
+        timeout_ms: i32,
+        expected: *const Identity,
+        identity: *mut Identity,
+    ) -> *mut Error;
     pub fn oncelog_coordinator_open(
         store: *mut Store,
         config: *const Config,
         coordinator: *mut *mut Coordinator,
     ) -> *mut Error;
+    pub fn oncelog_coordinator_produce(
+        coordinator: *mut Coordinator,
+        log: *mut Log,
+        buffer: *mut Buffer,
+        options: *const ProduceOptions,
+        result: *mut AppendResult,
+    ) -> *mut Error;
+    pub fn oncelog_coordinator_produce_async(
+        coordinator: *mut Coordinator,
+        log: *mut Log,
+        buffer: *mut Buffer,
+        options: *const ProduceOptions,
+        done: AppendCallback,
+        context: *mut c_void,
+    ) -> *mut Error;
+    pub fn oncelog_coordinator_verify(
+        coordinator: *mut Coordinator,
+        transactional_id: *const c_char,
+        identity: *const Identity,
+        names: *const Partition,
+        count: usize,
+    ) -> *mut Error;
     pub fn oncelog_error_code(error: *const Error) -> i32;
     pub fn oncelog_error_errno(error: *const Error) -> i32;
     pub fn oncelog_error_free(error: *mut Error);
+    pub fn oncelog_error_kafka_code(error: *const Error) -> i32;
     pub fn oncelog_error_message(error: *const Error) -> *const c_char;
     pub fn oncelog_error_offset(error: *const Error) -> i64;
     pub fn oncelog_error_path(error: *const Error) -> *const c_char;
@@ -326,6 +465,13 @@ extern "C" {
         context: *mut c_void,
     ) -> *mut Error;
     pub fn oncelog_log_free(log: *mut Log);
+    pub fn oncelog_log_offset_for_timestamp(
+        log: *mut Log,
+        timestamp_ms: i64,
+        isolation: i32,
+        offset: *mut i64,
+        found_ms: *mut i64,
+    ) -> *mut Error;
     pub fn oncelog_log_timed_wait(
         log: *mut Log,
         offset: i64,
@@ -344,12 +490,41 @@ extern "C" {
     ) -> *mut Error;
     pub fn oncelog_log_truncate(log: *mut Log, offset: i64) -> *mut Error;
     pub fn oncelog_log_watermarks(log: *mut Log, watermarks: *mut Watermarks) -> *mut Error;
+    pub fn oncelog_offsets_commit_many(
+        offsets: *mut Offsets,
+        commit: *const OffsetCommit,
+    ) -> *mut Error;
     pub fn oncelog_offsets_free(offsets: *mut Offsets);
+    pub fn oncelog_offsets_list(
+        offsets: *mut Offsets,
+        group: *const c_char,
+        flags: u32,
+        visit: OffsetVisitor,
+        context: *mut c_void,
+    ) -> *mut Error;
     pub fn oncelog_offsets_open(
         store: *mut Store,
         config: *const Config,
         offsets: *mut *mut Offsets,
     ) -> *mut Error;
+    pub fn oncelog_offsets_partition_of(
+        offsets: *mut Offsets,
+        group: *const c_char,
+        partition: *mut i32,
+    ) -> *mut Error;
+    pub fn oncelog_offsets_start_verification(
+        offsets: *mut Offsets,
+        group: *const c_char,
+        identity: *const Identity,
+        guard: *mut i64,
+    ) -> *mut Error;
+    pub fn oncelog_page_aborted(
+        page: *const Page,
+        index: usize,
+        producer_id: *mut i64,
+        first_offset: *mut i64,
+    ) -> *mut Error;
+    pub fn oncelog_page_batch(page: *const Page, index: usize, batch: *mut Batch) -> *mut Error;
     pub fn oncelog_page_free(page: *mut Page);
     pub fn oncelog_page_new(page: *mut *mut Page) -> *mut Error;
     pub fn oncelog_page_next_record(
@@ -441,5 +616,17 @@ extern "C" {
         partition: i32,
         config: *const Config,
         log: *mut *mut Log,
+    ) -> *mut Error;
+    pub fn oncelog_store_wait_any(
+        store: *mut Store,
+        request: *const WaitRequest,
+        outcome: *mut i32,
+    ) -> *mut Error;
+    pub fn oncelog_store_wait_any_async(
+        store: *mut Store,
+        request: *const WaitRequest,
+        done: ValueCallback,
+        context: *mut c_void,
+        id: *mut u64,
     ) -> *mut Error;
 }

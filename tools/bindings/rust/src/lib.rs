@@ -2,6 +2,8 @@
 //!
 //! Open a [`Backend`], and use a [`Producer`] and a [`Consumer`]. To append and fetch batches, a
 //! [`Store`] and its [`Log`]s are enough.
+//! A broker serves Kafka's clients with the requests of a [`Coordinator`] and an [`OffsetStore`],
+//! [`Log::fetch_batches`] and [`Store::wait_any`].
 //! [`Settings`] lists the settings, and [`ErrorKind`] the errors.
 //!
 //! Values can be dropped in any order. Dropping the last one that came from a store closes the
@@ -20,6 +22,7 @@
 mod append;
 mod backend;
 mod backup;
+mod batches;
 mod callback;
 mod consumer;
 mod error;
@@ -28,21 +31,28 @@ mod fetch;
 mod ffi;
 mod handle;
 mod log;
+mod offsets;
 mod pending;
 mod producer;
 mod record;
 mod store;
+mod transactions;
 mod workers;
 
 pub use append::{Appended, PendingAppend};
 pub use backend::{Backend, BackendOptions, Topic};
+pub use batches::{AbortedTransaction, BatchPage, BatchRequest, TimestampOffset};
 pub use consumer::{ConsumedRecord, Consumer, ConsumerWaker, OffsetStore, Position};
 pub use error::{Error, ErrorKind, Result};
 pub use fetch::{FetchBuffer, FetchRequest, Isolation, Page};
 pub use log::{Log, Watermarks};
+pub use offsets::GroupOffset;
 pub use producer::{Coordinator, PreparedToken, Producer};
 pub use record::{Batch, BatchOptions, Codec, Header, Record, Sequence};
 pub use store::Store;
+pub use transactions::{
+    ProduceOptions, ProducerIdentity, TransactionVersion, TransactionalProducer,
+};
 
 #[doc = include_str!("settings.md")]
 pub type Settings<'a> = &'a [(&'a str, &'a str)];

@@ -38,6 +38,14 @@ impl Coordinator {
         Self(Arc::new(OpenCoordinator { handle: Arc::new(handle), store }))
     }
 
+    pub(crate) fn raw(&self) -> *mut ffi::Coordinator {
+        self.0.handle.get()
+    }
+
+    pub(crate) fn store(&self) -> &OpenStore {
+        &self.0.store
+    }
+
     /// Closes it at once, and reports errors. Call this before [`Store::close`].
     pub fn close(self) -> Result<()> {
         unsafe { check(ffi::oncelog_coordinator_close(self.0.handle.get())) }

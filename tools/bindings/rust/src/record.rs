@@ -1,6 +1,7 @@
 //! Records and encoded batches.
 
-use crate::{error::check, ffi, handle::Handle, Error, Result};
+use crate::{callback, error::check, ffi, handle::Handle, Error, Result};
+use std::os::raw::c_void;
 
 /// A record header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -155,9 +156,21 @@ impl Batch {
 
     /// The same with compression or a sequence.
     pub fn with_options(records: &[Record], options: BatchOptions) -> Result<Self> {
+        Self::encode(records, options, ffi::BATCH_IDEMPOTENT)
+    }
+
+    /// A batch of a transaction, as a client sends it. See
+    /// [`Coordinator::produce`](crate::Coordinator::produce).
+    pub fn transactional(records: &[Record], codec: Codec, sequence: Sequence) -> Result<Self> {
+        let options = BatchOptions { codec, sequence: Some(sequence) };
+        Self::encode(records, options, ffi::BATCH_TRANSACTIONAL)
+    }
+
+    /// `flags` applies if there is a sequence.
+    fn encode(records: &[Record], options: BatchOptions, flags: u32) -> Result<Self> {
         let mut raw = ffi::BatchOptions { codec: options.codec as i32, ..Default::default() };
         if let Some(sequence) = options.sequence {
-            raw.flags = ffi::BATCH_IDEMPOTENT;
+            raw.flags = flags;
             raw.producer_id = sequence.producer_id;
             raw.producer_epoch = sequence.producer_epoch.into();
             raw.base_sequence = sequence.base;
@@ -178,6 +191,28 @@ impl Batch {
         unsafe {
             let copy = |out| ffi::oncelog_buffer_copy(bytes.as_ptr().cast(), bytes.len(), out);
             Handle::open(ffi::oncelog_buffer_free, copy).map(Self)
+        }
+    }
+
+    /// As [`from_bytes`](Self::from_bytes) without the copy: takes the owner of the bytes, such as a
+    /// `Vec<u8>` or a part of a network buffer. It is dropped on any thread once the log has written
+    /// the batch, and must not own a value of this crate.
+    pub fn from_owner<T: AsMut<[u8]> + Send + 'static>(owner: T) -> Result<Self> {
+        unsafe extern "C" fn release<T>(owner: *mut c_void) {
+            callback::run(|| drop(unsafe { Box::from_raw(owner.cast::<T>()) }));
+        }
+        let owner = Box::into_raw(Box::new(owner));
+        // SAFETY: the box does not move, and nothing uses it again before `release`.
+        unsafe {
+            let bytes = (*owner).as_mut();
+            let (data, size) = (bytes.as_mut_ptr().cast(), bytes.len());
+            let adopt =
+                |out| ffi::oncelog_buffer_adopt(data, size, release::<T>, owner.cast(), out);
+            let adopted = Handle::open(ffi::oncelog_buffer_free, adopt);
+            if adopted.is_err() {
+                drop(Box::from_raw(owner));
+            }
+            adopted.map(Self)
         }
     }
 }

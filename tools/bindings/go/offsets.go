@@ -1,0 +1,130 @@
+package oncelog
+
+/*
+#include <oncelog/c.h>
+
+void oncelogGoOffset(uintptr_t, oncelog_group_offset*);
+
+static void on_offset(void* context, const oncelog_group_offset* offset) {
+  oncelogGoOffset((uintptr_t)context, (oncelog_group_offset*)offset);
+}
+static oncelog_error* list_offsets(oncelog_offsets* store, char* group, uintptr_t context) {
+  return oncelog_offsets_list(store, group, 0, on_offset, (void*)context);
+}
+static oncelog_error* commit_offsets(oncelog_offsets* store, char* group, oncelog_group_offset* offsets,
+                                     size_t count, oncelog_identity* identity, int64_t guard) {
+  const oncelog_offset_commit commit = {
+      sizeof commit, group, offsets, count, identity, guard, ONCELOG_COMMIT_ALLOW_NEGATIVE};
+  return oncelog_offsets_commit_many(store, &commit);
+}
+*/
+import "C"
+
+import (
+	"context"
+	"runtime/cgo"
+)
+
+// GroupOffset is a group's position in one partition.
+type GroupOffset struct {
+	TopicPartition
+	Offset      int64  // the next offset to read; -1 if none is committed
+	LeaderEpoch int32  // of the last record that was read; -1 if it is unknown
+	Metadata    string // opaque data of the application
+	Pending     bool   // an open transaction has another offset; ignored in a commit
+}
+
+func groupOffsetFrom(raw *C.oncelog_group_offset) GroupOffset {
+	offset := GroupOffset{
+		TopicPartition: TopicPartition{C.GoString(raw.name.topic), int32(raw.name.partition)},
+		Offset:         int64(raw.offset),
+		LeaderEpoch:    -1,
+		Metadata:       string(copyBytes(raw.metadata)),
+		Pending:        raw.flags&C.ONCELOG_OFFSET_PENDING != 0,
+	}
+	if raw.flags&C.ONCELOG_OFFSET_HAS_LEADER_EPOCH != 0 {
+		offset.LeaderEpoch = int32(raw.leader_epoch)
+	}
+	return offset
+}
+
+func (a *arena) offsets(offsets []GroupOffset) []C.oncelog_group_offset {
+	raw := make([]C.oncelog_group_offset, len(offsets))
+	for i, offset := range offsets {
+		raw[i] = C.oncelog_group_offset{
+			struct_size: C.sizeof_oncelog_group_offset,
+			name:        a.name(offset.TopicPartition),
+			offset:      C.int64_t(offset.Offset),
+			metadata:    a.bytes([]byte(offset.Metadata)),
+		}
+		if offset.LeaderEpoch >= 0 {
+			raw[i].flags, raw[i].leader_epoch = C.ONCELOG_OFFSET_HAS_LEADER_EPOCH, C.int32_t(offset.LeaderEpoch)
+		}
+	}
+	return raw
+}
+
+// Commit handles OffsetCommit: it stores the offsets atomically and durably. Checking the group's
+// members, and that the partitions exist, is left to the caller.
+func (o *OffsetStore) Commit(ctx context.Context, group string, offsets []GroupOffset) error {
+	offsets = append([]GroupOffset(nil), offsets...)
+	return do(ctx, o.handle, writers, func(store *C.oncelog_offsets) error {
+		var a arena
+		defer a.free()
+		name, raw := a.text(group), a.offsets(offsets)
+		if a.err != nil {
+			return a.err
+		}
+		return check(C.commit_offsets(store, name, first(raw), C.size_t(len(raw)), nil, 0))
+	})
+}
+
+// Offsets handles OffsetFetch: it returns the group's offsets, sorted by partition. If the request has
+// require_stable, respond to a pending one with UNSTABLE_OFFSET_COMMIT (88).
+func (o *OffsetStore) Offsets(ctx context.Context, group string) ([]GroupOffset, error) {
+	return get(ctx, o.handle, readers, func(store *C.oncelog_offsets) (found []GroupOffset, err error) {
+		var a arena
+		defer a.free()
+		name, visited := a.text(group), cgo.NewHandle(&found)
+		defer visited.Delete()
+		if a.err == nil {
+			a.err = check(C.list_offsets(store, name, C.uintptr_t(visited)))
+		}
+		return found, a.err
+	})
+}
+
+// CommitOffsets handles TxnOffsetCommit. It is like [OffsetStore.Commit], but the offsets take effect
+// when the producer's transaction commits.
+func (c *Coordinator) CommitOffsets(ctx context.Context, producer TransactionalProducer, store *OffsetStore,
+	group string, offsets []GroupOffset) error {
+	offsets = append([]GroupOffset(nil), offsets...)
+	return do(ctx, c.handle, writers, func(coordinator *C.oncelog_coordinator) error {
+		var a arena
+		defer a.free()
+		id, identity := a.producer(producer)
+		name, raw := a.text(group), a.offsets(offsets)
+		log := a.name(TopicPartition{Topic: "__consumer_offsets"})
+		if a.err != nil {
+			return a.err
+		}
+		return store.useOptional(func(store *C.oncelog_offsets) error {
+			var guard C.int64_t
+			var partition C.int32_t
+			err := check(C.oncelog_offsets_start_verification(store, name, identity, &guard))
+			if err == nil {
+				err = check(C.oncelog_offsets_partition_of(store, name, &partition))
+			}
+			log.partition = C.int64_t(partition)
+			if err == nil && producer.Version == TransactionV1 {
+				err = check(C.oncelog_coordinator_verify(coordinator, id, identity, &log, 1))
+			} else if err == nil {
+				err = check(C.oncelog_coordinator_add_partitions(coordinator, id, identity, &log, 1))
+			}
+			if err != nil {
+				return err
+			}
+			return check(C.commit_offsets(store, name, first(raw), C.size_t(len(raw)), identity, guard))
+		})
+	})
+}
