@@ -367,6 +367,14 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(page_range, page_, 0U, &int32, &int64, &int64);
   ONCELOG_BREAK_EACH(store_create_logs_async, store_, &new_log, 1U, nullptr, ignore, nullptr);
   ONCELOG_BREAK_EACH(store_delete_logs_async, store_, &name, 1U, nullptr, ignore, nullptr);
+  auto produce = sized<oncelog_produce_options>({.api_version = 7});
+  ONCELOG_BREAK_EACH(coordinator_produce, coordinator_, log_, batch_of({"a"}), &produce, nullptr);
+  ONCELOG_BREAK_EACH(coordinator_produce_async, coordinator_, log_, batch_of({"a"}), &produce,
+                     ignore, nullptr);
+  const auto awaited = sized<oncelog_wait_position>({.log = log_});
+  auto wait = sized<oncelog_wait_request>({.positions = &awaited, .position_count = 1});
+  ONCELOG_BREAK_EACH(store_wait_any, store_, &wait, &int32);
+  ONCELOG_BREAK_EACH(store_wait_any_async, store_, &wait, ignore, nullptr, nullptr);
 
   const auto declared = docs::all_between(c_headers(), "\noncelog_error* oncelog_", "(");
   EXPECT_EQ(covered, std::set(declared.begin(), declared.end()));

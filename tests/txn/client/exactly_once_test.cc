@@ -97,11 +97,13 @@ TEST(InternalPartitions, AnExplicitMismatchFailsBeforeOffsetsAreWritten) {
 
 TEST(InternalPartitions, AnInterruptedCreationDoesNotShrinkTheTopic) {
   SimStore sim;
-  sim.io().crash_at(sim.io().operation_count() + 100);
-  ASSERT_FALSE(OffsetStore::open(borrowed_store(sim), {.partitions = 50}).ok());
-  sim.kill();
-  sim.open();
-  ASSERT_GT(sim.store().logs().size(), 0U);
+  // The 50 partitions appear in as many operations, so a step of 40 cannot miss them all.
+  for (std::uint64_t operations = 100; sim.store().logs().empty(); operations += 40) {
+    sim.io().crash_at(sim.io().operation_count() + operations);
+    ASSERT_FALSE(OffsetStore::open(borrowed_store(sim), {.partitions = 50}).ok());
+    sim.kill();
+    sim.open();
+  }
   ASSERT_LT(sim.store().logs().size(), 50U);
 
   ASSERT_TRUE(OffsetStore::open(borrowed_store(sim)).ok());

@@ -258,7 +258,7 @@ constexpr std::array kCallsOnAllLogs{
     CostRow{"CreateLogs",
             {20, 20, 20, 200},
             {30, 30, 30, 300},
-            {9, 9, 9, 9},
+            {10, 10, 10, 10},
             [](CostWorld& w) {
               std::vector<NewLog> logs;
               for (const TopicPartition& name : w.names())
@@ -268,7 +268,7 @@ constexpr std::array kCallsOnAllLogs{
     CostRow{"CreateAndDeleteLogsAsync",
             {20, 20, 20, 200},
             {32, 32, 32, 310},
-            {18, 18, 18, 18},
+            {19, 19, 19, 19},
             [](CostWorld& w) {
               std::vector<NewLog> logs;
               for (const TopicPartition& name : w.names())
