@@ -24,6 +24,7 @@ namespace oncelog::tools {
 struct Command::Impl {
   CLI::App* app = nullptr;
   std::function<int()> action;
+  std::string heading;  // of the next sub-command; empty: the first heading
   std::vector<std::shared_ptr<Impl>> commands;
 };
 
@@ -51,6 +52,21 @@ CLI::Validator in_range(std::int64_t min, std::int64_t max) {
     return {};
   };
   return {check, range};
+}
+
+double in_seconds(std::int64_t ms) {
+  return static_cast<double>(ms) / 1000;
+}
+
+template <class Milliseconds>
+CLI::Option* add_seconds(CLI::App& app, std::string_view names, Milliseconds& into_ms,
+                         std::string_view help, std::int64_t min_ms, std::int64_t max_ms) {
+  const auto take = [&into_ms](double value) { into_ms = std::llround(value * 1000); };
+  return app.add_option_function<double>(std::string(names), take, std::string(help))
+      ->check(CLI::Range(in_seconds(min_ms), in_seconds(max_ms)))
+      ->check([](const std::string& word) {  // a NaN is not outside any range
+        return std::isnan(std::strtod(word.c_str(), nullptr)) ? word + " is not a number" : "";
+      });
 }
 
 /// CLI11 explains itself in several lines; scripts and people want the first.
@@ -92,6 +108,11 @@ class SummaryFormatter final : public CLI::Formatter {
     std::string line = "  " + command->get_name() + ' ';
     if (line.size() < kSummaryColumn) line.resize(kSummaryColumn, ' ');
     return line + first_line(command->get_description()) + '\n';
+  }
+
+  /// Scripts read the commands up to the first empty line, so none precedes a further heading.
+  std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const override {
+    return CLI::detail::find_and_replace(Formatter::make_subcommands(app, mode), "\n\n", "\n");
   }
 };
 
@@ -259,14 +280,14 @@ Command& Command::required_number(std::string_view name, std::int64_t& into, std
 
 Command& Command::seconds(std::string_view names, std::int64_t& into_ms, std::string_view help,
                           std::int64_t min_ms, std::int64_t max_ms) {
-  const auto in_seconds = [](std::int64_t ms) { return static_cast<double>(ms) / 1000; };
-  const auto take = [&into_ms](double value) { into_ms = std::llround(value * 1000); };
-  impl_->app->add_option_function<double>(std::string(names), take, std::string(help))
-      ->check(CLI::Range(in_seconds(min_ms), in_seconds(max_ms)))
-      ->check([](const std::string& word) {  // a NaN is not outside any range
-        return std::isnan(std::strtod(word.c_str(), nullptr)) ? word + " is not a number" : "";
-      })
+  add_seconds(*impl_->app, names, into_ms, help, min_ms, max_ms)
       ->default_str(CLI::detail::to_string(in_seconds(into_ms)));
+  return *this;
+}
+
+Command& Command::seconds(std::string_view names, std::optional<std::int64_t>& into_ms,
+                          std::string_view help, std::int64_t min_ms, std::int64_t max_ms) {
+  add_seconds(*impl_->app, names, into_ms, help, min_ms, max_ms);
   return *this;
 }
 
@@ -285,8 +306,13 @@ Command Command::add(std::string_view name, std::string_view help, std::string_v
   command->app = impl_->app->require_subcommand(wanted, 1)->add_subcommand(std::string(name),
                                                                            std::string(help));
   command->app->footer("Example: " + std::string(example));
+  if (!impl_->heading.empty()) command->app->group(impl_->heading);
   impl_->commands.push_back(command);
   return Command(command);
+}
+
+void Command::heading(std::string_view text) {
+  impl_->heading = text;
 }
 
 void Command::action(std::function<int()> action) {

@@ -50,6 +50,8 @@ class Command {
   /// A time in seconds, fractions allowed; the variable holds milliseconds.
   Command& seconds(std::string_view names, std::int64_t& into_ms, std::string_view help,
                    std::int64_t min_ms, std::int64_t max_ms);
+  Command& seconds(std::string_view names, std::optional<std::int64_t>& into_ms,
+                   std::string_view help, std::int64_t min_ms, std::int64_t max_ms);
   /// By its place, as `path`.
   Command& required_number(std::string_view name, std::int64_t& into, std::string_view help,
                            std::int64_t min, std::int64_t max = INT64_MAX);
@@ -58,6 +60,8 @@ class Command {
                   std::string_view help);
   /// A sub-command of this one, which does nothing by itself unless it was given an action before.
   Command add(std::string_view name, std::string_view help, std::string_view example);
+  /// The help lists the sub-commands that are added from now on under this heading.
+  void heading(std::string_view text);
   /// What the sub-command does; returns the exit code.
   void action(std::function<int()> action);
 
