@@ -115,6 +115,9 @@ part_lines() {
 part_blocks() {
   part_lines --fs ext4
   expect 2 'changed no file' lose_power echo true --fs ext4
+  STATES=1 expect 2 '^INCOMPLETE: the check accepts' lose_power 'touch file; echo' true --fs ext4 --strict
+  expect 0 '^INCOMPLETE: the default limit' oncelog torture run --crash power --fs ext4 --states 1 \
+    --workload 'touch file; sync .; echo; sleep 600' --check '! read -r _ || [ -e file ]'
   # This workload calls io_uring_setup, and fails while its system calls are recorded.
   STATES=1 expect 0 'using the block recorder' lose_power \
     'touch file; perl -e "syscall(425, 0, 0)"; ! grep -q "^TracerPid:.[1-9]" /proc/$$/status' true

@@ -73,11 +73,11 @@ TEST_F(EveryCause, IsFoundBySeveralJobs) {
 TEST_F(EveryCause, IsSearchedByConcurrentChecks) {
   options_.jobs = 2;
   const std::string started = root_.path() / "started";
-  const std::string check =
-      "s=" + started +
-      "; touch $s$ONCELOG_JOB; until [ -e ${s}0 -a -e ${s}1 ]; do sleep 0.01; done";
+  const std::string check = "s=" + started +
+                            "; touch $s$ONCELOG_JOB; until [ -e ${s}0 -a -e ${s}1 ]; do sleep "
+                            "0.01; done; [ -e data ] || ! read -r line";
 
-  EXPECT_TRUE(has_text(run("echo saved >data; echo done", check), "\npassed ("));
+  EXPECT_TRUE(has_text(run("echo saved >data; sync .; echo done", check), "\npassed ("));
 }
 
 TEST_F(EveryCause, FailsOnlyIfTheBaselineLacksIt) {
@@ -95,6 +95,43 @@ TEST_F(EveryCause, IsNotHiddenByAnotherKindAtItsSite) {
   EXPECT_TRUE(has_text(run("echo saved >>data; sync data; echo done", check), "\npassed"));
   run("echo saved >>data; echo done", check);
   EXPECT_EQ(new_ids(), Ids{"unsynced write data"});
+}
+
+TEST_F(EveryCause, OfAFirstStartDoesNotExcuseALaterLoss) {
+  const auto run_with = [&](const std::string& sync) {
+    return run("echo 0 >next; mv next value; sync value .; for n in 1 2; do echo $n >next; " +
+                   sync + " mv next value; sync .; echo $n; done",
+               "if [ -e value ]; then grep -q '[0-9]' value; else ! read -r line; fi");
+  };
+  const std::string id = "unsynced write value(temporary)";
+  run_with("sync next;");
+  ASSERT_EQ(new_ids(), Ids{id + " before the first line"});
+  ASSERT_EQ(use_baseline(id + " before the first line"), "");
+
+  EXPECT_TRUE(has_text(run_with("sync next;"), "\npassed"));
+  run_with("");
+  EXPECT_EQ(new_ids(), Ids{id});
+}
+
+TEST_F(EveryCause, IsNotLimitedToTheFirstStartIfItsLossOutlastsIt) {
+  run("echo 0 >next; mv next value; sync .; echo done", "! [ -e value ] || grep -q 0 value");
+
+  EXPECT_TRUE(new_ids().contains("unsynced write value(temporary)"));
+}
+
+TEST_F(EveryCause, OfAFirstStartIsAcceptedByTheEntriesOfEarlierReleases) {
+  ASSERT_EQ(use_baseline("torn write a\nunsynced write b after a restart\n"
+                         "unsynced write c + unsynced write d\n"
+                         "premature truncate e before the first line"),
+            "");
+
+  for (const std::string id : {"torn write a", "unsynced write b after a restart",
+                               "unsynced write c + unsynced write d"}) {
+    EXPECT_TRUE(options_.baseline.accepts(id)) << id;
+    EXPECT_TRUE(options_.baseline.accepts(id + " before the first line")) << id;
+  }
+  EXPECT_FALSE(options_.baseline.accepts("unsynced write b before the first line"));
+  EXPECT_FALSE(options_.baseline.accepts("premature truncate e"));
 }
 
 TEST_F(EveryCause, IsOneIfOneSyncFixesSeveralLosses) {

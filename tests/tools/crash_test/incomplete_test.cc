@@ -1,4 +1,6 @@
 // A run says what it has not tested, and does not blame the workload for a fault of the check.
+#include <filesystem>
+#include <fstream>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -52,7 +54,88 @@ TEST_F(IncompleteRun, DoesNotPassIfMappedDataIsElsewhere) {
 TEST_F(IncompleteRun, ReportsBufferedLines) {
   EXPECT_TRUE(has_text(run("touch data; seq 20", "true"), "20 lines arrived in 1 block"));
   EXPECT_TRUE(has_text(run("seq 2000; touch data; seq 2000", "true"), "arrived in 2 blocks"));
-  EXPECT_FALSE(has_text(run("seq 20; touch data; seq 20", "true"), "INCOMPLETE"));
+  EXPECT_FALSE(has_text(run("seq 20; touch data; seq 20", "true"), "lines arrived"));
+}
+
+TEST_F(IncompleteRun, DoubtsACheckThatCannotFail) {
+  for (const Method method : {Method::kSystemCalls, Method::kKill}) {
+    options_.method = method;
+    options_.states = method == Method::kKill ? 1 : 60;
+    options_.is_strict = false;
+
+    EXPECT_TRUE(run("echo saved >data; echo done", std::string("{ ") + kSavedCheck + "; } | cat")
+                    .starts_with("INCOMPLETE: the check accepts both"));
+    EXPECT_EQ(report().outcome(), Outcome::kPassed);
+    options_.is_strict = true;
+    EXPECT_EQ(report().outcome(), Outcome::kInconclusive);
+    EXPECT_TRUE(std::filesystem::is_empty(root_.path()));
+  }
+}
+
+TEST_F(IncompleteRun, TrustsACheckThatRejectsEitherDirectory) {
+  const std::string workload =
+      "echo saved >new; chmod 444 new; sync new; mv new data; sync .; echo done";
+  for (const char* const check :
+       {"! [ -e data ] || grep -q saved data", "! read -r line || [ -e data ]"}) {
+    EXPECT_TRUE(run(workload, check).starts_with("covered")) << check;
+    EXPECT_TRUE(result_.failures.empty());
+  }
+}
+
+TEST_F(IncompleteRun, TrustsACheckIfTheWorkloadLeavesNoFile) {
+  options_.setup = "touch data";
+
+  EXPECT_TRUE(
+      run("rm data; sync .; echo done", "! read -r line || ! [ -e data ]").starts_with("covered"));
+}
+
+TEST_F(IncompleteRun, GarblesNoFileOutsideItsDirectory) {
+  std::ofstream(outside()) << "mine";
+  options_.setup = "ln " + outside() + " hard; ln -s " + outside() + " soft";
+
+  ASSERT_TRUE(has_text(run(kCorrect, "true"), "the check accepts both"));
+
+  std::string content;
+  std::ifstream(outside()) >> content;
+  EXPECT_EQ(content, "mine");
+}
+
+TEST_F(IncompleteRun, ReportsAWorkloadThatOnlyTheDefaultLimitStopped) {
+  const std::string endless = std::string(kCorrect) + "; sleep 600";
+  options_.states = 1;
+  for (const Method method : {Method::kSystemCalls, Method::kKill}) {
+    options_.method = method;
+
+    options_.workload_ms.reset();
+    EXPECT_TRUE(has_text(run(endless, kSavedCheck), "INCOMPLETE: the default limit of 2 s"));
+    EXPECT_EQ(report().outcome(), Outcome::kPassed);
+    options_.workload_ms = 1;
+    EXPECT_FALSE(has_text(run(endless, kSavedCheck), "the default limit"));
+  }
+}
+
+TEST_F(IncompleteRun, ReportsPairsThatALimitOmitted) {
+  options_.setup = "touch a b c";
+  const std::string workload = "for f in a b c; do echo saved >>$f; done; sync a b c; echo done";
+
+  // Raises the limit until every call site is tested.
+  options_.states = 12;
+  do {
+    options_.states += 2;
+    run(workload, "! read -r line || grep -q saved a");
+    ASSERT_FALSE(result_.gaps.empty());
+  } while (result_.gaps.front().kind == "call_sites");
+
+  EXPECT_EQ(result_.gaps.front().kind, "pairs");
+}
+
+TEST_F(IncompleteRun, SaysThatTheSetupIsNotCrashed) {
+  EXPECT_FALSE(has_text(run(kCorrect, kSavedCheck), "--setup"));
+  options_.setup = "touch data";
+
+  EXPECT_TRUE(has_text(run(kCorrect, kSavedCheck), "\nnot crashed: --setup"));
+  EXPECT_TRUE(report().json()["not_crashed"].is_string());
+  EXPECT_TRUE(has_text(html_page(report()), "not crashed"));
 }
 
 TEST_F(IncompleteRun, NamesNoCauseIfTheCheckFailsOnlyOnce) {

@@ -39,6 +39,61 @@ TEST_F(StateSearch, SaysWhenOneSyncIsNotEnough) {
                        "other lost operations still fail"));
 }
 
+TEST_F(StateSearch, PlansTheLossOfBothCopies) {
+  options_.setup = "touch log pointer first second copy1 copy2";
+  options_.states = UINT64_MAX;
+  // Numbered files share a call site.
+  for (const std::string copies : {"first second", "copy1 copy2"}) {
+    const std::string report =
+        run("for i in $(seq 5); do echo $i >>log; sync log; echo $i; done; for f in " + copies +
+                "; do echo saved >>$f; done; echo 1 >>pointer; sync " + copies + " pointer",
+            "! grep -q 1 pointer || grep -q saved " + copies);
+
+    ASSERT_TRUE(has_text(report, "FAILED"));
+    EXPECT_EQ(result_.failure()->diagnosis->state.losses.size(), 2U);
+    EXPECT_EQ(result_.coverage->random_subsets, 0U);
+  }
+}
+
+TEST_F(StateSearch, PlansTearsOfBothCopies) {
+  options_.setup = "yes | head -c 1K >new; yes n | head -c 1K | tee old a >b";
+  options_.states = UINT64_MAX;
+
+  const std::string report =
+      run("dd if=new of=a bs=1K conv=notrunc; dd if=new of=b bs=1K conv=notrunc; sync a b",
+          "for f in a b; do cmp -s $f old || cmp -s $f new && exit; done; false");
+
+  ASSERT_TRUE(has_text(report, "FAILED"));
+  EXPECT_EQ(result_.coverage->random_subsets, 0U);
+}
+
+TEST_F(StateSearch, PlansNoMorePairsForALongerRunOfTheSameCalls) {
+  options_.setup = "touch a b";
+  options_.states = 1;
+  const auto pairs_of = [&](const std::string& rounds) {
+    run("for i in $(seq " + rounds + "); do echo >>a; echo >>b; done; echo done", "true");
+    return result_.coverage->pairs.total;
+  };
+
+  const std::uint64_t few = pairs_of("10");
+
+  EXPECT_GT(few, 0U);
+  EXPECT_EQ(pairs_of("300"), few);
+}
+
+TEST_F(StateSearch, DrawsNoSubsetsIfEachChangeIsSyncedAlone) {
+  options_.setup = "touch data";
+
+  run("for i in 1 2; do echo saved >>data; sync data; echo $i; done", kSavedCheck);
+
+  EXPECT_EQ(result_.coverage->random_subsets, 0U);
+}
+
+TEST_F(StateSearch, NamesTheNextStepAfterACauseThatOnlyPosixAllows) {
+  EXPECT_TRUE(has_text(run("echo saved >data; sync data; echo done", kSavedCheck),
+                       "--fs journaled or --keep-going"));
+}
+
 TEST_F(StateSearch, BlamesNoOperationIfTheCheckAlwaysFails) {
   EXPECT_TRUE(has_text(run("echo saved >data; echo done", "false"),
                        "the check fails before the first operation"));

@@ -131,11 +131,14 @@ void add_torture_run(Command& torture) {
            "lines printed before the crash, and exits with 0 if all is well. Exits with 1 at\n"
            "the first failed check, names the missing sync, and keeps the state. Exits with 2 if\n"
            "nothing was tested, or if a check failed on a full disk. A run that left something\n"
-           "untested says INCOMPLETE in its first line.",
+           "untested, or whose check accepts an emptied and a garbled directory, says INCOMPLETE\n"
+           "in its first line.",
            "oncelog torture run --workload \"$PWD/app write\" --check \"$PWD/app check\"")
       .text("--workload", program.workload, "shell command that writes")
       .text("--check", program.check, "shell command that recovers and verifies")
-      .text("--setup", program.setup, "shell command that prepares the directory, durably")
+      .text(
+          "--setup", program.setup,
+          "shell command that prepares the directory; it is not crashed, and its files are durable")
       .text("--recover", program.recover, "shell command that recovers; it is crashed too")
       .text("--faults", arguments->faults, "also fail one sync or fill the disk: sync,space")
       .flag("--keep-going", program.keeps_going,
@@ -156,7 +159,9 @@ void add_torture_run(Command& torture) {
               86400)
       .number("--states", arguments->states, "stop after this many crash states", 1)
       .seconds("--workload-seconds", program.workload_ms,
-               "crash a workload this long after its first line", 1, kDayMs)
+               "crash a workload this long after its first line (default: 2, and the run is "
+               "incomplete if that stops it)",
+               1, kDayMs)
       .seconds("--check-seconds", program.check_ms, "fail a check that runs this long", 1, kDayMs)
       .number("--seed", arguments->seed, "seed of the crash points (default: random)", 0)
       .text("--keep", program.keep,

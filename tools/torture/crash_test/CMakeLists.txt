@@ -10,6 +10,7 @@ add_library(oncelog_crash_test STATIC
   baseline.cc
   block_run.cc
   check_pool.cc
+  check_probe.cc
   crash_test.cc
   gaps.cc
   kill_run.cc
@@ -32,8 +33,11 @@ add_library(oncelog_crash_test STATIC
   search/causes.cc
   search/crash_state.cc
   search/diagnosis.cc
+  search/losses.cc
+  search/pairs.cc
   search/plan.cc
   search/reduction.cc
+  search/subsets.cc
   search/timeline.cc
   session.cc
   state_checker.cc

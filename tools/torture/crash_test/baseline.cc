@@ -66,12 +66,26 @@ std::string baseline_problem(std::string_view line, const std::string& entry) {
       entry.substr(0, kBytesShown));
 }
 
-bool entry_accepts(std::string_view entry, std::string_view id) {
+bool names_cause(std::string_view entry, std::string_view id) {
   if (entry == id) return true;
   if (const std::size_t at = id.find(kIdSeparator); at != std::string_view::npos)
-    return entry_accepts(entry, id.substr(0, at)) ||
-           entry_accepts(entry, id.substr(at + kIdSeparator.size()));
+    return names_cause(entry, id.substr(0, at)) ||
+           names_cause(entry, id.substr(at + kIdSeparator.size()));
   return id.starts_with(entry) && std::ranges::count(kIdContexts, id.substr(entry.size())) > 0;
+}
+
+/// Returns whether the id had that context.
+bool remove_first_start_context(std::string_view& id) {
+  if (!id.ends_with(kFirstStartContext)) return false;
+  id.remove_suffix(kFirstStartContext.size());
+  return true;
+}
+
+/// An entry without the context of a first start accepts its cause at any time.
+bool entry_accepts(std::string_view entry, std::string_view id) {
+  const bool is_entry_limited = remove_first_start_context(entry);
+  const bool is_first_start = remove_first_start_context(id);
+  return (is_first_start || !is_entry_limited) && names_cause(entry, id);
 }
 
 }  // namespace

@@ -146,9 +146,12 @@ std::optional<std::string> why_no_block_recorder(disk::FileSystemKind kind) {
 Status test_blocks(Session& session) {
   ONCELOG_TRY_ASSIGN(const disk::ScratchDirectory scratch, disk::ScratchDirectory::make());
   ONCELOG_TRY_ASSIGN(const auto bed, disk::TestBed::make(scratch.path()));
-  ::chmod(scratch.path().c_str(), 0711);                // a command may switch to another user
+  ::chmod(scratch.path().c_str(), 0711);  // a command may switch to another user
+  std::string own_work = session.work();
   session.move_work(bed->state_directory() + "/work");  // the root directory has lost+found
-  return BlockRun(session, *bed).run();
+  Status status = BlockRun(session, *bed).run();
+  session.move_work(std::move(own_work));
+  return status;
 }
 
 }  // namespace oncelog::crash_test

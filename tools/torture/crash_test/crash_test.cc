@@ -11,6 +11,8 @@
 #include <utility>
 
 #include "storage/io/os_error.h"
+#include "tools/common/text.h"
+#include "tools/torture/crash_test/check_probe.h"
 #include "tools/torture/crash_test/methods.h"
 #include "tools/torture/crash_test/trace/directory.h"
 #include "tools/torture/disk/folder.h"
@@ -51,6 +53,27 @@ Status run_method(Session& session) {
   return method == Method::kBlocks ? test_blocks(session) : Status();
 }
 
+/// The gaps that are the same for every method.
+void add_gaps_of_commands(Session& session) {
+  TestResult& result = session.result();
+  if (!session.first_workload() || session.has_failed() || result.states == 0) return;
+  if (result.states_with_lines == 0) {
+    const Gap gap{"no_lines", "the workload printed no line before any crash",
+                  "flush its output after each line"};
+    session.warn(gap.reason + "; " + gap.remedy);
+    result.gaps.push_back(gap);
+  }
+  if (session.first_workload()->was_stopped && !session.options().workload_ms) {
+    result.gaps.push_back(
+        {"workload_stopped",
+         tools::text("the default limit of {:g} s stopped the workload before its end",
+                     session.workload_seconds()),
+         "set --workload-seconds to the time that it needs, or that you want to test"});
+  }
+  if (!result.failures.empty()) return;  // so the check can fail
+  if (const std::optional<Gap> gap = probe_check(session)) result.gaps.push_back(*gap);
+}
+
 }  // namespace
 
 const CheckFailure* TestResult::failure() const {
@@ -65,11 +88,14 @@ Result<TestResult> run_crash_test(const TestOptions& options) {
   TestResult& result = session.result();
   result.method = options.method;
   const Status status = run_method(session);
+  if (status.ok() && !torture::disk::stop_wanted()) add_gaps_of_commands(session);
   result.seconds = session.elapsed();
   result.interrupted = torture::disk::stop_wanted();
   const bool keeps = std::ranges::count(result.failures, home, &CheckFailure::kept) > 0;
-  const Status removed = remove_directory(keeps ? home + "/work" : home);
-  if (!removed.ok()) session.warn(to_string(removed.error()));
+  for (const std::string& directory : {session.final_state(), keeps ? home + "/work" : home}) {
+    if (const Status removed = remove_directory(directory); !removed.ok())
+      session.warn(to_string(removed.error()));
+  }
   if (result.interrupted) {
     session.warn("the run was interrupted");
     result.gaps.push_back({"ended_early", "the run was interrupted", "run it again"});
@@ -79,12 +105,6 @@ Result<TestResult> run_crash_test(const TestOptions& options) {
     session.warn("the run ended early: " + error);
     if (options.keeps_going)
       result.gaps.push_back({"ended_early", "the search ended early: " + error, "correct that"});
-  } else if (!session.has_failed() && result.workloads > 0 && result.states > 0 &&
-             result.states_with_lines == 0) {
-    const Gap gap{"no_lines", "the workload printed no line before any crash",
-                  "flush its output after each line"};
-    session.warn(gap.reason + "; " + gap.remedy);
-    result.gaps.push_back(gap);
   }
   return std::move(result);
 }

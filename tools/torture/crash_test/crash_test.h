@@ -25,6 +25,8 @@ enum class Method : std::uint8_t {
   kReplay,
 };
 
+inline constexpr std::int64_t kDefaultWorkloadMs = 2000;
+
 struct TestOptions {
   std::string workload;
   std::string check;
@@ -36,7 +38,8 @@ struct TestOptions {
   torture::disk::FileSystemKind file_system = torture::disk::FileSystemKind::kExt4;
   std::int64_t disk_mib = 512;
   std::int64_t recording_mib = 1024;
-  std::int64_t workload_ms = 2000;
+  /// Unset: kDefaultWorkloadMs, and a workload that it stops makes the run incomplete.
+  std::optional<std::int64_t> workload_ms;
   std::int64_t check_ms = 60'000;
   double seconds = 60;
   std::uint64_t states = UINT64_MAX;
@@ -82,6 +85,7 @@ struct Coverage {
   Share call_sites;
   Share acknowledgements;
   Share single_operations;
+  Share pairs;
   Share prefixes;
   Share faults;
   std::uint64_t random_subsets = 0;

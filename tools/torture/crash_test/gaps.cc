@@ -56,11 +56,13 @@ std::optional<Gap> late_lines(const Recording& recording) {
 }
 
 void SiteCoverage::require(const Trace& trace, const PlannedState& state) {
+  if (state.strategy == Strategy::kPair) return;
   groups_.insert(state.group);
   if (state.loss) sites_.insert(trace.operations[state.loss->operation].site);
 }
 
 void SiteCoverage::cover(const Trace& trace, const PlannedState& state) {
+  if (state.strategy == Strategy::kPair) return;
   require(trace, state);
   covered_groups_.insert(state.group);
   if (state.loss) covered_sites_.insert(trace.operations[state.loss->operation].site);

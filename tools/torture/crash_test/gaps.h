@@ -18,6 +18,7 @@ std::optional<Gap> data_elsewhere(const Recording& recording);
 std::optional<Gap> late_lines(const Recording& recording);
 
 /// The call sites and groups of states that a run must test, and those that it has tested.
+/// Pairs of losses are not counted here, because only those of the first recording are required.
 class SiteCoverage {
  public:
   void require(const Trace& trace, const PlannedState& state);

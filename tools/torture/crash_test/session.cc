@@ -132,12 +132,24 @@ Status Session::run_workload(const OutputFile& out, const Deadline& deadline,
   const std::uint64_t before = fingerprint(work_);
   ONCELOG_TRY_ASSIGN(const OutputFile errors, OutputFile::make());
   ONCELOG_TRY_ASSIGN(auto job, ShellJob::start({options_.workload, work_}, out, errors));
-  const int exit_code = job->wait(deadline).value_or(0);
+  const std::optional<int> exit_code = job->wait(deadline);
   ONCELOG_TRY(before_kill());
   job.reset();
   if (fingerprint(work_) != before) has_changed_file_ = true;
-  if (exit_code == 0) return {};
-  return command_error("the workload", exit_code, errors.tail(OutputFile::kShownBytes));
+  if (exit_code.value_or(0) != 0)
+    return command_error("the workload", *exit_code, errors.tail(OutputFile::kShownBytes));
+  if (!first_workload_) note_workload(out.read(), !exit_code);
+  return {};
+}
+
+void Session::note_workload(std::string_view output, bool was_stopped) {
+  if (first_workload_) return;
+  first_workload_ = {std::string(complete_lines(output)), was_stopped,
+                     copy_directory(work_, final_state())};
+  // A partial copy may have filled the disk. The end of the run reports a failed removal.
+  if (!first_workload_->copied.ok()) static_cast<void>(remove_directory(final_state()));
+  if (was_stopped && options_.workload_ms && !torture::disk::stop_wanted())
+    warn("the workload was stopped before its end; raise --workload-seconds to test more");
 }
 
 Status Session::require_changes() const {

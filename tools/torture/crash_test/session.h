@@ -23,6 +23,13 @@ struct Verdict {
   std::string output;
 };
 
+/// The first run of the workload, which has no fault and is not crashed early.
+struct FirstWorkload {
+  std::string lines;
+  bool was_stopped = false;  ///< at its time limit
+  Status copied = {};        ///< of its files, to `Session::final_state`
+};
+
 class Session {
  public:
   /// `home` is the run's own directory, as a canonical path.
@@ -38,19 +45,27 @@ class Session {
   /// Where the next failing state is kept.
   std::string kept_state() const { return kept_directory() + "/state"; }
 
+  /// A copy of the files that the first workload left.
+  std::string final_state() const { return home_ + "/final"; }
+  const std::optional<FirstWorkload>& first_workload() const { return first_workload_; }
+
   double elapsed() const;
   /// Whether a failure has ended the run.
   bool has_failed() const;
   /// As `is_over`, but without the time limit.
   bool must_stop() const;
   bool is_over() const;
-  double workload_seconds() const { return static_cast<double>(options_.workload_ms) / 1000; }
+  double workload_seconds() const {
+    return static_cast<double>(options_.workload_ms.value_or(kDefaultWorkloadMs)) / 1000;
+  }
 
   /// Empties the working directory, and runs the setup command.
   Status prepare_work();
   /// Runs the workload unrecorded, and calls `before_kill` once it has ended or must end.
   Status run_workload(const OutputFile& out, const Deadline& deadline,
                       const std::function<Status()>& before_kill);
+  /// Only the first call has an effect. REQUIRES: the workload's files are still in `work`.
+  void note_workload(std::string_view output, bool was_stopped);
   /// Fails unless a workload of `run_workload` has changed a file.
   Status require_changes() const;
   /// Fails at an interrupt, if the check cannot be executed, and if it fails on a full disk.
@@ -79,6 +94,7 @@ class Session {
   double progress_seconds_ = 0;
   std::size_t kept_states_ = 0;
   bool has_changed_file_ = false;
+  std::optional<FirstWorkload> first_workload_;
   TestResult result_;
 };
 

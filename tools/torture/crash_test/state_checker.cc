@@ -158,8 +158,12 @@ Status StateChecker::explain(Search& search, const CrashState& state) {
                      reduce_state(trace, state, {fails, is_out_of_time}));
   const CrashState& reduced = reduction.state;
   FoundCauses found = found_;
-  if (reduction.equivalent) found.add(trace, *reduction.equivalent);
-  if (found.add(trace, reduced)) {
+  // The unreduced state decides. A write of the first start that is never synced can be reduced to
+  // a crash before the first line, although it also loses acknowledged data.
+  const bool is_first_start =
+      trace.lines_at(state.point).empty() && !session_.first_workload()->lines.empty();
+  if (reduction.equivalent) found.add(trace, *reduction.equivalent, is_first_start);
+  if (found.add(trace, reduced, is_first_start)) {
     ONCELOG_TRY_ASSIGN(const Verdict verdict, verdict_of(search, reduced));
     ONCELOG_TRY_ASSIGN(const bool repeats, is_repeatable(search, reduced, passing));
     if (!repeats) return fail(search, reduced, verdict, false);
@@ -167,6 +171,7 @@ Status StateChecker::explain(Search& search, const CrashState& state) {
     ONCELOG_TRY_ASSIGN(failure.diagnosis, diagnose(trace, state, reduction,
                                                    {session_.options().ordering, tree_fails}));
     if (reduction.is_minimal) failure.id = cause_id(trace, reduced);
+    if (is_first_start && !failure.id.empty()) failure.id += kFirstStartContext;
     ONCELOG_TRY(add_failure(search, reduced, std::move(failure)));
   }
   found_ = std::move(found);

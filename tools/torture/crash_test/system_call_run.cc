@@ -3,6 +3,7 @@
 // The first recording runs at full speed, without a fault. Each fault needs a recording of its own,
 // and so do slow syncs.
 #include <algorithm>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "tools/torture/crash_test/methods.h"
 #include "tools/torture/crash_test/recorder/recorder.h"
 #include "tools/torture/crash_test/recovery_search.h"
+#include "tools/torture/crash_test/search/subsets.h"
 #include "tools/torture/crash_test/state_checker.h"
 
 namespace oncelog::crash_test {
@@ -55,6 +57,7 @@ class SystemCallRun {
     add_gap(elsewhere);
     if (elsewhere && elsewhere->is_fatal) return {};
     ONCELOG_TRY(require_recorded_change(first, elsewhere));
+    session_.note_workload(first.trace.output, !first.exit_code);
     add_gap(late_lines(first));
     if (can_overtake_sync(first)) {
       slow_syncs_ = {std::clamp(options_.seconds / 6, 1.0, 10.0), first.syncs,
@@ -86,7 +89,12 @@ class SystemCallRun {
     std::string remedy = "raise --seconds or --states";
     if (is_out_of_time) remedy = "raise --seconds, or add --jobs";
     if (session_.result().states >= options_.states) remedy = "raise --states";
-    add_gap(sites_.gap(remedy, is_out_of_time));
+    const std::optional<Gap> sites = sites_.gap(remedy, is_out_of_time);
+    add_gap(sites);
+    if (!sites && pairs_left_ > 0) {
+      add_gap(Gap{"pairs", "the run omitted " + count_text(pairs_left_, "pair") + " of losses",
+                  remedy});
+    }
     if (fault_sites_left_ > 0)
       add_gap(Gap{"faults",
                   "no fault was injected at " + count_text(fault_sites_left_, "call site"),
@@ -145,11 +153,7 @@ class SystemCallRun {
     options.fault = fault;
     if (is_slow) options.slow_syncs = slow_syncs_;
     if (options.slow_syncs) options.slow_syncs->seed = session_.random().next();
-    ONCELOG_TRY_ASSIGN(Recording recording, record(options));
-    if (!recording.exit_code && session_.result().workloads == 1)
-      session_.warn(
-          "the workload was stopped before its end; raise --workload-seconds to test more");
-    return recording;
+    return record(options);
   }
 
   Status search_all(Trace trace) {
@@ -171,6 +175,8 @@ class SystemCallRun {
       ONCELOG_TRY(check_next(*first, 1));
     if (slow_syncs_ && !session_.is_over()) ONCELOG_TRY(search_slow_syncs());
     ONCELOG_TRY(search_to_end(*first));
+    pairs_left_ = static_cast<std::size_t>(std::ranges::count(
+        std::span(first->plan).subspan(first->next), Strategy::kPair, &PlannedState::strategy));
     first.reset();
     for (const Fault& fault : faults.others)
       ONCELOG_TRY(search_fault(fault, 1));
@@ -245,12 +251,14 @@ class SystemCallRun {
   Status search_to_end(Search& search) {
     while (can_continue(search))
       ONCELOG_TRY(check_next(search, SIZE_MAX));
+    const RandomSubsets subsets(search.trace, search.durability);
+    if (subsets.empty()) return {};
     const std::uint64_t end = coverage_.random_subsets + kSubsetsPerRecording;
     while (coverage_.random_subsets < end && !session_.is_over()) {
       std::vector<CrashState> states(
           std::min<std::uint64_t>(checker_.batch_size(), end - coverage_.random_subsets));
       for (CrashState& state : states)
-        state = draw_subset(search.trace, search.durability, session_.random());
+        state = subsets.draw(session_.random());
       ONCELOG_TRY_ASSIGN(const std::size_t checked, check(search, states));
       coverage_.random_subsets += checked;
     }
@@ -259,6 +267,7 @@ class SystemCallRun {
 
   Share& share_of(Strategy strategy) {
     if (strategy == Strategy::kAcknowledgement) return coverage_.acknowledgements;
+    if (strategy == Strategy::kPair) return coverage_.pairs;
     return strategy == Strategy::kPrefix ? coverage_.prefixes : coverage_.single_operations;
   }
 
@@ -295,6 +304,7 @@ class SystemCallRun {
   Coverage coverage_;
   SiteCoverage sites_;
   std::size_t fault_sites_left_ = 0;
+  std::size_t pairs_left_ = 0;                 // of the first recording
   std::optional<SlowSyncOptions> slow_syncs_;  // set if the workload needs them
   bool has_tested_slow_syncs_ = false;
 };

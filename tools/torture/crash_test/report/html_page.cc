@@ -289,7 +289,7 @@ std::string html_page(const Report& report) {
            fact_html("crash states",
                      tools::text("{} in {:.1f} s, {} with acknowledged lines", result.states,
                                  result.seconds, result.states_with_lines)) +
-           fact_html("covered", report.coverage());
+           fact_html("covered", report.coverage()) + fact_html("not crashed", report.setup_note());
   body += html::element("h2", "The run") + html::element("dl", facts);
   return html::page(page_headline(report), body, kTimelineStyle);
 }

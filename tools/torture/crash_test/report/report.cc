@@ -42,6 +42,7 @@ Json coverage_json(const Coverage& coverage) {
   return Json::object({{"call_sites", share_json(coverage.call_sites)},
                        {"acknowledgements", share_json(coverage.acknowledgements)},
                        {"single_operations", share_json(coverage.single_operations)},
+                       {"pairs", share_json(coverage.pairs)},
                        {"prefixes", share_json(coverage.prefixes)},
                        {"faults", share_json(coverage.faults)},
                        {"random_subsets", coverage.random_subsets},
@@ -152,22 +153,32 @@ std::string Report::diagnosis(const CheckFailure& failure) const {
   }
   out += confirmation_text(found.confirmation).line;
   if (options.ordering != MetadataMode::kStrict) return out;
-  return out + (found.fails_when_journaled
-                    ? "ordering: also fails with the ordering of a journaling file system\n"
-                    : "ordering: POSIX allows this state; a journaling file system does not\n");
+  if (found.fails_when_journaled)
+    return out + "ordering: also fails with the ordering of a journaling file system\n";
+  out += "ordering: POSIX allows this state; a journaling file system does not\n";
+  return out + (options.keeps_going
+                    ? "next: add the sync, or use --fs journaled if you need only ext4 and xfs\n"
+                    : "next: this cause can hide others; add the sync, or run again with "
+                      "--fs journaled or --keep-going\n");
 }
 
 std::string Report::coverage() const {
   if (!result.coverage) return {};
   const Coverage& covered = *result.coverage;
-  std::string out = tools::text("{}, {}, {}, {}, {}", share_text(covered.call_sites, "call sites"),
-                                share_text(covered.acknowledgements, "acknowledgements"),
-                                share_text(covered.single_operations, "single losses"),
-                                share_text(covered.prefixes, "prefixes"),
-                                count_text(covered.random_subsets, "random subset"));
+  std::string out =
+      tools::text("{}, {}, {}, {}, {}, {}", share_text(covered.call_sites, "call sites"),
+                  share_text(covered.acknowledgements, "acknowledgements"),
+                  share_text(covered.single_operations, "single losses"),
+                  share_text(covered.pairs, "pairs"), share_text(covered.prefixes, "prefixes"),
+                  count_text(covered.random_subsets, "random subset"));
   if (!options.faults.empty()) out += ", " + share_text(covered.faults, "faults");
   if (!options.recover.empty()) out += ", " + count_text(covered.recovery_states, "recovery state");
   return out;
+}
+
+std::string Report::setup_note() const {
+  if (options.setup.empty() || result.method == Method::kReplay) return {};
+  return "--setup, whose files count as durable; to test a first start, run it in the workload";
 }
 
 std::string Report::repeat_command(const CheckFailure& failure) const {
@@ -196,8 +207,10 @@ std::string Report::text() const {
     out += tools::text("distinct failures: {} new, {} in the baseline\n", new_failures(result),
                        std::ssize(result.failures) - new_failures(result));
   }
-  if (result.coverage && (options.keeps_going || result.failures.empty()))
-    out += "covered: " + coverage() + '\n';
+  if (options.keeps_going || result.failures.empty()) {
+    if (result.coverage) out += "covered: " + coverage() + '\n';
+    if (!setup_note().empty()) out += "not crashed: " + setup_note() + '\n';
+  }
   return out + tools::text("{} ({}): {}, {} with acknowledged lines, from {} in {:.1f} s\n",
                            outcome_text(*this), method(), count_text(result.states, "crash state"),
                            result.states_with_lines, count_text(result.workloads, "workload run"),
@@ -225,6 +238,7 @@ Json Report::json() const {
                        {"states", result.states},
                        {"states_with_lines", result.states_with_lines},
                        {"coverage", result.coverage ? coverage_json(*result.coverage) : Json()},
+                       {"not_crashed", setup_note().empty() ? Json() : Json(setup_note())},
                        {"interrupted", result.interrupted},
                        {"warnings", Json::array_of(result.warnings)},
                        {"violations", new_failures(result)},

@@ -27,6 +27,8 @@ struct Report {
   std::string diagnosis(const CheckFailure& failure) const;
   /// Empty for methods other than kSystemCalls.
   std::string coverage() const;
+  /// Explains that the setup is not crashed. Empty if the run had none.
+  std::string setup_note() const;
   /// Empty if no state was kept.
   std::string repeat_command(const CheckFailure& failure) const;
   /// The entries of the baseline that no failure needed.

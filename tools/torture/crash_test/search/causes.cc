@@ -92,15 +92,22 @@ std::string cause_id(const Trace& trace, const CrashState& reduced) {
   return id;
 }
 
-bool FoundCauses::add(const Trace& trace, const CrashState& reduced) {
+bool FoundCauses::is_known(const Keys& keys, bool is_first_start) const {
+  const auto found = causes_.find(keys);
+  return found != causes_.end() && (is_first_start || !found->second);
+}
+
+bool FoundCauses::add(const Trace& trace, const CrashState& reduced, bool is_first_start) {
   // The fault is not to blame for a state that fails without it too.
   if (is_caused_by_fault(trace, reduced) &&
-      causes_.contains({blame_key(trace, {CauseKind::kPremature, reduced.point - 1})}))
+      is_known({blame_key(trace, {CauseKind::kPremature, reduced.point - 1})}, is_first_start))
     return false;
-  std::set<std::uint64_t> keys;
+  Keys keys;
   for (const Blame& blame : blames_of(trace, reduced))
     keys.insert(blame_key(trace, blame));
-  return causes_.insert(keys).second;
+  if (is_known(keys, is_first_start)) return false;
+  causes_[keys] = is_first_start;
+  return true;
 }
 
 CrashState FoundCauses::without_found_losses(const Trace& trace, CrashState state) const {
@@ -110,7 +117,9 @@ CrashState FoundCauses::without_found_losses(const Trace& trace, CrashState stat
     for (const std::uint64_t key : keys_explaining(trace, loss, state.point))
       present.insert(key);
   }
-  for (const std::set<std::uint64_t>& cause : causes_) {
+  const bool has_lines = !trace.lines_at(state.point).empty();
+  for (const auto& [cause, is_first_start] : causes_) {
+    if (is_first_start && has_lines) continue;
     if (!cause.empty() && std::ranges::includes(present, cause)) present.erase(*cause.begin());
   }
   std::erase_if(state.losses, [&](const Loss& loss) {

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -29,6 +30,9 @@ inline constexpr std::string_view kIdSeparator = " + ";
 /// Ends the id of a loss that follows a fault or restart.
 inline constexpr auto kIdContexts =
     std::to_array<std::string_view>({" after a fault", " after a restart"});
+/// Ends the id of a cause that was found before anything was acknowledged. Without stacks, a first
+/// start and a later update can share a call site, and a baseline must be able to accept only one.
+inline constexpr std::string_view kFirstStartContext = " before the first line";
 
 /// For example "unsynced write log-* in append < main". It has no address, line number or random
 /// name. Empty if the state precedes the first operation. REQUIRES: `reduced` is minimal.
@@ -40,13 +44,18 @@ bool is_caused_by_fault(const Trace& trace, const CrashState& reduced);
 /// Identifies causes by their call sites, which is cheap, but valid only within one run.
 class FoundCauses {
  public:
-  /// Returns false if the cause of this reduced state was found before.
-  bool add(const Trace& trace, const CrashState& reduced);
+  /// Returns false if the cause of this reduced state was found before. A cause that was found in a
+  /// first start does not explain a failure with acknowledged lines.
+  bool add(const Trace& trace, const CrashState& reduced, bool is_first_start);
   /// Removes the losses that are known to fail, because they would hide other causes.
   CrashState without_found_losses(const Trace& trace, CrashState state) const;
 
  private:
-  std::set<std::set<std::uint64_t>> causes_;  // the keys of the operations that fail together
+  using Keys = std::set<std::uint64_t>;  // of the operations that fail together
+
+  bool is_known(const Keys& keys, bool is_first_start) const;
+
+  std::map<Keys, bool> causes_;  // true: found only in a first start
 };
 
 }  // namespace oncelog::crash_test

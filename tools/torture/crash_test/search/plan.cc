@@ -8,6 +8,9 @@
 #include <unordered_map>
 #include <utility>
 
+#include "tools/torture/crash_test/search/losses.h"
+#include "tools/torture/crash_test/search/pairs.h"
+
 namespace oncelog::crash_test {
 namespace {
 
@@ -16,45 +19,6 @@ constexpr std::size_t kFollowingPoints = 16;
 /// Every acknowledgement may have its own group. Only this many precede the other
 /// strategies.
 constexpr std::size_t kFirstAcknowledgementsMax = 25;
-
-std::size_t first_point(const Trace& trace) {
-  if (trace.restart) return *trace.restart + 1;
-  return trace.fault ? *trace.fault + 1 : trace.begin;
-}
-
-/// The boundary of a page, or else of a sector, that is `percent` of the way through a write.
-std::optional<std::int64_t> tear_boundary(const Operation& write, std::uint64_t percent) {
-  for (const std::int64_t unit : {sim::kPageBytes, sim::kSectorBytes}) {
-    const std::int64_t first = write.position / unit + 1;
-    const std::int64_t count = (write.position + std::ssize(write.data) - 1) / unit - first + 1;
-    if (count > 0) return (first + count * static_cast<std::int64_t>(percent) / 100) * unit;
-  }
-  return std::nullopt;
-}
-
-/// The pages or sectors that a write touches.
-struct WrittenUnits {
-  WrittenUnits(const Operation& write, std::int64_t unit_bytes)
-      : first(write.position / unit_bytes),
-        count((write.position + std::ssize(write.data) - 1) / unit_bytes - first + 1) {}
-
-  bool has_middle() const { return count > 2; }
-
-  std::int64_t first;
-  std::int64_t count;
-};
-
-/// Loses one page, or else one sector, and keeps both ends of the write.
-std::optional<Loss> lose_middle(const Operation& write, std::size_t index, std::uint64_t percent) {
-  for (const std::int64_t unit : {sim::kPageBytes, sim::kSectorBytes}) {
-    const WrittenUnits units(write, unit);
-    if (!units.has_middle()) continue;
-    const std::int64_t lost =
-        units.first + 1 + (units.count - 2) * static_cast<std::int64_t>(percent) / 100;
-    return Loss{index, LossKind::kDataOfMiddle, lost * unit, (lost + 1) * unit};
-  }
-  return std::nullopt;
-}
 
 /// Moves up the states that satisfy `is_wanted`, so that at most `run_max` others precede each.
 template <class Wanted>
@@ -76,23 +40,6 @@ void spread_states(std::vector<PlannedState>& states, std::size_t run_max,
     }
   }
   states = std::move(spread);
-}
-
-std::vector<Loss> possible_losses(const Trace& trace, std::size_t index, std::uint64_t percent) {
-  const Operation& change = trace.operations[index];
-  std::vector<Loss> losses{{index}};
-  if (change.kind != OperationKind::kWrite) return losses;
-  if (change.grows_file) losses.push_back({index, LossKind::kData});
-  if (const std::optional<Loss> middle = lose_middle(change, index, percent))
-    losses.push_back(*middle);
-  if (const std::optional<std::int64_t> boundary = tear_boundary(change, percent)) {
-    losses.push_back({index, LossKind::kTail, *boundary});
-    // Zeros in a part of a new page need two faults: a torn page, and a size that overtook it.
-    if (change.grows_file && *boundary % sim::kPageBytes != 0) return losses;
-    if (change.grows_file) losses.push_back({index, LossKind::kDataOfTail, *boundary});
-    losses.push_back({index, LossKind::kDataOfHead, *boundary});
-  }
-  return losses;
 }
 
 class Planner {
@@ -121,6 +68,7 @@ class Planner {
     std::ranges::stable_sort(later_, {}, [](const PlannedState& state) {
       return std::tuple(state.rank, state.strategy);
     });
+    add_pairs();
     first_.insert(first_.end(), later_.begin(), later_.end());
     // A server's start can have far more call sites than its requests.
     const auto first_line = static_cast<std::size_t>(
@@ -194,6 +142,19 @@ class Planner {
     }
   }
 
+  /// Pairs follow the first state of every group, and alternate with the remaining states. A large
+  /// program has many of both, and neither may take all the time.
+  void add_pairs() {
+    const std::vector<PlannedState> pairs = plan_pairs(trace_, durability_);
+    later_.insert(later_.end(), pairs.begin(), pairs.end());
+    const auto repeats =
+        std::ranges::find_if(later_, [](const PlannedState& state) { return state.rank > 0; });
+    first_.insert(first_.end(), later_.begin(), repeats);
+    later_.erase(later_.begin(), repeats);
+    spread_states(later_, 1,
+                  [](const PlannedState& state) { return state.strategy == Strategy::kPair; });
+  }
+
   const Trace& trace_;
   const std::vector<Operation>& operations_;
   const Durability& durability_;
@@ -214,23 +175,7 @@ CrashState crash_state_of(const PlannedState& planned, const Durability& durabil
     return durability.losing_everything(planned.point);
   CrashState state{planned.point};
   if (planned.loss) state.losses.push_back(*planned.loss);
-  return state;
-}
-
-CrashState draw_subset(const Trace& trace, const Durability& durability, sim::Random& random) {
-  const std::size_t first = first_point(trace);
-  CrashState state{first + random.below(trace.operations.size() - first + 1)};
-  const std::vector<Loss> unsynced = durability.losing_everything(state.point).losses;
-  // Losing half of many changes usually loses a whole directory, so most states lose a few.
-  const std::uint64_t one_in = random.percent(30) ? 2 : unsynced.size() / 3 + 1;
-  for (const Loss& change : unsynced) {
-    if (random.below(one_in) != 0) continue;
-    std::vector<Loss> losses = possible_losses(trace, change.operation, random.below(100));
-    if (WrittenUnits(trace.operations[change.operation], sim::kSectorBytes).has_middle())
-      losses.push_back(
-          {.operation = change.operation, .kind = LossKind::kDataOfSectors, .seed = random.next()});
-    state.losses.push_back(losses[random.below(losses.size())]);
-  }
+  if (planned.second_loss) state.losses.push_back(*planned.second_loss);
   return state;
 }
 

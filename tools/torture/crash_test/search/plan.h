@@ -18,7 +18,7 @@ enum class Strategy : std::uint8_t {
   kAcknowledgement,  ///< loses everything unsynced after a line, or at the end
   kSingleOperation,  ///< loses or tears one operation, and keeps the later ones
   kPrefix,           ///< loses nothing
-  kRandomSubset,
+  kPair,             ///< loses or tears two operations, and keeps the others
 };
 
 /// The group of an acknowledgement at which every change is durable.
@@ -29,16 +29,17 @@ struct PlannedState {
   std::size_t point = 0;
   std::optional<Loss> loss = {};
   std::uint64_t group = 0;
-  std::size_t rank = 0;  ///< the number of earlier states of its group
+  /// The number of earlier states of its group. A pair has 1, because single losses come first.
+  std::size_t rank = 0;
+  std::optional<Loss> second_loss = {};  ///< of a pair
 };
 
-/// The states of all strategies but kRandomSubset, after the trace's fault and restart. They are
-/// sorted by rank, except that states with acknowledged lines are moved up to be at least every
-/// fourth.
+/// The states after the trace's fault and restart. They are sorted by rank, except that pairs
+/// alternate with the states of higher ranks, and that states with acknowledged lines are moved up
+/// to be at least every fourth.
 std::vector<PlannedState> plan_states(const Trace& trace, const Durability& durability,
                                       sim::Random& random);
 CrashState crash_state_of(const PlannedState& planned, const Durability& durability);
-CrashState draw_subset(const Trace& trace, const Durability& durability, sim::Random& random);
 
 struct PlannedFaults {
   std::vector<Fault> first_of_each_site;
