@@ -5,7 +5,7 @@
 #   workloads/  the appends, fetches and recoveries that are timed
 #   peers/      the programs that oncelog is compared with
 #   host/       the disk's properties and counters, a slow disk and competing processes
-#   report/     text, JSON and HTML reports, and rate sweeps
+#   report/     text, JSON and HTML reports, their limits, and the loop over rates and rounds
 #   e2e/        producers and consumers of the library and of brokers, for `oncelog bench e2e`
 #   targets/    the performance targets of `oncelog bench targets`
 add_library(oncelog_bench_commands STATIC
@@ -43,11 +43,13 @@ add_library(oncelog_bench_commands STATIC
   recover_command.cc
   report/device_usage.cc
   report/environment.cc
+  report/limits.cc
   report/load_arguments.cc
   report/report.cc
   report/report_page.cc
   report/saved_report.cc
   report/series.cc
+  report/sweep.cc
   report_command.cc
   slow_disk_command.cc
   targets/cloud_disk_run.cc
@@ -67,6 +69,8 @@ add_library(oncelog_bench_commands STATIC
   txn_command.cc
   workloads/append_load.cc
   workloads/append_work.cc
+  workloads/broker_callers.cc
+  workloads/broker_topic.cc
   workloads/cold_work.cc
   workloads/compare_reads.cc
   workloads/copy_job.cc

@@ -11,6 +11,7 @@
 #include "tools/bench/report/device_usage.h"
 #include "tools/bench/report/load_arguments.h"
 #include "tools/bench/report/report.h"
+#include "tools/bench/report/sweep.h"
 #include "tools/bench/workloads/append_load.h"
 #include "tools/common/cli.h"
 #include "tools/common/partition/partition_writer.h"
@@ -51,36 +52,35 @@ Result<Concurrency> concurrency_of(const AppendArguments& arguments) {
                       text("--in-flight: at most {} batches of this size", fitting));
   }
   if (arguments.callers) return Concurrency{*arguments.callers, 0};
-  if (arguments.load.times.rate == 0) return Concurrency{1, 0};
+  if (arguments.load.times.rate == 0 && arguments.load.sweep.empty()) return Concurrency{1, 0};
   return Concurrency{0, std::clamp<std::int64_t>(fitting, 1, 1024)};
 }
 
-struct AppendRun {
-  LoadResult result;
+/// Of the rounds of one rate.
+struct AppendRounds {
   bench::DeviceUsage usage;  ///< of the measured time
   std::string io;
 };
 
-Result<AppendRun> measure_appends(const AppendArguments& arguments,
-                                  const Concurrency& concurrency) {
+Result<LoadResult> measure_appends(const AppendArguments& arguments, const Concurrency& concurrency,
+                                   const bench::LoadTimes& times, AppendRounds& rounds) {
   ONCELOG_TRY_ASSIGN(bench::ScratchStore scratch,
                      bench::ScratchStore::open(arguments.load.directory, arguments.work));
   bench::AppendLoad appends(scratch.opened(), arguments.work, concurrency);
-  bench::Load load(bench::real_clock(), arguments.load.times);
+  bench::Load load(bench::real_clock(), times);
   const std::string& directory = arguments.load.directory;
   auto before = usage_after_warm_up(load, scratch.store(), directory);
   LoadResult result = appends.run(load);
   const bench::DeviceUsage at_begin = before.get();
-  AppendRun run{std::move(result),
-                bench::DeviceUsage::read(scratch.store(), directory).since(at_begin),
-                scratch.store().io_description()};
-  ONCELOG_TRY(run.result.status);
+  rounds.usage.add(bench::DeviceUsage::read(scratch.store(), directory).since(at_begin));
+  rounds.io = scratch.store().io_description();
+  ONCELOG_TRY(result.status);
   ONCELOG_TRY(scratch.close());
-  return run;
+  return result;
 }
 
 bench::Report report_of(const AppendArguments& arguments, const Concurrency& concurrency,
-                        const AppendRun& run) {
+                        const AppendRounds& run) {
   const AppendWork& work = arguments.work;
   bench::Report report;
   report.title = "oncelog bench append";
@@ -93,22 +93,19 @@ bench::Report report_of(const AppendArguments& arguments, const Concurrency& con
                     {"logs", text("{}, {}", work.partitions, arguments.durability)},
                     {"commit", arguments.commit},
                     {"shards", text("{}", work.shards)},
-                    {"time", times_text(arguments.load.times)},
                     {"I/O", run.io}};
   report.environment = bench::Environment::of_directory(arguments.load.directory);
-  report.series = {bench::summarize("appends", run.result)};
   report.steps = bench::steps_of(run.usage.metrics);
   return report;
 }
 
 Json json_of(const AppendArguments& arguments, const Concurrency& concurrency,
-             const AppendRun& run) {
+             const AppendRounds& run, const LoadResult& result) {
   const AppendWork& work = arguments.work;
-  const LoadResult& result = run.result;
   const double per_second = result.per_second();
   return Json::object(
       {{"command", "append"},
-       {"rate", arguments.load.times.rate},
+       {"rate", result.rate},
        {"callers", concurrency.callers},
        {"in_flight", concurrency.in_flight},
        {"partitions", work.partitions},
@@ -134,13 +131,20 @@ int run_append(AppendArguments& arguments) {
   arguments.work.codec = codec_of(arguments.codec);
   arguments.work.durability =
       arguments.durability == "durable" ? Durability::kDurable : Durability::kWritten;
-  return sweep_and_report(arguments.load, "appends", [&]() -> Result<bench::LoadOutput> {
-    ONCELOG_TRY_ASSIGN(const Concurrency concurrency, concurrency_of(arguments));
-    ONCELOG_TRY_ASSIGN(const AppendRun run, measure_appends(arguments, concurrency));
-    return bench::LoadOutput{report_of(arguments, concurrency, run),
-                             json_of(arguments, concurrency, run), run.result.latency,
-                             device_usage_text(run.usage)};
-  });
+  const Result<Concurrency> concurrency = concurrency_of(arguments);
+  if (!concurrency.ok()) return fail(concurrency.error());
+  AppendRounds rounds;
+  const auto run = [&](std::size_t /*target*/, const bench::LoadTimes& times) {
+    return measure_appends(arguments, *concurrency, times, rounds);
+  };
+  const auto describe = [&](const LoadResult& total) {
+    const AppendRounds finished = std::exchange(rounds, {});
+    return bench::RateOutput{report_of(arguments, *concurrency, finished),
+                             json_of(arguments, *concurrency, finished, total),
+                             {{bench::kDeviceUsageFact, device_usage_text(finished.usage)}}};
+  };
+  return report_sweep(run_sweep({"appends", {"appends"}, run, describe}, arguments.load),
+                      arguments.load);
 }
 
 }  // namespace
@@ -172,7 +176,7 @@ void add_bench_append(Command& bench) {
       .flag("--transactional", work.transactional,
             "use transactional producers, which commit every 100 batches");
   bench::add_commit_option(command, arguments->commit);
-  add_sweep_option(command, arguments->load);
+  add_sweep_options(command, arguments->load);
   add_load_options(command, arguments->load,
                    "directory for temporary files, on the disk to measure");
   command.action([arguments] { return run_append(*arguments); });

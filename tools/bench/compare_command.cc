@@ -56,7 +56,8 @@ struct CompareArguments {
   std::string kafka_class_path;
   std::int64_t warm_up_ms = 5000;
   std::string commit;
-  // The defaults of these two depend on the workload.
+  // The defaults of these depend on the workload.
+  std::optional<std::int64_t> given_log_mib;
   std::optional<std::int64_t> given_run_ms;
   std::optional<std::int64_t> given_rounds;
   ManyLogsArguments many_logs;
@@ -135,7 +136,7 @@ Status warm_up_kafka(bench::KafkaPeer& kafka, const std::string& scratch,
 std::vector<Contender> job_contenders(const CompareArguments& arguments,
                                       std::vector<std::string>& missing) {
   const bench::CopyJob job{arguments.records, arguments.record_bytes, arguments.run_ms,
-                           bench::strategy_named(arguments.commit)};
+                           bench::strategy_named(arguments.commit), arguments.log_mib};
   const auto on_oncelog = [job](const std::string& directory) {
     return bench::measure_copy_job(directory, job);
   };
@@ -238,8 +239,9 @@ void print_engines(const EngineComparison& result, const CompareArguments& argum
     print_line("{:<10} {:>12} {:>12}", "", "MB/s", "of oncelog");
   } else if (arguments.is_job()) {
     print_line(
-        "each transaction copies {} x {} bytes and stores its position; medians of {} runs\n",
-        arguments.records, arguments.record_bytes, arguments.rounds);
+        "each transaction copies {} x {} bytes of {} MiB and stores its position; medians of {} "
+        "runs\n",
+        arguments.records, arguments.record_bytes, arguments.log_mib, arguments.rounds);
     print_line("{:<10} {:>12} {:>12} {:>10} {:>10}", "", "records/s", "of oncelog", "50 %, µs",
                "99 %, µs");
   } else {
@@ -284,7 +286,7 @@ Json engines_json(const EngineComparison& result, const CompareArguments& argume
                                {"rounds", arguments.rounds},
                                {"engines", std::move(rows)},
                                {"missing", Json::array_of(result.missing)}});
-  if (arguments.reads()) summary.set("log_mib", arguments.log_mib);
+  if (arguments.reads() || arguments.is_job()) summary.set("log_mib", arguments.log_mib);
   if (!result.kafka_version.empty()) summary.set("kafka_version", result.kafka_version);
   return summary;
 }
@@ -322,6 +324,11 @@ Status run_many_logs(const CompareArguments& arguments) {
 }
 
 int run_compare(CompareArguments& arguments) {
+  if (arguments.is_job()) arguments.log_mib = bench::CopyJob().input_mib;
+  arguments.log_mib = arguments.given_log_mib.value_or(arguments.log_mib);
+  if (arguments.given_log_mib &&
+      (arguments.workload.ends_with("append") || arguments.workload == "many-logs"))
+    print_error(text("warning: the {} workload ignores --log-mib", arguments.workload));
   if (arguments.workload == "many-logs") {
     const Status compared = run_many_logs(arguments);
     return compared.ok() ? kExitFine : fail(compared.error());
@@ -393,7 +400,10 @@ void add_bench_compare(Command& bench) {
                "minimum seconds of warm-up for Kafka's JVM, which lasts until its rate is steady; "
                "0: none",
                0, 3'600'000)
-      .number("--log-mib", arguments->log_mib, "size of the log to fetch or recover", 1, 1000)
+      .number(
+          "--log-mib", arguments->given_log_mib,
+          "size of the log to fetch or recover (default 256), or of the job's input (default 8)", 1,
+          1000)
       .number("--threads", arguments->threads, "committing threads", 1, 1024)
       .number("--record-bytes", arguments->record_bytes, "size of each record value", 1, 1 << 20)
       .number("--records", arguments->records, "records per commit", 1, 10'000)

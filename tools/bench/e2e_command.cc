@@ -10,8 +10,7 @@
 #include "tools/bench/commands.h"
 #include "tools/bench/e2e/endpoint_choice.h"
 #include "tools/bench/e2e/pipeline.h"
-#include "tools/bench/measure/rounds.h"
-#include "tools/bench/report/load_arguments.h"
+#include "tools/bench/report/sweep.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/text.h"
 
@@ -26,53 +25,49 @@ struct EndToEndArguments {
   std::string isolation;
   std::optional<std::int64_t> rate;
   std::int64_t partitions = 1;
-  std::int64_t rounds = 1;
   bench::LoadArguments load;
 };
 
-/// Measures all endpoints at each rate and collects the report.
+/// The pipelines of all endpoints, and what the report says about them.
 class EndToEndRun {
  public:
   EndToEndRun(const EndToEndArguments& arguments, const bench::Endpoints& endpoints)
       : arguments_(arguments), endpoints_(endpoints) {}
 
-  Result<bench::LoadOutput> measure(const std::vector<std::int64_t>& rates) {
+  Result<bench::SweepResult> measure() {
+    std::vector<std::string> names;
     for (const bench::NamedEndpoint& named : endpoints_.all) {
       const Progress progress(text("preparing {}", named.name));
       auto pipeline = bench::EndToEndPipeline::open(*named.endpoint, arguments_.work);
       if (!pipeline.ok()) return bench::endpoint_error(named.name, pipeline.error());
       pipelines_.push_back(std::move(pipeline).value());
+      names.push_back(named.name);
     }
-    describe_options(rates);
+    describe_options();
     describe_endpoints();
-    for (const std::int64_t rate : rates)
-      ONCELOG_TRY(measure_rate(rate));
-    const bench::PipelineWork& work = arguments_.work;
-    output_.summary = Json::object({{"command", "e2e"},
-                                    {"isolation", arguments_.isolation},
-                                    {"partitions", arguments_.partitions},
-                                    {"record_bytes", work.record_bytes},
-                                    {"transaction_ms", work.transaction_ms},
-                                    {"run_ms", arguments_.load.times.run_ms},
-                                    {"backlog_mib", work.backlog_mib},
-                                    {"backlog_reads", backlog_reads_}});
-    return std::move(output_);
+    backlog_rates_.resize(pipelines_.size());
+    return run_sweep(
+        {.operations = "records",
+         .targets = std::move(names),
+         .run = [this](std::size_t index,
+                       const bench::LoadTimes& times) { return run_round(index, times); },
+         .describe = [this](const bench::LoadResult& total) { return describe_rate(total.rate); },
+         .lists_runs = false},
+        arguments_.load);
   }
 
  private:
-  void describe_options(const std::vector<std::int64_t>& rates) {
+  void describe_options() {
     const bench::PipelineWork& work = arguments_.work;
     const std::string transactions =
         work.transaction_ms > 0 ? text("a commit every {} ms", work.transaction_ms)
                                 : "each transaction has the records that are due at its start";
-    output_.report.title = "oncelog bench e2e";
-    bench::Facts& options = output_.report.options;
+    report_.title = "oncelog bench e2e";
+    bench::Facts& options = report_.options;
     options = {
-        {"load", bench::load_text(rates, "records")},
         {"records", text("{} bytes; partitions: {}", work.record_bytes, work.topic.partitions)},
         {"isolation", work.topic.transactional ? "read_committed; " + transactions
-                                               : "read_uncommitted; no transactions"},
-        {"time", text("{}; rounds: {}", times_text(arguments_.load.times), arguments_.rounds)}};
+                                               : "read_uncommitted; no transactions"}};
     if (work.backlog_mib > 0)
       options.emplace_back("backlog", text("{} MiB, read by a second consumer", work.backlog_mib));
     if (!endpoints_.client_settings.empty())
@@ -84,7 +79,7 @@ class EndToEndRun {
   }
 
   void describe_endpoints() {
-    bench::Environment& environment = output_.report.environment;
+    bench::Environment& environment = report_.environment;
     environment = std::ranges::any_of(endpoints_.all, &bench::NamedEndpoint::is_temporary)
                       ? bench::Environment::of_directory(arguments_.load.directory)
                       : bench::Environment::of_machine();
@@ -99,7 +94,7 @@ class EndToEndRun {
       } else {
         environment.add_storage(named.name, pipelines_[i]->data_directory());
       }
-      output_.report.options.emplace_back(text("target {}", named.name), description);
+      report_.options.emplace_back(text("target {}", named.name), description);
       if (arguments_.work.backlog_mib > 0 && !pipelines_[i]->evicts_backlog()) {
         environment.warnings.push_back(
             text("{}: the backlog cannot be evicted from here, so it is cold only if it exceeds "
@@ -109,43 +104,43 @@ class EndToEndRun {
     }
   }
 
-  Status measure_rate(std::int64_t rate) {
-    bench::LoadTimes times = arguments_.load.times;
-    times.rate = rate;
-    const std::size_t count = pipelines_.size();
-    std::vector<double> backlog_rates(count);
-    const auto measure = [&](std::size_t index, std::size_t round) -> Result<bench::LoadResult> {
-      const std::string& name = endpoints_.all[index].name;
-      const Progress progress(text("{} at {} per second, round {}", name, rate, round + 1));
-      Result<bench::PipelineRun> run = pipelines_[index]->run(times);
-      if (!run.ok()) return bench::endpoint_error(name, run.error());
-      backlog_rates[index] += run->backlog_mb_per_second / static_cast<double>(arguments_.rounds);
-      return std::move(run->result);
-    };
-    ONCELOG_TRY_ASSIGN(const auto results, bench::run_interleaved<bench::LoadResult>(
-                                               count, arguments_.rounds, measure));
-    for (const bench::LoadResult& result : results.front())
-      output_.latency.merge(result.latency);
-    for (std::size_t i = 0; i < count; ++i) {
+  Result<bench::LoadResult> run_round(std::size_t index, const bench::LoadTimes& times) {
+    Result<bench::PipelineRun> run = pipelines_[index]->run(times);
+    if (!run.ok()) return bench::endpoint_error(endpoints_.all[index].name, run.error());
+    backlog_rates_[index] +=
+        run->backlog_mb_per_second / static_cast<double>(arguments_.load.rounds);
+    return std::move(run->result);
+  }
+
+  bench::RateOutput describe_rate(std::int64_t rate) {
+    const bench::PipelineWork& work = arguments_.work;
+    for (std::size_t i = 0; i < pipelines_.size() && work.backlog_mib > 0; ++i) {
       const std::string& name = endpoints_.all[i].name;
-      output_.report.series.push_back(bench::summarize(name, results[i]));
-      if (arguments_.work.backlog_mib == 0) continue;
-      output_.report.options.emplace_back(text("backlog of {} at {}/s", name, rate),
-                                          text("read at {:.0f} MB/s", backlog_rates[i]));
+      const double mb_per_second = std::exchange(backlog_rates_[i], 0);
+      report_.options.emplace_back(text("backlog of {} at {}/s", name, rate),
+                                   text("read at {:.0f} MB/s", mb_per_second));
       backlog_reads_.push(
-          Json::object({{"name", name}, {"rate", rate}, {"mb_per_second", backlog_rates[i]}}));
+          Json::object({{"name", name}, {"rate", rate}, {"mb_per_second", mb_per_second}}));
     }
-    return {};
+    return {report_, Json::object({{"command", "e2e"},
+                                   {"isolation", arguments_.isolation},
+                                   {"partitions", arguments_.partitions},
+                                   {"record_bytes", work.record_bytes},
+                                   {"transaction_ms", work.transaction_ms},
+                                   {"run_ms", arguments_.load.times.run_ms},
+                                   {"backlog_mib", work.backlog_mib},
+                                   {"backlog_reads", backlog_reads_}})};
   }
 
   const EndToEndArguments& arguments_;
   const bench::Endpoints& endpoints_;
   std::vector<std::unique_ptr<bench::EndToEndPipeline>> pipelines_;
   Json backlog_reads_ = Json::array();
-  bench::LoadOutput output_;
+  std::vector<double> backlog_rates_;  // in MB/s by endpoint: the mean of the present rate's rounds
+  bench::Report report_;
 };
 
-Result<bench::LoadOutput> measure_end_to_end(EndToEndArguments& arguments) {
+Result<bench::SweepResult> measure_end_to_end(EndToEndArguments& arguments) {
   std::random_device random;
   arguments.work.topic = {text("oncelog-bench-{:08x}{:08x}", random(), random()),
                           static_cast<std::int32_t>(arguments.partitions),
@@ -154,26 +149,26 @@ Result<bench::LoadOutput> measure_end_to_end(EndToEndArguments& arguments) {
     return make_error(ErrorCode::kInvalidArgument, "--transaction-ms needs --isolation committed");
   arguments.load.times.rate =
       arguments.rate.value_or(arguments.load.sweep.empty() ? kEndToEndRateDefault : 0);
-  ONCELOG_TRY_ASSIGN(const std::vector<std::int64_t> rates, rates_of(arguments.load));
+  ONCELOG_TRY(rates_of(arguments.load));
   ONCELOG_TRY_ASSIGN(const bench::Endpoints endpoints,
                      open_endpoints(arguments.endpoints, arguments.load.directory,
                                     static_cast<int>(arguments.work.timeout_ms)));
   if (endpoints.all.size() > 1 && !arguments.load.hdr_path.empty())
     return make_error(ErrorCode::kInvalidArgument, "--hdr needs a single target");
-  Result<bench::LoadOutput> output = EndToEndRun(arguments, endpoints).measure(rates);
+  Result<bench::SweepResult> result = EndToEndRun(arguments, endpoints).measure();
   for (const bench::NamedEndpoint& named : endpoints.all) {
     // A topic that is left behind does not invalidate the results.
     if (const Status closed = named.endpoint->close(); !closed.ok())
       print_error(bench::endpoint_error(named.name, closed.error()));
   }
-  return output;
+  return result;
 }
 
 int run_end_to_end(EndToEndArguments& arguments) {
   defer_interrupts();  // so that Ctrl-C deletes the topics
-  const Result<bench::LoadOutput> output = measure_end_to_end(arguments);
-  if (pending_interrupt() != 0) exit_by_signal(pending_interrupt());
-  return output.ok() ? give_report(*output, arguments.load) : fail(output.error());
+  const Result<bench::SweepResult> result = measure_end_to_end(arguments);
+  return report_sweep(result.ok() ? *result : bench::SweepResult{{}, result.error()},
+                      arguments.load);
 }
 
 }  // namespace
@@ -190,7 +185,7 @@ void add_bench_e2e(Command& bench) {
       "oncelog bench e2e --library --serve --sweep 1000,10000,100000 --html e2e.html");
   bench::add_endpoint_options(command, arguments->endpoints);
   command.number("--rate", arguments->rate, "records per second (default 1000)", 1, 10'000'000);
-  add_sweep_option(command, arguments->load);
+  add_sweep_options(command, arguments->load);
   command
       .choice("--isolation", arguments->isolation, {"uncommitted", "committed"},
               "isolation level of the consumer; with committed, the producer uses transactions")
@@ -201,7 +196,6 @@ void add_bench_e2e(Command& bench) {
               bench::kStreamRecordBytesMin, 900'000)
       .number("--backlog-mib", work.backlog_mib,
               "size of a cold backlog that a second consumer reads meanwhile", 0, 1 << 24)
-      .number("--rounds", arguments->rounds, "runs of each target at each rate", 1, 1000)
       .seconds("--timeout", work.timeout_ms, "how long to wait for a broker or a record", 1000,
                600'000);
   add_load_options(command, arguments->load,

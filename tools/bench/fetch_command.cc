@@ -15,6 +15,7 @@
 #include "tools/bench/measure/load.h"
 #include "tools/bench/report/load_arguments.h"
 #include "tools/bench/report/report.h"
+#include "tools/bench/report/sweep.h"
 #include "tools/bench/workloads/fetch_caller.h"
 #include "tools/bench/workloads/fill_log.h"
 #include "tools/common/cli.h"
@@ -76,13 +77,25 @@ Result<LogToRead> open_log_to_read(const FetchArguments& arguments) {
                      opened.store->open_log({.topic = "fetch", .partition = 0}, options));
   bench::FillShape shape = arguments.shape;
   shape.bytes = arguments.log_mib << 20;
+  const Progress progress("writing the log");
   ONCELOG_TRY(fill_log(*opened.log, shape));
   ONCELOG_TRY(opened.log->flush());
   return opened;
 }
 
+/// The sums over the rounds of one rate, with their warm-ups.
+struct FetchCounts {
+  std::int64_t fetches = 0;
+  std::int64_t bytes = 0;
+  std::int64_t disk_bytes = 0;
+
+  double per_fetch(std::int64_t sum) const {
+    return static_cast<double>(sum) / static_cast<double>(std::max<std::int64_t>(fetches, 1));
+  }
+};
+
 struct FetchRun {
-  bench::LoadResult result;
+  const bench::LoadResult& result;
   double page_bytes = 0;  ///< mean
   double disk_bytes = 0;  ///< read from the device, mean per fetch
 
@@ -112,7 +125,8 @@ Result<bench::FetchPlan> plan_fetches(const FetchArguments& arguments, const Log
   return plan;
 }
 
-Result<FetchRun> measure_fetches(const FetchArguments& arguments, const Log& log) {
+Result<bench::LoadResult> measure_fetches(const FetchArguments& arguments, const Log& log,
+                                          const bench::LoadTimes& times, FetchCounts& counts) {
   ONCELOG_TRY_ASSIGN(bench::FetchPlan plan, plan_fetches(arguments, log));
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> sink(std::fopen("/dev/null", "r+e"),
                                                              &std::fclose);
@@ -126,20 +140,15 @@ Result<FetchRun> measure_fetches(const FetchArguments& arguments, const Log& log
     callers.push_back({[reader] { reader->prepare(); }, [reader] { return reader->run(); }});
   }
   const std::int64_t read_before = bench::device_bytes_read();
-  bench::Load load(bench::real_clock(), arguments.load.times);
-  FetchRun run;
-  run.result = run_blocking(load, callers);
-  ONCELOG_TRY(run.result.status);
-  std::int64_t bytes = 0;
-  std::int64_t fetches = 0;
+  bench::Load load(bench::real_clock(), times);
+  bench::LoadResult result = run_blocking(load, callers);
+  ONCELOG_TRY(result.status);
   for (const std::unique_ptr<bench::FetchCaller>& reader : readers) {
-    bytes += reader->bytes();
-    fetches += reader->fetches();
+    counts.bytes += reader->bytes();
+    counts.fetches += reader->fetches();
   }
-  const auto count = static_cast<double>(std::max(fetches, {1}));
-  run.page_bytes = static_cast<double>(bytes) / count;
-  run.disk_bytes = static_cast<double>(bench::device_bytes_read() - read_before) / count;
-  return run;
+  counts.disk_bytes += bench::device_bytes_read() - read_before;
+  return result;
 }
 
 bench::Report report_of(const FetchArguments& arguments, const FetchRun& run) {
@@ -157,10 +166,7 @@ bench::Report report_of(const FetchArguments& arguments, const FetchRun& run) {
       {"delivery", arguments.file_ranges ? "file ranges, with sendfile to /dev/null" : "copied"},
       {"page cache", text("{}; {:.0f} bytes per fetch came from the disk",
                           arguments.cold ? "evicted" : "kept", run.disk_bytes)},
-      {"threads", text("{}", arguments.threads)},
-      {"time", times_text(arguments.load.times)}};
-  if (arguments.load.sweep.empty())
-    report.options.emplace_back("read", text("{:.1f} MB/s", run.mb_per_second()));
+      {"threads", text("{}", arguments.threads)}};
   if (arguments.log.empty()) report.options.emplace_back("commit", arguments.commit);
   report.environment = bench::Environment::of_directory(
       arguments.log.empty() ? arguments.load.directory : arguments.log);
@@ -169,7 +175,6 @@ bench::Report report_of(const FetchArguments& arguments, const FetchRun& run) {
         "the cache may not be cold: a fetch returned {:.0f} bytes and read {:.0f} from the disk",
         run.page_bytes, run.disk_bytes));
   }
-  report.series = {bench::summarize("fetches", run.result)};
   return report;
 }
 
@@ -183,7 +188,7 @@ Json json_of(const FetchArguments& arguments, const FetchRun& run) {
                        {"cold", arguments.cold},
                        {"file_ranges", arguments.file_ranges},
                        {"disk_bytes_per_fetch", run.disk_bytes},
-                       {"rate", arguments.load.times.rate},
+                       {"rate", run.result.rate},
                        {"unbegun", run.result.unbegun},
                        {"threads", arguments.threads},
                        {"commit", arguments.log.empty() ? Json(arguments.commit) : Json()},
@@ -201,11 +206,19 @@ int run_fetch(FetchArguments& arguments) {
   if (const auto rates = rates_of(arguments.load); !rates.ok()) return fail(rates.error());
   const Result<LogToRead> opened = open_log_to_read(arguments);
   if (!opened.ok()) return fail(opened.error());
-  const int code = sweep_and_report(arguments.load, "fetches", [&]() -> Result<bench::LoadOutput> {
-    ONCELOG_TRY_ASSIGN(const FetchRun run, measure_fetches(arguments, *opened->log));
-    return bench::LoadOutput{report_of(arguments, run), json_of(arguments, run),
-                             run.result.latency};
-  });
+  FetchCounts counts;
+  const auto measure = [&](std::size_t /*target*/, const bench::LoadTimes& times) {
+    return measure_fetches(arguments, *opened->log, times, counts);
+  };
+  const auto describe = [&](const bench::LoadResult& total) {
+    const FetchRun run{total, counts.per_fetch(counts.bytes), counts.per_fetch(counts.disk_bytes)};
+    counts = {};
+    return bench::RateOutput{report_of(arguments, run),
+                             json_of(arguments, run),
+                             {{"read", text("{:.1f} MB/s", run.mb_per_second())}}};
+  };
+  const int code = report_sweep(
+      run_sweep({"fetches", {"fetches"}, measure, describe}, arguments.load), arguments.load);
   const Status closed = opened->store->close();
   return closed.ok() ? code : fail(closed.error());
 }
@@ -239,7 +252,7 @@ void add_bench_fetch(Command& bench) {
               10'000'000)
       .number("--threads", arguments->threads, "reader threads", 1, 4096);
   bench::add_commit_option(command, arguments->commit);
-  add_sweep_option(command, arguments->load);
+  add_sweep_options(command, arguments->load);
   add_load_options(command, arguments->load, "directory for the generated log");
   command.action([arguments] { return run_fetch(*arguments); });
 }

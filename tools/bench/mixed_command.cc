@@ -42,6 +42,7 @@ bench::LoadOutput mixed_output(const MixedArguments& arguments, const bench::Mix
   bench::Report report;
   report.title = "oncelog bench mixed";
   report.options = {
+      {"load", bench::load_text({arguments.load.times.rate}, "appends")},
       {"logs", text("{}, taking {} MB/s", arguments.partitions, arguments.mb_per_second)},
       {"commit", arguments.commit},
       {"time", times_text(arguments.load.times)}};
@@ -53,6 +54,7 @@ bench::LoadOutput mixed_output(const MixedArguments& arguments, const bench::Mix
     report.series.push_back(bench::summarize(name, *part));
     report.options.emplace_back(text("{}, max over time", name), worst_over_time(part->timeline));
   }
+  report.options.emplace_back(bench::kDeviceUsageFact, device_usage_text(usage));
   report.steps = bench::steps_of(usage.metrics);
   const Json summary =
       Json::object({{"command", "mixed"},
@@ -65,11 +67,12 @@ bench::LoadOutput mixed_output(const MixedArguments& arguments, const bench::Mix
                     {"tailing_fetch_us", latency_json(result.tailing_fetches.latency)},
                     {"cold_fetch_us", latency_json(result.cold_fetches.latency)},
                     {"device", device_usage_json(usage)}});
-  return {report, summary, result.appends.latency, device_usage_text(usage)};
+  return {report, summary, result.appends.latency};
 }
 
 Result<bench::LoadOutput> measure_mixed(const MixedArguments& arguments) {
   bench::raise_open_file_limit();
+  const Progress progress("mixed load");
   const std::string& parent = arguments.load.directory;
   ONCELOG_TRY_ASSIGN(const TemporaryDirectory directory,
                      TemporaryDirectory::make_in(parent, "oncelog-bench"));
@@ -104,7 +107,8 @@ void add_bench_mixed(Command& bench) {
                    "directory for temporary files, on the disk to measure");
   command.action([arguments] {
     arguments->load.times.rate = arguments->mb_per_second * 1'000'000 / bench::kMixedRecordBytes;
-    return sweep_and_report(arguments->load, "appends", [&] { return measure_mixed(*arguments); });
+    const Result<bench::LoadOutput> output = measure_mixed(*arguments);
+    return output.ok() ? give_report(*output, arguments->load) : fail(output.error());
   });
 }
 

@@ -5,6 +5,9 @@
 #include <string>
 #include <utility>
 
+#include "oncelog/partition_directory.h"
+
+#include "recovery/inspect/partition_directory.h"
 #include "tools/bench/commands.h"
 #include "tools/bench/measure/commit_option.h"
 #include "tools/bench/measure/default_directory.h"
@@ -12,6 +15,7 @@
 #include "tools/bench/workloads/crashed_logs.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
+#include "tools/common/system_files.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
@@ -32,13 +36,18 @@ struct RecoverArguments {
   bool json = false;
 };
 
-Status remove_sidecars(const std::string& data_dir) {
-  std::error_code error;
-  for (const auto& log : std::filesystem::directory_iterator(data_dir, error)) {
-    if (log.is_directory()) std::filesystem::remove(log.path() / "oncelog.sidecar", error);
+/// `Store::open` would create a missing directory, and format an unrelated one. It also takes the
+/// lock, but --cold evicts the files before that, which would slow down a running broker.
+Status check_existing(const std::string& data_dir) {
+  ONCELOG_TRY_ASSIGN(const std::shared_ptr<Io> io, system_io());
+  ONCELOG_TRY_ASSIGN(const PartitionListing listing, list_partitions(io->files(), data_dir));
+  if (!listing.is_data_dir || listing.partitions.empty()) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "--existing needs a data directory with at least one partition")
+        .at(data_dir);
   }
-  if (error) return make_error(ErrorCode::kIo, error.message()).at(data_dir);
-  return {};
+  if (!is_data_dir_in_use(io->files(), data_dir)) return {};
+  return make_error(ErrorCode::kLocked, "locked by another process or store").at(data_dir);
 }
 
 Json json_of(const bench::OpenFigures& opened) {
@@ -98,9 +107,11 @@ Status measure(const RecoverArguments& arguments, const std::string& data_dir) {
     const bool needs_logs = round == 0 || commit == CommitStrategy::kSharedJournal;
     if (arguments.existing.empty() && needs_logs)
       ONCELOG_TRY(replace_crashed_logs(arguments, data_dir));
-    if (arguments.no_sidecar) ONCELOG_TRY(remove_sidecars(data_dir));
     if (arguments.cold) ONCELOG_TRY(bench::drop_cached(data_dir));
-    ONCELOG_TRY_ASSIGN(const bench::OpenFigures opened, bench::open_crashed_logs(data_dir, commit));
+    ONCELOG_TRY_ASSIGN(const bench::OpenFigures opened,
+                       bench::open_crashed_logs(data_dir, commit,
+                                                arguments.no_sidecar ? bench::Sidecars::kRemove
+                                                                     : bench::Sidecars::kKeep));
     if (!arguments.json) print(opened);
     rounds.push_back(json_of(opened));
   }
@@ -117,7 +128,8 @@ int run(const RecoverArguments& arguments) {
         TemporaryDirectory::make_in(arguments.directory, "oncelog-bench");
     measured = scratch.ok() ? measure(arguments, scratch->path() + "/data") : scratch.status();
   } else {
-    measured = measure(arguments, arguments.existing);
+    measured = check_existing(arguments.existing);
+    if (measured.ok()) measured = measure(arguments, arguments.existing);
   }
   return measured.ok() ? kExitFine : fail(measured.error());
 }
@@ -126,16 +138,20 @@ int run(const RecoverArguments& arguments) {
 
 void add_bench_recover(Command& bench) {
   const auto arguments = std::make_shared<RecoverArguments>();
-  Command command =
-      bench.add("recover",
-                "Measure each phase of crash recovery.\n"
-                "Writes logs, abandons them as a killed process would, and reopens them. The time\n"
-                "includes replaying the journal. Every round starts from the same state.",
-                "oncelog bench recover --saved-mib 10240 --tail-kib 65536 --cold");
+  Command command = bench.add(
+      "recover",
+      "Measure each phase of crash recovery.\n"
+      "Writes logs, abandons them as a killed process would, and reopens them. The time\n"
+      "includes replaying the journal. Every round starts from the same state.\n"
+      "--existing changes the store, so give it a copy: it recovers the logs, replays the\n"
+      "journal in the first round, and leaves the store as after a crash. It refuses a\n"
+      "store that is in use.",
+      "oncelog bench recover --saved-mib 10240 --tail-kib 65536 --cold");
   bench::add_commit_option(command, arguments->commit);
   command
       .text("--dir", arguments->directory, "directory for temporary files, on the disk to measure")
-      .text("--existing", arguments->existing, "open the logs of this data directory instead")
+      .text("--existing", arguments->existing,
+            "recover this stopped data directory instead, which changes it")
       .number("--logs", arguments->logs, "number of logs", 1, 1'000'000)
       .number("--saved-mib", arguments->saved_mib, "data per log before its last checkpoint", 0)
       .number("--tail-kib", arguments->tail_kib, "data per log after its last checkpoint", 0)
@@ -143,7 +159,8 @@ void add_bench_recover(Command& bench) {
       .number("--segment-mib", arguments->segment_mib, "size of a segment", 1, 2047)
       .number("--rounds", arguments->rounds, "number of recoveries to measure", 1)
       .flag("--cold", arguments->cold, "evict the logs from the page cache before each round")
-      .flag("--no-sidecar", arguments->no_sidecar, "remove the checkpoints before each round")
+      .flag("--no-sidecar", arguments->no_sidecar,
+            "delete the logs' sidecars (checkpoints) before each round, also with --existing")
       .flag("--json", arguments->json, "print a JSON object")
       .action([arguments] { return run(*arguments); });
 }

@@ -12,6 +12,7 @@
 #include "tools/bench/report/device_usage.h"
 #include "tools/bench/report/load_arguments.h"
 #include "tools/bench/report/report.h"
+#include "tools/bench/report/sweep.h"
 #include "tools/bench/workloads/append_work.h"
 #include "tools/common/cli.h"
 #include "tools/common/text.h"
@@ -76,7 +77,7 @@ class TxnCaller {
 Json txn_json(const TxnArguments& arguments, const bench::LoadResult& result,
               const bench::DeviceUsage& usage) {
   return Json::object({{"command", "txn"},
-                       {"rate", arguments.load.times.rate},
+                       {"rate", result.rate},
                        {"callers", arguments.callers},
                        {"batches", arguments.batches},
                        {"partitions", arguments.work.partitions},
@@ -90,7 +91,14 @@ Json txn_json(const TxnArguments& arguments, const bench::LoadResult& result,
                        {"device", device_usage_json(usage)}});
 }
 
-Result<bench::LoadOutput> measure_txns(const TxnArguments& arguments) {
+/// Of the rounds of one rate.
+struct TxnRounds {
+  bench::DeviceUsage usage;  ///< of the measured time
+  std::string io;
+};
+
+Result<bench::LoadResult> measure_txns(const TxnArguments& arguments, const bench::LoadTimes& times,
+                                       TxnRounds& rounds) {
   ONCELOG_TRY_ASSIGN(bench::ScratchStore scratch,
                      bench::ScratchStore::open(arguments.load.directory, arguments.work));
   std::vector<bench::BlockingOperation> operations;
@@ -98,13 +106,20 @@ Result<bench::LoadOutput> measure_txns(const TxnArguments& arguments) {
     const auto caller = std::make_shared<TxnCaller>(arguments, scratch, i);
     operations.push_back({[caller] { caller->prepare(); }, [caller] { return caller->run(); }});
   }
-  bench::Load load(bench::real_clock(), arguments.load.times);
+  bench::Load load(bench::real_clock(), times);
   const std::string& directory = arguments.load.directory;
   auto before = usage_after_warm_up(load, scratch.store(), directory);
-  const bench::LoadResult result = run_blocking(load, operations);
+  bench::LoadResult result = run_blocking(load, operations);
   const bench::DeviceUsage at_begin = before.get();
-  const auto usage = bench::DeviceUsage::read(scratch.store(), directory).since(at_begin);
+  rounds.usage.add(bench::DeviceUsage::read(scratch.store(), directory).since(at_begin));
+  rounds.io = scratch.store().io_description();
   ONCELOG_TRY(result.status);
+  ONCELOG_TRY(scratch.close());
+  return result;
+}
+
+bench::RateOutput describe_txns(const TxnArguments& arguments, const TxnRounds& rounds,
+                                const bench::LoadResult& total) {
   bench::Report report;
   report.title = "oncelog bench txn";
   report.options = {
@@ -113,18 +128,24 @@ Result<bench::LoadOutput> measure_txns(const TxnArguments& arguments) {
                            arguments.batches, arguments.work.records, arguments.work.record_bytes,
                            std::min(arguments.batches, arguments.work.partitions))},
       {"commit", arguments.commit},
-      {"time", times_text(arguments.load.times)},
-      {"I/O", scratch.store().io_description()}};
+      {"I/O", rounds.io}};
   report.environment = bench::Environment::of_directory(arguments.load.directory);
-  report.series = {bench::summarize("commits", result)};
-  ONCELOG_TRY(scratch.close());
-  return bench::LoadOutput{std::move(report), txn_json(arguments, result, usage), result.latency,
-                           device_usage_text(usage)};
+  return {std::move(report),
+          txn_json(arguments, total, rounds.usage),
+          {{bench::kDeviceUsageFact, device_usage_text(rounds.usage)}}};
 }
 
 int run_txn(TxnArguments& arguments) {
   arguments.work.commit = bench::strategy_named(arguments.commit);
-  return sweep_and_report(arguments.load, "transactions", [&] { return measure_txns(arguments); });
+  TxnRounds rounds;
+  const auto run = [&](std::size_t /*target*/, const bench::LoadTimes& times) {
+    return measure_txns(arguments, times, rounds);
+  };
+  const auto describe = [&](const bench::LoadResult& total) {
+    return describe_txns(arguments, std::exchange(rounds, {}), total);
+  };
+  return report_sweep(run_sweep({"transactions", {"commits"}, run, describe}, arguments.load),
+                      arguments.load);
 }
 
 }  // namespace
@@ -149,7 +170,7 @@ void add_bench_txn(Command& bench) {
               1 << 20)
       .number("--records", arguments->work.records, "records per batch", 1, 100'000);
   bench::add_commit_option(command, arguments->commit);
-  add_sweep_option(command, arguments->load);
+  add_sweep_options(command, arguments->load);
   add_load_options(command, arguments->load,
                    "directory for temporary files, on the disk to measure");
   command.action([arguments] { return run_txn(*arguments); });

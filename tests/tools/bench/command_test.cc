@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <sstream>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -212,6 +213,45 @@ TEST_F(BenchCommands, RecoverOpensTheLogsThatItLeft) {
   }
 }
 
+TEST_F(BenchCommands, RecoverRefusesAnythingButADataDirectory) {
+  for (const std::string& path : {at("missing"), directory_.path()})
+    EXPECT_EQ(run_program("bench recover --existing " + path).exit_code, 2) << path;
+
+  EXPECT_TRUE(left_nothing());
+}
+
+TEST_F(BenchCommands, RecoverScansAStoppedStoreInEachRoundWithoutItsSidecars) {
+  ASSERT_EQ(run_program("produce " + at("data/t-0"), "seq 100 | ").exit_code, 0);
+
+  const Json summary = measure("recover --no-sidecar --rounds 2 --existing " + at("data"));
+
+  ASSERT_EQ(summary["rounds"].items().size(), 2U);
+  for (const Json& round : summary["rounds"].items())
+    EXPECT_GT(round["bytesScanned"].as_integer(), 0);
+}
+
+TEST_F(BenchCommands, RunTheirRounds) {
+  for (const std::string command : {"append", "txn", "fetch --log-mib 1"}) {
+    const Json summary = measure(command + " --rounds 2 --seconds 0.01 --warm-up 0");
+
+    EXPECT_EQ(summary["series"].items().at(0)["round_per_second"].items().size(), 2U) << command;
+  }
+}
+
+TEST_F(BenchCommands, HelpListsTheThreeMainCommandsFirstAndAllInOneBlock) {
+  const std::string help = run_program("bench --help").out;
+  const std::size_t begin = help.find("Subcommands:");
+  std::istringstream lines(help.substr(begin, help.find("\n\n", begin) - begin));
+
+  std::string list;
+  for (std::string line; std::getline(lines, line);)
+    list += line.starts_with(' ') ? line.substr(1, line.find(' ', 2) - 1) : " |";
+
+  EXPECT_EQ(list,
+            " | append fetch e2e | disk report slow-disk | mixed txn coordinator recover broker "
+            "compare targets");
+}
+
 TEST_F(BenchCommands, TargetsAboutOneStrategyKeepIt) {
   const Json summary = measure("targets --smoke --commit per-log --only P1,P2b,P15,J1,J2,J3");
 
@@ -306,8 +346,10 @@ TEST_F(BenchCommands, CompareManyLogsCountsLapsAndWarnsOfTooFew) {
 }
 
 TEST_F(BenchCommands, CompareRunsTheJobBesideSqlite) {
-  const Json summary = measure("compare --workload job --records 500 --rounds 1 --ms 20");
+  const Json summary =
+      measure("compare --workload job --records 500 --log-mib 1 --rounds 1 --ms 20");
 
+  EXPECT_EQ(summary["log_mib"].as_integer(), 1);
   const auto& engines = summary["engines"].items();
   EXPECT_EQ(engines.at(0)["name"].as_string(), "oncelog");
   EXPECT_EQ(engines.size() + summary["missing"].items().size(), 2U);

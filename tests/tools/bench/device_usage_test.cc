@@ -48,6 +48,20 @@ TEST(DeviceUsage, DividesTheGrowthOfTheCountersByTheAppendedBytes) {
   EXPECT_EQ(device_usage_json(usage)["requests_per_appended_byte"], Json(0.0002));
 }
 
+TEST(DeviceUsage, AddsRounds) {
+  DeviceUsage round = usage_with(1000, DeviceCounters{0, 0, 1, 3000});
+  round.metrics.sync.counts[100] = 2;
+  DeviceUsage sum;
+
+  sum.add(round);
+  sum.add(usage_with(1000, DeviceCounters{1, 1000, 0, 0}));
+  sum.add(round);
+
+  EXPECT_EQ(sum.device->bytes(), 7000);
+  EXPECT_EQ(sum.metrics.appended_bytes, 3000);
+  EXPECT_EQ(sum.metrics.sync.count(), 4U);
+}
+
 TEST(DeviceUsage, GivesTheReasonIfEitherReadingIsMissing) {
   const DeviceUsage missing = usage_with(1, read_device_counters("/proc"));
   const DeviceUsage present = usage_with(1, DeviceCounters{});

@@ -61,12 +61,26 @@ TEST(OpenLoop, CountsAStallForEveryOperationThatItHeldUp) {
   EXPECT_NEAR(static_cast<double>(closed.latency.quantile(0.999)), kMs / 10, kMs / 1000);
 }
 
-TEST(OpenLoop, LeavesOutThatAnIdleCallerWasWokenLate) {
+TEST(OpenLoop, LeavesOutTheTimerJitterOfAnIdleCaller) {
   const LoadResult result = run_one(
-      {.rate = 100, .run_ms = 1000}, [](int) { return kMs; }, 4 * kMs);
+      {.rate = 100, .run_ms = 1000}, [](int) { return kMs; }, kMs);
 
   EXPECT_EQ(result.latency.count(), 100U);
   EXPECT_NEAR(static_cast<double>(result.latency.quantile(1)), kMs, kMs / 100);
+}
+
+// With many callers, each operation that is due during a pause has a sleeping caller of its own.
+TEST(OpenLoop, CountsAPauseThatAnIdleCallerSleptThrough) {
+  ManualClock clock;
+  Load load(clock, {.rate = 1, .run_ms = 1001});
+  LoadResult result = load.empty_result();
+  ASSERT_TRUE(load.next());
+  clock.wake_late_by(2000 * kMs);
+
+  load.record(result, load.next().value());
+
+  EXPECT_EQ(result.latency.count(), 1U);
+  EXPECT_GE(result.latency.max(), 1999 * kMs);
 }
 
 TEST(OpenLoop, CountsWhatNeverBeganWithTheTimeThatItWaited) {

@@ -8,26 +8,12 @@
 #include <gtest/gtest.h>
 
 #include "tests/support/assert_ok.h"
+#include "tests/tools/bench/steady_second.h"
 #include "tools/bench/report/report_page.h"
 #include "tools/bench/report/saved_report.h"
 
 namespace oncelog::tools::bench {
 namespace {
-
-/// One second in which `completed` operations took `latency_us` each.
-LoadResult steady_second(std::int64_t rate, std::int64_t completed, std::int64_t latency_us) {
-  LoadResult result;
-  result.rate = rate;
-  result.run_ms = 1000;
-  result.slices.assign(10, 0);
-  result.timeline = Timeline(result.run_ms, rate);
-  for (std::int64_t i = 0; i < completed; ++i) {
-    ++result.slices[static_cast<std::size_t>(i * 10 / completed)];
-    result.latency.record(latency_us * 1000);
-    result.timeline.record(i * 1'000'000'000 / completed, latency_us * 1000);
-  }
-  return result;
-}
 
 Report report_with(std::vector<Series> series) {
   Report report;
@@ -112,6 +98,17 @@ TEST(BenchReport, ComparesTheMediansOfTheRounds) {
             (std::vector<std::string>{"b", "100", "250 µs", "2.50", "-", "-", "200 µs to 300 µs"}));
 }
 
+TEST(BenchReport, GivesTheSpreadOfEachFigure) {
+  const std::vector rounds{steady_second(100, 100, 300), steady_second(100, 98, 200)};
+
+  const Table table = spread_table({summarize("a", rounds)});
+
+  using Row = std::vector<std::string>;
+  EXPECT_EQ(table.at(1), (Row{"a, lowest", "100", "98", "200 µs", "-", "-", "-", "-", "200 µs"}));
+  EXPECT_EQ(table.at(2), (Row{"a, highest", "100", "100", "300 µs", "-", "-", "-", "-", "300 µs"}));
+  EXPECT_TRUE(spread_table(small_report().series).empty());
+}
+
 TEST(BenchReport, MarksSaturationButNotAStallBelowASustainedRate) {
   const Report report = report_with({summarize("a", steady_second(100, 50, 50)),
                                      summarize("a", steady_second(200, 200, 50)),
@@ -175,6 +172,22 @@ TEST(SavedBenchReport, GivesTheSamePageAfterLoading) {
 
   ASSERT_OK(loaded);
   EXPECT_EQ(to_html(*loaded), to_html(report));
+}
+
+TEST(SavedBenchReport, LoadsWithoutTheRoundsThatEarlierReleasesOmitted) {
+  Json saved = with_report(Json::object(), small_report());
+  Json series = saved["series"].items().at(0);
+  for (const char* key :
+       {"round_p90_us", "round_p99_9_us", "round_p99_99_us", "round_max_us", "round_per_second"}) {
+    ASSERT_NE(series.find(key), nullptr) << key;
+    series.erase(key);
+  }
+  saved.set("series", Json::array({series}));
+
+  const Result<Report> loaded = parse_report(to_text(saved));
+
+  ASSERT_OK(loaded);
+  EXPECT_EQ(median_of(loaded->series.at(0).round_percentiles[kP99]), 50);
 }
 
 TEST(SavedBenchReport, NamesTheInvalidMember) {

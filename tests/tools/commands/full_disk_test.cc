@@ -63,6 +63,7 @@ TEST_F(CommandOnFullDisk, TheDemoReportsNoCorruption) {
 TEST_F(CommandOnFullDisk, BenchmarksNameTheCause) {
   expect_trouble("bench disk . --ms 10");
   expect_trouble("bench recover --dir .");
+  expect_trouble("bench compare --workload job --dir .");
   expect_trouble("bench e2e --library --dir . --rate 20000 --timeout 1");
 }
 

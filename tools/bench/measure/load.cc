@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::int64_t kNsPerMs = 1'000'000;
 constexpr std::int64_t kNsPerSecond = 1'000'000'000;
+constexpr std::int64_t kTimerJitterNs = kNsPerMs;
 
 class RealClock final : public LoadClock {
  public:
@@ -119,7 +120,7 @@ std::optional<std::int64_t> Load::next() {
   if (due >= end_ns_) return std::nullopt;
   if (now >= due) return due;
   clock_.sleep_until(due);
-  return clock_.now_ns();
+  return std::min({clock_.now_ns(), due + kTimerJitterNs, end_ns_ - 1});
 }
 
 bool Load::must_wait() {

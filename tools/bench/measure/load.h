@@ -2,8 +2,9 @@
 //
 // In a closed loop, a caller starts its next operation when the previous one completes. In an open
 // loop, operation i is due at i / rate and its latency counts from then, so a stall shows in every
-// operation that it delays (no coordinated omission). The exception is an idle caller that the
-// kernel wakes late: on a virtual machine that delay would dominate the p99, so it does not count.
+// operation that it delays (no coordinated omission). When the kernel wakes an idle caller late,
+// the first millisecond does not count, because timer jitter would dominate the p99 on a virtual
+// machine. The rest does: with many idle callers, it is the only trace of a paused process.
 #pragma once
 
 #include <atomic>
@@ -75,7 +76,8 @@ class Load {
   Load(LoadClock& clock, const LoadTimes& times);
 
   /// The start time of the next operation, or nothing once the load has ended. In an open loop,
-  /// this is its scheduled time if that has passed; otherwise the call sleeps until then.
+  /// this is its scheduled time if that has passed; otherwise the call sleeps until then, and
+  /// the start is at most a millisecond later.
   std::optional<std::int64_t> next();
   /// Whether `next` would sleep.
   bool must_wait();

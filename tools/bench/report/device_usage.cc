@@ -28,6 +28,20 @@ DeviceUsage DeviceUsage::since(const DeviceUsage& before) const {
   return growth;
 }
 
+void DeviceUsage::add(const DeviceUsage& round) {
+  metrics.appended_bytes += round.metrics.appended_bytes;
+  for (const auto step : {&StoreMetrics::validate, &StoreMetrics::queue, &StoreMetrics::write,
+                          &StoreMetrics::index, &StoreMetrics::sync, &StoreMetrics::wake_up}) {
+    for (std::size_t i = 0; i < LatencyHistogram::kBuckets; ++i)
+      (metrics.*step).counts[i] += (round.metrics.*step).counts[i];
+  }
+  if (!round.device.ok()) device = round.device;
+  if (!device.ok()) return;
+  for (const auto counter : {&DeviceCounters::read_requests, &DeviceCounters::read_bytes,
+                             &DeviceCounters::write_requests, &DeviceCounters::write_bytes})
+    (*device).*counter += (*round.device).*counter;
+}
+
 std::future<DeviceUsage> usage_after_warm_up(Load& load, const Store& store,
                                              const std::string& directory) {
   return std::async(std::launch::async, [&] {

@@ -19,11 +19,13 @@ inline constexpr const char* kDeviceUsageFact = "device I/O";
 /// The counters of a store and its device, or their growth over some time.
 struct DeviceUsage {
   StoreMetrics metrics;
-  Result<DeviceCounters> device;
+  Result<DeviceCounters> device = DeviceCounters();
 
   /// `directory` is on the store's device.
   static DeviceUsage read(const Store& store, const std::string& directory);
   DeviceUsage since(const DeviceUsage& before) const;
+  /// Adds another round's device counters, appended bytes and steps of an append.
+  void add(const DeviceUsage& round);
 };
 
 /// Reads the counters when the warm-up of `load` ends. The result borrows the arguments.

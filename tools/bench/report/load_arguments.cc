@@ -1,4 +1,4 @@
-// Declares the shared options, runs sweeps and writes reports.
+// Declares the shared options and writes reports.
 #include "tools/bench/report/load_arguments.h"
 
 #include <algorithm>
@@ -6,7 +6,6 @@
 #include <set>
 #include <utility>
 
-#include "tools/bench/report/device_usage.h"
 #include "tools/bench/report/report_page.h"
 #include "tools/bench/report/saved_report.h"
 #include "tools/common/html/page.h"
@@ -62,9 +61,12 @@ void add_load_options(Command& command, LoadArguments& arguments, std::string_vi
       .text("--save", arguments.save_path, "write the JSON object to a file, for `bench report`");
 }
 
-void add_sweep_option(Command& command, LoadArguments& arguments) {
-  command.text("--sweep", arguments.sweep,
-               "RATE,RATE,...: measure each rate and report where saturation begins");
+void add_sweep_options(Command& command, LoadArguments& arguments) {
+  command
+      .text("--sweep", arguments.sweep,
+            "RATE,RATE,...: measure each rate and report where saturation begins")
+      .number("--rounds", arguments.rounds, "runs at each rate; the report gives their spread", 1,
+              1000);
 }
 
 Result<std::vector<std::int64_t>> rates_of(const LoadArguments& arguments) {
@@ -94,36 +96,6 @@ int give_report(const LoadOutput& output, const LoadArguments& arguments) {
   }
   const Status written = write_report_files(output, json, arguments);
   return written.ok() ? kExitFine : fail(written.error());
-}
-
-int sweep_and_report(LoadArguments& arguments, std::string_view operations,
-                     const std::function<Result<LoadOutput>()>& measure) {
-  const Result<std::vector<std::int64_t>> rates = rates_of(arguments);
-  if (!rates.ok()) return fail(rates.error());
-  LoadOutput all;
-  std::vector<Series> series;
-  Facts device_usage;
-  Json summaries = Json::array();
-  for (const std::int64_t rate : *rates) {
-    arguments.times.rate = rate;
-    Result<LoadOutput> output = measure();
-    if (!output.ok()) return fail(output.error());
-    all = std::move(output).value();
-    series.insert(series.end(), all.report.series.begin(), all.report.series.end());
-    summaries.push(all.summary);
-    if (all.device_usage.empty()) continue;
-    device_usage.emplace_back(
-        arguments.sweep.empty() ? kDeviceUsageFact : text("{} at {}/s", kDeviceUsageFact, rate),
-        all.device_usage);
-  }
-  all.report.options.emplace(all.report.options.begin(), "load", load_text(*rates, operations));
-  all.report.options.insert(all.report.options.end(), device_usage.begin(), device_usage.end());
-  if (!arguments.sweep.empty()) {
-    all.report.series = std::move(series);
-    all.report.steps.clear();
-    all.summary = Json::object({{"command", all.summary["command"]}, {"runs", summaries}});
-  }
-  return give_report(all, arguments);
 }
 
 }  // namespace oncelog::tools::bench

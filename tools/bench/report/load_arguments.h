@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,6 +20,7 @@ struct LoadArguments {
   LoadTimes times{.warm_up_ms = 1000, .run_ms = 5000};
   std::string directory = default_directory();
   std::string sweep;
+  std::int64_t rounds = 1;
   bool json = false;
   // Output files; empty: not written.
   std::string hdr_path;
@@ -30,7 +30,8 @@ struct LoadArguments {
 
 /// --seconds, --warm-up, --dir, --json, --hdr, --html and --save. `arguments` outlives the command.
 void add_load_options(Command& command, LoadArguments& arguments, std::string_view directory_help);
-void add_sweep_option(Command& command, LoadArguments& arguments);
+/// --sweep and --rounds, for the commands that use `run_sweep`.
+void add_sweep_options(Command& command, LoadArguments& arguments);
 
 /// The rates of --sweep in rising order, or else only `times.rate`.
 /// Errors:
@@ -41,17 +42,11 @@ std::string load_text(const std::vector<std::int64_t>& rates, std::string_view o
 
 struct LoadOutput {
   Report report;
-  Json summary;                   ///< the command's own JSON members
-  Histogram latency;              ///< for --hdr
-  std::string device_usage = {};  ///< for `sweep_and_report`, which lists it for each rate
+  Json summary;            ///< the command's own JSON members
+  Histogram latency = {};  ///< for --hdr
 };
 
 /// Writes the requested files and prints the report as text or JSON. Returns the exit code.
 int give_report(const LoadOutput& output, const LoadArguments& arguments);
-
-/// Calls `measure` once, or for each rate of --sweep after setting `arguments.times.rate`, and
-/// gives one report. Returns the exit code.
-int sweep_and_report(LoadArguments& arguments, std::string_view operations,
-                     const std::function<Result<LoadOutput>()>& measure);
 
 }  // namespace oncelog::tools::bench

@@ -14,14 +14,10 @@ double micros(std::int64_t nanoseconds) {
   return static_cast<double>(nanoseconds) / 1000;
 }
 
-std::string offered_text(const Series& series) {
-  return series.rate > 0 ? text("{}", series.rate) : "closed loop";
-}
-
 std::string range_text(const Points& rounds) {
   if (rounds.size() < 2) return "-";
-  const auto extremes = std::ranges::minmax(rounds, {}, &Points::value_type::second);
-  return text("{} to {}", duration_text(extremes.min.second), duration_text(extremes.max.second));
+  const Spread spread = spread_of(rounds);
+  return text("{} to {}", duration_text(spread.lowest), duration_text(spread.highest));
 }
 
 std::string latency_cell(const Series& series, double microseconds) {
@@ -30,9 +26,9 @@ std::string latency_cell(const Series& series, double microseconds) {
 }
 
 /// Under overload, latency depends on the length of the run, so a ratio would mean nothing.
-std::string ratio_text(const Series& series, const Series& reference, Points Series::*rounds) {
-  const double dividend = median_of(series.*rounds);
-  const double divisor = median_of(reference.*rounds);
+std::string ratio_text(const Series& series, const Series& reference, std::size_t percentile) {
+  const double dividend = median_of(series.round_percentiles[percentile]);
+  const double divisor = median_of(reference.round_percentiles[percentile]);
   const auto is_overloaded = [](const Series& one) {
     return one.saturated() || one.is_lower_bound();
   };
@@ -101,6 +97,10 @@ std::string duration_text(double microseconds) {
   return text("{:.0f} ns", microseconds * 1000);
 }
 
+std::string offered_text(const Series& series) {
+  return series.rate > 0 ? text("{}", series.rate) : "closed loop";
+}
+
 std::string micros_cell(double microseconds, std::size_t percentile, double samples) {
   if (samples < static_cast<double>(kPercentiles[percentile].samples_min)) return "-";
   return text("{:.1f}", microseconds);
@@ -146,18 +146,42 @@ Table results_table(const std::vector<Series>& all) {
   return table;
 }
 
+Table spread_table(const std::vector<Series>& all) {
+  Table table{{"spread over rounds", "offered/s", "completed/s"}};
+  for (const Percentile& percentile : kPercentiles)
+    table.front().emplace_back(percentile.label);
+  table.front().emplace_back("max");
+  const auto add_row = [&](const Series& series, const char* label, double Spread::*end) {
+    const double completed = spread_of(series.round_per_second).*end;
+    std::vector<std::string> row{text("{}, {}", series.name, label), offered_text(series),
+                                 completed < 0 ? "-" : text("{:.0f}", completed)};
+    for (const Points& rounds : series.round_percentiles)
+      row.push_back(latency_cell(series, spread_of(rounds).*end));
+    row.push_back(latency_cell(series, spread_of(series.round_max).*end));
+    table.push_back(std::move(row));
+  };
+  for (const std::vector<const Series*>& group : group_by_rate(all)) {
+    for (const Series* const series : group) {
+      if (series->rounds == 1) continue;
+      add_row(*series, "lowest", &Spread::lowest);
+      add_row(*series, "highest", &Spread::highest);
+    }
+  }
+  return table.size() > 1 ? table : Table();
+}
+
 Table comparison_table(const std::vector<Series>& all) {
   Table table{{"median of rounds", "offered/s", "p50", "ratio", "p99", "ratio", "range of p50"}};
   for (const std::vector<const Series*>& group : group_by_rate(all)) {
     const Series& first = *group.front();
     if (group.size() == 1 && first.rounds == 1) continue;
     for (const Series* const series : group) {
-      table.push_back({series->name + (series->saturated() ? " (overloaded)" : ""),
-                       offered_text(*series), latency_cell(*series, median_of(series->round_p50)),
-                       ratio_text(*series, first, &Series::round_p50),
-                       latency_cell(*series, median_of(series->round_p99)),
-                       ratio_text(*series, first, &Series::round_p99),
-                       range_text(series->round_p50)});
+      table.push_back(
+          {series->name + (series->saturated() ? " (overloaded)" : ""), offered_text(*series),
+           latency_cell(*series, median_of(series->round_percentiles[kP50])),
+           ratio_text(*series, first, kP50),
+           latency_cell(*series, median_of(series->round_percentiles[kP99])),
+           ratio_text(*series, first, kP99), range_text(series->round_percentiles[kP50])});
     }
   }
   return table.size() > 1 ? table : Table();
@@ -192,7 +216,7 @@ std::vector<std::string> saturation_notes(const std::vector<Series>& all) {
 
 std::string omission_note(const std::vector<Series>& all) {
   const auto has_dash = [](const Series& series) {
-    return series.percentiles.back() < 0 || series.round_p99.empty();
+    return series.percentiles.back() < 0 || series.round_percentiles[kP99].empty();
   };
   if (std::ranges::none_of(all, has_dash)) return {};
   return "A dash marks a percentile with fewer than 10 samples above it, or a ratio under "
@@ -201,6 +225,7 @@ std::string omission_note(const std::vector<Series>& all) {
 
 std::vector<std::string> warnings_of(const Report& report) {
   std::vector<std::string> warnings = report.environment.warnings;
+  if (!report.error.empty()) warnings.push_back(text("the run is incomplete: {}", report.error));
   for (const Series& series : report.series) {
     if (series.overloaded_rounds > 0 || series.is_lower_bound())
       warnings.push_back(schedule_warning(series));
@@ -215,6 +240,7 @@ void print_report(const Report& report) {
   facts.insert(facts.end(), report.options.begin(), report.options.end());
   print_facts(facts);
   print_table(results_table(report.series));
+  print_table(spread_table(report.series));
   if (report.compares_series) print_table(comparison_table(report.series));
   Table steps{{"step", "samples", "p50", "p99"}};
   for (const Step& step : report.steps) {
@@ -222,6 +248,7 @@ void print_report(const Report& report) {
                      duration_text(step.p99_us())});
   }
   if (!report.steps.empty()) print_table(steps);
+  print_table(report.limits);
   std::vector<std::string> notes = saturation_notes(report.series);
   if (std::string note = omission_note(report.series); !note.empty())
     notes.push_back(std::move(note));

@@ -19,6 +19,8 @@ namespace oncelog::tools::bench {
 std::string times_text(const LoadTimes& times);
 /// Three digits and a unit, such as "43.1 µs" or "1.20 ms"; "-" for kOmitted.
 std::string duration_text(double microseconds);
+/// The series' rate, or "closed loop".
+std::string offered_text(const Series& series);
 /// `kPercentiles[percentile]` as a bare number for a table, or "-" if `samples` are too few.
 std::string micros_cell(double microseconds, std::size_t percentile, double samples);
 
@@ -37,6 +39,9 @@ struct Step {
 /// The steps of an append that have samples, in their order.
 std::vector<Step> steps_of(const StoreMetrics& metrics);
 
+/// The first row is the header.
+using Table = std::vector<std::vector<std::string>>;
+
 struct Report {
   std::string title;  ///< "oncelog bench append"
   Facts options;
@@ -44,12 +49,14 @@ struct Report {
   std::vector<Series> series;
   std::vector<Step> steps;      ///< may be empty
   bool compares_series = true;  ///< false if they measure different operations
+  std::string error;            ///< why a sweep lacks its later rates; empty if it is complete
+  Table limits;                 ///< see `check_limits`; may be empty
 };
 
-/// The first row is the header.
-using Table = std::vector<std::vector<std::string>>;
 /// Rates, sample counts and percentiles.
 Table results_table(const std::vector<Series>& all);
+/// The lowest and the highest value that each figure had in a round. Empty if there is one round.
+Table spread_table(const std::vector<Series>& all);
 /// The medians of the rounds' p50 and p99, and their ratios to the first series of the same rate.
 /// Empty if there is one round and nothing to compare.
 Table comparison_table(const std::vector<Series>& all);
@@ -57,7 +64,8 @@ Table comparison_table(const std::vector<Series>& all);
 std::vector<std::string> saturation_notes(const std::vector<Series>& all);
 /// Explains the dashes in the tables. Empty if there are none.
 std::string omission_note(const std::vector<Series>& all);
-/// Those of the environment, and one for each series that did not keep up with its schedule.
+/// Those of the environment, the error, and one for each series that did not keep up with its
+/// schedule.
 std::vector<std::string> warnings_of(const Report& report);
 
 void print_report(const Report& report);

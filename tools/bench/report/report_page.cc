@@ -245,7 +245,10 @@ std::string to_html(const Report& report) {
     out += text("<p class=\"warning\" role=\"alert\"><strong>Warning:</strong> {}</p>",
                 html::escaped(warning));
   }
-  out += table_element(results_table(report.series));
+  for (const Table& table :
+       {report.limits, results_table(report.series), spread_table(report.series)}) {
+    if (!table.empty()) out += table_element(table);
+  }
   if (const Table comparison = comparison_table(report.series);
       report.compares_series && !comparison.empty()) {
     out += table_element(comparison) +

@@ -21,13 +21,24 @@ constexpr std::array kCountMembers{
     std::pair("rate", &Series::rate), std::pair("samples", &Series::samples),
     std::pair("unbegun", &Series::unbegun), std::pair("rounds", &Series::rounds),
     std::pair("overloaded_rounds", &Series::overloaded_rounds)};
-constexpr std::array kCurveMembers{std::pair("round_p50_us", &Series::round_p50),
-                                   std::pair("round_p99_us", &Series::round_p99),
+constexpr std::array kCurveMembers{std::pair("round_max_us", &Series::round_max),
+                                   std::pair("round_per_second", &Series::round_per_second),
                                    std::pair("by_percentile_us", &Series::by_percentile),
                                    std::pair("p50_over_time_us", &Series::p50_over_time),
                                    std::pair("p99_over_time_us", &Series::p99_over_time),
                                    std::pair("max_over_time_us", &Series::max_over_time),
                                    std::pair("rate_over_time", &Series::rate_over_time)};
+
+std::string round_key(const Percentile& percentile) {
+  return text("round_{}_us", percentile.key);
+}
+
+Json points_json(const Points& points) {
+  Json out = Json::array();
+  for (const auto& [x, y] : points)
+    out.push(Json::array({x, y}));
+  return out;
+}
 
 Json series_json(const Series& series) {
   Json out = Json::object({{"name", series.name},
@@ -41,12 +52,10 @@ Json series_json(const Series& series) {
   }
   if (series.max >= 0) latency.set("max", series.max);
   out.set("latency_us", std::move(latency));
-  for (const auto& [key, member] : kCurveMembers) {
-    Json points = Json::array();
-    for (const auto& [x, y] : series.*member)
-      points.push(Json::array({x, y}));
-    out.set(key, std::move(points));
-  }
+  for (std::size_t i = 0; i < kPercentiles.size(); ++i)
+    out.set(round_key(kPercentiles[i]), points_json(series.round_percentiles[i]));
+  for (const auto& [key, member] : kCurveMembers)
+    out.set(key, points_json(series.*member));
   return out;
 }
 
@@ -71,7 +80,11 @@ Result<double> parse_latency(const Json& latencies, const char* key, std::string
   return parse_figure(latencies[key], text("{}.latency_us.{}", path, key));
 }
 
-Result<Points> parse_points(const Json& value, std::string_view path) {
+Result<Points> parse_points(const Json& series, std::string_view key, std::string_view parent) {
+  // Releases before 0.1.7 saved only the p50 and the p99 of each round.
+  if (key.starts_with("round_") && series.find(key) == nullptr) return Points();
+  const Json& value = series[key];
+  const std::string path = text("{}.{}", parent, key);
   if (!value.is_array()) return invalid_member(path, "an array");
   Points points;
   for (const Json& point : value.items()) {
@@ -98,10 +111,12 @@ Result<Series> parse_series(const Json& value, const std::string& path) {
   if (!latencies.is_object()) return invalid_member(path + ".latency_us", "an object");
   for (std::size_t i = 0; i < kPercentiles.size(); ++i) {
     ONCELOG_TRY_ASSIGN(series.percentiles[i], parse_latency(latencies, kPercentiles[i].key, path));
+    ONCELOG_TRY_ASSIGN(series.round_percentiles[i],
+                       parse_points(value, round_key(kPercentiles[i]), path));
   }
   ONCELOG_TRY_ASSIGN(series.max, parse_latency(latencies, "max", path));
   for (const auto& [key, member] : kCurveMembers) {
-    ONCELOG_TRY_ASSIGN(series.*member, parse_points(value[key], text("{}.{}", path, key)));
+    ONCELOG_TRY_ASSIGN(series.*member, parse_points(value, key, path));
   }
   return series;
 }
@@ -148,6 +163,7 @@ Json with_report(Json summary, const Report& report) {
     all.push(series_json(series));
   summary.set("series", std::move(all));
   if (!report.compares_series) summary.set("unrelated_series", true);
+  if (!report.error.empty()) summary.set("error", report.error);
   return summary;
 }
 
@@ -159,6 +175,7 @@ Result<Report> parse_report(std::string_view saved) {
   }
   Report report;
   report.title = json["title"].as_string();
+  report.error = json["error"].as_string();
   report.compares_series = json.find("unrelated_series") == nullptr;
   ONCELOG_TRY_ASSIGN(report.options, parse_facts(json, "options"));
   ONCELOG_TRY_ASSIGN(report.environment.facts, parse_facts(json, "environment"));
@@ -195,6 +212,8 @@ Result<Report> overlay(const std::vector<LabelledReport>& runs) {
     }
     for (const std::string& warning : report.environment.warnings)
       all.environment.warnings.push_back(text("{}: {}", label, warning));
+    if (!report.error.empty())
+      all.error += text("{}{}: {}", all.error.empty() ? "" : "; ", label, report.error);
     Facts& own = options.emplace_back(report.options);
     own.emplace(own.begin(), "command", report.title);
     environments.push_back(report.environment.facts);

@@ -30,14 +30,19 @@ Points percentile_curve(const Histogram& latency) {
   return points;
 }
 
-Points by_round(std::span<const LoadResult> rounds, const Percentile& percentile) {
+template <class Figure>
+Points by_round(std::span<const LoadResult> rounds, const Figure& figure_of) {
   Points points;
   for (const LoadResult& round : rounds) {
-    const double value = percentile_of(round.latency, percentile);
+    const double value = figure_of(round);
     if (value < 0) return {};
     points.emplace_back(static_cast<double>(points.size() + 1), value);
   }
   return points;
+}
+
+double max_of(const Histogram& latency) {
+  return latency.count() > 0 ? as_micros(latency.max()) : kOmitted;
 }
 
 void add_latency_over_time(const Timeline& timeline, double start_s, Series& series) {
@@ -91,11 +96,17 @@ Series summarize(std::string name, std::span<const LoadResult> rounds) {
     start_s += static_cast<double>(round.run_ms) / 1000;
   }
   series.samples = static_cast<std::int64_t>(latency.count());
-  for (std::size_t i = 0; i < kPercentiles.size(); ++i)
+  for (std::size_t i = 0; i < kPercentiles.size(); ++i) {
     series.percentiles[i] = percentile_of(latency, kPercentiles[i]);
-  if (latency.count() > 0) series.max = as_micros(latency.max());
-  series.round_p50 = by_round(rounds, kPercentiles[kP50]);
-  series.round_p99 = by_round(rounds, kPercentiles[kP99]);
+    series.round_percentiles[i] = by_round(rounds, [i](const LoadResult& round) {
+      return percentile_of(round.latency, kPercentiles[i]);
+    });
+  }
+  series.max = max_of(latency);
+  series.round_max =
+      by_round(rounds, [](const LoadResult& round) { return max_of(round.latency); });
+  series.round_per_second =
+      by_round(rounds, [](const LoadResult& round) { return round.per_second(); });
   series.by_percentile = percentile_curve(latency);
   return series;
 }
@@ -105,6 +116,12 @@ double median_of(const Points& points) {
   Points sorted = points;
   std::ranges::sort(sorted, {}, &Points::value_type::second);
   return (sorted[(sorted.size() - 1) / 2].second + sorted[sorted.size() / 2].second) / 2;
+}
+
+Spread spread_of(const Points& points) {
+  if (points.empty()) return {};
+  const auto extremes = std::ranges::minmax(points, {}, &Points::value_type::second);
+  return {extremes.min.second, extremes.max.second};
 }
 
 std::vector<std::vector<const Series*>> group_by_name(const std::vector<Series>& all) {

@@ -44,8 +44,10 @@ struct Series {
   std::array<double, kPercentiles.size()> percentiles{kOmitted, kOmitted, kOmitted, kOmitted,
                                                       kOmitted};
   double max = kOmitted;
-  Points round_p50 = {};      ///< by round number; empty unless every round has enough samples
-  Points round_p99 = {};      ///< the same
+  /// These are by round number, and empty unless every round has enough samples.
+  std::array<Points, kPercentiles.size()> round_percentiles = {};
+  Points round_max = {};
+  Points round_per_second = {};
   Points by_percentile = {};  ///< x is 1 / (1 - fraction)
   Points p50_over_time = {};
   Points p99_over_time = {};
@@ -67,6 +69,13 @@ inline Series summarize(std::string name, const LoadResult& result) {
 
 /// The median of the y values, or kOmitted if there are none.
 double median_of(const Points& points);
+
+struct Spread {
+  double lowest = kOmitted;
+  double highest = kOmitted;
+};
+/// The extremes of the y values, or kOmitted if there are none.
+Spread spread_of(const Points& points);
 
 /// The series of each name, by rising rate. Names are in order of first appearance.
 std::vector<std::vector<const Series*>> group_by_name(const std::vector<Series>& all);

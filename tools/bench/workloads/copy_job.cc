@@ -1,4 +1,4 @@
-// Fills the job's input, and runs the job on a Producer and a Consumer with default options.
+// Fills the job's input, and runs the job on a Producer and a Consumer.
 #include "tools/bench/workloads/copy_job.h"
 
 #include "oncelog/oncelog.h"
@@ -9,7 +9,10 @@ namespace {
 Result<RunFigures> run_copy_job(const Backend& backend, const CopyJob& job) {
   const TopicPartition input{"input", 0};
   const TopicPartition output{"output", 0};
-  ONCELOG_TRY_ASSIGN(const auto producer, Producer::open(backend, {.transactional_id = "job"}));
+  ProducerOptions options{.transactional_id = "job"};
+  // Nobody frees disk space for a benchmark. This limits only the backoff, not a slow disk.
+  options.delivery_timeout_ms = 1000;
+  ONCELOG_TRY_ASSIGN(const auto producer, Producer::open(backend, options));
   const std::string value(static_cast<std::size_t>(job.record_bytes), 'x');
   ONCELOG_TRY(producer->begin());
   for (std::int64_t i = 0; i < job.input_records(); ++i)
@@ -44,7 +47,14 @@ Result<RunFigures> measure_copy_job(const std::string& directory, const CopyJob&
   ONCELOG_TRY_ASSIGN(
       Backend backend,
       Backend::open({.data_dirs = {directory}, .commit = job.commit}, {{"input"}, {"output"}}));
-  ONCELOG_TRY_ASSIGN(const RunFigures figures, run_copy_job(backend, job));
+  Result<RunFigures> figures = run_copy_job(backend, job);
+  // The producer's own message advises a longer timeout.
+  if (!figures.ok() && figures.error().code == ErrorCode::kDiskFull) {
+    return make_error(ErrorCode::kDiskFull,
+                      "the disk is full; choose another --dir, or lower --log-mib or --ms")
+        .at(directory);
+  }
+  ONCELOG_TRY(figures);
   ONCELOG_TRY(backend.close());
   return figures;
 }

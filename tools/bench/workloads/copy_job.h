@@ -17,10 +17,11 @@ struct CopyJob {
   std::int64_t record_bytes = 100;
   std::int64_t run_ms = 1000;  ///< measured, after a warm-up of the same length
   CommitStrategy commit = CommitStrategy::kSharedJournal;
+  std::int64_t input_mib = 8;
 
-  /// About 8 MiB. The job starts over at their end.
+  /// About `input_mib`. The job starts over at their end.
   std::int64_t input_records() const {
-    return (1 + (8 << 20) / (records * (record_bytes + 16))) * records;
+    return (1 + (input_mib << 20) / (records * (record_bytes + 16))) * records;
   }
 };
 

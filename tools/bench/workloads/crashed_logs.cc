@@ -14,6 +14,7 @@
 #include <thread>
 #include <utility>
 
+#include "oncelog/partition_directory.h"
 #include "oncelog/record_batch.h"
 #include "oncelog/store.h"
 
@@ -115,6 +116,17 @@ class SidecarRestorer {
   std::vector<std::filesystem::path> directories_;
 };
 
+Status remove_sidecars(const std::string& data_dir) {
+  std::error_code error;
+  for (const auto& log : std::filesystem::directory_iterator(data_dir, error)) {
+    if (!parse_partition_name(log.path().filename().string())) continue;
+    std::filesystem::remove(log.path() / kSidecarFile, error);
+    if (error) return make_error(ErrorCode::kIo, error.message()).at(log.path());
+  }
+  if (error) return make_error(ErrorCode::kIo, error.message()).at(data_dir);
+  return {};
+}
+
 void add_phases(const std::vector<RecoveryPhase>& from, std::vector<RecoveryPhase>& to) {
   for (const RecoveryPhase& phase : from) {
     const auto same = std::find_if(
@@ -154,13 +166,18 @@ Status write_crashed_logs(const CrashedLogs& wanted) {
   return fill(store, wanted.tail_bytes, fillers);
 }
 
-Result<OpenFigures> open_crashed_logs(const std::string& data_dir, CommitStrategy commit) {
-  const SidecarRestorer sidecars(data_dir);
+Result<OpenFigures> open_crashed_logs(const std::string& data_dir, CommitStrategy commit,
+                                      Sidecars sidecars) {
   const auto begin = SteadyClock::now();
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, open_store(data_dir, commit));
+  const auto locked = SteadyClock::now();
+  if (sidecars == Sidecars::kRemove) ONCELOG_TRY(remove_sidecars(data_dir));
+  const SidecarRestorer restorer(data_dir);  // destroyed before the store releases the lock
+  const auto prepared = SteadyClock::now();
   const std::vector<OpenOutcome> outcomes = store->open_logs({});
   OpenFigures opened;
-  opened.seconds = std::chrono::duration<double>(SteadyClock::now() - begin).count();
+  opened.seconds =
+      std::chrono::duration<double>((locked - begin) + (SteadyClock::now() - prepared)).count();
   for (const OpenOutcome& outcome : outcomes) {
     ONCELOG_TRY(outcome.log.status());
     const RecoveryReport& report = (*outcome.log)->recovery_report();

@@ -35,8 +35,15 @@ struct OpenFigures {
   std::vector<RecoveryPhase> phases;  ///< summed over the logs; several are opened at a time
 };
 
+enum class Sidecars : std::uint8_t {
+  kKeep,    ///< they are restored after the recovery
+  kRemove,  ///< before the recovery
+};
+
 /// Opens all logs of a data directory and does not close them, so the next open also recovers.
-Result<OpenFigures> open_crashed_logs(const std::string& data_dir, CommitStrategy commit);
+/// Sidecars are changed only while the directory is locked, and outside the measured time.
+Result<OpenFigures> open_crashed_logs(const std::string& data_dir, CommitStrategy commit,
+                                      Sidecars sidecars = Sidecars::kKeep);
 
 /// Syncs the files under `directory` and evicts them from the page cache.
 Status drop_cached(const std::string& directory);

@@ -11,6 +11,15 @@
 #include <netinet/tcp.h>
 
 namespace oncelog::tools::broker {
+namespace {
+
+/// For the socket call that has just failed.
+Error client_socket_error(const char* what) {
+  if (errno != EAGAIN && errno != EINPROGRESS) return system_error(what);
+  return make_error(ErrorCode::kBusy, std::string(what) + ": the broker did not respond in time");
+}
+
+}  // namespace
 
 Wire begin_request(const RequestHeader& header) {
   Wire wire({});
@@ -34,7 +43,8 @@ Wire open_answer(std::int16_t api, std::int16_t version, std::span<std::byte> fr
   return wire;
 }
 
-Result<Client> Client::connect(const std::string& host, std::int32_t port) {
+Result<Client> Client::connect(const std::string& host, std::int32_t port,
+                               std::int64_t timeout_ms) {
   addrinfo wanted{};
   wanted.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
@@ -43,10 +53,15 @@ Result<Client> Client::connect(const std::string& host, std::int32_t port) {
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(found, &::freeaddrinfo);
   Descriptor socket(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const int yes = 1;
+  const timeval timeout{timeout_ms / 1000, timeout_ms % 1000 * 1000};
   const bool connected =
-      socket.is_open() && ::connect(socket.get(), found->ai_addr, found->ai_addrlen) == 0 &&
+      socket.is_open() &&
+      ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) == 0 &&
+      ::setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) == 0 &&
+      ::connect(socket.get(), found->ai_addr, found->ai_addrlen) == 0 &&
       ::setsockopt(socket.get(), IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes)) == 0;
-  if (!connected) return system_error("cannot connect").at(host + ':' + std::to_string(port));
+  if (!connected)
+    return client_socket_error("cannot connect").at(host + ':' + std::to_string(port));
   return Client(std::move(socket));
 }
 
@@ -54,7 +69,7 @@ Status Client::exchange(std::span<const std::byte> request) {
   while (!request.empty()) {
     const ssize_t sent = ::send(socket_.get(), request.data(), request.size(), MSG_NOSIGNAL);
     if (sent < 0 && errno == EINTR) continue;
-    if (sent < 0) return system_error("cannot send");
+    if (sent < 0) return client_socket_error("cannot send");
     request = request.subspan(static_cast<std::size_t>(sent));
   }
   response_.resize(kLengthBytes);
@@ -70,7 +85,7 @@ Status Client::receive(std::span<std::byte> into) const {
   while (!into.empty()) {
     const ssize_t count = ::recv(socket_.get(), into.data(), into.size(), 0);
     if (count < 0 && errno == EINTR) continue;
-    if (count < 0) return system_error("cannot receive");
+    if (count < 0) return client_socket_error("cannot receive");
     if (count == 0) return make_error(ErrorCode::kIo, "the broker has closed the connection");
     into = into.subspan(static_cast<std::size_t>(count));
   }

@@ -41,7 +41,10 @@ Result<Response> decode_answer(std::int16_t api, std::int16_t version, std::span
 /// A connection that waits for each response. THREADS  one at a time.
 class Client {
  public:
-  static Result<Client> connect(const std::string& host, std::int32_t port);
+  /// This and every call fail with kBusy if the broker is silent for `timeout_ms`; 0: no limit.
+  /// The connection is then unusable.
+  static Result<Client> connect(const std::string& host, std::int32_t port,
+                                std::int64_t timeout_ms = 0);
 
   /// Records of the response are valid until the next call.
   template <class Response, class Request>
