@@ -88,10 +88,10 @@ CheckedSeries checked_series(const LabelledReport& run, const Series& series) {
 
 /// The series of `other` with the same rate and target. The only targets of one command match
 /// whatever their names, so that two brokers can be compared.
-Result<CheckedSeries> counterpart_of(const Series& series, const LabelledReport& run,
+Result<CheckedSeries> counterpart_of(const Series& series, const LabelledReport& owner,
                                      const LabelledReport& other) {
-  const bool ignores_name = run.report.title == other.report.title &&
-                            group_by_name(run.report.series).size() == 1 &&
+  const bool ignores_name = owner.report.title == other.report.title &&
+                            group_by_name(owner.report.series).size() == 1 &&
                             group_by_name(other.report.series).size() == 1;
   for (const Series& candidate : other.report.series) {
     if (candidate.rate == series.rate && (ignores_name || candidate.name == series.name))
@@ -99,7 +99,7 @@ Result<CheckedSeries> counterpart_of(const Series& series, const LabelledReport&
   }
   return limit_error(
       text("a relative limit needs the same targets and rates, but {} has {} and {} does not",
-           run.label, CheckedSeries{series, series.name}.description(), other.label));
+           owner.label, CheckedSeries{series, series.name}.description(), other.label));
 }
 
 /// Empty if the verdict is the same for every round, and every round of the reference.
