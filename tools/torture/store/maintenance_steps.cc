@@ -46,7 +46,10 @@ void compact_log(Node& node, std::size_t log, sim::Random& random) {
   const Operation operation(node, log, "compaction");
   if (!node.world.is_overlapping && random.percent(50)) roll_log(node, log, random);
   node.incarnation(log).allow_compaction(node.known.outcomes);
-  const Result<CompactionResult> pass = operation.log().compact();
+  // Every record of an internal topic is valid here, so such a pass must keep them all.
+  const bool drops_undecodable = node.swarm.is_internal(log) && node.known.last_id % 3 == 0;
+  const Result<CompactionResult> pass =
+      operation.log().compact({.drop_undecodable = drops_undecodable});
   if (!operation.succeeded("Log::compact", pass.status())) return;
   if (!pass->skipped.empty() && node.session.notes[log].may_alarm)
     expect_reported(node, log, "compact");

@@ -120,15 +120,26 @@ bool append_record(Node& node, Client& client, std::size_t log, sim::Random& ran
                           coordinator.add_partitions(producer, {name})))
     return false;
   const Sequence sequence = client.sequences[log]++;
-  const auto guard = coordinator.begin_write(producer, name, sequence);
-  if (!transactional_call(node, "TransactionCoordinator::begin_write", guard.status()))
+  const bool is_one_call = node.known.last_id % 2 == 0;
+  const Result<VerificationToken> guard =
+      is_one_call ? VerificationToken{} : coordinator.begin_write(producer, name, sequence);
+  if (!is_one_call &&
+      !transactional_call(node, "TransactionCoordinator::begin_write", guard.status()))
     return false;
   const ModelRecord record =
       node.submit(log, random, draw_record_bytes(node, random), client.transaction);
-  const auto result = node.session.logs[log]->append(
-      batch_of(record, {producer.identity, sequence, true}, node.machine.clock().wall_ms()),
-      {.durability = Durability::kDurable, .guard = *guard});
-  if (!transactional_call(node, "Log::append", result.status())) return false;
+  Buffer batch =
+      batch_of(record, {producer.identity, sequence, true}, node.machine.clock().wall_ms());
+  const std::int16_t api_version = producer.transaction_version == 1 ? 11 : 12;
+  const Result<AppendResult> result =
+      is_one_call
+          ? coordinator.produce(node.handle(log), std::move(batch),
+                                {api_version, producer.transactional_id, Durability::kDurable})
+          : node.handle(log).append(std::move(batch),
+                                    {.durability = Durability::kDurable, .guard = *guard});
+  if (!transactional_call(node, is_one_call ? "TransactionCoordinator::produce" : "Log::append",
+                          result.status()))
+    return false;
   // The client restarts its sequence for a deletion, which may fail and leave the earlier batches.
   if (result->duplicate && node.session.lost_partition) return false;
   node.incarnation(log).acknowledge(record.id, result->first_offset, result->durable);
