@@ -23,7 +23,8 @@ void DiskState::apply_some_in_flight(std::uint64_t process, Random& random, std:
     if (files_.find(write.inode) == nullptr) continue;
     mutable_file(write.inode)
         .write(write.position, *write.bytes,
-               {next_sequence(), std::max(now_ms, file(write.inode).live().modified_ms)},
+               {next_sequence(),
+                std::max({now_ms, write.submitted_ms, file(write.inode).live().modified_ms})},
                new_pages_max());
   }
 }

@@ -40,6 +40,7 @@ struct InFlightWrite {
   InodeId inode = kNoInode;
   std::int64_t position = 0;
   std::shared_ptr<const std::vector<std::byte>> bytes;
+  std::int64_t submitted_ms = 0;  ///< the file's modification time if a crash applies the write
 };
 
 /// A corrupted range of a file.

@@ -61,7 +61,8 @@ void SimIoQueue::submit(IoRequest request) {
   if (is_valid && operation.request.kind == IoRequest::Kind::kWrite) {
     operation.bytes = joined(operation.request.buffers);
     operation.in_flight_id = process_->disk().add_in_flight(
-        {process_->id(), operation.file->inode(), operation.request.position, operation.bytes});
+        {process_->id(), operation.file->inode(), operation.request.position, operation.bytes,
+         process_->clock().wall_ms()});
   }
   in_flight_.push_back(std::move(operation));
 }
