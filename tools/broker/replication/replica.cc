@@ -1,4 +1,26 @@
 // Role changes, and the waits that outlast a leader epoch.
+//
+// Metadata can change the role at any time, but the log's operations end later. A follower's
+// truncation or append must have ended before the replica leads, and so must the start of an epoch
+// before it follows. `is_log_busy_` is set while such an operation runs. A new epoch calls
+// `end_role` and then `start_role`, which does nothing while the log is busy. The end of the
+// operation calls it again, and it then reads the newest metadata, so no changes are queued.
+//
+//   state       members that are set             next state
+//   idle        none                             following if not elected; starting if it is known
+//                                                to have all records; otherwise surveying
+//   following   follower_                        idle at a new epoch, through retiring if an
+//                                                operation is running
+//   retiring    follower_, is_log_busy_          idle, in `on_log_idle`
+//   surveying   survey_, and takeover_ if the    starting, once the check of the followers' log
+//               bucket may have more records     ends has decided; idle at a new epoch
+//   starting    is_log_busy_, and any takeover_  leading; idle if the epoch is outdated, or until
+//                                                the retry after a failure
+//   leading     leader_                          idle at a new epoch or after `resign`; surveying
+//                                                if it is damaged and no follower can join the ISR
+//
+// At most one of leader_, follower_ and survey_ is set. After `resign`, the replica does not lead
+// again until the controller starts a new epoch.
 #include "tools/broker/replication/replica.h"
 
 #include <algorithm>

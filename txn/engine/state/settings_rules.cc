@@ -1,4 +1,23 @@
 // Naming settings, and comparing the records that they keep.
+//
+// A program and `serve` can take turns on one store. Each has its own defaults, and the broker also
+// has its own copy of a topic's settings. A stored value alone therefore cannot show whether
+// someone chose it, or which of two copies is newer. So the file also records an origin: the
+// settings that were set explicitly ("named"), whose defaults fill in the others, and a history of
+// revisions.
+//
+// A change of the origin adds a revision, and two copies are ordered by whether one's history
+// contains the other's last revision. Comparing file times or counters would be simpler, but two
+// copies can each make one change, and a restored backup has any time. For a retention:
+//
+//   the log's history  the broker's copy  what happened                  which value applies
+//   a, b               a                  the program changed it later   the program's
+//   a                  a, c               the broker changed it later    the broker's
+//   a, b               a, c               both changed it, in any order  the one that keeps more
+//
+// The broker makes that comparison when it starts. This file computes the revisions that it
+// compares (`settings_after`), and the value for the last row (`keeping_records_of`). A wrong guess
+// there would delete records, whereas a retention that is too long can be corrected.
 #include "txn/engine/state/settings_rules.h"
 
 #include <algorithm>
@@ -44,7 +63,9 @@ void name_given_settings(const SettingValues& config, LogSettings& next) {
   }
 }
 
-/// An unchanged value keeps its origin, so passing `Log::options` back names no broker's default.
+/// The caller has passed a whole `LogOptions`, so only a changed value counts as set explicitly.
+/// Otherwise passing `Log::options` back would turn a broker's defaults into the topic's own
+/// values.
 void name_changed_settings(const LogOptions& before, LogSettings& next) {
   const SettingValues previous = all_setting_values(before);
   const SettingValues values = all_setting_values(next.options);
@@ -56,7 +77,9 @@ void name_changed_settings(const LogOptions& before, LogSettings& next) {
   const auto is_reset = [&](const std::string& name) {
     return is_default(name) && values.at(name) != previous.at(name);
   };
-  // The caller has started from the library's defaults, and may never run retention.
+  // A caller that resets the retention or the policy of a broker's topic has started from the
+  // library's defaults. Those apply from now on, so a broker will not take the seven days for a
+  // choice of a program that may never run retention.
   const bool leaves_broker = origin.defaults == SettingsDefaults::kBroker &&
                              is_default("retention.ms") &&
                              (is_reset("retention.ms") || is_reset("cleanup.policy"));
@@ -127,7 +150,7 @@ Result<LogSettings> settings_after(const LogSettings& current, const SettingsCha
   const SettingsHistory& history = current.origin.history;
   LogSettings next{options, change.origin.value_or(current.origin)};
   std::string_view writer = kLibraryWriter;
-  bool is_news = false;  // even if nothing changes
+  bool is_news = false;  // adds a revision even if nothing changes
   if (change.origin) {
     ONCELOG_TRY(check_origin(next.origin));
     next.origin.history = joined_revisions(history, change.origin->history);
@@ -136,7 +159,8 @@ Result<LogSettings> settings_after(const LogSettings& current, const SettingsCha
     is_news = history.empty();
   } else if (change.config) {
     name_given_settings(*change.config, next);
-    // A broker's own copy may have a later value, which this call must not lose to.
+    // A broker wrote the last revision, and may have changed its own copy since. Without a new
+    // revision, that copy would count as later than this call, and replace its value.
     is_news = !change.config->empty() && !history.empty() && history.back().writer != writer;
   } else {
     name_changed_settings(current.options, next);
