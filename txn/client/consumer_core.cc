@@ -179,7 +179,14 @@ void ConsumerCore::on_moved(std::size_t index) {
 }
 
 void ConsumerCore::begin_reading(bool may_block) {
-  if (std::exchange(is_reading_, true) || progress_ == nullptr) return;
+  if (is_reading_ || progress_ == nullptr) return;
+  // A seek past the log end fails the poll or resets the position. As a stored start, it would make
+  // a later run skip the records up to it.
+  const auto is_past_end = [](const std::unique_ptr<AssignedPartition>& partition) {
+    return partition->position() > partition->log().offsets().log_end;
+  };
+  if (std::ranges::any_of(partitions_, is_past_end)) return;
+  is_reading_ = true;
   progress_->on_reading();
   store_unrequested(false, may_block);
 }

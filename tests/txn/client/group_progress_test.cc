@@ -169,6 +169,15 @@ TEST_F(GroupCommits, StoreAndDoNotUndoASeekBeforeTheFirstPoll) {
   EXPECT_EQ(stored(), 1);
 }
 
+TEST_F(GroupCommits, DoNotStoreASeekPastTheLogEnd) {
+  feed({{.value = "a"}});
+  consumer_ = subscribe();
+  ASSERT_OK(consumer_->seek({"in", 0}, 5000));
+  ASSERT_FALSE(consumer_->poll().ok());
+
+  EXPECT_EQ(poll(*subscribe()), "a");
+}
+
 TEST_F(GroupCommits, HideAProvisionalStartButResumeAtIt) {
   const SubscribeOptions latest{.group = "g", .reset = OffsetReset::kLatest};
   ASSERT_OK(Consumer::subscribe(backend_, {"in"}, latest));
