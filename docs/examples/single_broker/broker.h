@@ -42,7 +42,9 @@ inline std::int16_t code_of(const Status& status) {
 }
 
 /// Reads an array of topics, each with an array of partitions, and writes the same arrays to `out`.
-/// `handle` reads and writes the fields that follow a partition's number, without tagged fields.
+/// `handle` reads and writes the fields that follow a partition's number. In a flexible version it
+/// must also read the partition's tagged fields, with `in.tags()`; those of the response are
+/// written.
 template <class Handle>
 void for_each_partition(Reader& in, Writer& out, const Handle& handle) {
   const std::int64_t topics = std::max<std::int64_t>(in.length(), 0);

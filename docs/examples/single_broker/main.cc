@@ -179,8 +179,10 @@ Status run(Broker& broker, const std::vector<std::string>& arguments) {
   std::vector<oncelog::TopicOptions> topics;
   for (const std::string& topic : std::span(arguments).subspan(3)) {
     const std::size_t colon = topic.find(':');
-    topics.push_back(
-        {topic.substr(0, colon), colon == topic.npos ? 1 : number(topic.substr(colon + 1))});
+    const int partitions = colon == topic.npos ? 1 : number(topic.substr(colon + 1));
+    if (topic.starts_with('-') || partitions < 0)
+      return make_error(oncelog::ErrorCode::kInvalidArgument, "not TOPIC[:PARTITIONS]: " + topic);
+    topics.push_back({topic.substr(0, colon), partitions});
   }
   sigset_t stops;  // blocked before any thread starts, so that only `sigwait` receives them
   ::sigemptyset(&stops);
