@@ -154,12 +154,25 @@ void ProducerRecovery::estimate_append_times() {
 }
 
 /// A producer whose batch the last saved state lacks may have missed its acknowledgement in the
-/// crash. Its retry must be a duplicate, however long the log was down.
+/// crash. Its retry must be a duplicate, however long the log was down. A tool's open gives it no
+/// chance to retry, and the next open will not replay its batch, so there it counts as active now.
 void ProducerRecovery::expire_unless_replayed() {
-  if (plan_.options.now_ms <= 0 || !plan_.options.expires_producers) return;
-  plan_.producers.expire(plan_.options.now_ms, std::nullopt, [this](const KnownProducer& producer) {
+  const TimestampMs now_ms = plan_.options.now_ms;
+  if (now_ms <= 0) return;
+  const auto is_replayed = [this](const KnownProducer& producer) {
     return producer.last_offset() >= saved_offset_ || marked_.contains(producer.id);
-  });
+  };
+  if (plan_.options.expires_producers) {
+    plan_.producers.expire(now_ms, std::nullopt, is_replayed);
+    return;
+  }
+  ProducerList renewed;
+  for (const auto& [id, entry] : plan_.producers.producers()) {
+    if (!entry.has_open_txn() && is_replayed(*plan_.producers.producers().find(id)))
+      renewed.emplace_back(id, entry).second.last_append_ms = now_ms;
+  }
+  for (const auto& [id, entry] : renewed)
+    plan_.producers.restore(id, entry);
 }
 
 void ProducerRecovery::choose_state_snapshots() {

@@ -110,6 +110,17 @@ TEST_P(ProducerExpiry, AnOpenSparesOnlyTheProducersThatItReplays) {
   EXPECT_EQ(log_->expire_producers().value(), 1U) << "the recovery has renewed it";
 }
 
+TEST_P(ProducerExpiry, AToolThatRecoversTheLogLeavesTimeForTheRetry) {
+  ASSERT_FALSE(is_duplicate(1, kOld));
+  machine_.kill();
+  pass_hours(48);
+  machine_.options().maintenance = true;
+  start();
+  machine_.options().maintenance = false;
+  restart_after_hours(23);
+  EXPECT_TRUE(is_duplicate(1, kOld));
+}
+
 TEST_P(ProducerExpiry, ATruncationNeitherRenewsNorRevivesAProducer) {
   ASSERT_FALSE(is_duplicate(1, kOld));
   pass_hours(20);

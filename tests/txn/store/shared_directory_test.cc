@@ -64,6 +64,13 @@ TEST_F(SharedDirectory, ASecondLinkIsNeitherDeletedNorOpened) {
   expect_refused(store->open_log({"b", 0}).status(), "b-0", "one/a-0");
 }
 
+TEST_F(SharedDirectory, AToolRefusesEitherOfTwoLinks) {
+  move_to_other_disk();
+  link("one/b-0", "disk");
+  const auto tool = Store::open({.data_dirs = {at("one")}, .maintenance = true}).value();
+  expect_refused(tool->open_log({"b", 0}).status(), "b-0", "one/a-0");
+}
+
 TEST_F(SharedDirectory, ALinkToAnotherPartitionIsRefusedFirst) {
   link("one/b-0", "one/a-0");
   const auto store = open("one");

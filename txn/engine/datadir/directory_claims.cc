@@ -83,8 +83,8 @@ Status DirectoryClaims::claim(FileSystem& files, const LogLocation& location) {
   return {};
 }
 
-Status DirectoryClaims::claim_to_delete(FileSystem& files, const LogLocation& location,
-                                        std::span<const std::unique_ptr<DataDir>> data_dirs) {
+Status DirectoryClaims::claim_as_only_link(FileSystem& files, const LogLocation& location,
+                                           std::span<const std::unique_ptr<DataDir>> data_dirs) {
   ONCELOG_TRY(claim(files, location));
   FileStat directory;
   {

@@ -35,8 +35,8 @@ class DirectoryClaims {
   Status claim(FileSystem& files, const LogLocation& location);
   /// Also refuses a link if another link in these data directories leads to the same place, even if
   /// that log has not been opened.
-  Status claim_to_delete(FileSystem& files, const LogLocation& location,
-                         std::span<const std::unique_ptr<DataDir>> data_dirs);
+  Status claim_as_only_link(FileSystem& files, const LogLocation& location,
+                            std::span<const std::unique_ptr<DataDir>> data_dirs);
   /// Unlocks the directories whose logs were deleted or moved.
   void release_unused(FileSystem& files);
   void release_all();

@@ -49,7 +49,7 @@ Status begin_deletion(Io& io, DataDirSet& directories, const TopicPartition& nam
   DataDir& home = *log.location.data_dir;
   ONCELOG_TRY(home.failure());
   ONCELOG_TRY(
-      directories.claims().claim_to_delete(io.files(), log.location, directories.data_dirs()));
+      directories.claims().claim_as_only_link(io.files(), log.location, directories.data_dirs()));
   ONCELOG_TRY(catalog.confirm_id(home));
   log.is_unclean = true;
   home.note_data_loss();

@@ -416,7 +416,12 @@ Status LogOpener::check_and_load(Opening& opening) const {
   // Recovering a log whose journal entries were not restored would drop acknowledged records.
   ONCELOG_TRY(data_dir.failure());
   ONCELOG_TRY(data_dir.replayed_journal().failure(opening.name));
-  ONCELOG_TRY(directories_.claims().claim(*environment_.files, opening.log.location));
+  // A tool opens single logs, so the other user of a directory would never claim it.
+  DirectoryClaims& claims = directories_.claims();
+  ONCELOG_TRY(options_.maintenance
+                  ? claims.claim_as_only_link(*environment_.files, opening.log.location,
+                                              directories_.data_dirs())
+                  : claims.claim(*environment_.files, opening.log.location));
   ONCELOG_TRY(resolve_legacy_move_source(
       *environment_.files, opening.log.location.directory,
       [this](const std::string& path) { return directories_.find_online(path).ok(); }));
