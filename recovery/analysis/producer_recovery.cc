@@ -23,6 +23,16 @@ ReplayOptions replay_options(const CheckpointedState& checkpointed, const Recove
   return {options.producers, options.now_ms, checkpointed.high_watermark.value_or(0)};
 }
 
+/// Keeps the rebuilt snapshots that the next recovery would rebuild if the log had `segments`
+/// segments: those of the last ones, and those from the sidecar's checkpoint on.
+void drop_old_snapshots(RecoveryPlan& plan, SidecarUse use, std::size_t segments) {
+  std::erase_if(plan.new_snapshots, [&](const auto& snapshot) {
+    if (use != SidecarUse::kNever && snapshot.first >= plan.sidecar.sidecar->active.offset)
+      return false;
+    return plan.segments_up_to(snapshot.first) + kSnapshotsRebuilt <= segments;
+  });
+}
+
 }  // namespace
 
 ProducerRecovery::ProducerRecovery(FileSystem& files, RecoveryPlan& plan)
@@ -114,12 +124,15 @@ void ProducerRecovery::enter_segment(std::size_t i) {
 /// loses their producers once they are deleted. After a gap the state may be incomplete, and a
 /// snapshot would make it look authoritative.
 Status ProducerRecovery::rebuild_snapshot(std::size_t i) {
-  if (i == 0 || (!at_checkpoint() && i + kSnapshotsRebuilt < plan_.segments.size())) return {};
+  if (i == 0) return {};
   const Offset base = plan_.segments[i].open.base_offset;
   ONCELOG_TRY(adopt_snapshots_up_to(base));
-  const bool exists = plan_.is_state_snapshot(base) && !bad_snapshots_.contains(base);
-  if (!exists && !lacks_batches_ && next_offset_ == base)
-    plan_.new_snapshots[base] = encode_producer_snapshot(replay_.state());
+  if (lacks_batches_ || next_offset_ != base) return {};
+  if (at_checkpoint() && plan_.is_state_snapshot(base)) ONCELOG_TRY(load_snapshot(base));
+  if (plan_.is_state_snapshot(base) && !bad_snapshots_.contains(base)) return {};
+  // The log may still be cut before this segment.
+  drop_old_snapshots(plan_, sidecar_use_, i);
+  plan_.new_snapshots[base] = encode_producer_snapshot(replay_.state());
   return {};
 }
 
@@ -250,6 +263,7 @@ Status ProducerRecovery::choose_snapshots() {
       good.push_back(offset);
   }
   plan_.snapshots = good;
+  drop_old_snapshots(plan_, sidecar_use_, plan_.segments_kept);
   std::erase_if(plan_.new_snapshots, [this](const auto& snapshot) {
     return plan_.reset_to_log_start || plan_.segments_up_to(snapshot.first) > plan_.segments_kept;
   });

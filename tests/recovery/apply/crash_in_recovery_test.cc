@@ -103,6 +103,8 @@ Outcome outcome_of(const LoadedLog& log) {
 Result<LoadedLog> recover(SimIo& io, CheckpointedState& root, OnDamage on_damage) {
   RecoverOptions options = small_options();
   options.on_damage = on_damage;
+  // As in Kafka, a snapshot does not list ended transactions whose markers are not yet replicated.
+  root.high_watermark = 2;
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
                      analyse(io.files(), LogImage::kDirectory, root, options));
   return apply(io.files(), std::move(plan), {[&root](Offset to) {
