@@ -13,6 +13,7 @@
 
 #include "tools/torture/harness/sim_crash.h"
 #include "tools/torture/producers/producer_model.h"
+#include "tools/torture/store/store_swarm.h"
 
 namespace oncelog::torture {
 namespace {
@@ -43,7 +44,7 @@ struct PinnedPage {
 
 class ProducerWorkload {
  public:
-  explicit ProducerWorkload(const RunOptions& options)
+  explicit ProducerWorkload(const ProducerRunOptions& options)
       : options_(options),
         random_(sim::Random(options.seed ^ 0x70726F64U).next()),
         machine_(options.wrap_io, random_.percent(50)) {
@@ -392,7 +393,7 @@ class ProducerWorkload {
   }
   TimestampMs now_ms() const { return machine_.clock().wall_ms(); }
 
-  const RunOptions& options_;
+  const ProducerRunOptions& options_;
   sim::Random random_;
   Machine machine_;
   Tally tally_;
@@ -407,7 +408,7 @@ class ProducerWorkload {
 
 }  // namespace
 
-Tally run_producer_workload(const RunOptions& options) {
+Tally run_producer_workload(const ProducerRunOptions& options) {
   return ProducerWorkload(options).run();
 }
 

@@ -5,12 +5,22 @@
 // meet a full disk, a failing file or a crash. It has its own disk and random numbers.
 #pragma once
 
+#include <cstdint>
+#include <functional>
+#include <string>
+
 #include "tools/torture/check/tally.h"
-#include "tools/torture/sim/run.h"
+#include "tools/torture/harness/machine.h"
 
 namespace oncelog::torture {
 
+struct ProducerRunOptions {
+  std::uint64_t seed = 1;
+  WrapIo wrap_io = nullptr;  ///< planted faults
+  std::function<void(const std::string&)> trace = nullptr;
+};
+
 /// Counts its restarts in `Tally::producer_states`, not in `Tally::states`.
-Tally run_producer_workload(const RunOptions& options);
+Tally run_producer_workload(const ProducerRunOptions& options);
 
 }  // namespace oncelog::torture

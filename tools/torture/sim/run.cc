@@ -508,14 +508,15 @@ store_level::StoreSwarm store_swarm_of(const RunOptions& options) {
 
 RunResult run_seed(const RunOptions& options) {
   const RepeatableNumbers repeatable_ids;
+  const ProducerRunOptions producers{options.seed, options.wrap_io, options.trace};
   if (options.workloads == Workloads::kSecurity) return {run_security_workload(options)};
-  if (options.workloads == Workloads::kProducers) return {run_producer_workload(options)};
+  if (options.workloads == Workloads::kProducers) return {run_producer_workload(producers)};
   if (options.workloads == Workloads::kLog) return Run(options).run();
   RunResult result;
   if (options.workloads == Workloads::kBoth) {
     result = Run(options).run();
     result.tally.add(run_security_workload(options));
-    result.tally.add(run_producer_workload(options));
+    result.tally.add(run_producer_workload(producers));
   }
   const store_level::StoreSwarm swarm = store_swarm_of(options);
   const store_level::StoreRunResult store = run_store_workload(
