@@ -135,17 +135,22 @@ TEST_F(BatchCrash, TheCleanMarkerFollowsTheFilesOfAllLogs) {
 
 TEST_F(BatchCrash, ASidecarFollowsItsIndexes) {
   populate();
-  const Files before = log_files(*disk_);
-  const Disks disks = crashes_during([&] { pass_ms(11'000); }, 3);
-  const Files after = log_files(*disk_);
-
-  for (const std::shared_ptr<SimDisk>& disk : disks) {
-    Files found = log_files(*disk);
-    for (auto& [path, bytes] : found) {  // readers ignore a torn checkpoint
+  // A sidecar's checkpoints are followed by append times, or by a torn checkpoint.
+  const auto up_to_last_checkpoint = [&](const SimDisk& disk) {
+    Files files = log_files(disk);
+    for (auto& [path, bytes] : files) {
       if (!path.ends_with("/oncelog.sidecar")) continue;
       const SidecarFile file = decode_sidecar_file(std::as_bytes(std::span(bytes))).value();
       bytes.resize(static_cast<std::size_t>(file.stored.bytes));
     }
+    return files;
+  };
+  const Files before = up_to_last_checkpoint(*disk_);
+  const Disks disks = crashes_during([&] { pass_ms(11'000); }, 3);
+  const Files after = up_to_last_checkpoint(*disk_);
+
+  for (const std::shared_ptr<SimDisk>& disk : disks) {
+    const Files found = up_to_last_checkpoint(*disk);
     expect_old_or_new(found, before, after);
     EXPECT_TRUE(found.at("one/t-0/oncelog.sidecar") == before.at("one/t-0/oncelog.sidecar") ||
                 found.contains("one/t-0/00000000000000000000.txnindex"));
