@@ -25,10 +25,11 @@ ReplayOptions replay_options(const CheckpointedState& checkpointed, const Recove
 
 /// Keeps the rebuilt snapshots that the next recovery would rebuild if the log had `segments`
 /// segments: those of the last ones, and those from the sidecar's checkpoint on.
-void drop_old_snapshots(RecoveryPlan& plan, SidecarUse use, std::size_t segments) {
+void drop_old_snapshots(RecoveryPlan& plan, ProducerRecovery::SidecarUse use,
+                        std::size_t segments) {
+  const bool has_checkpoint = use != ProducerRecovery::SidecarUse::kNever;
   std::erase_if(plan.new_snapshots, [&](const auto& snapshot) {
-    if (use != SidecarUse::kNever && snapshot.first >= plan.sidecar.sidecar->active.offset)
-      return false;
+    if (has_checkpoint && snapshot.first >= plan.sidecar.sidecar->active.offset) return false;
     return plan.segments_up_to(snapshot.first) + kSnapshotsRebuilt <= segments;
   });
 }
