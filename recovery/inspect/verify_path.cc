@@ -6,6 +6,7 @@
 #include "index/derived_file.h"
 #include "index/text_files.h"
 #include "recovery/inspect/partition_directory.h"
+#include "recovery/inspect/partition_view.h"
 #include "recovery/inspect/verify.h"
 
 namespace oncelog {

@@ -91,7 +91,8 @@ void GroupProgress::require_start(std::size_t partition) {
 void GroupProgress::on_subscribed() {
   const MutexLock lock(mutex_);
   const TopicPartition* highest = nullptr;
-  for (auto one = by_name_.rbegin(); one != by_name_.rend(); ++one) {
+  for (auto one = by_name_.end(); one != by_name_.begin();) {
+    --one;
     if (highest == nullptr || highest->topic != one->first.topic) highest = &one->first;
     partitions_[one->second].partition_count = highest->partition + 1;
     classify(one->second);

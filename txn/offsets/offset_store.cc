@@ -518,16 +518,16 @@ Result<std::vector<GroupOffset>> OffsetStore::stable_offsets(const std::string& 
 Result<std::vector<std::string>> OffsetStore::groups() {
   ONCELOG_TRY(core_->led().check_none_loading());
   std::vector<std::string> out;
-  for (const std::shared_ptr<OffsetLog>& log : core_->loaded()) {
-    ONCELOG_TRY(log->with_table([&](const OffsetTable& table) {
-      const auto is_shown = [](const auto& one) {
-        return !is_provisional(one.second) || one.second.pending > 0;
-      };
-      for (const auto& [group, entries] : table.groups()) {
-        if (std::ranges::any_of(entries, is_shown)) out.push_back(group);
-      }
-    }));
-  }
+  const auto is_shown = [](const auto& one) {
+    return !is_provisional(one.second) || one.second.pending > 0;
+  };
+  const auto add_groups = [&](const OffsetTable& table) {
+    for (const auto& [group, entries] : table.groups()) {
+      if (std::ranges::any_of(entries, is_shown)) out.push_back(group);
+    }
+  };
+  for (const std::shared_ptr<OffsetLog>& log : core_->loaded())
+    ONCELOG_TRY(log->with_table(add_groups));
   std::sort(out.begin(), out.end());
   return out;
 }

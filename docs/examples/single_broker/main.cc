@@ -179,7 +179,7 @@ Status run(Broker& broker, const std::vector<std::string>& arguments) {
   std::vector<oncelog::TopicOptions> topics;
   for (const std::string& topic : std::span(arguments).subspan(3)) {
     const std::size_t colon = topic.find(':');
-    const int partitions = colon == topic.npos ? 1 : number(topic.substr(colon + 1));
+    const int partitions = colon == std::string::npos ? 1 : number(topic.substr(colon + 1));
     if (topic.starts_with('-') || partitions < 0)
       return make_error(oncelog::ErrorCode::kInvalidArgument, "not TOPIC[:PARTITIONS]: " + topic);
     topics.push_back({topic.substr(0, colon), partitions});

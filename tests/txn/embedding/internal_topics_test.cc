@@ -1,4 +1,5 @@
 // Records in the internal topics that their coordinators cannot load.
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
