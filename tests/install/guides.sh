@@ -43,9 +43,11 @@ guide_broker() {
   commands building-a-broker.md | grep -vE '^(\./my_broker|kill)|kcat' | follow | grep -x paid >/dev/null
 }
 
-# guide_latency [SED-SCRIPT]: without `bench slow-disk`, which needs root and has its own tests.
+# guide_latency [SED-SCRIPT]: without `bench slow-disk`, which needs root and has its own tests,
+# and without the CI job, whose limits hold only on that disk.
 guide_latency() {
-  commands measuring-latency.md | grep -v 'bench slow-disk' | sed -E "${1:-}" | follow >/dev/null
+  commands measuring-latency.md | sed '/^measure() {/,/bench report baseline/d' |
+    grep -v 'bench slow-disk' | sed -E "${1:-}" | follow >/dev/null
   [[ -s append.html && -s compared.html && -s e2e.html ]]
 }
 
