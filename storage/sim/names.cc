@@ -67,6 +67,8 @@ std::vector<InodeId> Names::named() const {
 }
 
 InodeId Names::parent_of(InodeId directory) const {
+  // Every walk up ends here, and a search for the root would visit every entry of the disk.
+  if (directory == kRootInode) return kNoInode;
   for (const auto& [id, names] : live_) {
     for (const auto& [name, inode] : *names) {
       if (inode == directory) return id;
