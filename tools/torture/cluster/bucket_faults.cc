@@ -4,7 +4,7 @@
 namespace oncelog::tools::broker::simulation {
 
 BucketFaults::BucketFaults(RunContext& run, SimBucket& bucket) : run_(run), bucket_(bucket) {
-  bucket_.on_request([this](const BucketRequest&) { return choose(); });
+  bucket_.on_request([this](const BucketRequest& request) { return choose(request); });
 }
 
 std::vector<ClusterFaults::Kind> BucketFaults::kinds() {
@@ -22,7 +22,15 @@ bool BucketFaults::inject(BucketFault fault, std::uint32_t percent) {
   return true;
 }
 
-BucketFault BucketFaults::choose() {
+void BucketFaults::refuse_manifest_writes(const TopicPartition& name, std::int64_t ms) {
+  refused_prefix_ = to_string(name) + '/';
+  refusal_end_ms_ = run_.cluster().elapsed_ms() + ms;
+}
+
+BucketFault BucketFaults::choose(const BucketRequest& request) {
+  if (run_.cluster().elapsed_ms() < refusal_end_ms_ && request.kind == BucketRequest::Kind::kPut &&
+      request.key.starts_with(refused_prefix_) && request.key.ends_with("/manifest"))
+    return BucketFault::kOutage;
   if (run_.cluster().elapsed_ms() >= end_ms_ || !run_.random().percent(percent_))
     return BucketFault::kNone;
   run_.note("bucket_requests_with_faults");
@@ -32,7 +40,7 @@ BucketFault BucketFaults::choose() {
 }
 
 void BucketFaults::end() {
-  end_ms_ = 0;
+  end_ms_ = refusal_end_ms_ = 0;
   bucket_.deliver_late_writes();
 }
 

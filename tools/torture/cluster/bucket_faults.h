@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "oncelog/sim_bucket.h"
@@ -20,19 +21,24 @@ class BucketFaults {
 
   std::vector<ClusterFaults::Kind> kinds();
   bool inject(BucketFault fault, std::uint32_t percent);
+  /// In addition, fails the writes of the manifest of `name` for `ms`. Other replicas still read
+  /// it, so this is an outage that only the leader has.
+  void refuse_manifest_writes(const TopicPartition& name, std::int64_t ms);
   /// Starts one of the kinds.
   void inject_any() { run_.any_of(kinds()).inject(); }
   /// Ends the current fault, and delivers the late writes.
   void end();
 
  private:
-  BucketFault choose();
+  BucketFault choose(const BucketRequest& request);
 
   RunContext& run_;
   SimBucket& bucket_;
   BucketFault fault_ = BucketFault::kNone;
   std::uint32_t percent_ = 0;
   std::int64_t end_ms_ = 0;
+  std::string refused_prefix_;
+  std::int64_t refusal_end_ms_ = 0;
 };
 
 }  // namespace oncelog::tools::broker::simulation

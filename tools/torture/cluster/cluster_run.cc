@@ -150,7 +150,8 @@ class ClusterRun {
     constexpr std::int64_t kPauseMsMax = 30;
     actors_.push_back(std::make_unique<LeaderAckProducer>(
         run_, ledger_, create_topic(kArchiveTopic, 1), kPauseMsMax));
-    auto switches = std::make_unique<TieringSwitches>(run_, ledger_, faults_, *scenario_.bucket);
+    auto switches = std::make_unique<TieringSwitches>(run_, ledger_, faults_, *scenario_.bucket,
+                                                      *bucket_faults_);
     switches_ = switches.get();
     actors_.push_back(std::move(switches));
   }

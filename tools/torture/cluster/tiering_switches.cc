@@ -5,15 +5,24 @@
 
 #include "oncelog/remote.h"
 
+#include "txn/engine/remote/manifest.h"
+
 namespace oncelog::tools::broker::simulation {
 
 TieringSwitches::TieringSwitches(RunContext& run, Ledger& ledger, ClusterFaults& faults,
-                                 SimBucket& bucket)
-    : run_(run), ledger_(ledger), faults_(faults), bucket_(bucket) {
+                                 SimBucket& bucket, BucketFaults& bucket_faults)
+    : run_(run), ledger_(ledger), faults_(faults), bucket_(bucket), bucket_faults_(bucket_faults) {
+  run_.cluster().network().intercept([this](const Packet& packet) {
+    const bool is_metadata = packet.from >= kFirstControllerNode && packet.api == api::kFetch;
+    return is_metadata && packet.is_response && packet.to == stale_node_ && !run_.is_calm()
+               ? Fate::kLost
+               : Fate::kDelivered;
+  });
+  watch_objects();
   run_.controller().configure_topic(name_.topic, "local.retention.ms", std::nullopt);
   run_.controller().configure_topic(name_.topic, "local.retention.bytes", "3000");
   run_.after(1000, 2500, [this] {
-    renew_replica();
+    if (run_.random().percent(70)) renew_replica();
     run_.after(50, 400, [this] { toggle(); });
   });
 }
@@ -25,8 +34,7 @@ void TieringSwitches::renew_replica() {
     run_.after(20, 50, [this, replicas] { run_.controller().reassign(name_, replicas); });
 }
 
-void TieringSwitches::toggle() {
-  if (run_.is_calm()) return;
+void TieringSwitches::flip_setting() {
   is_on_ = !is_on_;
   const char* const kind = is_on_ ? "tiering_turned_on" : "tiering_turned_off";
   run_.trace().line("fault: {}", kind);
@@ -34,10 +42,64 @@ void TieringSwitches::toggle() {
   run_.controller().configure_topic(name_.topic, "remote.log.delete.on.disable", "true");
   run_.controller().configure_topic(name_.topic, "remote.storage.enable",
                                     is_on_ ? "true" : "false");
+}
+
+void TieringSwitches::toggle() {
+  if (run_.is_calm()) return;
+  flip_setting();
+  if (!is_on_ && run_.random().percent(40)) return turn_on_behind_leader();
   run_.after(0, run_.random().percent(30) ? 10 : 600, [this] {
     if (!run_.is_calm() && faults_.replace_leader(name_)) run_.note("elections_after_a_switch");
   });
   run_.after(0, run_.random().percent(25) ? 400 : 4000, [this] { toggle(); });
+}
+
+/// Lets the switch advance to a random step. The bucket then fails, and tiering returns with a
+/// shorter local retention. The leader learns nothing of that, and continues when the bucket is
+/// back.
+void TieringSwitches::turn_on_behind_leader() {
+  if (run_.is_calm()) return;
+  const NodeId leader = run_.controller().leader_of(name_);
+  const std::shared_ptr<Log> log = leader == kNoNode ? nullptr : run_.cluster().log(leader, name_);
+  if (!log || run_.random().below(log->remote_state().manifest ? 200 : 4) > 0)
+    return run_.after(5, 5, [this] { turn_on_behind_leader(); });
+  ++run_.findings().faults["tiering_on_behind_leader"];
+  run_.trace().line("fault: broker {} gets no metadata, and cannot write the manifest", leader);
+  stale_node_ = leader;
+  bucket_faults_.refuse_manifest_writes(name_, run_.between(200, 1500));
+  if (run_.random().percent(30)) bucket_faults_.inject_any();
+  run_.after(0, 200, [this] {
+    if (run_.is_calm()) return;
+    run_.controller().configure_topic(name_.topic, "local.retention.bytes", "1");
+    flip_setting();
+  });
+  run_.after(1000, 3000, [this] {
+    stale_node_ = kNoNode;
+    run_.after(0, 1000, [this] { toggle(); });
+  });
+}
+
+/// This is not a request, and so meets no fault.
+RemoteManifest TieringSwitches::stored_manifest(const Log& log) const {
+  const auto bytes =
+      bucket_.read(text("{}/{}/{}", to_string(name_), log.topic_id(), kManifestObject));
+  return bytes ? decode_manifest(*bytes).value() : RemoteManifest();
+}
+
+/// The bucket must list every record that a replica has deleted from its disk but still serves.
+/// A check at the end would not do, because a leader that has the records uploads them again.
+void TieringSwitches::watch_objects() {
+  run_.after(25, 25, [this] { watch_objects(); });
+  for (const NodeId node : run_.controller().at(name_).isr) {
+    const std::shared_ptr<Log> log = run_.cluster().log(node, name_);
+    const Offset local_start = log ? log->offsets().local_start : 0;
+    if (local_start <= std::max<Offset>(ledger_.of(name_).deletion_bound, 0)) continue;
+    const Offset end = stored_manifest(*log).end;
+    run_.check(Invariant::kAcknowledgedLost, local_start <= end, [&] {
+      return text("broker {} has {} on disk from {}, but the bucket's records end at {}", node,
+                  to_string(name_), local_start, end);
+    });
+  }
 }
 
 void TieringSwitches::inspect(NodeId node) {

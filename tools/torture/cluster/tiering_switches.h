@@ -1,6 +1,7 @@
 // Turns the tiered storage of the archive topic off and on, and checks how far its log start moves.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <set>
@@ -8,6 +9,7 @@
 
 #include "oncelog/sim_bucket.h"
 
+#include "tools/torture/cluster/bucket_faults.h"
 #include "tools/torture/cluster/cluster_client.h"
 #include "tools/torture/cluster/cluster_faults.h"
 #include "tools/torture/cluster/ledger.h"
@@ -17,7 +19,8 @@ namespace oncelog::tools::broker::simulation {
 class TieringSwitches final : public Actor {
  public:
   /// The references outlive this.
-  TieringSwitches(RunContext& run, Ledger& ledger, ClusterFaults& faults, SimBucket& bucket);
+  TieringSwitches(RunContext& run, Ledger& ledger, ClusterFaults& faults, SimBucket& bucket,
+                  BucketFaults& bucket_faults);
 
   /// Call whenever the broker's logs have changed.
   void inspect(NodeId node);
@@ -26,15 +29,21 @@ class TieringSwitches final : public Actor {
 
  private:
   void renew_replica();
+  void flip_setting();
   void toggle();
+  void turn_on_behind_leader();
+  RemoteManifest stored_manifest(const Log& log) const;
+  void watch_objects();
   void check_new_start(NodeId node, Offset start);
 
   RunContext& run_;
   Ledger& ledger_;
   ClusterFaults& faults_;
   SimBucket& bucket_;
+  BucketFaults& bucket_faults_;
   const TopicPartition name_{kArchiveTopic, 0};
   bool is_on_ = true;
+  NodeId stale_node_ = kNoNode;  // gets no metadata
   Offset uploaded_end_ = 0;
   std::set<NodeId> deciders_;                         // were elected uncleanly
   std::map<NodeId, std::weak_ptr<Log>> tiered_logs_;  // these know that there are objects
