@@ -1,4 +1,4 @@
-// The append path. The steps are those of docs/internals/architecture.md#append:
+// The append path has these steps:
 //
 //   1 validate     structure, CRC, records, recompression   validate, on the caller's thread
 //   2 assign       offsets and leader epoch                 assign_offsets
