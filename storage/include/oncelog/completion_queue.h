@@ -1,4 +1,5 @@
-// Runs the callback of a call on a thread of the caller's choice; see docs/guides/event-loops.md.
+// Runs the callback of a call on a thread of the caller's choice; see
+// docs/reference/library.md#event-loops.
 //
 //   log->append(std::move(batch), {}, on_queue<Result<AppendResult>>(queue, done));
 #pragma once
