@@ -14,7 +14,7 @@ if pkg-config --exists oncelog-c-static; then
   exit 1
 fi
 
-sed -n '/^## Rust from a git URL/,/^```$/p' "$repository/docs/guides/bindings.md" |
+sed -n '/^## Rust from a git URL/,/^```$/p' "$repository/docs/reference/c-api.md" |
   sed "1,/^\`\`\`sh/d; \$d; s|/path/to/oncelog|$repository|" >guide
 bash -e guide | diff - <(echo 'offset 0')
 cd hello

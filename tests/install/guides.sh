@@ -21,7 +21,7 @@ commands() {
     /^## / { section = substr($0, 4); block = 0 }
     /^```/ { inside = $0 == "```sh"; block += inside; next }
     inside && (wanted == "" || wanted == section) && (number == 0 || number == block)
-  ' "$prefix/share/doc/liboncelog-dev/guides/$1" | sed "s|/usr/share|$prefix/share|g"
+  ' "$prefix/share/doc/liboncelog-dev/$1" | sed "s|/usr/share|$prefix/share|g"
 }
 
 follow() {
@@ -40,13 +40,14 @@ documented_settings() {
 
 # Without the session on a fixed port; single_broker/check.sh runs that broker.
 guide_broker() {
-  commands building-a-broker.md | grep -vE '^(\./my_broker|kill)|kcat' | follow | grep -x paid >/dev/null
+  commands guides/building-a-broker.md | grep -vE '^(\./my_broker|kill)|kcat' |
+    follow | grep -x paid >/dev/null
 }
 
 # guide_latency [SED-SCRIPT]: without `bench slow-disk`, which needs root and has its own tests,
 # and without the CI job, whose limits hold only on that disk.
 guide_latency() {
-  commands measuring-latency.md | sed '/^measure() {/,/bench report baseline/d' |
+  commands guides/measuring-latency.md | sed '/^measure() {/,/bench report baseline/d' |
     grep -v 'bench slow-disk' | sed -E "${1:-}" | follow >/dev/null
   [[ -s append.html && -s compared.html && -s e2e.html ]]
 }
@@ -57,7 +58,7 @@ guide_latency_briefly() {
 }
 
 guide_rust() {
-  commands bindings.md Rust | follow | diff - <(echo 'invoice for order 0')
+  commands reference/c-api.md Rust | follow | diff - <(echo 'invoice for order 0')
   cd billing
   target/debug/billing | diff - <(echo 'invoice for order 1')
   expect_self_contained target/debug/billing
@@ -71,7 +72,7 @@ guide_rust() {
 }
 
 expect_job_queue() {
-  commands bindings.md 'A job queue' "$1" | follow | grep '^result ' |
+  commands reference/c-api.md 'A job queue' "$1" | follow | grep '^result ' |
     diff - <(seq -f 'result of job %.0f' 0 19)
 }
 
@@ -90,7 +91,7 @@ guide_rust_shared() {
 # -race also enables Go's checks of pointer conversions.
 guide_go() {
   export GOFLAGS=-race
-  commands bindings.md Go | follow | diff - <(echo 'invoice for order 0')
+  commands reference/c-api.md Go | follow | diff - <(echo 'invoice for order 0')
   cd billing
   go build
   ./billing | diff - <(echo 'invoice for order 1')
