@@ -150,4 +150,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Replicas are waiting for repair"
-          runbook: docs/reference/repair.md
+          runbook: docs/guides/cluster.md#damaged-replicas

@@ -72,8 +72,8 @@ class Replica : public std::enable_shared_from_this<Replica> {
   bool is_readable() const { return is_leader() || health().is_sound(); }
   /// Call with each fetch of a follower in the current epoch. Returns whether to serve it.
   bool admit_follower(std::int32_t node, const Survey::Report& report);
-  /// Applies rule 1 of docs/reference/repair.md, and returns whether the replica must not be
-  /// elected.
+  /// Applies rule 1 of docs/guides/cluster.md#damaged-replicas, and returns whether the replica
+  /// must not be elected.
   bool update_withdrawal(bool is_full);
   /// Whether to report the directory although the controller has it. Only a report makes it remove
   /// a withdrawn replica that has rejoined the ISR, or elect one that has ended its withdrawal.

@@ -1,7 +1,8 @@
 // Prepares a copy of the source whose partition directories can join a Kafka cluster.
 //
 // Offsets are unchanged. Open transactions are ended, producer ids that a cluster could allocate
-// are renumbered, and leader epochs are reset to 0. See docs/guides/migration.md for the layout.
+// are renumbered, and leader epochs are reset to 0. See
+// docs/guides/cluster.md#moving-to-a-kafka-cluster for the layout.
 #pragma once
 
 #include <string>

@@ -1,4 +1,5 @@
-// What a broker knows about the contents of its own replica; see docs/reference/repair.md#rules.
+// What a broker knows about the contents of its own replica; see
+// docs/guides/cluster.md#repair-rules.
 #pragma once
 
 #include <cstdint>
