@@ -36,7 +36,7 @@ struct ObjectStoreSettings {
 /// repeated up to four times after transient failures. If a repeated write finds its condition
 /// false, it fails with kRemoteUnavailable, because its first attempt may have succeeded. Writes
 /// fail if the server does not enforce their conditions and checksums, which the first one tests.
-/// docs/reference/s3.md has the details.
+/// docs/guides/tiered-storage.md#s3-client has the details.
 ///
 /// Errors:
 /// - kInvalidArgument: a setting, variable or file is malformed; the message begins with its name.

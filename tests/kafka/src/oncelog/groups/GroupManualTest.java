@@ -8,14 +8,14 @@ import oncelog.support.Serve;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Runs the commands of docs/guides/consumer-groups.md. */
+/** Runs the commands of docs/reference/broker.md#consumer-groups. */
 class GroupManualTest {
   @RegisterExtension final Sandbox box = new Sandbox();
 
   @Test
   void kafkasToolOverridesASettingOfOneGroup() throws Exception {
     Serve broker = new Serve(box, box.path("data")).start();
-    String output = new Manual(box, "guides/consumer-groups.md", "BOOTSTRAP=" + broker.address())
+    String output = new Manual(box, "reference/broker.md", "BOOTSTRAP=" + broker.address())
         .run("For one group").out();
     assertTrue(output.contains("consumer.session.timeout.ms=60000"), output);
   }
