@@ -52,4 +52,5 @@ endforeach()
 
 set(doc_dir ${CMAKE_INSTALL_DATAROOTDIR}/doc/liboncelog-dev)
 install(FILES LICENSE RENAME copyright DESTINATION ${doc_dir} COMPONENT dev)
+install(FILES CHANGELOG.md DESTINATION ${doc_dir} COMPONENT dev)
 install(DIRECTORY docs/ DESTINATION ${doc_dir} COMPONENT dev PATTERN target EXCLUDE)
