@@ -29,7 +29,6 @@ namespace {
 constexpr std::size_t kBatchLogsMax = 256;
 constexpr std::int64_t kCreationRetryMs = 5'000;
 constexpr std::int64_t kCopyWatchMs = 100;
-constexpr std::int64_t kSpaceWatchMs = 1'000;
 
 /// REQUIRES: `queue` is not empty.
 template <class Queue>
@@ -79,8 +78,7 @@ ClusterTopics::ClusterTopics(Loop& loop, const BrokerOptions& options,
                       start_batch();
                     }),
       retry_(loop),
-      copy_watch_(loop),
-      space_watch_(loop) {}
+      copy_watch_(loop) {}
 
 template <class Work, class Done>
 void ClusterTopics::run(Work work, Done done) {
@@ -596,8 +594,6 @@ void ClusterTopics::on_storage_checked(const StorageFaults& faults) {
     for (const auto& [name, local] : held_)
       names.push_back(name);
   }
-  // The store samples the state for its events, so it may never report a short shortage's end.
-  if (!full_directories_.empty()) space_watch_.start(kSpaceWatchMs, [this] { check_storage(); });
   review(names);
 }
 
@@ -624,7 +620,6 @@ void ClusterTopics::stop() {
   unconfigured_.cancel();
   retry_.cancel();
   copy_watch_.cancel();
-  space_watch_.cancel();
   segment_repairs_.stop();
   health_.stop();
   placement_.stop();

@@ -141,7 +141,6 @@ class ClusterTopics {
   SettingsRetry unconfigured_;
   ScopedTimer retry_;
   ScopedTimer copy_watch_;
-  ScopedTimer space_watch_;
   Lifetime lifetime_;
 };
 

@@ -103,7 +103,7 @@ Status Reserve::watch(std::int64_t bytes, std::int64_t tail_bytes) {
   if (!has_inode_limit_) ONCELOG_TRY(held_.set_spares(0));
   if (existed_ && held_.bytes() < whole_bytes()) {
     ONCELOG_TRY_ASSIGN(const bool has_space, measure_space());
-    if (!has_space) is_full_ = true;
+    if (!has_space) set_full();
   } else if (bytes > 0 && !existed_ && measure_space().ok() && is_urgent()) {
     lock.unlock();
     // On a small disk, the first appends need a piece. After an error, the periodic refill retries.

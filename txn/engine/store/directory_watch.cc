@@ -58,8 +58,20 @@ void DirectoryWatch::stop(std::function<void()> then) {
   if (!is_busy_) std::exchange(when_idle_, nullptr)();
 }
 
+/// The state can change twice between two ticks. A listener may have seen the state in between,
+/// through `Store::data_dirs`, and then waits for the event that ends it. So each new shortage is
+/// reported by its count, even if it is over, and so is the end of the one before.
 void DirectoryWatch::report_space() {
-  const bool is_full = data_dir_.reserve().is_full();
+  const Reserve& reserve = data_dir_.reserve();
+  const std::uint64_t times_full = reserve.times_full();
+  if (std::exchange(times_full_, times_full) != times_full) {
+    report_full(false);
+    report_full(true);
+  }
+  if (!reserve.is_full()) report_full(false);
+}
+
+void DirectoryWatch::report_full(bool is_full) {
   if (is_full == is_full_) return;
   is_full_ = is_full;
   next_ns_ = std::min(next_ns_, clock_.monotonic_ns() + kFullRetryNs);

@@ -34,6 +34,7 @@ class DirectoryWatch {
 
  private:
   void report_space();
+  void report_full(bool is_full);
   void write_checkpoints();
   bool has_demand_risen() const;
   void probe_or_refill();
@@ -46,7 +47,8 @@ class DirectoryWatch {
   Shard& shard_;
   Clock& clock_;
   const EventSink& events_;
-  bool is_full_ = false;
+  bool is_full_ = false;  // as last reported, as is the next
+  std::uint64_t times_full_ = 0;
   bool is_busy_ = false;
   bool is_suspect_ = false;
   std::size_t failed_probes_ = 0;  // consecutive

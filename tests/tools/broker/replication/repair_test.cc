@@ -1,11 +1,15 @@
 // The rules of docs/guides/cluster.md#damaged-replicas, on whole brokers in the simulator.
 #include <algorithm>
+#include <cerrno>
+#include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <gtest/gtest.h>
 
 #include "tests/tools/broker/replication/replicated_partition.h"
+#include "tools/broker/cluster/member.h"
 
 namespace oncelog::tools::broker {
 
@@ -128,6 +132,38 @@ TEST_F(ReplicaRepair, AFullLeaderWithdrawsUntilItHasSpace) {
 
   disk.set_capacity(-1);
   expect_everywhere({"first", "second"});
+}
+
+TEST_F(ReplicaRepair, AShortageThatEndsBetweenTwoTicksOfTheStoreIsReported) {
+  simulation::BrokerMachine& machine = cluster_.machine(3);
+  Store& store = machine.broker()->store();
+  const auto is_full = [&] {
+    return store.data_dirs().at(0).state == DataDirSummary::State::kFull;
+  };
+  // Only a refill of the reserve ends a shortage. The stall keeps the periodic one waiting.
+  cluster_.run_for(7'000);
+  machine.set_disk_stalled(true);
+  cluster_.run_for(11'000 + 60 - cluster_.elapsed_ms() % 50);
+  const auto events = std::make_shared<Values>();
+  cluster_.on_event([events](NodeId, std::string_view line) {
+    for (const char* const name : {"event=disk_full", "event=space_returned"}) {
+      if (line.find(name) != std::string_view::npos) events->emplace_back(name);
+    }
+  });
+
+  machine.fail_writes(ENOSPC, 1);
+  ASSERT_TRUE(store.checkpoint().ok());
+  machine.broker()->cluster()->check_storage();
+  cluster_.run_for(10);
+  ASSERT_TRUE(is_full());
+  ASSERT_FALSE(cluster_.controller().move_leader(name_, 3));
+  machine.set_disk_stalled(false);
+  ASSERT_TRUE(cluster_.run_until([&] { return !is_full(); }));
+  ASSERT_EQ(*events, Values{});
+
+  expect_everywhere({"first"});
+  EXPECT_EQ(*events, (Values{"event=disk_full", "event=space_returned"}));
+  EXPECT_TRUE(cluster_.controller().move_leader(name_, 3));
 }
 
 TEST_F(ReplicaRepair, TwoOfThreeBrokersServeAfterAnOutage) {

@@ -35,12 +35,6 @@ TEST(ClusterTorture, InjectsEveryFaultAndFindsNoViolation) {
   EXPECT_GT(all.events["copies_of_the_local_part"], 0U);
 }
 
-// In these seeds, a directory is full for less time than the store takes to report it.
-TEST(ClusterTorture, AShortDiskShortageLeavesNoReplicaWithdrawn) {
-  for (const std::uint64_t seed : {4167752307U, 4167753213U, 4167753304U})
-    EXPECT_TRUE(run_cluster_seed({seed}).violations.empty()) << "seed " << seed;
-}
-
 TEST(ClusterTorture, RepeatsFromItsSeedWithAndWithoutATrace) {
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
     std::string trace;
