@@ -171,6 +171,7 @@ oncelog_add_tests(oncelog_remote_tests unit
   remote/remote_history_test.cc
   remote/remote_read_test.cc
   remote/remote_replica_test.cc
+  remote/switch_record_test.cc
   remote/remote_threads_test.cc
   remote/remote_upload_test.cc
   remote/stale_log_test.cc

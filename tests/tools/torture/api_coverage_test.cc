@@ -67,7 +67,7 @@ Names repairing_functions() {
 Names tiering_functions() {
   return names_in(
       "Log::sync_remote Log::restart_from_remote Store::delete_remote delete_remote_log "
-      "require_bucket_ownership");
+      "require_bucket_ownership Log::set_tiering_consent");
 }
 
 /// These need several brokers, so `torture cluster` calls them instead of the store workload.

@@ -213,6 +213,25 @@ constexpr std::array kTieredCalls{
               ASSERT_OK(w.log().sync_remote());
             },
             {15, 15, 123, 15}},
+    CostRow{"DisableTieringWithConsent",
+            {4, 4, 4, 4},
+            {6, 6, 12, 6},
+            {11, 11, 11, 11},
+            [](CostWorld& w) {
+              lead_tiered(w);
+              ASSERT_OK(w.log().sync_remote());
+              w.restart_count();
+              w.log().set_tiering_consent({});
+              LogOptions options = tiered_options();
+              options.remote_copy_disable = true;
+              ASSERT_OK(w.log().set_options(options));
+              options.remote_storage_enable = false;
+              ASSERT_OK(w.log().set_options(options));
+              ASSERT_OK(w.log().sync_remote());
+              w.log().set_tiering_consent({.switch_serial = w.log().remote_state().switch_serial});
+              ASSERT_OK(w.log().sync_remote());
+            },
+            {18, 18, 126, 18}},
     CostRow{"DeleteRemote",
             {0, 0, 0, 0},
             {0, 0, 0, 0},

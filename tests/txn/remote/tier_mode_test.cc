@@ -45,8 +45,11 @@ void check_plan(TierMode mode, const LogOptions& current, const LogOptions& next
   const bool resumes = tier_mode_of(current) == TierMode::kHeld && !next.remote_copy_disable;
   EXPECT_EQ(manifest.start, switches && !(was_on && is_on) ? local_start : 0);
   EXPECT_EQ(manifest.segments.empty(), !was_on || !is_on || (resumes && local_start == 0));
-  EXPECT_EQ(records_disabling(manifest),
-            !is_on && (switches ? next.remote_delete_on_disable : mode == TierMode::kDeleting));
+  // In a tiered log, the same settings are the hold that only the bucket's manifest ends.
+  const bool holds =
+      tier_mode_of(current) == TierMode::kOn && tier_mode_of(next) == TierMode::kHeld;
+  EXPECT_EQ(records_disabling(manifest), mode == TierMode::kDeleting || holds ||
+                                             (!is_on && switches && next.remote_delete_on_disable));
 }
 
 TEST(PlanSwitch, KeepsTheHistoryUntilItsDeletionIsStored) {

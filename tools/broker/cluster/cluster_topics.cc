@@ -528,8 +528,7 @@ void ClusterTopics::add_created(const LocalLogs& created, std::uint64_t config_v
     if (!local.trouble) {
       uncreated_.erase(name);
       whole_copies_.erase(name);
-      if (config_version != config_version_ || holds_tiering(local.log->options()))
-        reconfigurations_.insert(name);
+      if (config_version != config_version_) reconfigurations_.insert(name);
     } else if (uncreated_.insert(name).second || has_new_cause(held_[name], local)) {
       log_event(Level::kError, "not_served", to_string(name),
                 text("cannot create the log, retrying: {}", to_string(*local.trouble)));

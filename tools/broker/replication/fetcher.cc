@@ -163,10 +163,10 @@ void Fetcher::list_changes(FetchPartitionsRequest& request) {
       mark_changed(key, entry);
     }
     if (now && now != entry.sent) {
-      add_by_id(
-          request.topics, key.first,
-          {key.second, now->leader_epoch, now->offset, now->log_start, now->bytes_max,
-           now->last_epoch, kUnreportedWatermark, entry.role->earlier_epochs(), now->local_start});
+      add_by_id(request.topics, key.first,
+                {key.second, now->leader_epoch, now->offset, now->log_start, now->bytes_max,
+                 now->last_epoch, kUnreportedWatermark, entry.role->earlier_epochs(),
+                 now->local_start, now->switch_serial});
     }
     if (now && !entry.sent) ++sent_count_;
     if (!now && entry.sent) {

@@ -89,7 +89,8 @@ std::optional<FetchPosition> FollowerRole::position() const {
                        log_->leader_epoch(),
                        offsets.log_start,
                        static_cast<std::int32_t>(bytes_max),
-                       tiering_exit_->local_start()};
+                       tiering_exit_->local_start(),
+                       context_->options.bucket ? switch_serial_ : -1};
 }
 
 std::vector<FetchPartitionsRequest::EpochEnd> FollowerRole::earlier_epochs() const {
@@ -156,6 +157,10 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
   if (response.error != KafkaError::kNone) {
     on_error(response.error);
     return false;
+  }
+  if (response.switch_serial > 0) {
+    switch_serial_ = response.switch_serial;
+    become(Phase::kReady);  // the next fetch returns it
   }
   const LogOffsets offsets = log_->offsets();
   if (response.diverging_end != kNoOffset) {

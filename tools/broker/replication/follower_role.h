@@ -31,6 +31,7 @@ struct FetchPosition {
   Offset log_start = kNoOffset;
   std::int32_t bytes_max = 0;
   Offset local_start = kNoOffset;
+  std::int64_t switch_serial = -1;
   friend bool operator==(const FetchPosition&, const FetchPosition&) = default;
 };
 
@@ -113,6 +114,7 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   std::int64_t segment_bytes_ = 0;
   AdoptedOffsets leader_;  // as of its last good response
   Offset requested_watermark_ = kNoOffset;
+  std::int64_t switch_serial_ = 0;  // the last that the leader has sent
   int failures_ = 0;
   bool may_have_gaps_ = true;
   std::uint64_t ready_round_ = 0;  // of the fetcher, when the phase last changed

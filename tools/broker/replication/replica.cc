@@ -220,6 +220,7 @@ void Replica::end_role() {
   survey_ = nullptr;
   if (leader_) {
     leader_ = nullptr;
+    tiering_exit_->stop_leading();
     log_->cancel_wait(std::exchange(resignation_poll_, 0));
     if (context_->leadership_changed)
       context_->leadership_changed(name(), log_, state_.leader_epoch, false);

@@ -25,13 +25,20 @@ class TieringExit {
   /// Call after the partition or the log's options have changed.
   void apply(const PartitionState& partition);
   /// The topic has turned tiered storage off, but the log has not.
-  bool is_pending() const { return is_wanted_ && phase_ != Phase::kUntiered; }
-  bool may_disable() const { return phase_ == Phase::kAllowed; }
+  bool is_pending() const { return is_wanted_ && is_tiered_; }
+  bool may_disable() const { return is_allowed_; }
   /// For `FollowerPosition::local_start`.
   Offset local_start() const;
 
-  /// Takes the leader's next step. Returns whether a follower has an order to fetch.
+  /// Takes the leader's next step. Returns whether a follower has an order or a serial number to
+  /// fetch.
   bool lead(const LeaderState& leader);
+  /// Forgets the followers' consent, which holds for one leader epoch.
+  void stop_leading();
+  /// For a follower whose fetch has `returned`; 0 if it needs none.
+  std::int64_t serial_to_send(std::int64_t returned) const {
+    return returned >= 0 && returned != switch_serial_ ? switch_serial_ : 0;
+  }
   /// kNone if there is no order.
   KafkaError order_for(const LeaderState& leader, std::int32_t node) const;
   /// Returns false unless `error` is an order that still applies.
@@ -41,19 +48,19 @@ class TieringExit {
   void on_takeover_failure(bool is_unclean);
 
  private:
-  enum class Phase : std::uint8_t {
-    kTiered,
-    kHeld,     ///< the log no longer uploads or deletes local segments
-    kAllowed,  ///< the leader has found that no replica needs the bucket
-    kUntiered,
-  };
-
   TieringExitStep next_step(const LeaderState& leader) const;
+  void report_wait(const Status& last_sync);
 
   const std::shared_ptr<Log> log_;
   const std::shared_ptr<ReplicaCondition> condition_;
-  bool is_wanted_ = false;  // by the topic
-  Phase phase_ = Phase::kUntiered;
+  bool is_wanted_ = false;   // by the topic
+  bool is_tiered_ = false;   // as of `apply`
+  bool is_allowed_ = false;  // to turn tiering off, because no replica needs the bucket
+  // These are for a leader.
+  std::int64_t switch_serial_ = 0;
+  TieringConsent consent_;
+  bool is_sync_due_ = false;
+  bool has_reported_wait_ = false;
 };
 
 }  // namespace oncelog::tools::broker

@@ -145,12 +145,9 @@ bool holds_tiering(const LogOptions& options) {
 }
 
 LogOptions hold_tiering_at_open(Store& store, const TopicPartition& name, LogOptions wanted) {
-  if (!wanted.remote_storage_enable && !wanted.remote_delete_on_disable) return wanted;
+  if (wanted.remote_storage_enable || !wanted.remote_delete_on_disable) return wanted;
   const Result<LogOptions> stored = store.stored_options(name);
-  if (!stored.ok()) return wanted;
-  if (wanted.remote_storage_enable && holds_tiering(*stored))
-    wanted.remote_copy_disable = wanted.remote_delete_on_disable = true;
-  return hold_tiering(*stored, wanted);
+  return stored.ok() ? hold_tiering(*stored, wanted) : wanted;
 }
 
 std::optional<LogOptions> tiering_fallback(const TopicPartition& name, LogOptions wanted,

@@ -39,8 +39,7 @@ void keep_all_records(LogOptions& options);
 /// stays tiered, but neither uploads nor deletes local segments; see `TieringExit`.
 LogOptions hold_tiering(const LogOptions& current, LogOptions wanted);
 bool holds_tiering(const LogOptions& options);
-/// As `hold_tiering`, for a log that is about to be opened. An earlier hold continues, because only
-/// an open log can end it safely. Blocks.
+/// As `hold_tiering`, for a log that is about to be opened.
 LogOptions hold_tiering_at_open(Store& store, const TopicPartition& name, LogOptions wanted);
 
 /// If the store refused `wanted` with `error` because that turns tiered storage on or off, logs a

@@ -108,10 +108,26 @@ void TieringSwitches::inspect(NodeId node) {
   const ModelPartition& partition = run_.controller().at(name_);
   if (partition.is_recovering) deciders_.insert(partition.leader);
   const LogOffsets offsets = log->offsets();
+  if (partition.replicas == NodeIds{node} && !is_on_) sole_replicas_.insert(node);
+  const LogOptions options = log->options();
+  if (options.remote_copy_disable || !options.remote_storage_enable)
+    given_up_end_ = std::max(
+        given_up_end_, std::min(offsets.local_start, lowest_local_start(offsets.local_start)));
   if (offsets.log_start > ledger_.of(name_).deletion_bound)
     check_new_start(node, offsets.log_start);
   if (log->remote_state().manifest) tiered_logs_[node] = log;
   uploaded_end_ = std::max(uploaded_end_, offsets.remote_end);
+}
+
+/// Of the running members of the ISR whose logs reach `log_end_min`.
+Offset TieringSwitches::lowest_local_start(Offset log_end_min) const {
+  Offset lowest = kUnlimited;
+  for (const NodeId node : run_.controller().at(name_).isr) {
+    const std::shared_ptr<Log> log = run_.cluster().log(node, name_);
+    if (log && log->offsets().log_end >= log_end_min)
+      lowest = std::min(lowest, log->offsets().local_start);
+  }
+  return lowest;
 }
 
 void TieringSwitches::check_new_start(NodeId node, Offset start) {
@@ -121,15 +137,17 @@ void TieringSwitches::check_new_start(NodeId node, Offset start) {
   });
   ledger_.allow_deletion(name_, start);
   if (deciders_.contains(node)) return;
-  for (const NodeId other : run_.controller().at(name_).isr) {
-    const std::shared_ptr<Log> log = run_.cluster().log(other, name_);
-    if (!log || log->offsets().log_end < start) continue;
-    const Offset kept = log->offsets().local_start;
-    run_.check(Invariant::kAcknowledgedLost, start <= kept, [&] {
-      return text("broker {} starts {} at {}, but broker {} has it on disk from {}", node,
-                  to_string(name_), start, other, kept);
-    });
-  }
+  run_.check(Invariant::kAcknowledgedLost, start <= given_up_end_, [&] {
+    return text("broker {} starts {} at {}, but a disk had it from {}", node, to_string(name_),
+                start, given_up_end_);
+  });
+  // A start that only one broker knows would spread when that broker is next elected.
+  const Offset published = stored_manifest(*run_.cluster().log(node, name_)).start;
+  run_.check(Invariant::kAcknowledgedLost, start <= published || sole_replicas_.contains(node),
+             [&] {
+               return text("broker {} starts {} at {}, but the manifest at {}", node,
+                           to_string(name_), start, published);
+             });
 }
 
 std::string TieringSwitches::unfinished() {

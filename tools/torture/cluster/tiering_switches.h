@@ -34,6 +34,7 @@ class TieringSwitches final : public Actor {
   void turn_on_behind_leader();
   RemoteManifest stored_manifest(const Log& log) const;
   void watch_objects();
+  Offset lowest_local_start(Offset log_end_min) const;
   void check_new_start(NodeId node, Offset start);
 
   RunContext& run_;
@@ -45,6 +46,8 @@ class TieringSwitches final : public Actor {
   bool is_on_ = true;
   NodeId stale_node_ = kNoNode;  // gets no metadata
   Offset uploaded_end_ = 0;
+  Offset given_up_end_ = 0;  // the earlier records were on no disk at some time during a switch
+  std::set<NodeId> sole_replicas_;                    // had no other replica to agree with
   std::set<NodeId> deciders_;                         // were elected uncleanly
   std::map<NodeId, std::weak_ptr<Log>> tiered_logs_;  // these know that there are objects
 };

@@ -184,7 +184,11 @@ void check_replica_progress(World& world, sim::Random& random) {
   LogOptions options = world.options;
   options.remote_storage_enable = true;
   options.remote_copy_disable = false;
-  // A changed setting makes the leader write a manifest, which decides the fate of all objects.
+  configure(world, options);
+  for (Node& replica : world.nodes)
+    sync_remote(world, replica, random);
+  // A changed setting makes the leader write a manifest. That decides the fate of all objects, and
+  // shows the followers, which have just read the previous one, that tiering is on.
   options.file_delete_delay_ms = next_record_id(leader);
   configure(world, options);
   roll_log(leader, log, random);

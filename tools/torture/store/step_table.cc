@@ -125,6 +125,7 @@ constexpr auto kStepTable = std::to_array<StepRow>({
     {"read_replica", on_replica<read_remote>, kReplica, 0, 0, 0, 0, 5},
     {"delete_on_leader", on_replica<delete_on_leader>, kLeader, 0, 0, 0, 0, 2},
     {"configure", on_replica<reconfigure>, kReplica, 0, 0, 0, 0, 3},
+    {"advance_switch", on_replica<advance_switch>, kLeader, 0, 0, 0, 0, 2},
     {"elect", on_replica<take_over>, kReplica, 0, 0, 0, 0, 6},
     {"truncate_follower", on_replica<truncate_follower>, kReplica, 0, 0, 0, 0, 2},
     {"overlap_replicas", on_replica<overlap_replicas>, kLeader, kNoDiskFaults, 0, 0, 0, 9},

@@ -293,6 +293,8 @@ void delete_on_leader(World& world, Node& replica, sim::Random& random);
 void configure(World& world, const LogOptions& options);
 void draw_limits(LogOptions& options, sim::Random& random);
 void reconfigure(World& world, Node& replica, sim::Random& random);
+/// Takes the next step of turning tiering off, with `Log::set_tiering_consent`.
+void advance_switch(World& world, Node& replica, sim::Random& random);
 void produce(World& world, Node& replica, sim::Random& random);
 void tier(World& world, Node& replica, sim::Random& random);
 void take_over(World& world, Node& replica, sim::Random& random);

@@ -8,6 +8,7 @@
 #include "storage/base/assert.h"
 #include "txn/engine/remote/manifest.h"
 #include "txn/engine/remote/manifest_file.h"
+#include "txn/engine/remote/switch_record.h"
 
 namespace oncelog {
 
@@ -36,13 +37,32 @@ void ManifestCopy::require_position_of(const RemoteManifest& manifest) {
   required_epoch_ = manifest.writer_epoch;
 }
 
+bool ManifestCopy::is_held() const {
+  const Ptr copy = get();
+  return copy != nullptr && hold_of(*copy) != Hold::kNone;
+}
+
+void ManifestCopy::note_serial_after_hold(std::int64_t serial) {
+  serial_after_hold_ = std::min(serial_after_hold_, serial);
+}
+
+void ManifestCopy::pass_on_hold(const RemoteManifest& manifest, RemoteManifest& next) const {
+  if (is_switch_record(manifest)) return;
+  // An emptied manifest ends the switch. In a copy, its settings would be a hold.
+  if (records_disabling(manifest)) return next.settings.clear();
+  const bool may_precede_switch = hold_of(*stored()) == Hold::kOwn && !manifest.segments.empty() &&
+                                  manifest.serial <= serial_after_hold_;
+  if (may_precede_switch || mode() == TierMode::kHeld) set_own_hold(next);
+}
+
 bool ManifestCopy::refuses_changes() const {
   return is_tiered() && is_unconfirmed() && !segments_.embedder_sets_high_watermark();
 }
 
 RetentionSettings ManifestCopy::local_limits() const {
-  return is_tiered() && !is_switching() && !is_paused_ ? local_retention_of(metadata_.options())
-                                                       : total_retention_of(metadata_.options());
+  return is_tiered() && !is_switching() && !is_paused_ && !is_held()
+             ? local_retention_of(metadata_.options())
+             : total_retention_of(metadata_.options());
 }
 
 RetentionSettings ManifestCopy::total_limits() const {
@@ -55,6 +75,7 @@ bool ManifestCopy::awaits_limits() const {
 
 Offset ManifestCopy::deletable_end() const {
   if (!is_tiered()) return kUnlimited;
+  if (is_held()) return std::min(stored()->end, segments_.local_start().offset);
   return std::min(stored()->end,
                   std::max(sync_->audited_end.load(), segments_.local_start().offset));
 }
@@ -67,6 +88,7 @@ void ManifestCopy::publish(Ptr copy, bool is_tiered) {
   if (!is_tiered) mode_ = copy != nullptr ? TierMode::kDeleting : TierMode::kOff;
   // Later uploads of these offsets have other objects.
   if (copy != nullptr && copy->end < sync_->audited_end) sync_->audited_end = copy->end;
+  if (copy != nullptr && hold_of(*copy) != Hold::kNone) sync_->audited_end = 0;
   {
     const MutexLock lock(mutex_);
     copy_.swap(copy);
@@ -85,6 +107,7 @@ void ManifestCopy::open(std::optional<RemoteManifest> copy) {
 void ManifestCopy::settle() {
   ONCELOG_ASSERT(is_tiered() == metadata_.options().remote_storage_enable);
   if (is_tiered()) mode_ = tier_mode_of(metadata_.options());
+  if (mode() != TierMode::kOn) serial_after_hold_ = kUnlimited;
   limits_.settle(metadata_.options());
 }
 
@@ -169,6 +192,7 @@ void ManifestCopy::save_edit(ManifestEdit edit, const LogOptions& next, Done don
     apply_edit(edit, next, segments_.local_start().offset, *copy);
     if (edit == ManifestEdit::kEmptyIfAllLocal && before && *copy == *before) return end({});
     if (!is_tiered()) require_position_of({});
+    sync_->switch_serial = 0;
     save(copy, next.remote_storage_enable, [this, end](const Status& saved) {
       gate_.cancel_for(LogOperation::kRoleChange);  // a sync may be about to empty the manifest
       end(saved);

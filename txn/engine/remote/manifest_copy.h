@@ -9,6 +9,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -44,6 +45,8 @@ class ManifestCopy {
   bool is_switching() const { return mode() == TierMode::kSwitching; }
   /// Errors: kBusy.
   Status check_not_switching() const;
+  /// Whether local retention waits, because a leader may delete the objects; see switch_record.h.
+  bool is_held() const;
   bool needs_restart() const { return needs_restart_; }
   /// See `Log::pause_uploads`.
   bool is_paused() const { return is_paused_; }
@@ -73,6 +76,12 @@ class ManifestCopy {
   void require_position_of(const RemoteManifest& manifest);
   /// -1 after a resignation.
   void set_assigned_epoch(LeaderEpoch epoch) { assigned_epoch_ = epoch; }
+
+  /// Call with each manifest that a held log reads after its settings have turned tiering on again.
+  void note_serial_after_hold(std::int64_t serial);
+  /// Gives `next`, which is about to replace the copy, its hold. `next` is all or a part of
+  /// `manifest`, which was read from the bucket.
+  void pass_on_hold(const RemoteManifest& manifest, RemoteManifest& next) const;
 
   // ---- loads
   /// REQUIRES: no other thread can reach the log yet.
@@ -116,7 +125,8 @@ class ManifestCopy {
   const std::shared_ptr<SyncState> sync_ = std::make_shared<SyncState>();
 
   BucketLimits limits_;
-  bool is_saved_ = true;  // the file is known to be the same
+  std::int64_t serial_after_hold_ = kUnlimited;  // the lowest that was noted
+  bool is_saved_ = true;                         // the file is known to be the same
   std::atomic<TierMode> mode_{TierMode::kOff};
   std::atomic<BucketStanding> standing_{BucketStanding::kConfirmed};
   std::atomic<bool> needs_restart_{false};

@@ -9,6 +9,7 @@
 #include "recovery/inspect/recorded_loss.h"
 #include "recovery/plan/plan.h"
 #include "txn/engine/remote/manifest.h"
+#include "txn/engine/remote/switch_record.h"
 #include "txn/records/offset_records.h"
 #include "txn/records/txn_log_records.h"
 
@@ -77,7 +78,7 @@ Status CopyOpener::read(FileSystem& files, const std::string& directory, const T
   const TierMode mode = stays_off ? TierMode::kSwitching : tier_mode_of(current);
   ONCELOG_TRY_ASSIGN(const SwitchPlan plan, plan_switch(name, mode, current, next_));
   // Nothing uses the log meanwhile, so one write is enough.
-  edit_ = is_wanted() ? plan.before_settings : plan.after_settings;
+  edit_ = is_wanted() && !is_replica() ? plan.before_settings : plan.after_settings;
   if (is_wanted()) standing_ = BucketStanding::kUncompared;
   if (!is_wanted() && !stored_) return {};
   const Result<FileStat> marker = files.stat(directory + '/' + std::string(kUnconfirmedFile));
@@ -118,6 +119,9 @@ Result<std::optional<RemoteManifest>> CopyOpener::fit(const TopicPartition& name
   const RemoteManifest before = is_usable ? *stored_ : RemoteManifest{.log = log};
   RemoteManifest copy = before;
   apply_edit(edit_, next_, loaded.log_start, copy);
+  // A crash can precede the write of the hold, and release 0.1.6 did not write it.
+  if (stored_mode_ == TierMode::kHeld && is_replica() && hold_of(copy) == Hold::kNone)
+    set_own_hold(copy);
   const bool is_recreated = !stored_mode_ && !is_usable && loaded.log_end == 0;
   is_stale_ = is_wanted() && !is_replica() && (is_recreated || copy.end > loaded.log_end);
   truncate_manifest(copy, loaded.log_end);

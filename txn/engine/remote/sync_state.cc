@@ -47,6 +47,16 @@ bool SyncState::schedule(std::int64_t now_ns) {
   return now_ns >= retry_at_ns_ && !is_scheduled_.exchange(true);
 }
 
+std::optional<TieringConsent> SyncState::consent() const {
+  const MutexLock lock(mutex_);
+  return consent_;
+}
+
+void SyncState::set_consent(const TieringConsent& consent) {
+  const MutexLock lock(mutex_);
+  if (std::exchange(consent_, consent).value_or(TieringConsent()) != consent) invalidate();
+}
+
 bool SyncState::begin_check() {
   const std::lock_guard lock(check_mutex_);
   return !std::exchange(is_checking_, true);

@@ -7,7 +7,9 @@
 #include <condition_variable>
 #include <cstdint>
 #include <mutex>
+#include <optional>
 
+#include "oncelog/remote.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
@@ -36,6 +38,12 @@ class SyncState {
   /// Returns whether the running check has ended in time.
   bool await_check(std::int64_t wait_ms);
 
+  /// See `Log::set_tiering_consent`. None if that was never called.
+  std::optional<TieringConsent> consent() const ONCELOG_EXCLUDES(mutex_);
+  void set_consent(const TieringConsent& consent) ONCELOG_EXCLUDES(mutex_);
+
+  /// See `RemoteState::switch_serial`.
+  std::atomic<std::int64_t> switch_serial{0};
   std::atomic<bool> has_failed_check{false};
   /// The bucket may have objects that no manifest lists.
   std::atomic<bool> needs_sweep{true};
@@ -54,6 +62,7 @@ class SyncState {
   mutable Mutex mutex_;
   std::condition_variable idle_;
   bool is_running_ ONCELOG_GUARDED_BY(mutex_) = false;
+  std::optional<TieringConsent> consent_ ONCELOG_GUARDED_BY(mutex_);
   Status last_result_ ONCELOG_GUARDED_BY(mutex_);
   std::int64_t backoff_ns_ ONCELOG_GUARDED_BY(mutex_) = 0;
   std::int64_t retry_at_ns_ ONCELOG_GUARDED_BY(mutex_) = 0;

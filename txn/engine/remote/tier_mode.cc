@@ -3,6 +3,7 @@
 #include "txn/engine/remote/tier_mode.h"
 
 #include "txn/engine/remote/manifest.h"
+#include "txn/engine/remote/switch_record.h"
 
 namespace oncelog {
 
@@ -17,13 +18,16 @@ Result<SwitchPlan> plan_switch(const TopicPartition& name, TierMode mode, const 
   using Edit = ManifestEdit;
   constexpr TierMode kSwitching = TierMode::kSwitching;
   if (!has_tiers(mode)) {
-    return next.remote_storage_enable ? SwitchPlan{kSwitching, Edit::kEmpty, Edit::kEmptyForUploads}
+    return next.remote_storage_enable ? SwitchPlan{kSwitching, Edit::kEmpty, Edit::kEmpty}
                                       : SwitchPlan{mode};
   }
   if (next.remote_storage_enable) {
     SwitchPlan plan{mode, mode == kSwitching ? Edit::kRewrite : Edit::kNone};
-    if (!current.remote_storage_enable) plan.after_settings = Edit::kEmptyForUploads;
-    // The objects may be gone, so the log must read the bucket before it deletes a segment.
+    if (!current.remote_storage_enable) plan.after_settings = Edit::kEmpty;
+    if (tier_mode_of(current) == TierMode::kOn && tier_mode_of(next) == TierMode::kHeld)
+      plan.after_settings = Edit::kHold;
+    // The other replicas may have turned tiering off, and the bucket may have been replaced since.
+    // A copy that listed segments would reject the new bucket's manifest as outdated.
     if (tier_mode_of(current) == TierMode::kHeld && !next.remote_copy_disable)
       plan.after_settings = Edit::kEmptyIfAllLocal;
     return plan;
@@ -41,9 +45,9 @@ Result<SwitchPlan> plan_switch(const TopicPartition& name, TierMode mode, const 
 void apply_edit(ManifestEdit edit, const LogOptions& next, Offset local_start,
                 RemoteManifest& manifest) {
   if (edit == ManifestEdit::kNone || edit == ManifestEdit::kRewrite) return;
+  if (edit == ManifestEdit::kHold) return set_own_hold(manifest);
   if (edit == ManifestEdit::kEmptyIfAllLocal && manifest.start != local_start) return;
   reset_manifest(manifest, local_start);
-  if (edit != ManifestEdit::kEmpty) manifest.settings.clear();
   if (edit == ManifestEdit::kEmptyForDeletion) manifest.settings = stored_config(next);
 }
 

@@ -43,9 +43,9 @@ enum class ManifestEdit : std::uint8_t {
   kNone,
   kRewrite,  ///< a failed attempt to turn tiered storage off may have emptied the file
   kEmpty,
-  kEmptyForUploads,   ///< also withdraws the permission to delete the objects
-  kEmptyForDeletion,  ///< also stores that permission
-  kEmptyIfAllLocal,   ///< as kEmptyForUploads, unless records are only in the bucket
+  kEmptyForDeletion,  ///< also stores the permission to delete the objects
+  kEmptyIfAllLocal,   ///< unless records are only in the bucket
+  kHold,              ///< stops local retention; see switch_record.h
 };
 
 struct SwitchPlan {

@@ -12,6 +12,7 @@
 #include "storage/base/assert.h"
 #include "txn/engine/remote/manifest.h"
 #include "txn/engine/remote/manifest_file.h"
+#include "txn/engine/remote/switch_record.h"
 #include "txn/engine/tiering/same_history.h"
 #include "txn/engine/tiering/segment_uploader.h"
 #include "txn/engine/tiering/uploaded_history.h"
@@ -100,8 +101,13 @@ Result<bool> RemoteSync::lead(LeaderEpoch epoch, Offset start) {
   claimed.settings = stored_config(state_.limits.extend(state_.options));
   // An expiry alone knows its objects, and so needs no listing of the whole history.
   if (claimed != stored_.manifest) core_.manifest_copy().sync()->needs_sweep = true;
+  if (state_.consent && is_switch_record(claimed))
+    start = std::max(start, std::min(state_.consent->log_start, state_.local.local_start.offset));
   raise_manifest_start(claimed, start);
-  if (claimed != stored_.manifest) {
+  // If a switch was cancelled before it reached the bucket, the manifest has nothing to change. A
+  // write is still needed, to end the replicas' holds and to fence a delayed write of the switch.
+  const bool cancels_switch = state_.mode() == TierMode::kOn && core_.manifest_copy().is_held();
+  if (claimed != stored_.manifest || cancels_switch) {
     std::vector<std::string> expired = objects_below(stored_.manifest, start);
     claimed.serial = std::max(claimed.serial, state_.copy->serial);
     ONCELOG_TRY(step_.publish(std::move(claimed)));
@@ -157,6 +163,7 @@ Result<bool> RemoteSync::audit() {
       const ObjectListing listing,
       ObjectListing::read(step_.bucket(), manifest, sweeps ? kNoOffset : local_start));
   if (sweeps) sweep(listing);
+  if (is_switch_record(manifest)) return false;
   const RemoteSegment* const lost = listing.first_incomplete(manifest, local_start);
   sync.audited_end =
       std::min(state_.expired_end, lost != nullptr ? lost->base_offset : manifest.end);
@@ -207,6 +214,22 @@ void RemoteSync::sweep(const ObjectListing& listing) {
   core_.manifest_copy().sync()->needs_sweep = unlisted.has_undecided;
 }
 
+/// The leader may have missed that tiered storage is on again, and its followers may then rely on
+/// the objects. So it first writes the switch record, under which no replica deletes a segment, and
+/// waits for the consent to that very record. If any leader has cancelled the switch since, the
+/// serial number differs, or the conditional write of the emptied manifest fails.
+Result<bool> RemoteSync::may_empty_manifest(LeaderEpoch epoch) {
+  if (!state_.consent || state_.is_sole) return true;
+  const std::int64_t permitted = state_.consent->switch_serial;
+  RemoteManifest record = stored_.manifest;
+  record.writer_epoch = epoch;
+  make_switch_record(record);
+  if (record == stored_.manifest && record.serial == permitted) return true;
+  if (record != stored_.manifest) ONCELOG_TRY(step_.publish(std::move(record)));
+  core_.manifest_copy().sync()->switch_serial = stored_.manifest.serial;
+  return false;
+}
+
 /// Each replica keeps its empty copy until the objects are gone, in case it becomes the leader.
 Result<bool> RemoteSync::delete_after_disabling() {
   if (state_.options.remote_delete_on_disable || records_disabling(*state_.copy))
@@ -226,6 +249,8 @@ Result<bool> RemoteSync::delete_after_disabling() {
     if (marks || !stored_.manifest.segments.empty()) {
       if (!state_.leader_epoch) return false;
       ONCELOG_TRY(step_.check_not_fenced(*state_.leader_epoch));
+      ONCELOG_TRY_ASSIGN(const bool is_permitted, may_empty_manifest(*state_.leader_epoch));
+      if (!is_permitted) return false;
       RemoteManifest emptied = stored_.manifest;
       if (!state_.is_sole) emptied.writer_epoch = *state_.leader_epoch;
       emptied.settings =
@@ -247,6 +272,9 @@ Result<bool> RemoteSync::delete_after_disabling() {
 Status RemoteSync::take_prefix() {
   ONCELOG_TRY_ASSIGN(std::optional<RemoteManifest> prefix,
                      find_confirmed_prefix(core_, state_, step_.bucket(), stored_.manifest));
+  // Without further segments, the manifest can still end the hold on those of the copy.
+  if (!prefix && hold_of(*state_.copy) != Hold::kNone && !state_.copy->segments.empty())
+    prefix = *state_.copy;
   return prefix ? step_.take(*prefix, prefix->start) : Status();
 }
 

@@ -34,6 +34,7 @@ class RemoteSync {
   Result<bool> repair(const RemoteSegment& lost);
   void set_garbage(std::vector<std::string> objects);
   void sweep(const ObjectListing& listing);
+  Result<bool> may_empty_manifest(LeaderEpoch epoch);
   Result<bool> delete_after_disabling();
   Status take_prefix();
 

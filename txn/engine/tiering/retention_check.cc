@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "txn/engine/remote/switch_record.h"
 #include "txn/engine/shard/shard_calls.h"
 #include "txn/engine/tiering/object_listing.h"
 #include "txn/engine/tiering/segment_uploader.h"
@@ -25,7 +26,8 @@ Status confirm_expired_objects(SyncStep& step) {
   const TierState& state = step.state();
   const RemoteManifest& manifest = step.stored().manifest;
   const Offset local_start = state.local.local_start.offset;
-  if (std::min(state.expired_end, manifest.end) <= local_start) return {};
+  if (std::min(state.expired_end, manifest.end) <= local_start || is_switch_record(manifest))
+    return {};
   if (state.leader_epoch && !step.check_not_fenced(*state.leader_epoch).ok()) return {};
   ONCELOG_TRY_ASSIGN(const Agreement agreement,
                      compare_with_manifest(step.core(), state, step.stored(), step.bucket()));

@@ -45,6 +45,7 @@
 #include "txn/engine/log/shard_append.h"
 #include "txn/engine/remote/manifest.h"
 #include "txn/engine/remote/manifest_file.h"
+#include "txn/engine/remote/switch_record.h"
 #include "txn/engine/tiering/same_history.h"
 #include "txn/engine/tiering/stray_segments.h"
 #include "txn/engine/tiering/uploaded_history.h"
@@ -197,6 +198,8 @@ Status StaleLog::restart(LeaderEpoch epoch) {
       claimed.settings = stored_config(state_.options);
       raise_manifest_start(claimed, agreement.start);
     }
+    // Followers take a write with tiering on for the end of a switch.
+    if (state_.mode() == TierMode::kHeld) make_switch_record(claimed);
     ONCELOG_TRY(step_.publish(std::move(claimed)));
   }
   const bool follows = epoch < 0 && !state_.is_sole;

@@ -8,6 +8,7 @@
 #include "storage/base/assert.h"
 #include "txn/engine/remote/manifest.h"
 #include "txn/engine/remote/manifest_file.h"
+#include "txn/engine/remote/switch_record.h"
 #include "txn/engine/shard/shard_calls.h"
 
 namespace oncelog {
@@ -41,6 +42,14 @@ Status SyncStep::read_manifest() {
   ONCELOG_TRY_ASSIGN(stored_, bucket_.read_manifest());
   if (stored_.version.empty())
     ONCELOG_TRY(services_.identity().check(expects_manifest(*state_.copy), stop_));
+  if (state_.mode() == TierMode::kOn && hold_of(*state_.copy) == Hold::kOwn) {
+    ONCELOG_TRY(on_shard([this](const Done& done) {
+      // A manifest that seems to be missing can reappear, and is then no later write.
+      if (!stored_.version.empty())
+        core_.manifest_copy().note_serial_after_hold(stored_.manifest.serial);
+      done({});
+    }));
+  }
   return is_first && state_.is_tiered && has_open_limits(state_.limits, state_.standing)
              ? compare_limits()
              : Status();
@@ -89,7 +98,8 @@ Status SyncStep::check_not_fenced(LeaderEpoch epoch) const {
       .at(bucket_.url_of(kManifestObject));
 }
 
-/// Makes the manifest the log's copy. REQUIRES: they agree.
+/// Makes `manifest`, which is all or a part of the stored one, the log's copy. REQUIRES: it agrees
+/// with the log.
 Status SyncStep::take(const RemoteManifest& manifest, Offset start) {
   const Offset end = std::max(start, manifest.end);
   if (log_.offsets().durable_end < end) ONCELOG_TRY(log_.flush());
@@ -104,6 +114,8 @@ Status SyncStep::take(const RemoteManifest& manifest, Offset start) {
     const std::int64_t serial = std::max(manifest.serial, copy.serial);
     const LeaderEpoch own_epoch = state_.is_sole ? copy.writer_epoch : kNoLeaderEpoch;
     copy = manifest;
+    copy.settings = stored_.manifest.settings;
+    core_.manifest_copy().pass_on_hold(stored_.manifest, copy);
     core_.manifest_copy().limits().record_in(copy, core_.options());
     copy.writer_epoch = std::max(copy.writer_epoch, own_epoch);
     // Without segments the serial number only keeps later ones from repeating earlier ones.
@@ -133,8 +145,9 @@ Status SyncStep::publish(RemoteManifest next) {
   const RemoteManifest& last = stored_.manifest;
   ONCELOG_ASSERT(next.log == last.log && next.start <= next.end);
   ONCELOG_ASSERT(next.serial >= last.serial && next.writer_epoch >= last.writer_epoch);
-  ONCELOG_ASSERT(state_.is_tiered ? next.start >= last.start && next.end >= last.end
-                                  : next.segments.empty());
+  ONCELOG_ASSERT(state_.is_tiered || is_switch_record(next)
+                     ? next.start >= last.start && next.end >= last.end
+                     : next.segments.empty());
   if (stored_.version.empty()) ONCELOG_TRY(services_.identity().adopt(stop_));
   if (state_.is_sole && state_.is_tiered && next.writer_epoch > stored_.manifest.writer_epoch)
     ONCELOG_TRY(remember_epoch(next.writer_epoch));

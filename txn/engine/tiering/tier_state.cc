@@ -47,6 +47,7 @@ Result<TierState> observe_tiers(const LogCore& log) {
   state.is_sole = state.leader_epoch && !log.embedder_sets_high_watermark();
   state.standing = copy.standing();
   state.limits = copy.limits();
+  state.consent = copy.sync()->consent();
   if (state.is_tiered) state.expired_end = std::min(log.retention().expired_end(), state.copy->end);
   return state;
 }
@@ -63,6 +64,7 @@ bool is_sync_due(const LogCore& log) {
   if (!state->is_tiered || !log.manifest_copy().sync()->is_current() ||
       state->copy->end < state->local.local_start.offset)
     return true;
+  if (state->mode() == TierMode::kOn && log.manifest_copy().is_held()) return true;
   const Offset audited_end = log.manifest_copy().sync()->audited_end;
   if (state->expired_end > std::max(audited_end, state->local.local_start.offset)) return true;
   if (!state->leader_epoch) return log.retention().awaits_upload();

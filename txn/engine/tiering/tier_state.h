@@ -25,8 +25,10 @@ struct TierState {
   BucketStanding standing = BucketStanding::kConfirmed;
   Offset expired_end = 0;  ///< of the uploaded records that exceed the local limits
   BucketLimits limits = {};
+  std::optional<TieringConsent> consent = std::nullopt;
 
   bool is_replica() const { return options.effective_visibility() == Visibility::kEmbedder; }
+  TierMode mode() const { return tier_mode_of(options); }
   bool may_upload() const {
     return is_tiered && leader_epoch && !options.remote_copy_disable && !is_paused;
   }

@@ -294,6 +294,11 @@ class Log {
   /// remote.log.copy.disable, it ends with this opening, and the waiting segments count as a
   /// backlog. A running upload continues. Does no I/O and is allowed in a callback.
   void pause_uploads(bool is_paused);
+  /// For replicas that learn of changed settings at different times. Without this call, a leader
+  /// deletes the objects as soon as it has turned tiered storage off. After it, `sync_remote` only
+  /// records that switch in the manifest, and deletes what `consent` permits. Call it with `{}`
+  /// after each open, before the log leads. Does no I/O and is allowed in a callback.
+  void set_tiering_consent(const TieringConsent& consent);
   /// The offset from which reads need only the disk. It is `LogOffsets::local_start`, until a read
   /// finds an uploaded segment corrupt or missing there, and takes it from the bucket. Does no I/O.
   Offset intact_start() const;

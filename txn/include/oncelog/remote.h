@@ -91,6 +91,23 @@ struct RemoteState {
   /// that it can continue the bucket's history. With Visibility::kEmbedder they succeed, so that it
   /// can follow; make it the leader only with `Log::restart_from_remote`.
   bool awaits_bucket = false;
+  /// On a leader that has turned tiered storage off and waits for `TieringConsent::switch_serial`,
+  /// the serial number of the manifest that records the switch. Otherwise 0.
+  std::int64_t switch_serial = 0;
+};
+
+/// The deletions to which all replicas have agreed, while tiered storage is being turned off. See
+/// `Log::set_tiering_consent`.
+struct TieringConsent {
+  /// The new log start offset, or -1; at most the local start is used. It applies while the log
+  /// sets remote.log.copy.disable and remote.log.delete.on.disable. The leader writes it into the
+  /// manifest before it raises its own start, so a replaced leader deletes nothing.
+  Offset log_start = kNoOffset;
+  /// Permits deleting the remaining objects, if the manifest still has this serial number. Send
+  /// `RemoteState::switch_serial` to every replica. Set it here once each has received it, and has
+  /// reported afterwards that it is not tiered and has all remaining records.
+  std::int64_t switch_serial = 0;
+  friend bool operator==(const TieringConsent&, const TieringConsent&) = default;
 };
 
 /// A log's claim to its objects. See `Store::delete_remote_as`.

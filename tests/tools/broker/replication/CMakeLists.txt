@@ -13,7 +13,8 @@ if(ONCELOG_BUILD_TOOLS)
     throttle_test.cc)
   target_link_libraries(oncelog_replication_tests PRIVATE
     oncelog_torture oncelog_test_support)
-  oncelog_add_tests(oncelog_replication_tests unit cloned_cluster_test.cc tiered_replicas_test.cc)
+  oncelog_add_tests(oncelog_replication_tests unit cloned_cluster_test.cc tiered_replicas_test.cc
+    tiering_switch_test.cc)
   target_link_libraries(oncelog_replication_tests PRIVATE
     oncelog_torture oncelog_test_support)
 endif()

@@ -141,7 +141,7 @@ KafkaError FetchExaminer::examine_for_follower(FetchItem& item, bool is_new) con
     return KafkaError::kOffsetMovedToTieredStorage;
   if (is_new)
     leader.record_fetch({replica_, broker_epoch_, asked.offset, asked.follower_log_start,
-                         asked.follower_local_start});
+                         asked.follower_local_start, asked.switch_serial});
   if (asked.follower_local_start != kNoOffset)
     error = replica.tiering_exit().order_for(leader.rules(), replica_);
   if (error != KafkaError::kNone) return error;
@@ -150,6 +150,7 @@ KafkaError FetchExaminer::examine_for_follower(FetchItem& item, bool is_new) con
     entry.log_start = offsets.log_start;
   }
   report_offsets(offsets, item.out);
+  item.out.switch_serial = replica.tiering_exit().serial_to_send(asked.switch_serial);
   item.leader_epoch = leader.rules().partition().leader_epoch;
   item.is_outside_isr = !leader.rules().is_in_isr(replica_);
   if (item.is_outside_isr) item.source.range_check = RangeCheck::kAlways;

@@ -34,6 +34,7 @@ void describe_fetch_topics(Wire& wire, std::vector<ByTopic<Partition>>& topics) 
 /// Tagged fields of oncelog's own, far above Kafka's tags. Other brokers skip them.
 inline constexpr std::uint32_t kEarlierEpochsTag = 10'000;
 inline constexpr std::uint32_t kLocalStartTag = 10'001;
+inline constexpr std::uint32_t kSwitchSerialTag = 10'002;
 inline constexpr std::size_t kEarlierEpochsMax = 16;
 
 struct FetchPartitionsRequest {
@@ -52,6 +53,8 @@ struct FetchPartitionsRequest {
     /// A follower's epochs before `last_fetched_epoch`, newest first, until it has been served.
     std::vector<EpochEnd> earlier_epochs = {};
     Offset follower_local_start = kNoOffset;  ///< -1 unless its log is tiered
+    /// The last `switch_serial` that a follower has received, or 0; -1 if it has no bucket.
+    std::int64_t switch_serial = -1;
   };
   std::int32_t replica = -1;  ///< -1: a consumer
   std::int32_t wait_ms_max = 0;
@@ -81,7 +84,9 @@ inline void describe(Wire& wire, FetchPartitionsRequest::Partition& it) {
              {kEarlierEpochsTag, !it.earlier_epochs.empty(),
               [&](Wire& field) { field.array(it.earlier_epochs); }},
              {kLocalStartTag, it.follower_local_start != kNoOffset,
-              [&](Wire& field) { field.int64(it.follower_local_start); }}});
+              [&](Wire& field) { field.int64(it.follower_local_start); }},
+             {kSwitchSerialTag, it.switch_serial >= 0,
+              [&](Wire& field) { field.int64(it.switch_serial); }}});
   if (it.earlier_epochs.size() > kEarlierEpochsMax) it.earlier_epochs.resize(kEarlierEpochsMax);
 }
 inline void describe(Wire& wire, FetchPartitionsRequest& it) {
@@ -126,6 +131,8 @@ struct FetchPartitionsResponse {
     /// The current leader, if the client's leader epoch is stale (KIP-951).
     std::int32_t leader = -1;
     LeaderEpoch leader_epoch = kNoLeaderEpoch;
+    /// A `RemoteState::switch_serial` that the follower has not yet returned, or 0.
+    std::int64_t switch_serial = 0;
   };
   KafkaError error = KafkaError::kNone;
   std::int32_t session = 0;
@@ -156,7 +163,10 @@ inline void describe(Wire& wire, FetchPartitionsResponse::Partition& it) {
     fields.int32(it.leader_epoch);
     fields.tags();
   };
-  wire.tags({{0, it.diverging_end != kNoOffset, diverging}, {1, it.leader >= 0, leader}});
+  wire.tags({{0, it.diverging_end != kNoOffset, diverging},
+             {1, it.leader >= 0, leader},
+             {kSwitchSerialTag, it.switch_serial > 0,
+              [&](Wire& field) { field.int64(it.switch_serial); }}});
 }
 inline void describe(Wire& wire, FetchPartitionsResponse& it) {
   if (wire.version() >= 1) describe_throttle(wire);

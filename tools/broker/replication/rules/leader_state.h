@@ -19,7 +19,8 @@ struct FollowerPosition {
   std::int64_t broker_epoch = kUnknownBrokerEpoch;
   Offset log_end = kNoOffset;
   Offset log_start = kNoOffset;
-  Offset local_start = kNoOffset;  ///< -1 unless its log is tiered; see tiering_exit_rules.h
+  Offset local_start = kNoOffset;   ///< -1 unless its log is tiered; see tiering_exit_rules.h
+  std::int64_t switch_serial = -1;  ///< received before this report; see `has_all_consents`
 };
 
 /// The content of an AlterPartition request. It always reports the leader as recovered.

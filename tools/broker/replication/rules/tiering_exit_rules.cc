@@ -27,4 +27,12 @@ TieringExitStep next_exit_step(const LeaderState& leader, const FollowerPosition
   return {.copied = copied, .may_disable = copied < 0};
 }
 
+bool has_all_consents(const LeaderState& leader, std::int64_t switch_serial) {
+  return std::ranges::all_of(leader.followers(), [&](const LeaderState::Follower& follower) {
+    const FollowerPosition& it = follower.position;
+    return it.local_start == kNoOffset && it.log_end >= leader.high_watermark() &&
+           (it.switch_serial == switch_serial || it.switch_serial < 0);
+  });
+}
+
 }  // namespace oncelog::tools::broker

@@ -15,12 +15,18 @@ inline constexpr Offset kUnsettledLocalStart = INT64_MAX;
 
 /// The next step. At most one member is set.
 struct TieringExitStep {
-  Offset log_start = kNoOffset;  ///< the leader deletes the records below it
+  Offset log_start = kNoOffset;  ///< the leader writes it into the manifest
   std::int32_t copied = -1;      ///< this replica lacks records on its disk, and is copied again
   bool may_disable = false;      ///< no replica needs the bucket
 };
 
 /// `own` is the leader's position.
 TieringExitStep next_exit_step(const LeaderState& leader, const FollowerPosition& own);
+
+/// Whether every follower has reported that it needs no bucket, after it had received the serial
+/// number of the switch record. An earlier report proves nothing, because the follower may have
+/// been tiered again before that record was written. A follower that has no bucket, or runs an
+/// earlier release than 0.1.7, returns no serial number, and its last report counts.
+bool has_all_consents(const LeaderState& leader, std::int64_t switch_serial);
 
 }  // namespace oncelog::tools::broker

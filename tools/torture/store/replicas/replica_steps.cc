@@ -82,6 +82,26 @@ void reconfigure(World& world, Node& /*replica*/, sim::Random& random) {
   configure(world, options);
 }
 
+void advance_switch(World& world, Node& replica, sim::Random& random) {
+  LogOptions options = world.options;
+  const bool is_held = options.remote_copy_disable && options.remote_delete_on_disable;
+  options.remote_storage_enable = options.remote_storage_enable && !is_held;
+  options.remote_copy_disable = options.remote_storage_enable;
+  options.remote_delete_on_disable = true;
+  configure(world, options);
+  if (!replica.is_usable() || !replica.session.leads) return;
+  Log* const log = replica.replicated();
+  const Offset start = draw_offset(log->offsets().log_start, log->offsets().local_start, random);
+  replica.model().allow_removal_below(start);
+  world.official_log.allow_removal_below(start);
+  log->set_tiering_consent({.log_start = start});
+  ++world.report.tally.calls["Log::set_tiering_consent"];
+  sync_remote(world, replica, random);
+  if (!replica.is_usable()) return;
+  log->set_tiering_consent({.switch_serial = log->remote_state().switch_serial});
+  if (random.percent(50)) sync_remote(world, replica, random);
+}
+
 void produce(World& world, Node& replica, sim::Random& random) {
   append_batches(replica, world.swarm.replicated_log(), random);
   for (Node& follower : world.nodes) {

@@ -1,0 +1,39 @@
+// How a manifest shows that tiered storage is being turned off, and how a log remembers it. No I/O.
+//
+// Replicas learn of a changed setting at different times. One of them can be tiered again while its
+// leader is still about to delete the objects, so a replica's own settings cannot show that it may
+// delete a local segment. The settings in its local manifest (the *copy*) decide that:
+//
+//   Hold        The copy's settings have           Local retention resumes when the log reads
+//   kNone       tiering on                         (it is running)
+//   kRecorded   tiering on, remote.log.copy.       a manifest with tiering on, or an emptied one
+//               disable and delete.on.disable
+//   kOwn        tiering off, and delete.on.disable the same, but see below
+//
+// With kRecorded, the copy is the *switch record* that a leader wrote. Any manifest with tiering on
+// that the log reads afterwards is a later one, so the switch was cancelled.
+//
+// With kOwn, the log has stopped its uploads without having read such a record. A manifest with
+// tiering on may then be from before the switch. Comparing it with the copy would not show that,
+// because a follower's copy can be many writes behind. So the log notes the first manifest that it
+// reads when it is tiered again, and waits for the next write. A leader makes that write at once.
+//
+// Earlier releases wrote both forms, and so can read them.
+// See docs/internals/tiered-storage.md#turning-tiering-off for the whole protocol.
+#pragma once
+
+#include <cstdint>
+
+#include "oncelog/remote.h"
+
+namespace oncelog {
+
+enum class Hold : std::uint8_t { kNone, kRecorded, kOwn };
+
+Hold hold_of(const RemoteManifest& copy);
+void set_own_hold(RemoteManifest& copy);
+
+bool is_switch_record(const RemoteManifest& manifest);
+void make_switch_record(RemoteManifest& manifest);
+
+}  // namespace oncelog
