@@ -52,6 +52,12 @@ void FollowerRole::reconfigure(const PartitionState& partition) {
   if (fetcher_ != nullptr && phase_ == Phase::kReady) fetcher_->on_changed(*this);
 }
 
+void FollowerRole::report_switch_serial(std::int64_t serial) {
+  if (serial <= switch_serial_) return;
+  switch_serial_ = serial;
+  if (fetcher_ != nullptr && phase_ == Phase::kReady) fetcher_->on_changed(*this);
+}
+
 void FollowerRole::stop_fetching() {
   if (fetcher_ != nullptr) std::exchange(fetcher_, nullptr)->remove(*this);
 }
@@ -158,10 +164,7 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
     on_error(response.error);
     return false;
   }
-  if (response.switch_serial > 0) {
-    switch_serial_ = response.switch_serial;
-    become(Phase::kReady);  // the next fetch returns it
-  }
+  report_switch_serial(response.switch_serial);
   const LogOffsets offsets = log_->offsets();
   if (response.diverging_end != kNoOffset) {
     const Result<LeaderEpochEnd> own = log_->end_offset_for_epoch(response.diverging_epoch);

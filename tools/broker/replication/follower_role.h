@@ -64,6 +64,8 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   bool is_caught_up() const;
   bool is_failing() const { return failures_ > 0; }
   bool waits_for_bucket() const { return waits_for_bucket_; }
+  /// Takes its leader's or its own `RemoteState::switch_serial`. Later fetches report the highest.
+  void report_switch_serial(std::int64_t serial);
   /// Nothing while the partition must be left out of fetches.
   std::optional<FetchPosition> position() const;
   /// For the leader's survey, and so empty once it has served this role.
@@ -114,7 +116,7 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   std::int64_t segment_bytes_ = 0;
   AdoptedOffsets leader_;  // as of its last good response
   Offset requested_watermark_ = kNoOffset;
-  std::int64_t switch_serial_ = 0;  // the last that the leader has sent
+  std::int64_t switch_serial_ = 0;
   int failures_ = 0;
   bool may_have_gaps_ = true;
   std::uint64_t ready_round_ = 0;  // of the fetcher, when the phase last changed

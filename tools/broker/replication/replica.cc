@@ -165,6 +165,7 @@ void Replica::continue_tiering_exit() {
   if (takeover_ && takeover_->is_failing())
     tiering_exit_->on_takeover_failure(state_.is_recovering);
   if (leader_ && tiering_exit_->lead(leader_->rules())) arrivals_->notify();
+  if (follower_) follower_->report_switch_serial(log_->remote_state().switch_serial);
 }
 
 bool Replica::update_withdrawal(bool is_full) {

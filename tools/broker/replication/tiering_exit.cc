@@ -21,7 +21,7 @@ void TieringExit::apply(const PartitionState& partition) {
   const bool was_tiered = std::exchange(is_tiered_, log_->options().remote_storage_enable);
   is_sync_due_ = is_sync_due_ || (was_tiered && !is_tiered_);
   is_wanted_ = partition.ends_tiering;
-  is_allowed_ = is_pending() && (is_allowed_ || partition.replicas.size() == 1);
+  is_allowed_ = is_pending() && is_allowed_;
 }
 
 /// Options are set on another thread, before `apply` learns of them, so this asks the log.
@@ -42,7 +42,7 @@ TieringExitStep TieringExit::next_step(const LeaderState& leader) const {
 
 bool TieringExit::lead(const LeaderState& leader) {
   const RemoteState remote = log_->remote_state();
-  switch_serial_ = remote.switch_serial;
+  switch_serial_ = remote.manifest ? 0 : remote.switch_serial;
   // Once the log is untiered, the deletion continues even if the topic no longer has the setting.
   const TieringExitStep step =
       is_wanted_ || switch_serial_ > 0 ? next_step(leader) : TieringExitStep();
@@ -50,6 +50,10 @@ bool TieringExit::lead(const LeaderState& leader) {
   if (step.may_disable && condition_->health().is_sound() &&
       has_all_consents(leader, switch_serial_))
     consent.switch_serial = switch_serial_;
+  for (const LeaderState::Follower& follower : leader.followers()) {
+    if (follower.position.local_start == kUnsettledLocalStart)
+      consent.awaited_serial = std::max(consent.awaited_serial, follower.position.switch_serial);
+  }
   if (std::exchange(consent_, consent) != consent) {
     log_->set_tiering_consent(consent);
     is_sync_due_ = is_sync_due_ || consent != TieringConsent();

@@ -37,7 +37,7 @@ class TieringExit {
   void stop_leading();
   /// For a follower whose fetch has `returned`; 0 if it needs none.
   std::int64_t serial_to_send(std::int64_t returned) const {
-    return returned >= 0 && returned != switch_serial_ ? switch_serial_ : 0;
+    return returned >= 0 && returned < switch_serial_ ? switch_serial_ : 0;
   }
   /// kNone if there is no order.
   KafkaError order_for(const LeaderState& leader, std::int32_t node) const;

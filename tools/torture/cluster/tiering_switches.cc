@@ -108,7 +108,6 @@ void TieringSwitches::inspect(NodeId node) {
   const ModelPartition& partition = run_.controller().at(name_);
   if (partition.is_recovering) deciders_.insert(partition.leader);
   const LogOffsets offsets = log->offsets();
-  if (partition.replicas == NodeIds{node} && !is_on_) sole_replicas_.insert(node);
   const LogOptions options = log->options();
   if (options.remote_copy_disable || !options.remote_storage_enable)
     given_up_end_ = std::max(
@@ -143,11 +142,10 @@ void TieringSwitches::check_new_start(NodeId node, Offset start) {
   });
   // A start that only one broker knows would spread when that broker is next elected.
   const Offset published = stored_manifest(*run_.cluster().log(node, name_)).start;
-  run_.check(Invariant::kAcknowledgedLost, start <= published || sole_replicas_.contains(node),
-             [&] {
-               return text("broker {} starts {} at {}, but the manifest at {}", node,
-                           to_string(name_), start, published);
-             });
+  run_.check(Invariant::kAcknowledgedLost, start <= published, [&] {
+    return text("broker {} starts {} at {}, but the manifest at {}", node, to_string(name_), start,
+                published);
+  });
 }
 
 std::string TieringSwitches::unfinished() {
@@ -157,6 +155,8 @@ std::string TieringSwitches::unfinished() {
     if (!log || log->options().remote_storage_enable != is_on_ ||
         log->options().remote_copy_disable)
       return text("broker {} has not switched the tiered storage of {}", node, to_string(name_));
+    if (is_on_ && log->remote_state().switch_serial > 0)
+      return text("broker {} has not resumed the local retention of {}", node, to_string(name_));
     if (is_on_ || node != partition.leader || tiered_logs_[node].lock() != log) continue;
     const Result<RemoteManifest> manifest = read_remote_manifest(bucket_, {name_, log->topic_id()});
     if (manifest.ok() && !manifest->segments.empty())

@@ -28,13 +28,21 @@ ManifestCopy::Ptr ManifestCopy::stored() const {
 bool ManifestCopy::awaits_bucket() const {
   if (!is_tiered()) return false;
   const LeaderEpoch epoch = assigned_epoch_;
-  return is_unconfirmed() || (epoch >= 0 && epoch < required_epoch_) ||
-         segments_.view().offsets().written_end < required_end_;
+  if (is_unconfirmed() || (epoch >= 0 && epoch < required_epoch_)) return true;
+  if (segments_.view().offsets().written_end >= required_end_) return false;
+  // An uncleanly elected leader can turn tiering off without the bucket, and append at offsets that
+  // the bucket has. The manifest remains until all replicas are back. A log with that leader's
+  // epoch is no snapshot, and continuing from the bucket would remove its acknowledged records.
+  if (!has_found_switch_ && !is_held()) return true;
+  return metadata_.copy_epochs().latest().value_or(EpochEntry{}).epoch <= uploaded_epoch_;
 }
 
 void ManifestCopy::require_position_of(const RemoteManifest& manifest) {
   required_end_ = manifest.end;
   required_epoch_ = manifest.writer_epoch;
+  uploaded_epoch_ =
+      manifest.segments.empty() ? manifest.writer_epoch : manifest.last_batch.leader_epoch;
+  has_found_switch_ = is_switch_record(manifest);
 }
 
 bool ManifestCopy::is_held() const {
@@ -42,16 +50,13 @@ bool ManifestCopy::is_held() const {
   return copy != nullptr && hold_of(*copy) != Hold::kNone;
 }
 
-void ManifestCopy::note_serial_after_hold(std::int64_t serial) {
-  serial_after_hold_ = std::min(serial_after_hold_, serial);
-}
-
 void ManifestCopy::pass_on_hold(const RemoteManifest& manifest, RemoteManifest& next) const {
   if (is_switch_record(manifest)) return;
   // An emptied manifest ends the switch. In a copy, its settings would be a hold.
   if (records_disabling(manifest)) return next.settings.clear();
+  const std::int64_t first_read = sync_->switch_serial;
   const bool may_precede_switch = hold_of(*stored()) == Hold::kOwn && !manifest.segments.empty() &&
-                                  manifest.serial <= serial_after_hold_;
+                                  (first_read == 0 || manifest.serial <= first_read);
   if (may_precede_switch || mode() == TierMode::kHeld) set_own_hold(next);
 }
 
@@ -107,7 +112,6 @@ void ManifestCopy::open(std::optional<RemoteManifest> copy) {
 void ManifestCopy::settle() {
   ONCELOG_ASSERT(is_tiered() == metadata_.options().remote_storage_enable);
   if (is_tiered()) mode_ = tier_mode_of(metadata_.options());
-  if (mode() != TierMode::kOn) serial_after_hold_ = kUnlimited;
   limits_.settle(metadata_.options());
 }
 
@@ -192,9 +196,9 @@ void ManifestCopy::save_edit(ManifestEdit edit, const LogOptions& next, Done don
     apply_edit(edit, next, segments_.local_start().offset, *copy);
     if (edit == ManifestEdit::kEmptyIfAllLocal && before && *copy == *before) return end({});
     if (!is_tiered()) require_position_of({});
-    sync_->switch_serial = 0;
     save(copy, next.remote_storage_enable, [this, end](const Status& saved) {
       gate_.cancel_for(LogOperation::kRoleChange);  // a sync may be about to empty the manifest
+      sync_->switch_serial = 0;
       end(saved);
     });
   };

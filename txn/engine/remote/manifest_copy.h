@@ -9,7 +9,6 @@
 #pragma once
 
 #include <atomic>
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -77,8 +76,6 @@ class ManifestCopy {
   /// -1 after a resignation.
   void set_assigned_epoch(LeaderEpoch epoch) { assigned_epoch_ = epoch; }
 
-  /// Call with each manifest that a held log reads after its settings have turned tiering on again.
-  void note_serial_after_hold(std::int64_t serial);
   /// Gives `next`, which is about to replace the copy, its hold. `next` is all or a part of
   /// `manifest`, which was read from the bucket.
   void pass_on_hold(const RemoteManifest& manifest, RemoteManifest& next) const;
@@ -125,14 +122,15 @@ class ManifestCopy {
   const std::shared_ptr<SyncState> sync_ = std::make_shared<SyncState>();
 
   BucketLimits limits_;
-  std::int64_t serial_after_hold_ = kUnlimited;  // the lowest that was noted
-  bool is_saved_ = true;                         // the file is known to be the same
+  bool is_saved_ = true;  // the file is known to be the same
   std::atomic<TierMode> mode_{TierMode::kOff};
   std::atomic<BucketStanding> standing_{BucketStanding::kConfirmed};
   std::atomic<bool> needs_restart_{false};
   std::atomic<bool> is_paused_{false};
   std::atomic<Offset> required_end_{0};
   std::atomic<LeaderEpoch> required_epoch_{kNoLeaderEpoch};
+  std::atomic<LeaderEpoch> uploaded_epoch_{kNoLeaderEpoch};  // of the batch before `required_end_`
+  std::atomic<bool> has_found_switch_{false};                // in the same manifest
   std::atomic<LeaderEpoch> assigned_epoch_{kNoLeaderEpoch};
   mutable Mutex mutex_;
   Ptr copy_ ONCELOG_GUARDED_BY(mutex_);

@@ -16,7 +16,8 @@
 // With kOwn, the log has stopped its uploads without having read such a record. A manifest with
 // tiering on may then be from before the switch. Comparing it with the copy would not show that,
 // because a follower's copy can be many writes behind. So the log notes the first manifest that it
-// reads when it is tiered again, and waits for the next write. A leader makes that write at once.
+// reads when it is tiered again, and waits for the next write. A leader makes that write at once,
+// and repeats it for a follower that has read too late (`TieringConsent::awaited_serial`).
 //
 // Earlier releases wrote both forms, and so can read them.
 // See docs/internals/tiered-storage.md#turning-tiering-off for the whole protocol.

@@ -167,8 +167,9 @@ RemoteState Log::remote_state() const {
   const ManifestCopy& copy = core_->manifest_copy();
   Status last_sync = copy.check_not_switching();
   if (last_sync.ok()) last_sync = copy.sync()->last_result();
-  return {copy.get(), copy.needs_restart(), std::move(last_sync), copy.awaits_bucket(),
-          copy.mode() == TierMode::kDeleting ? copy.sync()->switch_serial.load() : 0};
+  return {
+      copy.get(), copy.needs_restart(), std::move(last_sync), copy.awaits_bucket(),
+      copy.mode() == TierMode::kDeleting || copy.is_held() ? copy.sync()->switch_serial.load() : 0};
 }
 
 /// A follower also copies the manifest of a restore, so the epoch of its copy gives it no claim.

@@ -106,7 +106,10 @@ Result<bool> RemoteSync::lead(LeaderEpoch epoch, Offset start) {
   raise_manifest_start(claimed, start);
   // If a switch was cancelled before it reached the bucket, the manifest has nothing to change. A
   // write is still needed, to end the replicas' holds and to fence a delayed write of the switch.
-  const bool cancels_switch = state_.mode() == TierMode::kOn && core_.manifest_copy().is_held();
+  const bool is_awaited =
+      state_.consent && state_.consent->awaited_serial == stored_.manifest.serial;
+  const bool cancels_switch =
+      state_.mode() == TierMode::kOn && (is_awaited || core_.manifest_copy().is_held());
   if (claimed != stored_.manifest || cancels_switch) {
     std::vector<std::string> expired = objects_below(stored_.manifest, start);
     claimed.serial = std::max(claimed.serial, state_.copy->serial);
@@ -226,7 +229,7 @@ Result<bool> RemoteSync::may_empty_manifest(LeaderEpoch epoch) {
   make_switch_record(record);
   if (record == stored_.manifest && record.serial == permitted) return true;
   if (record != stored_.manifest) ONCELOG_TRY(step_.publish(std::move(record)));
-  core_.manifest_copy().sync()->switch_serial = stored_.manifest.serial;
+  ONCELOG_TRY(step_.note_switch_serial());
   return false;
 }
 

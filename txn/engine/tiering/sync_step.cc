@@ -42,17 +42,20 @@ Status SyncStep::read_manifest() {
   ONCELOG_TRY_ASSIGN(stored_, bucket_.read_manifest());
   if (stored_.version.empty())
     ONCELOG_TRY(services_.identity().check(expects_manifest(*state_.copy), stop_));
-  if (state_.mode() == TierMode::kOn && hold_of(*state_.copy) == Hold::kOwn) {
-    ONCELOG_TRY(on_shard([this](const Done& done) {
-      // A manifest that seems to be missing can reappear, and is then no later write.
-      if (!stored_.version.empty())
-        core_.manifest_copy().note_serial_after_hold(stored_.manifest.serial);
-      done({});
-    }));
-  }
+  if (state_.mode() == TierMode::kOn && hold_of(*state_.copy) == Hold::kOwn &&
+      core_.manifest_copy().sync()->switch_serial == 0)
+    ONCELOG_TRY(note_switch_serial());
   return is_first && state_.is_tiered && has_open_limits(state_.limits, state_.standing)
              ? compare_limits()
              : Status();
+}
+
+/// On the shard, so that a step from before a change of the settings is cancelled first.
+Status SyncStep::note_switch_serial() {
+  return on_shard([this](const Done& done) {
+    core_.manifest_copy().sync()->switch_serial = stored_.manifest.serial;
+    done({});
+  });
 }
 
 /// A replica's leader may since have published the shorter limits.

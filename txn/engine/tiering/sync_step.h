@@ -37,6 +37,8 @@ class SyncStep {
   Status on_shard(const std::function<void(const Done&)>& start);
   Status observe();
   Status read_manifest();
+  /// Makes the serial number of `stored` the `RemoteState::switch_serial`.
+  Status note_switch_serial();
   Error diverged(const Agreement& agreement) const;
   Status check_not_fenced(LeaderEpoch epoch) const;
   Status take(const RemoteManifest& manifest, Offset start);

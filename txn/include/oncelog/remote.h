@@ -91,8 +91,9 @@ struct RemoteState {
   /// that it can continue the bucket's history. With Visibility::kEmbedder they succeed, so that it
   /// can follow; make it the leader only with `Log::restart_from_remote`.
   bool awaits_bucket = false;
-  /// On a leader that has turned tiered storage off and waits for `TieringConsent::switch_serial`,
-  /// the serial number of the manifest that records the switch. Otherwise 0.
+  /// The serial number of a manifest on which the log waits, or 0; see `TieringConsent`. A leader
+  /// that has turned tiered storage off waits for the consent to empty it. A replica that has
+  /// turned tiered storage on again applies no local retention until it reads a later one.
   std::int64_t switch_serial = 0;
 };
 
@@ -107,6 +108,10 @@ struct TieringConsent {
   /// `RemoteState::switch_serial` to every replica. Set it here once each has received it, and has
   /// reported afterwards that it is not tiered and has all remaining records.
   std::int64_t switch_serial = 0;
+  /// The highest `RemoteState::switch_serial` of the followers. If the manifest still has it, a
+  /// leader with tiered storage on writes the manifest again, which lets their local retention
+  /// resume.
+  std::int64_t awaited_serial = 0;
   friend bool operator==(const TieringConsent&, const TieringConsent&) = default;
 };
 

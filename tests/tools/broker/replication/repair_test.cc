@@ -152,7 +152,7 @@ TEST_F(ReplicaRepair, AShortageThatEndsBetweenTwoTicksOfTheStoreIsReported) {
   });
 
   machine.fail_writes(ENOSPC, 1);
-  ASSERT_TRUE(store.checkpoint().ok());
+  ASSERT_TRUE(store.open_log({"other", 0}, {}).ok());
   machine.broker()->cluster()->check_storage();
   cluster_.run_for(10);
   ASSERT_TRUE(is_full());

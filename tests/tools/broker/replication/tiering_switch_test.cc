@@ -172,6 +172,57 @@ TEST_F(TieringSwitch, AnUncleanLeaderDeletesNoObjectBeforeTheOthersReturn) {
   expect_everywhere({"a", "b", "tail", "c"});
 }
 
+TEST_F(TieringSwitch, AnUncleanLeadersRecordsOutlastTheManifestThatTheyContradict) {
+  configure("min.insync.replicas", "1");
+  stop({3});
+  fill_both_tiers();
+  stop({2, 1});
+  set_outage(true);
+  start_and_elect_uncleanly(3);
+  turn_off();
+  cluster_.run_for(2'000);
+  ASSERT_EQ(produce("c"), KafkaError::kNone);
+  set_outage(false);
+  start({2});
+
+  ASSERT_TRUE(cluster_.controller().move_leader(name_, 2));
+  cluster_.run_for(4'000);
+
+  EXPECT_EQ(stored(2), Values{"c"});
+  start({1});
+  EXPECT_TRUE(await_empty_bucket());
+  expect_everywhere({"c"});
+}
+
+TEST_F(TieringSwitch, AFollowerThatMissesTheCancellationResumesItsRetentionWithoutAnUpload) {
+  fill_both_tiers();
+  set_outage(true);
+  turn_off();
+  ASSERT_TRUE(await_untiered());
+  stop({3});
+  turn_on();
+  set_outage(false);
+  ASSERT_TRUE(cluster_.run_until([&] { return log(1)->offsets().local_start == 2; }));
+  cluster_.run_for(10'000);
+
+  start({3});
+
+  EXPECT_EQ(log(3)->offsets().local_start, 2);
+}
+
+TEST_F(TieringSwitch, AnOnlyReplicaEmptiesItsBucket) {
+  ASSERT_TRUE(cluster_.controller().reassign(name_, {1}));
+  settle();
+  fill({"a"});
+  configure("local.retention.bytes", std::nullopt);
+  fill({"b"});
+
+  turn_off();
+
+  EXPECT_TRUE(await_empty_bucket());
+  expect_everywhere({"tail", "b", "tail"});
+}
+
 TEST_F(TieringSwitch, ALostBucketIsReplaced) {
   fill_both_tiers();
   lose_bucket();

@@ -53,7 +53,7 @@ struct FetchPartitionsRequest {
     /// A follower's epochs before `last_fetched_epoch`, newest first, until it has been served.
     std::vector<EpochEnd> earlier_epochs = {};
     Offset follower_local_start = kNoOffset;  ///< -1 unless its log is tiered
-    /// The last `switch_serial` that a follower has received, or 0; -1 if it has no bucket.
+    /// The highest `switch_serial` that a follower knows, or 0; -1 if it has no bucket.
     std::int64_t switch_serial = -1;
   };
   std::int32_t replica = -1;  ///< -1: a consumer
