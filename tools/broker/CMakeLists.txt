@@ -26,6 +26,7 @@ add_library(oncelog_broker STATIC
   authorization/transaction_rules.cc
   broker.cc
   cluster/cluster_topics.cc
+  cluster/copy_watch.cc
   cluster/damaged_copies.cc
   cluster/health_table.cc
   cluster/member.cc

@@ -28,7 +28,6 @@ namespace {
 /// early.
 constexpr std::size_t kBatchLogsMax = 256;
 constexpr std::int64_t kCreationRetryMs = 5'000;
-constexpr std::int64_t kCopyWatchMs = 100;
 
 /// REQUIRES: `queue` is not empty.
 template <class Queue>
@@ -78,7 +77,9 @@ ClusterTopics::ClusterTopics(Loop& loop, const BrokerOptions& options,
                       start_batch();
                     }),
       retry_(loop),
-      copy_watch_(loop) {}
+      copy_watch_(loop, logs_->budget(),
+                  {[this] { return is_active(); },
+                   [this](const std::vector<TopicPartition>& changed) { review(changed); }}) {}
 
 template <class Work, class Done>
 void ClusterTopics::run(Work work, Done done) {
@@ -155,7 +156,7 @@ void ClusterTopics::activate(ReplicaManager& replicas, DirectoryAssigner& direct
   }
   replicas.set_health_listener(guard(lifetime_, [this](const auto& names) { review(names); }));
   check_storage();
-  watch_copies();
+  copy_watch_.start();
   schedule_retry();
   start_batch();
 }
@@ -312,27 +313,10 @@ void ClusterTopics::on_segments_repaired(const TopicPartition& name,
 
 /// Gives the repairs that wait for space their turn.
 void ClusterTopics::release_space(const TopicPartition& name) {
-  overruns_.erase(name);
+  copy_watch_.forget(name);
   if (!logs_->budget()->release(name)) return;
   for (const auto& [waiting, copy] : whole_copies_)
     creations_.insert(waiting);
-}
-
-void ClusterTopics::watch_copies() {
-  if (is_watching_copies_ || !logs_->budget()->has_partition_copies()) return;
-  is_watching_copies_ = true;
-  const auto update = [this](std::set<TopicPartition> overruns) {
-    is_watching_copies_ = false;
-    if (!is_active()) return;
-    std::vector<TopicPartition> changed;
-    std::ranges::set_symmetric_difference(overruns_, overruns, std::back_inserter(changed));
-    overruns_ = std::move(overruns);
-    review(changed);
-    watch_copies();
-  };
-  copy_watch_.start(kCopyWatchMs, [this, update] {
-    run([budget = logs_->budget()] { return budget->find_overruns(); }, update);
-  });
 }
 
 PartitionState ClusterTopics::state_of(const ClusterTopic& topic, std::int32_t partition) const {
@@ -358,7 +342,7 @@ bool ClusterTopics::is_repair_due(const TopicPartition& name, const ClusterTopic
 /// A new copy stops fetching only while the partition does not need it.
 bool ClusterTopics::must_pause(const TopicPartition& name, const ClusterTopic& topic) const {
   const ReplicaHealth health = health_.of(name);
-  return overruns_.contains(name) && health.is_incomplete() && !health.is_damaged &&
+  return copy_watch_.has_overrun(name) && health.is_incomplete() && !health.is_damaged &&
          may_replace_files(options_.node_id, state_of(topic, name.partition), true);
 }
 
@@ -537,7 +521,7 @@ void ClusterTopics::add_created(const LocalLogs& created, std::uint64_t config_v
     health_.on_created(name, local);
     refresh(name);
   }
-  watch_copies();
+  copy_watch_.start();
   schedule_retry();
 }
 

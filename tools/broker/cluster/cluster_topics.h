@@ -21,6 +21,7 @@
 #include <string>
 #include <vector>
 
+#include "tools/broker/cluster/copy_watch.h"
 #include "tools/broker/cluster/member_health.h"
 #include "tools/broker/cluster/replica_logs.h"
 #include "tools/broker/cluster/replica_placement.h"
@@ -94,7 +95,6 @@ class ClusterTopics {
   void begin_repair(const TopicPartition& name, const ClusterTopic& topic);
   void on_segments_repaired(const TopicPartition& name, SegmentRepairs::Outcome outcome);
   void release_space(const TopicPartition& name);
-  void watch_copies();
   void add_creation(const TopicPartition& name, LogChanges& batch, const LogSettings& settings,
                     LocalLogs& refused);
   LogChanges next_batch();
@@ -124,7 +124,6 @@ class ClusterTopics {
   ReplicaPlacement placement_;
   SegmentRepairs segment_repairs_;
   std::map<TopicPartition, WholeCopy> whole_copies_;  // until their new log is created
-  std::set<TopicPartition> overruns_;                 // copies that pause for lack of space
   std::set<std::string> full_directories_;            // their ids
   std::set<TopicPartition> unsaved_;                  // creations that wait for `health_`
   LocalLogs held_;
@@ -137,10 +136,9 @@ class ClusterTopics {
   bool is_working_ = false;
   bool is_checking_ = false;
   bool must_check_again_ = false;
-  bool is_watching_copies_ = false;
   SettingsRetry unconfigured_;
   ScopedTimer retry_;
-  ScopedTimer copy_watch_;
+  CopyWatch copy_watch_;
   Lifetime lifetime_;
 };
 
