@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <set>
 #include <span>
 #include <utility>
 
@@ -14,6 +13,7 @@
 #include "txn/offsets/client_commits.h"
 #include "txn/offsets/group_lag.h"
 #include "txn/offsets/offset_log.h"
+#include "txn/offsets/removal_selection.h"
 #include "txn/records/fingerprint.h"
 #include "txn/records/group_records.h"
 #include "txn/records/name_partition.h"
@@ -57,61 +57,6 @@ Status add_stored_groups(OffsetLog& log, std::vector<GroupMetadata>& out) {
     out.push_back(*std::move(group));
   }
   return {};
-}
-
-// The three selections for removal refer to their arguments.
-OffsetLog::Choose offsets_of_group(const std::string& group,
-                                   const std::vector<TopicPartition>& partitions) {
-  return {[&](const OffsetTable& table) {
-    OffsetLog::Keys keys;
-    const OffsetTable::Entries* const entries = table.find(group);
-    if (entries == nullptr) return keys;
-    const std::set<TopicPartition> named(partitions.begin(), partitions.end());
-    for (const auto& [partition, entry] : *entries) {
-      if (named.empty() || named.contains(partition)) keys.emplace_back(group, partition);
-    }
-    return keys;
-  }};
-}
-
-OffsetLog::Choose offsets_of_topic(const std::string& topic) {
-  return {[&](const OffsetTable& table) {
-    OffsetLog::Keys keys;
-    for (const std::string& group : table.groups_of(topic)) {
-      const OffsetTable::Entries& entries = table.groups().at(group);
-      for (auto it = entries.lower_bound({topic, 0});
-           it != entries.end() && it->first.topic == topic; ++it)
-        keys.emplace_back(group, it->first);
-    }
-    return keys;
-  }};
-}
-
-bool is_expired(const OffsetTable::Entry& entry, TimestampMs now_ms,
-                const OffsetStoreOptions& options) {
-  if (entry.pending > 0 || !entry.committed) return false;
-  const OffsetLogValue& value = *entry.committed;
-  if (options.keep_fingerprinted && !value.fingerprint.empty()) return false;
-  if (value.expire_ms != kNoTimestamp) return now_ms >= value.expire_ms;
-  // Avoids arithmetic on `commit_ms`, which the writer chose and which could overflow.
-  return value.commit_ms <= now_ms - options.retention_ms;
-}
-
-using TopicInUse = std::function<bool(const std::string& group, const std::string& topic)>;
-
-OffsetLog::Choose expired_offsets(const TopicInUse& in_use, TimestampMs now_ms,
-                                  const OffsetStoreOptions& options) {
-  const auto find = [&in_use, now_ms, &options](const OffsetTable& table) {
-    OffsetLog::Keys keys;
-    for (const auto& [group, entries] : table.groups()) {
-      for (const auto& [partition, entry] : entries) {
-        if (in_use && in_use(group, partition.topic)) continue;
-        if (is_expired(entry, now_ms, options)) keys.emplace_back(group, partition);
-      }
-    }
-    return keys;
-  };
-  return {.keys = find, .spares_committing = true};
 }
 
 /// Keeps a reset from making a job's offset expire.
