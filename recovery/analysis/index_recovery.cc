@@ -20,8 +20,10 @@
 //   has a higher first offset   the rebuilt offset is removed from    replay began at a snapshot
 //     or LSO                    inside the log, and no record of the  with an open transaction,
 //                               transaction precedes the stored one   since compacted away
-//   differs from an entry that  the file is confirmed                 the same, in a segment that
-//     starts below the log                                            has since been deleted
+//   differs from a rebuilt      the file is confirmed                 replay began at a snapshot
+//     entry whose first offset                                        with an open transaction,
+//     or LSO is below the                                             whose first segment has
+//     first segment                                                   since been deleted
 //   has a higher LSO where      it is the start of a later            a Kafka follower opens all
 //     replay has marker + 1     transaction in the segment, or is     transactions of a fetch
 //                               removed                               before it ends any

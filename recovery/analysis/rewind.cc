@@ -90,8 +90,11 @@ void restore_duplicate_windows(const ProducerList& current, ProducerState& repla
   }
 }
 
-/// Restores the producers whose remaining batches are all in deleted segments, in case the first
-/// segment has no snapshot. That is possible unless a removed marker may have changed the entry.
+/// If the first segment has no snapshot, the replay misses producers whose remaining batches are
+/// all in deleted segments. This restores them from the state before the truncation. A producer
+/// with a `coordinator_epoch` has had a marker, which the truncation may remove. It is therefore
+/// skipped, unless its open transaction began below `end`, which shows that all its markers are
+/// earlier.
 void restore_deleted_producers(const ProducerList& current, Offset first_base, Offset end,
                                ProducerState& replayed) {
   for (const auto& [id, before] : current) {
@@ -368,9 +371,10 @@ Result<Offset> Rewinder::first_surviving_offset(const OngoingTxn& txn) const {
   return has_gap || expected < offset_ ? kNoOffset : txn.first_offset;
 }
 
-/// Applies the rule of replay.h to the transactions that a snapshot shows as open. The state before
-/// the truncation takes the place of a later snapshot. The replay has skipped the segments before
-/// its own snapshot, so they are searched here.
+/// An old snapshot can show a transaction as open although compaction has since removed its records
+/// and marker (see replay.h). So a transaction stays open only if the state before the truncation
+/// has it open below the new end, or if its batches may still exist. The replay has skipped the
+/// segments before its own snapshot, so they are searched here.
 Status Rewinder::settle_compacted_transactions() {
   const ProducerList& current = source_.state.producers;
   for (const OngoingTxn& txn : replay_->state().txns().open()) {
@@ -414,8 +418,9 @@ Result<RewoundLog> Rewinder::finish() {
   out.txn_index = std::make_unique<TxnIndex>(segments_.back().base_offset);
   for (const AbortedTxn& txn : aborted_)
     out.txn_index->append(txn);
-  // The new sidecar should match the old file too, whose entries can name removed records. Kafka's
-  // cleaner drops entries that an active segment must have.
+  // The stored .txnindex can differ from the replayed one, because it can name removed records.
+  // Prefer the stored entries, so that the new sidecar also matches the old file. But if there are
+  // fewer of them, as after Kafka's cleaner, use the replayed ones: an active segment needs all.
   ONCELOG_TRY_ASSIGN(std::unique_ptr<TxnIndex> stored, stored_aborts_below(end));
   SidecarSegment replayed;
   set_aborted(replayed, *out.txn_index);

@@ -17,7 +17,8 @@
 //   kSameBatch  as kUnproven, but a batch matched    written     written        quarantined
 //   kOtherId    the ids differ in one character, or  written     quarantined    quarantined
 //               the first entry continues a batch
-//   kDeleted    any other id; or no id or segment    dropped     dropped        dropped
+//   kDeleted    any other id; or neither a valid id  dropped     dropped        dropped
+//               nor any segment
 //
 // `kUnproven` becomes `kSameBatch` at the first entry that equals the stored bytes or follows its
 // preceding batch, and that entry already gets the new rule. Only `kSameId` and `kSameBatch` create

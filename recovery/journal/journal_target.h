@@ -40,7 +40,8 @@ class JournalTarget {
   Status take(const JournalEntry& entry);
   /// Stages the queued entries; false if there are none. REQUIRES: `write_staged` is not running.
   bool stage();
-  /// Adds the part of a segment that the first `write_staged` will read. REQUIRES: as for that.
+  /// Adds the part of a segment that the first `write_staged` will read.
+  /// REQUIRES: `write_staged` is not running.
   void add_first_read(std::vector<SmallRead>& reads);
   /// Writes the staged entries or sets them aside. May run concurrently with `take`, but not with
   /// that of another target in the same directory. After kDiskFull, another call continues.

@@ -26,6 +26,8 @@
 // offset 500, and the log ends cleanly at 400. With a recovery point of 400, down from 500, Kafka
 // truncated it. With a recovery point of 500 and no snapshot at 400, offsets 400 to 499 were lost.
 //
+// After a clean shutdown, any recovery point below the sidecar's offset counts as lowered.
+//
 // Separately, `detect_foreign_writer` finds out whether Kafka has opened the log at all: from a
 // clean shutdown at another offset, a segment that the sidecar does not list, or preallocated
 // indexes. The sidecar's segment summaries and its limit of unsynced bytes then no longer apply.

@@ -8,8 +8,8 @@
 //
 // A journal that has failed cannot simply be deleted, because it may have the only durable copy of
 // acknowledged batches. Nor can it simply be left: a replay would bring back batches that a log has
-// truncated since, and no frame can be written to cancel them. So it passes through these states,
-// of which the middle three are all `kFailed`:
+// truncated since, and no frame can be written to cancel them. So it passes through these states.
+// In *syncing*, *kept* and *reduced*, `state_` is `kFailed`.
 //
 //   State     Changes when                                                        To
 //   kOpen     a write, sync or truncation of the file fails                       syncing
@@ -242,7 +242,9 @@ void JournalWriter::void_deleted(const TopicPartition& partition,
       waiter(deleted_.unvoided.contains(name) ? deleted_.failure : Status());
   };
   deleted_.waiters.emplace_back(partition, std::move(done));
-  ++deleted_.voiding;  // for this function
+  // A cancellation may complete at once. Hold one extra count until all have started, so that the
+  // waiters are not notified early.
+  ++deleted_.voiding;
   if (!deleted_.unvoided.contains(partition)) return finish_one();
   for (const auto& deleted : std::exchange(deleted_.unvoided, {})) {
     ++deleted_.voiding;

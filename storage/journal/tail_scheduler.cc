@@ -16,7 +16,7 @@
 //   0        0           75%     writebacks are split as the I/O scheduler wants
 //   1/32     33          77%     a buffer of up to `large_bytes_` is written back in one request
 //   1/24     42          78%     each frame waits for one write, and one more per further 1/24;
-//                                as many more writebacks may overlap
+//                                each such step also lets one more writeback run concurrently
 //   1/6      167         7/8     each frame waits for four; the memory is short, so buffers are
 //                                written without waiting for the scheduler
 //   1/3      333         full    appends wait
@@ -24,7 +24,8 @@
 // 3/4 is a choice: it makes the writes large, and leaves 1/8 for lateness and 1/8 for the appends
 // that arrive during an unscheduled burst. 1/24 divides the allowed lateness of 1/6 into four
 // steps, so that appends slow down gradually. 1/32 comes just before the first step, so that the
-// cheaper remedy is tried first.
+// cheaper remedy is tried first. A step is at least `kPacedMax` writes, so with fewer than 192
+// buffers it is more than 1/24.
 //
 // To check the values, run a steady load on many logs, below the device's bandwidth. If
 // `is_memory_short` becomes true, which shows as recurring spikes of the append latency, 3/4 is too

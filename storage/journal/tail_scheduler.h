@@ -46,13 +46,14 @@ class TailScheduler {
   void on_frame(std::int64_t bytes);
   /// The log has added an entry to `frame`, and its tail now takes `memory_bytes`.
   void on_added(JournalLog& log, std::uint64_t frame, std::int64_t memory_bytes);
-  /// `rest`: no entry that the write leaves out is in an earlier frame; 0 if there is none.
+  /// A write may cover only part of the buffer. The remaining entries are in frame `rest` or later;
+  /// `rest` is 0 if none remain.
   static void on_write_begun(JournalLog& log, std::uint64_t rest);
   /// Called after every successful tail write, whether or not this class requested it.
   void on_write_done(JournalLog& log, std::int64_t memory_bytes);
   /// The log has failed. Its tail no longer counts, because it will not be written.
   void remove(JournalLog& log);
-  /// No entry of the log that is only in memory is in an earlier frame; 0 if there is none.
+  /// The log's entries that await a segment write are in this frame or later; 0 if there are none.
   static std::uint64_t first_unwritten(const JournalLog& log) { return log.first_unwritten_; }
 
   /// Has the tails with entries before `frame` written.

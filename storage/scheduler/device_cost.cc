@@ -16,8 +16,9 @@
 //   2  sustained more than the estimate           1/4 of the way to that rate
 //   3  had requests of at most 32 KiB, or did     1/32 of the way to the proven rate, so an
 //      not prove the estimate                     estimate without evidence returns to the default
-//   4  had other requests, which are ambiguous    1/32 of the way up if their cost dominates, and
-//                                                 otherwise to the recent rate of large requests
+//   4  had other requests, which are ambiguous    1/32 of the way to twice itself if the request
+//                                                 cost dominates, else to the recent rate of large
+//                                                 requests; the proven rate caps either target
 //
 // The estimates settle because small requests show their cost almost whatever the bandwidth is, and
 // large ones then show the bandwidth. Branch 4 pushes an ambiguous load towards one of those cases,

@@ -33,9 +33,9 @@
 //                                          covers that log.
 //   starts with an append above   segment  For correctness: it is written and synced in parts, and
 //     `unsynced_bytes_max`                 a journal entry holds only whole appends.
-//   has 4 KiB or more, while      later    Many logs on a saturated disk. The group would only
-//     direct groups below L, with round    queue in the device. Here it grows, so each sync carries
-//     L in all, await their syncs          more. A group that waits for the journal is exempt.
+//   has 4 KiB or more, and the    later    Many logs on a saturated disk. The group would only
+//     disk is busy                round    queue in the device. Here it grows, so each sync carries
+//                                          more. A group that waits for the journal is exempt.
 //   has over R in a bulk round    segment  Many logs with medium batches, which would lose half of
 //                                          the bandwidth. On an idle disk, one frame is quicker.
 //   has 4 KiB or more, and its    segment  One producer with many small batches in flight. Each
@@ -45,11 +45,16 @@
 //                                 round    the journal would not catch up.
 //   is any other                  journal  Small appends to many logs share one flush.
 //
+// The disk is *busy* while the direct groups that await a sync add up to L or more. Only groups
+// smaller than L count towards that sum.
+//
 // A direct group saves the device its size minus R. A round is *bulk* if these savings, plus the
 // direct bytes that still await a sync, reach L - R. With R = 24 KiB, five groups of 64 KiB save
 // 200 KiB and are journaled. Six save 240 KiB, which exceeds 232 KiB, so all six are direct.
 //
 // INVARIANTS  I2 (watermarks.h), and J2 and J9 (docs/internals/journal.md#invariants).
+//   J2  A group is journaled only if everything before it in its log is journaled or synced.
+//   J9  A journaled batch is written to its segment only after its frame is durable.
 //   A direct group is written only after the log's tail, so a file never has a hole, and after the
 //   frames that the log follows, so a marker cannot outlive its decision.
 //   In a durable log, written batches that are not yet durable never exceed `unsynced_bytes_max`.
@@ -189,8 +194,9 @@ bool SegmentWriter::stage_queued() {
   return !has_unsynced_direct();
 }
 
-/// `choose_route` never delays a group below `kGatheredBytesMin`, or sends it to the segment, as
-/// long as the journal has room.
+/// Whether an append of `bytes` is certain to be journaled at once. If the journal has room,
+/// `choose_route` journals a group below `kGatheredBytesMin`. REQUIRES: `stage_queued` returned
+/// true. That excludes a log on another file system, which has no journal (see `journal_binding`).
 bool SegmentWriter::can_stage(std::int64_t bytes, std::int64_t others_bytes) {
   return bytes < kGatheredBytesMin && unsynced_bytes() + bytes <= options_.unsynced_bytes_max &&
          journal_->has_room_for(FrameQueue::entry_bytes(journal_log(), bytes) + others_bytes);
@@ -283,7 +289,9 @@ SegmentWriter::Group SegmentWriter::take_group(std::int64_t bytes_max) {
 
 /// Returns whether the next item can follow at once.
 bool SegmentWriter::stage_group() {
-  if (has_unsynced_direct()) {  // J2
+  // If an earlier direct write is unsynced, a crash could leave a gap before this group's entry. So
+  // sync the segment first (J2).
+  if (has_unsynced_direct()) {
     request_sync_to(submitted_.offset);
     return false;
   }
@@ -341,7 +349,8 @@ void CommitPipeline::write_directly(SegmentWriter& log) {
   // The group may have to wait for the tail, and would not look like bulk in a round by itself.
   log.has_bulk_group_ = log.has_bulk_group_ || is_bulk(log);
   if (!log.drain_tail()) return;
-  const bool may_add_zeros = !std::exchange(log.has_bulk_group_, false);  // as a second copy
+  // Zero-filling ahead of bulk data would write each block twice, as journaling does, so skip it.
+  const bool may_add_zeros = !std::exchange(log.has_bulk_group_, false);
   if (log.must_split()) return log.write_piece();
   const std::int64_t bytes = log.write_group(may_add_zeros);
   if (bytes == 0 || log.options_.is_linked) return;
@@ -461,7 +470,8 @@ void SegmentWriter::on_frame_durable(const LogMark& end) {
   // frame, such as a transaction's decision, may depend on them.
   durable_bytes_ = std::max(durable_bytes_, end.bytes);
   watermarks_.on_durable(end.offset);
-  release_tail(end);  // J9
+  // The frame is durable, so its batches may now be written to the segment (J9).
+  release_tail(end);
   end_frame();
 }
 

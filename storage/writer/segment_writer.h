@@ -343,7 +343,9 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   // A journaled append uses only the members up to `last_batch_`. They are adjacent, so that
   // `prefetch` loads them in a few cache lines. Add other members after them.
   Owner& owner_;
-  CommitPipeline* pipeline_;  // null once the files are released, because the log may then move
+  // The pipeline belongs to a shard. `release_files` sets this to null, because the log may then
+  // move to another shard.
+  CommitPipeline* pipeline_;
   AppendList appends_;
   std::int64_t queued_bytes_ = 0;
   std::uint32_t syncs_in_flight_ = 0;

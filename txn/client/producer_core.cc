@@ -6,7 +6,7 @@
 // transaction stays open here, `failure_` stays clear, and the producer keeps its old epoch. Ending
 // a transaction raises the epoch by one, which lets the coordinator recognise a repeated request.
 //
-// After a commit whose outcome is unknown:
+// After a commit whose outcome is unknown (`is_commit_in_doubt_`):
 //
 //   Call             If the decision was stored               If it was not
 //   `commit`         succeeds once all markers are written    commits now, if it still can
@@ -14,6 +14,7 @@
 //                    markers are written; `commit` still works
 //   `begin`          fails with kInvalidTxnState              the same
 //   a send           fails with kInvalidTxnState              the same
+//   `complete`       `commit` for its token, else `abort`     the same
 //   `flush`          does not show the outcome, and may fail  syncs the transaction's batches
 //   a new producer   completes the commit                     aborts, unless it is prepared
 //
@@ -68,8 +69,9 @@ std::string token_text(const PreparedToken& token) {
   return std::to_string(token.id) + ':' + std::to_string(token.epoch);
 }
 
-/// Ends the claim on the input's offsets with the call that made it, or a fenced producer would
-/// block its successor. The offset store then shows them as pending.
+/// If a claim on the input's offsets outlived the call that made it, a fenced producer would block
+/// its successor. So this releases the claim when that call returns. From then on, the offset store
+/// shows the offsets as pending.
 class ClaimScope {
  public:
   explicit ClaimScope(std::shared_ptr<TransactionInput> input) : input_(std::move(input)) {}

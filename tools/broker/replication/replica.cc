@@ -142,7 +142,8 @@ void Replica::update_health() {
   const bool is_caught_up = follower_ && follower_->is_caught_up();
   const bool is_in_isr = has_node(state_.isr, context_->options.node_id);
   if (!is_in_isr || is_elected() || state_.leader < 0 || health().is_damaged) return;
-  // The leader can add an incomplete replica for a fetch of the files that it has since given up.
+  // The leader may add this replica to the ISR because of a fetch that it sent before it discarded
+  // its files. So an incomplete replica in the ISR counts as complete only once it has caught up.
   if (is_caught_up || !health().is_incomplete()) condition_->set_complete();
 }
 
@@ -264,8 +265,9 @@ bool Replica::may_lack_uploaded_records() const {
   return remote.needs_restart || state_.is_recovering || health().is_incomplete();
 }
 
-/// After a return from snapshots, elections raise the epoch to that of the bucket. A log that could
-/// not be compared before its election gets its takeover in the next one.
+/// After a cluster is restored from disk snapshots, the bucket can have a later leader epoch than
+/// the controller. The leader then resigns, and each election raises the epoch, until it reaches
+/// the bucket's. A log that could not be compared before its election takes over in the next one.
 ///
 /// A log that has lost its copy of the manifest has lost its start offset too. If the bucket cannot
 /// supply that, another leader can. It resigns only once, because the bucket may be at fault.

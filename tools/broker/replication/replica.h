@@ -72,8 +72,9 @@ class Replica : public std::enable_shared_from_this<Replica> {
   bool is_readable() const { return is_leader() || health().is_sound(); }
   /// Call with each fetch of a follower in the current epoch. Returns whether to serve it.
   bool admit_follower(std::int32_t node, const Survey::Report& report);
-  /// Applies rule 1 of docs/guides/cluster.md#damaged-replicas, and returns whether the replica
-  /// must not be elected.
+  /// Returns whether the replica must not be elected, mainly because it is damaged or incomplete,
+  /// its disk is full or stalled, or it has resigned. Unless it has resigned, a leader continues
+  /// until another replica can lead. `should_withdraw` has the exact conditions.
   bool update_withdrawal(bool is_full);
   /// Whether to report the directory although the controller has it. Only a report makes it remove
   /// a withdrawn replica that has rejoined the ISR, or elect one that has ended its withdrawal.

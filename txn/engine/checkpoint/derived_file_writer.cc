@@ -12,6 +12,8 @@
 //                                         .txnindex it would expose aborted records, and a missing
 //                                         leader epoch would never be added
 //
+// The epoch file is saved independently of rolls, by `save_epochs`. Step 3 also waits for it.
+//
 // The sidecar has its own schedule, and waits only for what recovery cannot rebuild from its
 // checkpoint on: the batches below it, the .txnindex entries that it counts, and the snapshots
 // below it. If step 2 has not saved those yet, the sidecar's save does so first. Offset and time

@@ -10,7 +10,8 @@
 //   the epoch file has its leader epoch.
 //   A sidecar is put in place only after the .txnindex entries that it counts. Recovery would need
 //   the whole log to rebuild them.
-//   It also follows the snapshots below its checkpoint, where recovery starts to rebuild them.
+//   Recovery rebuilds only the snapshots from the sidecar's checkpoint on. So a sidecar is put in
+//   place only after the snapshots below its checkpoint.
 // THREADS  the shard's driver.
 #pragma once
 
@@ -128,7 +129,7 @@ class DerivedFileWriter {
   /// The segments whose .txnindex must be saved before `sidecar`, ascending.
   std::vector<UnsavedAborts> unsaved_aborts(const Sidecar& sidecar) const;
   using WriteChange = std::function<Status(const FileChange&)>;
-  /// The same before the log is served, on the thread that opens it. Blocks.
+  /// Saves the sidecar before the log is served, on the thread that opens it. Blocks.
   Status save_sidecar_at_open(const Sidecar& sidecar, const SegmentIndexes* indexes,
                               const WriteChange& write);
 

@@ -13,7 +13,7 @@
 //   none, or only obsolete  is in a usable or retired data       the listing wins: the log counts
 //                           directory                            as deleted
 //   none, or only obsolete  is in an absent or failed one        the catalog wins: it is offline
-//   only obsolete           does not exist                       the catalog wins: it stays deleted
+//   only obsolete           is not recorded                      the catalog wins: it stays deleted
 //   two or more, not        is anywhere, or there is none        neither: startup fails with
 //     obsolete                                                   kAlreadyExists
 //

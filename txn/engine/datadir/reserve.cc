@@ -230,7 +230,9 @@ bool Reserve::release_piece(Demand& demand) {
   static_cast<void>(held_.set_spares(
       std::min(spares, most_spares_ * target / std::max<std::int64_t>(4 * quarter, 1))));
   if (!held_.shrink_towards(target, std::max(kept, target - step)).ok()) return false;
-  // The next piece is too large. Dividing it exposes all of its space for a moment.
+  // If nothing was freed, the next reserve file is too large to release whole. Splitting it means
+  // deleting it and allocating a part again, and other writers can take the space in between. So
+  // risk that only if the releasable bytes exceed a quarter of those that must be kept.
   const bool divides = held_.bytes() == before && before - kept > kept / 4;
   if (divides && !held_.reallocate(target, target).ok()) return false;
   demand.held_bytes_max = std::min(target, held_.bytes());

@@ -38,8 +38,9 @@ class Reserve {
   /// The purpose of a request. The last quarter is kept for the data directory's own files, without
   /// which nothing could be deleted.
   enum class Use : std::uint8_t { kLog, kDirectory };
-  /// The releases for one operation. Each leaves less of the reserve than the previous one, even if
-  /// it was refilled meanwhile. So the retries end if only the operation's directory is full.
+  /// The releases for one operation. An operation can keep failing while the reserve has space to
+  /// refill, as under a quota on its own directory. So each release leaves less of the reserve than
+  /// the previous one, even after a refill, which limits the retries.
   struct Demand {
     Use use = Use::kLog;
     std::int64_t held_bytes_max = std::numeric_limits<std::int64_t>::max();
@@ -55,7 +56,8 @@ class Reserve {
   Status open();
   /// Sets the target size; the caller then calls `refill` periodically. Without this call the
   /// directory is never marked full, and each append discovers a full disk by itself.
-  /// `tail_bytes` is the least room for tails; if it is 0, the reserve is never partial.
+  /// `tail_bytes` is the least room for write buffers. If it is 0, the target stays at `bytes` or
+  /// more even on a small disk, and `journal_allowance` sets no limit.
   Status watch(std::int64_t bytes, std::int64_t tail_bytes);
   /// Logs were added to the directory, or removed if `count` is negative. Does not block.
   void add_logs(std::int64_t count) { logs_ += count; }

@@ -10,7 +10,8 @@
 //              watermark, the recovery point, and the start of any open transaction of the store's
 //              own coordinator. No backup or index write is using it.
 //   deletable  It is unneeded, and in a tiered log the first segment that remains has a producer
-//              snapshot. Without tiered storage, every unneeded segment is deletable.
+//              snapshot, or starts at or below the local start offset. Without tiered storage,
+//              every unneeded segment is deletable.
 //
 // Each function also stops at an offset `end`. For a deletion in a tiered log, that is the end of
 // the uploaded records according to the local manifest (the *copy*), as far as a check of the
@@ -455,7 +456,8 @@ Task<Result<Offset>> Retention::delete_records(Offset offset, std::stop_token ca
 
 Task<Result<Offset>> Retention::delete_below(Offset offset) {
   const auto raise_copy = [&](RemoteManifest& copy) {
-    // Otherwise a reload has lowered it meanwhile, which the next iteration reports.
+    // A reload may have lowered the high watermark below `offset` since it was checked. In that
+    // case, leave the start unchanged; the loop's next iteration reports the error.
     if (offset <= segments_.high_watermark()) raise_manifest_start(copy, offset);
     return Status();
   };

@@ -15,9 +15,13 @@
 //   a                  a, c               the broker changed it later    the broker's
 //   a, b               a, c               both changed it, in any order  the one that keeps more
 //
-// The broker makes that comparison when it starts. This file computes the revisions that it
-// compares (`settings_after`), and the value for the last row (`keeping_records_of`). A wrong guess
-// there would delete records, whereas a retention that is too long can be corrected.
+// This file computes the revisions (`settings_after`). The broker compares them when it starts, in
+// `reconcile_settings` (tools/common/metadata/stored_topic_config.cc), and merges the copies of the
+// last row with `keeping_all`. A wrong guess there would delete records, whereas a retention that
+// is too long can be corrected.
+//
+// `origin.kept` has the protective overrides: values that replace a default so that records are
+// not deleted. Setting a value explicitly removes its protective override.
 #include "txn/engine/state/settings_rules.h"
 
 #include <algorithm>
@@ -77,9 +81,10 @@ void name_changed_settings(const LogOptions& before, LogSettings& next) {
   const auto is_reset = [&](const std::string& name) {
     return is_default(name) && values.at(name) != previous.at(name);
   };
-  // A caller that resets the retention or the policy of a broker's topic has started from the
-  // library's defaults. Those apply from now on, so a broker will not take the seven days for a
-  // choice of a program that may never run retention.
+  // A program may pass a fresh `LogOptions` for a broker's topic, which resets the retention or the
+  // policy to the library's default. If the default of seven days then counted as set explicitly, a
+  // broker would delete older records, although the program may never have run retention. So the
+  // log switches to the library's defaults, and only the other values count as set explicitly.
   const bool leaves_broker = origin.defaults == SettingsDefaults::kBroker &&
                              is_default("retention.ms") &&
                              (is_reset("retention.ms") || is_reset("cleanup.policy"));

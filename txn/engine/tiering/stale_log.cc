@@ -19,9 +19,11 @@
 //   kAgrees           Both. The log takes over the manifest and its start offset.
 //   kLogIsShort,      The bucket. The log restarts at the manifest's end, with the uploaded
 //     kLogDiffers     producer state.
-//   kManifestIsShort  The log, which is ahead of the bucket and stays as it is.
-//   kManifestIsOld    Neither. The step fails with kRemoteCorrupt, and both are kept. So does every
-//                     result but kAgrees if the manifest is missing.
+//   kManifestIsShort  The log, which starts past the manifest's end and stays as it is. The offsets
+//                     in between are in neither tier.
+//   kManifestIsOld    Neither: the manifest is missing, or older than the local one. The step fails
+//                     with kRemoteCorrupt, and both are kept. So does every result but kAgrees if
+//                     the manifest is missing.
 //
 // Following the bucket can remove local records that it lacks. The state decides whether that is
 // allowed. With kUnconfirmed, and a manifest that is newer than the local one (the *copy*), the log
@@ -216,8 +218,10 @@ Status StaleLog::restart(LeaderEpoch epoch) {
   return {};
 }
 
-/// A follower has its log start offset from the leader. But a new leader may have deleted other
-/// records than the bucket has at those offsets, unless its copy shows that they were compared.
+/// A log that is being replaced may have a higher start offset than the bucket. The records that it
+/// deleted may differ from the bucket's at the same offsets, so keeping that start could delete the
+/// wrong records. Lower it to the bucket's, unless the local manifest lists segments, which shows
+/// that the histories were compared. A follower skips this: its start comes from the leader.
 Status StaleLog::forget_unproven_start() {
   const auto lower = [start = stored_.manifest.start](RemoteManifest& copy) {
     if (copy.segments.empty() && copy.start > start) reset_manifest(copy, start);
@@ -280,8 +284,9 @@ Status StaleLog::adopt_history(const Agreement& agreement, LocalOnly fate) {
 }
 
 /// A transaction is uploaded only when it is decided, but its marker may have been lost since.
-/// The bucket says nothing about one that has no batch in it, because the uploader may have started
-/// after its deleted batches. If that has later records, only its coordinator may end it.
+/// If a transaction's first batches were deleted before the upload began, the bucket may have none
+/// of its batches, and then does not show its outcome. If such a transaction also has records past
+/// the bucket's end, it gets no marker here: only its coordinator may end it.
 Result<std::vector<Buffer>> StaleLog::missing_markers() {
   const RemoteManifest& manifest = stored_.manifest;
   std::vector<Buffer> markers;
