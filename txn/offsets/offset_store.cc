@@ -59,7 +59,8 @@ Status add_stored_groups(OffsetLog& log, std::vector<GroupMetadata>& out) {
   return {};
 }
 
-/// Keeps a reset from making a job's offset expire.
+/// A reset overwrites a job's offset without giving a fingerprint. Store a blank one, so that
+/// `keep_fingerprinted` still protects the offset from expiry.
 GroupOffset with_blank_fingerprint(GroupOffset offset, const OffsetStoreOptions& options) {
   offset.fingerprint = encode_fingerprint({});
   if (options.keep_fingerprinted) offset.expire_ms = kNoTimestamp;  // a record cannot hold both
@@ -221,7 +222,8 @@ Status OffsetStoreCore::check_offset(const GroupOffset& offset, const OffsetComm
                         std::to_string(kFingerprintBytesMax) + " bytes");
 }
 
-/// 0 if it is unknown. The store of a replicated broker has only some partitions.
+/// Returns 0 if the count is unknown, as on a replicated broker, whose store has only some of a
+/// topic's partitions.
 std::int32_t OffsetStoreCore::count_partitions(const std::string& topic) const {
   if (options_.replication) return 0;
   const Result<std::int32_t> count = store_->partition_count(topic);

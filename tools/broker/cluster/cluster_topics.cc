@@ -90,7 +90,8 @@ TopicSpec ClusterTopics::spec_of(const std::string& name) const {
   const ClusterTopic& topic = image_.topics.at(name);
   TopicSpec spec{topic.id, config_.log_options(name, topic)};
   spec.origin = origin_of({.config = topic.config});
-  // Without another replica, nothing could be done about a finding.
+  // Corruption can be repaired only from another replica, so the checks that `sole_writer` enables
+  // apply only to replicated topics.
   spec.is_replicated = has_several_replicas(topic);
   spec.options.sole_writer = health_.is_sole_writer() && spec.is_replicated;
   return spec;
@@ -288,7 +289,8 @@ bool ClusterTopics::may_disable_tiering(const TopicPartition& name) const {
   return partition->replica->tiering_exit().may_disable();
 }
 
-/// The next batch continues, once a restart would know that the replica is incomplete.
+/// Takes a corrupt replica offline. A later batch replaces its files, but only after its health is
+/// saved, so that a restart knows that the replica is incomplete.
 void ClusterTopics::begin_repair(const TopicPartition& name, const ClusterTopic& topic) {
   health_.set(name, {Completeness::kIncomplete, true});
   const Error trouble = make_error(ErrorCode::kDamaged, "the replica is being replaced");
@@ -311,7 +313,7 @@ void ClusterTopics::on_segments_repaired(const TopicPartition& name,
   start_batch();
 }
 
-/// Gives the repairs that wait for space their turn.
+/// If a repair of `name` had reserved disk space, releases it and queues the waiting copies again.
 void ClusterTopics::release_space(const TopicPartition& name) {
   copy_watch_.forget(name);
   if (!logs_->budget()->release(name)) return;
@@ -339,7 +341,8 @@ bool ClusterTopics::is_repair_due(const TopicPartition& name, const ClusterTopic
   return may_replace_files(options_.node_id, state_of(topic, name.partition), is_readable);
 }
 
-/// A new copy stops fetching only while the partition does not need it.
+/// When the copy that replaces a corrupt replica runs short of disk space, it stops fetching,
+/// unless the partition needs this replica.
 bool ClusterTopics::must_pause(const TopicPartition& name, const ClusterTopic& topic) const {
   const ReplicaHealth health = health_.of(name);
   return copy_watch_.has_overrun(name) && health.is_incomplete() && !health.is_damaged &&
@@ -352,7 +355,8 @@ void ClusterTopics::serve(const TopicPartition& name, const ClusterTopic& topic,
   const ClusterPartition& state = topic.partitions.at(name.partition);
   if (!local.log) {
     withdraw(name, local.trouble);
-    // A late fetch can have put it back in the ISR, and only another report removes it.
+    // After a replica is reported as lost, a delayed fetch can make the leader add it to the ISR
+    // again. Repeat the report then, because nothing else removes it.
     const bool is_awaited = state.leader >= 0 && has_node(state.isr, options_.node_id);
     return directories_->reconcile(topic.id, name.partition, state, kLostDirectory, is_awaited);
   }
@@ -395,7 +399,8 @@ void ClusterTopics::discard(const TopicPartition& name) {
   segment_repairs_.cancel(name);
   whole_copies_.erase(name);
   release_space(name);
-  // A creation may have failed because of a directory whose id could not be read.
+  // If the creation failed, a directory with an unreadable topic id may be in its place. That may
+  // belong to another topic, so the removal must check the id.
   const std::optional<TopicId> required_id =
       uncreated_.erase(name) > 0 ? std::optional(id) : std::nullopt;
   const auto topic = image_.topics.find(name.topic);
@@ -499,7 +504,8 @@ void ClusterTopics::start_batch() {
         if (!is_active()) return;
         unconfigured_.add(*failed);
         add_created(created, version);
-        // A replica reads its log's options when it is applied.
+        // A replica reads its log's options only in `ReplicaManager::apply`, so refresh the
+        // partitions that were reconfigured.
         for (const TopicPartition& name : configured) {
           if (held_.contains(name)) refresh(name);
         }

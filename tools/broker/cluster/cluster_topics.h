@@ -50,7 +50,8 @@ class ClusterTopics {
 
   /// Opens and recovers the logs of the topics in the image.
   void open_existing(CoordinationMode mode, const TopicId& incarnation, std::function<void()> done);
-  /// Call when that is done. Errors: kUnsupportedFormat if a later release wrote a file of a log.
+  /// Call after `open_existing` is done.
+  /// Errors: kUnsupportedFormat if a later release wrote a file of a log.
   Status check_versions() const;
   const MemberHealth& health() const { return health_; }
   /// Starts to serve and to change logs. Calls `settled` when all assigned logs exist or have

@@ -143,7 +143,8 @@ std::int64_t LogCore::repeat_failed_saves() {
         has_unsaved_settings(), BackgroundTask::kSettings,
         [this](const Done& done) { tasks_.start(save_settings_again(), done); });
   }
-  // Derived files must not take the space that retention needs. Its return wakes the timer.
+  // On a full disk, retention needs the remaining space, so do not retry the derived files.
+  // `on_space_changed` wakes the timer when there is space again.
   if (env_.data_dir->reserve().is_full()) return settings_ns;
   const auto write_indexes = [this](const Done& done) {
     derived_files_.when_sealed([this, done] {
@@ -233,7 +234,8 @@ void LogCore::when_replicated(LongPoll poll, LeaderEpoch epoch) {
   appender_.when_replicated(std::move(poll), epoch);
 }
 
-/// Recovery drops an epoch that has no batch, so a log without replicas also has that of its copy.
+/// Recovery drops a leader epoch that has no batch, but the log may have uploaded in that epoch. So
+/// a log without replicas also considers the writer epoch of its local manifest.
 std::optional<LeaderEpoch> LogCore::leading_epoch() const {
   const Leadership& leadership = appender_.leadership();
   const LeaderEpoch assigned = leadership.assigned_epoch();
@@ -390,7 +392,8 @@ Task<Status> LogCore::reconfigure(SettingsChange change) {
   co_return error;
 }
 
-/// After a failed change of tiering, only a new change may decide what the file says.
+/// After a failed change of remote.storage.enable, the settings file may hold either value. Do not
+/// retry the save then: only a new change of the settings may decide the value.
 bool LogCore::has_unsaved_settings() const {
   return settings_.retry_ns() != kNoDeadline && !copy_.is_switching();
 }
@@ -415,7 +418,8 @@ Task<Status> LogCore::store_settings(const LogSettings& settings, const LogOptio
   }
   const Status saved = co_await settings_.save(settings, copy_.is_switching());
   if (!saved.ok() && !was_switching && copy_.is_switching() && !options.remote_storage_enable) {
-    // A full disk usually leaves the file as it was, and then needs local retention.
+    // Disabling tiered storage failed, which on a full disk usually leaves the settings file
+    // unchanged. If so, end the switch, so that local retention resumes and frees space.
     const bool is_unchanged = co_await settings_.are_stored_as_tiered();
     if (is_unchanged) copy_.settle();
   }
@@ -583,7 +587,8 @@ Task<Status> LogCore::write_final_files() {
   segments_.stop_reads();  // so that a read of the closed file reports a closed log
   tail_.publish();
   const FinalFiles last = final_files();
-  // Only the first attempt may skip the files: a later one could find them renamed but not durable.
+  // A log that was loaded clean need not rewrite unchanged files. But a failed attempt may leave
+  // them renamed and not durable, so only the first attempt may skip them.
   bool may_skip = loaded_clean_ && !tasks_.any_failed();
   const auto plan = [&] {
     const bool skips = std::exchange(may_skip, false) && last.are_stored(*env_.files, directory());

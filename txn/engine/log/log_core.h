@@ -87,7 +87,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   Shard& shard() const { return route_.shard(); }
   const ReadView& view() const { return segments_.view(); }
   LogOptions options() const { return metadata_.copy_options(); }
-  /// Of the local segments; see `tiers`.
+  /// The leader epochs of the local segments. `tiers().epochs()` includes the remote ones.
   LeaderEpochCache epochs() const { return metadata_.copy_epochs(); }
   const RecoveryReport& report() const { return metadata_.report(); }
   std::string topic_id() const { return metadata_.topic_id(); }
@@ -109,7 +109,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   SettingsWriter& settings() { return settings_; }
   DamageMonitor& damage() { return damage_; }
   const TieredReader& tiers() const { return tiers_; }
-  /// Only on the shard, because a move changes it.
+  /// Moving the log changes its data directory, so call this only on the log's shard.
   const DataDir& data_dir() const { return *env_.data_dir; }
   RemoteServices& remote_services() const { return *env_.remote; }
   ManifestCopy& manifest_copy() { return copy_; }
@@ -200,7 +200,7 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
     timer_.wake();
     return tail_.set_high_watermark(offset);
   }
-  /// By Visibility::kEmbedder, or since a call of `set_high_watermark`.
+  /// True with Visibility::kEmbedder, or after a call of `set_high_watermark`.
   bool embedder_sets_high_watermark() const { return segments_.embedder_sets_high_watermark(); }
   void assign_leader_epoch(LeaderEpoch epoch, Done done);
   void resign_leadership(const Done& done);
@@ -273,7 +273,8 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   std::int64_t state_bytes() const { return is_closed() ? 0 : tail_.state_bytes(); }
 
   // ---- the data directory
-  /// Passes the high watermark to its next checkpoint. A reload sets that entry itself.
+  /// Records the high watermark for the data directory's next checkpoint. Does nothing during a
+  /// reload, which sets that entry itself.
   void record_high_watermark() {
     if (lifecycle_.is_open() && !lifecycle_.read_only())
       checkpoint_scheduler_.record_high_watermark();

@@ -18,6 +18,9 @@
 // any subset of the changes in place. The next recovery repeats those. A crash between the two
 // leaves each file old or new, and a new one describes only durable data.
 //
+// Logs that had no usable sidecar get their first sync and their renames early, in groups. That
+// adds a syncfs per data directory for every 32 MiB scanned (`kScannedBytesPerGroup`).
+//
 // These do not wait for the shared syncs, and are durable before the next step:
 //
 //   - new directories and their catalog entries, records of a loss, and a lowered high watermark;
@@ -125,7 +128,8 @@ Status fit_checkpoints(DataDir& data_dir, const TopicPartition& name, const Load
   data_dir.lower_gaps_end(name, loaded.log_end);
   // A stale high watermark would expose the records that reuse the truncated offsets.
   if (data_dir.lower_high_watermark(name, loaded.log_end)) ONCELOG_TRY(data_dir.write());
-  // Replay takes a log that has neither a directory nor a checkpoint entry for a deleted one.
+  // If a log has neither a directory nor a checkpoint entry, the journal's replay assumes that it
+  // was deleted. Add an entry, so that a lost directory is not mistaken for a deletion.
   const bool is_listed = data_dir.checkpointed_state_of(name).recovery_point.has_value();
   if (!is_listed && commit == CommitStrategy::kSharedJournal) data_dir.set_recovery_point(name, 0);
   return {};
@@ -145,7 +149,8 @@ Result<RecoveryPlanPtr> analyse_tiered(FileSystem& files, const LogLocation& loc
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
                      skip_uploaded_damage(files, location.directory, name, checkpointed, run));
   if (checkpointed.set_aside_below == 0 || plan->refusal) return plan;
-  // Another replay would miss those segments.
+  // Recovery is about to quarantine the segments below `set_aside_below`. After a crash, a second
+  // replay of the journal would not find them, so remove this log's journal entries first.
   ONCELOG_TRY(location.data_dir->replayed_journal().sync_and_release(name));
   events.emit(StoreEvent::Kind::kDamaged, name, plan->report.notes.back());
   return plan;
@@ -380,7 +385,8 @@ Status LogOpener::choose_directory(Opening& opening, Mode mode,
   return {};
 }
 
-/// Includes the new logs that have already failed, because one may be its topic's highest.
+/// A new log that has already failed may be its topic's highest partition, so the failed logs are
+/// passed to `create_partition_directories` too.
 void LogOpener::create_directories(std::span<Opening> openings) const {
   Clock& clock = *environment_.clock;
   std::vector<Opening*> new_logs;
@@ -416,7 +422,9 @@ Status LogOpener::check_and_load(Opening& opening) const {
   // Recovering a log whose journal entries were not restored would drop acknowledged records.
   ONCELOG_TRY(data_dir.failure());
   ONCELOG_TRY(data_dir.replayed_journal().failure(opening.name));
-  // A tool opens single logs, so the other user of a directory would never claim it.
+  // Two partition directories may be symbolic links to the same place. A broker opens both logs, so
+  // its second claim fails. An offline tool may open only one, so it must search for the other
+  // link.
   DirectoryClaims& claims = directories_.claims();
   ONCELOG_TRY(options_.maintenance
                   ? claims.claim_as_only_link(*environment_.files, opening.log.location,
@@ -581,7 +589,8 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   DataDir& data_dir = *log.location.data_dir;
   RecoverOptions options = recover_options_of(opening.options);
   options.now_ms = environment_.clock->wall_ms();
-  // A tool cannot know the limit of the broker whose directory it changes.
+  // An offline tool does not know the broker's producer.id.expiration.ms, so it expires no
+  // producers.
   options.expires_producers = !options_.maintenance;
   options.clock = environment_.clock;
   options.sole_writer = opening.options.sole_writer;
@@ -592,7 +601,8 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
   opening.was_clean = checkpointed.clean;
   if (log.is_modified)
     ONCELOG_TRY(directories_.shard_of(data_dir, name).journal().restore_entries(name));
-  // Kafka's cleaner keeps a segment's time, and may keep its size. A reopen checks everything.
+  // When Kafka's cleaner rewrites a segment, the modification time and possibly the size stay the
+  // same. So a compacted log cannot defer its segment checks. Nor does a reopen or an offline tool.
   const bool defers_checks =
       !opening.options.cleanup_compact && !log.is_modified && !options_.maintenance;
   const auto run = [&] {
@@ -661,7 +671,7 @@ Status LogOpener::load(Opening& opening) const {
   const bool keeps_sidecar = loaded.sidecar_covers && (recorded == kUnsyncedUnlimited ||
                                                        (wanted >= 0 && wanted <= recorded));
   const bool is_read_only = loaded.read_only;
-  // Another crash should not repeat the scan.
+  // After a long scan, save the sidecar, so that recovery from another crash does not repeat it.
   const bool saves_scan = !is_read_only && loaded.report.bytes_scanned >= kScannedBytesWorthSaving;
   if (saves_scan) loaded.unsaved_bytes = 0;
 
