@@ -23,7 +23,7 @@
 #include "index/sidecar.h"
 #include "recovery/inspect/verify.h"
 #include "storage/io/os_error.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog {
 namespace {

@@ -8,8 +8,8 @@
 set(ONCELOG_UNITY_GROUPS
   "storage=storage|index"
   "recovery=recovery"
-  "store=txn/engine/(log|store|offline)"
-  "engine=txn/engine"
+  "store=txn/(log$|store|offline)"
+  "engine=txn/(shard|datadir|log|tiering)"
   "transactions=txn"
   "commands=tools/broker/(commands|status)"
   "handlers=tools/broker(/authorization|/handlers|/server|$)"

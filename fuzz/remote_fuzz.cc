@@ -7,9 +7,9 @@
 
 #include "fuzz/require.h"
 #include "storage/base/xxh3.h"
-#include "txn/engine/remote/block_reader.h"
-#include "txn/engine/remote/block_table.h"
-#include "txn/engine/remote/manifest.h"
+#include "txn/log/remote/block_reader.h"
+#include "txn/log/remote/block_table.h"
+#include "txn/log/remote/manifest.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
 

@@ -32,10 +32,10 @@ TEST(MonitoringReference, HasEveryEventAndMetric) {
   for (const auto& [folder, call] : {std::pair{"tools/broker", "Level::k"},
                                      {"tools/broker/commands", " warn("},
                                      {"tools/common/metadata", "notes.push_back("},
-                                     {"txn/engine/store", "{\"info\","},
-                                     {"txn/engine/store", "{\"warn\","},
-                                     {"txn/engine/store", "{\"error\","},
-                                     {"txn/engine/store", "\n  page.metric("},
+                                     {"txn/store", "{\"info\","},
+                                     {"txn/store", "{\"warn\","},
+                                     {"txn/store", "{\"error\","},
+                                     {"txn/store", "\n  page.metric("},
                                      {"tools/broker/status", "_header("},
                                      {"tools/broker/status", "scalar_metric("}}) {
     const std::set<std::string> names = names_after(folder, call);

@@ -8,7 +8,7 @@
 #include "txn/c/error.h"
 #include "txn/c/handles.h"
 #include "txn/c/records.h"
-#include "txn/engine/log/decode_limits.h"
+#include "txn/log/decode_limits.h"
 
 struct oncelog_page {
   /// The state that a fetch replaces.

@@ -7,8 +7,8 @@
 #include "txn/c/config.h"
 #include "txn/c/error.h"
 #include "txn/c/handles.h"
-#include "txn/engine/log/log_errors.h"
-#include "txn/engine/log/options_editor.h"
+#include "txn/log/log_errors.h"
+#include "txn/log/options_editor.h"
 
 namespace oncelog::c {
 namespace {

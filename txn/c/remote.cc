@@ -10,7 +10,7 @@
 #include "txn/c/config.h"
 #include "txn/c/error.h"
 #include "txn/c/handles.h"
-#include "txn/engine/shard/shard.h"
+#include "txn/shard/shard.h"
 
 namespace oncelog::c {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
-#include "txn/engine/log/log_core.h"
+#include "txn/log/log_core.h"
 
 namespace oncelog {
 

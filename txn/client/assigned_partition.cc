@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "txn/engine/log/log_core.h"
+#include "txn/log/log_core.h"
 
 namespace oncelog {
 namespace {

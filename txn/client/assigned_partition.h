@@ -14,7 +14,7 @@
 #include "oncelog/log.h"
 
 #include "txn/client/group_progress.h"
-#include "txn/engine/log/reload_watchers.h"
+#include "txn/log/reload_watchers.h"
 #include "txn/records/fingerprint.h"
 
 namespace oncelog {

@@ -9,10 +9,10 @@
 #include "storage/segment/file_names.h"
 #include "txn/client/resuming_producer.h"
 #include "txn/coordinator/coordinator_core.h"
-#include "txn/engine/shard/shard_calls.h"
-#include "txn/engine/store/store_core.h"
 #include "txn/records/offset_records.h"
 #include "txn/records/txn_log_records.h"
+#include "txn/shard/shard_calls.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog {
 namespace {

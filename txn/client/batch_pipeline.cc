@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "txn/engine/shard/shard_calls.h"
+#include "txn/shard/shard_calls.h"
 
 namespace oncelog {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "txn/client/pending_batch.h"
-#include "txn/engine/log/append_together.h"
+#include "txn/log/append_together.h"
 
 namespace oncelog {
 

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "storage/base/assert.h"
-#include "txn/engine/log/append_together.h"
-#include "txn/engine/shard/shard_calls.h"
+#include "txn/log/append_together.h"
+#include "txn/shard/shard_calls.h"
 
 namespace oncelog {
 

@@ -5,8 +5,8 @@
 #include <limits>
 #include <utility>
 
-#include "txn/engine/shard/shard_calls.h"
 #include "txn/offsets/client_commits.h"
+#include "txn/shard/shard_calls.h"
 
 namespace oncelog {
 namespace {

@@ -18,7 +18,7 @@
 #include "txn/client/record_collector.h"
 #include "txn/client/subscription.h"
 #include "txn/client/transaction_input.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog {
 

@@ -1,7 +1,7 @@
 // The store options of an application.
 #include "oncelog/presets.h"
 
-#include "txn/engine/store/event_sink.h"
+#include "txn/store/event_sink.h"
 
 namespace oncelog {
 

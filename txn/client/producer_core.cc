@@ -36,9 +36,9 @@
 
 #include "oncelog/consumer.h"
 
-#include "txn/engine/shard/shard_calls.h"
 #include "txn/records/fingerprint.h"
 #include "txn/records/internal_records.h"
+#include "txn/shard/shard_calls.h"
 
 namespace oncelog {
 namespace {

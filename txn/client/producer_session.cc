@@ -4,7 +4,7 @@
 #include <array>
 #include <vector>
 
-#include "txn/engine/shard/shard_calls.h"
+#include "txn/shard/shard_calls.h"
 
 namespace oncelog {
 namespace {

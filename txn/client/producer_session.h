@@ -11,7 +11,7 @@
 
 #include "txn/client/resuming_producer.h"
 #include "txn/coordinator/coordinator_core.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog {
 

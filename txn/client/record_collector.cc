@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "txn/engine/log/decode_limits.h"
+#include "txn/log/decode_limits.h"
 
 namespace oncelog {
 namespace {

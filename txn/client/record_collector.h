@@ -20,7 +20,7 @@
 
 #include "txn/client/active_partitions.h"
 #include "txn/client/assigned_partition.h"
-#include "txn/engine/read/aborted_batch_filter.h"
+#include "txn/log/read/aborted_batch_filter.h"
 
 namespace oncelog {
 

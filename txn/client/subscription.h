@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "txn/client/active_partitions.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog {
 

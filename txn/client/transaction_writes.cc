@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "storage/format/sequence.h"
-#include "txn/engine/log/append_together.h"
-#include "txn/engine/log/visit_logs.h"
-#include "txn/engine/shard/shard_calls.h"
+#include "txn/log/append_together.h"
+#include "txn/log/visit_logs.h"
+#include "txn/shard/shard_calls.h"
 
 namespace oncelog {
 namespace {

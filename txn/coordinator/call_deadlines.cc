@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "txn/engine/log/leader_log.h"
+#include "txn/log/leader_log.h"
 
 namespace oncelog {
 

@@ -11,7 +11,7 @@
 
 #include "oncelog/result.h"
 
-#include "txn/engine/shard/shard.h"
+#include "txn/shard/shard.h"
 
 namespace oncelog {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "txn/engine/log/leader_log.h"
+#include "txn/log/leader_log.h"
 
 namespace oncelog {
 namespace {

@@ -13,7 +13,7 @@
 #include "oncelog/coordinator_cluster.h"
 
 #include "txn/coordinator/data_partitions.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog {
 

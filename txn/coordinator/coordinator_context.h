@@ -11,7 +11,7 @@
 
 #include "txn/coordinator/data_partitions.h"
 #include "txn/coordinator/pending_work.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog {
 

@@ -11,9 +11,9 @@
 #include "storage/base/xxh3.h"
 #include "storage/io/entropy.h"
 #include "txn/coordinator/transaction_listing.h"
-#include "txn/engine/store/internal_logs.h"
 #include "txn/records/name_partition.h"
 #include "txn/records/offset_records.h"
+#include "txn/store/internal_logs.h"
 
 namespace oncelog {
 namespace {

@@ -33,8 +33,8 @@
 #include "txn/coordinator/partition_coordinator.h"
 #include "txn/coordinator/producer_ids.h"
 #include "txn/coordinator/small_transaction.h"
-#include "txn/engine/store/led_partitions.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/store/led_partitions.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog {
 

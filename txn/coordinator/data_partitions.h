@@ -11,7 +11,7 @@
 
 #include "txn/coordinator/marker_writer.h"
 #include "txn/coordinator/pending_work.h"
-#include "txn/engine/log/journal_order.h"
+#include "txn/log/journal_order.h"
 
 namespace oncelog {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "txn/coordinator/data_partitions.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog {
 

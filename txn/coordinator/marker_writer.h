@@ -8,8 +8,8 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/types.h"
 
-#include "txn/engine/log/log_core.h"
-#include "txn/engine/log/shard_append.h"
+#include "txn/log/log_core.h"
+#include "txn/log/shard_append.h"
 
 namespace oncelog {
 

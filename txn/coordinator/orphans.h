@@ -11,7 +11,7 @@
 
 #include "txn/coordinator/coordinator_context.h"
 #include "txn/coordinator/partition_coordinator.h"
-#include "txn/engine/store/store_watcher.h"
+#include "txn/store/store_watcher.h"
 
 namespace oncelog {
 

@@ -15,7 +15,7 @@
 #include "txn/coordinator/state_writer.h"
 #include "txn/coordinator/transaction_ender.h"
 #include "txn/coordinator/transaction_table.h"
-#include "txn/engine/store/led_partitions.h"
+#include "txn/store/led_partitions.h"
 
 namespace oncelog {
 

@@ -12,9 +12,9 @@
 #include "oncelog/transaction_coordinator.h"
 
 #include "txn/coordinator/coordinator_core.h"
-#include "txn/engine/log/log_errors.h"
-#include "txn/engine/shard/shard_calls.h"
+#include "txn/log/log_errors.h"
 #include "txn/records/internal_records.h"
+#include "txn/shard/shard_calls.h"
 
 namespace oncelog {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
-#include "txn/engine/log/visit_logs.h"
+#include "txn/log/visit_logs.h"
 
 namespace oncelog {
 namespace {

@@ -31,8 +31,8 @@
 #include "oncelog/transaction_coordinator.h"
 
 #include "txn/coordinator/partition_coordinator.h"
-#include "txn/engine/append/append_op.h"
-#include "txn/engine/log/journal_order.h"
+#include "txn/log/append/append_op.h"
+#include "txn/log/journal_order.h"
 
 namespace oncelog {
 

@@ -13,7 +13,7 @@
 #include "oncelog/types.h"
 
 #include "txn/coordinator/transaction_table.h"
-#include "txn/engine/log/log_core.h"
+#include "txn/log/log_core.h"
 
 namespace oncelog {
 

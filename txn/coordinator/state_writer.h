@@ -11,7 +11,7 @@
 #include "txn/coordinator/coordinator_context.h"
 #include "txn/coordinator/decision_writer.h"
 #include "txn/coordinator/transaction_table.h"
-#include "txn/engine/log/leader_log.h"
+#include "txn/log/leader_log.h"
 
 namespace oncelog {
 

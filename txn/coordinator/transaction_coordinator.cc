@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "txn/coordinator/coordinator_core.h"
-#include "txn/engine/shard/shard_calls.h"
-#include "txn/engine/store/internal_logs.h"
+#include "txn/shard/shard_calls.h"
+#include "txn/store/internal_logs.h"
 
 namespace oncelog {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "txn/engine/log/append_together.h"
+#include "txn/log/append_together.h"
 
 namespace oncelog {
 

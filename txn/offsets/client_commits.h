@@ -12,7 +12,7 @@
 
 #include "oncelog/offset_store.h"
 
-#include "txn/engine/log/log_core.h"
+#include "txn/log/log_core.h"
 #include "txn/offsets/commit_watchers.h"
 #include "txn/offsets/offset_log.h"
 #include "txn/offsets/stored_offset.h"

@@ -9,7 +9,7 @@
 
 #include "oncelog/group_metadata.h"
 
-#include "txn/engine/log/leader_log.h"
+#include "txn/log/leader_log.h"
 #include "txn/offsets/group_keys.h"
 
 namespace oncelog {

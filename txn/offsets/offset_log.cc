@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "storage/base/assert.h"
-#include "txn/engine/shard/shard_calls.h"
 #include "txn/records/internal_records.h"
 #include "txn/records/name_partition.h"
+#include "txn/shard/shard_calls.h"
 
 namespace oncelog {
 namespace {

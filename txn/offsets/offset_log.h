@@ -24,11 +24,11 @@
 
 #include "oncelog/fetch.h"
 
-#include "txn/engine/log/leader_log.h"
-#include "txn/engine/store/led_partitions.h"
+#include "txn/log/leader_log.h"
 #include "txn/offsets/group_appender.h"
 #include "txn/offsets/offset_table.h"
 #include "txn/offsets/removal.h"
+#include "txn/store/led_partitions.h"
 
 namespace oncelog {
 

@@ -7,9 +7,7 @@
 #include <utility>
 
 #include "storage/segment/file_names.h"
-#include "txn/engine/log/append_together.h"
-#include "txn/engine/shard/shard_calls.h"
-#include "txn/engine/store/internal_logs.h"
+#include "txn/log/append_together.h"
 #include "txn/offsets/client_commits.h"
 #include "txn/offsets/group_lag.h"
 #include "txn/offsets/offset_log.h"
@@ -17,6 +15,8 @@
 #include "txn/records/fingerprint.h"
 #include "txn/records/group_records.h"
 #include "txn/records/name_partition.h"
+#include "txn/shard/shard_calls.h"
+#include "txn/store/internal_logs.h"
 
 namespace oncelog {
 namespace {

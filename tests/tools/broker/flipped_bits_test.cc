@@ -28,11 +28,11 @@
 #include "tools/common/metadata/member_file.h"
 #include "tools/common/metadata/security_file.h"
 #include "tools/common/text.h"
-#include "txn/engine/datadir/catalog_file.h"
-#include "txn/engine/datadir/data_dir.h"
-#include "txn/engine/datadir/legacy_move_markers.h"
-#include "txn/engine/remote/bucket_identity.h"
-#include "txn/engine/store/pending_settings.h"
+#include "txn/datadir/catalog_file.h"
+#include "txn/datadir/data_dir.h"
+#include "txn/datadir/legacy_move_markers.h"
+#include "txn/log/remote/bucket_identity.h"
+#include "txn/store/pending_settings.h"
 
 namespace oncelog::tools::broker {
 namespace {

@@ -1,5 +1,5 @@
 // The format of oncelog.catalog, and merging copies of different ages.
-#include "txn/engine/datadir/catalog_file.h"
+#include "txn/datadir/catalog_file.h"
 
 #include <string>
 

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "txn/engine/store/store_core.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing {
 

@@ -3,7 +3,7 @@
 #include "tests/txn/client/backend_fixture.h"
 #include "txn/client/partitioner.h"
 #include "txn/client/record_collector.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing::topics_test {
 namespace {

@@ -9,8 +9,8 @@
 
 #include "tests/txn/compaction/compaction_support.h"
 #include "tests/txn/compaction/slow_pass.h"
-#include "txn/engine/shard/shard_calls.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/shard/shard_calls.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {

@@ -7,11 +7,11 @@
 
 #include "storage/format/batch_header.h"
 #include "tests/txn/compaction/compaction_support.h"
-#include "txn/engine/compaction/batch_filter.h"
-#include "txn/engine/compaction/cleanable.h"
-#include "txn/engine/compaction/cleaned_txns.h"
-#include "txn/engine/compaction/offset_map.h"
-#include "txn/engine/compaction/segment_groups.h"
+#include "txn/log/compaction/batch_filter.h"
+#include "txn/log/compaction/cleanable.h"
+#include "txn/log/compaction/cleaned_txns.h"
+#include "txn/log/compaction/offset_map.h"
+#include "txn/log/compaction/segment_groups.h"
 
 namespace oncelog::testing {
 namespace {

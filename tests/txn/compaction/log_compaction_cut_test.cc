@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/txn/compaction/compaction_support.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {

@@ -10,7 +10,7 @@
 #include "oncelog/store.h"
 
 #include "tests/support/assert_ok.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing {
 

@@ -16,7 +16,7 @@
 #include "index/derived_file.h"
 #include "tests/support/assert_ok.h"
 #include "tests/txn/log_support.h"
-#include "txn/engine/datadir/catalog_file.h"
+#include "txn/datadir/catalog_file.h"
 
 namespace oncelog::testing {
 namespace {

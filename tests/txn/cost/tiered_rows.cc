@@ -6,7 +6,7 @@
 
 #include "storage/segment/file_names.h"
 #include "tests/txn/cost/cost_row.h"
-#include "txn/engine/remote/manifest.h"
+#include "txn/log/remote/manifest.h"
 
 namespace oncelog::testing {
 namespace {

@@ -1,5 +1,5 @@
 // Giving space back without being felt: files go piece by piece, on the real machine, and in turns.
-#include "txn/engine/datadir/file_removal.h"
+#include "txn/datadir/file_removal.h"
 
 #include <cstddef>
 #include <filesystem>

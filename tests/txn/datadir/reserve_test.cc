@@ -1,5 +1,5 @@
 // How the reserve is released, refilled and found again.
-#include "txn/engine/datadir/reserve.h"
+#include "txn/datadir/reserve.h"
 
 #include <cerrno>
 #include <cstddef>

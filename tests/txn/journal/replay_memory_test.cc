@@ -19,7 +19,7 @@
 #include "storage/journal/journal_frame.h"
 #include "tests/support/temp_directory.h"
 #include "tests/txn/journal/journal_machine.h"
-#include "txn/engine/store/parallel_for.h"
+#include "txn/store/parallel_for.h"
 
 namespace oncelog::testing {
 namespace {

@@ -14,7 +14,7 @@
 #include "storage/sim/random.h"
 #include "tests/support/assert_ok.h"
 #include "tests/txn/log_support.h"
-#include "txn/engine/state/codec_workers.h"
+#include "txn/log/state/codec_workers.h"
 
 namespace oncelog::testing {
 namespace {

@@ -1,5 +1,5 @@
 // The gate's order, its cancellation and its table, and a log's operations behind it.
-#include "txn/engine/state/log_gate.h"
+#include "txn/log/state/log_gate.h"
 
 #include <fstream>
 #include <functional>
@@ -15,7 +15,7 @@
 #include "tests/source_dir.h"
 #include "tests/support/assert_ok.h"
 #include "tests/txn/log_support.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {

@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "tests/txn/log_support.h"
-#include "txn/engine/append/long_polls.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/log/append/long_polls.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/txn/log_support.h"
-#include "txn/engine/append/append_placer.h"
+#include "txn/log/append/append_placer.h"
 
 namespace oncelog::testing {
 namespace {

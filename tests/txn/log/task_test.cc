@@ -1,5 +1,5 @@
 // The order in which tasks run, and what keeps them alive.
-#include "txn/engine/state/task.h"
+#include "txn/log/state/task.h"
 
 #include <gtest/gtest.h>
 

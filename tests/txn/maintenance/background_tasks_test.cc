@@ -13,7 +13,7 @@
 #include "tests/support/sim_machine.h"
 #include "tests/txn/compaction/compaction_support.h"
 #include "tests/txn/compaction/slow_pass.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "txn/engine/state/retention_rules.h"
+#include "txn/log/state/retention_rules.h"
 
 namespace oncelog {
 namespace {

@@ -13,7 +13,7 @@
 
 #include "tests/support/assert_ok.h"
 #include "tests/txn/log_support.h"
-#include "txn/engine/state/damage_monitor.h"
+#include "txn/log/state/damage_monitor.h"
 
 namespace oncelog::testing {
 namespace {

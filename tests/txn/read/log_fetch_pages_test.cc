@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/txn/log_support.h"
-#include "txn/engine/read/fetch_page_builder.h"
+#include "txn/log/read/fetch_page_builder.h"
 
 namespace oncelog::testing {
 namespace {

@@ -12,7 +12,7 @@
 #include "oncelog/state_file.h"
 
 #include "tests/txn/remote/tiered_node.h"
-#include "txn/engine/remote/bucket.h"
+#include "txn/log/remote/bucket.h"
 
 namespace oncelog::testing {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "storage/journal/journal_format.h"
 #include "tests/txn/remote/tiered_node.h"
-#include "txn/engine/remote/bucket.h"
+#include "txn/log/remote/bucket.h"
 
 namespace oncelog::testing::later_release {
 namespace {

@@ -1,5 +1,5 @@
 // The formats of the manifest and the block table.
-#include "txn/engine/remote/manifest.h"
+#include "txn/log/remote/manifest.h"
 
 #include <string>
 
@@ -7,7 +7,7 @@
 
 #include "storage/base/xxh3.h"
 #include "tests/txn/remote/tiered_node.h"
-#include "txn/engine/remote/block_table.h"
+#include "txn/log/remote/block_table.h"
 
 namespace oncelog::testing {
 namespace {

@@ -7,7 +7,7 @@
 #include "oncelog/read_only_store.h"
 
 #include "tests/txn/remote/tiered_node.h"
-#include "txn/engine/remote/remote_cache.h"
+#include "txn/log/remote/remote_cache.h"
 
 namespace oncelog::testing {
 namespace {

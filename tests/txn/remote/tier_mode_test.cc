@@ -1,10 +1,10 @@
 // The plans for all combinations of a mode, the options in force and the new ones.
-#include "txn/engine/remote/tier_mode.h"
+#include "txn/log/remote/tier_mode.h"
 
 #include <gtest/gtest.h>
 
 #include "tests/support/assert_ok.h"
-#include "txn/engine/remote/manifest_file.h"
+#include "txn/log/remote/manifest_file.h"
 
 namespace oncelog::testing::tier_mode {
 namespace {

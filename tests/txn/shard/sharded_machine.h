@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/txn/store/many_logs.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing {
 

@@ -13,7 +13,7 @@
 #include "tests/support/temp_directory.h"
 #include "tests/support/waiting.h"
 #include "tests/txn/store/many_logs.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {

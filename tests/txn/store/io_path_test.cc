@@ -14,8 +14,8 @@
 #include "tests/support/temp_directory.h"
 #include "tests/support/waiting.h"
 #include "tests/txn/store/many_logs.h"
-#include "txn/engine/shard/blocking_policy.h"
-#include "txn/engine/store/store_core.h"
+#include "txn/shard/blocking_policy.h"
+#include "txn/store/store_core.h"
 
 namespace {
 

@@ -5,7 +5,7 @@
 
 #include "oncelog/remote.h"
 
-#include "txn/engine/remote/manifest.h"
+#include "txn/log/remote/manifest.h"
 
 namespace oncelog::tools::broker::simulation {
 

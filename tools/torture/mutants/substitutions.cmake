@@ -209,7 +209,7 @@ plant(txn/coordinator/transaction_rules.cc
   [[if (record.timeout_ms == kTwoPhaseTimeoutMs) return false;]]
   [[if (record.timeout_ms == kTwoPhaseTimeoutMs && !is_planted("prepared-times-out")) return false;]])
 
-plant(txn/engine/append/ack_queue.cc
+plant(txn/log/append/ack_queue.cc
   [[if (append.durable) return append.end <= watermarks.durable_end();
   return append.end <= (append.defer_sync ? watermarks.staged_end() : watermarks.written_end());]]
   [[const bool durable = append.durable && !is_planted("ack-before-fsync");
@@ -217,51 +217,51 @@ plant(txn/engine/append/ack_queue.cc
   const bool may_be_staged = append.defer_sync || is_planted("ack-before-fsync");
   return append.end <= (may_be_staged ? watermarks.staged_end() : watermarks.written_end());]])
 
-plant(txn/engine/append/ack_queue.cc
+plant(txn/log/append/ack_queue.cc
   [[append.result.durable = append.end <= watermarks.durable_end();]]
   [[append.result.durable = append.end <= watermarks.durable_end() || is_planted("ack-before-fsync");]])
 
-plant(txn/engine/append/appender.cc
+plant(txn/log/append/appender.cc
   [[if (leadership_.has_resigned()) return;]]
   [[if (leadership_.has_resigned() || is_planted("discard-keeps-epoch")) return;]])
 
-plant(txn/engine/append/appender.cc
+plant(txn/log/append/appender.cc
   [[write_markers(std::move(same), done, retry.demand);]]
   [[write_markers(
         std::move(same), done,
         is_planted("marker-retried-for-ever") ? Reserve::Demand{Reserve::Use::kLog} : retry.demand);]])
 
-plant(txn/engine/append/log_tail.cc
+plant(txn/log/append/log_tail.cc
   [[offsets.unsynced_end = std::max(offsets.acknowledged_end, segments_.unsynced_end());]]
   [[if (is_planted("unacknowledged-shown")) offsets.acknowledged_end = offsets.written_end;
   offsets.unsynced_end = std::max(offsets.acknowledged_end, segments_.unsynced_end());]])
 
-plant(txn/engine/checkpoint/derived_file_writer.cc
+plant(txn/log/checkpoint/derived_file_writer.cc
   [[if (!indexes.txn->empty()) changes.back().bytes = indexes.txn->encode();]]
   [[if (!indexes.txn->empty() && !is_planted("aborted-index-lost"))
     changes.back().bytes = indexes.txn->encode();]])
 
-plant(txn/engine/checkpoint/derived_file_writer.cc
+plant(txn/log/checkpoint/derived_file_writer.cc
   [[durable_end_ = durable_end;]]
   [[durable_end_ = durable_end;
   if (is_planted("recovery-point-early") && advance_recovery_point(durable_end))
     write_offset_checkpoints();]])
 
-plant(txn/engine/checkpoint/derived_file_writer.cc
+plant(txn/log/checkpoint/derived_file_writer.cc
   [[const Offset bound = seals_.empty() ? durable_end : seals_.front().segment->base_offset();]]
   [[const bool saved = seals_.empty() || is_planted("recovery-point-early");
   const Offset bound = saved ? durable_end : seals_.front().segment->base_offset();]])
 
-plant(txn/engine/checkpoint/derived_file_writer.cc
+plant(txn/log/checkpoint/derived_file_writer.cc
   [[if (!has_unsaved_aborts(summary)) return;]]
   [[if (!has_unsaved_aborts(summary) || is_planted("aborts-unsaved")) return;]])
 
-plant(txn/engine/compaction/batch_filter.cc
+plant(txn/log/compaction/batch_filter.cc
   [[return record.value.has_value() || keep_tombstones;]]
   [[if (is_planted("newest-taken")) return false;
   return record.value.has_value() || keep_tombstones;]])
 
-plant(txn/engine/copy/log_backup.cc
+plant(txn/log/copy/log_backup.cc
   [[return files_.sync_directory(data_dir_);
   }
 
@@ -271,47 +271,47 @@ plant(txn/engine/copy/log_backup.cc
 
   Io& io_;]])
 
-plant(txn/engine/datadir/catalog_recovery.cc
+plant(txn/datadir/catalog_recovery.cc
   [[} else if (entry.current && (is_usable(entry.current->directory) ||
                                  contents.members.at(entry.current->directory).is_retired)) {]]
   [[} else if (entry.current &&
                (is_usable(entry.current->directory) || is_planted("missing-logs-dropped") ||
                 contents.members.at(entry.current->directory).is_retired)) {]])
 
-plant(txn/engine/log/log_reloader.cc
+plant(txn/log/log_reloader.cc
   [[segment->set_stem(move.directory + '/' + file_stem(segment->base_offset()));]]
   [[if (!is_planted("moved-paths-kept"))
         segment->set_stem(move.directory + '/' + file_stem(segment->base_offset()));]])
 
-plant(txn/engine/log/truncation.cc
+plant(txn/log/truncation.cc
   [[data_dir.set_recovery_point(name, result_->active.recovery_point);]]
   [[if (!is_planted("floor-not-lowered"))
     data_dir.set_recovery_point(name, result_->active.recovery_point);]])
 
-plant(txn/engine/log/pinned_log.cc
+plant(txn/log/pinned_log.cc
   [[ShardRoute& route = log_->route();]]
   [[if (is_planted("instant-per-log")) ONCELOG_TRY(pin_together(log_->shard(), {this}));
   ShardRoute& route = log_->route();]])
 
-plant(txn/engine/maintenance/compactor.cc
+plant(txn/log/maintenance/compactor.cc
   [[if (run.cleaner->has_failed())]]
   [[if (run.cleaner->has_failed() && !is_planted("finding-unreported"))]])
 
-plant(txn/engine/maintenance/retention.cc
+plant(txn/log/maintenance/retention.cc
   [[return copy.segments.empty() || segment.base_offset() >= copy.end ? segment.size() : 0;]]
   [[if (is_planted("tiers-counted-twice")) return segment.size();
     return copy.segments.empty() || segment.base_offset() >= copy.end ? segment.size() : 0;]])
 
-plant(txn/engine/maintenance/retention.cc
+plant(txn/log/maintenance/retention.cc
   [[count = deletable_segments(copy_.deletable_end());]]
   [[count =
       deletable_segments(is_planted("unuploaded-deleted") ? kUnlimited : copy_.deletable_end());]])
 
-plant(txn/engine/maintenance/retention.cc
+plant(txn/log/maintenance/retention.cc
   [[ONCELOG_ASSERT(!copy ||]]
   [[ONCELOG_ASSERT(!copy || is_planted("unuploaded-deleted") ||]])
 
-plant(txn/engine/maintenance/retention.cc
+plant(txn/log/maintenance/retention.cc
   [[ONCELOG_CO_TRY(co_await raise_log_start(offset));]]
   [[if (is_planted("delete-unsaved")) {
     env_.data_dir->set_log_start(metadata_.name(), offset);
@@ -321,62 +321,62 @@ plant(txn/engine/maintenance/retention.cc
   }
   ONCELOG_CO_TRY(co_await raise_log_start(offset));]])
 
-plant(txn/engine/copy/directory_source.cc
+plant(txn/log/copy/directory_source.cc
   [[segment.fingerprint = {truncations_, xxh3_64(last_batch_.header)};]]
   [[segment.may_hard_link = is_planted("hard-link-kept") && options_.hard_links;
   segment.fingerprint = {truncations_, xxh3_64(last_batch_.header)};]])
 
-plant(txn/engine/read/log_reader.cc
+plant(txn/log/read/log_reader.cc
   [[if (!corrupt.empty()) {]]
   [[if (!corrupt.empty() && !is_planted("known-corruption-sent")) {]])
 
-plant(txn/engine/remote/bucket.cc
+plant(txn/log/remote/bucket.cc
   [[if (xxh3_64(bytes) != block.hash)]]
   [[if (xxh3_64(bytes) != block.hash && !is_planted("block-unverified"))]])
 
-plant(txn/engine/remote/tiered_reader.cc
+plant(txn/log/remote/tiered_reader.cc
   [[if (copy == nullptr) return epochs;]]
   [[if (copy == nullptr || is_planted("remote-epochs-omitted")) return epochs;]])
 
-plant(txn/engine/segment/segment_set.cc
+plant(txn/log/segment/segment_set.cc
   [[if (summary.base_offset < end) break;]]
   [[if (summary.base_offset < end || is_planted("hidden-abort-ignored")) break;]])
 
-plant(txn/engine/store/log_deletion.cc
+plant(txn/store/log_deletion.cc
   [[ONCELOG_TRY(files.sync_directory(data_dir.path()));]]
   [[if (!is_planted("deletion-unsynced")) ONCELOG_TRY(files.sync_directory(data_dir.path()));]])
 
-plant(txn/engine/store/log_move.cc
+plant(txn/store/log_move.cc
   [[ONCELOG_TRY(copy.complete(last, list));]]
   [[if (!is_planted("move-incomplete")) ONCELOG_TRY(copy.complete(last, list));]])
 
-plant(txn/engine/tiering/manifest_agreement.cc
+plant(txn/tiering/manifest_agreement.cc
   [[if (own != last) {]]
   [[if (own != last && !is_planted("agreement-skipped")) {]])
 
-plant(txn/engine/tiering/remote_sync.cc
+plant(txn/tiering/remote_sync.cc
   [[ONCELOG_TRY(uploader.confirm());]]
   [[if (!is_planted("upload-unconfirmed")) ONCELOG_TRY(uploader.confirm());]])
 
-plant(txn/engine/tiering/object_listing.cc
+plant(txn/tiering/object_listing.cc
   [[if (*serial <= manifest.serial) {]]
   [[if (*serial <= manifest.serial || is_planted("sweep-too-wide")) {]])
 
-plant(txn/engine/tiering/stale_log.cc
+plant(txn/tiering/stale_log.cc
   [[is_replaced && !manifest.segments.empty()) {]]
   [[is_replaced && !manifest.segments.empty() && !is_planted("restart-without-producers")) {]])
 
-plant(txn/engine/tiering/stale_log.cc
+plant(txn/tiering/stale_log.cc
   [[return txn.producer_id == producer.producer_id && txn.last_offset >= manifest.end;]]
   [[return txn.producer_id == producer.producer_id && txn.last_offset >= manifest.end &&
              !is_planted("restored-abort-commits");]])
 
-plant(txn/engine/tiering/segment_uploader.cc
+plant(txn/tiering/segment_uploader.cc
   [[ONCELOG_TRY_ASSIGN(const auto indexes, list.segments[i]->indexes());]]
   [[if (is_planted("later-aborts-omitted") && i > index) break;
     ONCELOG_TRY_ASSIGN(const auto indexes, list.segments[i]->indexes());]])
 
-plant(txn/engine/tiering/tier_state.cc
+plant(txn/tiering/tier_state.cc
   [[if (segments[i + 1]->base_offset() > local.last_stable) break;]]
   [[if (segments[i + 1]->base_offset() >
         (is_planted("undecided-uploaded") ? local.high_watermark : local.last_stable))

@@ -15,7 +15,7 @@
 #include "tools/torture/sim/disk_damage.h"
 #include "tools/torture/sim/outage.h"
 #include "tools/torture/sim/scan_check.h"
-#include "txn/engine/datadir/reserve.h"
+#include "txn/datadir/reserve.h"
 
 namespace oncelog::torture {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "tools/torture/store/steps.h"
-#include "txn/engine/remote/manifest.h"
+#include "txn/log/remote/manifest.h"
 
 namespace oncelog::torture::store_level {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "tools/torture/check/tally.h"
-#include "txn/engine/state/log_conflicts.h"
+#include "txn/log/state/log_conflicts.h"
 
 namespace oncelog::torture::store_level {
 

@@ -5,7 +5,7 @@
 #include <array>
 #include <utility>
 
-#include "txn/engine/remote/manifest.h"
+#include "txn/log/remote/manifest.h"
 
 namespace oncelog::torture::store_level {
 namespace {

@@ -26,7 +26,7 @@
 #include "tools/common/disk/file_system.h"
 #include "tools/common/disk/loop_device.h"
 #include "tools/common/disk/sandbox.h"
-#include "txn/engine/datadir/reserve.h"
+#include "txn/datadir/reserve.h"
 
 namespace oncelog::testing {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "storage/segment/file_names.h"
 #include "tools/torture/store/steps.h"
-#include "txn/engine/remote/manifest.h"
-#include "txn/engine/remote/manifest_file.h"
+#include "txn/log/remote/manifest.h"
+#include "txn/log/remote/manifest_file.h"
 
 namespace oncelog::torture::store_level {
 namespace {

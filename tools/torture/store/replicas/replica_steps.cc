@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "tools/torture/store/steps.h"
-#include "txn/engine/remote/manifest.h"
+#include "txn/log/remote/manifest.h"
 
 namespace oncelog::torture::store_level {
 

@@ -1,0 +1,47 @@
+// Operations on whole partition directories.
+#include "txn/datadir/partition_directory.h"
+
+#include <cerrno>
+#include <span>
+#include <vector>
+
+#include "index/derived_file.h"
+#include "index/text_files.h"
+#include "storage/io/disk_share.h"
+
+namespace oncelog {
+
+Status initialise_partition_directory(Io& io, const LogLocation& location) {
+  const Uuid id = make_uuid(location.directory, io.clock().wall_ms(), io.clock().monotonic_ns());
+  const std::string metadata = encode_partition_metadata(id);
+  ONCELOG_TRY(replace_file(io.files(), location.directory, std::string(kPartitionMetadataFile),
+                           std::as_bytes(std::span(metadata)), false));
+  ONCELOG_TRY(replace_file(io.files(), location.directory, std::string(kLeaderEpochFile), {}));
+  return io.files().sync_directory(location.data_dir->path());
+}
+
+Result<std::string> mark_partition_directory(Io& io, const LogLocation& location,
+                                             const TopicPartition& name, DirectoryState state) {
+  const Uuid id = make_uuid(location.directory, io.clock().wall_ms(), io.clock().monotonic_ns());
+  std::string marked =
+      location.data_dir->path() + '/' + marked_directory_name(name, state, hex_of(id));
+  ONCELOG_TRY(io.files().rename(location.directory, marked));
+  return marked;
+}
+
+Status remove_partition_directory(FileSystem& files, const std::string& directory) {
+  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
+  for (const DirEntry& entry : entries) {
+    if (entry.type == FileType::kDirectory) {
+      return make_error(ErrorCode::kAlreadyExists,
+                        "unexpected subdirectory in a deleted partition; not removed")
+          .at(directory + '/' + entry.name);
+    }
+    ONCELOG_TRY(remove_throttled(files, directory + '/' + entry.name));
+  }
+  Status removed = files.remove_directory(directory);
+  const bool is_symlink = !removed.ok() && removed.error().sys_errno == ENOTDIR;
+  return is_symlink ? files.unlink(directory) : removed;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,33 @@
+// Initialises, renames and removes partition directories. All functions block.
+#pragma once
+
+#include <string>
+
+#include "oncelog/io.h"
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "storage/segment/file_names.h"
+#include "txn/datadir/data_dir.h"
+
+namespace oncelog {
+
+struct LogLocation {
+  DataDir* data_dir = nullptr;  ///< null: the log does not exist, or its data directory is absent
+  std::string directory;        ///< empty: the log does not exist
+};
+
+/// Where the data directory stores the log of that name.
+inline std::string partition_path(const DataDir& data_dir, const TopicPartition& name) {
+  return data_dir.path() + '/' + to_string(name);
+}
+
+/// Writes the metadata files into a new directory, and makes them and the directory durable.
+Status initialise_partition_directory(Io& io, const LogLocation& location);
+/// Renames the directory to Kafka's `-delete` or `-stray` form, without a sync. Returns its path.
+Result<std::string> mark_partition_directory(Io& io, const LogLocation& location,
+                                             const TopicPartition& name, DirectoryState state);
+/// Removes the directory and its files. kAlreadyExists if it contains a subdirectory.
+Status remove_partition_directory(FileSystem& files, const std::string& directory);
+
+}  // namespace oncelog

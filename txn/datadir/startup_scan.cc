@@ -1,0 +1,140 @@
+// Classifies the names in data directories.
+#include "txn/datadir/startup_scan.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <set>
+#include <span>
+#include <string_view>
+
+#include "oncelog/state_file.h"
+
+#include "index/derived_file.h"
+#include "storage/base/unknown_version.h"
+#include "storage/journal/journal_format.h"
+#include "storage/segment/file_names.h"
+#include "txn/datadir/catalog_file.h"
+#include "txn/datadir/legacy_move_markers.h"
+
+namespace oncelog {
+namespace {
+
+bool starts_with_other_version(FileSystem& files, const std::string& path) {
+  const Result<std::shared_ptr<File>> file = files.open(path, OpenMode::kRead);
+  std::array<char, 16> start{};
+  if (!file.ok() || !(*file)->read_at(0, std::as_writable_bytes(std::span(start))).ok())
+    return false;
+  const std::string_view text(start.data(), start.size());
+  return text.starts_with("version=") &&
+         text.substr(0, text.find('\n')) != StateFile().version_line;
+}
+
+}  // namespace
+
+Status check_state_versions(FileSystem& files, const std::string& data_dir,
+                            const std::vector<DirEntry>& entries) {
+  for (const DirEntry& entry : entries) {
+    const std::string& name = entry.name;
+    if (entry.type != FileType::kRegular || !name.starts_with("oncelog.") || name == kCatalogFile ||
+        name.starts_with(kJournalFile) || name.starts_with(kTempPrefix) ||
+        name.starts_with("oncelog.reserve"))
+      continue;
+    const StateFile file{.name = name};
+    if (!starts_with_other_version(files, file.path_in(data_dir))) continue;
+    const Result<StateText> text = file.load(files, data_dir);
+    if (!text.ok() && is_unknown_version(text.error()))
+      return unsupported_if_unknown_version(text.error());
+  }
+  return {};
+}
+
+bool is_blank_listing(const std::vector<DirEntry>& entries) {
+  return std::ranges::none_of(entries, [](const DirEntry& entry) {
+    return entry.name == kMetaPropertiesFile || entry.name == kCatalogFile ||
+           parse_directory_name(entry.name).has_value();
+  });
+}
+
+Status check_store_exists(FileSystem& files, const std::vector<std::string>& data_dirs) {
+  Status unreadable;
+  for (const std::string& path : data_dirs) {
+    const Result<std::vector<DirEntry>> entries = files.list(path);
+    if (entries.ok() && !is_blank_listing(*entries)) return {};
+    if (!entries.ok() && entries.error().code != ErrorCode::kNotFound)
+      unreadable = entries.status();
+  }
+  ONCELOG_TRY(unreadable);
+  return make_error(ErrorCode::kNotFound, "there is no store in this directory")
+      .at(data_dirs.at(0));
+}
+
+void StartupScan::add(DataDir& data_dir, const std::vector<DirEntry>& entries) {
+  ++data_dirs_;
+  // A tool that modifies single logs has no use for these notes.
+  const auto note_ignored = [&](const std::string& subject) {
+    if (!data_dir.is_maintenance()) notes_.push_back(subject + "; ignored");
+  };
+  for (const DirEntry& entry : entries) {
+    const std::string path = data_dir.path() + '/' + entry.name;
+    if (entry.type == FileType::kRegular && entry.name.starts_with(kTempPrefix)) {
+      temporary_files_.push_back({&data_dir, path});
+    }
+    if (entry.type != FileType::kDirectory || entry.name.starts_with(kJournalGuard)) continue;
+    const std::optional<PartitionDirectoryName> name = parse_directory_name(entry.name);
+    if (name) names_[&data_dir].insert(name->partition);
+    if (is_broker_directory(entry.name)) continue;  // only a broker knows whether it is in use
+    if (!name) {
+      note_ignored(path + ": not a partition directory");
+    } else if (name->state == DirectoryState::kLive) {
+      partitions_[name->partition].push_back(&data_dir);
+    } else if (data_dir.is_maintenance() && name->state == DirectoryState::kDeleting) {
+      continue;
+    } else if (is_leftover(name->state, path)) {
+      directories_.push_back({&data_dir, path, name->partition});
+    } else {
+      note_ignored(path + ": stray or future replica");
+    }
+  }
+}
+
+bool StartupScan::has_directory(const DataDir& data_dir, const TopicPartition& name) const {
+  const auto found = names_.find(&data_dir);
+  return found != names_.end() && found->second.contains(name);
+}
+
+/// A `-future` directory without oncelog's marker belongs to Kafka and is kept.
+bool StartupScan::is_leftover(DirectoryState state, const std::string& directory) const {
+  if (state != DirectoryState::kFuture) return state == DirectoryState::kDeleting;
+  const Result<bool> is_copy = is_legacy_move_destination(io_.files(), directory);
+  return is_copy.ok() && *is_copy;
+}
+
+void StartupScan::remove_leftovers() {
+  const auto warn = [this](const Status& removed) {
+    if (!removed.ok()) notes_.push_back(to_string(removed.error()));
+  };
+  std::erase_if(directories_, [this](const Leftover& directory) {
+    // An incomplete copy is left to the tool that repeats the move, with both directories.
+    const DataDir& data_dir = *directory.data_dir;
+    return data_dir.has_failed() || (data_dir.is_maintenance() && data_dirs_ == 1);
+  });
+  // Once the directory is gone, checkpoints that remained would suggest a lost partition.
+  for (const auto& [data_dir, path, name] : directories_) {
+    const auto live = partitions_.find(name);
+    if (live == partitions_.end() || std::ranges::count(live->second, data_dir) == 0)
+      data_dir->erase(name);
+  }
+  std::set<const DataDir*> written;
+  for (const auto& [data_dir, path, name] : directories_) {
+    if (written.insert(data_dir).second && data_dir->dirty()) warn(data_dir->write());
+    // So would entries in the journal, until the catalog has recorded the deletion.
+    const Status released = data_dir->replayed_journal().sync_and_release(name);
+    warn(released.ok() ? remove_partition_directory(io_.files(), path) : released);
+  }
+  for (const Leftover& file : temporary_files_) {
+    if (!file.data_dir->has_failed()) warn(remove_if_exists(io_.files(), file.path));
+  }
+}
+
+}  // namespace oncelog

@@ -1,0 +1,85 @@
+// Completes waiting appends and flushes as the log advances.
+#include "txn/log/append/ack_queue.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/base/assert.h"
+
+namespace oncelog {
+namespace {
+
+bool satisfied(const AppendOp& append, const Watermarks& watermarks) {
+  if (append.durable) return append.end <= watermarks.durable_end();
+  return append.end <= (append.defer_sync ? watermarks.staged_end() : watermarks.written_end());
+}
+
+}  // namespace
+
+void AckQueue::restart(Offset acked_end) {
+  ONCELOG_ASSERT(duplicates_.empty() && flushes_.empty());
+  acked_end_ = acked_end;
+}
+
+Offset AckQueue::log_start(LocalStart local) const {
+  return std::min(local.offset, remote_start_);
+}
+
+void AckQueue::acknowledge(AppendOp& append, const Watermarks& watermarks, LocalStart start) {
+  acked_end_ = std::max(acked_end_, append.end);
+  append.result.durable = append.end <= watermarks.durable_end();
+  append.result.log_start = log_start(start);
+  append.timer.end_frame_wait();
+  append.complete(append.result);
+}
+
+Offset AckQueue::due_end(const AppendList& appends, const Watermarks& watermarks) const {
+  Offset end = acked_end_;
+  for (QueuedWrite* next = appends.next_to_acknowledge();
+       next != nullptr && satisfied(op_of(*next), watermarks);
+       next = appends.next_to_acknowledge(next))
+    end = std::max(end, next->end);
+  return end;
+}
+
+void AckQueue::advance(AppendList& appends, const Watermarks& watermarks,
+                       const OffsetSnapshot& offsets) {
+  while (appends.next_to_acknowledge() != nullptr &&
+         satisfied(op_of(*appends.next_to_acknowledge()), watermarks))
+    acknowledge(op_of(appends.acknowledge()), watermarks, offsets.local_start);
+  for (auto entry = duplicates_.begin();
+       entry != duplicates_.end() && entry->first <= watermarks.staged_end();) {
+    AppendOp& duplicate = *entry->second;
+    if (!satisfied(duplicate, watermarks)) {
+      ++entry;
+      continue;
+    }
+    entry = duplicates_.erase(entry);
+    acknowledge(duplicate, watermarks, offsets.local_start);
+  }
+  // A callback may add to these lists, so remove each entry before calling it.
+  for (std::size_t i = 0; i < flushes_.size();) {
+    const bool needs_files = flushes_[i].kind == FlushKind::kSegments;
+    if (flushes_[i].end > (needs_files ? watermarks.synced_end() : watermarks.durable_end())) {
+      ++i;
+      continue;
+    }
+    const Done done = std::move(flushes_[i].done);
+    flushes_.erase(flushes_.begin() + static_cast<std::ptrdiff_t>(i));
+    done({});
+  }
+}
+
+void AckQueue::fail(AppendList& appends, const Error& error) {
+  QueuedWrite* next = appends.take_all();
+  const std::multimap<Offset, AppendOp*> duplicates = std::exchange(duplicates_, {});
+  const std::vector<Flush> flushes = std::exchange(flushes_, {});
+  while (next != nullptr)
+    op_of(*std::exchange(next, next->next_write)).complete(error);
+  for (const auto& [end, duplicate] : duplicates)
+    duplicate->complete(error);
+  for (const Flush& flush : flushes)
+    flush.done(error);
+}
+
+}  // namespace oncelog

@@ -1,0 +1,133 @@
+// Admits appends to a log and follows them until they are written.
+//
+// INVARIANTS
+//   I4  an index entry's position is the start of a batch below the staged end.
+//   I7  after a failed write or sync nothing is acknowledged until the log is reloaded.
+//   A leader epoch has one history: an offset that a follower may have fetched in it is never
+//   assigned to another batch.
+// THREADS  the shard's driver; `validate` from any thread.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "oncelog/result.h"
+#include "oncelog/types.h"
+
+#include "index/producer_state.h"
+#include "storage/writer/segment_writer.h"
+#include "txn/log/append/append_op.h"
+#include "txn/log/append/leadership.h"
+#include "txn/log/append/log_tail.h"
+#include "txn/log/append/segment_roller.h"
+#include "txn/log/checkpoint/derived_file_writer.h"
+#include "txn/log/checkpoint/sidecar_builder.h"
+#include "txn/log/segment/segment_set.h"
+#include "txn/log/state/log_context.h"
+#include "txn/log/state/log_environment.h"
+#include "txn/log/state/log_lifecycle.h"
+#include "txn/log/state/log_metadata.h"
+#include "txn/log/state/log_tasks.h"
+
+namespace oncelog {
+
+class Appender final : public SegmentWriter::Owner {
+ public:
+  Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
+           LogTail& tail, SegmentRoller& roller);
+
+  /// Continues at the end of a recovered log. REQUIRES: the segment set is loaded.
+  void load(SegmentWriter::End end, ProducerState producers);
+  /// Call when the log's options change, or the disk becomes full or has space again.
+  void update_writer_options() { tail_.writer().set_options(writer_options()); }
+
+  /// Checks the `bytes` of `op` under its `options`, and sets its `input`.
+  Status validate(AppendOp& op) const;
+  ValidationRules rules_for(const AppendOp& op) const;
+  void set_internal_partitions(std::int32_t count) { internal_partitions_ = count; }
+  Status check_space(const AppendOp& op) const;
+  /// Whether `op` may join a queue that holds `queued` bytes.
+  Status check_room(const AppendOp& op, std::int64_t queued) const;
+  /// The leader epochs once `op` is stored, ignoring its batches with an epoch below `epoch_min`.
+  LeaderEpochCache epochs_after(const AppendOp& op, LeaderEpoch epoch_min) const;
+  /// Keeps a pointer to `op` until it completes. This and the next two REQUIRE that the gate has
+  /// admitted them.
+  void append(AppendOp& op);
+  void assign_leader_epoch(LeaderEpoch epoch, Done done);
+  void resign_leadership(const Done& done);
+  /// The part of a resignation that needs no writer.
+  void stop_leading();
+  /// Batches that were fetched with Isolation::kUnsynced are being discarded.
+  void on_exposed_discarded();
+  /// Adds a long poll that fails if the log has resigned, or does so later.
+  void when_leading(LongPoll poll);
+  /// Adds a long poll that fails unless the log remains the leader that it was in `epoch`.
+  void when_replicated(LongPoll poll, LeaderEpoch epoch);
+  const Leadership& leadership() const { return leadership_; }
+  std::int64_t last_append_ns() const { return last_append_ns_; }
+
+  bool has_waiting() const { return !waiting_.empty(); }
+  /// Accepts blocked appends while the queue has room.
+  void resume();
+  void fail_waiting(const Error& why);
+  /// Stops the writer as if a write had failed with `why`.
+  void stop(const Error& why);
+
+  void on_writes_done(bool staged) override;
+  void on_progress() override;
+  void prefetch() const override {
+    prefetch_lines<5>(&tail_);
+    prefetch_lines<2>(&segments_);
+    prefetch_lines<1>(&metadata_.options().durability);
+    prefetch_lines<1>(&lifecycle_);
+    prefetch_lines<1>(&tasks_);
+    prefetch_lines<1>(&sidecar_);
+  }
+  void on_roll_needed(Offset base) override { roller_.on_roll_needed(base); }
+  std::shared_ptr<TailFile> on_roll_staged(Offset base) override {
+    return roller_.on_roll_staged(base);
+  }
+  void write_behind(std::function<Status()> write, Done done) override {
+    tasks_.run_retrying(std::move(write), std::move(done), &env_.maintenance->tail_executor());
+  }
+  void on_writer_failed(const Error& error) override;
+
+ private:
+  SegmentWriter::Options writer_options() const;
+  Error resigned_error() const;
+  bool refuse_on_full_disk(AppendOp& op) const;
+  Result<std::int64_t> assign_offsets(AppendOp& op) const;
+  std::int64_t queue_memory_bytes() const;
+  bool is_queue_full(std::int64_t queued) const;
+  void admit(AppendOp& op);
+  void accept(AppendOp& op);
+  void accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate);
+  void add_epochs(const AppendOp& op);
+  void store_accepted(AppendOp& op, std::int64_t bytes);
+  void check_and_store(AppendOp& op, std::int64_t bytes);
+  void write_markers(IoRequest request, const Shard::IoDone& done, Reserve::Demand demand);
+
+  const bool is_internal_;
+  std::atomic<std::int32_t> internal_partitions_{0};  // 0 until a coordinator loads the log
+  const LogEnvironment& env_;
+  LogMetadata& metadata_;
+  LogLifecycle& lifecycle_;
+  LogTasks& tasks_;
+  const SegmentSet& segments_;
+  DerivedFileWriter& derived_files_;
+  SidecarBuilder& sidecar_;
+  LogTail& tail_;
+  SegmentRoller& roller_;
+
+  std::size_t unwritten_data_ = 0;  // accepted appends that are not a coordinator's
+  AppendQueue waiting_;             // blocked callers, in order
+  std::int64_t last_append_ns_ = 0;
+  Leadership leadership_;
+  LogGate& gate_;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,95 @@
+// Marks a copy as unfinished, and copies the files that belong to no log.
+#include "txn/log/copy/directory_copy.h"
+
+#include <cstddef>
+#include <utility>
+
+#include "oncelog/bucket_ownership.h"
+
+#include "index/text_files.h"
+#include "storage/journal/journal_loss.h"
+#include "txn/datadir/unfinished_copy.h"
+#include "txn/log/copy/log_copier.h"
+#include "txn/log/remote/bucket_identity.h"
+#include "txn/log/state/settings_file.h"
+
+namespace oncelog {
+namespace {
+
+Status copy_whole_file(FileSystem& files, const std::string& from, const std::string& to) {
+  ONCELOG_TRY_ASSIGN(const auto file, files.open(from, OpenMode::kRead));
+  ONCELOG_TRY_ASSIGN(const bool is_whole, copy_file_contents(*file, files, to));
+  return is_whole ? Status{} : source_changed(from);
+}
+
+Status copy_flat_directory(FileSystem& files, const std::string& from, const std::string& to) {
+  ONCELOG_TRY_ASSIGN(const auto entries, files.list(from));
+  ONCELOG_TRY(files.make_directory(to));
+  for (const DirEntry& entry : entries) {
+    if (entry.type != FileType::kRegular || entry.name.ends_with(".deleted")) continue;
+    ONCELOG_TRY(copy_whole_file(files, from + '/' + entry.name, to + '/' + entry.name));
+  }
+  return files.sync_directory(to);
+}
+
+/// Each partition's copy sets its own checkpoint entries. oncelog.catalog is not copied, because
+/// it describes the source's other data directories.
+Status copy_directory_metadata(FileSystem& files, const std::string& from, const std::string& to) {
+  ONCELOG_TRY_ASSIGN(const auto entries, files.list(from));
+  for (const DirEntry& entry : entries) {
+    const std::string& name = entry.name;
+    if (name == "__cluster_metadata-0") {
+      ONCELOG_TRY(copy_flat_directory(files, from + '/' + name, to + '/' + name));
+    } else if (name == kMetaPropertiesFile || name == "bootstrap.checkpoint" ||
+               name == "oncelog.topics" || name == "oncelog.producer-ids" ||
+               name == "oncelog.secured" || name == kBucketIdentityFile.name ||
+               name == kBarredFile || name.starts_with(kPendingSettingsPrefix) ||
+               parse_journal_loss(name)) {
+      ONCELOG_TRY(copy_whole_file(files, from + '/' + name, to + '/' + name));
+    }
+  }
+  return files.sync_directory(to);
+}
+
+}  // namespace
+
+Status require_empty_destination(FileSystem& files, const std::string& path) {
+  const auto entries = files.list(path);
+  if (!entries.ok())
+    return entries.error().code == ErrorCode::kNotFound ? Status{} : entries.status();
+  for (const DirEntry& entry : *entries) {
+    if (entry.name == "lost+found" || entry.name == kLockFile) continue;
+    return make_error(ErrorCode::kAlreadyExists,
+                      "a data directory can only be copied into an empty directory")
+        .at(path + '/' + entry.name);
+  }
+  return {};
+}
+
+DataDirCopy::DataDirCopy(FileSystem& files, std::vector<std::string> from, std::string to)
+    : from_(std::move(from)), to_(std::move(to)), files_(files, to_) {
+  files_.set_data_dirs(from_);
+}
+
+Status DataDirCopy::begin() {
+  ONCELOG_TRY(require_empty_destination(files_, to_));
+  std::vector<std::string> notes;
+  ONCELOG_TRY_ASSIGN(data_dir_, DataDir::open(files_, {to_}, notes));
+  ONCELOG_TRY(files_.open(to_ + kUnfinishedCopyFile, OpenMode::kCreateExclusive).status());
+  return files_.sync_directory(to_);
+}
+
+Status DataDirCopy::finish(const std::vector<MissingPartition>& missing) {
+  // With these entries, restoring the backup reports the same partitions as missing.
+  for (const MissingPartition& partition : missing)
+    data_dir_->set_recovery_point(partition.name, 0);
+  ONCELOG_TRY(data_dir_->write());
+  // This also makes the names of the partitions durable.
+  for (std::size_t i = from_.size(); i-- > 0;)
+    ONCELOG_TRY(copy_directory_metadata(files_, from_[i], to_));
+  ONCELOG_TRY(files_.unlink(to_ + kUnfinishedCopyFile));
+  ONCELOG_TRY(files_.sync_directory(to_));
+  return data_dir_->unlock();
+}
+
+}  // namespace oncelog

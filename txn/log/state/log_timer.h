@@ -1,0 +1,50 @@
+// Runs a log's periodic work when it is due, so that idle logs cost nothing.
+//
+// THREADS  the shard's driver.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <memory>
+#include <utility>
+
+#include "txn/log/state/log_environment.h"
+
+namespace oncelog {
+
+/// The interval of the store's tick, and so the resolution of deadlines.
+inline constexpr std::int64_t kTickMs = 50;
+/// The interval for a busy log whose appends the journal commits. A shard may have thousands.
+inline constexpr std::int64_t kJournalTickNs = 500'000'000;
+/// Deadlines are times of the monotonic clock, or one of these.
+inline constexpr std::int64_t kNextTick = std::numeric_limits<std::int64_t>::min();
+inline constexpr std::int64_t kNoDeadline = std::numeric_limits<std::int64_t>::max();
+
+class LogTimer {
+ public:
+  /// `work` returns its next deadline. It never runs if `env.deadlines` is null.
+  LogTimer(const LogEnvironment& env, std::function<std::int64_t()> work)
+      : env_(env), work_(std::move(work)) {}
+
+  /// Names the object that contains this one. Call before `wake`.
+  void set_owner(std::weak_ptr<void> owner) { owner_ = std::move(owner); }
+  /// The log has changed, so its deadline is recomputed at the next tick.
+  void wake() {
+    if (due_ns_ != kNextTick) set(kNextTick);
+  }
+  /// As `wake`, but a deadline that is already set suffices if it is not later than `at_ns`.
+  void wake_by(std::int64_t at_ns) {
+    if (due_ns_ > at_ns) set(at_ns);
+  }
+
+ private:
+  void set(std::int64_t at_ns);
+
+  const LogEnvironment& env_;
+  const std::function<std::int64_t()> work_;
+  std::weak_ptr<void> owner_;
+  std::int64_t due_ns_ = kNoDeadline;
+};
+
+}  // namespace oncelog

@@ -1,0 +1,25 @@
+// Options of recovery and of the producer state.
+#include "txn/log/state/recovery_options.h"
+
+namespace oncelog {
+
+RecoverOptions recover_options_of(const LogOptions& options) {
+  RecoverOptions recover;
+  recover.on_damage = options.on_damage;
+  recover.on_holed_tail = options.on_holed_tail;
+  recover.index_interval_bytes = options.index_interval_bytes;
+  recover.segment_index_bytes = options.segment_index_bytes;
+  recover.producers = producer_options_of(options);
+  recover.hashes_batches = options.duplicate_search;
+  return recover;
+}
+
+ProducerStateOptions producer_options_of(const LogOptions& options) {
+  ProducerStateOptions producers;
+  producers.expiration_ms = options.producer_expiration_ms;
+  producers.producers_max = options.producers_max;
+  producers.verification = options.txn_verification;
+  return producers;
+}
+
+}  // namespace oncelog

@@ -1,0 +1,36 @@
+// `oncelog.settings`, the settings that are stored with a log.
+//
+// FORMAT  docs/internals/file-formats.md#settings
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "oncelog/file_system.h"
+#include "oncelog/log_settings.h"
+#include "oncelog/result.h"
+
+#include "txn/log/state/listed_settings.h"
+
+namespace oncelog {
+
+inline constexpr std::string_view kSettingsFile = "oncelog.settings";
+/// In a data directory, for the partitions of a topic that were offline.
+inline constexpr std::string_view kPendingSettingsPrefix = "oncelog.pending.";
+
+/// An origin without a history is left out.
+std::vector<std::byte> encode_settings(const LogOptions& options, const SettingsOrigin& origin = {},
+                                       const ListedValues& listed = {});
+/// As `read_log_settings`, for a file of any name. Sets `listed`, unless it is null.
+Result<std::optional<LogSettings>> read_settings_file(FileSystem& files,
+                                                      const std::string& directory,
+                                                      std::string_view name,
+                                                      ListedValues* listed = nullptr);
+/// The stored settings as the library sees them, or nothing if `directory` has no such file.
+/// kDamaged if it is corrupt.
+Result<std::optional<LogOptions>> load_settings(FileSystem& files, const std::string& directory);
+
+}  // namespace oncelog

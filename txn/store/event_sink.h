@@ -1,0 +1,59 @@
+// Counts a store's events and queues them for its listener.
+//
+// THREADS  any thread.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "oncelog/startup.h"
+#include "oncelog/store.h"
+
+#include "txn/shard/shard.h"
+
+namespace oncelog {
+
+/// Prints a warning or an error to standard error, and ignores other events.
+void print_problem(const StoreEvent& event);
+
+class EventSink {
+ public:
+  /// Borrows both arguments. `shard` is the control shard.
+  EventSink(const StoreOptions& options, Shard& shard) : options_(options), shard_(shard) {}
+
+  bool has_listener() const { return options_.listener != nullptr; }
+  std::uint64_t count(StoreEvent::Kind kind) const {
+    return shard_.metrics().events(static_cast<std::size_t>(kind));
+  }
+
+  void emit(StoreEvent::Kind kind, const TopicPartition& name, std::string message) const {
+    shard_.metrics().count_event(static_cast<std::size_t>(kind));
+    if (!has_listener()) return;
+    StoreEvent event{kind, name, std::move(message), shard_.io().clock().wall_ms()};
+    shard_.call_back([this, queued = std::move(event)] { options_.listener(queued); });
+  }
+  /// For a warning that any shard may find, and that a store reports only once.
+  void warn_once(std::string message) const {
+    if (!has_warned_.exchange(true)) emit(StoreEvent::Kind::kWarning, {}, std::move(message));
+  }
+
+  /// REQUIRES: no other thread uses this object yet.
+  void on_progress(std::function<void(const StoreProgress&)> report) {
+    report_ = std::move(report);
+  }
+  /// Not queued, because the thread that runs callbacks may be the one that opens the logs.
+  void report(const StoreProgress& progress) const {
+    if (report_) report_(progress);
+  }
+
+ private:
+  const StoreOptions& options_;
+  Shard& shard_;
+  std::function<void(const StoreProgress&)> report_;
+  mutable std::atomic<bool> has_warned_{false};
+};
+
+}  // namespace oncelog

@@ -1,0 +1,73 @@
+// The conditions and texts of the warnings.
+#include "txn/store/settings_warnings.h"
+
+#include <cstdint>
+#include <string>
+
+#include "txn/records/offset_records.h"
+#include "txn/records/txn_log_records.h"
+
+namespace oncelog {
+namespace {
+
+/// Its coordinator chooses its settings.
+bool has_internal_settings(const TopicPartition& name) {
+  return name.topic == kOffsetsLogTopic || name.topic == kTransactionLogTopic;
+}
+
+}  // namespace
+
+void warn_of_shorter_retention(const EventSink& events, const TopicPartition& name,
+                               const LogOptions& stored, const LogOptions& given) {
+  if (has_internal_settings(name)) return;
+  std::string replaced;
+  const auto add = [&](const std::string& setting) {
+    replaced += (replaced.empty() ? "" : " and ") + setting + '=' +
+                stored_config(stored).at(setting) + " with " + stored_config(given).at(setting);
+  };
+  const auto add_if_lower = [&](const char* setting, std::int64_t LogOptions::*limit) {
+    if (given.*limit >= 0 && (stored.*limit < 0 || given.*limit < stored.*limit)) add(setting);
+  };
+  if (given.cleanup_delete) {
+    if (!stored.cleanup_delete) add("cleanup.policy");
+    add_if_lower("retention.ms", &LogOptions::retention_ms);
+    add_if_lower("retention.bytes", &LogOptions::retention_bytes);
+  }
+  if (given.cleanup_compact) {
+    add_if_lower("min.compaction.lag.ms", &LogOptions::min_compaction_lag_ms);
+    add_if_lower("delete.retention.ms", &LogOptions::delete_retention_ms);
+  }
+  if (replaced.empty()) return;
+  events.emit(StoreEvent::Kind::kWarning, name,
+              "the given options replace the stored " + replaced +
+                  ", so records can be deleted earlier; if that is unintended, a program "
+                  "can change single settings with Store::open_log_with or Log::configure");
+}
+
+void SettingsWarnings::check(const TopicPartition& name, const LogOptions& before,
+                             const LogOptions& log) {
+  if (options_.maintenance || has_internal_settings(name)) return;
+  warn_of_shorter_retention(events_, name, before, log);
+  const bool sets_time = log.retention_ms >= 0 && log.retention_ms != LogOptions().retention_ms;
+  const bool sets_local =
+      log.remote_storage_enable && (log.local_retention_ms >= 0 || log.local_retention_bytes >= 0);
+  const bool sets_retention =
+      log.cleanup_delete && (sets_time || log.retention_bytes >= 0 || sets_local);
+  const bool runs_retention = options_.background && options_.retention_interval_ms > 0;
+  if (sets_retention && !runs_retention && !warned_of_retention_.exchange(true)) {
+    events_.emit(StoreEvent::Kind::kWarning, name,
+                 "retention.ms or retention.bytes is set, but this store deletes old segments only "
+                 "when apply_retention is called; set background and retention_interval_ms "
+                 "(log.retention.check.interval.ms) to run it in the background");
+  }
+  const bool runs_compaction = options_.background && options_.compaction_interval_ms > 0;
+  if (log.cleanup_compact && !runs_compaction && !warned_of_compaction_.exchange(true)) {
+    events_.emit(StoreEvent::Kind::kWarning, name,
+                 "cleanup.policy includes compact, but this store compacts only when compact is "
+                 "called; set background and compaction_interval_ms (log.cleaner.backoff.ms) to "
+                 "run it in the "
+                 "background");
+  }
+}
+
+}  // namespace oncelog
