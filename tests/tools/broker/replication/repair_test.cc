@@ -140,6 +140,8 @@ TEST_F(ReplicaRepair, AShortageThatEndsBetweenTwoTicksOfTheStoreIsReported) {
   const auto is_full = [&] {
     return store.data_dirs().at(0).state == DataDirSummary::State::kFull;
   };
+  const auto other = store.open_log({"other", 0}, {.visibility = Visibility::kEmbedder}).value();
+  ASSERT_TRUE(other->append(batch_of({"a"})).ok());
   // Only a refill of the reserve ends a shortage. The stall keeps the periodic one waiting.
   cluster_.run_for(7'000);
   machine.set_disk_stalled(true);
@@ -151,8 +153,9 @@ TEST_F(ReplicaRepair, AShortageThatEndsBetweenTwoTicksOfTheStoreIsReported) {
     }
   });
 
+  ASSERT_TRUE(other->set_high_watermark(1).ok());  // gives the checkpoint something to write
   machine.fail_writes(ENOSPC, 1);
-  ASSERT_TRUE(store.open_log({"other", 0}, {}).ok());
+  ASSERT_TRUE(store.checkpoint().ok());
   machine.broker()->cluster()->check_storage();
   cluster_.run_for(10);
   ASSERT_TRUE(is_full());

@@ -262,14 +262,14 @@ TEST_F(TieringSwitch, FollowersOfAnEarlierReleaseDoNotKeepTheBucketFull) {
     if (packet.api != kFetch || packet.is_response || packet.to != 1)
       return simulation::Fate::kDelivered;
     RequestHeader header{packet.api, packet.version, 0, {}};
-    auto request = simulation::decode_frame<FetchPartitionsRequest>(describe_request_start, header,
-                                                                    packet.frame);
+    auto request = simulation::decode_frame<FetchPartitionsRequest>(
+        simulation::describe_request_start, header, packet.frame);
     if (!request) return simulation::Fate::kDelivered;
     for (auto& topic : request->topics) {
       for (auto& partition : topic.partitions)
         partition.switch_serial = -1;
     }
-    packet.frame = simulation::encode_frame(describe_request_start, header, *request);
+    packet.frame = simulation::encode_frame(simulation::describe_request_start, header, *request);
     return simulation::Fate::kDelivered;
   });
   fill_both_tiers();
