@@ -166,6 +166,14 @@ Status Analysis::find_uncached_tails() {
 }
 
 /// File times only decide when a segment is checked, so a wrong one does no harm.
+///
+/// Reading from every sealed segment would slow the start of a large store. If a segment's files
+/// are older than the sidecar, a store's first open of the log therefore checks only the names, the
+/// sizes and the `.txnindex`. After a crash, that also requires a recovery point past the segment's
+/// end, or a time index that is newer than the segment. The segment's last header is checked when a
+/// reader opens it, and its time index when that is loaded. The `.txnindex` cannot wait, because
+/// only recovery can rebuild it. Compacted logs are checked at once, because Kafka's cleaner keeps
+/// a segment's time and may keep its size.
 void Analysis::find_unchanged_segments() {
   const std::optional<Sidecar>& sidecar = plan_->sidecar.sidecar;
   if (!sidecar || sidecar->sealed.empty() || !sidecar->replaced.empty() ||

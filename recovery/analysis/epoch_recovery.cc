@@ -1,4 +1,11 @@
 // Recovers the leader epoch history.
+//
+// If Kafka has tiered the partition, the file also has epochs from before the first segment. A
+// rebuilt epoch file takes the earlier epochs from the sidecar, or else from the old file if that
+// can be parsed.
+//
+// Recovery and `verify` check the order of epochs only from the log start offset on, because a
+// truncation can leave deleted batches with higher epochs on disk.
 #include "recovery/analysis/epoch_recovery.h"
 
 #include <algorithm>

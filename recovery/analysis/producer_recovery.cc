@@ -1,4 +1,13 @@
 // Recovers producer state and chooses the snapshots to keep.
+//
+// If a segment's base offset lacks a snapshot, the scan writes one. A scan of the whole log writes
+// only the last two. A failed write does not fail the open.
+//
+// Recovery expires producers by the append times in the sidecar. Where none is stored, it uses the
+// modification time that the segment, journal, snapshot or sidecar had before the recovery.
+//
+// The hashes of `duplicate_search` come from an equal or retired sidecar, and from the later
+// batches in the log's last 128 MiB.
 #include "recovery/analysis/producer_recovery.h"
 
 #include <algorithm>

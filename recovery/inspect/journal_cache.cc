@@ -1,4 +1,8 @@
 // Looks up the index and the journals of a data directory.
+//
+// A copy of a whole data directory must take time in proportion to its logs. So the cache keeps the
+// decoded checkpoints, the catalog and the list of journals. It still checks each file's identity
+// before every log, because a running source's checkpoints must be read before its segments.
 #include "recovery/inspect/journal_cache.h"
 
 #include <algorithm>

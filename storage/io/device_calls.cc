@@ -19,6 +19,8 @@ std::optional<DescriptorStat> stat_descriptor(int descriptor) {
   return DescriptorStat{found.st_dev, found.st_size};
 }
 
+/// FUSE and some network file systems accept RWF_DSYNC and may ignore it, so only these file
+/// systems are trusted with it.
 bool honours_sync_flag(int descriptor) {
   constexpr std::array<std::uint32_t, 6> kKnown{EXT4_SUPER_MAGIC,  XFS_SUPER_MAGIC,
                                                 BTRFS_SUPER_MAGIC, F2FS_SUPER_MAGIC,

@@ -1,4 +1,6 @@
 // IoQueue on one io_uring.
+//
+// SQPOLL and busy polling are avoided, because CPU contention raises their latency to milliseconds.
 #include "storage/io/uring_io_queue.h"
 
 #include <fcntl.h>

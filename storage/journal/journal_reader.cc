@@ -236,6 +236,11 @@ std::int64_t JournalReader::bytes_before_wrap() const {
 /// The writer starts a frame only after the previous one is durable. A valid frame after an invalid
 /// one therefore means that durable data was corrupted. The search covers the rest of the ring,
 /// unless the header limits how far the frames can reach (J11).
+///
+/// If the header records the invalid frame as durable, the loss is reported even if no later frame
+/// is found. Otherwise the journal then ends at that frame, and the search covers only the 16 MiB
+/// after the recorded frames. That limit does not hold for a header of a release up to 0.1.4, which
+/// records no frames, or if the other header, which may have been newer, is invalid.
 Result<bool> JournalReader::find_later_frame() {
   const bool is_missing = sequence_ < header_.sequence_end;
   if (is_resumed_ && !is_missing) return false;

@@ -1,4 +1,10 @@
 // Splits transfers into pieces, and takes a turn for each that reaches the device.
+//
+// A piece fits the scheduler's window, but is large enough that its transfer takes at least as long
+// as the request itself.
+//
+// A reader that has the device to itself loads pieces of 2 MiB or more. If it is sequential, it
+// also starts the next piece without waiting, which the metrics may omit. Commits suspend both.
 #include "storage/scheduler/scheduled_files.h"
 
 #include <algorithm>

@@ -1,4 +1,8 @@
 // Decides how much zero-fill follows the batches of a segment.
+//
+// Two simpler ways to keep file metadata out of a sync do not work. With preallocation, the file
+// system still records each block's first write. With recycled segment files, old valid batches
+// after the log end would look like new ones.
 #include "storage/writer/zero_ahead.h"
 
 #include <algorithm>

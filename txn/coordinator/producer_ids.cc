@@ -1,4 +1,7 @@
 // Producer ids and their blocks.
+//
+// A block is stored as a record in the transaction log, under an unused transactional id. A
+// separate file could be older than the logs.
 #include "txn/coordinator/producer_ids.h"
 
 #include <algorithm>

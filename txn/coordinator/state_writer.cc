@@ -1,4 +1,12 @@
 // Appends to a partition of the transaction log.
+//
+// A broker that is cut off from the cluster does not learn that it was replaced, and clients may
+// still reach it. Its state is then out of date, but it can no longer replicate a record. So before
+// a coordinator refuses a producer, acknowledges a version 1 retry or finds nothing to abort, it
+// writes the id's record again, or a tombstone if the id is unknown. On a replaced coordinator that
+// write times out, so the client gets only retriable errors until it reaches the successor. A
+// producer with an older epoch is refused at once, and `verify`, `describe` and `list` write
+// nothing.
 #include "txn/coordinator/state_writer.h"
 
 #include <optional>

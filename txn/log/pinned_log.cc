@@ -1,4 +1,12 @@
 // Pins segments and pauses appends through the logs' gates.
+//
+// A pin is an admission that covers all segments, so deletions and swaps avoid them until the log
+// is copied. A full disk cancels the pins.
+//
+// Once the logs are pinned, new appends wait at every gate. When all logs are paused, each records
+// its accepted end and resumes, without I/O or a roll. Every append below those ends was submitted
+// before any log resumed. So the appends that it depends on, such as the batches before a decision,
+// are below the ends too.
 #include "txn/log/pinned_log.h"
 
 #include <cstddef>

@@ -1,4 +1,14 @@
 // Plans a truncation as a FileUpdate, so that many logs can share its flushes.
+//
+// The steps become durable in this order: sync the log, lower the offset checkpoints, save the
+// rewound sidecar, delete the segments from the newest on, save the indexes, truncate the last
+// segment, and save the leader epochs. A full truncation has no sidecar, and a recovery point of 0,
+// until the files are gone.
+//
+// If no record is kept, or corruption prevents rewinding the sidecar by one gap, the sidecar has
+// only its temporary name while the segments change. With `sole_writer`, that distinguishes the
+// gaps of compaction from a log that has lost both batches and its sidecar. Recovery, `repair` and
+// failed saves therefore keep the file, until a new sidecar is renamed from it.
 #include "txn/log/truncation.h"
 
 #include <algorithm>

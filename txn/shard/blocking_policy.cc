@@ -1,4 +1,13 @@
 // The rules for blocking calls.
+//
+// io_uring hands fsyncs and buffered writes to kernel threads, which takes longer than `pwrite` and
+// `fdatasync`. A blocking call, however, stalls the whole shard if the disk stalls. So a shard's
+// own thread makes only small writes itself, and only while its syncs average under 1 ms and a
+// stall would delay no event loop.
+//
+// A blocking caller has to wait anyway, so it runs any lone write. Under the conditions above, it
+// also runs a lone sync or a journal frame. It then runs the round that the finished frame asks
+// for, which would otherwise wake the shard's thread. `Store::poll` leaves all I/O to the queue.
 #include "txn/shard/blocking_policy.h"
 
 #include "storage/io/small_writes.h"

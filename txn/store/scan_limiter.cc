@@ -1,4 +1,8 @@
 // Chooses the logs whose sidecars are saved.
+//
+// Each shard counts the bytes in its segment files that follow their sidecars' checkpoints. As it
+// nears its part of the limit, it syncs the logs with the most, including `kWritten` ones, and
+// saves their sidecars. `CheckpointScheduler` has the saves that a log makes by itself.
 #include "txn/store/scan_limiter.h"
 
 #include <algorithm>

@@ -115,6 +115,9 @@ Result<bool> StaleLog::may_be_stale() {
 }
 
 /// Without replicas, only the bucket can show that the log lacks records or was replaced.
+///
+/// A log that turns tiering on again takes the epoch of the manifest that it emptied. Recovery
+/// drops an epoch without a batch, so the log would otherwise be fenced by its own earlier epoch.
 Status StaleLog::reconcile(LeaderEpoch epoch) {
   if (!state_.is_sole) return {};
   // The copy, which held the epoch, was removed when tiered storage was last turned off.
@@ -230,6 +233,10 @@ Status StaleLog::forget_unproven_start() {
   return step_.on_shard([&](const Done& done) { core_.manifest_copy().update(lower, done); });
 }
 
+/// A backup appends in the same leader epoch as its source, so the records that the bucket lacks
+/// are found by comparing batches. Their segments are hard-linked or copied. A contradicted log
+/// keeps different records until it is reopened, so that two running writers do not displace each
+/// other's.
 Status StaleLog::set_records_aside(bool is_replaced, LocalOnly fate) {
   using Cause = LocalOnlyRecords::Cause;
   ONCELOG_TRY_ASSIGN(

@@ -59,6 +59,8 @@ Result<UploadedProducers> decode_producers_after(const Bucket& bucket, const Rem
 
 }  // namespace
 
+/// If the last snapshot is corrupt or missing, this replays the batches after the newest intact
+/// one. Without any, it replays all listed batches, and forgets only the producers that have none.
 Result<UploadedProducers> read_uploaded_producers(const LogCore& log, const Bucket& bucket,
                                                   const RemoteManifest& manifest) {
   const std::vector<RemoteSegment>& segments = manifest.segments;
@@ -89,6 +91,8 @@ Result<UploadedProducers> read_uploaded_producers(const LogCore& log, const Buck
   return decode_producers_after(bucket, segments.back(), encode_producer_snapshot(replay.state()));
 }
 
+/// A snapshot has only the last batch of each producer, but a client may retry five. So this also
+/// reads the last 8 MiB of uploaded batches, from at most eight segments.
 Status add_earlier_batches(const LogCore& log, const Bucket& bucket, const RemoteManifest& manifest,
                            ProducerList& producers) {
   const std::span segments(manifest.segments);

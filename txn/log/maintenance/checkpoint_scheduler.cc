@@ -1,4 +1,13 @@
 // Periodic syncs and checkpoints, and the files written on close.
+//
+// Saving the sidecar shortens the next recovery's scan, but a save is large if the log has many
+// producers, hashes, aborts or segments. So a busy log saves after 64 MiB, or after eight times the
+// size of a save if that is more. A log also saves after ten idle seconds, unless the save exceeds
+// 64 KiB and the scan is at most twice that save's size. Likewise, `ScanLimiter` counts a log only
+// once its scan is more than twice the size of a save.
+//
+// A save appends the checkpoint and the new index entries to the sidecar, and replaces the
+// `.txnindex` if that has changed. A roll or a close writes the segment's whole indexes.
 #include "txn/log/maintenance/checkpoint_scheduler.h"
 
 #include <algorithm>

@@ -3,6 +3,15 @@
 // A reader takes no lock of the append path. It takes the offset snapshot, then the segment list,
 // reads, and starts over if the generation has changed. Only whole batches are returned: a batch
 // that extends past the isolation level's limit is withheld.
+//
+// `fetch_once` limits the range by isolation level, and visits its segments. In each,
+// `SegmentReader::read` finds a position in the offset index, reads into the caller's buffer and
+// checks the batches. Legacy batches, wrong indexes and corruption take a slower path,
+// `SegmentReader::scan`.
+//
+// For `read_committed`, `collect_aborted` then lists the aborted transactions. Each segment records
+// the lowest first offset of the transactions aborted in it, so a fetch loads only relevant
+// `.txnindex` files.
 #include "txn/log/read/log_reader.h"
 
 #include <algorithm>

@@ -1,5 +1,14 @@
 // The serial number is the revision of a manifest's settings, and the copy has the last one that
 // the log has seen.
+//
+// A log that returns from a backup may have an outdated, shorter retention, which would delete the
+// bucket's records. So a longer limit in the manifest overrules the log's, unless the log itself
+// has shortened it since. That is believed if the log needs no confirmation, its copy has the
+// manifest's value, and, without replicas, the copy's serial number is at most one behind. A copy
+// without the setting counts only if it is not behind at all.
+//
+// While the log is overruled, the manifest keeps the longer value and the copy gets the log's, so
+// each open finds the difference again.
 #include "txn/log/remote/bucket_limits.h"
 
 #include <charconv>

@@ -1,4 +1,18 @@
 // Only durations on the local clock are used, so the clocks of two runs need not agree.
+//
+// A node that starts from a disk snapshot looks as if it had crashed, although its source may still
+// be running. So a run claims the heartbeat at once only if it is missing, or is that of its
+// cleanly stopped predecessor. Any other must be unchanged for three intervals and 2 s.
+//
+// An owner that was paused may have been replaced meanwhile. Its lease therefore lasts only as long
+// as that watch, from each read of its own heartbeat.
+//
+// An outage also silences a live run, so a failed request restarts the watch. After a failed claim,
+// the bucket may be refusing only writes, so the watch restarts once a rewrite of the same bytes
+// succeeds.
+//
+// A cluster member must compete only with its own copies, so it owns a heartbeat for its cluster id
+// and node id. It then also renews the bucket's, so that a restore still notices it.
 #include "txn/log/remote/bucket_run.h"
 
 #include <algorithm>

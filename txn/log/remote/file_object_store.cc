@@ -1,6 +1,10 @@
 // A bucket whose keys are paths. An object is written under a temporary name, synced and renamed.
 // Its version is the hash of its bytes, and conditional writes hold a lock file. Only they may use
 // the space of the reserve file, because objects are deleted only after a manifest was written.
+//
+// Freeing space in a full bucket begins with writes of the heartbeat and the manifest. The
+// replacement of an object may therefore use all of `.reserve`, and a new heartbeat may use it down
+// to 32 KiB.
 #include <algorithm>
 #include <cstddef>
 #include <memory>

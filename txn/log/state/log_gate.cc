@@ -1,4 +1,21 @@
 // The running and the waiting operations of a log.
+//
+// A compaction pass, scrub, backup or upload can take minutes, so nothing waits for one. The new
+// operation cancels it on arrival, and it then starts no further change. A scrub, or the backup of
+// one log, asks for admission again and continues; the others return `kBusy`.
+//
+// Once a truncation, move, close or reload is admitted, it waits for the local I/O in flight, which
+// includes index writes. A move copies most of its data before it asks for admission, and the
+// closing maintenance runs before the close does.
+//
+// A truncation may be waiting for a change of settings, which still has to save the manifest. Such
+// a step passes the waiting operations, and so does a reload. An upload's own truncation does not
+// cancel it, and its `delete_records` does nothing once it was cancelled.
+//
+// If a reload failed for lack of space, the next operation that would wait for a reload starts
+// another attempt (see `needs_reload`).
+//
+// Appends skip the gate while the log is open and nothing in their row of the table is waiting.
 #include "txn/log/state/log_gate.h"
 
 #include <algorithm>
