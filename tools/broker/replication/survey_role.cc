@@ -1,4 +1,8 @@
 // The successor only joins the ISR here. It is elected when this replica then withdraws.
+//
+// A follower fetches while its leader flushes, so it can have records that the leader lost in a
+// crash. Those are above the high watermark, so it is safe both for a survey to adopt them and for
+// a truncation to remove them.
 #include "tools/broker/replication/survey_role.h"
 
 #include <utility>

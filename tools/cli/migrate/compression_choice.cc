@@ -1,4 +1,7 @@
 // Predicts librdkafka's and the broker's batch sizes with oncelog's own codecs.
+//
+// If a record does not fit with the source's codec, gzip and zstd are tried at librdkafka's highest
+// levels. If the topic names a codec, the broker would convert any other, so only the level rises.
 #include "tools/cli/migrate/compression_choice.h"
 
 #include <algorithm>

@@ -1,4 +1,27 @@
 // Runs the processes of the log workload, and clones its disk at crash points.
+//
+// A passing seed says nothing about these cases, which no workload checks unless noted:
+// - In the log workload, a crash while several appends await their responses after `ENOSPC`. The
+//   simulated store checks these.
+// - The abort entry of a transaction whose first batches were compacted; only its visibility.
+// - Producer state beyond a replay of the remaining files, which only widens duplicate detection
+//   and fencing.
+// - Kafka's loader on a torn base offset.
+// - Losing the sidecar of a log that has rolled past unsynced data.
+// - A last stable offset that rises to an open transaction's first remaining batch, after a reload.
+// - The records left by an interrupted `truncate_fully`, or a fetch that reports a replica's offset
+//   gap after an interrupted truncation.
+// - Two missing data directories at once, one never opened with the others, or the return of a
+//   retired one while another fails.
+// - Transactions that need an operator: after a retirement, a truncation, a restore, or the expiry
+//   of their id while a log is closed.
+// - A `Producer` that commits after one of its logs was closed or deleted.
+// - The backup of a data directory from which an operator removed a partition.
+// - On the replicated log: a coordinator, corrupt segments, and a lost `oncelog.manifest` whose
+//   start is not yet published.
+// - On other tiered logs: leader epochs, a reader in another process during a change, and crash
+//   states while an operator has removed a segment or an object.
+// - A missing data directory in a run with corruption or replicas.
 #include "tools/torture/sim/run.h"
 
 #include <algorithm>
