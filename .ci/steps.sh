@@ -4,7 +4,7 @@
 # With `set -e` a step stops at its first failing command, unless it is called inside a condition.
 
 CHECK_PACKAGES=(git python3 ccache shellcheck clang clang-tidy clang-format libclang-rt-dev)
-BENCH_PACKAGES=(libbenchmark-dev librocksdb-dev libsqlite3-dev valgrind)
+BENCH_PACKAGES=(libbenchmark-dev librocksdb-dev libsqlite3-dev valgrind jq python3-matplotlib)
 
 MAIN_REPORT=build/ctest-main.txt
 PREVIOUS_RELEASE=92018cf4 # 0.1.6

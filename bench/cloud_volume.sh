@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Compares oncelog, RocksDB and raft-engine on a modelled cloud volume:
-#   sudo bench/cloud_volume.sh PROGRAM [--engines LIST] [--rows LIST] [--rounds N] [--smoke]
+#   sudo bench/cloud_volume.sh PROGRAM [OPTION...]
 # One round of everything takes about eight minutes, and needs an otherwise idle machine.
 #
 #   PROGRAM            the oncelog program, built with librocksdb-dev
@@ -8,6 +8,7 @@
 #   --rows             of bulk-8,bulk-64,small-1024,small-10000,cold-read (default: all)
 #   --rounds           runs per row and engine, which are interleaved (default 1)
 #   --raft-engine      path of oncelog-raft-engine (default: next to PROGRAM, or in PATH)
+#   --save             file to overwrite with each run's JSON, for bench/chart.py; needs jq
 #   --smoke            tiny runs, which only show that the script works
 #   ONCELOG_BENCH_DIR  a directory on the disk to measure. By default, the script runs under
 #                      `oncelog bench slow-disk --preset cloud` with 14 GiB, or half of the memory.
@@ -32,7 +33,7 @@ fail() {
 
 arguments=("$@")
 engines=(oncelog rocksdb raft-engine) rows=(bulk-8 bulk-64 small-1024 small-10000 cold-read)
-rounds=1 smoke='' peer_options=()
+rounds=1 smoke='' save='' peer_options=()
 program=$(command -v -- "${1:-}") || fail "the first argument must be the oncelog program"
 shift
 while (($# > 0)); do
@@ -42,12 +43,14 @@ while (($# > 0)); do
     --engines) IFS=, read -ra engines <<<"$2" ;;
     --rows) IFS=, read -ra rows <<<"$2" ;;
     --rounds) rounds=$2 ;;
+    --save) save=$2 ;;
     --raft-engine) peer_options=("$1" "$2") ;;
     *) fail "unknown option $1" ;;
   esac
   shift 2
 done
 [[ $rounds =~ ^[1-9][0-9]*$ ]] || fail "--rounds $rounds: expected a positive integer"
+[[ -z $save ]] || command -v jq >/dev/null || fail "--save needs jq"
 for row in "${rows[@]}"; do
   [[ -n $row && -v plans[$row] ]] || fail "unknown row '$row'; expected one of: ${!plans[*]}"
 done
@@ -87,6 +90,7 @@ measure() {
   [[ $1 != cold-read ]] || ms=10 options=(--cold-read)
   json=$(compare "$2" --logs "$logs" --record-bytes "$bytes" --in-flight "${plan[2]}" \
     --journal-mib "$journal_mib" --warm-up-mib "$mib" --ms "$ms" "${options[@]}")
+  [[ -z $save ]] || jq -cf "$(dirname "$0")/without_paths.jq" <<<"$json" >>"$save"
   printf '%-12s %-12s ' "$1" "$2"
   if [[ $1 == cold-read ]]; then
     record "$1 $2" "$json" read_ms 1
@@ -120,6 +124,7 @@ summarize() {
 for engine in "${engines[@]}"; do
   compare "$engine" --logs 1 --journal-mib 1 --ms 10 >/dev/null
 done
+[[ -z $save ]] || : >"$save" || fail "--save $save: cannot write the file"
 echo "$ONCELOG_BENCH_DIR: $(df -m --output=avail "$ONCELOG_BENCH_DIR" | tail -n 1 | xargs) MiB free"
 
 for ((round = 0; round < rounds; round++)); do

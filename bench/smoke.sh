@@ -2,9 +2,10 @@
 # Runs every benchmark once at a tiny size and checks only that it works: smoke.sh BIN_FOLDER
 #
 # The build needs -DONCELOG_BUILD_BENCH=ON, libbenchmark-dev and librocksdb-dev.
+# The chart needs jq and python3-matplotlib.
 set -euo pipefail
 bin=$(readlink -f "${1:?usage: smoke.sh BIN_FOLDER}")
-cloud_volume=$(realpath --relative-to="$bin" "$(dirname "$0")/cloud_volume.sh")
+scripts=$(realpath --relative-to="$bin" "$(dirname "$0")")
 scratch=$(mktemp -d "$bin/../smoke.XXXXXX")
 broker=
 trap '[[ -z $broker ]] || { kill "$broker" && wait "$broker"; } || true; rm -rf "$scratch"' EXIT
@@ -39,7 +40,9 @@ smoke oncelog bench recover --saved-mib 1 --tail-kib 64 --rounds 1 --cold
 smoke oncelog bench disk --ms 20 .
 smoke oncelog bench compare --ms 20 --rounds 1
 smoke oncelog bench compare --workload many-logs --logs 16 --journal-mib 1 --ms 20 --rounds 1
-ONCELOG_BENCH_DIR=$scratch smoke "$cloud_volume" "$bin/oncelog" --engines oncelog,rocksdb --smoke
+ONCELOG_BENCH_DIR=$scratch smoke "$scripts/cloud_volume.sh" "$bin/oncelog" \
+  --engines oncelog,rocksdb --smoke --save logs.jsonl
+smoke "$scripts/chart_test.sh" "$bin/oncelog" logs.jsonl
 for workload in buffered-append fetch recovery job fetch-latency; do
   smoke oncelog bench compare --workload "$workload" --log-mib 1 --ms 20 --rounds 1
 done
