@@ -87,7 +87,7 @@ step_shell() {
     xargs -0 shellcheck --external-sources
 }
 
-# ruff, gofmt and go vet.
+# ruff, mypy, gofmt and go vet.
 step_client_lint() {
   tests/kafka/clients/run lint
 }

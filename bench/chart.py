@@ -63,7 +63,7 @@ Results = dict[Row, list[Sample]]
 
 
 def positive(source: dict[str, Any], key: str) -> float:
-    value = source[key]
+    value: float = source[key]
     if type(value) not in (int, float) or not 0 < value < math.inf:
         raise InputError(f"{key} is {json.dumps(value)}; expected a positive number")
     return value
