@@ -49,9 +49,14 @@ bool init_client(Node& node, std::size_t number, sim::Random& random) {
     client.two_phase = !is_small && node.known.outcomes.size() % 3 == 2;
     // Only a transaction of which nothing was sent can be committed in one message.
     client.lingers = is_small || (node.known.outcomes.size() % 4 == 3) == node.swarm.has_bulk;
+    // As in Kafka, a log refuses a batch that is larger than its segments.
+    constexpr std::size_t kSmallestSegmentBytes = 400;
+    const std::size_t batch_bytes =
+        node.swarm.has_bulk ? ProducerOptions().batch_bytes : kSmallestSegmentBytes;
     auto opened =
         Producer::open(node.session.backend, {.transactional_id = transactional_id(number),
                                               .transaction_timeout_ms = kTimeoutMs,
+                                              .batch_bytes = batch_bytes,
                                               .linger_ms = client.lingers ? kUnlimited : 0,
                                               .delivery_timeout_ms = 300,
                                               .defer_sync = is_small || random.percent(80),
