@@ -109,6 +109,20 @@ Offset Truncation::interim_log_start() const {
   return std::max(request_.state.log_start, result_->log_start);
 }
 
+/// Until a file's truncation is synced, POSIX lets a power loss keep the old size and any of the
+/// removed pages. Recovery takes a valid batch that follows a hole by more than the sidecar's limit
+/// for proof of corruption, and would refuse the log. So the limit must cover the removed bytes.
+std::int64_t Truncation::interim_unsynced_bytes() const {
+  const std::int64_t limit = result_->active.unsynced_bytes_max;
+  if (!rewinds_sidecar_ || limit == kUnsyncedUnlimited) return limit;
+  const Sidecar& before = request_.state;
+  const SidecarSegment& kept = result_->active.segment;
+  const auto sealed =
+      std::ranges::find(before.sealed, kept.base_offset, &SidecarSegment::base_offset);
+  const SidecarSegment& whole = sealed == before.sealed.end() ? before.active.segment : *sealed;
+  return std::max(limit, whole.size - kept.size);
+}
+
 /// Removing a suffix deletes nothing before the first segment, so it never raises the entry.
 std::optional<Offset> Truncation::entry_for(Offset log_start) const {
   return restarts() || request_.stored_log_start > log_start ? log_start
@@ -196,7 +210,9 @@ FileUpdate Truncation::file_update(TailReaders readers) const {
   FileUpdate update{request_.directory};
   if (are_files_changed_) return update;
   if (rewinds_sidecar_) {
-    update = rewind_update(*result_, indexes_, readers);
+    Sidecar interim = *result_;
+    interim.active.unsynced_bytes_max = interim_unsynced_bytes();
+    update = rewind_update(interim, indexes_, readers);
     update.stages.emplace_back().push_back(epoch_file());
     return update;
   }
@@ -234,6 +250,10 @@ bool Truncation::finish_checkpoints(DataDir& data_dir) const {
 
 Result<LoadedLog> Truncation::load(FileSystem& files, std::uint64_t device) {
   const bool is_repeated = std::exchange(are_files_changed_, true);
+  // The segment is synced now, and the lower limit lets recovery detect more corruption.
+  if (interim_unsynced_bytes() != result_->active.unsynced_bytes_max)
+    ONCELOG_TRY(replace_file(files, request_.directory, std::string(kSidecarFile),
+                             encode_sidecar(*result_)));
   CheckpointedState checkpointed;
   checkpointed.recovery_point = result_->active.recovery_point;
   checkpointed.log_start = entry_for(result_->log_start);

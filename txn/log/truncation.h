@@ -93,6 +93,8 @@ class Truncation {
  private:
   Status plan_rewind(FileSystem& files);
   void plan_restart();
+  /// The limit of unsynced bytes while the files are changed.
+  std::int64_t interim_unsynced_bytes() const;
   void add_removals(const SidecarCheckpoint& end, FileUpdate& update) const;
   FileUpdate rewind_update(const Sidecar& state, const SegmentIndexes& indexes,
                            TailReaders readers) const;

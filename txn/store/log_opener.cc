@@ -697,7 +697,9 @@ Status LogOpener::load(Opening& opening) const {
   if (is_read_only || opening.lost_offsets > 0)
     core.damage().remember(damage_at_open(core, opening.lost_offsets));
   if (is_read_only) return {};
-  core.set_recorded_unsynced_bytes(keeps_sidecar ? recorded : wanted);
+  // A crash during a truncation can leave a raised limit, which later sidecars must not inherit.
+  const bool keeps_limit = keeps_sidecar && (opening.was_clean || recorded == kUnsyncedUnlimited);
+  core.set_recorded_unsynced_bytes(keeps_limit ? recorded : wanted);
   if (keeps_sidecar && opening.was_clean && core.report().verdict == Verdict::kNone)
     core.set_loaded_clean();
   if (keeps_sidecar && !saves_scan) return {};

@@ -4,7 +4,10 @@
 
 #include <gtest/gtest.h>
 
+#include "index/sidecar.h"
 #include "index/text_files.h"
+#include "tests/support/assert_ok.h"
+#include "tests/support/sim_machine.h"
 #include "tests/txn/log_support.h"
 
 namespace oncelog::testing {
@@ -20,6 +23,40 @@ LogOptions segments_of_three() {
 void fill(Log& log, int batches = 10) {
   for (int i = 0; i < batches; ++i)
     must_append(log, make_batch({.count = 10}));
+}
+
+TEST(LogTruncate, APowerLossThatKeepsSomeRemovedPagesIsNotCorruption) {
+  LogOptions options;
+  options.unsynced_bytes_max = 4096;
+  SimMachine machine;
+  ASSERT_OK(machine.start({"/data"}));
+  const std::shared_ptr<Log> log = machine.store().open_log({"t", 0}, options).value();
+  for (int i = 0; i < 60; ++i)
+    must_append(*log, make_batch({.value = std::string(1000, 'x')}));
+  std::shared_ptr<SimDisk> unsynced;
+  machine.on_operation([&](const SimOperation&) {
+    const auto segment = machine.disk().read_file("/data/t-0/00000000000000000000.log");
+    if (!unsynced && segment.value().size() < 4096) unsynced = machine.disk().clone();
+  });
+
+  const Status truncated = log->truncate(2);
+
+  machine.on_operation(nullptr);
+  ASSERT_OK(truncated);
+  ASSERT_TRUE(unsynced);
+  int holed = 0;
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    SimMachine crashed(unsynced->clone());
+    crashed.lose_power(PowerCut::kSubset, seed);
+    ASSERT_OK(crashed.start({"/data"}));
+    const auto reopened = crashed.store().open_log({"t", 0}, options);
+    ASSERT_OK(reopened);
+    EXPECT_GE((*reopened)->offsets().log_end, 2);
+    if ((*reopened)->recovery_report().verdict == Verdict::kHoledTail) ++holed;
+  }
+  EXPECT_GT(holed, 0);
+  const auto sidecar = machine.disk().read_file("/data/t-0/oncelog.sidecar").value();
+  EXPECT_EQ(decode_sidecar(sidecar).value().active.unsynced_bytes_max, 4096);
 }
 
 TEST(LogTruncate, CutsAtEveryKindOfPlaceAndGoesOn) {
