@@ -197,16 +197,19 @@ Status TransactionWrites::sync() {
   return {};
 }
 
-/// Sends the offsets again if their log was reloaded or reopened, which may have lost them.
+/// Sends the offsets again if their log was reloaded or reopened, which may have lost them. The
+/// last write of an offset wins, so all that followed those offsets must then be sent again too.
 Status TransactionWrites::sync_offsets() {
+  bool has_resent = false;
   for (const UnsyncedOffsets& unsynced : unsynced_offsets_) {
     const std::shared_ptr<LogCore> log = store().find(unsynced.log).open;
     const auto make_durable = [&log](const Done& done) { log->make_durable(done); };
-    if (log != nullptr && unsynced.commit.is_in(*log)) {
+    if (!has_resent && log != nullptr && unsynced.commit.is_in(*log)) {
       ONCELOG_TRY(wait_for_status(log->route(), make_durable));
       if (unsynced.commit.is_in(*log)) continue;
     }
     ONCELOG_TRY(commit_offsets(unsynced.group, unsynced.offsets, AppendSync::kNow));
+    has_resent = true;
   }
   unsynced_offsets_.clear();
   return {};
