@@ -185,6 +185,7 @@ void check_replica_progress(World& world, sim::Random& random) {
   options.remote_storage_enable = true;
   options.remote_copy_disable = false;
   configure(world, options);
+  sync_remote(world, leader, random);  // there may be no manifest yet
   for (Node& replica : world.nodes)
     sync_remote(world, replica, random);
   // A changed setting makes the leader write a manifest. That decides the fate of all objects, and
