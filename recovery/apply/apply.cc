@@ -409,8 +409,10 @@ Result<bool> PlanExecutor::is_on(std::uint64_t device) const {
 }
 
 /// Checkpoints are appended to it, so a killed process may have left its last record unsynced.
+/// That includes a torn record: it has overwritten the producers' append times, which a power loss
+/// would bring back.
 Status PlanExecutor::sync_sidecar() {
-  if (plan_.sidecar.stored.state_bytes == 0) return {};
+  if (!plan_.sidecar.was_appended_to) return {};
   const auto file = files_.open(path_of(std::string(kSidecarFile)), OpenMode::kRead);
   if (file.ok()) return (*file)->sync();
   return file.error().code == ErrorCode::kNotFound ? Status() : file.status();

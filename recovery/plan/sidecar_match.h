@@ -43,6 +43,8 @@ struct SidecarFindings {
   std::optional<Offset> covers_from;
   std::vector<std::string> notes;
   StoredSidecar stored;
+  /// The file has grown since it was last replaced, by checkpoints or by a torn one.
+  bool was_appended_to = false;
   IndexBytes entries;                ///< see SidecarFile
   bool has_unknown_version = false;  ///< so it is ignored, and rebuilt
 

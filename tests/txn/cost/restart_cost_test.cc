@@ -215,6 +215,22 @@ TEST_F(RestartCost, RecoveryAfterAKillSyncsTheSidecar) {
   EXPECT_EQ(syncs_["sidecar"], 1);
 }
 
+TEST_F(RestartCost, RecoverySyncsASidecarWhoseOnlyRecordIsTorn) {
+  start();
+  add_segments_and_restart(1);
+  for (const bool is_torn : {false, true}) {
+    machine_.kill();
+    std::vector<std::byte> bytes = machine_.disk().read_file(kSidecar).value();
+    if (is_torn) bytes.resize(bytes.size() + 9, std::byte{1});
+    ASSERT_OK(machine_.disk().write_file(kSidecar, bytes));
+    syncs_.clear();
+
+    start();
+
+    EXPECT_EQ(syncs_["sidecar"], is_torn ? 1 : 0);
+  }
+}
+
 TEST_F(RestartCost, ChangedLastHeaderOfASealedSegmentIsFoundAtItsFirstUse) {
   constexpr std::int64_t kLeaderEpochAt = 15;
   start();
