@@ -54,14 +54,17 @@ set(doc_dir ${CMAKE_INSTALL_DATAROOTDIR}/doc/liboncelog-dev)
 install(FILES LICENSE RENAME copyright DESTINATION ${doc_dir} COMPONENT dev)
 install(FILES CHANGELOG.md DESTINATION ${doc_dir} COMPONENT dev)
 install(DIRECTORY docs/ DESTINATION ${doc_dir} COMPONENT dev PATTERN target EXCLUDE)
-# The changelog is above docs/ in the source tree, but is installed among its pages.
+# The changelog is above docs/ in the source tree, but is installed among its pages. The top README
+# is not in this package, so links to it become plain text.
 install(CODE "set(doc_dir \"${doc_dir}\")" CODE [=[
   cmake_path(ABSOLUTE_PATH doc_dir BASE_DIRECTORY "${CMAKE_INSTALL_PREFIX}/")
-  foreach(page IN ITEMS CHANGELOG.md README.md guides/installing.md)
-    file(READ "$ENV{DESTDIR}${doc_dir}/${page}" text)
+  file(GLOB_RECURSE pages "$ENV{DESTDIR}${doc_dir}/*.md")
+  foreach(page IN LISTS pages)
+    file(READ "${page}" text)
     string(REPLACE "](docs/" "](" text "${text}")
     string(REPLACE "](../../CHANGELOG.md" "](./../CHANGELOG.md" text "${text}")
     string(REPLACE "](../CHANGELOG.md" "](CHANGELOG.md" text "${text}")
-    file(WRITE "$ENV{DESTDIR}${doc_dir}/${page}" "${text}")
+    string(REGEX REPLACE "\\[README\\]\\([./]+README\\.md[^)]*\\)" "project's README" text "${text}")
+    file(WRITE "${page}" "${text}")
   endforeach()
 ]=] COMPONENT dev)

@@ -36,6 +36,10 @@ for package in ./*.deb; do dpkg-deb --extract "$package" "$scratch/packages"; do
 "$here/examples.sh" "$scratch/packages/usr" c_static
 "$here/guides.sh" "$scratch/packages/usr" broker latency_briefly rust go rust_queue go_queue
 
+grep -rHoP --include='*.md' '\]\(\K[\w./-]+\.md' "$scratch/packages/usr/share/doc/liboncelog-dev" |
+  while IFS=: read -r page link; do [[ -e ${page%/*}/$link ]] || echo "$page: $link"; done |
+  expect_none "the installed manual has a dead link" .
+
 tar -xzf oncelog-*.tar.gz -C "$scratch" --strip-components=1
 readelf --dynamic "$scratch"/bin/* "$scratch"/libexec/oncelog/* | grep -E 'NEEDED|PATH' |
   expect_none "the tarball needs more than glibc" -vE '\[(lib[cm]\.so|libgcc_s|ld-linux)'
