@@ -29,12 +29,14 @@ bool ManifestCopy::awaits_bucket() const {
   if (!is_tiered()) return false;
   const LeaderEpoch epoch = assigned_epoch_;
   if (is_unconfirmed() || (epoch >= 0 && epoch < required_epoch_)) return true;
-  if (segments_.view().offsets().written_end >= required_end_) return false;
+  const Offset end = segments_.view().offsets().written_end;
+  if (end >= required_end_) return false;
   // An uncleanly elected leader can turn tiering off without the bucket, and append at offsets that
-  // the bucket has. The manifest remains until all replicas are back. A log with that leader's
-  // epoch is no snapshot, and continuing from the bucket would remove its acknowledged records.
+  // the bucket has. The manifest remains until all replicas are back. Continuing from the bucket
+  // would then remove acknowledged records from a log that has that leader's batches. An epoch
+  // without a batch does not count, because a snapshot gets one as soon as it is elected.
   if (!has_found_switch_ && !is_held()) return true;
-  return metadata_.copy_epochs().latest().value_or(EpochEntry{}).epoch <= uploaded_epoch_;
+  return metadata_.copy_epochs().epoch_at(end - 1).value_or(kNoLeaderEpoch) <= uploaded_epoch_;
 }
 
 void ManifestCopy::require_position_of(const RemoteManifest& manifest) {

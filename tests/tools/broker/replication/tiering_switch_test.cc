@@ -8,6 +8,8 @@
 
 #include "tests/tools/broker/replication/tiered_replicas.h"
 #include "tools/torture/cluster/machines/frames.h"
+#include "txn/log/remote/manifest.h"
+#include "txn/log/remote/switch_record.h"
 
 namespace oncelog::tools::broker {
 namespace {
@@ -53,6 +55,17 @@ class TieringSwitch : public TieredReplicas {
     cluster_.machine(1).crash(simulation::Crash::kKill);
     cluster_.run_for(6'000);
     ASSERT_EQ(leader(), 2);
+  }
+  /// The bucket has two more records, and a switch that the snapshots do not know of.
+  void start_snapshots_during_an_outage() {
+    const std::string key = "t-0/" + log(1)->topic_id() + "/manifest";
+    stop_behind_the_bucket({.batches = 2});
+    RemoteManifest record = decode_manifest(bucket_->read(key).value()).value();
+    make_switch_record(record);
+    bucket_->write(key, encode_manifest(record));
+    set_outage(true);
+    start({1, 2, 3});
+    ASSERT_GT(log(leader())->leader_epoch(), record.writer_epoch);
   }
   void lose_bucket() {
     set_outage(true);
@@ -192,6 +205,27 @@ TEST_F(TieringSwitch, AnUncleanLeadersRecordsOutlastTheManifestThatTheyContradic
   start({1});
   EXPECT_TRUE(await_empty_bucket());
   expect_everywhere({"c"});
+}
+
+TEST_F(TieringSwitch, ElectedSnapshotsContinueABucketThatHasASwitchRecord) {
+  start_snapshots_during_an_outage();
+
+  set_outage(false);
+  cluster_.run_for(30'000);
+
+  expect_everywhere({"future", "future"});
+}
+
+TEST_F(TieringSwitch, SnapshotsThatContradictASwitchRecordKeepBothTiers) {
+  start_snapshots_during_an_outage();
+  ASSERT_EQ(produce("forked"), KafkaError::kNone);
+
+  set_outage(false);
+  cluster_.run_for(30'000);
+
+  EXPECT_TRUE(has_logged("remote_diverged"));
+  EXPECT_EQ(stored(leader()), Values{"forked"});
+  EXPECT_TRUE(has_segment_objects());
 }
 
 TEST_F(TieringSwitch, AFollowerThatMissesTheCancellationResumesItsRetentionWithoutAnUpload) {
