@@ -1,7 +1,8 @@
 // Recovers producer state and chooses the snapshots to keep.
 //
-// If a segment's base offset lacks a snapshot, the scan writes one. A scan of the whole log writes
-// only the last two. A failed write does not fail the open.
+// If a segment's base offset lacks a snapshot, the scan writes one, unless an offset gap may have
+// left the state incomplete. A scan of the whole log writes only those of the last two segments,
+// and those from a usable sidecar's checkpoint on. A failed write does not fail the open.
 //
 // Recovery expires producers by the append times in the sidecar. Where none is stored, it uses the
 // modification time that the segment, journal, snapshot or sidecar had before the recovery.

@@ -6,9 +6,9 @@
 // run concurrently if threads are available. Entries are written a window of chunks at a time, so
 // that a log's segment is opened, compared and written once for many of them.
 //
-// The journal is read with `O_DIRECT`, unless it is already cached or its void entries need a
-// second pass. A log that fails, or a write that needs space from the reserve, does not restart the
-// replay.
+// The journal is read with `O_DIRECT`. Only a replay with `rewrites_last_writes` uses the page
+// cache, if the journal is already cached or its void entries need a second pass. A log that fails,
+// or a write that needs space from the reserve, does not restart the replay.
 #include "recovery/journal/journal_replay.h"
 
 #include <algorithm>

@@ -2,9 +2,10 @@
 //
 // A crash or a failed sync can lose an entry of a transaction's partition list, while the
 // partition's batch survives. The coordinator then does not know that this log needs a marker. So
-// at startup it records the producer's current epoch as *interrupted*, and checks each log that is
-// opened for an open transaction of that epoch. If it finds one, it adds the log to the list again,
-// or writes an abort marker if the transaction has ended meanwhile.
+// at startup it records the epoch of each producer that defers syncs as *interrupted* (the next
+// epoch, if its record is a decision), and checks each log that is opened for an open transaction
+// of that epoch. If it finds one, it adds the log to the list again, or writes an abort marker if
+// the transaction has ended meanwhile.
 #include "txn/coordinator/orphans.h"
 
 #include <unordered_map>

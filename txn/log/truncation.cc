@@ -5,10 +5,11 @@
 // segment, and save the leader epochs. A full truncation has no sidecar, and a recovery point of 0,
 // until the files are gone.
 //
-// If no record is kept, or corruption prevents rewinding the sidecar by one gap, the sidecar has
-// only its temporary name while the segments change. With `sole_writer`, that distinguishes the
-// gaps of compaction from a log that has lost both batches and its sidecar. Recovery, `repair` and
-// failed saves therefore keep the file, until a new sidecar is renamed from it.
+// If the truncation is full or leaves the log ending below its start offset, or if corruption
+// prevents rewinding the sidecar by one gap, the sidecar has only its temporary name while the
+// segments change. With `sole_writer`, that distinguishes the gaps of compaction from a log that
+// has lost both batches and its sidecar. Recovery, `repair` and failed saves therefore keep the
+// file, until a new sidecar is renamed from it.
 #include "txn/log/truncation.h"
 
 #include <algorithm>

@@ -2,8 +2,8 @@
 //
 // io_uring hands fsyncs and buffered writes to kernel threads, which takes longer than `pwrite` and
 // `fdatasync`. A blocking call, however, stalls the whole shard if the disk stalls. So a shard's
-// own thread makes only small writes itself, and only while its syncs average under 1 ms and a
-// stall would delay no event loop.
+// own thread makes only small or lone writes itself, and only while its syncs average under 1 ms
+// and a stall would delay no event loop.
 //
 // A blocking caller has to wait anyway, so it runs any lone write. Under the conditions above, it
 // also runs a lone sync or a journal frame. It then runs the round that the finished frame asks

@@ -504,8 +504,8 @@ void ClusterTopics::start_batch() {
         if (!is_active()) return;
         unconfigured_.add(*failed);
         add_created(created, version);
-        // A replica reads its log's options only in `ReplicaManager::apply`, so refresh the
-        // partitions that were reconfigured.
+        // A replica caches some of its log's options until the next `ReplicaManager::apply`, so
+        // refresh the partitions that were reconfigured.
         for (const TopicPartition& name : configured) {
           if (held_.contains(name)) refresh(name);
         }

@@ -16,11 +16,12 @@
 // - Transactions that need an operator: after a retirement, a truncation, a restore, or the expiry
 //   of their id while a log is closed.
 // - A `Producer` that commits after one of its logs was closed or deleted.
-// - The backup of a data directory from which an operator removed a partition.
+// - Whether the backup of a data directory fails after an operator removed a partition from it.
+//   `kDamaged` is accepted, and a backup that succeeds is checked.
 // - On the replicated log: a coordinator, corrupt segments, and a lost `oncelog.manifest` whose
 //   start is not yet published.
-// - On other tiered logs: leader epochs, a reader in another process during a change, and crash
-//   states while an operator has removed a segment or an object.
+// - On other tiered logs: leader epochs (only fencing is checked), a reader in another process
+//   during a change, and crash states while an operator has removed a segment or an object.
 // - A missing data directory in a run with corruption or replicas.
 #include "tools/torture/sim/run.h"
 

@@ -6,7 +6,8 @@
 // 64 KiB and the scan is at most twice that save's size. Likewise, `ScanLimiter` counts a log only
 // once its scan is more than twice the size of a save.
 //
-// A save appends the checkpoint and the new index entries to the sidecar, and replaces the
+// A save appends the checkpoint and the new index entries to the sidecar, or rewrites it if it
+// cannot append, as after a roll (see `StoredSidecar::can_append`). It also replaces the
 // `.txnindex` if that has changed. A roll or a close writes the segment's whole indexes.
 #include "txn/log/maintenance/checkpoint_scheduler.h"
 

@@ -1,8 +1,9 @@
 // The running and the waiting operations of a log.
 //
-// A compaction pass, scrub, backup or upload can take minutes, so nothing waits for one. The new
-// operation cancels it on arrival, and it then starts no further change. A scrub, or the backup of
-// one log, asks for admission again and continues; the others return `kBusy`.
+// A compaction pass, scrub, backup or upload can take minutes, so nothing waits for one. A
+// truncation, move, close or reload cancels it on arrival, and a role change cancels an upload. It
+// then starts no further change. A scrub, or the backup of one log, asks for admission again and
+// continues; the others return `kBusy`.
 //
 // Once a truncation, move, close or reload is admitted, it waits for the local I/O in flight, which
 // includes index writes. A move copies most of its data before it asks for admission, and the
@@ -13,7 +14,7 @@
 // cancel it, and its `delete_records` does nothing once it was cancelled.
 //
 // If a reload failed for lack of space, the next operation that would wait for a reload starts
-// another attempt (see `needs_reload`).
+// another attempt, unless it is a change of settings (see `needs_reload`).
 //
 // Appends skip the gate while the log is open and nothing in their row of the table is waiting.
 #include "txn/log/state/log_gate.h"
