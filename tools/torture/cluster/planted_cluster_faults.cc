@@ -66,12 +66,14 @@ void accept_duplicates(Packet& packet) {
   });
 }
 
+/// Every follower appears to be untiered. A lower local start would lose nothing, because a
+/// follower checks its own disk before it turns tiering off, and the leader waits for that.
 void hide_local_starts(Packet& packet) {
   if (packet.to >= kFirstControllerNode) return;
   rewrite_request<FetchPartitionsRequest>(packet, api::kFetch, [](auto& request) {
     for_each_partition(request, [](auto& wanted) {
-      wanted.follower_local_start =
-          std::min(wanted.follower_local_start, wanted.follower_log_start);
+      wanted.follower_local_start = kNoOffset;
+      wanted.switch_serial = -1;
     });
   });
 }
@@ -208,7 +210,7 @@ constexpr auto kClusterFaults = std::to_array<PlantedClusterFault>({
      Invariant::kReplicasDiffer, announce_bucket, run_one_older_member, Theme::kTiered},
     {"moved-offset-hidden", "a follower below the local start gets OFFSET_OUT_OF_RANGE",
      Invariant::kClusterStuck, hide_moved_offsets, nullptr, Theme::kTiered},
-    {"local-start-hidden", "a follower turns tiering off although its disk lacks records",
+    {"local-start-hidden", "a leader deletes objects that a follower still needs",
      Invariant::kAcknowledgedLost, hide_local_starts, nullptr, Theme::kTieringSwitched},
     {"divergence-ignored", "a leader ignores its followers' last epoch", Invariant::kReplicasDiffer,
      ignore_divergence},
