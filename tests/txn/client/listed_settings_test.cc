@@ -124,6 +124,35 @@ TEST_F(ListedSettings, KeepMoreRecordsIfTheLastListIsUnknown) {
   EXPECT_EQ(warnings_.size(), 2U);
 }
 
+TEST_F(ListedSettings, ReplaceALibraryDefaultThatNobodyNamed) {
+  create_unlisted({{"segment.bytes", "10000000"}});
+
+  ASSERT_OK(list({{"retention.ms", "5"}, {"retention.bytes", "6"}}));
+
+  EXPECT_EQ(stored().options.retention_ms, 5);
+  EXPECT_EQ(stored().options.retention_bytes, 6);
+  EXPECT_TRUE(warnings_.empty());
+}
+
+TEST_F(ListedSettings, KeepTheDefaultRetentionThatAnOperatorHasReturnedTo) {
+  ASSERT_OK(list({{"retention.ms", "5"}}));
+  ASSERT_OK(log()->set_options({}));
+
+  ASSERT_OK(list({{"retention.ms", "5"}}));
+
+  EXPECT_EQ(log()->options().retention_ms, LogOptions().retention_ms);
+}
+
+TEST_F(ListedSettings, NameTheCommandThatAppliesThem) {
+  create_unlisted({{"retention.ms", "-1"}});
+
+  ASSERT_OK(list({{"retention.ms", "5"}}));
+
+  ASSERT_EQ(warnings_.size(), 1U);
+  EXPECT_NE(warnings_[0].find("`oncelog produce /data/t-0 --config retention.ms=5 </dev/null`"),
+            std::string::npos);
+}
+
 TEST_F(ListedSettings, AreRememberedAcrossABrokersChange) {
   ASSERT_OK(list({{"retention.ms", "5"}}));
   ASSERT_OK(backend_.store->find_log({"t", 0}).value()->close());

@@ -38,22 +38,35 @@ void keep_more_records(const CleanupSetting& setting, const LogSettings& stored,
   const std::string stored_value = stored_config(stored.options).at(name);
   const std::string& value = listing.listed.at(name);
   if (stored_value == value) return;
+  const bool is_named = stored.origin.named.contains(name);
+  const bool is_library_default = !is_named && stored.origin.defaults == SettingsDefaults::kLibrary;
+  // A default that has replaced a listed value was someone's choice, by `Log::set_options`.
+  const bool is_chosen = was_listed || is_named;
+  if (is_library_default && !is_chosen) return;
   // Each of "delete" and "compact" keeps records that the other removes. A default then yields.
-  const bool is_chosen = was_listed || stored.origin.named.contains(name);
   if (setting_keeps_more(setting, stored.options, listed) &&
       (is_chosen || !setting_keeps_more(setting, listed, stored.options))) {
     listing.config.erase(name);
-    listing.warnings.push_back("the listed " + name + '=' + value +
-                               " does not replace the stored " + stored_value +
-                               ", which keeps more records; to apply it, use Log::configure or "
-                               "`oncelog produce --config`");
+    // Unless it is named, an application would replace this retention with an unlimited one.
+    if (is_library_default && name == "retention.ms") listing.config[name] = stored_value;
+    listing.warnings.push_back({"the listed " + name + '=' + value +
+                                    " does not replace the stored " + stored_value +
+                                    ", which keeps more records",
+                                name + '=' + value});
   } else if (is_chosen) {
-    listing.warnings.push_back("the listed " + name + '=' + value + " replaces the stored " +
-                               stored_value + ", which keeps fewer records");
+    listing.warnings.push_back({"the listed " + name + '=' + value + " replaces the stored " +
+                                stored_value + ", which keeps fewer records"});
   }
 }
 
 }  // namespace
+
+std::string ListingWarning::with_remedy(const std::string& directory) const {
+  if (unapplied.empty()) return text;
+  return text + "; to apply it, use Log::configure, or stop the program and run `oncelog produce " +
+         directory + " --config " + unapplied +
+         " </dev/null`, and the same for each other partition";
+}
 
 ListedValues first_listing() {
   ListedValues listed;

@@ -38,10 +38,18 @@ class ListedTopic {
   std::set<std::string> warnings_ ONCELOG_GUARDED_BY(mutex_);
 };
 
+struct ListingWarning {
+  std::string text;
+  std::string unapplied = {};  ///< "name=value", if the listed value does not take effect
+
+  /// Adds the command that applies the value to the partition in `directory`.
+  std::string with_remedy(const std::string& directory) const;
+};
+
 struct Listing {
   std::map<std::string, std::string> config;  ///< the settings to change
   ListedValues listed;                        ///< to store with them
-  std::vector<std::string> warnings;
+  std::vector<ListingWarning> warnings;
   /// `config` has retention.ms=-1 only to store the value that `named_cleanup_only` puts in force.
   bool pins_retention = false;
 };
