@@ -542,7 +542,9 @@ Status ProducerCore::try_end(bool commit, const std::shared_ptr<UnsyncedCommit>&
                       unsynced);
   };
   const Result<TransactionEnd> result = wait_for<TransactionEnd>(store().shard(), start);
-  if (commit && (result.ok() || !is_refusal(result.error()))) is_commit_in_doubt_ = true;
+  const bool is_refused =
+      !result.ok() && (is_refusal(result.error()) || (unsynced && unsynced->needs_sync));
+  if (commit && !is_refused) is_commit_in_doubt_ = true;
   ONCELOG_TRY_ASSIGN(const TransactionEnd ended, result);
   if (!ended.complete) {
     return make_error(ErrorCode::kConcurrentTransactions,

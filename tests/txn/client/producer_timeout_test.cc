@@ -5,6 +5,7 @@
 
 #include "oncelog/producer.h"
 
+#include "tests/txn/client/backend_fixture.h"
 #include "tests/txn/client/clients_support.h"
 
 namespace oncelog::testing {
@@ -55,6 +56,27 @@ TEST_P(TimedOutProducer, CannotContinueOnceItHasASuccessor) {
 
 INSTANTIATE_TEST_SUITE_P(Epochs, TimedOutProducer,
                          ::testing::Values(ProducerEpoch{1}, ProducerEpoch{32'766}));
+
+using RefusedCommit = BackendFixture;
+
+TEST_F(RefusedCommit, DoesNotLeaveAFencedProducerInDoubt) {
+  ASSERT_OK(backend_.close());
+  StoreOptions options = options_on(machine_);
+  options.commit = CommitStrategy::kSharedJournal;
+  backend_ = Backend::open(options, {{"in"}}).value();
+  producer_ = open_producer();
+  ASSERT_OK(producer_->begin());
+  ASSERT_OK(producer_->send_offsets("g", {{{"in", 0}, 1}}));
+  const auto successor = open_producer();
+  ASSERT_FALSE(producer_->commit().ok());
+
+  const Status sent = producer_->send_offsets("g", {{{"in", 0}, 2}});
+
+  ASSERT_FALSE(sent.ok());
+  EXPECT_TRUE(sent.error().code == ErrorCode::kProducerFenced ||
+              sent.error().code == ErrorCode::kInvalidProducerEpoch)
+      << to_string(sent.error());
+}
 
 }  // namespace
 }  // namespace oncelog::testing
