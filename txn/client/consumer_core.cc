@@ -155,6 +155,7 @@ Status ConsumerCore::read() {
   discard_prefetched();
   ONCELOG_TRY(add_new_partitions());
   begin_reading(true);
+  store_lowered_start();  // if the seek could not
   Status collected = collector_.collect();
   has_prefetched_ = !collector_.records().empty();
   if (!has_prefetched_) {
@@ -176,6 +177,17 @@ void ConsumerCore::on_moved(std::size_t index) {
   active_->activate(index);
   partitions_[index]->publish();
   if (progress_ != nullptr) progress_->set_start(index, partitions_[index]->published().next);
+}
+
+void ConsumerCore::on_sought(std::size_t index) {
+  partitions_[index]->publish();
+  if (progress_ != nullptr) progress_->on_seek(index, partitions_[index]->published().next);
+  on_moved(index);
+  store_lowered_start();
+}
+
+void ConsumerCore::store_lowered_start() {
+  if (progress_ != nullptr && progress_->has_unstored_start()) store_unrequested(false);
 }
 
 void ConsumerCore::begin_reading(bool may_block) {

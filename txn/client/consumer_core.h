@@ -48,8 +48,7 @@ class ConsumerCore {
     ONCELOG_TRY(check_not_joined());
     discard_records();
     partitions_[index]->seek(where);
-    if (progress_ != nullptr) progress_->on_seek(index);
-    on_moved(index);
+    on_sought(index);
     return {};
   }
   Status rewind();
@@ -72,6 +71,8 @@ class ConsumerCore {
   Status collect();
   void publish_visited();
   void on_moved(std::size_t index);
+  void on_sought(std::size_t index);
+  void store_lowered_start();
   void begin_reading(bool may_block);
   void store_unrequested(bool with_advances, bool may_block = true);
   Status move_to_committed();

@@ -8,6 +8,14 @@
 #include "txn/records/fingerprint.h"
 
 namespace oncelog {
+namespace {
+
+void move_offset(GroupOffset& stored, const GroupOffset& position) {
+  stored.offset = position.offset;
+  stored.fingerprint = position.fingerprint;
+}
+
+}  // namespace
 
 GroupProgress::GroupProgress(std::shared_ptr<OffsetStore> offsets, std::string group, Clock& clock)
     : offsets_(std::move(offsets)),
@@ -42,6 +50,7 @@ bool GroupProgress::Partition::is_committed() const {
 /// Whether the consumer has read from the stored offset to its position, and found no record.
 bool GroupProgress::Partition::can_advance() const {
   if (!stored || has(OffsetKind::kProvisional) || base() >= position.next.offset) return false;
+  if (unstored_start) return false;
   // An operator has moved the offset, because the job has had no record to commit.
   if (movers.contains(CommitWatchers::kUnknownWriter) && position.returned_end == kNoOffset)
     return false;
@@ -52,8 +61,23 @@ bool GroupProgress::Partition::can_advance() const {
 bool GroupProgress::Partition::is_incomplete(bool is_reading) const {
   if (!stored) return needs_start;
   if (!is_reading || stored->offset < 0) return false;
-  return needs_start || stored->fingerprint.empty() ||
+  return needs_start || unstored_start || stored->fingerprint.empty() ||
          stored->origin.partition_count < partition_count;
+}
+
+/// The offset that the consumer stores by itself. It keeps the application's fields, such as the
+/// metadata.
+StoredOffset GroupProgress::Partition::unrequested(bool is_reading) const {
+  StoredOffset next{unstored_start.value_or(start),
+                    {is_reading ? OffsetKind::kStart : OffsetKind::kProvisional}};
+  if (stored && !needs_start) {
+    next = *stored;
+    if (unstored_start) move_offset(next, *unstored_start);
+    if (next.fingerprint.empty()) next.fingerprint = encode_fingerprint({});
+    next.commit_ms = next.expire_ms = kNoTimestamp;
+  }
+  next.origin.partition_count = std::max(next.origin.partition_count, partition_count);
+  return next;
 }
 
 Result<GroupProgress::Offsets> GroupProgress::load() const {
@@ -156,7 +180,13 @@ void GroupProgress::classify(std::size_t index) {
       indexes.erase(index);
     }
   };
-  const Partition& partition = partitions_[index];
+  Partition& partition = partitions_[index];
+  if (partition.unstored_start) {
+    const bool is_lower =
+        partition.has(OffsetKind::kStart) && partition.unstored_start->offset < partition.base();
+    if (!partition.needs_start && !is_lower) partition.unstored_start.reset();
+    include_if(unstored_starts_, partition.unstored_start.has_value());
+  }
   const bool is_known = partition.writing == 0 && !notices_.contains(index);
   include_if(changed_, !is_known || !partition.is_committed());
   include_if(moved_, !partition.movers.empty());
@@ -168,7 +198,7 @@ void GroupProgress::classify(std::size_t index) {
 void GroupProgress::set_start(std::size_t partition, GroupOffset start) {
   const MutexLock lock(mutex_);
   Partition& known = partitions_[partition];
-  if (known.first == kNoOffset) known.first = start.offset;
+  if (known.first.offset == kNoOffset) known.first = start;
   known.position = {start};
   known.exported_max = kNoOffset;
   known.start = std::move(start);
@@ -181,11 +211,31 @@ void GroupProgress::set_position(std::size_t partition, Position position) {
   classify(partition);
 }
 
-void GroupProgress::on_seek(std::size_t partition) {
+/// Before reading begins, a seek chooses the start. Afterwards it can only lower it. A job may look
+/// at its newest record and seek back, and its next run must not begin at that record. A higher
+/// start would let a crash skip records that were polled and not committed. A start below the
+/// position at the open would turn a look at old records into input for the next run.
+void GroupProgress::on_seek(std::size_t partition, const GroupOffset& target) {
   const MutexLock lock(mutex_);
   take_notices();  // earlier commits are judged by the position that they followed
-  partitions_[partition].is_sought = true;
+  Partition& known = partitions_[partition];
+  known.is_sought = true;
+  if (is_reading_ && (known.needs_start || known.has(OffsetKind::kStart))) {
+    GroupOffset start = known.unrequested(true);
+    const GroupOffset& lowest = target.offset < known.first.offset ? known.first : target;
+    if (lowest.offset < start.offset) {
+      move_offset(start, lowest);
+      // The write of the higher start may still be queued. The next write follows it.
+      if (!known.is_writing_commit) known.writing = 0;
+    }
+    known.unstored_start = std::move(start);
+  }
   classify(partition);
+}
+
+bool GroupProgress::has_unstored_start() {
+  const MutexLock lock(mutex_);
+  return !unstored_starts_.empty();
 }
 
 void GroupProgress::on_exported(std::size_t partition, Offset offset) {
@@ -283,19 +333,11 @@ GroupProgress::Write GroupProgress::select_unrequested(bool with_advances) const
   Write write;
   for (const std::size_t index : indexes) {
     const Partition& partition = partitions_[index];
-    StoredOffset next{partition.start, {OffsetKind::kProvisional}};
-    if (partition.stored && !partition.needs_start) {
-      next = *partition.stored;
-      if (next.fingerprint.empty()) next.fingerprint = encode_fingerprint({});
-      next.commit_ms = next.expire_ms = kNoTimestamp;
-    } else if (is_reading_) {
-      next.origin.kind = OffsetKind::kStart;
-    }
-    const bool is_advance = advances && idle_advances_.contains(index);
+    StoredOffset next = partition.unrequested(is_reading_);
+    if (advances && idle_advances_.contains(index)) move_offset(next, partition.position.next);
     write.partitions.push_back(index);
-    write.offsets.push_back(is_advance ? partition.position.next : next);
-    write.origins.push_back(
-        {next.origin.kind, std::max(next.origin.partition_count, partition.partition_count)});
+    write.origins.push_back(next.origin);
+    write.offsets.push_back(std::move(next));
   }
   return write;
 }
@@ -307,6 +349,7 @@ GroupProgress::Write GroupProgress::begin(Write write) {
   write.number = ++last_number_;
   for (const std::size_t index : write.partitions) {
     partitions_[index].writing = write.number;
+    partitions_[index].is_writing_commit = write.origins.empty();
     classify(index);
   }
   return write;

@@ -70,7 +70,9 @@ class GroupProgress {
   void set_start(std::size_t partition, GroupOffset start) ONCELOG_EXCLUDES(mutex_);
   void set_position(std::size_t partition, Position position) ONCELOG_EXCLUDES(mutex_);
   /// The application chooses the partition's start. Call `set_start` next.
-  void on_seek(std::size_t partition) ONCELOG_EXCLUDES(mutex_);
+  void on_seek(std::size_t partition, const GroupOffset& target) ONCELOG_EXCLUDES(mutex_);
+  /// Whether a seek has lowered a start, and no write of `claim_unrequested` has stored that yet.
+  bool has_unstored_start() ONCELOG_EXCLUDES(mutex_);
   /// The application got this position, and may pass it to `OffsetStore::commit`.
   void on_exported(std::size_t partition, Offset offset) ONCELOG_EXCLUDES(mutex_);
 
@@ -91,24 +93,27 @@ class GroupProgress {
   struct Partition {
     Position position;
     GroupOffset start;                   // where the consumer last sought or resumed
-    Offset first = kNoOffset;            // the position when it was added
+    GroupOffset first;                   // the position when it was added
     bool is_sought = false;              // `start` is from a `seek` that no commit has followed
     bool needs_start = false;            // until an offset is stored that is not provisional
     std::int32_t partition_count = 0;    // of its topic, in a subscription
     std::optional<StoredOffset> stored;  // as this consumer last loaded or wrote it
     bool must_write = false;             // `stored` is old, or may be lost or replaced
     std::uint64_t writing = 0;           // the number of its last write, until that has finished
+    bool is_writing_commit = false;      // the application has requested that write
     std::uint64_t reviewed = 0;          // the number of the last notice that `stored` reflects
     Writers movers;  // those who may have moved `stored` since the consumer resumed or committed
     Offset exported_max = kNoOffset;
+    std::optional<GroupOffset> unstored_start;  // see `on_seek`
 
     /// Where the group would continue, as far as this consumer knows.
-    Offset base() const { return stored ? stored->offset : first; }
+    Offset base() const { return stored ? stored->offset : first.offset; }
     bool has(OffsetKind kind) const { return stored && stored->origin.kind == kind; }
     bool continues(const StoredOffset& offset) const;
     bool is_committed() const;
     bool can_advance() const;
     bool is_incomplete(bool is_reading) const;
+    StoredOffset unrequested(bool is_reading) const;
   };
   /// Another may have written the partition's offset.
   struct Notice {
@@ -149,6 +154,7 @@ class GroupProgress {
   Indexes changed_ ONCELOG_GUARDED_BY(mutex_);
   Indexes moved_ ONCELOG_GUARDED_BY(mutex_);
   Indexes incomplete_ ONCELOG_GUARDED_BY(mutex_);
+  Indexes unstored_starts_ ONCELOG_GUARDED_BY(mutex_);
   Indexes idle_advances_ ONCELOG_GUARDED_BY(mutex_);
   Indexes with_uncommitted_records_ ONCELOG_GUARDED_BY(mutex_);
 };

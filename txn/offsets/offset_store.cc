@@ -237,8 +237,11 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare(const std::string& gr
                                                            std::span<const OffsetOrigin> origins) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<OffsetLog> log, log_of(group));
   if (offsets.empty()) return make_error(ErrorCode::kInvalidArgument, "no offset to commit");
-  for (const GroupOffset& offset : offsets)
-    ONCELOG_TRY(check_offset(offset, how));
+  // A consumer's own write copies stored metadata, which may exceed a limit that was lowered since.
+  if (origins.empty()) {
+    for (const GroupOffset& offset : offsets)
+      ONCELOG_TRY(check_offset(offset, how));
+  }
   const bool transactional = how.producer.id != kNoProducerId;
   RecordBatchBuilder batch({.producer = how.producer,
                             .base_sequence = transactional ? 0 : kNoSequence,

@@ -21,6 +21,7 @@ oncelog_add_tests(oncelog_clients_tests unit
   producer_test.cc
   resent_offsets_test.cc
   producer_timeout_test.cc
+  stored_start_test.cc
   topics_test.cc
   transaction_input_test.cc)
 target_link_libraries(oncelog_clients_tests PRIVATE oncelog_test_support)

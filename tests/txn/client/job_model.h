@@ -65,6 +65,13 @@ struct Cursor {
   std::int64_t returned_end = -1;
   bool is_sought = false;
   bool is_stale = false;  // another worker has committed since, or tried to
+  std::int64_t opened = offset;
+
+  /// Starts again at `position`.
+  void move_to(std::int64_t position) {
+    offset = start = position;
+    returned_end = -1;
+  }
 };
 using Cursors = std::vector<Cursor>;
 
@@ -85,7 +92,8 @@ struct Model {
     partitions.resize(std::max(count, partitions.size()), {most.value_or(Retention())});
     for (Partition& partition : partitions) {
       Retention& retention = partition.retention;
-      if (listed && (listed != last_listed || !retention.keeps_more_than(*listed)))
+      if (listed &&
+          (listed != last_listed || !retention.is_named || !retention.keeps_more_than(*listed)))
         retention = {*listed, true};
       if (as_application && !retention.is_named) retention = {-1, true};
     }
@@ -176,11 +184,20 @@ struct Model {
     const bool seek_outranks = cursor.is_sought && stored && stored->kind != Stored::kCommit &&
                                (stored->kind != Stored::kStartOrCommit || is_at_seek);
     if (stored && !seek_outranks) {
-      cursor = {stored->offset, "the stored offset"};
+      cursor = {.offset = stored->offset, .reason = "the stored offset", .opened = cursor.opened};
       return;
     }
-    cursor = {cursor.start, cursor.reason,   cursor.start, stored ? stored->offset : cursor.base,
-              -1,           cursor.is_sought};
+    cursor.move_to(cursor.start);
+    cursor.is_stale = false;
+    if (stored) cursor.base = stored->offset;
+  }
+  /// A seek after the first poll. `shown` is used where the manual allows both outcomes.
+  static void lower_start(Partition& partition, Cursor& cursor, std::int64_t shown) {
+    std::optional<Stored>& stored = partition.stored;
+    const std::int64_t lowest = std::max(cursor.start, cursor.opened);
+    if (!stored || stored->kind == Stored::kCommit || lowest >= stored->offset) return;
+    if (stored->kind == Stored::kStartOrCommit && shown >= stored->offset) return;
+    cursor.base = stored->offset = lowest;
   }
 };
 

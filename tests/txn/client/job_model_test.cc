@@ -76,6 +76,7 @@ class Sequence {
     std::unique_ptr<Consumer> consumer = nullptr;
     Cursors cursors = {};
     std::vector<std::pair<std::size_t, std::size_t>> held = {};  // partition and input
+    bool is_reading = false;
   };
 
   std::size_t below(std::size_t end) { return random_() % end; }
@@ -317,9 +318,16 @@ class Sequence {
   Status seek(Worker& worker, std::size_t index, Offset offset) {
     note(worker.id, "seeks", index, offset);
     Cursor& cursor = worker.cursors.at(index);
-    cursor = {offset, "its seek", offset, cursor.base, -1, true, cursor.is_stale};
+    cursor.move_to(offset);
+    cursor.reason = "its seek";
+    cursor.is_sought = true;
     model_.partitions[index].allow_repeats(offset);
-    return worker.consumer->seek(input(index), offset);
+    ONCELOG_TRY(worker.consumer->seek(input(index), offset));
+    ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> shown, backend_.offsets->offsets("g"));
+    const auto stored = std::ranges::find(shown, input(index), &GroupOffset::partition);
+    if (worker.is_reading && stored != shown.end())
+      Model::lower_start(model_.partitions[index], cursor, stored->offset);
+    return {};
   }
   Status rewind(Worker& worker) {
     note(worker.id, "rewinds");
@@ -338,6 +346,7 @@ class Sequence {
   /// Returns whether the worker has read everything. It continues after a loss as the error says.
   Result<bool> poll(Worker& worker) {
     note(worker.id, "polls");
+    worker.is_reading = true;
     model_.begin_poll(worker.cursors);
     const Result<std::span<const ConsumedRecord>> records = worker.consumer->poll();
     if (!records.ok()) {

@@ -130,6 +130,21 @@ constexpr std::array kClientCalls{
               ASSERT_OK(consumer->seek({"t", 0}, w.end() / 2));
               EXPECT_FALSE(consumer->poll().value().empty());
             }},
+    CostRow{"SeekThatLowersAStart",
+            {1, 1, 1, 1},
+            {1, 1, 1, 1},
+            {1, 1, 1, 1},
+            [](CostWorld& w) {
+              const Backend backend = w.open_backend();
+              const auto consumer =
+                  Consumer::open(backend, {{"t", 0}}, {.group = "g", .fail_on_data_loss = true})
+                      .value();
+              ASSERT_OK(consumer->seek({"t", 0}, w.end() / 2));
+              ASSERT_OK(consumer->poll());
+              w.restart_count();
+              ASSERT_OK(consumer->seek({"t", 0}, 0));
+              EXPECT_EQ(backend.offsets->offsets("g").value().at(0).offset, 0);
+            }},
     CostRow{"OpenReadOnly",
             {100, 100, 100, 150},
             {0, 0, 0, 0},
