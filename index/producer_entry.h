@@ -20,6 +20,10 @@ struct ProducerBatch {
   TimestampMs timestamp = kNoTimestamp;
   Offset first_offset() const { return last_offset - offset_delta; }
   Sequence first_sequence() const;  ///< -1 when the batch has none
+  /// Whether the sequence steps back from `earlier`, a batch of the same epoch. A log accepts that
+  /// from a client only after the producer has expired. A gap, as compaction leaves it, and the
+  /// wrap at 2^31 are steps forward.
+  bool restarts_after(const ProducerBatch& earlier) const;
   friend bool operator==(const ProducerBatch&, const ProducerBatch&) = default;
 };
 
@@ -32,12 +36,15 @@ struct ProducerEntry {
   std::array<ProducerBatch, kProducerBatchesMax> batches{};  ///< oldest first, batch_count valid
   /// The log's clock at the last append. -1 if it is unknown, or while a transaction is open.
   TimestampMs last_append_ms = kNoTimestamp;
+  /// In a sidecar: it was saved so soon after that append that the producer may still retry it.
+  bool may_retry = false;
 
   bool has_open_txn() const { return txn_first_offset != kNoOffset; }
   std::span<const ProducerBatch> cached() const { return std::span(batches).first(batch_count); }
   Sequence last_sequence() const;        ///< -1 without batches
   void add(const ProducerBatch& batch);  ///< evicts the oldest batch if the cache is full
-  /// Ignores slots beyond `batch_count`, and `last_append_ms`, which may be an estimate.
+  /// Ignores slots beyond `batch_count`, `may_retry`, and `last_append_ms`, which may be an
+  /// estimate.
   friend bool operator==(const ProducerEntry& a, const ProducerEntry& b);
 };
 

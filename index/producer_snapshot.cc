@@ -100,6 +100,12 @@ ProducerList list_producers(const ProducerCopy& producers) {
   return out;
 }
 
+std::optional<ProducerEntry> find_producer(const ProducerList& producers, ProducerId id) {
+  const auto found = std::ranges::lower_bound(producers, id, {}, &ProducerList::value_type::first);
+  if (found == producers.end() || found->first != id) return std::nullopt;
+  return found->second;
+}
+
 Status check_producers(const ProducerList& producers, Offset end) {
   std::vector<ProducerId> ids;
   std::vector<Offset> txns;

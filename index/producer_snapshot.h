@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <limits>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -26,6 +27,8 @@ using ProducerList = std::vector<std::pair<ProducerId, ProducerEntry>>;
 /// A copy of the producer table, sorted by id, with all cached batches.
 ProducerList list_producers(const ProducerState& state);
 ProducerList list_producers(const ProducerCopy& producers);
+/// REQUIRES: the list is sorted by id.
+std::optional<ProducerEntry> find_producer(const ProducerList& producers, ProducerId id);
 
 /// Returns kDamaged if the entries are invalid for a state that covers the offsets below `end`: a
 /// batch or open transaction at or above `end`, a negative number, or a duplicate producer id or

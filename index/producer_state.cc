@@ -17,6 +17,24 @@ VerificationGuard next_guard() {
   return last.fetch_add(1, std::memory_order_relaxed) + 1;
 }
 
+/// Whether `rebuilt` describes a use of the id that had expired before `known` began. The offsets
+/// of each transaction also start at sequence 0, so with markers the timestamps must show the
+/// expiry.
+bool is_earlier_use(const ProducerEntry& rebuilt, const ProducerEntry& known,
+                    const ProducerStateOptions& options) {
+  if (known.epoch != rebuilt.epoch || rebuilt.batch_count == 0) return false;
+  if (rebuilt.coordinator_epoch != kNoCoordinatorEpoch &&
+      !ExpiryRule(std::max({known.last_timestamp, known.last_append_ms, TimestampMs{0}}), options)
+           .is_old(rebuilt.last_timestamp))
+    return false;
+  const ProducerBatch* previous = &rebuilt.cached().back();
+  for (const ProducerBatch& batch : known.cached()) {
+    if (batch.last_offset <= previous->last_offset) continue;
+    if (batch.restarts_after(*std::exchange(previous, &batch))) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 std::optional<ProducerEntry> ProducerState::find(ProducerId producer_id) const {
@@ -163,6 +181,22 @@ void ProducerState::complete_append_times(
     if (!producer.has_open_txn() && producer.last_append_ms() == kNoTimestamp)
       producer.set_activity(kNoOffset, estimate(producer));
   });
+}
+
+void ProducerState::inherit_expiry(const Lookup& find_known) {
+  std::vector<ProducerId> expired;
+  producers_.change_each([&](KnownProducer& producer) {
+    if (producer.has_open_txn()) return;
+    const std::optional<ProducerEntry> known = find_known(producer.id);
+    if (!known || is_earlier_use(producer.entry(), *known, options_)) {
+      expired.push_back(producer.id);
+    } else if (known->last_append_ms != kNoTimestamp) {
+      producer.set_activity(kNoOffset, known->last_append_ms);
+    }
+  });
+  for (const ProducerId id : expired)
+    producers_.erase(id);
+  recent_batches_.remove_unknown(producers_);
 }
 
 /// Examines one bucket of the table per append. A bucket is an unbiased sample, so eviction costs

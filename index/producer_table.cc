@@ -57,16 +57,26 @@ ProducerBatch KnownProducer::unpacked(const Batch& batch) {
   return {batch.last_sequence, batch.last_offset, batch.offset_delta, batch.timestamp};
 }
 
+bool ProducerBatch::restarts_after(const ProducerBatch& earlier) const {
+  constexpr Sequence kHalfOfAllSequences = 1 << 30;
+  return last_sequence >= 0 && earlier.last_sequence >= 0 &&
+         decrement_sequence(earlier.last_sequence, first_sequence()) < kHalfOfAllSequences;
+}
+
+/// A replay or a follower does not see that the leader expired a producer, so its cache can have
+/// batches from before and after the id started again. Only the later ones can be retried. The
+/// search stops there, and the cache is left as it is: a coordinator's batches all have sequence 0,
+/// and a replay cannot distinguish those from a client's.
 std::optional<ProducerBatch> KnownProducer::find_batch(Sequence first, Sequence last) const {
-  const auto matches = [&](const Batch& batch) {
-    return batch.last_sequence == last && unpacked(batch).first_sequence() == first;
-  };
   if (!has_batches()) return std::nullopt;
-  if (matches(newest_)) return unpacked(newest_);
-  for (std::size_t i = 0; i + 1 < batch_count_; ++i) {
-    if (matches(older(i))) return unpacked(older(i));
+  ProducerBatch batch = unpacked(newest_);
+  for (std::size_t left = batch_count_ - 1U;; --left) {
+    if (batch.last_sequence == last && batch.first_sequence() == first) return batch;
+    if (left == 0) return std::nullopt;
+    const ProducerBatch earlier = unpacked(older(left - 1));
+    if (batch.restarts_after(earlier)) return std::nullopt;
+    batch = earlier;
   }
-  return std::nullopt;
 }
 
 void KnownProducer::add(const ProducerBatch& batch) {

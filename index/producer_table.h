@@ -44,7 +44,7 @@ class alignas(64) KnownProducer {
   bool has_batches() const { return batch_count_ > 0; }
   Sequence last_sequence() const { return has_batches() ? newest_.last_sequence : kNoSequence; }
   Offset last_offset() const { return has_batches() ? newest_.last_offset : kNoOffset; }
-  /// The cached batch with exactly these sequences.
+  /// The cached batch with exactly these sequences, unless the producer has started again since.
   std::optional<ProducerBatch> find_batch(Sequence first, Sequence last) const;
   /// Visits the cached batches, oldest first.
   template <class Visit>

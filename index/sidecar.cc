@@ -323,6 +323,8 @@ bool matches_aborted(const SidecarSegment& segment, const TxnIndex& index) {
 
 Sidecar with_producers(Sidecar sidecar, const CapturedProducers& producers) {
   sidecar.producers = list_producers(*producers.table);
+  for (auto& [id, entry] : sidecar.producers)
+    entry.may_retry = entry.last_append_ms > producers.retries_from_ms;
   sidecar.recent_batches = producers.recent_batches;
   sidecar.active.last_stable_offset = producers.last_stable_offset;
   return sidecar;

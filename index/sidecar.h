@@ -85,6 +85,7 @@ struct CapturedProducers {
   std::shared_ptr<const ProducerCopy> table;
   RecentBatches recent_batches;
   Offset last_stable_offset = 0;
+  TimestampMs retries_from_ms = INT64_MAX;  ///< a later append sets `ProducerEntry::may_retry`
 };
 /// Sorts the producers, which can take too long for a shard.
 Sidecar with_producers(Sidecar sidecar, const CapturedProducers& producers);

@@ -72,7 +72,10 @@ void ProducerRecovery::adopt(const ProducerList& saved, Offset offset, std::stri
   replay_.adopt(saved, offset, file == kSidecarFile);
   saved_file_ = std::move(file);
   saved_offset_ = next_offset_ = offset;
-  marked_.clear();
+  may_retry_.clear();
+  for (const auto& [id, entry] : saved) {
+    if (entry.may_retry) may_retry_.insert(id);
+  }
   lacks_batches_ = false;
 }
 
@@ -80,7 +83,7 @@ void ProducerRecovery::add(const ScannedBatch& batch, std::vector<AbortedTxn>& a
   const BatchHeader& header = batch.header;
   lacks_batches_ = lacks_batches_ || header.base_offset > next_offset_;
   next_offset_ = header.next_offset();
-  if (header.is_control()) marked_.insert(header.producer_id);
+  if (header.is_control()) may_retry_.insert(header.producer_id);
   replay_.add(batch, aborted, segment_ms_);
   if (plan_.options.hashes_batches) add_recent_batch(batch);
 }
@@ -177,14 +180,15 @@ void ProducerRecovery::estimate_append_times() {
   });
 }
 
-/// A producer whose batch the last saved state lacks may have missed its acknowledgement in the
-/// crash. Its retry must be a duplicate, however long the log was down. A tool's open gives it no
-/// chance to retry, and the next open will not replay its batch, so there it counts as active now.
+/// A producer whose batch the last saved state lacks, or has only just covered, may have missed its
+/// acknowledgement in the crash. Its retry must be a duplicate, however long the log was down. A
+/// tool's open gives it no chance to retry, and the next open will not replay its batch, so there
+/// it counts as active now.
 void ProducerRecovery::expire_unless_replayed() {
   const TimestampMs now_ms = plan_.options.now_ms;
   if (now_ms <= 0) return;
   const auto is_replayed = [this](const KnownProducer& producer) {
-    return producer.last_offset() >= saved_offset_ || marked_.contains(producer.id);
+    return producer.last_offset() >= saved_offset_ || may_retry_.contains(producer.id);
   };
   if (plan_.options.expires_producers) {
     plan_.producers.expire(now_ms, std::nullopt, is_replayed);

@@ -72,8 +72,8 @@ class ProducerRecovery {
   // The state that was adopted last, and what the replay has found since.
   std::string saved_file_;
   Offset saved_offset_ = 0;
-  std::unordered_set<ProducerId> marked_;  // the producers of markers
-  bool lacks_batches_ = false;             // the offsets had a gap
+  std::unordered_set<ProducerId> may_retry_;  // by the sidecar, or because of a marker
+  bool lacks_batches_ = false;                // the offsets had a gap
   Offset next_offset_ = kNoOffset;
   TimestampMs segment_ms_ = kNoTimestamp;        // see `written_ms`
   Offset segment_base_ = 0;                      // of the segment being scanned

@@ -59,21 +59,6 @@ bool has_all_producers(ProducerList snapshot, Offset offset, const ProducerList&
   });
 }
 
-/// REQUIRES: the list is sorted by id.
-const ProducerEntry* find_listed(const ProducerList& producers, ProducerId id) {
-  const auto found = std::ranges::lower_bound(producers, id, {}, &ProducerList::value_type::first);
-  return found != producers.end() && found->first == id ? &found->second : nullptr;
-}
-
-/// Neither snapshots nor batches have the time of an append. A producer that the log no longer knew
-/// had expired, and the replay must not renew it.
-void restore_append_times(const ProducerList& current, ProducerState& replayed) {
-  replayed.complete_append_times([&current](const KnownProducer& producer) {
-    const ProducerEntry* const known = find_listed(current, producer.id);
-    return known == nullptr ? TimestampMs{0} : known->last_append_ms;
-  });
-}
-
 /// Restores the cached batches that are older than the snapshot, which holds one per producer.
 void restore_duplicate_windows(const ProducerList& current, ProducerState& replayed) {
   for (const auto& [id, before] : current) {
@@ -381,8 +366,8 @@ Status Rewinder::settle_compacted_transactions() {
     if (txn.first_offset >= segments_.back().base_offset &&
         segments_.back().base_offset == source_.state.active.segment.base_offset)
       continue;  // the cleaner has not seen it
-    const ProducerEntry* const known = find_listed(current, txn.producer_id);
-    Offset first = known == nullptr ? kNoOffset : known->txn_first_offset;
+    const std::optional<ProducerEntry> known = find_producer(current, txn.producer_id);
+    Offset first = known ? known->txn_first_offset : kNoOffset;
     if (first == kNoOffset || first >= build_->next_offset()) {
       ONCELOG_TRY_ASSIGN(first, first_surviving_offset(txn));
     }
@@ -430,7 +415,8 @@ Result<RewoundLog> Rewinder::finish() {
   ProducerState producers = replay_->take_state();
   restore_duplicate_windows(source_.state.producers, producers);
   restore_deleted_producers(source_.state.producers, segments_.front().base_offset, end, producers);
-  restore_append_times(source_.state.producers, producers);
+  producers.inherit_expiry(
+      [this](ProducerId id) { return find_producer(source_.state.producers, id); });
 
   Sidecar& state = out.state;
   state.log_start = source_.state.log_start;

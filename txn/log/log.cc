@@ -346,7 +346,8 @@ void Log::start_verification(ProducerId producer_id, ProducerEpoch epoch, Sequen
 }
 
 Result<std::size_t> Log::expire_producers() {
-  return run_and_wait<std::size_t>(core_->route(), [&] { return core_->expire_producers(); });
+  return wait_for<std::size_t>(core_->route(),
+                               [&](const auto& done) { core_->expire_producers(done); });
 }
 
 Result<Offset> Log::checkpoint_to(const std::string& data_dir) {

@@ -293,14 +293,29 @@ void LogCore::require_verification() {
   tail_.producers().set_options(producer_options_of(metadata_.options()));
 }
 
-Result<std::size_t> LogCore::expire_producers() {
-  ONCELOG_TRY(lifecycle_.check_open());
-  return tail_.producers().expire(env_.clock->wall_ms());
+std::size_t LogCore::expire(std::optional<std::size_t> bucket) {
+  const std::size_t count = tail_.producers().expire(env_.clock->wall_ms(), bucket);
+  if (count > 0) {
+    checkpoint_scheduler_.on_producers_expired();
+    timer_.wake();
+  }
+  return count;
+}
+
+/// The producers have expired even if the save fails, as on a full disk. It is reported as an event
+/// and retried.
+Task<Result<std::size_t>> LogCore::expire_and_save() {
+  ONCELOG_CO_TRY(lifecycle_.check_open());
+  const std::size_t count = expire(std::nullopt);
+  if (!checkpoint_scheduler_.has_unsaved_expiry() || !check_writable_now().ok()) co_return count;
+  std::ignore =
+      co_await completion([&](const Done& done) { checkpoint_scheduler_.save_for_expiry(done); });
+  co_return count;
 }
 
 void LogCore::expire_producers_from(std::size_t bucket) {
   if (!lifecycle_.check_open().ok()) return;
-  tail_.producers().expire(env_.clock->wall_ms(), bucket);
+  expire(bucket);
   if (bucket + 1 < tail_.producers().producers().bucket_count())
     route().post([self = shared_from_this(), bucket] { self->expire_producers_from(bucket + 1); });
 }

@@ -393,6 +393,8 @@ Task<Status> LogReloader::install(Result<LoadedLog> loaded, Offset log_end) {
   if (unfinished_truncation_) {
     const SidecarSegment& last = loaded->segments.back().summary;
     damage_.on_truncation(unfinished_truncation_->restarts() ? 0 : last.base_offset, last.size);
+  } else {
+    loaded->producers.inherit_expiry([this](ProducerId id) { return tail_.producers().find(id); });
   }
   const Status installed = install_(std::move(loaded).value());
   if (std::exchange(is_recovering_, false)) ++recoveries_;

@@ -106,6 +106,7 @@ Result<SourceLog> OpenLogSource::describe_below(Offset end) const {
   log.recovery_point = log.durable_end;
   if (log_.embedder_sets_high_watermark()) log.high_watermark = offsets.high_watermark;
   log.epochs = log_.epochs();
+  log.producers = std::make_shared<const ProducerCopy>(log_.producers().producers());
   log.options = recover_options_of(log_.options());
   return log;
 }

@@ -100,7 +100,7 @@ Result<PartitionCopy> copy_one_partition(Io& io, const std::string& path, Destin
   ONCELOG_TRY_ASSIGN(const PartitionDirectory partition, find_partition(files, path));
   ONCELOG_TRY(require_partition_name(partition));
   ScheduledFiles scheduled(files, IoClass::kCopy);
-  DirectorySource source(scheduled, partition.path, options);
+  DirectorySource source(scheduled, io.clock(), partition.path, options);
   return back_up_log(io, source, *partition.name, destination);
 }
 

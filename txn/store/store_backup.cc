@@ -139,7 +139,7 @@ class StoreBackup {
   }
 
   Result<PartitionCopy> copy_closed_log(const Source& log, DataDirCopy& destination) {
-    DirectorySource source(closed_files_, log.listed.location.directory, {});
+    DirectorySource source(closed_files_, io_.clock(), log.listed.location.directory, {});
     Result<PartitionCopy> copy = back_up_log(io_, source, log.name, destination);
     if (is_as_listed(log)) return copy;
     return make_error(ErrorCode::kBusy, "the log was opened or deleted during the backup")

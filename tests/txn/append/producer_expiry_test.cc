@@ -1,4 +1,5 @@
 // The rule for producer expiry, at open and in a running log.
+#include <cerrno>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -8,6 +9,7 @@
 
 #include "oncelog/control_record.h"
 #include "oncelog/log.h"
+#include "oncelog/partition_copy.h"
 
 #include "index/sidecar_file.h"
 #include "tests/support/sim_machine.h"
@@ -43,10 +45,35 @@ class ProducerExpiry : public ::testing::TestWithParam<CommitStrategy> {
     builder.add({.timestamp_ms = timestamp, .value = "v"});
     return log_->append(std::move(builder).finish()).value().duplicate;
   }
+  Result<AppendResult> send(ProducerId id, Sequence sequence) {
+    RecordBatchBuilder builder({.producer = {id, 0}, .base_sequence = sequence});
+    builder.add({.timestamp_ms = now(), .value = "v"});
+    return log_->append(std::move(builder).finish());
+  }
+  /// Producer 1 expires, while producer 2 keeps the segment recent.
+  void expire_first_producer() {
+    ASSERT_OK(send(1, 0));
+    pass_hours(25);
+    ASSERT_OK(send(2, 0));
+    ASSERT_EQ(log_->expire_producers().value(), 1U);
+  }
+  /// The log is never idle for long enough to save its sidecar for that reason.
+  void stay_busy_for_minutes(std::int64_t minutes) {
+    for (const TimestampMs end = now() + minutes * 60'000; now() < end;) {
+      ASSERT_OK(send(9, busy_sequence_++));
+      machine_.io().clock().advance_ms(5000);
+      machine_.run_until_idle();
+    }
+  }
+  void open_backup() {
+    ASSERT_OK(machine_.start({"/backup"}));
+    log_ = machine_.store().open_log({"t", 0}).value();
+  }
   std::size_t producer_count() { return log_->state().value().producers.size(); }
 
   SimMachine machine_;
   std::shared_ptr<Log> log_;
+  Sequence busy_sequence_ = 0;
 };
 
 TEST_P(ProducerExpiry, AProgramThatRunsEveryTwoDaysCanReuseItsId) {
@@ -146,6 +173,112 @@ TEST_P(ProducerExpiry, ASidecarOfAnEarlierReleaseIsDatedByItsFiles) {
   EXPECT_TRUE(is_duplicate(1, kOld));
   restart_after_hours(1);
   EXPECT_EQ(producer_count(), 0U);
+}
+
+TEST_P(ProducerExpiry, APowerLossRevivesNoProducer) {
+  expire_first_producer();
+  machine_.lose_power();
+  start();
+  EXPECT_FALSE(is_duplicate(1, now()));
+}
+
+TEST_P(ProducerExpiry, TheSaveOfAnExpiryStillSparesARecentAppend) {
+  expire_first_producer();
+  machine_.kill();
+  pass_hours(48);
+  start();
+  EXPECT_TRUE(is_duplicate(2, now()));
+}
+
+TEST_P(ProducerExpiry, AnIdleLogStopsSparingThatAppend) {
+  machine_.options().background = true;
+  restart_after_hours(0);
+  expire_first_producer();
+  for (const TimestampMs end = now() + 15'000; now() < end;)
+    machine_.store().poll(100'000'000);
+  machine_.kill();
+  pass_hours(48);
+  start();
+  EXPECT_EQ(producer_count(), 0U);
+}
+
+TEST_P(ProducerExpiry, AKillOfABusyLogDoesNotRenewAnIdleProducer) {
+  machine_.options().background = true;
+  restart_after_hours(0);
+  ASSERT_OK(log_->configure({{"producer.id.expiration.ms", "600000"}}));
+  ASSERT_OK(send(1, 0));
+  stay_busy_for_minutes(9);
+  start();
+  ASSERT_OK(log_->configure({{"producer.id.expiration.ms", "600000"}}));
+  stay_busy_for_minutes(2);
+  EXPECT_EQ(log_->expire_producers().value(), 1U);
+}
+
+TEST_P(ProducerExpiry, AReloadRevivesNoProducerEvenIfTheSaveHasFailed) {
+  ASSERT_OK(machine_.faults().add({.file = "*sidecar*", .times = -1, .sys_errno = ENOSPC}));
+  expire_first_producer();
+  machine_.faults().clear();
+  ASSERT_OK(machine_.faults().add({.file = "*.log", .times = -1, .sys_errno = ENOSPC}));
+  RecordBatchBuilder large({.producer = {1, 0}, .base_sequence = 0});  // bypasses the journal
+  const std::string value(500'000, 'v');
+  large.add({.timestamp_ms = now(), .value = value});
+  ASSERT_FALSE(log_->append(std::move(large).finish()).ok());
+  machine_.faults().clear();
+  machine_.run_until_idle();
+  EXPECT_EQ(producer_count(), 1U);
+}
+
+TEST_P(ProducerExpiry, ATruncationOfItsNewBatchesRevivesNoProducer) {
+  expire_first_producer();
+  ASSERT_FALSE(is_duplicate(1, now()));
+  ASSERT_OK(log_->truncate(2));
+  EXPECT_FALSE(is_duplicate(1, now()));
+}
+
+TEST_P(ProducerExpiry, ABackupOfTheStoreNeitherRevivesNorRenewsAProducer) {
+  expire_first_producer();
+  pass_hours(20);
+  ASSERT_OK(machine_.store().back_up("/backup"));
+  open_backup();
+  EXPECT_EQ(producer_count(), 1U);
+  pass_hours(4);
+  EXPECT_EQ(log_->expire_producers().value(), 1U);
+}
+
+TEST_P(ProducerExpiry, ABackupOfTheLogRevivesNoProducer) {
+  expire_first_producer();
+  ASSERT_OK(log_->checkpoint_to("/backup"));
+  open_backup();
+  EXPECT_FALSE(is_duplicate(1, now()));
+  EXPECT_TRUE(is_duplicate(2, now()));
+}
+
+TEST_P(ProducerExpiry, ACopyOfACrashedDirectoryKeepsOnlyTheProducersThatMayRetry) {
+  expire_first_producer();
+  ASSERT_OK(machine_.start({"/other"}));
+  pass_hours(48);
+  ASSERT_OK(copy_partition_directory(machine_.io(), "/a/t-0", "/backup"));
+  open_backup();
+  EXPECT_FALSE(is_duplicate(1, now()));
+  EXPECT_TRUE(is_duplicate(2, now()));
+}
+
+TEST_P(ProducerExpiry, AReplayDoesNotMatchTheBatchesFromBeforeAnExpiry) {
+  for (const Sequence sequence : {0, 1, 2, 3})
+    ASSERT_OK(send(1, sequence));
+  restart_after_hours(48);
+  ASSERT_OK(send(1, 0));
+  ASSERT_OK(send(1, 1));
+  start();
+  EXPECT_ERROR(ErrorCode::kOutOfOrderSequence, send(1, 3));
+  EXPECT_EQ(send(1, 0).value().first_offset, 4);
+}
+
+TEST_P(ProducerExpiry, AWrappedSequenceIsNotANewStart) {
+  ASSERT_OK(send(1, INT32_MAX));
+  ASSERT_OK(send(1, 0));
+  start();
+  EXPECT_TRUE(send(1, INT32_MAX).value().duplicate);
 }
 
 INSTANTIATE_TEST_SUITE_P(Strategies, ProducerExpiry,

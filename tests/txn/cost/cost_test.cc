@@ -96,6 +96,18 @@ constexpr std::array kLogChanges{
               ASSERT_OK(w.log().append(small_batch()));
               ASSERT_OK(w.log().flush());
             }},
+    CostRow{"ExpireAProducer",
+            {0, 0, 0, 0},
+            {2, 2, 2, 2},
+            {1, 1, 1, 1},
+            [](CostWorld& w) {
+              RecordBatchBuilder batch({.producer = {99, 0}, .base_sequence = 0});
+              batch.add({.timestamp_ms = SimClock::kStartMs, .key = "k"});
+              ASSERT_OK(w.log().append(std::move(batch).finish()));
+              w.machine().io().clock().advance_ms(2 * LogOptions().producer_expiration_ms);
+              w.restart_count();
+              EXPECT_GT(w.log().expire_producers().value(), 0U);
+            }},
     CostRow{"Roll",
             {0, 0, 0, 0},
             {2, 3, 10, 2},

@@ -73,6 +73,8 @@ constexpr std::array kFaults{
                  Workloads::kProducers},
     PlantedFault{"append-time-ignored", "a producer expires by its timestamp alone", true,
                  Workloads::kProducers},
+    PlantedFault{"expiry-not-inherited", "a rebuilt state revives an expired producer", true,
+                 Workloads::kProducers},
     PlantedFault{"compacted-txn-reopened", "a truncation reopens a compacted transaction", true,
                  Workloads::kProducers},
     PlantedFault{"corruption-skipped", "a corrupt batch counts as the end of its segment", true,

@@ -21,6 +21,10 @@ plant(index/producer_state.cc
   [[producer.last_append_ms()) &&]]
   [[is_planted("append-time-ignored") ? kNoTimestamp : producer.last_append_ms()) &&]])
 
+plant(index/producer_state.cc
+  [[expired.push_back(producer.id);]]
+  [[if (!is_planted("expiry-not-inherited")) expired.push_back(producer.id);]])
+
 plant(recovery/analysis/producer_recovery.cc
   [[expire_unless_replayed();]]
   [[if (!is_planted("open-expires-nothing")) expire_unless_replayed();]])

@@ -68,6 +68,17 @@ void ProducerModel::on_clean_close() {
     producer.is_saved = true;
 }
 
+void ProducerModel::on_expiry_saved(const LogState& state) {
+  for (auto& [id, producer] : producers_)
+    producer.is_forgotten =
+        std::ranges::count(state.producers, id, &ProducerInfo::producer_id) == 0;
+}
+
+void ProducerModel::lose_sidecar() {
+  for (auto& [id, producer] : producers_)
+    producer.is_forgotten = false;
+}
+
 const ProducerModel::Batch* ProducerModel::last_of(ProducerId id) const {
   const auto last = std::find_if(batches_.rbegin(), batches_.rend(), [id](const Batch& batch) {
     return batch.header.producer_id == id;
@@ -124,7 +135,7 @@ std::optional<Violation> ProducerModel::check_transaction(ProducerId id, const P
 
 std::optional<Violation> ProducerModel::check(const LogState& state, TimestampMs now_ms,
                                               Expiry expiry, TimestampMs due_ms) {
-  for (const auto& [id, producer] : producers_) {
+  for (auto& [id, producer] : producers_) {
     const auto found = std::ranges::find(state.producers, id, &ProducerInfo::producer_id);
     const ProducerInfo* const actual = found == state.producers.end() ? nullptr : &*found;
     if (auto wrong = check_transaction(id, actual, state.log_start)) return wrong;
@@ -134,6 +145,12 @@ std::optional<Violation> ProducerModel::check(const LogState& state, TimestampMs
         return about_producer(Invariant::kSequenceTwice, id, "is forgotten before it has expired");
       if (actual->epoch != last.producer_epoch || actual->last_timestamp != last.max_timestamp)
         return about_producer(Invariant::kSnapshotDiffers, id, "differs from its last batch");
+    }
+    // A truncation can remove a marker, and so reopen an expired producer's transaction.
+    if (actual != nullptr && actual->txn_first_offset != kNoOffset) producer.is_forgotten = false;
+    if (actual != nullptr && producer.is_forgotten) {
+      return about_producer(Invariant::kAcknowledgedLost, id,
+                            "has returned after its expiry, so its next record would be dropped");
     }
     const bool is_due = expiry == Expiry::kAll || (expiry == Expiry::kSaved && producer.is_saved);
     if (is_due && actual != nullptr && actual->txn_first_offset == kNoOffset &&

@@ -47,6 +47,9 @@ class ProducerModel {
   /// The log may have lost what it knew of batches that are no longer in its segments.
   void lose_snapshots();
   void on_clean_close();
+  /// The log has saved an expiry, so the producers that `state` lacks must not return.
+  void on_expiry_saved(const LogState& state);
+  void lose_sidecar();
 
   /// The producer's last batch, if the log must recognize its retry at this time.
   const Batch* retriable(ProducerId id, TimestampMs now_ms) const;
@@ -59,8 +62,9 @@ class ProducerModel {
   struct Producer {
     TimestampMs active_ms_max = 0;  // the log cannot believe that it was active later
     ProducerEpoch epoch = 0;
-    bool is_saved = false;     // by a clean close
-    bool may_be_lost = false;  // a rebuilt state may lack its last batch
+    bool is_saved = false;      // by a clean close
+    bool may_be_lost = false;   // a rebuilt state may lack its last batch
+    bool is_forgotten = false;  // by a saved expiry
   };
 
   const Batch* last_of(ProducerId id) const;

@@ -94,7 +94,8 @@ class ProducerWorkload {
                                        Step{"compact", &ProducerWorkload::compact, 9},
                                        Step{"delete_records", &ProducerWorkload::delete_records, 3},
                                        Step{"truncate", &ProducerWorkload::truncate, 8},
-                                       Step{"pin", &ProducerWorkload::pin, 5},
+                                       Step{"pin", &ProducerWorkload::pin, 4},
+                                       Step{"backup", &ProducerWorkload::back_up, 1},
                                        Step{"move", &ProducerWorkload::move, 1},
                                        Step{"hours", &ProducerWorkload::pass_hours, 6},
                                        Step{"lost_response", &ProducerWorkload::lose_response, 2},
@@ -218,9 +219,13 @@ class ProducerWorkload {
   Status lose_response() {
     machine_.clear_faults();
     machine_.reboot();
+    const bool expires_others = random_.percent(30);  // whose save covers the batch
+    if (expires_others) machine_.clock().advance_ms(draw_hours_ms());
+    if (expires_others && store_options_.producer_expiry_interval_ms > 0) idle(300);
     ONCELOG_TRY_ASSIGN(Buffer bytes, draw_batch(0));
     ONCELOG_TRY(store(std::move(bytes), AppendOrigin::kClient));
     const ProducerModel::Batch batch = *model_.retriable(0, now_ms());
+    if (expires_others) ONCELOG_TRY(log_->expire_producers().status());
     crash();
     machine_.clock().advance_ms(2 * kExpirationMs);
     ONCELOG_TRY(open());
@@ -291,6 +296,19 @@ class ProducerWorkload {
     return store_->move_log(log_->name(), log_->directory().starts_with("/one") ? "/two" : "/one");
   }
 
+  /// The copy must know the same producers.
+  Status back_up() {
+    StoreOptions options = store_options_;
+    options.data_dirs = {"/backup" + std::to_string(random_.next())};
+    ONCELOG_TRY(log_->checkpoint_to(options.data_dirs.front()).status());
+    ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store, Store::open(options));
+    ONCELOG_TRY_ASSIGN(const auto copy, store->open_log(log_->name(), log_options_));
+    ONCELOG_TRY_ASSIGN(const LogState state, copy->state());
+    if (const auto wrong = ProducerModel(model_).check(state, now_ms(), Expiry::kNone, 0))
+      fail(*wrong);
+    return store->close();
+  }
+
   void idle(std::int64_t duration_ms) {
     for (const TimestampMs end_ms = now_ms() + duration_ms;
          now_ms() < end_ms && !machine_.has_crashed();)
@@ -300,13 +318,19 @@ class ProducerWorkload {
   std::int64_t draw_hours_ms() { return one_of<std::int64_t>(random_, {1, 13, 13, 50}) * kHourMs; }
 
   Status pass_hours() {
+    ONCELOG_TRY_ASSIGN(const LogState before, log_->state());
     machine_.clock().advance_ms(draw_hours_ms());
     const TimestampMs due_ms = now_ms();
     const bool is_periodic = store_options_.producer_expiry_interval_ms > 0;
-    idle(300);
+    if (is_periodic || random_.percent(50)) idle(300);
     if (!is_periodic && random_.percent(40)) return {};
     if (!is_periodic) ONCELOG_TRY(log_->expire_producers().status());
-    if (!machine_.met_fault() && !machine_.has_crashed()) check(Expiry::kAll, due_ms);
+    if (machine_.met_fault() || machine_.has_crashed()) return {};
+    check(Expiry::kAll, due_ms);
+    if (is_periodic) idle(3000);  // for the save
+    ONCELOG_TRY_ASSIGN(const LogState after, log_->state());
+    if (!machine_.met_fault() && after.producers.size() < before.producers.size())
+      model_.on_expiry_saved(after);
     return {};
   }
 
@@ -333,6 +357,7 @@ class ProducerWorkload {
         static_cast<void>(machine_.disk().remove_file(path));
     }
     model_.lose_times(now_ms(), true);
+    model_.lose_sidecar();
     if (removes_snapshots) model_.lose_snapshots();
   }
 

@@ -13,6 +13,7 @@
 #include "oncelog/types.h"
 
 #include "index/leader_epoch_cache.h"
+#include "index/producer_copy.h"
 #include "recovery/plan/recover.h"
 #include "storage/base/xxh3.h"
 #include "txn/log/segment/log_segment.h"
@@ -64,6 +65,8 @@ struct SourceLog {
   std::optional<Offset> high_watermark;  ///< unless the log advances it itself
   LeaderEpochCache epochs;               ///< may be incomplete
   RecoverOptions options;
+  /// Those that the source knew at `log_end` or later. Null for a directory without a sidecar.
+  std::shared_ptr<const ProducerCopy> producers;
   Status known_corruption;           ///< shown by files that are not copied, such as the sidecar
   bool has_corrupt_journal = false;  ///< so any number of its last records may be missing
   std::vector<DamageFinding> known_losses;  ///< the offsets that those files show to be missing

@@ -98,6 +98,20 @@ Status roll_to_source_end(FileSystem& files, LoadedLog& log, const SourceLog& so
   return file->close();
 }
 
+/// The replay has found every producer in the copy's batches, and dated it by the new files.
+void inherit_source_expiry(const SourceLog& source, ProducerState& replayed) {
+  if (source.producers != nullptr) {
+    const ProducerList known = list_producers(*source.producers);
+    return replayed.inherit_expiry([&known](ProducerId id) { return find_producer(known, id); });
+  }
+  // Kafka has written the source, and expires producers by their timestamps alone.
+  replayed.inherit_expiry([&replayed](ProducerId id) {
+    std::optional<ProducerEntry> entry = replayed.find(id);
+    if (entry) entry->last_append_ms = 0;
+    return entry;
+  });
+}
+
 Sidecar sidecar_of_copy(const LoadedLog& log) {
   Sidecar sidecar;
   sidecar.log_start = log.log_start;
@@ -131,6 +145,7 @@ Result<FinalFiles> derive_final_files(FileSystem& files, const std::string& dire
   ONCELOG_TRY_ASSIGN(LoadedLog log, apply(files, std::move(plan)));
   if (source.is_end_certain && log.log_end < source.log_end)
     ONCELOG_TRY(roll_to_source_end(files, log, source));
+  inherit_source_expiry(source, log.producers);
   log.log_start = std::max(log.log_start, source.log_start);
   log.epochs.truncate_from_start(source.stored_log_start.value_or(0));
 

@@ -97,11 +97,14 @@ void add_summaries(const LoadedLog& loaded, std::vector<SourceSegment>& segments
 
 /// Retention can delete the oldest segment during a load, which is cheaper to repeat than a pass.
 Result<LoadedLog> load_despite_retention(const PartitionView& view,
-                                         const PartitionDirectory& partition) {
+                                         const PartitionDirectory& partition, TimestampMs now_ms) {
   constexpr int kLoadsMax = 20;
+  RecoverOptions as_tool;
+  as_tool.now_ms = now_ms;
+  as_tool.expires_producers = false;
   for (int attempt = 1;; ++attempt) {
     Result<LoadedLog> loaded =
-        load_read_only(view.files(), partition.path, view.checkpointed_state(partition), {});
+        load_read_only(view.files(), partition.path, view.checkpointed_state(partition), as_tool);
     if (loaded.ok() || loaded.error().sys_errno != ENOENT || attempt == kLoadsMax) return loaded;
   }
 }
@@ -165,7 +168,7 @@ Status DirectorySource::check_against_sidecar(const PartitionDirectory& partitio
   const auto stat = files_.stat(directory_ + '/' + std::string(kSidecarFile));
   if (!stat.ok() && stat.error().code != ErrorCode::kNotFound) return stat.status();
   if (!stat.ok() && !view_.journal().durable_end) return {};
-  const Result<LoadedLog> loaded = load_despite_retention(view_, partition);
+  const Result<LoadedLog> loaded = load_despite_retention(view_, partition, clock_.wall_ms());
   if (!loaded.ok() && loaded.error().code == ErrorCode::kNotFound) return loaded.status();
   // Checking the copy reports segments that overlap or must be split.
   if (!loaded.ok()) return loaded.error().sys_errno != 0 ? loaded.status() : Status{};
@@ -173,6 +176,7 @@ Status DirectorySource::check_against_sidecar(const PartitionDirectory& partitio
     log.committed_end = log.high_watermark = log.log_end;
   if (loaded->sidecar_covers) log.committed_end.reset();
   add_summaries(*loaded, log.files.segments);
+  log.producers = std::make_shared<const ProducerCopy>(loaded->producers.producers());
   log.epochs = loaded->epochs;  // those that no batch shows, in case the epoch file is lost
   log.epochs.truncate_from_end(log.files.segments.front().base_offset);
   for (const DamageFinding& finding : loaded->report.damage) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "oncelog/file_system.h"
+#include "oncelog/io.h"
 #include "oncelog/partition_copy.h"
 #include "oncelog/partition_directory.h"
 #include "oncelog/result.h"
@@ -22,8 +23,13 @@ namespace oncelog {
 
 class DirectorySource final : public CopySource {
  public:
-  DirectorySource(FileSystem& files, std::string directory, const CopyOptions& options)
-      : files_(files), view_(files), directory_(std::move(directory)), options_(options) {}
+  DirectorySource(FileSystem& files, Clock& clock, std::string directory,
+                  const CopyOptions& options)
+      : files_(files),
+        clock_(clock),
+        view_(files),
+        directory_(std::move(directory)),
+        options_(options) {}
 
   /// Covers the whole of each sealed segment, and the active segment's valid batches so far,
   /// including those that are only in a journal.
@@ -50,6 +56,7 @@ class DirectorySource final : public CopySource {
   std::string segment_path(Offset base_offset) const;
 
   FileSystem& files_;
+  Clock& clock_;
   PartitionView view_;  // of the last description
   const std::string directory_;
   const CopyOptions options_;

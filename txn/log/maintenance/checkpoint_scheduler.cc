@@ -6,6 +6,12 @@
 // 64 KiB and the scan is at most twice that save's size. Likewise, `ScanLimiter` counts a log only
 // once its scan is more than twice the size of a save.
 //
+// Producer expiry needs saves too. Batches show neither when they were appended nor that their
+// producer has expired, so a replay dates every producer by its segment's last write. An expired
+// one would return, and the next record with its id would be dropped as a duplicate. A log with
+// producers therefore saves after an expiry, and before an unsaved append is a tenth of
+// producer.id.expiration.ms old, which limits the error of the replay's dates.
+//
 // A save appends the checkpoint and the new index entries to the sidecar, or rewrites it if it
 // cannot append, as after a roll (see `StoredSidecar::can_append`). It also replaces the
 // `.txnindex` if that has changed. A roll or a close writes the segment's whole indexes.
@@ -13,6 +19,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <span>
 #include <utility>
 
 #include "oncelog/result.h"
@@ -20,6 +27,7 @@
 
 #include "index/producer_snapshot.h"
 #include "storage/base/assert.h"
+#include "storage/base/xxh3.h"
 #include "storage/segment/watermarks.h"
 
 namespace oncelog {
@@ -42,6 +50,18 @@ Offset stored_high_watermark(const SegmentSet& segments) {
                   std::max(segments.data_end(), segments.local_start().offset));
 }
 
+/// Between a twentieth and a tenth of producer.id.expiration.ms. It depends on the log's name, so
+/// that logs which became busy together do not save together.
+std::int64_t unsaved_age_max_ns(const LogMetadata& log) {
+  constexpr std::int64_t kYearMs = 365LL * 86'400'000;  // avoids an overflow
+  constexpr std::uint64_t kPartitionStride = 0x9E3779B97F4A7C15;
+  const std::int64_t half_ms =
+      std::clamp(log.options().producer_expiration_ms / 20, kSidecarIdleNs / kMs, kYearMs);
+  const std::uint64_t hash = xxh3_64(std::as_bytes(std::span(log.name().topic))) +
+                             static_cast<std::uint64_t>(log.name().partition) * kPartitionStride;
+  return (half_ms + static_cast<std::int64_t>(hash >> 1) % half_ms) * kMs;
+}
+
 }  // namespace
 
 CheckpointScheduler::CheckpointScheduler(const LogContext& log, DerivedFileWriter& derived_files,
@@ -56,7 +76,13 @@ CheckpointScheduler::CheckpointScheduler(const LogContext& log, DerivedFileWrite
       tail_(tail) {}
 
 std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
-  const std::int64_t now = env_.clock->monotonic_ns();
+  const std::int64_t now_ns = env_.clock->monotonic_ns();
+  const std::int64_t next_ns = sync_and_save(now_ns, last_append_ns);
+  return std::min(next_ns, save_for_expiry_if_due(now_ns, last_append_ns));
+}
+
+/// Returns the next deadline.
+std::int64_t CheckpointScheduler::sync_and_save(std::int64_t now, std::int64_t last_append_ns) {
   const Watermarks& ends = tail_.ends();
   const std::int64_t idle_ns = now - last_append_ns;
   if (ends.durable_end() == ends.accepted_end()) {
@@ -103,6 +129,32 @@ std::int64_t CheckpointScheduler::tick(std::int64_t last_append_ns) {
 }
 
 /// Returns the next deadline.
+std::int64_t CheckpointScheduler::save_for_expiry_if_due(std::int64_t now_ns,
+                                                         std::int64_t last_append_ns) {
+  if (!has_unsaved_expiry()) {
+    if (sidecar_.bytes_since_save() == 0 || tail_.producers().producers().empty())
+      return kNoDeadline;
+    if (!unsaved_since_ns_) unsaved_since_ns_ = last_append_ns;
+    const std::int64_t due_ns = *unsaved_since_ns_ + unsaved_age_max_ns(metadata_);
+    if (now_ns < due_ns) return due_ns;
+  }
+  if (may_save() && running_saves_ == 0 &&
+      env_.checkpoints->admits_idle_save(env_.data_dir->scheduler()))
+    save_for_expiry({});
+  return now_ns + kSidecarRetryNs;
+}
+
+/// Recovery spares a producer whose batch it replays, so that a retry is a duplicate after any
+/// downtime. This save can directly follow an append, and must not end that guarantee earlier than
+/// the save of an idle log does. That one follows, and lets these producers expire at an open.
+void CheckpointScheduler::save_for_expiry(Done done) {
+  const bool has_appends = sidecar_.is_stale() || sidecar_.unsaved_bytes() > 0;
+  if (!has_appends) return save_sidecar(std::move(done));
+  save(std::move(done), env_.clock->wall_ms() - kSidecarIdleNs / kMs);
+  sidecar_.mark_stale();
+}
+
+/// Returns the next deadline.
 std::int64_t CheckpointScheduler::checkpoint_high_watermark(std::int64_t now_ns) {
   if (!segments_.embedder_sets_high_watermark()) return kNoDeadline;
   const std::int64_t due_ns = last_high_watermark_save_ns_ + kHighWatermarkNs;
@@ -144,19 +196,25 @@ CheckpointScheduler::Backlog CheckpointScheduler::backlog() const {
   return {unsaved - tail, tail, may_save() && is_save_worthwhile(due) ? due : 0};
 }
 
-void CheckpointScheduler::save_sidecar(Done done) {
+void CheckpointScheduler::save(Done done, TimestampMs retries_from_ms) {
   const bool is_awaited = done != nullptr;
   if (is_awaited) tail_.writer().request_sync();
   // Capture the producer state now, at the accepted end. Capture the segments at the same offset,
   // once everything accepted so far is written. Save the sidecar once that data is durable.
   auto checkpoint = std::make_shared<DerivedFileWriter::Checkpoint>();
   checkpoint->producers = tail_.capture_producers();
+  checkpoint->producers.retries_from_ms = retries_from_ms;
+  unsaved_since_ns_.reset();
   const Offset end = tail_.ends().accepted_end();
   sidecar_.on_save_started(derived_files_.base_for(end));
   ++running_saves_;
-  done = [this, bytes = sidecar_.started_bytes(), then = std::move(done)](const Status& saved) {
+  done = [this, bytes = sidecar_.started_bytes(), expiries = expiries_,
+          then = std::move(done)](const Status& saved) {
     --running_saves_;
-    if (saved.ok()) sidecar_.on_saved(bytes);
+    if (saved.ok()) {
+      sidecar_.on_saved(bytes);
+      saved_expiries_ = std::max(saved_expiries_, expiries);
+    }
     if (then) then(saved);
   };
   tail_.writer().enqueue_barrier([this, self = tasks_.keep_alive(), checkpoint, end, is_awaited,

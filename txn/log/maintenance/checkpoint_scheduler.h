@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "index/sidecar.h"
 #include "txn/log/append/log_tail.h"
@@ -34,7 +35,13 @@ class CheckpointScheduler {
   void record_high_watermark();
   /// Syncs everything accepted so far, and saves a sidecar of it. If `done` is null, the sync
   /// waits for those of other logs.
-  void save_sidecar(Done done);
+  void save_sidecar(Done done) { save(std::move(done), kUnlimited); }
+  /// Producers have expired, so the next tick starts a save.
+  void on_producers_expired() { ++expiries_; }
+  /// Whether a recovery could still find a producer that has expired.
+  bool has_unsaved_expiry() const { return saved_expiries_ < expiries_; }
+  /// As `save_sidecar`, but a recovery still spares the producers that have just appended.
+  void save_for_expiry(Done done);
   /// See `DerivedFileWriter::save_sidecar_at_open`.
   Status save_sidecar_at_open(const DerivedFileWriter::WriteChange& write);
 
@@ -61,6 +68,9 @@ class CheckpointScheduler {
  private:
   /// After a failure, BackgroundTasks decides when the next save starts.
   bool may_save() const { return !background_.is_failing(BackgroundTask::kCheckpoint); }
+  void save(Done done, TimestampMs retries_from_ms);
+  std::int64_t sync_and_save(std::int64_t now, std::int64_t last_append_ns);
+  std::int64_t save_for_expiry_if_due(std::int64_t now_ns, std::int64_t last_append_ns);
   std::int64_t checkpoint_high_watermark(std::int64_t now_ns);
   std::int64_t estimate_save_bytes() const;
   bool is_save_worthwhile(std::int64_t scan_bytes) const;
@@ -77,6 +87,9 @@ class CheckpointScheduler {
   std::optional<std::int64_t> unsynced_since_ns_;
   std::int64_t last_high_watermark_save_ns_ = 0;
   int running_saves_ = 0;
+  std::optional<std::int64_t> unsaved_since_ns_;  // the first append after the last save began
+  std::uint64_t expiries_ = 0;
+  std::uint64_t saved_expiries_ = 0;
 };
 
 }  // namespace oncelog
