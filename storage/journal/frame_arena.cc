@@ -42,7 +42,7 @@ void FrameArena::replace_chunk(std::size_t bytes_min) {
   std::erase_if(spare_, [size](const FrameChunk& spare) { return spare->bytes().size() < size; });
   if (spare_.empty()) {
     spare_.push_back(std::make_shared<ReadMemory>(size));
-    if (std::max(last_frame_bytes_, bytes_min) < kHugePageFrameBytesMin)
+    if (!allows_huge_pages_ || std::max(last_frame_bytes_, bytes_min) < kHugePageFrameBytesMin)
       use_small_pages(spare_.back()->bytes());
   }
   chunk_ = std::move(spare_.back());

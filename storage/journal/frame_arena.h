@@ -23,6 +23,8 @@ class FrameArena {
   explicit FrameArena(std::int64_t memory_bytes_max) { set_limit(memory_bytes_max); }
   /// Chunks have at most a sixteenth of `memory_bytes_max`, unless a frame needs more.
   void set_limit(std::int64_t memory_bytes_max);
+  /// For new chunks. A huge page saves CPU time, but its first touch can take milliseconds.
+  void allow_huge_pages(bool allows) { allows_huge_pages_ = allows; }
 
   /// The free end of `chunk`, which is replaced first unless that has `bytes_min`. Aligned for
   /// O_DIRECT.
@@ -41,6 +43,7 @@ class FrameArena {
 
   std::size_t chunk_bytes_max_ = 0;
   std::size_t last_frame_bytes_ = 0;
+  bool allows_huge_pages_ = true;
   FrameChunk chunk_;
   std::span<std::byte> room_;
   std::vector<FrameChunk> held_;

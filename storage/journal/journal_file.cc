@@ -2,6 +2,7 @@
 #include "storage/journal/journal_file.h"
 
 #include <algorithm>
+#include <bit>
 #include <charconv>
 #include <iterator>
 #include <span>
@@ -97,14 +98,19 @@ Status remove_journal_guard(FileSystem& files, const std::string& directory, Jou
   return files.sync_directory(directory);
 }
 
-Status write_journal_zeros(File& file, std::int64_t begin, std::int64_t end) {
+Status write_journal_zeros(File& file, std::int64_t begin, std::int64_t end,
+                           const std::function<std::int64_t()>& piece_bytes) {
   ONCELOG_ASSERT(begin % kJournalBlockBytes == 0 && end % kJournalBlockBytes == 0);
-  const ReadMemory memory(static_cast<std::size_t>(std::min(kZeroChunkBytes, end - begin)));
-  const std::span<std::byte> zeros = memory.bytes();
-  std::ranges::fill(zeros, std::byte{0});
-  for (std::int64_t at = begin; at < end; at += kZeroChunkBytes) {
-    const auto chunk = static_cast<std::size_t>(std::min(kZeroChunkBytes, end - at));
-    ONCELOG_TRY(file.write_at(at, zeros.first(chunk)));
+  ReadMemory zeros;
+  while (begin < end) {
+    const std::int64_t size =
+        std::min({piece_bytes ? piece_bytes() : kZeroChunkBytes, kZeroChunkBytes, end - begin});
+    if (size > std::ssize(zeros.bytes())) {
+      zeros = ReadMemory(std::bit_ceil(static_cast<std::size_t>(size)));
+      std::ranges::fill(zeros.bytes(), std::byte{0});
+    }
+    ONCELOG_TRY(file.write_at(begin, zeros.bytes().first(static_cast<std::size_t>(size))));
+    begin += size;
   }
   return file.sync();
 }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -49,7 +50,9 @@ Result<std::shared_ptr<File>> create_journal_file(FileSystem& files, const std::
                                                   const JournalHeader& header, std::int64_t size,
                                                   JournalNumber number = 0);
 /// Zero-fills [begin, end) and syncs the file. REQUIRES: both are multiples of the block size.
-Status write_journal_zeros(File& file, std::int64_t begin, std::int64_t end);
+/// `piece_bytes` may give the size of each write, a multiple of the block size.
+Status write_journal_zeros(File& file, std::int64_t begin, std::int64_t end,
+                           const std::function<std::int64_t()>& piece_bytes = nullptr);
 /// Makes the current header of a killed process's journal durable, and syncs the file. Until then a
 /// power loss can restore the previous header, and with it entries that appear to be gone. The
 /// block is rewritten, because its sync may have failed.

@@ -18,9 +18,9 @@ constexpr std::int64_t kScheduledGrowBytes = std::int64_t{64} << 20;
 constexpr std::int64_t kJournalBytesMin = 64 << 10;
 
 /// Uses a separate descriptor. The kernel reports a writeback error once per open file, and the
-/// sync of a frame must still see it.
+/// sync of a frame must still see it. `pace` is null if the growth is not scheduled.
 Status resize_journal_file(FileSystem& files, const std::string& path, std::int64_t kept,
-                           std::int64_t size) {
+                           std::int64_t size, const BackgroundPace* pace) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, files.open(path, OpenMode::kReadWrite));
   if (size <= kept) {
     ONCELOG_TRY(file->truncate(size));
@@ -33,7 +33,8 @@ Status resize_journal_file(FileSystem& files, const std::string& path, std::int6
   ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
   ONCELOG_TRY(file->truncate(std::max(size, stat.size)));
   file->use_direct_io();
-  return write_journal_zeros(*file, kept, size);
+  if (pace == nullptr) return write_journal_zeros(*file, kept, size);
+  return write_journal_zeros(*file, kept, size, [pace] { return pace->zero_fill_bytes(); });
 }
 
 }  // namespace
@@ -154,10 +155,11 @@ void JournalWriter::resize_file(std::int64_t size, bool is_urgent) {
   ++pending_operations_;
   const std::int64_t kept = frames_.ring().ready_end();
   size_.file_bytes = std::max(size_.file_bytes, size);  // a failed growth may leave a part
+  const BackgroundPace* const pace = is_urgent || !driver_.scheduled ? nullptr : &tails_.pace();
   driver_.background(
-      [&files = files_, path = file_->path(), kept, size, is_urgent] {
+      [&files = files_, path = file_->path(), kept, size, is_urgent, pace] {
         ScheduledFiles scheduled(files, IoClass::kJournal);
-        return resize_journal_file(is_urgent ? files : scheduled, path, kept, size);
+        return resize_journal_file(is_urgent ? files : scheduled, path, kept, size, pace);
       },
       [this, kept, size, is_urgent](const Status& resized) {
         if (resized.ok()) {

@@ -3,7 +3,7 @@
 //
 // A log *holds* its entries until their batches are synced in its segments, and the ring's start
 // cannot pass a held entry. When the free part of the ring falls below `spare_bytes`, the older
-// half of the held frames is synced, or the oldest third on a fast device. A header then moves the
+// half of the held frames is synced, or the oldest third during bursts. A header then moves the
 // start.
 //
 // A journal that has failed cannot simply be deleted, because it may have the only durable copy of
@@ -41,7 +41,7 @@
 namespace oncelog {
 namespace {
 
-/// About a second. A journal that is idle for so long is emptied.
+/// About a second. A journal that is idle for so long is emptied, or later if that takes long.
 constexpr std::size_t kAgeTicks = 20;
 /// A header delays the next frame, so one that only records durable frames waits five seconds.
 constexpr std::size_t kUnrecordedTicksMax = 100;
@@ -107,7 +107,7 @@ bool JournalWriter::is_shared_sync_due() const {
 /// Waits while a syncfs is on its way, because that covers the same segments.
 void JournalWriter::sync_written_tails() {
   if (shared_sync_.is_running || shared_sync_.goal != 0) return;
-  written_.run(tails_.writebacks_begun(), tails_.writebacks_done(), tails_.writes_bursts());
+  written_.run(tails_.writebacks_begun(), tails_.writebacks_done(), tails_.pace());
 }
 
 bool JournalWriter::drain_before(std::uint64_t goal) {
@@ -119,6 +119,7 @@ bool JournalWriter::drain_before(std::uint64_t goal) {
 
 /// Works towards releasing the entries in the frames before `goal`.
 void JournalWriter::sync_segments(std::uint64_t goal) {
+  shared_sync_.is_optional = false;
   if (shared_sync_.is_running || shared_sync_.goal != 0) return;
   if (!can_share_sync(goal)) return held_.request_syncs(kConcurrentSyncsMax);
   shared_sync_.goal = goal;
@@ -339,15 +340,28 @@ void JournalWriter::tick() {
   if (unrecorded_.bytes > 0 && ++unrecorded_.ticks >= kUnrecordedTicksMax) reclaim_space();
   if (ticked_frame_ == next_sequence()) want_frame();
   ticked_frame_ = !frames_.has_entries() ? 0 : next_sequence();
-  ticked_sequences_.push_back(next_sequence());
-  if (ticked_sequences_.size() <= kAgeTicks) return;
-  const std::uint64_t old = ticked_sequences_.front();
-  ticked_sequences_.pop_front();
-  if (state_ != State::kOpen || old != next_sequence() || frames_.has_entries()) return;
+  empty_if_idle();
+}
+
+void JournalWriter::empty_if_idle() {
+  constexpr std::int64_t kTickNs = 50'000'000;
+  const auto delay = static_cast<std::size_t>(tails_.pace().drain_delay_ns(held_.size()) / kTickNs);
+  if (++idle_ticks_ <= kAgeTicks + delay || state_ != State::kOpen || frames_.has_entries()) return;
   if (needs_ring_space_ || frames_.is_in_flight()) return;  // stalled, and not idle
   arena_.release();
-  sync_segments(next_sequence());
+  if (shared_sync_.goal == 0) {
+    sync_segments(next_sequence());
+    shared_sync_.is_optional = shared_sync_.goal != 0;
+  }
   if (held_.empty()) advance_start(true);
+}
+
+/// The load has returned, so the remaining tails wait for their usual turn.
+void JournalWriter::end_idleness() {
+  idle_ticks_ = 0;
+  if (!std::exchange(shared_sync_.is_optional, false)) return;
+  shared_sync_.goal = 0;
+  tails_.cancel_write_before();
 }
 
 void JournalWriter::close(std::function<void(Status)> done) {

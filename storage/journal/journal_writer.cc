@@ -132,8 +132,9 @@ void JournalWriter::want_frame() {
 void JournalWriter::begin_round() {
   allowance_ = driver_.allowance ? driver_.allowance() : std::nullopt;
   tails_.set_limits(limits_.memory_bytes, allowance_.value_or(limits_.memory_bytes));
-  tails_.set_cost(meter_.cost());
   tails_.set_arena_bytes(arena_.collect());
+  tails_.update_pace(meter_.cost());
+  arena_.allow_huge_pages(!tails_.pace().is_small());
   is_filling_ = true;
   needs_ring_space_ = false;
 }
@@ -148,6 +149,7 @@ std::int64_t JournalWriter::write_frame() {
   }
   reclaim_space();
   if (!frames_.is_due() || header_in_flight_ || tails_.delays_frame()) return 0;
+  end_idleness();
   FrameQueue::Sealed frame = frames_.seal(header_.generation);
   const std::int64_t bytes = std::ssize(frame.bytes);
   size_.written_bytes += bytes;
@@ -243,8 +245,8 @@ void JournalWriter::time_frame(std::int64_t bytes) {
   if (!driver_.now_ns) return;
   const std::int64_t now_ns = driver_.now_ns();
   if (now_ns == frame_begun_ns_ && driver_.ignores_instant_commits) return;
-  tails_.device().on_commit(bytes, frame_begun_ns_, now_ns);
-  if (tails_.writes_bursts() && driver_.on_fast_frame) driver_.on_fast_frame();
+  tails_.pace().on_commit(bytes - kJournalBlockBytes, frame_begun_ns_, now_ns);  // less the padding
+  if (tails_.pace().is_device_fast() && driver_.on_fast_frame) driver_.on_fast_frame();
 }
 
 void JournalWriter::finish_frame(const Status& status) {

@@ -20,7 +20,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <list>
 #include <map>
@@ -185,6 +184,7 @@ class JournalWriter {
     std::shared_ptr<SharedSync::Batch> batch;  // null if the file system has none, or one failed
     std::uint64_t goal = 0;                    // waits for the tails before this frame; 0: none
     bool is_running = false;
+    bool is_optional = false;  // only idleness has asked for `goal`
   };
 
   struct Rate {
@@ -266,6 +266,8 @@ class JournalWriter {
   void sync_segments(std::uint64_t goal);
   void sync_written_tails();
   void release_old_frames();
+  void empty_if_idle();
+  void end_idleness();
   void start_shared_sync();
   std::uint64_t oldest_held_frame() const;
   void advance_start(bool force);
@@ -314,9 +316,9 @@ class JournalWriter {
   bool has_reported_pinned_ = false;  // since the oldest entry was last that of a healthy log
   bool wants_retry_ = false;          // after a lack of resources, or of room in the ring
   bool lacks_space_ = false;  // the last failure was kDiskFull, and no file has been created since
-  std::size_t pending_operations_ = 0;          // I/O operations and background tasks
-  std::deque<std::uint64_t> ticked_sequences_;  // `next_sequence` at the last ticks, oldest first
-  std::uint64_t ticked_frame_ = 0;              // had entries and was not written at the last tick
+  std::size_t pending_operations_ = 0;  // I/O operations and background tasks
+  std::size_t idle_ticks_ = 0;          // since the last frame began
+  std::uint64_t ticked_frame_ = 0;      // had entries and was not written at the last tick
   std::function<void(Status)> on_closed_;
 };
 

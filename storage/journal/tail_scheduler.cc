@@ -14,7 +14,7 @@
 //
 //   Late by  Writes due  Memory  Response
 //   0        0           75%     writebacks are split as the I/O scheduler wants
-//   1/32     33          77%     a buffer of up to `large_bytes_` is written back in one request
+//   1/32     33          77%     a buffer of up to one piece is written back in one request
 //   1/24     42          78%     each frame waits for one write, and one more per further 1/24;
 //                                each such step also lets one more writeback run concurrently
 //   1/6      167         7/8     each frame waits for four; the memory is short, so buffers are
@@ -33,7 +33,7 @@
 // passed by itself, they come too early. If the small writes use up the device's requests while
 // memory is unused, 3/4 is too low.
 //
-// A buffer is also written when it reaches `large_bytes_`, because larger writes gain little and
+// A buffer is also written when it reaches one piece, because larger writes gain little and
 // delay frames; when the ring needs its entries' space; and when it is old (see `tick`).
 #include "storage/journal/tail_scheduler.h"
 
@@ -67,7 +67,16 @@ constexpr int kAgePeriodTicks = 900;
 /// The part of a period over which the writes of old tails are spread.
 constexpr double kAgeWriteTicks = 800;
 
+/// The number of overdue writes for which a frame waits for one.
+double lateness_step(std::size_t tails) {
+  return std::max<double>(kPacedMax, kDelayingLap * static_cast<double>(tails));
+}
+
 }  // namespace
+
+void TailScheduler::update_pace(const DeviceCost& cost) {
+  pace_.update(cost, is_urgent() || is_draining_ ? 1 : writes_due_ / lateness_step(tails_.size()));
+}
 
 void TailScheduler::set_first_unwritten(JournalLog& log, std::uint64_t frame) {
   if (log.first_unwritten_ == frame) return;
@@ -83,7 +92,7 @@ void TailScheduler::set_first_unwritten(JournalLog& log, std::uint64_t frame) {
 void TailScheduler::set_memory(JournalLog& log, std::int64_t bytes) {
   memory_bytes_ += bytes - std::exchange(log.memory_bytes_, bytes);
   ONCELOG_ASSERT(memory_bytes_ >= 0);
-  if (bytes >= large_bytes_ && !log.write_requested_ && !std::exchange(log.is_large_, true))
+  if (bytes >= pace_.piece_bytes() && !log.write_requested_ && !std::exchange(log.is_large_, true))
     large_.push_back(&log);
 }
 
@@ -145,9 +154,7 @@ bool TailScheduler::delays_frame() const {
 }
 
 int TailScheduler::delaying_writes() const {
-  const double step =
-      std::max<double>(kPacedMax, kDelayingLap * static_cast<double>(tails_.size()));
-  return std::min(static_cast<int>(writes_due_ / step), kDelayingWritesMax);
+  return std::min(static_cast<int>(writes_due_ / lateness_step(tails_.size())), kDelayingWritesMax);
 }
 
 /// The memory is short at 7/8. The rest is for the appends that arrive during the writes.
@@ -161,20 +168,24 @@ bool TailScheduler::is_memory_short() const {
 /// commits much less than the burst that follows when the memory is short.
 std::int64_t TailScheduler::piece_bytes_min() const {
   const bool is_behind = writes_due_ > 1 + kLateLap * static_cast<double>(tails_.size());
-  return is_behind ? large_bytes_ : 0;
+  return is_behind ? pace_.piece_bytes() : 0;
 }
 
 bool TailScheduler::may_request() const {
   const auto writebacks = static_cast<std::size_t>(writebacks_begun_ - writebacks_done_);
-  if (is_paced() && requests_ + writebacks >= kPacedMax) return false;
+  // Small pieces that start together would reach the device as a large one.
+  const std::size_t paced_max =
+      is_written_before(write_before_) ? pace_.share_of(kPacedMax) : kPacedMax;
+  if (is_paced() && requests_ + writebacks >= paced_max) return false;
   // When the writes are late, request as many as pacing allows. A busy shard has few rounds per
   // frame, so with only a few writes in each, frames would wait although the device has time.
   if (is_paced() && piece_bytes_min() > 0) return true;
   const std::size_t requests_max = writes_bursts() ? kBurstRequestsMax : kRequestsMax;
-  return requests_ < kRequestsMin || (requests_ < requests_max && requested_bytes_ < large_bytes_);
+  return requests_ < kRequestsMin ||
+         (requests_ < requests_max && requested_bytes_ < pace_.piece_bytes());
 }
 
-/// On a fast device, small buffers that are due wait until they add up to a burst, unless something
+/// During bursts, small buffers that are due wait until they add up to a burst, unless something
 /// waits for them or 1/16 of all are due. Their bytes are estimated: the due buffers are the
 /// oldest, which have about twice the mean size.
 bool TailScheduler::awaits_burst() const {
@@ -182,7 +193,7 @@ bool TailScheduler::awaits_burst() const {
     return false;
   const double part = writes_due_ / static_cast<double>(tails_.size() + 1);
   return part < 2 * kLateLap &&
-         2 * part * static_cast<double>(memory_bytes_) < static_cast<double>(large_bytes_);
+         2 * part * static_cast<double>(memory_bytes_) < static_cast<double>(pace_.piece_bytes());
 }
 
 JournalLog* TailScheduler::next_due(std::uint64_t durable_frame) {
@@ -196,13 +207,15 @@ JournalLog* TailScheduler::next_due(std::uint64_t durable_frame) {
     if (log->first_unwritten_ > durable_frame) break;
     large_.pop_front();
     log->is_large_ = false;
-    if (!log->write_requested_ && log->memory_bytes_ >= large_bytes_) return log;
+    if (!log->write_requested_ && log->memory_bytes_ >= pace_.piece_bytes()) return log;
   }
   return nullptr;
 }
 
 void TailScheduler::run(std::uint64_t durable_frame) {
-  if (awaits_burst()) return;
+  const bool has_due =
+      writes_due_ >= 1 || !large_.empty() || is_memory_short() || !is_written_before(write_before_);
+  if (!has_due || awaits_burst()) return;
   while (may_request()) {
     JournalLog* const log = next_due(durable_frame);
     if (log == nullptr) return;

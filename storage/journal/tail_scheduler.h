@@ -4,8 +4,8 @@
 // once. While appends are about to wait for the tails, they are written without waiting for the
 // device.
 //
-// A fast device (fast_device.h) gets the tails in bursts instead, so that most frames have it to
-// themselves.
+// BackgroundPace decides what is large. Under a heavy load, a fast device gets the tails in bursts
+// instead, so that most frames have it to themselves.
 //
 // THREADS  the shard's driver only.
 #pragma once
@@ -16,7 +16,7 @@
 #include <deque>
 #include <set>
 
-#include "storage/journal/fast_device.h"
+#include "storage/journal/background_pace.h"
 #include "storage/journal/journal_limits.h"
 #include "storage/journal/journal_log.h"
 #include "storage/scheduler/device_cost.h"
@@ -30,11 +30,10 @@ class TailScheduler {
     memory_bytes_max_ = std::min(memory_bytes_max, allowed_bytes);
     arena_bytes_max_ = std::max(memory_bytes_max, kArenaBytesMin);
   }
-  void set_cost(const DeviceCost& cost) {
-    large_bytes_ = device_.is_fast() ? FastDevice::kBurstBytes : cost.large_bytes();
-  }
-  FastDevice& device() { return device_; }
-  bool writes_bursts() const { return device_.is_fast(); }
+  /// Chooses the size of background work for a round.
+  void update_pace(const DeviceCost& cost);
+  BackgroundPace& pace() { return pace_; }
+  bool writes_bursts() const { return pace_.is_burst(); }
   std::int64_t memory_bytes() const { return memory_bytes_; }
   /// Whether a tail may grow, after others have grown by `added_bytes`.
   bool has_memory(std::int64_t added_bytes = 0) const {
@@ -58,6 +57,8 @@ class TailScheduler {
 
   /// Has the tails with entries before `frame` written.
   void write_before(std::uint64_t frame) { write_before_ = std::max(write_before_, frame); }
+  /// Withdraws that request. The writes that have begun continue.
+  void cancel_write_before() { write_before_ = 0; }
   bool is_written_before(std::uint64_t frame) const {
     return tails_.empty() || tails_.begin()->frame >= frame;
   }
@@ -73,7 +74,7 @@ class TailScheduler {
   /// From now on, the caller reports writebacks.
   void enable_pacing() { paces_ = true; }
   /// Whether a tail that is written now gets a scheduled writeback.
-  /// With many logs on a fast device, the handoffs to the scheduler would cost more than the
+  /// In the bursts of many logs, the handoffs to the scheduler would cost more than the
   /// writes.
   bool is_paced() const {
     return paces_ && !is_urgent() &&
@@ -121,13 +122,12 @@ class TailScheduler {
   void set_first_unwritten(JournalLog& log, std::uint64_t frame);
   void set_memory(JournalLog& log, std::int64_t bytes);
 
-  std::int64_t large_bytes_ = DeviceCost().large_bytes();
   std::int64_t memory_bytes_max_ = 0;
   std::int64_t memory_bytes_ = 0;
   std::int64_t arena_bytes_max_ = kArenaBytesMin;
   std::int64_t arena_bytes_ = 0;
   double writes_due_ = 0;  // to keep pace with the frames and their age
-  FastDevice device_;
+  BackgroundPace pace_;
   Ages ages_;
   int writes_since_frame_ = 0;
   int ticks_since_write_ = 0;

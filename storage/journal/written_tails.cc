@@ -23,9 +23,9 @@ void WrittenTails::add(JournalLog& log, std::int64_t bytes) {
 }
 
 void WrittenTails::run(std::int64_t writebacks_begun, std::int64_t writebacks_done,
-                       bool is_device_fast) {
+                       const BackgroundPace& pace) {
   if (due_.empty()) {
-    const bool has_room = is_device_fast || filling_.size() < kSetLogsMax;
+    const bool has_room = pace.is_burst() || filling_.size() < kSetLogsMax;
     if (has_room && bytes_ < kSetBytesMax && ticks_ < kSetTicksMax) return;
     due_.assign(filling_.begin(), filling_.end());
     filling_.clear();
@@ -34,7 +34,9 @@ void WrittenTails::run(std::int64_t writebacks_begun, std::int64_t writebacks_do
     awaited_writebacks_ = writebacks_begun;
   }
   if (writebacks_done < awaited_writebacks_) return;
-  while (!due_.empty() && syncing_.size() < kConcurrentSyncsMax) {
+  const bool is_late = bytes_ >= kSetBytesMax || ticks_ >= kSetTicksMax;  // the next set is due
+  const std::size_t syncs_max = is_late ? kConcurrentSyncsMax : pace.share_of(kConcurrentSyncsMax);
+  while (!due_.empty() && syncing_.size() < syncs_max) {
     JournalLog* const log = due_.front();
     due_.pop_front();
     log->awaits_sync_ = false;

@@ -3,7 +3,7 @@
 // The logs are synced in sets, which share one commit of the file system's own journal. A syncfs
 // would also write every changed inode in place, in a burst that cannot be scheduled.
 //
-// On a fast device, a set is not limited to a number of logs, and a syncfs that the ring needs
+// During bursts, a set is not limited to a number of logs, and a syncfs that the ring needs
 // anyway restarts its wait. A small ring then saves the syncs of each log. Dropping the sets there
 // would not do: a large ring would stay full, and a restart would read up to twice as much.
 //
@@ -14,6 +14,7 @@
 #include <deque>
 #include <vector>
 
+#include "storage/journal/background_pace.h"
 #include "storage/journal/journal_log.h"
 
 namespace oncelog {
@@ -34,7 +35,7 @@ class WrittenTails {
   void tick() { ticks_ += filling_.empty() ? 0 : 1; }
   /// Starts the syncs that are due. The arguments count the scheduled writebacks so far; a set
   /// waits for those that began before it was complete.
-  void run(std::int64_t writebacks_begun, std::int64_t writebacks_done, bool is_device_fast);
+  void run(std::int64_t writebacks_begun, std::int64_t writebacks_done, const BackgroundPace& pace);
 
  private:
   std::vector<JournalLog*> filling_;

@@ -59,11 +59,8 @@ class ScheduledFile final : public File {
 
  private:
   std::size_t piece_of(std::size_t bytes) {
-    // Each piece of a journal makes the next frame commit the file's metadata, so they are few.
-    const std::int64_t piece = kind_ == IoClass::kJournal
-                                   ? 4 * scheduler_.meter().cost().large_bytes()
-                                   : scheduler_.piece_bytes();
-    return std::min(bytes, static_cast<std::size_t>(piece));
+    if (kind_ == IoClass::kJournal) return bytes;  // it sizes its zero-fill itself
+    return std::min(bytes, static_cast<std::size_t>(scheduler_.piece_bytes()));
   }
   Status write_back(std::int64_t bytes);
 

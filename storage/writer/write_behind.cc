@@ -23,7 +23,7 @@ struct TailWrite {
   std::int64_t position = 0;
   std::int64_t bytes = 0;
   bool starts_writeback = false;
-  bool checks_residency = true;  // on a fast device, the check costs more than a rare read
+  bool checks_residency = true;  // during bursts, the check costs more than a rare read
   bool is_postponed = false;     // the first `run` has written nothing
 
   /// To append to a page that was evicted, the kernel first reads it. The first call only starts
@@ -208,7 +208,6 @@ void SegmentWriter::finish_tail_write(const LogMark& end, const Status& status) 
   if (!status.ok()) return fail(status.error());
   (is_rolling() ? sealed_tail_ : tail_)->drop_front(end.bytes - stored_.bytes);
   journal_->written().add(*journal_log_, end.bytes - stored_.bytes);
-  journal_->tails().device().on_tail(end.bytes - stored_.bytes);
   stored_ = end;
   watermarks_.on_in_file(end.offset);
   journal_->on_tail_written(*journal_log_, tail_memory_bytes());

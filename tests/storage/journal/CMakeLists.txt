@@ -1,6 +1,6 @@
 # The shared journal: format, ring, writer and replay, on the simulated disk.
 oncelog_add_tests(oncelog_journal_tests unit
-  fast_device_test.cc
+  background_pace_test.cc
   frame_arena_test.cc
   journal_entry_test.cc
   journal_format_test.cc

@@ -116,6 +116,42 @@ TEST_F(QuickDisk, GetsBurstsOnlyIfTheyDoNotDelayCommits) {
   EXPECT_LT(share_of_fast_frames({100, 50'000}), 0.3);
 }
 
+TEST_F(QuickDisk, GetsSmallTailsUntilTheLoadNeedsBursts) {
+  start({.logs = 1, .bytes = 1000, .in_flight = 4});
+  std::int64_t largest = 0;
+  machine_.on_operation([&largest](const SimOperation& operation) {
+    if (operation.kind == SimOperationKind::kWrite && operation.path.ends_with(".log"))
+      largest = std::max(largest, operation.bytes);
+  });
+
+  run({2000, 50'000}, 4);
+  EXPECT_GT(largest, 0);
+  EXPECT_LT(largest, 128 << 10);
+
+  load_.in_flight = 128;
+  run({2000, 50'000}, 16);
+  EXPECT_GT(largest, 512 << 10);
+  machine_.on_operation(nullptr);
+}
+
+TEST_F(LoadedStore, APauseOfTwoSecondsStartsNoLongDrain) {
+  const auto pause = [this](std::int64_t ms) {
+    for (const std::int64_t end_ns = now_ns() + ms * 1'000'000; now_ns() < end_ns;)
+      machine_.store().poll(10'000'000);
+  };
+  start({.logs = 64, .bytes = 1000, .in_flight = 4});
+  run({125, 700'000}, 1);
+  settle();
+  const int before = shared_syncs_;
+
+  pause(2000);
+  EXPECT_EQ(shared_syncs_, before);
+
+  pause(2000);
+  EXPECT_GT(shared_syncs_, before);
+  EXPECT_EQ(logs_[0]->file_end(), logs_[0]->offsets().log_end);
+}
+
 /// The MB/s that the disk has at first, and then.
 using Speeds = std::tuple<std::int64_t, std::int64_t>;
 

@@ -250,8 +250,7 @@ StoreSwarm draw_store_swarm(std::uint64_t seed, Subset subset) {
   if (subset != Subset::kStore) draw_features(swarm, random);
   enable_steps(swarm);
   if (subset == Subset::kStore) draw_focus(swarm, random);
-  // A quick disk, on which the journal writes tails in bursts. A narrow one makes it leave that
-  // mode.
+  // A quick disk, on which late tails are written in bursts, unless it is narrow.
   if (swarm.commit == CommitStrategy::kSharedJournal && random.percent(30))
     swarm.speed = SimSpeed{one_of<std::int64_t>(random, {2000, 2000, 40}), 50'000};
   return swarm;

@@ -1,0 +1,109 @@
+// One rule sizes all background work of a journal.
+//
+// A commit waits for the piece that is ahead of it, in the device's queue, in its cache's flush or
+// on the CPU. So small pieces give the lowest latency. But each costs a request and a handoff
+// between threads, so large ones give the highest throughput. A piece is therefore as small as
+// possible, and has the largest of three sizes:
+//
+//   1  What the device transfers in about the time of one commit. Where requests are scarce,
+//      commits are slow, and this alone makes the piece large.
+//   2  What arrives during eight commits, so that the tails keep up while most commits have the
+//      device to themselves. Lateness cannot replace this: callers that wait for their appends slow
+//      down together with the tails, which then never fall behind.
+//   3  A part of a large write that grows with the tails' lateness.
+//
+// The limit is the cost model's large write. If 2 or 3 reaches it on a fast device, CPU time is
+// what limits the appends, and the piece is a burst. The rule has no state but moving averages, and
+// never tries a burst to see what happens.
+//
+//   Device                Commit   Load                        Piece
+//   local flash           0.1 ms   20 MB/s                     64 KiB
+//   local flash           0.3 ms   64 appends of 1 KiB, again  a burst of 1 MiB
+//                                  as soon as they complete
+//   throttled to 125 MB/s 0.7 ms   the same                    256 KiB
+//   cloud volume          0.7 ms   any                         256 KiB
+//   hard disk             8 ms     any                         about 2 MB
+#include "storage/journal/background_pace.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/journal/journal_format.h"
+
+namespace oncelog {
+namespace {
+
+/// Local flash commits in about 0.1 ms. A volume with 3,000 IOPS needs at least 0.33 ms.
+constexpr std::int64_t kQuickCommitNs = 300'000;
+/// A frame is allowed its transfer at 1 GB/s in addition, so that large frames can be quick too.
+constexpr std::int64_t kTransferNsPerByte = 1;
+/// Two copies at 160 MB/s, which is more than a basic cloud volume can take.
+constexpr double kFastNsPerByte = 12.5;
+/// The quickest commit and the cost model's bandwidth are both lower bounds, each by about half.
+constexpr std::int64_t kLowerBoundsFactor = 4;
+constexpr double kCommitsPerPiece = 8;
+constexpr double kAveragedCommits = 64;
+
+}  // namespace
+
+void BackgroundPace::on_commit(std::int64_t bytes, std::int64_t begun_ns, std::int64_t ended_ns) {
+  const std::int64_t latency_ns = std::max<std::int64_t>(ended_ns - begun_ns, 0);
+  // The minimum doubles in 180 commits unless a quick one confirms it.
+  best_ns_ = std::clamp<std::int64_t>(latency_ns - bytes * kTransferNsPerByte, 0,
+                                      best_ns_ + best_ns_ / 256 + 100);
+  // A short gap between frames is the callers' CPU time. After a longer one, only a part of the
+  // frame has arrived in the time of a commit.
+  const std::int64_t gap_ns = begun_ns - std::exchange(last_end_ns_, ended_ns);
+  const std::int64_t arriving = gap_ns <= 2 * latency_ns ? bytes : bytes * 2 * latency_ns / gap_ns;
+  // The limits keep one stall, and the large frame after it, from changing the size.
+  const auto average = [](double& mean, std::int64_t sample, std::int64_t limit) {
+    mean += (static_cast<double>(std::min(sample, limit)) - mean) / kAveragedCommits;
+  };
+  average(latency_ns_, latency_ns, 4 * (static_cast<std::int64_t>(latency_ns_) + kQuickCommitNs));
+  average(frame_bytes_, bytes, large_bytes_ / 2);
+  average(arriving_bytes_, arriving, large_bytes_ / 2);
+}
+
+/// A throttled drive commits a small frame quickly, and still takes long for a burst. So a quick
+/// commit proves the bandwidth only if the frames are large. Otherwise the mean latency has to,
+/// because it includes the waits for the tails.
+bool BackgroundPace::is_device_fast() const {
+  if (best_ns_ >= kQuickCommitNs) return false;
+  if (kCommitsPerPiece * frame_bytes_ >= static_cast<double>(large_bytes_)) return true;
+  return latency_ns_ <=
+         static_cast<double>(DeviceCost().request_ns) + kFastNsPerByte * frame_bytes_;
+}
+
+void BackgroundPace::update(const DeviceCost& cost, double lateness) {
+  large_bytes_ = cost.large_bytes();
+  const std::int64_t in_one_commit =
+      std::max(cost.piece_bytes(),
+               kLowerBoundsFactor * (cost.bytes_per_second / 1'000) * best_ns_ / 1'000'000);
+  const auto to_keep_up = static_cast<std::int64_t>(
+      std::max(kCommitsPerPiece * arriving_bytes_, lateness * static_cast<double>(large_bytes_)));
+  is_burst_ = to_keep_up >= large_bytes_ && is_device_fast();
+  piece_bytes_ = is_burst_ ? std::max(kBurstBytes, large_bytes_)
+                           : std::min(std::max(in_one_commit, to_keep_up), large_bytes_);
+  // Each write of zeros makes the next frame commit the file's metadata, so they are fewer.
+  const std::int64_t zeros = is_small() ? 2 * piece_bytes_ : 4 * large_bytes_;
+  zero_fill_bytes_.store(zeros / kJournalBlockBytes * kJournalBlockBytes,
+                         std::memory_order_relaxed);
+}
+
+/// The smallest piece is a quarter of a large one, and its requests run one at a time.
+std::size_t BackgroundPace::share_of(std::size_t count_max) const {
+  if (!is_small()) return count_max;
+  const auto count = static_cast<std::int64_t>(count_max);
+  return static_cast<std::size_t>(
+      std::max<std::int64_t>(count * (2 * piece_bytes_ - large_bytes_) / large_bytes_, 1));
+}
+
+/// Each log takes about as long as a commit, and their syncfs cannot be split. The drain waits a
+/// hundred times its own duration, so that a load which returns is unlikely to meet it.
+std::int64_t BackgroundPace::drain_delay_ns(std::size_t logs) const {
+  constexpr double kDelayNsMax = 2e9;
+  return static_cast<std::int64_t>(
+      std::min(100 * latency_ns_ * static_cast<double>(logs), kDelayNsMax));
+}
+
+}  // namespace oncelog
