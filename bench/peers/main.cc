@@ -54,6 +54,8 @@ void run(const Arguments& arguments) {
 [[maybe_unused]] constexpr const char* kHelp =
     "--dir D [--threads 1] [--record-bytes 1024] [--records 1] [--ms 1000]: per_second, p50_us, "
     "p99_us of commits";
+[[maybe_unused]] constexpr const char* kRateHelp =
+    "--dir D [--rate 1000] [--bytes 1024] [--warm-up-ms 0] [--ms 1000]: per_second, p50_us, p99_us";
 
 void list_engines(const Arguments&);
 
@@ -62,6 +64,7 @@ std::vector<baseline::Mode> engines() {
 #ifdef ONCELOG_PEER_ROCKSDB
   if (load_rocksdb()) {
     modes.push_back({"rocksdb", kHelp, run<open_rocksdb>});
+    modes.push_back({"rocksdb-rate", kRateHelp, measure_rocksdb_at_rate});
     modes.push_back({"rocksdb-groups",
                      "--dir D [--logs 1] [--group 64] [--bytes 1024] [--journal-mib 64] "
                      "[--ms 1000] [--warm-up-mib N] [--cold-read 0]: per_second, p50_us, p99_us, "
@@ -77,6 +80,7 @@ std::vector<baseline::Mode> engines() {
 #ifdef ONCELOG_PEER_SQLITE
   if (load_sqlite()) {
     modes.push_back({"sqlite", kHelp, run<open_sqlite>});
+    modes.push_back({"sqlite-rate", kRateHelp, measure_sqlite_at_rate});
     modes.push_back({"sqlite-job",
                      "--dir D [--record-bytes 100] [--records 1] [--input-records 72500] "
                      "[--ms 1000]: per_second of records; p50_us, p99_us of transactions",

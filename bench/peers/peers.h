@@ -31,6 +31,12 @@ bool load_sqlite();
 std::unique_ptr<Engine> open_rocksdb(const std::string& directory);
 std::unique_ptr<Engine> open_sqlite(const std::string& directory);
 
+/// Commits all appends that are due together, and prints per_second, p50_us and p99_us.
+void measure_at_rate(Engine& engine, const baseline::Arguments& arguments);
+// The same on an engine that is tuned for latency. REQUIRES: the library is loaded.
+void measure_rocksdb_at_rate(const baseline::Arguments& arguments);
+void measure_sqlite_at_rate(const baseline::Arguments& arguments);
+
 /// Runs the many-log workload with one synced write batch per group. REQUIRES: RocksDB is loaded.
 void measure_rocksdb_groups(const baseline::Arguments& arguments);
 

@@ -78,6 +78,23 @@ std::unique_ptr<Engine> open_rocksdb(const std::string& directory) {
   return std::make_unique<RocksDb>(directory, ONCELOG_LOADED(rocksdb_options_create)());
 }
 
+void measure_rocksdb_at_rate(const baseline::Arguments& arguments) {
+  const std::int64_t bytes_per_second =
+      arguments.number("rate", 1000) * (arguments.number("bytes", 1024) + 32);
+  rocksdb_options_t* const options = ONCELOG_LOADED(rocksdb_options_create)();
+  // A memtable lasts about a second, so that the WAL files are recycled after a short warm-up.
+  tune_for_logs(options, std::clamp<std::int64_t>(bytes_per_second, 64 << 10, 64 << 20));
+  ONCELOG_LOADED(rocksdb_options_set_max_write_buffer_number)(options, 4);
+  // Flushes reach the device in small pieces, at a few times the rate of the appends.
+  ONCELOG_LOADED(rocksdb_options_set_bytes_per_sync)(options, 128 << 10);
+  rocksdb_ratelimiter_t* const limiter = ONCELOG_LOADED(rocksdb_ratelimiter_create)(
+      std::max<std::int64_t>(3 * bytes_per_second, 4 << 20), 2000, 10);
+  ONCELOG_LOADED(rocksdb_options_set_ratelimiter)(options, limiter);
+  ONCELOG_LOADED(rocksdb_ratelimiter_destroy)(limiter);
+  RocksDb db(arguments.text("dir"), options);
+  measure_at_rate(db, arguments);
+}
+
 void measure_rocksdb_groups(const baseline::Arguments& arguments) {
   const baseline::GroupLoad load(arguments);
   rocksdb_options_t* const options = ONCELOG_LOADED(rocksdb_options_create)();

@@ -83,6 +83,14 @@ std::unique_ptr<Engine> open_sqlite(const std::string& directory) {
   return std::make_unique<Sqlite>(directory);
 }
 
+void measure_sqlite_at_rate(const baseline::Arguments& arguments) {
+  Sqlite db(arguments.text("dir"));
+  db.run("PRAGMA locking_mode=EXCLUSIVE");
+  // A checkpoint runs on the committing thread, so many short ones give a lower p99.
+  db.run("PRAGMA wal_autocheckpoint=64");
+  measure_at_rate(db, arguments);
+}
+
 void measure_sqlite_job(const baseline::Arguments& arguments) {
   const std::int64_t input_records =
       std::max<std::int64_t>(arguments.number("input-records", 72'500), 1);
