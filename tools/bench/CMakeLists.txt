@@ -5,6 +5,7 @@
 #   workloads/  the appends, fetches and recoveries that are timed
 #   peers/      the programs that oncelog is compared with
 #   host/       the disk's properties and counters, a slow disk and competing processes
+#   stalls/     the observer that finds the causes of slow operations
 #   report/     text, JSON and HTML reports, their limits, and the loop over rates and rounds
 #   e2e/        producers and consumers of the library and of brokers, for `oncelog bench e2e`
 #   targets/    the performance targets of `oncelog bench targets`
@@ -35,6 +36,8 @@ add_library(oncelog_bench_commands STATIC
   measure/histogram.cc
   measure/load.cc
   measure/run_figures.cc
+  measure/slow_operations.cc
+  measure/tail.cc
   measure/timeline.cc
   mixed_command.cc
   peers/baseline.cc
@@ -50,8 +53,16 @@ add_library(oncelog_bench_commands STATIC
   report/saved_report.cc
   report/series.cc
   report/sweep.cc
+  report/tail_text.cc
+  report/workload.cc
   report_command.cc
   slow_disk_command.cc
+  stalls/attribution.cc
+  stalls/machine_probe.cc
+  stalls/observer.cc
+  stalls/stall.cc
+  stalls/store_activity.cc
+  stalls/window_history.cc
   targets/cloud_disk_run.cc
   targets/target.cc
   targets/targets_append.cc
@@ -69,6 +80,7 @@ add_library(oncelog_bench_commands STATIC
   txn_command.cc
   workloads/append_load.cc
   workloads/append_work.cc
+  workloads/bare_device.cc
   workloads/broker_callers.cc
   workloads/broker_topic.cc
   workloads/cold_work.cc

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "tools/bench/commands.h"
 #include "tools/bench/measure/commit_option.h"
@@ -12,7 +13,9 @@
 #include "tools/bench/report/load_arguments.h"
 #include "tools/bench/report/report.h"
 #include "tools/bench/report/sweep.h"
+#include "tools/bench/stalls/observer.h"
 #include "tools/bench/workloads/append_load.h"
+#include "tools/bench/workloads/bare_device.h"
 #include "tools/common/cli.h"
 #include "tools/common/partition/partition_writer.h"
 #include "tools/common/text.h"
@@ -34,6 +37,7 @@ struct AppendArguments {
   std::optional<std::int64_t> callers;
   std::optional<std::int64_t> in_flight;
   std::string commit;
+  bool with_device = false;
   bench::LoadArguments load;
 };
 
@@ -70,12 +74,27 @@ Result<LoadResult> measure_appends(const AppendArguments& arguments, const Concu
   bench::Load load(bench::real_clock(), times);
   const std::string& directory = arguments.load.directory;
   auto before = usage_after_warm_up(load, scratch.store(), directory);
+  bench::StallObserver observer({&load}, directory, &scratch.store());
   LoadResult result = appends.run(load);
   const bench::DeviceUsage at_begin = before.get();
   rounds.usage.add(bench::DeviceUsage::read(scratch.store(), directory).since(at_begin));
+  observer.explain(result);
   rounds.io = scratch.store().io_description();
   ONCELOG_TRY(result.status);
   ONCELOG_TRY(scratch.close());
+  return result;
+}
+
+Result<LoadResult> measure_bare_device(const AppendArguments& arguments,
+                                       const bench::LoadTimes& times) {
+  const std::string& directory = arguments.load.directory;
+  ONCELOG_TRY_ASSIGN(bench::BareDevice device,
+                     bench::BareDevice::prepare(directory, arguments.work.batch_bytes()));
+  bench::Load load(bench::real_clock(), times);
+  bench::StallObserver observer({&load}, directory, nullptr);
+  LoadResult result = device.run(load);
+  observer.explain(result);
+  ONCELOG_TRY(result.status);
   return result;
 }
 
@@ -133,9 +152,16 @@ int run_append(AppendArguments& arguments) {
       arguments.durability == "durable" ? Durability::kDurable : Durability::kWritten;
   const Result<Concurrency> concurrency = concurrency_of(arguments);
   if (!concurrency.ok()) return fail(concurrency.error());
+  std::vector<std::string> targets{"appends"};
+  if (arguments.with_device) {
+    if (arguments.load.times.rate == 0 && arguments.load.sweep.empty())
+      return fail(make_error(ErrorCode::kInvalidArgument, "--with-device needs --rate or --sweep"));
+    targets.emplace_back(bench::kBareDeviceName);
+  }
   AppendRounds rounds;
-  const auto run = [&](std::size_t /*target*/, const bench::LoadTimes& times) {
-    return measure_appends(arguments, *concurrency, times, rounds);
+  const auto run = [&](std::size_t target, const bench::LoadTimes& times) {
+    return target == 0 ? measure_appends(arguments, *concurrency, times, rounds)
+                       : measure_bare_device(arguments, times);
   };
   const auto describe = [&](const LoadResult& total) {
     const AppendRounds finished = std::exchange(rounds, {});
@@ -143,7 +169,7 @@ int run_append(AppendArguments& arguments) {
                              json_of(arguments, *concurrency, finished, total),
                              {{bench::kDeviceUsageFact, device_usage_text(finished.usage)}}};
   };
-  return report_sweep(run_sweep({"appends", {"appends"}, run, describe}, arguments.load),
+  return report_sweep(run_sweep({"appends", targets, run, describe}, arguments.load),
                       arguments.load);
 }
 
@@ -174,7 +200,9 @@ void add_bench_append(Command& bench) {
       .choice("--durability", arguments->durability, {"durable", "written"},
               "acknowledge after fsync (durable) or after the write to the page cache (written)")
       .flag("--transactional", work.transactional,
-            "use transactional producers, which commit every 100 batches");
+            "use transactional producers, which commit every 100 batches")
+      .flag("--with-device", arguments->with_device,
+            "also measure bare durable writes at the same rate, in interleaved rounds");
   bench::add_commit_option(command, arguments->commit);
   add_sweep_options(command, arguments->load);
   add_load_options(command, arguments->load,

@@ -16,6 +16,7 @@
 #include "tools/bench/report/load_arguments.h"
 #include "tools/bench/report/report.h"
 #include "tools/bench/report/sweep.h"
+#include "tools/bench/stalls/observer.h"
 #include "tools/bench/workloads/fetch_caller.h"
 #include "tools/bench/workloads/fill_log.h"
 #include "tools/common/cli.h"
@@ -141,7 +142,10 @@ Result<bench::LoadResult> measure_fetches(const FetchArguments& arguments, const
   }
   const std::int64_t read_before = bench::device_bytes_read();
   bench::Load load(bench::real_clock(), times);
+  // The store's only I/O is that of the fetches themselves.
+  bench::StallObserver observer({&load}, log.directory(), nullptr);
   bench::LoadResult result = run_blocking(load, callers);
+  observer.explain(result);
   ONCELOG_TRY(result.status);
   for (const std::unique_ptr<bench::FetchCaller>& reader : readers) {
     counts.bytes += reader->bytes();

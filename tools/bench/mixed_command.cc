@@ -7,6 +7,7 @@
 #include "tools/bench/measure/commit_option.h"
 #include "tools/bench/report/device_usage.h"
 #include "tools/bench/report/load_arguments.h"
+#include "tools/bench/stalls/observer.h"
 #include "tools/bench/workloads/crashed_logs.h"
 #include "tools/bench/workloads/mixed_load.h"
 #include "tools/common/text.h"
@@ -79,12 +80,16 @@ Result<bench::LoadOutput> measure_mixed(const MixedArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const bench::StoreLogs target,
                      bench::create_mixed_logs(directory.path(), arguments.partitions,
                                               bench::strategy_named(arguments.commit)));
-  bench::Load load(bench::real_clock(), arguments.load.times);
-  auto before = usage_after_warm_up(load, *target.store, parent);
-  ONCELOG_TRY_ASSIGN(const bench::MixedResult result,
-                     bench::run_mixed_load(target, load, arguments.load.times));
+  bench::MixedLoads loads(arguments.load.times);
+  bench::StallObserver observer({&loads.appends, &loads.tailing_polls, &loads.cold_fetches}, parent,
+                                target.store.get());
+  auto before = usage_after_warm_up(loads.appends, *target.store, parent);
+  ONCELOG_TRY_ASSIGN(bench::MixedResult result, bench::run_mixed_load(target, loads));
   const bench::DeviceUsage at_begin = before.get();
   const bench::DeviceUsage usage = bench::DeviceUsage::read(*target.store, parent).since(at_begin);
+  observer.explain(result.appends, 0);
+  observer.explain(result.tailing_fetches, 1);
+  observer.explain(result.cold_fetches, 2);
   ONCELOG_TRY(target.store->close());
   return mixed_output(arguments, result, usage);
 }

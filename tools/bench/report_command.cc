@@ -54,6 +54,13 @@ Result<std::vector<bench::LabelledReport>> load_runs(const OverlayArguments& arg
   return runs;
 }
 
+std::string limits_verdict(const Result<bench::LimitResults>& checked) {
+  if (!checked.ok()) return text("NOT CHECKED: {}", checked.error().message);
+  const std::size_t count = checked->table.size() - 1;
+  return text("{}: {} of {} met", checked->failed == 0 ? "passed" : "FAILED",
+              count - checked->failed, count_text(count, "limit"));
+}
+
 /// Returns the exit code.
 Result<int> run_overlay(const OverlayArguments& arguments) {
   ONCELOG_TRY_ASSIGN(const std::vector<bench::Limit> limits, limits_of(arguments));
@@ -71,14 +78,13 @@ Result<int> run_overlay(const OverlayArguments& arguments) {
     std::vector<std::string>& warnings = report.environment.warnings;
     warnings.insert(warnings.end(), checked->warnings.begin(), checked->warnings.end());
   }
+  if (!limits.empty()) report.limits_verdict = limits_verdict(checked);
   print_report(report);
   if (!arguments.html_path.empty())
     ONCELOG_TRY(html::write_page(to_html(report), arguments.html_path));
   ONCELOG_TRY(checked);
   if (limits.empty()) return kExitFine;
-  const std::size_t count = checked->table.size() - 1;
-  print_line("\n{}: {} of {} met", checked->failed == 0 ? "passed" : "FAILED",
-             count - checked->failed, count_text(count, "limit"));
+  print_line("\n{}", report.limits_verdict);
   return checked->failed == 0 ? kExitFine : kExitDamaged;
 }
 
@@ -93,7 +99,7 @@ void add_bench_report(Command& bench) {
            "the same label and different rates are plotted as a sweep.\n"
            "Limits apply to the median of the rounds at every rate. A factor such as 1.3x is\n"
            "relative to the first file, which is then not checked. Exits with 1 if a limit is\n"
-           "not met, and warns if the rounds differ too much for it.",
+           "not met, and warns if the rounds differ too much for it, or the workloads differ.",
            "oncelog bench report before.json after.json --max-latency p50=1.3x --html runs.html")
       .paths("FILE", arguments->files, "saved runs")
       .texts("--label", arguments->labels, "a name for each file in order (default: file names)")

@@ -13,6 +13,7 @@
 #include "tools/bench/report/load_arguments.h"
 #include "tools/bench/report/report.h"
 #include "tools/bench/report/sweep.h"
+#include "tools/bench/stalls/observer.h"
 #include "tools/bench/workloads/append_work.h"
 #include "tools/common/cli.h"
 #include "tools/common/text.h"
@@ -109,9 +110,11 @@ Result<bench::LoadResult> measure_txns(const TxnArguments& arguments, const benc
   bench::Load load(bench::real_clock(), times);
   const std::string& directory = arguments.load.directory;
   auto before = usage_after_warm_up(load, scratch.store(), directory);
+  bench::StallObserver observer({&load}, directory, &scratch.store());
   bench::LoadResult result = run_blocking(load, operations);
   const bench::DeviceUsage at_begin = before.get();
   rounds.usage.add(bench::DeviceUsage::read(scratch.store(), directory).since(at_begin));
+  observer.explain(result);
   rounds.io = scratch.store().io_description();
   ONCELOG_TRY(result.status);
   ONCELOG_TRY(scratch.close());

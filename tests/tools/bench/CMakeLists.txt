@@ -2,6 +2,7 @@
 if(ONCELOG_BUILD_TOOLS)
   oncelog_add_tests(oncelog_bench_tests unit
     append_load_test.cc
+    attribution_test.cc
     broker_command_test.cc
     cold_work_test.cc
     command_test.cc
@@ -15,10 +16,12 @@ if(ONCELOG_BUILD_TOOLS)
     limits_test.cc
     load_test.cc
     many_logs_test.cc
+    observer_test.cc
     record_stream_test.cc
     report_test.cc
     slow_disk_test.cc
-    sweep_test.cc)
+    sweep_test.cc
+    tail_report_test.cc)
   target_link_libraries(oncelog_bench_tests PRIVATE oncelog_tools oncelog_test_support)
   target_compile_definitions(oncelog_bench_tests PRIVATE
     ONCELOG_PROGRAM="$<TARGET_FILE:oncelog_program>")

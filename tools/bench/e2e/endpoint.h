@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "oncelog/result.h"
+#include "oncelog/store.h"
 
 namespace oncelog::tools::bench {
 
@@ -68,6 +69,8 @@ class Endpoint {
   virtual std::string describe(const TopicShape& topic) = 0;
   /// The directory of the topic's first partition, or empty if it is not visible on this machine.
   virtual std::string partition_directory(const TopicShape& topic) = 0;
+  /// Null unless the system runs in this process.
+  virtual const Store* store() const { return nullptr; }
   /// Completes deferred writes, if the system offers a way to do so.
   virtual Status settle() = 0;
   /// Deletes the topics that were created.

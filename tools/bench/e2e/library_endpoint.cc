@@ -107,6 +107,8 @@ class LibraryEndpoint final : public Endpoint {
     return text("{}/{}-0", directory_.path(), topic.name);
   }
 
+  const Store* store() const override { return backend_.store.get(); }
+
   Status settle() override {
     for (const std::shared_ptr<Log>& log : logs_)
       ONCELOG_TRY(log->flush());

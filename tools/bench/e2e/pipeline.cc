@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "tools/bench/stalls/observer.h"
 #include "tools/bench/workloads/crashed_logs.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/text.h"
@@ -119,6 +120,7 @@ Status EndToEndPipeline::settle() {
 
 Result<PipelineRun> EndToEndPipeline::run(const LoadTimes& times) {
   Load load(real_clock(), times);
+  StallObserver observer({&load}, data_directory_, endpoint_.store());
   PipelineRun run{load.empty_result()};
   run.result.grouping_ms = work_.transaction_ms;
   std::atomic<std::int64_t> total{kStillSending};
@@ -143,6 +145,9 @@ Result<PipelineRun> EndToEndPipeline::run(const LoadTimes& times) {
   ONCELOG_TRY_ASSIGN(run.backlog_mb_per_second, backlog_rate);
   if (pending_interrupt() != 0) return make_error(ErrorCode::kIo, "interrupted");
   load.count_unbegun(run.result);
+  observer.explain(run.result);
+  if (run.result.tail && endpoint_.store() == nullptr)
+    run.result.tail->unobserved.emplace_back("the broker's threads and background work");
   ONCELOG_TRY(settle());
   return run;
 }

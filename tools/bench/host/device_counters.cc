@@ -16,9 +16,13 @@
 namespace oncelog::tools::bench {
 namespace {
 
+std::string sysfs_path(dev_t device, std::string_view name) {
+  return text("/sys/dev/block/{}:{}/{}", major(device), minor(device), name);
+}
+
 /// Empty if the file does not exist.
 std::string read_sysfs_line(dev_t device, std::string_view name) {
-  std::ifstream file(text("/sys/dev/block/{}:{}/{}", major(device), minor(device), name));
+  std::ifstream file(sysfs_path(device, name));
   std::string line;
   std::getline(file, line);
   return line;
@@ -57,6 +61,12 @@ Result<DeviceCounters> read_device_counters(const std::string& directory) {
   if (read_sysfs_line(status.st_dev, "queue/iostats") == "0")
     return make_error(ErrorCode::kUnsupported, "the device's queue/iostats setting is 0");
   return parse_device_counters(line);
+}
+
+std::string device_counters_path(const std::string& directory) {
+  struct stat status {};
+  if (::stat(directory.c_str(), &status) != 0 || !read_device_counters(directory).ok()) return {};
+  return sysfs_path(status.st_dev, "stat");
 }
 
 }  // namespace oncelog::tools::bench

@@ -31,5 +31,7 @@ Result<DeviceCounters> parse_device_counters(std::string_view line);
 /// - kUnsupported: `directory` has no block device with counters, as on tmpfs, overlayfs or NFS.
 /// - those of `parse_device_counters`.
 Result<DeviceCounters> read_device_counters(const std::string& directory);
+/// The file that `read_device_counters` reads, or empty if that would fail.
+std::string device_counters_path(const std::string& directory);
 
 }  // namespace oncelog::tools::bench

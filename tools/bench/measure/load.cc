@@ -135,12 +135,16 @@ void Load::count_unbegun(LoadResult& into) {
     if (due < begin_ns_) continue;
     into.latency.record(end_ns_ - due);
     ++into.unbegun;
+    if (slow_ != nullptr) slow_->record(end_ns_ - slow_origin_ns_, end_ns_ - due);
   }
 }
 
 void Load::record(LoadResult& into, std::int64_t due_ns) {
   const std::int64_t now = clock_.now_ns();
-  if (due_ns >= begin_ns_ && due_ns < end_ns_) into.latency.record(now - due_ns);
+  if (due_ns >= begin_ns_ && due_ns < end_ns_) {
+    into.latency.record(now - due_ns);
+    if (slow_ != nullptr) slow_->record(now - slow_origin_ns_, now - due_ns);
+  }
   if (now < begin_ns_ || now >= end_ns_) return;
   into.timeline.record(now - begin_ns_, now - due_ns);
   ++into.slices[static_cast<std::size_t>((now - begin_ns_) / (LoadResult::kSliceMs * kNsPerMs))];

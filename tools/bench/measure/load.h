@@ -16,6 +16,8 @@
 #include "oncelog/result.h"
 
 #include "tools/bench/measure/histogram.h"
+#include "tools/bench/measure/slow_operations.h"
+#include "tools/bench/measure/tail.h"
 #include "tools/bench/measure/timeline.h"
 
 namespace oncelog::tools::bench {
@@ -56,7 +58,8 @@ struct LoadResult {
   /// Operations that were due but never started, because of overload. `latency` includes their
   /// wait until the end of the load, which is a lower bound.
   std::uint64_t unbegun = 0;
-  double cpu_ms = 0;  ///< of the whole process; only `measure_load` sets it
+  double cpu_ms = 0;         ///< of the whole process; only `measure_load` sets it
+  std::optional<Tail> tail;  ///< only a StallObserver sets it
   /// The first error, which ends the load.
   Status status;
 
@@ -87,6 +90,12 @@ class Load {
   void record(LoadResult& into, std::int64_t due_ns);
   /// Once all callers have ended: counts the operations that were due and did not begin.
   void count_unbegun(LoadResult& into);
+  /// Also passes each measured operation to `slow`, with its end counted from `origin_ns`.
+  /// REQUIRES: no operation has begun.
+  void report_to(SlowOperations& slow, std::int64_t origin_ns) {
+    slow_ = &slow;
+    slow_origin_ns_ = origin_ns;
+  }
   /// Ends the load early.
   void stop() { stopped_ = true; }
 
@@ -103,6 +112,8 @@ class Load {
   const std::int64_t start_ns_;
   const std::int64_t begin_ns_;
   const std::int64_t end_ns_;
+  SlowOperations* slow_ = nullptr;
+  std::int64_t slow_origin_ns_ = 0;
   std::atomic<std::int64_t> next_index_{0};
   std::atomic<bool> stopped_{false};
 };

@@ -8,6 +8,7 @@
 #include <span>
 #include <utility>
 
+#include "tools/bench/report/workload.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
@@ -171,6 +172,17 @@ Status check_run(const Limit& limit, const LabelledReport& run, const LabelledRe
   return {};
 }
 
+/// Whether the bound has the size of a factor, and is so far below every rate that it checks
+/// nothing.
+bool seems_to_be_factor(const Limit& limit, std::span<const LabelledReport> runs) {
+  if (!is_rate(limit) || limit.is_relative || limit.bound > 2) return false;
+  return std::ranges::all_of(runs, [&](const LabelledReport& run) {
+    return std::ranges::all_of(run.report.series, [&](const Series& series) {
+      return series.per_second > 2 * limit.bound;
+    });
+  });
+}
+
 }  // namespace
 
 Result<Limit> parse_latency_limit(std::string_view given) {
@@ -213,6 +225,18 @@ Result<LimitResults> check_limits(const std::vector<Limit>& limits,
   for (const LabelledReport& run : std::span(runs).subspan(has_reference ? 1 : 0)) {
     for (const Limit& limit : limits)
       ONCELOG_TRY(check_run(limit, run, runs.front(), results));
+    const std::string differences =
+        workload_differences(run.report.workload, runs.front().report.workload);
+    if (!has_reference || differences.empty()) continue;
+    results.warnings.push_back(text("the workload of {} differs from that of {}: {}", run.label,
+                                    runs.front().label, differences));
+  }
+  for (const Limit& limit : limits) {
+    if (!seems_to_be_factor(limit, runs)) continue;
+    results.warnings.push_back(
+        text("--min-rate {0:g} means {0:g} operations per second; for a factor of the first file's "
+             "rate, write {0:g}x",
+             limit.bound));
   }
   return results;
 }

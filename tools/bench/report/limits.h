@@ -33,7 +33,8 @@ Result<Limit> parse_rate_limit(std::string_view given);
 
 struct LimitResults {
   Table table;  ///< one row for each limit and series
-  /// For each verdict that the choice of rounds could change.
+  /// For each verdict that the choice of rounds could change, each run whose workload differs from
+  /// the reference, and each rate that seems to be meant as a factor.
   std::vector<std::string> warnings;
   std::size_t failed = 0;
 };

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "tools/bench/report/tail_text.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
@@ -248,6 +249,7 @@ void print_report(const Report& report) {
                      duration_text(step.p99_us())});
   }
   if (!report.steps.empty()) print_table(steps);
+  print_table(causes_table(report.series));
   print_table(report.limits);
   std::vector<std::string> notes = saturation_notes(report.series);
   if (std::string note = omission_note(report.series); !note.empty())
@@ -257,6 +259,8 @@ void print_report(const Report& report) {
   for (const std::string& note : notes)
     print_line("{}", note);
   print_warnings(warnings);
+  if (const TailVerdict verdict = tail_verdict(report.series); !verdict.finding.empty())
+    print_line("\n{}\nNext step: {}", verdict.finding, verdict.next_step);
 }
 
 Json latency_json(const Histogram& latency) {

@@ -51,6 +51,8 @@ struct Report {
   bool compares_series = true;  ///< false if they measure different operations
   std::string error;            ///< why a sweep lacks its later rates; empty if it is complete
   Table limits;                 ///< see `check_limits`; may be empty
+  std::string limits_verdict;   ///< starts with "passed" if they were met; empty without limits
+  Facts workload;               ///< of a loaded report; see `workload_of`
 };
 
 /// Rates, sample counts and percentiles.

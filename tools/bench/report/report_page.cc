@@ -9,7 +9,9 @@
 #include <string_view>
 #include <utility>
 
+#include "tools/bench/report/tail_text.h"
 #include "tools/common/html/chart.h"
+#include "tools/common/html/chart_lanes.h"
 #include "tools/common/html/page.h"
 #include "tools/common/text.h"
 
@@ -39,8 +41,11 @@ std::string table_element(const Table& table) {
   std::string rows;
   for (const std::vector<std::string>& row : table) {
     std::string cells;
-    for (const std::string& cell : row)
-      cells += html::element(rows.empty() ? "th" : "td", html::escaped(cell));
+    for (const std::string& cell : row) {
+      cells += cell.starts_with("FAILED")
+                   ? text("<td class=\"verdict bad\">{}</td>", html::escaped(cell))
+                   : heading(rows.empty() ? "th" : "td", cell);
+    }
     rows += html::element("tr", cells);
   }
   return html::element("table", rows);
@@ -137,6 +142,22 @@ std::string chart(std::string_view title, Curves curves, AxisMaker x, AxisMaker 
   return heading("h3", title) + html::legend_chart(title, x(curves), y(curves), curves);
 }
 
+/// Latency over time, and below it a row of marks for each cause of stalls.
+std::string timeline_chart(std::string_view title, const Curves& curves, const SeriesGroup& group) {
+  std::vector<html::Lane> lanes;
+  for (const Series* const series : group) {
+    if (!series->tail || series->max_over_time.empty()) continue;
+    for (const TailCause& cause : series->tail->causes) {
+      html::Lane& lane = lanes.emplace_back();
+      lane.name = (group.size() > 1 ? series->name + ": " : "") + cause_text(cause.name);
+      for (const auto& [at_s, latency_us] : cause.marks)
+        lane.marks.emplace_back(at_s, text("{} at {:.3f} s", duration_text(latency_us), at_s));
+    }
+  }
+  return chart(title, curves, time_axis, latency_axis) +
+         (lanes.empty() ? "" : html::lane_chart("Causes of stalls", time_axis(curves), lanes));
+}
+
 /// Draws each name in the same colour in all charts.
 class ChartPainter {
  public:
@@ -169,16 +190,16 @@ class ChartPainter {
                             percentile_axis, latency_axis);
     if (group.size() == 1) {
       const Series& only = *group.front();
-      out += chart("Latency over time",
-                   {{"p50", only.p50_over_time, 0},
-                    {"p99", only.p99_over_time, 1},
-                    {"max", only.max_over_time, 2}},
-                   time_axis, latency_axis);
+      out += timeline_chart("Latency over time",
+                            {{"p50", only.p50_over_time, 0},
+                             {"p99", only.p99_over_time, 1},
+                             {"max", only.max_over_time, 2}},
+                            group);
     } else {
       out += chart("Latency over time: p50", curves_of(group, &Series::p50_over_time), time_axis,
                    latency_axis);
-      out += chart("Latency over time: max", curves_of(group, &Series::max_over_time), time_axis,
-                   latency_axis);
+      out +=
+          timeline_chart("Latency over time: max", curves_of(group, &Series::max_over_time), group);
     }
     return out + chart("Operations per second over time", curves_of(group, &Series::rate_over_time),
                        time_axis, rate_axis);
@@ -237,16 +258,29 @@ std::string steps_chart(const std::vector<Step>& steps) {
          html::bar_chart("Median time of each step", bars);
 }
 
+std::string verdict_paragraphs(const Report& report) {
+  std::string out;
+  if (!report.limits_verdict.empty()) {
+    out = text("<p class=\"verdict {}\">{}</p>",
+               report.limits_verdict.starts_with("passed") ? "good" : "bad",
+               html::escaped(report.limits_verdict));
+  }
+  const TailVerdict tail = tail_verdict(report.series);
+  if (tail.finding.empty()) return out;
+  return out + text("<p class=\"verdict\">{}</p><p>Next step: {}</p>", html::escaped(tail.finding),
+                    html::escaped(tail.next_step));
+}
+
 }  // namespace
 
 std::string to_html(const Report& report) {
-  std::string out;
+  std::string out = verdict_paragraphs(report);
   for (const std::string& warning : warnings_of(report)) {
     out += text("<p class=\"warning\" role=\"alert\"><strong>Warning:</strong> {}</p>",
                 html::escaped(warning));
   }
-  for (const Table& table :
-       {report.limits, results_table(report.series), spread_table(report.series)}) {
+  for (const Table& table : {report.limits, results_table(report.series),
+                             spread_table(report.series), causes_table(report.series)}) {
     if (!table.empty()) out += table_element(table);
   }
   if (const Table comparison = comparison_table(report.series);

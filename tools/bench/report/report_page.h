@@ -7,7 +7,8 @@
 
 namespace oncelog::tools::bench {
 
-/// Warnings, tables, charts and the environment. A name with several rates is plotted as a sweep.
+/// The verdict, warnings, tables, charts and the environment. A name with several rates is plotted
+/// as a sweep.
 std::string to_html(const Report& report);
 
 }  // namespace oncelog::tools::bench

@@ -8,6 +8,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "tools/bench/report/tail_text.h"
+#include "tools/bench/report/workload.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
@@ -40,6 +42,22 @@ Json points_json(const Points& points) {
   return out;
 }
 
+Json tail_json(const Tail& tail) {
+  Json causes = Json::array();
+  for (const TailCause& cause : tail.causes) {
+    causes.push(Json::object({{"cause", cause.name},
+                              {"operations", cause.operations},
+                              {"stalls", cause.stalls},
+                              {"total_us", cause.total_us},
+                              {"max_us", cause.max_us},
+                              {"over_time_us", points_json(cause.marks)}}));
+  }
+  return Json::object({{"slow_from_us", tail.slow_from_us},
+                       {"cpu_wait_share", tail.cpu_wait_share},
+                       {"causes", std::move(causes)},
+                       {"unobserved", Json::array_of(tail.unobserved)}});
+}
+
 Json series_json(const Series& series) {
   Json out = Json::object({{"name", series.name},
                            {"per_second", series.per_second},
@@ -56,6 +74,7 @@ Json series_json(const Series& series) {
     out.set(round_key(kPercentiles[i]), points_json(series.round_percentiles[i]));
   for (const auto& [key, member] : kCurveMembers)
     out.set(key, points_json(series.*member));
+  if (series.tail) out.set("tail", tail_json(*series.tail));
   return out;
 }
 
@@ -97,6 +116,37 @@ Result<Points> parse_points(const Json& series, std::string_view key, std::strin
   return points;
 }
 
+Result<TailCause> parse_cause(const Json& value, const std::string& path) {
+  TailCause cause{std::string(value["cause"].as_string())};
+  if (cause.name.empty()) return invalid_member(path + ".cause", "a string");
+  for (const auto& [key, member] :
+       {std::pair("operations", &TailCause::operations), std::pair("stalls", &TailCause::stalls)}) {
+    ONCELOG_TRY_ASSIGN(const double count, parse_figure(value[key], text("{}.{}", path, key)));
+    cause.*member = std::llround(count);
+  }
+  ONCELOG_TRY_ASSIGN(cause.total_us, parse_figure(value["total_us"], path + ".total_us"));
+  ONCELOG_TRY_ASSIGN(cause.max_us, parse_figure(value["max_us"], path + ".max_us"));
+  ONCELOG_TRY_ASSIGN(cause.marks, parse_points(value, "over_time_us", path));
+  return cause;
+}
+
+Result<Tail> parse_tail(const Json& value, const std::string& path) {
+  Tail tail;
+  ONCELOG_TRY_ASSIGN(tail.slow_from_us,
+                     parse_figure(value["slow_from_us"], path + ".slow_from_us"));
+  ONCELOG_TRY_ASSIGN(tail.cpu_wait_share,
+                     parse_figure(value["cpu_wait_share"], path + ".cpu_wait_share"));
+  if (!value["causes"].is_array()) return invalid_member(path + ".causes", "an array");
+  for (const Json& item : value["causes"].items()) {
+    ONCELOG_TRY_ASSIGN(TailCause cause,
+                       parse_cause(item, text("{}.causes[{}]", path, tail.causes.size())));
+    tail.causes.push_back(std::move(cause));
+  }
+  for (const Json& item : value["unobserved"].items())
+    tail.unobserved.emplace_back(item.as_string());
+  return tail;
+}
+
 Result<Series> parse_series(const Json& value, const std::string& path) {
   Series series;
   series.name = value["name"].as_string();
@@ -117,6 +167,9 @@ Result<Series> parse_series(const Json& value, const std::string& path) {
   ONCELOG_TRY_ASSIGN(series.max, parse_latency(latencies, "max", path));
   for (const auto& [key, member] : kCurveMembers) {
     ONCELOG_TRY_ASSIGN(series.*member, parse_points(value, key, path));
+  }
+  if (const Json* const tail = value.find("tail")) {
+    ONCELOG_TRY_ASSIGN(series.tail, parse_tail(*tail, path + ".tail"));
   }
   return series;
 }
@@ -162,6 +215,10 @@ Json with_report(Json summary, const Report& report) {
   for (const Series& series : report.series)
     all.push(series_json(series));
   summary.set("series", std::move(all));
+  if (const TailVerdict verdict = tail_verdict(report.series); !verdict.finding.empty()) {
+    summary.set("tail_finding", verdict.finding);
+    summary.set("tail_next_step", verdict.next_step);
+  }
   if (!report.compares_series) summary.set("unrelated_series", true);
   if (!report.error.empty()) summary.set("error", report.error);
   return summary;
@@ -175,6 +232,7 @@ Result<Report> parse_report(std::string_view saved) {
   }
   Report report;
   report.title = json["title"].as_string();
+  report.workload = workload_of(json);
   report.error = json["error"].as_string();
   report.compares_series = json.find("unrelated_series") == nullptr;
   ONCELOG_TRY_ASSIGN(report.options, parse_facts(json, "options"));

@@ -93,6 +93,10 @@ Series summarize(std::string name, std::span<const LoadResult> rounds) {
     series.overloaded_rounds += round.overloaded() ? 1 : 0;
     add_latency_over_time(round.timeline, start_s, series);
     add_rate_over_time(round, start_s, series);
+    if (round.tail) {
+      if (!series.tail) series.tail.emplace();
+      series.tail->add_round(*round.tail, start_s);
+    }
     start_s += static_cast<double>(round.run_ms) / 1000;
   }
   series.samples = static_cast<std::int64_t>(latency.count());

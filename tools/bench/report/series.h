@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -53,6 +54,7 @@ struct Series {
   Points p99_over_time = {};
   Points max_over_time = {};
   Points rate_over_time = {};
+  std::optional<Tail> tail = {};  ///< unset if the run was not observed
 
   /// Whether most rounds were overloaded.
   bool saturated() const { return 2 * overloaded_rounds > rounds; }

@@ -22,6 +22,8 @@ namespace oncelog::tools::bench {
 namespace {
 
 constexpr std::size_t kMixedValueBytesMax = 256 << 10;
+constexpr std::int64_t kTailingPollsPerSecond = 500;
+constexpr std::int64_t kColdFetchesPerSecond = 10;
 
 /// Fetches each acknowledged batch once.
 class TailingConsumer {
@@ -143,21 +145,24 @@ Result<StoreLogs> create_mixed_logs(const std::string& directory, std::int64_t c
   return out;
 }
 
-Result<MixedResult> run_mixed_load(const StoreLogs& target, Load& load, const LoadTimes& times) {
-  constexpr std::int64_t kPollsPerSecond = 500;
-  constexpr std::int64_t kColdFetchesPerSecond = 10;
-  Load polls(load.clock(), {kPollsPerSecond, times.warm_up_ms, times.run_ms});
-  Load turns(load.clock(), {kColdFetchesPerSecond, times.warm_up_ms, times.run_ms});
+MixedLoads::MixedLoads(const LoadTimes& times)
+    : appends(real_clock(), times),
+      tailing_polls(real_clock(), {kTailingPollsPerSecond, times.warm_up_ms, times.run_ms}),
+      cold_fetches(real_clock(), {kColdFetchesPerSecond, times.warm_up_ms, times.run_ms}) {}
+
+Result<MixedResult> run_mixed_load(const StoreLogs& target, MixedLoads& loads) {
   TailingConsumer consumer;
   UnevenProducer producer(target, consumer);
-  auto tailing = std::async(std::launch::async, [&] { return consumer.run(polls); });
-  auto cold = std::async(std::launch::async,
-                         [&] { return fetch_old_segments(*target.logs.front(), turns); });
+  auto tailing = std::async(std::launch::async, [&] { return consumer.run(loads.tailing_polls); });
+  auto cold = std::async(std::launch::async, [&] {
+    return fetch_old_segments(*target.logs.front(), loads.cold_fetches);
+  });
   const AsyncOperation append{[] {}, std::bind_front(&UnevenProducer::append, &producer)};
   MixedResult result;
-  result.appends = run_async(load, std::vector<AsyncOperation>(kOpenLoopInFlightMax, append));
-  polls.stop();
-  turns.stop();
+  result.appends =
+      run_async(loads.appends, std::vector<AsyncOperation>(kOpenLoopInFlightMax, append));
+  loads.tailing_polls.stop();
+  loads.cold_fetches.stop();
   ONCELOG_TRY(result.appends.status);
   ONCELOG_TRY_ASSIGN(result.tailing_fetches, tailing.get());
   ONCELOG_TRY_ASSIGN(result.cold_fetches, cold.get());

@@ -15,6 +15,15 @@ namespace oncelog::tools::bench {
 /// The mean size of a record's value. Sizes are log-normal, with a median of 1 KiB.
 inline constexpr std::int64_t kMixedRecordBytes = 3'140;
 
+/// The schedules of the producer and the consumers, which begin now. `times` has the appends' rate.
+struct MixedLoads {
+  explicit MixedLoads(const LoadTimes& times);
+
+  Load appends;
+  Load tailing_polls;
+  Load cold_fetches;
+};
+
 struct MixedResult {
   LoadResult appends;
   LoadResult tailing_fetches;
@@ -25,7 +34,7 @@ struct MixedResult {
 Result<StoreLogs> create_mixed_logs(const std::string& directory, std::int64_t count,
                                     CommitStrategy commit);
 
-/// `load` schedules the appends. Returns the first error of an append or a fetch.
-Result<MixedResult> run_mixed_load(const StoreLogs& target, Load& load, const LoadTimes& times);
+/// Returns the first error of an append or a fetch.
+Result<MixedResult> run_mixed_load(const StoreLogs& target, MixedLoads& loads);
 
 }  // namespace oncelog::tools::bench

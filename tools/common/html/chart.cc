@@ -5,6 +5,7 @@
 #include <cmath>
 #include <cstddef>
 
+#include "tools/common/html/chart_lanes.h"
 #include "tools/common/html/page.h"
 
 namespace oncelog::html {
@@ -163,6 +164,24 @@ std::string legend_chart(std::string_view label, const Axis& x, const Axis& y,
     plot += styled_line(curve.style, polyline_points(x, y, curve)) + point_marks(x, y, curve);
   }
   return legend + "</div>" + plot + "</svg>";
+}
+
+std::string lane_chart(std::string_view label, const Axis& x, const std::vector<Lane>& lanes) {
+  constexpr double kRow = 30;
+  std::string out = open_svg(label, kRow * static_cast<double>(lanes.size()));
+  double y = 0;
+  for (const Lane& lane : lanes) {
+    out += text_at(kLeft, y + 13, "start", lane.name) + "<line" + attribute("x1", kLeft) +
+           attribute("x2", kWidth - kRight) + attribute("y1", y + 23) + attribute("y2", y + 23) +
+           " stroke=\"var(--line)\"/>";
+    for (const auto& [at, tooltip] : lane.marks) {
+      out += "<rect class=\"mark\" width=\"3\" height=\"10\" fill=\"var(--c3)\"" +
+             attribute("x", x_of(x, at) - 1.5) + attribute("y", y + 18) + '>' +
+             element("title", escaped(tooltip)) + "</rect>";
+    }
+    y += kRow;
+  }
+  return out + "</svg>";
 }
 
 std::string bar_chart(std::string_view label, const std::vector<Bar>& bars) {

@@ -1,0 +1,141 @@
+// Finds and parses the counters in /proc and /sys.
+#include "tools/bench/stalls/machine_probe.h"
+
+#include <fcntl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <filesystem>
+#include <fstream>
+#include <utility>
+
+#include "tools/bench/host/device_counters.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::bench {
+namespace {
+
+/// The word at `index` as a number, multiplied by `unit`.
+std::optional<std::int64_t> scaled_field(std::string_view words, int index, std::int64_t unit) {
+  std::size_t at = words.find_first_not_of(' ');
+  for (int i = 0; i < index; ++i)
+    at = words.find_first_not_of(' ', words.find(' ', at));
+  if (at == std::string_view::npos) return std::nullopt;
+  std::int64_t value = -1;
+  std::from_chars(words.data() + at, words.data() + words.size(), value);
+  if (value < 0 || value > INT64_MAX / 2 / unit) return std::nullopt;
+  return value * unit;
+}
+
+std::optional<std::int64_t> parse_steal(std::string_view stat) {
+  return scaled_field(stat.substr(0, stat.find('\n')), 8, 1'000'000'000 / ::sysconf(_SC_CLK_TCK));
+}
+
+std::optional<std::int64_t> parse_cpu_wait(std::string_view schedstat) {
+  if (schedstat.starts_with("0 0 0")) return std::nullopt;  // the accounting is disabled
+  return scaled_field(schedstat, 1, 1);
+}
+
+std::optional<std::int64_t> parse_throttled(std::string_view stat) {
+  for (const auto& [key, unit] :
+       {std::pair("\nthrottled_usec ", 1000), std::pair("\nthrottled_time ", 1)}) {
+    const std::size_t at = stat.find(key);
+    if (at != std::string_view::npos) return scaled_field(stat.substr(at), 1, unit);
+  }
+  return std::nullopt;
+}
+
+std::optional<std::int64_t> parse_written_bytes(std::string_view io) {
+  return scaled_field(io.substr(std::min(io.find("wchar:"), io.size())), 1, 1);
+}
+
+/// The time of a flush is part of the write that asked for it.
+std::optional<std::int64_t> parse_request_time(std::string_view stat) {
+  const std::optional<std::int64_t> reads = scaled_field(stat, 3, 1'000'000);
+  const std::optional<std::int64_t> writes = scaled_field(stat, 7, 1'000'000);
+  return reads && writes ? std::optional(*reads + *writes) : std::nullopt;
+}
+
+/// The process's groups of both versions and their ancestors, any of which may have the limit. In a
+/// container, the mount point itself is often the process's group.
+std::vector<std::string> cpu_group_directories(const std::string& root) {
+  std::vector<std::string> directories;
+  std::ifstream groups(root + "/proc/self/cgroup");
+  for (std::string id, controllers, path; std::getline(groups, id, ':') &&
+                                          std::getline(groups, controllers, ':') &&
+                                          std::getline(groups, path);) {
+    if (!controllers.empty() && text(",{},", controllers).find(",cpu,") == std::string::npos)
+      continue;
+    const std::string mount = text("{}/sys/fs/cgroup/{}", root, controllers);
+    for (; path.size() > 1 && path.front() == '/'; path.erase(path.rfind('/')))
+      directories.push_back(mount + path);
+    directories.push_back(mount);
+  }
+  return directories;
+}
+
+}  // namespace
+
+MachineProbe::Counter::Counter(const std::string& path, Parser parse)
+    : file_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)), parse_(parse) {
+  growth();
+}
+
+std::int64_t MachineProbe::Counter::growth() {
+  std::array<char, 512> contents{};
+  const ::ssize_t bytes =
+      file_.valid() ? ::pread(file_.get(), contents.data(), contents.size(), 0) : 0;
+  const std::optional<std::int64_t> before = last_;
+  last_ = parse_({contents.data(), bytes > 0 ? static_cast<std::size_t>(bytes) : 0});
+  return before && last_ ? std::max<std::int64_t>(*last_ - *before, 0) : 0;
+}
+
+MachineProbe::MachineProbe(const std::string& directory, std::string root)
+    : root_(std::move(root)),
+      steal_(root_ + "/proc/stat", parse_steal),
+      device_(root_ + device_counters_path(directory), parse_request_time),
+      own_wait_(root_ + "/proc/thread-self/schedstat", parse_cpu_wait),
+      written_(root_ + "/proc/self/io", parse_written_bytes) {
+  for (const std::string& group : cpu_group_directories(root_)) {
+    Counter throttled(group + "/cpu.stat", parse_throttled);
+    if (throttled.exists()) control_groups_.push_back(std::move(throttled));
+  }
+}
+
+void MachineProbe::find_threads() {
+  std::erase_if(thread_waits_, [](const auto& thread) { return !thread.second.exists(); });
+  const std::string own_id = std::to_string(::syscall(SYS_gettid));
+  std::error_code error;
+  for (std::filesystem::directory_iterator task(root_ + "/proc/self/task", error), end;
+       !error && task != end && thread_waits_.size() < kThreadsMax; task.increment(error)) {
+    const std::string id = task->path().filename();
+    if (id != own_id) thread_waits_.try_emplace(id, task->path() / "schedstat", parse_cpu_wait);
+  }
+}
+
+void MachineProbe::sample(std::int64_t overdue_ns, Window& window) {
+  const std::int64_t waited_ns = own_wait_.growth();
+  if (own_wait_.exists()) window.paused_ns = std::max<std::int64_t>(overdue_ns - waited_ns, 0);
+  window.written_bytes = written_.growth();
+  window.stolen_ns = steal_.growth();
+  if (device_.exists()) window.device_ns = device_.growth();
+  for (Counter& group : control_groups_)
+    window.throttled_ns = std::max(window.throttled_ns, group.growth());
+  for (auto& [id, wait] : thread_waits_)
+    window.cpu_wait_ns = std::max(window.cpu_wait_ns, wait.growth());
+}
+
+std::vector<std::string> MachineProbe::unobserved() const {
+  std::vector<std::string> names;
+  if (!steal_.exists()) names.emplace_back("steal time");
+  if (!own_wait_.exists()) names.emplace_back("pauses and waits for a CPU");
+  if (control_groups_.empty()) names.emplace_back("the control group's CPU limit");
+  if (!device_.exists()) names.emplace_back("the block device");
+  if (!written_.exists()) names.emplace_back("unpaced writes");
+  return names;
+}
+
+}  // namespace oncelog::tools::bench
