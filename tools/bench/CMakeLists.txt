@@ -13,6 +13,7 @@ add_library(oncelog_bench_commands STATIC
   append_command.cc
   bench_command.cc
   broker_command.cc
+  compare_append_latency.cc
   compare_command.cc
   compare_fetch_latency.cc
   compare_many_logs.cc

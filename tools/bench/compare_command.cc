@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "tools/bench/commands.h"
+#include "tools/bench/compare_append_latency.h"
 #include "tools/bench/compare_fetch_latency.h"
 #include "tools/bench/compare_many_logs.h"
 #include "tools/bench/measure/commit_option.h"
@@ -45,6 +46,7 @@ struct ManyLogsArguments {
 
 struct CompareArguments {
   std::int64_t threads = 1;
+  std::optional<std::int64_t> rate;
   std::int64_t record_bytes = 1024;
   std::int64_t records = 1;
   std::int64_t run_ms = 1000;
@@ -323,14 +325,35 @@ Status run_many_logs(const CompareArguments& arguments) {
   return bench::compare_many_logs(comparison);
 }
 
+Status run_at_rate(const CompareArguments& arguments, std::int64_t rate) {
+  ManyLogsArguments others = arguments.many_logs;
+  others.logs.reset();
+  if (!arguments.is_durable_append() || arguments.threads != 1 || others.any() ||
+      !arguments.kafka_class_path.empty()) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "--rate needs the append workload, without --threads, --kafka-classpath or "
+                      "any many-logs option except --logs");
+  }
+  return bench::compare_append_latency(
+      {.work = {.partitions = arguments.many_logs.logs.value_or(1),
+                .record_bytes = arguments.record_bytes,
+                .records = arguments.records,
+                .commit = bench::strategy_named(arguments.commit)},
+       .times = {rate, arguments.warm_up_ms, arguments.given_run_ms.value_or(5000)},
+       .rounds = arguments.given_rounds.value_or(3),
+       .directory = arguments.directory,
+       .json = arguments.json});
+}
+
 int run_compare(CompareArguments& arguments) {
   if (arguments.is_job()) arguments.log_mib = bench::CopyJob().input_mib;
   arguments.log_mib = arguments.given_log_mib.value_or(arguments.log_mib);
   if (arguments.given_log_mib &&
       (arguments.workload.ends_with("append") || arguments.workload == "many-logs"))
     print_error(text("warning: the {} workload ignores --log-mib", arguments.workload));
-  if (arguments.workload == "many-logs") {
-    const Status compared = run_many_logs(arguments);
+  if (arguments.rate || arguments.workload == "many-logs") {
+    const Status compared =
+        arguments.rate ? run_at_rate(arguments, *arguments.rate) : run_many_logs(arguments);
     return compared.ok() ? kExitFine : fail(compared.error());
   }
   if (arguments.many_logs.any()) {
@@ -398,21 +421,24 @@ void add_bench_compare(Command& bench) {
             "Java class path with Kafka 4.4, such as '/opt/kafka/libs/*'; needs a JDK")
       .seconds("--warm-up", arguments->warm_up_ms,
                "minimum seconds of warm-up for Kafka's JVM, which lasts until its rate is steady; "
-               "0: none",
+               "0: none. With --rate: the warm-up of each run",
                0, 3'600'000)
       .number(
           "--log-mib", arguments->given_log_mib,
           "size of the log to fetch or recover (default 256), or of the job's input (default 8)", 1,
           1000)
+      .number("--rate", arguments->rate,
+              "appends per second: compare latency with the bare device, and peers tuned for it", 1,
+              10'000'000)
       .number("--threads", arguments->threads, "committing threads", 1, 1024)
       .number("--record-bytes", arguments->record_bytes, "size of each record value", 1, 1 << 20)
       .number("--records", arguments->records, "records per commit", 1, 10'000)
       .number("--ms", arguments->given_run_ms,
-              "milliseconds per run (default 1000; many-logs: 2000)", 10, 3'600'000)
-      .number("--rounds", arguments->given_rounds, "runs per engine (default 5; many-logs: 3)", 1,
-              1000)
-      .number("--logs", many_logs.logs, "many-logs: number of logs (default: 1, 64 and 1024)", 1,
-              100'000)
+              "milliseconds per run (default 1000; many-logs: 2000; --rate: 5000)", 10, 3'600'000)
+      .number("--rounds", arguments->given_rounds,
+              "runs per engine (default 5; many-logs and --rate: 3)", 1, 1000)
+      .number("--logs", many_logs.logs,
+              "many-logs: number of logs (default: 1, 64 and 1024; with --rate: 1)", 1, 100'000)
       .number("--in-flight", many_logs.in_flight, "many-logs: concurrent appends (default 64)", 1,
               4096)
       .number("--journal-mib", many_logs.journal_mib,

@@ -12,6 +12,7 @@ if(ONCELOG_BUILD_TOOLS)
     disk_model_test.cc
     e2e_command_test.cc
     fetch_latency_test.cc
+    fixed_rate_test.cc
     histogram_test.cc
     limits_test.cc
     load_test.cc

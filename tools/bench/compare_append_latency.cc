@@ -1,0 +1,170 @@
+// Runs one schedule on the bare device, oncelog, RocksDB and SQLite, and prints one table.
+#include "tools/bench/compare_append_latency.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "tools/bench/measure/commit_option.h"
+#include "tools/bench/measure/rounds.h"
+#include "tools/bench/peers/peer_engines.h"
+#include "tools/bench/report/report.h"
+#include "tools/bench/workloads/append_load.h"
+#include "tools/bench/workloads/bare_device.h"
+#include "tools/common/text.h"
+
+namespace oncelog::tools::bench {
+namespace {
+
+constexpr std::int64_t kComparedAppendsMax = 100'000'000;  // a peer keeps each one's latency
+constexpr std::int64_t kComparedBytesInFlightMax = 32 << 20;
+
+struct RateEngine {
+  std::string name;
+  std::function<Result<RunFigures>(const AppendLatencyComparison&)> run;
+  RunFigures medians = {};
+};
+
+Result<RunFigures> figures_at_rate(const LoadResult& result) {
+  ONCELOG_TRY(result.status);
+  return RunFigures{.per_second = result.per_second(),
+                    .p50_us = result.latency.quantile_us(0.5),
+                    .p99_us = result.latency.quantile_us(0.99)};
+}
+
+Result<RunFigures> device_at_rate(const AppendLatencyComparison& comparison) {
+  ONCELOG_TRY_ASSIGN(BareDevice device,
+                     BareDevice::prepare(comparison.directory, comparison.work.batch_bytes()));
+  Load load(real_clock(), comparison.times);
+  return figures_at_rate(device.run(load));
+}
+
+Result<RunFigures> oncelog_at_rate(const AppendLatencyComparison& comparison) {
+  const AppendWork& work = comparison.work;
+  ONCELOG_TRY_ASSIGN(ScratchStore scratch, ScratchStore::open(comparison.directory, work));
+  const std::int64_t fitting = kComparedBytesInFlightMax / work.batch_bytes();
+  AppendLoad appends(scratch.opened(), work, {.in_flight = std::min<std::int64_t>(fitting, 1024)});
+  Load load(real_clock(), comparison.times);
+  ONCELOG_TRY_ASSIGN(const RunFigures figures, figures_at_rate(appends.run(load)));
+  ONCELOG_TRY(scratch.close());
+  return figures;
+}
+
+Result<RunFigures> peer_at_rate(const PeerEngine& peer, const AppendLatencyComparison& comparison) {
+  ONCELOG_TRY_ASSIGN(const TemporaryDirectory own,
+                     TemporaryDirectory::make_in(comparison.directory, "oncelog-bench"));
+  const LoadTimes& times = comparison.times;
+  ONCELOG_TRY_ASSIGN(
+      const Json output,
+      run_program(kPeersProgram, {text("{}-rate", peer.mode), "--dir", own.path(), "--bytes",
+                                  text("{}", comparison.work.batch_bytes()), "--rate",
+                                  text("{}", times.rate), "--warm-up-ms",
+                                  text("{}", times.warm_up_ms), "--ms", text("{}", times.run_ms)}));
+  return figures_in(output);
+}
+
+/// By the rule of `LoadResult::overloaded`.
+bool fell_behind(const RateEngine& engine, const LoadTimes& times) {
+  LoadResult result;
+  result.rate = times.rate;
+  result.run_ms = times.run_ms;
+  result.slices = {static_cast<std::uint64_t>(engine.medians.per_second *
+                                              static_cast<double>(times.run_ms) / 1000)};
+  return result.overloaded();
+}
+
+const char* strategy_name_of(const AppendWork& work) {
+  return work.commit == CommitStrategy::kPerLog ? kPerLogStrategy : kJournalStrategy;
+}
+
+void print_rate_engines(const std::vector<RateEngine>& engines,
+                        const AppendLatencyComparison& comparison) {
+  const LoadTimes& times = comparison.times;
+  const AppendWork& work = comparison.work;
+  print_line("{} durable appends of {} x {} bytes per second, for {}; medians of {} runs\n",
+             times.rate, work.records, work.record_bytes, times_text(times), comparison.rounds);
+  print_line("{:<12} {:>12} {:>10} {:>10}", "", "completed/s", "50 %, µs", "99 %, µs");
+  const double samples = static_cast<double>(times.rate * times.run_ms) / 1000;
+  for (const RateEngine& engine : engines) {
+    print_line("{:<12} {:>12.0f} {:>10} {:>10}{}", engine.name, engine.medians.per_second,
+               micros_cell(engine.medians.p50_us, kP50, samples),
+               micros_cell(engine.medians.p99_us, kP99, samples),
+               fell_behind(engine, times) ? "  (overloaded)" : "");
+  }
+  print_line("oncelog's commit strategy: {}; logs: {}", strategy_name_of(work), work.partitions);
+}
+
+Json rate_engines_json(const std::vector<RateEngine>& engines,
+                       const AppendLatencyComparison& comparison) {
+  Json rows = Json::array();
+  for (const RateEngine& engine : engines) {
+    rows.push(Json::object({{"name", engine.name},
+                            {"per_second", engine.medians.per_second},
+                            {"p50_us", engine.medians.p50_us},
+                            {"p99_us", engine.medians.p99_us},
+                            {"overloaded", fell_behind(engine, comparison.times)}}));
+  }
+  return Json::object({{"command", "compare"},
+                       {"workload", "append"},
+                       {"rate", comparison.times.rate},
+                       {"commit", strategy_name_of(comparison.work)},
+                       {"logs", comparison.work.partitions},
+                       {"record_bytes", comparison.work.record_bytes},
+                       {"records", comparison.work.records},
+                       {"rounds", comparison.rounds},
+                       {"engines", std::move(rows)}});
+}
+
+Status check_rate_comparison(const AppendLatencyComparison& comparison) {
+  const LoadTimes& times = comparison.times;
+  const std::int64_t appends = times.rate * times.run_ms / 1000;
+  if (appends < 1 || appends > kComparedAppendsMax) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      text("--rate {} with --ms {}: a run must have 1 to {} appends", times.rate,
+                           times.run_ms, kComparedAppendsMax));
+  }
+  if (comparison.work.batch_bytes() <= kComparedBytesInFlightMax) return {};
+  return make_error(ErrorCode::kInvalidArgument,
+                    text("--records {} with --record-bytes {}: a batch exceeds 32 MiB",
+                         comparison.work.records, comparison.work.record_bytes));
+}
+
+}  // namespace
+
+Status compare_append_latency(const AppendLatencyComparison& comparison) {
+  ONCELOG_TRY(check_rate_comparison(comparison));
+  std::vector<RateEngine> engines{{kBareDeviceName, device_at_rate}, {"oncelog", oncelog_at_rate}};
+  std::vector<std::string> missing;
+  for (const PeerEngine& peer : {kRocksDb, kSqlite}) {
+    if (const Status present = check_peer(peer); present.ok()) {
+      engines.push_back({peer.name, std::bind_front(peer_at_rate, peer)});
+    } else {
+      missing.push_back(present.error().message);
+    }
+  }
+  const auto run = [&](std::size_t index, std::size_t round) {
+    const Progress progress(
+        text("{}, round {} of {}", engines[index].name, round + 1, comparison.rounds));
+    return engines[index].run(comparison);
+  };
+  ONCELOG_TRY_ASSIGN(const auto runs,
+                     run_interleaved<RunFigures>(engines.size(), comparison.rounds, run));
+  for (std::size_t i = 0; i < engines.size(); ++i)
+    engines[i].medians = median_figures(runs[i]);
+
+  const auto environment = Environment::of_directory(comparison.directory);
+  if (comparison.json) {
+    Json summary = rate_engines_json(engines, comparison);
+    summary.set("missing", Json::array_of(missing));
+    print_line("{}", to_text(environment.added_to(std::move(summary))));
+    return {};
+  }
+  environment.print();
+  print_rate_engines(engines, comparison);
+  for (const std::string& line : missing)
+    print_line("{}", line);
+  return {};
+}
+
+}  // namespace oncelog::tools::bench

@@ -1,0 +1,28 @@
+// `oncelog bench compare --rate`: durable appends at a fixed rate, on the device and each engine.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "oncelog/result.h"
+
+#include "tools/bench/measure/load.h"
+#include "tools/bench/workloads/append_work.h"
+
+namespace oncelog::tools::bench {
+
+struct AppendLatencyComparison {
+  AppendWork work;
+  LoadTimes times;  ///< of an open loop
+  std::int64_t rounds = 1;
+  std::string directory;
+  bool json = false;
+};
+
+/// Runs the engines interleaved, and prints their medians.
+/// Errors:
+/// - kInvalidArgument: a run would have too many appends, or a batch is too large.
+/// - those of the engines.
+Status compare_append_latency(const AppendLatencyComparison& comparison);
+
+}  // namespace oncelog::tools::bench
