@@ -7,11 +7,12 @@ CHECK_PACKAGES=(git python3 ccache shellcheck clang clang-tidy clang-format libc
 BENCH_PACKAGES=(libbenchmark-dev librocksdb-dev libsqlite3-dev valgrind jq python3-matplotlib)
 
 MAIN_REPORT=build/ctest-main.txt
-PREVIOUS_RELEASE=92018cf4 # 0.1.6
+NOTES=build/ci-notes.txt # repeated after the summary
 
 # Points ccache and the linter to the cache, or turns both caches off if it cannot be written.
 use_cache() {
-  local folder=${ONCELOG_CACHE-${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/oncelog}
+  local folder
+  folder=$(cache_folder)
   if [[ -n $folder ]] && mkdir -p "$folder"/{objects,lint} 2>/dev/null &&
     [[ -w $folder/objects && -w $folder/lint ]]; then
     folder=$(realpath "$folder")
@@ -23,15 +24,6 @@ use_cache() {
     export CCACHE_DISABLE=1
     LINT_OPTIONS=()
   fi
-}
-
-# git, in a clone that may belong to another user.
-project_git() {
-  git -c safe.directory='*' "$@"
-}
-
-has_commit() {
-  project_git rev-parse --quiet --verify "$1^{commit}" >/dev/null
 }
 
 # run_tests PRESET [CTEST-ARGUMENT...]: prints the failures and the totals.
@@ -90,6 +82,10 @@ step_shell() {
 # ruff, mypy, gofmt and go vet.
 step_client_lint() {
   tests/kafka/clients/run lint
+  local bin=build/kafka/venv/bin
+  "$bin/ruff" check --no-cache tests/previous
+  "$bin/ruff" format --no-cache --diff tests/previous
+  "$bin/mypy" --strict --cache-dir=/dev/null tests/previous
 }
 
 # The C examples and the bindings. Toolchains from another source are accepted.
@@ -122,6 +118,16 @@ step_main() {
   ./test
   cp build/release/ctest.txt "$MAIN_REPORT"
   check_skips release
+}
+
+# The default seeds are fixed, and take about a minute.
+step_previous() {
+  if find_commit "$PREVIOUS_RELEASE"; then
+    ./test previous
+  else
+    echo "previous: nothing was compared, because this clone lacks the commit $PREVIOUS_RELEASE" |
+      tee -a "$NOTES"
+  fi
 }
 
 # Fails if Maven cannot resolve Apache Kafka or a broker does not start.
@@ -211,10 +217,7 @@ lint() {
 
 step_tidy() {
   local base=${ONCELOG_LINT_BASE:-$PREVIOUS_RELEASE}
-  if ! has_commit "$base" && [[ $(project_git rev-parse --is-shallow-repository) == true ]]; then
-    project_git fetch --quiet --unshallow || echo "could not deepen the shallow clone" >&2
-  fi
-  if has_commit "$base" || [[ -n ${ONCELOG_LINT_BASE:-} ]]; then
+  if find_commit "$base" || [[ -n ${ONCELOG_LINT_BASE:-} ]]; then
     lint --base "$base"
   else
     echo "this clone lacks the last release's commit, so every file is checked"
@@ -334,15 +337,12 @@ step_main_long() {
 
 # A node and a cluster go to the previous release and back. ONCELOG_PREVIOUS may name its program.
 step_rollback() {
-  local previous=$PWD/build/release-$PREVIOUS_RELEASE
-  if [[ -z ${ONCELOG_PREVIOUS:-} ]]; then
-    mkdir -p "$previous"
-    project_git archive "$PREVIOUS_RELEASE" | tar -x -C "$previous"
-    cmake -S "$previous" --preset release --log-level=WARNING -DONCELOG_WERROR=OFF \
-      -DONCELOG_BUILD_TESTS=OFF -DONCELOG_WITH_TORTURE=OFF -DONCELOG_WITH_BENCH=OFF
-    cmake --build "$previous/build/release" -j "$(build_jobs /)" --target oncelog_program
-  fi
-  ONCELOG_PREVIOUS=${ONCELOG_PREVIOUS:-$previous/build/release/bin/oncelog} ./test kafka RollbackTest
+  [[ -n ${ONCELOG_PREVIOUS:-} ]] || install_release "$PREVIOUS_RELEASE" program
+  ONCELOG_PREVIOUS=${ONCELOG_PREVIOUS:-$RELEASE_PREFIX/bin/oncelog} ./test kafka RollbackTest
+}
+
+step_previous_long() {
+  ./test previous --seeds 1..20000
 }
 
 step_kafka_long() {

@@ -25,7 +25,7 @@ jobs:
         run: apt-get update && apt-get install --yes --no-install-recommends git ca-certificates
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # the linter compares with the last release
+          fetch-depth: 0 # two steps compare with the last release
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
