@@ -13,8 +13,12 @@
 //   3  A part of a large write that grows with the tails' lateness.
 //
 // The limit is the cost model's large write. If 2 or 3 reaches it on a fast device, CPU time is
-// what limits the appends, and the piece is a burst. The rule has no state but moving averages, and
-// never tries a burst to see what happens.
+// what limits the appends, and the piece is a burst. The rule has no state but averages of the
+// recent commits, and never tries a burst to see what happens.
+//
+// A lone caller that makes one small commit after another gets the largest pieces too. Nothing
+// queues behind it, so a piece of any size delays one commit. Small pieces would delay enough
+// commits to reach its p99, and their handoffs would double its threads' wake-ups.
 //
 //   Device                Commit   Load                        Piece
 //   local flash           0.1 ms   20 MB/s                     64 KiB
@@ -43,10 +47,12 @@ constexpr double kFastNsPerByte = 12.5;
 constexpr std::int64_t kLowerBoundsFactor = 4;
 constexpr double kCommitsPerPiece = 8;
 constexpr double kAveragedCommits = 64;
+constexpr int kLoneCommits = 256;
 
 }  // namespace
 
-void BackgroundPace::on_commit(std::int64_t bytes, std::int64_t begun_ns, std::int64_t ended_ns) {
+void BackgroundPace::on_commit(std::int64_t bytes, std::int64_t begun_ns, std::int64_t ended_ns,
+                               bool has_queue) {
   const std::int64_t latency_ns = std::max<std::int64_t>(ended_ns - begun_ns, 0);
   // The minimum doubles in 180 commits unless a quick one confirms it.
   best_ns_ = std::clamp<std::int64_t>(latency_ns - bytes * kTransferNsPerByte, 0,
@@ -55,6 +61,10 @@ void BackgroundPace::on_commit(std::int64_t bytes, std::int64_t begun_ns, std::i
   // frame has arrived in the time of a commit.
   const std::int64_t gap_ns = begun_ns - std::exchange(last_end_ns_, ended_ns);
   const std::int64_t arriving = gap_ns <= 2 * latency_ns ? bytes : bytes * 2 * latency_ns / gap_ns;
+  const bool is_lone = bytes == 0 && gap_ns <= latency_ns;
+  lone_commits_ = has_queue
+                      ? -kLoneCommits
+                      : std::clamp(lone_commits_ + (is_lone ? 1 : -1), -kLoneCommits, kLoneCommits);
   // The limits keep one stall, and the large frame after it, from changing the size.
   const auto average = [](double& mean, std::int64_t sample, std::int64_t limit) {
     mean += (static_cast<double>(std::min(sample, limit)) - mean) / kAveragedCommits;
@@ -79,8 +89,11 @@ void BackgroundPace::update(const DeviceCost& cost, double lateness) {
   const std::int64_t in_one_commit =
       std::max(cost.piece_bytes(),
                kLowerBoundsFactor * (cost.bytes_per_second / 1'000) * best_ns_ / 1'000'000);
-  const auto to_keep_up = static_cast<std::int64_t>(
-      std::max(kCommitsPerPiece * arriving_bytes_, lateness * static_cast<double>(large_bytes_)));
+  const auto to_keep_up =
+      lone_commits_ > 0
+          ? large_bytes_
+          : static_cast<std::int64_t>(std::max(kCommitsPerPiece * arriving_bytes_,
+                                               lateness * static_cast<double>(large_bytes_)));
   is_burst_ = to_keep_up >= large_bytes_ && is_device_fast();
   piece_bytes_ = is_burst_ ? std::max(kBurstBytes, large_bytes_)
                            : std::min(std::max(in_one_commit, to_keep_up), large_bytes_);

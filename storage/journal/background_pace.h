@@ -18,8 +18,9 @@ class BackgroundPace {
   /// The largest piece on a fast device.
   static constexpr std::int64_t kBurstBytes = 1 << 20;
 
-  /// A frame with these bytes of entries has become durable. The times are of the `Io`'s clock.
-  void on_commit(std::int64_t bytes, std::int64_t begun_ns, std::int64_t ended_ns);
+  /// A frame has become durable. `bytes` omits its last block, and the times are the `Io`'s.
+  /// `has_queue`: further appends have arrived meanwhile.
+  void on_commit(std::int64_t bytes, std::int64_t begun_ns, std::int64_t ended_ns, bool has_queue);
   /// Chooses the size. `lateness` is 0 while the tails keep up, and 1 once appends wait for them.
   void update(const DeviceCost& cost, double lateness);
 
@@ -42,6 +43,7 @@ class BackgroundPace {
   std::int64_t piece_bytes_ = large_bytes_;
   std::atomic<std::int64_t> zero_fill_bytes_{kBurstBytes};
   bool is_burst_ = false;
+  int lone_commits_ = 0;  // evidence that one caller makes small commits, one after another
   std::int64_t best_ns_ = 10'000'000;  // a minimum of the commits' latency that rises slowly
   std::int64_t last_end_ns_ = 0;
   // Moving averages over the commits:

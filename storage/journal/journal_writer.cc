@@ -245,7 +245,8 @@ void JournalWriter::time_frame(std::int64_t bytes) {
   if (!driver_.now_ns) return;
   const std::int64_t now_ns = driver_.now_ns();
   if (now_ns == frame_begun_ns_ && driver_.ignores_instant_commits) return;
-  tails_.pace().on_commit(bytes - kJournalBlockBytes, frame_begun_ns_, now_ns);  // less the padding
+  tails_.pace().on_commit(bytes - kJournalBlockBytes, frame_begun_ns_, now_ns,
+                          frames_.has_entries());
   if (tails_.pace().is_device_fast() && driver_.on_fast_frame) driver_.on_fast_frame();
 }
 

@@ -15,7 +15,7 @@ class PieceSize : public ::testing::Test {
 
   void commit(int count, std::int64_t bytes, std::int64_t latency_ns, std::int64_t gap_ns = 0) {
     for (int i = 0; i < count; ++i) {
-      pace_.on_commit(bytes, now_ns_, now_ns_ + latency_ns);
+      pace_.on_commit(bytes, now_ns_, now_ns_ + latency_ns, has_queue_);
       now_ns_ += latency_ns + gap_ns;
     }
     pace_.update({}, 0);
@@ -23,6 +23,7 @@ class PieceSize : public ::testing::Test {
 
   BackgroundPace pace_;
   std::int64_t now_ns_ = 0;
+  bool has_queue_ = false;
 };
 
 TEST_F(PieceSize, IsSmallForAllKindsOfWorkUnderAModerateLoad) {
@@ -62,6 +63,16 @@ TEST_F(PieceSize, GrowsWithTheLateness) {
 
 TEST_F(PieceSize, IsSmallForLargeFramesThatAreRare) {
   commit(1000, 64'000, 2 * kQuickNs, 5'000'000);
+  EXPECT_TRUE(pace_.is_small());
+}
+
+TEST_F(PieceSize, IsLargeForALoneCallerUntilAppendsQueue) {
+  commit(1000, 0, kQuickNs, 10 * kQuickNs);
+  EXPECT_TRUE(pace_.is_small());
+  commit(1000, 0, kQuickNs);
+  EXPECT_GE(pace_.piece_bytes(), kLargeBytes);
+  has_queue_ = true;
+  commit(1, 0, kQuickNs);
   EXPECT_TRUE(pace_.is_small());
 }
 
