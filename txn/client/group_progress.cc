@@ -223,7 +223,7 @@ void GroupProgress::on_seek(std::size_t partition, const GroupOffset& target) {
   if (is_reading_ && (known.needs_start || known.has(OffsetKind::kStart))) {
     GroupOffset start = known.unrequested(true);
     const GroupOffset& lowest = target.offset < known.first.offset ? known.first : target;
-    if (lowest.offset < start.offset) {
+    if (lowest.offset < start.offset || start.offset < 0) {  // a negative one cannot be stored
       move_offset(start, lowest);
       // The write of the higher start may still be queued. The next write follows it.
       if (!known.is_writing_commit) known.writing = 0;

@@ -237,10 +237,12 @@ Result<OffsetStoreCore::Prepared> OffsetStoreCore::prepare(const std::string& gr
                                                            std::span<const OffsetOrigin> origins) {
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<OffsetLog> log, log_of(group));
   if (offsets.empty()) return make_error(ErrorCode::kInvalidArgument, "no offset to commit");
-  // A consumer's own write copies stored metadata, which may exceed a limit that was lowered since.
-  if (origins.empty()) {
-    for (const GroupOffset& offset : offsets)
-      ONCELOG_TRY(check_offset(offset, how));
+  for (const GroupOffset& offset : offsets) {
+    const Status valid = check_offset(offset, how);
+    // A consumer's own write copies stored metadata, whose limit may have been lowered since.
+    if (!valid.ok() &&
+        (origins.empty() || valid.error().code != ErrorCode::kOffsetMetadataTooLarge))
+      return valid.error();
   }
   const bool transactional = how.producer.id != kNoProducerId;
   RecordBatchBuilder batch({.producer = how.producer,

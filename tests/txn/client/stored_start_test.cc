@@ -95,6 +95,15 @@ TEST_F(StoredStart, DoesNotReplaceAnotherWritersCommit) {
   EXPECT_EQ(stored().offset, 3);
 }
 
+TEST_F(StoredStart, IsNeverNegative) {
+  subscribe(OffsetReset::kLatest);
+  ASSERT_OK(seek(-1));
+  ASSERT_FALSE(consumer_->poll().ok());
+
+  subscribe(OffsetReset::kLatest);
+  EXPECT_EQ(consumer_->positions().at(0).offset, 4);
+}
+
 using StoredAdvance = StoredStart;
 
 TEST_F(StoredAdvance, KeepsTheApplicationsFields) {
