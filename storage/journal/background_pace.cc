@@ -39,10 +39,12 @@ namespace {
 
 /// Local flash commits in about 0.1 ms. A volume with 3,000 IOPS needs at least 0.33 ms.
 constexpr std::int64_t kQuickCommitNs = 300'000;
+/// Under a heavy load, every frame meets a paced tail, so none shows how quick the device is alone.
+constexpr std::int64_t kQuickLargeCommitNs = 500'000;
 /// A frame is allowed its transfer at 1 GB/s in addition, so that large frames can be quick too.
 constexpr std::int64_t kTransferNsPerByte = 1;
-/// Two copies at 160 MB/s, which is more than a basic cloud volume can take.
-constexpr double kFastNsPerByte = 12.5;
+/// Two copies at 143 MB/s, which is more than a basic cloud volume can take.
+constexpr double kFastNsPerByte = 14;
 /// The quickest commit and the cost model's bandwidth are both lower bounds, each by about half.
 constexpr std::int64_t kLowerBoundsFactor = 4;
 constexpr double kCommitsPerPiece = 8;
@@ -70,18 +72,17 @@ void BackgroundPace::on_commit(std::int64_t bytes, std::int64_t begun_ns, std::i
     mean += (static_cast<double>(std::min(sample, limit)) - mean) / kAveragedCommits;
   };
   average(latency_ns_, latency_ns, 4 * (static_cast<std::int64_t>(latency_ns_) + kQuickCommitNs));
-  average(frame_bytes_, bytes, large_bytes_ / 2);
+  average(frame_bytes_, bytes, kBurstBytes);
   average(arriving_bytes_, arriving, large_bytes_ / 2);
 }
 
-/// A throttled drive commits a small frame quickly, and still takes long for a burst. So a quick
-/// commit proves the bandwidth only if the frames are large. Otherwise the mean latency has to,
-/// because it includes the waits for the tails.
+/// A throttled drive commits a small frame quickly, and still takes long for a burst. So the mean
+/// latency, which includes the waits for the tails, has to show the bandwidth too.
 bool BackgroundPace::is_device_fast() const {
-  if (best_ns_ >= kQuickCommitNs) return false;
-  if (kCommitsPerPiece * frame_bytes_ >= static_cast<double>(large_bytes_)) return true;
-  return latency_ns_ <=
-         static_cast<double>(DeviceCost().request_ns) + kFastNsPerByte * frame_bytes_;
+  const double two_copies_ns = kFastNsPerByte * frame_bytes_;
+  return best_ns_ < std::clamp(static_cast<std::int64_t>(two_copies_ns / 2), kQuickCommitNs,
+                               kQuickLargeCommitNs) &&
+         latency_ns_ <= static_cast<double>(DeviceCost().request_ns) + two_copies_ns;
 }
 
 void BackgroundPace::update(const DeviceCost& cost, double lateness) {

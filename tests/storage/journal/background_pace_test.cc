@@ -53,6 +53,11 @@ TEST_F(PieceSize, GrowsAndShrinksWithTheLoad) {
   EXPECT_TRUE(pace_.is_small());
 }
 
+TEST_F(PieceSize, ReachesBurstsAlthoughPacedTailsDelayEveryFrame) {
+  commit(1000, 70'000, 5 * kQuickNs);
+  EXPECT_TRUE(pace_.is_burst());
+}
+
 TEST_F(PieceSize, GrowsWithTheLateness) {
   commit(1000, 4096, kQuickNs);
   pace_.update({}, 0.5);
