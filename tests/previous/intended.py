@@ -82,6 +82,19 @@ def forgets_expired_batches(found: Difference) -> bool:
     return is_suffix and has_steps(found, WRITE, TIME, WRITE) and stays_expired(found)
 
 
+def forgets_expired_marker(found: Difference) -> bool:
+    without_coordinator_epoch = re.sub(r"/\d+/", "/-1/", found.previous, count=1)
+    is_reused = has_steps(found, "append_marker", TIME, WRITE)
+    return found.current == without_coordinator_epoch and is_reused and stays_expired(found)
+
+
+def ignores_earlier_sequences(found: Difference) -> bool:
+    """A sequence can step back after an expiry, or in an append that skips the client's checks."""
+    unchecked = r"Log\.append .*origin=.*batch\.producer\.id"
+    is_reused = has_steps(found, WRITE, TIME, WRITE, WRITE) and stays_expired(found)
+    return is_reused or has_steps(found, WRITE, unchecked, WRITE)
+
+
 def rewrites_long_metadata(found: Difference) -> bool:
     commit = rf"{COMMIT} .*metadata="
     return has_steps(found, commit, r".*metadata_bytes_max=1\b", READ) or has_steps(
@@ -97,6 +110,7 @@ def follows_refused_commit(found: Difference) -> bool:
     )
 
 
+MIXED = "a replay or a follower could take a new batch for a duplicate of one from before"
 LIMIT = "metadata that exceeded a lowered limit"
 REFUSED = "a send after a refused commit, as of a fenced producer, failed with `kInvalidTxnState`"
 ERASED = "An empty poll erased the metadata, leader epoch and topic id of a committed offset"
@@ -124,6 +138,13 @@ RULES = [
     Rule(REVIVED, r"observe log\.producer\.state: .*", forgets_expired_producer),
     Rule(REVIVED, r"observe log\.producer\.batches: .*", forgets_expired_batches),
     Rule(REVIVED, r"Log\.expire_producers result: higher", stays_expired),
+    Rule(REVIVED, r"observe log\.producer\.state: .*", forgets_expired_marker),
+    Rule(
+        MIXED,
+        r"Log\.append result\.(status: ok -> OUT_OF_ORDER_SEQUENCE_NUMBER|duplicate: lower"
+        r"|appended: value -> value)",
+        ignores_earlier_sequences,
+    ),
     Rule(
         LIMIT,
         r"observe stored\.((commit_ms|has_fingerprint): higher|expire_ms: value -> -1"

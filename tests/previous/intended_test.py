@@ -67,6 +67,16 @@ EXAMPLES: dict[str, list[tuple[str, str]]] = {
         (" preset=broker", ""),
         ("INVALID_TXN_STATE", "ok"),
     ],
+    "append_marker; wait ms=90000000; Log.append batch.producer.id=7000; exit; observe"
+    " | log[a-0].producer[7000].state | 0/0/5/-1 | 0/-1/5/-1": [
+        ("90000000", "80000000"),
+        ("0/-1/5", "1/-1/5"),
+    ],
+    "Log.append batch.producer.id=7000; Log.append origin=kReplica:2 batch.producer.id=7000;"
+    " Log.append batch.producer.id=7000 | result.duplicate | 1 | 0": [
+        (" origin=kReplica:2", ""),
+        ("1 | 0", "0 | 1"),
+    ],
 }
 
 
