@@ -32,6 +32,13 @@ def lowers_start(found: Difference) -> bool:
     return not is_committed and has_steps(found, raises_start, READ, r"Consumer\.seek")
 
 
+def stores_refused_start(found: Difference) -> bool:
+    """A negative start is refused, so the next seek is the first to store one."""
+    return lowers_start(found) and has_steps(
+        found, r"Consumer\.seek .*offset=-1", READ, r"Consumer\.seek"
+    )
+
+
 def applies_listed_value(found: Difference) -> bool:
     topic, name = re.findall(r"\[(\w+)-\d+\]\.(.*)", found.name)[0]
     if name not in LIBRARY_DEFAULTS or has_steps(found, rf".* config\.{name}="):
@@ -128,6 +135,12 @@ RULES = [
         SEEK,
         r"observe (stored\.offset: lower|stored\.commit_ms: higher|position\.behind_stored: lower)",
         lowers_start,
+    ),
+    Rule(
+        SEEK,
+        r"observe (stored\.(status|offset): \(absent\) -> (ok|value)"
+        r"|position\.behind_stored: higher)",
+        stores_refused_start,
     ),
     Rule(LISTED, r"observe settings\..*", applies_listed_value),
     Rule(

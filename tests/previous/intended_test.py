@@ -77,6 +77,12 @@ EXAMPLES: dict[str, list[tuple[str, str]]] = {
         (" origin=kReplica:2", ""),
         ("1 | 0", "0 | 1"),
     ],
+    "Consumer.seek offset=-1; Consumer.poll; Consumer.seek; observe"
+    f" | stored[g][a-0].offset | {ABSENT} | 0": [
+        ("=-1", "=1"),
+        ("| 0", "| -1"),
+        ("Consumer.seek;", ""),
+    ],
 }
 
 
