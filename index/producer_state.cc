@@ -17,16 +17,14 @@ VerificationGuard next_guard() {
   return last.fetch_add(1, std::memory_order_relaxed) + 1;
 }
 
-/// Whether `rebuilt` describes a use of the id that had expired before `known` began. The offsets
-/// of each transaction also start at sequence 0, so with markers the timestamps must show the
-/// expiry.
+/// Whether `rebuilt` describes a use of the id that had expired before `known` began. A
+/// coordinator's batches also start again at sequence 0, so the times must allow the expiry too.
 bool is_earlier_use(const ProducerEntry& rebuilt, const ProducerEntry& known,
                     const ProducerStateOptions& options) {
   if (known.epoch != rebuilt.epoch || rebuilt.batch_count == 0) return false;
-  if (rebuilt.coordinator_epoch != kNoCoordinatorEpoch &&
-      !ExpiryRule(std::max({known.last_timestamp, known.last_append_ms, TimestampMs{0}}), options)
-           .is_old(rebuilt.last_timestamp))
-    return false;
+  const TimestampMs later_ms =
+      std::max({known.last_timestamp, known.last_append_ms, TimestampMs{0}});
+  if (!ExpiryRule(later_ms, options).is_old(rebuilt.last_timestamp)) return false;
   const ProducerBatch* previous = &rebuilt.cached().back();
   for (const ProducerBatch& batch : known.cached()) {
     if (batch.last_offset <= previous->last_offset) continue;

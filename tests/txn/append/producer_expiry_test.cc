@@ -228,6 +228,27 @@ TEST_P(ProducerExpiry, AReloadRevivesNoProducerEvenIfTheSaveHasFailed) {
   EXPECT_EQ(producer_count(), 1U);
 }
 
+TEST_P(ProducerExpiry, ASaveThatMeetsAFullDiskKeepsTheStoredTimes) {
+  ASSERT_OK(send(1, 0));
+  restart_after_hours(0);
+  pass_hours(25);
+  ASSERT_OK(send(2, 0));
+  ASSERT_OK(machine_.faults().add({.file = "*sidecar*", .times = -1, .sys_errno = ENOSPC}));
+  ASSERT_EQ(log_->expire_producers().value(), 1U);
+  machine_.faults().clear();
+  start();
+  EXPECT_FALSE(is_duplicate(1, now()));
+}
+
+TEST_P(ProducerExpiry, ATruncationOfACoordinatorsBatchForgetsNoProducer) {
+  ASSERT_OK(send(1, 0));
+  RecordBatchBuilder again({.producer = {1, 0}, .base_sequence = 0});
+  again.add({.timestamp_ms = now(), .value = "v"});
+  ASSERT_OK(log_->append(std::move(again).finish(), {.origin = AppendOrigin::kCoordinator}));
+  ASSERT_OK(log_->truncate(1));
+  EXPECT_TRUE(is_duplicate(1, now()));
+}
+
 TEST_P(ProducerExpiry, ATruncationOfItsNewBatchesRevivesNoProducer) {
   expire_first_producer();
   ASSERT_FALSE(is_duplicate(1, now()));
