@@ -180,8 +180,10 @@ void ConsumerCore::on_moved(std::size_t index) {
 }
 
 void ConsumerCore::on_sought(std::size_t index) {
-  partitions_[index]->publish();
-  if (progress_ != nullptr) progress_->on_seek(index, partitions_[index]->published().next);
+  AssignedPartition& partition = *partitions_[index];
+  partition.publish();
+  if (progress_ != nullptr)
+    progress_->on_seek(index, partition.published().next, partition.log().offsets().log_start);
   on_moved(index);
   store_lowered_start();
 }

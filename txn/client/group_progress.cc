@@ -215,7 +215,7 @@ void GroupProgress::set_position(std::size_t partition, Position position) {
 /// at its newest record and seek back, and its next run must not begin at that record. A higher
 /// start would let a crash skip records that were polled and not committed. A start below the
 /// position at the open would turn a look at old records into input for the next run.
-void GroupProgress::on_seek(std::size_t partition, const GroupOffset& target) {
+void GroupProgress::on_seek(std::size_t partition, const GroupOffset& target, Offset log_start) {
   const MutexLock lock(mutex_);
   take_notices();  // earlier commits are judged by the position that they followed
   Partition& known = partitions_[partition];
@@ -223,7 +223,10 @@ void GroupProgress::on_seek(std::size_t partition, const GroupOffset& target) {
   if (is_reading_ && (known.needs_start || known.has(OffsetKind::kStart))) {
     GroupOffset start = known.unrequested(true);
     const GroupOffset& lowest = target.offset < known.first.offset ? known.first : target;
-    if (lowest.offset < start.offset || start.offset < 0) {  // a negative one cannot be stored
+    // A start out of range fails the next run, which is right only if it is the job's own position.
+    const bool is_valid =
+        target.offset >= 0 && (lowest.offset >= log_start || target.offset == known.first.offset);
+    if ((is_valid && lowest.offset < start.offset) || start.offset < 0) {  // -1 cannot be stored
       move_offset(start, lowest);
       // The write of the higher start may still be queued. The next write follows it.
       if (!known.is_writing_commit) known.writing = 0;
@@ -387,7 +390,14 @@ GroupProgress::Write GroupProgress::claim_unrequested(bool with_advances) {
   const MutexLock lock(mutex_);
   if (!with_advances && incomplete_.empty() && notices_.empty()) return {};
   // A deletion causes no notice, and the write must not undo it.
-  const Status reviewed = review(is_reading_ ? incomplete_ : Indexes());
+  Indexes doubtful = is_reading_ ? incomplete_ : Indexes();
+  // A review loads all offsets of the group, which is too slow for a seek in each partition.
+  if (!unstored_starts_.empty() && losses_ && count_offset_losses(*offsets_, group_) == losses_) {
+    for (const std::size_t index : unstored_starts_) {
+      if (!partitions_[index].must_write) doubtful.erase(index);
+    }
+  }
+  const Status reviewed = review(std::move(doubtful));
   // A partition that keeps its notice is not selected.
   if (!reviewed.ok() && reviewed.error().code != ErrorCode::kTransactionAbortable) return {};
   Write write = select_unrequested(with_advances);

@@ -70,7 +70,8 @@ class GroupProgress {
   void set_start(std::size_t partition, GroupOffset start) ONCELOG_EXCLUDES(mutex_);
   void set_position(std::size_t partition, Position position) ONCELOG_EXCLUDES(mutex_);
   /// The application chooses the partition's start. Call `set_start` next.
-  void on_seek(std::size_t partition, const GroupOffset& target) ONCELOG_EXCLUDES(mutex_);
+  void on_seek(std::size_t partition, const GroupOffset& target, Offset log_start)
+      ONCELOG_EXCLUDES(mutex_);
   /// Whether a seek has lowered a start, and no write of `claim_unrequested` has stored that yet.
   bool has_unstored_start() ONCELOG_EXCLUDES(mutex_);
   /// The application got this position, and may pass it to `OffsetStore::commit`.

@@ -104,6 +104,25 @@ TEST_F(StoredStart, IsNeverNegative) {
   EXPECT_EQ(consumer_->positions().at(0).offset, 4);
 }
 
+TEST_F(StoredStart, IsNotLoweredByASeekOutOfRange) {
+  look_at_last_record();
+  ASSERT_OK(log({"in", 0})->delete_records(2));
+
+  ASSERT_OK(seek(1));
+  ASSERT_OK(seek(-1));
+
+  EXPECT_EQ(stored().offset, 3);
+}
+
+TEST_F(StoredStart, DoesNotUndoADeletion) {
+  look_at_last_record();
+  ASSERT_OK(backend_.offsets->remove("g"));
+
+  ASSERT_OK(seek(0));
+
+  EXPECT_TRUE(backend_.offsets->offsets("g").value().empty());
+}
+
 using StoredAdvance = StoredStart;
 
 TEST_F(StoredAdvance, KeepsTheApplicationsFields) {
