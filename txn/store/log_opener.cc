@@ -457,19 +457,20 @@ Result<bool> LogOpener::apply_request(Opening& opening, const LogSettings* store
   OpenLogOptions changes = wanted.changes;
   bool pins_retention = false;
   if (wanted.listed != nullptr) {
-    // The other partitions' record would make this one's default look like an operator's choice.
+    // The other partitions' record would make a log's own default look like an operator's choice.
+    const bool inherits = stored == wanted.inherited.get();
     for (const auto& last : wanted.listed->last()) {
-      if (before.origin.defaults != SettingsDefaults::kLibrary ||
+      if (inherits || before.origin.defaults != SettingsDefaults::kLibrary ||
           before.origin.named.contains(last.first) || !changes.config.contains(last.first))
         opening.listed.insert(last);
     }
     ONCELOG_TRY_ASSIGN(Listing listing, resolve_listing(changes.config, stored, opening.listed,
                                                         options_.named_cleanup_only));
-    const std::string& directory = opening.log.location.directory;  // empty for a new log
+    const std::string& directory = opening.log.location.directory;
     for (const ListingWarning& warning : listing.warnings) {
-      if (!wanted.listed->is_new_warning(warning.text)) continue;
-      events_.emit(StoreEvent::Kind::kWarning, opening.name,
-                   warning.with_remedy(directory.empty() ? "PARTITION_DIRECTORY" : directory));
+      // A new log has no directory yet, and the partition that it inherits from warns instead.
+      if (directory.empty() || !wanted.listed->is_new_warning(warning.text)) continue;
+      events_.emit(StoreEvent::Kind::kWarning, opening.name, warning.with_remedy(directory));
     }
     changes.config = std::move(listing.config);
     opening.listed = std::move(listing.listed);

@@ -138,9 +138,10 @@ TEST_F(ListedSettings, KeepTheDefaultRetentionThatAnOperatorHasReturnedTo) {
   ASSERT_OK(list({{"retention.ms", "5"}}));
   ASSERT_OK(log()->set_options({}));
 
-  ASSERT_OK(list({{"retention.ms", "5"}}));
+  ASSERT_OK(list({{"retention.ms", "5"}}, 2));
 
-  EXPECT_EQ(log()->options().retention_ms, LogOptions().retention_ms);
+  EXPECT_EQ(log(0)->options().retention_ms, LogOptions().retention_ms);
+  EXPECT_EQ(log(1)->options().retention_ms, LogOptions().retention_ms);
 }
 
 TEST_F(ListedSettings, NameTheCommandThatAppliesThem) {
@@ -149,7 +150,7 @@ TEST_F(ListedSettings, NameTheCommandThatAppliesThem) {
   ASSERT_OK(list({{"retention.ms", "5"}}));
 
   ASSERT_EQ(warnings_.size(), 1U);
-  EXPECT_NE(warnings_[0].find("`oncelog produce /data/t-0 --config retention.ms=5 </dev/null`"),
+  EXPECT_NE(warnings_[0].find("`oncelog produce '/data/t-0' --config retention.ms=5 </dev/null`"),
             std::string::npos);
 }
 

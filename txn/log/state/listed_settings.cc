@@ -59,12 +59,19 @@ void keep_more_records(const CleanupSetting& setting, const LogSettings& stored,
   }
 }
 
+std::string shell_word(const std::string& text) {
+  std::string word = "'";
+  for (const char c : text)
+    word += c == '\'' ? R"('\'')" : std::string(1, c);
+  return word + '\'';
+}
+
 }  // namespace
 
 std::string ListingWarning::with_remedy(const std::string& directory) const {
   if (unapplied.empty()) return text;
   return text + "; to apply it, use Log::configure, or stop the program and run `oncelog produce " +
-         directory + " --config " + unapplied +
+         shell_word(directory) + " --config " + unapplied +
          " </dev/null`, and the same for each other partition";
 }
 
