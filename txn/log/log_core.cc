@@ -305,6 +305,8 @@ std::size_t LogCore::expire(std::optional<std::size_t> bucket) {
 /// The producers have expired even if the save fails, as on a full disk. It is reported as an event
 /// and retried.
 Task<Result<std::size_t>> LogCore::expire_and_save() {
+  // A reload replaces the table, which would undo the expiry.
+  if (lifecycle_.is(LogPhase::kReloading)) std::ignore = co_await gate_.until_resumed();
   ONCELOG_CO_TRY(lifecycle_.check_open());
   const std::size_t count = expire(std::nullopt);
   if (!checkpoint_scheduler_.has_unsaved_expiry() || !check_writable_now().ok()) co_return count;
@@ -314,7 +316,7 @@ Task<Result<std::size_t>> LogCore::expire_and_save() {
 }
 
 void LogCore::expire_producers_from(std::size_t bucket) {
-  if (!lifecycle_.check_open().ok()) return;
+  if (!lifecycle_.check_open().ok() || lifecycle_.is(LogPhase::kReloading)) return;
   expire(bucket);
   if (bucket + 1 < tail_.producers().producers().bucket_count())
     route().post([self = shared_from_this(), bucket] { self->expire_producers_from(bucket + 1); });

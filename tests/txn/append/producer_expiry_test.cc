@@ -249,6 +249,18 @@ TEST_P(ProducerExpiry, ATruncationOfACoordinatorsBatchForgetsNoProducer) {
   EXPECT_TRUE(is_duplicate(1, now()));
 }
 
+TEST_P(ProducerExpiry, ARunningTruncationDoesNotUndoAnExpiry) {
+  for (int polls = 0; polls < 12; ++polls) {
+    ASSERT_FALSE(is_duplicate(1, now())) << polls;
+    log_->truncate(send(100 + polls, 0).value().first_offset, [](const Status&) {});
+    for (int i = 0; i < polls; ++i)
+      machine_.store().poll(0);
+    pass_hours(25);
+    ASSERT_OK(log_->expire_producers());
+    machine_.run_until_idle();
+  }
+}
+
 TEST_P(ProducerExpiry, ATruncationOfItsNewBatchesRevivesNoProducer) {
   expire_first_producer();
   ASSERT_FALSE(is_duplicate(1, now()));

@@ -39,6 +39,7 @@ constexpr std::int64_t kTrimIdleNs = 1'000 * kMs;      // then trim the zero-fil
 constexpr std::int64_t kSidecarIdleNs = 10'000 * kMs;  // then save a stale sidecar
 constexpr std::int64_t kHighWatermarkNs = 5'000 * kMs;
 constexpr std::int64_t kSidecarRetryNs = 1000 * kMs;
+constexpr std::int64_t kRetryMs = 120'000;  // the default of a client's delivery.timeout.ms
 constexpr std::int64_t kSidecarBytesMin = 64LL << 20;
 constexpr std::int64_t kCheapSaveBytes = 64 << 10;  // its syncs cost more than its bytes
 constexpr std::size_t kSidecarEntryBytes = 150;     // approximate size of a producer or a segment
@@ -145,12 +146,12 @@ std::int64_t CheckpointScheduler::save_for_expiry_if_due(std::int64_t now_ns,
 }
 
 /// Recovery spares a producer whose batch it replays, so that a retry is a duplicate after any
-/// downtime. This save can directly follow an append, and must not end that guarantee earlier than
-/// the save of an idle log does. That one follows, and lets these producers expire at an open.
+/// downtime. This save can directly follow an append, and must keep that guarantee while a client
+/// may still retry. The save of an idle log follows, and lets these producers expire at an open.
 void CheckpointScheduler::save_for_expiry(Done done) {
   const bool has_appends = sidecar_.is_stale() || sidecar_.unsaved_bytes() > 0;
   if (!has_appends) return save_sidecar(std::move(done));
-  save(std::move(done), env_.clock->wall_ms() - kSidecarIdleNs / kMs);
+  save(std::move(done), env_.clock->wall_ms() - kRetryMs);
   sidecar_.mark_stale();
 }
 
