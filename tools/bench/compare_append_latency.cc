@@ -82,8 +82,9 @@ void print_rate_engines(const std::vector<RateEngine>& engines,
                         const AppendLatencyComparison& comparison) {
   const LoadTimes& times = comparison.times;
   const AppendWork& work = comparison.work;
-  print_line("{} durable appends of {} x {} bytes per second, for {}; medians of {} runs\n",
-             times.rate, work.records, work.record_bytes, times_text(times), comparison.rounds);
+  print_line("{} durable appends of {} x {} bytes per second, for {}; medians of {}\n", times.rate,
+             work.records, work.record_bytes, times_text(times),
+             count_text(comparison.rounds, "run"));
   print_line("{:<12} {:>12} {:>10} {:>10}", "", "completed/s", "50 %, µs", "99 %, µs");
   const double samples = static_cast<double>(times.rate * times.run_ms) / 1000;
   for (const RateEngine& engine : engines) {

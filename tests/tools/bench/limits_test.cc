@@ -109,6 +109,17 @@ TEST(BenchLimits, DoNotTakeFiguresOrPortsForOptions) {
   EXPECT_EQ(limit_verdict("0.9x", {run(1), run(2)}), "ok");
 }
 
+TEST(BenchLimits, DoNotApplyToTheBareDevice) {
+  const LabelledReport plain = run_with_rounds({100, 100});
+  LabelledReport both = plain;
+  both.report.series.push_back(run_with_rounds({9000, 9000}).report.series.at(0));
+  both.report.series.back().name = "bare device";
+
+  EXPECT_EQ(limit_verdict("p50=1ms", {both}), "ok");
+  EXPECT_EQ(limit_verdict("p50=2x", {plain, both}), "ok");
+  EXPECT_EQ(limit_verdict("p50=2x", {both, plain}), "ok");
+}
+
 TEST(BenchLimits, WarnOfARateThatSeemsToLackItsX) {
   EXPECT_PRED2(mentions, limit_verdict("0.95", {run_with_rounds({100, 100})}), "write 0.95x");
   EXPECT_EQ(limit_verdict("0.95", {run_with_rounds({100, 100}, 1)}), "ok");

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "tools/bench/report/workload.h"
+#include "tools/bench/workloads/bare_device.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {
@@ -42,7 +43,7 @@ bool is_within(const Limit& limit, double value) {
 }
 
 std::string figure_text(const Limit& limit, double value) {
-  return is_rate(limit) ? text("{:.1f}", value) : duration_text(value);
+  return is_rate(limit) ? text("{:.{}f}", value, value < 1 ? 2 : 1) : duration_text(value);
 }
 
 /// In the unit of the bound.
@@ -159,6 +160,7 @@ Status check_limit(const Limit& limit, const CheckedSeries& checked, const Check
 Status check_run(const Limit& limit, const LabelledReport& run, const LabelledReport& first,
                  LimitResults& results) {
   for (const Series& series : run.report.series) {
+    if (series.name == kBareDeviceName) continue;
     if (!limit.is_relative) {
       ONCELOG_TRY(check_limit(limit, checked_series(run, series), nullptr, results));
       continue;
@@ -167,8 +169,9 @@ Status check_run(const Limit& limit, const LabelledReport& run, const LabelledRe
     ONCELOG_TRY(check_limit(limit, checked_series(run, series), &reference, results));
   }
   if (!limit.is_relative) return {};
-  for (const Series& series : first.report.series)
-    ONCELOG_TRY(counterpart_of(series, first, run));
+  for (const Series& series : first.report.series) {
+    if (series.name != kBareDeviceName) ONCELOG_TRY(counterpart_of(series, first, run));
+  }
   return {};
 }
 

@@ -106,11 +106,14 @@ MachineProbe::MachineProbe(const std::string& directory, std::string root)
 }
 
 void MachineProbe::find_threads() {
+  // Each thread takes a descriptor, and the workload needs most of those.
+  const std::size_t threads_max =
+      std::min(kThreadsMax, static_cast<std::size_t>(::sysconf(_SC_OPEN_MAX)) / 16);
   std::erase_if(thread_waits_, [](const auto& thread) { return !thread.second.exists(); });
   const std::string own_id = std::to_string(::syscall(SYS_gettid));
   std::error_code error;
   for (std::filesystem::directory_iterator task(root_ + "/proc/self/task", error), end;
-       !error && task != end && thread_waits_.size() < kThreadsMax; task.increment(error)) {
+       !error && task != end && thread_waits_.size() < threads_max; task.increment(error)) {
     const std::string id = task->path().filename();
     if (id != own_id) thread_waits_.try_emplace(id, task->path() / "schedstat", parse_cpu_wait);
   }
