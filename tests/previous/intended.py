@@ -28,7 +28,8 @@ def keeps_committed_field(found: Difference) -> bool:
 
 def lowers_start(found: Difference) -> bool:
     is_committed = has_steps(found, rf"{COMMIT}|Consumer\.commit|Producer\.begin_with")
-    raises_start = r"Consumer\.seek|append_marker|Producer\.send"  # a poll advances past markers
+    # A poll advances past markers, and past the gap that a truncation inside a batch leaves.
+    raises_start = r"Consumer\.seek|append_marker|Producer\.send|Log\.truncate"
     return not is_committed and has_steps(found, raises_start, READ, r"Consumer\.seek")
 
 
@@ -111,12 +112,19 @@ def rewrites_long_metadata(found: Difference) -> bool:
 
 def follows_refused_commit(found: Difference) -> bool:
     journal = r"Backend\.open .*(preset=|kSharedJournal)"
-    refusal = r"Producer\.open|wait ms|traffic|fill_disk|Backend\.close"
+    refusal = r"Producer\.open|wait ms|traffic|fill_disk|Backend\.close|Log\.truncate"
     return has_steps(
         found, journal, r"Producer\.open", refusal, r"Producer\.commit", r"Producer\.send"
     )
 
 
+def keeps_producer_after_going_back(found: Difference) -> bool:
+    short_limit = r".*producer\S*expiration.ms=\d{1,5}( |$)"
+    is_closed = has_steps(found, "traffic", r"Backend\.close")
+    return not is_closed and has_steps(found, short_limit, "traffic", "exit .*next=previous")
+
+
+BACK = "It may also keep an idle producer for up to two minutes longer"
 MIXED = "a replay or a follower could take a new batch for a duplicate of one from before"
 LIMIT = "metadata that exceeded a lowered limit"
 REFUSED = "a send after a refused commit, as of a fenced producer, failed with `kInvalidTxnState`"
@@ -152,6 +160,9 @@ RULES = [
     Rule(REVIVED, r"observe log\.producer\.batches: .*", forgets_expired_batches),
     Rule(REVIVED, r"Log\.expire_producers result: higher", stays_expired),
     Rule(REVIVED, r"observe log\.producer\.state: .*", forgets_expired_marker),
+    Rule(
+        BACK, r"observe log\.producer\.state: \(absent\) -> value", keeps_producer_after_going_back
+    ),
     Rule(
         MIXED,
         r"Log\.append result\.(status: ok -> OUT_OF_ORDER_SEQUENCE_NUMBER|duplicate: lower"

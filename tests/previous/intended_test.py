@@ -77,6 +77,12 @@ EXAMPLES: dict[str, list[tuple[str, str]]] = {
         (" origin=kReplica:2", ""),
         ("1 | 0", "0 | 1"),
     ],
+    "Backend.open a.config.producer.id.expiration.ms=30000; traffic; exit next=previous; observe"
+    f" | log[a-0].producer[7001].state | {ABSENT} | 0/-1/5/-1": [
+        ("=30000", "=3000000"),
+        (" next=previous", ""),
+        ("traffic;", "traffic; Backend.close;"),
+    ],
     "Consumer.seek offset=-1; Consumer.poll; Consumer.seek; observe"
     f" | stored[g][a-0].offset | {ABSENT} | 0": [
         ("=-1", "=1"),
