@@ -221,7 +221,7 @@ void GroupProgress::on_seek(std::size_t partition, const GroupOffset& target, Of
   Partition& known = partitions_[partition];
   known.is_sought = true;
   if (is_reading_ && (known.needs_start || known.has(OffsetKind::kStart))) {
-    GroupOffset start = known.unrequested(true);
+    StoredOffset start = known.unrequested(true);
     const GroupOffset& lowest = target.offset < known.first.offset ? known.first : target;
     // A start out of range fails the next run, which is right only if it is the job's own position.
     const bool is_valid =

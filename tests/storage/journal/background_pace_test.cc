@@ -90,7 +90,7 @@ TEST_F(PieceSize, IgnoresOneStall) {
 
 TEST_F(PieceSize, IsNeverABurstOnAQuickButNarrowDevice) {
   for (const std::int64_t bytes : {8'000, 64'000}) {
-    commit(1000, bytes, kQuickNs + 2 * 8 * bytes);  // two copies at 125 MB/s
+    commit(1000, bytes, kQuickNs + bytes * 2 * 8);  // two copies at 125 MB/s
     pace_.update({}, 1);
     EXPECT_EQ(pace_.piece_bytes(), kLargeBytes) << bytes;
   }
