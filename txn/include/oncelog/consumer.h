@@ -131,7 +131,9 @@ class Consumer {
   /// - kInvalidArgument: `offset` is negative.
   /// - kOffsetOutOfRange: the log was truncated below `offset` after it was read.
   Result<GroupOffset> position_at(const TopicPartition& partition, Offset offset) const;
-  /// Sets a partition's position.
+  /// Sets a partition's position. If the group has a stored start and no commit, a backward seek
+  /// after the first poll also lowers that start, at most to where this consumer opened, and waits
+  /// for the write. See docs/reference/library.md#positions.
   /// Errors:
   /// - kNotFound: the partition is not assigned to this consumer.
   Status seek(const TopicPartition& partition, Offset offset);

@@ -264,6 +264,7 @@ class Log {
                           std::function<void(Result<VerificationToken>)> done);
   /// Expires the producers that have no open transaction, and whose last timestamp and last append
   /// are both `producer_expiration_ms` old. Returns their number. Opening a log does the same.
+  /// If any has expired, it syncs the log and saves the sidecar, so that a crash revives none.
   Result<std::size_t> expire_producers();
   /// Deletes segments by age, size and log start offset, and returns their number. Also removes
   /// files whose file.delete.delay.ms has passed. A tiered log also applies its local limits to
