@@ -40,7 +40,9 @@ namespace {
 /// Local flash commits in about 0.1 ms. A volume with 3,000 IOPS needs at least 0.33 ms.
 constexpr std::int64_t kQuickCommitNs = 300'000;
 /// Under a heavy load, every frame meets a paced tail, so none shows how quick the device is alone.
-constexpr std::int64_t kQuickLargeCommitNs = 500'000;
+/// This limit includes the transfer, and is below a cloud volume's latency, because burst credits
+/// can make that transfer free.
+constexpr double kQuickLargeCommitNs = 570'000;
 /// A frame is allowed its transfer at 1 GB/s in addition, so that large frames can be quick too.
 constexpr std::int64_t kTransferNsPerByte = 1;
 /// Two copies at 143 MB/s, which is more than a basic cloud volume can take.
@@ -56,9 +58,11 @@ constexpr int kLoneCommits = 256;
 void BackgroundPace::on_commit(std::int64_t bytes, std::int64_t begun_ns, std::int64_t ended_ns,
                                bool has_queue) {
   const std::int64_t latency_ns = std::max<std::int64_t>(ended_ns - begun_ns, 0);
-  // The minimum doubles in 180 commits unless a quick one confirms it.
+  // The minimum doubles in 180 commits unless a quick one confirms it. It rises faster if the mean
+  // is far above it, as when a volume has used up its burst credits.
+  const std::int64_t rise_ns = std::max(best_ns_, static_cast<std::int64_t>(latency_ns_ / 2)) / 256;
   best_ns_ = std::clamp<std::int64_t>(latency_ns - bytes * kTransferNsPerByte, 0,
-                                      best_ns_ + best_ns_ / 256 + 100);
+                                      best_ns_ + rise_ns + 100);
   // A short gap between frames is the callers' CPU time. After a longer one, only a part of the
   // frame has arrived in the time of a commit.
   const std::int64_t gap_ns = begun_ns - std::exchange(last_end_ns_, ended_ns);
@@ -80,8 +84,9 @@ void BackgroundPace::on_commit(std::int64_t bytes, std::int64_t begun_ns, std::i
 /// latency, which includes the waits for the tails, has to show the bandwidth too.
 bool BackgroundPace::is_device_fast() const {
   const double two_copies_ns = kFastNsPerByte * frame_bytes_;
-  return best_ns_ < std::clamp(static_cast<std::int64_t>(two_copies_ns / 2), kQuickCommitNs,
-                               kQuickLargeCommitNs) &&
+  const double under_load_ns =
+      std::min(two_copies_ns / 2, kQuickLargeCommitNs - frame_bytes_ * kTransferNsPerByte);
+  return best_ns_ < std::max(static_cast<std::int64_t>(under_load_ns), kQuickCommitNs) &&
          latency_ns_ <= static_cast<double>(DeviceCost().request_ns) + two_copies_ns;
 }
 

@@ -58,6 +58,18 @@ TEST_F(PieceSize, ReachesBurstsAlthoughPacedTailsDelayEveryFrame) {
   EXPECT_TRUE(pace_.is_burst());
 }
 
+TEST_F(PieceSize, IsNoBurstIfCreditsHideTheTransferOfLargeFrames) {
+  commit(1000, 290'000, 750'000);
+  EXPECT_FALSE(pace_.is_burst());
+}
+
+TEST_F(PieceSize, SoonStopsBeingABurstOnceTheDeviceIsThrottled) {
+  commit(1000, 500'000, 500'000);
+  ASSERT_TRUE(pace_.is_burst());
+  commit(100, 500'000, 5'000'000);
+  EXPECT_FALSE(pace_.is_burst());
+}
+
 TEST_F(PieceSize, GrowsWithTheLateness) {
   commit(1000, 4096, kQuickNs);
   pace_.update({}, 0.5);
