@@ -23,6 +23,9 @@ set(ONCELOG_UNITY_GROUPS
   "log_tests=tests/txn/(append|log|read|segment|records)"
   "store_tests=tests/txn/store"
   "tests=tests/")
+# The groups that take longest to compile. Ninja starts a target's units in the order of its
+# sources, and a long one that started last would leave the other cores idle.
+set(ONCELOG_LONGEST_GROUPS store engine planted transactions)
 option(ONCELOG_UNITY_BY_FOLDER "Smaller groups: a slower first build, and faster rebuilds" OFF)
 if(ONCELOG_UNITY_BY_FOLDER)
   set(ONCELOG_UNITY_GROUPS)
@@ -90,8 +93,12 @@ function(oncelog_group_sources target)
     endif()
     list(APPEND lines_of_${group} "#include \"${name}\"")
   endforeach()
+  list(PREPEND groups ${ONCELOG_LONGEST_GROUPS})
   list(REMOVE_DUPLICATES groups)
   foreach(group IN LISTS groups)
+    if(NOT DEFINED lines_of_${group})
+      continue()
+    endif()
     set(unit ${binary_dir}/unity/${target}/${group}.cc)
     list(REMOVE_DUPLICATES lines_of_${group})
     list(JOIN lines_of_${group} "\n" text)
