@@ -35,6 +35,13 @@ class EventSink {
     StoreEvent event{kind, name, std::move(message), shard_.io().clock().wall_ms()};
     shard_.call_back([this, queued = std::move(event)] { options_.listener(queued); });
   }
+  /// Warns that records may be lost. Without a listener, it prints to standard error, except in the
+  /// simulator, which repeats a program thousands of times.
+  void warn_of_loss(const TopicPartition& name, const std::string& message) const {
+    emit(StoreEvent::Kind::kWarning, name, message);
+    if (!has_listener() && shard_.io().has_threads())
+      print_problem({StoreEvent::Kind::kWarning, name, message, shard_.io().clock().wall_ms()});
+  }
   /// For a warning that any shard may find, and that a store reports only once.
   void warn_once(std::string message) const {
     if (!has_warned_.exchange(true)) emit(StoreEvent::Kind::kWarning, {}, std::move(message));

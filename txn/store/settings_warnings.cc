@@ -38,10 +38,10 @@ void warn_of_shorter_retention(const EventSink& events, const TopicPartition& na
     add_if_lower("delete.retention.ms", &LogOptions::delete_retention_ms);
   }
   if (replaced.empty()) return;
-  events.emit(StoreEvent::Kind::kWarning, name,
-              "the given options replace the stored " + replaced +
-                  ", so records can be deleted earlier; if that is unintended, a program "
-                  "can change single settings with Store::open_log_with or Log::configure");
+  events.warn_of_loss(name,
+                      "the given options replace the stored " + replaced +
+                          ", so records can be deleted earlier; if that is unintended, a program "
+                          "can change single settings with Store::open_log_with or Log::configure");
 }
 
 void SettingsWarnings::check(const TopicPartition& name, const LogOptions& before,

@@ -37,5 +37,6 @@ oncelog_add_tests(oncelog_embedding_tests unit
   named_settings_test.cc
   read_only_store_test.cc
   small_store_test.cc
+  retention_warning_test.cc
   stored_settings_test.cc)
 target_link_libraries(oncelog_embedding_tests PRIVATE oncelog_test_support oncelog_sim)

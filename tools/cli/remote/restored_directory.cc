@@ -139,6 +139,8 @@ Status write_restored_directory(const std::shared_ptr<Io>& io, const std::string
   options.driver = Driver::kCaller;
   options.background = false;
   options.remote.store = bucket;
+  // A resumed restore briefly reapplies the retention that it suspended, which needs no warning.
+  options.listener = [](const StoreEvent&) {};
   ONCELOG_TRY_ASSIGN(const std::shared_ptr<Store> store,
                      start_store(options, {.is_restoring = true}));
   Status restored = restore_topics(*store, files, data_dir, plan);

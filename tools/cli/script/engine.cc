@@ -107,6 +107,7 @@ Status Engine::open_store() {
   store.io = io_;
   store.driver = Driver::kCaller;
   store.background = false;
+  store.listener = [](const StoreEvent&) {};  // `open` is meant to replace the stored settings
   ONCELOG_TRY_ASSIGN(store_, Store::open(store));
   return {};
 }

@@ -1,6 +1,7 @@
-// The entry point of the library: a set of data directories and the partition logs in them.
+// A set of data directories and the partition logs in them. A broker starts here, and a job with
+// `Backend::open_at`; oncelog.h lists the call for each task.
 //
-//   auto store = oncelog::Store::open({.data_dirs = {"data"}});
+//   auto store = oncelog::Store::open(oncelog::broker_preset({"data"}));  // in presets.h
 //   auto log = (*store)->open_log({.topic = "orders", .partition = 0});
 #pragma once
 
@@ -106,6 +107,7 @@ struct StoreOptions {
   std::string cluster_id = {};
   std::int32_t node_id = 0;
   /// Receives events. Like any callback, it must not make blocking calls of this library.
+  /// Without one, warnings of a replaced retention or of unsent records go to standard error.
   std::function<void(const StoreEvent&)> listener = nullptr;
   CommitStrategy commit = CommitStrategy::kPerLog;
   /// Maximum size of each shard's journal, >= 64 KiB. It bounds the replay after a crash;
@@ -290,7 +292,9 @@ class Store : public std::enable_shared_from_this<Store> {
   Result<std::shared_ptr<Log>> open_log(const TopicPartition& name,
                                         IfMissing if_missing = IfMissing::kCreate);
   /// As above with exactly these options, which replace all stored settings, also those left at
-  /// their default. A kWarning event reports if that shortens retention. Prefer `open_log_with`.
+  /// their default. So `{.durability = ...}` resets retention.ms to seven days, and retention then
+  /// deletes older records. Prefer `open_log_with`. A shorter retention is reported in a kWarning
+  /// event, or on standard error if the store has no listener.
   Result<std::shared_ptr<Log>> open_log(const TopicPartition& name, const LogOptions& options,
                                         IfMissing if_missing = IfMissing::kCreate);
   /// As `open_log(name)` with options. The log keeps every stored setting that `options.config`
