@@ -78,6 +78,5 @@ smoke oncelog bench broker --port "$port" --load produce "${briefly[@]}"
 smoke oncelog bench broker --port "$port" --load fetch "${briefly[@]}"
 
 smoke oncelog-micro --benchmark_min_time=0
-smoke oncelog_bench_crash_states 10
 smoke oncelog-scaling 20
 exit "$status"

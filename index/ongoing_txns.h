@@ -58,7 +58,6 @@ class OngoingTxns {
   std::vector<OngoingTxn> undecided(Offset seen_end) const;
   std::size_t open_count() const { return open_.size(); }
   std::optional<OngoingTxn> first_open() const;  ///< the one with the lowest first offset
-  bool has_open() const { return !open_.empty(); }
   /// Linear in the number of open transactions. `ProducerEntry::has_open_txn` takes constant time.
   bool is_open(ProducerId producer_id) const;
   void clear();

@@ -62,14 +62,6 @@ std::optional<AbortedTxn> TxnIndex::find(Offset last_offset) const {
   return entries_[i];
 }
 
-Offset TxnIndex::smallest_first_offset() const {
-  if (empty()) return kNoOffset;
-  Offset smallest = entries_[0].first_offset;
-  for (std::size_t i = 1; i < size(); ++i)
-    smallest = std::min(smallest, entries_[i].first_offset);
-  return smallest;
-}
-
 std::unique_ptr<TxnIndex> TxnIndex::copy_below(Offset end) const {
   auto out = std::make_unique<TxnIndex>(base_offset_);
   const std::size_t count = size();

@@ -64,9 +64,6 @@ class TxnIndex {
   /// The entry whose abort marker has this offset.
   std::optional<AbortedTxn> find(Offset last_offset) const;
 
-  /// kNoOffset when there are no entries.
-  Offset smallest_first_offset() const;
-
   /// A copy with only the entries whose marker is below `end`, for truncating the log to `end`.
   std::unique_ptr<TxnIndex> copy_below(Offset end) const;
 

@@ -40,7 +40,7 @@ TEST(OngoingTxns, FollowsTheWorkedScenario) {
 
   EXPECT_EQ(txns.stable_offset_at(completed(kA, 6, 8)), 9);
   txns.complete(completed(kA, 6, 8));
-  EXPECT_FALSE(txns.has_open());
+  EXPECT_EQ(txns.open_count(), 0U);
   EXPECT_EQ(txns.last_stable(0, 8), 6);
   txns.on_high_watermark(10);
   EXPECT_FALSE(txns.first_unstable(0).has_value());

@@ -100,17 +100,6 @@ TEST(TxnIndex, FindsTheSameAsALookAtEveryEntry) {
   }
 }
 
-TEST(TxnIndex, KnowsItsSmallestFirstOffset) {
-  TxnIndex index(10);
-  EXPECT_EQ(index.smallest_first_offset(), kNoOffset);
-
-  index.append({0, 12, 20, 21});
-  index.append({1, 3, 22, 23});
-  index.append({2, 23, 24, 25});
-
-  EXPECT_EQ(index.smallest_first_offset(), 3);
-}
-
 TEST(TxnIndex, CopiesWhatATruncationLeaves) {
   TxnIndex index(0);
   index.append({0, 0, 10, 11});

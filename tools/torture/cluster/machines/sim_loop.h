@@ -73,7 +73,6 @@ class SimLoop final : public Loop {
   bool ran_work() const { return is_working_; }
   /// The pool of the job that is running, if the current task is one.
   const std::optional<std::string>& pool() const { return pool_; }
-  bool has_timers() const { return timers_.next_due().has_value(); }
   /// Destroys all tasks without running them. Their destructors may use the loop.
   void clear() {
     while (timers_.take_due(kNever) || !tasks_.empty())
