@@ -33,7 +33,8 @@ Status place_orders(const Machine& io, oncelog::Durability durability, int& ackn
   int pending = 0;  // the callbacks use these, so they outlive the store
   Status failure;
   ONCELOG_TRY_ASSIGN(const auto store, open_store(io));
-  ONCELOG_TRY_ASSIGN(const auto log, store->open_log({"orders", 0}, {.durability = durability}));
+  ONCELOG_TRY_ASSIGN(const auto log,
+                     store->open_log_with({"orders", 0}, {.durability = durability}));
   for (int order = 0; order < kOrders; ++order) {
     const std::string value = std::to_string(order);
     oncelog::RecordBatchBuilder batch;

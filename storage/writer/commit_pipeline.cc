@@ -27,7 +27,7 @@
 //   is of a `kWritten` log        segment  It waits for no sync, so a frame would only add a copy.
 //   has L or more                 segment  Large batches. The second copy would take longer than
 //                                          the sync that it saves.
-//   was found to be bulk earlier  segment  Bulk data that waited for its log's write buffer. Alone
+//   was found to be bulk earlier  segment  Bulk data that waited for its log's tail. Alone
 //                                          in a later round, it would be journaled after all.
 //   is on another file system     segment  For safety: neither the journal's syncfs nor the reserve
 //                                          covers that log.
@@ -64,6 +64,7 @@
 #include <span>
 
 #include "storage/base/assert.h"
+#include "storage/base/tick.h"
 #include "storage/io/os_error.h"
 #include "storage/journal/journal_writer.h"
 #include "storage/writer/segment_writer.h"
@@ -76,7 +77,7 @@ namespace {
 constexpr std::int64_t kGatheredBytesMin = 4 << 10;
 /// Groups wait for a busy disk for at most half a second. Syncs that take longer have stalled,
 /// possibly on a few files only, and must not stop the other logs.
-constexpr int kGatheringTicksMax = 10;
+constexpr int kGatheringTicksMax = ticks_in_ms(500);
 /// A producer counts as pipelining until its log has had this many syncs without a backlog. One
 /// sync is too little evidence, because a burst of appends begins and ends with small groups.
 constexpr std::uint8_t kStreamSyncs = 4;

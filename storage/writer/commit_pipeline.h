@@ -45,7 +45,7 @@ class CommitPipeline {
   DeviceCostMeter& meter() const { return meter_; }
   void want_round(Start start);
   void run_round();
-  /// About every 50 ms. Ends a wait for syncs that have stalled.
+  /// Called every `kTickMs`. Ends a wait for syncs that have stalled.
   void tick();
 
   /// Includes the log in the next round. The pipeline refers to it until then, or until `remove`.

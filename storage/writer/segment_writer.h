@@ -14,7 +14,7 @@
 //   through the journal:
 //     it is copied into a frame     `submitted_`                   staged, once it is indexed
 //     the frame is durable          `released_`, `durable_bytes_`  written, durable
-//     the write buffer is written   `stored_`                      file
+//     the tail is written           `stored_`                      file
 //     the segment is synced         none                           synced
 //   directly to the segment:
 //     the write starts              `submitted_`                   none
@@ -148,7 +148,7 @@ class alignas(kCacheLineBytes) SegmentWriter final : public JournalClient {
   void request_durable();
   /// Requests a sync of the segment files that covers everything accepted so far.
   void request_sync();
-  /// Requests a sync of everything staged or written, without urgency: the write buffer is written
+  /// Requests a sync of everything staged or written, without urgency: the tail is written
   /// now, and its segment is synced later together with those of the journal's other logs.
   void request_sync_soon();
   /// Removes the zero-fill once the queue is empty and no write or sync is in flight.

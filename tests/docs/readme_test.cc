@@ -49,8 +49,8 @@ TEST_F(Manual, ShowsTheExamplesThatAreCompiled) {
 }
 
 TEST_F(Manual, AppendExampleIsADuplicateTheSecondTime) {
-  EXPECT_EQ(run(ONCELOG_README_EXAMPLE), "duplicate: 0\ntea at offset 0\n");
-  EXPECT_EQ(run(ONCELOG_README_EXAMPLE), "duplicate: 1\ntea at offset 0\n");
+  EXPECT_EQ(run(ONCELOG_README_EXAMPLE), "duplicate: 0\nduplicate: 1\ntea at offset 0\n");
+  EXPECT_EQ(run(ONCELOG_README_EXAMPLE), "duplicate: 1\nduplicate: 1\ntea at offset 0\n");
 }
 
 TEST_F(Manual, BillingExampleReadsEachRecordOnce) {

@@ -275,8 +275,9 @@ Status Broker::start_single_node() {
     return check_stored_trust(options_.security, kafka, store_->identity().node_id);
   };
   ONCELOG_TRY(security_changes_->load(options_, check_trust));
-  // The store may remember a stray's name, which would prevent extending the topic. It finds no
-  // directory to delete. A partition of the topic stays known, because it may be on another disk.
+  // The strays' directories were renamed above, but the store may still list their names, which
+  // would prevent adding partitions. So `delete_log` only removes the name here. A partition that
+  // belongs to a current topic stays listed, because it may be on another disk.
   for (const TopicPartition& name : strays) {
     if (topics_.find(name.topic, name.partition) != nullptr) continue;
     Status forgotten = store_->delete_log(name);

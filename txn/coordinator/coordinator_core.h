@@ -9,7 +9,7 @@
 // INVARIANTS
 //   T1  The in-memory state of a transactional id is its last committed record. Without
 //       replication, the completion record and an addition of partitions can take effect before
-//       they are durable (docs/reference/library.md#crash-safety).
+//       they are durable (docs/reference/transactions.md#crash-safety).
 //   T2  No marker is durable or visible before the decision is committed, and all markers are
 //       committed before the completion record is written.
 //   T3  An id has one change in progress at a time. Other requests wait, and are retried in order.

@@ -1,6 +1,6 @@
 // Orphans: interrupted transactions that are open in a partition which their record does not list.
 // Only deferred syncs cause them, so a replicated coordinator has none. See
-// docs/reference/library.md#crash-safety.
+// docs/reference/transactions.md#crash-safety.
 //
 // THREADS  the control shard's driver.
 #pragma once

@@ -1,7 +1,7 @@
 // Compares the record of a transactional id with a partition's producer state, without any I/O.
 //
 // The two disagree if the partition was imported from another cluster, or if a power loss kept a
-// batch but not the record that added its partition. See docs/reference/library.md#transactions.
+// batch but not the record that added its partition. See docs/reference/transactions.md.
 #pragma once
 
 #include <span>

@@ -11,7 +11,7 @@
 //
 // After a restart, the markers of a prepared transaction are sent again. A repeated marker would
 // end the producer's next transaction if that is already open in the partition, so `write_marker`
-// skips such a partition (docs/reference/library.md#crash-safety).
+// skips such a partition (docs/reference/transactions.md#crash-safety).
 #include "txn/coordinator/transaction_ender.h"
 
 #include <algorithm>

@@ -56,7 +56,7 @@ class Reserve {
   Status open();
   /// Sets the target size; the caller then calls `refill` periodically. Without this call the
   /// directory is never marked full, and each append discovers a full disk by itself.
-  /// `tail_bytes` is the least room for write buffers. If it is 0, the target stays at `bytes` or
+  /// `tail_bytes` is the least room for the tails. If it is 0, the target stays at `bytes` or
   /// more even on a small disk, and `journal_allowance` sets no limit.
   Status watch(std::int64_t bytes, std::int64_t tail_bytes);
   /// Logs were added to the directory, or removed if `count` is negative. Does not block.

@@ -1,5 +1,5 @@
 // Orders a coordinator record and the batches of other logs through their shared journal, in place
-// of a flush between them (docs/reference/library.md#flushes).
+// of a flush between them (docs/reference/transactions.md#flushes).
 //
 // THREADS  the driver of `log`'s shard. Call `share_journal` and `append_in_order` in one message.
 #pragma once

@@ -11,6 +11,10 @@
 //   kUnconfirmed   refused   it may be a backup
 //   kContradicted  refused   the bucket changed while the log was open
 //
+// For example, a backup ends at offset 100, and its source went on to upload up to offset 150. The
+// restored log opens as kUnconfirmed. `reconcile` finds kLogIsShort and restarts the log at 150.
+// The log is then kConfirmed, and reads the earlier offsets from the bucket.
+//
 // `reconcile` suspects a log in the last two states, and one whose bucket has a start or end that
 // the log cannot account for. It confirms any other, unless the manifest is older than the log
 // remembers. If a later leader epoch wrote the manifest, the log is fenced and keeps refusing
@@ -27,13 +31,13 @@
 //
 // Following the bucket can remove local records that it lacks. The state decides whether that is
 // allowed. With kUnconfirmed, and a manifest that is newer than the local one (the *copy*), the log
-// is outdated, and those records are quarantined in a `-stray` directory. With kContradicted, or a
+// is outdated, and those records are set aside in a `-stray` directory. With kContradicted, or a
 // manifest that the log has already seen, they may be the newer ones. The step then fails and keeps
 // both, unless the bucket has merely deleted them from the same history.
 //
 // `restart` is the caller's explicit choice of the bucket, in any state. It fails for
 // kManifestIsShort and kManifestIsOld. A follower discards the records that the bucket lacks, and
-// any other log quarantines them.
+// any other log sets them aside.
 #include "txn/tiering/stale_log.h"
 
 #include <algorithm>
@@ -273,7 +277,7 @@ Status StaleLog::adopt_history(const Agreement& agreement, LocalOnly fate) {
     target.snapshot = std::move(last.snapshot);
     target.producers = std::move(last.producers);
   }
-  // Quarantine the records only after the bucket was read above. Otherwise each attempt during an
+  // Set the records aside only after the bucket was read above. Otherwise each attempt during an
   // outage would leave another `-stray` directory.
   if (fate != LocalOnly::kDiscarded) ONCELOG_TRY(set_records_aside(is_replaced, fate));
   if (is_replaced) {

@@ -1,4 +1,5 @@
-// The logs are compared concurrently, and an outage costs all of them one wait.
+// Compares newly opened tiered logs with their manifests in the bucket. The comparisons run
+// concurrently, so an outage of the bucket delays startup once, and not once per log.
 #include "txn/tiering/startup_comparison.h"
 
 #include <algorithm>

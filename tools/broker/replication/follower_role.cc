@@ -1,5 +1,7 @@
-// After any failure the role pauses and resigns again. That call waits for a reload of the log, so
-// the next position describes the log as it then is.
+// Applies a leader's fetch responses to the local log, and chooses the next fetch position.
+//
+// After any failure the role pauses and makes the log resign again. That call waits for a reload of
+// the log, so the next position describes the reloaded log.
 #include "tools/broker/replication/follower_role.h"
 
 #include <algorithm>

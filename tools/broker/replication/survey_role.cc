@@ -1,4 +1,6 @@
-// The successor only joins the ISR here. It is elected when this replica then withdraws.
+// Collects the followers' log ends for an elected replica that may lack records. If a follower
+// should lead instead, this role adds it to the ISR. The controller elects it when this replica
+// then withdraws.
 //
 // A follower fetches while its leader flushes, so it can have records that the leader lost in a
 // crash. Those are above the high watermark, so it is safe both for a survey to adopt them and for

@@ -152,9 +152,7 @@ void print_migration(const MigrateArguments& arguments, const migrate::Source& s
     print_line("prepared {} in {}", records, arguments.to_files);
     print_line(
         "Place each partition in a topic with ONE replica: an empty second replica can erase it.");
-    print_line(
-        "See docs/guides/cluster.md#moving-to-a-kafka-cluster for the steps, which include setting "
-        "group offsets.");
+    print_line("See docs/guides/migration.md for the steps, which include setting group offsets.");
   }
 }
 

@@ -2,7 +2,7 @@
 //
 // Offsets are unchanged. Open transactions are ended, producer ids that a cluster could allocate
 // are renumbered, and leader epochs are reset to 0. See
-// docs/guides/cluster.md#moving-to-a-kafka-cluster for the layout.
+// docs/guides/migration.md#move-by-files for the layout.
 #pragma once
 
 #include <string>

@@ -53,7 +53,9 @@ std::int64_t batch_limit_of(const Properties& config) {
 }
 
 std::int64_t safe_batch_bytes_of(const Properties& config) {
-  return std::max<std::int64_t>(batch_limit_of(config) * 15 / 16 - 128, 1);
+  // Incompressible data grows when it is compressed: leave a sixteenth, and room for the framing.
+  constexpr std::int64_t kCodecFramingBytes = 128;
+  return std::max<std::int64_t>(batch_limit_of(config) * 15 / 16 - kCodecFramingBytes, 1);
 }
 
 std::vector<std::string> violated_limits(const Properties& config, const RecordStatistics& records,
@@ -96,7 +98,9 @@ Properties overrides_during_copy(const Properties& config, const RecordStatistic
     out["min.compaction.lag.ms"] = std::to_string(INT64_MAX);
     out["max.compaction.lag.ms"] = std::to_string(INT64_MAX);
   }
-  const TimestampMs latest_end = now + 72 * kHourMs;
+  // No record may expire, or become too old to be accepted, during a copy that takes this long.
+  constexpr std::int64_t kLongestCopyMs = 72 * kHourMs;
+  const TimestampMs latest_end = now + kLongestCopyMs;
   if (expires_by(config, records, latest_end)) out["retention.ms"] = "-1";
   for (const char* const name :
        {"message.timestamp.before.max.ms", "message.timestamp.difference.max.ms"}) {

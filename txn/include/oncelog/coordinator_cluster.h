@@ -2,7 +2,7 @@
 //
 // The broker opens and replicates the logs of __transaction_state and __consumer_offsets like any
 // others, with Visibility::kEmbedder. It calls `load` for each partition that it comes to lead, and
-// `unload` when that leadership ends. See docs/reference/library.md#replication.
+// `unload` when that leadership ends. See docs/reference/transactions.md#replication.
 #pragma once
 
 #include <cstdint>

@@ -33,7 +33,7 @@ struct OffsetStoreOptions {
   std::int64_t metadata_bytes_max = 4096;        ///< offset.metadata.max.bytes, 0..32,767
   std::int64_t retention_ms = 7 * 86'400'000LL;  ///< offsets.retention.minutes, here in ms; >= 1
   /// Settings for the topic's logs by their Kafka names, such as max.message.bytes. They change
-  /// those in docs/reference/library.md#internal-topics.
+  /// those in docs/reference/transactions.md#internal-topics.
   std::map<std::string, std::string> log_config = {};
   /// Makes the store part of a replicated broker. It then serves only the partitions passed to
   /// `load`, and ignores `log_config`. `partitions` applies only until the first `load`.

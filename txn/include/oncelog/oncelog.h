@@ -1,4 +1,19 @@
 // The C++ API for a program that embeds a store: logs, batches, clients and transactions.
+//
+//   Task                            Call                                 Header
+//   In a job or application:
+//     Open a directory and topics   Backend::open_at                     backend.h
+//     Write, also in transactions   Producer::open, send, commit         producer.h
+//     Read, and resume later        Consumer::subscribe, poll            consumer.h
+//   In a broker:
+//     Open the data directories     Store::open(broker_preset(dirs))     store.h, presets.h
+//     Open or create a log          Store::open_log_with                 store.h
+//     Append and fetch batches      Log::append, Log::fetch              log.h, record_batch.h
+//     Change a setting              Log::configure                       log.h
+//
+// These calls keep the stored settings that they do not name. A `LogOptions` argument replaces all
+// of them, including the retention.
+//
 // The offline tools and the simulator have their own headers; see docs/reference/library.md.
 #pragma once
 

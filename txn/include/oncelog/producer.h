@@ -49,7 +49,7 @@ struct ProducerOptions {
   /// Inside a transaction, a batch without callbacks is written but not synced when it is sent.
   /// `flush` and `commit` sync all partitions concurrently. After a power loss, open the logs and
   /// the coordinator with oncelog before Kafka uses the directory; see
-  /// docs/reference/library.md#transactions.
+  /// docs/reference/transactions.md.
   bool defer_sync = true;
   /// transaction.two.phase.commit.enable: allows `prepare`. The producer's transactions never time
   /// out, so `transaction_timeout_ms` is ignored. Requires `transactional_id`.
@@ -153,7 +153,7 @@ class Producer {
   /// The first phase of a commit together with a database. Makes the transaction durable without
   /// deciding it, and refuses further sends. It then survives restarts until `complete`, `commit`
   /// or `abort`. Store the token in the database's transaction. After an error, repeat or abort.
-  /// See docs/reference/library.md#prepared-transactions.
+  /// See docs/reference/transactions.md#prepared-transactions.
   /// Errors:
   /// - kInvalidArgument: `two_phase` is not set.
   /// - kInvalidTxnState: no transaction is open.

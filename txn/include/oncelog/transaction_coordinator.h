@@ -45,7 +45,7 @@ struct CoordinatorOptions {
   /// data directory could not be read.
   std::vector<TopicPartition> absent_partitions = {};
   /// Settings for the topic's logs by their Kafka names, such as max.message.bytes. They change
-  /// those in docs/reference/library.md#internal-topics.
+  /// those in docs/reference/transactions.md#internal-topics.
   std::map<std::string, std::string> log_config = {};
   /// Makes the coordinator part of a replicated broker. It then serves only the partitions passed
   /// to `load`, and ignores `partitions`, `absent_partitions` and `log_config`. `Producer` cannot

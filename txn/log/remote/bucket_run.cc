@@ -24,7 +24,8 @@
 namespace oncelog {
 namespace {
 
-/// A single one can be the late write of a dead run, or the announcement of a restore.
+/// Another run counts as alive once its heartbeat has changed this often. One change is no proof:
+/// it can be a delayed request of a process that has died, or the announcement of a restore.
 constexpr int kRenewalsOfLiveRun = 2;
 
 /// The length of both the owner's lease and another run's watch.

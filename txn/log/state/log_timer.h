@@ -9,12 +9,11 @@
 #include <memory>
 #include <utility>
 
+#include "storage/base/tick.h"
 #include "txn/log/state/log_environment.h"
 
 namespace oncelog {
 
-/// The interval of the store's tick, and so the resolution of deadlines.
-inline constexpr std::int64_t kTickMs = 50;
 /// The interval for a busy log whose appends the journal commits. A shard may have thousands.
 inline constexpr std::int64_t kJournalTickNs = 500'000'000;
 /// Deadlines are times of the monotonic clock, or one of these.

@@ -1,5 +1,8 @@
-// Withdrawal only moves the leadership early. It is the survey that protects committed records, so
-// a partition without a leader can let any of its replicas be elected.
+// Decides when an unfit replica withdraws, and which replica leads after a survey.
+//
+// A replica that is elected but may lack records first surveys its followers' logs, and that
+// protects the committed records. Withdrawal only moves the leadership sooner, so a partition
+// without a leader can let any of its replicas be elected.
 #include "tools/broker/replication/rules/health_rules.h"
 
 #include <algorithm>
@@ -69,8 +72,20 @@ bool may_succeed(const Survey& survey, const Survey::Report& follower,
          (!trusted || continues(follower, *trusted));
 }
 
-/// The eligible followers are considered first, because each has all committed records. Another
-/// is compared with the bucket here, because its own election will count as clean.
+/// Returns the follower that is furthest ahead among those that qualify, or else the leader. If no
+/// eligible follower qualifies and the bucket's end is still unknown, it returns -1.
+///
+///   Follower      Leader's log  The follower qualifies if it
+///   eligible      usable        is ahead of the leader
+///   not eligible  usable        is ahead, reaches the bucket's end, and continues the trusted log
+///   eligible      unusable      reaches the high watermark (the log's end, if the min. ISR is 1)
+///   not eligible  unusable      reaches both that and the bucket's end
+///
+/// The trusted log is that of the best eligible follower, because each has all committed records.
+/// Without one it is the leader's, unless that is incomplete or short of the bucket's end. A
+/// follower of a later epoch shows that it continues a log by its last 16 epochs, which Java
+/// brokers do not send. The bucket is compared here, because the successor's own election will
+/// count as clean.
 std::int32_t choose_leader(const Survey& survey, const std::vector<std::int32_t>& reported,
                            const PartitionState& partition) {
   std::int32_t leader = partition.leader;
