@@ -346,11 +346,12 @@ Result<std::shared_ptr<File>> PlanExecutor::repeat_unsynced_changes(const Segmen
                                                                     bool is_unclean_end) const {
   const std::int64_t end = std::min(segment.summary.size, segment.on_disk_from);
   const std::int64_t from = segment.needs_sync ? possibly_unsynced_from(segment) : end;
-  if (from >= end && !is_unclean_end) return std::shared_ptr<File>();
+  const bool truncates = is_unclean_end && !segment.has_durable_size;
+  if (from >= end && !truncates) return std::shared_ptr<File>();
   ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file,
                      open_writable_segment(files_, path_of(segment.files.log)));
   if (from < end) ONCELOG_TRY(rewrite(*file, from, end));
-  if (is_unclean_end) ONCELOG_TRY(repeat_truncation(*file));
+  if (truncates) ONCELOG_TRY(repeat_truncation(*file));
   return file;
 }
 

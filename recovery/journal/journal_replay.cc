@@ -24,6 +24,7 @@
 
 #include "index/text_files.h"
 #include "recovery/journal/journal_target.h"
+#include "recovery/plan/plan.h"
 #include "storage/base/message_text.h"
 #include "storage/io/device_calls.h"
 #include "storage/io/read_only_file.h"
@@ -478,6 +479,19 @@ Result<JournalReplay> JournalReplayer::finish() {
 void add_journal_end(CheckpointedState& checkpointed, Offset durable_end) {
   checkpointed.journal_end = durable_end;
   if (durable_end > checkpointed.recovery_point.value_or(0)) checkpointed.clean = false;
+}
+
+/// A write past the end of a file sets its size, as a truncation does. A write inside the file does
+/// not, so the size of such a segment may still be that of a dropped truncation. The same is true
+/// if an earlier attempt to open the log has changed the size since the replay.
+void trust_synced_replay(RecoveryPlan& plan) {
+  const CheckpointedState& replayed = plan.checkpointed;
+  if (!replayed.journal_end) return;
+  for (SegmentPlan& segment : plan.segments) {
+    if (segment.next_offset <= *replayed.journal_end) segment.on_disk_from = 0;
+    segment.has_durable_size = replayed.journal_extended ==
+                               ExtendedSegment{segment.open.base_offset, segment.summary.size};
+  }
 }
 
 Result<JournalReplay> replay_journal(

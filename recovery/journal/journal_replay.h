@@ -46,11 +46,16 @@ struct ReplayedLog {
   Offset contiguous_end = 0;
   /// The latest modification time that the journals and the written segments had before the replay.
   TimestampMs written_ms = 0;
+  ExtendedSegment extended = {};  ///< the last one, if any
 };
 
 /// Adds a log's `ReplayedLog::durable_end` to its checkpoints. A clean shutdown saves the log end
 /// as the recovery point, so a marker does not cover a log that the journal has taken further.
 void add_journal_end(CheckpointedState& checkpointed, Offset durable_end);
+
+/// Recovery repeats the writes and the truncation that a failed sync may have dropped. This removes
+/// those from the plan that the replay has just made. REQUIRES: it has synced the log's segments.
+void trust_synced_replay(RecoveryPlan& plan);
 
 struct JournalReplay {
   bool found = false;             ///< there was a journal

@@ -383,6 +383,7 @@ Status JournalTarget::write(std::span<const JournalEntry> run, std::size_t on_de
   if (is_first) {
     ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
     segment.device = stat.device;
+    segment.size_before = stat.size;
     if (stat.size > 0) result_.written_ms = std::max(result_.written_ms, stat.modified_ms);
     if (files_to_hold_-- > 0) segment.file = file;
   }
@@ -392,6 +393,7 @@ Status JournalTarget::write(std::span<const JournalEntry> run, std::size_t on_de
     ONCELOG_TRY(file->write_parts_at(rest.front().position, parts));
   }
   segment.end = end_position_of(run.back());
+  if (segment.end > segment.size_before) result_.extended = {place->first, segment.end};
   bytes_written_ += segment.end - run.front().position;
   if (decode_header(run.front().batches).value().base_offset <= result_.contiguous_end)
     result_.contiguous_end = std::max(result_.contiguous_end, run.back().end_offset);

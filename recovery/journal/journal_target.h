@@ -89,6 +89,7 @@ class JournalTarget {
     std::shared_ptr<File> file;  // null: reopened for each use
     std::int64_t end = 0;        // of the last write
     std::uint64_t device = 0;
+    std::int64_t size_before = INT64_MAX;
   };
 
   bool has_doubtful_id() const { return identity_ > Identity::kSameId; }

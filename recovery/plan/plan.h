@@ -29,6 +29,7 @@ struct SegmentPlan {
   std::int64_t zero_tail_bytes = 0;  ///< after the last batch; they are truncated
   std::int64_t bytes_scanned = 0;
   bool needs_sync = false;
+  bool has_durable_size = false;  ///< so no failed sync can have dropped a truncation
   /// Bytes from this position on were not in the page cache, so they were read from the disk.
   std::int64_t on_disk_from = std::numeric_limits<std::int64_t>::max();
   std::unique_ptr<OffsetIndex> offset_index;

@@ -49,6 +49,13 @@ struct RecoverOptions {
   bool expires_producers = true;  ///< at `now_ms`, except those whose batches are replayed
 };
 
+/// A segment file that the journal's replay has made longer.
+struct ExtendedSegment {
+  Offset base_offset = kNoOffset;
+  std::int64_t size = 0;
+  friend bool operator==(const ExtendedSegment&, const ExtendedSegment&) = default;
+};
+
 /// What the data directory's checkpoint files and journal record about one partition.
 struct CheckpointedState {
   bool clean = false;                    ///< the clean-shutdown marker existed at startup
@@ -65,6 +72,7 @@ struct CheckpointedState {
   /// The segments below this offset are not read, but renamed to oncelog-damaged-*.
   Offset set_aside_below = 0;
   std::optional<TimestampMs> journal_ms = {};  ///< see ReplayedLog::written_ms
+  ExtendedSegment journal_extended = {};       ///< see ReplayedLog::extended
 };
 
 struct LoadedSegment {

@@ -1,4 +1,4 @@
-// Replays a journal left by a crash, then syncs the segments one at a time.
+// Replays a journal left by a crash, then syncs the segments.
 #include "txn/datadir/replayed_journal.h"
 
 #include <algorithm>
@@ -154,6 +154,11 @@ void ReplayedJournal::sync_segment(File& segment) {
 void ReplayedJournal::sync_segments() {
   if (!has_unsynced_) return;
   const MutexLock io_lock(io_mutex_);
+  // With the data on its way, the syncs share the file system's commits. They report any error.
+  for (const std::shared_ptr<File>& segment : unsynced_) {
+    if (unsynced_.size() > 1 && !is_abandoned_)
+      static_cast<void>(segment->start_writeback(0, kSegmentBytesMax).ok());
+  }
   for (; !unsynced_.empty() && !is_abandoned_; unsynced_.pop_back())
     sync_segment(*unsynced_.back());
   if (!is_abandoned_) has_unsynced_ = false;

@@ -111,14 +111,6 @@ SettingsChange requested_change(const LogOpener::Request& wanted, const OpenLogO
           changes.config};
 }
 
-/// Recovery rewrites cached bytes, in case their sync has failed. Those that the journal's replay
-/// has just written and synced would reach the disk twice.
-void skip_rewrites_below(Offset synced_end, RecoveryPlan& plan) {
-  for (SegmentPlan& segment : plan.segments) {
-    if (segment.next_offset <= synced_end) segment.on_disk_from = 0;
-  }
-}
-
 /// Adapts the data directory's checkpoints to a log that recovery has made writable.
 Status fit_checkpoints(DataDir& data_dir, const TopicPartition& name, const LoadedLog& loaded,
                        CommitStrategy commit) {
@@ -136,8 +128,8 @@ Status fit_checkpoints(DataDir& data_dir, const TopicPartition& name, const Load
 }
 
 /// After recovery has scanned this much of a log, its sidecar is saved, so that another crash does
-/// not repeat the scan. Repeating a shorter scan costs less than the save.
-constexpr std::int64_t kScannedBytesWorthSaving = 32 << 10;
+/// not repeat the scan. A shorter scan takes one request, which costs less than the save.
+constexpr std::int64_t kScannedBytesWorthSaving = 128 << 10;
 /// Logs that were scanned without a sidecar get their new ones whenever this much has been scanned.
 /// A startup that is killed therefore repeats only about this much of its finished scans.
 constexpr std::int64_t kScannedBytesPerGroup = 32 << 20;
@@ -416,7 +408,7 @@ void LogOpener::create_directories(std::span<Opening> openings) const {
 Status LogOpener::check_and_load(Opening& opening) const {
   ONCELOG_ASSERT(opening.log.is_stored());
   DataDir& data_dir = *opening.log.location.data_dir;
-  // A shared sync would wait for the replayed segments anyway; see skip_rewrites_below.
+  // A shared sync would wait for the replayed segments anyway; see trust_synced_replay.
   if (opening.defers_syncs && data_dir.replayed_journal().holds(opening.name))
     data_dir.replayed_journal().sync_segments();
   // Recovering a log whose journal entries were not restored would drop acknowledged records.
@@ -622,8 +614,7 @@ Result<LoadedLog> LogOpener::recover(Opening& opening) const {
                          : run());
   log.is_damaged = report_of(*plan).verdict == Verdict::kDamage;
   if (plan->refusal) return *plan->refusal;
-  if (checkpointed.journal_end && data_dir.replayed_journal().is_synced(name))
-    skip_rewrites_below(*checkpointed.journal_end, *plan);
+  if (data_dir.replayed_journal().is_synced(name)) trust_synced_replay(*plan);
   ONCELOG_TRY(opening.manifest.record_lost_start(files, *plan));
   ONCELOG_TRY_ASSIGN(opening.lost_offsets,
                      report_committed_losses(files, *plan, name, opening.options, events_));

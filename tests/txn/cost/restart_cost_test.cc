@@ -1,4 +1,5 @@
 // What checkpoints write and restarts read, however old the store is.
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -136,6 +137,51 @@ TEST_F(RestartCost, ScanIsLimitedAtTenTimesTheAgeWithPerLogSyncs) {
 
 TEST_F(RestartCost, ScanIsLimitedAtTenTimesTheAgeWithTheJournal) {
   expect_limited_scan(CommitStrategy::kSharedJournal);
+}
+
+/// A store with a journal that has lost power. Each of its logs had a batch in a tail, except t-1,
+/// whose batch is both in its segment and in the journal, and t-0, which has none.
+class ReplayedRestart : public RestartCost {
+ protected:
+  static constexpr int kLogs = 5;
+
+  void SetUp() override {
+    machine_.options().commit = CommitStrategy::kSharedJournal;
+    start();
+    for (int i = 1; i < kLogs; ++i)
+      append_to(*machine_.store().open_log({"t", i}, LogOptions()).value(), 100);
+    ASSERT_OK(machine_.store().find_log({"t", 1}).value()->flush());
+    log_ = nullptr;
+    machine_.lose_power();
+    machine_.on_operation([this](const SimOperation& operation) {
+      if (operation.path.ends_with(".log")) operations_.push_back(operation);
+    });
+    ASSERT_OK(machine_.start({"/a"}));
+    for (const OpenOutcome& opened : machine_.store().open_logs(nullptr))
+      ASSERT_OK(opened.log);
+  }
+  void TearDown() override { EXPECT_OK(machine_.store().close()); }
+
+  std::vector<SimOperation> operations_;  // on segments
+};
+
+TEST_F(ReplayedRestart, TruncatesOnlyTheSegmentsThatReplayHasNotExtended) {
+  std::set<std::string> truncated;
+  for (const SimOperation& operation : operations_) {
+    if (operation.kind == SimOperationKind::kTruncate)
+      truncated.insert(operation.path.substr(0, operation.path.rfind('/')));
+  }
+
+  EXPECT_EQ(truncated, (std::set<std::string>{"/a/t-0", "/a/t-1"}));
+}
+
+TEST_F(ReplayedRestart, StartsEveryWritebackBeforeTheFirstSync) {
+  const auto sync = std::ranges::find(operations_, SimOperationKind::kSync, &SimOperation::kind);
+
+  ASSERT_NE(sync, operations_.end());
+  EXPECT_EQ(std::ranges::count(operations_.begin(), sync, SimOperationKind::kStartWriteback,
+                               &SimOperation::kind),
+            kLogs - 1);
 }
 
 TEST_F(RestartCost, CloseSyncsTheTailsOfManyLogsTogether) {

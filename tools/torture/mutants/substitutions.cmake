@@ -58,6 +58,10 @@ plant(recovery/apply/apply.cc
   [[if (!(segment.needs_sync || unclean_end)) continue;]]
   [[if (!(segment.needs_sync || unclean_end) || is_planted("tail-unsynced")) continue;]])
 
+plant(recovery/apply/apply.cc
+  [[is_unclean_end && !segment.has_durable_size;]]
+  [[is_unclean_end && !segment.has_durable_size && !is_planted("unextended-size-trusted");]])
+
 plant(recovery/apply/writable_segment.cc
   [[if (stat.link_count <= 1) return file;]]
   [[if (stat.link_count <= 1 || is_planted("hard-link-kept")) return file;]])
