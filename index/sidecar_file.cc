@@ -118,7 +118,6 @@ bool apply_record(std::span<const std::byte> rest, SidecarFile& file) {
 }  // namespace
 
 bool StoredSidecar::can_append(const Sidecar& next) const {
-  constexpr std::int64_t kOutdatedBytesMin = 16 << 10;  // reading these costs less than a request
   return bytes > 0 && state_bytes <= std::max(kOutdatedBytesMin, bytes / 4 * 3) &&
          layout == layout_hash(next);
 }

@@ -31,6 +31,9 @@ struct EntryCounts {
 
 /// What the next save has to know about the file.
 struct StoredSidecar {
+  /// Reading this much of outdated checkpoints costs less than a request.
+  static constexpr std::int64_t kOutdatedBytesMin = 16 << 10;
+
   std::int64_t bytes = 0;          ///< of its valid part; 0: the next save replaces the file
   std::int64_t state_bytes = 0;    ///< of the checkpoints in its records
   std::uint64_t hash = 0;          ///< the last checksum

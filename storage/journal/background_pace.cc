@@ -20,6 +20,13 @@
 // queues behind it, so a piece of any size delays one commit. Small pieces would delay enough
 // commits to reach its p99, and their handoffs would double its threads' wake-ups.
 //
+// Large pieces have a price at the next restart, which has to replay every tail. Where the first
+// size makes them large, the time that the load leaves over is therefore spent on *early* writes:
+// the oldest tails are written while they are still small, each with its log's sidecar. The same
+// bytes then take more requests, so the size is the smallest at which the device stays a third
+// idle. A heavy load leaves no such size. Neither does a disk that seeks, because commits that
+// follow each other use all of its seeks, however few bytes they have.
+//
 //   Device                Commit   Load                        Piece
 //   local flash           0.1 ms   20 MB/s                     64 KiB
 //   local flash           0.3 ms   64 appends of 1 KiB, again  a burst of 1 MiB
@@ -52,6 +59,19 @@ constexpr std::int64_t kLowerBoundsFactor = 4;
 constexpr double kCommitsPerPiece = 8;
 constexpr double kAveragedCommits = 64;
 constexpr int kLoneCommits = 256;
+
+/// Returns 0 if the device has no time for early writes.
+std::int64_t early_write_bytes(const DeviceCost& cost) {
+  constexpr double kBusyShareMax = 2.0 / 3;
+  constexpr double kSpareShareMin = 0.01;
+  const auto used = static_cast<double>(cost.used_bytes_per_second);
+  const double spare = kBusyShareMax - used / static_cast<double>(cost.bytes_per_second);
+  const bool seeks = cost.request_bytes() > DeviceCost().large_bytes();
+  if (seeks || spare < kSpareShareMin) return 0;
+  // Half of the bytes are tails.
+  const double bytes = used / 2 * static_cast<double>(cost.request_ns) / 1e9 / spare;
+  return std::max(static_cast<std::int64_t>(bytes), DeviceCost().piece_bytes());
+}
 
 }  // namespace
 
@@ -103,6 +123,8 @@ void BackgroundPace::update(const DeviceCost& cost, double lateness) {
   is_burst_ = to_keep_up >= large_bytes_ && is_device_fast();
   piece_bytes_ = is_burst_ ? std::max(kBurstBytes, large_bytes_)
                            : std::min(std::max(in_one_commit, to_keep_up), large_bytes_);
+  const bool is_measured = latency_ns_ > 0;
+  early_bytes_ = is_measured && !is_small() && !is_device_fast() ? early_write_bytes(cost) : 0;
   // Each write of zeros makes the next frame commit the file's metadata, so they are fewer.
   const std::int64_t zeros = is_small() ? 2 * piece_bytes_ : 4 * large_bytes_;
   zero_fill_bytes_.store(zeros / kJournalBlockBytes * kJournalBlockBytes,

@@ -32,6 +32,9 @@ class BackgroundPace {
   bool is_burst() const { return is_burst_; }
   /// Whether the device's commits show that it could take bursts.
   bool is_device_fast() const;
+  /// The mean size at which the device has the time to take tails with their logs' sidecars, to
+  /// keep a restart short. 0 if it has no time, or is fast enough for a long replay.
+  std::int64_t early_bytes() const { return early_bytes_; }
   /// The part of `count_max` concurrent requests that corresponds to one piece; at least 1.
   std::size_t share_of(std::size_t count_max) const;
   std::int64_t zero_fill_bytes() const { return zero_fill_bytes_.load(std::memory_order_relaxed); }
@@ -42,6 +45,7 @@ class BackgroundPace {
   std::int64_t large_bytes_ = DeviceCost().large_bytes();
   std::int64_t piece_bytes_ = large_bytes_;
   std::atomic<std::int64_t> zero_fill_bytes_{kBurstBytes};
+  std::int64_t early_bytes_ = 0;
   bool is_burst_ = false;
   int lone_commits_ = 0;  // evidence that one caller makes small commits, one after another
   std::int64_t best_ns_ = 10'000'000;  // a minimum of the commits' latency that rises slowly

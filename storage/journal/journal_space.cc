@@ -34,6 +34,7 @@
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/base/tick.h"
 #include "storage/io/shortage.h"
 #include "storage/journal/journal_filter.h"
 #include "storage/journal/journal_writer.h"
@@ -41,10 +42,10 @@
 namespace oncelog {
 namespace {
 
-/// About a second. A journal that is idle for so long is emptied, or later if that takes long.
-constexpr std::size_t kAgeTicks = 20;
+/// A journal that is idle for so long is emptied, or later if that takes long.
+constexpr std::size_t kAgeTicks = ticks_in_ms(1000);
 /// A header delays the next frame, so one that only records durable frames waits five seconds.
-constexpr std::size_t kUnrecordedTicksMax = 100;
+constexpr std::size_t kUnrecordedTicksMax = ticks_in_ms(5000);
 /// The remembered peaks of the load lose 1/64 of their value each second, and so fall to a tenth in
 /// about two and a half minutes.
 constexpr std::int64_t kBusyDecay = 64;
@@ -344,7 +345,7 @@ void JournalWriter::tick() {
 }
 
 void JournalWriter::empty_if_idle() {
-  constexpr std::int64_t kTickNs = 50'000'000;
+  constexpr std::int64_t kTickNs = kTickMs * 1'000'000;
   const auto delay = static_cast<std::size_t>(tails_.pace().drain_delay_ns(held_.size()) / kTickNs);
   if (++idle_ticks_ <= kAgeTicks + delay || state_ != State::kOpen || frames_.has_entries()) return;
   if (needs_ring_space_ || frames_.is_in_flight()) return;  // stalled, and not idle

@@ -157,7 +157,7 @@ std::int64_t JournalWriter::write_frame() {
   load_.frames.this_second_bytes += bytes;
   load_.entries.this_second_bytes += bytes - kJournalBlockBytes;
   // Otherwise the syncs that free the ring have the tails written in time.
-  if (limits_.memory_bytes < limits_.file_bytes) tails_.on_frame(bytes);
+  if (limits_.memory_bytes < limits_.file_bytes) tails_.on_frame(bytes, limits_.file_bytes);
   voids_in_flight_.swap(voids_added_);
   if (driver_.now_ns) frame_begun_ns_ = driver_.now_ns();
   write_durably(std::move(frame.bytes), frame.position, [this, bytes](const Status& status) {

@@ -35,11 +35,18 @@
 //
 // A buffer is also written when it reaches one piece, because larger writes gain little and
 // delay frames; when the ring needs its entries' space; and when it is old (see `tick`).
+//
+// BackgroundPace can change the pace in two ways. In *bursts*, the writes that are due wait until
+// they add up to one piece. With spare time, the lap is shortened by *early* writes. They count
+// towards the usual lap, but are dropped when the device does not take them at once, so they are
+// never late and no frame waits for them.
 #include "storage/journal/tail_scheduler.h"
 
+#include <cmath>
 #include <utility>
 
 #include "storage/base/assert.h"
+#include "storage/base/tick.h"
 
 namespace oncelog {
 namespace {
@@ -56,16 +63,18 @@ constexpr std::size_t kBurstRequestsMax = 128;
 constexpr std::size_t kPacedMax = 8;
 /// Each log's buffer should be written once while this share of the frame memory fills.
 constexpr double kArenaLap = 0.75;
+/// A restart reads this much of a journal in a quarter of a second, so no lap needs to be shorter.
+constexpr std::int64_t kEarlyLapBytesMin = 32 << 20;
 /// If more than this share of the buffers is overdue, their writebacks are no longer split.
 constexpr double kLateLap = 1.0 / 32;
 /// For each such share of the buffers that is overdue, the next frame waits for one write, up to
 /// `kDelayingWritesMax`. It does not wait if no write has ended for `kStalledTicks`.
 constexpr double kDelayingLap = 1.0 / 24;
 constexpr int kDelayingWritesMax = 4;
-constexpr int kStalledTicks = 3;
-constexpr int kAgePeriodTicks = 900;
+constexpr int kStalledTicks = ticks_in_ms(150);
+constexpr int kAgePeriodTicks = ticks_in_ms(45'000);
 /// The part of a period over which the writes of old tails are spread.
-constexpr double kAgeWriteTicks = 800;
+constexpr double kAgeWriteTicks = ticks_in_ms(40'000);
 
 /// The number of overdue writes for which a frame waits for one.
 double lateness_step(std::size_t tails) {
@@ -123,13 +132,19 @@ void TailScheduler::remove(JournalLog& log) {
 }
 
 /// Makes the frame's share of a pass over all logs due.
-void TailScheduler::on_frame(std::int64_t bytes) {
+void TailScheduler::on_frame(std::int64_t bytes, std::int64_t ring_bytes) {
   writes_since_frame_ = 0;
   if (arena_bytes_ <= arena_bytes_max_ / 8) return;
   const auto tails = static_cast<double>(tails_.size());
-  const double laps =
-      static_cast<double>(bytes) / (kArenaLap * static_cast<double>(arena_bytes_max_));
-  writes_due_ = std::min(writes_due_ + laps * tails, tails);
+  const double lap_bytes = kArenaLap * static_cast<double>(arena_bytes_max_);
+  writes_due_ = std::min(writes_due_ + tails * static_cast<double>(bytes) / lap_bytes, tails);
+
+  const auto early_lap_bytes = static_cast<double>(std::max(
+      std::ssize(tails_) * pace_.early_bytes(), std::min(kEarlyLapBytesMin, ring_bytes / 2)));
+  const bool is_early = pace_.early_bytes() > 0 && early_lap_bytes < lap_bytes &&
+                        2 * static_cast<double>(arena_bytes_) >= early_lap_bytes;
+  const double early = early_writes_ + tails * static_cast<double>(bytes) / early_lap_bytes;
+  early_writes_ = is_early ? std::min<double>(early, kPacedMax) : 0;
 }
 
 void TailScheduler::tick(std::uint64_t next_frame) {
@@ -212,20 +227,47 @@ JournalLog* TailScheduler::next_due(std::uint64_t durable_frame) {
   return nullptr;
 }
 
+/// A sidecar covers all that its log has accepted. A log with an entry in an unfinished frame would
+/// need a second write for that, so it keeps its turn until later.
+JournalLog* TailScheduler::next_early(std::uint64_t durable_frame) const {
+  const auto writebacks = static_cast<std::size_t>(writebacks_begun_ - writebacks_done_);
+  if (requests_ + writebacks >= kPacedMax / 2 || writes_due_ >= 1 + std::floor(early_writes_) ||
+      is_urgent() || is_draining_ || !is_written_before(write_before_))
+    return nullptr;
+  std::size_t skipped = 0;
+  for (const JournalLog::ByFrame& tail : tails_) {
+    if (!tail.log->write_requested_ && tail.log->last_frame_ <= durable_frame) return tail.log;
+    if (++skipped == kRequestsMax) break;
+  }
+  return nullptr;
+}
+
+void TailScheduler::request_write(JournalLog& log) {
+  ONCELOG_ASSERT(log.is_healthy());
+  log.write_requested_ = true;
+  ++requests_;
+  log.requested_bytes_ = log.memory_bytes_;
+  requested_bytes_ += log.memory_bytes_;
+  writes_due_ = std::max(writes_due_ - 1, 0.0);
+  log.client()->write_tail();
+}
+
 void TailScheduler::run(std::uint64_t durable_frame) {
-  const bool has_due =
-      writes_due_ >= 1 || !large_.empty() || is_memory_short() || !is_written_before(write_before_);
+  while (early_writes_ >= 1) {
+    JournalLog* const log = next_early(durable_frame);
+    if (log == nullptr) break;
+    early_writes_ -= 1;
+    request_write(*log);
+    if (log->is_healthy()) log->client()->on_early_write();
+  }
+  // An early write that is about to start will also be the one that is due.
+  const bool has_due = writes_due_ >= 1 + std::floor(early_writes_) || !large_.empty() ||
+                       is_memory_short() || !is_written_before(write_before_);
   if (!has_due || awaits_burst()) return;
   while (may_request()) {
     JournalLog* const log = next_due(durable_frame);
     if (log == nullptr) return;
-    ONCELOG_ASSERT(log->is_healthy());
-    log->write_requested_ = true;
-    ++requests_;
-    log->requested_bytes_ = log->memory_bytes_;
-    requested_bytes_ += log->memory_bytes_;
-    writes_due_ = std::max(writes_due_ - 1, 0.0);
-    log->client()->write_tail();
+    request_write(*log);
   }
 }
 

@@ -5,7 +5,8 @@
 // device.
 //
 // BackgroundPace decides what is large. Under a heavy load, a fast device gets the tails in bursts
-// instead, so that most frames have it to themselves.
+// instead, so that most frames have it to themselves. A slower device with spare time gets them
+// early, which shortens a restart.
 //
 // THREADS  the shard's driver only.
 #pragma once
@@ -42,7 +43,7 @@ class TailScheduler {
   /// The frames that tails keep in memory. They include the batches of tails that were written.
   void set_arena_bytes(std::int64_t bytes) { arena_bytes_ = bytes; }
   /// A frame of this size was added to the arena.
-  void on_frame(std::int64_t bytes);
+  void on_frame(std::int64_t bytes, std::int64_t ring_bytes);
   /// The log has added an entry to `frame`, and its tail now takes `memory_bytes`.
   void on_added(JournalLog& log, std::uint64_t frame, std::int64_t memory_bytes);
   /// A write may cover only part of the buffer. The remaining entries are in frame `rest` or later;
@@ -119,6 +120,8 @@ class TailScheduler {
   bool may_request() const;
   bool awaits_burst() const;
   JournalLog* next_due(std::uint64_t durable_frame);
+  JournalLog* next_early(std::uint64_t durable_frame) const;
+  void request_write(JournalLog& log);
   void set_first_unwritten(JournalLog& log, std::uint64_t frame);
   void set_memory(JournalLog& log, std::int64_t bytes);
 
@@ -126,7 +129,8 @@ class TailScheduler {
   std::int64_t memory_bytes_ = 0;
   std::int64_t arena_bytes_max_ = kArenaBytesMin;
   std::int64_t arena_bytes_ = 0;
-  double writes_due_ = 0;  // to keep pace with the frames and their age
+  double writes_due_ = 0;    // to keep pace with the frames and their age
+  double early_writes_ = 0;  // that the device has time for; nothing waits for them
   BackgroundPace pace_;
   Ages ages_;
   int writes_since_frame_ = 0;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "storage/base/tick.h"
 #include "storage/journal/journal_limits.h"
 
 namespace oncelog {
@@ -13,7 +14,7 @@ namespace {
 constexpr std::size_t kSetLogsMax = 128;
 /// These limit what a replay finds both in the journal and in the segments.
 constexpr std::int64_t kSetBytesMax = 32 << 20;
-constexpr int kSetTicksMax = 20;
+constexpr int kSetTicksMax = ticks_in_ms(1000);
 
 }  // namespace
 

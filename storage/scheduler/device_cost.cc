@@ -124,6 +124,8 @@ void DeviceCostMeter::end_period() {
   request_ns += kEstimateStep * (std::clamp(rest_ns, kRequestNsMin, rest_ns_max) - request_ns);
   bytes_per_second_ = static_cast<std::int64_t>(std::ceil(bandwidth));
   request_ns_ = static_cast<std::int64_t>(request_ns);
+  const auto used = static_cast<double>(used_bytes_per_second_);
+  used_bytes_per_second_ = static_cast<std::int64_t>(used + kEstimateStep * (sustained - used));
 }
 
 }  // namespace oncelog

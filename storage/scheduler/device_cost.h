@@ -17,6 +17,7 @@ namespace oncelog {
 struct DeviceCost {
   std::int64_t bytes_per_second = 125'000'000;
   std::int64_t request_ns = 100'000;
+  std::int64_t used_bytes_per_second = 0;  ///< by the recent load
 
   /// What the device could transfer instead of serving a request. The lower limits here and below
   /// stand for the file system's metadata and CPU time, which a faster device does not save.
@@ -38,13 +39,14 @@ class DeviceCostMeter {
   void on_transfer(std::int64_t bytes);
   /// The device had work during this time, which has just ended. The times may overlap.
   void on_busy(std::int64_t begun_ns, std::int64_t ended_ns);
-  DeviceCost cost() const { return {bytes_per_second_, request_ns_}; }
+  DeviceCost cost() const { return {bytes_per_second_, request_ns_, used_bytes_per_second_}; }
 
  private:
   void end_period();
 
   std::atomic<std::int64_t> bytes_per_second_{DeviceCost().bytes_per_second};
   std::atomic<std::int64_t> request_ns_{DeviceCost().request_ns};
+  std::atomic<std::int64_t> used_bytes_per_second_{0};
   // Of the current period:
   std::atomic<std::int64_t> requests_{0};
   std::atomic<std::int64_t> bytes_{0};

@@ -203,6 +203,7 @@ void write_back_range(const std::string& path, IoClass kind, std::int64_t positi
   const std::int64_t end = position + bytes;
   for (std::int64_t size = 0; position < end; position += size) {
     size = std::min(std::max(scheduler->piece_bytes(), piece_bytes_min), end - position);
+    if (end - position <= size + size / 2) size = end - position;  // no request for a small rest
     const Turn turn(scheduler, kind, size, depth);
     if (!write_back_and_wait(own.get(), position, size)) return;
   }

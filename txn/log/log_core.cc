@@ -38,7 +38,10 @@ LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
       settings_(context()),
       tail_(context()),
       roller_(context(), derived_files_, sidecar_, tail_),
-      appender_(context(), derived_files_, sidecar_, tail_, roller_),
+      appender_(context(), derived_files_, sidecar_, tail_, roller_,
+                [this] {
+                  if (CheckpointScheduler* const saves = checkpoints()) saves->save_with_tail();
+                }),
       preparer_(context(), derived_files_, tail_, appender_),
       checkpoint_scheduler_(context(), derived_files_, sidecar_, tail_),
       copy_(context(), [this] { on_copy_changed(); }),

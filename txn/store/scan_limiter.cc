@@ -10,6 +10,7 @@
 #include <memory>
 #include <vector>
 
+#include "storage/base/tick.h"
 #include "txn/log/log_core.h"
 #include "txn/store/log_registry.h"
 
@@ -22,7 +23,7 @@ constexpr std::int64_t kScanTargetBytesPerLog = 160 << 10;
 /// The logs are visited whenever this part of the target has been appended.
 constexpr std::int64_t kVisitsPerTarget = 32;
 /// Tails also reach their segments while nothing is appended.
-constexpr int kTicksPerVisitMax = 10;
+constexpr int kTicksPerVisitMax = ticks_in_ms(500);
 
 struct SaveCandidate {
   CheckpointScheduler* log = nullptr;

@@ -93,6 +93,20 @@ TEST_F(PieceSize, IsLargeForALoneCallerUntilAppendsQueue) {
   EXPECT_TRUE(pace_.is_small());
 }
 
+TEST_F(PieceSize, OfEarlyWritesGrowsWithTheLoadUntilTheyStop) {
+  commit(1000, 16'000, 700'000);
+  const auto early_bytes = [this](std::int64_t request_ns, std::int64_t megabytes) {
+    pace_.update({.request_ns = request_ns, .used_bytes_per_second = megabytes * 1'000'000}, 0);
+    return pace_.early_bytes();
+  };
+
+  EXPECT_GT(early_bytes(600'000, 40), 0);
+  EXPECT_LE(early_bytes(600'000, 40), 64 << 10);
+  EXPECT_GT(early_bytes(600'000, 70), 128 << 10);
+  EXPECT_EQ(early_bytes(600'000, 90), 0);
+  EXPECT_EQ(early_bytes(8'000'000, 1), 0);
+}
+
 TEST_F(PieceSize, IgnoresOneStall) {
   commit(1000, 4096, kQuickNs);
   commit(1, 4096, 100'000'000);

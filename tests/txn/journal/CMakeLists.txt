@@ -5,6 +5,7 @@ oncelog_add_tests(oncelog_write_behind_tests unit
   closing_reserve_test.cc
   commit_route_test.cc
   deferred_roll_test.cc
+  early_write_test.cc
   failed_log_test.cc
   full_disk_tail_test.cc
   guard_test.cc

@@ -24,10 +24,10 @@ TEST(TailScheduler, StopsSplittingWritebacksBeforeTheMemoryIsShort) {
     tails.on_added(logs.emplace_back(JournalLogName{}, number), 1, 100'000);
   tails.set_arena_bytes(192 * kOneMiB);
 
-  tails.on_frame(kOneMiB);
+  tails.on_frame(kOneMiB, 256 * kOneMiB);
   EXPECT_EQ(tails.piece_bytes_min(), 0);
 
-  tails.on_frame(8 * kOneMiB);
+  tails.on_frame(8 * kOneMiB, 256 * kOneMiB);
   tails.set_arena_bytes(201 * kOneMiB);
   EXPECT_EQ(tails.piece_bytes_min(), DeviceCost().large_bytes());
   EXPECT_FALSE(tails.is_urgent());

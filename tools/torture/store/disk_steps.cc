@@ -33,6 +33,29 @@ void append_burst(Node& node, sim::Random& random) {
   }
 }
 
+void append_steadily(Node& node, sim::Random& random) {
+  for (std::uint64_t left = 15 + random.below(25); left > 0 && can_continue(node); --left) {
+    const std::optional<std::size_t> log = node.pick_log(random, 0, node.swarm.logs);
+    if (!log || !node.can_append(*log)) return;
+    const auto bytes = static_cast<std::size_t>(
+        std::min<std::int64_t>(node.handle(*log).options().segment_bytes / 8, 6000));
+    start_append(node, *log, node.submit(*log, random, bytes), true);
+    if (random.percent(80)) node.drain();
+  }
+}
+
+void drop_truncation(Node& node, std::size_t log, sim::Random& random) {
+  node.drain();
+  if (!can_continue(node)) return;
+  node.machine.inject({.on = FaultPoint::kFsync, .file = "*.log", .nth = draw_offset(1, 2, random)},
+                      FaultKind::kSyncError);
+  truncate_log(node, log, random);
+  node.drain();
+  if (!node.is_running()) return;
+  crash(node, random);
+  node.machine.clear_faults();
+}
+
 void fill_disk(Node& node, sim::Random& random) {
   const auto free_bytes = one_of<std::int64_t>(random, {0, 8 << 10, 64 << 10, 512 << 10});
   node.trace("  " + std::to_string(free_bytes) + " bytes are free");

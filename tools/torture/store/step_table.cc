@@ -109,6 +109,8 @@ constexpr auto kStepTable = std::to_array<StepRow>({
     {"change_directories", on_node<change_directories>, kHome, kIntact, 35, 3, 0, 0},
     {"outage", on_node<begin_or_end_outage>, kHome, kIntact, 40, 6, 0, 0},
     {"fill_disk", on_node<fill_disk>, kHome, kOutermost, 25, 4, 0, 0},
+    {"steady", on_node<append_steadily>, kHome, kFrequent, 5, 1, 0, 0},
+    {"dropped_truncation", drop_truncation, kPlainLog, kIntact | kNoDiskFaults, 20, 2, 0, 0},
     {"lasting_fault", fail_through_close, kOwnLog, kIntact, 30, 6, 0, 0},
     {"link_partition", link_partition, kOwnLog, kIntact, 15, 2, 0, 0},
     {"quota", append_marker_over_quota, kPlainLog, kNoFaults, 0, 0, 3, 0},

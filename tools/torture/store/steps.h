@@ -103,6 +103,10 @@ void end_outage(Node& node);
 // disk_steps.cc
 /// Appends to all logs in turn, so that the journal grows, wraps and shares segment syncs.
 void append_burst(Node& node, sim::Random& random);
+/// Fills enough frames, one at a time, for a disk with spare time to get early writes.
+void append_steadily(Node& node, sim::Random& random);
+/// Fails the sync of a truncation, and crashes. After a kill, only recovery can make it durable.
+void drop_truncation(Node& node, std::size_t log, sim::Random& random);
 /// Performs other steps while another program has taken most of the free space.
 void fill_disk(Node& node, sim::Random& random);
 /// Changes a log under a fault that lasts until the log or the store is closed, and reopens it.

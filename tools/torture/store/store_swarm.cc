@@ -126,6 +126,21 @@ void focus_on_small_commits(StoreSwarm& swarm, sim::Random& random) {
   swarm.commit = CommitStrategy::kSharedJournal;
 }
 
+/// A cloud volume with spare time, which gets tails early, and the replays that follow.
+void focus_on_restarts(StoreSwarm& swarm, sim::Random& random) {
+  enable_only(swarm, {"steady", "crash", "dropped_truncation",
+                      one_of(random, {"transaction", "truncate", "delete_records", "roll",
+                                      "maintain", "reopen_log", "fill_disk"})});
+  swarm.has_bulk = true;
+  swarm.transactional_logs = swarm.has("transaction") ? 1 : 0;
+  swarm.logs = swarm.has("transaction") ? 3 : 1 + random.below(2);
+  swarm.directories = swarm.shards_max = 1;
+  swarm.commit = CommitStrategy::kSharedJournal;
+  swarm.journal_bytes_max = swarm.logs < 3 ? 320 << 10 : 1100 << 10;  // just above the memory
+  swarm.speed = SimSpeed{125, 700'000};
+  swarm.crash_point_percent = 40;
+}
+
 void draw_store(StoreSwarm& swarm, sim::Random& random) {
   swarm.logs = one_of<std::size_t>(random, {1, 1, 2, 2, 3});
   swarm.directories = one_of<std::size_t>(random, {1, 2, 2, 2, 3});
@@ -160,6 +175,8 @@ void draw_focus(StoreSwarm& swarm, sim::Random& random) {
     focus_on_routes(swarm, random);
   } else if (random.percent(15)) {
     focus_on_small_commits(swarm, random);
+  } else if (random.percent(12)) {
+    focus_on_restarts(swarm, random);
   }
 }
 
@@ -251,7 +268,7 @@ StoreSwarm draw_store_swarm(std::uint64_t seed, Subset subset) {
   enable_steps(swarm);
   if (subset == Subset::kStore) draw_focus(swarm, random);
   // A quick disk, on which late tails are written in bursts, unless it is narrow.
-  if (swarm.commit == CommitStrategy::kSharedJournal && random.percent(30))
+  if (swarm.commit == CommitStrategy::kSharedJournal && !swarm.speed && random.percent(30))
     swarm.speed = SimSpeed{one_of<std::int64_t>(random, {2000, 2000, 40}), 50'000};
   return swarm;
 }

@@ -99,7 +99,7 @@ void submit_for_log(const LogEnvironment& env, const LogTasks& tasks, IoRequest&
 }  // namespace
 
 Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
-                   LogTail& tail, SegmentRoller& roller)
+                   LogTail& tail, SegmentRoller& roller, std::function<void()> on_early_write)
     : is_internal_(is_internal_topic(log.metadata.name().topic)),
       env_(log.env),
       metadata_(log.metadata),
@@ -111,7 +111,8 @@ Appender::Appender(const LogContext& log, DerivedFileWriter& derived_files, Side
       tail_(tail),
       roller_(roller),
       last_append_ns_(env_.clock->monotonic_ns()),  // or the work of idle logs would delay a start
-      gate_(log.gate) {}
+      gate_(log.gate),
+      on_early_write_(std::move(on_early_write)) {}
 
 void Appender::load(SegmentWriter::End end, ProducerState producers) {
   const Result<FileStat> stat = end.file->stat();

@@ -38,7 +38,7 @@ namespace oncelog {
 class Appender final : public SegmentWriter::Owner {
  public:
   Appender(const LogContext& log, DerivedFileWriter& derived_files, SidecarBuilder& sidecar,
-           LogTail& tail, SegmentRoller& roller);
+           LogTail& tail, SegmentRoller& roller, std::function<void()> on_early_write);
 
   /// Continues at the end of a recovered log. REQUIRES: the segment set is loaded.
   void load(SegmentWriter::End end, ProducerState producers);
@@ -94,6 +94,7 @@ class Appender final : public SegmentWriter::Owner {
   void write_behind(std::function<Status()> write, Done done) override {
     tasks_.run_retrying(std::move(write), std::move(done), &env_.maintenance->tail_executor());
   }
+  void on_early_write() override { on_early_write_(); }
   void on_writer_failed(const Error& error) override;
 
  private:
@@ -128,6 +129,7 @@ class Appender final : public SegmentWriter::Owner {
   std::int64_t last_append_ns_ = 0;
   Leadership leadership_;
   LogGate& gate_;
+  const std::function<void()> on_early_write_;
 };
 
 }  // namespace oncelog

@@ -137,6 +137,9 @@ class DerivedFileWriter {
   void expedite_sidecar();
   /// The checkpoint of the last sidecar that was saved since `load`, or 0.
   Offset saved_sidecar_end() const { return saved_sidecar_end_; }
+  const StoredSidecar& stored_sidecar() const { return stored_sidecar_; }
+  /// Has the next save replace the file instead of appending to it.
+  void replace_sidecar_next() { stored_sidecar_.bytes = 0; }
 
   /// Why the files of a sealed segment could not be written.
   const std::optional<Error>& last_error() const { return last_error_; }

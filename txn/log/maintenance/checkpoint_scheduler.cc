@@ -10,7 +10,8 @@
 // producer has expired, so a replay dates every producer by its segment's last write. An expired
 // one would return, and the next record with its id would be dropped as a duplicate. A log with
 // producers therefore saves after an expiry, and before an unsaved append is a tenth of
-// producer.id.expiration.ms old, which limits the error of the replay's dates.
+// producer.id.expiration.ms old, which limits the error of the replay's dates. When
+// the journal writes a tail early, the log makes the same save, which restarts that period.
 //
 // A save appends the checkpoint and the new index entries to the sidecar, or rewrites it if it
 // cannot append, as after a roll (see `StoredSidecar::can_append`). It also replaces the
@@ -153,6 +154,28 @@ void CheckpointScheduler::save_for_expiry(Done done) {
   if (!has_appends) return save_sidecar(std::move(done));
   save(std::move(done), env_.clock->wall_ms() - kRetryMs);
   sidecar_.mark_stale();
+}
+
+/// Each save leaves an outdated checkpoint in the file, which a restart reads too. If those were
+/// allowed to pile up, they would soon cost more than the scan. So the file is replaced in time, at
+/// the rate of the idle logs' saves, because that takes several flushes. A file with many index
+/// entries is not worth that, and its log is left to `ScanLimiter`.
+void CheckpointScheduler::save_with_tail() {
+  constexpr std::int64_t kScanBytesMin = 32 << 10;
+  constexpr std::int64_t kFileBytesMax = 256 << 10;
+  const std::int64_t unsaved = sidecar_.unsaved_bytes();
+  const StoredSidecar& stored = derived_files_.stored_sidecar();
+  const SidecarSegment& active = segments_.active()->summary();
+  const bool is_same_segment = stored.base_offset == active.base_offset;
+  if (!may_save() || running_saves_ > 0 || unsaved < kScanBytesMin ||
+      !is_save_worthwhile(unsaved / 8) || (is_same_segment && stored.bytes > kFileBytesMax))
+    return;
+  const bool is_bloated = stored.state_bytes > StoredSidecar::kOutdatedBytesMin;
+  const bool only_appends = stored.bytes > 0 && is_same_segment && !is_bloated &&
+                            !derived_files_.has_unsaved_aborts(active);
+  if (!only_appends && !env_.checkpoints->admits_idle_save(env_.data_dir->scheduler())) return;
+  if (is_bloated) derived_files_.replace_sidecar_next();
+  save_for_expiry({});
 }
 
 /// Returns the next deadline.

@@ -42,6 +42,9 @@ class CheckpointScheduler {
   bool has_unsaved_expiry() const { return saved_expiries_ < expiries_; }
   /// As `save_sidecar`, but a recovery still spares the producers that have just appended.
   void save_for_expiry(Done done);
+  /// The device has spare time, and the log's tail is being written. Makes such a save if it costs
+  /// much less than the scan that it avoids.
+  void save_with_tail();
   /// See `DerivedFileWriter::save_sidecar_at_open`.
   Status save_sidecar_at_open(const DerivedFileWriter::WriteChange& write);
 
