@@ -8,7 +8,7 @@
 static oncelog::Status run() {
   using namespace oncelog;  // NOLINT(google-build-using-namespace): for brevity
   const TimestampMs now = std::time(nullptr) * 1000;
-  const auto batch = [now](ProducerIdentity id, bool in_txn, const char* value) {
+  const auto batch = [now](const ProducerIdentity& id, bool in_txn, const char* value) {
     RecordBatchBuilder builder({.producer = id, .base_sequence = 0, .transactional = in_txn});
     builder.add({.timestamp_ms = now, .key = "k", .value = value});
     return std::move(builder).finish();

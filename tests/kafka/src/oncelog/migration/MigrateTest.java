@@ -293,7 +293,7 @@ class MigrateTest {
         "listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain"
             + ".PlainLoginModule required user_migrator=\"secret\";").start();
     Files.writeString(BOX.path("client.properties"),
-        Manual.block("guides/cluster.md", "Options"));
+        Manual.block("guides/migration.md", "Options"));
     append("tls", 0, Sources.records("a"));
     var command = List.of("migrate", "tls", "--to", address, "--client-config=client.properties",
         "-X", "broker.address.family=v4");

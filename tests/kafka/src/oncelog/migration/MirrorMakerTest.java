@@ -40,7 +40,7 @@ class MirrorMakerTest {
     Kafka.startAll(kafka, kafka.addBroker(2, box.path("kafka2")));
     Clients cluster = kafka.clients();
 
-    Manual manual = new Manual(box, "guides/cluster.md",
+    Manual manual = new Manual(box, "guides/migration.md",
         "SOURCE=" + source.address(), "BOOTSTRAP=" + kafka.address());
     manual.addScript("connect-mirror-maker.sh",
         List.of("java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", "libs/*"),

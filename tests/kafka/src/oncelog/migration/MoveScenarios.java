@@ -61,7 +61,7 @@ abstract class MoveScenarios {
     receiver = controller.addBroker(2, BOX.path("kafka2"));
     Kafka.startAll(controller, receiver);
     cluster = controller.clients();
-    move(new Manual(BOX, "guides/cluster.md",
+    move(new Manual(BOX, "guides/migration.md",
         "BOOTSTRAP=" + controller.address(), "BROKER_ID=2", "REPLICAS=2,1",
         "KAFKA_DATA=" + receiver.directory()));
   }
