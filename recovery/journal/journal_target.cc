@@ -1,5 +1,5 @@
 // Replays journal entries into one log. An entry is written if it continues or equals what its
-// segment holds, and is quarantined (*set aside*) otherwise.
+// segment holds, and is *set aside* in a file otherwise.
 //
 // The directory may no longer hold the log that wrote the entries: the topic can have been deleted
 // and recreated. Comparing topic ids is not enough, because `partition.metadata` has no checksum.
@@ -13,9 +13,9 @@
 //   Identity    Evidence                             Same bytes  Part of them,  Invalid bytes
 //                                                                or nothing
 //   kSameId     the topic ids are equal              written     written        written
-//   kUnproven   segments, but no valid topic id      written     quarantined    quarantined
-//   kSameBatch  as kUnproven, but a batch matched    written     written        quarantined
-//   kOtherId    the ids differ in one character, or  written     quarantined    quarantined
+//   kUnproven   segments, but no valid topic id      written     set aside      set aside
+//   kSameBatch  as kUnproven, but a batch matched    written     written        set aside
+//   kOtherId    the ids differ in one character, or  written     set aside      set aside
 //               the first entry continues a batch
 //   kDeleted    any other id; or neither a valid id  dropped     dropped        dropped
 //               nor any segment
@@ -25,11 +25,11 @@
 // a missing segment. Equal bytes are written again unless they were read from the device, because a
 // failed sync can leave them only in the page cache (J6).
 //
-// A quarantined entry is saved in an `oncelog-damaged-*` file and reported as lost, unless it is
-// below the log start offset. Under `kSameId` it also raises the known durable offset, so that
-// recovery reports a log that ends too early, unless the log has shown a different history. Dropped
-// entries belong to a deleted log. If its directory is gone although the catalog still lists it,
-// journal_replay.cc reports the loss.
+// An entry that is set aside is saved in an `oncelog-damaged-*` file and reported as lost, unless
+// it is below the log start offset. Under `kSameId` it also raises the known durable offset, so
+// that recovery reports a log that ends too early, unless the log has shown a different history.
+// Dropped entries belong to a deleted log. If its directory is gone although the catalog still
+// lists it, journal_replay.cc reports the loss.
 //
 // THREADS  `take` changes only `queued_`, which `write_staged` does not use.
 #include "recovery/journal/journal_target.h"

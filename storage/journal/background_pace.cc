@@ -120,11 +120,14 @@ void BackgroundPace::update(const DeviceCost& cost, double lateness) {
           ? large_bytes_
           : static_cast<std::int64_t>(std::max(kCommitsPerPiece * arriving_bytes_,
                                                lateness * static_cast<double>(large_bytes_)));
-  is_burst_ = to_keep_up >= large_bytes_ && is_device_fast();
+  // A lone caller's frames are too small to show the bandwidth.
+  is_burst_ = lone_commits_ > 0 ? best_ns_ < kQuickCommitNs
+                                : to_keep_up >= large_bytes_ && is_device_fast();
   piece_bytes_ = is_burst_ ? std::max(kBurstBytes, large_bytes_)
                            : std::min(std::max(in_one_commit, to_keep_up), large_bytes_);
-  const bool is_measured = latency_ns_ > 0;
-  early_bytes_ = is_measured && !is_small() && !is_device_fast() ? early_write_bytes(cost) : 0;
+  const bool is_slow = latency_ns_ > 0 && best_ns_ >= kQuickCommitNs &&
+                       in_one_commit >= large_bytes_ && !is_device_fast();
+  early_bytes_ = is_slow ? early_write_bytes(cost) : 0;
   // Each write of zeros makes the next frame commit the file's metadata, so they are fewer.
   const std::int64_t zeros = is_small() ? 2 * piece_bytes_ : 4 * large_bytes_;
   zero_fill_bytes_.store(zeros / kJournalBlockBytes * kJournalBlockBytes,

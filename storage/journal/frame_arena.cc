@@ -36,33 +36,37 @@ void FrameArena::take(std::size_t bytes) {
 }
 
 void FrameArena::replace_chunk(std::size_t bytes_min) {
-  const std::size_t grown = chunk_ ? 2 * chunk_->bytes().size() : kChunkBytesMin;
+  const std::size_t grown = chunk() ? 2 * chunk()->bytes().size() : kChunkBytesMin;
   const std::size_t size = std::max(std::min(grown, chunk_bytes_max_), std::bit_ceil(bytes_min));
-  if (chunk_) held_.push_back(std::move(chunk_));
-  std::erase_if(spare_, [size](const FrameChunk& spare) { return spare->bytes().size() < size; });
+  const bool is_large = std::max(last_frame_bytes_, bytes_min) >= kHugePageFrameBytesMin;
+  const HugePages use = is_large ? huge_pages_ : HugePages::kNone;
+  if (chunk()) held_.push_back(std::move(chunk_));
+  std::erase_if(spare_, [&](const Chunk& spare) {
+    return spare.memory->bytes().size() < size ||
+           (use == HugePages::kAllChunks && spare.refuses_huge_pages);
+  });
   if (spare_.empty()) {
-    spare_.push_back(std::make_shared<ReadMemory>(size));
-    if (!allows_huge_pages_ || std::max(last_frame_bytes_, bytes_min) < kHugePageFrameBytesMin)
-      use_small_pages(spare_.back()->bytes());
+    spare_.push_back({std::make_shared<ReadMemory>(size), use == HugePages::kNone});
+    if (use == HugePages::kNone) use_small_pages(spare_.back().memory->bytes());
   }
   chunk_ = std::move(spare_.back());
   spare_.pop_back();
-  room_ = chunk_->bytes();
+  room_ = chunk()->bytes();
 }
 
 std::int64_t FrameArena::collect() {
   std::int64_t held_bytes = 0;
-  std::erase_if(held_, [&](const FrameChunk& earlier) {
-    const bool is_free = earlier.use_count() == 1;
+  std::erase_if(held_, [&](const Chunk& earlier) {
+    const bool is_free = earlier.memory.use_count() == 1;
     if (is_free && spare_.size() < kSpareChunksMax) spare_.push_back(earlier);
-    if (!is_free) held_bytes += std::ssize(earlier->bytes());
+    if (!is_free) held_bytes += std::ssize(earlier.memory->bytes());
     return is_free;
   });
   return held_bytes;
 }
 
 void FrameArena::release() {
-  if (chunk_) held_.push_back(std::exchange(chunk_, nullptr));
+  if (chunk()) held_.push_back(std::exchange(chunk_, {}));
   room_ = {};
   collect();
   spare_.clear();

@@ -23,13 +23,19 @@ class FrameArena {
   explicit FrameArena(std::int64_t memory_bytes_max) { set_limit(memory_bytes_max); }
   /// Chunks have at most a sixteenth of `memory_bytes_max`, unless a frame needs more.
   void set_limit(std::int64_t memory_bytes_max);
-  /// For new chunks. A huge page saves CPU time, but its first touch can take milliseconds.
-  void allow_huge_pages(bool allows) { allows_huge_pages_ = allows; }
+  /// A huge page saves CPU time and shortens each write, but its first touch can take milliseconds.
+  enum class HugePages : std::uint8_t {
+    kNone,
+    kNewChunks,
+    kAllChunks,  ///< a chunk of ordinary pages is replaced instead of being reused
+  };
+  /// Applies to large frames only.
+  void use_huge_pages(HugePages use) { huge_pages_ = use; }
 
   /// The free end of `chunk`, which is replaced first unless that has `bytes_min`. Aligned for
   /// O_DIRECT.
   std::span<std::byte> room(std::size_t bytes_min);
-  const FrameChunk& chunk() const { return chunk_; }
+  const FrameChunk& chunk() const { return chunk_.memory; }
   /// A finished frame takes the first `bytes` of the room.
   void take(std::size_t bytes);
 
@@ -39,15 +45,20 @@ class FrameArena {
   void release();
 
  private:
+  struct Chunk {
+    FrameChunk memory;
+    bool refuses_huge_pages = false;
+  };
+
   void replace_chunk(std::size_t bytes_min);
 
   std::size_t chunk_bytes_max_ = 0;
   std::size_t last_frame_bytes_ = 0;
-  bool allows_huge_pages_ = true;
-  FrameChunk chunk_;
+  HugePages huge_pages_ = HugePages::kNewChunks;
+  Chunk chunk_;
   std::span<std::byte> room_;
-  std::vector<FrameChunk> held_;
-  std::vector<FrameChunk> spare_;
+  std::vector<Chunk> held_;
+  std::vector<Chunk> spare_;
 };
 
 }  // namespace oncelog

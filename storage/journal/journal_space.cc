@@ -62,7 +62,7 @@ std::uint64_t JournalWriter::oldest_held_frame() const {
 std::int64_t JournalWriter::spare_bytes(std::int64_t capacity) const {
   constexpr std::int64_t kSeconds = 4;
   // A fast device finishes the syncs before the last quarter is used. Starting that late lets the
-  // write buffers grow, so fewer writes are needed.
+  // tails grow, so fewer writes are needed.
   if (tails_.writes_bursts()) return capacity / 4;
   if (!driver_.scheduled || load_.ticks < kAgeTicks) return capacity / 2;
   return std::clamp(kSeconds * load_.frames.bytes_per_second(), capacity / 8, capacity / 2);
@@ -97,7 +97,7 @@ bool JournalWriter::can_share_sync(std::uint64_t goal) const {
          !held_.is_oldest_failed() && held_.oldest_frame() < goal;
 }
 
-/// Whether the planned syncfs can start. It waits for the write buffers, and for a running sync of
+/// Whether the planned syncfs can start. It waits for the tails, and for a running sync of
 /// the oldest log: a syncfs releases no entry of such a log, and would have to be repeated.
 bool JournalWriter::is_shared_sync_due() const {
   if (shared_sync_.goal == 0 || !tails_.is_written_before(shared_sync_.goal)) return false;

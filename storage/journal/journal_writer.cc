@@ -14,6 +14,11 @@ namespace {
 
 constexpr std::int64_t kFirstFileBytes = std::int64_t{1} << 20;
 
+FrameArena::HugePages huge_pages_at(const BackgroundPace& pace) {
+  if (pace.is_small()) return FrameArena::HugePages::kNone;
+  return pace.is_burst() ? FrameArena::HugePages::kAllChunks : FrameArena::HugePages::kNewChunks;
+}
+
 }  // namespace
 
 JournalWriter::JournalWriter(FileSystem& files, DeviceCostMeter& meter, Driver driver,
@@ -134,7 +139,7 @@ void JournalWriter::begin_round() {
   tails_.set_limits(limits_.memory_bytes, allowance_.value_or(limits_.memory_bytes));
   tails_.set_arena_bytes(arena_.collect());
   tails_.update_pace(meter_.cost());
-  arena_.allow_huge_pages(!tails_.pace().is_small());
+  arena_.use_huge_pages(huge_pages_at(tails_.pace()));
   is_filling_ = true;
   needs_ring_space_ = false;
 }

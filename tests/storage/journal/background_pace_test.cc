@@ -86,8 +86,9 @@ TEST_F(PieceSize, IsSmallForLargeFramesThatAreRare) {
 TEST_F(PieceSize, IsLargeForALoneCallerUntilAppendsQueue) {
   commit(1000, 0, kQuickNs, 10 * kQuickNs);
   EXPECT_TRUE(pace_.is_small());
-  commit(1000, 0, kQuickNs);
-  EXPECT_GE(pace_.piece_bytes(), kLargeBytes);
+  commit(1000, 0, 2 * kQuickNs);
+  EXPECT_TRUE(pace_.is_burst());
+  EXPECT_EQ(pace_.early_bytes(), 0);
   has_queue_ = true;
   commit(1, 0, kQuickNs);
   EXPECT_TRUE(pace_.is_small());

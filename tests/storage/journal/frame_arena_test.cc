@@ -76,6 +76,27 @@ TEST(FrameArena, GrowsToHugePagesAndReleasesThem) {
   EXPECT_TRUE(std::ranges::all_of(chunks, [](const auto& chunk) { return chunk.expired(); }));
 }
 
+TEST(FrameArena, ReplacesTheChunksOfALightLoadOnlyInBursts) {
+  FrameArena arena(32 << 20);
+  const auto last_chunk_of_load = [&arena](FrameArena::HugePages use) {
+    arena.use_huge_pages(use);
+    for (int i = 0; i < 200; ++i) {
+      arena.room(64 << 10);
+      arena.take(64 << 10);
+      arena.collect();
+    }
+    return std::weak_ptr(arena.chunk());
+  };
+  const auto ordinary = last_chunk_of_load(FrameArena::HugePages::kNone);
+
+  last_chunk_of_load(FrameArena::HugePages::kNewChunks);
+  EXPECT_FALSE(ordinary.expired());
+  const auto huge = last_chunk_of_load(FrameArena::HugePages::kAllChunks);
+  EXPECT_TRUE(ordinary.expired());
+  last_chunk_of_load(FrameArena::HugePages::kAllChunks);
+  EXPECT_FALSE(huge.expired());
+}
+
 TEST(FrameArena, ASmallFrameDoesNotWaitForAWholeHugePage) {
   FrameArena arena(32 << 20);
   std::span<std::byte> chunk;
