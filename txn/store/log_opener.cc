@@ -141,14 +141,14 @@ Result<RecoveryPlanPtr> analyse_tiered(FileSystem& files, const LogLocation& loc
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
                      skip_uploaded_damage(files, location.directory, name, checkpointed, run));
   if (checkpointed.set_aside_below == 0 || plan->refusal) return plan;
-  // Recovery is about to quarantine the segments below `set_aside_below`. After a crash, a second
+  // Recovery is about to set aside the segments below `set_aside_below`. After a crash, a second
   // replay of the journal would not find them, so remove this log's journal entries first.
   ONCELOG_TRY(location.data_dir->replayed_journal().sync_and_release(name));
   events.emit(StoreEvent::Kind::kDamaged, name, plan->report.notes.back());
   return plan;
 }
 
-/// Stores the start offset of a tiered log whose first segments recovery has quarantined. Call it
+/// Stores the start offset of a tiered log whose first segments recovery has set aside. Call it
 /// only after their renames, because segments below the stored start offset would be deleted.
 Status record_set_aside(DataDir& data_dir, const TopicPartition& name,
                         const CheckpointedState& checkpointed) {
