@@ -3,13 +3,13 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 
-#include <linux/magic.h>
+#include "storage/io/kernel_version.h"
 
 namespace oncelog {
 
@@ -19,16 +19,12 @@ std::optional<DescriptorStat> stat_descriptor(int descriptor) {
   return DescriptorStat{found.st_dev, found.st_size};
 }
 
-/// FUSE and some network file systems accept RWF_DSYNC and may ignore it, so only these file
-/// systems are trusted with it.
 bool honours_sync_flag(int descriptor) {
-  constexpr std::array<std::uint32_t, 6> kKnown{EXT4_SUPER_MAGIC,  XFS_SUPER_MAGIC,
-                                                BTRFS_SUPER_MAGIC, F2FS_SUPER_MAGIC,
-                                                TMPFS_MAGIC,       OVERLAYFS_SUPER_MAGIC};
-  struct ::statfs found {};
   if (descriptor < 0) return true;
-  return ::fstatfs(descriptor, &found) == 0 &&
-         std::ranges::count(kKnown, static_cast<std::uint32_t>(found.f_type)) > 0;
+  struct ::statfs found {};
+  utsname kernel{};
+  return ::fstatfs(descriptor, &found) == 0 && ::uname(&kernel) == 0 &&
+         honours_sync_flag(static_cast<std::uint32_t>(found.f_type), kernel.release);
 }
 
 void start_reading(int descriptor, std::int64_t position, std::int64_t bytes) {

@@ -1,6 +1,7 @@
 // Kernel behaviour that can only be inferred from the version number.
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 namespace oncelog {
@@ -11,5 +12,9 @@ namespace oncelog {
 bool syncfs_reports_errors(std::string_view release) noexcept;
 /// The same for the running kernel.
 bool syncfs_reports_errors() noexcept;
+
+/// Whether a file system with this statfs type is known to sync a write with RWF_DSYNC. Before
+/// Linux 6.1, btrfs could skip the sync of a direct write, and overlayfs may be mounted on btrfs.
+bool honours_sync_flag(std::uint32_t file_system, std::string_view release) noexcept;
 
 }  // namespace oncelog

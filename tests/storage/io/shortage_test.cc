@@ -8,6 +8,7 @@
 #include <thread>
 
 #include <gtest/gtest.h>
+#include <linux/magic.h>
 
 #include "oncelog/fault_io.h"
 #include "oncelog/sim.h"
@@ -127,6 +128,19 @@ TEST_F(IoShortage, InjectedEnomemIsRetriedForWritesButNotForSyncs) {
   queue->submit(sync_request(0, file));
   EXPECT_TRUE(is_fatal(drain(*queue)));
   EXPECT_EQ(plan->hits(), 7);
+}
+
+TEST(KernelVersion, TheSyncFlagOfBtrfsAndOverlayfsIsTrustedFromLinux61) {
+  for (const std::uint32_t type :
+       {std::uint32_t{BTRFS_SUPER_MAGIC}, std::uint32_t{OVERLAYFS_SUPER_MAGIC}}) {
+    for (const char* release : {"6.1", "6.1.0-18-amd64", "6.12.3", "7.0"})
+      EXPECT_TRUE(honours_sync_flag(type, release)) << release;
+    for (const char* release : {"6.0.19", "5.19.17", "5.15.0-50-generic", ""})
+      EXPECT_FALSE(honours_sync_flag(type, release)) << release;
+  }
+  EXPECT_TRUE(honours_sync_flag(EXT4_SUPER_MAGIC, "5.4.0"));
+  EXPECT_TRUE(honours_sync_flag(XFS_SUPER_MAGIC, "5.4.0"));
+  EXPECT_FALSE(honours_sync_flag(NFS_SUPER_MAGIC, "6.12.3"));
 }
 
 TEST(KernelVersion, SyncfsIsTrustedFromLinux517) {
