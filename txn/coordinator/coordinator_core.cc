@@ -55,17 +55,7 @@ Status CoordinatorCore::open_state_logs() {
   const auto read = [&](const std::shared_ptr<LogCore>& log) -> Status {
     const Partition partition = PartitionCoordinator::create(
         context_, std::make_shared<LeaderLog>(log), options_.partitions);
-    const Offset end = log->view().offsets().written_end;
-    for (bool is_read = false; !is_read;) {
-      ONCELOG_TRY_ASSIGN(is_read, partition->read_more(end));
-    }
-    for (auto& [id, txn] : partition->table().all()) {
-      txn.unsynced = txn.record.defers_sync;  // if only the coordinator was reopened
-      if (!has_library_producer(txn.record)) continue;
-      TxnLogValue record = txn.record;
-      note_interruption(record);
-      partition->table().set_record(txn, std::move(record));
-    }
+    ONCELOG_TRY(partition->read_after_restart());
     last_producer_id = std::max(last_producer_id, partition->last_producer_id());
     state_logs_[static_cast<std::size_t>(log->name().partition)] = log;
     led_->add(log->name().partition, partition);

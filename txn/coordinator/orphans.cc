@@ -47,6 +47,15 @@ void Orphans::resolve_all(const std::shared_ptr<Pass>& pass) {
   }
 }
 
+Status Orphans::check_resolved() const {
+  if (unresolved_.empty()) return {};
+  const Orphan& orphan = unresolved_.front();
+  return make_error(ErrorCode::kIo, "cannot end the interrupted transaction of producer " +
+                                        std::to_string(orphan.producer_id) +
+                                        ": this log or the transaction log rejects writes")
+      .at(to_string(orphan.partition));
+}
+
 /// Adds the partition to the transaction again. If the transaction has ended, it was aborted,
 /// because a commit removes it from `interrupted`.
 void Orphans::resolve(const Orphan& orphan, const Then& resolved) {

@@ -24,6 +24,8 @@ class Orphans {
                const std::vector<std::shared_ptr<PartitionCoordinator>>& coordinators);
   /// Those that cannot be resolved now are kept for the next call.
   void resolve_all(const std::shared_ptr<Pass>& pass);
+  /// Fails with kIo if one was kept.
+  Status check_resolved() const;
 
  private:
   struct Orphan {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "storage/base/message_text.h"
+#include "txn/coordinator/partition_rules.h"
 
 namespace oncelog {
 namespace {
@@ -35,6 +36,21 @@ PartitionCoordinator::PartitionCoordinator(const CoordinatorContext& context,
       ender_(context, table_, writer_),
       requests_(context, table_, writer_, ender_) {}
 
+Status PartitionCoordinator::read_after_restart() {
+  const Offset end = writer_.log().view().offsets().written_end;
+  for (bool is_read = false; !is_read;) {
+    ONCELOG_TRY_ASSIGN(is_read, read_more(end));
+  }
+  for (auto& [id, txn] : table_.all()) {
+    txn.unsynced = txn.record.defers_sync;  // if only the coordinator was reopened
+    if (!has_library_producer(txn.record)) continue;
+    TxnLogValue record = txn.record;
+    note_interruption(record);
+    table_.set_record(txn, std::move(record));
+  }
+  return {};
+}
+
 void PartitionCoordinator::on_loaded() {
   const auto pass = std::make_shared<Pass>(nullptr);
   complete_decided(pass);
@@ -51,16 +67,19 @@ void PartitionCoordinator::on_unloaded() {
 }
 
 void PartitionCoordinator::complete_decided(const std::shared_ptr<Pass>& pass) {
-  for (TxnMetadata* const unfinished : table_.index().unfinished()) {
-    TxnMetadata& txn = *unfinished;
-    if (!is_prepared(txn.record.state)) continue;
-    table_.begin_change(txn);
-    txn.change->unmarked = partitions_of(txn.record);
-    txn.change->is_inherited = log()->epoch() && txn.record.client_transaction_version < 2;
-    pass->begin();
-    txn.change->waiters.emplace_back([pass](const Status& completed) { pass->end(completed); });
-    ender_.complete(txn);
-  }
+  for (TxnMetadata* const unfinished : table_.index().unfinished())
+    complete_if_decided(*unfinished, pass);
+}
+
+void PartitionCoordinator::complete_if_decided(TxnMetadata& txn,
+                                               const std::shared_ptr<Pass>& pass) {
+  if (!is_prepared(txn.record.state)) return;
+  table_.begin_change(txn);
+  txn.change->unmarked = partitions_of(txn.record);
+  txn.change->is_inherited = log()->epoch() && txn.record.client_transaction_version < 2;
+  pass->begin();
+  txn.change->waiters.emplace_back([pass](const Status& completed) { pass->end(completed); });
+  ender_.complete(txn);
 }
 
 void PartitionCoordinator::abort(TxnMetadata& txn, bool fences, const std::shared_ptr<Pass>& pass) {

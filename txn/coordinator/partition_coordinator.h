@@ -29,6 +29,8 @@ class PartitionCoordinator final : public LedState {
                        std::int32_t partition_count);
 
   Result<bool> read_more(Offset end) override { return reader_.read_page(end); }
+  /// Without replication: reads the whole log, and notes the interrupted epochs. Blocks.
+  Status read_after_restart();
   ProducerId last_producer_id() const { return reader_.last_producer_id(); }
   void on_loaded() override;
   void on_unloaded() override;
@@ -41,6 +43,7 @@ class PartitionCoordinator final : public LedState {
 
   // Each adds its operations to `pass`.
   void complete_decided(const std::shared_ptr<Pass>& pass);
+  void complete_if_decided(TxnMetadata& txn, const std::shared_ptr<Pass>& pass);
   void abort_timed_out(const std::shared_ptr<Pass>& pass);
   /// Aborts the open transactions of abandoned ids, unless they are in doubt.
   void abort_abandoned(const std::shared_ptr<Pass>& pass);

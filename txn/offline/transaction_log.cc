@@ -10,6 +10,7 @@
 
 #include "recovery/inspect/journal_cache.h"
 #include "recovery/inspect/partition_directory.h"
+#include "txn/coordinator/partition_rules.h"
 #include "txn/datadir/catalog_file.h"
 #include "txn/log/state/settings_file.h"
 #include "txn/records/name_partition.h"
@@ -28,7 +29,8 @@ Status apply_coordinator_record(const RecordView& record, EntriesById& entries) 
     entries.erase(*id);
     return {};
   }
-  ONCELOG_TRY_ASSIGN(const TxnLogValue value, decode_txn_log_value(*record.value));
+  ONCELOG_TRY_ASSIGN(TxnLogValue value, decode_txn_log_value(*record.value));
+  note_interruption(value);
   TransactionLogEntry& entry = entries[*id];
   entry = {*id,
            value.producer_id,
@@ -41,7 +43,8 @@ Status apply_coordinator_record(const RecordView& record, EntriesById& entries) 
            {},
            0,
            value.client_transaction_version,
-           value.is_in_doubt()};
+           value.is_in_doubt(),
+           value.interrupted};
   if (!value.topics) return {};
   for (const TxnLogValue::Topic& topic : *value.topics) {
     for (const std::int32_t partition : topic.partitions)

@@ -44,7 +44,7 @@ Names changing_functions() {
     TransactionCoordinator::begin_write TransactionCoordinator::end
     TransactionCoordinator::force_abort TransactionCoordinator::forget_absent
     TransactionCoordinator::abort_timed_out TransactionCoordinator::expire_idle
-    TransactionCoordinator::produce TransactionCoordinator::close
+    TransactionCoordinator::produce TransactionCoordinator::close TransactionRecovery::finish
 
     OffsetStore::open OffsetStore::commit OffsetStore::remove OffsetStore::remove_topic
     OffsetStore::expire OffsetStore::expire_by_topic OffsetStore::store_group
@@ -99,7 +99,7 @@ Names read_only_functions() {
     ReadOnlyStore::open ReadOnlyLog::refresh ReadOnlyLog::read ReadOnlyLog::offset_for_time
     ReadOnlyLog::state ReadOnlyLog::options ReadOnlyLog::refreshing ReadOnlyLog::adopt
     TransactionCoordinator::verify TransactionCoordinator::describe TransactionCoordinator::list
-    TransactionCoordinator::summarize
+    TransactionCoordinator::summarize TransactionRecovery::inspect TransactionRecovery::add_obstacle
     OffsetStore::start_verification OffsetStore::offsets OffsetStore::stable_offsets
     OffsetStore::groups OffsetStore::stored_groups Consumer::open Consumer::poll Consumer::seek
     OffsetStore::group_type OffsetStore::other_groups OffsetStore::consumer_groups

@@ -4,6 +4,7 @@ oncelog_add_tests(oncelog_writes_tests unit
   interrupt_test.cc
   overlay_test.cc
   produce_input_test.cc
+  recover_transactions_test.cc
   refused_start_test.cc
   safeguards_test.cc
   several_directories_test.cc

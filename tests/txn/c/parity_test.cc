@@ -43,6 +43,7 @@ std::vector<Omission> omissions() {
       {{"Log::set_tiering_consent"},
        "this exists for the broker; C turns tiering off in four ordered steps"},
       {{"NewLog::is_new"}, "it only saves a wait for the bucket, as a generated topic id does"},
+      {{"transaction_recovery.h"}, "this exists for `oncelog recover`; C opens a backend instead"},
       {{"segment_repair.h"}, "this exists for the broker; C can copy a whole replica instead"},
       {{"state_file.h"}, "this exists for the broker's own files, and needs custom I/O"},
       {{"log_settings.h"}, "this exists for a broker that has its own copy of the settings"},

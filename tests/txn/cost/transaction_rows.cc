@@ -6,6 +6,7 @@
 #include "oncelog/consumer.h"
 #include "oncelog/producer.h"
 #include "oncelog/read_only_store.h"
+#include "oncelog/transaction_recovery.h"
 
 #include "tests/txn/cost/cost_row.h"
 
@@ -196,6 +197,26 @@ constexpr std::array kCoordinatorCalls{
               ASSERT_OK(backend.coordinator->force_abort("p"));
               backend.coordinator->forget_absent("t");
               ASSERT_OK(backend.coordinator->close());
+            }},
+    CostRow{"EndInterruptedTransaction",
+            {2, 2, 2, 2},
+            {1, 1, 1, 1},
+            {3, 3, 3, 3},
+            [](CostWorld& w) {
+              {
+                const auto producer =
+                    Producer::open(w.open_backend(), {.transactional_id = "p"}).value();
+                ASSERT_OK(producer->begin());
+                ASSERT_OK(producer->send({"t", 0}, {.key = "k", .value = "v"}));
+                ASSERT_OK(producer->flush());
+                w.machine().disk().kill(1);
+              }
+              w.start();
+              w.restart_count();
+              TransactionRecovery recovery(w.machine().shared_store());
+              for (const TopicPartition& name : w.names())
+                recovery.inspect(*w.store().find_log(name).value());
+              EXPECT_EQ(recovery.finish().value().ended.size(), 1U);
             }},
     CostRow{"StoreAndForgetGroup",
             {1, 1, 1, 1},

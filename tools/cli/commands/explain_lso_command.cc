@@ -84,6 +84,10 @@ void print_diagnosis(const OpenTxnDetails& txn, const TxnDiagnosis& diagnosis) {
                utc_text(entry->last_update_ms),
                entry->timeout_ms == INT32_MAX ? "none" : span_text(entry->timeout_ms));
   }
+  if (diagnosis.is_interrupted) {
+    print_line("  interrupted: its application stopped before a commit was stored");
+    return;
+  }
   switch (diagnosis.status) {
     case OpenTxnStatus::kUnknown:
       print_line(
@@ -152,20 +156,32 @@ std::vector<std::string> distinct_directories(const std::vector<std::string>& pa
   return distinct;
 }
 
-/// `abort-txn` repeats the lookup in __transaction_state, so it needs the same data directories.
-std::string abort_command(const PartitionDirectory& partition, Offset first_offset,
-                          const std::vector<std::string>& data_dirs) {
+/// A suggested command repeats the lookup in __transaction_state, so it needs the same directories.
+std::string log_dirs_option(const PartitionDirectory& partition,
+                            const std::vector<std::string>& data_dirs) {
   std::string others;
   for (const std::string& data_dir : data_dirs) {
     if (!is_same_directory(data_dir, partition.data_dir))
       others += (others.empty() ? "" : ",") + data_dir;
   }
+  return others.empty() ? "" : " --log-dirs " + shell_word(others);
+}
+
+std::string abort_command(const PartitionDirectory& partition, Offset first_offset,
+                          const std::vector<std::string>& data_dirs) {
   return text("oncelog abort-txn {} {}{}", shell_word(partition.path), first_offset,
-              others.empty() ? "" : " --log-dirs " + shell_word(others));
+              log_dirs_option(partition, data_dirs));
 }
 
 void print_release(const PartitionDirectory& partition, const LsoExplanation& lso,
-                   OpenTxnStatus status, const std::vector<std::string>& data_dirs) {
+                   const TxnDiagnosis& diagnosis, const std::vector<std::string>& data_dirs) {
+  if (diagnosis.is_interrupted) {
+    print_line("restart the application, or abort it in all its partitions:");
+    print_line("  oncelog recover {}{}", shell_word(partition.data_dir),
+               log_dirs_option(partition, data_dirs));
+    return;
+  }
+  const OpenTxnStatus status = diagnosis.status;
   if (status == OpenTxnStatus::kPrepared) {
     print_line("restart the application; if that is impossible, end it in all its partitions:");
     print_line("  {} --two-phase",
@@ -220,12 +236,12 @@ void print_text(const PartitionInspector& loaded, const LsoExplanation& lso,
                count_text(lso.held_records, "record"), lso.held_records_of_others);
   }
   const std::size_t first_other = lso.holder == LsoExplanation::Holder::kOpenTransaction ? 1 : 0;
-  if (first_other == 1) print_release(loaded.directory(), lso, diagnoses.front().status, data_dirs);
+  if (first_other == 1) print_release(loaded.directory(), lso, diagnoses.front(), data_dirs);
   for (std::size_t i = first_other; i < lso.open.size() && i <= kOthersShownMax; ++i) {
     print_line("{}: producer {}, epoch {}", i == 0 ? "open transaction" : "also open",
                lso.open[i].producer_id, lso.open[i].producer_epoch);
     print_txn(lso.open[i], diagnoses[i], now_ms);
-    if (i == 0) print_release(loaded.directory(), lso, diagnoses.front().status, data_dirs);
+    if (i == 0) print_release(loaded.directory(), lso, diagnoses.front(), data_dirs);
   }
   if (lso.open.size() > kOthersShownMax + 1)
     print_line("and {} more", lso.open.size() - kOthersShownMax - 1);
@@ -254,7 +270,7 @@ class LsoReport {
                  to_text(Json::object({{"ok", code == kExitFine}, {"partitions", partitions_}})));
       return;
     }
-    std::string open;
+    std::string open = interrupted_ > 0 ? text("{} interrupted", interrupted_) : "";
     for (const auto& [status, total] : counts_)
       open += text("{}{} {}", open.empty() ? "" : ", ", total, to_string(status));
     print_line("{}; open transactions: {}", count_text(partitions_, "partition"),
@@ -271,7 +287,7 @@ class LsoReport {
     const std::vector<TxnDiagnosis> diagnoses = coordinator_.diagnose(loaded->directory(), *lso);
     progress.reset();
     for (const TxnDiagnosis& diagnosis : diagnoses)
-      ++counts_[diagnosis.status];
+      ++(diagnosis.is_interrupted ? interrupted_ : counts_[diagnosis.status]);
     const TimestampMs now_ms = io_.io->clock().wall_ms();
     if (!only_if_held) RemotePart::read(*io_.files, *loaded).warn();
     if (options_.json) {
@@ -287,6 +303,7 @@ class LsoReport {
   const std::vector<std::string> data_dirs_;
   CoordinatorView coordinator_;
   std::map<OpenTxnStatus, std::int64_t> counts_;
+  std::int64_t interrupted_ = 0;
   std::size_t partitions_ = 0;
 };
 

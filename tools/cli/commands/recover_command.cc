@@ -1,5 +1,6 @@
 // `oncelog recover`: opens logs as a writer would, reports what recovery did, closes them cleanly.
 #include <algorithm>
+#include <filesystem>
 #include <memory>
 #include <set>
 #include <sstream>
@@ -14,6 +15,7 @@
 #include "tools/common/io_files.h"
 #include "tools/common/metadata/member_marker.h"
 #include "tools/common/partition/each_partition.h"
+#include "tools/common/partition/interrupted_transactions.h"
 #include "tools/common/partition/log_edit.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/partition/repair_advice.h"
@@ -25,6 +27,7 @@ namespace {
 
 struct RecoverArguments : WriteFlags {
   std::string path;
+  std::string log_dirs;
   std::string on_damage;
   std::string on_holed_tail;
   bool accept_loss = false;
@@ -77,7 +80,8 @@ struct RecoverSummary {
 
 /// Opens one log and describes it.
 Result<Json> recover_one(Store& store, FileSystem& files, const std::string& directory,
-                         const RecoverArguments& options, RecoverSummary& summary) {
+                         const RecoverArguments& options, RecoverSummary& summary,
+                         TransactionRecovery* transactions) {
   ONCELOG_TRY_ASSIGN(const PartitionPlace place, partition_place(directory));
   ONCELOG_TRY_ASSIGN(const auto log,
                      open_for_maintenance(store, files, place,
@@ -103,6 +107,7 @@ Result<Json> recover_one(Store& store, FileSystem& files, const std::string& dir
     for (const std::string& step : steps)
       print_line("next: {}", step);
   }
+  if (transactions != nullptr) transactions->inspect(*log);
   ONCELOG_TRY(log->close());
   if (report.verdict == Verdict::kDamage) {
     summary.problems.push_back(directory + ": corrupt");
@@ -154,14 +159,15 @@ std::set<TopicPartition> find_missing_partitions(const PartitionListing& listing
 
 /// Deleting a log removes its checkpoint entries. Creation fails if the log exists anywhere, so
 /// this cannot delete records.
-Status forget_partition(Store& store, const TopicPartition& name) {
-  ONCELOG_TRY(store.create_logs({NewLog{name}}).front().log.status());
+Status forget_partition(Store& store, const TopicPartition& name, const std::string& data_dir) {
+  ONCELOG_TRY(
+      store.create_logs({NewLog{.name = name, .data_dirs = {data_dir}}}).front().log.status());
   return store.delete_log(name);
 }
 
 /// Warns of each missing partition, or forgets it with --accept-loss. Returns the exit code.
 int recover_missing(Store& store, const PartitionListing& listing, const RecoverArguments& options,
-                    Json::Array& reports) {
+                    Json::Array& reports, TransactionRecovery* transactions) {
   int code = kExitFine;
   const std::vector<LogSummary> logs = store.logs();
   for (const TopicPartition& name : find_missing_partitions(listing)) {
@@ -175,7 +181,7 @@ int recover_missing(Store& store, const PartitionListing& listing, const Recover
     }
     bool is_forgotten = false;
     if (options.accept_loss) {
-      const Status forgotten = forget_partition(store, name);
+      const Status forgotten = forget_partition(store, name, listing.data_dir);
       is_forgotten = forgotten.ok();
       if (!is_forgotten) code = std::max(code, fail(forgotten.error()));
     } else {
@@ -186,6 +192,7 @@ int recover_missing(Store& store, const PartitionListing& listing, const Recover
     }
     if (is_forgotten && !options.json)
       print_line("{}: has no directory; its checkpoint entries are removed", path);
+    if (!is_forgotten && transactions != nullptr) transactions->add_obstacle(path + " is missing");
     reports.push_back(Json::object({{"directory", path}, {"accepted", is_forgotten}}));
   }
   return code;
@@ -207,66 +214,153 @@ Result<std::vector<RecordedLoss>> recover_journal_losses(FileSystem& files,
   return losses;
 }
 
-Result<int> recover_all(const RecoverArguments& options) {
-  ONCELOG_TRY_ASSIGN(const auto io, writer_io(options.dry_run));
-  ONCELOG_TRY_ASSIGN(const PartitionListing listing, list_partitions(io->files(), options.path));
-  for (const std::string& directory : listing.partitions) {
-    ONCELOG_TRY(partition_place(directory));
-    ONCELOG_TRY(check_may_modify(directory));
+/// PATH, and then each further directory of --log-dirs.
+Result<std::vector<PartitionListing>> list_recovered_paths(FileSystem& files,
+                                                           const RecoverArguments& options) {
+  std::vector<std::string> paths{options.path};
+  std::istringstream others(options.log_dirs);
+  for (std::string other; std::getline(others, other, ',');) {
+    const auto is_same = [&other](const std::string& path) {
+      std::error_code missing;
+      return std::filesystem::equivalent(path, other, missing);
+    };
+    if (!other.empty() && std::ranges::none_of(paths, is_same)) paths.push_back(other);
   }
-  std::shared_ptr<Store> store;
-  // A journal of deleted logs would prevent their restoration from a backup.
-  if (!listing.partitions.empty() || listing.has_journal ||
-      !find_missing_partitions(listing).empty()) {
-    ONCELOG_TRY_ASSIGN(store, open_store({listing.data_dir}, io));
-  }
-  if (listing.partitions.empty() && !options.json) print_line("{}: no partitions", options.path);
-  int code = report_unreadable(listing);
-  Json::Array logs;
-  RecoverSummary summary;
-  for (const std::string& directory : listing.partitions) {
-    auto recovered = recover_one(*store, io->files(), directory, options, summary);
-    if (recovered.ok()) {
-      logs.push_back(std::move(recovered).value());
-      continue;
+  std::vector<PartitionListing> listings;
+  for (const std::string& path : paths) {
+    ONCELOG_TRY_ASSIGN(PartitionListing listing, list_partitions(files, path));
+    if (paths.size() > 1 && !listing.is_data_dir) {
+      return make_error(
+                 ErrorCode::kInvalidArgument,
+                 "with --log-dirs, every path must be a data directory, but this is a partition")
+          .at(path);
     }
-    code = std::max(code, fail(recovered.error()));
-    summary.problems.push_back(text("{}: not recovered: {}", directory, recovered.error().message));
-    logs.push_back(Json::object({{"directory", directory},
-                                 {"error", to_string(recovered.error().code)},
-                                 {"message", to_string(recovered.error())}}));
+    for (const std::string& directory : listing.partitions) {
+      ONCELOG_TRY(partition_place(directory));
+      ONCELOG_TRY(check_may_modify(directory));
+    }
+    listings.push_back(std::move(listing));
   }
-  Json::Array missing;
-  if (store) code = std::max(code, recover_missing(*store, listing, options, missing));
-  const Status closed = store ? store->close() : Status{};
-  if (!closed.ok()) code = std::max(code, fail(closed.error()));
-  const bool accepts = options.accept_loss && listing.is_data_dir;
-  ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
-                     recover_journal_losses(io->files(), listing, accepts, options.json));
-  if (options.accept_loss) ONCELOG_TRY(revoke_clean_shutdown(io->files(), listing.data_dir));
-  if (!losses.empty() && !accepts) code = std::max<int>(code, kExitDamaged);
-  if (!losses.empty() && !accepts)
-    summary.problems.push_back(listing.data_dir + ": lost journal records");
-  if (!missing.empty() && !accepts)
-    summary.problems.push_back(listing.data_dir + ": missing partitions");
-  if (code != kExitFine && summary.problems.empty())
-    summary.problems.push_back(listing.data_dir + ": see the errors above");
-  if (!options.json && listing.partitions.size() > 1) summary.print(listing.partitions.size());
-  Json::Array journal_losses;
-  for (const RecordedLoss& loss : losses)
-    journal_losses.push_back(Json::object({{"file", loss.file}, {"accepted", accepts}}));
-  if (options.json) {
-    options.print_json(Json::object({{"ok", code == kExitFine},
-                                     {"logs", std::move(logs)},
-                                     {"missing", std::move(missing)},
-                                     {"journalLosses", std::move(journal_losses)}}));
-  }
-  return code;
+  return listings;
 }
+
+class RecoverRun {
+ public:
+  RecoverRun(const RecoverArguments& options, std::shared_ptr<Io> io)
+      : options_(options), io_(std::move(io)) {}
+
+  /// Returns the exit code.
+  Result<int> recover() {
+    ONCELOG_TRY_ASSIGN(const auto listings, list_recovered_paths(io_->files(), options_));
+    accepts_ = options_.accept_loss && listings.front().is_data_dir;
+    ONCELOG_TRY(open(listings));
+    for (const PartitionListing& listing : listings)
+      recover_logs(listing);
+    if (transactions_) end_transactions(listings.front().data_dir);
+    if (const Status closed = store_ ? store_->close() : Status{}; !closed.ok())
+      report(closed.error());
+    for (const PartitionListing& listing : listings)
+      ONCELOG_TRY(review_journal(listing));
+    if (code_ != kExitFine && summary_.problems.empty())
+      summary_.problems.push_back(listings.front().data_dir + ": see the errors above");
+    if (!options_.json && logs_.size() > 1) summary_.print(logs_.size());
+    if (options_.json) {
+      options_.print_json(Json::object({{"ok", code_ == kExitFine},
+                                        {"logs", std::move(logs_)},
+                                        {"missing", std::move(missing_)},
+                                        {"journalLosses", std::move(journal_losses_)},
+                                        {"transactions", transactions_json(ended_, next_step_)}}));
+    }
+    return code_;
+  }
+
+ private:
+  void report(const Error& error) { code_ = std::max(code_, fail(error)); }
+
+  Status open(const std::vector<PartitionListing>& listings) {
+    std::vector<std::string> data_dirs;
+    for (const PartitionListing& listing : listings) {
+      // A journal of deleted logs would prevent their restoration from a backup.
+      if (!listing.partitions.empty() || listing.has_journal ||
+          !find_missing_partitions(listing).empty())
+        data_dirs.push_back(listing.data_dir);
+    }
+    if (data_dirs.empty()) return {};
+    ONCELOG_TRY_ASSIGN(store_, open_store(data_dirs, io_));
+    transactions_ = begin_transaction_recovery(store_, io_->files(), listings, accepts_);
+    return {};
+  }
+
+  void recover_logs(const PartitionListing& listing) {
+    if (listing.partitions.empty() && !options_.json)
+      print_line("{}: no partitions", listing.data_dir);
+    code_ = std::max(code_, report_unreadable(listing));
+    if (!store_) return;
+    for (const std::string& directory : listing.partitions) {
+      auto recovered =
+          recover_one(*store_, io_->files(), directory, options_, summary_, transactions_.get());
+      if (recovered.ok()) {
+        logs_.push_back(std::move(recovered).value());
+        continue;
+      }
+      report(recovered.error());
+      summary_.problems.push_back(
+          text("{}: not recovered: {}", directory, recovered.error().message));
+      logs_.push_back(Json::object({{"directory", directory},
+                                    {"error", to_string(recovered.error().code)},
+                                    {"message", to_string(recovered.error())}}));
+    }
+    const std::size_t before = missing_.size();
+    code_ =
+        std::max(code_, recover_missing(*store_, listing, options_, missing_, transactions_.get()));
+    if (missing_.size() > before && !accepts_)
+      summary_.problems.push_back(listing.data_dir + ": missing partitions");
+  }
+
+  void end_transactions(const std::string& data_dir) {
+    const Result<TransactionRecoveryReport> finished = transactions_->finish();
+    if (finished.ok()) {
+      ended_ = *finished;
+    } else {
+      report(finished.error());
+    }
+    next_step_ = step_for_obstacles(*store_);
+    if (!options_.json) print_transactions(ended_, next_step_);
+    if (!finished.ok() || !ended_.obstacles.empty())
+      summary_.problems.push_back(data_dir + ": interrupted transactions may remain open");
+  }
+
+  Status review_journal(const PartitionListing& listing) {
+    ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
+                       recover_journal_losses(io_->files(), listing, accepts_, options_.json));
+    if (options_.accept_loss) ONCELOG_TRY(revoke_clean_shutdown(io_->files(), listing.data_dir));
+    for (const RecordedLoss& loss : losses)
+      journal_losses_.push_back(Json::object({{"file", loss.file}, {"accepted", accepts_}}));
+    if (losses.empty() || accepts_) return {};
+    code_ = std::max<int>(code_, kExitDamaged);
+    summary_.problems.push_back(listing.data_dir + ": lost journal records");
+    return {};
+  }
+
+  const RecoverArguments& options_;
+  const std::shared_ptr<Io> io_;
+  bool accepts_ = false;  // the losses of whole data directories
+  std::shared_ptr<Store> store_;
+  std::unique_ptr<TransactionRecovery> transactions_;
+  int code_ = kExitFine;
+  RecoverSummary summary_;
+  Json::Array logs_;
+  Json::Array missing_;
+  Json::Array journal_losses_;
+  TransactionRecoveryReport ended_;
+  std::string next_step_;
+};
 
 int run(const RecoverArguments& options) {
   options.announce();
-  const Result<int> code = recover_all(options);
+  const auto io = writer_io(options.dry_run);
+  if (!io.ok()) return fail(io.error());
+  const Result<int> code = RecoverRun(options, *io).recover();
   return code.ok() ? *code : fail(code.error());
 }
 
@@ -281,9 +375,12 @@ void add_recover(Cli& cli) {
               "report and updates the data directory's checkpoints. Corrupt data is not\n"
               "modified unless --on-damage says so. Data covered by oncelog.sidecar is not read\n"
               "again; use `verify` to check every batch. Locks the data directory, so the\n"
-              "broker must be stopped.",
+              "broker must be stopped. Given all data directories of an intact store, it also\n"
+              "ends the transactions that a crash of the library's Producer interrupted.",
               "oncelog recover /var/lib/kafka/data/orders-0");
   command.path("PATH", options->path, "partition directory or data directory")
+      .text("--log-dirs", options->log_dirs,
+            "the store's other data directories, separated by commas")
       .choice("--on-damage", options->on_damage, {"fail", "read_only", "cut"},
               "on corrupt durable data: fail, leave it in place, or truncate and keep a copy")
       .choice("--on-holed-tail", options->on_holed_tail, {"cut", "fail"},

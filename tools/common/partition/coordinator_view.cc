@@ -5,6 +5,7 @@
 
 #include "tools/common/cli.h"
 #include "tools/common/metadata/cluster_metadata.h"
+#include "tools/common/metadata/member_marker.h"
 
 namespace oncelog::tools {
 
@@ -51,7 +52,15 @@ std::vector<TxnDiagnosis> CoordinatorView::diagnose(const PartitionDirectory& pa
   const auto any_hanging = [&] {
     return std::ranges::count(out, OpenTxnStatus::kHanging, &TxnDiagnosis::status) > 0;
   };
-  if (!partition.in_use) return out;
+  if (!partition.in_use) {
+    for (std::size_t i = 0; i < out.size(); ++i) {
+      const ProducerIdentity writer{lso.open[i].producer_id, lso.open[i].producer_epoch};
+      const std::optional<TransactionLogEntry>& entry = out[i].entry;
+      out[i].is_interrupted = entry && std::ranges::count(entry->interrupted, writer) > 0 &&
+                              !is_member_directory(files_, partition.data_dir);
+    }
+    return out;
+  }
   // With a running broker, the transaction must be open before and after the coordinator is read.
   if (cached && any_hanging()) {
     load();

@@ -14,6 +14,7 @@ namespace oncelog::tools {
 struct TxnDiagnosis {
   OpenTxnStatus status = OpenTxnStatus::kUnknown;
   std::optional<TransactionLogEntry> entry = {};
+  bool is_interrupted = false;  ///< its `Producer` has stopped, and `recover` would abort it
 };
 
 /// Reads __transaction_state when it is first needed, and prints read errors to stderr.

@@ -37,6 +37,7 @@ set(sources
   store_swarm.cc
   store_world.cc
   timeline.cc
+  transaction_recovery_step.cc
   transaction_steps.cc
   truncation_steps.cc)
 target_sources(oncelog_torture PRIVATE ${sources})

@@ -214,6 +214,7 @@ bool try_start(Node& node, sim::Random& random, bool resolves_transactions) {
   }
   bool is_resolved = false;
   if (node.swarm.transactional_logs > 0 && node.known.is_home) {
+    if (node.known.last_id % 2 == 0) recover_transactions(node, outcomes);
     open_coordinator(node);
     is_resolved = resolves_transactions && resolve_transactions(node);
     if (node.may_alarm() &&

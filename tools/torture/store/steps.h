@@ -184,6 +184,8 @@ void back_up_running_store(Node& node, sim::Random& random);
 void run_transaction(Node& node, sim::Random& random);
 void end_transactions(Node& node, sim::Random& random);
 /// Opens the offset store and the coordinator.
+/// REQUIRES: the store has just opened these logs, and has no coordinator yet.
+void recover_transactions(Node& node, const std::vector<OpenOutcome>& opened);
 void open_coordinator(Node& node);
 /// Ends every transaction that an earlier process left. False if that is not possible now.
 bool resolve_transactions(Node& node);

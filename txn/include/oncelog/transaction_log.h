@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "oncelog/file_system.h"
+#include "oncelog/record_batch.h"
 #include "oncelog/result.h"
 #include "oncelog/transaction_state.h"
 #include "oncelog/types.h"
@@ -32,6 +33,9 @@ struct TransactionLogEntry {
   std::int32_t log_partition = 0;          ///< the __transaction_state partition with the record
   std::int16_t transaction_version = 0;    ///< 2 if ending a transaction bumps the epoch
   bool prepared = false;                   ///< kOngoing, and waiting for Producer::complete
+  /// The undecided or aborted transactions of a `Producer` that `partitions` may not cover. If one
+  /// is open in a stopped store, oncelog/transaction_recovery.h ends it.
+  std::vector<ProducerIdentity> interrupted = {};
 };
 
 /// The coordinator's view of a transaction that is open in a partition.

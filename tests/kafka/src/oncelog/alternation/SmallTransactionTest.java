@@ -1,21 +1,15 @@
 package oncelog.alternation;
 
-import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import oncelog.support.Child;
 import oncelog.support.Clients;
-import oncelog.support.Env;
 import oncelog.support.Kafka;
-import oncelog.support.Sandbox;
 import oncelog.support.Wait;
 import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -23,25 +17,13 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * The library commits a small transaction without an Ongoing record. Kafka must complete it from
  * the PrepareCommit record alone.
- *
- * <p>The job is that of {@code bench compare}. It fills its input in one large transaction, and
- * then copies a few records in each small one, together with its position.
  */
-class SmallTransactionTest {
-  private static final String JOB = "job"; // the transactional id and the group
-  private static final TopicPartition INPUT = new TopicPartition("input", 0);
-  private static final TopicPartition OUTPUT = new TopicPartition("output", 0);
-  private static final TopicPartition OFFSETS = new TopicPartition("__consumer_offsets", 0);
-  private static final TopicPartition STATE = new TopicPartition("__transaction_state", 0);
-  private static final List<TopicPartition> PARTITIONS = List.of(INPUT, OUTPUT, OFFSETS, STATE);
+class SmallTransactionTest extends KilledJob {
   private static final int KILLS_MAX = 10;
-
-  @RegisterExtension final Sandbox box = new Sandbox();
 
   @Test
   void kafkaCompletesACommitThatHasNoOngoingRecord() throws Exception {
@@ -79,7 +61,7 @@ class SmallTransactionTest {
   /** Repeats the kill if it came between a CompleteCommit record and the next transaction. */
   private Path storeWithUnfinishedCommit() throws Exception {
     for (int kill = 1; ; kill++) {
-      Path store = killJob(Files.createDirectory(box.path("job-" + kill)));
+      Path store = killJob(Files.createDirectory(box.path("job-" + kill)), 3, 100, 0);
       box.oncelog("recover", store).ok();
       List<String> states = states(store);
       List<String> last = states.subList(states.size() - 2, states.size());
@@ -88,56 +70,6 @@ class SmallTransactionTest {
       }
       assertTrue(kill < KILLS_MAX, "the job's last transaction states are " + last);
     }
-  }
-
-  /** Returns the data directory, which the job creates two levels below {@code parent}. */
-  private Path killJob(Path parent) throws Exception {
-    Child job = box.spawn(Env.program(), "bench", "compare", "--workload", "job", "--records", 3,
-        "--record-bytes", 100, "--ms", 3_600_000, "--dir", parent);
-    Wait.until("the job's output", () -> !job.isAlive() || hasOutput(parent));
-    if (!job.isAlive()) {
-      throw job.failure("ended before the kill");
-    }
-    job.kill();
-    return children(children(parent).get(0)).get(0);
-  }
-
-  private static boolean hasOutput(Path parent) throws IOException {
-    for (Path scratch : children(parent)) {
-      for (Path store : children(scratch)) {
-        if (store.resolve(OUTPUT + "/00000000000000000000.log").toFile().length() > 0) {
-          return true;
-        }
-      }
-    }
-    return false;
-  }
-
-  private static List<Path> children(Path directory) throws IOException {
-    try (var entries = Files.list(directory)) {
-      return entries.toList();
-    }
-  }
-
-  /** The store has no cluster metadata, so it gets that of a node with the same topics. */
-  private Kafka startKafkaOn(Path store) throws Exception {
-    Kafka kafka = new Kafka(box, box.path("data"), "offsets.topic.num.partitions=1",
-        "transaction.state.log.num.partitions=1").start();
-    List<String> files =
-        new ArrayList<>(List.of("__cluster_metadata-0", "meta.properties", ".kafka_cleanshutdown"));
-    for (TopicPartition partition : PARTITIONS) {
-      String policy = partition.topic().startsWith("__") ? "compact" : "delete";
-      kafka.clients().createTopic(partition.topic(), 1, "cleanup.policy=" + policy);
-      files.add(partition + "/partition.metadata");
-    }
-    kafka.clients().close();
-    kafka.stop();
-    for (String file : files) {
-      Files.move(kafka.directory().resolve(file), store.resolve(file), REPLACE_EXISTING);
-    }
-    Files.move(kafka.directory(), box.path("replaced"));
-    Files.move(store, kafka.directory());
-    return kafka.start();
   }
 
   private static void awaitCompleteCommit(Clients clients) throws Exception {
@@ -154,13 +86,6 @@ class SmallTransactionTest {
     return records(store, STATE).stream()
         .filter(record -> record.at("/keyFields/transactionalId").asText().equals(JOB))
         .map(record -> record.at("/valueFields/transactionStatus").asText()).toList();
-  }
-
-  /** The decoded records of an internal topic, without markers. */
-  private List<JsonNode> records(Path store, TopicPartition partition) throws Exception {
-    JsonNode dump =
-        box.oncelog("dump", store.resolve(partition.toString()), "--records", "--json").ok().json();
-    return dump.get("records").findParents("valueFields");
   }
 
   /** The record count of each transaction. A marker leaves a gap in the offsets. */

@@ -1,0 +1,26 @@
+// The step of `oncelog recover` that ends a crashed `Producer`'s transactions, and its report.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "oncelog/partition_directory.h"
+#include "oncelog/transaction_recovery.h"
+
+#include "tools/common/json.h"
+
+namespace oncelog::tools {
+
+/// Null if the directories hold a cluster's replicas, which only their leaders may change.
+std::unique_ptr<TransactionRecovery> begin_transaction_recovery(
+    const std::shared_ptr<Store>& store, FileSystem& files,
+    const std::vector<PartitionListing>& listings, bool accepts_losses);
+
+/// What the operator must do after an obstacle.
+std::string step_for_obstacles(const Store& store);
+
+void print_transactions(const TransactionRecoveryReport& report, const std::string& step);
+Json transactions_json(const TransactionRecoveryReport& report, const std::string& step);
+
+}  // namespace oncelog::tools
