@@ -131,6 +131,20 @@ Result<SidecarFile> decode_sidecar_file(std::span<const std::byte> bytes) {
     size = static_cast<std::size_t>(file.stored.bytes);
   file.stored.times_bytes = static_cast<std::int64_t>(
       decode_append_times(bytes.subspan(size), file.stored.hash, file.sidecar.producers));
+  const auto rest = bytes.subspan(size + static_cast<std::size_t>(file.stored.times_bytes));
+  if (rest.empty()) return file;
+  if (Result<Sidecar> before = decode_sidecar(rest); before.ok())
+    file.before_truncation = std::move(before).value();
+  return file;
+}
+
+std::vector<std::byte> encode_interim_sidecar(const Sidecar& rewound, const Sidecar& before) {
+  Sidecar producers;
+  producers.active = before.active;
+  producers.producers = before.producers;
+  std::vector<std::byte> file = encode_sidecar(rewound);
+  const std::vector<std::byte> rest = encode_sidecar(producers);
+  file.insert(file.end(), rest.begin(), rest.end());
   return file;
 }
 

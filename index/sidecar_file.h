@@ -56,11 +56,17 @@ struct IndexBytes {
 struct SidecarFile {
   Sidecar sidecar;  ///< at the last checkpoint
   StoredSidecar stored;
-  IndexBytes entries = {};  ///< those that follow `stored.in_index_files`
+  IndexBytes entries = {};                        ///< those that follow `stored.in_index_files`
+  std::optional<Sidecar> before_truncation = {};  ///< see `encode_interim_sidecar`
 };
 
 /// Ignores everything from the first invalid record on. Errors are those of `decode_sidecar`.
 Result<SidecarFile> decode_sidecar_file(std::span<const std::byte> bytes);
+
+/// The file while a truncation removes batches. After a crash, recovery replays those that remain,
+/// and only the state `before` shows which of their producers had expired. It follows the append
+/// times, where earlier releases take it for a torn record.
+std::vector<std::byte> encode_interim_sidecar(const Sidecar& rewound, const Sidecar& before);
 
 struct SidecarWrite {
   std::vector<std::byte> bytes;

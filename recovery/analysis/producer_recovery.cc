@@ -180,6 +180,21 @@ void ProducerRecovery::estimate_append_times() {
   });
 }
 
+/// A crash has interrupted a truncation, so the replay has met batches of any age. An earlier
+/// release may have appended since then without replacing the sidecar. A producer is therefore kept
+/// if its offset or its timestamp shows that it cannot have expired before the truncation.
+void ProducerRecovery::repeat_expiry_before_truncation() {
+  const std::optional<Sidecar>& before = plan_.sidecar.before_truncation;
+  if (!before || !plan_.sidecar.sidecar || plan_.sidecar.foreign_writer) return;
+  const ExpiryRule rule(plan_.options.now_ms, plan_.options.producers);
+  plan_.producers.inherit_expiry([&](ProducerId id) {
+    const KnownProducer& replayed = *plan_.producers.producers().find(id);
+    const bool may_have_expired =
+        replayed.last_offset() < before->active.offset && rule.is_old(replayed.last_timestamp);
+    return may_have_expired ? find_producer(before->producers, id) : replayed.entry();
+  });
+}
+
 /// A producer whose batch the last saved state lacks, or has only just covered, may have missed its
 /// acknowledgement in the crash. Its retry must be a duplicate, however long the log was down. A
 /// tool's open gives it no chance to retry, and the next open will not replay its batch, so there
@@ -309,6 +324,7 @@ Status ProducerRecovery::finish() {
   plan_.producers.txns().on_log_start(plan_.log_start);
   plan_.producers.set_map_end(plan_.log_end);
   estimate_append_times();
+  repeat_expiry_before_truncation();
   expire_unless_replayed();
   const bool from_the_start =
       !plan_.segments.empty() && plan_.segments.front().open.base_offset == 0;

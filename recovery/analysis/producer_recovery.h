@@ -58,6 +58,7 @@ class ProducerRecovery {
   Status choose_snapshots();
   TimestampMs written_ms(const SegmentPlan& segment) const;
   void estimate_append_times();
+  void repeat_expiry_before_truncation();
   void expire_unless_replayed();
 
   FileSystem& files_;

@@ -124,6 +124,10 @@ class Rewinder {
   Result<bool> is_fault_removed(VerifiedReader& reader) const;
   std::optional<LeaderEpoch> listed_epoch(const BatchHeader& header) const;
   bool has_other_epoch(const BatchHeader& header) const;
+  bool has_expired_producer(const BatchHeader& header) const {
+    return header.has_producer() && !find_producer(source_.state.producers, header.producer_id);
+  }
+  bool may_remove_expired() const;
   Status add(const ScannedBatch& batch);
   Result<std::optional<ProducerList>> load_snapshot(Offset offset) const;
   Status adopt_snapshots_up_to(Offset offset);
@@ -147,6 +151,8 @@ class Rewinder {
   std::optional<Replay> replay_;
   std::optional<SegmentBuild> build_;  // of the segment being scanned
   std::vector<AbortedTxn> aborted_;    // likewise
+  Offset last_scanned_ = kNoOffset;    // the last segment of which all headers were read
+  bool removes_expired_ = false;       // by those headers
 };
 
 Result<RewoundLog> Rewinder::run() {
@@ -213,9 +219,13 @@ Result<bool> Rewinder::scan_headers(const SidecarSegment& segment) {
     Result<std::optional<ScannedBatch>> next = reader.next();
     if (reader.fault()) return false;
     ONCELOG_TRY_ASSIGN(const auto batch, std::move(next));
-    if (!batch) return true;
-    if (batch->header.last_offset() >= offset_) continue;
-    if (batch->header.is_control()) {
+    if (!batch) {
+      last_scanned_ = segment.base_offset;
+      return true;
+    }
+    if (batch->header.last_offset() >= offset_) {
+      removes_expired_ = removes_expired_ || has_expired_producer(batch->header);
+    } else if (batch->header.is_control()) {
       SegmentScanner whole(*file, {.begin = batch->position,
                                    .end = batch->end(),
                                    .segment_base = segment.base_offset,
@@ -297,6 +307,30 @@ std::optional<LeaderEpoch> Rewinder::listed_epoch(const BatchHeader& header) con
 bool Rewinder::has_other_epoch(const BatchHeader& header) const {
   const LeaderEpoch epoch = header.leader_epoch;
   return epoch != kNoLeaderEpoch && listed_epoch(header).value_or(epoch) != epoch;
+}
+
+/// Reads the headers of the other removed batches, unless that costs more than the further save
+/// which an expired producer needs.
+bool Rewinder::may_remove_expired() const {
+  if (removes_expired_) return true;
+  std::int64_t bytes_left = 1 << 20;
+  for (const SidecarSegment& segment : summaries_up_to(source_.state, INT64_MAX)) {
+    if (segment.base_offset <= last_scanned_ || segment.last_offset < offset_) continue;
+    bytes_left -= segment.size;
+    if (bytes_left < 0) return true;
+    const auto file = files_.open(path_of(FileKind::kLog, segment.base_offset), OpenMode::kRead);
+    if (!file.ok()) return true;
+    VerifiedReader reader(**file, segment,
+                          {.headers_only = true, .chunk_bytes = kHeaderScanChunkBytes});
+    while (true) {
+      const Result<std::optional<ScannedBatch>> next = reader.next();
+      if (!next.ok() || reader.fault()) return true;
+      const std::optional<ScannedBatch>& batch = *next;
+      if (!batch) break;
+      if (has_expired_producer(batch->header)) return true;
+    }
+  }
+  return false;
 }
 
 Status Rewinder::add(const ScannedBatch& batch) {
@@ -398,6 +432,7 @@ Result<std::unique_ptr<TxnIndex>> Rewinder::stored_aborts_below(Offset end) cons
 Result<RewoundLog> Rewinder::finish() {
   const Offset end = build_->next_offset();
   RewoundLog out;
+  out.may_remove_expired = may_remove_expired();
   out.offset_index = build_->take_offset_index();
   out.time_index = build_->take_time_index();
   out.txn_index = std::make_unique<TxnIndex>(segments_.back().base_offset);

@@ -407,6 +407,7 @@ Result<SidecarFindings> read_sidecar(FileSystem& files, const std::string& direc
     const bool is_torn = std::ssize(*bytes) > out.stored.bytes + out.stored.times_bytes;
     out.was_appended_to = out.stored.state_bytes > 0 || is_torn;
     out.entries = std::move(file->entries);
+    out.before_truncation = std::move(file->before_truncation);
   } else if (is_unknown_version(file.error())) {
     out.has_unknown_version = true;
     out.notes.emplace_back("oncelog.sidecar has an unknown version and is ignored");

@@ -17,6 +17,7 @@
 #include <functional>
 
 #include "index/derived_file.h"
+#include "index/sidecar_file.h"
 #include "recovery/analysis/rewind.h"
 #include "storage/segment/file_names.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
@@ -56,6 +57,7 @@ Status Truncation::plan_rewind(FileSystem& files) {
   ONCELOG_TRY(save_summaries_if_damaged(rewound.status(), files, request_.directory, before));
   ONCELOG_TRY_ASSIGN(RewoundLog log, std::move(rewound));
   result_ = std::move(log.state);
+  may_remove_expired_ = log.may_remove_expired;
   result_->log_start = std::min(before.log_start, offset());
   indexes_ = take_rewound_indexes(log);
   // A log that ends below its start offset has only deleted records, and recovery restarts it.
@@ -167,7 +169,10 @@ void Truncation::add_removals(const SidecarCheckpoint& end, FileUpdate& update) 
 FileUpdate Truncation::rewind_update(const Sidecar& state, const SegmentIndexes& indexes,
                                      TailReaders readers) const {
   FileUpdate update{request_.directory};
-  update.stages.emplace_back().push_back({std::string(kSidecarFile), encode_sidecar(state)});
+  update.stages.emplace_back().push_back(
+      {std::string(kSidecarFile), may_remove_expired_
+                                      ? encode_interim_sidecar(state, request_.state)
+                                      : encode_sidecar(state)});
   add_removals(state.active, update);
   // Recovery adds missing index entries past the checkpoint, but does not remove outdated ones.
   const SidecarSegment& last = state.active.segment;
@@ -251,8 +256,10 @@ bool Truncation::finish_checkpoints(DataDir& data_dir) const {
 
 Result<LoadedLog> Truncation::load(FileSystem& files, std::uint64_t device) {
   const bool is_repeated = std::exchange(are_files_changed_, true);
-  // The segment is synced now, and the lower limit lets recovery detect more corruption.
-  if (interim_unsynced_bytes() != result_->active.unsynced_bytes_max)
+  // The segment is synced now, so the interim sidecar has served its purpose. The lower limit lets
+  // recovery detect more corruption.
+  if ((rewinds_sidecar_ && may_remove_expired_) ||
+      interim_unsynced_bytes() != result_->active.unsynced_bytes_max)
     ONCELOG_TRY(replace_file(files, request_.directory, std::string(kSidecarFile),
                              encode_sidecar(*result_)));
   CheckpointedState checkpointed;

@@ -105,12 +105,13 @@ class Truncation {
   std::optional<Offset> entry_for(Offset log_start) const;
 
   Request request_;
-  std::optional<Sidecar> result_;  // this and the next five are set by `plan`
+  std::optional<Sidecar> result_;  // this and the next six are set by `plan`
   SegmentIndexes indexes_;
   std::vector<Offset> removed_segments_;  // descending
   std::vector<Offset> removed_snapshots_;
   std::vector<Offset> bases_after_gaps_;  // of removed segments, ascending
   bool rewinds_sidecar_ = false;          // otherwise it is absent while the segments change
+  bool may_remove_expired_ = false;       // see RewoundLog
   bool are_files_changed_ = false;
 };
 

@@ -667,8 +667,9 @@ Status LogOpener::load(Opening& opening) const {
   const std::int64_t wanted = opening.options.durability == Durability::kDurable
                                   ? opening.options.unsynced_bytes_max
                                   : kUnsyncedUnlimited;
-  const bool keeps_sidecar = loaded.sidecar_covers && (recorded == kUnsyncedUnlimited ||
-                                                       (wanted >= 0 && wanted <= recorded));
+  const bool keeps_sidecar =
+      loaded.sidecar_covers && !loaded.has_interim_sidecar &&
+      (recorded == kUnsyncedUnlimited || (wanted >= 0 && wanted <= recorded));
   const bool is_read_only = loaded.read_only;
   // After a long scan, save the sidecar, so that recovery from another crash does not repeat it.
   const bool saves_scan = !is_read_only && loaded.report.bytes_scanned >= kScannedBytesWorthSaving;

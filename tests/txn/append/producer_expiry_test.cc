@@ -161,6 +161,33 @@ TEST_P(ProducerExpiry, ATruncationNeitherRenewsNorRevivesAProducer) {
   EXPECT_EQ(log_->expire_producers().value(), 1U);
 }
 
+TEST_P(ProducerExpiry, ACrashAtAnyStepOfATruncationRevivesNoProducer) {
+  ASSERT_OK(send(3, 0));
+  bool is_complete = false;
+  for (std::uint64_t steps = 0; !is_complete; steps += 2) {
+    ASSERT_OK(log_->truncate(1));
+    ASSERT_OK(send(4, 0));
+    if (steps % 4 == 0) {
+      ASSERT_OK(log_->roll());
+    }
+    ASSERT_OK(send(1, 0));
+    pass_hours(25);
+    ASSERT_FALSE(is_duplicate(2, kOld));
+    ASSERT_OK(log_->expire_producers());
+    machine_.io().crash_at(machine_.io().operation_count() + steps);
+    is_complete = log_->truncate(1).ok() && steps % 4 == 0;
+    machine_.lose_power();
+    start();
+
+    const bool has_all_batches = log_->offsets().log_end == 4;
+    EXPECT_EQ(producer_count(), has_all_batches ? 1U : 0U) << steps;
+    EXPECT_FALSE(is_duplicate(1, kOld)) << steps;
+    machine_.lose_power();
+    start();
+    ASSERT_TRUE(is_duplicate(1, kOld)) << steps;
+  }
+}
+
 TEST_P(ProducerExpiry, ASidecarOfAnEarlierReleaseIsDatedByItsFiles) {
   ASSERT_FALSE(is_duplicate(1, kOld));
   ASSERT_OK(machine_.store().close());

@@ -261,9 +261,7 @@ class ProducerWorkload {
     trace("  to " + std::to_string(offset));
     if (random_.percent(6)) return truncate_fully();
     model_.begin_truncation(offset, offsets.log_start, now_ms());
-    const Status truncated = log_->truncate(offset);
-    if (!truncated.ok()) model_.lose_sidecar();  // it is rewound before the batches are removed
-    ONCELOG_TRY(truncated);
+    ONCELOG_TRY(log_->truncate(offset));
     model_.end_at(log_->offsets().log_end);
     return {};
   }
