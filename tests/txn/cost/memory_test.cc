@@ -254,5 +254,26 @@ TEST_P(MemoryCost, StaysWithinItsLimitAtEverySize) {
 INSTANTIATE_TEST_SUITE_P(Rows, MemoryCost, ::testing::Range(std::size_t{0}, kMemoryRows.size()),
                          [](const auto& row) { return kMemoryRows.at(row.param).name; });
 
+TEST(LongPollMemory, CancelledAndExpiredPollsDoNotAccumulate) {
+  MemoryWorld world(kSizes[0]);
+  world.start();
+  const std::vector<WaitPosition> ends{{world.logs()[0], 0}, {world.logs()[1], 0}};
+  Store& store = *world.store();
+  const auto run = [&](int polls) {
+    for (int i = 0; i < polls; ++i) {
+      store.when_any(ends, Isolation::kReadCommitted, 3'600'000, nullptr).cancel();
+      EXPECT_EQ(store.wait_any(ends, Isolation::kReadCommitted, 0).value(), WaitOutcome::kTimedOut);
+      store.poll(0);
+    }
+  };
+  store.when_any(ends, Isolation::kReadCommitted, 3'600'000, nullptr);
+  run(10);
+
+  const HeapMeter meter;
+  run(1000);
+
+  EXPECT_LE(meter.held_bytes(), 4 * kKiB);
+}
+
 }  // namespace
 }  // namespace oncelog::testing

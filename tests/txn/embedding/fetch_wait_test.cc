@@ -57,6 +57,21 @@ TEST_P(WaitForAny, EndsOnceWithTheFirstAppend) {
   EXPECT_EQ(only_outcome().value(), WaitOutcome::kReady);
 }
 
+TEST_P(WaitForAny, WakesOnlyTheDuePollsInTheOrderOfTheirCalls) {
+  Offsets woken;
+  for (const Offset offset : {3, 9, 1, 2}) {
+    logs_[0]->when(offset, offset == 1 ? Isolation::kReadCommitted : Isolation::kReadUncommitted,
+                   [&woken, offset](const Status& status) {
+                     if (status.ok()) woken.push_back(offset);
+                   });
+  }
+
+  must_append(*logs_[0], make_batch({7, 0, 0, 3}));
+  machine_.run_until_idle();
+
+  EXPECT_EQ(woken, (Offsets{3, 1, 2}));
+}
+
 TEST_P(WaitForAny, PrefersAReadableOffsetToATimeoutOfZero) {
   start({{logs_[0], 1}, {logs_[1], 0}}, 0);
 

@@ -1,4 +1,11 @@
 // Notifies the fetches that watch a partition, on whichever loop they run.
+//
+// The wait for records is the library's long poll. This class adds what `Store::when_any` lacks:
+// * A fetch session keeps its watches between requests, and learns which partitions have changed.
+//   So does a fetch that counts towards fetch.min.bytes. Neither examines its idle partitions
+//   again.
+// * Followers and consumers are also woken by the broker's own events: a change of the replica's
+//   state, a new log start, or a finished download.
 #pragma once
 
 #include <array>

@@ -1,12 +1,19 @@
 // The long polls of a log: each waits for an offset to become readable, and may have a deadline.
 //
+// Adding, waking, expiring or cancelling a poll takes logarithmic time in the number of others.
+// Polls that end together complete in the order in which they were added.
+//
 // THREADS  the shard's driver, which also runs the completions.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <list>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
 
 #include "oncelog/log.h"
 #include "oncelog/result.h"
@@ -47,18 +54,31 @@ class LongPolls {
   void fail_leader_polls(const Error& error);
 
  private:
-  template <class Predicate>
-  void complete_if(const Predicate& is_due, const Result<WaitOutcome>& outcome);
+  using Serial = std::uint64_t;  // counts the additions
+  template <class Key>
+  using Index = std::set<std::pair<Key, Serial>>;
+  struct Table {
+    Serial last = 0;
+    std::map<Serial, LongPoll> polls;
+    /// For each isolation level, with and without `needs_offset_in_range`.
+    std::map<std::pair<Isolation, bool>, Index<Offset>> by_offset;
+    Index<WaitId> by_id;
+    Index<std::int64_t> by_deadline;
+    /// The pending timers, earliest last. A shard's timers cannot be cancelled, so a deadline gets
+    /// one only if it precedes them all.
+    std::vector<std::int64_t> alarms_ns;
+  };
+
+  bool is_empty() const { return table_ == nullptr || table_->polls.empty(); }
+  PollDone remove(Serial serial);
+  void complete(std::vector<Serial> due, const Result<WaitOutcome>& outcome);
   void fail_out_of_range(const OffsetSnapshot& offsets);
   void set_alarm(std::int64_t at_ns);
-  void expire();
+  void expire(std::int64_t alarm_ns);
 
-  std::list<LongPoll> polls_;
+  std::unique_ptr<Table> table_;  // null until the first poll
   const LogEnvironment& env_;
   const LogTasks& tasks_;
-  // A shard's timers cannot be cancelled, so only the earliest deadline has one.
-  std::int64_t alarm_ns_ = kNoDeadline;
-  bool checks_range_ = false;  // some poll has had `needs_offset_in_range`
 };
 
 }  // namespace oncelog
