@@ -296,7 +296,7 @@ step_analyzer() {
 # more than their simulated counterparts.
 REAL_TIME_TESTS='^(DiskRun|Kill|Power|UnderFire)\.'
 # librdkafka, RocksDB and SQLite are not instrumented, which causes false reports.
-FOREIGN_TESTS='^(RdKafka|StatusPage|BenchEndToEndBroker)\.|^BenchCommands\.Compare'
+FOREIGN_TESTS='^(RdKafka|StatusPage|BenchEndToEndBroker|BenchEndToEndBrokerTopic)\.|^BenchCommands\.Compare'
 
 # sanitize PRESET EXCLUDED-AREAS EXCLUDED-TESTS: the tests of the library and of the program.
 sanitize() {

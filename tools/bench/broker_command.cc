@@ -83,6 +83,7 @@ class BrokerRun {
       ONCELOG_TRY_ASSIGN(broker::Client connected, std::move(client));
       clients_.push_back(std::move(connected));
     }
+    ONCELOG_TRY_ASSIGN(topic_.versions, bench::BrokerVersions::ask(clients_.front()));
     defer_interrupts();  // so that Ctrl-C deletes the temporary topic
     ONCELOG_TRY(arguments_.topic.empty() ? create_temporary_topic() : open_given_topic());
     return arguments_.fetches() ? find_records() : Status();
@@ -93,6 +94,7 @@ class BrokerRun {
   }
 
   Status create_temporary_topic() {
+    ONCELOG_TRY(topic_.check_can_be_temporary());
     std::random_device random;
     topic_.name = text("oncelog-bench-{:08x}{:08x}", random(), random());
     ONCELOG_TRY(topic_.create(clients_.front(), work_));

@@ -145,6 +145,13 @@ Result<bench::SweepResult> measure_end_to_end(EndToEndArguments& arguments) {
   arguments.work.topic = {text("oncelog-bench-{:08x}{:08x}", random(), random()),
                           static_cast<std::int32_t>(arguments.partitions),
                           arguments.isolation == "committed"};
+  if (!arguments.endpoints.topic.empty()) {
+    if (arguments.work.backlog_mib > 0) {
+      return make_error(ErrorCode::kInvalidArgument,
+                        "--backlog-mib creates a second topic, so it cannot be used with --topic");
+    }
+    arguments.work.topic.name = arguments.endpoints.topic;
+  }
   if (arguments.work.transaction_ms > 0 && !arguments.work.topic.transactional)
     return make_error(ErrorCode::kInvalidArgument, "--transaction-ms needs --isolation committed");
   arguments.load.times.rate =
@@ -181,7 +188,8 @@ void add_bench_e2e(Command& bench) {
       "Measure the latency from a producer to a tailing consumer.\n"
       "Records are sent at a fixed rate, and a delayed record counts from its scheduled\n"
       "time, which avoids coordinated omission. Several targets run interleaved. On a\n"
-      "broker, topics named oncelog-bench-* are created and deleted; this needs librdkafka.",
+      "broker, topics named oncelog-bench-* are created and deleted, unless you name a --topic.\n"
+      "Measuring a broker needs librdkafka.",
       "oncelog bench e2e --library --serve --sweep 1000,10000,100000 --html e2e.html");
   bench::add_endpoint_options(command, arguments->endpoints);
   command.number("--rate", arguments->rate, "records per second (default 1000)", 1, 10'000'000);

@@ -118,6 +118,41 @@ TEST_F(BenchOnBroker, ExplainsWhyAGivenTopicDoesNotFit) {
   expect_trouble(measure("--topic orders --records 2 --record-bytes 1000000"), "MESSAGE_TOO_LARGE");
 }
 
+TEST(BenchVersions, AreTheCommonOnesClosestToThePreferred) {
+  const auto choose = [](broker::ApiVersionsResponse::Api offered) {
+    return bench::BrokerVersions{{offered}}.choose({1, 4, 11, 12});
+  };
+
+  EXPECT_EQ(choose({1, 0, 17}).value(), 11);
+  EXPECT_EQ(choose({1, 4, 4}).value(), 4);
+  EXPECT_EQ(choose({1, 12, 17}).value(), 12);
+  EXPECT_EQ(choose({1, 0, 3}).error().message,
+            "the broker supports versions 0 to 3 of Fetch, but the benchmark needs one of 4 to 12");
+  EXPECT_ERROR(ErrorCode::kUnsupported, choose({0, 0, 12}));
+}
+
+/// Uses librdkafka, which is not instrumented for sanitizers.
+class BenchEndToEndBrokerTopic : public BenchOnBroker {};
+
+TEST_F(BenchEndToEndBrokerTopic, MustExistAndBeEmptyAndIsKept) {
+  const auto run = [this](const char* arguments) {
+    return run_program(
+        text("bench e2e --broker 127.0.0.1:{} --topic scratch --seconds 0.02 --warm-up 0 {}", port_,
+             arguments));
+  };
+  expect_trouble(run(""), "topic scratch does not exist");
+  broker::Client client = broker::Client::connect("127.0.0.1", port_).value();
+  ASSERT_OK(bench::BrokerTopic{"scratch"}.create(client, {}));
+  expect_trouble(run("--partitions 2"), "has only 1 partition");
+  expect_trouble(run("--topic-config retention.ms=1"), "cannot change");
+
+  const ProgramRun first = run("--isolation committed");
+
+  EXPECT_EQ(first.exit_code, 0) << first.errors;
+  expect_trouble(run(""), "must be empty");
+  EXPECT_EQ(partitions(), std::set<std::string>{"scratch-0"});
+}
+
 TEST_F(BenchOnBroker, RaisesTheSoftLimitOnOpenFilesAndNamesTheHardOne) {
   EXPECT_EQ(measure("--idle 100", "ulimit -Sn 64; ").exit_code, 0);
   expect_trouble(measure("--idle 100", "ulimit -n 64; "), "ulimit -n");

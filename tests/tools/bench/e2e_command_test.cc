@@ -141,6 +141,8 @@ TEST_F(BenchEndToEnd, ExplainsWrongUsage) {
         Case{"e2e --transaction-ms 10", "--isolation committed"},
         Case{"e2e -X linger.ms=1", "--broker or --serve"},
         Case{"e2e -X isolation.level=read_committed", "isolation.level"},
+        Case{"e2e --topic t", "--topic needs --broker"},
+        Case{"e2e --topic t --backlog-mib 1", "second topic"},
         Case{"e2e --dir " + at("missing"), "missing"},
         Case{"report " + at("other.json"), "other.json"},
         Case{"report a b --label one", "one --label per file"}}) {

@@ -61,7 +61,8 @@ class Endpoint {
   Endpoint& operator=(const Endpoint&) = delete;
   virtual ~Endpoint() = default;
 
-  /// Fails if the topic exists, so `close` never deletes other data.
+  /// Fails if the topic exists, so `close` never deletes other data. A broker that uses an
+  /// existing topic only checks that it is empty.
   virtual Status create_topic(const TopicShape& topic) = 0;
   virtual Result<std::unique_ptr<RecordSender>> open_sender(const TopicShape& topic) = 0;
   virtual Result<std::unique_ptr<RecordReceiver>> open_receiver(const TopicShape& topic) = 0;

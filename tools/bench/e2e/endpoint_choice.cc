@@ -95,6 +95,9 @@ void add_endpoint_options(Command& command, EndpointArguments& arguments) {
       .flag("--library", arguments.in_process, "measure the library (default if no other is given)")
       .flag("--serve", arguments.serve, "start `oncelog serve` on a loopback port and measure it")
       .texts("--broker", arguments.brokers, "[NAME=]HOST:PORT of a broker to measure; repeatable")
+      .text("--topic", arguments.topic,
+            "an existing, empty topic on each --broker, which keeps the records (default: a "
+            "temporary one)")
       .choice("--durability", arguments.durability, {"durable", "written"},
               "of the library and of --serve, where acks=all always waits for the flush")
       .texts("-X,--property", arguments.properties, "a librdkafka property NAME=VALUE; repeatable")
@@ -118,6 +121,11 @@ Result<Endpoints> open_endpoints(const EndpointArguments& arguments, const std::
     return make_error(ErrorCode::kInvalidArgument,
                       "-X, --client-config and --topic-config need --broker or --serve");
   }
+  if (!arguments.topic.empty() && brokers.empty())
+    return make_error(ErrorCode::kInvalidArgument, "--topic needs --broker");
+  if (!arguments.topic.empty() && !settings.topic_config.empty())
+    return make_error(ErrorCode::kInvalidArgument,
+                      "--topic-config cannot change an existing --topic");
   Endpoints endpoints;
   if (has_broker) endpoints.client_settings = client_settings_text(settings.connection.properties);
   const auto add = [&](const std::string& name, Result<std::unique_ptr<Endpoint>> opened,
@@ -128,6 +136,7 @@ Result<Endpoints> open_endpoints(const EndpointArguments& arguments, const std::
   };
   if (arguments.serve)
     ONCELOG_TRY(add(kServeName, open_own_broker(arguments, directory, settings), true));
+  settings.uses_existing_topic = !arguments.topic.empty();
   for (const NamedAddress& broker : brokers) {
     settings.connection.brokers = broker.address;
     ONCELOG_TRY(add(broker.name, open_kafka_endpoint(settings, nullptr), false));

@@ -20,6 +20,7 @@ struct EndpointArguments {
   std::vector<std::string> properties;
   std::string client_config;
   std::vector<std::string> topic_config;
+  std::string topic;  ///< exists on each of the `brokers`; empty: a temporary one
 };
 
 void add_endpoint_options(Command& command, EndpointArguments& arguments);

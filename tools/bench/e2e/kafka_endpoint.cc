@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <random>
 #include <sstream>
 #include <system_error>
 #include <utility>
@@ -116,10 +117,10 @@ class KafkaReceiver final : public RecordReceiver {
       rd().rd_kafka_consume_stop(topic_.get(), partition);
   }
 
-  Status start(const TopicShape& topic) {
+  Status start(const TopicShape& topic, std::int64_t offset) {
     ONCELOG_TRY_ASSIGN(topic_, client_.topic(topic.name));
     for (; started_ < topic.partitions; ++started_) {
-      if (rd().rd_kafka_consume_start_queue(topic_.get(), started_, 0, queue_.get()) != 0)
+      if (rd().rd_kafka_consume_start_queue(topic_.get(), started_, offset, queue_.get()) != 0)
         return client_.check("consume", rd().rd_kafka_last_error());
     }
     return {};
@@ -176,6 +177,7 @@ class KafkaEndpoint final : public Endpoint {
       : process_(std::move(process)), settings_(std::move(settings)), admin_(std::move(admin)) {}
 
   Status create_topic(const TopicShape& topic) override {
+    if (settings_.uses_existing_topic) return check_empty(topic);
     ONCELOG_TRY(kafka_client::create_topic(
         admin_,
         {.name = topic.name, .partitions = topic.partitions, .config = settings_.topic_config},
@@ -191,7 +193,8 @@ class KafkaEndpoint final : public Endpoint {
                      {"queue.buffering.max.kbytes", "32768"},
                      {"message.timeout.ms", text("{}", admin_.timeout_ms())}});
     if (topic.transactional) {
-      defaults.insert({{"transactional.id", topic.name},
+      std::random_device random;  // so that no other producer is fenced
+      defaults.insert({{"transactional.id", text("oncelog-bench-{:08x}{:08x}", random(), random())},
                        {"transaction.timeout.ms", text("{}", admin_.timeout_ms() + 60'000)}});
     }
     ONCELOG_TRY_ASSIGN(kafka_client::Client client,
@@ -217,7 +220,8 @@ class KafkaEndpoint final : public Endpoint {
         kafka_client::Client client,
         kafka_client::Client::open(RD_KAFKA_CONSUMER, settings_.connection, defaults));
     auto receiver = std::make_unique<KafkaReceiver>(std::move(client));
-    ONCELOG_TRY(receiver->start(topic));
+    ONCELOG_TRY(
+        receiver->start(topic, settings_.uses_existing_topic ? RD_KAFKA_OFFSET_BEGINNING : 0));
     return std::unique_ptr<RecordReceiver>(std::move(receiver));
   }
 
@@ -236,8 +240,9 @@ class KafkaEndpoint final : public Endpoint {
     return out;
   }
 
-  /// The topic's name is unique, so a directory of that name here belongs to this broker.
+  /// A generated name is unique, so a directory of that name here belongs to this broker.
   std::string partition_directory(const TopicShape& topic) override {
+    if (settings_.uses_existing_topic) return {};
     const Result<std::int32_t> leader = first_leader(topic);
     if (!leader.ok()) return {};
     const auto config = kafka_client::describe_broker(admin_, *leader);
@@ -265,6 +270,37 @@ class KafkaEndpoint final : public Endpoint {
   }
 
  private:
+  /// Lists all topics, because a request for one could create it.
+  Status check_empty(const TopicShape& topic) const {
+    const auto refuse = [&topic](const std::string& reason) {
+      return make_error(ErrorCode::kInvalidArgument, text("topic {} {}", topic.name, reason));
+    };
+    // With read_committed, an open transaction would hide its records.
+    ONCELOG_TRY_ASSIGN(const kafka_client::Client client,
+                       kafka_client::Client::open(RD_KAFKA_CONSUMER, settings_.connection,
+                                                  {{"client.id", "oncelog-bench"},
+                                                   {"isolation.level", "read_uncommitted"}}));
+    ONCELOG_TRY_ASSIGN(const kafka_client::ClusterLayout layout, client.layout());
+    const auto found = layout.leaders.find(topic.name);
+    if (found == layout.leaders.end()) return refuse("does not exist; create it, or omit --topic");
+    if (std::ssize(found->second) < topic.partitions) {
+      return refuse(text("has only {}, but --partitions is {}",
+                         count_text(found->second.size(), "partition"), topic.partitions));
+    }
+    for (std::int32_t partition = 0; partition < std::ssize(found->second); ++partition) {
+      std::int64_t start = 0;
+      std::int64_t end = 0;
+      ONCELOG_TRY(client.check(
+          text("list the offsets of {}-{}", topic.name, partition),
+          rd().rd_kafka_query_watermark_offsets(client.get(), topic.name.c_str(), partition, &start,
+                                                &end, client.timeout_ms())));
+      if (start < end)
+        return refuse(text("must be empty, but partition {} has the offsets {} to {}", partition,
+                           start, end - 1));
+    }
+    return {};
+  }
+
   /// The leader of partition 0. kBusy until every partition has one.
   Result<std::int32_t> first_leader(const TopicShape& topic) const {
     ONCELOG_TRY_ASSIGN(const kafka_client::ClusterLayout layout, admin_.layout());

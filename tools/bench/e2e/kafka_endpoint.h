@@ -13,6 +13,8 @@ namespace oncelog::tools::bench {
 struct BrokerSettings {
   kafka_client::Connection connection;
   Properties topic_config = {};
+  /// The topic must exist and be empty, and is neither configured nor deleted.
+  bool uses_existing_topic = false;
 };
 
 /// Errors:

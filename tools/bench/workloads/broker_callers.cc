@@ -1,6 +1,7 @@
 // Produce and Fetch requests.
 #include "tools/bench/workloads/broker_callers.h"
 
+#include <algorithm>
 #include <span>
 #include <utility>
 
@@ -11,9 +12,9 @@
 namespace oncelog::tools::bench {
 namespace {
 
-constexpr std::int16_t kFetchApi = 1;
-constexpr std::int16_t kProduceVersion = 7;
-constexpr std::int16_t kFetchVersion = 11;
+// Version 13 of each names its topics by id.
+constexpr BenchApi kProduceApi{broker::kProduceKey, 3, 7, 12};
+constexpr BenchApi kFetchApi{1, 4, 11, 12};
 
 Status require_no_interrupt() {
   return pending_interrupt() == 0 ? Status() : make_error(ErrorCode::kIo, "interrupted");
@@ -27,9 +28,8 @@ Status BrokerSender::run() {
   request.timeout_ms = 30'000;
   const auto partition = static_cast<std::int32_t>(ready_.log);
   request.topics = {{topic_.name, {{partition, {ready_.bytes.mutable_bytes(), {}}}}}};
-  ONCELOG_TRY_ASSIGN(const auto response,
-                     client_.call<broker::ProduceResponse>(broker::kProduceKey, kProduceVersion,
-                                                           std::move(request)));
+  ONCELOG_TRY_ASSIGN(const auto response, topic_.versions.call<broker::ProduceResponse>(
+                                              client_, kProduceApi, std::move(request)));
   return topic_.check_partition("produce to", response);
 }
 
@@ -47,8 +47,8 @@ Status BrokerReader::run() {
   broker::FetchPartitionsRequest request;
   request.topics = {
       {topic_.name, {{ranges_[index].partition, kNoLeaderEpoch, offset, kNoOffset, kFetchBytes}}}};
-  ONCELOG_TRY_ASSIGN(const auto response, client_.call<broker::FetchPartitionsResponse>(
-                                              kFetchApi, kFetchVersion, std::move(request)));
+  ONCELOG_TRY_ASSIGN(const auto response, topic_.versions.call<broker::FetchPartitionsResponse>(
+                                              client_, kFetchApi, std::move(request)));
   ONCELOG_TRY(topic_.check("fetch from", response.error));
   ONCELOG_TRY(topic_.check_partition("fetch from", response));
   const auto& partition = response.topics[0].partitions[0];
@@ -63,7 +63,8 @@ Status BrokerReader::run() {
     offset = batch->header().next_offset();
     rest = rest.subspan(batch->bytes().size());
   }
-  if (records.empty() || offset >= partition.high_watermark) offset = partition.log_start;
+  if (records.empty() || offset >= partition.high_watermark)
+    offset = std::max(partition.log_start, ranges_[index].begin);  // version 4 has no log start
   return {};
 }
 

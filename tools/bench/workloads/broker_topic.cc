@@ -1,4 +1,4 @@
-// Metadata, CreateTopics, ListOffsets and DeleteTopics, in versions that Kafka 2.4 to 4 support.
+// Metadata, CreateTopics, ListOffsets and DeleteTopics.
 #include "tools/bench/workloads/broker_topic.h"
 
 #include <algorithm>
@@ -14,14 +14,10 @@
 namespace oncelog::tools::bench {
 namespace {
 
-constexpr std::int16_t kListOffsetsApi = 2;
-constexpr std::int16_t kMetadataApi = 3;
-constexpr std::int16_t kCreateTopicsApi = 19;
-constexpr std::int16_t kDeleteTopicsApi = 20;
-constexpr std::int16_t kListOffsetsVersion = 2;
-constexpr std::int16_t kMetadataVersion = 4;
-constexpr std::int16_t kCreateTopicsVersion = 4;
-constexpr std::int16_t kDeleteTopicsVersion = 3;
+constexpr BenchApi kListOffsetsApi{2, 1, 2, 7};
+constexpr BenchApi kMetadataApi{3, 4, 4, 9};  // an older version could create the topic
+constexpr BenchApi kCreateTopicsApi{19, 2, 4, 5};
+constexpr BenchApi kDeleteTopicsApi{20, 1, 3, 4};
 
 /// Kafka returns these for a moment after it has created a topic.
 bool lacks_leader(broker::KafkaError error) {
@@ -49,14 +45,24 @@ Status BrokerTopic::incomplete(std::string_view action) const {
 
 Result<std::optional<std::int64_t>> BrokerTopic::count_partitions(broker::Client& client) const {
   const broker::MetadataRequest request{std::vector{name}, false};
-  ONCELOG_TRY_ASSIGN(const auto response, client.call<broker::MetadataResponse>(
-                                              kMetadataApi, kMetadataVersion, request));
+  ONCELOG_TRY_ASSIGN(const auto response,
+                     versions.call<broker::MetadataResponse>(client, kMetadataApi, request));
   if (response.topics.size() != 1) return incomplete("describe").error();
   const broker::MetadataResponse::Topic& topic = response.topics.front();
   if (topic.error == broker::KafkaError::kUnknownTopicOrPartition)
     return std::optional<std::int64_t>();
   ONCELOG_TRY(check("describe", topic.error));
   return std::optional<std::int64_t>(std::ssize(topic.partitions));
+}
+
+Status BrokerTopic::check_can_be_temporary() const {
+  for (const BenchApi& api : {kCreateTopicsApi, kDeleteTopicsApi}) {
+    const Result<std::int16_t> version = versions.choose(api);
+    if (version.ok()) continue;
+    return make_error(version.error().code,
+                      version.error().message + "; name an existing topic with --topic");
+  }
+  return {};
 }
 
 Status BrokerTopic::create(broker::Client& client, const AppendWork& work) const {
@@ -66,8 +72,8 @@ Status BrokerTopic::create(broker::Client& client, const AppendWork& work) const
   const std::int64_t bytes = work.batch_bytes() + work.records * kRecordOverheadBytesMax;
   if (bytes > LogOptions().message_bytes_max)
     request.topics.front().configs.push_back({"max.message.bytes", std::to_string(bytes)});
-  ONCELOG_TRY_ASSIGN(const auto response, client.call<broker::CreateTopicsResponse>(
-                                              kCreateTopicsApi, kCreateTopicsVersion, request));
+  ONCELOG_TRY_ASSIGN(const auto response, versions.call<broker::CreateTopicsResponse>(
+                                              client, kCreateTopicsApi, request));
   return response.topics.size() == 1 ? check("create", response.topics.front().error)
                                      : incomplete("create");
 }
@@ -81,8 +87,8 @@ Result<std::vector<Offset>> BrokerTopic::list_offsets(broker::Client& client,
   while (std::ssize(offsets) < partitions) {
     broker::ListOffsetsRequest request;
     request.topics = {{name, {{static_cast<std::int32_t>(offsets.size()), kNoLeaderEpoch, which}}}};
-    ONCELOG_TRY_ASSIGN(const auto response, client.call<broker::ListOffsetsResponse>(
-                                                kListOffsetsApi, kListOffsetsVersion, request));
+    ONCELOG_TRY_ASSIGN(const auto response, versions.call<broker::ListOffsetsResponse>(
+                                                client, kListOffsetsApi, request));
     const Status listed = check_partition(kAction, response);
     if (listed.ok()) {
       offsets.push_back(response.topics[0].partitions[0].offset);
@@ -114,8 +120,8 @@ Result<std::vector<PartitionRange>> BrokerTopic::list_ranges(broker::Client& cli
 
 Status BrokerTopic::remove(broker::Client& client) const {
   const broker::DeleteTopicsRequest request{{name}, 30'000};
-  ONCELOG_TRY_ASSIGN(const auto response, client.call<broker::DeleteTopicsResponse>(
-                                              kDeleteTopicsApi, kDeleteTopicsVersion, request));
+  ONCELOG_TRY_ASSIGN(const auto response, versions.call<broker::DeleteTopicsResponse>(
+                                              client, kDeleteTopicsApi, request));
   return response.topics.size() == 1 ? check("delete", response.topics.front().error)
                                      : incomplete("delete");
 }

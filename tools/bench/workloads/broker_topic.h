@@ -11,6 +11,7 @@
 #include "oncelog/types.h"
 
 #include "tools/bench/workloads/append_work.h"
+#include "tools/bench/workloads/broker_versions.h"
 #include "tools/broker/server/client.h"
 
 namespace oncelog::tools::bench {
@@ -25,11 +26,14 @@ struct PartitionRange {
 /// Every function fails with the errors of `client`, and with kIo for a Kafka error.
 struct BrokerTopic {
   std::string name;
+  BrokerVersions versions = {};  ///< of its broker
 
   /// Nothing if the topic does not exist. It is never created automatically.
   Result<std::optional<std::int64_t>> count_partitions(broker::Client& client) const;
   /// Creates it with one replica, and with room for the batches of `work`. Fails if it exists.
   Status create(broker::Client& client, const AppendWork& work) const;
+  /// Fails unless the broker can both create and delete a topic.
+  Status check_can_be_temporary() const;
   /// The ranges of the first `partitions`. Waits up to `wait_ms` for the broker to lead them all.
   Result<std::vector<PartitionRange>> list_ranges(broker::Client& client, std::int64_t partitions,
                                                   std::int64_t wait_ms) const;
