@@ -78,6 +78,7 @@ target_link_libraries(oncelog_corruption_tests PRIVATE oncelog_test_support once
 
 # The bytes and syncs that each public call costs.
 oncelog_add_tests(oncelog_cost_tests unit
+  cost/broker_call_cost_test.cc
   cost/cost_test.cc
   cost/cost_world.cc
   cost/interrupted_work_test.cc
@@ -107,8 +108,10 @@ target_link_libraries(oncelog_host_tests PRIVATE oncelog_test_support oncelog_si
 oncelog_add_tests(oncelog_embedding_tests unit
   embedding/fetch_wait_test.cc
   embedding/internal_topics_test.cc
+  embedding/produce_request_test.cc
   embedding/produce_test.cc
   embedding/queue_lifetime_test.cc
+  embedding/response_error_test.cc
   embedding/topic_lifetime_test.cc)
 target_link_libraries(oncelog_embedding_tests PRIVATE oncelog_test_support oncelog_sim)
 

@@ -5,6 +5,8 @@
 #include <exception>
 #include <new>
 
+#include "oncelog/response_error.h"
+
 namespace oncelog::c {
 namespace {
 
@@ -149,6 +151,17 @@ int32_t oncelog_error_code(const oncelog_error* error) {
 
 int32_t oncelog_error_kafka_code(const oncelog_error* error) {
   return error != nullptr ? error->kafka_code : 0;
+}
+
+int32_t oncelog_response_error_of(int32_t code, int16_t api_key, int16_t api_version,
+                                  int32_t is_replicated) {
+  for (int i = 0; i <= static_cast<int>(oncelog::ErrorCode::kNotEnoughReplicas); ++i) {
+    const auto known = static_cast<oncelog::ErrorCode>(i);
+    if (oncelog::c::c_code_of(known) != code) continue;
+    return response_error_of(known, static_cast<oncelog::KafkaApi>(api_key), api_version,
+                             is_replicated != 0);
+  }
+  return code == ONCELOG_OK ? 0 : -1;
 }
 
 const char* oncelog_error_message(const oncelog_error* error) {

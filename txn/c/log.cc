@@ -1,6 +1,7 @@
 // C functions that append to and configure a log.
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "txn/c/arguments.h"
 #include "txn/c/completion.h"
@@ -42,19 +43,51 @@ Result<AppendOptions> import_append_options(const oncelog_append_options* option
   return result;
 }
 
+Result<ProduceOptions> import_produce_options(const oncelog_produce_options* options) {
+  ONCELOG_REQUIRE(options);
+  ONCELOG_TRY_ASSIGN(const auto given, import_struct("options", options));
+  ONCELOG_TRY(
+      check_flags(given.flags, ONCELOG_APPEND_DURABLE | ONCELOG_APPEND_VALIDATE_IN_BACKGROUND));
+  ONCELOG_TRY(check_range("api_version", given.api_version, 0, INT16_MAX));
+  ProduceOptions result{.api_version = static_cast<std::int16_t>(given.api_version)};
+  if (given.transactional_id != nullptr) result.transactional_id = given.transactional_id;
+  if ((given.flags & ONCELOG_APPEND_DURABLE) != 0) result.durability = Durability::kDurable;
+  result.validate_in_background = (given.flags & ONCELOG_APPEND_VALIDATE_IN_BACKGROUND) != 0;
+  return result;
+}
+
 Result<ProduceOptions> import_produce(const oncelog_coordinator* coordinator,
                                       const oncelog_log* log,
                                       const oncelog_produce_options* options) {
   ONCELOG_REQUIRE(coordinator);
   ONCELOG_TRY(check_log_of(*coordinator->owner, log));
-  ONCELOG_REQUIRE(options);
-  ONCELOG_TRY_ASSIGN(const auto given, import_struct("options", options));
-  ONCELOG_TRY(check_flags(given.flags, ONCELOG_APPEND_DURABLE));
-  ONCELOG_TRY(check_range("api_version", given.api_version, 0, INT16_MAX));
-  ProduceOptions result{.api_version = static_cast<std::int16_t>(given.api_version)};
-  if (given.transactional_id != nullptr) result.transactional_id = given.transactional_id;
-  if (given.flags != 0) result.durability = Durability::kDurable;
-  return result;
+  return import_produce_options(options);
+}
+
+struct ImportedBatches {
+  std::vector<PartitionBatch> batches;
+  std::shared_ptr<CompletionQueue> queue;  // of the first log that has one
+};
+
+/// Consumes the buffers before it checks anything but the array.
+Result<ImportedBatches> import_batches(const oncelog_coordinator* coordinator,
+                                       const oncelog_partition_batch* batches, std::size_t count) {
+  ONCELOG_TRY_ASSIGN(const auto given, import_array("batches", batches, count));
+  std::vector<std::unique_ptr<oncelog_buffer>> consumed;
+  consumed.reserve(given.size());
+  for (const oncelog_partition_batch& batch : given)
+    consumed.emplace_back(batch.buffer);
+  ONCELOG_REQUIRE(coordinator);
+  ImportedBatches imported;
+  for (const oncelog_partition_batch& batch : given) {
+    ONCELOG_REQUIRE(batch.buffer);
+    imported.batches.push_back({.batch = std::move(batch.buffer->bytes)});
+    if (batch.log == nullptr) continue;
+    ONCELOG_REQUIRE(batch.log);
+    imported.batches.back().log = batch.log->log;
+    if (imported.queue == nullptr) imported.queue = batch.log->queue;
+  }
+  return imported;
 }
 
 oncelog_append_result export_append(const AppendResult& result) {
@@ -65,6 +98,17 @@ oncelog_append_result export_append(const AppendResult& result) {
           .log_start = result.log_start,
           .duplicate = result.duplicate ? 1 : 0,
           .durable = result.durable ? 1 : 0};
+}
+
+void visit_produced(const ProduceResults& results, oncelog_produce_visitor visit, void* context) {
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    if (results[i].ok()) {
+      const oncelog_append_result result = export_append(*results[i]);
+      visit(context, i, nullptr, &result);
+    } else {
+      visit(context, i, lend_error(results[i].status()).get(), nullptr);
+    }
+  }
 }
 
 }  // namespace
@@ -130,6 +174,43 @@ oncelog_error* oncelog_coordinator_produce_async(oncelog_coordinator* coordinato
       held.coordinator->produce(*log->log, std::move(buffer->bytes), checked, std::move(callback));
     };
     return start_async(*log, done, context, start, export_append);
+  });
+}
+
+oncelog_error* oncelog_coordinator_produce_all(oncelog_coordinator* coordinator,
+                                               const oncelog_partition_batch* batches, size_t count,
+                                               const oncelog_produce_options* options,
+                                               oncelog_produce_visitor visit, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_TRY_ASSIGN(ImportedBatches request, import_batches(coordinator, batches, count));
+    ONCELOG_TRY_ASSIGN(const ProduceOptions checked, import_produce_options(options));
+    ONCELOG_REQUIRE(visit);
+    const ProduceResults results =
+        coordinator->coordinator->produce_all(std::move(request.batches), checked);
+    visit_produced(results, visit, context);
+    return {};
+  });
+}
+
+// NOLINTNEXTLINE(readability-function-size): the blocking form, plus a callback.
+oncelog_error* oncelog_coordinator_produce_all_async(oncelog_coordinator* coordinator,
+                                                     const oncelog_partition_batch* batches,
+                                                     size_t count,
+                                                     const oncelog_produce_options* options,
+                                                     oncelog_produce_visitor visit,
+                                                     oncelog_status_callback done, void* context) {
+  return guarded([&]() -> Status {
+    ONCELOG_TRY_ASSIGN(ImportedBatches request, import_batches(coordinator, batches, count));
+    ONCELOG_TRY_ASSIGN(const ProduceOptions checked, import_produce_options(options));
+    ONCELOG_REQUIRE(visit);
+    return start_async(*coordinator, done, context, [&](auto finish) {
+      const auto report = [visit, context, finish](const ProduceResults& results) {
+        visit_produced(results, visit, context);
+        finish(Status());
+      };
+      coordinator->coordinator->produce_all(std::move(request.batches), checked,
+                                            route_callback(request, report));
+    });
   });
 }
 

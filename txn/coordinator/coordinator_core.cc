@@ -252,9 +252,18 @@ void CoordinatorCore::add_offsets(const TransactionalProducer& producer, const s
 void CoordinatorCore::begin_write(const TransactionalProducer& producer,
                                   const TopicPartition& partition, Sequence first_sequence,
                                   const ResultCallback<VerificationToken>& done) {
-  const Result<Partition> owner = coordinator_of(producer.transactional_id);
-  if (!owner.ok()) return done(owner.error());
-  (*owner)->requests().begin_write(producer, partition, first_sequence, done);
+  begin_writes({producer.transactional_id,
+                producer.transaction_version,
+                {{partition, producer.identity, first_sequence}}},
+               [done](const std::vector<WriteToVerify>& writes) { done(writes.front().guard); });
+}
+
+void CoordinatorCore::begin_writes(WritesToVerify request, WritesVerified done) {
+  const Result<Partition> owner = coordinator_of(request.transactional_id);
+  if (owner.ok()) return (*owner)->requests().begin_writes(std::move(request), std::move(done));
+  for (WriteToVerify& write : request.writes)
+    write.guard = owner.error();
+  done(request.writes);
 }
 
 Status CoordinatorCore::verify(const TransactionalProducer& producer,

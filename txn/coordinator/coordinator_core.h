@@ -74,6 +74,7 @@ class CoordinatorCore final : public StoreWatcher,
                    const ResultCallback<TopicPartition>& done, AppendSync sync = AppendSync::kNow);
   void begin_write(const TransactionalProducer& producer, const TopicPartition& partition,
                    Sequence first_sequence, const ResultCallback<VerificationToken>& done);
+  void begin_writes(WritesToVerify request, WritesVerified done);
   Status verify(const TransactionalProducer& producer,
                 const std::vector<TopicPartition>& partitions);
   void prepare(const TransactionalProducer& producer, const Done& done);

@@ -1,5 +1,6 @@
-// `TransactionCoordinator::produce`: the checks, the verification and the append of a client's
-// batch.
+// `TransactionCoordinator::produce_all` and `produce`: the checks, the verification and the appends
+// of a Produce request.
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -7,6 +8,7 @@
 #include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "oncelog/message_set.h"
 #include "oncelog/transaction_coordinator.h"
@@ -22,13 +24,6 @@ namespace {
 // The first Produce version with each feature.
 constexpr std::int16_t kBatchesFromVersion = 3;  // and transactional ids
 constexpr std::int16_t kZstdFromVersion = 7;
-constexpr std::int16_t kAbortableFromVersion = 11;
-
-/// The arguments of `begin_write`.
-struct WriteToVerify {
-  TransactionalProducer producer;
-  Sequence first_sequence = kNoSequence;
-};
 
 Status check_produce_call(const CoordinatorCore& coordinator, bool is_own_log,
                           const ProduceOptions& options) {
@@ -69,122 +64,251 @@ Result<std::optional<WriteToVerify>> admit_batch(const TopicPartition& name, Buf
     return make_error(ErrorCode::kInvalidTxnState,
                       "the batch is transactional, but the request has no transactional id");
   }
-  const int version = transaction_version_of(TransactionRequest::kProduce, options.api_version);
-  return std::optional(WriteToVerify{
-      {*options.transactional_id, {header.producer_id, header.producer_epoch}, version},
-      header.base_sequence});
+  return std::optional(
+      WriteToVerify{name, {header.producer_id, header.producer_epoch}, header.base_sequence});
 }
-
-/// A batch on its way from the caller, through the coordinator if it is transactional, to its log.
-/// It is validated first, so that an invalid batch does not add its partition to a transaction.
-class ProducedBatch final : public AppendOp, public std::enable_shared_from_this<ProducedBatch> {
- public:
-  ProducedBatch(std::shared_ptr<LogCore> log, const ProduceOptions& request)
-      : log_(std::move(log)), api_version_(request.api_version) {
-    options.durability = request.durability;
-  }
-
-  /// On the calling thread.
-  Status prepare(Buffer batch, const ProduceOptions& request) {
-    ONCELOG_TRY_ASSIGN(write_, admit_batch(log_->name(), batch, request));
-    return log_->validate(std::move(batch), *this);
-  }
-
-  /// Blocks, also for room in the log's queue.
-  Result<AppendResult> run(TransactionCoordinator& coordinator) {
-    if (write_) {
-      const Result<VerificationToken> guard =
-          coordinator.begin_write(write_->producer, log_->name(), write_->first_sequence);
-      if (!guard.ok()) return for_client(guard.error());
-      options.guard = *guard;
-    }
-    may_wait = true;
-    return wait_for<AppendResult>(log_->route(), [this](AppendCallback done) {
-      reply_ = std::move(done);
-      append();
-    });
-  }
-
-  /// Does not block. The batch counts against the store's append queue while it is verified.
-  void start(Shard& control, const std::shared_ptr<CoordinatorCore>& coordinator,
-             AppendCallback reply) {
-    reply_ = std::move(reply);
-    budget_ = &log_->shard().append_budget();
-    budget_bytes_ = memory_bytes();
-    if (!budget_->acquire(budget_bytes_)) return complete(append_budget_error(budget_->limit()));
-    if (!write_) return post_append();
-    control.post([self = shared_from_this(), coordinator] {
-      const WriteToVerify& write = *self->write_;
-      coordinator->begin_write(write.producer, self->log_->name(), write.first_sequence,
-                               [self](const Result<VerificationToken>& guard) {
-                                 if (!guard.ok()) return self->complete(guard.error());
-                                 self->options.guard = *guard;
-                                 self->post_append();
-                               });
-    });
-  }
-
-  void complete(Result<AppendResult> outcome) override {
-    const std::shared_ptr<ProducedBatch> self = std::move(in_log_);
-    bytes = Buffer();  // released before the callback
-    if (budget_ != nullptr) budget_->release(budget_bytes_);
-    reply_(outcome.ok() ? std::move(outcome) : for_client(std::move(outcome).error()));
-  }
-
-  Result<AppendResult> for_client(Error error) const {
-    error.code = produce_error_of(error.code, api_version_);
-    return with_log_name(log_->name(), Result<AppendResult>(std::move(error)));
-  }
-
- private:
-  void post_append() {
-    log_->route().post([self = shared_from_this()] { self->append(); });
-  }
-  void append() {
-    in_log_ = shared_from_this();
-    log_->append(*this);
-  }
-
-  const std::shared_ptr<LogCore> log_;
-  const std::int16_t api_version_;
-  std::optional<WriteToVerify> write_;
-  AppendCallback reply_;
-  AppendBudget* budget_ = nullptr;
-  std::int64_t budget_bytes_ = 0;
-  std::shared_ptr<ProducedBatch> in_log_;  // this object, while the log points to it
-};
 
 }  // namespace
 
-ErrorCode produce_error_of(ErrorCode code, std::int16_t api_version) noexcept {
-  if (code == ErrorCode::kProducerFenced) return ErrorCode::kInvalidProducerEpoch;
-  if (code == ErrorCode::kTransactionAbortable && api_version < kAbortableFromVersion)
-    return ErrorCode::kInvalidTxnState;
-  const bool is_older = transaction_version_of(TransactionRequest::kProduce, api_version) == 1;
-  const bool is_temporary = code == ErrorCode::kCoordinatorLoading ||
-                            code == ErrorCode::kCoordinatorNotAvailable ||
-                            code == ErrorCode::kNotCoordinator ||
-                            (code == ErrorCode::kConcurrentTransactions && is_older);
-  return is_temporary ? ErrorCode::kNotEnoughReplicas : code;
+/// A request on its way from the caller, through the coordinator if it has a transactional id, to
+/// its logs. A batch is validated first, so that an invalid one does not join a transaction.
+///
+/// THREADS  the caller's, then the control shard's. Each batch completes on the shard of its log.
+/// LIFETIME  a shard's driver may destroy it, so it holds no `Log`, and gives its callbacks away.
+class TransactionCoordinator::Production : public std::enable_shared_from_this<Production> {
+ public:
+  enum class Form : std::uint8_t { kBlocking, kCallback };
+
+  Production(Shard& control, std::size_t count, const ProduceOptions& options, Form form)
+      : control_(control),
+        api_version_(options.api_version),
+        form_(form),
+        parts_(count),
+        unfinished_(count + 1) {}
+
+  /// Validates the next batch. `log` may be null.
+  void add(const TransactionCoordinator& coordinator, const Log* log, Buffer batch,
+           const ProduceOptions& options, AppendCallback on_result) {
+    Part& part = parts_[added_++];
+    part.on_result = std::move(on_result);
+    if (log == nullptr) {
+      part.outcome = make_error(ErrorCode::kNotFound, "the partition does not exist");
+      return;
+    }
+    Status valid =
+        check_produce_call(*coordinator.core_, log->store_ == coordinator.store_, options);
+    if (valid.ok()) {
+      part.log = log->core_;
+      valid = prepare(part, std::move(batch), options);
+    }
+    if (!valid.ok()) part.outcome = with_log_name(log->name(), std::move(valid)).error();
+  }
+
+  /// Does not block.
+  void start(const std::shared_ptr<CoordinatorCore>& coordinator, const ProduceOptions& options,
+             std::function<void(ProduceResults)> done) {
+    if (done) {
+      on_finished_ = [this, reply = make_reply(control_, std::move(done))] {
+        reply(collect_results());
+      };
+    }
+    if (options.on_queued) on_queued_ = make_reply(control_, options.on_queued);
+    if (!options.transactional_id || coordinator->is_replicated()) return queue_appends();
+    control_.post([self = shared_from_this(), coordinator, id = *options.transactional_id] {
+      self->verify(*coordinator, id);
+    });
+  }
+
+  /// Blocks, also for room in the queues of the logs.
+  ProduceResults run(CoordinatorCore& coordinator, const ProduceOptions& options) {
+    const bool verifies = options.transactional_id && !coordinator.is_replicated();
+    const bool starts_at_log = !verifies && !parts_.empty() && parts_.front().log != nullptr;
+    Shard& shard = starts_at_log ? parts_.front().log->shard() : control_;
+    const Status ran = shard.run_blocking([&](Shard::Waiter& waiter) {
+      on_finished_ = [&waiter] { waiter.finish(); };
+      verifies ? verify(coordinator, options.transactional_id.value_or("")) : queue_appends();
+    });
+    if (ran.ok()) return collect_results();
+    for (Part& part : parts_)
+      finish(part, part.outcome.ok() ? ran.error() : part.outcome.error());
+    return collect_results();
+  }
+
+ private:
+  struct Part final : AppendOp {
+    void complete(Result<AppendResult> appended) override {
+      const std::shared_ptr<Production> production = std::move(owner);
+      production->finish(*this, std::move(appended));
+    }
+
+    std::shared_ptr<LogCore> log;
+    std::shared_ptr<Production> owner;              // while the log points to this part
+    Result<AppendResult> outcome = AppendResult();  // a refused part has its error early
+    AppendCallback on_result;
+    AppendBudget* budget = nullptr;
+    std::int64_t budget_bytes = 0;
+  };
+
+  /// With a callback, the batch counts against the store's append queue from here on.
+  Status prepare(Part& part, Buffer batch, const ProduceOptions& options) {
+    part.log->prefetch_for_caller();
+    Shard& shard = part.log->shard();
+    part.timer.start(shard.metrics());
+    part.may_wait = form_ == Form::kBlocking;
+    part.options.durability = options.durability;
+    part.options.validate_in_background = options.validate_in_background && !part.may_wait;
+    ONCELOG_TRY_ASSIGN(std::optional<WriteToVerify> write,
+                       admit_batch(part.log->name(), batch, options));
+    ONCELOG_TRY(part.log->validate(std::move(batch), part));
+    part.timer.end(shard.metrics().validate);
+    if (!part.may_wait) {
+      part.budget = &shard.append_budget();
+      part.budget_bytes = part.memory_bytes();
+      if (!part.budget->acquire(part.budget_bytes))
+        return append_budget_error(part.budget->limit());
+    }
+    if (!write) return {};
+    writes_.push_back(*std::move(write));
+    verified_.push_back(&part);
+    return {};
+  }
+
+  /// The batches that are not transactional wait too, which keeps the producer's order.
+  void verify(CoordinatorCore& coordinator, const std::string& transactional_id) {
+    const int version = transaction_version_of(TransactionRequest::kProduce, api_version_);
+    coordinator.begin_writes({transactional_id, version, std::move(writes_)},
+                             [self = shared_from_this()](const std::vector<WriteToVerify>& writes) {
+                               self->on_verified(writes);
+                             });
+  }
+
+  void on_verified(const std::vector<WriteToVerify>& writes) {
+    for (std::size_t i = 0; i < writes.size(); ++i) {
+      Part& part = *verified_[i];
+      part.timer.skip();
+      if (writes[i].guard.ok()) {
+        part.options.guard = *writes[i].guard;
+      } else {
+        part.outcome = writes[i].guard.error();
+      }
+    }
+    queue_appends();
+  }
+
+  /// A store with one shard gets one message, so that no flush starts between two batches. With
+  /// several, a log can be moving, and only its own route keeps the order of its appends.
+  void queue_appends() {
+    bool has_one_shard = false;
+    for (Part& part : parts_) {
+      if (!part.outcome.ok()) {
+        finish(part, part.outcome.error());
+      } else if (part.log->shard().is_control()) {
+        has_one_shard = true;
+      } else {
+        part.log->route().post([self = shared_from_this(), &part] { self->append(part); });
+      }
+    }
+    if (has_one_shard) {
+      control_.post([self = shared_from_this()] {
+        for (Part& part : self->parts_) {
+          if (part.outcome.ok()) self->append(part);
+        }
+      });
+    }
+    if (on_queued_) on_queued_({});
+    count_finished();
+  }
+
+  void append(Part& part) {
+    part.owner = shared_from_this();
+    part.log->append(part);
+  }
+
+  void finish(Part& part, Result<AppendResult> outcome) {
+    part.timer.skip();
+    part.bytes = Buffer();  // released before the callback
+    if (part.budget != nullptr) part.budget->release(part.budget_bytes);
+    if (!outcome.ok()) {
+      Error error = std::move(outcome).error();
+      error.code = produce_error_of(error.code, api_version_);
+      outcome = std::move(error);
+    }
+    part.outcome =
+        part.log ? with_log_name(part.log->name(), std::move(outcome)) : std::move(outcome);
+    if (part.on_result) report(part);
+    count_finished();
+  }
+
+  void report(Part& part) {
+    Shard& shard = part.log ? part.log->shard() : control_;
+    const bool has_queue = has_own_queue(part.on_result);
+    Shard::Message call = [&shard, has_queue, timer = part.timer, outcome = part.outcome,
+                           done = std::exchange(part.on_result, nullptr)]() mutable {
+      timer.end(shard.metrics().wake_up);
+      has_queue ? post_to_own_queue(shard, done, std::move(outcome)) : done(std::move(outcome));
+    };
+    has_queue ? Shard::forward(std::move(call)) : shard.call_back(std::move(call));
+  }
+
+  void count_finished() {
+    if (--unfinished_ == 0 && on_finished_) on_finished_();
+  }
+
+  ProduceResults collect_results() const {
+    ProduceResults results;
+    results.reserve(parts_.size());
+    for (const Part& part : parts_)
+      results.push_back(part.outcome);
+    return results;
+  }
+
+  Shard& control_;
+  const std::int16_t api_version_;
+  const Form form_;
+  std::vector<Part> parts_;
+  std::size_t added_ = 0;
+  std::vector<WriteToVerify> writes_;
+  std::vector<Part*> verified_;          // the part of each write
+  std::atomic<std::size_t> unfinished_;  // the parts, and `queue_appends`
+  Done on_queued_;
+  std::function<void()> on_finished_;
+};
+
+void TransactionCoordinator::produce_all(std::vector<PartitionBatch> batches,
+                                         const ProduceOptions& options,
+                                         std::function<void(ProduceResults)> done) {
+  const std::shared_ptr<StoreCore> store = store_;  // a callback may destroy this object meanwhile
+  const auto production = std::make_shared<Production>(store->shard(), batches.size(), options,
+                                                       Production::Form::kCallback);
+  for (PartitionBatch& one : batches)
+    production->add(*this, one.log.get(), std::move(one.batch), options, std::move(one.on_result));
+  production->start(core_, options, std::move(done));
+}
+
+ProduceResults TransactionCoordinator::produce_all(std::vector<PartitionBatch> batches,
+                                                   const ProduceOptions& options) {
+  const auto production = std::make_shared<Production>(store_->shard(), batches.size(), options,
+                                                       Production::Form::kBlocking);
+  for (PartitionBatch& one : batches)
+    production->add(*this, one.log.get(), std::move(one.batch), options, std::move(one.on_result));
+  return production->run(*core_, options);
 }
 
 void TransactionCoordinator::produce(Log& log, Buffer batch, const ProduceOptions& options,
                                      AppendCallback done) {
-  AppendCallback reply = make_reply(store_->shard(), std::move(done));
-  const auto produced = std::make_shared<ProducedBatch>(log.core_, options);
-  Status valid = check_produce_call(*core_, log.store_ == store_, options);
-  if (valid.ok()) valid = produced->prepare(std::move(batch), options);
-  if (!valid.ok()) return reply(produced->for_client(std::move(valid).error()));
-  produced->start(store_->shard(), core_, std::move(reply));
+  const std::shared_ptr<StoreCore> store = store_;  // a callback may destroy this object meanwhile
+  const auto production =
+      std::make_shared<Production>(store->shard(), 1, options, Production::Form::kCallback);
+  production->add(*this, &log, std::move(batch), options, std::move(done));
+  production->start(core_, options, nullptr);
 }
 
 Result<AppendResult> TransactionCoordinator::produce(Log& log, Buffer batch,
                                                      const ProduceOptions& options) {
-  const auto produced = std::make_shared<ProducedBatch>(log.core_, options);
-  Status valid = check_produce_call(*core_, log.store_ == store_, options);
-  if (valid.ok()) valid = produced->prepare(std::move(batch), options);
-  if (!valid.ok()) return produced->for_client(std::move(valid).error());
-  return produced->run(*this);
+  const auto production =
+      std::make_shared<Production>(store_->shard(), 1, options, Production::Form::kBlocking);
+  production->add(*this, &log, std::move(batch), options, nullptr);
+  return production->run(*core_, options).front();
 }
 
 }  // namespace oncelog

@@ -250,64 +250,113 @@ void ProducerRequests::prepare(const TransactionalProducer& producer, const Done
   writer_.store(txn, in_doubt(txn.record, context_.now_ms()), stored);
 }
 
-/// Gets the log's verification guard before it checks the transaction. A marker that is written
+/// One call of `begin_writes`.
+struct ProducerRequests::Verification {
+  TransactionalProducer producer_of(const WriteToVerify& write) const {
+    return {request.transactional_id, write.identity, request.transaction_version};
+  }
+  /// A failure applies to the `pending` writes.
+  void finish(const Status& status) const {
+    for (WriteToVerify* const write : pending) {
+      if (!status.ok()) write->guard = status.error();
+    }
+    done(request.writes);
+  }
+
+  WritesToVerify request;
+  WritesVerified done;
+  std::vector<WriteToVerify*> pending;  // their outcome depends on the current step
+  // For each write with an open log. Its shard may still set these after a stop has ended the call.
+  LogCores logs;
+  std::vector<PartitionProducer> known;
+  std::vector<Result<VerificationToken>> guards;
+};
+
+void ProducerRequests::begin_writes(WritesToVerify request, WritesVerified done) {
+  const auto call = std::make_shared<Verification>();
+  call->request = std::move(request);
+  call->done = std::move(done);
+  for (WriteToVerify& write : call->request.writes)
+    call->pending.push_back(&write);
+  take_guards(call);
+}
+
+/// Gets each log's verification guard before it checks the transaction. A marker that is written
 /// between the two steps invalidates the guard, so the log rejects the late batch.
-void ProducerRequests::begin_write(const TransactionalProducer& producer,
-                                   const TopicPartition& partition, Sequence first_sequence,
-                                   const ResultCallback<VerificationToken>& done) {
+void ProducerRequests::take_guards(const std::shared_ptr<Verification>& call) {
+  const Done finish = [call](const Status& status) { call->finish(status); };
   const Result<TxnMetadata*> entry =
-      table_.find(producer.transactional_id, ErrorCode::kInvalidProducerIdMapping);
-  if (!entry.ok()) return writer_.refuse(producer, entry.error(), done);
+      table_.find(call->request.transactional_id, ErrorCode::kInvalidProducerIdMapping);
+  if (!entry.ok()) {
+    if (call->pending.empty()) return finish({});
+    return writer_.refuse(call->producer_of(*call->pending.front()), entry.error(), finish);
+  }
   TxnMetadata& txn = **entry;
   if (txn.change) {
-    table_.retry_later(
-        txn,
-        [this, producer, partition, first_sequence, done] {
-          begin_write(producer, partition, first_sequence, done);
-        },
-        done);
-    return;
+    return table_.retry_later(
+        txn, [this, call] { take_guards(call); }, finish);
   }
-  const std::shared_ptr<LogCore> log = context_.store.find(partition).open;
-  if (log == nullptr) {
-    done(make_error(ErrorCode::kNotFound, "partition does not exist or is not open")
-             .at(to_string(partition)));
-    return;
+  call->pending.clear();
+  for (WriteToVerify& write : call->request.writes) {
+    if (std::shared_ptr<LogCore> log = context_.store.find(write.partition).open) {
+      call->logs.push_back(std::move(log));
+      call->pending.push_back(&write);
+    } else {
+      write.guard = make_error(ErrorCode::kNotFound, "partition does not exist or is not open")
+                        .at(to_string(write.partition));
+    }
   }
-  struct Found {
-    PartitionProducer known;
-    Result<VerificationToken> guard = VerificationToken{0};
+  call->known.resize(call->logs.size());
+  call->guards.resize(call->logs.size(), VerificationToken{0});
+  const auto start = [call](LogCore& log, std::size_t i) {
+    const WriteToVerify& write = *call->pending[i];
+    call->known[i] = find_producer(log.producers().producers(), write.identity.id);
+    call->guards[i] =
+        log.start_verification(write.identity.id, write.identity.epoch, write.first_sequence,
+                               call->request.transaction_version);
   };
-  const auto found = std::make_shared<Found>();
-  const auto start = [found, producer, first_sequence](LogCore& core, std::size_t) {
-    found->known = find_producer(core.producers().producers(), producer.identity.id);
-    found->guard = core.start_verification(producer.identity.id, producer.identity.epoch,
-                                           first_sequence, producer.transaction_version);
-  };
-  const Done reply = [found, done](const Status& status) {
-    done(status.ok() ? found->guard : status.error());
-  };
-  run_on_logs(txn, {log}, start, [this, &txn, producer, log, found, reply](Status status) {
-    const bool is_sole = context_.partitions.sole_log(log->name()) != nullptr;
-    if (status.ok() && is_sole && producer.identity == identity_of(txn.record))
-      status = check_collision(txn, *log, found->known);
-    if (!status.ok() || !found->guard.ok() || *found->guard == 0) return reply(status);
-    confirm_write(txn, producer, log, reply);
+  run_on_logs(txn, call->logs, start, [this, &txn, call](const Status& status) {
+    status.ok() ? confirm_writes(txn, call) : call->finish(status);
   });
 }
 
 /// Version 1 producers add their partitions themselves. For version 2, the first write does.
-void ProducerRequests::confirm_write(TxnMetadata& txn, const TransactionalProducer& producer,
-                                     const std::shared_ptr<LogCore>& log, const Done& done) {
-  if (producer.transaction_version == 1) return done(verify(producer, {log->name()}));
-  const Status current = check_writer(txn.record, producer);
-  if (!current.ok()) return writer_.refuse(producer, current.error(), done);
-  if (has_added(txn, {log->name()}, AppendSync::kNow)) return done({});
-  const Then stored = table_.begin_request(txn, done);
-  writer_.store_before(
-      txn,
-      with_partitions(txn.record, {log->name()}, producer.transaction_version, context_.now_ms()),
-      log, stored);
+void ProducerRequests::confirm_writes(TxnMetadata& txn, const std::shared_ptr<Verification>& call) {
+  const int version = call->request.transaction_version;
+  const std::vector<WriteToVerify*> writes = std::exchange(call->pending, {});
+  LogCores joining;
+  std::vector<TopicPartition> names;
+  WriteToVerify* refused = nullptr;
+  for (std::size_t i = 0; i < writes.size(); ++i) {
+    WriteToVerify& write = *writes[i];
+    write.guard = call->guards[i];
+    if (write.identity == identity_of(txn.record) &&
+        context_.partitions.sole_log(write.partition)) {
+      const Status own = check_collision(txn, *call->logs[i], call->known[i]);
+      if (!own.ok()) write.guard = own.error();
+    }
+    if (!write.guard.ok() || *write.guard == 0) continue;
+    const TransactionalProducer producer = call->producer_of(write);
+    const Status allowed =
+        version == 1 ? verify(producer, {write.partition}) : check_writer(txn.record, producer);
+    if (!allowed.ok()) {
+      write.guard = allowed.error();
+      refused = &write;
+    } else if (version != 1 && !has_added(txn, {write.partition}, AppendSync::kNow)) {
+      call->pending.push_back(&write);
+      joining.push_back(call->logs[i]);
+      names.push_back(write.partition);
+    }
+  }
+  const Done finish = [call](const Status& status) { call->finish(status); };
+  if (!joining.empty()) {
+    const Then stored = table_.begin_request(txn, finish);
+    return writer_.store_before(txn, with_partitions(txn.record, names, version, context_.now_ms()),
+                                joining, stored);
+  }
+  if (refused == nullptr || version == 1) return finish({});
+  call->pending = {refused};
+  writer_.refuse(call->producer_of(*refused), Error(refused->guard.error()), finish);
 }
 
 /// Checks the last written record without waiting for a change in progress. That is safe because

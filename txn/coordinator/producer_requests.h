@@ -36,6 +36,22 @@ struct InitRequest {
   ProducerMode mode = {};
 };
 
+/// A transactional batch that is about to be appended.
+struct WriteToVerify {
+  TopicPartition partition;
+  ProducerIdentity identity = {};
+  Sequence first_sequence = kNoSequence;
+  Result<VerificationToken> guard = VerificationToken{0};  ///< the outcome of the verification
+};
+
+/// The transactional batches of one request.
+struct WritesToVerify {
+  std::string transactional_id;
+  int transaction_version = 2;
+  std::vector<WriteToVerify> writes = {};
+};
+using WritesVerified = std::function<void(const std::vector<WriteToVerify>&)>;
+
 class ProducerRequests {
  public:
   using IdentityDone = ResultCallback<ProducerIdentity>;
@@ -54,8 +70,9 @@ class ProducerRequests {
   bool add_without_record(const TransactionalProducer& producer, const LogCores& logs,
                           const std::vector<TopicPartition>& partitions,
                           std::int64_t entries_bytes);
-  void begin_write(const TransactionalProducer& producer, const TopicPartition& partition,
-                   Sequence first_sequence, const ResultCallback<VerificationToken>& done);
+  /// Sets the guard of each write. With version 2, one record adds all their partitions. The calls
+  /// for one transactional id complete in order, also those without writes.
+  void begin_writes(WritesToVerify request, WritesVerified done);
   /// REQUIRES: the transaction's batches are durable, and all its partitions were added.
   void prepare(const TransactionalProducer& producer, const Done& done);
   Status verify(const TransactionalProducer& producer,
@@ -67,6 +84,8 @@ class ProducerRequests {
                    std::function<void(LogCore&, std::size_t)> visit, Then then);
 
  private:
+  struct Verification;
+
   Status check_collision(const TxnMetadata& txn, const LogCore& log,
                          const PartitionProducer& known) const;
   void check_collisions(TxnMetadata& txn, const LogCores& logs, const Then& then);
@@ -75,8 +94,8 @@ class ProducerRequests {
   void init_after_abort(TxnMetadata& txn, const InitRequest& request, const IdentityDone& done);
   void store_identity(TxnMetadata& txn, const ProducerIdentity& next, const InitRequest& request,
                       const IdentityDone& done);
-  void confirm_write(TxnMetadata& txn, const TransactionalProducer& producer,
-                     const std::shared_ptr<LogCore>& log, const Done& done);
+  void take_guards(const std::shared_ptr<Verification>& call);
+  void confirm_writes(TxnMetadata& txn, const std::shared_ptr<Verification>& call);
 
   const CoordinatorContext& context_;
   TransactionTable& table_;

@@ -79,8 +79,8 @@ void StateWriter::store(TxnMetadata& txn, TxnLogValue value, Then then, AppendSy
   append(std::move(record), std::move(apply), sync);
 }
 
-void StateWriter::store_before(TxnMetadata& txn, const TxnLogValue& value,
-                               const std::shared_ptr<LogCore>& next, const Then& then) {
+void StateWriter::store_before(TxnMetadata& txn, const TxnLogValue& value, const LogCores& next,
+                               const Then& then) {
   if (log_->epoch()) return store(txn, value, then);  // a journal orders nothing on other replicas
   ONCELOG_ASSERT(txn.change != nullptr);
   const auto is_ordered = std::make_shared<bool>(false);
@@ -93,13 +93,13 @@ void StateWriter::store_before(TxnMetadata& txn, const TxnLogValue& value,
   });
   const auto record = std::make_shared<Buffer>(encode(txn.transactional_id, value));
   log().route().dispatch([state_log = log_->core(), next, record, is_ordered, done] {
-    if (!share_journal(*state_log, {next}))
+    if (!share_journal(*state_log, next))
       return ShardAppend::start(*state_log, std::move(*record), done, AppendSync::kNow);
     const auto on_durable = [is_ordered, done](const Status& stored) {
       if (!*is_ordered) done(stored);
     };
     *is_ordered =
-        append_in_order(*state_log, std::move(*record), {next}, AppendSync::kDeferred, on_durable);
+        append_in_order(*state_log, std::move(*record), next, AppendSync::kDeferred, on_durable);
     if (*is_ordered) done({});
   });
 }

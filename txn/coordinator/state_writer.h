@@ -36,8 +36,8 @@ class StateWriter {
   /// T1: the record takes effect when its append succeeds. REQUIRES: a change is in progress.
   void store(TxnMetadata& txn, TxnLogValue value, Then then, AppendSync sync = AppendSync::kNow);
   /// As `store`, but it is enough that no later append to `next` can become durable first.
-  void store_before(TxnMetadata& txn, const TxnLogValue& value,
-                    const std::shared_ptr<LogCore>& next, const Then& then);
+  void store_before(TxnMetadata& txn, const TxnLogValue& value, const LogCores& next,
+                    const Then& then);
 
   /// A coordinator that has missed an election has old state, but cannot commit a record. So in a
   /// cluster, this stores the id's record again, or a tombstone if it has none.

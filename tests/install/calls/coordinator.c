@@ -72,6 +72,36 @@ static void on_produced(void* context, const oncelog_error* error,
   on_value(context, error, result != NULL ? result->first_offset : -1);
 }
 
+static int visited_partitions;
+
+static void on_partition(void* context, size_t index, const oncelog_error* error,
+                         const oncelog_append_result* result) {
+  (void)context;
+  CHECK(oncelog_response_error_of(oncelog_error_code(error), 0, 7, 0) == (index == 0 ? 3 : 0));
+  CHECK(index == 0 ? result == NULL : result->duplicate && result->first_offset == 1);
+  ++visited_partitions;
+}
+
+static void on_request(void* context, const oncelog_error* error) {
+  on_value(context, error, visited_partitions);
+}
+
+/// Retries the second batch, in a request whose first partition does not exist.
+static void retry_in_request(struct engine engine, const oncelog_identity* identity,
+                             const oncelog_produce_options* options) {
+  oncelog_partition_batch batches[4];
+  for (int i = 0; i < 4; ++i) {
+    const oncelog_partition_batch batch = {sizeof batch, i % 2 == 0 ? NULL : engine.log,
+                                           transactional_batch(identity, 1)};
+    batches[i] = batch;
+  }
+  CHECK_OK(
+      oncelog_coordinator_produce_all(engine.coordinator, batches, 2, options, on_partition, NULL));
+  CHECK_OK(oncelog_coordinator_produce_all_async(engine.coordinator, batches + 2, 2, options,
+                                                 on_partition, on_request, NULL));
+  CHECK(wait_for_callback(engine.store) == 4);
+}
+
 static void serve_produce(struct engine engine) {
   oncelog_identity identity = {sizeof identity, -1, -1, 1};
   for (int start = 0; start < 2; ++start) {
@@ -90,6 +120,7 @@ static void serve_produce(struct engine engine) {
                                              transactional_batch(&identity, 1), &options,
                                              on_produced, NULL));
   CHECK(wait_for_callback(engine.store) == 1);
+  retry_in_request(engine, &identity, &options);
   options.api_version = 0;
   CHECK_FAILS(oncelog_coordinator_produce(engine.coordinator, engine.log,
                                           transactional_batch(&identity, 2), &options, NULL),

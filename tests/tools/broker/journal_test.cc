@@ -130,7 +130,7 @@ TEST_F(BrokerJournal, CommitsATransactionWithTwoFlushes) {
   EXPECT_EQ(syncs_, std::vector<std::string>(6, "/data/oncelog.journal"));
 }
 
-TEST_F(BrokerJournal, AddsManyPartitionsToATransactionWithOneMoreFlush) {
+TEST_F(BrokerJournal, AddsManyPartitionsToATransactionWithTheFlushOfTheirBatches) {
   client_.call<CreatePartitionsResponse>(kCreatePartitions, 1,
                                          CreatePartitionsRequest{{{"t", 300, {}}}, 1000, false});
   const ProducerIdentity producer =
@@ -139,7 +139,7 @@ TEST_F(BrokerJournal, AddsManyPartitionsToATransactionWithOneMoreFlush) {
           .producer;
   syncs_.clear();
   produce(300, "v", {.producer = producer, .base_sequence = 0, .transactional = true});
-  EXPECT_EQ(syncs_, std::vector<std::string>(2, "/data/oncelog.journal"));
+  EXPECT_EQ(syncs_, std::vector<std::string>{"/data/oncelog.journal"});
 }
 
 TEST_F(BrokerJournal, KeepsAcknowledgedRecordsAcrossAKill) {

@@ -44,7 +44,8 @@ Names changing_functions() {
     TransactionCoordinator::begin_write TransactionCoordinator::end
     TransactionCoordinator::force_abort TransactionCoordinator::forget_absent
     TransactionCoordinator::abort_timed_out TransactionCoordinator::expire_idle
-    TransactionCoordinator::produce TransactionCoordinator::close TransactionRecovery::finish
+    TransactionCoordinator::produce TransactionCoordinator::produce_all
+    TransactionCoordinator::close TransactionRecovery::finish
 
     OffsetStore::open OffsetStore::commit OffsetStore::remove OffsetStore::remove_topic
     OffsetStore::expire OffsetStore::expire_by_topic OffsetStore::store_group
@@ -94,7 +95,7 @@ Names read_only_functions() {
   return names_in(R"(
     Store::find_log Store::stored_options Log::when Log::wait Log::cancel_wait Log::cancel_waits
     Log::when_replicated Log::pause_uploads prefetch_data_dirs
-    Store::when_any Store::wait_any produce_error_of transaction_version_of
+    Store::when_any Store::wait_any produce_error_of response_error_of transaction_version_of
     Log::start_verification Consumer::wake_up read_stored_options stored_config
     ReadOnlyStore::open ReadOnlyLog::refresh ReadOnlyLog::read ReadOnlyLog::offset_for_time
     ReadOnlyLog::state ReadOnlyLog::options ReadOnlyLog::refreshing ReadOnlyLog::adopt

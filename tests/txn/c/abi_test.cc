@@ -8,6 +8,12 @@ namespace {
 
 using Numbers = std::vector<std::size_t>;
 
+TEST(CAbi, APartitionBatchKeepsItsLayout) {
+  using S = oncelog_partition_batch;
+  EXPECT_EQ((Numbers{offsetof(S, struct_size), offsetof(S, log), offsetof(S, buffer), sizeof(S)}),
+            (Numbers{0, 8, 16, 24}));
+}
+
 // A struct that grows needs its first size in kFirstSize (txn/c/arguments.h).
 TEST(CAbi, StructsKeepTheirLayout) {
   {

@@ -371,6 +371,24 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(coordinator_produce, coordinator_, log_, batch_of({"a"}), &produce, nullptr);
   ONCELOG_BREAK_EACH(coordinator_produce_async, coordinator_, log_, batch_of({"a"}), &produce,
                      ignore, nullptr);
+  const auto visit_result =
+      +[](void*, std::size_t, const oncelog_error*, const oncelog_append_result*) {};
+  // Each call consumes the buffer, unless the array itself was replaced by a broken one.
+  bool is_consumed = true;
+  auto part = sized<oncelog_partition_batch>({.log = log_});
+  const auto next_part = [&] {
+    const auto mark = +[](void* flag) { *static_cast<bool*>(flag) = true; };
+    if (std::exchange(is_consumed, false)) {
+      ONCELOG_EXPECT_OK(
+          oncelog_buffer_adopt(memory.data(), memory.size(), mark, &is_consumed, &part.buffer));
+    }
+    return &part;
+  };
+  ONCELOG_BREAK_EACH(coordinator_produce_all, coordinator_, next_part(), 1U, &produce, visit_result,
+                     nullptr);
+  ONCELOG_BREAK_EACH(coordinator_produce_all_async, coordinator_, next_part(), 1U, &produce,
+                     visit_result, ignore, nullptr);
+  EXPECT_TRUE(is_consumed);
   const auto awaited = sized<oncelog_wait_position>({.log = log_});
   auto wait = sized<oncelog_wait_request>({.positions = &awaited, .position_count = 1});
   ONCELOG_BREAK_EACH(store_wait_any, store_, &wait, &int32);

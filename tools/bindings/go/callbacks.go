@@ -39,11 +39,24 @@ func oncelogGoDone(context C.uintptr_t, err *C.oncelog_error) {
 func oncelogGoProduced(context C.uintptr_t, err *C.oncelog_error, result *C.oncelog_append_result) {
 	ended := outcome[Produced]{err: copyError(err)}
 	if result != nil {
-		ended.value = Produced{appendedFrom(result), int64(result.log_start), int64(result.log_append_time_ms)}
+		ended.value = producedFrom(result)
 	}
 	done := cgo.Handle(context)
 	done.Value().(chan outcome[Produced]) <- ended
 	done.Delete()
+}
+
+//export oncelogGoPartitionProduced
+func oncelogGoPartitionProduced(context C.uintptr_t, index C.size_t, err *C.oncelog_error, result *C.oncelog_append_result) {
+	ended := cgo.Handle(context).Value().(*produceRequest).started[index]
+	if ended.Err = copyError(err); result != nil {
+		ended.Produced = producedFrom(result)
+	}
+}
+
+//export oncelogGoRequestProduced
+func oncelogGoRequestProduced(context C.uintptr_t, err *C.oncelog_error) {
+	finishProduce(cgo.Handle(context), copyError(err))
 }
 
 //export oncelogGoOffset

@@ -175,7 +175,7 @@ type Error struct {
 	kafkaCode int16 // 0 unless the library made the error
 }
 
-// KafkaCode returns the closest error code of the Kafka protocol, for a response. It is 0 for nil,
+// KafkaCode returns the closest error code of the Kafka protocol, whatever the request. It is 0 for nil,
 // REQUEST_TIMED_OUT if a context has ended, and UNKNOWN_SERVER_ERROR for other packages' errors.
 func KafkaCode(err error) int16 {
 	const unknownServerError, notLeaderOrFollower, requestTimedOut, invalidRequest = -1, 6, 7, 42
@@ -193,6 +193,19 @@ func KafkaCode(err error) int16 {
 		return requestTimedOut
 	}
 	return unknownServerError
+}
+
+// ResponseCode is like [KafkaCode], but returns the code that a client expects in the response to this
+// request and version. A closing store is retriable in every coordinator request.
+func ResponseCode(err error, apiKey, apiVersion int16) int16 {
+	var failure *Error
+	var code Code
+	if errors.As(err, &failure) {
+		code = failure.Code
+	} else if !errors.As(err, &code) {
+		return KafkaCode(err)
+	}
+	return int16(C.oncelog_response_error_of(C.int32_t(code), C.int16_t(apiKey), C.int16_t(apiVersion), 0))
 }
 
 func (e *Error) Error() string { return "oncelog: " + e.Message }

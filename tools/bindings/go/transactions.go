@@ -143,11 +143,27 @@ type ProduceOptions struct {
 	Durable         bool   // waits for a sync even if the log has durability=written
 }
 
+func (a *arena) produceOptions(options ProduceOptions) C.oncelog_produce_options {
+	raw := C.oncelog_produce_options{
+		struct_size:      C.sizeof_oncelog_produce_options,
+		transactional_id: a.optionalText(options.TransactionalID),
+		api_version:      C.int32_t(options.APIVersion),
+	}
+	if options.Durable {
+		raw.flags = C.ONCELOG_APPEND_DURABLE
+	}
+	return raw
+}
+
 // Produced is one partition of a Produce response.
 type Produced struct {
 	Appended
 	LogStart        int64
 	LogAppendTimeMs int64 // -1 unless the log uses LogAppendTime
+}
+
+func producedFrom(raw *C.oncelog_append_result) Produced {
+	return Produced{appendedFrom(raw), int64(raw.log_start), int64(raw.log_append_time_ms)}
 }
 
 // Produce handles one partition of a Produce request: it verifies a transactional batch, and appends
@@ -175,14 +191,7 @@ func (c *Coordinator) Produce(ctx context.Context, log *Log, batch Appendable, o
 func (c *Coordinator) startProduce(log *Log, batch Appendable, options ProduceOptions, pending cgo.Handle) error {
 	var a arena
 	defer a.free()
-	raw := C.oncelog_produce_options{
-		struct_size:      C.sizeof_oncelog_produce_options,
-		transactional_id: a.optionalText(options.TransactionalID),
-		api_version:      C.int32_t(options.APIVersion),
-	}
-	if options.Durable {
-		raw.flags = C.ONCELOG_APPEND_DURABLE
-	}
+	raw := a.produceOptions(options)
 	if a.err != nil {
 		return a.err
 	}

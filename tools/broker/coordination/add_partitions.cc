@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
-#include "tools/broker/coordination/routing.h"
-
 namespace oncelog::tools::broker {
 
 namespace {
+
+constexpr std::int16_t kVersionOfLeaders = AddPartitionsBatchRequest::kBrokersFrom;
 
 std::vector<TopicPartition> names_of(const std::vector<ByTopic<std::int32_t>>& topics) {
   std::vector<TopicPartition> names;
@@ -35,7 +35,8 @@ void verify_partitions(Node& broker, Coordination& coordination,
     for (AddPartitionsToTxnResponse::Partition& partition : topic.partitions) {
       ++*left;
       const auto verified = [&broker, &partition, finish_one](const Status& status) {
-        partition.error = coordinator_error(broker, status);
+        partition.error =
+            error_of(status, KafkaApi::kAddPartitionsToTxn, kVersionOfLeaders, broker.is_member());
         finish_one();
       };
       coordination.transactions()->verify(producer, {{topic.topic, partition.partition}},
@@ -54,8 +55,9 @@ AddPartitionsToTxnResponse all_with(const AddPartitionsToTxnRequest& request, Ka
 }  // namespace
 
 void add_partitions(Node& broker, Coordination& coordination,
-                    const AddPartitionsToTxnRequest& request, int transaction_version,
+                    const AddPartitionsToTxnRequest& request, std::int16_t version,
                     const Reply<AddPartitionsToTxnResponse>& reply) {
+  const int transaction_version = version >= kVersionOfLeaders ? 2 : 1;
   const KafkaError refused = coordination.check(KeyType::kTransaction, request.transactional_id);
   if (refused != KafkaError::kNone) return reply(all_with(request, refused));
   // All or none: when one is missing it is named, and the others were not attempted.
@@ -81,8 +83,9 @@ void add_partitions(Node& broker, Coordination& coordination,
   producer.transaction_version = transaction_version;
   coordination.transactions()->add_partitions(
       producer, names_of(request.topics),
-      on_loop<Status>(broker.loop(), [&broker, request, reply](const Status& added) {
-        reply(all_with(request, coordinator_error(broker, added)));
+      on_loop<Status>(broker.loop(), [&broker, request, version, reply](const Status& added) {
+        reply(all_with(
+            request, error_of(added, KafkaApi::kAddPartitionsToTxn, version, broker.is_member())));
       }));
 }
 
@@ -90,7 +93,7 @@ void add_partitions_for_leader(Node& broker, Coordination& coordination,
                                const AddPartitionsToTxnRequest& request,
                                const Reply<AddPartitionsToTxnResponse>& reply) {
   const std::optional<ClusterOptions>& cluster = broker.options().cluster;
-  if (!cluster) return add_partitions(broker, coordination, request, 2, reply);
+  if (!cluster) return add_partitions(broker, coordination, request, kVersionOfLeaders, reply);
   // The other broker batches many producers' requests, so one that waits for its previous
   // transaction must not delay them for long. A retry finds an addition that completed meanwhile.
   const auto once = std::make_shared<Reply<AddPartitionsToTxnResponse>>(reply);
@@ -98,7 +101,7 @@ void add_partitions_for_leader(Node& broker, Coordination& coordination,
       broker.loop().after(cluster->coordination.concurrent_wait_ms, [once, request] {
         std::exchange(*once, nullptr)(all_with(request, KafkaError::kConcurrentTransactions));
       });
-  add_partitions(broker, coordination, request, 2,
+  add_partitions(broker, coordination, request, kVersionOfLeaders,
                  [&loop = broker.loop(), once, timer](AddPartitionsToTxnResponse response) {
                    loop.cancel(timer);
                    if (*once) std::exchange(*once, nullptr)(std::move(response));

@@ -9,9 +9,9 @@
 namespace oncelog::tools::broker {
 
 /// A version 1 producer adds its partitions itself. With version 2 their leaders do, including
-/// those of __consumer_offsets.
+/// those of __consumer_offsets. `version` is that of the request, and shows who sent it.
 void add_partitions(Node& broker, Coordination& coordination,
-                    const AddPartitionsToTxnRequest& request, int transaction_version,
+                    const AddPartitionsToTxnRequest& request, std::int16_t version,
                     const Reply<AddPartitionsToTxnResponse>& reply);
 /// For the leader of a partition, which may be this broker.
 void add_partitions_for_leader(Node& broker, Coordination& coordination,

@@ -76,6 +76,7 @@ class Coordination {
                             std::function<void(Guards)> done) = 0;
 
   /// The coordinators. Each can be null, except while `check` returns kNone for a key of its type.
+  /// Those of a single node never change, so any loop may get them.
   virtual TransactionCoordinator* transactions() const = 0;
   virtual Groups* groups() const = 0;
   virtual std::shared_ptr<OffsetStore> offsets() const = 0;

@@ -16,10 +16,6 @@
 namespace oncelog::tools::broker {
 namespace {
 
-/// `begin_write` stores the transaction's whole partition list for each partition that it adds.
-/// With more partitions than this in a request, one flush costs less.
-constexpr std::size_t kAddedSinglyMax = 64;
-
 /// For an idempotent producer while the coordinator's disk is offline. The coordinator's ids are
 /// below 2^52, and JSON readers represent those below 2^53 exactly.
 ProducerIdentity random_producer() {
@@ -72,9 +68,6 @@ class LocalCoordination final : public Coordination {
   Status close() override { return transactions_ ? transactions_->close() : Status(); }
 
  private:
-  bool shares_journal() const;
-  void add_all(TransactionalProducer producer, const std::vector<TransactionalWrite>& writes);
-
   Node& broker_;
   std::shared_ptr<OffsetStore> offsets_;
   std::unique_ptr<Groups> groups_;
@@ -128,36 +121,12 @@ void LocalCoordination::init_idempotent_producer(
                                on_loop<Result<ProducerIdentity>>(broker_.loop(), allocated));
 }
 
-/// Whether `begin_write` needs no flush, because the coordinator's records precede the batches in
-/// one journal.
-bool LocalCoordination::shares_journal() const {
-  const BrokerOptions& options = broker_.options();
-  return options.commit == CommitStrategy::kSharedJournal && options.shards == 1 &&
-         options.data_dirs.size() == 1 && options.log.durability == Durability::kDurable;
-}
-
-/// Adds all partitions to the transaction with one flush of the coordinator's log, where
-/// `begin_write` would flush once for each. That runs after this, and reports errors per partition.
-void LocalCoordination::add_all(TransactionalProducer producer,
-                                const std::vector<TransactionalWrite>& writes) {
-  std::vector<TopicPartition> names;
-  for (const TransactionalWrite& write : writes) {
-    if (names.empty()) producer.identity = write.producer;
-    if (write.producer == producer.identity) names.push_back(write.partition);
-  }
-  if (names.size() > 1) transactions_->add_partitions(producer, names, [](const Status&) {});
-}
-
 void LocalCoordination::begin_writes(Loop& loop, const std::string& transactional_id,
                                      int transaction_version,
                                      std::vector<TransactionalWrite> writes,
                                      std::function<void(Guards)> done) {
   const auto guards = std::make_shared<GuardCollector>(loop, writes.size(), std::move(done));
   TransactionalProducer producer{transactional_id, {}, transaction_version};
-  if (transactions_ && transaction_version == 2 &&
-      (!shares_journal() || writes.size() > kAddedSinglyMax)) {
-    add_all(producer, writes);
-  }
   for (std::size_t i = 0; i < writes.size(); ++i) {
     producer.identity = writes[i].producer;
     if (transactions_) {

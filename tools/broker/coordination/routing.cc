@@ -36,14 +36,4 @@ Result<KeyPlace> place_of(const ClusterMetadata& image, Coordination& coordinati
   return KeyPlace{partition, state == nullptr ? -1 : state->leader};
 }
 
-KafkaError coordinator_error(const Node& broker, const Status& status) {
-  const KafkaError error = error_of(status);
-  if (!broker.is_member()) return error;
-  if (error == KafkaError::kRequestTimedOut) return KafkaError::kCoordinatorNotAvailable;
-  const bool has_moved =
-      error == KafkaError::kNotLeaderOrFollower || error == KafkaError::kFencedLeaderEpoch ||
-      error == KafkaError::kUnknownLeaderEpoch || error == KafkaError::kKafkaStorageError;
-  return has_moved ? KafkaError::kNotCoordinator : error;
-}
-
 }  // namespace oncelog::tools::broker

@@ -32,8 +32,4 @@ struct KeyPlace {
 Result<KeyPlace> place_of(const ClusterMetadata& image, Coordination& coordination, KeyType type,
                           const std::string& key);
 
-/// The error for a failed call to a coordinator. In a cluster, another broker takes over from a
-/// failed log, so its errors become ones that make the client look for the coordinator again.
-KafkaError coordinator_error(const Node& broker, const Status& status);
-
 }  // namespace oncelog::tools::broker

@@ -21,7 +21,7 @@ constexpr std::size_t kGroupsForgottenPerStep = 512;
 void describe_from_offsets(OffsetStore& offsets, DescribeGroupsResponse::Group& group) {
   const Result<std::vector<GroupOffset>> found = offsets.offsets(group.name);
   if (!found.ok() && offsets.log_of(group.name).ok()) {
-    group.error = error_of(found.error());
+    group.error = error_of(found.status(), KafkaApi::kDescribeGroups);
   } else {
     group.state = found.ok() && !found->empty() ? to_string(GroupState::kEmpty) : kDead;
   }
@@ -299,7 +299,7 @@ void Groups::list(const std::vector<std::string>& states, const Reply<ListGroups
           if (is_listed_by_type(type)) add(name, to_string(GroupState::kEmpty), word, word);
         }
         if (!with_offsets.ok()) {
-          response.error = error_of(with_offsets.error());
+          response.error = error_of(with_offsets.status(), KafkaApi::kListGroups);
         } else {
           for (const std::string& name : *with_offsets) {
             if (find(name) == nullptr && !is_listed_by_type(other_type(name)))
@@ -349,7 +349,7 @@ void Groups::finish_removal(DeleteGroupsResponse::Group& outcome, const Status& 
   if (removed.ok())
     log_event(Level::kInfo, "group_deleted", "groups", "deleted the offsets of " + outcome.name);
   if (!removed.ok() && !had_none) {
-    outcome.error = error_of(removed);
+    outcome.error = error_of(removed, KafkaApi::kDeleteGroups);
   } else if (handovers != handovers_) {
     outcome.error = KafkaError::kNotCoordinator;
   } else if (group == nullptr && (other == GroupType::kNone || excludes_classic(other))) {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "oncelog/response_error.h"
 #include "oncelog/result.h"
 
 namespace oncelog::tools::broker {
@@ -124,6 +125,14 @@ inline KafkaError error_of(const Error& error) {
 }
 inline KafkaError error_of(const Status& status) {
   return status.ok() ? KafkaError::kNone : error_of(status.error());
+}
+/// For a failed call to a coordinator; see `response_error_of`. Only the requests of transactional
+/// producers need their `version`.
+inline KafkaError error_of(const Status& status, KafkaApi api, std::int16_t version = 0,
+                           bool is_replicated = false) {
+  if (status.ok()) return KafkaError::kNone;
+  return static_cast<KafkaError>(
+      response_error_of(status.error().code, api, version, is_replicated));
 }
 
 }  // namespace oncelog::tools::broker

@@ -1,6 +1,7 @@
 // Transactions through `Producer` and through the coordinator, with other steps in between.
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "tools/torture/store/records.h"
 #include "tools/torture/store/steps.h"
@@ -151,6 +152,44 @@ bool append_record(Node& node, Client& client, std::size_t log, sim::Random& ran
   return true;
 }
 
+/// Writes a record to each of `logs` with one Produce request.
+bool produce_to_logs(Node& node, Client& client, const std::vector<std::size_t>& logs,
+                     sim::Random& random) {
+  const std::shared_ptr<TransactionCoordinator> coordinator = node.session.backend.coordinator;
+  const TransactionalProducer producer = *client.identity;
+  std::vector<TopicPartition> names;
+  std::vector<PartitionBatch> batches;
+  for (const std::size_t log : logs) {
+    names.push_back(name_of_log(log));
+    batches.push_back({node.session.logs[log]});
+  }
+  if (producer.transaction_version == 1 &&
+      !transactional_call(node, "TransactionCoordinator::add_partitions",
+                          coordinator->add_partitions(producer, names)))
+    return false;
+  std::vector<ModelRecord> records;
+  for (std::size_t i = 0; i < logs.size(); ++i) {
+    records.push_back(
+        node.submit(logs[i], random, draw_record_bytes(node, random), client.transaction));
+    batches[i].batch = batch_of(records[i], {producer.identity, client.sequences[logs[i]]++, true},
+                                node.machine.clock().wall_ms());
+  }
+  const std::int16_t api_version = producer.transaction_version == 1 ? 11 : 12;
+  const ProduceResults results = coordinator->produce_all(
+      std::move(batches), {api_version, producer.transactional_id, Durability::kDurable});
+  bool are_stored = true;
+  for (std::size_t i = 0; i < logs.size(); ++i) {
+    const Result<AppendResult>& result = results[i];
+    if (transactional_call(node, "TransactionCoordinator::produce_all", result.status()) &&
+        !(result->duplicate && node.session.lost_partition)) {  // as in `append_record`
+      node.incarnation(logs[i]).acknowledge(records[i].id, result->first_offset, result->durable);
+    } else {
+      are_stored = false;
+    }
+  }
+  return are_stored;
+}
+
 bool commit_group_offset(Node& node, const TransactionalProducer& producer,
                          const GroupOffset& offset) {
   const Backend& backend = node.session.backend;
@@ -177,11 +216,19 @@ bool send_group_offset(Node& node, Client& client, std::size_t index) {
 
 void write_transaction(Node& node, Client& client, sim::Random& random) {
   bool wrote = false;
+  const bool is_one_request = !client.producer && node.known.last_id % 3 == 0;
+  std::vector<std::size_t> requested;
   for (std::size_t log = 0; log < node.swarm.transactional_logs; ++log) {
     if (client.must_abort || node.session.logs[log] == nullptr || random.percent(15)) continue;
-    client.must_abort = !(client.producer ? send_record : append_record)(node, client, log, random);
+    if (is_one_request) {
+      requested.push_back(log);
+    } else {
+      client.must_abort =
+          !(client.producer ? send_record : append_record)(node, client, log, random);
+    }
     wrote = true;
   }
+  if (!requested.empty()) client.must_abort = !produce_to_logs(node, client, requested, random);
   if (client.must_abort || (wrote && random.percent(node.swarm.favours_small_commits ? 95 : 65)))
     return;
   client.must_abort = !send_group_offset(node, client, random.below(kGroupOffsets));

@@ -26,6 +26,7 @@
 #include "oncelog/producer.h"
 #include "oncelog/read_only_store.h"
 #include "oncelog/record_batch.h"
+#include "oncelog/response_error.h"
 #include "oncelog/store.h"
 #include "oncelog/transaction_coordinator.h"
 // IWYU pragma: end_exports

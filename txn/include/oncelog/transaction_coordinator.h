@@ -2,7 +2,7 @@
 //
 //   1. init_producer    assigns a producer id and epoch, and aborts a transaction left open
 //   2. add_partitions   only with transaction version 1
-//   3. produce          verifies a client's batch with `begin_write`, and appends it with the guard
+//   3. produce_all      verifies a request's batches, and appends each with its verification guard
 //   4. end              stores the decision durably, then writes a marker to every partition
 //
 // In a cluster, the partition's leader performs step 3 itself: `Log::start_verification` on its own
@@ -87,11 +87,28 @@ struct ProduceOptions {
   std::int16_t api_version = -1;  ///< of the request; must be set
   std::optional<std::string> transactional_id = {};
   std::optional<Durability> durability = {};  ///< as in AppendOptions
+  /// As in AppendOptions. A batch that a worker finds invalid has already added its partition to
+  /// the transaction.
+  bool validate_in_background = false;
+  /// For the forms with a callback: runs once every batch is refused or queued in its log, so that
+  /// no later append can overtake it. The status is always ok. The results may arrive first.
+  std::function<void(Status)> on_queued = nullptr;
 };
+
+/// One partition of a Produce request.
+struct PartitionBatch {
+  std::shared_ptr<Log> log = nullptr;  ///< if null, the result is kNotFound
+  Buffer batch = {};
+  /// An optional callback that gets this partition's result without waiting for the others.
+  AppendCallback on_result = nullptr;
+};
+
+/// A result for each partition, in the order of the request.
+using ProduceResults = std::vector<Result<AppendResult>>;
 
 /// Replaces an error of a transaction's verification or of an append with the one that Kafka
 /// returns to a Produce request of `api_version`, so that the client retries, aborts or gives up.
-/// `TransactionCoordinator::produce` applies it.
+/// `TransactionCoordinator::produce`, `produce_all` and `response_error_of` apply it.
 ErrorCode produce_error_of(ErrorCode code, std::int16_t api_version) noexcept;
 
 struct EndTransaction {
@@ -241,6 +258,19 @@ class TransactionCoordinator {
   /// - kInvalidProducerIdMapping, and those of Log::append.
   void produce(Log& log, Buffer batch, const ProduceOptions& options, AppendCallback done);
   Result<AppendResult> produce(Log& log, Buffer batch, const ProduceOptions& options);
+  /// Handles a whole Produce request. Each partition is treated as by `produce`, and a refused one
+  /// fails no other. They are appended together, so those in one journal share a flush. From
+  /// version 12, one record adds them all to the transaction; older versions are only verified.
+  ///
+  /// A producer's requests, which all have the same transactional id or none, keep their order in
+  /// each partition. To order those of different producers, wait for `ProduceOptions::on_queued`.
+  /// `done` may be null.
+  /// Errors, for each partition:
+  /// - kNotFound: its log is null.
+  /// - Those of `produce`.
+  void produce_all(std::vector<PartitionBatch> batches, const ProduceOptions& options,
+                   std::function<void(ProduceResults)> done);
+  ProduceResults produce_all(std::vector<PartitionBatch> batches, const ProduceOptions& options);
   /// Checks that a version 1 producer has added the partitions to its open transaction.
   /// Errors:
   /// - kTransactionAbortable: a partition was not added.
@@ -295,6 +325,7 @@ class TransactionCoordinator {
   Status close();
 
  private:
+  class Production;
   friend class CoordinatorCore;       // gives Producer access to `core_`
   std::shared_ptr<StoreCore> store_;  // owns the shard that runs `core_`
   std::shared_ptr<CoordinatorCore> core_;

@@ -17,6 +17,13 @@ macro_rules! error_kinds {
             Other(i32),
         }
 
+        fn code_of(kind: ErrorKind) -> i32 {
+            match kind {
+                $(ErrorKind::$name => $code,)*
+                ErrorKind::Other(code) => code,
+            }
+        }
+
         fn kind_of(code: i32) -> ErrorKind {
             match code {
                 $($code => ErrorKind::$name,)*
@@ -140,9 +147,17 @@ const INVALID_REQUEST: i16 = 42;
 const KAFKA_STORAGE_ERROR: i16 = 56;
 
 impl Error {
-    /// The closest error code of the Kafka protocol, for a response.
+    /// The closest error code of the Kafka protocol, whatever the request.
     pub fn kafka_code(&self) -> i16 {
         self.kafka_code
+    }
+
+    /// The Kafka error code that a client expects in the response to this request and version. A
+    /// closing store is retriable in every coordinator request.
+    pub fn response_code(&self, api_key: i16, api_version: i16) -> i16 {
+        unsafe {
+            ffi::oncelog_response_error_of(code_of(self.kind), api_key, api_version, 0) as i16
+        }
     }
 
     pub(crate) fn invalid(message: String) -> Self {

@@ -37,7 +37,7 @@ macro_rules! sized {
     )*};
 }
 sized!(AppendOptions AppendResult BatchOptions FetchRequest FetchResult Record Watermarks);
-sized!(BackendOptions Topic);
+sized!(BackendOptions PartitionBatch Topic);
 sized!(Batch GroupOffset Identity OffsetCommit ProduceOptions WaitPosition WaitRequest);
 
 #[repr(C)]
@@ -93,6 +93,13 @@ pub struct ProduceOptions {
     pub transactional_id: *const c_char,
     pub api_version: i32,
     pub flags: u32,
+}
+
+#[repr(C)]
+pub struct PartitionBatch {
+    pub struct_size: usize,
+    pub log: *mut Log,
+    pub buffer: *mut Buffer,
 }
 
 #[repr(C)]
@@ -250,6 +257,7 @@ impl Bytes {
 pub type Listener = unsafe extern "C" fn(*mut c_void, i32, *const c_char, i32, *const c_char);
 type LogVisitor = unsafe extern "C" fn(*mut c_void, *const c_char, i32);
 type OffsetVisitor = unsafe extern "C" fn(*mut c_void, *const GroupOffset);
+type ProduceVisitor = unsafe extern "C" fn(*mut c_void, usize, *const Error, *const AppendResult);
 type AppendCallback = unsafe extern "C" fn(*mut c_void, *const Error, *const AppendResult);
 type StatusCallback = unsafe extern "C" fn(*mut c_void, *const Error);
 type ValueCallback = unsafe extern "C" fn(*mut c_void, *const Error, i64);
@@ -407,6 +415,23 @@ extern "C" {
         buffer: *mut Buffer,
         options: *const ProduceOptions,
         result: *mut AppendResult,
+    ) -> *mut Error;
+    pub fn oncelog_coordinator_produce_all(
+        coordinator: *mut Coordinator,
+        batches: *const PartitionBatch,
+        count: usize,
+        options: *const ProduceOptions,
+        visit: ProduceVisitor,
+        context: *mut c_void,
+    ) -> *mut Error;
+    pub fn oncelog_coordinator_produce_all_async(
+        coordinator: *mut Coordinator,
+        batches: *const PartitionBatch,
+        count: usize,
+        options: *const ProduceOptions,
+        visit: ProduceVisitor,
+        done: StatusCallback,
+        context: *mut c_void,
     ) -> *mut Error;
     pub fn oncelog_coordinator_produce_async(
         coordinator: *mut Coordinator,
@@ -584,6 +609,12 @@ extern "C" {
         producer: *mut Producer,
         consumer: *mut Consumer,
     ) -> *mut Error;
+    pub fn oncelog_response_error_of(
+        code: i32,
+        api_key: i16,
+        api_version: i16,
+        is_replicated: i32,
+    ) -> i32;
     pub fn oncelog_store_close(store: *mut Store) -> *mut Error;
     pub fn oncelog_store_delete_log(
         store: *mut Store,

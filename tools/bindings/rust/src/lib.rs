@@ -33,6 +33,7 @@ mod handle;
 mod log;
 mod offsets;
 mod pending;
+mod produce_request;
 mod producer;
 mod record;
 mod store;

@@ -78,7 +78,7 @@ pub struct ProduceOptions<'a> {
 }
 
 impl ProduceOptions<'_> {
-    fn with_raw<T>(self, call: impl FnOnce(&ffi::ProduceOptions) -> T) -> Result<T> {
+    pub(crate) fn with_raw<T>(self, call: impl FnOnce(&ffi::ProduceOptions) -> T) -> Result<T> {
         let id = self.transactional_id.map(c_string).transpose()?;
         Ok(call(&ffi::ProduceOptions {
             transactional_id: optional_ptr(&id),
@@ -93,8 +93,8 @@ fn optional_ptr(text: &Option<CString>) -> *const c_char {
     text.as_ref().map_or(ptr::null(), |text| text.as_ptr())
 }
 
-/// The requests of Kafka's clients. [`Error::kafka_code`](crate::Error::kafka_code) gives the code
-/// of a response.
+/// The requests of Kafka's clients. [`Error::response_code`](crate::Error::response_code) gives
+/// the code of a response.
 impl Coordinator {
     /// InitProducerId: assigns an identity, and fences the earlier producers of the transactional
     /// id. Without one, the producer is only idempotent. `current` is the identity in the request.

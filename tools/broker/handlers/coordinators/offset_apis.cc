@@ -7,7 +7,6 @@
 #include <set>
 #include <utility>
 
-#include "tools/broker/coordination/routing.h"
 #include "tools/broker/groups/groups.h"
 #include "tools/broker/handlers/coordinators/group_apis.h"
 #include "tools/broker/handlers/coordinators/services.h"
@@ -87,27 +86,6 @@ void answer(const Reply<Response>& reply, CommitAnswers answers, KafkaError erro
   Response response;
   response.topics = std::move(answers.topics);
   reply(std::move(response));
-}
-
-KafkaError commit_error(CoordinatorServices& broker, const Status& status) {
-  const KafkaError error = coordinator_error(broker, status);
-  return error == KafkaError::kMessageTooLarge ? KafkaError::kInvalidCommitOffsetSize : error;
-}
-
-/// As the group's coordinator says it to producers, who know fewer words than the transaction's.
-KafkaError transactional_error(CoordinatorServices& broker, const Status& status,
-                               std::int16_t version) {
-  if (status.ok()) return KafkaError::kNone;
-  if (status.error().code == ErrorCode::kProducerFenced) return KafkaError::kInvalidProducerEpoch;
-  // From clients of a later protocol only.
-  if (status.error().code == ErrorCode::kTransactionAbortable && version < 4)
-    return KafkaError::kInvalidTxnState;
-  // Producers treat this as fatal here. The transaction's coordinator is busy, not the group's.
-  if (status.error().code == ErrorCode::kConcurrentTransactions && version < 5 &&
-      broker.is_member()) {
-    return KafkaError::kCoordinatorLoadInProgress;
-  }
-  return commit_error(broker, status);
 }
 
 OffsetFetchResponse::Partition fetched(const GroupOffset& found, bool stable) {
@@ -208,7 +186,7 @@ void delete_offsets(OffsetStore& offsets, const std::string& group,
                     const std::vector<TopicPartition>& partitions, bool must_have_offsets,
                     const std::function<void(KafkaError)>& done) {
   const Result<std::vector<GroupOffset>> found = offsets.offsets(group);
-  if (!found.ok()) return done(error_of(found.error()));
+  if (!found.ok()) return done(error_of(found.status(), KafkaApi::kOffsetDelete));
   if (found->empty() && must_have_offsets) return done(KafkaError::kGroupIdNotFound);
   if (partitions.empty()) return done(KafkaError::kNone);  // `remove` would take it to mean all
   offsets.remove(group, partitions, [group, done](const Status& removed) {
@@ -217,7 +195,7 @@ void delete_offsets(OffsetStore& offsets, const std::string& group,
                 text("a client deleted offsets of group {}", group));
     }
     const bool had_none = !removed.ok() && removed.error().code == ErrorCode::kNotFound;
-    done(had_none ? KafkaError::kNone : error_of(removed));
+    done(had_none ? KafkaError::kNone : error_of(removed, KafkaApi::kOffsetDelete));
   });
 }
 
@@ -236,8 +214,10 @@ void offset_commit(CoordinatorServices& broker, const RequestContext& context,
   const KafkaError error = check_committer(broker, request, context.version);
   if (error != KafkaError::kNone) return answer(reply, std::move(sorted.answers), error);
   store_offsets(broker, request.group, std::move(sorted), {},
-                [&broker, reply](const CommitAnswers& answers, const Status& stored) {
-                  answer(reply, answers, commit_error(broker, stored));
+                [&broker, reply, version = context.version](const CommitAnswers& answers,
+                                                            const Status& stored) {
+                  answer(reply, answers,
+                         error_of(stored, KafkaApi::kOffsetCommit, version, broker.is_member()));
                 });
 }
 
@@ -252,7 +232,8 @@ void txn_offset_commit(CoordinatorServices& broker, const RequestContext& contex
   const ProducerIdentity producer{request.producer_id, request.producer_epoch};
   const auto respond = [&broker, reply, version = context.version](const CommitAnswers& answers,
                                                                    const Status& status) {
-    answer(reply, answers, transactional_error(broker, status, version));
+    answer(reply, answers,
+           error_of(status, KafkaApi::kTxnOffsetCommit, version, broker.is_member()));
   };
   const auto verified = [&broker, request, producer, reply,
                          respond](const Coordination::Guards& guards) {
@@ -278,8 +259,8 @@ void txn_offset_commit(CoordinatorServices& broker, const RequestContext& contex
       {{*log, partition->log, producer, 0}}, verified);
 }
 
-void offset_fetch(CoordinatorServices& broker, const RequestContext&, OffsetFetchRequest request,
-                  Reply<OffsetFetchResponse> reply) {
+void offset_fetch(CoordinatorServices& broker, const RequestContext& context,
+                  OffsetFetchRequest request, Reply<OffsetFetchResponse> reply) {
   if (const KafkaError error = check_fetcher(broker, request); error != KafkaError::kNone) {
     OffsetFetchResponse response;
     response.error = error;
@@ -289,11 +270,13 @@ void offset_fetch(CoordinatorServices& broker, const RequestContext&, OffsetFetc
   ask(
       broker.loop(),
       [offsets = broker.offsets(), group = request.group] { return offsets->offsets(group); },
-      [&broker, request, reply](const Result<std::vector<GroupOffset>>& found) {
+      [&broker, request, reply,
+       version = context.version](const Result<std::vector<GroupOffset>>& found) {
         OffsetFetchResponse response;
         // An invalid group id has no offsets.
         if (!found.ok() && found.error().code != ErrorCode::kInvalidArgument)
-          response.error = coordinator_error(broker, found.status());
+          response.error =
+              error_of(found.status(), KafkaApi::kOffsetFetch, version, broker.is_member());
         std::vector<GroupOffset> offsets = found.ok() ? *found : std::vector<GroupOffset>();
         drop_offsets_of_deleted_topics(broker, offsets);
         response.topics = request.topics ? those_asked_for(*request.topics, offsets, request.stable,

@@ -41,7 +41,8 @@ void describe_transaction(const Result<TransactionInfo>& found,
                           DescribeTransactionsResponse::Transaction& out) {
   if (!found.ok()) {
     const bool is_invalid_id = found.error().code == ErrorCode::kInvalidArgument;
-    out.error = is_invalid_id ? KafkaError::kTransactionalIdNotFound : error_of(found.error());
+    out.error = is_invalid_id ? KafkaError::kTransactionalIdNotFound
+                              : error_of(found.status(), KafkaApi::kDescribeTransactions);
     return;
   }
   out.state = to_string(found->state);
@@ -73,7 +74,7 @@ bool may_select_finished(const ListTransactionsRequest& request) {
 ListTransactionsResponse select_transactions(const ListTransactionsRequest& request,
                                              ListedTransactions all, std::int64_t now_ms) {
   ListTransactionsResponse response;
-  response.error = error_of(all.status());
+  response.error = error_of(all.status(), KafkaApi::kListTransactions);
   std::copy_if(request.states.begin(), request.states.end(),
                std::back_inserter(response.unknown_states),
                [](const std::string& state) { return !is_state(state); });

@@ -12,19 +12,11 @@
 #include "oncelog/coordinator_cluster.h"
 
 #include "tools/broker/coordination/add_partitions.h"
-#include "tools/broker/coordination/routing.h"
 #include "tools/broker/handlers/coordinators/services.h"
 #include "tools/broker/handlers/coordinators/transaction_apis.h"
 
 namespace oncelog::tools::broker {
 namespace {
-
-/// Versions that predate PRODUCER_FENCED get INVALID_PRODUCER_EPOCH, which is fatal too.
-KafkaError for_version(KafkaError error, const RequestContext& context, std::int16_t fenced_from) {
-  const bool is_known = context.version >= fenced_from;
-  return error == KafkaError::kProducerFenced && !is_known ? KafkaError::kInvalidProducerEpoch
-                                                           : error;
-}
 
 template <class Request>
 TransactionalProducer producer_of(const Request& request) {
@@ -37,7 +29,6 @@ TransactionalProducer producer_of(const Request& request) {
 
 void init_producer_id(CoordinatorServices& broker, const RequestContext& context,
                       InitProducerIdRequest request, Reply<InitProducerIdResponse> reply) {
-  constexpr std::int16_t kFencedFrom = 4;
   InitProducer wanted;
   wanted.transactional_id = std::move(request.transactional_id);
   wanted.timeout_ms = request.timeout_ms;
@@ -50,7 +41,7 @@ void init_producer_id(CoordinatorServices& broker, const RequestContext& context
   const auto respond = [&broker, context, reply](const Result<ProducerIdentity>& producer) {
     InitProducerIdResponse response;
     response.error =
-        for_version(coordinator_error(broker, producer.status()), context, kFencedFrom);
+        error_of(producer.status(), KafkaApi::kInitProducerId, context.version, broker.is_member());
     if (producer.ok()) response.producer = *producer;
     reply(response);
   };
@@ -66,22 +57,13 @@ void init_producer_id(CoordinatorServices& broker, const RequestContext& context
 void add_partitions_to_txn(CoordinatorServices& broker, const RequestContext& context,
                            AddPartitionsToTxnRequest request,
                            Reply<AddPartitionsToTxnResponse> reply) {
-  constexpr std::int16_t kFencedFrom = 2;
   if (context.version >= AddPartitionsBatchRequest::kBrokersFrom)
     return add_partitions_for_leader(broker, broker.coordination(), request, reply);
-  add_partitions(broker, broker.coordination(), request, 1,
-                 [context, reply](AddPartitionsToTxnResponse response) {
-                   for (ByTopic<AddPartitionsToTxnResponse::Partition>& topic : response.topics) {
-                     for (AddPartitionsToTxnResponse::Partition& partition : topic.partitions)
-                       partition.error = for_version(partition.error, context, kFencedFrom);
-                   }
-                   reply(std::move(response));
-                 });
+  add_partitions(broker, broker.coordination(), request, context.version, reply);
 }
 
 void add_offsets_to_txn(CoordinatorServices& broker, const RequestContext& context,
                         AddOffsetsToTxnRequest request, Reply<AddOffsetsToTxnResponse> reply) {
-  constexpr std::int16_t kFencedFrom = 2;
   const std::string name(kOffsetsTopic);
   const std::int32_t count = broker.coordination().partition_count(KeyType::kGroup);
   if (count == 0) {
@@ -92,7 +74,7 @@ void add_offsets_to_txn(CoordinatorServices& broker, const RequestContext& conte
   const Result<std::int32_t> partition = coordinator_partition(request.group, count);
   if (!partition.ok()) return reply({error_of(partition.error())});
   const auto added = [&broker, context, reply](const Status& status) {
-    reply({for_version(coordinator_error(broker, status), context, kFencedFrom)});
+    reply({error_of(status, KafkaApi::kAddOffsetsToTxn, context.version, broker.is_member())});
   };
   broker.coordinator().add_partitions(producer_of(request), {{name, *partition}},
                                       on_loop<Status>(broker.loop(), added));
@@ -100,13 +82,12 @@ void add_offsets_to_txn(CoordinatorServices& broker, const RequestContext& conte
 
 void end_txn(CoordinatorServices& broker, const RequestContext& context, EndTxnRequest request,
              Reply<EndTxnResponse> reply) {
-  constexpr std::int16_t kFencedFrom = 2;
   TransactionalProducer producer = producer_of(request);
   producer.transaction_version =
       transaction_version_of(TransactionRequest::kEndTxn, context.version);
   const auto decided = [&broker, context, reply](const Result<TransactionEnd>& end) {
     EndTxnResponse response;
-    response.error = for_version(coordinator_error(broker, end.status()), context, kFencedFrom);
+    response.error = error_of(end.status(), KafkaApi::kEndTxn, context.version, broker.is_member());
     if (end.ok()) response.producer = end->next;
     reply(response);
   };

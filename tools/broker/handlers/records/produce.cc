@@ -4,7 +4,9 @@
 // share a commit; see `must_run_alone` for the exception. A transactional batch is first verified
 // by the coordinator.
 //
-// In a cluster, acks=all then waits until each high watermark has passed its batch.
+// A single node leaves the verification and the appends to `TransactionCoordinator::produce_all`. A
+// cluster member takes those steps itself, and checks its leadership and the ISR between them. With
+// acks=all, it then waits until each high watermark has passed its batch.
 //
 // THREADS  the connection's loop. Codecs run on workers.
 #include <algorithm>
@@ -81,14 +83,24 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
     Offset end = kNoOffset;                        // once it is appended
     Replica::Ticket ticket = 0;                    // while it waits for the followers
     std::optional<Buffer> converted = {};          // of legacy messages
+    bool is_appending = false;
+    DiskBacklog::Disk* disk = nullptr;  // once it counts in that backlog
   };
 
   void admit(const std::string& topic, std::span<std::byte> bytes, Outcome& outcome);
   KafkaError check_partition(const Partition& partition) const;
   void verify_all();
   void convert_all();
+  void submit();
+  TransactionCoordinator* local_coordinator() const;
+  void produce_all(TransactionCoordinator& coordinator);
   void append_all();
-  void append(Slot& slot);
+  std::optional<Durability> durability() const {
+    return request_.acks == -1 ? std::optional(Durability::kDurable) : std::nullopt;
+  }
+  Buffer take_batch(Slot& slot) const;
+  AppendCallback expect_result(Slot& slot);
+  void on_queued();
   bool must_run_alone() const;
 
   void reject(const std::string& topic, Outcome& outcome, KafkaError error,
@@ -129,9 +141,23 @@ void ProduceCall::run() {
       admit(topic.topic, topic.partitions[j].records.bytes, response_.topics[i].partitions[j]);
   }
   if (slots_.empty()) return respond();
-  if (request_.transactional_id) return verify_all();
-  if (context_.version < kProduceBatchesFrom) return convert_all();
-  append_all();
+  context_.version < kProduceBatchesFrom ? convert_all() : submit();
+}
+
+void ProduceCall::submit() {
+  if (TransactionCoordinator* const coordinator = local_coordinator())
+    return produce_all(*coordinator);
+  request_.transactional_id ? verify_all() : append_all();
+}
+
+/// Null in a cluster, and while the coordinator's disk is offline. Also for a transactional batch
+/// without a transactional id, which the coordinator refuses, but its open transaction accepts.
+TransactionCoordinator* ProduceCall::local_coordinator() const {
+  const bool lacks_id =
+      !request_.transactional_id && std::ranges::any_of(slots_, [](const Slot& slot) {
+        return slot.header && slot.header->is_transactional();
+      });
+  return broker_.is_member() || lacks_id ? nullptr : broker_.coordination().transactions();
 }
 
 void ProduceCall::admit(const std::string& topic, std::span<std::byte> bytes, Outcome& outcome) {
@@ -210,20 +236,17 @@ void ProduceCall::convert_all() {
       }
     }
   };
-  loop_.block_on(kCodecPool, convert, [self = shared_from_this()] { self->append_all(); });
+  loop_.block_on(kCodecPool, convert, [self = shared_from_this()] { self->submit(); });
 }
 
 /// The log writes a batch straight from the request's memory.
-void ProduceCall::append(Slot& slot) {
-  Log& log = *slot.partition->log;
-  DiskBacklog::Disk& disk = broker_.backlog().of(log.directory());
-  // Each disk holds the whole request until its last batch is done.
-  if (++appending_on_[&disk] == 1) disk.add(request_bytes_, loop_.now_ms());
-  AppendOptions options{
-      .leader_epoch = slot.leader_epoch, .guard = slot.guard, .validate_in_background = true};
-  if (request_.acks == -1) options.durability = Durability::kDurable;
-  auto appended = [this, self = shared_from_this(), &slot,
-                   &disk](const Result<AppendResult>& result) {
+Buffer ProduceCall::take_batch(Slot& slot) const {
+  return slot.converted ? *std::move(slot.converted)
+                        : Buffer(slot.bytes, [memory = context_.memory] {});
+}
+
+AppendCallback ProduceCall::expect_result(Slot& slot) {
+  auto appended = [this, self = shared_from_this(), &slot](const Result<AppendResult>& result) {
     if (result.ok()) {
       slot.end = result->last_offset + 1;
       slot.outcome->base_offset = result->first_offset;
@@ -232,13 +255,33 @@ void ProduceCall::append(Slot& slot) {
     } else {
       slot.error = result.error();
     }
-    disk.remove(--appending_on_[&disk] == 0 ? request_bytes_ : 0, loop_.now_ms());
+    slot.is_appending = false;
+    if (slot.disk != nullptr)
+      slot.disk->remove(--appending_on_[slot.disk] == 0 ? request_bytes_ : 0, loop_.now_ms());
     if (--appending_ == 0) on_appended();
   };
+  slot.is_appending = true;
   ++appending_;
-  log.append(slot.converted ? *std::move(slot.converted)
-                            : Buffer(slot.bytes, [memory = context_.memory] {}),
-             options, on_loop<Result<AppendResult>>(loop_, std::move(appended)));
+  return on_loop<Result<AppendResult>>(loop_, std::move(appended));
+}
+
+void ProduceCall::produce_all(TransactionCoordinator& coordinator) {
+  std::vector<PartitionBatch> batches;
+  batches.reserve(slots_.size());
+  for (Slot& slot : slots_) {
+    if (!slot.error)
+      batches.push_back({slot.partition->log, take_batch(slot), expect_result(slot)});
+  }
+  if (batches.empty()) return on_appended();
+  ProduceOptions options{.api_version = context_.version,
+                         .transactional_id = request_.transactional_id,
+                         .durability = durability(),
+                         .validate_in_background = true};
+  if (request_.transactional_id)
+    options.on_queued =
+        on_loop<Status>(loop_, [self = shared_from_this()](const Status&) { self->on_queued(); });
+  coordinator.produce_all(std::move(batches), options, nullptr);
+  if (!request_.transactional_id) on_queued();
 }
 
 void ProduceCall::append_all() {
@@ -248,10 +291,25 @@ void ProduceCall::append_all() {
     if (const KafkaError error = check_partition(*slot.partition); error != KafkaError::kNone) {
       reject(slot.partition->name.topic, *slot.outcome, error, explain_refusal(error));
     } else {
-      append(slot);
+      const AppendOptions options{.durability = durability(),
+                                  .leader_epoch = slot.leader_epoch,
+                                  .guard = slot.guard,
+                                  .validate_in_background = true};
+      slot.partition->log->append(take_batch(slot), options, expect_result(slot));
     }
   }
-  if (appending_ == 0) return on_appended();
+  appending_ == 0 ? on_appended() : on_queued();
+}
+
+/// Until now the batches waited for the coordinator, which says nothing about their own disks.
+void ProduceCall::on_queued() {
+  if (appending_ == 0) return;
+  for (Slot& slot : slots_) {
+    if (!slot.is_appending) continue;
+    slot.disk = &broker_.backlog().of(slot.partition->log->directory());
+    // Each disk holds the whole request until its last batch is done.
+    if (++appending_on_[slot.disk] == 1) slot.disk->add(request_bytes_, loop_.now_ms());
+  }
   if (!must_run_alone()) context_.caller->allow_next_request(context_.number);
 }
 
