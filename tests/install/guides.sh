@@ -40,7 +40,7 @@ documented_settings() {
 
 # Without the session on a fixed port; single_broker/check.sh runs that broker.
 guide_broker() {
-  commands guides/building-a-broker.md | grep -vE '^(\./my_broker|kill)|kcat' |
+  commands guides/building-a-broker.md | grep -vE '^(\./my_broker|kill)|9092' |
     follow | grep -x paid >/dev/null
 }
 

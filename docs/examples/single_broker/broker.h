@@ -29,17 +29,18 @@ struct Call {
   std::shared_ptr<std::vector<std::byte>> memory;  ///< of the request
   Reader in;
   Writer out = {};
+  std::int16_t key = 0;
   std::int16_t version = 0;
   bool responds = true;
-};
 
-/// The error code for a response. Most of the versions served here predate PRODUCER_FENCED.
-inline std::int16_t code_of(const Status& status) {
-  if (status.ok()) return 0;
-  const oncelog::ErrorCode code = status.error().code;
-  const bool is_fenced = code == oncelog::ErrorCode::kProducerFenced;
-  return kafka_error_of(is_fenced ? oncelog::ErrorCode::kInvalidProducerEpoch : code);
-}
+  /// The error code that the client expects for this request and version.
+  std::int16_t code_of(const Status& status) const {
+    if (status.ok()) return 0;
+    return response_error_of(status.error().code, oncelog::KafkaApi{key}, version);
+  }
+  /// Writes a throttle time of 0, which the response has from `first_version`.
+  Writer& throttle_time(int first_version) { return version >= first_version ? out.int32(0) : out; }
+};
 
 /// Reads an array of topics, each with an array of partitions, and writes the same arrays to `out`.
 /// `handle` reads and writes the fields that follow a partition's number. In a flexible version it

@@ -25,21 +25,28 @@ constexpr std::string_view kHost = "127.0.0.1";
 void metadata(Call& call) {
   const auto& known = call.broker.partition_counts;
   const std::int64_t asked = call.in.length();
-  auto topics = asked == -1 ? known : std::map<std::string, std::int32_t>();
+  const bool wants_all = asked == (call.version == 0 ? 0 : -1);
+  auto topics = wants_all ? known : std::map<std::string, std::int32_t>();
   for (std::int64_t i = 0; i < asked; ++i) {
     const std::string name = call.in.string();
     topics[name] = known.contains(name) ? known.at(name) : 0;
   }
-  call.in.flag();  // whether to create missing topics
-  Writer& out = call.out.int32(0);
-  out.length(1).int32(kNodeId).string(kHost).int32(call.broker.port).null_string();  // no rack
-  out.string("oncelog-example").int32(kNodeId).length(std::ssize(topics));  // cluster, controller
+  if (call.version >= 4) call.in.flag();  // whether to create missing topics
+  Writer& out = call.throttle_time(3);
+  out.length(1).int32(kNodeId).string(kHost).int32(call.broker.port);
+  if (call.version >= 1) out.null_string();              // the rack
+  if (call.version >= 2) out.string("oncelog-example");  // the cluster
+  if (call.version >= 1) out.int32(kNodeId);             // the controller
+  out.length(std::ssize(topics));
   for (const auto& [name, count] : topics) {
-    out.int16(count > 0 ? 0 : kafka_error_of(oncelog::ErrorCode::kNotFound));
-    out.string(name).flag(false).length(count);
+    out.int16(count > 0 ? 0 : kafka_error_of(oncelog::ErrorCode::kNotFound)).string(name);
+    if (call.version >= 1) out.flag(false);  // not internal
+    out.length(count);
     for (std::int32_t partition = 0; partition < count; ++partition) {
       out.int16(0).int32(partition).int32(kNodeId);           // the leader
+      if (call.version >= 7) out.int32(-1);                   // no leader epoch
       out.length(1).int32(kNodeId).length(1).int32(kNodeId);  // the replicas and the ISR
+      if (call.version >= 5) out.length(0);                   // the offline replicas
     }
   }
 }
@@ -61,18 +68,18 @@ struct Api {
 /// FindCoordinator and InitProducerId start at version 0.
 constexpr auto kApis = std::to_array<Api>({
     {0, 0, 7, 9, produce},
-    {1, 4, 4, 12, fetch},
-    {2, 1, 2, 6, list_offsets},
-    {3, 4, 4, 9, metadata},
-    {8, 7, 7, 8, offset_commit},
-    {9, 7, 7, 6, offset_fetch},
+    {1, 4, 10, 12, fetch},
+    {2, 1, 5, 6, list_offsets},
+    {3, 0, 7, 9, metadata},
+    {8, 2, 7, 8, offset_commit},
+    {9, 1, 7, 6, offset_fetch},
     {10, 0, 2, 3, find_coordinator},
     {18, 0, 2, 3, api_versions},
     {22, 0, 4, 2, init_producer_id},
     {24, 0, 2, 3, add_partitions_to_txn},
     {25, 0, 2, 3, add_offsets_to_txn},
     {26, 0, 2, 3, end_txn},
-    {28, 3, 3, 3, txn_offset_commit},
+    {28, 0, 3, 3, txn_offset_commit},
 });
 
 /// A client starts with its newest version, and learns ours from a response of version 0.
@@ -87,15 +94,15 @@ void api_versions(Call& call) {
 }
 
 void handle_request(Call& call) {
-  const std::int16_t key = call.in.int16();
+  call.key = call.in.int16();
   call.version = call.in.int16();
   call.out.int32(call.in.int32());  // the correlation id
   call.in.nullable_string();        // the client id
-  const auto* const api = std::ranges::find(kApis, key, &Api::key);
+  const auto* const api = std::ranges::find(kApis, call.key, &Api::key);
   if (api != kApis.end() && api->handle == api_versions) return api_versions(call);
   if (api == kApis.end() || call.version < api->first_version || call.version > api->last_version)
     throw BadRequest("no version " + std::to_string(call.version) + " of API " +
-                     std::to_string(key));
+                     std::to_string(call.key));
   call.in.flexible = call.out.flexible = call.version >= api->first_flexible_version;
   call.in.tags();
   call.out.tags();

@@ -19,3 +19,8 @@ c++ -std=c++20 "${warnings[@]}" broker.cc "${flags[@]}" -o broker
 read -ra flags < <(pkg-config --cflags --libs rdkafka)
 cc -std=gnu11 "${warnings[@]}" "$here/client.c" "${flags[@]}" -o client
 ./client ./broker
+if /usr/bin/python3 -c 'import kafka' 2>/dev/null; then
+  /usr/bin/python3 "$here/old_versions.py" ./broker
+else
+  echo 'skipped the old request versions: python3-kafka is not installed'
+fi
