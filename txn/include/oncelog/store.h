@@ -478,7 +478,7 @@ class Store : public std::enable_shared_from_this<Store> {
   /// - kNotOpen: the store is closed.
   Status checkpoint();
 
-  /// Counters and latency histograms since the store was opened. Takes no lock.
+  /// Counters and latency histograms since the store was opened. Does not wait for I/O.
   StoreMetrics metrics() const;
   /// Append metrics, event counts and gauges of every open log and data directory, in the
   /// Prometheus text format. With an open `OffsetStore` that is not replicated, it has the lag of
