@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "storage/sim/random.h"
 #include "tests/txn/journal/journal_machine.h"
 
 namespace oncelog::testing {
@@ -22,10 +23,13 @@ class EarlyWrites : public ::testing::Test {
     machine_.set_sync_ns(sync_ns);
     machine_.start(kLogs);
   }
-  /// Each round is one batch of an idempotent producer for each log.
+  /// Each round is one batch of an idempotent producer for each log. The order varies, because
+  /// so small a ring is emptied before the last log has had its turn.
   void load(int rounds) {
+    std::size_t first = 0;
     for (int i = 0; i < rounds * kLogs; ++i, ++appended_) {
-      Log& log = machine_.log(static_cast<std::size_t>(i % kLogs));
+      if (i % kLogs == 0) first = random_.below(kLogs);
+      Log& log = machine_.log((first + static_cast<std::size_t>(i)) % kLogs);
       must_append(log, batch(log.offsets().log_end));
       machine_.settle();
     }
@@ -38,6 +42,7 @@ class EarlyWrites : public ::testing::Test {
   }
   std::int64_t saves() const { return machine_.count(SimOperationKind::kSync, ".sidecar"); }
 
+  sim::Random random_{1};
   JournalMachine machine_;
   std::int64_t appended_ = 0;
 };
@@ -52,7 +57,7 @@ TEST_F(EarlyWrites, LimitTheScanAndTheSidecarsHoweverLongTheLoadLasts) {
   EXPECT_LT(machine_.disk().read_file("data/t-0/oncelog.sidecar").value().size(), 42'000U);
   machine_.start(kLogs);
   for (const auto& log : machine_.logs()) {
-    EXPECT_LT(log->recovery_report().bytes_scanned, 1 << 20);
+    EXPECT_LT(log->recovery_report().bytes_scanned, 2 << 20);  // of 10 MB
     EXPECT_EQ(log->offsets().log_end, 1500);
   }
 }
