@@ -16,6 +16,7 @@
 #include "tools/bench/workloads/crashed_logs.h"
 #include "tools/common/cli.h"
 #include "tools/common/interrupt.h"
+#include "tools/common/open_file_limit.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
@@ -70,7 +71,7 @@ class BrokerRun {
   Status prepare() {
     ONCELOG_TRY(rates_of(arguments_.load));
     const Progress progress("preparing the connections and the topic");
-    bench::raise_open_file_limit();
+    raise_open_file_limit();
     const std::int64_t count = arguments_.callers + arguments_.idle;
     while (std::ssize(clients_) < count) {
       Result<broker::Client> client = connect(arguments_.timeout_ms);

@@ -10,6 +10,7 @@
 #include "tools/bench/stalls/observer.h"
 #include "tools/bench/workloads/crashed_logs.h"
 #include "tools/bench/workloads/mixed_load.h"
+#include "tools/common/open_file_limit.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
@@ -72,7 +73,7 @@ bench::LoadOutput mixed_output(const MixedArguments& arguments, const bench::Mix
 }
 
 Result<bench::LoadOutput> measure_mixed(const MixedArguments& arguments) {
-  bench::raise_open_file_limit();
+  raise_open_file_limit();
   const Progress progress("mixed load");
   const std::string& parent = arguments.load.directory;
   ONCELOG_TRY_ASSIGN(const TemporaryDirectory directory,

@@ -15,6 +15,7 @@
 #include "tools/bench/workloads/crashed_logs.h"
 #include "tools/common/io_files.h"
 #include "tools/common/json.h"
+#include "tools/common/open_file_limit.h"
 #include "tools/common/system_files.h"
 #include "tools/common/text.h"
 
@@ -121,7 +122,7 @@ Status measure(const RecoverArguments& arguments, const std::string& data_dir) {
 }
 
 int run(const RecoverArguments& arguments) {
-  bench::raise_open_file_limit();
+  raise_open_file_limit();
   Status measured;
   if (arguments.existing.empty()) {
     const Result<TemporaryDirectory> scratch =

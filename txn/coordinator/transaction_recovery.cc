@@ -120,7 +120,7 @@ void TransactionRecovery::add_obstacle(std::string description) {
   survey_->add_obstacle(std::move(description));
 }
 
-Result<TransactionRecoveryReport> TransactionRecovery::finish() {
+Result<TransactionRecoveryReport> TransactionRecovery::finish(const OpenLog& open) {
   StoreCore& core = *StoreCore::of(*store_);
   if (core.watcher() != nullptr)
     return make_error(ErrorCode::kAlreadyExists, "the store has a transaction coordinator");
@@ -130,8 +130,8 @@ Result<TransactionRecoveryReport> TransactionRecovery::finish() {
   std::vector<std::shared_ptr<Log>> logs;
   for (const TopicPartition& name : plan.logs) {
     Result<std::shared_ptr<Log>> log = store_->find_log(name);
-    if (!log.ok()) log = store_->open_log(name, IfMissing::kFail);
-    if (!log.ok()) return TransactionRecoveryReport{.obstacles = {to_string(log.error())}};
+    if (!log.ok()) log = open ? open(name) : store_->open_log(name, IfMissing::kFail);
+    ONCELOG_TRY(log.status());
     logs.push_back(*log);
   }
   const auto coordinator = std::make_shared<OfflineCoordinator>(core);

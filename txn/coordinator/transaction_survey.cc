@@ -130,11 +130,12 @@ void TransactionSurvey::plan_open(const std::string& id, const TxnLogValue& reco
     if (!is_interrupted && !is_abandoned_record(record)) continue;
     if (!is_interrupted &&
         !(is_recorded_txn(record, writer) && has_partitions(record, partitions))) {
-      planned.obstacles.push_back(
-          "the outcome of the open transaction of " + transactional_id_text(id) + ", epoch " +
-          std::to_string(epoch) + " in " + to_string(partitions.front()) +
-          " is not stored; end it with `oncelog abort-txn --force`, adding --commit if it had "
-          "committed");
+      planned.obstacles.push_back("the outcome of the open transaction of " +
+                                  transactional_id_text(id) + ", epoch " + std::to_string(epoch) +
+                                  " in " + to_string(partitions.front()) +
+                                  " is not stored; end it in every partition with `oncelog "
+                                  "abort-txn --force`, adding --commit if it had "
+                                  "committed");
       continue;
     }
     const bool commits = !is_interrupted && record.state == TransactionState::kPrepareCommit;
@@ -146,7 +147,8 @@ void TransactionSurvey::plan_open(const std::string& id, const TxnLogValue& reco
     planned.obstacles.push_back(
         "__transaction_state lacks epoch " + std::to_string(seen->second.last_epoch) + " of " +
         transactional_id_text(id) + ", which " + to_string(seen->second.last_partition) +
-        " has; end its transaction with `oncelog abort-txn --force`, adding --commit if it "
+        " has; end its transaction in every partition with `oncelog abort-txn --force`, adding "
+        "--commit if it "
         "committed there");
   }
 }

@@ -128,10 +128,28 @@ TEST_F(RecoverJob, ADryRunReportsTheAbortAndChangesNothing) {
   EXPECT_TRUE(files_ending_in("") == before);
 }
 
+TEST_F(RecoverJob, AcceptsCorruptSettingsAndAdvancesACheckpointedHighWatermark) {
+  crash({at("a")});
+  std::ofstream(at("a/t-1/oncelog.settings")) << "junk";
+  std::ofstream(at("a/replication-offset-checkpoint")) << "0\n2\nt 0 3\n__transaction_state 0 0\n";
+
+  expect_ended("a");
+
+  EXPECT_THAT(read_text_file(at("a/replication-offset-checkpoint")).value(), HasSubstr("t 0 4"));
+}
+
+TEST_F(RecoverJob, RaisesItsLimitOfOpenFiles) {
+  crash({at("a")});
+
+  const ProgramRun run = run_program("recover " + at("a"), "prlimit --nofile=7: ");
+
+  EXPECT_THAT(run.out, HasSubstr("aborted the interrupted transaction")) << run.errors;
+}
+
 TEST_F(RecoverJob, NeedsEveryPartitionAndDataDirectory) {
   crash({at("a"), at("b")});
   expect_kept("a/t-0", 0, "only one partition was given");
-  expect_kept("a", 0, "--log-dirs " + at("b"));
+  expect_kept("a", 0, "--log-dirs OTHER_DATA_DIR`");
   EXPECT_THAT(recover("b").out, HasSubstr("none was ended"));
   EXPECT_EQ(recover("a/t-0 --log-dirs " + at("b")).exit_code, 2);
   EXPECT_EQ(recover("a --log-dirs " + at("absent")).exit_code, 2);

@@ -12,6 +12,7 @@
 #include "tools/bench/workloads/append_work.h"
 #include "tools/bench/workloads/crashed_logs.h"
 #include "tools/common/io_files.h"
+#include "tools/common/open_file_limit.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {

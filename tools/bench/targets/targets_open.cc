@@ -9,6 +9,7 @@
 #include "tools/bench/peers/baseline.h"
 #include "tools/bench/targets/target.h"
 #include "tools/bench/workloads/crashed_logs.h"
+#include "tools/common/open_file_limit.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {

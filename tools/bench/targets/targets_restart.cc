@@ -14,6 +14,7 @@
 #include "tools/bench/targets/target.h"
 #include "tools/bench/workloads/append_load.h"
 #include "tools/bench/workloads/crashed_logs.h"
+#include "tools/common/open_file_limit.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {

@@ -27,6 +27,7 @@
 #include "tools/bench/workloads/fill_log.h"
 #include "tools/bench/workloads/journal_progress.h"
 #include "tools/bench/workloads/many_logs.h"
+#include "tools/common/open_file_limit.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {

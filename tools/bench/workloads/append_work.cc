@@ -9,6 +9,7 @@
 #include "oncelog/control_record.h"
 
 #include "tools/bench/workloads/crashed_logs.h"
+#include "tools/common/open_file_limit.h"
 
 namespace oncelog::tools::bench {
 namespace {

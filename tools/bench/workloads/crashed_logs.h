@@ -51,7 +51,4 @@ Status drop_cached(const std::string& directory);
 /// The resident set size of this process.
 std::int64_t resident_bytes();
 
-/// Raises the soft limit to the hard limit.
-void raise_open_file_limit();
-
 }  // namespace oncelog::tools::bench

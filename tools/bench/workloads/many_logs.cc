@@ -19,6 +19,7 @@
 #include "tools/bench/workloads/crashed_logs.h"
 #include "tools/bench/workloads/fetch_caller.h"
 #include "tools/bench/workloads/journal_progress.h"
+#include "tools/common/open_file_limit.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::bench {

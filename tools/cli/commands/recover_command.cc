@@ -14,6 +14,7 @@
 #include "tools/common/commands.h"
 #include "tools/common/io_files.h"
 #include "tools/common/metadata/member_marker.h"
+#include "tools/common/open_file_limit.h"
 #include "tools/common/partition/each_partition.h"
 #include "tools/common/partition/interrupted_transactions.h"
 #include "tools/common/partition/log_edit.h"
@@ -256,7 +257,7 @@ class RecoverRun {
     ONCELOG_TRY(open(listings));
     for (const PartitionListing& listing : listings)
       recover_logs(listing);
-    if (transactions_) end_transactions(listings.front().data_dir);
+    if (transactions_) end_transactions(listings);
     if (const Status closed = store_ ? store_->close() : Status{}; !closed.ok())
       report(closed.error());
     for (const PartitionListing& listing : listings)
@@ -317,8 +318,9 @@ class RecoverRun {
       summary_.problems.push_back(listing.data_dir + ": missing partitions");
   }
 
-  void end_transactions(const std::string& data_dir) {
-    const Result<TransactionRecoveryReport> finished = transactions_->finish();
+  void end_transactions(const std::vector<PartitionListing>& listings) {
+    const Result<TransactionRecoveryReport> finished =
+        finish_transaction_recovery(*transactions_, *store_, io_->files(), listings);
     if (finished.ok()) {
       ended_ = *finished;
     } else {
@@ -327,7 +329,8 @@ class RecoverRun {
     next_step_ = step_for_obstacles(*store_);
     if (!options_.json) print_transactions(ended_, next_step_);
     if (!finished.ok() || !ended_.obstacles.empty())
-      summary_.problems.push_back(data_dir + ": interrupted transactions may remain open");
+      summary_.problems.push_back(listings.front().data_dir +
+                                  ": interrupted transactions may remain open");
   }
 
   Status review_journal(const PartitionListing& listing) {
@@ -358,6 +361,7 @@ class RecoverRun {
 
 int run(const RecoverArguments& options) {
   options.announce();
+  raise_open_file_limit();  // the partitions of all interrupted transactions are open at once
   const auto io = writer_io(options.dry_run);
   if (!io.ok()) return fail(io.error());
   const Result<int> code = RecoverRun(options, *io).recover();

@@ -2,10 +2,12 @@
 #include "tools/common/partition/interrupted_transactions.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "tools/common/metadata/cluster_metadata.h"
 #include "tools/common/metadata/member_marker.h"
+#include "tools/common/partition/partition_writer.h"
 #include "tools/common/partition/repair_advice.h"
 #include "tools/common/text.h"
 
@@ -40,12 +42,42 @@ std::unique_ptr<TransactionRecovery> begin_transaction_recovery(
   return recovery;
 }
 
+Result<TransactionRecoveryReport> finish_transaction_recovery(
+    TransactionRecovery& recovery, Store& store, FileSystem& files,
+    const std::vector<PartitionListing>& listings) {
+  std::map<TopicPartition, std::string> data_dirs;
+  for (const PartitionListing& listing : listings) {
+    for (const std::string& directory : listing.partitions) {
+      ONCELOG_TRY_ASSIGN(const PartitionPlace place, partition_place(directory));
+      data_dirs[place.name] = place.root;
+    }
+  }
+  std::vector<std::shared_ptr<Log>> published;
+  const auto open = [&](const TopicPartition& name) -> Result<std::shared_ptr<Log>> {
+    ONCELOG_TRY_ASSIGN(
+        std::shared_ptr<Log> log,
+        open_for_maintenance(store, files, {data_dirs[name], name}, settings_of(store, name)));
+    const LogOffsets before = log->offsets();
+    if (log->options().visibility == Visibility::kEmbedder &&
+        before.high_watermark == before.log_end)
+      published.push_back(log);
+    return log;
+  };
+  ONCELOG_TRY_ASSIGN(TransactionRecoveryReport report, recovery.finish(open));
+  for (const std::shared_ptr<Log>& log : published)
+    ONCELOG_TRY(log->set_high_watermark(log->offsets().log_end).status());
+  return report;
+}
+
+/// A directory that was left out is not named. If this store is a copy, the recorded path is the
+/// original's.
 std::string step_for_obstacles(const Store& store) {
   const std::vector<DataDirSummary> directories = store.data_dirs();
   std::string arguments;
   for (std::size_t i = 0; i < directories.size(); ++i) {
     if (i > 0) arguments += i == 1 ? " --log-dirs " : ",";
-    arguments += as_shell_argument(directories[i].path);
+    const bool is_absent = directories[i].state == DataDirSummary::State::kFailed;
+    arguments += is_absent ? "OTHER_DATA_DIR" : as_shell_argument(directories[i].path);
   }
   return text("resolve this and run `oncelog recover {}` before Kafka opens the store", arguments);
 }

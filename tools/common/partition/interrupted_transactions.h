@@ -17,6 +17,12 @@ std::unique_ptr<TransactionRecovery> begin_transaction_recovery(
     const std::shared_ptr<Store>& store, FileSystem& files,
     const std::vector<PartitionListing>& listings, bool accepts_losses);
 
+/// Opens the logs as the other commands do. A checkpointed high watermark that was at the log end
+/// offset advances past the markers.
+Result<TransactionRecoveryReport> finish_transaction_recovery(
+    TransactionRecovery& recovery, Store& store, FileSystem& files,
+    const std::vector<PartitionListing>& listings);
+
 /// What the operator must do after an obstacle.
 std::string step_for_obstacles(const Store& store);
 

@@ -6,6 +6,7 @@
 // THREADS  one at a time. Calls block.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -33,6 +34,8 @@ struct TransactionRecoveryReport {
 
 class TransactionRecovery {
  public:
+  using OpenLog = std::function<Result<std::shared_ptr<Log>>(const TopicPartition&)>;
+
   /// With `accepts_losses`, recorded losses are not obstacles, and a transaction's partition that
   /// the store lacks counts as deleted.
   /// REQUIRES: `store` is not null, has no replicas, and gets no appends until `finish` returns.
@@ -48,12 +51,12 @@ class TransactionRecovery {
   void add_obstacle(std::string description);
   /// Unless there is an obstacle, durably completes the stored decisions and aborts the undecided
   /// transactions. Keeps prepared transactions and those of other clients. Opens the logs that it
-  /// needs with their stored settings, and leaves them open. Call it once; after an error or a
-  /// crash, start again with a new object. Errors:
+  /// needs with `open`, or else with their stored settings, and leaves them open. Call it once;
+  /// after an error or a crash, start again with a new object. Errors:
   /// - kAlreadyExists: the store has a transaction coordinator.
   /// - kIo: a marker or a record could not be written.
-  /// - Those of Log::fetch and Log::flush.
-  Result<TransactionRecoveryReport> finish();
+  /// - Those of the open, Log::fetch and Log::flush.
+  Result<TransactionRecoveryReport> finish(const OpenLog& open = nullptr);
 
  private:
   std::shared_ptr<Store> store_;
