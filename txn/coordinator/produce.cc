@@ -1,5 +1,6 @@
 // `TransactionCoordinator::produce_all` and `produce`: the checks, the verification and the appends
 // of a Produce request.
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -104,29 +105,34 @@ class TransactionCoordinator::Production : public std::enable_shared_from_this<P
     if (!valid.ok()) part.outcome = with_log_name(log->name(), std::move(valid)).error();
   }
 
-  /// Does not block.
-  void start(const std::shared_ptr<CoordinatorCore>& coordinator, const ProduceOptions& options,
-             std::function<void(ProduceResults)> done) {
+  bool has_transactional_batch() const { return !writes_.empty(); }
+
+  /// Does not block. `id` is the transactional id, if the batches are to pass the coordinator.
+  void start(std::shared_ptr<CoordinatorCore> coordinator, std::optional<std::string> id,
+             std::function<void(ProduceResults)> done, Done on_queued) {
     if (done) {
       on_finished_ = [this, reply = make_reply(control_, std::move(done))] {
         reply(collect_results());
       };
     }
-    if (options.on_queued) on_queued_ = make_reply(control_, options.on_queued);
-    if (!options.transactional_id || coordinator->is_replicated()) return queue_appends();
-    control_.post([self = shared_from_this(), coordinator, id = *options.transactional_id] {
-      self->verify(*coordinator, id);
-    });
+    if (on_queued) on_queued_ = make_reply(control_, std::move(on_queued));
+    // A refused batch must not keep its memory while the coordinator is stalled.
+    for (Part& part : parts_) {
+      if (!part.outcome.ok()) finish(part, part.outcome.error());
+    }
+    if (!id || is_refused()) return queue_appends();
+    control_.post([self = shared_from_this(), core = std::move(coordinator),
+                   name = *std::move(id)] { self->verify(*core, name); });
   }
 
   /// Blocks, also for room in the queues of the logs.
-  ProduceResults run(CoordinatorCore& coordinator, const ProduceOptions& options) {
-    const bool verifies = options.transactional_id && !coordinator.is_replicated();
+  ProduceResults run(CoordinatorCore& coordinator, const std::optional<std::string>& id) {
+    const bool verifies = id && !is_refused();
     const bool starts_at_log = !verifies && !parts_.empty() && parts_.front().log != nullptr;
     Shard& shard = starts_at_log ? parts_.front().log->shard() : control_;
     const Status ran = shard.run_blocking([&](Shard::Waiter& waiter) {
       on_finished_ = [&waiter] { waiter.finish(); };
-      verifies ? verify(coordinator, options.transactional_id.value_or("")) : queue_appends();
+      verifies ? verify(coordinator, id.value_or("")) : queue_appends();
     });
     if (ran.ok()) return collect_results();
     for (Part& part : parts_)
@@ -147,7 +153,12 @@ class TransactionCoordinator::Production : public std::enable_shared_from_this<P
     AppendCallback on_result;
     AppendBudget* budget = nullptr;
     std::int64_t budget_bytes = 0;
+    bool is_finished = false;
   };
+
+  bool is_refused() const {
+    return std::ranges::none_of(parts_, [](const Part& part) { return part.outcome.ok(); });
+  }
 
   /// With a callback, the batch counts against the store's append queue from here on.
   Status prepare(Part& part, Buffer batch, const ProduceOptions& options) {
@@ -225,6 +236,7 @@ class TransactionCoordinator::Production : public std::enable_shared_from_this<P
   }
 
   void finish(Part& part, Result<AppendResult> outcome) {
+    if (std::exchange(part.is_finished, true)) return;
     part.timer.skip();
     part.bytes = Buffer();  // released before the callback
     if (part.budget != nullptr) part.budget->release(part.budget_bytes);
@@ -276,13 +288,14 @@ class TransactionCoordinator::Production : public std::enable_shared_from_this<P
 
 void TransactionCoordinator::produce_all(std::vector<PartitionBatch> batches,
                                          const ProduceOptions& options,
-                                         std::function<void(ProduceResults)> done) {
+                                         std::function<void(ProduceResults)> done,
+                                         std::function<void(Status)> on_queued) {
   const std::shared_ptr<StoreCore> store = store_;  // a callback may destroy this object meanwhile
   const auto production = std::make_shared<Production>(store->shard(), batches.size(), options,
                                                        Production::Form::kCallback);
   for (PartitionBatch& one : batches)
     production->add(*this, one.log.get(), std::move(one.batch), options, std::move(one.on_result));
-  production->start(core_, options, std::move(done));
+  production->start(core_, options.transactional_id, std::move(done), std::move(on_queued));
 }
 
 ProduceResults TransactionCoordinator::produce_all(std::vector<PartitionBatch> batches,
@@ -291,7 +304,7 @@ ProduceResults TransactionCoordinator::produce_all(std::vector<PartitionBatch> b
                                                        Production::Form::kBlocking);
   for (PartitionBatch& one : batches)
     production->add(*this, one.log.get(), std::move(one.batch), options, std::move(one.on_result));
-  return production->run(*core_, options);
+  return production->run(*core_, options.transactional_id);
 }
 
 void TransactionCoordinator::produce(Log& log, Buffer batch, const ProduceOptions& options,
@@ -300,7 +313,9 @@ void TransactionCoordinator::produce(Log& log, Buffer batch, const ProduceOption
   const auto production =
       std::make_shared<Production>(store->shard(), 1, options, Production::Form::kCallback);
   production->add(*this, &log, std::move(batch), options, std::move(done));
-  production->start(core_, options, nullptr);
+  production->start(core_,
+                    production->has_transactional_batch() ? options.transactional_id : std::nullopt,
+                    nullptr, nullptr);
 }
 
 Result<AppendResult> TransactionCoordinator::produce(Log& log, Buffer batch,
@@ -308,7 +323,8 @@ Result<AppendResult> TransactionCoordinator::produce(Log& log, Buffer batch,
   const auto production =
       std::make_shared<Production>(store_->shard(), 1, options, Production::Form::kBlocking);
   production->add(*this, &log, std::move(batch), options, nullptr);
-  return production->run(*core_, options).front();
+  const bool verifies = production->has_transactional_batch();
+  return production->run(*core_, verifies ? options.transactional_id : std::nullopt).front();
 }
 
 }  // namespace oncelog

@@ -42,7 +42,6 @@ std::vector<Omission> omissions() {
        "these exist for the broker and its restore; C compares the writer_epoch of a listed log"},
       {{"Log::set_tiering_consent"},
        "this exists for the broker; C turns tiering off in four ordered steps"},
-      {{"ProduceOptions::on_queued"}, "to order different producers, C waits for the results"},
       {{"NewLog::is_new"}, "it only saves a wait for the bucket, as a generated topic id does"},
       {{"transaction_recovery.h"}, "this exists for `oncelog recover`; C opens a backend instead"},
       {{"segment_repair.h"}, "this exists for the broker; C can copy a whole replica instead"},

@@ -44,14 +44,17 @@ class WholeProduce : public SingleBroker,
   Offsets produce(std::vector<PartitionBatch> batches, const ProduceOptions& options) {
     return response_of(coordinator().produce_all(std::move(batches), options));
   }
-  void start(std::vector<PartitionBatch> batches, const ProduceOptions& options) {
+  void start(std::vector<PartitionBatch> batches, const ProduceOptions& options,
+             std::function<void(Status)> on_queued = nullptr) {
     ++running_;
     responses_.emplace_back();
-    coordinator().produce_all(std::move(batches), options,
-                              [this, index = responses_.size() - 1](const ProduceResults& results) {
-                                responses_[index] = response_of(results);
-                                --running_;
-                              });
+    coordinator().produce_all(
+        std::move(batches), options,
+        [this, index = responses_.size() - 1](const ProduceResults& results) {
+          responses_[index] = response_of(results);
+          --running_;
+        },
+        std::move(on_queued));
   }
   std::vector<Offsets> responses() {
     while (running_ > 0)
@@ -120,17 +123,39 @@ TEST_P(WholeProduce, NoAppendOvertakesARequestThatIsQueued) {
   batches[0].on_result = [&](const Result<AppendResult>& result) {
     reported = result.value().first_offset;
   };
-  ProduceOptions options{12, "shop"};
-  options.on_queued = [this](const Status&) {
+  const auto on_queued = [this](const Status&) {
     std::vector<PartitionBatch> plain;
     plain.push_back({log_, make_batch({.codec = Codec::kGzip})});
     start(std::move(plain), {.api_version = 7, .validate_in_background = true});
   };
 
-  start(std::move(batches), options);
+  start(std::move(batches), {12, "shop"}, on_queued);
 
   EXPECT_EQ(responses(), (std::vector<Offsets>{{0, 0, 0}, {1}}));
   EXPECT_EQ(reported, 0);
+}
+
+TEST_P(WholeProduce, ARefusedBatchIsReleasedWithoutWaitingForTheCoordinator) {
+  std::vector<PartitionBatch> batches = request(init(2), 0);
+  Buffer bytes = std::move(batches[0].batch);
+  bytes.mutable_bytes().back() ^= std::byte{1};
+  bool is_released = false;
+  batches[0].batch = Buffer(bytes.mutable_bytes(), [&is_released] { is_released = true; });
+
+  start(std::move(batches), {12, "shop"});
+
+  EXPECT_TRUE(is_released);
+  EXPECT_EQ(responses(), (std::vector<Offsets>{{-2, 0, 0}}));
+}
+
+TEST_P(WholeProduce, TheCallForOneLogQueuesAPlainBatchAtOnceWhateverItsTransactionalId) {
+  const auto other = machine_.store().open_log({"t", 3}).value();
+  start(request(init(2), 0), {12, "shop"});  // keeps the coordinator busy
+
+  coordinator().produce(*other, make_batch({}), {12, "shop"}, nullptr);
+
+  EXPECT_EQ(other->append(make_batch({})).value().first_offset, 1);
+  responses();
 }
 
 TEST_P(WholeProduce, AConcurrentAbortLeavesNoTransactionOpen) {

@@ -90,16 +90,14 @@ struct ProduceOptions {
   /// As in AppendOptions. A batch that a worker finds invalid has already added its partition to
   /// the transaction.
   bool validate_in_background = false;
-  /// For the forms with a callback: runs once every batch is refused or queued in its log, so that
-  /// no later append can overtake it. The status is always ok. The results may arrive first.
-  std::function<void(Status)> on_queued = nullptr;
 };
 
 /// One partition of a Produce request.
 struct PartitionBatch {
   std::shared_ptr<Log> log = nullptr;  ///< if null, the result is kNotFound
   Buffer batch = {};
-  /// An optional callback that gets this partition's result without waiting for the others.
+  /// An optional callback that gets this partition's result without waiting for the others. It can
+  /// also run after the request has completed, so it must own what it uses.
   AppendCallback on_result = nullptr;
 };
 
@@ -263,13 +261,15 @@ class TransactionCoordinator {
   /// version 12, one record adds them all to the transaction; older versions are only verified.
   ///
   /// A producer's requests, which all have the same transactional id or none, keep their order in
-  /// each partition. To order those of different producers, wait for `ProduceOptions::on_queued`.
-  /// `done` may be null.
+  /// each partition. To order those of different producers, wait for `on_queued`. It runs once
+  /// every batch is refused or queued in its log, and its status is always ok. Both callbacks may
+  /// be null, and they run in any order.
   /// Errors, for each partition:
   /// - kNotFound: its log is null.
   /// - Those of `produce`.
   void produce_all(std::vector<PartitionBatch> batches, const ProduceOptions& options,
-                   std::function<void(ProduceResults)> done);
+                   std::function<void(ProduceResults)> done,
+                   std::function<void(Status)> on_queued = nullptr);
   ProduceResults produce_all(std::vector<PartitionBatch> batches, const ProduceOptions& options);
   /// Checks that a version 1 producer has added the partitions to its open transaction.
   /// Errors:

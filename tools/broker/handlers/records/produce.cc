@@ -92,6 +92,10 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   void verify_all();
   void convert_all();
   void submit();
+  bool has_transactional_batch() const {
+    return std::ranges::any_of(
+        slots_, [](const Slot& slot) { return slot.header && slot.header->is_transactional(); });
+  }
   TransactionCoordinator* local_coordinator() const;
   void produce_all(TransactionCoordinator& coordinator);
   void append_all();
@@ -153,10 +157,7 @@ void ProduceCall::submit() {
 /// Null in a cluster, and while the coordinator's disk is offline. Also for a transactional batch
 /// without a transactional id, which the coordinator refuses, but its open transaction accepts.
 TransactionCoordinator* ProduceCall::local_coordinator() const {
-  const bool lacks_id =
-      !request_.transactional_id && std::ranges::any_of(slots_, [](const Slot& slot) {
-        return slot.header && slot.header->is_transactional();
-      });
+  const bool lacks_id = !request_.transactional_id && has_transactional_batch();
   return broker_.is_member() || lacks_id ? nullptr : broker_.coordination().transactions();
 }
 
@@ -273,15 +274,18 @@ void ProduceCall::produce_all(TransactionCoordinator& coordinator) {
       batches.push_back({slot.partition->log, take_batch(slot), expect_result(slot)});
   }
   if (batches.empty()) return on_appended();
-  ProduceOptions options{.api_version = context_.version,
-                         .transactional_id = request_.transactional_id,
-                         .durability = durability(),
-                         .validate_in_background = true};
-  if (request_.transactional_id)
-    options.on_queued =
+  const bool is_verified = has_transactional_batch();
+  const ProduceOptions options{
+      .api_version = context_.version,
+      .transactional_id = is_verified ? request_.transactional_id : std::nullopt,
+      .durability = durability(),
+      .validate_in_background = true};
+  std::function<void(Status)> queued;
+  if (is_verified)
+    queued =
         on_loop<Status>(loop_, [self = shared_from_this()](const Status&) { self->on_queued(); });
-  coordinator.produce_all(std::move(batches), options, nullptr);
-  if (!request_.transactional_id) on_queued();
+  coordinator.produce_all(std::move(batches), options, nullptr, std::move(queued));
+  if (!is_verified) on_queued();
 }
 
 void ProduceCall::append_all() {
