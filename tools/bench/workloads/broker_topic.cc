@@ -119,9 +119,10 @@ Result<std::vector<PartitionRange>> BrokerTopic::list_ranges(broker::Client& cli
 }
 
 Status BrokerTopic::remove(broker::Client& client) const {
+  ONCELOG_TRY_ASSIGN(const std::int16_t version, versions.choose(kDeleteTopicsApi));
   const broker::DeleteTopicsRequest request{{name}, 30'000};
-  ONCELOG_TRY_ASSIGN(const auto response, versions.call<broker::DeleteTopicsResponse>(
-                                              client, kDeleteTopicsApi, request));
+  ONCELOG_TRY_ASSIGN(const auto response, client.call<broker::DeleteTopicsResponse>(
+                                              kDeleteTopicsApi.key, version, request));
   return response.topics.size() == 1 ? check("delete", response.topics.front().error)
                                      : incomplete("delete");
 }
