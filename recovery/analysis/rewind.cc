@@ -27,6 +27,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -124,15 +125,13 @@ class Rewinder {
   Result<bool> is_fault_removed(VerifiedReader& reader) const;
   std::optional<LeaderEpoch> listed_epoch(const BatchHeader& header) const;
   bool has_other_epoch(const BatchHeader& header) const;
-  bool has_expired_producer(const BatchHeader& header) const {
-    return header.has_producer() && !find_producer(source_.state.producers, header.producer_id);
-  }
-  bool may_remove_expired() const;
+  void note_removed(const BatchHeader& header);
+  bool read_other_removed();
   Status add(const ScannedBatch& batch);
   Result<std::optional<ProducerList>> load_snapshot(Offset offset) const;
   Status adopt_snapshots_up_to(Offset offset);
   Result<Offset> first_surviving_offset(const OngoingTxn& txn) const;
-  Status settle_compacted_transactions();
+  Status settle_compacted_transactions(bool knows_removed);
   Result<std::unique_ptr<TxnIndex>> stored_aborts_below(Offset end) const;
   Result<RewoundLog> finish();
   SegmentBuildOptions index_options() const {
@@ -149,10 +148,11 @@ class Rewinder {
   const RecoverOptions& options_;
   std::span<const Offset> snapshots_;  // those still to be adopted
   std::optional<Replay> replay_;
-  std::optional<SegmentBuild> build_;  // of the segment being scanned
-  std::vector<AbortedTxn> aborted_;    // likewise
-  Offset last_scanned_ = kNoOffset;    // the last segment of which all headers were read
-  bool removes_expired_ = false;       // by those headers
+  std::optional<SegmentBuild> build_;     // of the segment being scanned
+  std::vector<AbortedTxn> aborted_;       // likewise
+  Offset last_scanned_ = kNoOffset;       // the last segment of which all headers were read
+  bool removes_expired_ = false;          // by those headers
+  std::set<ProducerId> removed_markers_;  // likewise
 };
 
 Result<RewoundLog> Rewinder::run() {
@@ -224,7 +224,7 @@ Result<bool> Rewinder::scan_headers(const SidecarSegment& segment) {
       return true;
     }
     if (batch->header.last_offset() >= offset_) {
-      removes_expired_ = removes_expired_ || has_expired_producer(batch->header);
+      note_removed(batch->header);
     } else if (batch->header.is_control()) {
       SegmentScanner whole(*file, {.begin = batch->position,
                                    .end = batch->end(),
@@ -309,28 +309,33 @@ bool Rewinder::has_other_epoch(const BatchHeader& header) const {
   return epoch != kNoLeaderEpoch && listed_epoch(header).value_or(epoch) != epoch;
 }
 
-/// Reads the headers of the other removed batches, unless that costs more than the further save
-/// which an expired producer needs.
-bool Rewinder::may_remove_expired() const {
-  if (removes_expired_) return true;
+void Rewinder::note_removed(const BatchHeader& header) {
+  if (!header.has_producer()) return;
+  if (header.is_control()) removed_markers_.insert(header.producer_id);
+  if (!find_producer(source_.state.producers, header.producer_id)) removes_expired_ = true;
+}
+
+/// Returns whether every removed batch has been noted. It gives up where the reads would cost more
+/// than the further save that an expired producer needs.
+bool Rewinder::read_other_removed() {
   std::int64_t bytes_left = 1 << 20;
   for (const SidecarSegment& segment : summaries_up_to(source_.state, INT64_MAX)) {
     if (segment.base_offset <= last_scanned_ || segment.last_offset < offset_) continue;
     bytes_left -= segment.size;
-    if (bytes_left < 0) return true;
+    if (bytes_left < 0) return false;
     const auto file = files_.open(path_of(FileKind::kLog, segment.base_offset), OpenMode::kRead);
-    if (!file.ok()) return true;
+    if (!file.ok()) return false;
     VerifiedReader reader(**file, segment,
                           {.headers_only = true, .chunk_bytes = kHeaderScanChunkBytes});
     while (true) {
       const Result<std::optional<ScannedBatch>> next = reader.next();
-      if (!next.ok() || reader.fault()) return true;
+      if (!next.ok() || reader.fault()) return false;
       const std::optional<ScannedBatch>& batch = *next;
       if (!batch) break;
-      if (has_expired_producer(batch->header)) return true;
+      note_removed(batch->header);
     }
   }
-  return false;
+  return true;
 }
 
 Status Rewinder::add(const ScannedBatch& batch) {
@@ -394,7 +399,7 @@ Result<Offset> Rewinder::first_surviving_offset(const OngoingTxn& txn) const {
 /// and marker (see replay.h). So a transaction stays open only if the state before the truncation
 /// has it open below the new end, or if its batches may still exist. The replay has skipped the
 /// segments before its own snapshot, so they are searched here.
-Status Rewinder::settle_compacted_transactions() {
+Status Rewinder::settle_compacted_transactions(bool knows_removed) {
   const ProducerList& current = source_.state.producers;
   for (const OngoingTxn& txn : replay_->state().txns().open()) {
     if (txn.first_offset >= segments_.back().base_offset &&
@@ -404,6 +409,9 @@ Status Rewinder::settle_compacted_transactions() {
     Offset first = known ? known->txn_first_offset : kNoOffset;
     if (first == kNoOffset || first >= build_->next_offset()) {
       ONCELOG_TRY_ASSIGN(first, first_surviving_offset(txn));
+      // One that began in a deleted segment and had ended can only reopen by losing a marker.
+      const bool keeps_markers = knows_removed && !removed_markers_.contains(txn.producer_id);
+      if (keeps_markers && first < segments_.front().base_offset) first = kNoOffset;
     }
     replay_->restart_transaction(txn.producer_id, first);
   }
@@ -432,7 +440,8 @@ Result<std::unique_ptr<TxnIndex>> Rewinder::stored_aborts_below(Offset end) cons
 Result<RewoundLog> Rewinder::finish() {
   const Offset end = build_->next_offset();
   RewoundLog out;
-  out.may_remove_expired = may_remove_expired();
+  const bool knows_removed = read_other_removed();
+  out.may_remove_expired = removes_expired_ || !knows_removed;
   out.offset_index = build_->take_offset_index();
   out.time_index = build_->take_time_index();
   out.txn_index = std::make_unique<TxnIndex>(segments_.back().base_offset);
@@ -446,7 +455,7 @@ Result<RewoundLog> Rewinder::finish() {
   set_aborted(replayed, *out.txn_index);
   if (stored->size() >= aborted_.size() && !matches_aborted(replayed, *stored))
     out.txn_index = std::move(stored);
-  ONCELOG_TRY(settle_compacted_transactions());
+  ONCELOG_TRY(settle_compacted_transactions(knows_removed));
   ProducerState producers = replay_->take_state();
   restore_duplicate_windows(source_.state.producers, producers);
   restore_deleted_producers(source_.state.producers, segments_.front().base_offset, end, producers);

@@ -238,6 +238,13 @@ TEST(SecurityWorkload, PassesAndCountsItsStatesSeparately) {
   EXPECT_EQ(tally.states, 0U);
 }
 
+TEST(ProducerWorkload, NeitherABackupNorATruncationReopensATransactionOfADeletedSegment) {
+  for (const std::uint64_t seed : {3289312672U, 3289313059U, 3289313421U}) {
+    const Tally tally = run_seed({.seed = seed, .workloads = Workloads::kProducers}).tally;
+    EXPECT_EQ(tally.violations, 0U) << seed;
+  }
+}
+
 TEST(ProducerWorkload, PassesAndChecksRetriesAndPinnedPages) {
   Tally tally;
   for (std::uint64_t seed = 1; seed <= 100; ++seed)
