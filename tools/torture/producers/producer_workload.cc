@@ -329,7 +329,8 @@ class ProducerWorkload {
     check(Expiry::kAll, due_ms);
     if (is_periodic) idle(3000);  // for the save
     ONCELOG_TRY_ASSIGN(const LogState after, log_->state());
-    if (!machine_.met_fault() && after.producers.size() < before.producers.size())
+    if (!machine_.met_fault() && !machine_.has_crashed() &&
+        after.producers.size() < before.producers.size())
       model_.on_expiry_saved(after);
     return {};
   }
