@@ -227,9 +227,12 @@ TEST(ApiCoverage, ListsEveryPublicFunctionAsChangingOrReadOnly) {
   EXPECT_EQ(listed, Names()) << "these are no longer declared";
 }
 
+/// Crash states take most of the time of a seed, so more seeds without them find a rare call
+/// sooner.
 Names never_called(Names missing, Workloads workload) {
-  for (std::uint64_t seed = 1; seed <= 200 && !missing.empty(); ++seed) {
-    const RunResult result = run_seed({.seed = seed, .workloads = workload});
+  for (std::uint64_t seed = 1; seed <= 1000 && !missing.empty(); ++seed) {
+    const RunResult result =
+        run_seed({.seed = seed, .workloads = workload, .crash_point_percent = 0});
     for (const auto& call : result.tally.calls)
       missing.erase(std::string(call.first));
   }

@@ -57,10 +57,10 @@ Json open_txn_json(const OpenTxnDetails& txn, const TxnDiagnosis& diagnosis, Tim
        {"markerBefore", std::move(before)},
        {"lateWrite", diagnosis.status == OpenTxnStatus::kHanging && txn.is_late_write()},
        {"status", to_string(diagnosis.status)},
-       {"interrupted", diagnosis.is_interrupted},
        {"transactionalId", diagnosis.entry ? Json(diagnosis.entry->transactional_id) : Json()},
        {"coordinator", diagnosis.entry ? coordinator_json(*diagnosis.entry) : Json()},
-       {"releasedBy", marker_json(txn)}});
+       {"releasedBy", marker_json(txn)},
+       {"interrupted", diagnosis.is_interrupted}});
 }
 
 }  // namespace oncelog::tools
