@@ -34,7 +34,8 @@ void append_burst(Node& node, sim::Random& random) {
 }
 
 void append_steadily(Node& node, sim::Random& random) {
-  for (std::uint64_t left = 15 + random.below(25); left > 0 && can_continue(node); --left) {
+  const std::uint64_t count_min = node.swarm.has_bulk && node.swarm.speed ? 70 : 15;
+  for (std::uint64_t left = count_min + random.below(25); left > 0 && can_continue(node); --left) {
     const std::optional<std::size_t> log = node.pick_log(random, 0, node.swarm.logs);
     if (!log || !node.can_append(*log)) return;
     const auto bytes = static_cast<std::size_t>(

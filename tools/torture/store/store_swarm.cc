@@ -133,12 +133,13 @@ void focus_on_restarts(StoreSwarm& swarm, sim::Random& random) {
                                       "maintain", "reopen_log", "fill_disk"})});
   swarm.has_bulk = true;
   swarm.transactional_logs = swarm.has("transaction") ? 1 : 0;
-  swarm.logs = swarm.has("transaction") ? 3 : 1 + random.below(2);
+  swarm.logs = 4;
+  swarm.weights["create"] = 8;
   swarm.directories = swarm.shards_max = 1;
   swarm.commit = CommitStrategy::kSharedJournal;
-  swarm.journal_bytes_max = swarm.logs < 3 ? 320 << 10 : 1100 << 10;  // just above the memory
+  swarm.journal_bytes_max = 1100 << 10;  // just above the memory
   swarm.speed = SimSpeed{125, 700'000};
-  swarm.crash_point_percent = 40;
+  swarm.crash_point_percent = 10;
 }
 
 void draw_store(StoreSwarm& swarm, sim::Random& random) {
