@@ -59,6 +59,7 @@ struct StoredTopic {
   std::shared_ptr<const LogSettings> inherited;
   std::shared_ptr<ListedTopic> listed;
   std::set<TopicPartition> without_settings;
+  std::int32_t partitions = 0;
 };
 
 Result<StoredTopic> read_stored_topic(StoreCore& store, const std::set<TopicPartition>& names,
@@ -69,6 +70,7 @@ Result<StoredTopic> read_stored_topic(StoreCore& store, const std::set<TopicPart
   for (auto name = names.lower_bound({topic, 0}); name != names.end() && name->topic == topic;
        ++name) {
     if (!store.find(*name).exists) continue;
+    stored.partitions = name->partition + 1;
     ListedValues listed;
     ONCELOG_TRY_ASSIGN(std::optional<LogSettings> found, store.find_settings(*name, &listed));
     last.merge(listed);
@@ -83,6 +85,22 @@ Result<StoredTopic> read_stored_topic(StoreCore& store, const std::set<TopicPart
   // A new partition must treat the list as such logs do, for which every value is new.
   stored.listed = std::make_shared<ListedTopic>(has_settings ? last : first_listing());
   return stored;
+}
+
+void warn_of_moved_keys(const StoreCore& store, const TopicOptions& topic, std::int32_t before) {
+  if (topic.partitions <= before) return;
+  for (std::int32_t partition = 0; partition < before; ++partition) {
+    const std::shared_ptr<LogCore> log = store.find({topic.name, partition}).open;
+    if (log == nullptr || !log->options().cleanup_compact) continue;
+    const OffsetSnapshot offsets = log->view().offsets();
+    if (offsets.written_end == offsets.local_start.offset) continue;
+    log->notify(StoreEvent::Kind::kWarning,
+                "the compacted topic has grown from " + std::to_string(before) + " to " +
+                    std::to_string(topic.partitions) +
+                    " partitions, so keys move to other partitions while their old values are "
+                    "kept; a job that restores its state from this topic can get those old values");
+    return;
+  }
 }
 
 /// Opens all logs in one batch, so that they share their flushes.
@@ -110,6 +128,8 @@ Status open_application_logs(StoreCore& store, const ListedTopics& topics) {
   }
   for (const OpenOutcome& outcome : store.open_batch(wanted, LogOpener::Mode::kOpenOrCreate))
     ONCELOG_TRY(outcome.log.status());
+  for (const auto& [name, topic] : topics)
+    warn_of_moved_keys(store, topic, stored.at(name).partitions);
   return {};
 }
 

@@ -20,6 +20,14 @@ constexpr std::array kAbortedErrors{ErrorCode::kProducerFenced, ErrorCode::kInva
                                     ErrorCode::kInvalidProducerIdMapping,
                                     ErrorCode::kInvalidTxnState};
 
+/// The coordinator reports a full disk with the same code as a full queue.
+bool is_due_to_full_disk(const Error& error, const StoreCore& store) {
+  return error.code == ErrorCode::kDiskFull ||
+         (error.code == ErrorCode::kCoordinatorNotAvailable &&
+          std::ranges::count(store.data_dirs(), DataDirSummary::State::kFull,
+                             &DataDirSummary::state) > 0);
+}
+
 }  // namespace
 
 Result<OffsetStore*> ProducerSession::offsets() const {
@@ -46,9 +54,11 @@ Error ProducerSession::with_causes(Error error) const {
   if (std::ranges::count(kAbortedErrors, error.code) > 0 && lease_ != nullptr &&
       lease_->has_timed_out(identity_)) {
     error.message = "the transaction of \"" + options_.transactional_id + "\" timed out after " +
-                    std::to_string(options_.transaction_timeout_ms) +
-                    " ms and was aborted; raise transaction_timeout_ms (transaction.timeout.ms), "
-                    "or lower the consumer's records_max (max.poll.records)";
+                    std::to_string(options_.transaction_timeout_ms) + " ms and was aborted; ";
+    error.message += retry_cause_ && is_due_to_full_disk(*retry_cause_, store())
+                         ? "free disk space, and open a new producer"
+                         : "raise transaction_timeout_ms (transaction.timeout.ms), or lower the "
+                           "consumer's records_max (max.poll.records)";
   }
   if (retry_cause_ && retry_cause_->code != error.code)
     error.message = "gave up retrying after \"" + to_string(*retry_cause_) +
@@ -75,6 +85,7 @@ Result<Backend> ProducerSession::reopen(const Error& why) {
 
 Status ProducerSession::with_retries(const Attempt& attempt) {
   retry_cause_.reset();
+  bool has_warned = false;
   // Pauses are counted, not measured: a clock may jump.
   for (std::int64_t paused_ms = 0;; paused_ms += options_.retry_ms) {
     recoveries_before_attempt_ = count_recoveries_();
@@ -89,6 +100,13 @@ Status ProducerSession::with_retries(const Attempt& attempt) {
       return error;
     }
     if (!retry_cause_) retry_cause_ = status.error();
+    if (!has_warned && is_due_to_full_disk(status.error(), store())) {
+      has_warned = true;
+      store().events().emit(StoreEvent::Kind::kWarning, {},
+                            "a producer is waiting for disk space, for up to delivery_timeout_ms=" +
+                                std::to_string(options_.delivery_timeout_ms) + ": " +
+                                to_string(status.error()));
+    }
     store().clock().sleep_ns(saturated_ns(options_.retry_ms));
     if (!options_.reopen) continue;
     Result<Backend> reopened = reopen(status.error());

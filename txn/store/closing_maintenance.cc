@@ -121,6 +121,7 @@ Status ClosingMaintenance::wait(std::int64_t wait_ns) const {
   });
 }
 
+/// kBusy if the deadline passes first.
 Status ClosingMaintenance::compact(LogCore& log, bool is_outgrown) const {
   constexpr std::int64_t kBusyWaitNs = 10'000'000;
   CompactionRequest request{{.only_if_due = !is_outgrown}, is_outgrown, deadline_ns_};
@@ -138,7 +139,7 @@ Status ClosingMaintenance::compact(LogCore& log, bool is_outgrown) const {
     request = {{.only_if_due = true}, false, deadline_ns_};
     ONCELOG_TRY(wait(kBusyWaitNs));
   }
-  return {};
+  return make_error(ErrorCode::kBusy, "the time for maintenance has passed");
 }
 
 Status ClosingMaintenance::compact_due(const Logs& logs) const {
@@ -155,8 +156,16 @@ Status ClosingMaintenance::compact_due(const Logs& logs) const {
   for (std::size_t i = 0; i < logs.size(); ++i) {
     if (priorities[i] > 0) due.emplace(priorities[i], logs[i].get());
   }
-  for (const auto& [priority, log] : due)
-    static_cast<void>(compact(*log, priority >= kOutgrown));  // it reports a failure
+  for (const auto& [priority, log] : due) {
+    const Status compacted = compact(*log, priority >= kOutgrown);  // it reports other failures
+    if (compacted.ok() || compacted.error().code != ErrorCode::kBusy) continue;
+    log->notify(
+        StoreEvent::Kind::kWarning,
+        "compaction did not finish within close_maintenance_ms=" +
+            std::to_string(options_.close_maintenance_ms) +
+            "; if the program always exits this soon, raise that option, or the log keeps growing");
+    break;
+  }
   return {};
 }
 

@@ -73,8 +73,10 @@ std::string to_string(const StoreEvent& event) {
   return line + '"';
 }
 
+/// The end of a full disk is printed too, because it withdraws an error.
 void print_problem(const StoreEvent& event) {
-  if (names_of(event.kind).level == "info") return;
+  if (names_of(event.kind).level == "info" && event.kind != StoreEvent::Kind::kSpaceReturned)
+    return;
   static_cast<void>(std::fputs(("oncelog: " + to_string(event) + '\n').c_str(), stderr));
 }
 

@@ -13,6 +13,7 @@ oncelog_add_tests(oncelog_clients_tests unit
   delivery_callback_test.cc
   exactly_once_test.cc
   group_progress_test.cc
+  job_warnings_test.cc
   listed_settings_test.cc
   pipeline_test.cc
   poll_limits_test.cc

@@ -3,8 +3,11 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <map>
 #include <set>
 #include <span>
+
+#include "oncelog/forwarding_io.h"
 
 #include "index/derived_file.h"
 #include "index/text_files.h"
@@ -95,16 +98,54 @@ void add_summaries(const LoadedLog& loaded, std::vector<SourceSegment>& segments
   }
 }
 
+/// Opens a partition's oldest files as soon as it lists them. A load reads them last, when
+/// retention may have deleted them.
+class OldestFilesFirst final : public ForwardingFileSystem {
+ public:
+  OldestFilesFirst(FileSystem& files, std::size_t count)
+      : ForwardingFileSystem(files), count_(count) {}
+
+  Result<std::vector<DirEntry>> list(const std::string& directory) override {
+    ONCELOG_TRY_ASSIGN(std::vector<DirEntry> entries, base().list(directory));
+    if (held_.size() >= count_) return entries;
+    std::set<std::string> paths;
+    for (const DirEntry& entry : entries) {
+      const auto name = parse_file_name(entry.name);
+      if (name && name->stage == FileStage::kLive && entry.type == FileType::kRegular)
+        paths.insert(directory + '/' + entry.name);
+    }
+    for (auto path = paths.begin(); path != paths.end() && held_.size() < count_; ++path) {
+      // The load reports an error if it needs the file.
+      if (auto file = base().open(*path, OpenMode::kRead); file.ok()) held_[*path] = *file;
+    }
+    return entries;
+  }
+  Result<std::shared_ptr<File>> open(const std::string& path, OpenMode mode) override {
+    if (const auto held = held_.find(path); held != held_.end()) return held->second;
+    return base().open(path, mode);
+  }
+  Result<FileStat> stat(const std::string& path) override {
+    const auto held = held_.find(path);
+    return held != held_.end() ? held->second->stat() : base().stat(path);
+  }
+
+ private:
+  const std::size_t count_;
+  std::map<std::string, std::shared_ptr<File>> held_;
+};
+
 /// Retention can delete the oldest segment during a load, which is cheaper to repeat than a pass.
 Result<LoadedLog> load_despite_retention(const PartitionView& view,
                                          const PartitionDirectory& partition, TimestampMs now_ms) {
   constexpr int kLoadsMax = 20;
+  constexpr std::size_t kHeldFiles = 32;
   RecoverOptions as_tool;
   as_tool.now_ms = now_ms;
   as_tool.expires_producers = false;
   for (int attempt = 1;; ++attempt) {
+    OldestFilesFirst files(view.files(), attempt == 1 ? 0 : kHeldFiles);
     Result<LoadedLog> loaded =
-        load_read_only(view.files(), partition.path, view.checkpointed_state(partition), as_tool);
+        load_read_only(files, partition.path, view.checkpointed_state(partition), as_tool);
     if (loaded.ok() || loaded.error().sys_errno != ENOENT || attempt == kLoadsMax) return loaded;
   }
 }
