@@ -96,5 +96,20 @@ oncelog_error* oncelog_backend_open_at(const char* path, const oncelog_config* c
   return guarded([&] { return open_handles(configure, options, store, offsets, coordinator); });
 }
 
+oncelog_error* oncelog_offsets_delete_consumed(oncelog_offsets* offsets, const char* topic,
+                                               const char* const* groups, size_t count) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(offsets);
+    ONCELOG_REQUIRE(topic);
+    ONCELOG_TRY(check_array("groups", groups, count));
+    std::vector<std::string> names;
+    for (const char* const group : std::span(groups, count)) {
+      ONCELOG_REQUIRE(group);
+      names.emplace_back(group);
+    }
+    return Backend{offsets->owner->store, nullptr, offsets->offsets}.delete_consumed(topic, names);
+  });
+}
+
 }  // extern "C"
 }  // namespace oncelog::c

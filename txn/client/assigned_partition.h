@@ -43,6 +43,8 @@ class AssignedPartition {
   void seek(OffsetReset where);
   /// Moves to a committed offset, which the next `fetch` compares with the log.
   void resume_at(const GroupOffset& committed);
+  /// Makes that comparison now. Empty if the log matches.
+  Result<std::string> find_divergence() const;
   /// Forgets a loss or truncation that it has seen. The check after `resume_at` finds one that
   /// concerns the new position.
   void forget_losses();
@@ -76,7 +78,6 @@ class AssignedPartition {
   Offset offset_of(OffsetReset where) const;
   Result<std::optional<BatchHeader>> find_batch(Offset offset) const;
   Position read_position(Offset offset) const;
-  Result<std::string> find_divergence() const;
   Status verify();
   Status on_fetch_error(const Error& error);
   Error loss_error(ErrorCode code, const std::string& message, Offset resume_at) const;

@@ -201,6 +201,7 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(offsets_open, store_, nullptr, &out.offsets);
   ONCELOG_BREAK_EACH(offsets_commit, offsets_, "t", "t", 0, 0);
   ONCELOG_BREAK_EACH(offsets_get, offsets_, "t", "t", 0, &int64);
+  ONCELOG_BREAK_EACH(offsets_delete_consumed, offsets_, "t", &name.topic, 1U);
   ONCELOG_BREAK_EACH(producer_open, coordinator_, nullptr, nullptr, &out.producer);
   ONCELOG_BREAK_EACH(producer_begin, producer_);
   ONCELOG_BREAK_EACH(producer_begin_with, producer_, consumer_);

@@ -7,6 +7,7 @@ oncelog_add_tests(oncelog_clients_tests unit
   backend_test.cc
   client_limits_test.cc
   configure_test.cc
+  consumed_input_test.cc
   consumer_resume_test.cc
   consumer_test.cc
   deferred_sync_test.cc

@@ -50,6 +50,9 @@ struct Partition {
     const auto found = std::ranges::lower_bound(inputs, offset, {}, &Input::offset);
     return static_cast<std::size_t>(found - inputs.begin());
   }
+  bool is_consumed_below(std::int64_t offset) const {
+    return stored && stored->kind >= Stored::kStartOrCommit && next(offset) <= next(stored->offset);
+  }
   void allow_repeats(std::int64_t from) {
     for (std::size_t i = next(from); i < inputs.size(); ++i)
       inputs[i].may_repeat = true;

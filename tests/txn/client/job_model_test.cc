@@ -33,9 +33,13 @@ Status require(bool holds, const char* fault, const char* detail = "") {
   return make_error(ErrorCode::kPolicyViolation, std::string(fault) + detail);
 }
 
+/// A fault that the driver imitates, to show that the model finds it.
+enum class PlantedBug : std::uint8_t { kNone, kDeletesBelowStart };
+
 class Sequence {
  public:
-  Sequence(std::uint64_t seed, bool prints) : random_(seed), prints_(prints) {
+  Sequence(std::uint64_t seed, bool prints, PlantedBug bug = PlantedBug::kNone)
+      : random_(seed), prints_(prints), bug_(bug) {
     model_ = {one_in(2), one_in(2), !one_in(4), clock_->wall_ms()};
     seeks_if_new_ = one_in(4);
     records_max_ = static_cast<std::int64_t>(1 + below(4));
@@ -97,6 +101,7 @@ class Sequence {
   Status step() {
     const std::size_t index = below(model_.partitions.size());
     const std::size_t choice = below(100);
+    if (one_in(12)) ONCELOG_TRY(delete_consumed());
     if (choice < 22) return feed(index);
     if (choice < 27) return restart(one_in(2));
     if (choice < 32) return pass_time();
@@ -206,6 +211,26 @@ class Sequence {
     partition.start = one_in(2) ? partition.end : draw_offset(partition);
     note("delete records", index, partition.start);
     return log(index).delete_records(partition.start).status();
+  }
+  /// A small deletion happens only if it frees a segment, so this rolls the logs first.
+  Status delete_consumed() {
+    if (!model_.fails_on_loss) return {};
+    note("delete consumed input");
+    for (const std::shared_ptr<Log>& one : logs_)
+      ONCELOG_TRY(one->roll());
+    if (bug_ == PlantedBug::kDeletesBelowStart) {
+      ONCELOG_TRY_ASSIGN(const std::vector<GroupOffset> shown, backend_.offsets->offsets("g"));
+      if (!shown.empty()) ONCELOG_TRY(backend_.offsets->commit("g", shown));
+    }
+    ONCELOG_TRY(backend_.delete_consumed("in", {"g"}));
+    for (std::size_t index = 0; index < logs_.size(); ++index) {
+      Partition& partition = model_.partitions[index];
+      const Offset start = log(index).offsets().log_start;
+      ONCELOG_TRY(require(start == partition.start || partition.is_consumed_below(start),
+                          "input is deleted without a commit"));
+      partition.start = start;
+    }
+    return {};
   }
   /// Offsets expire as under `oncelog serve`, which needs the job to be stopped.
   Status pass_time() {
@@ -500,6 +525,7 @@ class Sequence {
 
   std::mt19937_64 random_;
   const bool prints_;
+  const PlantedBug bug_;
   const std::shared_ptr<SimDisk> disk_ = std::make_shared<SimDisk>();
   const std::shared_ptr<SimClock> clock_ = std::make_shared<SimClock>();
   Model model_;
@@ -516,6 +542,18 @@ class Sequence {
 std::uint64_t number_in_environment(const char* name, std::uint64_t fallback) {
   const char* const text = std::getenv(name);  // NOLINT(concurrency-mt-unsafe)
   return text == nullptr ? fallback : std::stoull(text);
+}
+
+bool finds(PlantedBug bug, const std::string& fault) {
+  for (std::uint64_t seed = 1; seed <= 500; ++seed) {
+    const Status status = Sequence(seed, false, bug).run();
+    if (!status.ok() && status.error().message == fault) return true;
+  }
+  return false;
+}
+
+TEST(JobModel, FindsADeletionBelowAStoredStart) {
+  EXPECT_TRUE(finds(PlantedBug::kDeletesBelowStart, "input is deleted without a commit"));
 }
 
 TEST(JobModel, AgreesWithRandomSequences) {

@@ -162,5 +162,28 @@ func (b *Backend) SubscribeContext(ctx context.Context, topics []string, setting
 	})
 }
 
+// DeleteConsumed deletes the records of topic that all groups have committed, and frees their
+// space. It postpones small deletions, so call it after every commit.
+func (b *Backend) DeleteConsumed(topic string, groups []string) error {
+	return b.DeleteConsumedContext(blocking, topic, groups)
+}
+
+// DeleteConsumedContext is DeleteConsumed with a context.
+func (b *Backend) DeleteConsumedContext(ctx context.Context, topic string, groups []string) error {
+	groups = append([]string(nil), groups...)
+	return do(ctx, b.Offsets.handle, others, func(raw *C.oncelog_offsets) error {
+		var memory arena
+		defer memory.free()
+		name, names := memory.text(topic), make([]*C.char, len(groups))
+		for i, group := range groups {
+			names[i] = memory.text(group)
+		}
+		if memory.err != nil {
+			return memory.err
+		}
+		return check(C.oncelog_offsets_delete_consumed(raw, name, first(names), C.size_t(len(names))))
+	})
+}
+
 // Close closes the store and everything that came from it.
 func (b *Backend) Close() error { return b.Store.Close() }

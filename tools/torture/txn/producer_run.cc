@@ -56,6 +56,7 @@ class ProducerRun {
 
  private:
   bool is_two_phase() const { return options_.seed % 3 == 0; }
+  bool is_job() const { return options_.seed % 7 == 4; }
   void note(const std::string& line) const {
     if (options_.trace) options_.trace("producer: " + line);
   }
@@ -110,6 +111,7 @@ class ProducerRun {
   Status restart() {
     ONCELOG_TRY_ASSIGN(backend_.store, Store::open(restart_machine()));
     ONCELOG_TRY(open_logs(70));
+    if (is_job()) ONCELOG_TRY(backend_.store->open_log_with({"in", 0}, {}));
     if (random_.percent(20)) machine_.stop_process_after(random_.below(150));
     ONCELOG_TRY_ASSIGN(backend_.offsets, OffsetStore::open(backend_.store, {.partitions = 1}));
     ONCELOG_TRY_ASSIGN(backend_.coordinator,
@@ -175,12 +177,33 @@ class ProducerRun {
       return send(log);
     }
     if (dice < 45) return send(log);
+    if (dice < 55 && is_job()) return delete_input();
     if (dice < 65) return logs_[log]->flush();
     if (dice < 68) return producer_->flush();
     if (dice >= 78) return end(dice < 95);
     note("send offsets");
     with_offsets_.push_back(*txn_);
     return producer_->send_offsets("g", {{{"in", 0}, static_cast<Offset>(*txn_)}});
+  }
+
+  /// The group's offset is the number of a transaction, so the input gets a record for each.
+  Status delete_input() {
+    note("delete consumed input");
+    ONCELOG_TRY_ASSIGN(const auto input, backend_.store->find_log({"in", 0}));
+    while (input->offsets().log_end < static_cast<Offset>(history_.size())) {
+      RecordBatchBuilder batch;
+      batch.add({.timestamp_ms = machine_.clock().wall_ms()});
+      ONCELOG_TRY(input->append(std::move(batch).finish()));
+    }
+    ONCELOG_TRY(input->roll());
+    return backend_.delete_consumed("in", {"g"});
+  }
+
+  Status check_job(Offset committed) {
+    ONCELOG_TRY_ASSIGN(const auto input, backend_.store->find_log({"in", 0}));
+    if (input->offsets().log_start > std::max<Offset>(committed, 0))
+      violated("input was deleted past the committed offset " + std::to_string(committed));
+    return {};
   }
 
   Status send(std::size_t log) {
@@ -261,7 +284,7 @@ class ProducerRun {
     if (found != expected)
       violated("the group's offset is " + std::to_string(found) + ", not " +
                std::to_string(expected));
-    return {};
+    return is_job() ? check_job(expected) : Status();
   }
 
   const TxnRunOptions& options_;

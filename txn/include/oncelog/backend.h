@@ -72,6 +72,19 @@ struct Backend {
   /// Copies all logs as of one instant, while producers and consumers continue.
   /// Errors: those of Store::back_up.
   Status back_up(const std::string& data_dir) const;
+  /// Deletes the records of `topic` below the positions that all `groups` have durably committed,
+  /// and frees their space. Skips a partition in which a group has no valid commit. It postpones
+  /// small deletions, so call it after every commit; see
+  /// docs/reference/library.md#deleting-consumed-input.
+  /// Errors:
+  /// - kInvalidArgument: `groups` is empty, `store` or `offsets` is null, or the latter is
+  /// replicated.
+  /// - kInvalidTopic: the topic is internal.
+  /// - kPolicyViolation: a partition is compacted.
+  /// - kNotFound, kNotOpen: the topic does not exist, or a partition is not open.
+  /// - Those of OffsetStore::offsets.
+  /// - The first of Log::fetch and Log::delete_records. The other partitions are still processed.
+  Status delete_consumed(const std::string& topic, const std::vector<std::string>& groups) const;
   /// Closes the coordinator and then the store, even if the former fails.
   /// Errors: the first of TransactionCoordinator::close and Store::close.
   Status close() const;

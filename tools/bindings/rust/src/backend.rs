@@ -1,7 +1,7 @@
 //! One call that opens everything that producers and consumers need.
 
 use crate::handle::{c_string, config, Handle};
-use crate::{ffi, store::c_path, store::Listener};
+use crate::{error::check, ffi, store::c_path, store::Listener};
 use crate::{Consumer, Coordinator, OffsetStore, Producer, Result, Settings, Store};
 use std::{ffi::CStr, iter, path::Path, ptr, sync::Arc};
 
@@ -145,6 +145,18 @@ impl Backend {
         settings: Settings,
     ) -> Result<Consumer> {
         Consumer::open(&self.store, Some(&self.offsets), partitions, settings)
+    }
+
+    /// Deletes the records of `topic` that all `groups` have committed, and frees their space.
+    /// It postpones small deletions, so call it after every commit.
+    pub fn delete_consumed(&self, topic: &str, groups: &[&str]) -> Result<()> {
+        let (offsets, topic) = (OffsetStore::raw(Some(&self.offsets)), c_string(topic)?);
+        let groups = groups.iter().copied().map(c_string).collect::<Result<Vec<_>>>()?;
+        let names: Vec<_> = groups.iter().map(|group| group.as_ptr()).collect();
+        let (first, count) = (names.as_ptr(), names.len());
+        unsafe {
+            check(ffi::oncelog_offsets_delete_consumed(offsets, topic.as_ptr(), first, count))
+        }
     }
 
     /// Closes the coordinator and the store at once, and reports the first error.

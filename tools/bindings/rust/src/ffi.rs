@@ -519,6 +519,12 @@ extern "C" {
         offsets: *mut Offsets,
         commit: *const OffsetCommit,
     ) -> *mut Error;
+    pub fn oncelog_offsets_delete_consumed(
+        offsets: *mut Offsets,
+        topic: *const c_char,
+        groups: *const *const c_char,
+        count: usize,
+    ) -> *mut Error;
     pub fn oncelog_offsets_free(offsets: *mut Offsets);
     pub fn oncelog_offsets_list(
         offsets: *mut Offsets,

@@ -1,0 +1,45 @@
+// The costs of a job's calls, at 10, 100 and 1,000 records.
+#include <gtest/gtest.h>
+
+#include "oncelog/oncelog.h"
+
+#include "tests/txn/cost/cost_row.h"
+
+namespace oncelog::testing {
+namespace {
+
+class JobCost : public ::testing::TestWithParam<int> {
+ protected:
+  void SetUp() override {
+    world_.machine().options().commit = CommitStrategy::kSharedJournal;
+    ASSERT_OK(world_.machine().start({"/c"}));
+    backend_ = world_.open_backend();
+    backend_.batching_producers = true;
+  }
+
+  CostWorld world_{SimDisk()};
+  Backend backend_;
+};
+
+TEST_P(JobCost, DeletingConsumedInputTakesNoWriteUntilItFreesSpace) {
+  const auto log = world_.store().open_log({"in", 0}).value();
+  for (int i = 0; i < GetParam(); ++i)
+    ASSERT_OK(log->append(small_batch()));
+  ASSERT_OK(backend_.offsets->commit("g", {{log->name(), GetParam()}}));
+  const auto call = [&](CostWorld&) { ASSERT_OK(backend_.delete_consumed("in", {"g"})); };
+
+  const IoCost postponed = world_.measure(call);
+  ASSERT_OK(log->roll());
+  const IoCost deleted = world_.measure(call);
+
+  EXPECT_EQ(postponed.written_bytes + postponed.syncs, 0);
+  EXPECT_EQ(log->offsets().log_start, GetParam());
+  EXPECT_LE(deleted.syncs, 12);
+  EXPECT_LE(deleted.read_bytes + deleted.written_bytes, 16'384);
+}
+
+INSTANTIATE_TEST_SUITE_P(Sizes, JobCost, ::testing::Values(10, 100, 1000),
+                         ::testing::PrintToStringParamName());
+
+}  // namespace
+}  // namespace oncelog::testing
