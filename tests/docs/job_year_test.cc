@@ -57,7 +57,7 @@ void expect_exact(const Backend& backend, Entries payments) {
   Entries handled = read_topic(backend, "dead-letters");
   for (const auto& [account, amount] : handled)
     ASSERT_TRUE(amount.ends_with('?')) << amount;
-  ledger::Balances balances;
+  std::map<std::string, long> balances;
   for (const auto& [account, statement] : read_topic(backend, "statements")) {
     const long amount = std::stol(statement);
     balances[account] += amount;
@@ -68,7 +68,12 @@ void expect_exact(const Backend& backend, Entries payments) {
   std::ranges::sort(payments);
   ASSERT_EQ(handled.size(), payments.size());
   EXPECT_EQ(handled, payments);
-  EXPECT_EQ(ledger::restore_balances(backend).value(), balances);
+  const ledger::Job restored = ledger::open_job(backend).value();
+  std::map<std::string, long> shown;
+  ASSERT_OK(restored.balances->for_each([&](auto account, auto balance) {
+    return shown.emplace(account, std::stol(std::string(balance))).second;
+  }));
+  EXPECT_EQ(shown, balances);
 }
 
 class JobYear : public ::testing::TestWithParam<unsigned> {

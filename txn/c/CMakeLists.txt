@@ -33,6 +33,7 @@ add_library(oncelog_c SHARED
   state.cc
   store.cc
   store_logs.cc
+  table.cc
   verify.cc)
 add_library(oncelog::c ALIAS oncelog_c)
 target_sources(oncelog_c PUBLIC FILE_SET HEADERS BASE_DIRS ../include FILES
@@ -56,6 +57,7 @@ target_sources(oncelog_c PUBLIC FILE_SET HEADERS BASE_DIRS ../include FILES
   ../include/oncelog/c/replication.h
   ../include/oncelog/c/state.h
   ../include/oncelog/c/store.h
+  ../include/oncelog/c/table.h
   ../include/oncelog/c/types.h)
 target_include_directories(oncelog_c PRIVATE ${PROJECT_SOURCE_DIR})
 target_compile_definitions(oncelog_c PRIVATE ONCELOG_VERSION="${PROJECT_VERSION}")

@@ -15,6 +15,7 @@
 #include "oncelog/completion_queue.h"
 #include "oncelog/consumer.h"
 #include "oncelog/offset_store.h"
+#include "oncelog/producer.h"
 #include "oncelog/store.h"
 #include "oncelog/transaction_coordinator.h"
 
@@ -102,6 +103,11 @@ struct oncelog_coordinator {
 struct oncelog_offsets {
   std::shared_ptr<oncelog::c::SharedStore> owner;
   std::shared_ptr<oncelog::OffsetStore> offsets;
+};
+
+struct oncelog_producer {
+  std::shared_ptr<oncelog::c::SharedStore> owner;
+  std::unique_ptr<oncelog::Producer> producer;
 };
 
 struct oncelog_consumer {

@@ -13,11 +13,6 @@
 #include "txn/c/offsets.h"
 #include "txn/c/records.h"
 
-struct oncelog_producer {
-  std::shared_ptr<oncelog::c::SharedStore> owner;
-  std::unique_ptr<oncelog::Producer> producer;
-};
-
 namespace oncelog::c {
 namespace {
 

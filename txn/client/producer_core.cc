@@ -477,6 +477,7 @@ Status ProducerCore::abort() {
   // repeated.
   if (!discarded.empty() && failure_.ok()) failure_ = aborted;
   Status ended = end(false);
+  is_abort_in_doubt_ = !ended.ok();
   if (ended.ok()) on_ended(false);
   if (const std::exception_ptr thrown = run_callbacks(discarded)) std::rethrow_exception(thrown);
   return ended;
@@ -507,6 +508,8 @@ void ProducerCore::abandon() {
     if (reports_abandoned_) static_cast<void>(run_callbacks(batches));
   }
   if (input_ != nullptr) std::exchange(input_, nullptr)->end(false);
+  for (const std::shared_ptr<TableClaim>& table : tables_)
+    table->revoke();
 }
 
 Result<PreparedToken> ProducerCore::prepare() {
@@ -575,9 +578,30 @@ void ProducerCore::on_ended(bool commit) {
   has_input_positions_ = false;
   accumulator_.clear();
   writes_.clear();
-  may_be_decided_ = is_commit_in_doubt_ = false;
+  may_be_decided_ = is_commit_in_doubt_ = is_abort_in_doubt_ = false;
   in_transaction_ = false;
   failure_ = {};
+  if (!tables_.empty()) TableClaim::end_transaction(tables_, commit);
+}
+
+Status ProducerCore::check_can_open_table() const {
+  ONCELOG_TRY(session_.check_not_reopening());
+  if (!session_.is_transactional())
+    return make_error(ErrorCode::kInvalidArgument, "a table's producer needs a transactional id");
+  if (!in_transaction_) return {};
+  const std::string owner = '"' + session_.options().transactional_id + '"';
+  return make_error(
+      ErrorCode::kInvalidTxnState,
+      prepared_ ? owner + " has the prepared transaction " + token_text(*prepared_) +
+                      "; call complete before opening a table"
+                : owner + " has an open transaction; commit or abort it before opening a table");
+}
+
+Status ProducerCore::check_outcome_known() const {
+  if (!may_be_decided_ && !is_commit_in_doubt_ && !is_abort_in_doubt_) return failure_;
+  return make_error(ErrorCode::kInvalidTxnState,
+                    "the transaction's outcome is unknown; repeat its commit or abort, or open the "
+                    "producer and the table again");
 }
 
 }  // namespace oncelog

@@ -23,6 +23,7 @@
 #include "txn/client/partitioner.h"
 #include "txn/client/producer_session.h"
 #include "txn/client/record_accumulator.h"
+#include "txn/client/table_claim.h"
 #include "txn/client/transaction_input.h"
 #include "txn/client/transaction_writes.h"
 #include "txn/client/unsent_records.h"
@@ -50,6 +51,14 @@ class ProducerCore {
   /// Call before the destructor, while callbacks can still use the producer.
   void abandon();
   const ProducerIdentity& identity() const { return session_.identity(); }
+
+  // For tables.
+  static ProducerCore& of(Producer& producer) { return *producer.core_; }
+  const ProducerSession& session() const { return session_; }
+  Status check_can_open_table() const;
+  /// Fails if the transaction has failed, or may have ended without this producer's knowledge.
+  Status check_outcome_known() const;
+  void add_table(std::shared_ptr<TableClaim> table) { tables_.push_back(std::move(table)); }
 
  private:
   using Partition = RecordAccumulator::Partition;
@@ -96,7 +105,9 @@ class ProducerCore {
   bool in_transaction_ = false;
   bool may_be_decided_ = false;      // a commit without a sync was attempted
   bool is_commit_in_doubt_ = false;  // the coordinator was asked to commit, and did not refuse
+  bool is_abort_in_doubt_ = false;
   std::optional<PreparedToken> prepared_;  // the coordinator may have stored this token
+  std::vector<std::shared_ptr<TableClaim>> tables_;
   PreparedToken committed_;
   Status failure_;     // fails the transaction until `abort`
   Status send_error_;  // without transactions: the first failure that no call has returned yet

@@ -45,6 +45,8 @@ class ProducerSession {
   }
   TransactionalProducer producer() const { return {options_.transactional_id, identity_, 2}; }
 
+  const Backend& backend() const { return backend_; }
+  const std::shared_ptr<const IdLease>& lease() const { return lease_; }
   StoreCore& store() const { return *StoreCore::of(*backend_.store); }
   CoordinatorCore& coordinator() const { return CoordinatorCore::of(*backend_.coordinator); }
   Result<OffsetStore*> offsets() const;

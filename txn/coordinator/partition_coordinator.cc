@@ -86,6 +86,7 @@ void PartitionCoordinator::abort(TxnMetadata& txn, bool fences, const std::share
   pass->begin();
   const Decision decision{.transaction_version = txn.record.client_transaction_version,
                           .fences = fences};
+  txn.announce_fence();
   ender_.begin_decision(txn, decision, [this, &txn, pass](const Status& decided) {
     if (!decided.ok()) return pass->end(decided);
     table_.wait(txn, [pass](const Status&) { pass->end({}, 1); });

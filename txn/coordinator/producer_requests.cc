@@ -145,6 +145,7 @@ void ProducerRequests::init_after_abort(TxnMetadata& txn, const InitRequest& req
 
 void ProducerRequests::store_identity(TxnMetadata& txn, const ProducerIdentity& next,
                                       const InitRequest& request, const IdentityDone& done) {
+  txn.announce_fence();
   TxnLogValue value = txn.record;
   if (value.is_in_doubt()) {
     value.next_producer_id = next.id;

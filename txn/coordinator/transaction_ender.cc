@@ -163,6 +163,7 @@ void TransactionEnder::fence_and_abort(TxnMetadata& txn, const Then& decided) {
   Decision decision;
   decision.transaction_version = txn.record.client_transaction_version;
   decision.fences = true;
+  txn.announce_fence();
   begin_decision(txn, decision, decided);
 }
 

@@ -56,6 +56,9 @@ struct TxnMetadata {
     if (lease == nullptr) lease = std::make_shared<IdLease>();
     return lease;
   }
+  void announce_fence() const {
+    if (lease != nullptr) lease->on_fencing({record.producer_id, record.producer_epoch});
+  }
   bool has_open_producer() const { return lease.use_count() > 1; }
 };
 

@@ -4,7 +4,6 @@
 
 #include <charconv>
 #include <cstddef>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,31 +13,16 @@
 
 namespace ledger {
 
-using oncelog::Backend, oncelog::Consumer, oncelog::Producer;
-using Balances = std::map<std::string, long>;
+using oncelog::Backend, oncelog::Consumer, oncelog::Producer, oncelog::Table;
 
-/// After an error, open a new job: the balances may include an aborted transaction.
 struct Job {
   std::unique_ptr<Producer> producer;
   std::unique_ptr<Consumer> consumer;
-  Balances balances;
+  std::unique_ptr<Table> balances;
 };
 
 inline std::vector<oncelog::TopicOptions> topics() {
-  return {{"payments"},
-          {.name = "balances", .config = {{"cleanup.policy", "compact"}}},
-          {"statements"},
-          {"dead-letters"}};
-}
-
-inline oncelog::Result<Balances> restore_balances(const Backend& backend) {
-  ONCELOG_TRY_ASSIGN(auto reader, Consumer::subscribe(backend, {"balances"}));
-  for (Balances balances;;) {
-    ONCELOG_TRY_ASSIGN(auto changes, reader->poll());
-    if (changes.empty()) return balances;
-    for (const auto& [partition, record] : changes)
-      balances[std::string(record.key_string())] = std::stol(std::string(record.value_string()));
-  }
+  return {{"payments"}, {"statements"}, {"dead-letters"}};
 }
 
 inline oncelog::Result<Job> open_job(const Backend& backend) {
@@ -46,7 +30,7 @@ inline oncelog::Result<Job> open_job(const Backend& backend) {
   ONCELOG_TRY_ASSIGN(job.producer, Producer::open(backend, {.transactional_id = "ledger"}));
   const oncelog::SubscribeOptions input{.group = "ledger", .records_max = 100};
   ONCELOG_TRY_ASSIGN(job.consumer, Consumer::subscribe(backend, {"payments"}, input));
-  ONCELOG_TRY_ASSIGN(job.balances, restore_balances(backend));
+  ONCELOG_TRY_ASSIGN(job.balances, Table::open(*job.producer, "balances"));
   return job;
 }
 
@@ -62,8 +46,10 @@ inline oncelog::Status book(Job& job, const oncelog::ConsumedRecord& payment) {
   const std::string value(payment.record.value_string());
   const std::optional<int> amount = parse_amount(value);
   if (!amount) return job.producer->send_to("dead-letters", {.key = account, .value = value});
-  const std::string balance = std::to_string(job.balances[account] += *amount);
-  ONCELOG_TRY(job.producer->send_to("balances", {.key = account, .value = balance}));
+  ONCELOG_TRY_ASSIGN(const auto stored, job.balances->get(account));
+  const long before = std::stol(std::string(stored.value_or("0")));
+  const std::string balance = std::to_string(before + *amount);
+  ONCELOG_TRY(job.balances->put(account, balance));
   return job.producer->send_to("statements", {.key = account, .value = value + ' ' + balance});
 }
 

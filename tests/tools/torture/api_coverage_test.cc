@@ -82,7 +82,9 @@ Names cluster_functions() {
 
 /// These only combine functions that the store workload calls, and have crash sweeps of their own.
 Names combining_functions() {
-  return names_in("Backend::open Backend::open_at Consumer::subscribe Producer::send_to");
+  return names_in(
+      "Backend::open Backend::open_at Consumer::subscribe Producer::send_to Table::open Table::put "
+      "Table::erase");
 }
 
 /// These need a single node with a missing disk, so the test SettingsAlternation calls them.

@@ -101,6 +101,7 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
     oncelog_coordinator* coordinator;
     oncelog_offsets* offsets;
     oncelog_producer* producer;
+    oncelog_table* table;
   } out{};
   oncelog_buffer* const buffer = batch_of({"a"});
   oncelog_builder* builder = nullptr;
@@ -217,6 +218,14 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(producer_abort, producer_);
   ONCELOG_BREAK_EACH(producer_prepare, producer_, &int64, &int32);
   ONCELOG_BREAK_EACH(producer_complete, producer_, -1, -1);
+  ONCELOG_BREAK_EACH(table_open, producer_, "state", &out.table);
+  ONCELOG_EXPECT_OK(oncelog_table_open(producer_, "state", &out.table));
+  ONCELOG_BREAK_EACH(table_get, out.table, bytes, &bytes);
+  ONCELOG_BREAK_EACH(table_put, out.table, bytes, bytes);
+  ONCELOG_BREAK_EACH(table_erase, out.table, bytes);
+  const auto skip_entries = +[](void*, oncelog_bytes, oncelog_bytes) { return 0; };
+  ONCELOG_BREAK_EACH(table_for_each, out.table, skip_entries, nullptr);
+  oncelog_table_free(out.table);
   ONCELOG_BREAK_EACH(verify, "t", nullptr, nullptr, nullptr, &verified);
   ONCELOG_BREAK_EACH(buffer_from_message_set, memory.data(), memory.size(), &out.buffer);
   ONCELOG_BREAK_EACH(store_open_logs, store_, nullptr, nullptr, nullptr);

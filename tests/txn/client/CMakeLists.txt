@@ -24,6 +24,7 @@ oncelog_add_tests(oncelog_clients_tests unit
   resent_offsets_test.cc
   producer_timeout_test.cc
   stored_start_test.cc
+  table_test.cc
   topics_test.cc
   transaction_input_test.cc)
 target_link_libraries(oncelog_clients_tests PRIVATE oncelog_test_support)

@@ -7,7 +7,9 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace oncelog::testing::job_model {
@@ -77,6 +79,14 @@ struct Cursor {
   }
 };
 using Cursors = std::vector<Cursor>;
+
+/// A worker's table has one character for each input of a partition. Every third erases the key.
+using Counts = std::map<std::string, std::string>;
+
+inline void count_input(Counts& counts, std::size_t partition) {
+  const std::string key = std::to_string(partition);
+  if ((counts[key] += 'x').size() == 3) counts.erase(key);
+}
 
 struct Model {
   bool subscribes = false;

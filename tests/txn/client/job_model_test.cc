@@ -34,7 +34,7 @@ Status require(bool holds, const char* fault, const char* detail = "") {
 }
 
 /// A fault that the driver imitates, to show that the model finds it.
-enum class PlantedBug : std::uint8_t { kNone, kDeletesBelowStart };
+enum class PlantedBug : std::uint8_t { kNone, kDeletesBelowStart, kKeepsAbortedState };
 
 class Sequence {
  public:
@@ -42,6 +42,7 @@ class Sequence {
       : random_(seed), prints_(prints), bug_(bug) {
     model_ = {one_in(2), one_in(2), !one_in(4), clock_->wall_ms()};
     seeks_if_new_ = one_in(4);
+    keeps_state_ = one_in(2);
     records_max_ = static_cast<std::int64_t>(1 + below(4));
     listed_ = one_in(2) ? std::optional(draw_retention()) : std::nullopt;
     note("subscribes, latest, fails on loss:", model_.subscribes, model_.starts_at_latest,
@@ -81,6 +82,7 @@ class Sequence {
     Cursors cursors = {};
     std::vector<std::pair<std::size_t, std::size_t>> held = {};  // partition and input
     bool is_reading = false;
+    std::unique_ptr<oncelog::Table> table = nullptr;
   };
 
   std::size_t below(std::size_t end) { return random_() % end; }
@@ -118,6 +120,7 @@ class Sequence {
       ONCELOG_TRY(start(worker));
       if (one_in(3)) return {};
     }
+    if (keeps_state_ && one_in(12)) return replace_worker(worker);
     if (choice < 47) return rewind(worker);
     if (choice < 52 && worker.held.empty() && index < worker.cursors.size())
       return seek(worker, index, draw_offset(model_.partitions[index]));
@@ -314,6 +317,10 @@ class Sequence {
   Status start(Worker& worker) {
     note(worker.id, "starts");
     ONCELOG_TRY_ASSIGN(worker.producer, Producer::open(backend_, {.transactional_id = worker.id}));
+    if (keeps_state_) {
+      ONCELOG_TRY_ASSIGN(worker.table, oncelog::Table::open(*worker.producer, worker.id));
+      ONCELOG_TRY(check_table(worker));
+    }
     ONCELOG_TRY_ASSIGN(worker.consumer, open_consumer());
     model_.assign(worker.cursors);
     ONCELOG_TRY(check_positions(worker, "a new consumer is not at "));
@@ -326,6 +333,38 @@ class Sequence {
           require(is_new == (!partition.stored || partition.stored->kind == Stored::kProvisional),
                   "the offsets do not show whether the group is new"));
       if (is_new) ONCELOG_TRY(seek(worker, index, draw_offset(partition)));
+    }
+    return {};
+  }
+  /// Its successor fences it, and may restore from a compacted changelog.
+  Status replace_worker(Worker& worker) {
+    note(worker.id, "is replaced");
+    ONCELOG_TRY_ASSIGN(const auto changelog, backend_.store->find_log({worker.id, 0}));
+    ONCELOG_TRY(worker.producer->begin());
+    ONCELOG_TRY(send_output(worker));
+    if (one_in(2)) ONCELOG_TRY(worker.producer->flush());
+    for (std::size_t passes = below(3); passes > 0; --passes) {
+      ONCELOG_TRY(changelog->roll());
+      ONCELOG_TRY(changelog->compact());
+    }
+    worker.consumer.reset();
+    const Worker fenced = std::exchange(worker, Worker{worker.id});
+    ONCELOG_TRY(start(worker));
+    return require(!fenced.table->get("0").ok(), "a fenced table shows its state");
+  }
+  Status check_table(const Worker& worker) {
+    if (!keeps_state_) return {};
+    Counts shown;
+    ONCELOG_TRY(worker.table->for_each(
+        [&](auto key, auto value) { return shown.emplace(key, value).second; }));
+    return require(shown == counts_[worker.id], "a table differs from the committed input");
+  }
+  static Status update_table(const Worker& worker) {
+    for (const auto& held : worker.held) {
+      const std::string key = std::to_string(held.first);
+      ONCELOG_TRY_ASSIGN(const auto before, worker.table->get(key));
+      ONCELOG_TRY(before == "xx" ? worker.table->erase(key)
+                                 : worker.table->put(key, before ? "xx" : "x"));
     }
     return {};
   }
@@ -360,6 +399,7 @@ class Sequence {
     return on_rewound(worker);
   }
   Status on_rewound(Worker& worker) {
+    ONCELOG_TRY(check_table(worker));
     worker.held.clear();
     const std::vector<GroupOffset> positions = worker.consumer->positions();
     for (std::size_t index = 0; index < worker.cursors.size(); ++index) {
@@ -414,6 +454,7 @@ class Sequence {
   }
 
   Status send_output(Worker& worker) const {
+    if (keeps_state_) ONCELOG_TRY(update_table(worker));
     for (const auto& [index, number] : worker.held) {
       const std::string value = std::to_string(index) + ' ' + std::to_string(number);
       ONCELOG_TRY(worker.producer->send({"out", 0}, {.value = value}));
@@ -467,7 +508,9 @@ class Sequence {
     for (const auto& [index, number] : std::exchange(worker.held, {})) {
       Input& one = model_.partitions[index].inputs[number];
       ONCELOG_TRY(require(++one.outputs == 1 || one.may_repeat, "an input is processed twice"));
+      count_input(counts_[worker.id], index);
     }
+    ONCELOG_TRY(check_table(worker));
     for (std::size_t index = 0; index < worker.cursors.size(); ++index) {
       Partition& partition = model_.partitions[index];
       Cursor& cursor = worker.cursors[index];
@@ -502,6 +545,10 @@ class Sequence {
     if (one_in(2)) ONCELOG_TRY(worker.producer->flush());
     if (one_in(5)) return restart(false);
     ONCELOG_TRY(worker.producer->abort());
+    if (keeps_state_ && bug_ == PlantedBug::kKeepsAbortedState) {
+      ONCELOG_TRY(worker.producer->begin());
+      ONCELOG_TRY(update_table(worker));
+    }
     if (!joins) return rewind(worker);
     ONCELOG_TRY(on_rewound(worker));
     return poll(worker).status();
@@ -529,6 +576,8 @@ class Sequence {
   const std::shared_ptr<SimDisk> disk_ = std::make_shared<SimDisk>();
   const std::shared_ptr<SimClock> clock_ = std::make_shared<SimClock>();
   Model model_;
+  std::map<std::string, Counts> counts_;  // committed, by worker
+  bool keeps_state_ = false;
   bool seeks_if_new_ = false;
   std::int64_t records_max_ = 1;
   std::optional<std::int64_t> listed_;  // the retention in the program's list
@@ -554,6 +603,10 @@ bool finds(PlantedBug bug, const std::string& fault) {
 
 TEST(JobModel, FindsADeletionBelowAStoredStart) {
   EXPECT_TRUE(finds(PlantedBug::kDeletesBelowStart, "input is deleted without a commit"));
+}
+
+TEST(JobModel, FindsAnAbortThatKeepsItsState) {
+  EXPECT_TRUE(finds(PlantedBug::kKeepsAbortedState, "a table differs from the committed input"));
 }
 
 TEST(JobModel, AgreesWithRandomSequences) {

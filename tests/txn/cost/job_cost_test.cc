@@ -38,6 +38,27 @@ TEST_P(JobCost, DeletingConsumedInputTakesNoWriteUntilItFreesSpace) {
   EXPECT_LE(deleted.read_bytes + deleted.written_bytes, 16'384);
 }
 
+TEST_P(JobCost, ATableAddsNoSyncToACommitAndNoReadToAnAbort) {
+  const auto producer = Producer::open(backend_, {.transactional_id = "p"}).value();
+  auto table = oncelog::Table::open(*producer, "state").value();
+  const auto change = [&](bool commits) {
+    return world_.measure([&](CostWorld&) {
+      ASSERT_OK(producer->begin());
+      for (int i = 0; i < GetParam(); ++i)
+        ASSERT_OK(table->put(std::to_string(i), "v"));
+      ASSERT_OK(commits ? producer->commit() : producer->abort());
+    });
+  };
+
+  EXPECT_EQ(change(true).syncs, 1);
+  EXPECT_EQ(change(false).read_bytes, 0);
+  table.reset();
+  const IoCost restore =
+      world_.measure([&](CostWorld&) { ASSERT_OK(oncelog::Table::open(*producer, "state")); });
+  EXPECT_EQ(restore.syncs, 0);
+  EXPECT_LE(restore.read_bytes, 4096 + 30 * GetParam());
+}
+
 INSTANTIATE_TEST_SUITE_P(Sizes, JobCost, ::testing::Values(10, 100, 1000),
                          ::testing::PrintToStringParamName());
 

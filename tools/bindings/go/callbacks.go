@@ -64,3 +64,9 @@ func oncelogGoOffset(context C.uintptr_t, offset *C.oncelog_group_offset) {
 	offsets := cgo.Handle(context).Value().(*[]GroupOffset)
 	*offsets = append(*offsets, groupOffsetFrom(offset))
 }
+
+//export oncelogGoEntry
+func oncelogGoEntry(context C.uintptr_t, key, value C.oncelog_bytes) {
+	entries := cgo.Handle(context).Value().(*[]Entry)
+	*entries = append(*entries, Entry{copyBytes(key), copyBytes(value)})
+}

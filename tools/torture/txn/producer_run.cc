@@ -2,6 +2,7 @@
 // partitions.
 #include "tools/torture/txn/producer_run.h"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -13,6 +14,7 @@
 
 #include "oncelog/producer.h"
 #include "oncelog/sim.h"
+#include "oncelog/table.h"
 
 #include "storage/sim/random.h"
 #include "tools/torture/harness/sim_crash.h"
@@ -112,6 +114,9 @@ class ProducerRun {
     ONCELOG_TRY_ASSIGN(backend_.store, Store::open(restart_machine()));
     ONCELOG_TRY(open_logs(70));
     if (is_job()) ONCELOG_TRY(backend_.store->open_log_with({"in", 0}, {}));
+    if (std::ranges::count(backend_.store->logs(), TopicPartition{"state", 0}, &LogSummary::name) >
+        0)
+      ONCELOG_TRY(backend_.store->open_log_with({"state", 0}, {}));
     if (random_.percent(20)) machine_.stop_process_after(random_.below(150));
     ONCELOG_TRY_ASSIGN(backend_.offsets, OffsetStore::open(backend_.store, {.partitions = 1}));
     ONCELOG_TRY_ASSIGN(backend_.coordinator,
@@ -130,6 +135,7 @@ class ProducerRun {
 
   Status try_to_replace_producer() {
     producer_ = nullptr;
+    table_ = nullptr;
     txn_.reset();
     if (!is_two_phase() && result_.crashes % 6 == 5) ONCELOG_TRY(restart_with_backend());
     ONCELOG_TRY(restart());
@@ -172,8 +178,12 @@ class ProducerRun {
     const std::uint64_t dice = random_.below(100);
     const std::size_t log = random_.below(kTxnLogs);
     if (!txn_) {
+      if (is_job()) ONCELOG_TRY(check_table());
       ONCELOG_TRY(producer_->begin());
       txn_ = history_.begin();
+      if (is_job())
+        ONCELOG_TRY(*txn_ % 3 == 2 ? table_->erase("last")
+                                   : table_->put("last", std::to_string(*txn_)));
       return send(log);
     }
     if (dice < 45) return send(log);
@@ -197,6 +207,22 @@ class ProducerRun {
     }
     ONCELOG_TRY(input->roll());
     return backend_.delete_consumed("in", {"g"});
+  }
+
+  /// The table has the number of the last committed transaction, unless that has erased it.
+  Status check_table() {
+    if (table_ == nullptr || !table_->get("last").ok()) {  // `reopen` may have replaced its store
+      ONCELOG_TRY_ASSIGN(table_, oncelog::Table::open(*producer_, "state"));
+    }
+    std::string expected;
+    for (std::size_t txn = 0; txn < history_.size(); ++txn) {
+      if (history_.outcome(txn) == TxnOutcome::kCommitted)
+        expected = txn % 3 == 2 ? "" : std::to_string(txn);
+    }
+    ONCELOG_TRY_ASSIGN(const auto found, table_->get("last"));
+    result_.checks.count(Invariant::kTransactionSplit);
+    if (found.value_or("") != expected) violated("the table's value is not \"" + expected + '"');
+    return {};
   }
 
   Status check_job(Offset committed) {
@@ -296,6 +322,7 @@ class ProducerRun {
   Backend backend_;
   std::array<std::shared_ptr<Log>, kTxnLogs> logs_;
   std::unique_ptr<Producer> producer_;
+  std::unique_ptr<oncelog::Table> table_;
   PreparedToken stored_token_;  // the application's database
   TxnHistory history_;
   std::optional<std::size_t> txn_;

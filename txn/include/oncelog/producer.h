@@ -172,6 +172,7 @@ class Producer {
   ProducerIdentity identity() const;
 
  private:
+  friend class ProducerCore;
   std::unique_ptr<ProducerCore> core_;
 };
 

@@ -24,7 +24,7 @@ macro_rules! opaque {
         pub struct $name([u8; 0]);
     )*};
 }
-opaque!(Buffer Builder Config Consumer Coordinator Error Log Offsets Page Producer Store);
+opaque!(Buffer Builder Config Consumer Coordinator Error Log Offsets Page Producer Store Table);
 
 macro_rules! sized {
     ($($name:ident)*) => {$(
@@ -255,6 +255,7 @@ impl Bytes {
 }
 
 pub type Listener = unsafe extern "C" fn(*mut c_void, i32, *const c_char, i32, *const c_char);
+type EntryVisitor = unsafe extern "C" fn(*mut c_void, Bytes, Bytes) -> i32;
 type LogVisitor = unsafe extern "C" fn(*mut c_void, *const c_char, i32);
 type OffsetVisitor = unsafe extern "C" fn(*mut c_void, *const GroupOffset);
 type ProduceVisitor = unsafe extern "C" fn(*mut c_void, usize, *const Error, *const AppendResult);
@@ -666,4 +667,18 @@ extern "C" {
         context: *mut c_void,
         id: *mut u64,
     ) -> *mut Error;
+    pub fn oncelog_table_erase(table: *mut Table, key: Bytes) -> *mut Error;
+    pub fn oncelog_table_for_each(
+        table: *mut Table,
+        visit: EntryVisitor,
+        context: *mut c_void,
+    ) -> *mut Error;
+    pub fn oncelog_table_free(table: *mut Table);
+    pub fn oncelog_table_get(table: *mut Table, key: Bytes, value: *mut Bytes) -> *mut Error;
+    pub fn oncelog_table_open(
+        producer: *mut Producer,
+        topic: *const c_char,
+        table: *mut *mut Table,
+    ) -> *mut Error;
+    pub fn oncelog_table_put(table: *mut Table, key: Bytes, value: Bytes) -> *mut Error;
 }

@@ -37,6 +37,7 @@ mod produce_request;
 mod producer;
 mod record;
 mod store;
+mod table;
 mod transactions;
 mod workers;
 
@@ -51,6 +52,7 @@ pub use offsets::GroupOffset;
 pub use producer::{Coordinator, PreparedToken, Producer};
 pub use record::{Batch, BatchOptions, Codec, Header, Record, Sequence};
 pub use store::Store;
+pub use table::Table;
 pub use transactions::{
     ProduceOptions, ProducerIdentity, TransactionVersion, TransactionalProducer,
 };

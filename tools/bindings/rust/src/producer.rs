@@ -66,7 +66,7 @@ pub struct PreparedToken {
 /// an open transaction to its timeout or to the next producer with the same `transactional.id`.
 #[derive(Debug)]
 pub struct Producer {
-    handle: Exclusive<ffi::Producer>,
+    pub(crate) handle: Arc<Exclusive<ffi::Producer>>,
     coordinator: Arc<OpenCoordinator>,
 }
 
@@ -84,7 +84,7 @@ impl Producer {
             let open = |out| ffi::oncelog_producer_open(owner, offsets, config.get(), out);
             Handle::open(ffi::oncelog_producer_free, open)
         }?;
-        Ok(Self { handle: Exclusive::new(handle), coordinator })
+        Ok(Self { handle: Arc::new(Exclusive::new(handle)), coordinator })
     }
 
     /// Begins a transaction. It does no I/O.

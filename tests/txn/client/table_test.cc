@@ -1,0 +1,155 @@
+// A table under its producer's transactions, fences and crashes, and the size of its changelog.
+#include "tests/txn/client/backend_fixture.h"
+
+namespace oncelog::testing::table_test {
+namespace {
+
+class JobTable : public BackendFixture {
+ protected:
+  void SetUp() override { start(); }
+  void start() {
+    ASSERT_OK(reopen());
+    producer_ = open_producer();
+    table_ = oncelog::Table::open(*producer_, "state").value();
+  }
+  Status begin_and_put(const std::string& value) const {
+    ONCELOG_TRY(producer_->begin());
+    return table_->put("k", value);
+  }
+  std::string_view shown() const { return table_->get("k").value().value_or("none"); }
+  ErrorCode failure() const { return table_->get("k").error().code; }
+  static Error refusal(Producer& producer, const std::string& topic = "state") {
+    return oncelog::Table::open(producer, topic).error();
+  }
+  std::int64_t changelog_bytes() const {
+    const LogState state = log({"state", 0})->state().value();
+    std::int64_t bytes = 0;
+    for (const SegmentInfo& segment : state.segments)
+      bytes += segment.size;
+    return bytes;
+  }
+
+  std::unique_ptr<oncelog::Table> table_;
+};
+
+TEST_F(JobTable, UndoesAnAbortAndRestoresACommit) {
+  EXPECT_EQ(table_->put("k", "0").error().code, ErrorCode::kInvalidTxnState);
+  ASSERT_OK(begin_and_put("1"));
+  ASSERT_OK(table_->put("", ""));
+  ASSERT_OK(producer_->commit());
+  ASSERT_OK(begin_and_put("2"));
+  EXPECT_EQ(shown(), "2");
+  EXPECT_FALSE(table_->for_each([&](auto key, auto) { return table_->erase(key).ok(); }).ok());
+  ASSERT_OK(producer_->flush());
+  ASSERT_OK(producer_->abort());
+  EXPECT_EQ(shown(), "1");
+  start();
+  EXPECT_EQ(shown(), "1");
+  EXPECT_EQ(table_->get("").value(), "");
+  producer_.reset();
+  EXPECT_EQ(failure(), ErrorCode::kNotOpen);
+}
+
+TEST_F(JobTable, YieldsOnlyOnceItIsFenced) {
+  EXPECT_EQ(refusal(*producer_).code, ErrorCode::kAlreadyExists);
+  EXPECT_EQ(refusal(*open_producer("other")).code, ErrorCode::kAlreadyExists);
+  const auto successor = open_producer();
+  EXPECT_EQ(failure(), ErrorCode::kProducerFenced);
+  EXPECT_EQ(refusal(*producer_).code, ErrorCode::kProducerFenced);
+  EXPECT_OK(oncelog::Table::open(*successor, "state"));
+}
+
+TEST_F(JobTable, FailsAfterTheCoordinatorAborts) {
+  for (const bool times_out : {false, true}) {
+    ASSERT_OK(begin_and_put("1"));
+    ASSERT_OK(producer_->flush());
+    if (times_out) machine_.io().clock().sleep_ns(61'000'000'000);
+    ASSERT_OK(times_out ? backend_.coordinator->abort_timed_out().status()
+                        : backend_.coordinator->force_abort("p"));
+    EXPECT_EQ(failure(), ErrorCode::kProducerFenced);
+    start();
+    EXPECT_EQ(shown(), "none");
+  }
+}
+
+TEST_F(JobTable, FailsUntilTheOutcomeIsKnown) {
+  ASSERT_OK(begin_and_put("1"));
+  ASSERT_OK(producer_->send_to("out", {}));
+  ASSERT_OK(producer_->flush());
+  ASSERT_OK(log({"out", 0})->close());
+  ASSERT_FALSE(producer_->commit().ok());
+  EXPECT_EQ(failure(), ErrorCode::kInvalidTxnState);
+  ASSERT_OK(backend_.store->open_log_with({"out", 0}, {}));
+  ASSERT_OK(producer_->commit());
+  EXPECT_EQ(shown(), "1");
+}
+
+TEST_F(JobTable, ExcludesOthersUntilTheChangesOfADestroyedTableHaveEnded) {
+  ASSERT_OK(begin_and_put("1"));
+  table_.reset();
+  const auto other = open_producer("other");
+  EXPECT_EQ(refusal(*other).code, ErrorCode::kAlreadyExists);
+  ASSERT_OK(producer_->commit());
+  table_ = oncelog::Table::open(*other, "state").value();
+  EXPECT_EQ(shown(), "1");
+}
+
+TEST_F(JobTable, NamesAPreparedTransactionThatIsInTheWay) {
+  const ProducerOptions options{.transactional_id = "p", .two_phase = true};
+  producer_ = Producer::open(backend_, options).value();
+  table_ = oncelog::Table::open(*producer_, "state").value();
+  ASSERT_OK(begin_and_put("1"));
+  const PreparedToken token = producer_->prepare().value();
+  const auto successor = Producer::open(backend_, options).value();
+
+  EXPECT_EQ(failure(), ErrorCode::kProducerFenced);
+  EXPECT_NE(refusal(*successor).message.find("call complete"), std::string::npos);
+  EXPECT_NE(refusal(*open_producer("other")).message.find("\"p\" is prepared"), std::string::npos);
+  ASSERT_OK(successor->complete(token));
+  table_ = oncelog::Table::open(*successor, "state").value();
+  EXPECT_EQ(shown(), "1");
+}
+
+TEST_F(JobTable, RefusesAnUnsuitableTopic) {
+  ASSERT_OK(log({"in", 0})->configure({{"cleanup.policy", "compact,delete"}}));
+  EXPECT_EQ(refusal(*producer_, "in").code, ErrorCode::kPolicyViolation);
+  EXPECT_TRUE(log({"in", 0})->options().cleanup_delete);
+  ASSERT_OK(backend_.store->open_log({"in", 1}));
+  EXPECT_EQ(refusal(*producer_, "in").code, ErrorCode::kInvalidArgument);
+}
+
+TEST_F(JobTable, KeepsItsChangelogSmallDespiteErasedKeysAndShortRuns) {
+  const auto key = [](int number) { return std::to_string(number) + std::string(60'000, 'k'); };
+  for (int i = 0; i < 100; ++i) {
+    if (i >= 50) start();
+    ASSERT_OK(producer_->begin());
+    ASSERT_OK(table_->put(key(i), "v"));
+    ASSERT_OK(table_->erase(key(i - 1)));
+    ASSERT_OK(producer_->commit());
+    ASSERT_LT(changelog_bytes(), 3'600'000) << i;
+  }
+  EXPECT_OK(table_->for_each([&](auto found, auto) {
+    EXPECT_TRUE(found == key(99));
+    return true;
+  }));
+  EXPECT_EQ(table_->get(key(99)).value(), "v");
+}
+
+TEST_F(JobTable, AgreesWithTheOutputAfterACrashInItsCreationOrCommit) {
+  const auto work = [&] {
+    table_ = oncelog::Table::open(*producer_, "new").value();
+    ASSERT_OK(begin_and_put("1"));
+    ASSERT_OK(producer_->send_to("out", {.value = "1"}));
+    ASSERT_OK(producer_->commit());
+  };
+  machine_.for_each_crash_state(work, [](SimMachine& crashed) {
+    const Backend backend = Backend::open(options_on(crashed)).value();
+    const auto producer = Producer::open(backend, {.transactional_id = "p"}).value();
+    const auto table = oncelog::Table::open(*producer, "new");
+    ASSERT_OK(table);
+    EXPECT_EQ((*table)->get("k").value().value_or(""), committed(backend, "out"));
+  });
+}
+
+}  // namespace
+}  // namespace oncelog::testing::table_test

@@ -1,0 +1,71 @@
+// A job's state, which changes atomically with its output and its position.
+//
+//   auto counts = oncelog::Table::open(*producer, "counts");
+//   producer->begin_with(*consumer);
+//   (*counts)->put("apples", "3");
+//   producer->commit();
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "oncelog/producer.h"
+#include "oncelog/result.h"
+
+namespace oncelog {
+
+class TableCore;
+
+/// A map of bytes in memory, whose changelog is a compacted topic of one partition. Its changes
+/// belong to its producer's transaction: they are visible at once, and an abort undoes them.
+/// Nothing else may change the topic while the table is open. See docs/reference/library.md#tables.
+///
+/// THREADS  a call counts as a call of the producer. The two can be destroyed in any order, and on
+/// different threads.
+///
+/// Errors common to all functions:
+/// - kInvalidTxnState: the outcome of a commit or abort is unknown; repeat that call.
+/// - kProducerFenced: the producer was fenced, or its transaction timed out; open both again.
+/// - kNotOpen: the producer was destroyed or the log was closed; open the table again.
+/// - The error that has failed the producer's transaction, until it is aborted.
+class Table {
+ public:
+  /// Returns whether to continue.
+  using Visitor = std::function<bool(std::string_view key, std::string_view value)>;
+
+  /// Restores the committed state from `topic`, which it creates if necessary. May compact it.
+  /// Errors:
+  /// - kInvalidArgument: the producer has no transactional id, or the topic has other partitions.
+  /// - kInvalidTopic: the topic is internal.
+  /// - kPolicyViolation: its cleanup.policy is unknown, or is not exactly "compact".
+  /// - kInvalidTxnState: the producer has an open or prepared transaction.
+  /// - kConcurrentTransactions: another producer has one in the topic. The message names it.
+  /// - kAlreadyExists: the topic has a table whose producer is not fenced.
+  /// - kInvalidRecord: a record has no key.
+  /// - Those of Store::open_log_with and Consumer::poll.
+  static Result<std::unique_ptr<Table>> open(Producer& producer, const std::string& topic);
+  explicit Table(std::shared_ptr<TableCore> core);
+  Table(const Table&) = delete;
+  Table& operator=(const Table&) = delete;
+  /// Uncommitted changes remain part of the producer's transaction.
+  ~Table();
+
+  /// The value is valid until the next change or abort.
+  Result<std::optional<std::string_view>> get(std::string_view key) const;
+  /// Errors: those of Producer::send.
+  Status put(std::string_view key, std::string_view value);
+  /// The key need not exist. Errors: those of Producer::send.
+  Status erase(std::string_view key);
+  /// Visits the entries in no particular order.
+  /// Errors:
+  /// - kInvalidArgument: `visit` changed the table, and returned true.
+  Status for_each(const Visitor& visit) const;
+
+ private:
+  std::shared_ptr<TableCore> core_;
+};
+
+}  // namespace oncelog
