@@ -81,10 +81,11 @@ std::vector<baseline::Mode> engines() {
   if (load_sqlite()) {
     modes.push_back({"sqlite", kHelp, run<open_sqlite>});
     modes.push_back({"sqlite-rate", kRateHelp, measure_sqlite_at_rate});
-    modes.push_back({"sqlite-job",
-                     "--dir D [--record-bytes 100] [--records 1] [--input-records 72500] "
-                     "[--ms 1000]: per_second of records; p50_us, p99_us of transactions",
-                     measure_sqlite_job});
+    modes.push_back(
+        {"sqlite-job",
+         "--dir D [--record-bytes 100] [--records 1] [--input-records 72500] "
+         "[--keys 0] [--ms 1000]: per_second of records; p50_us, p99_us of transactions",
+         measure_sqlite_job});
   }
 #endif
   modes.push_back({"engines", ": which of them are available, as {name: true}", list_engines});

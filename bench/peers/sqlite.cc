@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <mutex>
+#include <random>
 #include <utility>
 #include <vector>
 
@@ -103,6 +104,21 @@ void measure_sqlite_job(const baseline::Arguments& arguments) {
   sqlite3_stmt* const insert = db.prepare("INSERT INTO output VALUES(?)");
   sqlite3_stmt* const save = db.prepare("REPLACE INTO position VALUES(1, ?)");
   db.check(ONCELOG_LOADED(sqlite3_bind_int64)(select, 2, arguments.number("records", 1)));
+  const std::int64_t keys = arguments.number("keys", 0);
+  // Like oncelog's table, the counts fit in memory.
+  if (keys > 0) db.run("PRAGMA cache_size=-262144");
+  db.run("CREATE TABLE counts(key INTEGER PRIMARY KEY, n INTEGER)");
+  sqlite3_stmt* const upsert =
+      db.prepare("INSERT INTO counts VALUES(?, 1) ON CONFLICT(key) DO UPDATE SET n = n + 1");
+  const auto count = [&](std::int64_t key) {
+    db.check(ONCELOG_LOADED(sqlite3_bind_int64)(upsert, 1, key));
+    db.run(upsert);
+  };
+  db.run("BEGIN");
+  for (std::int64_t key = 0; key < keys; ++key)
+    count(key);
+  db.run("COMMIT");
+  std::minstd_rand random;
   std::int64_t copied = 0;
   const auto step = [&] {
     db.run("BEGIN");
@@ -111,6 +127,7 @@ void measure_sqlite_job(const baseline::Arguments& arguments) {
       db.check(ONCELOG_LOADED(sqlite3_bind_value)(insert, 1,
                                                   ONCELOG_LOADED(sqlite3_column_value)(select, 0)));
       db.run(insert);
+      if (keys > 0) count(static_cast<std::int64_t>(random()) % keys);
     }
     db.check(ONCELOG_LOADED(sqlite3_reset)(select));
     db.check(ONCELOG_LOADED(sqlite3_bind_int64)(save, 1, copied));

@@ -49,6 +49,7 @@ struct CompareArguments {
   std::optional<std::int64_t> rate;
   std::int64_t record_bytes = 1024;
   std::int64_t records = 1;
+  std::int64_t keys = 0;
   std::int64_t run_ms = 1000;
   std::int64_t rounds = 5;
   std::string directory = bench::default_directory();
@@ -137,19 +138,20 @@ Status warm_up_kafka(bench::KafkaPeer& kafka, const std::string& scratch,
 
 std::vector<Contender> job_contenders(const CompareArguments& arguments,
                                       std::vector<std::string>& missing) {
-  const bench::CopyJob job{arguments.records, arguments.record_bytes, arguments.run_ms,
-                           bench::strategy_named(arguments.commit), arguments.log_mib};
+  const bench::CopyJob job{arguments.records, arguments.record_bytes,
+                           arguments.run_ms,  bench::strategy_named(arguments.commit),
+                           arguments.log_mib, arguments.keys};
   const auto on_oncelog = [job](const std::string& directory) {
     return bench::measure_copy_job(directory, job);
   };
   const auto on_sqlite = [job](const std::string& directory) -> Result<RunFigures> {
     ONCELOG_TRY_ASSIGN(
         const Json output,
-        bench::run_program(
-            bench::kPeersProgram,
-            {"sqlite-job", "--dir", directory, "--record-bytes", text("{}", job.record_bytes),
-             "--records", text("{}", job.records), "--input-records",
-             text("{}", job.input_records()), "--ms", text("{}", job.run_ms)}));
+        bench::run_program(bench::kPeersProgram,
+                           {"sqlite-job", "--dir", directory, "--record-bytes",
+                            text("{}", job.record_bytes), "--records", text("{}", job.records),
+                            "--input-records", text("{}", job.input_records()), "--ms",
+                            text("{}", job.run_ms), "--keys", text("{}", job.keys)}));
     return bench::figures_in(output);
   };
   const Status present = bench::check_peer(bench::kSqlite);
@@ -263,6 +265,10 @@ void print_engines(const EngineComparison& result, const CompareArguments& argum
                                         bench::micros_cell(figures.p50_us, bench::kP50, samples),
                                         bench::micros_cell(figures.p99_us, bench::kP99, samples)));
   }
+  if (arguments.keys > 0) {
+    print_line("each record also raises one of {} counts, which oncelog restores in {:.0f} ms",
+               arguments.keys, result.engines.front().second.read_ms);
+  }
   print_line("oncelog's commit strategy: {}", arguments.commit);
   if (!result.kafka_version.empty()) print_line("Kafka version: {}", result.kafka_version);
   for (const std::string& line : result.missing)
@@ -289,6 +295,10 @@ Json engines_json(const EngineComparison& result, const CompareArguments& argume
                                {"engines", std::move(rows)},
                                {"missing", Json::array_of(result.missing)}});
   if (arguments.reads() || arguments.is_job()) summary.set("log_mib", arguments.log_mib);
+  if (arguments.keys > 0) {
+    summary.set("keys", arguments.keys);
+    summary.set("restore_ms", result.engines.front().second.read_ms);
+  }
   if (!result.kafka_version.empty()) summary.set("kafka_version", result.kafka_version);
   return summary;
 }
@@ -346,6 +356,8 @@ Status run_at_rate(const CompareArguments& arguments, std::int64_t rate) {
 }
 
 int run_compare(CompareArguments& arguments) {
+  if (arguments.keys > 0 && !arguments.is_job())
+    return fail(make_error(ErrorCode::kInvalidArgument, "--keys needs --workload job"));
   if (arguments.is_job()) arguments.log_mib = bench::CopyJob().input_mib;
   arguments.log_mib = arguments.given_log_mib.value_or(arguments.log_mib);
   if (arguments.given_log_mib &&
@@ -433,6 +445,7 @@ void add_bench_compare(Command& bench) {
       .number("--threads", arguments->threads, "committing threads", 1, 1024)
       .number("--record-bytes", arguments->record_bytes, "size of each record value", 1, 1 << 20)
       .number("--records", arguments->records, "records per commit", 1, 10'000)
+      .number("--keys", arguments->keys, "job: also keep counts for this many keys", 0, 10'000'000)
       .number("--ms", arguments->given_run_ms,
               "milliseconds per run (default 1000; many-logs: 2000; --rate: 5000)", 10, 3'600'000)
       .number("--rounds", arguments->given_rounds,

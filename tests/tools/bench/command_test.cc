@@ -345,6 +345,13 @@ TEST_F(BenchCommands, CompareManyLogsCountsLapsAndWarnsOfTooFew) {
   }));
 }
 
+TEST_F(BenchCommands, CompareKeepsAndRestoresTheCountsOfAJob) {
+  const Json summary = measure("compare --workload job --keys 100 --log-mib 1 --rounds 1 --ms 20");
+
+  EXPECT_EQ(summary["keys"].as_integer(), 100);
+  EXPECT_GT(number_at(summary["restore_ms"]), 0);
+}
+
 TEST_F(BenchCommands, CompareRunsTheJobBesideSqlite) {
   const Json summary =
       measure("compare --workload job --records 500 --log-mib 1 --rounds 1 --ms 20");

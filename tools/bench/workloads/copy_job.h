@@ -18,6 +18,7 @@ struct CopyJob {
   std::int64_t run_ms = 1000;  ///< measured, after a warm-up of the same length
   CommitStrategy commit = CommitStrategy::kSharedJournal;
   std::int64_t input_mib = 8;
+  std::int64_t keys = 0;  ///< if positive, each record also raises one of this many counts
 
   /// About `input_mib`. The job starts over at their end.
   std::int64_t input_records() const {
@@ -25,7 +26,8 @@ struct CopyJob {
   }
 };
 
-/// Returns the records per second, and the latency of a transaction with its poll.
+/// Returns the records per second, and the latency of a transaction with its poll. With keys,
+/// `read_ms` is the time to restore the counts after the store is reopened.
 Result<RunFigures> measure_copy_job(const std::string& directory, const CopyJob& job);
 
 }  // namespace oncelog::tools::bench
