@@ -4,6 +4,7 @@
 #include <string>
 
 #include <oncelog/oncelog.h>
+#include <oncelog/table.h>
 
 using oncelog::Backend, oncelog::Consumer, oncelog::Producer, oncelog::Table;
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <oncelog/oncelog.h>
+#include <oncelog/table.h>
 
 namespace ledger {
 

@@ -53,6 +53,7 @@ Names changing_functions() {
 
     Producer::open Producer::send Producer::flush Producer::begin Producer::send_offsets
     Producer::commit Producer::abort Producer::prepare Producer::complete Consumer::commit
+    Table::open Table::put Table::erase
 
     copy_partition_directory copy_data_directory back_up_data_directory
     apply_repair repair_partitions accept_recorded_losses)");
@@ -82,9 +83,7 @@ Names cluster_functions() {
 
 /// These only combine functions that the store workload calls, and have crash sweeps of their own.
 Names combining_functions() {
-  return names_in(
-      "Backend::open Backend::open_at Consumer::subscribe Producer::send_to Table::open Table::put "
-      "Table::erase");
+  return names_in("Backend::open Backend::open_at Consumer::subscribe Producer::send_to");
 }
 
 /// These need a single node with a missing disk, so the test SettingsAlternation calls them.
@@ -242,7 +241,10 @@ Names never_called(Names missing, Workloads workload) {
 }
 
 TEST(ApiCoverage, TheStoreWorkloadCallsEveryFunctionThatChangesStoredState) {
-  EXPECT_EQ(never_called(changing_functions(), Workloads::kStore), Names());
+  Names functions = changing_functions();
+  functions.insert("Backend::delete_consumed");  // it is const, so no header lists it
+
+  EXPECT_EQ(never_called(functions, Workloads::kStore), Names());
 }
 
 TEST(ApiCoverage, TheCorruptionWorkloadCallsEveryFunctionThatRepairsSegments) {

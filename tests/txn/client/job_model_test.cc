@@ -20,6 +20,7 @@
 
 #include "oncelog/oncelog.h"
 #include "oncelog/sim.h"
+#include "oncelog/table.h"
 
 namespace oncelog::testing::job_model {
 namespace {

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "oncelog/oncelog.h"
+#include "oncelog/table.h"
 
 #include "tests/txn/cost/cost_row.h"
 

@@ -6,6 +6,7 @@
 #include <random>
 
 #include "oncelog/oncelog.h"
+#include "oncelog/table.h"
 
 namespace oncelog::tools::bench {
 namespace {

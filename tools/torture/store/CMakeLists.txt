@@ -14,6 +14,7 @@ set(sources
   file_faults.cc
   group_steps.cc
   history.cc
+  job_steps.cc
   log_steps.cc
   maintenance_steps.cc
   operators/bucket_operations.cc

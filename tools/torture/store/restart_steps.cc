@@ -1,6 +1,7 @@
 // Stops the store in every way, starts it again and compares it with the model.
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
@@ -208,7 +209,8 @@ bool try_start(Node& node, sim::Random& random, bool resolves_transactions) {
   if (!open_store(node, random)) return true;
   for (std::size_t log = 0; log < node.swarm.all_logs(); ++log)
     node.session.notes[log].may_alarm = review_faults(node, log);
-  const std::vector<OpenOutcome> outcomes = open_listed_logs(node, random);
+  std::vector<OpenOutcome> outcomes = open_table_log(node);
+  std::ranges::move(open_listed_logs(node, random), std::back_inserter(outcomes));
   for (const OpenOutcome& outcome : outcomes) {
     if (is_refused_as_corrupt(node, outcome)) return false;
   }
@@ -226,6 +228,7 @@ bool try_start(Node& node, sim::Random& random, bool resolves_transactions) {
   if (node.number < node.swarm.replicas && node.is_running() && !node.is_usable())
     open_or_create(node, node.swarm.replicated_log());
   if (is_resolved) check_group(node);
+  if (is_resolved) restore_table(node, random);
   return true;
 }
 

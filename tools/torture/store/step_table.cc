@@ -145,6 +145,7 @@ constexpr auto kStepTable = std::to_array<StepRow>({
     {"hours", on_node<pass_hours>, kHome, kNoFaults, 0, 0, 0, 0},
     {"progress", on_node<check_progress>, kAnyNode, kNoFaults, 20, 1, 0, 1},
     {"store_backup", on_node<back_up_running_store>, kHome, kIntact, 30, 4, 0, 0},
+    {"delete_consumed", delete_consumed_input, kOwnLog, 0, 0, 0, 0, 0},
 });
 
 const StepRow& find_step(std::string_view name) {

@@ -180,12 +180,25 @@ Node& add_node(World& world, sim::Random& random);
 // store_backup_step.cc
 void back_up_running_store(Node& node, sim::Random& random);
 
+// job_steps.cc
+/// Opens the table's changelog with its stored settings, if it exists.
+std::vector<OpenOutcome> open_table_log(Node& node);
+bool open_table(Node& node, Client& client);
+bool change_table(Node& node, Client& client, sim::Random& random);
+/// REQUIRES: the client has no transaction.
+void check_table(Node& node, const Client& client);
+void delete_consumed_input(Node& node, std::size_t log, sim::Random& random);
+
 // transaction_steps.cc
+/// A transaction may fail in many ways once one of its partitions was closed or deleted.
+bool transactional_call(Node& node, std::string_view call, const Status& status);
+/// Opens the `Producer` and its table, and checks the table.
+void restore_table(Node& node, sim::Random& random);
 void run_transaction(Node& node, sim::Random& random);
 void end_transactions(Node& node, sim::Random& random);
-/// Opens the offset store and the coordinator.
 /// REQUIRES: the store has just opened these logs, and has no coordinator yet.
 void recover_transactions(Node& node, const std::vector<OpenOutcome>& opened);
+/// Opens the offset store and the coordinator.
 void open_coordinator(Node& node);
 /// Ends every transaction that an earlier process left. False if that is not possible now.
 bool resolve_transactions(Node& node);

@@ -106,7 +106,7 @@ struct NameModel {
   void lose_power();
 };
 
-/// The writes to one group offset or group generation, oldest first.
+/// The writes to one group offset, group generation or table, oldest first.
 struct RegisterWrite {
   std::int64_t value = -1;  ///< -1: none
   TransactionId transaction = kNoTransaction;

@@ -271,6 +271,11 @@ StoreSwarm draw_store_swarm(std::uint64_t seed, Subset subset) {
   // A quick disk, on which late tails are written in bursts, unless it is narrow.
   if (swarm.commit == CommitStrategy::kSharedJournal && !swarm.speed && random.percent(30))
     swarm.speed = SimSpeed{one_of<std::int64_t>(random, {2000, 2000, 40}), 50'000};
+  if (swarm.transactional_logs > 0 && !swarm.corrupts && random.percent(30)) {
+    swarm.runs_job = true;
+    swarm.weights["delete_consumed"] = 6;
+    swarm.compacted_percent /= 8;  // one compacted log protects its whole topic
+  }
   return swarm;
 }
 
@@ -289,7 +294,8 @@ std::string describe(const StoreSwarm& swarm) {
          (swarm.speed
               ? ", a disk with " + std::to_string(swarm.speed->megabytes_per_second) + " MB/s"
               : "") +
-         (swarm.ages ? ", days" : "") + (swarm.is_member ? ", sole writer" : "") +
+         (swarm.runs_job ? ", a table" : "") + (swarm.ages ? ", days" : "") +
+         (swarm.is_member ? ", sole writer" : "") +
          (swarm.journalled ? ", journalled file system" : ", strict file system");
 }
 

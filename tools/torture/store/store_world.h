@@ -20,6 +20,7 @@
 #include "oncelog/backend.h"
 #include "oncelog/producer.h"
 #include "oncelog/sim_bucket.h"
+#include "oncelog/table.h"
 
 #include "tools/torture/check/tally.h"
 #include "tools/torture/harness/machine.h"
@@ -92,6 +93,7 @@ struct Knowledge {
   std::array<std::optional<ProducerIdentity>, kClients> identities;  ///< as last acknowledged
   std::array<Register, kGroupOffsets> group_offsets;
   Register group_generation;
+  Register table_key{{.acknowledged = true}};
   std::array<bool, kClients> may_have_open_transaction{};
   std::vector<Backup> backups;
   std::int64_t broker_epoch = -1;  ///< of the last close, until the next undisturbed start
@@ -101,6 +103,7 @@ struct Knowledge {
 /// A transactional id. Client 0 uses `Producer`, and client 1 calls the coordinator.
 struct Client {
   std::unique_ptr<Producer> producer = nullptr;
+  std::unique_ptr<Table> table = nullptr;
   std::optional<TransactionalProducer> identity = {};
   std::map<std::size_t, Sequence> sequences = {};
   TransactionId transaction = kNoTransaction;

@@ -27,12 +27,6 @@ std::size_t draw_record_bytes(const Node& node, sim::Random& random) {
   return random.percent(40) ? kDirectBytes : draw_bulk_bytes(random);
 }
 
-/// A transaction may fail in many ways once one of its partitions was closed or deleted.
-bool transactional_call(Node& node, std::string_view call, const Status& status) {
-  if (!status.ok() && node.may_alarm()) node.session.needs_restart = true;
-  return node.session.lost_partition ? node.attempted(call, status) : node.succeeded(call, status);
-}
-
 void check_identity(Node& node, std::size_t number, const ProducerIdentity& found) {
   const ProducerIdentity known =
       std::exchange(node.known.identities[number], found).value_or(found);
@@ -65,7 +59,8 @@ bool init_client(Node& node, std::size_t number, sim::Random& random) {
                                               .keep_prepared = false});
     if (!transactional_call(node, "Producer::open", opened.status())) return false;
     client.producer = std::move(opened).value();
-    return true;
+    if (node.swarm.runs_job && !open_table(node, client)) client = {};
+    return client.producer != nullptr;
   }
   const auto identity =
       node.session.backend.coordinator->init_producer({transactional_id(number), kTimeoutMs});
@@ -218,6 +213,7 @@ void write_transaction(Node& node, Client& client, sim::Random& random) {
   bool wrote = false;
   const bool is_one_request = !client.producer && node.known.last_id % 3 == 0;
   std::vector<std::size_t> requested;
+  if (client.table && !client.must_abort) client.must_abort = !change_table(node, client, random);
   for (std::size_t log = 0; log < node.swarm.transactional_logs; ++log) {
     if (client.must_abort || node.session.logs[log] == nullptr || random.percent(15)) continue;
     if (is_one_request) {
@@ -271,6 +267,7 @@ void end_transaction(Node& node, Client& client, sim::Random& random) {
     ended = end_by_coordinator(node, client, {commit, random.percent(60)});
   }
   if (ended && commit) node.known.outcomes[transaction] = Outcome::kCommitted;
+  if (ended && client.table) check_table(node, client);
   if (!ended || client.must_abort) client = {};
 }
 
@@ -284,6 +281,15 @@ void expire_transactions(Node& node) {
 }
 
 }  // namespace
+
+bool transactional_call(Node& node, std::string_view call, const Status& status) {
+  if (!status.ok() && node.may_alarm()) node.session.needs_restart = true;
+  return node.session.lost_partition ? node.attempted(call, status) : node.succeeded(call, status);
+}
+
+void restore_table(Node& node, sim::Random& random) {
+  if (node.swarm.runs_job && node.is_running()) init_client(node, 0, random);
+}
 
 void run_transaction(Node& node, sim::Random& random) {
   if (node.session.backend.coordinator == nullptr) return;

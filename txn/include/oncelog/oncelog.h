@@ -5,7 +5,7 @@
 //     Open a directory and topics   Backend::open_at                     backend.h
 //     Write, also in transactions   Producer::open, send, commit         producer.h
 //     Read, and resume later        Consumer::subscribe, poll            consumer.h
-//     Keep state                    Table::open, get, put                table.h
+//     Keep state                    Table::open, get, put                table.h (include it too)
 //   In a broker:
 //     Open the data directories     Store::open(broker_preset(dirs))     store.h, presets.h
 //     Open or create a log          Store::open_log_with                 store.h
@@ -29,6 +29,5 @@
 #include "oncelog/record_batch.h"
 #include "oncelog/response_error.h"
 #include "oncelog/store.h"
-#include "oncelog/table.h"
 #include "oncelog/transaction_coordinator.h"
 // IWYU pragma: end_exports
