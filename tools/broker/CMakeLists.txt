@@ -134,6 +134,7 @@ add_library(oncelog_broker STATIC
   replication/stall_watch.cc
   replication/survey_role.cc
   replication/tiering_exit.cc
+  replication/uploaded_range_check.cc
   requests/disk_backlog.cc
   requests/frame.cc
   requests/peer.cc

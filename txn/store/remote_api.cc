@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "oncelog/bucket_history.h"
 #include "oncelog/bucket_ownership.h"
 #include "oncelog/store.h"
 
@@ -21,6 +22,7 @@ namespace {
 std::optional<Status> result_without_tiers(const LogCore& log,
                                            std::optional<LeaderEpoch> restart_epoch) {
   if (log.manifest_copy().stored() != nullptr) return std::nullopt;
+  if (!restart_epoch && may_inherit_objects(log)) return std::nullopt;
   return restart_epoch ? Status(not_tiered_error(log)) : Status();
 }
 
@@ -215,6 +217,11 @@ void Store::renew_remote_heartbeat(const RemoteHeartbeat& heartbeat,
 
 void require_bucket_ownership(Store& store, std::string_view member) {
   StoreCore::of(store)->remote().bucket_run().require_ownership(member);
+}
+
+BucketHistory bucket_history(const Store& store, const TopicPartition& name) {
+  const std::shared_ptr<LogCore> log = StoreCore::of(store)->find(name).open;
+  return log != nullptr ? log->manifest_copy().sync()->history.load() : BucketHistory::kUnknown;
 }
 
 BucketOwnership bucket_ownership(const Store& store) {

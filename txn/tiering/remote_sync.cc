@@ -13,6 +13,7 @@
 #include "txn/log/remote/manifest.h"
 #include "txn/log/remote/manifest_file.h"
 #include "txn/log/remote/switch_record.h"
+#include "txn/tiering/replica_history.h"
 #include "txn/tiering/same_history.h"
 #include "txn/tiering/segment_uploader.h"
 #include "txn/tiering/uploaded_history.h"
@@ -32,6 +33,38 @@ std::vector<std::string> objects_below(const RemoteManifest& manifest, Offset st
       names.push_back(segment.name + std::string(suffix));
   }
   return names;
+}
+
+bool is_contradiction(const Agreement& agreement) {
+  return agreement.kind == Agreement::Kind::kLogIsShort ||
+         agreement.kind == Agreement::Kind::kLogDiffers;
+}
+
+Error with_adoption_hint(const TierState& state, Error error) {
+  if (state.is_replica() && !state.needs_restart) {
+    error.message +=
+        "; if this outlasts a rolling restart, `oncelog remote adopt` on the stopped replicas "
+        "serves the bucket's records and sets theirs aside";
+  }
+  return error;
+}
+
+/// Whether an untiered log may be a backup or snapshot, from before the objects were uploaded.
+Result<bool> may_predate_objects(const SyncStep& step) {
+  const TierState& state = step.state();
+  const RemoteManifest& manifest = step.stored().manifest;
+  if (manifest.serial <= state.copy->serial) return false;
+  if (state.is_sole) {
+    return needs_confirmation(state.standing) ||
+           (!manifest.segments.empty() && manifest.end > state.local.written_end);
+  }
+  // A replica that did not turn tiering off itself needs the switch record, or the same history.
+  if (!state.leader_epoch || records_disabling(*state.copy) || is_switch_record(manifest) ||
+      manifest.segments.empty())
+    return false;
+  ONCELOG_TRY_ASSIGN(const Agreement agreement,
+                     compare_with_manifest(step.core(), state, step.stored(), step.bucket()));
+  return is_contradiction(agreement);
 }
 
 }  // namespace
@@ -74,22 +107,31 @@ Result<bool> RemoteSync::sync() {
   ONCELOG_TRY(step_.observe());
   // A roll that fails, as on a full disk, must not keep the rest of the step from freeing space.
   if (state_.is_roll_due(step_.services()) && step_.log().roll().ok()) ONCELOG_TRY(step_.observe());
+  if (state_.copy == nullptr && state_.leader_epoch && may_inherit_objects(core_)) {
+    ONCELOG_TRY(
+        step_.on_shard([this](const Done& done) { core_.manifest_copy().begin_deleting(done); }));
+    ONCELOG_TRY(step_.observe());
+  }
   if (state_.copy == nullptr) return false;
   if (!state_.is_tiered) return delete_after_disabling();
   ONCELOG_TRY(step_.read_manifest());
   if (state_.leader_epoch) ONCELOG_TRY(stale_.reconcile(*state_.leader_epoch));
   if (state_.leader_epoch) ONCELOG_TRY(step_.check_not_fenced(*state_.leader_epoch));
   if (state_.is_sole) ONCELOG_TRY(pass_lost_offsets());
-  ONCELOG_TRY_ASSIGN(const Agreement agreement,
+  ONCELOG_TRY_ASSIGN(Agreement agreement,
                      compare_with_manifest(core_, state_, stored_, step_.bucket()));
   // A follower may be behind the bucket, or ahead of it.
-  if (!state_.leader_epoch && agreement.kind == Agreement::Kind::kLogIsShort) {
-    ONCELOG_TRY(take_prefix());
+  const bool is_behind = !state_.leader_epoch && agreement.kind == Agreement::Kind::kLogIsShort;
+  ONCELOG_TRY(update_history(step_, agreement));
+  if (is_behind) {
+    if (agreement.kind != Agreement::Kind::kLogDiffers) ONCELOG_TRY(take_prefix());
     return false;
   }
   if (!state_.leader_epoch && agreement.kind == Agreement::Kind::kManifestIsShort) return false;
+  if (is_contradiction(agreement)) return with_adoption_hint(state_, step_.diverged(agreement));
   if (agreement.kind != Agreement::Kind::kAgrees) return step_.diverged(agreement);
-  ONCELOG_TRY(check_start_applies(state_, stored_.manifest, step_.bucket()));
+  if (Status applies = check_start_applies(state_, stored_.manifest, step_.bucket()); !applies.ok())
+    return with_adoption_hint(state_, std::move(applies).error());
   if (!stored_.version.empty()) ONCELOG_TRY(step_.take(agreement.start));
   ONCELOG_TRY(stale_.accept_appends());
   return state_.leader_epoch ? lead(*state_.leader_epoch, agreement.start) : false;
@@ -237,10 +279,8 @@ Result<bool> RemoteSync::may_empty_manifest(LeaderEpoch epoch) {
 Result<bool> RemoteSync::delete_after_disabling() {
   if (state_.options.remote_delete_on_disable || records_disabling(*state_.copy))
     ONCELOG_TRY(step_.read_manifest());
-  const bool may_be_stale =
-      needs_confirmation(state_.standing) ||
-      (!stored_.manifest.segments.empty() && stored_.manifest.end > state_.local.written_end);
-  if (state_.is_sole && may_be_stale && stored_.manifest.serial > state_.copy->serial) {
+  ONCELOG_TRY_ASSIGN(const bool may_be_stale, may_predate_objects(step_));
+  if (may_be_stale) {
     core_.notify(
         StoreEvent::Kind::kWarning,
         "tiered storage is off, but the objects are kept, because another log has written " +

@@ -36,8 +36,8 @@
 // both, unless the bucket has merely deleted them from the same history.
 //
 // `restart` is the caller's explicit choice of the bucket, in any state. It fails for
-// kManifestIsShort and kManifestIsOld. A follower discards the records that the bucket lacks, and
-// any other log sets them aside.
+// kManifestIsShort and kManifestIsOld. A follower discards the records that the bucket lacks,
+// unless it is forked (replica_history.h). Any other log sets them aside.
 #include "txn/tiering/stale_log.h"
 
 #include <algorithm>
@@ -52,6 +52,7 @@
 #include "txn/log/remote/manifest_file.h"
 #include "txn/log/remote/switch_record.h"
 #include "txn/log/shard_append.h"
+#include "txn/tiering/replica_history.h"
 #include "txn/tiering/same_history.h"
 #include "txn/tiering/stray_segments.h"
 #include "txn/tiering/uploaded_history.h"
@@ -181,6 +182,13 @@ Status StaleLog::compare() {
   ONCELOG_TRY(step_.observe());
   if (!state_.is_tiered) return {};
   ONCELOG_TRY(step_.read_manifest());
+  if (state_.is_replica() && stored_.manifest.end > state_.copy->end) {
+    ONCELOG_TRY_ASSIGN(Agreement agreement,
+                       compare_with_manifest(core_, state_, stored_, step_.bucket()));
+    // A full comparison downloads blocks, for which only a suspect delays the startup.
+    if (agreement.kind == Agreement::Kind::kLogDiffers || needs_confirmation(state_.standing))
+      return update_history(step_, agreement);
+  }
   if (!state_.is_sole) return {};
   const LeaderEpoch epoch = state_.leader_epoch.value_or(kNoLeaderEpoch);
   if (state_.copy->serial > 0 || step_.check_not_fenced(epoch).ok()) return reconcile(epoch);
@@ -211,8 +219,10 @@ Status StaleLog::restart(LeaderEpoch epoch) {
     if (state_.mode() == TierMode::kHeld) make_switch_record(claimed);
     ONCELOG_TRY(step_.publish(std::move(claimed)));
   }
-  const bool follows = epoch < 0 && !state_.is_sole;
-  ONCELOG_TRY(adopt_history(agreement, follows ? LocalOnly::kDiscarded : LocalOnly::kSetAside));
+  ONCELOG_TRY_ASSIGN(const bool is_forked, find_fork(step_, agreement));
+  const bool discards = epoch < 0 && !state_.is_sole && !is_forked;
+  ONCELOG_TRY(adopt_history(agreement, discards ? LocalOnly::kDiscarded : LocalOnly::kSetAside));
+  core_.manifest_copy().sync()->history = BucketHistory::kSame;
   if (epoch >= 0) core_.manifest_copy().require_position_of({});
   core_.manifest_copy().sync()->invalidate();  // a leader has not published its settings
   ONCELOG_TRY(accept_appends());

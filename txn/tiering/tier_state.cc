@@ -36,6 +36,14 @@ Error not_tiered_error(const LogCore& log) {
       .at(log.directory());
 }
 
+bool may_inherit_objects(const LogCore& log) {
+  if (log.remote_services().options().store == nullptr || !log.manifest_copy().sync()->consent())
+    return false;
+  const LogOptions options = log.options();
+  return options.remote_delete_on_disable && !log.topic_id().empty() &&
+         options.effective_visibility() == Visibility::kEmbedder;
+}
+
 Result<TierState> observe_tiers(const LogCore& log) {
   ONCELOG_TRY(log.check_writable_now());
   const ManifestCopy& copy = log.manifest_copy();
@@ -58,13 +66,18 @@ Status check_not_cancelled(const LogCore& log, const std::stop_token& stop) {
 }
 
 bool is_sync_due(const LogCore& log) {
-  if (log.manifest_copy().stored() == nullptr) return false;
+  if (log.manifest_copy().stored() == nullptr) {
+    return may_inherit_objects(log) && !log.manifest_copy().sync()->is_current() &&
+           log.leading_epoch() && log.check_writable_now().ok();
+  }
   const Result<TierState> state = observe_tiers(log);
   if (!state.ok()) return false;
   if (!state->is_tiered || !log.manifest_copy().sync()->is_current() ||
       state->copy->end < state->local.local_start.offset)
     return true;
   if (state->mode() == TierMode::kOn && log.manifest_copy().is_held()) return true;
+  if (state->is_replica() && log.manifest_copy().sync()->history == BucketHistory::kUnknown)
+    return true;
   const Offset audited_end = log.manifest_copy().sync()->audited_end;
   if (state->expired_end > std::max(audited_end, state->local.local_start.offset)) return true;
   if (!state->leader_epoch) return log.retention().awaits_upload();

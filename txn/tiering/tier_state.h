@@ -40,6 +40,10 @@ struct TierState {
 
 Error not_tiered_error(const LogCore& log);
 
+/// Whether a log without a copy is a replica that must delete the objects if it leads. It may have
+/// been created while tiered storage was being turned off.
+bool may_inherit_objects(const LogCore& log);
+
 // These three are for the shard's driver.
 /// Errors: kBusy during a reload, or a change of remote.storage.enable; those of a log that
 /// is closed, offline or read-only.

@@ -79,6 +79,39 @@ TEST_F(BucketCommands, DeleteRemovesOneTopicIdAlsoAfterAnInterruption) {
   EXPECT_EQ(left["logs"].items().front()["topicId"], Json(kOtherId));
 }
 
+TEST_F(BucketCommands, AdoptRefusesAllButAContradiction) {
+  write_log({"orders", 0});
+  const std::string command = "remote adopt data/orders-0 --yes";
+  const std::string manifest = object("orders-0", "manifest");
+  expect_refusal(command, "none of these replicas contradicts");
+  std::filesystem::copy(manifest, "older");
+  append_and_close("data", "later", true);
+  std::filesystem::rename("older", manifest);
+  expect_refusal(command, "is older than the log's copy", 1);
+  flip_last_bit(manifest);
+  expect_refusal(command, "/manifest", 1);
+  std::filesystem::remove(manifest);
+  expect_refusal(command, "the manifest is missing", 1);
+}
+
+TEST_F(BucketCommands, AdoptNeedsAStoppedReplicaAndAConfirmation) {
+  write_log({"orders", 0});
+  std::filesystem::copy("data", "fork", std::filesystem::copy_options::recursive);
+  append_and_close("fork", "forked", false);
+  append_and_close("data", "uploaded", true);
+  expect_refusal("remote adopt fork/orders-0", "would set offsets 6");
+  expect_refusal("remote adopt fork/orders-0 --yes --dry-run", "dry run", 0);
+  const auto store = open_with_bucket("fork");
+  expect_output("remote adopt fork/orders-0 --yes", ".lock", 2);
+  ASSERT_OK(store->close());
+
+  EXPECT_EQ(run_json("remote adopt data/orders-0 fork/orders-0 --yes")["ok"], Json(true));
+
+  EXPECT_FALSE(std::filesystem::exists("data/orders-0/oncelog.unconfirmed"));
+  EXPECT_TRUE(std::filesystem::exists("fork/orders-0/oncelog.unconfirmed"));
+  EXPECT_TRUE(read_whole_log("fork", {"orders", 0}).ends_with("local uploaded "));
+}
+
 TEST_F(BucketCommands, UnbarNeedsAStoppedNodeAndAConfirmation) {
   write_log({"orders", 0});
   expect_refusal("remote unbar data --yes", "none of the directories");

@@ -71,6 +71,18 @@ class TieredNode : public ::testing::Test {
     ASSERT_OK(store->close());
   }
 
+  /// Continues orders-0.
+  void append_and_close(const std::string& data_dir, const std::string& value, bool uploads) const {
+    const auto store = open_with_bucket(data_dir);
+    const auto log = store->open_log({"orders", 0}, IfMissing::kFail).value();
+    append(*log, value);
+    if (uploads) {
+      ASSERT_OK(log->roll());
+      ASSERT_OK(log->sync_remote());
+    }
+    ASSERT_OK(store->close());
+  }
+
   /// The committed values in both tiers, each followed by a space.
   std::string read_whole_log(const std::string& data_dir, const TopicPartition& name) const {
     const auto store = open_with_bucket(data_dir);

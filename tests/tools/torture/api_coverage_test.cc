@@ -77,7 +77,7 @@ Names cluster_functions() {
   return names_in(R"(
     TransactionCoordinator::load TransactionCoordinator::unload
     TransactionCoordinator::set_under_min_isr
-    Store::delete_remote_as Store::renew_remote_heartbeat
+    Store::delete_remote_as Store::renew_remote_heartbeat adopt_bucket_history
     start_store OffsetStore::load OffsetStore::unload OffsetStore::set_under_min_isr)");
 }
 
@@ -115,7 +115,7 @@ Names read_only_functions() {
     read_transaction_log list_recorded_losses with_journal_cache SegmentRepair::open
 
     Log::load_remote list_remote_logs read_remote_manifest verify_remote_log read_manifest_copy
-    read_remote_heartbeat bucket_ownership
+    read_remote_heartbeat bucket_ownership bucket_history find_bucket_contradiction
 
     compare_revisions next_revision encode_revisions decode_revisions is_stored_setting
     keeps_more_records keeping_records_of read_log_settings log_settings

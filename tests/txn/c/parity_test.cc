@@ -47,6 +47,7 @@ std::vector<Omission> omissions() {
       {{"segment_repair.h"}, "this exists for the broker; C can copy a whole replica instead"},
       {{"state_file.h"}, "this exists for the broker's own files, and needs custom I/O"},
       {{"log_settings.h"}, "this exists for a broker that has its own copy of the settings"},
+      {{"bucket_history.h"}, "this exists for the broker and `oncelog remote adopt`"},
       {{"bucket_ownership.h"}, "this exists for the broker, and needs its heartbeat"},
       {{"startup.h"}, "this exists for the broker's trial start and its progress reports"},
       {{"stall_detector.h", "Log::partial_state", "TransactionCoordinator::summarize"},

@@ -1,6 +1,7 @@
 // The costs of tiered storage, with the requests to the bucket.
 #include <gtest/gtest.h>
 
+#include "oncelog/bucket_history.h"
 #include "oncelog/bucket_ownership.h"
 #include "oncelog/sim_bucket.h"
 
@@ -168,6 +169,23 @@ constexpr std::array kTieredCalls{
                   ->write("t-0/" + w.log().topic_id() + "/manifest", encode_manifest(purged));
               w.restart_count();
               ASSERT_OK(w.log().restart_from_remote(1));
+            },
+            {1, 1, 1, 1}},
+    CostRow{"CompareAndAdoptBucketHistory",
+            {2900, 26000, 29000, 2900},
+            {0, 0, 0, 0},
+            {1, 1, 1, 1},
+            [](CostWorld& w) {
+              lead_tiered(w);
+              ASSERT_OK(w.log().sync_remote());
+              ASSERT_OK(w.log().close());
+              const std::string directory = w.log().directory();
+              ASSERT_OK(w.machine().disk().remove_file(directory + "/oncelog.manifest"));
+              FileSystem& files = w.machine().io().files();
+              w.restart_count();
+              ASSERT_OK(
+                  find_bucket_contradiction(files, directory, *w.machine().options().remote.store));
+              ASSERT_OK(adopt_bucket_history(files, directory));
             },
             {1, 1, 1, 1}},
     CostRow{"UploadAMissingObjectAgain",

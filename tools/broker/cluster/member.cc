@@ -189,7 +189,8 @@ void ClusterMember::start_replication() {
       broker_.loop(), options.io->clock(), *options_.network, isr_channel_,
       ReplicaManagerOptions{options.node_id, broker_epoch(), options_.inter_broker_listener,
                             options_.replication, options.io, options.network_loops,
-                            options_.loop_networks, options.data_dirs, options.remote.store});
+                            options_.loop_networks, options.data_dirs, options.remote.store,
+                            &store_});
   replicas_->set_leadership_listener(
       [this](const TopicPartition& name, const std::shared_ptr<Log>&, LeaderEpoch epoch,
              bool is_leader) { coordination_->leadership_changed(name, epoch, is_leader); });

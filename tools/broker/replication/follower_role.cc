@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "oncelog/bucket_history.h"
+
 #include "storage/base/assert.h"
 #include "tools/broker/net/ask.h"
 #include "tools/broker/net/event_log.h"
@@ -167,6 +169,10 @@ bool FollowerRole::on_response(const FetchPartitionsResponse::Partition& respons
     return false;
   }
   report_switch_serial(response.switch_serial);
+  if (must_refetch()) {
+    refetch_forked_records();
+    return false;
+  }
   const LogOffsets offsets = log_->offsets();
   if (response.diverging_end != kNoOffset) {
     const Result<LeaderEpochEnd> own = log_->end_offset_for_epoch(response.diverging_epoch);
@@ -251,6 +257,49 @@ void FollowerRole::restart_from_remote(const std::string& cause) {
   become(Phase::kBusy);
   log_->restart_from_remote(kNoLeaderEpoch,
                             on_loop<Status>(*loop_, context_->guard(weak_from_this(), restarted)));
+}
+
+void FollowerRole::tick() {
+  if (!knows_lag() || !must_refetch()) return;
+  loop_->post(context_->guard(weak_from_this(), [this] {
+    if (must_refetch()) refetch_forked_records();
+  }));
+}
+
+/// Once in an epoch is enough, because a leader changes its history only when an epoch starts.
+bool FollowerRole::must_refetch() const {
+  return fetcher_ != nullptr && phase_ == Phase::kReady && !has_refetched_ &&
+         log_->remote_state().awaits_bucket &&
+         bucket_history(*context_->options.store, name()) == BucketHistory::kForked;
+}
+
+/// The log does not restart from the bucket, because its leader may still have the same fork. It
+/// would then append that leader's records to the bucket's.
+void FollowerRole::refetch_forked_records() {
+  const LogOffsets offsets = log_->offsets();
+  const Offset first = std::max(offsets.remote_end, offsets.local_start);
+  const auto kept = [this, first,
+                     end = offsets.acknowledged_end](const Result<std::string>& directory) {
+    if (!end_operation(directory.status())) return;
+    ++context_->counters.committed_truncations;
+    log_event(Level::kError, "committed_records_truncated", to_string(name()),
+              text("the bucket has other records within offsets {} to {}; they are kept in {}",
+                   first, end - 1, *directory));
+    repair({LogRepair::Kind::kTruncate, first}, "the bucket has other records",
+           [](FollowerRole& role) {
+             role.has_refetched_ = true;
+             role.become(Phase::kReady);
+           });
+  };
+  leader_ = {kNoOffset, kNoOffset};
+  condition_->set_incomplete();
+  become(Phase::kBusy);
+  ask_on(
+      *loop_, data_dir_of(log_->directory()),
+      [io = context_->options.io, log = log_, first] {
+        return keep_records_from(*io, *log, first);
+      },
+      context_->guard(weak_from_this(), kept));
 }
 
 /// Finds the age of the log, and then fetches again.
@@ -346,6 +395,8 @@ void FollowerRole::repair(LogRepair repair, const std::string& cause, Step next)
   requested_watermark_ = kNoOffset;
   const auto repaired = [this, before = position(), next = std::move(next)](const Status& status) {
     if (!end_operation(status)) return;
+    // The records that remain can be forked too, and the periodic sync may be backing off.
+    if (!log_->remote_state().last_sync.ok()) log_->sync_remote([](const Status&) {});
     if (next) return next(*this);
     become(Phase::kReady);
     if (position() == before) back_off("a truncation for the leader changed nothing");

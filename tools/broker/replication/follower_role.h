@@ -73,6 +73,9 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   /// Whether a response to `sent` still applies to the log.
   bool is_at(const FetchPosition& sent) const;
 
+  /// Call periodically, because an idle partition gets no responses.
+  void tick();
+
   // Each of these REQUIRES `is_at` for the position that was sent.
 
   /// Returns whether an append has started. `frame` owns the records.
@@ -91,6 +94,8 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   void keep_and_repair(LogRepair repair, const std::string& cause, Step next);
   void on_error(KafkaError error);
   void restart_from_remote(const std::string& cause);
+  bool must_refetch() const;
+  void refetch_forked_records();
   void read_age();
   bool accepts(const AppendPlan& plan);
   void append(std::span<std::byte> batches, const ResponseFrame& frame);
@@ -111,6 +116,7 @@ class FollowerRole : public std::enable_shared_from_this<FollowerRole> {
   Phase phase_ = Phase::kBusy;
   bool is_retired_ = false;
   bool is_deleting_ = false;
+  bool has_refetched_ = false;
   bool waits_for_bucket_ = false;
   std::function<void()> idle_;
   std::int64_t segment_bytes_ = 0;

@@ -4,12 +4,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "oncelog/bucket_ownership.h"
+
 #include "storage/base/assert.h"
 #include "tools/broker/net/ask.h"
 #include "tools/broker/net/event_log.h"
 #include "tools/broker/net/lifetime.h"
 #include "tools/broker/replication/context.h"
 #include "tools/broker/replication/replica_condition.h"
+#include "tools/broker/replication/tiering_exit.h"
 #include "tools/broker/topics/data_directories.h"
 #include "tools/common/failure_cause.h"
 #include "tools/common/text.h"
@@ -18,6 +21,8 @@ namespace oncelog::tools::broker {
 namespace {
 
 constexpr const char* kManifestPool = "<manifest>";
+/// One failed renewal of the heartbeat makes writes fail for 10 s, and must not be enough.
+constexpr std::int64_t kLostBucketMs = 20'000;
 
 /// An empty one if there is none. `Log::restart_from_remote` decides whether it was lost.
 Result<RemoteManifest> read_bucket_manifest(ObjectStore* bucket, const Log& log,
@@ -50,15 +55,26 @@ Result<std::string> describe_contradiction(const Log& log, const RemoteManifest&
 }  // namespace
 
 RemoteTakeover::RemoteTakeover(std::shared_ptr<ReplicationContext> context,
-                               std::shared_ptr<Log> log, LeaderEpoch epoch)
-    : context_(std::move(context)), log_(std::move(log)), epoch_(epoch) {}
+                               std::shared_ptr<Log> log,
+                               std::shared_ptr<const TieringExit> tiering_exit, LeaderEpoch epoch)
+    : context_(std::move(context)),
+      log_(std::move(log)),
+      tiering_exit_(std::move(tiering_exit)),
+      epoch_(epoch) {}
 
 void RemoteTakeover::read_manifest(std::function<void(LogEnd)> read) {
-  const auto received = [this, read = std::move(read)](Result<RemoteManifest> manifest) {
+  const auto received = [this, read = std::move(read),
+                         start_ms = context_->now_ms()](Result<RemoteManifest> manifest) {
     if (stop_.stop_requested()) return;
     if (!log_->remote_state().manifest) manifest = RemoteManifest();  // tiering was turned off
-    if (!manifest.ok()) return retry_later(manifest.error(), [this, read] { read_manifest(read); });
-    manifest_ = std::move(manifest).value();
+    if (manifest.ok()) {
+      manifest_ = std::move(manifest).value();
+      outage_start_ms_.reset();
+    } else {
+      note_failure(manifest.error(), start_ms);
+      if (!may_leave_bucket())
+        return retry_later(manifest.error(), [this, read] { read_manifest(read); });
+    }
     failures_ = 0;
     read({manifest_.last_batch.leader_epoch, manifest_.end});
   };
@@ -73,7 +89,7 @@ void RemoteTakeover::read_manifest(std::function<void(LogEnd)> read) {
 void RemoteTakeover::lead(std::function<void(Status)> done) {
   ONCELOG_ASSERT(!done_ && !is_pausing_ && !stop_.stop_requested());
   done_ = std::move(done);
-  report_contradiction();
+  may_leave_bucket() ? leave_bucket() : report_contradiction();
 }
 
 void RemoteTakeover::report_contradiction() {
@@ -112,8 +128,47 @@ void RemoteTakeover::restart_log() {
 /// A damaged last replica serves what it can, and a log that is no longer tiered needs no bucket.
 void RemoteTakeover::on_step_failed(const Error& error) {
   if (error.code == ErrorCode::kFencedLeaderEpoch) return finish(error);
-  if (!shows_damage(error) && log_->remote_state().manifest)
-    return retry_later(error, [this] { report_contradiction(); });
+  if (shows_damage(error) || !log_->remote_state().manifest) return assign_epoch();
+  note_failure(error, context_->now_ms());
+  may_leave_bucket() ? leave_bucket() : retry_later(error, [this] { report_contradiction(); });
+}
+
+/// The wait for the heartbeat, a bar and a failing disk are not failures of the bucket.
+void RemoteTakeover::note_failure(const Error& error, std::int64_t since_ms) {
+  const bool is_remote =
+      error.code == ErrorCode::kRemoteUnavailable || error.code == ErrorCode::kRemoteCorrupt;
+  if (!is_remote || bucket_ownership(*context_->options.store) == BucketOwnership::kBarred)
+    return outage_start_ms_.reset();
+  if (!outage_start_ms_) outage_start_ms_ = since_ms;
+  last_failure_ms_ = context_->now_ms();
+}
+
+/// The last failure must be recent, because the bucket can return during the survey.
+bool RemoteTakeover::may_leave_bucket() const {
+  constexpr std::int64_t kRecentMs = 1000;
+  return tiering_exit_->is_pending() && outage_start_ms_ &&
+         last_failure_ms_ - *outage_start_ms_ >= kLostBucketMs &&
+         context_->now_ms() - last_failure_ms_ <= kRecentMs;
+}
+
+void RemoteTakeover::leave_bucket() {
+  const LogOffsets offsets = log_->offsets();
+  std::string event = text(
+      "leader epoch {} starts without the bucket, which has failed for {} s; any uploaded records "
+      "from offset {} on are given up, and their offsets are assigned again",
+      epoch_, (last_failure_ms_ - outage_start_ms_.value_or(0)) / 1000, offsets.acknowledged_end);
+  if (offsets.log_start < offsets.local_start) {
+    event += text(
+        "; offsets {} to {} are not on this disk, and are kept until all replicas are online, or "
+        "you delete them with kafka-delete-records.sh",
+        offsets.log_start, offsets.local_start - 1);
+  }
+  log_event(Level::kError, "bucket_abandoned", to_string(log_->name()), event);
+  has_left_bucket_ = true;
+  assign_epoch();
+}
+
+void RemoteTakeover::assign_epoch() {
   log_->assign_leader_epoch(
       epoch_, on_loop<Status>(context_->loop,
                               context_->guard(weak_from_this(),

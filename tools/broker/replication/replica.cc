@@ -26,6 +26,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "oncelog/bucket_history.h"
+
 #include "storage/base/assert.h"
 #include "tools/broker/controller_client/controller_quorum.h"
 #include "tools/broker/net/event_log.h"
@@ -50,7 +52,7 @@ Replica::Replica(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Lo
       topic_id_(topic_id),
       condition_(std::make_shared<ReplicaCondition>(log_, health, context_->loop.now_ms())),
       stall_(std::make_shared<StallWatch>(context_, log_)),
-      tiering_exit_(std::make_shared<TieringExit>(log_, condition_)) {}
+      tiering_exit_(std::make_shared<TieringExit>(context_, log_, condition_)) {}
 
 bool Replica::is_elected() const {
   return !is_stopped_ && state_.leader == context_->options.node_id;
@@ -128,6 +130,7 @@ bool Replica::tick() {
   look_for_successor();
   resign_if_behind_bucket();
   if (leader_) leader_->tick();
+  if (follower_) follower_->tick();
   continue_tiering_exit();
   // A follower that has been fenced no longer holds the low watermark back.
   if (leader_ && !deletion_waiters_.empty())
@@ -163,8 +166,6 @@ void Replica::watch_disk() {
 }
 
 void Replica::continue_tiering_exit() {
-  if (takeover_ && takeover_->is_failing())
-    tiering_exit_->on_takeover_failure(state_.is_recovering);
   if (leader_ && tiering_exit_->lead(leader_->rules())) arrivals_->notify();
   if (follower_) follower_->report_switch_serial(log_->remote_state().switch_serial);
 }
@@ -278,7 +279,7 @@ void Replica::resign_if_behind_bucket() {
                            remote.last_sync.error().code == ErrorCode::kRemoteCorrupt &&
                            remote.manifest->end < log_->offsets().local_start;
   if (remote.awaits_bucket) {
-    resign("the bucket has later records or a later leader epoch");
+    resign("the bucket has later or different records, or a later leader epoch");
   } else if (lacks_start && state_.isr.size() > 1 && resigned_epoch_ == kNoLeaderEpoch) {
     resign("neither its copy of the manifest nor the bucket reaches its local segments");
   } else {
@@ -292,7 +293,7 @@ void Replica::resign_if_behind_bucket() {
 void Replica::start_takeover() {
   abandon_waiters();
   elected_since_ = takeover_epoch_ = state_.leader_epoch;
-  takeover_ = std::make_shared<RemoteTakeover>(context_, log_, state_.leader_epoch);
+  takeover_ = std::make_shared<RemoteTakeover>(context_, log_, tiering_exit_, state_.leader_epoch);
   takeover_->read_manifest(context_->guard(weak_from_this(), [this](LogEnd uploaded) {
     survey_->set_uploaded(uploaded);
     continue_survey();
@@ -365,6 +366,7 @@ void Replica::on_epoch_assigned(LeaderEpoch epoch, const Status& status) {
   ONCELOG_ASSERT(is_log_busy_ && !leader_ && !follower_);
   if (is_stopped_ || epoch != state_.leader_epoch) return on_log_idle();
   is_log_busy_ = false;
+  const bool has_left_bucket = takeover_ && takeover_->has_left_bucket();
   const bool has_read_bucket = std::exchange(takeover_, nullptr) != nullptr;
   if (has_read_bucket && status.ok()) condition_->set_complete();
   if (!status.ok() && status.error().code == ErrorCode::kFencedLeaderEpoch &&
@@ -385,6 +387,12 @@ void Replica::on_epoch_assigned(LeaderEpoch epoch, const Status& status) {
       context_, log_, topic_id_, state_,
       context_->guard(weak_from_this(), [this] { on_leader_changed(); }));
   leader_->tick();
+  if (has_left_bucket) tiering_exit_->lead_without_bucket();
+  // A follower that needs the bucket would otherwise wait for the periodic sync.
+  if (const LogOffsets offsets = log_->offsets(); offsets.local_start > offsets.log_start &&
+                                                  !agrees_with_bucket() &&
+                                                  !condition_->is_read_only())
+    log_->sync_remote([](const Status&) {});
   if (!condition_->is_read_only()) watch_resignation();
   if (context_->leadership_changed) context_->leadership_changed(name(), log_, epoch, true);
   on_leader_changed();
@@ -418,6 +426,11 @@ LeaderEpoch Replica::leader_epoch() const {
 bool Replica::may_overlap_requests() const {
   const auto lock = context_->lock();
   return !is_replicated() || (leader_ && leader_->may_overlap_requests());
+}
+
+bool Replica::agrees_with_bucket() const {
+  const auto lock = context_->lock();
+  return !is_stopped_ && bucket_history(*context_->options.store, name()) == BucketHistory::kSame;
 }
 
 ReplicaHealth Replica::health() const {

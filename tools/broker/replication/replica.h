@@ -70,6 +70,8 @@ class Replica : public std::enable_shared_from_this<Replica> {
   ReplicaHealth health() const;
   /// Whether consumers may read. Its offsets could otherwise make them reset their position.
   bool is_readable() const { return is_leader() || health().is_sound(); }
+  /// Whether a follower that restarts from the bucket is known to get this log's history.
+  bool agrees_with_bucket() const;
   /// Call with each fetch of a follower in the current epoch. Returns whether to serve it.
   bool admit_follower(std::int32_t node, const Survey::Report& report);
   /// Returns whether the replica must not be elected, mainly because it is damaged or incomplete,

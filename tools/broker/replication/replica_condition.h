@@ -35,6 +35,7 @@ class ReplicaCondition {
   void check_log(LeaderEpoch epoch);
   void set_damaged(const std::string& reason);
   void set_complete();
+  void set_incomplete() { health_.completeness = Completeness::kIncomplete; }
 
   /// The replica was a complete member of the ISR at `time_ms`.
   void on_in_sync(std::int64_t time_ms);

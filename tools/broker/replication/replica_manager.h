@@ -13,6 +13,7 @@
 #include "oncelog/io.h"
 #include "oncelog/log.h"
 #include "oncelog/object_store.h"
+#include "oncelog/store.h"
 #include "oncelog/types.h"
 
 #include "tools/broker/net/loop.h"
@@ -40,6 +41,7 @@ struct ReplicaManagerOptions {
   std::vector<std::shared_ptr<Network>> networks = {};  ///< one for each of them
   std::vector<std::string> data_dirs = {};
   std::shared_ptr<ObjectStore> bucket = nullptr;  ///< the store's
+  const Store* store = nullptr;                   ///< required for tiered logs; used until `stop`
 };
 
 /// Called with true when a log has started an epoch as the leader, and with false as soon as that

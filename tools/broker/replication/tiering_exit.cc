@@ -1,27 +1,36 @@
-// The broker stores nothing for a switch, and deletes nothing itself. Its metadata can be outdated,
-// so it only passes the replicas' consent to the log, whose conditional write of the manifest
-// decides. After a restart, a log that is still tiered shows that the switch is pending.
+// The broker stores nothing for a switch. Its metadata can be outdated, so it only passes the
+// replicas' consent to the log, whose conditional write of the manifest decides. Only a leader that
+// has given its bucket up raises the log start itself. After a restart, a log that is still tiered
+// shows that the switch is pending.
 #include "tools/broker/replication/tiering_exit.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "tools/broker/net/event_log.h"
+#include "tools/broker/replication/uploaded_range_check.h"
 #include "tools/broker/topics/tiered_config.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
 
-TieringExit::TieringExit(std::shared_ptr<Log> log, std::shared_ptr<ReplicaCondition> condition)
-    : log_(std::move(log)), condition_(std::move(condition)) {
+TieringExit::TieringExit(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log,
+                         std::shared_ptr<ReplicaCondition> condition)
+    : context_(std::move(context)), log_(std::move(log)), condition_(std::move(condition)) {
   log_->set_tiering_consent({});
 }
 
 void TieringExit::apply(const PartitionState& partition) {
   const bool was_tiered = std::exchange(is_tiered_, log_->options().remote_storage_enable);
-  is_sync_due_ = is_sync_due_ || (was_tiered && !is_tiered_);
+  if (was_tiered && !is_tiered_) {
+    is_sync_due_ = true;
+    log_event(Level::kInfo, "tiering_ended", to_string(log_->name()),
+              text("the replica starts at offset {}, and no longer needs the bucket",
+                   log_->offsets().log_start));
+  }
   is_wanted_ = partition.ends_tiering;
   is_allowed_ = is_pending() && is_allowed_;
+  has_left_bucket_ = is_pending() && has_left_bucket_;
 }
 
 /// Options are set on another thread, before `apply` learns of them, so this asks the log.
@@ -33,11 +42,30 @@ Offset TieringExit::local_start() const {
   return !condition_->health().is_damaged && log_->integrity().ok() ? start : kUnsettledLocalStart;
 }
 
+FollowerPosition TieringExit::own_position(const LeaderState& leader) const {
+  return {.node = leader.partition().leader,
+          .log_start = log_->offsets().log_start,
+          .local_start = local_start()};
+}
+
 TieringExitStep TieringExit::next_step(const LeaderState& leader) const {
-  const FollowerPosition own{.node = leader.partition().leader,
-                             .log_start = log_->offsets().log_start,
-                             .local_start = local_start()};
-  return next_exit_step(leader, own);
+  TieringExitStep step = next_exit_step(leader, own_position(leader));
+  if (condition_->health().is_damaged) step.copied = -1;  // a follower is copied from this disk
+  return step;
+}
+
+/// Whether any successor of this leader can serve it all remaining records.
+bool TieringExit::can_be_copied(const LeaderState& leader) {
+  const FollowerPosition own = own_position(leader);
+  const std::optional<LocalStarts> starts = reported_local_starts(leader, own);
+  if (!starts) return false;
+  if (starts->highest <= own.log_start) return true;
+  if (!check_ || !check_->is_for(own.log_start, starts->highest)) {
+    check_ = std::make_shared<UploadedRangeCheck>(
+        context_, RemoteLogId{log_->name(), log_->topic_id()}, own.log_start, starts->highest);
+    check_->start();
+  }
+  return check_->has_passed();
 }
 
 bool TieringExit::lead(const LeaderState& leader) {
@@ -57,12 +85,22 @@ bool TieringExit::lead(const LeaderState& leader) {
   if (std::exchange(consent_, consent) != consent) {
     log_->set_tiering_consent(consent);
     is_sync_due_ = is_sync_due_ || consent != TieringConsent();
-    has_reported_wait_ = false;
+    reported_wait_.clear();
   }
   // This only saves the wait for the periodic sync, which also repeats a failed attempt.
   if (std::exchange(is_sync_due_, false)) log_->sync_remote([](const Status&) {});
-  report_wait(remote.last_sync);
-  if (step.copied == leader.partition().leader) obey(kCopyOrder);
+  if (step.copied != leader.partition().leader) {
+    check_ = nullptr;
+  } else if (can_be_copied(leader)) {
+    obey(kCopyOrder);
+  }
+  const bool sync_fails =
+      !remote.last_sync.ok() && remote.last_sync.error().code != ErrorCode::kBusy;
+  if (sync_fails && step.log_start != kNoOffset && has_left_bucket_) {
+    log_->delete_records(step.log_start, [](const Result<Offset>&) {});  // or at the next tick
+  } else if (check_ ? check_->is_failing() : sync_fails) {
+    report_wait(leader);
+  }
   if (step.may_disable) obey(kDisableOrder);
   return std::ranges::any_of(leader.followers(), [&](const LeaderState::Follower& follower) {
     const FollowerPosition& it = follower.position;
@@ -71,18 +109,33 @@ bool TieringExit::lead(const LeaderState& leader) {
   });
 }
 
-void TieringExit::report_wait(const Status& last_sync) {
-  if (consent_.log_start == kNoOffset || last_sync.ok() ||
-      last_sync.error().code == ErrorCode::kBusy || std::exchange(has_reported_wait_, true))
-    return;
-  log_event(Level::kWarn, "tiering_paused", to_string(log_->name()),
-            text("turning tiered storage off waits for the bucket, which has the only copy of the "
-                 "records before offset {}; if the bucket is lost, delete those records with "
-                 "kafka-delete-records.sh",
-                 consent_.log_start));
+/// Names a deletion after which the switch ends without the bucket.
+void TieringExit::report_wait(const LeaderState& leader) {
+  const FollowerPosition own = own_position(leader);
+  const std::optional<LocalStarts> starts = reported_local_starts(leader, own);
+  if (!starts) return;
+  const bool has_choice =
+      starts->keeper != own.node && starts->highest > std::max(starts->lowest, own.log_start);
+  if ((has_choice ? own.local_start : starts->lowest) <= own.log_start) return;
+  const std::string wait =
+      has_choice ? text(
+                       "; if it is lost, elect broker {}, whose disk has offsets {} to {}, or "
+                       "delete the records before offset {}",
+                       starts->keeper, starts->lowest, own.local_start - 1, own.local_start)
+                 : text(
+                       ", which has the only copy of the records before offset {}; if the bucket "
+                       "is lost, delete those records",
+                       starts->lowest);
+  if (std::exchange(reported_wait_, wait) == wait) return;
+  log_event(
+      Level::kWarn, "tiering_paused", to_string(log_->name()),
+      text("turning tiered storage off waits for the bucket{} with kafka-delete-records.sh", wait));
 }
 
 void TieringExit::stop_leading() {
+  has_left_bucket_ = false;
+  check_ = nullptr;
+  reported_wait_.clear();
   switch_serial_ = 0;
   consent_ = {};
   log_->set_tiering_consent(consent_);
@@ -109,8 +162,8 @@ bool TieringExit::obey(KafkaError error) {
   return true;
 }
 
-void TieringExit::on_takeover_failure(bool is_unclean) {
-  if (is_unclean) is_allowed_ = is_pending();
+void TieringExit::lead_without_bucket() {
+  has_left_bucket_ = is_pending();
   obey(kDisableOrder);
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "oncelog/log.h"
 
@@ -13,6 +14,9 @@
 
 namespace oncelog::tools::broker {
 
+class UploadedRangeCheck;
+struct ReplicationContext;
+
 /// THREADS  under the lock in context.h.
 class TieringExit {
  public:
@@ -20,7 +24,8 @@ class TieringExit {
   static constexpr KafkaError kCopyOrder = KafkaError::kIneligibleReplica;
   static constexpr KafkaError kDisableOrder = KafkaError::kInvalidConfig;
 
-  TieringExit(std::shared_ptr<Log> log, std::shared_ptr<ReplicaCondition> condition);
+  TieringExit(std::shared_ptr<ReplicationContext> context, std::shared_ptr<Log> log,
+              std::shared_ptr<ReplicaCondition> condition);
 
   /// Call after the partition or the log's options have changed.
   void apply(const PartitionState& partition);
@@ -43,14 +48,16 @@ class TieringExit {
   KafkaError order_for(const LeaderState& leader, std::int32_t node) const;
   /// Returns false unless `error` is an order that still applies.
   bool obey(KafkaError error);
-  /// An elected replica cannot read the bucket. It may lead without, if that deletes no record or
-  /// its election was unclean.
-  void on_takeover_failure(bool is_unclean);
+  /// The leader has given its bucket up. The log stays tiered if its start would otherwise rise.
+  void lead_without_bucket();
 
  private:
+  FollowerPosition own_position(const LeaderState& leader) const;
   TieringExitStep next_step(const LeaderState& leader) const;
-  void report_wait(const Status& last_sync);
+  bool can_be_copied(const LeaderState& leader);
+  void report_wait(const LeaderState& leader);
 
+  const std::shared_ptr<ReplicationContext> context_;
   const std::shared_ptr<Log> log_;
   const std::shared_ptr<ReplicaCondition> condition_;
   bool is_wanted_ = false;   // by the topic
@@ -60,7 +67,9 @@ class TieringExit {
   std::int64_t switch_serial_ = 0;
   TieringConsent consent_;
   bool is_sync_due_ = false;
-  bool has_reported_wait_ = false;
+  bool has_left_bucket_ = false;
+  std::shared_ptr<UploadedRangeCheck> check_;  // while the leader itself is to be copied
+  std::string reported_wait_;
 };
 
 }  // namespace oncelog::tools::broker

@@ -1,6 +1,7 @@
 // `oncelog remote`: the commands that work on the bucket of tiered storage.
 #include <memory>
 
+#include "tools/cli/remote/adoption.h"
 #include "tools/cli/remote/deletion.h"
 #include "tools/cli/remote/inspection.h"
 #include "tools/cli/remote/restore.h"
@@ -115,6 +116,22 @@ void add_remote_unbar(Command& parent) {
   });
 }
 
+void add_remote_adopt(Command& parent) {
+  const auto arguments = std::make_shared<remote::AdoptionArguments>();
+  Command command = parent.add(
+      "adopt",
+      "Serve the bucket's history where replicas contradict it.\n"
+      "Stop all brokers of the partition, and run this on each replica. At their next\n"
+      "start, they set their own records aside in a -stray directory, and continue at\n"
+      "the bucket's end. It refuses a missing, invalid or older manifest.\n"
+      "Without --yes, it prints the offsets and exits with 2.\n"
+      "After an interruption, run the command again.",
+      "oncelog remote adopt /var/lib/oncelog/data/orders-0 --url s3://history/prod --yes");
+  command.paths("DIR", arguments->directories, "partition directories of stopped brokers")
+      .flag("--yes", arguments->is_confirmed, "confirm that their records are no longer served");
+  finish_remote_command(arguments->declare(command), arguments, remote::adopt_history);
+}
+
 }  // namespace
 
 void add_remote(Cli& cli) {
@@ -128,6 +145,7 @@ void add_remote(Cli& cli) {
   add_remote_restore(command);
   add_remote_delete(command);
   add_remote_unbar(command);
+  add_remote_adopt(command);
 }
 
 }  // namespace oncelog::tools

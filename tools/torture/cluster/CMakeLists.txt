@@ -35,6 +35,7 @@ set(sources
   replica_watch.cc
   scenario.cc
   sequence_probes.cc
+  tiering_recovery.cc
   tiering_switches.cc
   tiering_watch.cc
   transactional_client.cc)

@@ -22,6 +22,11 @@ bool BucketFaults::inject(BucketFault fault, std::uint32_t percent) {
   return true;
 }
 
+void BucketFaults::begin_outage() {
+  inject(BucketFault::kOutage, 100);
+  end_ms_ = INT64_MAX;
+}
+
 void BucketFaults::refuse_manifest_writes(const TopicPartition& name, std::int64_t ms) {
   refused_prefix_ = to_string(name) + '/';
   refusal_end_ms_ = run_.cluster().elapsed_ms() + ms;

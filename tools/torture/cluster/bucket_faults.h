@@ -24,6 +24,8 @@ class BucketFaults {
   /// In addition, fails the writes of the manifest of `name` for `ms`. Other replicas still read
   /// it, so this is an outage that only the leader has.
   void refuse_manifest_writes(const TopicPartition& name, std::int64_t ms);
+  /// Fails every request until `end`.
+  void begin_outage();
   /// Starts one of the kinds.
   void inject_any() { run_.any_of(kinds()).inject(); }
   /// Ends the current fault, and delivers the late writes.

@@ -355,7 +355,8 @@ void ClusterFaults::supervise() {
 void ClusterFaults::restart(NodeId node) {
   Host& host = hosts_[node];
   BrokerMachine& machine = run_.cluster().machine(node);
-  if (host.wants_wipe && !run_.controller().state().brokers.at(node).is_fenced)
+  if (has_node(kept_down_, node) ||
+      (host.wants_wipe && !run_.controller().state().brokers.at(node).is_fenced))
     return run_.after(0, 50, [this, node] { restart(node); });
   if (std::exchange(host.wants_wipe, false) && (node == run_.victim() || is_wipe_safe(node))) {
     run_.trace().line("broker {}: its disk is wiped", node);

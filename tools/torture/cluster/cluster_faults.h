@@ -41,6 +41,8 @@ class ClusterFaults {
   bool replace_leader(const TopicPartition& name);
   /// Leaves the broker no free space for a while.
   bool fill_disk(NodeId node);
+  /// These brokers are not restarted until the next call.
+  void keep_down(const NodeIds& nodes) { kept_down_ = nodes; }
   /// Records a violation for each problem of the cluster that a disk fault does not explain.
   void review_problems();
 
@@ -89,6 +91,7 @@ class ClusterFaults {
   std::vector<Kind> kinds_;  // each as often as its weight
   std::string favoured_;
   std::map<NodeId, Host> hosts_;
+  NodeIds kept_down_;
   std::function<void(const TopicPartition&)> damaged_;
   std::uint32_t lost_isr_response_percent_ = 0;
   std::size_t problems_reviewed_ = 0;

@@ -20,6 +20,7 @@
 #include "tools/torture/cluster/record_deletions.h"
 #include "tools/torture/cluster/replica_watch.h"
 #include "tools/torture/cluster/scenario.h"
+#include "tools/torture/cluster/tiering_recovery.h"
 #include "tools/torture/cluster/tiering_switches.h"
 #include "tools/torture/cluster/tiering_watch.h"
 #include "tools/torture/cluster/transactional_client.h"
@@ -77,6 +78,8 @@ class ClusterRun {
       if (scenario_.theme == Theme::kTiered && cluster.older_members().empty() &&
           run_.findings().violations.empty())
         scenario_.loses_all_disks ? recover_from_the_bucket() : return_from_snapshots();
+      if (scenario_.theme == Theme::kTieringSwitched && run_.findings().violations.empty())
+        run_tiering_recovery(run_, faults_, *scenario_.bucket, *bucket_faults_);
     }
     faults_.review_problems();
     Findings& findings = run_.findings();

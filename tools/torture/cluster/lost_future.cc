@@ -32,6 +32,12 @@ Result<RemoteManifest> upload_lost_future(BrokerMachine& leader, const TopicPart
   ONCELOG_TRY(log->flush());
   ONCELOG_TRY(log->set_high_watermark(log->offsets().log_end).status());
   ONCELOG_TRY(log->sync_remote());
+  if (future.begins_switch) {
+    ONCELOG_TRY(log->configure({{"local.retention.bytes", "-2"},
+                                {"remote.log.copy.disable", "true"},
+                                {"remote.log.delete.on.disable", "true"}}));
+    ONCELOG_TRY(log->sync_remote());
+  }
   return *log->remote_state().manifest;
 }
 

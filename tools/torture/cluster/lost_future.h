@@ -15,6 +15,7 @@ struct LostFuture {
   LeaderEpoch epoch = 0;
   int batches = 0;  ///< each has the value "future"
   std::map<std::string, std::string> settings = {};
+  bool begins_switch = false;  ///< it ends with the switch record of turning tiering off
 };
 
 /// Continues the partition on a clone of its last leader's disk, and returns the new manifest.

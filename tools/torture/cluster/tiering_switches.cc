@@ -2,6 +2,7 @@
 #include "tools/torture/cluster/tiering_switches.h"
 
 #include <algorithm>
+#include <memory>
 
 #include "oncelog/remote.h"
 
@@ -105,8 +106,6 @@ void TieringSwitches::watch_objects() {
 void TieringSwitches::inspect(NodeId node) {
   const std::shared_ptr<Log> log = run_.cluster().log(node, name_);
   if (!log) return;
-  const ModelPartition& partition = run_.controller().at(name_);
-  if (partition.is_recovering) deciders_.insert(partition.leader);
   const LogOffsets offsets = log->offsets();
   const LogOptions options = log->options();
   if (options.remote_copy_disable || !options.remote_storage_enable)
@@ -114,7 +113,6 @@ void TieringSwitches::inspect(NodeId node) {
         given_up_end_, std::min(offsets.local_start, lowest_local_start(offsets.local_start)));
   if (offsets.log_start > ledger_.of(name_).deletion_bound)
     check_new_start(node, offsets.log_start);
-  if (log->remote_state().manifest) tiered_logs_[node] = log;
   uploaded_end_ = std::max(uploaded_end_, offsets.remote_end);
 }
 
@@ -135,7 +133,6 @@ void TieringSwitches::check_new_start(NodeId node, Offset start) {
                 uploaded_end_);
   });
   ledger_.allow_deletion(name_, start);
-  if (deciders_.contains(node)) return;
   run_.check(Invariant::kAcknowledgedLost, start <= given_up_end_, [&] {
     return text("broker {} starts {} at {}, but a disk had it from {}", node, to_string(name_),
                 start, given_up_end_);
@@ -157,7 +154,7 @@ std::string TieringSwitches::unfinished() {
       return text("broker {} has not switched the tiered storage of {}", node, to_string(name_));
     if (is_on_ && log->remote_state().switch_serial > 0)
       return text("broker {} has not resumed the local retention of {}", node, to_string(name_));
-    if (is_on_ || node != partition.leader || tiered_logs_[node].lock() != log) continue;
+    if (is_on_ || node != partition.leader) continue;
     const Result<RemoteManifest> manifest = read_remote_manifest(bucket_, {name_, log->topic_id()});
     if (manifest.ok() && !manifest->segments.empty())
       return text("broker {} has not deleted the objects of {}", node, to_string(name_));

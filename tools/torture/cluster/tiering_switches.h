@@ -2,9 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <memory>
-#include <set>
 #include <string>
 
 #include "oncelog/sim_bucket.h"
@@ -46,9 +43,7 @@ class TieringSwitches final : public Actor {
   bool is_on_ = true;
   NodeId stale_node_ = kNoNode;  // gets no metadata
   Offset uploaded_end_ = 0;
-  Offset given_up_end_ = 0;    // the earlier records were on no disk at some time during a switch
-  std::set<NodeId> deciders_;  // were elected uncleanly
-  std::map<NodeId, std::weak_ptr<Log>> tiered_logs_;  // these know that there are objects
+  Offset given_up_end_ = 0;  // the earlier records were on no disk at some time during a switch
 };
 
 }  // namespace oncelog::tools::broker::simulation

@@ -121,6 +121,7 @@ Offset ManifestCopy::on_load(const LoadedLog& loaded) {
   Ptr copy = get();
   if (copy == nullptr) return 0;
   sync_->invalidate();
+  sync_->history = BucketHistory::kUnknown;
   if (copy->end > loaded.log_end) {
     const auto truncated = std::make_shared<RemoteManifest>(*copy);
     truncate_manifest(*truncated, loaded.log_end);
@@ -203,6 +204,15 @@ void ManifestCopy::save_edit(ManifestEdit edit, const LogOptions& next, Done don
       sync_->switch_serial = 0;
       end(saved);
     });
+  };
+  enqueue(start, std::move(done));
+}
+
+void ManifestCopy::begin_deleting(Done done) {
+  const auto start = [this](const Done& end) {
+    const RemoteManifest empty{.log = {metadata_.name(), metadata_.topic_id()}};
+    if (stored() == nullptr) publish(std::make_shared<const RemoteManifest>(empty), false);
+    end({});
   };
   enqueue(start, std::move(done));
 }

@@ -98,6 +98,8 @@ class ManifestCopy {
   void finish_switch(const SwitchPlan& plan, const LogOptions& next, Done done);
   /// The log's options are the stored ones, which ends kSwitching.
   void settle();
+  /// Gives a log that has no copy an empty one, in memory only, so that it looks for objects.
+  void begin_deleting(Done done);
   /// Removes the file, unless the log is tiered.
   void remove(Done done);
   /// Takes effect immediately, and is durable after `save_standing`.

@@ -9,6 +9,7 @@
 #include <mutex>
 #include <optional>
 
+#include "oncelog/bucket_history.h"
 #include "oncelog/remote.h"
 #include "oncelog/result.h"
 #include "oncelog/types.h"
@@ -44,6 +45,7 @@ class SyncState {
 
   /// See `RemoteState::switch_serial`.
   std::atomic<std::int64_t> switch_serial{0};
+  std::atomic<BucketHistory> history{BucketHistory::kUnknown};
   std::atomic<bool> has_failed_check{false};
   /// The bucket may have objects that no manifest lists.
   std::atomic<bool> needs_sweep{true};

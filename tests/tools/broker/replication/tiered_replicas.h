@@ -117,6 +117,16 @@ class TieredReplicas : public ::testing::Test {
     return std::ranges::any_of(bucket_->keys(),
                                [](const std::string& key) { return key.ends_with(".log"); });
   }
+  bool await_untiered() {
+    return cluster_.run_until([this] {
+      return std::ranges::all_of(NodeIds{1, 2, 3}, [this](NodeId node) {
+        return log(node) && !log(node)->options().remote_storage_enable;
+      });
+    });
+  }
+  bool await_empty_bucket() {
+    return cluster_.run_until([this] { return !has_segment_objects(); });
+  }
   /// As kafka-leader-election.sh does, without unclean.leader.election.enable.
   void start_and_elect_uncleanly(NodeId node) {
     start({node});

@@ -170,7 +170,7 @@ TEST_F(TieredReplicas, AnUncleanLeaderStopsWaitingForTheBucketWhenTieringIsTurne
 
   configure("remote.log.delete.on.disable", "true");
   configure("remote.storage.enable", "false");
-  cluster_.run_for(2'000);
+  cluster_.run_for(20'000);
 
   EXPECT_EQ(produce("a"), KafkaError::kNone);
 }

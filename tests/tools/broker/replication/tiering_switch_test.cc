@@ -1,5 +1,4 @@
 // Turning tiered storage off and on again, while leaders are outdated or fail, or the bucket does.
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <tuple>
@@ -25,16 +24,6 @@ class TieringSwitch : public TieredReplicas {
   void turn_on() {
     cluster_.controller().configure_topic("t", "local.retention.bytes", "1");
     configure("remote.storage.enable", "true");
-  }
-  bool await_untiered() {
-    return cluster_.run_until([this] {
-      return std::ranges::all_of(NodeIds{1, 2, 3}, [this](NodeId node) {
-        return log(node) && !log(node)->options().remote_storage_enable;
-      });
-    });
-  }
-  bool await_empty_bucket() {
-    return cluster_.run_until([this] { return !has_segment_objects(); });
   }
   /// Broker 1 keeps its session, and so its leadership.
   void withhold_metadata() {
@@ -173,7 +162,7 @@ TEST_F(TieringSwitch, AnUncleanLeaderDeletesNoObjectBeforeTheOthersReturn) {
   set_outage(true);
   start_and_elect_uncleanly(3);
   turn_off();
-  cluster_.run_for(2'000);
+  cluster_.run_for(20'000);
   ASSERT_EQ(produce("c"), KafkaError::kNone);
   set_outage(false);
   cluster_.run_for(40'000);
@@ -193,7 +182,7 @@ TEST_F(TieringSwitch, AnUncleanLeadersRecordsOutlastTheManifestThatTheyContradic
   set_outage(true);
   start_and_elect_uncleanly(3);
   turn_off();
-  cluster_.run_for(2'000);
+  cluster_.run_for(20'000);
   ASSERT_EQ(produce("c"), KafkaError::kNone);
   set_outage(false);
   start({2});

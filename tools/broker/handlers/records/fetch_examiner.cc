@@ -137,8 +137,10 @@ KafkaError FetchExaminer::examine_for_follower(FetchItem& item, bool is_new) con
   if (asked.offset < offsets.log_start || asked.offset > offsets.unsynced_end)
     return KafkaError::kOffsetOutOfRange;
   // While tiered storage is being turned off, a follower needs every record on its disk.
-  if (asked.offset < offsets.local_start && !replica.tiering_exit().is_pending())
-    return KafkaError::kOffsetMovedToTieredStorage;
+  if (asked.offset < offsets.local_start && !replica.tiering_exit().is_pending()) {
+    return replica.agrees_with_bucket() ? KafkaError::kOffsetMovedToTieredStorage
+                                        : KafkaError::kKafkaStorageError;
+  }
   if (is_new)
     leader.record_fetch({replica_, broker_epoch_, asked.offset, asked.follower_log_start,
                          asked.follower_local_start, asked.switch_serial});

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "oncelog/types.h"
 
@@ -20,7 +21,16 @@ struct TieringExitStep {
   bool may_disable = false;      ///< no replica needs the bucket
 };
 
-/// `own` is the leader's position.
+struct LocalStarts {
+  Offset lowest = kNoOffset;
+  std::int32_t keeper = -1;  ///< a replica that has the lowest, preferably the leader
+  /// Copying the leader can need the bucket up to here, because any follower may succeed it.
+  Offset highest = kNoOffset;
+};
+
+/// `own` is the leader's position. Returns nothing until every replica has reported its own.
+std::optional<LocalStarts> reported_local_starts(const LeaderState& leader,
+                                                 const FollowerPosition& own);
 TieringExitStep next_exit_step(const LeaderState& leader, const FollowerPosition& own);
 
 /// Whether every follower has reported that it needs no bucket, after it had received the serial
