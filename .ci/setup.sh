@@ -130,13 +130,21 @@ configure() {
 # The optional parts of the program, as in the options ONCELOG_WITH_*. The last two need the first.
 PROGRAM_PARTS=(BROKER TORTURE BENCH)
 
-# parts_for [COMMAND]: the parts that the command needs. The demo of a plain ./run, and options such
-# as --help, get the whole program.
+# program_for [COMMAND [ARGUMENT...]]: the program that ./run builds and starts for the command.
+program_for() {
+  case "${1:-} ${2:-}" in
+    'torture run' | 'bench mixed') echo "oncelog-$1-$2" ;;
+    *) echo oncelog ;;
+  esac
+}
+
+# parts_for [COMMAND [ARGUMENT...]]: the parts that the command needs. The demo of a plain ./run, and
+# options such as --help, get the whole program.
 parts_for() {
   case ${1:--} in
     serve | scram-user) echo BROKER ;;
-    torture) printf '%s\n' BROKER TORTURE ;;
-    bench) printf '%s\n' BROKER BENCH ;;
+    torture) if [[ ${2:-} == run ]]; then echo CRASH_TESTER; else printf '%s\n' BROKER TORTURE; fi ;;
+    bench) [[ ${2:-} == mixed ]] || printf '%s\n' BROKER BENCH ;;
     -* | write-manual) printf '%s\n' "${PROGRAM_PARTS[@]}" ;;
   esac
 }
@@ -156,11 +164,13 @@ omitted_parts() {
 # program needs none of the test packages. A working configuration left by ./test is kept only so
 # that the tests are not rebuilt afterwards.
 configure_for_program() {
-  local -a omitted
-  mapfile -t omitted < <(omitted_parts "$@")
+  local -a switches
+  mapfile -t switches < <(omitted_parts "$@")
+  # Unlike the program's parts, this one is off by default, and stays on in CMake's cache.
+  if [[ " $* " == *" CRASH_TESTER "* ]]; then switches+=(-DONCELOG_WITH_CRASH_TESTER=ON); fi
   if ! cache_holds build/release -DONCELOG_BUILD_TESTS=ON ||
-    ! configure release -DONCELOG_BUILD_TESTS=ON "${omitted[@]}" 2>/dev/null; then
-    configure release -DONCELOG_BUILD_TESTS=OFF -DONCELOG_BUILD_BENCH=OFF "${omitted[@]}"
+    ! configure release -DONCELOG_BUILD_TESTS=ON "${switches[@]}" 2>/dev/null; then
+    configure release -DONCELOG_BUILD_TESTS=OFF -DONCELOG_BUILD_BENCH=OFF "${switches[@]}"
   fi
 }
 

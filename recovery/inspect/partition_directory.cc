@@ -110,12 +110,6 @@ std::string reason_to_skip(const std::string& name) {
 
 }  // namespace
 
-std::optional<TopicPartition> parse_partition_name(std::string_view name) {
-  auto parsed = parse_directory_name(name);
-  if (!parsed || parsed->state != DirectoryState::kLive) return std::nullopt;
-  return std::move(parsed->partition);
-}
-
 Result<PartitionDirectory> find_partition(FileSystem& files, const std::string& path) {
   ONCELOG_TRY_ASSIGN(const ListedDirectory listed, list_directory(files, path));
   if (!listed.is_partition())

@@ -41,6 +41,10 @@ if(ONCELOG_BUILD_TOOLS)
   add_test(NAME Install.TheDemoRunsWithoutTheOtherCommands COMMAND oncelog_demo demo --seconds 1)
   set_tests_properties(Install.TheDemoRunsWithoutTheOtherCommands PROPERTIES
     LABELS install TIMEOUT ${ONCELOG_TEST_TIMEOUT_S})
+  oncelog_add_install_test(TheCrashTesterRunsWithoutTheEngine small_programs.sh torture_run
+    $<TARGET_FILE:oncelog_torture_run>)
+  oncelog_add_install_test(TheMixedBenchmarkRunsWithoutTheBroker small_programs.sh bench_mixed
+    $<TARGET_FILE:oncelog_bench_mixed>)
   oncelog_add_install_test(TheCommandsFindTheirHelpers with_prefix.sh tools ./program.sh)
   oncelog_add_install_test(ManPagesAndCompletionMatchTheHelp with_prefix.sh tools ./manual.sh)
   foreach(part IN ITEMS counter sqlite outbox outbox_per_log two_phase two_phase_per_log lines

@@ -36,17 +36,23 @@ END
   done
 }
 
-# expect_parts 'PART...' [COMMAND]: configures as ./run does. Every unit that the previous
+# expect_parts 'PART...' [COMMAND...]: configures as ./run does. Every unit that the previous
 # configuration had must keep its command, except the one that lists the omitted commands.
 expect_parts() {
   local -a parts
-  mapfile -t parts < <(parts_for "${2:-}")
+  mapfile -t parts < <(parts_for "${@:2}")
   configure_for_program "${parts[@]}"
   grep '"command"' build/release/compile_commands.json >all
   diff <(echo "$1") <(grep -oP -- '-DONCELOG_WITH_\K\w+' all | sort | paste -sd ' ')
   grep -v 'oncelog_tools\.dir' all | sort >current
   diff /dev/null <(comm -23 previous current)
   mv current previous
+}
+
+# expect_targets 'TARGET...' COMMAND...: the targets whose sources ./run compiles for the command.
+expect_targets() {
+  diff <(xargs -n 1 <<<"$1" | sort) <(ninja -C build/release -t commands "bin/$(program_for "${@:2}")" |
+    grep -oP -- ' -o \S*CMakeFiles/(oncelog_)?\K\w+(?=\.dir/)' | sort -u)
 }
 
 check_parts() {
@@ -56,6 +62,11 @@ check_parts() {
   done
   touch previous
   expect_parts '' produce
+  local common='base cli_base html json process tools_headers'
+  expect_parts '' bench mixed --dir .
+  expect_targets "$common oncelog bench_base bench_mixed" bench mixed --dir .
+  expect_parts '' torture run --help
+  expect_targets "$common block_recorder crash_test disk sim torture_run" torture run --help
   expect_parts BROKER serve
   expect_parts 'BENCH BROKER' bench
   expect_parts 'BENCH BROKER' consume

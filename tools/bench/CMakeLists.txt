@@ -9,6 +9,50 @@
 #   report/     text, JSON and HTML reports, their limits, and the loop over rates and rounds
 #   e2e/        producers and consumers of the library and of brokers, for `oncelog bench e2e`
 #   targets/    the performance targets of `oncelog bench targets`
+
+# `bench mixed` and the sources that it needs. `./run bench mixed` builds only these.
+add_library(oncelog_bench_base STATIC
+  host/device_counters.cc
+  host/disk_facts.cc
+  measure/histogram.cc
+  measure/load.cc
+  measure/slow_operations.cc
+  measure/tail.cc
+  measure/timeline.cc
+  mixed_command.cc
+  report/device_usage.cc
+  report/environment.cc
+  report/load_arguments.cc
+  report/report.cc
+  report/report_page.cc
+  report/saved_report.cc
+  report/series.cc
+  report/tail_text.cc
+  report/workload.cc
+  stalls/attribution.cc
+  stalls/machine_probe.cc
+  stalls/observer.cc
+  stalls/stall.cc
+  stalls/store_activity.cc
+  stalls/window_history.cc
+  workloads/append_load.cc
+  workloads/append_work.cc
+  workloads/bare_device.cc
+  workloads/crashed_logs.cc
+  workloads/fetch_caller.cc
+  workloads/mixed_load.cc)
+target_link_libraries(oncelog_bench_base PUBLIC oncelog_cli_base oncelog_html)
+oncelog_use_precompiled(oncelog_tools_headers oncelog_bench_base)
+
+add_executable(oncelog_bench_mixed mixed_main.cc)
+set_target_properties(oncelog_bench_mixed PROPERTIES OUTPUT_NAME oncelog-bench-mixed)
+target_link_libraries(oncelog_bench_mixed PRIVATE oncelog_bench_base)
+
+if(NOT ONCELOG_WITH_BENCH)
+  set_target_properties(oncelog_bench_base oncelog_bench_mixed PROPERTIES EXCLUDE_FROM_ALL ON)
+  return()
+endif()
+
 add_library(oncelog_bench_commands STATIC
   append_command.cc
   bench_command.cc
@@ -27,43 +71,20 @@ add_library(oncelog_bench_commands STATIC
   e2e/serve_process.cc
   e2e_command.cc
   fetch_command.cc
-  host/device_counters.cc
-  host/disk_facts.cc
   host/disk_model.cc
   host/disk_options.cc
   host/loop_settings.cc
   host/slow_disk.cc
   host/spinners.cc
-  measure/histogram.cc
-  measure/load.cc
   measure/run_figures.cc
-  measure/slow_operations.cc
-  measure/tail.cc
-  measure/timeline.cc
-  mixed_command.cc
   peers/baseline.cc
   peers/group_peers.cc
   peers/kafka_peer.cc
   recover_command.cc
-  report/device_usage.cc
-  report/environment.cc
   report/limits.cc
-  report/load_arguments.cc
-  report/report.cc
-  report/report_page.cc
-  report/saved_report.cc
-  report/series.cc
   report/sweep.cc
-  report/tail_text.cc
-  report/workload.cc
   report_command.cc
   slow_disk_command.cc
-  stalls/attribution.cc
-  stalls/machine_probe.cc
-  stalls/observer.cc
-  stalls/stall.cc
-  stalls/store_activity.cc
-  stalls/window_history.cc
   targets/cloud_disk_run.cc
   targets/target.cc
   targets/targets_append.cc
@@ -79,22 +100,16 @@ add_library(oncelog_bench_commands STATIC
   targets/targets_slow_disk.cc
   targets_command.cc
   txn_command.cc
-  workloads/append_load.cc
-  workloads/append_work.cc
-  workloads/bare_device.cc
   workloads/broker_callers.cc
   workloads/broker_topic.cc
   workloads/broker_versions.cc
   workloads/cold_work.cc
   workloads/compare_reads.cc
   workloads/copy_job.cc
-  workloads/crashed_logs.cc
-  workloads/fetch_caller.cc
   workloads/fill_log.cc
   workloads/journal_progress.cc
   workloads/keyed_log.cc
   workloads/many_logs.cc
-  workloads/mixed_load.cc
   workloads/timed_fetches.cc)
 
 pkg_check_modules(oncelog_fuse IMPORTED_TARGET GLOBAL fuse3>=3.12)
@@ -113,5 +128,6 @@ configure_file(peers/kafka_peer_source.h.in
   generated/tools/bench/peers/kafka_peer_source.h @ONLY)
 
 target_include_directories(oncelog_bench_commands PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
-target_link_libraries(oncelog_bench_commands PUBLIC oncelog_broker oncelog_cli oncelog_disk)
+target_link_libraries(oncelog_bench_commands
+  PUBLIC oncelog_bench_base oncelog_broker oncelog_cli oncelog_disk)
 oncelog_use_precompiled(oncelog_tools_headers oncelog_bench_commands)

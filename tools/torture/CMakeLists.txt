@@ -64,7 +64,7 @@ add_library(oncelog_torture STATIC
   txn/txn_server.cc)
 target_include_directories(oncelog_torture PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(oncelog_torture
-  PUBLIC oncelog oncelog_sim oncelog_disk oncelog_html oncelog_json oncelog_process
+  PUBLIC oncelog oncelog_sim oncelog_block_recorder oncelog_html oncelog_json oncelog_process
   PRIVATE oncelog_build_flags)
 add_subdirectory(store)
 add_subdirectory(cluster)

@@ -23,7 +23,8 @@ sed '/ -O2 /d' commands | diff /dev/null -
 grep '"command".*/consumer\.dir/' build/compile_commands.json | grep -vE ' -(O2|w) ' >/dev/null
 
 # Only the library was compiled, and the parent project installs nothing of it.
-find build/_deps -name '*.o' | grep -oE '[a-z_]+\.dir' | sort -u | diff - <(echo oncelog.dir)
+find build/_deps -name '*.o' | grep -oE '[a-z_]+\.dir' | LC_ALL=C sort -u |
+  diff - <(printf '%s\n' oncelog.dir oncelog_base.dir)
 cmake --install build --prefix "$scratch/prefix" >/dev/null
 test ! -e prefix
 

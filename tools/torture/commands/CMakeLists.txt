@@ -1,7 +1,6 @@
 # The sub-commands of `oncelog torture`. One line per source.
 add_library(oncelog_torture_commands STATIC
   guarantee_report.cc
-  history_option.cc
   seed_range.cc
   torture_cluster_command.cc
   torture_command.cc
@@ -12,7 +11,6 @@ add_library(oncelog_torture_commands STATIC
   torture_kill_command.cc
   torture_power_command.cc
   torture_report.cc
-  torture_run_command.cc
   torture_self_test.cc
   torture_txn_command.cc)
 target_link_libraries(oncelog_torture_commands

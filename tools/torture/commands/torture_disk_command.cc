@@ -9,6 +9,7 @@
 
 #include "tools/common/text.h"
 #include "tools/torture/commands/history_option.h"
+#include "tools/torture/commands/progress_line.h"
 #include "tools/torture/commands/seed_range.h"
 #include "tools/torture/commands/torture_disk_report.h"
 #include "tools/torture/commands/torture_parts.h"

@@ -175,16 +175,4 @@ void print_summary(const SeedsResult& result) {
   if (!failing.empty()) print_line("failing seeds:        {}", failing);
 }
 
-ProgressLine::ProgressLine() : on_terminal_(::isatty(STDERR_FILENO) == 1) {}
-
-ProgressLine::~ProgressLine() {
-  if (shown_) std::fputs("\r\x1b[K", stderr);
-}
-
-void ProgressLine::show(std::string_view line) {
-  if (!on_terminal_) return;
-  shown_ = true;
-  std::fprintf(stderr, "\r\x1b[K%.*s", static_cast<int>(line.size()), line.data());
-}
-
 }  // namespace oncelog::tools

@@ -23,18 +23,4 @@ void name_seed_on_crash(std::string_view mode, torture::SeedsOptions& seeds);
 Json summary_json(std::string_view mode, const torture::SeedsResult& result);
 void print_summary(const torture::SeedsResult& result);
 
-/// Shows progress in one line on stderr, if that is a terminal.
-class ProgressLine {
- public:
-  ProgressLine();
-  ProgressLine(const ProgressLine&) = delete;
-  ProgressLine& operator=(const ProgressLine&) = delete;
-  ~ProgressLine();
-  void show(std::string_view line);
-
- private:
-  bool on_terminal_;
-  bool shown_ = false;
-};
-
 }  // namespace oncelog::tools

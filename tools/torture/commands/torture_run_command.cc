@@ -10,8 +10,8 @@
 #include "tools/common/html/page.h"
 #include "tools/common/text.h"
 #include "tools/torture/commands/history_option.h"
+#include "tools/torture/commands/progress_line.h"
 #include "tools/torture/commands/torture_parts.h"
-#include "tools/torture/commands/torture_report.h"
 #include "tools/torture/crash_test/crash_test.h"
 #include "tools/torture/crash_test/report/report.h"
 

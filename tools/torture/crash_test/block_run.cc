@@ -11,7 +11,7 @@
 #include "tools/torture/crash_test/methods.h"
 #include "tools/torture/disk/devices.h"
 #include "tools/torture/disk/folder.h"
-#include "tools/torture/disk/recording.h"
+#include "tools/torture/disk/power_loss.h"
 #include "tools/torture/disk/test_bed.h"
 
 namespace oncelog::crash_test {

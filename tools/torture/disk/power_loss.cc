@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <array>
 
-#include "storage/sim/random.h"
-
 namespace oncelog::torture::disk {
 namespace {
 
@@ -122,6 +120,28 @@ std::optional<PowerLossMode> power_loss_mode_of(std::string_view name) noexcept 
 PowerLossPlan plan_power_loss(const BlockLog& log, const PowerLoss& loss,
                               std::size_t sector_bytes) {
   return Planner(log, loss, sector_bytes).plan();
+}
+
+PowerLossMode draw_mode(sim::Random& random) {
+  constexpr std::array<PowerLossMode, 8> kModes{PowerLossMode::kDrop,   PowerLossMode::kPrefix,
+                                                PowerLossMode::kTorn,   PowerLossMode::kTorn,
+                                                PowerLossMode::kSubset, PowerLossMode::kSubset,
+                                                PowerLossMode::kSubset, PowerLossMode::kSubset};
+  return kModes[random.below(kModes.size())];
+}
+
+PowerLoss draw_power_loss(std::size_t entries, const std::vector<std::size_t>& flushes,
+                          sim::Random& random, bool lie) {
+  PowerLoss loss;
+  loss.mode = lie ? PowerLossMode::kLie : draw_mode(random);
+  loss.seed = random.below(1'000'000);
+  loss.at = random.below(entries + 1);
+  if (!flushes.empty() && random.percent(40)) {
+    // Just before a flush, all writes since the previous one can be lost; just after it, none.
+    const std::size_t flush = flushes[random.below(flushes.size())];
+    loss.at = std::min(entries, flush + random.below(3));
+  }
+  return loss;
 }
 
 }  // namespace oncelog::torture::disk

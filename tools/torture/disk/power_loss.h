@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "storage/sim/random.h"
 #include "tools/torture/disk/block_log.h"
 
 namespace oncelog::torture::disk {
@@ -52,5 +53,12 @@ struct PowerLossPlan {
 /// An `at` past the end of the log means its end. Sectors are written atomically.
 PowerLossPlan plan_power_loss(const BlockLog& log, const PowerLoss& loss,
                               std::size_t sector_bytes = kSectorBytesMin);
+
+/// Any mode but kLie.
+PowerLossMode draw_mode(sim::Random& random);
+/// Draws a crash point, often next to one of the positions in `flushes`. With `lie`, its mode is
+/// kLie.
+PowerLoss draw_power_loss(std::size_t entries, const std::vector<std::size_t>& flushes,
+                          sim::Random& random, bool lie);
 
 }  // namespace oncelog::torture::disk

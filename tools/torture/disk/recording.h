@@ -69,10 +69,4 @@ class Recording {
   Timeline<TxnHistory, TxnEvent> txns_{TxnHistory()};
 };
 
-/// Any mode but kLie.
-PowerLossMode draw_mode(sim::Random& random);
-/// As `Recording::draw_power_loss`, for a block log with flushes at these positions.
-PowerLoss draw_power_loss(std::size_t entries, const std::vector<std::size_t>& flushes,
-                          sim::Random& random, bool lie);
-
 }  // namespace oncelog::torture::disk
