@@ -13,6 +13,12 @@
 namespace oncelog::torture {
 namespace {
 
+TEST(TxnTorture, ResendsTheBatchesOfALogThatItsSyncReloads) {
+  TxnRunOptions options;
+  options.seed = 585;
+  EXPECT_EQ(run_txn_seed(options).violations, std::vector<std::string>());
+}
+
 TEST(TxnTorture, BreaksNoPromiseAndRepeatsFromItsSeed) {
   TxnRunResult all;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
