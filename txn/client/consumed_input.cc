@@ -13,10 +13,15 @@
 namespace oncelog {
 namespace {
 
-/// A deletion takes several flushes, so it waits until it covers a segment or some megabytes.
+/// The consumed bytes that each partition may keep. Many partitions share one budget.
+double postponed_bytes_max(std::int32_t partitions) {
+  constexpr double kTopicBytes = 16 << 20;
+  return std::clamp<double>(kTopicBytes / partitions, 64 << 10, 4 << 20);
+}
+
+/// A deletion takes several flushes, so it waits until it covers a segment or `bytes_min`.
 /// The shard's driver only.
-bool is_worth_deleting(const LogCore& log, Offset start, Offset end) {
-  constexpr double kBytesMin = 4 << 20;
+bool is_worth_deleting(const LogCore& log, Offset start, Offset end, double bytes_min) {
   const auto list = log.view().segments();
   if (list == nullptr || list->segments.empty() || log.data_dir().reserve().is_full()) return true;
   const LogSegment& first = *list->segments.front();
@@ -24,7 +29,7 @@ bool is_worth_deleting(const LogCore& log, Offset start, Offset end) {
   if (list->segments.size() > 1 && list->segments[1]->base_offset() <= end) return true;
   const Offset all = std::max<Offset>(1, first.next_offset() - first.base_offset());
   const double share = static_cast<double>(end - start) / static_cast<double>(all);
-  return share * static_cast<double>(first.size()) >= kBytesMin;
+  return share * static_cast<double>(first.size()) >= bytes_min;
 }
 
 /// During file.delete.delay.ms, a fast job would fill its disk. The log tolerates missing files
@@ -51,13 +56,13 @@ class ConsumedInput {
     return {};
   }
 
-  Status delete_from(const std::shared_ptr<LogCore>& core) const {
+  Status delete_from(const std::shared_ptr<LogCore>& core, double bytes_min) const {
     Log log(core, store_);
     const LogOffsets offsets = log.offsets();
     const Offset end = consumed_end(log, offsets);
     if (end <= 0) return {};
     const auto is_due = [&] {
-      return core->is_closed() || is_worth_deleting(*core, offsets.log_start, end);
+      return core->is_closed() || is_worth_deleting(*core, offsets.log_start, end, bytes_min);
     };
     ONCELOG_TRY_ASSIGN(const bool deletes, run_and_wait<bool>(core->route(), is_due));
     if (!deletes) return {};
@@ -143,7 +148,7 @@ Status Backend::delete_consumed(const std::string& topic,
     ONCELOG_TRY(input.add_group(*offsets, group));
   Status first;
   for (const std::shared_ptr<LogCore>& log : logs) {
-    const Status deleted = input.delete_from(log);
+    const Status deleted = input.delete_from(log, postponed_bytes_max(count));
     if (first.ok()) first = deleted;
   }
   return first;

@@ -590,11 +590,12 @@ Status ProducerCore::check_can_open_table() const {
     return make_error(ErrorCode::kInvalidArgument, "a table's producer needs a transactional id");
   if (!in_transaction_) return {};
   const std::string owner = '"' + session_.options().transactional_id + '"';
-  return make_error(
-      ErrorCode::kInvalidTxnState,
-      prepared_ ? owner + " has the prepared transaction " + token_text(*prepared_) +
-                      "; call complete before opening a table"
-                : owner + " has an open transaction; commit or abort it before opening a table");
+  return make_error(ErrorCode::kInvalidTxnState,
+                    prepared_ ? owner + " has the prepared transaction " + token_text(*prepared_) +
+                                    "; call complete before opening a table"
+                              : owner +
+                                    " has an open transaction; commit or abort it before opening a "
+                                    "table, or open a new producer if it was fenced");
 }
 
 Status ProducerCore::check_outcome_known() const {

@@ -55,6 +55,7 @@ class ProducerCore {
   // For tables.
   static ProducerCore& of(Producer& producer) { return *producer.core_; }
   const ProducerSession& session() const { return session_; }
+  bool in_transaction() const { return in_transaction_; }
   Status check_can_open_table() const;
   /// Fails if the transaction has failed, or may have ended without this producer's knowledge.
   Status check_outcome_known() const;

@@ -19,7 +19,8 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
   TableCore(ProducerCore& producer, std::shared_ptr<LogCore> log)
       : producer_(producer),
         store_(producer.session().store().shared_from_this()),
-        log_(std::move(log)) {}
+        log_(std::move(log)),
+        compaction_(std::make_shared<TableCompaction>(store_->shard().io().files())) {}
 
   Status open() {
     ONCELOG_TRY_ASSIGN(claim_, TableClaim::acquire(producer_.session(), log_, weak_from_this()));
@@ -38,19 +39,22 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
 
   Status change(std::string_view key, Value value) {
     ONCELOG_TRY(check());
+    if (is_changing_) {
+      return make_error(ErrorCode::kInvalidArgument,
+                        "a delivery callback cannot change the table during a put or erase");
+    }
     Change next{std::string(key), Stored(value)};  // the arguments may point into an entry
-    claim_->on_change();
-    // The send can run callbacks of other records. If one uses the table, throws or ends the
-    // transaction, the entries may no longer match the log.
-    is_changing_ = true;
-    Status sent = producer_.send(log_->name(), {.key = next.key, .value = next.value}, nullptr);
-    if (sent.ok()) {
+    if (producer_.in_transaction()) claim_->on_change();
+    // The send can run callbacks of other records, which may read the table.
+    Status sent;
+    modify([&] {
+      sent = producer_.send(log_->name(), {.key = next.key, .value = next.value}, nullptr);
+      if (!sent.ok()) return;
       unchecked_bytes_ += record_bytes(next.key, next.value);
       next.value = replace(next.key, std::move(next.value));
       if (next.value) unchecked_bytes_ += std::ssize(*next.value);
       undo_.push_back(std::move(next));
-    }
-    is_changing_ = false;
+    });
     return sent;
   }
 
@@ -67,11 +71,13 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
 
   void on_ended(bool commit) override {
     constexpr std::int64_t kBytesPerCheck = 256 << 10;
-    if (std::exchange(is_changing_, true)) claim_->revoke();
-    for (; !commit && !undo_.empty(); undo_.pop_back())
-      replace(undo_.back().key, std::move(undo_.back().value));
-    undo_.clear();
-    is_changing_ = false;
+    // A callback has ended the transaction, which may or may not include the current change.
+    if (is_changing_) return claim_->revoke();
+    modify([&] {
+      for (; !commit && !undo_.empty(); undo_.pop_back())
+        replace(undo_.back().key, std::move(undo_.back().value));
+      undo_.clear();
+    });
     unchecked_bytes_ += TableCompaction::kTransactionBytes;
     if (unchecked_bytes_ >= kBytesPerCheck && check().ok()) check_size(false);
   }
@@ -94,9 +100,22 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
     return kFramingBytes + std::ssize(key) + (value ? std::ssize(*value) : 0);
   }
 
+  /// After an exception, the entries may no longer match the log.
+  template <class Work>
+  void modify(const Work& work) {
+    is_changing_ = true;
+    try {
+      work();
+    } catch (...) {
+      claim_->revoke();
+      throw;
+    }
+    is_changing_ = false;
+  }
+
   Status check() const {
     ONCELOG_TRY(claim_->check());
-    if (!is_changing_ && !log_->is_closed() && claim_->belongs_to(producer_.session()))
+    if (!log_->is_closed() && claim_->belongs_to(producer_.session()))
       return producer_.check_outcome_known();
     claim_->revoke();
     return claim_->check();
@@ -105,13 +124,25 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
   /// A concurrent compaction can remove a tombstone after the key's old value was read, so the
   /// restore starts over if the segments have changed.
   Status restore() {
-    const auto apply = [this](const RecordView& record) {
-      replace(record.key_string(), record.value ? Stored(record.value_string()) : Stored());
-    };
     while (true) {
       const auto segments = log_->view().segments();
+      ONCELOG_TRY_ASSIGN(
+          const Offset cleaned_to, run_and_wait<Offset>(log_->route(), [&] {
+            return log_->is_closed() ? 0 : log_->data_dir().cleaned_to(log_->name()).value_or(0);
+          }));
+      TableCompaction::LiveState kept;
+      const auto apply = [&](const RecordView& record) {
+        const Value value = record.value ? Value(record.value_string()) : Value();
+        replace(record.key_string(), Stored(value));
+        if (record.offset >= cleaned_to) return;
+        ++kept.keys;
+        kept.bytes += record_bytes(record.key_string(), value);
+      };
       ONCELOG_TRY(read_changelog(producer_.session().backend(), log_, apply));
-      if (log_->view().segments() == segments) return {};
+      if (log_->view().segments() == segments) {
+        compaction_->on_restored(*log_, cleaned_to, kept);
+        return {};
+      }
       entries_.clear();
       live_bytes_ = 0;
     }
@@ -139,7 +170,7 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
   ProducerCore& producer_;                  // valid while the claim is
   const std::shared_ptr<StoreCore> store_;  // must outlive the log
   const std::shared_ptr<LogCore> log_;
-  const std::shared_ptr<TableCompaction> compaction_ = std::make_shared<TableCompaction>();
+  const std::shared_ptr<TableCompaction> compaction_;
   std::shared_ptr<TableClaim> claim_;
   std::unordered_map<std::string, std::string, KeyHash, std::equal_to<>> entries_;
   std::vector<Change> undo_;

@@ -20,43 +20,75 @@ std::int64_t changelog_bytes_below(const LogCore& log, Offset end) {
   return bytes;
 }
 
+std::int64_t changelog_overhead(std::int64_t bytes, const TableCompaction::LiveState& state) {
+  return std::clamp<std::int64_t>((bytes - state.bytes) / std::max<std::int64_t>(state.keys, 1), 0,
+                                  TableCompaction::kTransactionBytes);
+}
+
 }  // namespace
 
+void TableCompaction::on_restored(const LogCore& log, Offset cleaned_to, const LiveState& kept) {
+  if (kept.keys > 0)
+    overhead_per_key_ = changelog_overhead(changelog_bytes_below(log, cleaned_to), kept);
+}
+
 void TableCompaction::check(LogCore& log, const LiveState& live, bool always_waits) {
-  // A topic that keeps its tombstones is meant for other readers too, and keeps its schedule.
-  if (log.options().delete_retention_ms != 0) return;
+  const Result<std::int64_t> free_bytes = files_.free_bytes(log.directory());
   // This fails only inside a callback, and a later check then does the work.
   static_cast<void>(wait_for_status(log.route(), [&](const Done& resume) {
     const std::int64_t bytes = changelog_bytes_below(log, kUnlimited);
     const std::int64_t needed = std::max(kChangelogBytesMin, compacted_bytes(live));
-    if (bytes > 2 * needed) {
+    // A topic that keeps its tombstones is meant for other readers too, and keeps its schedule.
+    if (log.options().delete_retention_ms != 0) {
+      if (bytes > 3 * needed) warn_of_growth(log, bytes, live);
+      return resume({});
+    }
+    // A pass writes a copy of the state. If the job took that space, the log could never shrink.
+    const bool is_space_short = free_bytes.ok() && *free_bytes < 3 * needed;
+    // While a backup holds the segments, a pass would only roll the log.
+    if (bytes > needed + (is_space_short ? needed / 2 : needed) &&
+        log.gate().available_end(LogOperation::kCompaction, 0) == kUnlimited) {
       log.background().start(BackgroundTask::kCompaction,
                              [&](const Done& done) { run_pass(log, live, 1, done); });
     }
-    if (!is_running_ || (!always_waits && bytes <= 3 * needed)) return resume({});
+    const bool waits = always_waits || is_space_short || bytes > 3 * needed;
+    if (!is_running_ || !waits) return resume({});
     waiter_ = resume;
   }));
 }
 
+void TableCompaction::warn_of_growth(const LogCore& log, std::int64_t bytes,
+                                     const LiveState& live) {
+  if (std::exchange(has_warned_, true)) return;
+  log.notify(StoreEvent::Kind::kWarning,
+             "the changelog has " + std::to_string(bytes) + " bytes for " +
+                 std::to_string(live.bytes) +
+                 " bytes of state; if no other reader needs its tombstones, set "
+                 "delete.retention.ms=0 and file.delete.delay.ms=0, and the table keeps it small");
+}
+
 /// One pass removes old values. A tombstone needs two, and the marker of removed records three.
-void TableCompaction::run_pass(LogCore& log, const LiveState& live, int number, const Done& done) {
+/// After the last, the `left` bytes show the overhead.
+bool TableCompaction::needs_next_pass(const LiveState& live, int number, std::int64_t left) {
   constexpr int kPassesMax = 3;
+  const std::int64_t expected = compacted_bytes(live);
+  if (number < kPassesMax && left > expected + std::max(expected, kChangelogBytesMin) / 4)
+    return true;
+  const std::int64_t overhead = changelog_overhead(left, live);
+  if (number == kPassesMax || overhead < overhead_per_key_) overhead_per_key_ = overhead;
+  return false;
+}
+
+void TableCompaction::run_pass(LogCore& log, const LiveState& live, int number, const Done& done) {
   is_running_ = true;
   const auto on_passed = [this, self = shared_from_this(), core = log.shared_from_this(), live,
                           number, done](const Result<CompactionResult>& pass) {
-    if (pass.ok()) {
-      const std::int64_t left = changelog_bytes_below(*core, pass->cleanable_to);
-      const std::int64_t expected = compacted_bytes(live);
-      if (number < kPassesMax && left > expected + std::max(expected, kChangelogBytesMin) / 4) {
-        // The finished pass must release the log first.
-        core->route().post(
-            [self, core, live, number, done] { self->run_pass(*core, live, number + 1, done); });
-        return;
-      }
-      overhead_per_key_ =
-          std::clamp<std::int64_t>((left - live.bytes) / std::max<std::int64_t>(live.keys, 1), 0,
-                                   number == kPassesMax ? kTransactionBytes : overhead_per_key_);
-    }
+    const auto next = [self, core, live, number, done] {
+      self->run_pass(*core, live, number + 1, done);
+    };
+    if (pass.ok() &&
+        needs_next_pass(live, number, changelog_bytes_below(*core, pass->cleanable_to)))
+      return core->route().post(next);  // the finished pass must release the log first
     is_running_ = false;
     done(pass.status());
     if (waiter_) std::exchange(waiter_, nullptr)({});

@@ -159,11 +159,11 @@ Status ClosingMaintenance::compact_due(const Logs& logs) const {
   for (const auto& [priority, log] : due) {
     const Status compacted = compact(*log, priority >= kOutgrown);  // it reports other failures
     if (compacted.ok() || compacted.error().code != ErrorCode::kBusy) continue;
-    log->notify(
-        StoreEvent::Kind::kWarning,
-        "compaction did not finish within close_maintenance_ms=" +
-            std::to_string(options_.close_maintenance_ms) +
-            "; if the program always exits this soon, raise that option, or the log keeps growing");
+    log->notify(StoreEvent::Kind::kWarning,
+                "compaction did not finish within close_maintenance_ms=" +
+                    std::to_string(options_.close_maintenance_ms) +
+                    "; if the program always exits this soon, raise that option, or the log can "
+                    "keep growing");
     break;
   }
   return {};

@@ -3,7 +3,12 @@
 #include <memory>
 #include <utility>
 
-#include <oncelog/store.h>
+#include <oncelog/oncelog.h>
+
+// A released program may have its own type of this name, so oncelog.h must not declare one.
+struct Table {};
+using namespace oncelog;  // NOLINT(google-build-using-namespace): as such a program does
+static_assert(sizeof(Table) == 1);
 
 int main(int argc, char** argv) {
   if (argc != 2) return 2;

@@ -54,6 +54,14 @@ TEST_F(DeleteConsumed, IgnoresACommitForOtherRecords) {
   EXPECT_EQ(start_after({"h"}), 0);
 }
 
+TEST_F(DeleteConsumed, PostponesLessInEachOfManyPartitions) {
+  feed({{.value = std::string(600'000, 'x')}});
+  ASSERT_OK(commit("g", 1));
+  EXPECT_EQ(start_after({"g"}), 0);
+  ASSERT_OK(reopen({{"in", 32}}));
+  EXPECT_EQ(start_after({"g"}), 1);
+}
+
 TEST_F(DeleteConsumed, RefusesNoGroupsAndTopicsWithState) {
   EXPECT_EQ(backend_.delete_consumed("in", {}).error().code, ErrorCode::kInvalidArgument);
   EXPECT_EQ(backend_.delete_consumed("__consumer_offsets", {"g"}).error().code,

@@ -3,6 +3,7 @@
 
 #include "oncelog/forwarding_io.h"
 #include "oncelog/partition_copy.h"
+#include "oncelog/table.h"
 
 #include "tests/txn/client/backend_fixture.h"
 
@@ -44,6 +45,20 @@ TEST_F(JobWarnings, ReportTheGrowthOfACompactedTopicWithRecords) {
   EXPECT_EQ(count("has grown"), 0);
   ASSERT_OK(reopen({{"in", 3}}));
   EXPECT_EQ(count("has grown from 2 to 3"), 1);
+}
+
+TEST_F(JobWarnings, ReportOnceAChangelogThatItsTableDoesNotCompact) {
+  ASSERT_OK(reopen({{"state", 1, {{"cleanup.policy", "compact"}}}}));
+  producer_ = open_producer();
+  const auto table = oncelog::Table::open(*producer_, "state").value();
+  for (int i = 1; i <= 9; ++i) {
+    ASSERT_OK(producer_->begin());
+    ASSERT_OK(table->put("k", std::string(500'000, 'v')));
+    ASSERT_OK(producer_->commit());
+    if (i == 5 || i == 9) {
+      EXPECT_EQ(count("set delete.retention.ms=0"), i / 9);
+    }
+  }
 }
 
 TEST_F(JobWarnings, NameTheLimitThatEndedACompaction) {

@@ -1,5 +1,8 @@
 // A table under its producer's transactions, fences and crashes, and the size of its changelog.
+#include "oncelog/table.h"
+
 #include "tests/txn/client/backend_fixture.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing::table_test {
 namespace {
@@ -133,6 +136,72 @@ TEST_F(JobTable, KeepsItsChangelogSmallDespiteErasedKeysAndShortRuns) {
     return true;
   }));
   EXPECT_EQ(table_->get(key(99)).value(), "v");
+}
+
+TEST_F(JobTable, CompactsWhileACopyOfTheStateStillFits) {
+  const std::string value(500'000, 'v');
+  machine_.options().journal_bytes_max = 128 << 10;
+  start();
+  machine_.disk().set_capacity(1 << 30);
+  const std::int64_t used = (1 << 30) - machine_.io().files().free_bytes("/data").value();
+  machine_.disk().set_capacity(used + 29'000'000);
+  for (int i = 0; i < 70; ++i) {
+    ASSERT_OK(producer_->begin());
+    ASSERT_OK(table_->put(std::to_string(i % 20), value));
+    ASSERT_OK(producer_->commit());
+    ASSERT_LT(changelog_bytes(), 16'000'000) << i;
+  }
+}
+
+TEST_F(JobTable, DoesNotRollAChangelogThatABackupHolds) {
+  const auto fill = [&] {
+    for (int i = 0; i < 8; ++i) {
+      ASSERT_OK(begin_and_put(std::string(500'000, 'v')));
+      ASSERT_OK(producer_->commit());
+    }
+  };
+  const auto core = StoreCore::of(*backend_.store)->find({"state", 0}).open;
+  Admission backup = core->gate().hold(LogOperation::kBackup, {0, 0});
+  fill();
+  EXPECT_EQ(log({"state", 0})->state().value().segments.size(), 1U);
+  backup = {};
+  fill();
+  EXPECT_LT(changelog_bytes(), 3'700'000);
+}
+
+TEST_F(JobTable, DoesNotCompactAtEachOpenForTheMarkersThatMustStay) {
+  for (int i = 0; i < 10'000; ++i) {
+    ASSERT_OK(producer_->begin());
+    ASSERT_OK(table_->put(std::to_string(i), std::string(80, 'v')));
+    ASSERT_OK(producer_->commit());
+  }
+  start();
+  ASSERT_GT(changelog_bytes(), 2 << 20);
+  ASSERT_OK(begin_and_put("1"));
+  ASSERT_OK(producer_->commit());
+  start();
+  EXPECT_GT(log({"state", 0})->state().value().segments.back().size, 0);
+}
+
+TEST_F(JobTable, LetsACallbackReadButNotChangeItDuringAPut) {
+  ASSERT_OK(begin_and_put("1"));
+  bool was_called = false;
+  ASSERT_OK(producer_->send_to("out", {}, [&](const auto&) {
+    was_called = true;
+    EXPECT_EQ(shown(), "1");
+    EXPECT_EQ(table_->erase("k").error().code, ErrorCode::kInvalidArgument);
+  }));
+  for (int i = 0; i < 200 && !was_called; ++i)
+    ASSERT_OK(table_->put("large", std::string(500'000, 'v')));
+  EXPECT_TRUE(was_called);
+  ASSERT_OK(producer_->commit());
+  EXPECT_EQ(shown(), "1");
+}
+
+TEST_F(JobTable, ReopensAfterAPutOutsideATransaction) {
+  ASSERT_FALSE(table_->put("k", "1").ok());
+  table_.reset();
+  EXPECT_OK(oncelog::Table::open(*producer_, "state"));
 }
 
 TEST_F(JobTable, AgreesWithTheOutputAfterACrashInItsCreationOrCommit) {
