@@ -49,8 +49,8 @@ Error with_adoption_hint(const TierState& state, Error error) {
   return error;
 }
 
-/// Whether an untiered log may be a backup or snapshot, from before the objects were uploaded.
-Result<bool> may_predate_objects(const SyncStep& step) {
+/// Whether an untiered log may lack uploaded records, as a backup or a new replica can.
+Result<bool> may_lack_uploads(const SyncStep& step) {
   const TierState& state = step.state();
   const RemoteManifest& manifest = step.stored().manifest;
   if (manifest.serial <= state.copy->serial) return false;
@@ -58,9 +58,9 @@ Result<bool> may_predate_objects(const SyncStep& step) {
     return needs_confirmation(state.standing) ||
            (!manifest.segments.empty() && manifest.end > state.local.written_end);
   }
-  // A replica that did not turn tiering off itself needs the switch record, or the same history.
-  if (!state.leader_epoch || records_disabling(*state.copy) || is_switch_record(manifest) ||
-      manifest.segments.empty())
+  // A replica that did not turn tiering off itself needs the same history. The switch record is not
+  // enough, because the disks that had the records may have been lost since.
+  if (!state.leader_epoch || records_disabling(*state.copy) || manifest.segments.empty())
     return false;
   ONCELOG_TRY_ASSIGN(const Agreement agreement,
                      compare_with_manifest(step.core(), state, step.stored(), step.bucket()));
@@ -132,6 +132,10 @@ Result<bool> RemoteSync::sync() {
   if (agreement.kind != Agreement::Kind::kAgrees) return step_.diverged(agreement);
   if (Status applies = check_start_applies(state_, stored_.manifest, step_.bucket()); !applies.ok())
     return with_adoption_hint(state_, std::move(applies).error());
+  if (would_delete_uncompared(step_)) {
+    if (!state_.leader_epoch) return false;  // a follower gets the start from its leader
+    ONCELOG_TRY(stale_.keep_deleted_records());
+  }
   if (!stored_.version.empty()) ONCELOG_TRY(step_.take(agreement.start));
   ONCELOG_TRY(stale_.accept_appends());
   return state_.leader_epoch ? lead(*state_.leader_epoch, agreement.start) : false;
@@ -279,12 +283,14 @@ Result<bool> RemoteSync::may_empty_manifest(LeaderEpoch epoch) {
 Result<bool> RemoteSync::delete_after_disabling() {
   if (state_.options.remote_delete_on_disable || records_disabling(*state_.copy))
     ONCELOG_TRY(step_.read_manifest());
-  ONCELOG_TRY_ASSIGN(const bool may_be_stale, may_predate_objects(step_));
+  ONCELOG_TRY_ASSIGN(const bool may_be_stale, may_lack_uploads(step_));
   if (may_be_stale) {
     core_.notify(
         StoreEvent::Kind::kWarning,
         "tiered storage is off, but the objects are kept, because another log has written " +
-            step_.bucket().url_of(kManifestObject));
+            step_.bucket().url_of(kManifestObject) +
+            "; they may be the only copy of records before offset " +
+            std::to_string(stored_.manifest.end));
   } else if (!stored_.version.empty()) {
     // A log without replicas also marks an empty manifest, which it may take back later.
     const bool marks = state_.is_sole && state_.leader_epoch >= stored_.manifest.writer_epoch &&

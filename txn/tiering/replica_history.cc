@@ -68,6 +68,13 @@ Result<bool> find_fork(SyncStep& step, Agreement& agreement) {
   return false;
 }
 
+bool would_delete_uncompared(const SyncStep& step) {
+  const TierState& state = step.state();
+  const RemoteManifest& manifest = step.stored().manifest;
+  return is_unproven_replica(step) && manifest.segments.empty() &&
+         manifest.start > std::max(state.copy->end, state.local.local_start.offset);
+}
+
 Status update_history(SyncStep& step, Agreement& agreement) {
   const TierState& state = step.state();
   const RemoteManifest& manifest = step.stored().manifest;
@@ -82,7 +89,7 @@ Status update_history(SyncStep& step, Agreement& agreement) {
   const bool is_stale =
       differs && !copy.is_unconfirmed() && !may_be_newer_than_bucket(state, manifest);
   BucketHistory history = copy.sync()->history;
-  if (agreement.kind == Agreement::Kind::kAgrees &&
+  if (agreement.kind == Agreement::Kind::kAgrees && !would_delete_uncompared(step) &&
       check_start_applies(state, manifest, step.bucket()).ok()) {
     history = BucketHistory::kSame;
   } else if (is_unproven) {

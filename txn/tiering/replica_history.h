@@ -11,6 +11,10 @@ namespace oncelog {
 /// epoch. If so, `agreement` becomes kLogDiffers.
 Result<bool> find_fork(SyncStep& step, Agreement& agreement);
 
+/// Whether the start of a manifest without segments would delete records of such a replica that
+/// were never compared. They may be a fork, and no batch is left to show that.
+bool would_delete_uncompared(const SyncStep& step);
+
 /// Calls `find_fork`, and records the result of the comparison.
 Status update_history(SyncStep& step, Agreement& agreement);
 

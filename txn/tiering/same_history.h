@@ -32,7 +32,7 @@ struct LocalOnlyRecords {
 };
 
 /// Finds the records that the log would lose by taking the manifest's start, or, if it
-/// `is_replaced`, by restarting at its end. Blocks. REQUIRES: the log accepts no appends.
+/// `is_replaced`, by restarting at its end. Blocks. REQUIRES: a replaced log accepts no appends.
 Result<LocalOnlyRecords> find_local_only_records(const LogCore& log, const TierState& state,
                                                  const RemoteManifest& manifest,
                                                  const Bucket& bucket, bool is_replaced);

@@ -271,6 +271,22 @@ Status StaleLog::set_records_aside(bool is_replaced, LocalOnly fate) {
   return {};
 }
 
+/// Appends continue meanwhile, so the segments are sealed first.
+Status StaleLog::keep_deleted_records() {
+  const Offset start = stored_.manifest.start;
+  // `SyncStep::take` would fail, and each attempt would leave another directory.
+  if (state_.local.high_watermark < start) {
+    return make_error(ErrorCode::kBusy, "the high watermark has not reached the manifest's start")
+        .at(core_.directory())
+        .with_offset(start);
+  }
+  if (state_.list->segments.back()->base_offset() < start) ONCELOG_TRY(step_.log().roll().status());
+  ONCELOG_TRY(step_.log().flush());
+  ONCELOG_TRY(step_.observe());
+  if (!state_.is_tiered || !state_.leader_epoch) return cancelled_error(core_.directory());
+  return set_records_aside(false, LocalOnly::kSetAside);
+}
+
 /// Makes the log continue the bucket's history, whether it is a backup, a disk snapshot or a
 /// replica. The log is truncated before its start rises, and the local manifest is written last. So
 /// a crash leaves a prefix of the old log, or the state that `ManifestCopy::needs_restart` reports.

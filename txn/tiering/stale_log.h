@@ -23,6 +23,8 @@ class StaleLog {
   /// REQUIRES: the step has observed the log and read the manifest.
   Status reconcile(LeaderEpoch epoch);
   Status accept_appends(std::vector<Buffer> markers = {});
+  /// Sets a running leader's records below the manifest's start aside. REQUIRES: as `reconcile`.
+  Status keep_deleted_records();
 
  private:
   /// The fate of local records that the bucket lacks.

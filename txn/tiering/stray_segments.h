@@ -10,7 +10,7 @@
 namespace oncelog {
 
 /// Durably keeps the segments with the offsets from `first` up to `end`, and returns the new
-/// directory. The log is unchanged. REQUIRES: it is flushed, and accepts no appends.
+/// directory. The log is unchanged. REQUIRES: it is flushed, and those segments get no appends.
 Result<std::string> keep_stray_segments(SyncStep& step, Offset first, Offset end);
 
 }  // namespace oncelog

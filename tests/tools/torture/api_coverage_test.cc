@@ -69,7 +69,7 @@ Names repairing_functions() {
 Names tiering_functions() {
   return names_in(
       "Log::sync_remote Log::restart_from_remote Store::delete_remote delete_remote_log "
-      "require_bucket_ownership Log::set_tiering_consent");
+      "require_bucket_ownership Log::set_tiering_consent adopt_bucket_history");
 }
 
 /// These need several brokers, so `torture cluster` calls them instead of the store workload.
@@ -77,7 +77,7 @@ Names cluster_functions() {
   return names_in(R"(
     TransactionCoordinator::load TransactionCoordinator::unload
     TransactionCoordinator::set_under_min_isr
-    Store::delete_remote_as Store::renew_remote_heartbeat adopt_bucket_history
+    Store::delete_remote_as Store::renew_remote_heartbeat
     start_store OffsetStore::load OffsetStore::unload OffsetStore::set_under_min_isr)");
 }
 

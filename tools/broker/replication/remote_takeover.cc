@@ -163,6 +163,8 @@ void RemoteTakeover::leave_bucket() {
         "you delete them with kafka-delete-records.sh",
         offsets.log_start, offsets.local_start - 1);
   }
+  if (log_->remote_state().needs_restart)
+    event += "; appends fail until then, because the log is empty and lacks its oncelog.manifest";
   log_event(Level::kError, "bucket_abandoned", to_string(log_->name()), event);
   has_left_bucket_ = true;
   assign_epoch();

@@ -31,6 +31,7 @@ Result<RemoteManifest> upload_lost_future(BrokerMachine& leader, const TopicPart
   ONCELOG_TRY(log->roll().status());
   ONCELOG_TRY(log->flush());
   ONCELOG_TRY(log->set_high_watermark(log->offsets().log_end).status());
+  if (future.deletes_all) ONCELOG_TRY(log->delete_records(log->offsets().log_end).status());
   ONCELOG_TRY(log->sync_remote());
   if (future.begins_switch) {
     ONCELOG_TRY(log->configure({{"local.retention.bytes", "-2"},

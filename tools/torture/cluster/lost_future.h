@@ -16,6 +16,7 @@ struct LostFuture {
   int batches = 0;  ///< each has the value "future"
   std::map<std::string, std::string> settings = {};
   bool begins_switch = false;  ///< it ends with the switch record of turning tiering off
+  bool deletes_all = false;    ///< the manifest then has only a start offset
 };
 
 /// Continues the partition on a clone of its last leader's disk, and returns the new manifest.

@@ -27,14 +27,15 @@ class TieredRecovery : public TieredReplicas {
     stop({2, 1});
   }
   /// The cluster starts during an outage, and the bucket has two more records of its leader epoch.
-  void return_from_snapshots(bool begins_switch = false) {
+  void return_from_snapshots(simulation::LostFuture future = {}) {
     fill({"a"});
     stop({3, 2, 1});
     set_outage(true);
     start({1, 2, 3});
     set_outage(false);
-    ASSERT_OK(simulation::upload_lost_future(
-        cluster_.machine(leader()), name_, {log(leader())->leader_epoch(), 2, {}, begins_switch}));
+    future.epoch = log(leader())->leader_epoch();
+    future.batches = 2;
+    ASSERT_OK(simulation::upload_lost_future(cluster_.machine(leader()), name_, future));
     set_outage(true);
   }
   void append_forked(int count) {
@@ -42,7 +43,7 @@ class TieredRecovery : public TieredReplicas {
       ASSERT_EQ(produce("forked" + std::to_string(i)), KafkaError::kNone);
   }
   void diverge_in_switch() {
-    return_from_snapshots(true);
+    return_from_snapshots({.begins_switch = true});
     elect(leader() == 2 ? 1 : 2);
     append_forked(3);
     end_outage();
@@ -127,6 +128,27 @@ TEST_F(TieredRecovery, ALeaderWithoutItsBucketKeepsTheLogStartUntilAllReplicasHa
   expect_everywhere({"tail", "b", "tail", "c"});
 }
 
+TEST_F(TieredRecovery, AnEmptyLeaderWithoutItsCopyNamesTheDeletionThatResumesAppends) {
+  configure("min.insync.replicas", "1");
+  configure("local.retention.bytes", "0");
+  fill({"a"});
+  for (const NodeId node : {1, 2, 3})
+    ASSERT_OK(log(node)->roll());
+  settle();
+  stop({3, 2, 1});
+  ASSERT_OK(cluster_.machine(3).disk().remove_file("/data/t-0/oncelog.manifest"));
+  set_outage(true);
+  turn_off();
+  start_and_elect_uncleanly(3);
+  cluster_.run_for(30'000);
+  EXPECT_EQ(produce("b"), KafkaError::kKafkaStorageError);
+  EXPECT_TRUE(has_logged("appends fail until then"));
+
+  ASSERT_OK(log(3)->delete_records(2));
+
+  EXPECT_EQ(produce("b"), KafkaError::kNone);
+}
+
 /// The parameter counts the forked records, of which two reach the bucket's end.
 class ForkedSnapshots : public TieredRecovery, public ::testing::WithParamInterface<int> {};
 
@@ -141,7 +163,32 @@ TEST_P(ForkedSnapshots, EveryReplicaSetsItsRecordsAside) {
     EXPECT_TRUE(has_set_aside(node, "forked0")) << node;
 }
 
+TEST_P(ForkedSnapshots, TheStartOfAnEmptyManifestDeletesNoUncomparedRecord) {
+  return_from_snapshots({.deletes_all = true});
+  append_forked(GetParam());
+
+  end_outage();
+  elect(leader() == 2 ? 1 : 2);
+  cluster_.run_for(15'000);
+
+  expect_everywhere(GetParam() > 2 ? Values{"forked2"} : Values{});
+  EXPECT_TRUE(std::ranges::any_of(NodeIds{1, 2, 3},
+                                  [this](NodeId node) { return has_set_aside(node, "forked0"); }));
+}
+
 INSTANTIATE_TEST_SUITE_P(OfEachLength, ForkedSnapshots, ::testing::Range(1, 4));
+
+TEST_F(TieredRecovery, AFollowerThatMissedTheDeletionOfAllRecordsSetsNothingAside) {
+  fill({"a"});
+  stop({3});
+  ASSERT_OK(log(1)->delete_records(2));
+  cluster_.run_for(1'000);
+
+  start({3});
+
+  expect_everywhere({});
+  EXPECT_FALSE(has_set_aside(3, "tail"));
+}
 
 TEST_F(TieredRecovery, AForkedFollowerIsFoundAlthoughItHasTheLastUploadedBatch) {
   return_from_snapshots();
@@ -237,6 +284,24 @@ TEST_F(TieredRecovery, ALeaderThatWasCreatedDuringTheSwitchEmptiesTheBucket) {
 
   EXPECT_TRUE(await_empty_bucket());
   expect_everywhere({"a", "tail"});
+}
+
+TEST_F(TieredRecovery, ALeaderThatWasCreatedDuringTheSwitchKeepsTheLastCopyOfRecords) {
+  configure("local.retention.bytes", std::nullopt);
+  fill({"a"});
+  stop({3});
+  turn_off();
+  cluster_.run_for(2'000);
+  stop({2, 1});
+  for (const NodeId node : {1, 2, 3})
+    cluster_.machine(node).wipe();
+
+  start_and_elect_uncleanly(1);
+  start({2, 3});
+
+  expect_everywhere({});
+  EXPECT_TRUE(has_segment_objects());
+  EXPECT_TRUE(has_logged("the objects are kept"));
 }
 
 TEST_F(TieredRecovery, UntieredSnapshotsKeepTheObjectsOfALaterTime) {

@@ -3,10 +3,21 @@
 #include <string>
 #include <utility>
 
+#include "oncelog/bucket_history.h"
+
 #include "tools/torture/store/steps.h"
 #include "txn/log/remote/manifest.h"
 
 namespace oncelog::torture::store_level {
+namespace {
+
+/// The usual checks then show that the stopped replica loses no record, and syncs again.
+void adopt_on_stopped_replica(Node& replica, const std::string& directory) {
+  replica.succeeded("adopt_bucket_history",
+                    adopt_bucket_history(replica.machine.operator_process()->files(), directory));
+}
+
+}  // namespace
 
 void sync_remote(World& world, Node& replica, sim::Random& random) {
   if (!replica.is_usable()) return;
@@ -187,6 +198,10 @@ void lose_manifest_copy(World& world, Node& replica, sim::Random& random) {
   const std::string directory = replica.replicated()->directory();
   const std::string path = directory + '/' + std::string(kManifestCopyFile);
   stop_store(replica, random);
+  if (random.percent(40)) {
+    adopt_on_stopped_replica(replica, directory);
+    if (random.percent(50)) return;
+  }
   const auto copy = read_manifest_copy(replica.machine.operator_process()->files(), directory);
   // Only the copy distinguishes an unpublished deletion from a hole between the tiers.
   if (copy.ok() && *copy && (*copy)->start <= world.read_manifest(world.id).end) {
