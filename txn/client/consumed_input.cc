@@ -3,8 +3,8 @@
 
 #include "oncelog/backend.h"
 
-#include "storage/segment/file_names.h"
 #include "txn/client/assigned_partition.h"
+#include "txn/client/prompt_removal.h"
 #include "txn/offsets/client_commits.h"
 #include "txn/records/internal_records.h"
 #include "txn/shard/shard_calls.h"
@@ -30,19 +30,6 @@ bool is_worth_deleting(const LogCore& log, Offset start, Offset end, double byte
   const Offset all = std::max<Offset>(1, first.next_offset() - first.base_offset());
   const double share = static_cast<double>(end - start) / static_cast<double>(all);
   return share * static_cast<double>(first.size()) >= bytes_min;
-}
-
-/// During file.delete.delay.ms, a fast job would fill its disk. The log tolerates missing files
-/// when that delay ends.
-Status remove_deleted_files_now(FileSystem& files, const std::string& directory) {
-  ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(directory));
-  for (const DirEntry& entry : entries) {
-    const auto name = parse_file_name(entry.name);
-    if (!name || name->stage != FileStage::kDeleted) continue;
-    Status removed = files.unlink(directory + '/' + entry.name);
-    if (!removed.ok() && removed.error().code != ErrorCode::kNotFound) return removed;
-  }
-  return {};
 }
 
 class ConsumedInput {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "txn/client/prompt_removal.h"
 #include "txn/shard/shard_calls.h"
 
 namespace oncelog {
@@ -34,6 +35,7 @@ void TableCompaction::on_restored(const LogCore& log, Offset cleaned_to, const L
 
 void TableCompaction::check(LogCore& log, const LiveState& live, bool always_waits) {
   const Result<std::int64_t> free_bytes = files_.free_bytes(log.directory());
+  bool is_space_short = false;
   // This fails only inside a callback, and a later check then does the work.
   static_cast<void>(wait_for_status(log.route(), [&](const Done& resume) {
     const std::int64_t bytes = changelog_bytes_below(log, kUnlimited);
@@ -44,7 +46,7 @@ void TableCompaction::check(LogCore& log, const LiveState& live, bool always_wai
       return resume({});
     }
     // A pass writes a copy of the state. If the job took that space, the log could never shrink.
-    const bool is_space_short = free_bytes.ok() && *free_bytes < 3 * needed;
+    is_space_short = free_bytes.ok() && *free_bytes < 3 * needed;
     // While a backup holds the segments, a pass would only roll the log.
     if (bytes > needed + (is_space_short ? needed / 2 : needed) &&
         log.gate().available_end(LogOperation::kCompaction, 0) == kUnlimited) {
@@ -55,6 +57,8 @@ void TableCompaction::check(LogCore& log, const LiveState& live, bool always_wai
     if (!is_running_ || !waits) return resume({});
     waiter_ = resume;
   }));
+  // After a failure, the log's own removal retries and reports it.
+  if (is_space_short) static_cast<void>(remove_deleted_files_now(files_, log.directory()));
 }
 
 void TableCompaction::warn_of_growth(const LogCore& log, std::int64_t bytes,
