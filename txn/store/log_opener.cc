@@ -451,10 +451,14 @@ Result<bool> LogOpener::apply_request(Opening& opening, const LogSettings* store
   if (wanted.listed != nullptr) {
     // The other partitions' record would make a log's own default look like an operator's choice.
     const bool inherits = stored == wanted.inherited.get();
-    for (const auto& last : wanted.listed->last()) {
-      if (inherits || before.origin.defaults != SettingsDefaults::kLibrary ||
-          before.origin.named.contains(last.first) || !changes.config.contains(last.first))
-        opening.listed.insert(last);
+    std::vector<std::string> unknown;  // settings that get no record until a list has them
+    for (const auto& [name, value] : wanted.listed->last()) {
+      if (inherits || value.empty() || before.origin.defaults != SettingsDefaults::kLibrary ||
+          before.origin.named.contains(name)) {
+        opening.listed.emplace(name, value);
+      } else if (!changes.config.contains(name) && !opening.listed.contains(name)) {
+        unknown.push_back(name);
+      }
     }
     ONCELOG_TRY_ASSIGN(Listing listing, resolve_listing(changes.config, stored, opening.listed,
                                                         options_.named_cleanup_only));
@@ -466,6 +470,8 @@ Result<bool> LogOpener::apply_request(Opening& opening, const LogSettings* store
     }
     changes.config = std::move(listing.config);
     opening.listed = std::move(listing.listed);
+    for (const std::string& name : unknown)
+      opening.listed.erase(name);
     pins_retention = listing.pins_retention;
   }
   ONCELOG_TRY_ASSIGN(opening.settings,
