@@ -1,6 +1,7 @@
 // A table's entries, and the undo list of its transaction.
 #include "oncelog/table.h"
 
+#include <algorithm>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -121,6 +122,17 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
     return claim_->check();
   }
 
+  /// A generous estimate, because rehashing and long chains are the largest costs of a restore.
+  static std::size_t expected_keys(const SegmentList& list) {
+    constexpr std::int64_t kRecordBytesMin = 16;
+    constexpr std::int64_t kKeysMax = 1 << 23;
+    std::int64_t keys = 0;
+    for (const auto& segment : list.segments)
+      keys += std::min(segment->next_offset() - segment->base_offset(),
+                       segment->size() / kRecordBytesMin);
+    return static_cast<std::size_t>(std::clamp<std::int64_t>(keys, 0, kKeysMax));
+  }
+
   /// A concurrent compaction can remove a tombstone after the key's old value was read, so the
   /// restore starts over if the segments have changed.
   Status restore() {
@@ -130,6 +142,7 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
           const Offset cleaned_to, run_and_wait<Offset>(log_->route(), [&] {
             return log_->is_closed() ? 0 : log_->data_dir().cleaned_to(log_->name()).value_or(0);
           }));
+      if (segments != nullptr) entries_.reserve(expected_keys(*segments));
       TableCompaction::LiveState kept;
       const auto apply = [&](const RecordView& record) {
         const Value value = record.value ? Value(record.value_string()) : Value();
@@ -140,6 +153,7 @@ class TableCore final : public TransactionalState, public std::enable_shared_fro
       };
       ONCELOG_TRY(read_changelog(producer_.session().backend(), log_, apply));
       if (log_->view().segments() == segments) {
+        if (entries_.size() < entries_.bucket_count() / 4) entries_.rehash(0);
         compaction_->on_restored(*log_, cleaned_to, kept);
         return {};
       }
