@@ -81,6 +81,7 @@ class TieringRecovery {
       return text("broker {} leads {} with offsets {} to {}, but 0 to {} exist", node,
                   to_string(name_), offsets.log_start, offsets.log_end, kept_end);
     });
+    has_given_up_uploads_ = offsets.log_end < uploaded_end_;
     values_.erase(values_.lower_bound(offsets.log_end), values_.end());
     if (!has_all || !append(run_.between(1, 3))) return false;
     if (!is_bucket_lost || run_.random().percent(50)) bucket_faults_.end();
@@ -176,8 +177,9 @@ class TieringRecovery {
     const auto is_segment = [this](const std::string& key) {
       return key.starts_with(name_.topic) && key.ends_with(".log");
     };
-    return await("an empty bucket",
-                 [&] { return std::ranges::none_of(bucket_.keys(), is_segment); });
+    return await("an empty bucket", [&] {
+      return are_objects_kept_ || std::ranges::none_of(bucket_.keys(), is_segment);
+    });
   }
 
   void verify() {
@@ -253,6 +255,11 @@ class TieringRecovery {
     const auto has = [event](std::string_view part) {
       return event.find(part) != std::string::npos;
     };
+    if (has("the objects are kept") && has(name_.topic)) {
+      are_objects_kept_ = run_.check(Invariant::kTieringStuck, has_given_up_uploads_, [&] {
+        return text("{} keeps its objects, although no upload was given up", to_string(name_));
+      });
+    }
     if (!has("tiering_paused") || !has(name_.topic) || !has(kBefore)) return;
     event.remove_prefix(event.find(kBefore) + kBefore.size());
     std::from_chars(event.data(), event.data() + event.size(), named_start_);
@@ -318,6 +325,8 @@ class TieringRecovery {
   std::map<Offset, std::string> values_;  // every replica must serve these at the end
   std::vector<std::string> set_aside_;
   Offset uploaded_end_ = 0;
+  bool has_given_up_uploads_ = false;  // so the bucket may have the last copy of records
+  bool are_objects_kept_ = false;
   Offset named_start_ = 0;  // by the last `tiering_paused`
 };
 

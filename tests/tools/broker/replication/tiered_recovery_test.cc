@@ -304,6 +304,27 @@ TEST_F(TieredRecovery, ALeaderThatWasCreatedDuringTheSwitchKeepsTheLastCopyOfRec
   EXPECT_TRUE(has_logged("the objects are kept"));
 }
 
+TEST_F(TieredRecovery, ASurvivorKeepsTheObjectsThatAnEmptyLeaderDidNotContinue) {
+  configure("unclean.leader.election.enable", "true");
+  configure("min.insync.replicas", "1");
+  fill({"a"});
+  stop({3});
+  turn_off();
+  cluster_.run_for(2'000);
+  stop({2, 1});
+  cluster_.machine(1).wipe();
+  start_and_elect_uncleanly(1);
+  ASSERT_EQ(produce("b"), KafkaError::kNone);
+  start({2, 3});
+  expect_everywhere({"b"});
+
+  for (const NodeId node : {2, 3}) {
+    elect(node);
+    cluster_.run_for(15'000);
+    EXPECT_TRUE(has_segment_objects()) << node;
+  }
+}
+
 TEST_F(TieredRecovery, UntieredSnapshotsKeepTheObjectsOfALaterTime) {
   turn_off();
   ASSERT_TRUE(await_untiered());
