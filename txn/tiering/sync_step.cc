@@ -42,6 +42,10 @@ Status SyncStep::read_manifest() {
   ONCELOG_TRY_ASSIGN(stored_, bucket_.read_manifest());
   if (stored_.version.empty())
     ONCELOG_TRY(services_.identity().check(expects_manifest(*state_.copy), stop_));
+  // A node that has never used its bucket cannot tell an empty mount point from a new bucket.
+  if (!stored_.version.empty() &&
+      core_.manifest_copy().sync()->awaits_first_manifest.exchange(false))
+    core_.manifest_copy().require_position_of(stored_.manifest);
   if (state_.mode() == TierMode::kOn && hold_of(*state_.copy) == Hold::kOwn &&
       core_.manifest_copy().sync()->switch_serial == 0)
     ONCELOG_TRY(note_switch_serial());
@@ -75,6 +79,7 @@ Status SyncStep::compare_limits() {
     if (is_current && has_open_limits(own.limits(), own.standing())) {
       if (state_.is_replica() && own.standing() == BucketStanding::kUncompared) {
         own.require_position_of(stored_.manifest);
+        own.sync()->awaits_first_manifest = stored_.version.empty() && state_.local.written_end > 0;
         own.set_standing(BucketStanding::kConfirmed);
       }
       std::string warning =

@@ -46,6 +46,8 @@ class SyncState {
   /// See `RemoteState::switch_serial`.
   std::atomic<std::int64_t> switch_serial{0};
   std::atomic<BucketHistory> history{BucketHistory::kUnknown};
+  /// A replica was opened with records, and has found no manifest since.
+  std::atomic<bool> awaits_first_manifest{false};
   std::atomic<bool> has_failed_check{false};
   /// The bucket may have objects that no manifest lists.
   std::atomic<bool> needs_sweep{true};

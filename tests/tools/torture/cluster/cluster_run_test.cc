@@ -35,6 +35,14 @@ TEST(ClusterTorture, InjectsEveryFaultAndFindsNoViolation) {
   EXPECT_GT(all.events["copies_of_the_local_part"], 0U);
 }
 
+TEST(ClusterTorture, ASnapshotContinuesABucketThatLookedEmptyAtItsStart) {
+  Findings found = run_cluster_seed({4205120395});
+
+  EXPECT_GT(found.faults["return_from_snapshots"], 0U);
+  EXPECT_GT(found.faults["bucket_looks_empty"], 0U);
+  EXPECT_TRUE(found.violations.empty());
+}
+
 TEST(ClusterTorture, RepeatsFromItsSeedWithAndWithoutATrace) {
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
     std::string trace;
