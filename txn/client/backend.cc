@@ -66,6 +66,7 @@ Result<StoredTopic> read_stored_topic(StoreCore& store, const std::set<TopicPart
                                       const std::string& topic) {
   StoredTopic stored;
   ListedValues last;
+  ListedValues inherited;
   bool has_settings = false;
   for (auto name = names.lower_bound({topic, 0}); name != names.end() && name->topic == topic;
        ++name) {
@@ -73,17 +74,19 @@ Result<StoredTopic> read_stored_topic(StoreCore& store, const std::set<TopicPart
     stored.partitions = name->partition + 1;
     ListedValues listed;
     ONCELOG_TRY_ASSIGN(std::optional<LogSettings> found, store.find_settings(*name, &listed));
-    last.merge(listed);
+    last.insert(listed.begin(), listed.end());
     has_settings = has_settings || found.has_value();
     if (!found) {  // see keep_records_without_settings
       stored.without_settings.insert(*name);
       found = LogSettings{{.retention_ms = -1}, {.named = {{"retention.ms", "-1"}}}};
     }
-    if (!stored.inherited || keeps_more_records(found->options, stored.inherited->options))
+    if (!stored.inherited || keeps_more_records(found->options, stored.inherited->options)) {
       stored.inherited = std::make_shared<const LogSettings>(*found);
+      inherited = std::move(listed);
+    }
   }
   // A new partition must treat the list as such logs do, for which every value is new.
-  stored.listed = std::make_shared<ListedTopic>(has_settings ? last : first_listing());
+  stored.listed = std::make_shared<ListedTopic>(has_settings ? last : first_listing(), inherited);
   return stored;
 }
 

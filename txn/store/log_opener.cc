@@ -453,7 +453,8 @@ Result<bool> LogOpener::apply_request(Opening& opening, const LogSettings* store
     const bool inherits = stored == wanted.inherited.get();
     std::vector<std::string> unknown;  // settings that get no record until a list has them
     for (const auto& [name, value] : wanted.listed->last()) {
-      if (inherits || value.empty() || before.origin.defaults != SettingsDefaults::kLibrary ||
+      if ((inherits && wanted.listed->inherited().contains(name)) || value.empty() ||
+          before.origin.defaults != SettingsDefaults::kLibrary ||
           before.origin.named.contains(name)) {
         opening.listed.emplace(name, value);
       } else if (!changes.config.contains(name) && !opening.listed.contains(name)) {

@@ -102,7 +102,6 @@ struct Model {
     for (const Partition& partition : partitions) {
       if (!most || partition.retention.keeps_more_than(most->ms)) most = partition.retention;
     }
-    if (most && listed && listed == last_listed) most->is_named = true;  // it may be an operator's
     partitions.resize(std::max(count, partitions.size()), {most.value_or(Retention())});
     for (Partition& partition : partitions) {
       Retention& retention = partition.retention;

@@ -138,13 +138,14 @@ TEST_F(ListedSettings, ReplaceOnlyAnAddedPartitionsDefaultAfterAListWithoutThem)
   ASSERT_OK(list({{"retention.ms", "5"}}));
   for (const std::int32_t partition : {1, 2})
     ASSERT_OK(backend_.store->open_log_with({"t", partition}, {}));
-  ASSERT_OK(open({{"t", 3}}, false));
+  ASSERT_OK(open({{"t", 4}}, false));
   ASSERT_OK(log(2)->configure({{"retention.ms", "9"}}));
 
   ASSERT_OK(list({{"retention.ms", "5"}}, 3));
 
   EXPECT_EQ(log(1)->options().retention_ms, 5);
   EXPECT_EQ(log(2)->options().retention_ms, 9);
+  EXPECT_EQ(log(3)->options().retention_ms, 5);
 }
 
 TEST_F(ListedSettings, KeepTheDefaultRetentionThatAnOperatorHasReturnedTo) {

@@ -22,10 +22,13 @@ using ListedValues = std::map<std::string, std::string>;
 /// What the partitions of a listed topic share while they are opened. THREADS  any.
 class ListedTopic {
  public:
-  explicit ListedTopic(ListedValues last) : last_(std::move(last)) {}
+  ListedTopic(ListedValues last, ListedValues inherited)
+      : last_(std::move(last)), inherited_(std::move(inherited)) {}
 
   /// Those of any partition, for the partitions that have none themselves.
   const ListedValues& last() const { return last_; }
+  /// Those of the partition whose settings a new one inherits.
+  const ListedValues& inherited() const { return inherited_; }
   /// False if another partition has caused this warning.
   bool is_new_warning(const std::string& warning) ONCELOG_EXCLUDES(mutex_) {
     const MutexLock lock(mutex_);
@@ -34,6 +37,7 @@ class ListedTopic {
 
  private:
   const ListedValues last_;
+  const ListedValues inherited_;
   Mutex mutex_;
   std::set<std::string> warnings_ ONCELOG_GUARDED_BY(mutex_);
 };
