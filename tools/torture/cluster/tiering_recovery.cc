@@ -107,6 +107,12 @@ class TieringRecovery {
     bucket_faults_.begin_outage();
     if (!take_down(replicas_)) return false;
     faults_.keep_down({});
+    if (!await("an election", [this] { return leader() != kNoNode; })) return false;
+    // After an unclean election the leader waits for the bucket, and so cannot fork.
+    if (run_.controller().at(name_).is_recovering) {
+      bucket_faults_.end();
+      return await_stable();
+    }
     if (!await_stable()) return false;
     const Offset fork = leading_log()->offsets().log_end;
     const LostFuture future{.epoch = leading_log()->leader_epoch(),
