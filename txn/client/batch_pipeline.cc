@@ -51,6 +51,7 @@ bool BatchPipeline::submit(PendingBatch& batch, LogAppend append) {
   const auto op = std::make_shared<Append>(has_failed_);
   op->options = append.options;
   op->defer_sync = append.defer_sync;
+  op->checks_timestamps = append.checks_timestamps;
   if (append.log == nullptr || !append.log->validate(std::move(append.bytes), *op).ok())
     return false;
   memory_bytes_ += sizeof(Entry) + sizeof(Append) + batch.bytes.size() +

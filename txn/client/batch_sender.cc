@@ -12,6 +12,20 @@
 #include "txn/shard/shard_calls.h"
 
 namespace oncelog {
+namespace {
+
+/// The date may have stepped since the producer stamped a record. The log therefore checks such a
+/// batch only if a timestamp of the caller may be out of range.
+bool needs_timestamp_check(const TimestampSources& sources, const LogCore& log, Clock& clock) {
+  if (!sources.has_producers || sources.callers_min < 0) return true;
+  if (sources.callers_min > sources.callers_max) return false;
+  const LogOptions options = log.options();
+  const TimestampMs now_ms = std::max<TimestampMs>(clock.wall_ms(), 0);
+  return now_ms - sources.callers_min > options.timestamp_before_max_ms ||
+         sources.callers_max - now_ms > options.timestamp_after_max_ms;
+}
+
+}  // namespace
 
 LogAppend BatchSender::prepare_append(PendingBatch& batch) const {
   const std::shared_ptr<LogCore> log = session_.store().find(batch.partition).open;
@@ -20,7 +34,10 @@ LogAppend BatchSender::prepare_append(PendingBatch& batch) const {
   // An offset that is reported to a callback must not change when lost batches are resent.
   const bool defers = session_.sync_mode() == AppendSync::kDeferred && !batch.has_callbacks();
   // Copied, because the log modifies the buffer and may still write it after reporting a failure.
-  return {log, Buffer::copy_of(batch.bytes.bytes()), {.guard = batch.guard}, defers};
+  LogAppend append{log, Buffer::copy_of(batch.bytes.bytes()), {.guard = batch.guard}, defers};
+  append.checks_timestamps =
+      log == nullptr || needs_timestamp_check(batch.timestamps, *log, session_.store().clock());
+  return append;
 }
 
 bool BatchSender::submit(PendingBatch& batch) {

@@ -20,6 +20,13 @@ class LogCore;
 
 using DeliveryCallback = std::function<void(Result<Offset>)>;
 
+/// Who has chosen the timestamps of a batch.
+struct TimestampSources {
+  bool has_producers = false;
+  TimestampMs callers_min = INT64_MAX;  ///< above the maximum if the caller has supplied none
+  TimestampMs callers_max = INT64_MIN;
+};
+
 struct PendingBatch {
   TopicPartition partition;
   ProducerIdentity producer;
@@ -27,6 +34,7 @@ struct PendingBatch {
   Sequence base_sequence = 0;
   Sequence next_sequence = 0;
   std::vector<DeliveryCallback> callbacks;  // one per record; may be null
+  TimestampSources timestamps = {};
 
   // Set by each attempt.
   VerificationToken guard = 0;

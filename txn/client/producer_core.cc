@@ -401,7 +401,8 @@ bool ProducerCore::commit_in_one_message() {
   std::vector<PendingBatch> batches = accumulator_.close(accumulator_.open());
   const auto add = [&](PendingBatch& batch) {
     LogAppend append = sender_.prepare_append(batch);
-    return transaction.add(append.log, std::move(append.bytes), AppendOrigin::kClient);
+    return transaction.add(append.log, std::move(append.bytes), AppendOrigin::kClient,
+                           append.checks_timestamps);
   };
   if (std::ranges::all_of(batches, add) &&
       (!offsets ||

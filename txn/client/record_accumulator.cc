@@ -52,7 +52,14 @@ void RecordAccumulator::add(Partition& partition, const RecordInput& record, Del
     open_.push_back(&partition);
   }
   RecordInput stamped = record;
-  if (stamped.timestamp_ms == kNoTimestamp) stamped.timestamp_ms = clock.wall_ms();
+  TimestampSources& sources = partition.timestamps;
+  if (record.timestamp_ms == kNoTimestamp) {
+    stamped.timestamp_ms = clock.wall_ms();
+    sources.has_producers = true;
+  } else {
+    sources.callers_min = std::min(sources.callers_min, record.timestamp_ms);
+    sources.callers_max = std::max(sources.callers_max, record.timestamp_ms);
+  }
   partition.open_batch->add(stamped);
   partition.callbacks.push_back(std::move(done));
   record_count_.store(record_count() + 1, std::memory_order_relaxed);
@@ -96,7 +103,8 @@ std::vector<PendingBatch> RecordAccumulator::close(const std::vector<Partition*>
         increment_sequence(base, static_cast<std::int32_t>(partition->callbacks.size()));
     batches.push_back({partition->name, partition->identity,
                        std::move(*partition->open_batch).finish(), base, partition->next_sequence,
-                       std::exchange(partition->callbacks, {})});
+                       std::exchange(partition->callbacks, {}),
+                       std::exchange(partition->timestamps, {})});
     partition->open_batch.reset();
   }
   std::erase_if(open_, [](const Partition* partition) { return !partition->open_batch; });

@@ -28,6 +28,7 @@ class RecordAccumulator {
     std::optional<RecordBatchBuilder> open_batch;
     std::int64_t batch_started_ns = 0;
     std::vector<DeliveryCallback> callbacks;  // of the open batch
+    TimestampSources timestamps;              // likewise
   };
 
   /// `options` must outlive the accumulator.

@@ -142,6 +142,7 @@ Status TransactionWrites::resend_lost(const TopicPartition& name,
     ONCELOG_TRY_ASSIGN(const VerificationToken guard, guard_for(*log, batch.base_sequence));
     std::vector<LogAppend> append;
     append.push_back({log, Buffer::copy_of(batch.bytes.bytes()), {.guard = guard}, true});
+    append.back().checks_timestamps = false;  // the log has accepted them before
     for (const Result<AppendResult>& result : append_together(std::move(append)))
       ONCELOG_TRY(result.status());
   }

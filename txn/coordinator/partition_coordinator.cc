@@ -108,9 +108,14 @@ void PartitionCoordinator::abort_timed_out(const std::shared_ptr<Pass>& pass) {
   abort_abandoned(pass);
   std::size_t count = 0;
   std::string named;
-  const TimestampMs now = context_.now_ms();
+  const TimestampMs date = context_.now_ms();
+  const std::int64_t now_ns = context_.store.clock().monotonic_ns();
   for (TxnMetadata* const unfinished : table_.index().unfinished()) {
     TxnMetadata& txn = *unfinished;
+    // A step of the date must not end the transaction of a `Producer` that is still at work.
+    const bool is_live = txn.has_open_producer() && txn.started_ns >= 0;
+    const TimestampMs now =
+        is_live ? txn.record.start_ms + (now_ns - txn.started_ns) / 1'000'000 : date;
     if (txn.change || !is_timed_out(txn.record, now)) continue;
     txn.ensure_lease()->on_timeout(identity_of(txn.record));
     if (++count <= kNamedMax)

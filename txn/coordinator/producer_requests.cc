@@ -12,6 +12,14 @@
 namespace oncelog {
 namespace {
 
+/// The record with further partitions. If they begin a transaction, this notes the time.
+TxnLogValue joined_record(TxnMetadata& txn, const std::vector<TopicPartition>& partitions,
+                          int version, const CoordinatorContext& context) {
+  if (txn.record.state != TransactionState::kOngoing)
+    txn.started_ns = context.store.clock().monotonic_ns();
+  return with_partitions(txn.record, partitions, version, context.now_ms());
+}
+
 bool has_added(const TxnMetadata& txn, const std::vector<TopicPartition>& partitions,
                AppendSync sync) {
   return txn.record.state == TransactionState::kOngoing && has_partitions(txn.record, partitions) &&
@@ -201,8 +209,7 @@ void ProducerRequests::add_partitions(const TransactionalProducer& producer,
     if (has_added(txn, partitions, sync)) return writer_.confirm_retry(producer, done);
     const int version = producer.transaction_version;
     const Then stored = table_.begin_request(txn, done);
-    writer_.store(txn, with_partitions(txn.record, partitions, version, context_.now_ms()), stored,
-                  sync);
+    writer_.store(txn, joined_record(txn, partitions, version, context_), stored, sync);
   };
   check_collisions(txn, joining, add);
 }
@@ -226,8 +233,7 @@ bool ProducerRequests::add_without_record(const TransactionalProducer& producer,
         find_producer(log->producers().producers(), producer.identity.id);
     if (known.has_open_txn || !check_collision(txn, *log, known).ok()) return false;
   }
-  TxnLogValue ongoing =
-      with_partitions(txn.record, partitions, producer.transaction_version, context_.now_ms());
+  TxnLogValue ongoing = joined_record(txn, partitions, producer.transaction_version, context_);
   if (!state_log.can_stage(StateWriter::batch_bytes_max(txn.transactional_id, ongoing),
                            entries_bytes))
     return false;
@@ -352,8 +358,7 @@ void ProducerRequests::confirm_writes(TxnMetadata& txn, const std::shared_ptr<Ve
   const Done finish = [call](const Status& status) { call->finish(status); };
   if (!joining.empty()) {
     const Then stored = table_.begin_request(txn, finish);
-    return writer_.store_before(txn, with_partitions(txn.record, names, version, context_.now_ms()),
-                                joining, stored);
+    return writer_.store_before(txn, joined_record(txn, names, version, context_), joining, stored);
   }
   if (refused == nullptr || version == 1) return finish({});
   call->pending = {refused};

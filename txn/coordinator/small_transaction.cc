@@ -14,11 +14,13 @@ SmallTransaction::SmallTransaction(Shard& control, TransactionalProducer produce
   partitions_.reserve(batches);
 }
 
-bool SmallTransaction::add(const std::shared_ptr<LogCore>& log, Buffer batch, AppendOrigin origin) {
+bool SmallTransaction::add(const std::shared_ptr<LogCore>& log, Buffer batch, AppendOrigin origin,
+                           bool checks_timestamps) {
   if (log == nullptr || &log->shard() != &control_) return false;
   Append& append = appends_.at(logs_.size());
   append.transaction = this;
   append.options.origin = origin;
+  append.checks_timestamps = checks_timestamps;
   append.may_wait = append.defer_sync = true;
   if (!log->validate(std::move(batch), append).ok()) return false;
   logs_.push_back(log);

@@ -54,7 +54,8 @@ class SmallTransaction {
   const TransactionalProducer& producer() const { return producer_; }
   /// Validates the first batch of the transaction for `log`, which may be null. Returns false if
   /// the transaction has to take the usual steps.
-  bool add(const std::shared_ptr<LogCore>& log, Buffer batch, AppendOrigin origin);
+  bool add(const std::shared_ptr<LogCore>& log, Buffer batch, AppendOrigin origin,
+           bool checks_timestamps = true);
   void commit(PartitionCoordinator& coordinator, Shard::Waiter& waiter);
 
   Outcome outcome() const { return outcome_; }

@@ -49,6 +49,8 @@ struct TxnMetadata {
   bool unsynced = false;      ///< `record` may not be durable
   bool is_abandoned = false;  ///< its last producer was a `Producer` that cannot continue
   ProducerEpoch replaced = kNoProducerEpoch;  ///< see `decide_init`
+  /// The monotonic time at which the transaction began; -1 for one that was loaded.
+  std::int64_t started_ns = -1;
   std::unique_ptr<Change> change;
   std::shared_ptr<IdLease> lease;  ///< null until it is needed
 

@@ -50,6 +50,7 @@ std::vector<Result<AppendResult>> append_together(std::vector<LogAppend> appends
     Status input = make_error(ErrorCode::kNotOpen, "the log is not open");
     started.back()->options = append.options;
     started.back()->limit = append.limit;
+    started.back()->checks_timestamps = append.checks_timestamps;
     if (append.log) input = append.log->validate(std::move(append.bytes), *started.back());
     out.push_back(input.ok() ? Result<AppendResult>(AppendResult{}) : input.error());
     if (!input.ok()) continue;

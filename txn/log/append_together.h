@@ -18,6 +18,7 @@ struct LogAppend {
   AppendOptions options;
   bool defer_sync = false;  ///< see AppendOp
   BatchLimit limit = BatchLimit::kOfLog;
+  bool checks_timestamps = true;
 };
 
 /// Returns one result per append, in order, each as a blocking `Log::append` would.

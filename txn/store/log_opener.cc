@@ -52,6 +52,8 @@
 #include "txn/log/remote/uploaded_part.h"
 #include "txn/log/state/settings_file.h"
 #include "txn/log/state/settings_rules.h"
+#include "txn/records/internal_records.h"
+#include "txn/store/descriptor_check.h"
 #include "txn/store/log_creation.h"
 #include "txn/store/log_deletion.h"
 #include "txn/store/log_prefetch.h"
@@ -229,6 +231,7 @@ std::vector<LogOpener::Opened> LogOpener::open_all(const std::vector<Request>& w
   std::map<const DataDir*, std::size_t> log_counts = registry_.count_by_directory();
   for (Opening& opening : openings)
     opening.status = choose_directory(opening, mode, log_counts);
+  if (openings.size() > 1) check_descriptors(openings);
   create_directories(openings);
   for (const std::unique_ptr<DataDir>& data_dir : directories_.data_dirs())
     record_new_logs(*data_dir, openings);
@@ -375,6 +378,30 @@ Status LogOpener::choose_directory(Opening& opening, Mode mode,
   ++log_counts[data_dir];
   opening.create_in = data_dir;
   return {};
+}
+
+/// Fails the new logs of each topic that does not fit. Internal topics are never refused.
+void LogOpener::check_descriptors(std::span<Opening> openings) const {
+  std::map<std::string, std::vector<Opening*>> new_topics;
+  std::size_t existing = 0;
+  for (Opening& opening : openings) {
+    if (!opening.status.ok() || is_internal_topic(opening.name.topic)) continue;
+    if (opening.create_in == nullptr) {
+      ++existing;
+    } else {
+      new_topics[opening.name.topic].push_back(&opening);
+    }
+  }
+  if (new_topics.empty()) return;
+  DescriptorCheck descriptors(io_.files(), options_, registry_, existing);
+  for (const auto& [topic, logs] : new_topics) {
+    const Status fits = descriptors.add(topic, logs.size());
+    if (fits.ok()) continue;
+    for (Opening* const opening : logs) {
+      opening->status = fits;
+      opening->create_in = nullptr;
+    }
+  }
 }
 
 /// A new log that has already failed may be its topic's highest partition, so the failed logs are

@@ -65,6 +65,7 @@ class LogOpener {
   void record_new_logs(DataDir& data_dir, std::span<Opening> openings) const;
   Status choose_directory(Opening& opening, Mode mode,
                           std::map<const DataDir*, std::size_t>& log_counts) const;
+  void check_descriptors(std::span<Opening> openings) const;
   void create_directories(std::span<Opening> openings) const;
   Status check_and_load(Opening& opening) const;
   Status plan_new_log(Opening& opening) const;

@@ -12,6 +12,7 @@
 
 #include "storage/base/assert.h"
 #include "storage/io/background_thread.h"
+#include "storage/io/service_owner_io.h"
 #include "storage/io/shortage.h"
 #include "txn/datadir/obsolete_copies.h"
 #include "txn/datadir/partition_directory.h"
@@ -149,7 +150,8 @@ Result<std::shared_ptr<StoreCore>> StoreCore::open(const StoreOptions& options,
   ONCELOG_TRY_ASSIGN(const ThreadOrigin origin,
                      has_threads ? ThreadOrigin::of_calling_thread() : ThreadOrigin());
   const ThreadOrigin::Scope scope(origin);
-  ONCELOG_TRY_ASSIGN(std::shared_ptr<Io> inner, options.io ? options.io : make_system_io());
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<Io> inner,
+                     options.io ? options.io : make_system_io_for(options.data_dirs));
   ONCELOG_TRY_ASSIGN(std::shared_ptr<StoreIo> io,
                      StoreIo::create(std::move(inner), options.data_dirs));
   if (options.must_exist) ONCELOG_TRY(check_store_exists(io->files(), options.data_dirs));

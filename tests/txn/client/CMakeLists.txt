@@ -10,6 +10,7 @@ oncelog_add_tests(oncelog_clients_tests unit
   consumed_input_test.cc
   consumer_resume_test.cc
   consumer_test.cc
+  date_step_test.cc
   deferred_sync_test.cc
   delivery_callback_test.cc
   exactly_once_test.cc
@@ -23,6 +24,7 @@ oncelog_add_tests(oncelog_clients_tests unit
   producer_test.cc
   resent_offsets_test.cc
   producer_timeout_test.cc
+  service_owner_test.cc
   stored_start_test.cc
   table_test.cc
   topics_test.cc

@@ -125,6 +125,25 @@ TEST_F(PlatformLimits, TheSegmentCacheFollowsTheCurrentDescriptorLimit) {
   }
 }
 
+TEST_F(PlatformLimits, OnlyATopicThatCannotBeOpenedIsNotCreated) {
+  machine_->limit = 64;
+  std::vector<NewLog> wanted;
+  for (std::int32_t partition = 0; partition < 70; ++partition) {
+    wanted.push_back({.name = {"broad", partition}});
+    if (partition < 40) wanted.push_back({.name = {"fitting", partition}});
+  }
+
+  const std::vector<OpenOutcome> outcomes = store_->create_logs(wanted);
+
+  ASSERT_EQ(outcomes.size(), wanted.size());
+  for (const OpenOutcome& outcome : outcomes)
+    ASSERT_EQ(outcome.log.ok(), outcome.name.topic == "fitting");
+  EXPECT_EQ(outcomes.at(0).log.error().sys_errno, EMFILE);
+  EXPECT_NE(outcomes.at(0).log.error().message.find("limit is 64"), std::string::npos);
+  EXPECT_EQ(store_->logs().size(), 40U);
+  EXPECT_FALSE(machine_->stat("data/broad-69").ok());
+}
+
 TEST_F(PlatformLimits, AFetchNeedsOneFreeDescriptor) {
   const auto log = segmented_log();
   FetchBuffer buffer;

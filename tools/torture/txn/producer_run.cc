@@ -271,7 +271,7 @@ class ProducerRun {
     if (random_.percent(20)) {
       note("the longest timeout passes");
       const TimestampMs now_ms = machine_.clock().wall_ms();
-      machine_.clock().set_wall_ms(now_ms + 2 * std::int64_t{INT32_MAX});
+      machine_.clock().advance_ms(2 * std::int64_t{INT32_MAX});
       const Status swept = backend_.coordinator->abort_timed_out().status();
       machine_.clock().set_wall_ms(now_ms);  // or records and group offsets would expire
       ONCELOG_TRY(swept);

@@ -45,6 +45,7 @@ class AppendOp : public QueuedWrite {
   /// Acknowledge once written or staged, even on a durable log. The caller makes it durable later.
   bool defer_sync = false;
   BatchLimit limit = BatchLimit::kOfLog;
+  bool checks_timestamps = true;  ///< against message.timestamp.{before,after}.max.ms
   bool needs_validation = false;  ///< `input` is not set yet
 
   // Set by the log when it accepts the append.

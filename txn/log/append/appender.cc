@@ -153,6 +153,8 @@ ValidationRules Appender::rules_for(const AppendOp& op) const {
   if (rules.origin == AppendOrigin::kReplica) rules.segment_bytes_max = kSegmentBytesMax;
   if (op.limit == BatchLimit::kNone)
     rules.message_bytes_max = rules.segment_bytes_max = kSegmentBytesMax;
+  if (!op.checks_timestamps)
+    rules.timestamp_before_max_ms = rules.timestamp_after_max_ms = kUnlimited;
   rules.now_ms = env_.clock->wall_ms();
   return rules;
 }

@@ -17,6 +17,7 @@
 
 #include "index/derived_file.h"
 #include "storage/base/xxh3.h"
+#include "storage/io/service_owner_io.h"
 #include "storage/scheduler/scheduled_files.h"
 
 namespace oncelog {
@@ -288,7 +289,8 @@ Result<std::shared_ptr<ObjectStore>> make_file_object_store(const std::string& d
         "the bucket's directory must be an absolute path below /, got \"" + directory + '"');
   }
   if (io == nullptr) {
-    ONCELOG_TRY_ASSIGN(io, make_system_io({.backend = IoBackend::kPosix, .executor_threads = 1}));
+    ONCELOG_TRY_ASSIGN(
+        io, make_system_io_for({root}, {.backend = IoBackend::kPosix, .executor_threads = 1}));
   }
   return std::shared_ptr<ObjectStore>(
       std::make_shared<FileObjectStore>(std::move(root), std::move(io)));
