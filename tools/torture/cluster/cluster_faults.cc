@@ -138,8 +138,10 @@ void ClusterFaults::start_damage() {
 }
 
 void ClusterFaults::damage_victim() {
-  if (const auto name = damage_replica(run_, run_.cluster().machine(run_.victim()), favoured_))
+  if (const auto name = damage_replica(run_, run_.cluster().machine(run_.victim()), favoured_)) {
+    hosts_[run_.victim()].corrupt_directory = '/' + to_string(*name) + '/';
     damaged_(*name);
+  }
 }
 
 void ClusterFaults::end() {
@@ -395,10 +397,15 @@ void ClusterFaults::review_problems() {
   const std::vector<SimCluster::Problem>& problems = run_.cluster().problems();
   for (; problems_reviewed_ < problems.size(); ++problems_reviewed_) {
     const SimCluster::Problem& problem = problems[problems_reviewed_];
+    const auto mentions = [&problem](const std::string& part) {
+      return !part.empty() && problem.what.find(part) != std::string::npos;
+    };
     const bool has_disk_fault =
         has_node(run_.cluster().nodes(), problem.node) &&
-        (hosts_[problem.node].is_full || hosts_[problem.node].start_with_disk_fault ==
-                                             run_.cluster().machine(problem.node).starts());
+        ((mentions("(at the close)") && mentions(hosts_[problem.node].corrupt_directory)) ||
+         hosts_[problem.node].is_full ||
+         hosts_[problem.node].start_with_disk_fault ==
+             run_.cluster().machine(problem.node).starts());
     if (has_disk_fault) run_.note("exits_after_disk_fault");
     run_.check(Invariant::kUnexpectedError, has_disk_fault,
                [&] { return text("node {}: {}", problem.node, problem.what); });

@@ -55,6 +55,7 @@ class ClusterFaults {
     bool is_full = false;
     std::uint64_t start_with_disk_fault = 0;  // the latest one
     bool has_started_full = false;
+    std::string corrupt_directory = {};  // a close rightly fails if it has to reload this log
   };
 
   std::vector<Kind> machine_kinds();

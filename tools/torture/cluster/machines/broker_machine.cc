@@ -218,7 +218,11 @@ void BrokerMachine::finish_process() {
   if (broker_ && !process().dead()) {
     context_.network.stop_listening(id(), true);
     const Status closed = broker_->close();
-    if (outcome.ok()) outcome = closed;
+    if (outcome.ok() && !closed.ok()) {
+      Error error = closed.error();
+      error.message += " (at the close)";
+      outcome = error;
+    }
   }
   if (process().dead()) return crash(pending_crash_);
   context_.trace.line("broker {}: exits", id());
