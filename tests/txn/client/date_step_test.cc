@@ -12,10 +12,9 @@ class DateStep : public BackendFixture, public ::testing::WithParamInterface<std
     ASSERT_OK(producer_->begin());
     ASSERT_OK(producer_->send_to("out", {.value = "a"}));
   }
-  SimClock& sim_clock() { return dynamic_cast<SimClock&>(machine_.io().clock()); }
   /// Returns the new date.
   TimestampMs step() {
-    SimClock& time = sim_clock();
+    SimClock& time = machine_.io().clock();
     time.set_wall_ms(time.wall_ms() + GetParam());
     return time.wall_ms();
   }
@@ -42,9 +41,9 @@ TEST_P(DateStep, LeavesTheCallersTimestampsChecked) {
 TEST_P(DateStep, DoesNotMoveTheTimeout) {
   ASSERT_OK(producer_->flush());
   step();
-  sim_clock().advance_ms(59'000);
+  machine_.io().clock().advance_ms(59'000);
   EXPECT_EQ(backend_.coordinator->abort_timed_out().value(), 0U);
-  sim_clock().advance_ms(2'000);
+  machine_.io().clock().advance_ms(2'000);
   ASSERT_OK(backend_.coordinator->abort_timed_out());
   EXPECT_FALSE(producer_->commit().ok());
 }
