@@ -33,15 +33,14 @@ struct InflateStream {
 
 }  // namespace
 
-Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
-                                          const DecompressOptions& options) {
+Status decompress(std::span<const std::byte> bytes, const DecompressOptions& options,
+                  BoundedOutput& out) {
   InflateStream stream;
   z_stream& z = stream.z;
   if (inflateInit2(&z, kWindowBits) != Z_OK) return codec_error(Codec::kGzip, "out of memory");
-  BoundedOutput out(options.bytes_max);
   std::span<const std::byte> rest = bytes;
   while (true) {
-    const auto room = out.room(kZlibCallBytesMax);
+    const auto room = out.room();
     z.next_in = reinterpret_cast<const Bytef*>(rest.data());
     z.avail_in = chunk_size(rest.size());
     z.next_out = reinterpret_cast<Bytef*>(room.data());
@@ -56,7 +55,7 @@ Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
       // Kafka stores, and ignores, trailing bytes that do not start another member.
       const bool has_member =
           rest.size() >= 2 && rest[0] == std::byte{0x1f} && rest[1] == std::byte{0x8b};
-      if (!has_member) return std::move(out).take();
+      if (!has_member) return {};
       if (inflateReset(&z) != Z_OK) return codec_error(Codec::kGzip, "cannot start a member");
       continue;
     }

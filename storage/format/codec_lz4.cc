@@ -84,30 +84,28 @@ Result<FrameHeader> parse_header(std::span<const std::byte> bytes, bool ignore_c
 
 /// Appends one block's bytes to `out`.
 Status add_block(std::span<const std::byte> block, bool stored, std::size_t block_bytes_max,
-                 std::vector<std::byte>& out) {
+                 BoundedOutput& out) {
   if (stored) {
-    out.insert(out.end(), block.begin(), block.end());
+    std::ranges::copy(block, out.block_room(block.size()).begin());
+    out.wrote(block.size());
     return {};
   }
-  const std::size_t before = out.size();
   const std::size_t room = std::min(block_bytes_max, block.size() * kRatioMax + kRatioSlack);
-  out.resize(before + room);
   const int size = LZ4_decompress_safe(reinterpret_cast<const char*>(block.data()),
-                                       reinterpret_cast<char*>(out.data() + before),
+                                       reinterpret_cast<char*>(out.block_room(room).data()),
                                        static_cast<int>(block.size()), static_cast<int>(room));
   if (size < 0) return lz4_error("corrupt block");
-  out.resize(before + static_cast<std::size_t>(size));
+  out.wrote(static_cast<std::size_t>(size));
   return {};
 }
 
 }  // namespace
 
-Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
-                                          const DecompressOptions& options) {
+Status decompress(std::span<const std::byte> bytes, const DecompressOptions& options,
+                  BoundedOutput& out) {
   ONCELOG_TRY_ASSIGN(const FrameHeader header,
                      parse_header(bytes, options.ignore_lz4_header_checksum));
   std::span<const std::byte> rest = bytes.subspan(header.bytes);
-  std::vector<std::byte> out;
   while (true) {
     if (rest.size() < sizeof(kMagic)) return lz4_error("end mark is missing");
     const std::uint32_t word = load_le32(rest);
@@ -122,16 +120,14 @@ Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
       return lz4_error("block checksum is wrong");
     }
     ONCELOG_TRY(add_block(block, (word & kStored) != 0, header.block_bytes_max, out));
-    if (static_cast<std::int64_t>(out.size()) > options.bytes_max) {
-      return codec_overflow(Codec::kLz4, options.bytes_max);
-    }
+    if (out.overflowed()) return codec_overflow(Codec::kLz4, options.bytes_max);
     rest = rest.subspan(size + checksum_bytes);
   }
   // Kafka stores, and ignores, bytes after the frame.
   if (rest.size() < (header.content_checksum ? kChecksumBytes : 0)) {
     return lz4_error("content checksum is truncated");
   }
-  return out;
+  return {};
 }
 
 std::vector<std::byte> compress(std::span<const std::byte> bytes, int level) {

@@ -31,34 +31,28 @@ bool begins_with_magic(std::span<const std::byte> bytes) {
   return bytes.size() >= kMagic.size() && std::equal(kMagic.begin(), kMagic.end(), bytes.begin());
 }
 
-Status add_block(std::span<const std::byte> block, std::vector<std::byte>& out,
-                 std::int64_t bytes_max) {
+Status add_block(std::span<const std::byte> block, BoundedOutput& out, std::int64_t bytes_max) {
   std::size_t size = 0;
   if (!snappy::GetUncompressedLength(chars(block), block.size(), &size) ||
       size / kRatioMax > block.size()) {
     return codec_error(Codec::kSnappy, "block size is invalid");
   }
-  if (bytes_max < 0 || size > static_cast<std::uint64_t>(bytes_max) - out.size()) {
+  if (bytes_max < 0 || size > out.left()) {
     return codec_overflow(Codec::kSnappy, bytes_max);
   }
-  const std::size_t before = out.size();
-  out.resize(before + size);
   if (!snappy::RawUncompress(chars(block), block.size(),
-                             reinterpret_cast<char*>(out.data() + before))) {
+                             reinterpret_cast<char*>(out.block_room(size).data()))) {
     return codec_error(Codec::kSnappy, "corrupt block");
   }
+  out.wrote(size);
   return {};
 }
 
 }  // namespace
 
-Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
-                                          const DecompressOptions& options) {
-  std::vector<std::byte> out;
-  if (!begins_with_magic(bytes)) {
-    ONCELOG_TRY(add_block(bytes, out, options.bytes_max));
-    return out;
-  }
+Status decompress(std::span<const std::byte> bytes, const DecompressOptions& options,
+                  BoundedOutput& out) {
+  if (!begins_with_magic(bytes)) return add_block(bytes, out, options.bytes_max);
   std::span<const std::byte> rest = bytes;
   while (!rest.empty()) {
     if (begins_with_magic(rest)) {
@@ -78,7 +72,7 @@ Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
     ONCELOG_TRY(add_block(rest.first(static_cast<std::size_t>(length)), out, options.bytes_max));
     rest = rest.subspan(static_cast<std::size_t>(length));
   }
-  return out;
+  return {};
 }
 
 std::vector<std::byte> compress(std::span<const std::byte> bytes) {

@@ -28,18 +28,17 @@ struct FreeEncoder {
 
 }  // namespace
 
-Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
-                                          const DecompressOptions& options) {
+Status decompress(std::span<const std::byte> bytes, const DecompressOptions& options,
+                  BoundedOutput& out) {
   const std::unique_ptr<ZSTD_DCtx, FreeDecoder> context(ZSTD_createDCtx());
   if (!context) return codec_error(Codec::kZstd, "out of memory");
-  BoundedOutput out(options.bytes_max);
   const int window_log =
       std::clamp(static_cast<int>(std::bit_width(out.bytes_max())), kWindowLogMin, kWindowLogMax);
   ZSTD_DCtx_setParameter(context.get(), ZSTD_d_windowLogMax, window_log);
 
   ZSTD_inBuffer in{bytes.data(), bytes.size(), 0};
   while (true) {
-    const auto room = out.room(bytes.size() + out.bytes_max());
+    const auto room = out.room();
     ZSTD_outBuffer to{room.data(), room.size(), 0};
     const std::size_t in_before = in.pos;
     const std::size_t code = ZSTD_decompressStream(context.get(), &to, &in);
@@ -49,10 +48,18 @@ Result<std::vector<std::byte>> decompress(std::span<const std::byte> bytes,
     out.wrote(to.pos);
     if (out.overflowed()) return codec_overflow(Codec::kZstd, options.bytes_max);
     if (in.pos < in.size) continue;
-    if (code == 0) return std::move(out).take();
+    if (code == 0) return {};
     // The input ended inside a frame. The remaining output is buffered in the decoder, or missing.
     if (to.pos < to.size && in.pos == in_before) return codec_error(Codec::kZstd, "truncated");
   }
+}
+
+Status decompress_measured(std::span<const std::byte> bytes, BoundedOutput& out) {
+  const auto room = out.room();
+  const std::size_t size = ZSTD_decompress(room.data(), room.size(), bytes.data(), bytes.size());
+  if (ZSTD_isError(size) != 0U) return codec_error(Codec::kZstd, ZSTD_getErrorName(size));
+  out.wrote(size);
+  return {};
 }
 
 std::vector<std::byte> compress(std::span<const std::byte> bytes, int level) {

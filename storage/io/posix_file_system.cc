@@ -205,7 +205,9 @@ Result<std::int64_t> PosixFileSystem::free_bytes(const std::string& path) {
   } while (result != 0 && errno == EINTR);
   if (result != 0) return os_error(errno, "cannot query free space", path);
   if (found.f_blocks == 0) return kUnknownFreeBytes;  // such as tmpfs without a size
-  return static_cast<std::int64_t>(found.f_bavail) * static_cast<std::int64_t>(found.f_frsize);
+  // Amazon EFS reports 8 EiB, which is one more than the type holds.
+  std::int64_t bytes = 0;
+  return __builtin_mul_overflow(found.f_bavail, found.f_frsize, &bytes) ? INT64_MAX : bytes;
 }
 
 Status PosixFileSystem::rename(const std::string& from, const std::string& to) {

@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <exception>
 #include <map>
+#include <new>
 #include <optional>
 #include <utility>
 
@@ -403,7 +404,12 @@ int Cli::run(int argc, const char* const* argv) {
     for (const auto& inner : command->commands) {
       if (inner->app->parsed()) command = inner;
     }
-    const int code = command->action();
+    int code = kExitTrouble;
+    try {
+      code = command->action();
+    } catch (const std::bad_alloc&) {
+      print_error("out of memory; use a smaller input, or raise the memory limit");
+    }
     // A full disk must not look like success. A reader such as `head` may stop early.
     if ((std::fflush(stdout) != 0 || std::ferror(stdout) != 0) && !stdout_reader_is_gone()) {
       print_error("cannot write to standard output");

@@ -1,17 +1,21 @@
 // Reading text files, finding programs, making temporary directories.
 #include "tools/common/io_files.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <new>
 #include <system_error>
 
 #include "tools/common/interrupt.h"
 #include "tools/common/scratch_cleanup.h"
+#include "tools/common/text_pieces.h"
 
 namespace oncelog::tools {
 namespace {
@@ -24,6 +28,39 @@ Error io_file_error(ErrorCode code, const char* what, const std::string& path, i
   return error;
 }
 
+/// 0 if unknown, as for a pipe.
+std::size_t remaining_file_bytes(std::FILE* file) {
+  struct stat found {};
+  if (::fstat(::fileno(file), &found) != 0 || !S_ISREG(found.st_mode)) return 0;
+  return static_cast<std::size_t>(std::max<off_t>(found.st_size - ::ftello(file), 0));
+}
+
+Result<std::string> read_remaining_text(std::FILE* file, const std::string& path) {
+  const auto too_long = [&path]() -> Error {
+    return make_error(ErrorCode::kInvalidArgument,
+                      "longer than " + std::to_string(kTextBytesMax) + " bytes")
+        .at(path);
+  };
+  const std::size_t expected = remaining_file_bytes(file);
+  if (expected > kTextBytesMax) return too_long();
+  try {
+    std::string contents;
+    contents.reserve(expected);
+    TextPieces pieces(contents);
+    std::array<char, 65536> chunk{};
+    while (const std::size_t count = std::fread(chunk.data(), 1, chunk.size(), file)) {
+      if (pieces.size() + count > kTextBytesMax) return too_long();
+      pieces.append({chunk.data(), count});
+    }
+    if (std::ferror(file) != 0)
+      return io_file_error(ErrorCode::kIo, "cannot read the file", path, errno);
+    pieces.join();
+    return contents;
+  } catch (const std::bad_alloc&) {
+    return io_file_error(ErrorCode::kIo, "cannot read the file", path, ENOMEM);
+  }
+}
+
 }  // namespace
 
 Result<std::string> read_text_file(const std::string& path) {
@@ -33,19 +70,8 @@ Result<std::string> read_text_file(const std::string& path) {
     return io_file_error(number == ENOENT ? ErrorCode::kNotFound : ErrorCode::kIo,
                          "cannot read the file", path, number);
   }
-  std::string text;
-  std::array<char, 65536> chunk{};
-  while (const std::size_t n = std::fread(chunk.data(), 1, chunk.size(), file)) {
-    text.append(chunk.data(), n);
-    if (text.size() <= kTextBytesMax) continue;
-    if (file != stdin) std::fclose(file);
-    return make_error(ErrorCode::kInvalidArgument,
-                      "longer than " + std::to_string(kTextBytesMax) + " bytes")
-        .at(path);
-  }
-  const int number = std::ferror(file) != 0 ? errno : 0;
+  Result<std::string> text = read_remaining_text(file, path);
   if (file != stdin) std::fclose(file);
-  if (number != 0) return io_file_error(ErrorCode::kIo, "cannot read the file", path, number);
   return text;
 }
 

@@ -8,6 +8,7 @@
 
 #include "tools/common/interrupt.h"
 #include "tools/common/text.h"
+#include "tools/common/text_pieces.h"
 
 namespace oncelog::tools {
 namespace {
@@ -33,20 +34,23 @@ Status LineReader::refill() {
 
 Result<std::optional<std::string_view>> LineReader::next() {
   line_.clear();
+  TextPieces pieces(line_);
   ++lines_;
   while (!at_end_) {
     const std::size_t end = std::min(buffer_.find('\n', consumed_), buffer_.size());
-    if (line_.size() + end - consumed_ > line_bytes_max_) {
+    if (pieces.size() + end - consumed_ > line_bytes_max_) {
       return make_error(ErrorCode::kMessageTooLarge,
                         text("line {} is longer than {} bytes", lines_, line_bytes_max_))
           .at(kName);
     }
-    line_.append(buffer_, consumed_, end - consumed_);
+    pieces.append(std::string_view(buffer_).substr(consumed_, end - consumed_));
     consumed_ = end + 1;
-    if (end < buffer_.size()) return std::optional<std::string_view>(line_);
+    if (end < buffer_.size()) break;
     ONCELOG_TRY(refill());
   }
-  if (line_.empty() || pending_interrupt() != 0) return std::optional<std::string_view>{};
+  pieces.join();
+  if (at_end_ && (line_.empty() || pending_interrupt() != 0))
+    return std::optional<std::string_view>{};
   return std::optional<std::string_view>(line_);
 }
 

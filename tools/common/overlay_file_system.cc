@@ -109,7 +109,8 @@ Result<std::int64_t> OverlayFileSystem::free_bytes(const std::string& path) {
   ONCELOG_TRY_ASSIGN(const Node node, find(path));
   if (node->base_path.empty()) return free_bytes(overlay_parent(path));
   ONCELOG_TRY_ASSIGN(const std::int64_t on_disk, base_.free_bytes(node->base_path));
-  return on_disk + freed_bytes_[node->stat.device];
+  const std::int64_t freed = freed_bytes_[node->stat.device];
+  return on_disk > INT64_MAX - freed ? INT64_MAX : on_disk + freed;
 }
 
 Status OverlayFileSystem::rename(const std::string& from, const std::string& to) {

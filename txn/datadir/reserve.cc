@@ -136,7 +136,8 @@ std::int64_t Reserve::whole_spares() const {
 Result<bool> Reserve::measure_space() {
   ONCELOG_TRY_ASSIGN(free_, files_.free_bytes(directory_));
   if (--unusable_measurements_ <= 0) unusable_ = 0;
-  const std::int64_t usable = std::max<std::int64_t>(0, free_ - unusable_);
+  // The upper bound keeps the sums below from overflowing when 8 EiB are free.
+  const std::int64_t usable = std::clamp<std::int64_t>(free_ - unusable_, 0, kUnknownFreeBytes);
   std::int64_t space = usable + (is_watched_ ? held_.bytes() : 0);
   std::int64_t tail_bytes = 0;
   std::int64_t tail_room = 0;

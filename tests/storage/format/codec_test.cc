@@ -53,6 +53,23 @@ TEST(Codec, RoundTripsAtEveryLevelAndSize) {
   }
 }
 
+TEST(Codec, ReturnsLargeOutputWithLittleSpareCapacity) {
+  std::vector<std::byte> plain((9 << 20) + 5);
+  for (std::size_t at = 0; at < plain.size(); at += 1000)
+    plain[at] = static_cast<std::byte>(at % 251);
+  for (const Codec codec : kCodecs) {
+    SCOPED_TRACE(to_string(codec));
+    const auto packed = compress(codec, plain, 1);
+    for (const std::int64_t limit : {std::ssize(plain), INT64_MAX}) {
+      const auto out = decompress(codec, packed, {.bytes_max = limit});
+      ASSERT_TRUE(out.ok());
+      EXPECT_TRUE(text_of(*out) == text_of(plain));
+      EXPECT_LE(out->capacity(), plain.size() + 65536);
+    }
+    EXPECT_FALSE(decompress(codec, packed, {.bytes_max = std::ssize(plain) - 1}).ok());
+  }
+}
+
 TEST(Codec, AcceptsExactlyTheLimit) {
   const auto plain = noise(100000, 3);
   for (const Codec codec : kCodecs) {

@@ -53,6 +53,13 @@ TEST_F(Monitoring, AGroupsLagLeavesOutDeletedRecords) {
   expect_lag("2");
 }
 
+TEST(BrokerLogLine, EscapesControlCharactersAndKeepsOtherUtf8) {
+  std::string logged;
+  const CapturedEventLog capture([&](std::string_view line) { logged = line; });
+  log_event(Level::kWarn, "test", "x\n", "\xc2\x9b \xc3\x9b");
+  EXPECT_TRUE(logged.ends_with("about=x\\n message=\"\\u009b \xc3\x9b\"")) << logged;
+}
+
 TEST_F(Monitoring, OnlyTheFullStatusCopiesFinishedTransactionalIds) {
   ASSERT_OK(sim_.broker().coordinator().init_producer({"finished"}));
   for (const auto detail : {StatusDetail::kMetrics, StatusDetail::kSummary, StatusDetail::kAll}) {

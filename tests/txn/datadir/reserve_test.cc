@@ -9,6 +9,8 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/forwarding_io.h"
+
 #include "index/derived_file.h"
 #include "tests/support/assert_ok.h"
 #include "tests/txn/log_support.h"
@@ -43,6 +45,21 @@ class RefilledReserve : public ::testing::Test {
 TEST_F(RefilledReserve, AllowsOneRetryPerPiece) {
   EXPECT_FALSE(run_with_refills(-1).ok());
   EXPECT_EQ(attempts_, 13);
+}
+
+TEST_F(RefilledReserve, KeepsItsSizeWithEightExbibytesFree) {
+  struct Elastic final : ForwardingFileSystem {
+    using ForwardingFileSystem::ForwardingFileSystem;
+    Result<std::int64_t> free_bytes(const std::string& /*path*/) override { return INT64_MAX; }
+  };
+  Elastic files(io_.files());
+  Reserve reserve(files, "data");
+  ASSERT_OK(reserve.open());
+  ASSERT_OK(reserve.watch(kReserveBytes, kReserveBytes));
+  for (int round = 0; round < 3; ++round) {
+    ASSERT_OK(reserve.refill());
+    EXPECT_EQ(reserve.held_bytes(), 2 * kReserveBytes);
+  }
 }
 
 TEST_F(RefilledReserve, ReleasesAllThatALogMayUse) {

@@ -55,7 +55,7 @@ Status RepairBudget::check_room(const Claim& wanted) const {
     copied += bytes;
     outstanding += std::max<std::int64_t>(claim.bytes - bytes, 0);
   }
-  const std::int64_t headroom = headroom_of(free_bytes + copied);
+  const std::int64_t headroom = headroom_of(std::min(free_bytes, INT64_MAX - copied) + copied);
   if (outstanding + wanted.bytes <= free_bytes - headroom) return {};
   const std::string advice =
       others.empty()

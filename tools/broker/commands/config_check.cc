@@ -18,13 +18,14 @@ namespace {
 
 enum CheckSection : std::uint8_t {
   kRefusedSettings,
+  kMistypedRetention,
   kVitalSettings,
   kOtherSettings,
   kTuningSettings
 };
-constexpr auto kCheckTitles =
-    std::to_array<std::string_view>({"Errors", "Warnings about durability, retention or access",
-                                     "Other warnings", "Ignored tuning of the Java broker"});
+constexpr auto kCheckTitles = std::to_array<std::string_view>(
+    {"Errors", "Mistyped retention settings", "Warnings about durability, retention or access",
+     "Other warnings", "Ignored tuning of the Java broker"});
 
 CheckSection section_of(std::string_view event, const std::string& name) {
   const auto mentions = [&](std::initializer_list<std::string_view> words) {
@@ -32,6 +33,7 @@ CheckSection section_of(std::string_view event, const std::string& name) {
         words, [&](std::string_view word) { return name.find(word) != std::string::npos; });
   };
   if (event != "setting_ignored") return event == "config_syntax" ? kOtherSettings : kVitalSettings;
+  if (!intended_retention_setting(name).empty()) return kMistypedRetention;
   if (mentions({"jmx", "heap", "jvm", ".opts", "log4j"}) ||
       (is_kafka_setting(name) &&
        mentions({"thread", "buffer", "purgatory", "queued.", "backlog", "metric"})))
@@ -79,6 +81,15 @@ bool may_follow_from(const std::string& name, const std::string& absent) {
   return own == other || own == SettingFamily::kListeners || other == SettingFamily::kListeners;
 }
 
+/// Whether `given` is `known` with up to two typing mistakes, or with a wrong or missing unit.
+bool resembles_setting(std::string_view given, std::string_view known) {
+  const std::string_view stem = known.substr(0, known.rfind('.'));
+  // Two mistakes could also make another word, as in job.retention.ms.
+  const std::size_t typos_max = given.starts_with(known.front()) ? 2 : 1;
+  return broker::edit_distance(given, known) <= typos_max || given == stem ||
+         broker::edit_distance(given.substr(0, given.rfind('.')), stem) <= 1;
+}
+
 }  // namespace
 
 bool is_kafka_setting(const std::string& name) {
@@ -97,6 +108,28 @@ std::string_view foreign_setting_prefix(const std::string& name) {
     if (name.starts_with(prefix)) return prefix;
   }
   return {};
+}
+
+std::string_view intended_retention_setting(const std::string& name) {
+  constexpr auto kRetentionNames = std::to_array<std::string_view>(
+      {"log.retention.hours", "log.retention.minutes", "log.retention.ms", "log.retention.bytes",
+       "log.local.retention.ms", "log.local.retention.bytes", "log.cleaner.delete.retention.ms",
+       "offsets.retention.minutes"});
+  if (is_kafka_setting(name) || !foreign_setting_prefix(name).empty()) return {};
+  const std::string normalized = broker::normalized_setting_name(name);
+  std::string_view nearest;
+  std::size_t least = std::string::npos;
+  // The prefixes turn the name of a topic setting into that of its default.
+  for (const char* const prefix : {"", "log.", "log.cleaner."}) {
+    const std::string given = prefix + normalized;
+    for (const std::string_view known : kRetentionNames) {
+      const std::size_t distance = broker::edit_distance(given, known);
+      if (distance >= least || !resembles_setting(given, known)) continue;
+      least = distance;
+      nearest = known;
+    }
+  }
+  return nearest;
 }
 
 bool ConfigCheck::is_consequence(const std::string& name) const {
@@ -152,6 +185,10 @@ bool ConfigCheck::run(const std::function<Status()>& attempt) {
     print_line(
         "The broker would not start. An error can cause or hide others, so check again after "
         "correcting them.");
+  } else if (findings_.contains(kMistypedRetention)) {
+    print_line(
+        "The broker would start, but ignore the mistyped retention settings. Correct or remove "
+        "them.");
   } else if (findings_.contains(kVitalSettings)) {
     print_line(
         "The settings are valid. Read the warnings about durability, retention or access before "
@@ -159,7 +196,7 @@ bool ConfigCheck::run(const std::function<Status()>& attempt) {
   } else {
     print_line("The settings are valid.");
   }
-  return errors.empty();
+  return errors.empty() && !findings_.contains(kMistypedRetention);
 }
 
 }  // namespace oncelog::tools

@@ -19,10 +19,13 @@ bool is_kafka_setting(const std::string& name);
 /// distribution. Otherwise empty.
 std::string_view foreign_setting_prefix(const std::string& name);
 
+/// The retention setting that an unknown `name` was probably meant to be. Otherwise empty.
+std::string_view intended_retention_setting(const std::string& name);
+
 class ConfigCheck {
  public:
   /// Repeats `attempt` without the settings that it has refused, and prints the findings. Returns
-  /// whether there is no error.
+  /// whether there is no error and no mistyped retention setting.
   bool run(const std::function<Status()>& attempt);
 
   /// Names the setting of the attempt's error. If it was given, later attempts leave it out.

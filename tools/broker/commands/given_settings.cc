@@ -37,9 +37,14 @@ std::string_view swallowed_setting(std::string_view value) {
 }
 
 std::string describe_unsupported_entry(const std::string& name, const std::string& value) {
+  const std::string_view intended = intended_retention_setting(name);
+  const std::string shown = broker::printable_setting_name(name);
+  if (!intended.empty()) {
+    return text("{} is not supported; did you mean {}? Give the value in its unit",
+                shown.empty() ? "the entry" : shown, intended);
+  }
   // A line without a value may be part of a password or a key.
   if (value.empty()) return "the entry has no value and is not a supported setting";
-  const std::string shown = broker::printable_setting_name(name);
   if (broker::is_broker_setting(name, true)) return shown + " is not supported on a single node";
   if (name == "zookeeper.connect")
     return "zookeeper.connect is not supported: oncelog joins only KRaft clusters";

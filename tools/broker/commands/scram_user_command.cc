@@ -35,6 +35,17 @@ struct ScramUserArguments {
   bool deletes = false;
 };
 
+constexpr std::size_t kPasswordLineBytesMax = std::size_t{1} << 20;
+
+/// Stops one byte past the limit.
+std::string read_password_line(std::istream& input) {
+  std::string line;
+  char letter = 0;
+  while (line.size() <= kPasswordLineBytesMax && input.get(letter) && letter != '\n')
+    line += letter;
+  return line;
+}
+
 std::string read_hidden_line() {
   termios shown{};
   const bool is_terminal = ::tcgetattr(STDIN_FILENO, &shown) == 0;
@@ -44,8 +55,7 @@ std::string read_hidden_line() {
     ::tcsetattr(STDIN_FILENO, TCSANOW, &hidden);
     std::cerr << "password: ";
   }
-  std::string line;
-  std::getline(std::cin, line);
+  std::string line = read_password_line(std::cin);
   if (is_terminal) ::tcsetattr(STDIN_FILENO, TCSANOW, &shown);
   return line;
 }
@@ -55,9 +65,14 @@ Result<std::string> read_password(const std::string& path) {
   if (path.empty()) {
     password = read_hidden_line();
   } else if (std::ifstream file(path); file) {
-    std::getline(file, password);
+    password = read_password_line(file);
   } else {
     return make_error(ErrorCode::kIo, "cannot open the password file").at(path);
+  }
+  if (password.size() > kPasswordLineBytesMax) {
+    return make_error(ErrorCode::kInvalidArgument,
+                      text("the first line of {} is longer than {} bytes",
+                           path.empty() ? "stdin" : path, kPasswordLineBytesMax));
   }
   if (password.ends_with('\r')) password.pop_back();
   if (!password.empty()) return password;

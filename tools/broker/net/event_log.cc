@@ -78,6 +78,7 @@ CapturedEventLog::~CapturedEventLog() {
 
 void log_line(std::string line) {
   if (mute_depth() > 0) return;
+  line = escape_controls(line);
   if (thread_sink()) return thread_sink()(line);
   line += '\n';
   if (const std::shared_ptr<LineWriter> writer = line_writer().lock()) return writer->write(line);

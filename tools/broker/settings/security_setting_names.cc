@@ -163,6 +163,8 @@ std::optional<SecuritySettingName> parse_after_listener(std::string_view rest) {
   return std::nullopt;
 }
 
+}  // namespace
+
 std::size_t edit_distance(std::string_view left, std::string_view right) {
   std::vector<std::size_t> row(right.size() + 1);
   std::iota(row.begin(), row.end(), std::size_t{0});
@@ -176,7 +178,6 @@ std::size_t edit_distance(std::string_view left, std::string_view right) {
   return row.at(right.size());
 }
 
-/// Undoes the spelling of environment variables, and drops quotes and invisible characters.
 std::string normalized_setting_name(std::string_view name) {
   std::string out;
   for (const char letter : lower_cased(name)) {
@@ -185,8 +186,6 @@ std::string normalized_setting_name(std::string_view name) {
   }
   return out.starts_with("kafka.") ? out.substr(out.find('.') + 1) : out;
 }
-
-}  // namespace
 
 std::span<const SecuritySetting> security_settings() {
   return kSecuritySettings;

@@ -40,6 +40,11 @@ struct SecuritySettingName {
   std::string mechanism = {};                ///< of the prefix, in upper case
 };
 
+/// The number of letters to insert, delete or replace.
+std::size_t edit_distance(std::string_view left, std::string_view right);
+/// Undoes the spelling of environment variables, and drops quotes and invisible characters.
+std::string normalized_setting_name(std::string_view name);
+
 std::span<const SecuritySetting> security_settings();
 /// Nothing if the name is unknown or its prefix is not allowed.
 std::optional<SecuritySettingName> parse_security_name(std::string_view name);

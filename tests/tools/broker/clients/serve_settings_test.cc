@@ -47,6 +47,22 @@ TEST_F(ServeSettings, KeepKafkasStockFileOnLoopback) {
   EXPECT_THAT(broker.log(), Not(HasSubstr("unsafe")));
 }
 
+TEST_F(ServeSettings, FailOnlyTheCheckWithAMistypedRetention) {
+  const std::vector<std::array<std::string, 2>> cases{
+      {"log.retention.hour", "log.retention.hours"},
+      {"LOG_RETENTION_HOURS", "log.retention.hours"},
+      {"retention.ms", "log.retention.ms"}};
+  for (const auto& [given, intended] : cases) {
+    EXPECT_THAT(attempt(given + "=720\n", "--check-config", "new"),
+                HasSubstr("did you mean " + intended + "?"));
+  }
+  attempt("metadata.max.retention.ms=1\nrsm.config.retention.ms=1\njob.retention.ms=1\n",
+          "--check-config", "new", 0);
+  std::ofstream(directory_.path("typo")) << "log.retention.hour=720\n";
+  RunningBroker broker("--config " + directory_.path("typo"));
+  EXPECT_EQ(broker.stop(), 0);
+}
+
 TEST_F(ServeSettings, ReportAMissingBucketWithoutRefusingToStart) {
   const std::string url = "file://" + directory_.path("absent");
   RunningBroker broker(

@@ -1,4 +1,5 @@
 // DescribeLogDirs and ListPartitionReassignments, for one node.
+#include <algorithm>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -53,7 +54,9 @@ DescribeLogDirsResponse::Directory measure_log_dir(const DataDirSummary& directo
   out.usable_bytes = directory.free_bytes;
   // FileSystem does not report the size of a volume.
   const std::filesystem::space_info space = std::filesystem::space(path, error);
-  if (!error) out.total_bytes = static_cast<std::int64_t>(space.capacity);
+  if (!error)
+    out.total_bytes =
+        static_cast<std::int64_t>(std::min<std::uintmax_t>(space.capacity, INT64_MAX));
   for (const auto& [name, log] : logs) {
     const bool is_future = data_dir_of(log->directory()) != path;
     if (is_future && (!moves.contains(name) || moves.at(name) != path)) continue;
