@@ -89,11 +89,78 @@ TEST_F(IncompleteRun, TrustsACheckIfTheWorkloadLeavesNoFile) {
       run("rm data; sync .; echo done", "! read -r line || ! [ -e data ]").starts_with("covered"));
 }
 
+TEST_F(IncompleteRun, TrustsOnlySoundChecksOfAQueueThatEndsEmpty) {
+  options_.setup = "mkdir jobs";
+  const std::string workload =
+      "cd jobs; echo saved >new; sync new; mv new job; sync .; echo put; sync .; echo done; rm job";
+  for (const char* const check :
+       {"[ $(wc -l) != 1 ] || [ -e job ]", "! [ -e job ] || grep -q saved job"}) {
+    const std::string sound = std::string("cd jobs && { ") + check + "; }";
+
+    EXPECT_TRUE(run(workload, sound).starts_with("covered")) << check;
+    EXPECT_TRUE(has_text(run(workload, sound + " | cat"), "the check accepts both")) << check;
+  }
+}
+
+TEST_F(IncompleteRun, DoubtsACheckThatNeedsOnlyTheSetup) {
+  options_.setup = "mkdir app; echo valid >app/config; touch app/log";
+  options_.states = 2;
+  for (const Method method : {Method::kSystemCalls, Method::kKill}) {
+    options_.method = method;
+
+    EXPECT_TRUE(has_text(
+        run("echo saved >>app/log; echo done", "cd app && grep valid config && [ -e log ]"),
+        "the check accepts both"));
+  }
+}
+
+TEST_F(IncompleteRun, TrustsConsistencyChecksOfChangesToTheSetup) {
+  options_.setup = "echo old | tee a b >config";
+  const auto is_trusted = [&](const std::string& change, const std::string& check) {
+    return run(change + "; sync .; echo done", check).starts_with("covered");
+  };
+
+  EXPECT_TRUE(is_trusted("mv a c", "[ -e a ] || [ -e c ]"));
+  EXPECT_TRUE(is_trusted("rm a; sync .; rm b", "! [ -e a ] || [ -e b ]"));
+  EXPECT_TRUE(is_trusted("touch c; mv c a", "[ -e a ]"));
+  EXPECT_TRUE(is_trusted("echo new 1<>a", "[ -s a ]"));
+  EXPECT_TRUE(is_trusted("touch -r a c; echo new 1<>a; touch -r c a", "grep -e old -e new a"));
+}
+
+TEST_F(IncompleteRun, DoubtsACheckThatOnlyRejectsAnUntestedPrefix) {
+  options_.method = Method::kKill;
+  options_.states = 1;
+
+  EXPECT_TRUE(has_text(run("touch data; seq 2", "[ $(wc -l) != 1 ]"), "the check accepts both"));
+}
+
+TEST_F(IncompleteRun, AcceptsOnlyTheNamedGapAndStillReportsIt) {
+  options_.is_strict = true;
+  options_.accepted_gap = "check";
+
+  EXPECT_TRUE(has_text(run(kCorrect, "true"), "accepted by --accept-gap check"));
+  EXPECT_TRUE(has_text(html_page(report()), "accepted by --accept-gap check"));
+  EXPECT_TRUE(report().json()["incomplete"].as_bool());
+  EXPECT_TRUE(report().json()["untested"].items().at(0)["accepted"].as_bool());
+  EXPECT_EQ(report().outcome(), Outcome::kPassed);
+  options_.accepted_gap = "pairs";
+  EXPECT_EQ(report().outcome(), Outcome::kInconclusive);
+}
+
+TEST_F(IncompleteRun, AcceptsNoFatalGap) {
+  options_.seconds = 0;
+  options_.accepted_gap = "call_sites";
+
+  EXPECT_FALSE(has_text(run(kCorrect, kSavedCheck), "accepted"));
+  EXPECT_EQ(report().outcome(), Outcome::kInconclusive);
+}
+
 TEST_F(IncompleteRun, GarblesNoFileOutsideItsDirectory) {
   std::ofstream(outside()) << "mine";
   options_.setup = "ln " + outside() + " hard; ln -s " + outside() + " soft";
 
-  ASSERT_TRUE(has_text(run(kCorrect, "true"), "the check accepts both"));
+  ASSERT_TRUE(
+      has_text(run("mv hard hard2; mv soft soft2; echo done", "true"), "the check accepts both"));
 
   std::string content;
   std::ifstream(outside()) >> content;

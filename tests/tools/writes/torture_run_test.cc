@@ -74,6 +74,15 @@ TEST_F(TortureRun, WarnsOfAWorkloadWithoutOutput) {
   EXPECT_NE(kill("touch file", "true").errors.find("printed no line"), std::string::npos);
 }
 
+TEST_F(TortureRun, AcceptsOneKnownKindOfGap) {
+  const std::string workload = "touch file; echo";
+
+  EXPECT_EQ(kill(workload, "true", "--workload-seconds 600 --strict --accept-gap check").exit_code,
+            0);
+  EXPECT_EQ(kill(workload, "true", "--accept-gap unknown").exit_code, 2);
+  EXPECT_EQ(kill(workload, "true", "--accept-gap data_elsewhere").exit_code, 2);
+}
+
 TEST_F(TortureRun, DistinguishesBrokenCommandsFromViolations) {
   EXPECT_EQ(kill("false", "true").exit_code, 2);
   EXPECT_EQ(kill("touch file", "./missing").exit_code, 2);

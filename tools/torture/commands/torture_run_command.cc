@@ -131,7 +131,7 @@ void add_torture_run(Command& torture) {
            "lines printed before the crash, and exits with 0 if all is well. Exits with 1 at\n"
            "the first failed check, names the missing sync, and keeps the state. Exits with 2 if\n"
            "nothing was tested, or if a check failed on a full disk. A run that left something\n"
-           "untested, or whose check accepts an emptied and a garbled directory, says INCOMPLETE\n"
+           "untested, or whose check accepts both lost and corrupt data, says INCOMPLETE\n"
            "in its first line.",
            "oncelog torture run --workload \"$PWD/app write\" --check \"$PWD/app check\"")
       .text("--workload", program.workload, "shell command that writes")
@@ -146,6 +146,10 @@ void add_torture_run(Command& torture) {
       .text("--baseline", arguments->baseline,
             "keep going, and accept the causes whose ids are in this file")
       .flag("--strict", program.is_strict, "exit with 2 if the run is incomplete")
+      .choice("--accept-gap", program.accepted_gap,
+              {"none", "check", "no_lines", "late_lines", "unsynced_file_elsewhere",
+               "workload_stopped", "call_sites", "pairs", "faults", "slow_syncs"},
+              "one kind of incomplete run that passes with --strict; it is still reported")
       .number("--jobs", program.jobs,
               "checks to run at once, each with its own directory and $ONCELOG_JOB", 1, 256)
       .choice("--crash", arguments->crash, {"auto", "power", "kill"},

@@ -37,6 +37,7 @@ add_library(oncelog_crash_test STATIC
   crash_test.cc
   gaps.cc
   kill_run.cc
+  probe_states.cc
   process/shell_job.cc
   recorder/data_calls.cc
   recorder/fault_injector.cc

@@ -119,6 +119,7 @@ class BlockRun {
     const std::string_view lines = recorded.lines_at(loss.at);
     {
       ONCELOG_TRY_ASSIGN(disk::Mounted state, mount(loss));
+      session_.probe_states().offer(session_.work(), lines);
       ONCELOG_TRY_ASSIGN(const Verdict verdict, session_.check(lines));
       session_.count_state(verdict, lines,
                            tools::text("power loss ({}) at event {} of {}", to_string(loss.mode),

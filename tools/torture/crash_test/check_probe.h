@@ -1,9 +1,9 @@
-// Tests the user's check on directories that are certainly wrong.
+// Tests the user's check on directories in which the workload's changes are lost or garbled.
 //
-// A check that cannot fail, such as `app check | tee log`, passes every crash state. It is given
-// all lines of the first workload with an empty directory, and then with that workload's files full
-// of random bytes. Rejecting one is enough: a check of consistency alone accepts the first, and a
-// check of names alone the second.
+// A check that cannot fail, such as `app check | tee log`, passes every crash state. Rejecting one
+// directory is enough, because a sound check may test only durability, consistency or names.
+// Entries that only the setup wrote are kept intact: no crash changes them, so a check that fails
+// without them proves nothing.
 #pragma once
 
 #include <optional>
@@ -12,7 +12,7 @@
 
 namespace oncelog::crash_test {
 
-/// Returns a gap if the check accepts both directories, or if they cannot be prepared. Neither run
+/// Returns a gap if the check accepts every directory, or if one cannot be prepared. No run
 /// counts as a crash state or a failure. REQUIRES: the session has a first workload.
 std::optional<Gap> probe_check(Session& session);
 

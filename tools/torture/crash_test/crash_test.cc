@@ -92,7 +92,8 @@ Result<TestResult> run_crash_test(const TestOptions& options) {
   result.seconds = session.elapsed();
   result.interrupted = torture::disk::stop_wanted();
   const bool keeps = std::ranges::count(result.failures, home, &CheckFailure::kept) > 0;
-  for (const std::string& directory : {session.final_state(), keeps ? home + "/work" : home}) {
+  for (const std::string& directory :
+       {session.probe_states().directory(), keeps ? home + "/work" : home}) {
     if (const Status removed = remove_directory(directory); !removed.ok())
       session.warn(to_string(removed.error()));
   }

@@ -50,7 +50,8 @@ struct TestOptions {
       false;  ///< after a failure; only kSystemCalls uses this, `baseline` and `jobs`
   Baseline baseline;
   std::int64_t jobs = 1;
-  bool is_strict = false;  ///< an incomplete run does not pass
+  bool is_strict = false;    ///< an incomplete run does not pass
+  std::string accepted_gap;  ///< a `Gap::kind` that passes despite `is_strict`, unless it is fatal
   std::function<void(std::string_view)> on_progress;
   std::function<void(const std::string&)> on_warning;
 };

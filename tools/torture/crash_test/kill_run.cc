@@ -22,6 +22,7 @@ Status test_kills(Session& session) {
     ONCELOG_TRY(copy_directory(session.work(), session.kept_state()));
     const std::string output = out.read();
     const std::string_view lines = complete_lines(output);
+    session.probe_states().offer(session.work(), lines);
     ONCELOG_TRY_ASSIGN(const Verdict verdict, session.check(lines));
     session.count_state(verdict, lines, tools::text("kill after {:.0f} ms", seconds * 1000));
     if (session.has_failed()) return session.keep(lines);

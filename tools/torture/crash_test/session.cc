@@ -123,7 +123,9 @@ std::string Session::kept_directory() const {
 Status Session::prepare_work() {
   ONCELOG_TRY(remove_directory(work_));
   if (::mkdir(work_.c_str(), 0755) != 0) return os_error(errno, "cannot create a directory", work_);
-  return options_.setup.empty() ? Status() : run_to_end("the setup", {options_.setup, work_});
+  if (!options_.setup.empty()) ONCELOG_TRY(run_to_end("the setup", {options_.setup, work_}));
+  if (!first_workload_) probe_states_.save_start(work_);
+  return {};
 }
 
 Status Session::run_workload(const OutputFile& out, const Deadline& deadline,
@@ -144,10 +146,8 @@ Status Session::run_workload(const OutputFile& out, const Deadline& deadline,
 
 void Session::note_workload(std::string_view output, bool was_stopped) {
   if (first_workload_) return;
-  first_workload_ = {std::string(complete_lines(output)), was_stopped,
-                     copy_directory(work_, final_state())};
-  // A partial copy may have filled the disk. The end of the run reports a failed removal.
-  if (!first_workload_->copied.ok()) static_cast<void>(remove_directory(final_state()));
+  first_workload_ = FirstWorkload{was_stopped};
+  probe_states_.save_end(work_, complete_lines(output));
   if (was_stopped && options_.workload_ms && !torture::disk::stop_wanted())
     warn("the workload was stopped before its end; raise --workload-seconds to test more");
 }
@@ -188,6 +188,7 @@ Result<Verdict> Session::check_in(const std::string& directory, std::size_t job,
 
 void Session::count_state(std::string_view lines) {
   ++result_.states;
+  probe_states_.note_lines(lines);
   if (!lines.empty()) ++result_.states_with_lines;
   show_progress([&] { return count_text(result_.states, "crash state"); });
 }

@@ -13,6 +13,7 @@
 
 #include "storage/sim/random.h"
 #include "tools/torture/crash_test/crash_test.h"
+#include "tools/torture/crash_test/probe_states.h"
 #include "tools/torture/crash_test/process/shell_job.h"
 
 namespace oncelog::crash_test {
@@ -25,9 +26,7 @@ struct Verdict {
 
 /// The first run of the workload, which has no fault and is not crashed early.
 struct FirstWorkload {
-  std::string lines;
   bool was_stopped = false;  ///< at its time limit
-  Status copied = {};        ///< of its files, to `Session::final_state`
 };
 
 class Session {
@@ -45,8 +44,7 @@ class Session {
   /// Where the next failing state is kept.
   std::string kept_state() const { return kept_directory() + "/state"; }
 
-  /// A copy of the files that the first workload left.
-  std::string final_state() const { return home_ + "/final"; }
+  ProbeStates& probe_states() { return probe_states_; }
   const std::optional<FirstWorkload>& first_workload() const { return first_workload_; }
 
   double elapsed() const;
@@ -95,6 +93,7 @@ class Session {
   std::size_t kept_states_ = 0;
   bool has_changed_file_ = false;
   std::optional<FirstWorkload> first_workload_;
+  ProbeStates probe_states_{home_ + "/probe"};
   TestResult result_;
 };
 

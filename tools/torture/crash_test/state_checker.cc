@@ -92,6 +92,7 @@ Result<std::vector<CheckedState>> StateChecker::run_checks(Search& search,
     const FileTree tree = search.replayer.crash(state);
     const std::string_view lines = search.trace.lines_at(state.point);
     const std::uint64_t key = state_key(tree, lines);
+    if (!verdicts_.contains(key)) session_.probe_states().offer(tree, lines);
     started.push_back({std::move(state), key});
     if (session_.options().jobs == 1) {
       ONCELOG_TRY(verdict_of(tree, lines, key));
@@ -161,7 +162,7 @@ Status StateChecker::explain(Search& search, const CrashState& state) {
   // The unreduced state decides. A write of the first start that is never synced can be reduced to
   // a crash before the first line, although it also loses acknowledged data.
   const bool is_first_start =
-      trace.lines_at(state.point).empty() && !session_.first_workload()->lines.empty();
+      trace.lines_at(state.point).empty() && !session_.probe_states().end().lines.empty();
   if (reduction.equivalent) found.add(trace, *reduction.equivalent, is_first_start);
   if (found.add(trace, reduced, is_first_start)) {
     ONCELOG_TRY_ASSIGN(const Verdict verdict, verdict_of(search, reduced));

@@ -271,7 +271,7 @@ std::string html_page(const Report& report) {
                                   : ""));
   for (const Gap& gap : result.gaps) {
     body += tools::text(R"(<p class="verdict incomplete">Incomplete: {}; {}.</p>)",
-                        html::escaped(gap.reason), html::escaped(gap.remedy));
+                        html::escaped(gap.reason), html::escaped(report.advice(gap)));
   }
   for (const bool is_in_baseline : {false, true}) {
     for (const CheckFailure& failure : result.failures) {

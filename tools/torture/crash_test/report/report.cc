@@ -107,10 +107,20 @@ std::ptrdiff_t new_failures(const TestResult& result) {
 
 Outcome Report::outcome() const {
   if (result.failure() != nullptr) return Outcome::kFailed;
-  const auto prevents_pass = [&](const Gap& gap) { return gap.is_fatal || options.is_strict; };
+  const auto prevents_pass = [&](const Gap& gap) {
+    return gap.is_fatal || (options.is_strict && !is_accepted(gap));
+  };
   return result.interrupted || std::ranges::any_of(result.gaps, prevents_pass)
              ? Outcome::kInconclusive
              : Outcome::kPassed;
+}
+
+bool Report::is_accepted(const Gap& gap) const {
+  return !gap.is_fatal && gap.kind == options.accepted_gap;
+}
+
+std::string Report::advice(const Gap& gap) const {
+  return is_accepted(gap) ? "accepted by --accept-gap " + options.accepted_gap : gap.remedy;
 }
 
 std::vector<std::string> Report::unused_baseline() const {
@@ -194,7 +204,7 @@ std::string Report::repeat_command(const CheckFailure& failure) const {
 std::string Report::text() const {
   std::string out;
   for (const Gap& gap : result.gaps)
-    out += escape_controls("INCOMPLETE: " + gap.reason + "; " + gap.remedy) + '\n';
+    out += escape_controls("INCOMPLETE: " + gap.reason + "; " + advice(gap)) + '\n';
   for (const CheckFailure& failure : result.failures) {
     if (!failure.is_in_baseline) out += failure_text(*this, failure);
   }
@@ -223,8 +233,12 @@ Json Report::json() const {
   for (const CheckFailure& failure : result.failures)
     failures.push(failure_json(*this, failure));
   Json gaps = Json::array();
-  for (const Gap& gap : result.gaps)
-    gaps.push(Json::object({{"kind", gap.kind}, {"reason", gap.reason}, {"remedy", gap.remedy}}));
+  for (const Gap& gap : result.gaps) {
+    gaps.push(Json::object({{"kind", gap.kind},
+                            {"reason", gap.reason},
+                            {"remedy", gap.remedy},
+                            {"accepted", is_accepted(gap)}}));
+  }
   Json file_system;
   if (result.method == Method::kBlocks) file_system = to_string(options.file_system);
   if (result.method == Method::kSystemCalls) file_system = simulated_file_system(options.ordering);

@@ -21,6 +21,9 @@ struct Report {
   const TestResult& result;
 
   Outcome outcome() const;
+  bool is_accepted(const Gap& gap) const;
+  /// The gap's remedy, or a note that it is accepted.
+  std::string advice(const Gap& gap) const;
   /// For example "power loss on ext4".
   std::string method() const;
   /// The causes with their stacks, and the results of the replays. Lines end with a newline.
