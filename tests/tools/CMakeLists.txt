@@ -17,7 +17,8 @@ if(ONCELOG_BUILD_TOOLS)
     commands/torture_command_test.cc
     commands/torture_html_test.cc
     common/json_test.cc
-    common/text_pieces_test.cc
+    common/lack_of_memory_test.cc
+  common/text_pieces_test.cc
     common/properties_test.cc
     common/write_page_test.cc
     demo/demo_check_test.cc

@@ -378,7 +378,34 @@ std::optional<std::string> find_unknown_command(const CLI::App& root, int argc,
 
 }  // namespace
 
+namespace {
+
+/// The commands are compiled without exceptions, so they cannot be unwound. The process therefore
+/// ends as after a kill, from whichever thread has run out of memory.
+[[noreturn]] void exit_for_lack_of_memory() {
+  std::fputs("oncelog: out of memory; use a smaller input, or raise the memory limit\n", stderr);
+  std::_Exit(kExitTrouble);
+}
+
+void handle_lack_of_memory() {
+  static const std::terminate_handler kPrevious = std::get_terminate();
+  std::set_terminate([] {
+    try {
+      if (const std::exception_ptr thrown = std::current_exception())
+        std::rethrow_exception(thrown);
+    } catch (const std::bad_alloc&) {
+      exit_for_lack_of_memory();
+    } catch (...) {
+      kPrevious();
+    }
+    kPrevious();
+  });
+}
+
+}  // namespace
+
 int Cli::run(int argc, const char* const* argv) {
+  handle_lack_of_memory();
   const std::string first = argc > 1 ? argv[1] : "-";
   if (const auto found = impl_->unavailable.find(first); found != impl_->unavailable.end()) {
     print_error(found->second);
@@ -404,12 +431,7 @@ int Cli::run(int argc, const char* const* argv) {
     for (const auto& inner : command->commands) {
       if (inner->app->parsed()) command = inner;
     }
-    int code = kExitTrouble;
-    try {
-      code = command->action();
-    } catch (const std::bad_alloc&) {
-      print_error("out of memory; use a smaller input, or raise the memory limit");
-    }
+    const int code = command->action();
     // A full disk must not look like success. A reader such as `head` may stop early.
     if ((std::fflush(stdout) != 0 || std::ferror(stdout) != 0) && !stdout_reader_is_gone()) {
       print_error("cannot write to standard output");

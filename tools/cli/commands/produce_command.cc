@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <memory>
-#include <new>
 #include <optional>
 #include <random>
 #include <string>
@@ -252,15 +251,7 @@ Status append_lines(const EditedLog& edited, const ProduceArguments& options,
                                      ? bytes_max * kJsonBytesPerByteMax
                                      : bytes_max);
   RecordParser parser(lines, options.format(), unescape_separator(options.key_separator));
-  Status status;
-  try {
-    status = appender.run(parser);
-  } catch (const std::bad_alloc&) {
-    // The transaction must still be aborted, and the appended records reported.
-    status =
-        make_error(ErrorCode::kIo, "out of memory; use shorter lines, or raise the memory limit")
-            .at("standard input");
-  }
+  Status status = appender.run(parser);
   for (const std::string& warning : parser.warnings())
     print_error(warning);
   if (options.transaction && appender.produced().records > 0) {
