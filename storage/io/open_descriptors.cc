@@ -3,14 +3,19 @@
 
 #include <filesystem>
 
+#include "storage/segment/file_names.h"
+
 namespace oncelog {
 
-std::size_t count_open_descriptors() {
+std::size_t count_other_descriptors() {
   std::error_code error;
   std::size_t count = 0;
   for (std::filesystem::directory_iterator entry("/proc/self/fd", error), end;
-       !error && entry != end; entry.increment(error))
-    ++count;
+       !error && entry != end; entry.increment(error)) {
+    std::error_code closed;
+    const std::filesystem::path target = std::filesystem::read_symlink(entry->path(), closed);
+    if (!closed && !parse_file_name(target.filename().string())) ++count;
+  }
   return count == 0 ? 0 : count - 1;  // without that of the listing
 }
 

@@ -5,7 +5,7 @@
 
 namespace oncelog {
 
-/// 0 if /proc cannot be read.
-std::size_t count_open_descriptors();
+/// Leaves out the files of segments, most of which a store only caches. 0 if /proc cannot be read.
+std::size_t count_other_descriptors();
 
 }  // namespace oncelog

@@ -16,12 +16,20 @@
 namespace oncelog::c {
 namespace {
 
+/// Leaves the current time to the producer, whose own timestamps survive a step of the date.
+Result<RecordInput> import_sent_record(const oncelog_record* record) {
+  ONCELOG_TRY_ASSIGN(RecordInput input, import_record(record, kBatchHeaderBytes));
+  ONCELOG_TRY_ASSIGN(const oncelog_record given, import_struct("record", record));
+  if (given.timestamp_ms == 0) input.timestamp_ms = kNoTimestamp;
+  return input;
+}
+
 Status send_record(oncelog_producer* producer, oncelog_log* log, const oncelog_record* record,
                    const std::function<void(Result<Offset>)>& done) {
   const auto check = [&]() -> Result<RecordInput> {
     ONCELOG_REQUIRE(producer);
     ONCELOG_TRY(check_log_of(*producer->owner, log));
-    return import_record(record, kBatchHeaderBytes);
+    return import_sent_record(record);
   };
   const Result<RecordInput> input = check();
   if (input.ok()) return producer->producer->send(log->log->name(), *input, done);
@@ -73,7 +81,7 @@ oncelog_error* oncelog_producer_send_to(oncelog_producer* producer, const char* 
   return guarded([&]() -> Status {
     ONCELOG_REQUIRE(producer);
     ONCELOG_REQUIRE(topic);
-    ONCELOG_TRY_ASSIGN(const RecordInput input, import_record(record, kBatchHeaderBytes));
+    ONCELOG_TRY_ASSIGN(const RecordInput input, import_sent_record(record));
     return producer->producer->send_to(topic, input);
   });
 }

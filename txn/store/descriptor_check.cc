@@ -1,4 +1,4 @@
-// The estimate is a lower bound, so that no topic is refused that would have worked.
+// Counts only what the store cannot do without, because a margin would refuse topics that work.
 #include "txn/store/descriptor_check.h"
 
 #include <algorithm>
@@ -11,20 +11,22 @@
 
 namespace oncelog {
 
-DescriptorCheck::DescriptorCheck(FileSystem& files, const StoreOptions& options,
-                                 const LogRegistry& registry, std::size_t existing)
+DescriptorCheck::DescriptorCheck(FileSystem& files, const LogRegistry& registry,
+                                 std::size_t existing)
     : limit_(files.descriptor_limit()) {
-  constexpr std::size_t kSpare = 6;  // for new internal logs, the journal and checkpoints
+  constexpr std::size_t kSpare = 2;  // for the journal and a checkpoint
+  constexpr std::size_t kInternalLogsMin = 2;
   if (limit_ == std::numeric_limits<std::size_t>::max()) return;
-  std::size_t open = 0;
+  std::size_t internal = 0;
   for (const LogSummary& log : registry.summaries()) {
-    if (log.open) ++open;
-    if (!log.open && is_internal_topic(log.name.topic)) ++existing;
+    if (is_internal_topic(log.name.topic)) {
+      ++internal;
+    } else if (log.open) {
+      ++existing;
+    }
   }
-  // Open logs may have cached sealed segments, whose descriptors they give back.
-  const std::size_t cached = open == 0 ? 0 : std::min(options.open_files_max, limit_ / 4);
-  const std::size_t in_process = is_system_path(files, "/") ? count_open_descriptors() : 0;
-  needed_ = std::max(open, in_process - std::min(in_process, cached)) + existing + kSpare;
+  const std::size_t others = is_system_path(files, "/") ? count_other_descriptors() : 0;
+  needed_ = others + existing + std::max(internal, kInternalLogsMin) + kSpare;
 }
 
 Status DescriptorCheck::add(const std::string& topic, std::size_t logs) {

@@ -14,8 +14,7 @@ namespace oncelog {
 class DescriptorCheck {
  public:
   /// `existing` further logs are about to be opened.
-  DescriptorCheck(FileSystem& files, const StoreOptions& options, const LogRegistry& registry,
-                  std::size_t existing);
+  DescriptorCheck(FileSystem& files, const LogRegistry& registry, std::size_t existing);
 
   /// Counts the topic's new logs if they fit. Errors: kIo with EMFILE.
   Status add(const std::string& topic, std::size_t logs);

@@ -393,14 +393,22 @@ void LogOpener::check_descriptors(std::span<Opening> openings) const {
     }
   }
   if (new_topics.empty()) return;
-  DescriptorCheck descriptors(io_.files(), options_, registry_, existing);
+  DescriptorCheck descriptors(io_.files(), registry_, existing);
+  const auto refuse = [](const std::vector<Opening*>& logs, const Status& why) {
+    for (Opening* const opening : logs) {
+      opening->status = why;
+      opening->create_in = nullptr;
+    }
+  };
   for (const auto& [topic, logs] : new_topics) {
     const Status fits = descriptors.add(topic, logs.size());
     if (fits.ok()) continue;
-    for (Opening* const opening : logs) {
-      opening->status = fits;
-      opening->create_in = nullptr;
-    }
+    refuse(logs, fits);
+    if (logs.front()->wanted->listed == nullptr) continue;
+    // The program that has listed it does not start, and so needs none of its new topics.
+    for (const auto& other : new_topics)
+      refuse(other.second, fits);
+    return;
   }
 }
 

@@ -122,6 +122,9 @@ TEST_F(IncompleteRun, TrustsConsistencyChecksOfChangesToTheSetup) {
 
   EXPECT_TRUE(is_trusted("mv a c", "[ -e a ] || [ -e c ]"));
   EXPECT_TRUE(is_trusted("rm a; sync .; rm b", "! [ -e a ] || [ -e b ]"));
+  EXPECT_TRUE(is_trusted("echo new >t; sync t; mv t c", "! [ -e c ] || [ -s c ]"));
+  EXPECT_TRUE(is_trusted("touch 1a 2a 3a 4a; sync .; touch 1b 2b 3b 4b",
+                         "for i in 1 2 3 4; do ! [ -e ${i}b ] || [ -e ${i}a ] || exit 1; done"));
   EXPECT_TRUE(is_trusted("touch c; mv c a", "[ -e a ]"));
   EXPECT_TRUE(is_trusted("echo new 1<>a", "[ -s a ]"));
   EXPECT_TRUE(is_trusted("touch -r a c; echo new 1<>a; touch -r c a", "grep -e old -e new a"));

@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "oncelog/backend.h"
+
 #include "storage/io/os_error.h"
 #include "tests/txn/log_support.h"
 
@@ -142,6 +144,20 @@ TEST_F(PlatformLimits, OnlyATopicThatCannotBeOpenedIsNotCreated) {
   EXPECT_NE(outcomes.at(0).log.error().message.find("limit is 64"), std::string::npos);
   EXPECT_EQ(store_->logs().size(), 40U);
   EXPECT_FALSE(machine_->stat("data/broad-69").ok());
+}
+
+TEST_F(PlatformLimits, AListThatCannotBeOpenedCreatesNoTopic) {
+  machine_->limit = 64;
+  StoreOptions options;
+  options.data_dirs = {"other"};
+  options.io = machine_;
+  options.driver = Driver::kCaller;
+  options.background = false;
+
+  EXPECT_EQ(Backend::open(options, {{"a", 40}, {"b", 40}}).error().sys_errno, EMFILE);
+
+  EXPECT_FALSE(machine_->stat("other/a-39").ok());
+  EXPECT_OK(Backend::open(options, {{"b", 40}}));
 }
 
 TEST_F(PlatformLimits, AFetchNeedsOneFreeDescriptor) {

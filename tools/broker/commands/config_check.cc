@@ -116,7 +116,12 @@ std::string_view intended_retention_setting(const std::string& name) {
        "log.local.retention.ms", "log.local.retention.bytes", "log.cleaner.delete.retention.ms",
        "offsets.retention.minutes"});
   if (is_kafka_setting(name) || !foreign_setting_prefix(name).empty()) return {};
-  const std::string normalized = broker::normalized_setting_name(name);
+  std::string normalized = broker::normalized_setting_name(name);
+  // By their spelling, these units would be nearest to milliseconds.
+  const std::size_t unit = normalized.rfind('.') + 1;
+  if (normalized.ends_with(".days") || normalized.ends_with(".day"))
+    normalized.replace(unit, std::string::npos, "hours");
+  if (normalized.ends_with(".size")) normalized.replace(unit, std::string::npos, "bytes");
   std::string_view nearest;
   std::size_t least = std::string::npos;
   // The prefixes turn the name of a topic setting into that of its default.

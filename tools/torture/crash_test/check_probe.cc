@@ -24,7 +24,7 @@ namespace {
 constexpr std::size_t kProbedPrefixesMax = 12;
 constexpr std::size_t kProbedSingleLossesMax = 4;
 
-enum class ProbeChange : std::uint8_t { kGarble, kLose };
+enum class ProbeChange : std::uint8_t { kGarble, kEmpty, kLose };
 
 /// Skips the holes.
 Result<std::uint64_t> hash_file_data(const std::string& path) {
@@ -67,7 +67,7 @@ Status change_file_data(const std::string& path, ProbeChange change, sim::Random
   if (::lstat(path.c_str(), &status) != 0) return os_error(errno, "cannot inspect", path);
   if (!S_ISREG(status.st_mode)) return {};
   ::chmod(path.c_str(), S_IRUSR | S_IWUSR);  // if this fails, so does `open`
-  const int truncation = change == ProbeChange::kLose ? O_TRUNC : 0;
+  const int truncation = change == ProbeChange::kGarble ? 0 : O_TRUNC;
   const UniqueFd file(::open(path.c_str(), O_WRONLY | O_NOFOLLOW | O_CLOEXEC | truncation));
   if (file.valid() && overwrite_data(file.get(), random) &&
       ::fchmod(file.get(), status.st_mode & ALLPERMS) == 0)
@@ -151,11 +151,13 @@ class CheckProbe {
     std::ranges::reverse(paths);  // a directory follows its entries
     ONCELOG_TRY(probe(state, lines, paths, ProbeChange::kGarble));
     ONCELOG_TRY(probe(state, lines, paths));
+    ONCELOG_TRY(probe(state, lines, paths, ProbeChange::kEmpty));
     if (paths.size() == 1) return {};
-    // For a check that requires one file only if another exists.
+    // For a check that requires one file only if another exists. Such files often alternate, so
+    // these are the first and the last ones.
     const std::size_t count = std::min(paths.size(), kProbedSingleLossesMax);
     for (std::size_t i = 0; i < count; ++i)
-      ONCELOG_TRY(probe(state, lines, {paths[i * paths.size() / count]}));
+      ONCELOG_TRY(probe(state, lines, {paths[i < count / 2 ? i : paths.size() - count + i]}));
     return {};
   }
 

@@ -51,6 +51,8 @@ TEST_F(ServeSettings, FailOnlyTheCheckWithAMistypedRetention) {
   const std::vector<std::array<std::string, 2>> cases{
       {"log.retention.hour", "log.retention.hours"},
       {"LOG_RETENTION_HOURS", "log.retention.hours"},
+      {"log.retention.days", "log.retention.hours"},
+      {"log.retention.size", "log.retention.bytes"},
       {"retention.ms", "log.retention.ms"}};
   for (const auto& [given, intended] : cases) {
     EXPECT_THAT(attempt(given + "=720\n", "--check-config", "new"),
