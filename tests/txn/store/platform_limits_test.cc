@@ -157,7 +157,7 @@ TEST_F(PlatformLimits, AListThatCannotBeOpenedCreatesNoTopic) {
   EXPECT_EQ(Backend::open(options, {{"a", 40}, {"b", 40}}).error().sys_errno, EMFILE);
 
   EXPECT_FALSE(machine_->stat("other/a-39").ok());
-  EXPECT_OK(Backend::open(options, {{"b", 40}}));
+  EXPECT_TRUE(Backend::open(options, {{"b", 40}}).ok());
 }
 
 TEST_F(PlatformLimits, AFetchNeedsOneFreeDescriptor) {
