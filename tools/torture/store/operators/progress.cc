@@ -55,7 +55,8 @@ std::optional<std::string> find_waste(const Node& node) {
 
 void check_disk_space(Node& node, sim::Random& random) {
   std::optional<std::string> waste = find_waste(node);
-  for (int round = 0; round < 30 && waste && node.is_running(); ++round) {
+  // A running compaction can take a round for each of the log's segments.
+  for (int round = 0; round < 200 && waste && node.is_running(); ++round) {
     node.machine.clock().advance_ms(1100);  // more than file.delete.delay.ms
     for (std::size_t log = 0; log < node.swarm.logs; ++log)
       apply_retention(node, log, random);
