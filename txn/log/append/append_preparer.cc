@@ -110,10 +110,14 @@ bool AppendPreparer::start_saving_epochs(Step& step) {
     return false;
   }
   is_file_ahead_ = step.has_saved_epochs = true;
-  derived_files_.save_epochs(epochs, [this, &step](const Status& saved) {
-    step.outcome = saved;
-    advance();
-  });
+  derived_files_.save_epochs(epochs,
+                             [this, &step, before = log_.metadata.epochs()](const Status& saved) {
+                               // If retention has dropped an epoch meanwhile, it is replacing the
+                               // file without the new one.
+                               step.has_saved_epochs = log_.metadata.epochs() == before;
+                               step.outcome = saved;
+                               advance();
+                             });
   log_.tasks.expedite_saves();
   return true;
 }

@@ -43,6 +43,10 @@ TEST(ClusterTorture, ASnapshotContinuesABucketThatLookedEmptyAtItsStart) {
   EXPECT_TRUE(found.violations.empty());
 }
 
+TEST(ClusterTorture, RetentionDoesNotUndoTheSaveOfAFollowersNextEpoch) {
+  EXPECT_TRUE(run_cluster_seed({2615253194}).violations.empty());
+}
+
 TEST(ClusterTorture, RepeatsFromItsSeedWithAndWithoutATrace) {
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
     std::string trace;
