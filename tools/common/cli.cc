@@ -388,7 +388,7 @@ namespace {
 }
 
 void handle_lack_of_memory() {
-  static const std::terminate_handler kPrevious = std::get_terminate();
+  static const std::terminate_handler previous = std::get_terminate();
   std::set_terminate([] {
     try {
       if (const std::exception_ptr thrown = std::current_exception())
@@ -396,9 +396,9 @@ void handle_lack_of_memory() {
     } catch (const std::bad_alloc&) {
       exit_for_lack_of_memory();
     } catch (...) {
-      kPrevious();
+      previous();
     }
-    kPrevious();
+    previous();
   });
 }
 

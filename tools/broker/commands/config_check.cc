@@ -120,8 +120,8 @@ std::string_view intended_retention_setting(const std::string& name) {
   // By their spelling, these units would be nearest to milliseconds.
   const std::size_t unit = normalized.rfind('.') + 1;
   if (normalized.ends_with(".days") || normalized.ends_with(".day"))
-    normalized.replace(unit, std::string::npos, "hours");
-  if (normalized.ends_with(".size")) normalized.replace(unit, std::string::npos, "bytes");
+    normalized.erase(unit).append("hours");
+  if (normalized.ends_with(".size")) normalized.erase(unit).append("bytes");
   std::string_view nearest;
   std::size_t least = std::string::npos;
   // The prefixes turn the name of a topic setting into that of its default.
