@@ -51,7 +51,9 @@ def applies_listed_value(found: Difference) -> bool:
     if was_unlimited and found.current == LIBRARY_DEFAULTS[name]:
         return has_steps(found, listing, listing)  # the default that replaced a listed value stays
     was_default = was_unlimited or found.previous == LIBRARY_DEFAULTS[name]
-    return was_default and has_steps(found, r"Store\.open", f"{listing}{found.current}( |$)")
+    # Only these opens create a log whose settings come from no list.
+    unlisted = rf"Store\.open|Backend\.open (?=.*maintenance=true).*{topic}\.partitions="
+    return was_default and has_steps(found, unlisted, f"{listing}{found.current}( |$)")
 
 
 def lists_compaction_for_tiered_log(found: Difference) -> bool:

@@ -31,6 +31,12 @@ EXAMPLES: dict[str, list[tuple[str, str]]] = {
         ("[a-0]", "[b-0]"),
         ("retention", "segment"),
     ],
+    "Backend.open maintenance=true a.partitions=2; exit; Backend.open a.config.retention.ms=60;"
+    " observe | settings[a-1].retention.ms | -1 | 60": [
+        (" maintenance=true", ""),
+        ("a.partitions", "b.partitions"),
+        ("| -1", "| 900"),
+    ],
     "Store.open config.remote.storage.enable=true; exit;"
     " Backend.open a.config.cleanup.policy=compact,delete | result.status | ok | INVALID_REQUEST": [
         ("=true", "=false"),
