@@ -510,7 +510,7 @@ void ProducerCore::abandon() {
   }
   if (input_ != nullptr) std::exchange(input_, nullptr)->end(false);
   for (const std::shared_ptr<TableClaim>& table : tables_)
-    table->revoke();
+    table->on_producer_destroyed();
 }
 
 Result<PreparedToken> ProducerCore::prepare() {

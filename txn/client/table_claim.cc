@@ -2,6 +2,7 @@
 #include "txn/client/table_claim.h"
 
 #include <map>
+#include <utility>
 
 #include "txn/shard/shard_calls.h"
 
@@ -10,7 +11,7 @@ namespace {
 
 struct TableClaims {
   Mutex mutex;
-  std::map<std::weak_ptr<LogCore>, std::weak_ptr<TableClaim>, std::owner_less<>> by_log
+  std::map<std::pair<const StoreCore*, std::string>, std::weak_ptr<TableClaim>> by_topic
       ONCELOG_GUARDED_BY(mutex);
 };
 
@@ -22,17 +23,17 @@ Result<std::shared_ptr<TableClaim>> TableClaim::acquire(const ProducerSession& s
   auto claim = std::make_shared<TableClaim>();
   claim->transactional_id_ = session.options().transactional_id;
   claim->coordinator_ = session.backend().coordinator;
+  claim->log_ = log;
   claim->table_ = std::move(table);
   claim->lease_ = session.lease();
   ONCELOG_TRY(wait_for_status(session.store().shard(),
                               [&](const Done& done) { done(claim->read_fences(session)); }));
   static TableClaims claims;
   const MutexLock lock(claims.mutex);
-  std::erase_if(claims.by_log, [](const auto& entry) { return entry.second.expired(); });
-  if (const std::shared_ptr<TableClaim> holder = claims.by_log[log].lock()) {
-    const bool is_used = !holder->table_.expired() || holder->has_changes_;
-    if (is_used && holder->check().ok() &&
-        holder->coordinator_.lock() == session.backend().coordinator) {
+  std::erase_if(claims.by_topic, [](const auto& entry) { return entry.second.expired(); });
+  std::weak_ptr<TableClaim>& current = claims.by_topic[{&session.store(), log->name().topic}];
+  if (const std::shared_ptr<TableClaim> holder = current.lock()) {
+    if (holder->excludes(*claim)) {
       return make_error(ErrorCode::kAlreadyExists,
                         "the topic has a table of \"" + holder->transactional_id_ +
                             "\"; destroy that table and end its transaction first")
@@ -40,8 +41,13 @@ Result<std::shared_ptr<TableClaim>> TableClaim::acquire(const ProducerSession& s
     }
     holder->revoke();
   }
-  claims.by_log[log] = claim;
+  current = claim;
   return claim;
+}
+
+bool TableClaim::excludes(const TableClaim& next) const {
+  if (coordinator_.lock() != next.coordinator_.lock() || lease_->fences() != fences_) return false;
+  return has_changes_ || (!table_.expired() && !is_revoked_ && log_.lock() == next.log_.lock());
 }
 
 /// The control shard's driver only, so that no fence falls between the comparison and the count.

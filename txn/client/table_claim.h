@@ -1,7 +1,8 @@
 // A table's exclusive right to its changelog, and its link to its producer.
 //
-// The producer shares the claim. If a table is destroyed with uncommitted changes, which may not
-// have reached the log, the claim therefore excludes other tables until the transaction ends.
+// Uncommitted changes may not have reached the log, so another table's restore cannot see them. Yet
+// the producer can still commit them after the table was destroyed or its log was reopened. So the
+// producer shares the claim, which then excludes other tables until the transaction ends.
 //
 // THREADS  any.
 #pragma once
@@ -33,6 +34,10 @@ class TableClaim {
 
   void on_change() { has_changes_.store(true, std::memory_order_release); }
   void revoke() { is_revoked_ = true; }
+  void on_producer_destroyed() {
+    revoke();
+    has_changes_ = false;
+  }
   /// Success implies that the producer still exists.
   Status check() const;
   /// False once the producer has continued with another coordinator.
@@ -40,10 +45,12 @@ class TableClaim {
 
  private:
   Status read_fences(const ProducerSession& session);
+  bool excludes(const TableClaim& next) const;
   Error fenced() const;
 
   std::string transactional_id_;
   std::weak_ptr<TransactionCoordinator> coordinator_;
+  std::weak_ptr<LogCore> log_;
   std::weak_ptr<TransactionalState> table_;
   std::shared_ptr<const IdLease> lease_;
   std::uint64_t fences_ = 0;

@@ -97,6 +97,30 @@ TEST_F(JobTable, ExcludesOthersUntilTheChangesOfADestroyedTableHaveEnded) {
   EXPECT_EQ(shown(), "1");
 }
 
+TEST_F(JobTable, ExcludesOthersUntilItsChangesToAClosedLogHaveEnded) {
+  ASSERT_OK(begin_and_put("1"));
+  ASSERT_OK(log({"state", 0})->close());
+  const auto other = open_producer("other");
+  EXPECT_EQ(refusal(*other).code, ErrorCode::kAlreadyExists);
+  EXPECT_EQ(failure(), ErrorCode::kNotOpen);
+  EXPECT_EQ(refusal(*other).code, ErrorCode::kAlreadyExists);
+  ASSERT_OK(producer_->commit());
+  table_ = oncelog::Table::open(*other, "state").value();
+  EXPECT_EQ(shown(), "1");
+}
+
+TEST_F(JobTable, YieldsOnceItsLogIsClosedOrItsProducerIsDestroyed) {
+  ASSERT_OK(log({"state", 0})->close());
+  auto other = open_producer("other");
+  const auto second = oncelog::Table::open(*other, "state");
+  ASSERT_OK(second);
+  ASSERT_OK(other->begin());
+  ASSERT_OK((*second)->put("k", "1"));
+  other.reset();
+  table_ = oncelog::Table::open(*producer_, "state").value();
+  EXPECT_EQ(shown(), "none");
+}
+
 TEST_F(JobTable, NamesAPreparedTransactionThatIsInTheWay) {
   const ProducerOptions options{.transactional_id = "p", .two_phase = true};
   producer_ = Producer::open(backend_, options).value();
