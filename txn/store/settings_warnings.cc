@@ -15,18 +15,6 @@ bool has_internal_settings(const TopicPartition& name) {
   return name.topic == kOffsetsLogTopic || name.topic == kTransactionLogTopic;
 }
 
-void warn_of_ineffective_size_limit(const EventSink& events, const TopicPartition& name,
-                                    const LogOptions& log) {
-  if (!log.cleanup_delete || log.retention_bytes < 0 ||
-      log.retention_bytes >= log.segment_bytes / 4)
-    return;
-  events.emit(StoreEvent::Kind::kWarning, name,
-              "retention.bytes=" + std::to_string(log.retention_bytes) +
-                  " is far below segment.bytes=" + std::to_string(log.segment_bytes) +
-                  ", and the log can grow to their sum, because the size limit deletes only sealed "
-                  "segments; lower segment.bytes");
-}
-
 }  // namespace
 
 void warn_of_shorter_retention(const EventSink& events, const TopicPartition& name,
@@ -56,11 +44,27 @@ void warn_of_shorter_retention(const EventSink& events, const TopicPartition& na
                           "can change single settings with Store::open_log_with or Log::configure");
 }
 
+void SettingsWarnings::check_size_limit(const TopicPartition& name, const LogOptions& log) {
+  if (!log.cleanup_delete || log.retention_bytes < 0 ||
+      log.retention_bytes >= log.segment_bytes / 4)
+    return;
+  const std::string warning =
+      "retention.bytes=" + std::to_string(log.retention_bytes) +
+      " is far below segment.bytes=" + std::to_string(log.segment_bytes) +
+      ", and the log can grow to their sum, because the size limit deletes only sealed "
+      "segments; lower segment.bytes";
+  {
+    const MutexLock lock(mutex_);
+    if (!reported_size_limits_.insert(name.topic + ' ' + warning).second) return;
+  }
+  events_.emit(StoreEvent::Kind::kWarning, name, warning);
+}
+
 void SettingsWarnings::check(const TopicPartition& name, const LogOptions& before,
                              const LogOptions& log) {
   if (options_.maintenance || has_internal_settings(name)) return;
   warn_of_shorter_retention(events_, name, before, log);
-  if (options_.named_cleanup_only) warn_of_ineffective_size_limit(events_, name, log);
+  if (options_.named_cleanup_only) check_size_limit(name, log);
   const bool sets_time = log.retention_ms >= 0 && log.retention_ms != LogOptions().retention_ms;
   const bool sets_local =
       log.remote_storage_enable && (log.local_retention_ms >= 0 || log.local_retention_bytes >= 0);

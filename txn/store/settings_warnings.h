@@ -4,11 +4,14 @@
 #pragma once
 
 #include <atomic>
+#include <set>
+#include <string>
 
 #include "oncelog/log_options.h"
 #include "oncelog/store.h"
 #include "oncelog/types.h"
 
+#include "storage/base/thread_annotations.h"
 #include "txn/store/event_sink.h"
 
 namespace oncelog {
@@ -27,10 +30,15 @@ class SettingsWarnings {
   void check(const TopicPartition& name, const LogOptions& before, const LogOptions& log);
 
  private:
+  /// Warns once for each topic and pair of values.
+  void check_size_limit(const TopicPartition& name, const LogOptions& log) ONCELOG_EXCLUDES(mutex_);
+
   const StoreOptions& options_;
   const EventSink& events_;
   std::atomic<bool> warned_of_retention_{false};
   std::atomic<bool> warned_of_compaction_{false};
+  Mutex mutex_;
+  std::set<std::string> reported_size_limits_ ONCELOG_GUARDED_BY(mutex_);
 };
 
 }  // namespace oncelog

@@ -38,6 +38,12 @@ TEST_F(JobWarnings, NameASegmentSizeFarAboveTheSizeLimit) {
   EXPECT_EQ(count("lower segment.bytes"), 2);
 }
 
+TEST_F(JobWarnings, NameThatSegmentSizeOnceForEachTopic) {
+  ASSERT_OK(
+      reopen({{"in", 5, {{"retention.bytes", "9"}}}, {"out", 5, {{"retention.bytes", "9"}}}}));
+  EXPECT_EQ(count("lower segment.bytes"), 2);
+}
+
 TEST_F(JobWarnings, ReportTheGrowthOfACompactedTopicWithRecords) {
   ASSERT_OK(reopen({{"in", 2, {{"cleanup.policy", "compact"}}}}));
   feed({{.key = "k", .value = "v"}});
