@@ -95,8 +95,12 @@ Result<std::optional<BucketContradiction>> find_bucket_contradiction(FileSystem&
   const Offset first = std::max(copy.end, offsets.log_start);
   ONCELOG_TRY_ASSIGN(const bool differs, differs_from_offset(first, log, objects, manifest));
   if (!differs) return std::optional<BucketContradiction>();
+  LeaderEpoch own_epoch = std::max(copy.writer_epoch, 0);
+  for (const LeaderEpochInfo& entry : log.leader_epochs())
+    own_epoch = std::max(own_epoch, entry.epoch);
   return std::optional(BucketContradiction{first, offsets.log_end, manifest.start, manifest.end,
-                                           manifest.serial == copy.serial});
+                                           manifest.serial == copy.serial,
+                                           manifest.writer_epoch > own_epoch});
 }
 
 Status adopt_bucket_history(FileSystem& files, const std::string& directory) {

@@ -112,6 +112,17 @@ TEST_F(BucketCommands, AdoptNeedsAStoppedReplicaAndAConfirmation) {
   EXPECT_TRUE(read_whole_log("fork", {"orders", 0}).ends_with("local uploaded "));
 }
 
+TEST_F(BucketCommands, AdoptRefusesANodeThatARestoreHasFenced) {
+  write_log({"orders", 0});
+  append_and_close("data", "forked", false);
+  expect_output("remote restore new --force", "orders");
+  append_and_close("new", "uploaded", true);
+
+  expect_refusal("remote adopt data/orders-0 --yes", "a restore from the bucket has fenced");
+
+  EXPECT_FALSE(std::filesystem::exists("data/orders-0/oncelog.unconfirmed"));
+}
+
 TEST_F(BucketCommands, UnbarNeedsAStoppedNodeAndAConfirmation) {
   write_log({"orders", 0});
   expect_refusal("remote unbar data --yes", "none of the directories");

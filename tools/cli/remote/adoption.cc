@@ -23,6 +23,18 @@ struct StoppedReplicas {
   std::map<std::string, std::optional<BucketContradiction>> contradictions;
 };
 
+/// A single node has no election that could give it a later leader epoch.
+Status check_single_node_can_adopt(const BucketContradiction& found, const std::string& directory) {
+  if (!found.is_fenced && !found.has_seen_manifest) return {};
+  return make_error(
+             ErrorCode::kPolicyViolation,
+             found.is_fenced
+                 ? "a restore from the bucket has fenced this node; start the restored node instead"
+                 : "the log was truncated after its last upload, and a single node does not "
+                   "replace such a log; set the partition aside instead")
+      .at(directory);
+}
+
 Status add_stopped_replica(FileSystem& files, ObjectStore& bucket, const std::string& directory,
                            StoppedReplicas& replicas) {
   ONCELOG_TRY_ASSIGN(const PartitionPlace place, existing_place(directory));
@@ -34,12 +46,8 @@ Status add_stopped_replica(FileSystem& files, ObjectStore& bucket, const std::st
     ONCELOG_TRY(lock->lock());
   }
   ONCELOG_TRY_ASSIGN(const auto found, find_bucket_contradiction(files, directory, bucket));
-  if (found && found->has_seen_manifest && !is_member_directory(files, place.root)) {
-    return make_error(ErrorCode::kPolicyViolation,
-                      "the log was truncated after its last upload, and a single node does not "
-                      "replace such a log; set the partition aside instead")
-        .at(directory);
-  }
+  if (found && !is_member_directory(files, place.root))
+    ONCELOG_TRY(check_single_node_can_adopt(*found, directory));
   replicas.contradictions[directory] = found;
   return {};
 }

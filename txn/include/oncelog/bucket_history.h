@@ -35,6 +35,7 @@ struct BucketContradiction {
   Offset bucket_start = 0;
   Offset bucket_end = 0;
   bool has_seen_manifest = false;  ///< the log was truncated after it had copied this manifest
+  bool is_fenced = false;  ///< the manifest was written in a later leader epoch than the log knows
 };
 
 /// Compares a stopped replica's partition directory with its bucket. Returns nothing if the two
