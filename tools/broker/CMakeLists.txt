@@ -114,6 +114,7 @@ add_library(oncelog_broker STATIC
   protocol/error_names.cc
   protocol/messages/quorum.cc
   protocol/wire.cc
+  replication/copy_source_check.cc
   replication/fetcher.cc
   replication/follower_role.cc
   replication/in_sync_times.cc
@@ -134,7 +135,6 @@ add_library(oncelog_broker STATIC
   replication/stall_watch.cc
   replication/survey_role.cc
   replication/tiering_exit.cc
-  replication/uploaded_range_check.cc
   requests/disk_backlog.cc
   requests/frame.cc
   requests/peer.cc

@@ -49,30 +49,18 @@ Error with_adoption_hint(const TierState& state, Error error) {
   return error;
 }
 
-/// Whether the manifest is a switch record that no leader of the log's later records has written.
-/// An unclean election since then may have dropped records that the switch was to keep.
-bool is_inherited_switch_record(const TierState& state, const RemoteManifest& manifest) {
-  return is_switch_record(manifest) &&
-         std::ranges::none_of(state.epochs.entries(), [&](const auto& entry) {
-           return entry.epoch > manifest.last_batch.leader_epoch &&
-                  entry.epoch <= manifest.writer_epoch;
-         });
-}
-
 /// Whether an untiered log may lack uploaded records, as a backup or a new replica can.
 Result<bool> may_lack_uploads(const SyncStep& step) {
   const TierState& state = step.state();
   const RemoteManifest& manifest = step.stored().manifest;
-  const bool is_known = manifest.serial <= state.copy->serial;
   if (state.is_sole) {
+    const bool is_known = manifest.serial <= state.copy->serial;
     return !is_known && (needs_confirmation(state.standing) ||
                          (!manifest.segments.empty() && manifest.end > state.local.written_end));
   }
   if (!state.leader_epoch || manifest.segments.empty()) return false;
-  // A replica that turned tiering off itself may have given up a bucket that never saw the switch.
-  // Otherwise the histories must agree, because the disks that had the records may be lost.
-  if ((is_known || records_disabling(*state.copy)) && !is_inherited_switch_record(state, manifest))
-    return false;
+  // After an unclean election or the loss of disks, the bucket can have the only copy of records
+  // that the switch was to keep. That includes a bucket that a leader has given up.
   ONCELOG_TRY_ASSIGN(const Agreement agreement,
                      compare_with_manifest(step.core(), state, step.stored(), step.bucket()));
   return is_contradiction(agreement);

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "tools/broker/net/event_log.h"
-#include "tools/broker/replication/uploaded_range_check.h"
+#include "tools/broker/replication/copy_source_check.h"
 #include "tools/broker/topics/tiered_config.h"
 #include "tools/common/text.h"
 
@@ -29,6 +29,7 @@ void TieringExit::apply(const PartitionState& partition) {
                    log_->offsets().log_start));
   }
   is_wanted_ = partition.ends_tiering;
+  if (!is_wanted_) disk_check_ = nullptr;
   is_allowed_ = is_pending() && is_allowed_;
   has_left_bucket_ = is_pending() && has_left_bucket_;
 }
@@ -60,12 +61,10 @@ bool TieringExit::can_be_copied(const LeaderState& leader) {
   const std::optional<LocalStarts> starts = reported_local_starts(leader, own);
   if (!starts) return false;
   if (starts->highest <= own.log_start) return true;
-  if (!check_ || !check_->is_for(own.log_start, starts->highest)) {
-    check_ = std::make_shared<UploadedRangeCheck>(
-        context_, RemoteLogId{log_->name(), log_->topic_id()}, own.log_start, starts->highest);
-    check_->start();
-  }
-  return check_->has_passed();
+  const std::pair range{own.log_start, starts->highest};
+  if (std::exchange(checked_range_, range) != range || !bucket_check_)
+    bucket_check_ = CopySourceCheck::of_bucket(context_, *log_, range.first, range.second);
+  return bucket_check_->has_passed();
 }
 
 bool TieringExit::lead(const LeaderState& leader) {
@@ -90,7 +89,9 @@ bool TieringExit::lead(const LeaderState& leader) {
   // This only saves the wait for the periodic sync, which also repeats a failed attempt.
   if (std::exchange(is_sync_due_, false)) log_->sync_remote([](const Status&) {});
   if (step.copied != leader.partition().leader) {
-    check_ = nullptr;
+    bucket_check_ = nullptr;
+    if (is_wanted_ && step.copied >= 0 && !disk_check_)
+      disk_check_ = CopySourceCheck::of_disk(context_, log_);
   } else if (can_be_copied(leader)) {
     obey(kCopyOrder);
   }
@@ -98,7 +99,7 @@ bool TieringExit::lead(const LeaderState& leader) {
       !remote.last_sync.ok() && remote.last_sync.error().code != ErrorCode::kBusy;
   if (sync_fails && step.log_start != kNoOffset && has_left_bucket_) {
     log_->delete_records(step.log_start, [](const Result<Offset>&) {});  // or at the next tick
-  } else if (check_ ? check_->is_failing() : sync_fails) {
+  } else if (bucket_check_ ? bucket_check_->is_failing() : sync_fails) {
     report_wait(leader);
   }
   if (step.may_disable) obey(kDisableOrder);
@@ -134,7 +135,8 @@ void TieringExit::report_wait(const LeaderState& leader) {
 
 void TieringExit::stop_leading() {
   has_left_bucket_ = false;
-  check_ = nullptr;
+  bucket_check_ = nullptr;
+  disk_check_ = nullptr;
   reported_wait_.clear();
   switch_serial_ = 0;
   consent_ = {};
@@ -144,7 +146,7 @@ void TieringExit::stop_leading() {
 KafkaError TieringExit::order_for(const LeaderState& leader, std::int32_t node) const {
   if (!is_wanted_) return KafkaError::kNone;
   const TieringExitStep step = next_step(leader);
-  if (step.copied == node) return kCopyOrder;
+  if (step.copied == node && disk_check_ && disk_check_->has_passed()) return kCopyOrder;
   return step.may_disable ? kDisableOrder : KafkaError::kNone;
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "oncelog/log.h"
 
@@ -14,7 +15,7 @@
 
 namespace oncelog::tools::broker {
 
-class UploadedRangeCheck;
+class CopySourceCheck;
 struct ReplicationContext;
 
 /// THREADS  under the lock in context.h.
@@ -68,7 +69,9 @@ class TieringExit {
   TieringConsent consent_;
   bool is_sync_due_ = false;
   bool has_left_bucket_ = false;
-  std::shared_ptr<UploadedRangeCheck> check_;  // while the leader itself is to be copied
+  std::shared_ptr<CopySourceCheck> bucket_check_;  // while the leader itself is to be copied
+  std::pair<Offset, Offset> checked_range_;        // of `bucket_check_`
+  std::shared_ptr<CopySourceCheck> disk_check_;    // once a follower is to be copied
   std::string reported_wait_;
 };
 

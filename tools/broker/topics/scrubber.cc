@@ -23,6 +23,8 @@ bool wait_for_rate(std::int64_t bytes, std::int64_t bytes_per_second,
   return !is_stopped;
 }
 
+}  // namespace
+
 Status scrub_whole_log(Log& log, const ReadPace& pace) {
   ONCELOG_TRY_ASSIGN(const ScrubReport report, log.scrub({.on_read = pace}));
   for (const ScrubFinding& finding : report.findings) {
@@ -34,8 +36,6 @@ Status scrub_whole_log(Log& log, const ReadPace& pace) {
   return report.finished ? log.integrity()
                          : make_error(ErrorCode::kNotOpen, "the scrub was stopped");
 }
-
-}  // namespace
 
 ReadPace make_read_pace(const Io& io, std::int64_t bytes_per_second,
                         std::shared_ptr<const std::atomic<bool>> is_stopped) {

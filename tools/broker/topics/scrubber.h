@@ -26,6 +26,9 @@ using ReadPace = std::function<bool(std::int64_t bytes)>;
 ReadPace make_read_pace(const Io& io, std::int64_t bytes_per_second,
                         std::shared_ptr<const std::atomic<bool>> is_stopped);
 
+/// Succeeds if the whole log was read and is intact. Blocks, so call it on a worker.
+Status scrub_whole_log(Log& log, const ReadPace& pace);
+
 /// Scrubs one log at a time, at a bounded rate.
 class Scrubber {
  public:

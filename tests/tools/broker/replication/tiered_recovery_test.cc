@@ -270,6 +270,50 @@ TEST_F(TieredRecovery, ALeaderKeepsItsFilesIfAnObjectOfItsCopyIsCorrupt) {
   EXPECT_TRUE(has_logged("elect broker 1"));
 }
 
+TEST_F(TieredRecovery, FollowersKeepTheirFilesIfASegmentOfTheirLeaderIsCorrupt) {
+  spread_local_starts();
+  ASSERT_EQ(leader(), 1);
+  const std::string segment = "/data/t-0/00000000000000000001.log";
+  std::vector<std::byte> bytes = cluster_.machine(1).disk().read_file(segment).value();
+  bytes.back() ^= std::byte{1};
+  ASSERT_OK(cluster_.machine(1).disk().write_file(segment, bytes));
+  set_outage(true);
+
+  turn_off();
+  ASSERT_OK(log(1)->delete_records(1));
+  cluster_.run_for(10'000);
+
+  EXPECT_FALSE(has_set_aside(2, "tail"));
+  EXPECT_FALSE(has_set_aside(3, "tail"));
+  end_outage();
+  EXPECT_TRUE(await_untiered());
+}
+
+TEST_F(TieredRecovery, ABucketThatWasGivenUpKeepsTheLastCopyOfRecords) {
+  configure("min.insync.replicas", "1");
+  fill({"a"});
+  stop({3});
+  fill({"b"});
+  set_outage(true);
+  turn_off();
+  stop({2, 1});
+  start_and_elect_uncleanly(3);
+  cluster_.run_for(20'000);
+  ASSERT_EQ(produce("c"), KafkaError::kNone);
+  start({1, 2});
+  ASSERT_TRUE(await_untiered());
+
+  end_outage();
+
+  expect_everywhere({"tail", "c"});
+  for (const NodeId node : {1, 2, 3}) {
+    elect(node);
+    cluster_.run_for(15'000);
+    EXPECT_TRUE(has_segment_objects()) << node;
+  }
+  EXPECT_TRUE(has_logged("the objects are kept"));
+}
+
 TEST_F(TieredRecovery, ALeaderThatWasCreatedDuringTheSwitchEmptiesTheBucket) {
   configure("local.retention.bytes", std::nullopt);
   fill({"a"});

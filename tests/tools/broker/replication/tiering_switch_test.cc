@@ -192,8 +192,9 @@ TEST_F(TieringSwitch, AnUncleanLeadersRecordsOutlastTheManifestThatTheyContradic
 
   EXPECT_EQ(stored(2), Values{"c"});
   start({1});
-  EXPECT_TRUE(await_empty_bucket());
+  EXPECT_TRUE(await_untiered());
   expect_everywhere({"c"});
+  EXPECT_TRUE(has_segment_objects());  // the only copy of "a"
 }
 
 TEST_F(TieringSwitch, ElectedSnapshotsContinueABucketThatHasASwitchRecord) {
