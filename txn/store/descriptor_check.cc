@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <limits>
+#include <vector>
 
 #include "storage/io/open_descriptors.h"
 #include "storage/io/permissions.h"
@@ -18,14 +19,16 @@ DescriptorCheck::DescriptorCheck(FileSystem& files, const LogRegistry& registry,
   constexpr std::size_t kInternalLogsMin = 2;
   if (limit_ == std::numeric_limits<std::size_t>::max()) return;
   std::size_t internal = 0;
+  std::vector<std::string> directories;
   for (const LogSummary& log : registry.summaries()) {
+    if (log.open) directories.push_back(log.directory);
     if (is_internal_topic(log.name.topic)) {
       ++internal;
     } else if (log.open) {
       ++existing;
     }
   }
-  const std::size_t others = is_system_path(files, "/") ? count_other_descriptors() : 0;
+  const std::size_t others = is_system_path(files, "/") ? count_other_descriptors(directories) : 0;
   needed_ = others + existing + std::max(internal, kInternalLogsMin) + kSpare;
 }
 

@@ -25,6 +25,7 @@ oncelog_add_tests(oncelog_clients_tests unit
   resent_offsets_test.cc
   producer_timeout_test.cc
   service_owner_test.cc
+  shared_descriptors_test.cc
   stored_start_test.cc
   table_test.cc
   topics_test.cc
