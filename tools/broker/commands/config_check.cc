@@ -81,13 +81,42 @@ bool may_follow_from(const std::string& name, const std::string& absent) {
   return own == other || own == SettingFamily::kListeners || other == SettingFamily::kListeners;
 }
 
+/// The unit of Kafka's retention settings that a user means by `word`, or nothing. Spelling alone
+/// would turn `gb` and `hr` into `ms`. Seconds become minutes, which errs towards keeping records.
+std::string_view retention_unit_for(std::string_view word) {
+  constexpr auto kWordsOfUnits = std::to_array<std::array<std::string_view, 2>>(
+      {{"ms", " ms msec msecs millis millisecond milliseconds "},
+       {"minutes", " minutes minute min mins m s sec secs second seconds "},
+       {"hours", " hours hour h hr hrs d day days week weeks time "},
+       {"bytes", " bytes byte b kb mb gb tb kib mib gib tib size "}});
+  for (const auto& [unit, words] : kWordsOfUnits) {
+    if (words.find(' ' + std::string(word) + ' ') != std::string_view::npos) return unit;
+  }
+  return {};
+}
+
+/// `name` in Kafka's spelling, and with one of Kafka's units if it ends with any.
+std::string with_retention_unit(const std::string& name) {
+  std::string normalized = broker::normalized_setting_name(name);
+  if (normalized.starts_with("cfg.")) normalized.erase(0, 4);  // as in KAFKA_CFG_LOG_RETENTION_MS
+  const std::size_t last = normalized.rfind('.') + 1;
+  const std::string_view unit = retention_unit_for(std::string_view(normalized).substr(last));
+  if (unit.empty()) return normalized;
+  normalized.erase(last);
+  if (normalized.ends_with(".time.") || normalized.ends_with(".size."))
+    normalized.erase(normalized.size() - 5);
+  return normalized.append(unit);
+}
+
 /// Whether `given` is `known` with up to two typing mistakes, or with a wrong or missing unit.
 bool resembles_setting(std::string_view given, std::string_view known) {
   const std::string_view stem = known.substr(0, known.rfind('.'));
+  const std::size_t dot = given.rfind('.');
   // Two mistakes could also make another word, as in job.retention.ms.
   const std::size_t typos_max = given.starts_with(known.front()) ? 2 : 1;
   return broker::edit_distance(given, known) <= typos_max || given == stem ||
-         broker::edit_distance(given.substr(0, given.rfind('.')), stem) <= 1;
+         (!retention_unit_for(given.substr(dot + 1)).empty() &&
+          broker::edit_distance(given.substr(0, dot), stem) <= 1);
 }
 
 }  // namespace
@@ -116,12 +145,8 @@ std::string_view intended_retention_setting(const std::string& name) {
        "log.local.retention.ms", "log.local.retention.bytes", "log.cleaner.delete.retention.ms",
        "offsets.retention.minutes"});
   if (is_kafka_setting(name) || !foreign_setting_prefix(name).empty()) return {};
-  std::string normalized = broker::normalized_setting_name(name);
-  // By their spelling, these units would be nearest to milliseconds.
-  const std::size_t unit = normalized.rfind('.') + 1;
-  if (normalized.ends_with(".days") || normalized.ends_with(".day"))
-    normalized.erase(unit).append("hours");
-  if (normalized.ends_with(".size")) normalized.erase(unit).append("bytes");
+  const std::string normalized = with_retention_unit(name);
+  if (normalized.starts_with("log4j")) return {};
   std::string_view nearest;
   std::size_t least = std::string::npos;
   // The prefixes turn the name of a topic setting into that of its default.

@@ -166,6 +166,9 @@ std::optional<SecuritySettingName> parse_after_listener(std::string_view rest) {
 }  // namespace
 
 std::size_t edit_distance(std::string_view left, std::string_view right) {
+  constexpr std::size_t kDifferenceMax = 100;  // a malformed file can have a name of megabytes
+  if (left.size() > right.size() + kDifferenceMax || right.size() > left.size() + kDifferenceMax)
+    return kDifferenceMax;
   std::vector<std::size_t> row(right.size() + 1);
   std::iota(row.begin(), row.end(), std::size_t{0});
   for (const char letter : left) {

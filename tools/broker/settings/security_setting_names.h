@@ -40,7 +40,7 @@ struct SecuritySettingName {
   std::string mechanism = {};                ///< of the prefix, in upper case
 };
 
-/// The number of letters to insert, delete or replace.
+/// The number of letters to insert, delete or replace. It is exact up to 100.
 std::size_t edit_distance(std::string_view left, std::string_view right);
 /// Undoes the spelling of environment variables, and drops quotes and invisible characters.
 std::string normalized_setting_name(std::string_view name);

@@ -53,13 +53,21 @@ TEST_F(ServeSettings, FailOnlyTheCheckWithAMistypedRetention) {
       {"LOG_RETENTION_HOURS", "log.retention.hours"},
       {"log.retention.days", "log.retention.hours"},
       {"log.retention.size", "log.retention.bytes"},
+      {"log.retention.gb", "log.retention.bytes"},
+      {"log.retention.hr", "log.retention.hours"},
+      {"log.retention.min", "log.retention.minutes"},
+      {"log.retention.millis", "log.retention.ms"},
+      {"log.retention.time.ms", "log.retention.ms"},
+      {"KAFKA_CFG_LOG_RETENTION_HOURS", "log.retention.hours"},
       {"retention.ms", "log.retention.ms"}};
   for (const auto& [given, intended] : cases) {
     EXPECT_THAT(attempt(given + "=720\n", "--check-config", "new"),
                 HasSubstr("did you mean " + intended + "?"));
   }
-  attempt("metadata.max.retention.ms=1\nrsm.config.retention.ms=1\njob.retention.ms=1\n",
-          "--check-config", "new", 0);
+  attempt(
+      "metadata.max.retention.ms=1\nrsm.config.retention.ms=1\njob.retention.ms=1\n"
+      "log4j.retention.days=1\nlog.retention.enabled=true\nretention.policy=x\n",
+      "--check-config", "new", 0);
   std::ofstream(directory_.path("typo")) << "log.retention.hour=720\n";
   RunningBroker broker("--config " + directory_.path("typo"));
   EXPECT_EQ(broker.stop(), 0);
