@@ -20,6 +20,11 @@ class LineReader {
   /// the input cannot be read, which is not its end; kMessageTooLarge for a line beyond the bound.
   /// After a deferred interrupt, the input ends with the last complete line already read.
   Result<std::optional<std::string_view>> next();
+  /// Invalidates the last line, and frees its memory if it was long.
+  void release_line() {
+    constexpr std::size_t kKeptBytesMax = std::size_t{1} << 20;
+    if (line_.capacity() > kKeptBytesMax) std::string().swap(line_);
+  }
   /// Whether the input has ended, so that the last line returned had no line end.
   bool at_end() const { return at_end_; }
 

@@ -1,8 +1,10 @@
 // `oncelog consume`: the records of a partition as lines, read from its files.
 #include <charconv>
 #include <chrono>
+#include <cstdio>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <thread>
 #include <utility>
@@ -42,26 +44,21 @@ struct ConsumeArguments {
   }
 };
 
-std::string as_text(const OptionalBytes& bytes) {
-  std::string out;
-  if (!bytes) return out;
-  out.reserve(bytes->size());
-  for (const std::byte byte : *bytes)
-    out += static_cast<char>(byte);
-  return out;
+/// Makes no copy, because a value can have a hundred megabytes.
+void print_record_field(const OptionalBytes& bytes, char end) {
+  if (!bytes) std::fputs("null", stdout);
+  if (bytes && !bytes->empty()) std::fwrite(bytes->data(), 1, bytes->size(), stdout);
+  std::fputc(end, stdout);
 }
 
 void print_record(const RecordView& record, const ConsumeArguments& options) {
-  std::string line;
   if (options.json) {
-    line = to_text(record_to_json(record));
-  } else {
-    if (options.offsets) line += std::to_string(record.offset) + '\t';
-    if (options.keys) line += (record.key ? as_text(record.key) : "null") + '\t';
-    line += record.value ? as_text(record.value) : "null";
+    const std::string line = to_text(record_to_json(record));
+    return print_record_field(std::as_bytes(std::span(line)), '\n');
   }
-  line += '\n';
-  std::fwrite(line.data(), 1, line.size(), stdout);
+  if (options.offsets) std::fputs((std::to_string(record.offset) + '\t').c_str(), stdout);
+  if (options.keys) print_record_field(record.key, '\t');
+  print_record_field(record.value, '\n');
 }
 
 Result<Offset> start_of(const PartitionInspector& reader, const ConsumeArguments& options) {

@@ -65,6 +65,7 @@ Result<std::optional<ParsedRecord>> RecordParser::next() {
     if (!line) return std::optional<ParsedRecord>();
     ++line_;
     Result<std::optional<ParsedRecord>> record = parse(*line);
+    lines_.release_line();
     if (!record.ok()) {
       return make_error(record.error().code, text("line {}: {}", line_, record.error().message))
           .with_cause_of(record.error())
