@@ -115,6 +115,7 @@ ManyLogsRun summarize_runs(const std::vector<ManyLogsRun>& runs) {
     figures.push_back(run.figures);
     summary.journal_bytes = std::min(summary.journal_bytes, run.journal_bytes);
     summary.journal_laps = std::min(summary.journal_laps, run.journal_laps);
+    summary.journals_appended = std::min(summary.journals_appended, run.journals_appended);
   }
   summary.figures = median_figures(figures);
   return summary;
@@ -153,10 +154,11 @@ std::vector<std::string> journal_warnings(const std::vector<ContenderRow>& rows,
       warnings.push_back(text("the warm-up grew the journal to only {} of {} MiB",
                               row.summary.journal_bytes >> 20, work.journal_mib));
     }
-    if (row.summary.journal_laps < kJournalLapsMin) {
+    // At most one journal of writes is deferred, however many appends have bypassed it.
+    if (std::max(row.summary.journal_laps, row.summary.journals_appended) < kJournalLapsMin) {
       warnings.push_back(text(
           "a run covered only {:.1f} laps of the journal, so deferred work may be missing; raise "
-          "--ms or lower --journal-mib, unless the appends are large enough to bypass the journal",
+          "--ms or lower --journal-mib",
           row.summary.journal_laps));
     }
   }

@@ -340,8 +340,22 @@ TEST_F(BenchCommands, CompareManyLogsCountsLapsAndWarnsOfTooFew) {
     const Json& result = summary["results"].items().at(0);
     const double laps = number_at(result["engines"].items().at(0)["journal_laps"]);
     const bool warns = to_text(result["warnings"]).find("laps") != std::string::npos;
-    EXPECT_EQ(warns, laps < 2) << to_text(result);
+    const double bytes =
+        number_at(result["engines"].items().at(0)["per_second"]) * static_cast<double>(ms) * 1.024;
+    EXPECT_EQ(warns, laps < 2 && bytes < 2 << 20) << to_text(result);
     return HasFailure() || laps >= 2;
+  }));
+}
+
+TEST_F(BenchCommands, CompareManyLogsDoesNotWarnOfAppendsThatBypassTheJournal) {
+  EXPECT_TRUE(test::with_growing_window(10, [&](std::int64_t ms) {
+    const Json summary = measure(
+        text("compare --workload many-logs --only journal --logs 1 --journal-mib 0 --warm-up-mib 1 "
+             "--record-bytes 512000 --in-flight 4 --rounds 1 --ms {}",
+             ms));
+    const Json& result = summary["results"].items().at(0);
+    EXPECT_LT(number_at(result["engines"].items().at(0)["journal_laps"]), 2);
+    return HasFailure() || result["warnings"].items().empty();
   }));
 }
 

@@ -47,7 +47,13 @@ Result<ManyLogsRun> warm_up_and_measure(const StoreLogs& logs, const StoreOption
   AppendLoad& appends = open_loop ? *open_loop : closed_loop;
   ONCELOG_TRY_ASSIGN(const LoadResult result,
                      appends.measure({.rate = work.rate, .run_ms = work.run_ms}));
-  return ManyLogsRun{figures_of(result), before.file_bytes, journal_laps_since(data_dir, before)};
+  ManyLogsRun run{figures_of(result), before.file_bytes, journal_laps_since(data_dir, before)};
+  if (const std::int64_t size = read_journal_progress(data_dir).file_bytes; size > 0) {
+    const double count = result.per_second() * static_cast<double>(work.run_ms) / 1000;
+    run.journals_appended =
+        count * static_cast<double>(work.batch_bytes()) / static_cast<double>(size);
+  }
+  return run;
 }
 
 /// Opens the closed store in `data_dir`, evicts the log and fetches all of it.

@@ -39,6 +39,8 @@ struct ManyLogsRun {
   /// Only with the shared journal: its size when the warm-up ended, and the laps after that.
   std::int64_t journal_bytes = 0;
   double journal_laps = 0;
+  /// The measured appends in multiples of the journal's final size, with those that bypassed it.
+  double journals_appended = 0;
 };
 
 /// Runs the workload on a new store in a temporary directory under `parent`. With the journal, the
