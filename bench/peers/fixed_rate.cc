@@ -57,9 +57,12 @@ void measure_at_rate(Engine& engine, const baseline::Arguments& arguments) {
   }
   for (; due(next) < end; ++next)
     record(next, end);  // never started
-  std::printf("{\"per_second\": %.1f, \"p50_us\": %.3f, \"p99_us\": %.3f}\n",
-              static_cast<double>(completed) * 1000 / static_cast<double>(run_ms),
-              baseline::quantile(micros, 0.5), baseline::quantile(micros, 0.99));
+  std::printf(
+      "{\"per_second\": %.1f, \"p50_us\": %.3f, \"p90_us\": %.3f, \"p99_us\": %.3f, \"p99_9_us\": "
+      "%.3f}\n",
+      static_cast<double>(completed) * 1000 / static_cast<double>(run_ms),
+      baseline::quantile(micros, 0.5), baseline::quantile(micros, 0.9),
+      baseline::quantile(micros, 0.99), baseline::quantile(micros, 0.999));
 }
 
 }  // namespace oncelog::peers

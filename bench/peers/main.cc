@@ -55,7 +55,8 @@ void run(const Arguments& arguments) {
     "--dir D [--threads 1] [--record-bytes 1024] [--records 1] [--ms 1000]: per_second, p50_us, "
     "p99_us of commits";
 [[maybe_unused]] constexpr const char* kRateHelp =
-    "--dir D [--rate 1000] [--bytes 1024] [--warm-up-ms 0] [--ms 1000]: per_second, p50_us, p99_us";
+    "--dir D [--rate 1000] [--bytes 1024] [--warm-up-ms 0] [--ms 1000]: per_second, p50_us, "
+    "p90_us, p99_us, p99_9_us";
 
 void list_engines(const Arguments&);
 

@@ -30,7 +30,9 @@ Result<RunFigures> figures_at_rate(const LoadResult& result) {
   ONCELOG_TRY(result.status);
   return RunFigures{.per_second = result.per_second(),
                     .p50_us = result.latency.quantile_us(0.5),
-                    .p99_us = result.latency.quantile_us(0.99)};
+                    .p99_us = result.latency.quantile_us(0.99),
+                    .p90_us = result.latency.quantile_us(0.9),
+                    .p99_9_us = result.latency.quantile_us(0.999)};
 }
 
 Result<RunFigures> device_at_rate(const AppendLatencyComparison& comparison) {
@@ -103,7 +105,9 @@ Json rate_engines_json(const std::vector<RateEngine>& engines,
     rows.push(Json::object({{"name", engine.name},
                             {"per_second", engine.medians.per_second},
                             {"p50_us", engine.medians.p50_us},
+                            {"p90_us", engine.medians.p90_us},
                             {"p99_us", engine.medians.p99_us},
+                            {"p99_9_us", engine.medians.p99_9_us},
                             {"overloaded", fell_behind(engine, comparison.times)}}));
   }
   return Json::object({{"command", "compare"},
@@ -113,6 +117,7 @@ Json rate_engines_json(const std::vector<RateEngine>& engines,
                        {"logs", comparison.work.partitions},
                        {"record_bytes", comparison.work.record_bytes},
                        {"records", comparison.work.records},
+                       {"run_ms", comparison.times.run_ms},
                        {"rounds", comparison.rounds},
                        {"engines", std::move(rows)}});
 }

@@ -39,8 +39,12 @@ TEST(BenchFixedRate, CompareMeasuresEachEngineOrSaysWhyNot) {
 
   ASSERT_OK(output);
   EXPECT_EQ((*output)["engines"].items().size() + (*output)["missing"].items().size(), 4U);
-  for (const Json& engine : (*output)["engines"].items())
-    EXPECT_GT(number_in(engine, "p99_us"), 0) << to_text(engine);
+  for (const Json& engine : (*output)["engines"].items()) {
+    EXPECT_GT(number_in(engine, "p50_us"), 0) << to_text(engine);
+    EXPECT_GE(number_in(engine, "p90_us"), number_in(engine, "p50_us")) << to_text(engine);
+    EXPECT_GE(number_in(engine, "p99_us"), number_in(engine, "p90_us")) << to_text(engine);
+    EXPECT_GE(number_in(engine, "p99_9_us"), number_in(engine, "p99_us")) << to_text(engine);
+  }
 }
 
 TEST(BenchFixedRate, RefusesOptionsThatDoNotFit) {

@@ -19,7 +19,8 @@ RunFigures median_figures(const std::vector<RunFigures>& runs) {
   RunFigures medians;
   for (const auto figure :
        {&RunFigures::per_second, &RunFigures::p50_us, &RunFigures::p99_us, &RunFigures::cpu_us,
-        &RunFigures::read_ms, &RunFigures::read_bytes, &RunFigures::read_device_bytes}) {
+        &RunFigures::read_ms, &RunFigures::read_bytes, &RunFigures::read_device_bytes,
+        &RunFigures::p90_us, &RunFigures::p99_9_us}) {
     std::vector<double> values;
     values.reserve(runs.size());
     for (const RunFigures& run : runs)

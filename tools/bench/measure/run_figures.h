@@ -16,6 +16,9 @@ struct RunFigures {
   double read_ms = 0;
   double read_bytes = 0;
   double read_device_bytes = 0;
+  // Only in a comparison at a fixed rate.
+  double p90_us = 0;
+  double p99_9_us = 0;
 };
 
 /// REQUIRES: `result` is from `measure_load`.

@@ -79,10 +79,15 @@ double number_in(const Json& output, std::string_view figure) {
 }
 
 RunFigures figures_in(const Json& output) {
-  return {number_in(output, "per_second"),       number_in(output, "p50_us"),
-          number_in(output, "p99_us"),           number_in(output, "cpu_us"),
-          number_in(output, "read_ms"),          number_in(output, "read_bytes"),
-          number_in(output, "read_device_bytes")};
+  return {number_in(output, "per_second"),
+          number_in(output, "p50_us"),
+          number_in(output, "p99_us"),
+          number_in(output, "cpu_us"),
+          number_in(output, "read_ms"),
+          number_in(output, "read_bytes"),
+          number_in(output, "read_device_bytes"),
+          number_in(output, "p90_us"),
+          number_in(output, "p99_9_us")};
 }
 
 Result<double> run_baseline(const std::vector<std::string>& arguments, std::string_view figure) {
