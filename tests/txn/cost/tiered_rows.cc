@@ -231,8 +231,9 @@ constexpr std::array kTieredCalls{
               ASSERT_OK(w.log().sync_remote());
             },
             {15, 15, 123, 15}},
+    // Each of the two syncs reads the last uploaded batch, to compare it with the manifest.
     CostRow{"DisableTieringWithConsent",
-            {4, 4, 4, 4},
+            {140, 140, 140, 140},
             {6, 6, 12, 6},
             {11, 11, 11, 11},
             [](CostWorld& w) {
