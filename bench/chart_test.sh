@@ -1,25 +1,52 @@
 #!/usr/bin/env bash
 # Tests chart.py on real output, in the current directory: chart_test.sh PROGRAM SAVED
-# SAVED is a file from `cloud_volume.sh --smoke --save`.
+# SAVED is a file from `cloud_volume.sh --smoke --save`. Such short runs are not sound, so this
+# repeats them and removes their warnings.
 set -euxo pipefail
 program=$1 saved=$2
 here=$(dirname "$0")
 
+as_three_rounds() {
+  jq -c '(.. | objects | select(has("warnings")) | .warnings) = [] | ., ., .'
+}
+
+compare() {
+  "$program" bench compare --ms 20 --rounds 1 --json "$@" | jq -cf "$here/without_paths.jq"
+}
+
+# refuses MESSAGE FILTER FILE: with the jq FILTER applied to the fast disk's FILE.
+refuses() {
+  rm -rf changed
+  cp -r results changed
+  jq -c "$2" "results/fast-disk/$3" >"changed/fast-disk/$3"
+  if "$here/chart.py" --results changed --output invalid.svg 2>error; then exit 1; fi
+  grep -F "$1" error
+}
+
 mkdir -p results/{fast-disk,cloud-volume}
-cp "$saved" results/cloud-volume/logs.jsonl
-"$program" bench compare --workload job --log-mib 1 --ms 20 --rounds 1 --json |
-  jq -cf "$here/without_paths.jq" >results/fast-disk/job.jsonl
+as_three_rounds <"$saved" >results/cloud-volume/logs.jsonl
+compare --workload job --log-mib 1 | as_three_rounds >results/fast-disk/job.jsonl
+compare --rate 500 --warm-up 0 | jq -c '.run_ms = 20000 | .engines[].overloaded = false' |
+  as_three_rounds >results/fast-disk/latency.jsonl
 if grep -rE '["= ]/' results; then exit 1; fi
 
 # Three runs of 1 kB appends, whose median is 777 MB/s.
-head -n 1 "$saved" |
+head -n 1 results/cloud-volume/logs.jsonl |
   jq -c '.record_bytes = 1000 | .results[0].engines[0].per_second = (1, 777000, 900000)' \
     >results/fast-disk/logs.jsonl
 
 for name in first second; do "$here/chart.py" --results results --output "$name.svg"; done
 cmp first.svg second.svg
-for text in '777 (3)' 'Cold read' SQLite 'not measured'; do grep -qF "$text" first.svg; done
+for text in '<!-- 777 -->' 'Cold read' SQLite 'not measured'; do grep -qF "$text" first.svg; done
+"$here/chart.py" --results results --latency --output latency.svg
+for text in p99.9 'bare device' RocksDB; do grep -qF "$text" latency.svg; done
 
-echo '{"workload": "job"}' >>results/fast-disk/job.jsonl
-if "$here/chart.py" --results results --output invalid.svg 2>error; then exit 1; fi
-grep -F "job.jsonl:2: missing key 'records'" error
+refuses "job.jsonl:1: missing key 'records'" 'del(.records)' job.jsonl
+refuses 'job.jsonl:1: rounds is 3' '.rounds = 3' job.jsonl
+refuses 'logs.jsonl:1: the benchmark warned' '.results[0].warnings = ["short"]' logs.jsonl
+refuses 'has 2 of the 3 required rounds' 'select(.results[0].engines[0].per_second > 1)' logs.jsonl
+refuses 'the run has 10 appends' '.run_ms = 20' latency.jsonl
+refuses 'was overloaded' '.engines[0].overloaded = true' latency.jsonl
+
+# The published figures must be sound too.
+"$here/chart.py" --output published.svg
