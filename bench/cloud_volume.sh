@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Compares oncelog, RocksDB and raft-engine on a modelled cloud volume:
 #   sudo bench/cloud_volume.sh PROGRAM [OPTION...]
-# One round of everything takes about eight minutes, and needs an otherwise idle machine.
+# One round of everything takes about nine minutes, and needs an otherwise idle machine.
 #
 #   PROGRAM            the oncelog program, built with librocksdb-dev
 #   --engines          of oncelog,rocksdb,raft-engine (default: all)
@@ -21,9 +21,12 @@ export LC_ALL=C
 declare -A plans=(
   [bulk-8]="8 128000 16         600 8     256 15   64 3"
   [bulk-64]="64 16000 256       600 8     256 15   64 3"
-  [small-1024]="1024 1024 256   960 20    256 15   64 3"
-  [small-10000]="10000 1024 256 2200 40   256 15   64 3"
+  [small-1024]="1024 1024 256   960 40    256 15   64 3"
+  [small-10000]="10000 1024 256 1536 45   256 15   64 3"
   [cold-read]="1024 1024 256    512 0     512 0    512 0")
+# The automatic journal of 10,000 logs grows to 2.6 GB. That growth and two wraps would not fit on
+# the modelled disk, which is in memory, so this row has a fixed journal.
+declare -A journals_mib=([small-10000]=512)
 declare -A plan_columns=([oncelog]=3 [rocksdb]=5 [raft-engine]=7)
 
 fail() {
@@ -84,8 +87,10 @@ record() {
 measure() {
   local plan json started=$SECONDS
   read -ra plan <<<"${plans[$1]}"
-  local logs=${plan[0]} bytes=${plan[1]} column=${plan_columns[$2]} journal_mib=0 options=()
-  local mib=${plan[column]} ms=$((plan[column + 1] * 1000))
+  local logs=${plan[0]} bytes=${plan[1]} column=${plan_columns[$2]} options=()
+  local mib=${plan[column]} ms=$((plan[column + 1] * 1000)) journal_mib=0
+  # The option would also size the peers' memtables and files.
+  [[ $2 != oncelog ]] || journal_mib=${journals_mib[$1]:-0}
   [[ -z $smoke ]] || logs=8 journal_mib=16 mib=1 ms=10
   [[ $1 != cold-read ]] || ms=10 options=(--cold-read)
   json=$(compare "$2" --logs "$logs" --record-bytes "$bytes" --in-flight "${plan[2]}" \
