@@ -50,3 +50,4 @@ refuses 'was overloaded' '.engines[0].overloaded = true' latency.jsonl
 
 # The published figures must be sound too.
 "$here/chart.py" --output published.svg
+"$here/chart.py" --latency --output published-latency.svg
