@@ -1,10 +1,10 @@
 // Events as log lines.
-#include <cstdio>
 #include <string_view>
 
 #include "oncelog/store.h"
 
 #include "storage/base/time_text.h"
+#include "storage/io/standard_error.h"
 #include "txn/store/event_sink.h"
 
 namespace oncelog {
@@ -77,7 +77,7 @@ std::string to_string(const StoreEvent& event) {
 void print_problem(const StoreEvent& event) {
   if (names_of(event.kind).level == "info" && event.kind != StoreEvent::Kind::kSpaceReturned)
     return;
-  static_cast<void>(std::fputs(("oncelog: " + to_string(event) + '\n').c_str(), stderr));
+  print_to_standard_error("oncelog: " + to_string(event) + '\n');
 }
 
 }  // namespace oncelog

@@ -1,5 +1,10 @@
 // A store without a listener prints a warning when a `LogOptions` shortens a stored retention.
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
+#include <csignal>
+#include <cstdlib>
 #include <functional>
 #include <string>
 
@@ -73,6 +78,22 @@ TEST_F(RetentionWarning, IsNotPrintedForAChangeByName) {
   };
 
   EXPECT_EQ(stderr_of(shorten), "");
+}
+
+TEST_F(RetentionWarning, DoesNotKillAProgramWhoseStandardErrorIsABrokenPipe) {
+  const auto program = [this] {
+    std::array<int, 2> ends{};
+    if (::pipe(ends.data()) != 0 || ::dup2(ends[1], STDERR_FILENO) < 0) std::_Exit(1);
+    ::close(ends[0]);
+    static_cast<void>(std::signal(SIGPIPE, SIG_DFL));
+    const auto store = Store::open(options_).value();
+    if (!store->open_log(name_, {.durability = Durability::kWritten}).ok()) std::_Exit(2);
+    sigset_t blocked{};
+    ::pthread_sigmask(SIG_BLOCK, nullptr, &blocked);
+    std::_Exit(sigismember(&blocked, SIGPIPE) == 0 ? 0 : 3);
+  };
+
+  EXPECT_EXIT(program(), ::testing::ExitedWithCode(0), "");
 }
 
 }  // namespace
