@@ -67,6 +67,10 @@ void DataShard::check_failures(const LogRegistry& logs) {
   if (std::exchange(failed_logs_, failed) < failed) data_dir_.request_probe();
 }
 
+void DataShard::report_space() {
+  if (watch_) shard().post([this] { watch_->report_space(); });
+}
+
 void DataShard::stop() {
   if (watch_) {
     static_cast<void>(shard().run_blocking(

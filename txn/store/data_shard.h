@@ -40,6 +40,8 @@ class DataShard {
   std::int64_t journal_bytes() const { return journal_bytes_; }
 
   void tick(const LogRegistry& logs);
+  /// Has the shard report a change of the directory's space without waiting for a tick. Any thread.
+  void report_space();
   /// Waits for work on the directory's own files. REQUIRES: all logs are closed or abandoned.
   void stop();
 

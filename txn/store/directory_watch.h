@@ -29,11 +29,12 @@ class DirectoryWatch {
   ~DirectoryWatch() = default;
 
   void tick();
+  /// Reports that the disk has become full or has space again. Each tick does this too.
+  void report_space();
   /// Calls `then` once no work on the directory is running. None starts afterwards.
   void stop(std::function<void()> then);
 
  private:
-  void report_space();
   void report_full(bool is_full);
   void write_checkpoints();
   bool has_demand_risen() const;

@@ -557,6 +557,10 @@ Status StoreCore::close(std::int64_t broker_epoch) {
   if (!calls_.close()) return {};
   remote_.bucket_run().finish();
   clients_.on_closing();
+  // There may be no further tick. This precedes `close_logs`, which waits for the listener, because
+  // a program may destroy the listener's state as soon as this call returns.
+  for (const std::unique_ptr<DataShard>& data : directories_.shards())
+    data->report_space();
   // A deletion that fails again only keeps its data directory from getting the clean-shutdown
   // marker.
   static_cast<void>(

@@ -135,6 +135,19 @@ TEST_F(FullDisk, AppendsAreTakenAgainWhenThereIsSpace) {
   EXPECT_EQ(must_append(*log_, large()), end);
 }
 
+TEST_F(FullDisk, ACloseReportsSpaceThatReturnedSinceTheLastTick) {
+  fill();
+  store_.free();
+  for (int i = 0; i < 100 && directory_of(store_).state == DataDirSummary::State::kFull; ++i)
+    store_.pass_ms(50);
+  ASSERT_EQ(directory_of(store_).state, DataDirSummary::State::kUsable);
+  ASSERT_EQ(store_.events(StoreEvent::Kind::kSpaceReturned), 0);
+
+  ASSERT_TRUE(store_.store().close().ok());
+
+  EXPECT_EQ(store_.events(StoreEvent::Kind::kSpaceReturned), 1);
+}
+
 // Files that retention has given up wait for slow readers; on a full disk nobody waits.
 TEST_F(FullDisk, WhatRetentionDeletesMakesSpaceAtOnce) {
   log_ = store_.open_log(small_segments());
