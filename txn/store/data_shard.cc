@@ -67,8 +67,12 @@ void DataShard::check_failures(const LogRegistry& logs) {
   if (std::exchange(failed_logs_, failed) < failed) data_dir_.request_probe();
 }
 
-void DataShard::report_space() {
-  if (watch_) shard().post([this] { watch_->report_space(); });
+/// A job can resume after a full disk and close before the next tick. Its last line on standard
+/// error would then say that appends are rejected. A program's own listener does not get this
+/// report: it may respond by calling the store, which is closed by now, or take a lock that the
+/// caller of `close` holds.
+void DataShard::print_space_before_close() {
+  if (watch_ && events_.only_prints()) shard().post([this] { watch_->report_space(); });
 }
 
 void DataShard::stop() {

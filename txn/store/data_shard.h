@@ -40,8 +40,8 @@ class DataShard {
   std::int64_t journal_bytes() const { return journal_bytes_; }
 
   void tick(const LogRegistry& logs);
-  /// Has the shard report a change of the directory's space without waiting for a tick. Any thread.
-  void report_space();
+  /// Queues the printing of a change in the directory's space that no tick has reported yet.
+  void print_space_before_close();
   /// Waits for work on the directory's own files. REQUIRES: all logs are closed or abandoned.
   void stop();
 

@@ -25,6 +25,11 @@ class EventSink {
   EventSink(const StoreOptions& options, Shard& shard) : options_(options), shard_(shard) {}
 
   bool has_listener() const { return options_.listener != nullptr; }
+  /// Whether the listener is `print_problem`, so that an event runs none of the program's code.
+  bool only_prints() const {
+    const auto* const function = options_.listener.target<decltype(&print_problem)>();
+    return function != nullptr && *function == print_problem;
+  }
   std::uint64_t count(StoreEvent::Kind kind) const {
     return shard_.metrics().events(static_cast<std::size_t>(kind));
   }

@@ -557,10 +557,8 @@ Status StoreCore::close(std::int64_t broker_epoch) {
   if (!calls_.close()) return {};
   remote_.bucket_run().finish();
   clients_.on_closing();
-  // There may be no further tick. This precedes `close_logs`, which waits for the listener, because
-  // a program may destroy the listener's state as soon as this call returns.
   for (const std::unique_ptr<DataShard>& data : directories_.shards())
-    data->report_space();
+    data->print_space_before_close();  // `close_logs` waits for it
   // A deletion that fails again only keeps its data directory from getting the clean-shutdown
   // marker.
   static_cast<void>(

@@ -6,7 +6,7 @@
 
 namespace oncelog::testing {
 
-void TimedStore::open() {
+void TimedStore::open(const std::function<void(const StoreEvent&)>& listener) {
   store_.reset();
   io_ = std::make_shared<SimIo>(disk_, SimOptions{++seed_, clock_});
   StoreOptions options;
@@ -15,6 +15,7 @@ void TimedStore::open() {
   options.driver = Driver::kCaller;
   options.reserve_bytes = kReserveBytes;
   options.listener = [this](const StoreEvent& event) { events_.push_back(event); };
+  if (listener) options.listener = listener;
   const Result<std::shared_ptr<Store>> store = Store::open(options);
   ASSERT_TRUE(store.ok()) << to_string(store.error());
   store_ = *store;

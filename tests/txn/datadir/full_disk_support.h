@@ -1,6 +1,7 @@
 // A store with timers on a simulated disk that can be full: time passes when a test says so.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -19,7 +20,8 @@ class TimedStore {
       : directories_(std::move(directories)) {
     open();
   }
-  void open();
+  /// With a `listener`, `events` counts none.
+  void open(const std::function<void(const StoreEvent&)>& listener = nullptr);
   std::shared_ptr<Log> open_log(const LogOptions& options = {}, const std::string& topic = "t");
   /// Lets time go by, with what it brings.
   void pass_ms(std::int64_t ms);

@@ -1,6 +1,10 @@
 // A full disk as a state: what is refused, what goes on, and how it ends.
 #include <gtest/gtest.h>
 
+#include "oncelog/presets.h"
+
+#include "storage/base/tick.h"
+#include "tests/support/assert_ok.h"
 #include "tests/txn/datadir/full_disk_support.h"
 
 namespace oncelog::testing {
@@ -53,6 +57,13 @@ class FullDisk : public ::testing::Test {
     store_.fill();
     append_until_full(*log_);
     ASSERT_EQ(directory_of(store_).state, DataDirSummary::State::kFull);
+  }
+  /// Returns before the tick that would report the space.
+  void free_until_usable() {
+    store_.free();
+    for (int i = 0; i < 100 && directory_of(store_).state == DataDirSummary::State::kFull; ++i)
+      store_.pass_ms(kTickMs);
+    ASSERT_EQ(directory_of(store_).state, DataDirSummary::State::kUsable);
   }
 
   TimedStore store_;
@@ -135,17 +146,24 @@ TEST_F(FullDisk, AppendsAreTakenAgainWhenThereIsSpace) {
   EXPECT_EQ(must_append(*log_, large()), end);
 }
 
-TEST_F(FullDisk, ACloseReportsSpaceThatReturnedSinceTheLastTick) {
+TEST_F(FullDisk, AClosePrintsThatSpaceHasReturnedSinceTheLastTick) {
+  store_.open(application_preset("data").listener);
   fill();
-  store_.free();
-  for (int i = 0; i < 100 && directory_of(store_).state == DataDirSummary::State::kFull; ++i)
-    store_.pass_ms(50);
-  ASSERT_EQ(directory_of(store_).state, DataDirSummary::State::kUsable);
-  ASSERT_EQ(store_.events(StoreEvent::Kind::kSpaceReturned), 0);
+  free_until_usable();
 
-  ASSERT_TRUE(store_.store().close().ok());
+  ::testing::internal::CaptureStderr();
+  EXPECT_OK(store_.store().close());
 
-  EXPECT_EQ(store_.events(StoreEvent::Kind::kSpaceReturned), 1);
+  EXPECT_NE(::testing::internal::GetCapturedStderr().find("space_returned"), std::string::npos);
+}
+
+TEST_F(FullDisk, ACloseDoesNotNotifyTheProgramsListenerOfThatSpace) {
+  fill();
+  free_until_usable();
+
+  ASSERT_OK(store_.store().close());
+
+  EXPECT_EQ(store_.events(StoreEvent::Kind::kSpaceReturned), 0);
 }
 
 // Files that retention has given up wait for slow readers; on a full disk nobody waits.
