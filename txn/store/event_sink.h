@@ -16,7 +16,7 @@
 
 namespace oncelog {
 
-/// Prints a warning or an error to standard error, and ignores other events.
+/// Prints a warning, an error or kSpaceReturned to standard error, and ignores other events.
 void print_problem(const StoreEvent& event);
 
 class EventSink {
