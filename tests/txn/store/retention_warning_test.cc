@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
 #include <functional>
 #include <string>
@@ -80,17 +81,51 @@ TEST_F(RetentionWarning, IsNotPrintedForAChangeByName) {
   EXPECT_EQ(stderr_of(shorten), "");
 }
 
-TEST_F(RetentionWarning, DoesNotKillAProgramWhoseStandardErrorIsABrokenPipe) {
-  const auto program = [this] {
+class WarningToBrokenPipe : public RetentionWarning {
+ protected:
+  /// Replaces standard error, so call it only in a death test.
+  void warn() {
     std::array<int, 2> ends{};
     if (::pipe(ends.data()) != 0 || ::dup2(ends[1], STDERR_FILENO) < 0) std::_Exit(1);
     ::close(ends[0]);
     static_cast<void>(std::signal(SIGPIPE, SIG_DFL));
     const auto store = Store::open(options_).value();
     if (!store->open_log(name_, {.durability = Durability::kWritten}).ok()) std::_Exit(2);
+  }
+};
+
+TEST_F(WarningToBrokenPipe, DoesNotKillTheProgramOrChangeItsSignalMask) {
+  const auto program = [this] {
+    warn();
     sigset_t blocked{};
     ::pthread_sigmask(SIG_BLOCK, nullptr, &blocked);
     std::_Exit(sigismember(&blocked, SIGPIPE) == 0 ? 0 : 3);
+  };
+
+  EXPECT_EXIT(program(), ::testing::ExitedWithCode(0), "");
+}
+
+TEST_F(WarningToBrokenPipe, DoesNotKillTheProgramWhenItFlushesABufferedStream) {
+  const auto program = [this] {
+    std::array<char, 4096> buffer{};
+    if (std::setvbuf(stderr, buffer.data(), _IOFBF, buffer.size()) != 0) std::_Exit(3);
+    warn();
+    static_cast<void>(std::fflush(stderr));
+    std::_Exit(0);
+  };
+
+  EXPECT_EXIT(program(), ::testing::ExitedWithCode(0), "");
+}
+
+TEST_F(WarningToBrokenPipe, KeepsASignalThatWasAlreadyPending) {
+  const auto program = [this] {
+    sigset_t signals{};
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGPIPE);
+    ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+    static_cast<void>(std::raise(SIGPIPE));
+    warn();
+    std::_Exit(::sigpending(&signals) == 0 && sigismember(&signals, SIGPIPE) == 1 ? 0 : 3);
   };
 
   EXPECT_EXIT(program(), ::testing::ExitedWithCode(0), "");
