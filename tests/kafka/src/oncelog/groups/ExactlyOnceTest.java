@@ -146,7 +146,7 @@ class ExactlyOnceTest {
   private void run(String client, Fault brokerKill) throws Exception {
     for (int index = 0; index < 3; index++) {
       start(index, client);
-            int count = index + 1;
+      int count = index + 1;
       feedUntil("the join", () -> copiers.get(0).out().contains("committed")
           && describe().members().size() >= count);
       brokerKill.inject();
@@ -184,6 +184,11 @@ class ExactlyOnceTest {
     Wait.until(description, () -> {
       for (int partition = 0; partition < PARTITIONS; partition++) {
         source.send(new ProducerRecord<>("input", partition, null, "" + sent++));
+      }
+      for (Child copier : copiers.values()) {
+        if (!copier.isAlive()) {
+          throw copier.failure("exited during the wait for " + description);
+        }
       }
       return condition.call();
     });

@@ -2,16 +2,33 @@ package oncelog.groups;
 
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import oncelog.support.Clients;
 import oncelog.support.Settings;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
 
 /** The program of {@link ExactlyOnceTest}: ADDRESS TRANSACTIONAL-ID [CONSUMER-SETTING...]. */
 public final class JavaCopier {
+  /**
+   * Without a listener, the background thread of a fenced consumer drops its partitions and rejoins
+   * at any moment. A running {@code poll} then throws IllegalStateException, or its records are
+   * committed with the new member epoch although another member has copied them. With any listener,
+   * that thread waits until {@code poll} has called it.
+   */
+  private static final class RejoinInPoll implements ConsumerRebalanceListener {
+    @Override
+    public void onPartitionsRevoked(Collection<TopicPartition> partitions) {}
+
+    @Override
+    public void onPartitionsAssigned(Collection<TopicPartition> partitions) {}
+  }
+
   private JavaCopier() {}
 
   /** After an error it starts over, as a restart would. */
@@ -21,7 +38,7 @@ public final class JavaCopier {
     while (true) {
       try (Clients clients = new Clients(arguments[0]); var consumer = clients.consumer(settings)) {
         var producer = clients.transactionalProducer(arguments[1]);
-        consumer.subscribe(List.of("input"));
+        consumer.subscribe(List.of("input"), new RejoinInPoll());
         while (true) {
           copy(consumer, producer);
         }
@@ -37,7 +54,6 @@ public final class JavaCopier {
     if (records.isEmpty()) {
       return;
     }
-    // The background thread can rejoin after the member was fenced. Its new epoch must not be used.
     var membership = consumer.groupMetadata();
     producer.beginTransaction();
     records.forEach(record -> producer.send(new ProducerRecord<>("output", record.value())));
