@@ -42,6 +42,20 @@ struct PinnedPage {
   }
 };
 
+std::string describe_producers(const LogState& state) {
+  std::string line = "  offsets " + std::to_string(state.log_start) + " to " +
+                     std::to_string(state.log_end) + ", segments";
+  for (const SegmentInfo& segment : state.segments)
+    line += ' ' + std::to_string(segment.base_offset) + (segment.size == 0 ? " (empty)" : "");
+  line += ", producers";
+  for (const ProducerInfo& producer : state.producers) {
+    line += ' ' + std::to_string(producer.producer_id);
+    if (producer.txn_first_offset != kNoOffset)
+      line += " (open at " + std::to_string(producer.txn_first_offset) + ')';
+  }
+  return line;
+}
+
 class ProducerWorkload {
  public:
   explicit ProducerWorkload(const ProducerRunOptions& options)
@@ -398,6 +412,7 @@ class ProducerWorkload {
   void check(Expiry expiry, TimestampMs due_ms = 0) {
     const Result<LogState> state = log_->state();
     if (!state.ok()) return fail({Invariant::kUnexpectedError, 0, to_string(state.error())});
+    if (options_.trace) trace(describe_producers(*state));
     tally_.checks.count(Invariant::kLsoWrong);
     if (const auto wrong = model_.check(*state, now_ms(), expiry, due_ms)) return fail(*wrong);
     for (const PinnedPage& pinned : pages_) {
