@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
@@ -81,7 +82,11 @@ void ProducerRecovery::adopt(const ProducerList& saved, Offset offset, std::stri
 
 void ProducerRecovery::add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted) {
   const BatchHeader& header = batch.header;
-  lacks_batches_ = lacks_batches_ || header.base_offset > next_offset_;
+  // A follower, or a truncation inside a batch, leaves gaps inside a segment. If the replay began
+  // with the sidecar's producers, it has the state that the log continues with despite them.
+  const bool is_harmless = (at_checkpoint() || sidecar_adopted_) && !plan_.sidecar.foreign_writer &&
+                           next_offset_ >= segment_base_;
+  if (header.base_offset > next_offset_ && !is_harmless) lacks_batches_ = true;
   next_offset_ = header.next_offset();
   if (header.is_control()) may_retry_.insert(header.producer_id);
   replay_.add(batch, aborted, segment_ms_);
@@ -156,7 +161,7 @@ TimestampMs ProducerRecovery::written_ms(const SegmentPlan& segment) const {
   const CheckpointedState& checkpointed = plan_.checkpointed;
   const TimestampMs now_ms = plan_.options.now_ms > 0 ? plan_.options.now_ms : INT64_MAX;
   TimestampMs time_ms = segment.modified_ms > 0 ? std::min(segment.modified_ms, now_ms) : now_ms;
-  if (checkpointed.journal_ms && segment.open.base_offset < checkpointed.journal_end.value_or(0))
+  if (checkpointed.journal_ms && segment.open.base_offset < checkpointed.journal_written_end)
     time_ms = std::min(time_ms, *checkpointed.journal_ms);
   return time_ms == INT64_MAX ? kNoTimestamp : time_ms;
 }
@@ -180,18 +185,32 @@ void ProducerRecovery::estimate_append_times() {
   });
 }
 
-/// A crash has interrupted a truncation, so the replay has met batches of any age. An earlier
-/// release may have appended since then without replacing the sidecar. A producer is therefore kept
-/// if its offset or its timestamp shows that it cannot have expired before the truncation.
-void ProducerRecovery::repeat_expiry_before_truncation() {
+/// If a crash has interrupted a truncation, the replay has met batches of any age, and with them
+/// producers that had expired. A rewound sidecar lists the producers from before the truncation.
+///
+/// A truncation that removes the sidecar leaves only the temporary file, which lists the producers
+/// that it would have kept. The others are judged by their timestamps alone, as in Kafka. A list of
+/// all would be exact, but a full truncation must be able to free a disk that has no room for it.
+Status ProducerRecovery::repeat_expiry_before_truncation() {
   const std::optional<Sidecar>& before = plan_.sidecar.before_truncation;
-  if (!before || !plan_.sidecar.sidecar || plan_.sidecar.foreign_writer) return;
+  if (before && plan_.sidecar.sidecar && !plan_.sidecar.foreign_writer)
+    inherit_expiry(before->producers, before->active.offset);
+  if (!plan_.names.awaits_sidecar) return {};
+  ONCELOG_TRY_ASSIGN(const SidecarFindings next,
+                     read_sidecar(files_, plan_.directory, temp_file_name(kSidecarFile)));
+  if (next.sidecar) inherit_expiry(next.sidecar->producers, plan_.log_end);
+  return {};
+}
+
+/// Another writer, such as an earlier release, may have appended since `known` was saved. So a
+/// producer is kept if it has a batch from `end` on, or a timestamp too recent for an expiry.
+void ProducerRecovery::inherit_expiry(const ProducerList& known, Offset end) {
   const ExpiryRule rule(plan_.options.now_ms, plan_.options.producers);
   plan_.producers.inherit_expiry([&](ProducerId id) {
     const KnownProducer& replayed = *plan_.producers.producers().find(id);
     const bool may_have_expired =
-        replayed.last_offset() < before->active.offset && rule.is_old(replayed.last_timestamp);
-    return may_have_expired ? find_producer(before->producers, id) : replayed.entry();
+        replayed.last_offset() < end && rule.is_old(replayed.last_timestamp);
+    return may_have_expired ? find_producer(known, id) : replayed.entry();
   });
 }
 
@@ -324,7 +343,7 @@ Status ProducerRecovery::finish() {
   plan_.producers.txns().on_log_start(plan_.log_start);
   plan_.producers.set_map_end(plan_.log_end);
   estimate_append_times();
-  repeat_expiry_before_truncation();
+  ONCELOG_TRY(repeat_expiry_before_truncation());
   expire_unless_replayed();
   const bool from_the_start =
       !plan_.segments.empty() && plan_.segments.front().open.base_offset == 0;

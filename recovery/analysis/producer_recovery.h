@@ -58,7 +58,8 @@ class ProducerRecovery {
   Status choose_snapshots();
   TimestampMs written_ms(const SegmentPlan& segment) const;
   void estimate_append_times();
-  void repeat_expiry_before_truncation();
+  Status repeat_expiry_before_truncation();
+  void inherit_expiry(const ProducerList& known, Offset end);
   void expire_unless_replayed();
 
   FileSystem& files_;
@@ -74,7 +75,7 @@ class ProducerRecovery {
   std::string saved_file_;
   Offset saved_offset_ = 0;
   std::unordered_set<ProducerId> may_retry_;  // by the sidecar, or because of a marker
-  bool lacks_batches_ = false;                // the offsets had a gap
+  bool lacks_batches_ = false;                // a gap in the offsets may hide some
   Offset next_offset_ = kNoOffset;
   TimestampMs segment_ms_ = kNoTimestamp;        // see `written_ms`
   Offset segment_base_ = 0;                      // of the segment being scanned

@@ -47,6 +47,8 @@ struct ReplayedLog {
   /// The latest modification time that the journals and the written segments had before the replay.
   TimestampMs written_ms = 0;
   ExtendedSegment extended = {};  ///< the last one, if any
+  /// The end of the written entries. Unlike `durable_end`, it includes deleted records.
+  Offset written_end = 0;
 };
 
 /// Adds a log's `ReplayedLog::durable_end` to its checkpoints. A clean shutdown saves the log end

@@ -397,6 +397,7 @@ Status JournalTarget::write(std::span<const JournalEntry> run, std::size_t on_de
   bytes_written_ += segment.end - run.front().position;
   if (decode_header(run.front().batches).value().base_offset <= result_.contiguous_end)
     result_.contiguous_end = std::max(result_.contiguous_end, run.back().end_offset);
+  result_.written_end = std::max(result_.written_end, run.back().end_offset);
   if (!is_below_log_start(run.back()))
     result_.durable_end = std::max(result_.durable_end, run.back().end_offset);
   return {};

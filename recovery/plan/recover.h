@@ -73,6 +73,7 @@ struct CheckpointedState {
   Offset set_aside_below = 0;
   std::optional<TimestampMs> journal_ms = {};  ///< see ReplayedLog::written_ms
   ExtendedSegment journal_extended = {};       ///< see ReplayedLog::extended
+  Offset journal_written_end = 0;              ///< see ReplayedLog::written_end
 };
 
 struct LoadedSegment {

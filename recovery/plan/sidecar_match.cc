@@ -390,9 +390,10 @@ Result<std::optional<SegmentFault>> find_change(const OpenSegment& segment,
   return reader.fault();
 }
 
-Result<SidecarFindings> read_sidecar(FileSystem& files, const std::string& directory) {
+Result<SidecarFindings> read_sidecar(FileSystem& files, const std::string& directory,
+                                     std::string_view name) {
   SidecarFindings out;
-  const std::string path = directory + '/' + std::string(kSidecarFile);
+  const std::string path = directory + '/' + std::string(name);
   Result<std::vector<std::byte>> bytes = read_whole_file(files, path, kSidecarBytesMax);
   if (!bytes.ok()) {
     if (bytes.error().code == ErrorCode::kNotFound) return out;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "oncelog/file_system.h"
@@ -82,9 +83,9 @@ const SidecarSegment* recorded_summary(const SidecarFindings& findings, Offset b
 Result<std::optional<SegmentFault>> find_change(const OpenSegment& segment,
                                                 const SidecarSegment& summary);
 
-/// Reads `directory`/oncelog.sidecar. Fails only on I/O errors; a corrupt file is noted and
-/// ignored.
-Result<SidecarFindings> read_sidecar(FileSystem& files, const std::string& directory);
+/// Reads a log's sidecar. Fails only on I/O errors; a corrupt file is noted and ignored.
+Result<SidecarFindings> read_sidecar(FileSystem& files, const std::string& directory,
+                                     std::string_view name = kSidecarFile);
 /// Compares the result of `read_sidecar` with the log. Fails only on I/O errors.
 Result<SidecarFindings> compare_sidecar(FileSystem& files, const std::string& directory,
                                         const SidecarQuery& query, SidecarFindings read);

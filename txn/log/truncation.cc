@@ -228,9 +228,10 @@ FileUpdate Truncation::file_update(TailReaders readers) const {
 
   // Recovery restarts a log that ends below its start offset, and saves that sidecar itself.
   const bool saves_sidecar = result_->log_start <= result_->active.offset;
-  // The sidecar's temporary file tells recovery that a truncation has removed it.
+  // The sidecar's temporary file tells recovery that a truncation has removed it, and which
+  // producers remain. A restarted log has none.
   if (!saves_sidecar)
-    stages.emplace_back().push_back({temp_file_name(kSidecarFile), std::vector<std::byte>()});
+    stages.emplace_back().push_back({temp_file_name(kSidecarFile), encode_sidecar(Sidecar())});
   stages.emplace_back().push_back({std::string(kSidecarFile), std::nullopt});
   add_removals(result_->active, update);
   if (restarts()) {

@@ -1,6 +1,8 @@
 // The rule for producer expiry, at open and in a running log.
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -64,6 +66,32 @@ class ProducerExpiry : public ::testing::TestWithParam<CommitStrategy> {
       machine_.io().clock().advance_ms(5000);
       machine_.run_until_idle();
     }
+  }
+  /// Loses power at each step of `truncate`, which gets the log start offset. That offset is inside
+  /// the first batch. Producer 1 has expired, and producer 2 has the last batch.
+  void expect_no_revival(const std::function<Status(Offset)>& truncate) {
+    int states_without_sidecar = 0;
+    bool is_complete = false;
+    for (std::uint64_t steps = 0; !is_complete; ++steps) {
+      ASSERT_OK(log_->truncate_fully(10));
+      RecordBatchBuilder pair;
+      pair.add({.value = "deleted"});
+      pair.add({.value = "kept"});
+      ASSERT_OK(log_->append(std::move(pair).finish()));
+      ASSERT_OK(log_->delete_records(11));
+      expire_first_producer();
+      machine_.io().crash_at(machine_.io().operation_count() + steps);
+      is_complete = truncate(11).ok();
+      machine_.lose_power();
+      const bool has_sidecar = std::ranges::count(machine_.disk().paths(), kSidecarPath) > 0;
+      start();
+
+      const bool has_all_batches = log_->offsets().log_end == 14;
+      if (has_all_batches && !has_sidecar) ++states_without_sidecar;
+      ASSERT_FALSE(is_duplicate(1, now())) << steps;
+      ASSERT_EQ(is_duplicate(2, now()), has_all_batches) << steps;
+    }
+    EXPECT_GT(states_without_sidecar, 0);
   }
   void open_backup() {
     ASSERT_OK(machine_.start({"/backup"}));
@@ -186,6 +214,64 @@ TEST_P(ProducerExpiry, ACrashAtAnyStepOfATruncationRevivesNoProducer) {
     start();
     ASSERT_TRUE(is_duplicate(1, kOld)) << steps;
   }
+}
+
+TEST_P(ProducerExpiry, ACrashInAFullTruncationRevivesNoProducer) {
+  expect_no_revival([this](Offset log_start) { return log_->truncate_fully(log_start); });
+}
+
+TEST_P(ProducerExpiry, ACrashInATruncationToTheLogStartRevivesNoProducer) {
+  expect_no_revival([this](Offset log_start) { return log_->truncate(log_start); });
+}
+
+TEST_P(ProducerExpiry, ACrashInATruncationBelowTheLogStartRevivesNoProducer) {
+  expect_no_revival([this](Offset log_start) { return log_->truncate(log_start - 1); });
+}
+
+TEST_P(ProducerExpiry, AReplayOfDeletedBatchesDoesNotRenewTheirProducer) {
+  ASSERT_OK(send(1, 0));
+  ASSERT_OK(log_->delete_records(1));
+  machine_.lose_power();
+  pass_hours(13);
+  start();
+  ASSERT_EQ(producer_count(), 1U);
+  restart_after_hours(13);
+  EXPECT_FALSE(is_duplicate(1, now()));
+}
+
+TEST_P(ProducerExpiry, ARollAtTheLogStartKeepsTheProducersOfDeletedSegments) {
+  ASSERT_OK(send(1, 0));
+  ASSERT_OK(log_->delete_records(1));
+  machine_.kill();
+  start();
+  ASSERT_OK(log_->roll());
+  machine_.run_until_idle();
+  ASSERT_OK(log_->apply_retention());
+  ASSERT_EQ(log_->state().value().segments.size(), 1U);
+  ASSERT_OK(machine_.store().close());
+  ASSERT_OK(machine_.disk().remove_file(kSidecarPath));
+  start();
+  EXPECT_TRUE(is_duplicate(1, now()));
+}
+
+TEST_P(ProducerExpiry, AGapInsideASegmentDoesNotLoseItsProducers) {
+  RecordBatchBuilder pair;
+  pair.add({.value = "first"});
+  pair.add({.value = "second"});
+  ASSERT_OK(log_->append(std::move(pair).finish()));
+  ASSERT_OK(log_->truncate(1));
+  ASSERT_OK(send(1, 0));
+  ASSERT_OK(machine_.faults().add({.file = "*snapshot*", .times = -1, .sys_errno = EMFILE}));
+  ASSERT_OK(log_->roll());
+  machine_.kill();
+  machine_.faults().clear();
+  start();
+  ASSERT_OK(log_->delete_records(2));
+  ASSERT_OK(log_->apply_retention());
+  ASSERT_EQ(log_->state().value().segments.size(), 1U);
+  machine_.kill();
+  start();
+  EXPECT_TRUE(is_duplicate(1, now()));
 }
 
 TEST_P(ProducerExpiry, ASidecarOfAnEarlierReleaseIsDatedByItsFiles) {

@@ -97,7 +97,9 @@ void DerivedFileWriter::load(const LoadedLog& loaded) {
   saved_sidecar_end_ = 0;
   stored_sidecar_ = loaded.stored_sidecar;
   snapshots_ = loaded.snapshots;
-  last_snapshot_ = snapshots_.empty() ? loaded.log_start : snapshots_.back();
+  // Producers outlive their deleted records, so a roll at the log start offset needs a snapshot.
+  last_snapshot_ =
+      snapshots_.empty() ? loaded.segments.front().summary.base_offset : snapshots_.back();
   recovery_point_ = loaded.recovery_point;
   sealed_end_ = 0;
   durable_end_ = loaded.log_end;
