@@ -186,31 +186,28 @@ void ProducerRecovery::estimate_append_times() {
 }
 
 /// If a crash has interrupted a truncation, the replay has met batches of any age, and with them
-/// producers that had expired. A rewound sidecar lists the producers from before the truncation.
-///
-/// A truncation that removes the sidecar leaves only the temporary file, which lists the producers
-/// that it would have kept. The others are judged by their timestamps alone, as in Kafka. A list of
-/// all would be exact, but a full truncation must be able to free a disk that has no room for it.
+/// producers that had expired. The producers from before the truncation either follow the rewound
+/// sidecar, or are in the earlier sidecar, which has its temporary name.
 Status ProducerRecovery::repeat_expiry_before_truncation() {
   const std::optional<Sidecar>& before = plan_.sidecar.before_truncation;
-  if (before && plan_.sidecar.sidecar && !plan_.sidecar.foreign_writer)
-    inherit_expiry(before->producers, before->active.offset);
+  if (before && plan_.sidecar.sidecar && !plan_.sidecar.foreign_writer) inherit_expiry(*before);
   if (!plan_.names.awaits_sidecar) return {};
-  ONCELOG_TRY_ASSIGN(const SidecarFindings next,
+  ONCELOG_TRY_ASSIGN(const SidecarFindings renamed,
                      read_sidecar(files_, plan_.directory, temp_file_name(kSidecarFile)));
-  if (next.sidecar) inherit_expiry(next.sidecar->producers, plan_.log_end);
+  const auto& latest = renamed.before_truncation ? renamed.before_truncation : renamed.sidecar;
+  if (latest) inherit_expiry(*latest);
   return {};
 }
 
-/// Another writer, such as an earlier release, may have appended since `known` was saved. So a
-/// producer is kept if it has a batch from `end` on, or a timestamp too recent for an expiry.
-void ProducerRecovery::inherit_expiry(const ProducerList& known, Offset end) {
+/// Batches may have been appended since `before` was saved, also by an earlier release. A producer
+/// is therefore kept if its offset or its timestamp shows that it cannot have expired by then.
+void ProducerRecovery::inherit_expiry(const Sidecar& before) {
   const ExpiryRule rule(plan_.options.now_ms, plan_.options.producers);
   plan_.producers.inherit_expiry([&](ProducerId id) {
     const KnownProducer& replayed = *plan_.producers.producers().find(id);
     const bool may_have_expired =
-        replayed.last_offset() < end && rule.is_old(replayed.last_timestamp);
-    return may_have_expired ? find_producer(known, id) : replayed.entry();
+        replayed.last_offset() < before.active.offset && rule.is_old(replayed.last_timestamp);
+    return may_have_expired ? find_producer(before.producers, id) : replayed.entry();
   });
 }
 

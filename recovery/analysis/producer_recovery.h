@@ -59,7 +59,7 @@ class ProducerRecovery {
   TimestampMs written_ms(const SegmentPlan& segment) const;
   void estimate_append_times();
   Status repeat_expiry_before_truncation();
-  void inherit_expiry(const ProducerList& known, Offset end);
+  void inherit_expiry(const Sidecar& before);
   void expire_unless_replayed();
 
   FileSystem& files_;

@@ -9,7 +9,7 @@
 // prevents rewinding the sidecar by one gap, the sidecar has only its temporary name while the
 // segments change. With `sole_writer`, that distinguishes the gaps of compaction from a log that
 // has lost both batches and its sidecar. Recovery, `repair` and failed saves therefore keep the
-// file, until a new sidecar is renamed from it.
+// file, until a new sidecar is renamed from it. It also tells recovery which producers had expired.
 #include "txn/log/truncation.h"
 
 #include <algorithm>
@@ -228,10 +228,6 @@ FileUpdate Truncation::file_update(TailReaders readers) const {
 
   // Recovery restarts a log that ends below its start offset, and saves that sidecar itself.
   const bool saves_sidecar = result_->log_start <= result_->active.offset;
-  // The sidecar's temporary file tells recovery that a truncation has removed it, and which
-  // producers remain. A restarted log has none.
-  if (!saves_sidecar)
-    stages.emplace_back().push_back({temp_file_name(kSidecarFile), encode_sidecar(Sidecar())});
   stages.emplace_back().push_back({std::string(kSidecarFile), std::nullopt});
   add_removals(result_->active, update);
   if (restarts()) {
@@ -241,6 +237,10 @@ FileUpdate Truncation::file_update(TailReaders readers) const {
   } else {
     const SegmentTruncation kept{.size = active.size, .readers = readers, .is_synced = true};
     stages.emplace_back().push_back({log, std::nullopt, kept});
+    // From here on, any recovery restarts the log without producers. Emptying the renamed sidecar
+    // gives a full disk room for the remaining files.
+    if (!saves_sidecar)
+      stages.emplace_back().push_back({temp_file_name(kSidecarFile), std::vector<std::byte>()});
     stages.emplace_back(index_file_changes(active.base_offset, indexes_)).push_back(epoch_file());
   }
   if (saves_sidecar)

@@ -63,6 +63,15 @@ void admit_small_files(FileSystem& files, const std::vector<StagedUpdate>& updat
                                bytes);
 }
 
+Status apply_removal(FileSystem& files, const std::string& directory, const std::string& name) {
+  const std::string path = directory + '/' + name;
+  // A temporary file is overwritten in place, so a segment that a page pins must not become one.
+  if (name != kSidecarFile) return remove_if_exists(files, path);
+  Status renamed = files.rename(path, directory + '/' + temp_file_name(name));
+  if (!renamed.ok() && renamed.error().code == ErrorCode::kNotFound) return {};
+  return renamed;
+}
+
 StagedUpdate stage_update(FileSystem& base, std::uint64_t device, const FileUpdate& update) {
   ScheduledFiles files(base, IoClass::kCheckpoints);
   StagedUpdate out{update.directory};
@@ -84,10 +93,17 @@ StagedUpdate stage_update(FileSystem& base, std::uint64_t device, const FileUpda
         out.staged.push_back({.name = change.name, .stage = stage, .in_place = change});
         continue;
       }
+      // The removed sidecar will occupy the temporary name, so its successor takes two renames.
+      std::string prepared = change.name;
+      if (prepared == kSidecarFile &&
+          std::ranges::count(out.staged, prepared, &StagedFile::name) > 0) {
+        prepared = temp_file_name(prepared);
+        out.staged.push_back({prepared, stage, true});
+      }
       out.staged.push_back({change.name, stage, change.bytes.has_value(), change.truncation});
       if (change.truncation) out.ok = is_on_device(update.directory + '/' + change.name);
       if (!change.bytes) continue;
-      out.ok = prepare_file(files, update.directory, change.name, *change.bytes).ok();
+      out.ok = prepare_file(files, update.directory, prepared, *change.bytes).ok();
     }
   }
   return out;
@@ -108,20 +124,12 @@ Status place_stage(FileSystem& files, const StagedUpdate& update, std::size_t st
       continue;
     }
     ONCELOG_TRY(file.has_contents ? place_file(files, update.directory, file.name)
-                                  : remove_if_exists(files, path));
+                                  : apply_removal(files, update.directory, file.name));
   }
   return {};
 }
 
-bool writes_file(const FileUpdate& update, const std::string& name) {
-  return std::ranges::any_of(update.stages, [&](const std::vector<FileChange>& stage) {
-    return std::ranges::any_of(
-        stage, [&](const FileChange& change) { return change.bytes && change.name == name; });
-  });
-}
-
-Status apply_change(FileSystem& files, const FileUpdate& update, const FileChange& change) {
-  const std::string& directory = update.directory;
+Status apply_change(FileSystem& files, const std::string& directory, const FileChange& change) {
   const std::string path = directory + '/' + change.name;
   if (change.truncation) return truncate_segment(files, path, *change.truncation);
   if (change.position) {
@@ -129,12 +137,7 @@ Status apply_change(FileSystem& files, const FileUpdate& update, const FileChang
     return as_rewritable(file->sync());
   }
   if (change.bytes) return replace_file(files, directory, change.name, *change.bytes, false);
-  // A temporary file is overwritten in place, so a segment that a page pins must not become one.
-  if (change.name != kSidecarFile || !writes_file(update, change.name))
-    return remove_if_exists(files, path);
-  Status renamed = files.rename(path, directory + '/' + temp_file_name(change.name));
-  if (!renamed.ok() && renamed.error().code == ErrorCode::kNotFound) return {};
-  return renamed;
+  return apply_removal(files, directory, change.name);
 }
 
 bool is_one_append(const std::vector<FileChange>& stage) {
@@ -188,7 +191,7 @@ Status apply_update(FileSystem& files, const FileUpdate& update) {
   if (!update.is_background) scheduled.bypass();
   for (const std::vector<FileChange>& stage : update.stages) {
     for (const FileChange& change : stage)
-      ONCELOG_TRY(apply_change(scheduled, update, change));
+      ONCELOG_TRY(apply_change(scheduled, update.directory, change));
     if (!is_one_append(stage)) ONCELOG_TRY(files.sync_directory(update.directory));
   }
   return {};

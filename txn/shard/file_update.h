@@ -32,7 +32,7 @@ struct FileChange {
 struct FileUpdate {
   std::string directory;
   /// Each stage is durable before the next one becomes visible. A name is written at most once.
-  /// While the sidecar is removed and a later stage writes it, its temporary file exists.
+  /// Removing the sidecar renames it to its temporary name, where recovery finds it.
   std::vector<std::vector<FileChange>> stages = {};
   bool is_background = false;  ///< its writes pass through the I/O scheduler
 };

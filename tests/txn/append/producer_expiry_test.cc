@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -18,6 +19,13 @@
 
 namespace oncelog::testing {
 namespace {
+
+Buffer two_records() {
+  RecordBatchBuilder builder;
+  builder.add({.value = "first"});
+  builder.add({.value = "second"});
+  return std::move(builder).finish();
+}
 
 class ProducerExpiry : public ::testing::TestWithParam<CommitStrategy> {
  protected:
@@ -32,6 +40,8 @@ class ProducerExpiry : public ::testing::TestWithParam<CommitStrategy> {
   void start() {
     ASSERT_OK(machine_.start({"/a"}));
     log_ = machine_.store().open_log({"t", 0}, {.retention_ms = -1}).value();
+    for (std::int32_t partition = 0; std::shared_ptr<Log> & other : others_)
+      other = machine_.store().open_log({"other", partition++}).value();
   }
   void restart_after_hours(std::int64_t hours) {
     ASSERT_OK(machine_.store().close());
@@ -68,28 +78,31 @@ class ProducerExpiry : public ::testing::TestWithParam<CommitStrategy> {
     }
   }
   /// Loses power at each step of `truncate`, which gets the log start offset. That offset is inside
-  /// the first batch. Producer 1 has expired, and producer 2 has the last batch.
+  /// the first batch. Producer 1 has expired. Producers 2 and 3 are active with old timestamps,
+  /// and only producer 2 is in the sidecar.
   void expect_no_revival(const std::function<Status(Offset)>& truncate) {
     int states_without_sidecar = 0;
     bool is_complete = false;
     for (std::uint64_t steps = 0; !is_complete; ++steps) {
       ASSERT_OK(log_->truncate_fully(10));
-      RecordBatchBuilder pair;
-      pair.add({.value = "deleted"});
-      pair.add({.value = "kept"});
-      ASSERT_OK(log_->append(std::move(pair).finish()));
+      ASSERT_OK(log_->append(two_records()));
       ASSERT_OK(log_->delete_records(11));
-      expire_first_producer();
+      ASSERT_OK(send(1, 0));
+      pass_hours(25);
+      ASSERT_FALSE(is_duplicate(2, kOld));
+      ASSERT_EQ(log_->expire_producers().value(), 1U);
+      ASSERT_FALSE(is_duplicate(3, kOld));
       machine_.io().crash_at(machine_.io().operation_count() + steps);
       is_complete = truncate(11).ok();
       machine_.lose_power();
       const bool has_sidecar = std::ranges::count(machine_.disk().paths(), kSidecarPath) > 0;
       start();
 
-      const bool has_all_batches = log_->offsets().log_end == 14;
+      const bool has_all_batches = log_->offsets().log_end == 15;
       if (has_all_batches && !has_sidecar) ++states_without_sidecar;
       ASSERT_FALSE(is_duplicate(1, now())) << steps;
-      ASSERT_EQ(is_duplicate(2, now()), has_all_batches) << steps;
+      ASSERT_EQ(is_duplicate(2, kOld), has_all_batches) << steps;
+      ASSERT_EQ(is_duplicate(3, kOld), has_all_batches) << steps;
     }
     EXPECT_GT(states_without_sidecar, 0);
   }
@@ -101,6 +114,7 @@ class ProducerExpiry : public ::testing::TestWithParam<CommitStrategy> {
 
   SimMachine machine_;
   std::shared_ptr<Log> log_;
+  std::vector<std::shared_ptr<Log>> others_;  // `start` opens as many
   Sequence busy_sequence_ = 0;
 };
 
@@ -220,6 +234,17 @@ TEST_P(ProducerExpiry, ACrashInAFullTruncationRevivesNoProducer) {
   expect_no_revival([this](Offset log_start) { return log_->truncate_fully(log_start); });
 }
 
+TEST_P(ProducerExpiry, ACrashInTruncationsThatShareTheirFlushesRevivesNoProducer) {
+  const auto truncate = [this](Offset log_start) {
+    for (const std::shared_ptr<Log>& other : others_)
+      other->truncate_fully(log_start, [](const Status&) {});
+    return log_->truncate_fully(log_start);
+  };
+  others_.resize(16);
+  restart_after_hours(0);
+  expect_no_revival(truncate);
+}
+
 TEST_P(ProducerExpiry, ACrashInATruncationToTheLogStartRevivesNoProducer) {
   expect_no_revival([this](Offset log_start) { return log_->truncate(log_start); });
 }
@@ -255,10 +280,7 @@ TEST_P(ProducerExpiry, ARollAtTheLogStartKeepsTheProducersOfDeletedSegments) {
 }
 
 TEST_P(ProducerExpiry, AGapInsideASegmentDoesNotLoseItsProducers) {
-  RecordBatchBuilder pair;
-  pair.add({.value = "first"});
-  pair.add({.value = "second"});
-  ASSERT_OK(log_->append(std::move(pair).finish()));
+  ASSERT_OK(log_->append(two_records()));
   ASSERT_OK(log_->truncate(1));
   ASSERT_OK(send(1, 0));
   ASSERT_OK(machine_.faults().add({.file = "*snapshot*", .times = -1, .sys_errno = EMFILE}));
@@ -425,6 +447,21 @@ TEST_P(ProducerExpiry, AWrappedSequenceIsNotANewStart) {
   ASSERT_OK(send(1, 0));
   start();
   EXPECT_TRUE(send(1, INT32_MAX).value().duplicate);
+}
+
+TEST(RenamedSidecar, LeavesAFullDiskRoomForATruncationToTheLogStart) {
+  SimMachine machine;
+  machine.options().reserve_bytes = 0;
+  machine.options().commit = CommitStrategy::kPerLog;
+  ASSERT_OK(machine.start({"/a"}));
+  const std::shared_ptr<Log> log = machine.store().open_log({"t", 0}).value();
+  ASSERT_OK(log->truncate_fully(10));
+  ASSERT_OK(log->append(two_records()));
+  ASSERT_OK(log->delete_records(11));
+  machine.run_until_idle();
+  machine.disk().set_capacity(machine.disk().used_bytes());
+  ASSERT_OK(log->truncate(11));
+  EXPECT_EQ(log->offsets().log_end, 11);
 }
 
 INSTANTIATE_TEST_SUITE_P(Strategies, ProducerExpiry,
