@@ -82,8 +82,8 @@ void ProducerRecovery::adopt(const ProducerList& saved, Offset offset, std::stri
 
 void ProducerRecovery::add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted) {
   const BatchHeader& header = batch.header;
-  // A follower, or a truncation inside a batch, leaves gaps inside a segment. If the replay began
-  // with the sidecar's producers, it has the state that the log continues with despite them.
+  // A follower, or a truncation inside a batch, leaves gaps inside a segment. Such a gap hides no
+  // producer from a replay that began with those of the sidecar.
   const bool is_harmless = (at_checkpoint() || sidecar_adopted_) && !plan_.sidecar.foreign_writer &&
                            next_offset_ >= segment_base_;
   if (header.base_offset > next_offset_ && !is_harmless) lacks_batches_ = true;

@@ -75,7 +75,7 @@ class ProducerRecovery {
   std::string saved_file_;
   Offset saved_offset_ = 0;
   std::unordered_set<ProducerId> may_retry_;  // by the sidecar, or because of a marker
-  bool lacks_batches_ = false;                // a gap in the offsets may hide some
+  bool lacks_batches_ = false;                // an offset gap may hide batches
   Offset next_offset_ = kNoOffset;
   TimestampMs segment_ms_ = kNoTimestamp;        // see `written_ms`
   Offset segment_base_ = 0;                      // of the segment being scanned

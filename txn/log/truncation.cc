@@ -9,7 +9,7 @@
 // prevents rewinding the sidecar by one gap, the sidecar has only its temporary name while the
 // segments change. With `sole_writer`, that distinguishes the gaps of compaction from a log that
 // has lost both batches and its sidecar. Recovery, `repair` and failed saves therefore keep the
-// file, until a new sidecar is renamed from it. It also tells recovery which producers had expired.
+// file, until a new sidecar is renamed from it. Its contents show which producers had expired.
 #include "txn/log/truncation.h"
 
 #include <algorithm>
@@ -235,7 +235,9 @@ FileUpdate Truncation::file_update(TailReaders readers) const {
     if (!result_->snapshots.empty())
       stages.back().push_back({file_name(FileKind::kSnapshot, offset()), request_.target.snapshot});
   } else {
-    const SegmentTruncation kept{.size = active.size, .readers = readers, .is_synced = true};
+    // A pinned segment is truncated by copying it, which would waste space on deleted records.
+    const SegmentTruncation kept{
+        .size = saves_sidecar ? active.size : 0, .readers = readers, .is_synced = true};
     stages.emplace_back().push_back({log, std::nullopt, kept});
     // From here on, any recovery restarts the log without producers. Emptying the renamed sidecar
     // gives a full disk room for the remaining files.

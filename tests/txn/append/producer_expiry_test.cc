@@ -92,6 +92,8 @@ class ProducerExpiry : public ::testing::TestWithParam<CommitStrategy> {
       ASSERT_FALSE(is_duplicate(2, kOld));
       ASSERT_EQ(log_->expire_producers().value(), 1U);
       ASSERT_FALSE(is_duplicate(3, kOld));
+      for (const std::shared_ptr<Log>& other : others_)
+        ASSERT_OK(other->append(two_records()));
       machine_.io().crash_at(machine_.io().operation_count() + steps);
       is_complete = truncate(11).ok();
       machine_.lose_power();
@@ -236,8 +238,12 @@ TEST_P(ProducerExpiry, ACrashInAFullTruncationRevivesNoProducer) {
 
 TEST_P(ProducerExpiry, ACrashInTruncationsThatShareTheirFlushesRevivesNoProducer) {
   const auto truncate = [this](Offset log_start) {
-    for (const std::shared_ptr<Log>& other : others_)
-      other->truncate_fully(log_start, [](const Status&) {});
+    // The first and the last logs can miss the shared flushes.
+    std::vector<std::shared_ptr<Log>> logs = others_;
+    logs.insert(logs.begin() + std::ssize(logs) / 2, log_);
+    for (const std::shared_ptr<Log>& log : logs)
+      log->truncate_fully(log_start, [](const Status&) {});
+    machine_.run_until_idle();
     return log_->truncate_fully(log_start);
   };
   others_.resize(16);
@@ -455,10 +461,14 @@ TEST(RenamedSidecar, LeavesAFullDiskRoomForATruncationToTheLogStart) {
   machine.options().commit = CommitStrategy::kPerLog;
   ASSERT_OK(machine.start({"/a"}));
   const std::shared_ptr<Log> log = machine.store().open_log({"t", 0}).value();
-  ASSERT_OK(log->truncate_fully(10));
+  ASSERT_OK(log->truncate_fully(8));
+  ASSERT_OK(log->append(two_records()));
   ASSERT_OK(log->append(two_records()));
   ASSERT_OK(log->delete_records(11));
   machine.run_until_idle();
+  FetchBuffer buffer;
+  const FetchPage pinned = log->fetch({.offset = 11, .file_ranges_only = true}, buffer).value();
+  ASSERT_FALSE(pinned.file_ranges().empty());
   machine.disk().set_capacity(machine.disk().used_bytes());
   ASSERT_OK(log->truncate(11));
   EXPECT_EQ(log->offsets().log_end, 11);
