@@ -6,6 +6,7 @@ oncelog_add_tests(oncelog_txn_tests unit
   append/log_fsync_test.cc
   append/log_idempotence_test.cc
   append/producer_expiry_test.cc
+  log/log_start_truncation_test.cc
   log/rebuilt_state_test.cc
   append/log_journal_test.cc
   append/log_roll_test.cc

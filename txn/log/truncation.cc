@@ -234,17 +234,18 @@ FileUpdate Truncation::file_update(TailReaders readers) const {
     stages.emplace_back().push_back({log, std::vector<std::byte>()});
     if (!result_->snapshots.empty())
       stages.back().push_back({file_name(FileKind::kSnapshot, offset()), request_.target.snapshot});
-  } else {
-    // A pinned segment is truncated by copying it, which would waste space on deleted records.
-    const SegmentTruncation kept{
-        .size = saves_sidecar ? active.size : 0, .readers = readers, .is_synced = true};
+  } else if (saves_sidecar) {
+    const SegmentTruncation kept{.size = active.size, .readers = readers, .is_synced = true};
     stages.emplace_back().push_back({log, std::nullopt, kept});
+  } else {
+    // Only deleted records would remain. A new, empty file needs no copy of a pinned segment.
+    stages.emplace_back().push_back({log, std::vector<std::byte>()});
     // From here on, any recovery restarts the log without producers. Emptying the renamed sidecar
     // gives a full disk room for the remaining files.
-    if (!saves_sidecar)
-      stages.emplace_back().push_back({temp_file_name(kSidecarFile), std::vector<std::byte>()});
-    stages.emplace_back(index_file_changes(active.base_offset, indexes_)).push_back(epoch_file());
+    stages.emplace_back().push_back({temp_file_name(kSidecarFile), std::vector<std::byte>()});
   }
+  if (!restarts())
+    stages.emplace_back(index_file_changes(active.base_offset, indexes_)).push_back(epoch_file());
   if (saves_sidecar)
     stages.emplace_back().push_back({std::string(kSidecarFile), encode_sidecar(*result_)});
   return update;

@@ -455,25 +455,6 @@ TEST_P(ProducerExpiry, AWrappedSequenceIsNotANewStart) {
   EXPECT_TRUE(send(1, INT32_MAX).value().duplicate);
 }
 
-TEST(RenamedSidecar, LeavesAFullDiskRoomForATruncationToTheLogStart) {
-  SimMachine machine;
-  machine.options().reserve_bytes = 0;
-  machine.options().commit = CommitStrategy::kPerLog;
-  ASSERT_OK(machine.start({"/a"}));
-  const std::shared_ptr<Log> log = machine.store().open_log({"t", 0}).value();
-  ASSERT_OK(log->truncate_fully(8));
-  ASSERT_OK(log->append(two_records()));
-  ASSERT_OK(log->append(two_records()));
-  ASSERT_OK(log->delete_records(11));
-  machine.run_until_idle();
-  FetchBuffer buffer;
-  const FetchPage pinned = log->fetch({.offset = 11, .file_ranges_only = true}, buffer).value();
-  ASSERT_FALSE(pinned.file_ranges().empty());
-  machine.disk().set_capacity(machine.disk().used_bytes());
-  ASSERT_OK(log->truncate(11));
-  EXPECT_EQ(log->offsets().log_end, 11);
-}
-
 INSTANTIATE_TEST_SUITE_P(Strategies, ProducerExpiry,
                          ::testing::Values(CommitStrategy::kPerLog,
                                            CommitStrategy::kSharedJournal));
