@@ -2,6 +2,8 @@
 #include "index/derived_file.h"
 
 #include <algorithm>
+#include <memory>
+#include <utility>
 
 #include "index/sidecar.h"
 #include "storage/io/os_error.h"
@@ -21,6 +23,51 @@ Status remove_temp_on_error(FileSystem& files, const std::string& directory,
   return status;
 }
 
+struct OpenedFile {
+  std::shared_ptr<File> file;
+  FileStat existing;
+};
+
+Result<OpenedFile> open_or_create(FileSystem& files, const std::string& path) {
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kCreate));
+  ONCELOG_TRY_ASSIGN(const FileStat existing, file->stat());
+  return OpenedFile{std::move(file), existing};
+}
+
+Status overwrite(FileSystem& files, const std::string& path, OpenedFile opened,
+                 std::span<const std::byte> bytes, bool sync) {
+  std::shared_ptr<File>& file = opened.file;
+  if (opened.existing.link_count > 1) {  // a hard-linked backup shares its contents
+    ONCELOG_TRY(files.unlink(path));
+    ONCELOG_TRY_ASSIGN(file, files.open(path, OpenMode::kCreate));
+  }
+  // A crash may have left a longer file with the same name. ext4 writes a truncated file when it is
+  // closed, in a request of its own, so a new one is left alone.
+  if (opened.existing.size > 0) ONCELOG_TRY(file->truncate(0));
+  ONCELOG_TRY(file->write_at(0, bytes));
+  if (sync) ONCELOG_TRY(as_rewritable(file->sync()));
+  return as_rewritable(file->close());
+}
+
+/// During a truncation, and after a crash in one, the sidecar's temporary file is the only record
+/// of which producers had expired. A crash while it is overwritten would revive them, so it is
+/// itself replaced through a temporary file. A disk without room for both copies must not keep the
+/// log from opening, and there the file is overwritten after all.
+Status write_temp(FileSystem& files, const std::string& directory, const std::string& name,
+                  std::span<const std::byte> bytes, bool sync) {
+  const std::string path = temp_path(directory, name);
+  ONCELOG_TRY_ASSIGN(OpenedFile opened, open_or_create(files, path));
+  if (name != kSidecarFile || opened.existing.size == 0)
+    return overwrite(files, path, std::move(opened), bytes, sync);
+  opened.file.reset();
+  const std::string temp_name = temp_file_name(name);
+  Status written = write_file(files, temp_path(directory, temp_name), bytes, true);
+  if (written.ok()) return place_file(files, directory, temp_name);
+  discard_temp_file(files, directory, temp_name);
+  if (written.error().code != ErrorCode::kDiskFull) return written;
+  return write_file(files, path, bytes, sync);
+}
+
 }  // namespace
 
 std::string temp_file_name(std::string_view name) {
@@ -34,32 +81,22 @@ void discard_temp_file(FileSystem& files, const std::string& directory, const st
 
 Status write_file(FileSystem& files, const std::string& path, std::span<const std::byte> bytes,
                   bool sync) {
-  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kCreate));
-  ONCELOG_TRY_ASSIGN(const FileStat existing, file->stat());
-  if (existing.link_count > 1) {  // a hard-linked backup shares its contents
-    ONCELOG_TRY(files.unlink(path));
-    ONCELOG_TRY_ASSIGN(file, files.open(path, OpenMode::kCreate));
-  }
-  // A crash may have left a longer file with the same name. ext4 writes a truncated file when it is
-  // closed, in a request of its own, so a new one is left alone.
-  if (existing.size > 0) ONCELOG_TRY(file->truncate(0));
-  ONCELOG_TRY(file->write_at(0, bytes));
-  if (sync) ONCELOG_TRY(as_rewritable(file->sync()));
-  return as_rewritable(file->close());
+  ONCELOG_TRY_ASSIGN(OpenedFile opened, open_or_create(files, path));
+  return overwrite(files, path, std::move(opened), bytes, sync);
 }
 
 Status replace_file(FileSystem& files, const std::string& directory, const std::string& name,
                     std::span<const std::byte> bytes, bool sync_directory) {
-  const std::string temp = temp_path(directory, name);
-  ONCELOG_TRY(remove_temp_on_error(files, directory, name, write_file(files, temp, bytes, true)));
+  ONCELOG_TRY(remove_temp_on_error(files, directory, name,
+                                   write_temp(files, directory, name, bytes, true)));
   ONCELOG_TRY(place_file(files, directory, name));
   return sync_directory ? files.sync_directory(directory) : Status{};
 }
 
 Status prepare_file(FileSystem& files, const std::string& directory, const std::string& name,
                     std::span<const std::byte> bytes) {
-  const std::string temp = temp_path(directory, name);
-  return remove_temp_on_error(files, directory, name, write_file(files, temp, bytes, false));
+  return remove_temp_on_error(files, directory, name,
+                              write_temp(files, directory, name, bytes, false));
 }
 
 Status place_file(FileSystem& files, const std::string& directory, const std::string& name) {

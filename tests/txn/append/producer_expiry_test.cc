@@ -108,6 +108,11 @@ class ProducerExpiry : public ::testing::TestWithParam<CommitStrategy> {
     }
     EXPECT_GT(states_without_sidecar, 0);
   }
+  /// Leaves the files as a kill does after the first step of a full truncation.
+  void kill_with_renamed_sidecar() {
+    machine_.kill();
+    machine_.rename(kSidecarPath, "/a/t-0/oncelog.tmp.oncelog.sidecar");
+  }
   void open_backup() {
     ASSERT_OK(machine_.start({"/backup"}));
     log_ = machine_.store().open_log({"t", 0}).value();
@@ -257,6 +262,40 @@ TEST_P(ProducerExpiry, ACrashInATruncationToTheLogStartRevivesNoProducer) {
 
 TEST_P(ProducerExpiry, ACrashInATruncationBelowTheLogStartRevivesNoProducer) {
   expect_no_revival([this](Offset log_start) { return log_->truncate(log_start - 1); });
+}
+
+TEST_P(ProducerExpiry, ACrashInTheRecoveryOfATruncationRevivesNoProducer) {
+  expire_first_producer();
+  kill_with_renamed_sidecar();
+  std::vector<std::shared_ptr<SimDisk>> disks;
+  machine_.on_operation([&](const SimOperation&) { disks.push_back(machine_.disk().clone()); });
+  start();
+  machine_.on_operation(nullptr);
+  ASSERT_EQ(std::ranges::count(machine_.disk().paths(), kSidecarPath), 1);
+
+  for (std::size_t step = 0; step < disks.size(); ++step) {
+    for (const bool loses_power : {false, true}) {
+      SimMachine crashed(disks[step]->clone());
+      crashed.options() = machine_.options();
+      crashed.io().clock().advance_ms(now() - crashed.io().clock().wall_ms());
+      if (loses_power) crashed.lose_power(PowerCut::kSubset, step);
+      ASSERT_OK(crashed.start({"/a"}));
+      const LogState state = crashed.store().open_log({"t", 0}).value()->state().value();
+      ASSERT_EQ(state.producers.size(), 1U) << step;
+      ASSERT_EQ(state.producers.front().producer_id, 2) << step;
+    }
+  }
+}
+
+TEST_P(ProducerExpiry, ARenamedSidecarIsReplacedWithoutRoomForASecondCopy) {
+  expire_first_producer();
+  kill_with_renamed_sidecar();
+  ASSERT_OK(machine_.faults().add(
+      {.file = "*oncelog.tmp.oncelog.tmp.*", .times = -1, .sys_errno = ENOSPC}));
+  start();
+  EXPECT_EQ(std::ranges::count(machine_.disk().paths(), kSidecarPath), 1);
+  EXPECT_TRUE(machine_.paths_with("oncelog.tmp.").empty());
+  EXPECT_EQ(producer_count(), 1U);
 }
 
 TEST_P(ProducerExpiry, AReplayOfDeletedBatchesDoesNotRenewTheirProducer) {
