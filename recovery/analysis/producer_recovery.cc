@@ -88,7 +88,7 @@ void ProducerRecovery::add(const ScannedBatch& batch, std::vector<AbortedTxn>& a
                            next_offset_ >= segment_base_;
   if (header.base_offset > next_offset_ && !is_harmless) lacks_batches_ = true;
   next_offset_ = header.next_offset();
-  if (header.is_control()) may_retry_.insert(header.producer_id);
+  if (header.is_control()) last_markers_[header.producer_id] = header.base_offset;
   replay_.add(batch, aborted, segment_ms_);
   if (plan_.options.hashes_batches) add_recent_batch(batch);
 }
@@ -185,6 +185,13 @@ void ProducerRecovery::estimate_append_times() {
   });
 }
 
+/// A marker is an append too, but the producer's entry has only the offsets of its data batches.
+Offset ProducerRecovery::last_append_offset(const KnownProducer& producer) const {
+  const auto marker = last_markers_.find(producer.id);
+  return std::max(producer.last_offset(),
+                  marker == last_markers_.end() ? kNoOffset : marker->second);
+}
+
 /// If a crash has interrupted a truncation, the replay has met batches of any age, and with them
 /// producers that had expired. The producers from before the truncation either follow the rewound
 /// sidecar, or are in the earlier sidecar, which has its temporary name.
@@ -206,7 +213,7 @@ void ProducerRecovery::inherit_expiry(const Sidecar& before) {
   plan_.producers.inherit_expiry([&](ProducerId id) {
     const KnownProducer& replayed = *plan_.producers.producers().find(id);
     const bool may_have_expired =
-        replayed.last_offset() < before.active.offset && rule.is_old(replayed.last_timestamp);
+        last_append_offset(replayed) < before.active.offset && rule.is_old(replayed.last_timestamp);
     return may_have_expired ? find_producer(before.producers, id) : replayed.entry();
   });
 }
@@ -219,7 +226,7 @@ void ProducerRecovery::expire_unless_replayed() {
   const TimestampMs now_ms = plan_.options.now_ms;
   if (now_ms <= 0) return;
   const auto is_replayed = [this](const KnownProducer& producer) {
-    return producer.last_offset() >= saved_offset_ || may_retry_.contains(producer.id);
+    return last_append_offset(producer) >= saved_offset_ || may_retry_.contains(producer.id);
   };
   if (plan_.options.expires_producers) {
     plan_.producers.expire(now_ms, std::nullopt, is_replayed);

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <unordered_set>
 #include <utility>
 #include <vector>
@@ -58,6 +59,7 @@ class ProducerRecovery {
   Status choose_snapshots();
   TimestampMs written_ms(const SegmentPlan& segment) const;
   void estimate_append_times();
+  Offset last_append_offset(const KnownProducer& producer) const;
   Status repeat_expiry_before_truncation();
   void inherit_expiry(const Sidecar& before);
   void expire_unless_replayed();
@@ -71,10 +73,11 @@ class ProducerRecovery {
   std::size_t next_snapshot_ = 0;
   std::set<Offset> bad_snapshots_;
   RecentBatches recent_batches_;
+  std::unordered_map<ProducerId, Offset> last_markers_;  // of the whole replay
   // The state that was adopted last, and what the replay has found since.
   std::string saved_file_;
   Offset saved_offset_ = 0;
-  std::unordered_set<ProducerId> may_retry_;  // by the sidecar, or because of a marker
+  std::unordered_set<ProducerId> may_retry_;  // by the sidecar
   bool lacks_batches_ = false;                // an offset gap may hide batches
   Offset next_offset_ = kNoOffset;
   TimestampMs segment_ms_ = kNoTimestamp;        // see `written_ms`

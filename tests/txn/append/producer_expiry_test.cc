@@ -287,6 +287,24 @@ TEST_P(ProducerExpiry, ACrashInTheRecoveryOfATruncationRevivesNoProducer) {
   }
 }
 
+TEST_P(ProducerExpiry, ACrashInATruncationKeepsTheFenceOfAMarkerAfterTheSidecar) {
+  ASSERT_FALSE(is_duplicate(1, kOld));
+  ASSERT_OK(log_->append(make_end_txn_marker({2, 5}, {ControlType::kAbort, 0}, kOld),
+                         {.origin = AppendOrigin::kCoordinator}));
+  pass_hours(25);
+  ASSERT_EQ(log_->expire_producers().value(), 2U);
+  for (const ProducerId id : {1, 3}) {  // with and without a data batch in the log
+    ASSERT_OK(log_->append(make_end_txn_marker({id, 5}, {ControlType::kAbort, 0}, kOld),
+                           {.origin = AppendOrigin::kCoordinator}));
+  }
+  kill_with_renamed_sidecar();
+  start();
+
+  EXPECT_ERROR(ErrorCode::kInvalidProducerEpoch, send(1, 0));
+  EXPECT_ERROR(ErrorCode::kInvalidProducerEpoch, send(3, 0));
+  EXPECT_OK(send(2, 0));
+}
+
 TEST_P(ProducerExpiry, ARenamedSidecarIsReplacedWithoutRoomForASecondCopy) {
   expire_first_producer();
   kill_with_renamed_sidecar();
