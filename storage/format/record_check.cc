@@ -56,6 +56,15 @@ bool in_time_range(TimestampMs timestamp, const RecordCheckRules& rules) {
          saturating_difference(timestamp, rules.now_ms) <= rules.after_max_ms;
 }
 
+/// REQUIRES: `timestamp` is not `in_time_range`.
+std::string describe_time_excess(TimestampMs timestamp, const RecordCheckRules& rules) {
+  const bool is_ahead = timestamp > rules.now_ms;
+  return "timestamp " + std::to_string(timestamp) + " is more than " +
+         std::to_string(is_ahead ? rules.after_max_ms : rules.before_max_ms) +
+         (is_ahead ? " ms after" : " ms before") + " the current time " +
+         std::to_string(rules.now_ms);
+}
+
 }  // namespace
 
 Result<CheckedRecords> check_leader_records(const RecordBatchView& batch,
@@ -81,6 +90,7 @@ Result<CheckedRecords> check_leader_records(const RecordBatchView& batch,
   const bool time_checked = rules.client && rules.timestamp_type == TimestampType::kCreateTime;
   BadRecords without_key;
   BadRecords invalid_timestamp;
+  TimestampMs first_invalid_ms = kNoTimestamp;
   std::int64_t header_count = 0;
   ByteCursor cursor(out.plain);
   for (std::int32_t i = 0; i < header.record_count; ++i) {
@@ -96,6 +106,7 @@ Result<CheckedRecords> check_leader_records(const RecordBatchView& batch,
     if (rules.keys_required && !record->key) {
       without_key.add(i);
     } else if (time_checked && timestamp != kNoTimestamp && !in_time_range(timestamp, rules)) {
+      if (!invalid_timestamp.any()) first_invalid_ms = timestamp;
       invalid_timestamp.add(i);
     }
   }
@@ -107,9 +118,11 @@ Result<CheckedRecords> check_leader_records(const RecordBatchView& batch,
     return count_limit_error("headers", rules.limits.headers_max);
   }
   if (invalid_timestamp.any()) {
-    return invalid_timestamp.error(
-        ErrorCode::kInvalidTimestamp,
-        "have a timestamp outside message.timestamp.{before,after}.max.ms");
+    Error error =
+        invalid_timestamp.error(ErrorCode::kInvalidTimestamp,
+                                "have a timestamp outside message.timestamp.{before,after}.max.ms");
+    error.message += ": " + describe_time_excess(first_invalid_ms, rules);
+    return error;
   }
   if (without_key.any()) {
     return without_key.error(ErrorCode::kInvalidRecord, "have no key in a compacted log");

@@ -308,6 +308,19 @@ TEST(ClientAppend, RefusesTimestampsOutsideTheRange) {
   EXPECT_EQ(refusal(one_record_at(kNow + 501), range), ErrorCode::kInvalidRecord);
 }
 
+TEST(ClientAppend, NamesTheRefusedTimestampAndItsLimit) {
+  ValidationRules range = rules();
+  range.timestamp_before_max_ms = 1000;
+  range.timestamp_after_max_ms = 500;
+  for (const auto& [timestamp, limit] :
+       {std::pair(kNow - 1001, "1000 ms before"), std::pair(kNow + 501, "500 ms after")}) {
+    const std::string message = validate(one_record_at(timestamp), range).error().message;
+    const std::string expected = "timestamp " + std::to_string(timestamp) + " is more than " +
+                                 limit + " the current time " + std::to_string(kNow);
+    EXPECT_NE(message.find(expected), std::string::npos) << message;
+  }
+}
+
 TEST(ClientAppend, HasNoLimitBeforeNowByDefault) {
   accepted(one_record_at(0));
   EXPECT_EQ(refusal(one_record_at(kNow + 3600001)), ErrorCode::kInvalidTimestamp);
