@@ -13,12 +13,12 @@ void add_bench(Cli& cli) {
   add_bench_append(bench);
   add_bench_fetch(bench);
   add_bench_e2e(bench);
-  add_bench_mixed(bench);
   bench.heading("Helpers for these");
   add_bench_disk(bench);
   add_bench_report(bench);
   add_bench_slow_disk(bench);
-  bench.heading("For work on oncelog");
+  bench.heading("Other workloads and comparisons");
+  add_bench_mixed(bench);
   add_bench_txn(bench);
   add_bench_coordinator(bench);
   add_bench_recover(bench);
