@@ -1,5 +1,4 @@
 // The rule for producer expiry, at open and in a running log.
-#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <functional>
@@ -97,11 +96,11 @@ class ProducerExpiry : public ::testing::TestWithParam<CommitStrategy> {
       machine_.io().crash_at(machine_.io().operation_count() + steps);
       is_complete = truncate(11).ok();
       machine_.lose_power();
-      const bool has_sidecar = std::ranges::count(machine_.disk().paths(), kSidecarPath) > 0;
+      const bool had_sidecar = has_sidecar();
       start();
 
       const bool has_all_batches = log_->offsets().log_end == 15;
-      if (has_all_batches && !has_sidecar) ++states_without_sidecar;
+      if (has_all_batches && !had_sidecar) ++states_without_sidecar;
       ASSERT_FALSE(is_duplicate(1, now())) << steps;
       ASSERT_EQ(is_duplicate(2, kOld), has_all_batches) << steps;
       ASSERT_EQ(is_duplicate(3, kOld), has_all_batches) << steps;
@@ -117,6 +116,7 @@ class ProducerExpiry : public ::testing::TestWithParam<CommitStrategy> {
     ASSERT_OK(machine_.start({"/backup"}));
     log_ = machine_.store().open_log({"t", 0}).value();
   }
+  bool has_sidecar() { return machine_.disk().read_file(kSidecarPath).ok(); }
   std::size_t producer_count() { return log_->state().value().producers.size(); }
 
   SimMachine machine_;
@@ -271,7 +271,7 @@ TEST_P(ProducerExpiry, ACrashInTheRecoveryOfATruncationRevivesNoProducer) {
   machine_.on_operation([&](const SimOperation&) { disks.push_back(machine_.disk().clone()); });
   start();
   machine_.on_operation(nullptr);
-  ASSERT_EQ(std::ranges::count(machine_.disk().paths(), kSidecarPath), 1);
+  ASSERT_TRUE(has_sidecar());
 
   for (std::size_t step = 0; step < disks.size(); ++step) {
     for (const bool loses_power : {false, true}) {
@@ -311,7 +311,7 @@ TEST_P(ProducerExpiry, ARenamedSidecarIsReplacedWithoutRoomForASecondCopy) {
   ASSERT_OK(machine_.faults().add(
       {.file = "*oncelog.tmp.oncelog.tmp.*", .times = -1, .sys_errno = ENOSPC}));
   start();
-  EXPECT_EQ(std::ranges::count(machine_.disk().paths(), kSidecarPath), 1);
+  EXPECT_TRUE(has_sidecar());
   EXPECT_TRUE(machine_.paths_with("oncelog.tmp.").empty());
   EXPECT_EQ(producer_count(), 1U);
 }
