@@ -17,7 +17,9 @@ namespace oncelog {
 
 LogCore::LogCore(LogEnvironment env, TopicPartition name, std::string directory,
                  const LogOptions& options)
-    : env_(std::move(env)),
+    : io_(env.io),
+      cache_(env.cache),
+      env_(std::move(env)),
       metadata_(std::move(name), std::move(directory), options),
       route_(*env_.shard),
       lifecycle_(metadata_, [this] { tasks_.start(reloader_.recover()); }),

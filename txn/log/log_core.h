@@ -323,6 +323,10 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
   Task<Status> write_final_files();
   void release_files();
 
+  // Destroyed last: the segments leave the cache and close their files, perhaps after the store's
+  // destructor.
+  const std::shared_ptr<Io> io_;
+  const std::shared_ptr<SegmentCache> cache_;
   // Each part keeps what an append uses at its start, or at its end next to the following part's.
   // bench/append_counts.sh counts the cache lines.
   alignas(kCacheLineBytes) SegmentSet segments_;

@@ -182,7 +182,8 @@ void StoreCore::run_detached(const std::function<void()>& task) const {
 
 LogEnvironment StoreCore::log_environment() {
   LogEnvironment environment;
-  environment.cache = cache_.get();
+  environment.io = io_;
+  environment.cache = cache_;
   environment.shared_sync = &shared_sync_;
   environment.files = &io_->files();
   environment.codecs = &codecs_;

@@ -1,6 +1,7 @@
 // A producer's id, transaction and records when it idles, times out or ends.
 #include "tests/txn/client/backend_fixture.h"
 #include "txn/log/state/settings_file.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing::producer_lifetime_test {
 namespace {
@@ -117,6 +118,23 @@ TEST_F(ProducerLifetime, UnsentRecordsAreReportedAtItsEndAndAtThatOfItsStore) {
   ASSERT_OK(producer_->send_to("out", {}));
   ASSERT_OK(backend_.close());
   EXPECT_TRUE(has_warned("dropped 2 unsent records: the store was closed"));
+}
+
+TEST(LogOwnership, ALogThatOutlivesItsStoreKeepsTheIoForItsDestructor) {
+  auto io = std::make_shared<SimIo>(std::make_shared<SimDisk>());
+  const std::weak_ptr<Io> weak_io = io;
+  auto store = Store::open({.data_dirs = {"data"}, .io = io, .driver = Driver::kCaller}).value();
+  ASSERT_OK(store->open_log({"t", 0}));
+  std::shared_ptr<LogCore> log = StoreCore::of(*store)->find({"t", 0}).open;
+  const std::weak_ptr<StoreCore> weak_store = StoreCore::of(*store);
+
+  store.reset();
+  io.reset();
+
+  ASSERT_TRUE(weak_store.expired());
+  EXPECT_FALSE(weak_io.expired());
+  log.reset();
+  EXPECT_TRUE(weak_io.expired());
 }
 
 }  // namespace

@@ -1,7 +1,9 @@
-// The services of a store that a log uses. They all outlive the log.
+// The services of a store that a log uses. Whoever calls a log must keep its store alive. Its
+// destructor needs only `io` and `cache`, which the log therefore shares with the store.
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "oncelog/io.h"
@@ -41,7 +43,8 @@ struct LogEnvironment : LogPlacement {
 
   Clock* clock = nullptr;
   ShardRoute* route = nullptr;  ///< set by the log, which owns it
-  SegmentCache* cache = nullptr;
+  std::shared_ptr<Io> io;
+  std::shared_ptr<SegmentCache> cache;
   SharedSync* shared_sync = nullptr;
   FileSystem* files = nullptr;
   CodecWorkers* codecs = nullptr;
