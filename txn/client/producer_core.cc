@@ -381,8 +381,9 @@ bool ProducerCore::is_small_and_unsent() const {
 }
 
 /// Returns whether the transaction is committed. This reports no error: the usual steps follow, and
-/// report or retry whatever stopped it.
-bool ProducerCore::commit_in_one_message() {
+/// report or retry whatever stopped it. The caller then delivers `batches`, because a retry can
+/// replace the store whose logs and shard this function refers to.
+bool ProducerCore::commit_in_one_message(std::vector<PendingBatch>& batches) {
   const Result<std::vector<GroupOffset>> positions =
       input_ == nullptr ? std::vector<GroupOffset>() : input_->claim(writer_);
   if (!positions.ok() || (positions->empty() && accumulator_.open().empty())) return false;
@@ -398,7 +399,7 @@ bool ProducerCore::commit_in_one_message() {
     if (!encoded.ok()) return false;
     offsets.emplace(encoded->log, input_->group(), *positions);
   }
-  std::vector<PendingBatch> batches = accumulator_.close(accumulator_.open());
+  batches = accumulator_.close(accumulator_.open());
   const auto add = [&](PendingBatch& batch) {
     LogAppend append = sender_.prepare_append(batch);
     return transaction.add(append.log, std::move(append.bytes), AppendOrigin::kClient,
@@ -412,19 +413,19 @@ bool ProducerCore::commit_in_one_message() {
         [&](Shard::Waiter& waiter) { coordinator().commit(transaction, waiter); }));
   }
   if (transaction.outcome() != SmallTransaction::Outcome::kCommitted) {
-    continue_after(transaction, std::move(batches), offsets);
+    continue_after(transaction, batches, offsets);
     return false;
   }
   session_.set_identity(transaction.next_identity());
   return true;
 }
 
-/// Brings the producer to the state that the usual steps would have left, and delivers the batches
-/// that no log has accepted. Once the decision may be stored, nothing may be sent until the
+/// Brings the producer to the state that the usual steps would have left, and sets the outcome of
+/// the accepted batches. Once the decision may be stored, nothing may be sent until the
 /// coordinator has been asked, because the producer's epoch may have ended. A batch then counts as
 /// stored even if its log has since failed, and `sync` sends it again if it was lost.
 void ProducerCore::continue_after(const SmallTransaction& transaction,
-                                  std::vector<PendingBatch> batches,
+                                  std::vector<PendingBatch>& batches,
                                   const std::optional<OffsetsAppend>& offsets) {
   const bool has_begun = transaction.outcome() != SmallTransaction::Outcome::kNotBegun;
   may_be_decided_ = transaction.outcome() == SmallTransaction::Outcome::kInDoubt;
@@ -446,14 +447,17 @@ void ProducerCore::continue_after(const SmallTransaction& transaction,
     writes_.on_stored(batches[i], result->durable);
     batches[i].outcome = result->first_offset;
   }
-  deliver(std::move(batches));
 }
 
 Status ProducerCore::commit() {
   const ClaimScope scope(input_);
-  if (is_small_and_unsent() && commit_in_one_message()) {
-    on_ended(true);
-    return {};
+  if (is_small_and_unsent()) {
+    std::vector<PendingBatch> batches;
+    if (commit_in_one_message(batches)) {
+      on_ended(true);
+      return {};
+    }
+    deliver(std::move(batches));
   }
   ONCELOG_TRY(send_all_records());
   ONCELOG_TRY(write_input_positions());

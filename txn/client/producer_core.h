@@ -84,8 +84,8 @@ class ProducerCore {
   std::vector<PendingBatch> discard_batches(const Error& why);
   Status sync();
   bool is_small_and_unsent() const;
-  bool commit_in_one_message();
-  void continue_after(const SmallTransaction& transaction, std::vector<PendingBatch> batches,
+  bool commit_in_one_message(std::vector<PendingBatch>& batches);
+  void continue_after(const SmallTransaction& transaction, std::vector<PendingBatch>& batches,
                       const std::optional<OffsetsAppend>& offsets);
   Result<bool> commit_unsynced();
   Status try_end(bool commit, const std::shared_ptr<UnsyncedCommit>& unsynced = nullptr);

@@ -60,6 +60,7 @@ class ProducerSession {
   /// Fails inside `ProducerOptions::reopen`, which runs in the middle of another call.
   Status check_not_reopening() const;
   /// Calls `attempt` until it succeeds, fails permanently, or the delivery timeout expires.
+  /// It can destroy the store, so the callers must hold no reference to it or to one of its logs.
   Status with_retries(const Attempt& attempt);
   /// Whether `with_retries` repeats the current attempt after this error.
   bool may_retry(const Error& error) const;

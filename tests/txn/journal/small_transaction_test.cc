@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -17,6 +18,7 @@
 #include "tests/txn/journal/journal_machine.h"
 #include "txn/coordinator/transaction_rules.h"
 #include "txn/records/txn_log_records.h"
+#include "txn/store/store_core.h"
 
 namespace oncelog::testing {
 namespace {
@@ -246,6 +248,32 @@ TEST_F(SmallJob, GetsANewProducerIdAfterTheLastEpoch) {
   EXPECT_EQ(commits, kProducerEpochMax + 1U);
   EXPECT_LT(single_frame_commits(), commits);
   EXPECT_EQ(numbers_in(machine_.log(0), Isolation::kReadCommitted).size(), commits);
+}
+
+TEST_F(SmallJob, KeepsNoLogOfAStoreThatItsRetryReplaces) {
+  std::weak_ptr<LogCore> first_log;
+  int reopens = 0;
+  start({.reopen = [&](const Error&) -> Result<Backend> {
+    if (++reopens == 1) {
+      static_cast<void>(std::exchange(backend_, {}).close());
+      machine_.start(1);  // t-1 is not open, so another retry follows
+      return backend_ = machine_.open_backend();
+    }
+    EXPECT_TRUE(first_log.expired());
+    ONCELOG_TRY(machine_.store().open_log({"t", 1}, machine_.log_options()));
+    return backend_;
+  }});
+  consumer_.reset();
+  first_log = StoreCore::of(machine_.store())->find({"t", 0}).open;
+  ASSERT_OK(producer_->begin());
+  for (int i = 0; i < kJobOutputs; ++i)
+    ASSERT_OK(producer_->send({"t", i}, {.value = "0"}));
+  ASSERT_OK(machine_.log(1).close());
+
+  ASSERT_OK(producer_->commit());
+
+  EXPECT_EQ(reopens, 2);
+  EXPECT_EQ(numbers_in(machine_.log(0), Isolation::kReadCommitted), numbers_below(1));
 }
 
 /// The frame fails, and then the given write or sync of a segment, with the given error.
