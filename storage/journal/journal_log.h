@@ -127,7 +127,8 @@ class alignas(kCacheLineBytes) JournalLog {
   Offset acknowledged_end_ = 0;
   Offset synced_end_ = 0;
   std::shared_ptr<UnsyncedTail> unsynced_tail_;
-  bool awaits_sync_ = false;  // in WrittenTails
+  bool awaits_sync_ = false;       // in WrittenTails
+  bool is_being_deleted_ = false;  // closed for that, without a failure
   bool is_deleted_ = false;
 };
 

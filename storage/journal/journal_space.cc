@@ -26,6 +26,9 @@
 // replace it atomically with a copy that has only the failed logs' entries. Later cancellations are
 // appended to that copy. One for a partition that still holds entries fails with `kIo`.
 //
+// A log that is being deleted counts as failed here, except that it is not reported. A cancellation
+// must not wait for that deletion, which may itself be waiting for the cancelling log to close.
+//
 // The temporary causes are a pinned ring, a lack of descriptors or memory, and a full disk, which
 // is tried again once a second. After any other error, the shard has no journal until the store is
 // reopened. The old file is never written again as a ring, because a failed sync may have dropped
@@ -294,7 +297,7 @@ void JournalWriter::start_voids() {
   if (voids_waiting_.empty()) return;
   if (state_ == State::kOpen && is_pinned_by_failed_log()) {
     report_pinned();
-    wants_retry_ = true;
+    wants_retry_ = is_stopped_by_pin_ = true;
     stop_writing();
   }
   reclaim_space();

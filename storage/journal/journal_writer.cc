@@ -216,7 +216,8 @@ JournalWriter::Room JournalWriter::wait_for_ring() {
 }
 
 void JournalWriter::report_pinned() {
-  if (!held_.is_oldest_failed() || std::exchange(has_reported_pinned_, true)) return;
+  if (!held_.is_oldest_failed() || held_.oldest_log().is_being_deleted_) return;
+  if (std::exchange(has_reported_pinned_, true)) return;
   if (driver_.on_pinned) driver_.on_pinned(held_.oldest_log().name().partition);
 }
 
@@ -312,10 +313,12 @@ void JournalWriter::note_failure(const Error& cause) {
 /// A file with a failed write is never written again: it is removed, and a new one replaces it.
 void JournalWriter::resume() {
   if (state_ == State::kFailed) {
+    // A deletion may have stopped the journal without a report, and a failure now keep it stopped.
+    if (is_stopped_by_pin_) report_pinned();
     maybe_remove_file();
     return;
   }
-  wants_retry_ = false;
+  wants_retry_ = is_stopped_by_pin_ = false;
   frames_.restart();
   header_.generation += std::uint64_t{1} << 32;  // each reduction of the old file has added one
   header_.start_position = kJournalDataBegin;

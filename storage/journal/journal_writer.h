@@ -102,6 +102,11 @@ class JournalWriter {
              std::shared_ptr<UnsyncedTail> tail = nullptr);
   /// The log will neither write its tail nor sync, so nothing may wait for that.
   void on_log_failed(JournalLog& log);
+  /// Set before a log is closed for its deletion, and cleared if that fails. Meanwhile it holds its
+  /// entries as a failed log does, but is not reported as one. No effect on a log that has failed.
+  static void set_being_deleted(JournalLog& log, bool is_being_deleted) {
+    log.is_being_deleted_ = is_being_deleted && log.is_healthy();
+  }
   /// Releases all entries of a deleted log.
   void forget(JournalLog& log);
   /// Call before a partition's name is used again. Voids the entries of its deleted logs, and in
@@ -314,6 +319,7 @@ class JournalWriter {
   bool needs_ring_space_ = false;  // a log waits for it
   bool removing_ = false;
   bool has_reported_pinned_ = false;  // since the oldest entry was last that of a healthy log
+  bool is_stopped_by_pin_ = false;    // and not by a failure of the file
   bool wants_retry_ = false;          // after a lack of resources, or of room in the ring
   bool lacks_space_ = false;  // the last failure was kDiskFull, and no file has been created since
   std::size_t pending_operations_ = 0;  // I/O operations and background tasks

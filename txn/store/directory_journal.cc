@@ -266,6 +266,15 @@ Status DirectoryJournal::void_entries(const TopicPartition& name) {
   });
 }
 
+Status DirectoryJournal::set_being_deleted(const TopicPartition& name, bool is_being_deleted) {
+  if (writer_ == nullptr) return {};
+  return wait_for_status(shard_, [&](const Done& done) {
+    if (JournalLog* const log = writer_->find_log(name))
+      JournalWriter::set_being_deleted(*log, is_being_deleted);
+    done({});
+  });
+}
+
 Status DirectoryJournal::forget(const TopicPartition& name) {
   data_dir_.replayed_journal().forget(name);
   JournalWriter* const journal = writer();

@@ -48,6 +48,8 @@ class DirectoryJournal {
   /// Voids the entries of a log that is stored in another data directory. It keeps its topic id, so
   /// a replay would apply them if the log moved back.
   Status void_entries(const TopicPartition& name);
+  /// See `JournalWriter::set_being_deleted`.
+  Status set_being_deleted(const TopicPartition& name, bool is_being_deleted);
   /// Releases the entries of a log. REQUIRES: the log has been durably deleted.
   Status forget(const TopicPartition& name);
 

@@ -17,7 +17,8 @@ namespace {
 struct LogDeletion {
   TopicPartition name;
   std::optional<RegisteredLog> claimed = {};
-  LogLocation renamed = {};  // empty for an offline log
+  LogLocation renamed = {};             // empty for an offline log
+  DirectoryJournal* journal = nullptr;  // set once it knows that the log is being deleted
   Status status = {};
 };
 
@@ -36,8 +37,9 @@ Status rename_to_deleting(Io& io, const TopicPartition& name, LogLocation& locat
   return {};
 }
 
-Status begin_deletion(Io& io, DataDirSet& directories, const TopicPartition& name,
-                      RegisteredLog& log) {
+Status begin_deletion(Io& io, DataDirSet& directories, LogDeletion& deletion) {
+  const TopicPartition& name = deletion.name;
+  RegisteredLog& log = *deletion.claimed;
   Catalog& catalog = directories.catalog();
   if (log.is_offline()) {
     if (!directories.unavailable().empty()) return offline_log_error(log.location.directory);
@@ -53,7 +55,11 @@ Status begin_deletion(Io& io, DataDirSet& directories, const TopicPartition& nam
   ONCELOG_TRY(catalog.confirm_id(home));
   log.is_unclean = true;
   home.note_data_loss();
-  if (log.core) ONCELOG_TRY(log.core->abandon_and_wait("the log was deleted"));
+  if (log.core) {
+    deletion.journal = &directories.shard_of(home, name).journal();
+    ONCELOG_TRY(deletion.journal->set_being_deleted(name, true));
+    ONCELOG_TRY(log.core->abandon_and_wait("the log was deleted"));
+  }
   static_cast<void>(delete_obsolete_copies(io, catalog, name));
   // Without the log's own directory, startup would take a remaining copy for the log.
   const bool has_other_copies = !catalog.find(name).obsolete.empty();
@@ -71,7 +77,7 @@ Status claim_and_rename(Io& io, DataDirSet& directories, LogRegistry& registry,
   RegisteredLog& log = *deletion.claimed;
   ONCELOG_TRY(resume_deletion(io, directories, name, log));
   if (!log.exists()) return make_error(ErrorCode::kNotFound, "no such log").at(to_string(name));
-  ONCELOG_TRY(begin_deletion(io, directories, name, log));
+  ONCELOG_TRY(begin_deletion(io, directories, deletion));
   deletion.renamed = log.location;
   return {};
 }
@@ -132,6 +138,8 @@ std::vector<Status> delete_together(Io& io, DataDirSet& directories, LogRegistry
   for (const std::unique_ptr<DataDir>& data_dir : directories.data_dirs())
     commit_deletions(files, directories, *data_dir, deletions);
   for (const LogDeletion& deletion : deletions) {
+    if (deletion.journal != nullptr && !deletion.status.ok())
+      static_cast<void>(deletion.journal->set_being_deleted(deletion.name, false));
     if (deletion.claimed) registry.end_delete(deletion.name, *deletion.claimed);
   }
 

@@ -21,6 +21,17 @@ bool can_change_disk(SimOperationKind kind) {
          kind != Kind::kClose && kind != Kind::kList && kind != Kind::kFreeBytes;
 }
 
+struct RenameHook final : ForwardingFileSystem {
+  using ForwardingFileSystem::ForwardingFileSystem;
+  Status rename(const std::string& from, const std::string& to) override {
+    if (action && from == path) std::exchange(action, nullptr)();
+    return base().rename(from, to);
+  }
+
+  std::string path;
+  std::function<void()> action;
+};
+
 }  // namespace
 
 Numbers numbers_below(std::int64_t count) {
@@ -86,9 +97,11 @@ class JournalMachine::HoldingIo final : public ForwardingIo, public Executor {
   bool run_one() override { return base().executor().run_one(); }
 
   Executor& executor() override { return *this; }
+  RenameHook& files() override { return files_; }
   bool has_threads() const noexcept override { return false; }
 
  private:
+  RenameHook files_{base().files()};
   std::vector<std::function<void()>> held_;
   bool is_holding_ = false;
 };
@@ -200,6 +213,11 @@ void JournalMachine::hold_background() {
 
 void JournalMachine::release_background() {
   holding_->release();
+}
+
+void JournalMachine::before_rename(std::string path, std::function<void()> action) {
+  holding_->files().path = std::move(path);
+  holding_->files().action = std::move(action);
 }
 
 std::int64_t JournalMachine::count(SimOperationKind kind, std::string_view path_end) const {

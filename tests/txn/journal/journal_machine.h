@@ -81,6 +81,8 @@ class JournalMachine {
   /// Tasks for the executor, such as tail writes, wait until `release_background`.
   void hold_background();
   void release_background();
+  /// Runs `action` once, in place of another thread, before `path` is renamed.
+  void before_rename(std::string path, std::function<void()> action);
 
   /// The sequential flushes until `call` returns.
   std::int64_t flushes(const std::function<void()>& call) const { return counter_->count(call); }
