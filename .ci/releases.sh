@@ -2,7 +2,7 @@
 # Builds and installs earlier releases, for ./test previous and .ci/run. Sourced after setup.sh.
 
 # shellcheck disable=SC2034  # for the scripts that source this
-PREVIOUS_RELEASE=1063bdb7 # 0.1.7
+PREVIOUS_RELEASE=f1f719f4 # 0.1.8
 
 # git, in a clone that may belong to another user.
 project_git() {
