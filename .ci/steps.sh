@@ -204,8 +204,18 @@ torture_seeds() {
   "$program" torture disk --seeds "1..$1" --html build/torture-disk.html
 }
 
+# poisoned COMMAND...: glibc overwrites freed memory, so that a use of it is likely to crash. Its
+# per-thread cache would bypass that.
+poisoned() {
+  MALLOC_PERTURB_=165 GLIBC_TUNABLES=glibc.malloc.tcache_count=0 "$@"
+}
+
 step_torture() {
+  local program=build/release/bin/oncelog
   torture_seeds 1
+  "$program" torture sim --workload producers --seeds 1..3000
+  # These include the rare seeds in which `reopen` replaces the store during a small commit.
+  poisoned "$program" torture txn --seeds 500000000..500000299
 }
 
 # The preset `lint` is only configured, for its compile commands.
@@ -379,16 +389,27 @@ step_torture_all() {
   torture_seeds 5
 }
 
-# Every mode starts from a random seed and prints it.
+# Each workload and each mode gets an equal share of the time, starts from a random seed, and prints
+# it. A failure does not stop the others.
 step_torture_long() {
-  local sixth=$(((${ONCELOG_TORTURE_S:-1200} + 5) / 6)) program=build/release/bin/oncelog
+  local runs=('sim --workload '{log,security,producers,store,corruption,tiered,mixed}
+    txn cluster kill disk full)
+  local share=$(((${ONCELOG_TORTURE_S:-1200} + ${#runs[@]} - 1) / ${#runs[@]}))
+  local run arguments failures=()
   build_release oncelog_program
-  "$program" torture sim --seconds $((2 * sixth)) --html build/torture-sim.html
-  "$program" torture txn --seconds "$sixth"
-  "$program" torture cluster --seconds "$sixth"
-  "$program" torture kill --seconds "$sixth" --html build/torture-kill.html
-  "$program" torture disk --seconds "$sixth" --html build/torture-disk.html
-  "$program" torture full --rounds "$sixth"
+  for run in "${runs[@]}"; do
+    read -ra arguments <<<"$run"
+    case $run in
+      full) arguments+=(--rounds "$share") ;;
+      txn | cluster) arguments+=(--seconds "$share") ;;
+      *) arguments+=(--seconds "$share" --html "build/torture-${run##* }.html") ;;
+    esac
+    echo "torture ${arguments[*]}"
+    poisoned build/release/bin/oncelog torture "${arguments[@]}" || failures+=("$run")
+  done
+  [[ ${#failures[@]} -gt 0 ]] || return 0
+  printf 'failed: torture %s\n' "${failures[@]}" >&2
+  return 1
 }
 
 # The library and the program with conda-forge's newest GCC and libraries. Its snappy has a CMake
