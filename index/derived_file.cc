@@ -12,8 +12,12 @@
 namespace oncelog {
 namespace {
 
-std::string temp_path(const std::string& directory, const std::string& name) {
-  return directory + '/' + temp_file_name(name);
+std::string staged_path(const std::string& directory, const std::string& name) {
+  return directory + '/' + staged_file_name(name);
+}
+
+std::string renamed_sidecar_path(const std::string& directory) {
+  return directory + '/' + temp_file_name(kSidecarFile);
 }
 
 /// Returns `status`.
@@ -23,49 +27,29 @@ Status remove_temp_on_error(FileSystem& files, const std::string& directory,
   return status;
 }
 
-struct OpenedFile {
-  std::shared_ptr<File> file;
-  FileStat existing;
-};
-
-Result<OpenedFile> open_or_create(FileSystem& files, const std::string& path) {
-  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kCreate));
-  ONCELOG_TRY_ASSIGN(const FileStat existing, file->stat());
-  return OpenedFile{std::move(file), existing};
+/// A disk without room for a second sidecar must not keep the log from opening, so there the
+/// renamed one is overwritten after all.
+Status write_staged(FileSystem& files, const std::string& directory, const std::string& name,
+                    std::span<const std::byte> bytes, bool sync) {
+  Status written = write_file(files, staged_path(directory, name), bytes, sync);
+  if (written.ok() || written.error().code != ErrorCode::kDiskFull || name != kSidecarFile ||
+      !files.stat(renamed_sidecar_path(directory)).ok())
+    return written;
+  ONCELOG_TRY(remove_if_exists(files, staged_path(directory, name)));
+  return write_file(files, renamed_sidecar_path(directory), bytes, sync);
 }
 
-Status overwrite(FileSystem& files, const std::string& path, OpenedFile opened,
-                 std::span<const std::byte> bytes, bool sync) {
-  std::shared_ptr<File>& file = opened.file;
-  if (opened.existing.link_count > 1) {  // a hard-linked backup shares its contents
-    ONCELOG_TRY(files.unlink(path));
-    ONCELOG_TRY_ASSIGN(file, files.open(path, OpenMode::kCreate));
-  }
-  // A crash may have left a longer file with the same name. ext4 writes a truncated file when it is
-  // closed, in a request of its own, so a new one is left alone.
-  if (opened.existing.size > 0) ONCELOG_TRY(file->truncate(0));
-  ONCELOG_TRY(file->write_at(0, bytes));
-  if (sync) ONCELOG_TRY(as_rewritable(file->sync()));
-  return as_rewritable(file->close());
-}
-
-/// During a truncation, and after a crash in one, the sidecar's temporary file is the only record
-/// of which producers had expired. A crash while it is overwritten would revive them, so it is
-/// itself replaced through a temporary file. A disk without room for both copies must not keep the
-/// log from opening, and there the file is overwritten after all.
-Status write_temp(FileSystem& files, const std::string& directory, const std::string& name,
-                  std::span<const std::byte> bytes, bool sync) {
-  const std::string path = temp_path(directory, name);
-  ONCELOG_TRY_ASSIGN(OpenedFile opened, open_or_create(files, path));
-  if (name != kSidecarFile || opened.existing.size == 0)
-    return overwrite(files, path, std::move(opened), bytes, sync);
-  opened.file.reset();
-  const std::string temp_name = temp_file_name(name);
-  Status written = write_file(files, temp_path(directory, temp_name), bytes, true);
-  if (written.ok()) return place_file(files, directory, temp_name);
-  discard_temp_file(files, directory, temp_name);
-  if (written.error().code != ErrorCode::kDiskFull) return written;
-  return write_file(files, path, bytes, sync);
+/// The new sidecar first replaces a renamed one, so that one of the two names always exists.
+Status rename_staged(FileSystem& files, const std::string& directory, const std::string& name) {
+  const std::string staged = staged_path(directory, name);
+  const std::string path = directory + '/' + name;
+  if (name != kSidecarFile) return files.rename(staged, path);
+  const std::string renamed = renamed_sidecar_path(directory);
+  if (const Result<FileStat> found = files.stat(renamed); !found.ok())
+    return found.error().code == ErrorCode::kNotFound ? files.rename(staged, path) : found.error();
+  Status replaced = files.rename(staged, renamed);
+  if (!replaced.ok() && replaced.error().code != ErrorCode::kNotFound) return replaced;
+  return files.rename(renamed, path);
 }
 
 }  // namespace
@@ -74,21 +58,34 @@ std::string temp_file_name(std::string_view name) {
   return std::string(kTempPrefix).append(name).append(has_kafka_suffix(name) ? ".part" : "");
 }
 
+std::string staged_file_name(std::string_view name) {
+  return name == kSidecarFile ? temp_file_name(temp_file_name(name)) : temp_file_name(name);
+}
+
 void discard_temp_file(FileSystem& files, const std::string& directory, const std::string& name) {
-  if (name == kSidecarFile && !files.stat(directory + '/' + name).ok()) return;
-  static_cast<void>(files.unlink(temp_path(directory, name)));
+  static_cast<void>(files.unlink(staged_path(directory, name)));
 }
 
 Status write_file(FileSystem& files, const std::string& path, std::span<const std::byte> bytes,
                   bool sync) {
-  ONCELOG_TRY_ASSIGN(OpenedFile opened, open_or_create(files, path));
-  return overwrite(files, path, std::move(opened), bytes, sync);
+  ONCELOG_TRY_ASSIGN(std::shared_ptr<File> file, files.open(path, OpenMode::kCreate));
+  ONCELOG_TRY_ASSIGN(const FileStat existing, file->stat());
+  if (existing.link_count > 1) {  // a hard-linked backup shares its contents
+    ONCELOG_TRY(files.unlink(path));
+    ONCELOG_TRY_ASSIGN(file, files.open(path, OpenMode::kCreate));
+  }
+  // A crash may have left a longer file with the same name. ext4 writes a truncated file when it is
+  // closed, in a request of its own, so a new one is left alone.
+  if (existing.size > 0) ONCELOG_TRY(file->truncate(0));
+  ONCELOG_TRY(file->write_at(0, bytes));
+  if (sync) ONCELOG_TRY(as_rewritable(file->sync()));
+  return as_rewritable(file->close());
 }
 
 Status replace_file(FileSystem& files, const std::string& directory, const std::string& name,
                     std::span<const std::byte> bytes, bool sync_directory) {
   ONCELOG_TRY(remove_temp_on_error(files, directory, name,
-                                   write_temp(files, directory, name, bytes, true)));
+                                   write_staged(files, directory, name, bytes, true)));
   ONCELOG_TRY(place_file(files, directory, name));
   return sync_directory ? files.sync_directory(directory) : Status{};
 }
@@ -96,12 +93,11 @@ Status replace_file(FileSystem& files, const std::string& directory, const std::
 Status prepare_file(FileSystem& files, const std::string& directory, const std::string& name,
                     std::span<const std::byte> bytes) {
   return remove_temp_on_error(files, directory, name,
-                              write_temp(files, directory, name, bytes, false));
+                              write_staged(files, directory, name, bytes, false));
 }
 
 Status place_file(FileSystem& files, const std::string& directory, const std::string& name) {
-  const std::string temp = temp_path(directory, name);
-  return remove_temp_on_error(files, directory, name, files.rename(temp, directory + '/' + name));
+  return remove_temp_on_error(files, directory, name, rename_staged(files, directory, name));
 }
 
 Result<std::vector<std::byte>> read_whole_file(FileSystem& files, const std::string& path,

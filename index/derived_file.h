@@ -22,6 +22,10 @@ inline constexpr std::string_view kTempPrefix = "oncelog.tmp.";
 /// "oncelog.tmp.<name>", followed by ".part" if Kafka would otherwise try to load the file.
 /// Temporary files are recognised by the prefix alone.
 std::string temp_file_name(std::string_view name);
+/// The name of a file's new contents until they are durable. It is the temporary name, except for
+/// the sidecar. A truncation renames the old sidecar to that name, where it is the only record of
+/// which producers had expired, so its successor has the prefix twice.
+std::string staged_file_name(std::string_view name);
 
 /// Replaces `directory`/`name`. If `sync_directory` is false, the caller must sync the directory
 /// before relying on the new name, which lets several files share one sync.
@@ -29,14 +33,13 @@ Status replace_file(FileSystem& files, const std::string& directory, const std::
                     std::span<const std::byte> bytes, bool sync_directory = true);
 
 /// `replace_file` in two steps, for a caller that syncs many files at once. `prepare_file` writes
-/// the content under the temporary name. Once that is durable, `place_file` renames it. Neither
+/// the content under the staged name. Once that is durable, `place_file` renames it. Neither
 /// syncs.
 Status prepare_file(FileSystem& files, const std::string& directory, const std::string& name,
                     std::span<const std::byte> bytes);
 Status place_file(FileSystem& files, const std::string& directory, const std::string& name);
 
-/// Removes the temporary file of a failed replacement, and ignores errors. That of a missing
-/// sidecar is kept, because it distinguishes an unfinished truncation from a lost sidecar.
+/// Removes the staged file of a failed replacement, and ignores errors.
 void discard_temp_file(FileSystem& files, const std::string& directory, const std::string& name);
 
 /// Creates or overwrites a file with exactly `bytes`, and syncs it if `sync` is true.

@@ -54,7 +54,7 @@ void admit_small_files(FileSystem& files, const std::vector<StagedUpdate>& updat
     if (update.unscheduled_bytes == 0 || !update.reaches(0)) continue;
     bytes += update.unscheduled_bytes;
     if (update.staged.front().has_contents)
-      sample = update.directory + '/' + temp_file_name(update.staged.front().name);
+      sample = update.directory + '/' + staged_file_name(update.staged.front().name);
   }
   if (sample.empty()) return;
   const Result<std::shared_ptr<File>> file = files.open(sample, OpenMode::kRead);
@@ -93,17 +93,10 @@ StagedUpdate stage_update(FileSystem& base, std::uint64_t device, const FileUpda
         out.staged.push_back({.name = change.name, .stage = stage, .in_place = change});
         continue;
       }
-      // The removed sidecar will occupy the temporary name, so its successor takes two renames.
-      std::string prepared = change.name;
-      if (prepared == kSidecarFile &&
-          std::ranges::count(out.staged, prepared, &StagedFile::name) > 0) {
-        prepared = temp_file_name(prepared);
-        out.staged.push_back({prepared, stage, true});
-      }
       out.staged.push_back({change.name, stage, change.bytes.has_value(), change.truncation});
       if (change.truncation) out.ok = is_on_device(update.directory + '/' + change.name);
       if (!change.bytes) continue;
-      out.ok = prepare_file(files, update.directory, prepared, *change.bytes).ok();
+      out.ok = prepare_file(files, update.directory, change.name, *change.bytes).ok();
     }
   }
   return out;
@@ -136,8 +129,10 @@ Status apply_change(FileSystem& files, const std::string& directory, const FileC
     ONCELOG_TRY_ASSIGN(const std::shared_ptr<File> file, write_in_place(files, directory, change));
     return as_rewritable(file->sync());
   }
-  if (change.bytes) return replace_file(files, directory, change.name, *change.bytes, false);
-  return apply_removal(files, directory, change.name);
+  if (!change.bytes) return apply_removal(files, directory, change.name);
+  Status replaced = replace_file(files, directory, change.name, *change.bytes, false);
+  const bool is_full = !replaced.ok() && replaced.error().code == ErrorCode::kDiskFull;
+  return is_full && change.yields_to_full_disk ? Status() : replaced;
 }
 
 bool is_one_append(const std::vector<FileChange>& stage) {

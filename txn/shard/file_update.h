@@ -27,6 +27,7 @@ struct FileChange {
   std::optional<SegmentTruncation> truncation = {};
   /// If set, `bytes` are written in place. Only for a file whose reader detects a torn write.
   std::optional<std::int64_t> position = {};
+  bool yields_to_full_disk = false;  ///< the update continues if `bytes` do not fit
 };
 
 struct FileUpdate {
