@@ -106,6 +106,23 @@ std::optional<ProducerEntry> find_producer(const ProducerList& producers, Produc
   return found->second;
 }
 
+std::vector<OngoingTxn> open_transactions_of(const ProducerList& producers) {
+  std::vector<OngoingTxn> open;
+  for (const auto& [id, entry] : producers) {
+    if (entry.has_open_txn()) open.push_back({id, entry.txn_first_offset, entry.last_timestamp});
+  }
+  return open;
+}
+
+ProducerState restore_producers(const ProducerList& producers, Offset end,
+                                const ProducerStateOptions& options) {
+  ProducerState state(options);
+  for (const auto& [id, entry] : producers)
+    state.restore(id, entry);
+  state.set_map_end(end);
+  return state;
+}
+
 Status check_producers(const ProducerList& producers, Offset end) {
   std::vector<ProducerId> ids;
   std::vector<Offset> txns;

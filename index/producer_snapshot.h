@@ -29,6 +29,10 @@ ProducerList list_producers(const ProducerState& state);
 ProducerList list_producers(const ProducerCopy& producers);
 /// REQUIRES: the list is sorted by id.
 std::optional<ProducerEntry> find_producer(const ProducerList& producers, ProducerId id);
+std::vector<OngoingTxn> open_transactions_of(const ProducerList& producers);
+/// The inverse of `list_producers`. `end` is the offset of the state.
+ProducerState restore_producers(const ProducerList& producers, Offset end,
+                                const ProducerStateOptions& options = {});
 
 /// Returns kDamaged if the entries are invalid for a state that covers the offsets below `end`: a
 /// batch or open transaction at or above `end`, a negative number, or a duplicate producer id or

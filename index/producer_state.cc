@@ -17,14 +17,11 @@ VerificationGuard next_guard() {
   return last.fetch_add(1, std::memory_order_relaxed) + 1;
 }
 
-/// Whether `rebuilt` describes a use of the id that had expired before `known` began. A
-/// coordinator's batches also start again at sequence 0, so the times must allow the expiry too.
+/// Whether `rebuilt` describes a use of the id that had expired before `known` began.
 bool is_earlier_use(const ProducerEntry& rebuilt, const ProducerEntry& known,
                     const ProducerStateOptions& options) {
   if (known.epoch != rebuilt.epoch || rebuilt.batch_count == 0) return false;
-  const TimestampMs later_ms =
-      std::max({known.last_timestamp, known.last_append_ms, TimestampMs{0}});
-  if (!ExpiryRule(later_ms, options).is_old(rebuilt.last_timestamp)) return false;
+  if (!may_have_expired_before(rebuilt, known, options)) return false;
   const ProducerBatch* previous = &rebuilt.cached().back();
   for (const ProducerBatch& batch : known.cached()) {
     if (batch.last_offset <= previous->last_offset) continue;
@@ -34,6 +31,13 @@ bool is_earlier_use(const ProducerEntry& rebuilt, const ProducerEntry& known,
 }
 
 }  // namespace
+
+bool may_have_expired_before(const ProducerEntry& earlier, const ProducerEntry& later,
+                             const ProducerStateOptions& options) {
+  const TimestampMs later_ms =
+      std::max({later.last_timestamp, later.last_append_ms, TimestampMs{0}});
+  return ExpiryRule(later_ms, options).is_old(earlier.last_timestamp);
+}
 
 std::optional<ProducerEntry> ProducerState::find(ProducerId producer_id) const {
   const KnownProducer* const found = producers_.find(producer_id);
@@ -173,11 +177,10 @@ std::size_t ProducerState::expire(TimestampMs now_ms, std::optional<std::size_t>
   return expired;
 }
 
-void ProducerState::complete_append_times(
-    const std::function<TimestampMs(const KnownProducer&)>& estimate) {
-  producers_.change_each([&estimate](KnownProducer& producer) {
-    if (!producer.has_open_txn() && producer.last_append_ms() == kNoTimestamp)
-      producer.set_activity(kNoOffset, estimate(producer));
+void ProducerState::change_append_times(
+    const std::function<TimestampMs(const KnownProducer&)>& time_of) {
+  producers_.change_each([&time_of](KnownProducer& producer) {
+    if (!producer.has_open_txn()) producer.set_activity(kNoOffset, time_of(producer));
   });
 }
 

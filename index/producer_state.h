@@ -101,6 +101,11 @@ class ExpiryRule {
   TimestampMs limit_ms_;
 };
 
+/// Whether the times allow that a producer expired between two of its states. A step back in its
+/// sequence is no proof by itself, because a coordinator's batches all start at sequence 0.
+bool may_have_expired_before(const ProducerEntry& earlier, const ProducerEntry& later,
+                             const ProducerStateOptions& options);
+
 /// Proof that the coordinator has added this partition to the producer's transaction. 0: none.
 using VerificationGuard = std::int64_t;
 inline constexpr VerificationGuard kNoGuard = 0;
@@ -176,8 +181,8 @@ class ProducerState {
   /// table. Producers for which `is_spared` holds are kept.
   std::size_t expire(TimestampMs now_ms, std::optional<std::size_t> bucket = std::nullopt,
                      const Selector& is_spared = nullptr);
-  /// Asks `estimate` for the time of the last append of each producer that lacks it.
-  void complete_append_times(const std::function<TimestampMs(const KnownProducer&)>& estimate);
+  /// Asks `time_of` for the time of the last append of each producer without an open transaction.
+  void change_append_times(const std::function<TimestampMs(const KnownProducer&)>& time_of);
   using Lookup = std::function<std::optional<ProducerEntry>(ProducerId)>;
   /// Corrects a state that was rebuilt from snapshots and batches, which show neither the time of
   /// an append nor an expiry. `find_known` returns what the log knew at the same or a later offset.

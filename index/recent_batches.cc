@@ -64,9 +64,4 @@ void RecentBatches::remove_unknown(const ProducerTable& producers) {
   prune_at_ = kNewestKept;
 }
 
-bool RecentBatches::has_any_in(Offset begin, Offset end) const {
-  const auto first = std::ranges::lower_bound(batches_, begin, {}, &RecentBatch::last_offset);
-  return first != batches_.end() && first->last_offset < end;
-}
-
 }  // namespace oncelog

@@ -50,8 +50,6 @@ class RecentBatches {
 
   const std::vector<RecentBatch>& all() const { return batches_; }
   Offset end() const { return batches_.empty() ? 0 : batches_.back().last_offset + 1; }
-  /// Whether the last offset of a batch is in [begin, end).
-  bool has_any_in(Offset begin, Offset end) const;
   bool operator==(const RecentBatches& other) const { return batches_ == other.batches_; }
 
  private:

@@ -125,7 +125,7 @@ Status Analysis::open_segments() {
     }
     segment.open.size = stat.size;
     segment.device = stat.device;
-    segment.modified_ms = stat.modified_ms;
+    segment.modified_ms = plan_->original_modified_ms(names.log, stat.modified_ms);
     segment.summary.base_offset = names.base_offset;
     segment.next_offset = names.base_offset;
     plan_->segments.push_back(std::move(segment));

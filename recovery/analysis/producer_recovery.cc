@@ -16,6 +16,7 @@
 
 #include "index/derived_file.h"
 #include "index/producer_snapshot.h"
+#include "recovery/analysis/rebuilt_transactions.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 
@@ -31,7 +32,8 @@ constexpr std::size_t kSnapshotsRebuilt = 2;
 constexpr std::int64_t kHashedTailBytes = 128 << 20;
 
 ReplayOptions replay_options(const CheckpointedState& checkpointed, const RecoverOptions& options) {
-  return {options.producers, options.now_ms, checkpointed.high_watermark.value_or(0)};
+  return {options.producers, options.now_ms, checkpointed.high_watermark.value_or(0),
+          checkpointed.log_start.value_or(0)};
 }
 
 /// Keeps the rebuilt snapshots that the next recovery would rebuild if the log had `segments`
@@ -84,10 +86,15 @@ void ProducerRecovery::add(const ScannedBatch& batch, std::vector<AbortedTxn>& a
   const BatchHeader& header = batch.header;
   // A follower, or a truncation inside a batch, leaves gaps inside a segment. Such a gap hides no
   // producer from a replay that began with those of the sidecar.
-  const bool is_harmless = (at_checkpoint() || sidecar_adopted_) && !plan_.sidecar.foreign_writer &&
-                           next_offset_ >= segment_base_;
+  const bool is_harmless =
+      follows_sidecar() && !plan_.sidecar.foreign_writer && next_offset_ >= segment_base_;
   if (header.base_offset > next_offset_ && !is_harmless) lacks_batches_ = true;
   next_offset_ = header.next_offset();
+  // A truncation has saved the state without this batch, and was interrupted before it removed it.
+  const std::vector<Offset>& snapshots = plan_.state_snapshots;
+  if (!snapshots.empty() && snapshots.back() > header.base_offset &&
+      snapshots.back() < next_offset_)
+    bad_snapshots_.insert(snapshots.back());
   if (header.is_control()) last_markers_[header.producer_id] = header.base_offset;
   replay_.add(batch, aborted, segment_ms_);
   if (plan_.options.hashes_batches) add_recent_batch(batch);
@@ -141,12 +148,14 @@ void ProducerRecovery::enter_segment(std::size_t i) {
 
 /// Without a snapshot at its base offset, a truncation into a segment replays the earlier ones, and
 /// loses their producers once they are deleted. After a gap the state may be incomplete, and a
-/// snapshot would make it look authoritative.
+/// snapshot would make it look authoritative. Nor is an existing one adopted there before the first
+/// batch: if that batch is corrupt, the log ends before the gap, and so below the snapshot.
 Status ProducerRecovery::rebuild_snapshot(std::size_t i) {
   if (i == 0) return {};
   const Offset base = plan_.segments[i].open.base_offset;
+  if (next_offset_ != base) return {};
   ONCELOG_TRY(adopt_snapshots_up_to(base));
-  if (lacks_batches_ || next_offset_ != base) return {};
+  if (lacks_batches_) return {};
   if (at_checkpoint() && plan_.is_state_snapshot(base)) ONCELOG_TRY(load_snapshot(base));
   if (plan_.is_state_snapshot(base) && !bad_snapshots_.contains(base)) return {};
   // The log may still be cut before this segment.
@@ -161,7 +170,9 @@ TimestampMs ProducerRecovery::written_ms(const SegmentPlan& segment) const {
   const CheckpointedState& checkpointed = plan_.checkpointed;
   const TimestampMs now_ms = plan_.options.now_ms > 0 ? plan_.options.now_ms : INT64_MAX;
   TimestampMs time_ms = segment.modified_ms > 0 ? std::min(segment.modified_ms, now_ms) : now_ms;
-  if (checkpointed.journal_ms && segment.open.base_offset < checkpointed.journal_written_end)
+  const Offset base = segment.open.base_offset;
+  if (checkpointed.journal_ms && base >= checkpointed.journal_written_base &&
+      base < checkpointed.journal_written_end)
     time_ms = std::min(time_ms, *checkpointed.journal_ms);
   return time_ms == INT64_MAX ? kNoTimestamp : time_ms;
 }
@@ -171,11 +182,12 @@ TimestampMs ProducerRecovery::written_ms(const SegmentPlan& segment) const {
 /// open would be simpler, but then a program that restarts often would never forget a producer.
 void ProducerRecovery::estimate_append_times() {
   std::optional<TimestampMs> saved_ms;
-  plan_.producers.complete_append_times([&](const KnownProducer& producer) {
+  plan_.producers.change_append_times([&](const KnownProducer& producer) {
+    if (producer.last_append_ms() != kNoTimestamp) return producer.last_append_ms();
     const TimestampMs now_ms = plan_.options.now_ms;
     if (!saved_ms) {
       const Result<FileStat> file = files_.stat(plan_.path_of(saved_file_));
-      saved_ms = file.ok() ? file->modified_ms : now_ms;
+      saved_ms = plan_.original_modified_ms(saved_file_, file.ok() ? file->modified_ms : now_ms);
       if (now_ms > 0) saved_ms = std::min(*saved_ms, now_ms);
     }
     const std::size_t count = plan_.segments_up_to(producer.last_offset());
@@ -228,17 +240,13 @@ void ProducerRecovery::expire_unless_replayed() {
   const auto is_replayed = [this](const KnownProducer& producer) {
     return last_append_offset(producer) >= saved_offset_ || may_retry_.contains(producer.id);
   };
-  if (plan_.options.expires_producers) {
-    plan_.producers.expire(now_ms, std::nullopt, is_replayed);
-    return;
-  }
-  ProducerList renewed;
-  for (const auto& [id, entry] : plan_.producers.producers()) {
-    if (!entry.has_open_txn() && is_replayed(*plan_.producers.producers().find(id)))
-      renewed.emplace_back(id, entry).second.last_append_ms = now_ms;
-  }
-  for (const auto& [id, entry] : renewed)
-    plan_.producers.restore(id, entry);
+  plan_.retries_from_ms = now_ms - 1;
+  plan_.producers.change_append_times([&](const KnownProducer& producer) {
+    if (!is_replayed(producer)) return producer.last_append_ms();
+    plan_.retries_from_ms = std::min(plan_.retries_from_ms, producer.last_append_ms() - 1);
+    return plan_.options.expires_producers ? producer.last_append_ms() : now_ms;
+  });
+  if (plan_.options.expires_producers) plan_.producers.expire(now_ms, std::nullopt, is_replayed);
 }
 
 void ProducerRecovery::choose_state_snapshots() {
@@ -277,7 +285,7 @@ Status ProducerRecovery::adopt_snapshots_up_to(Offset offset) {
   while (next_snapshot_ < plan_.state_snapshots.size() &&
          plan_.state_snapshots[next_snapshot_] <= offset) {
     const Offset at = plan_.state_snapshots[next_snapshot_++];
-    adopt_sidecar_up_to(at);
+    adopt_sidecar_up_to(at - 1);  // at the same offset, the sidecar is the later state
     ONCELOG_TRY_ASSIGN(const auto list, load_snapshot(at));
     if (!list) continue;
     adopt(*list, at, file_name(FileKind::kSnapshot, at));
@@ -312,8 +320,8 @@ Status ProducerRecovery::choose_snapshots() {
   }
   std::vector<Offset> good;
   for (const Offset offset : plan_.state_snapshots) {
-    if (!plan_.reset_to_log_start && offset <= end && !bad_snapshots_.contains(offset))
-      good.push_back(offset);
+    const bool is_in_log = plan_.reset_to_log_start ? offset == end : offset <= end;
+    if (is_in_log && !bad_snapshots_.contains(offset)) good.push_back(offset);
   }
   plan_.snapshots = good;
   drop_old_snapshots(plan_, sidecar_use_, plan_.segments_kept);
@@ -328,19 +336,67 @@ Status ProducerRecovery::choose_snapshots() {
   return {};
 }
 
+bool ProducerRecovery::follows_sidecar() const {
+  return at_checkpoint() || sidecar_adopted_;
+}
+
+/// The log has no batch, and starts at its log start offset. Leaves in the replay the producers
+/// that were saved for that offset. Returns whether they need a new snapshot there.
+///
+/// The replayed state is preferred, because it has the append times and the later expiries. It is
+/// right only if no batch is missing between its end and the log start offset. The running log, or
+/// a sidecar or snapshot that was saved with that start offset, shows this.
+Result<bool> ProducerRecovery::keep_producers_at_log_start() {
+  const Offset start = plan_.log_start;
+  std::optional<ProducerList> saved;
+  if (plan_.is_state_snapshot(start)) {
+    ONCELOG_TRY_ASSIGN(saved, load_snapshot(start));
+  }
+  bool is_complete = plan_.options.complete_end >= start;
+  if (follows_sidecar() && !plan_.sidecar.foreign_writer) {
+    is_complete = is_complete || plan_.sidecar.sidecar->log_start >= start ||
+                  (saved && check_producers(*saved, next_offset_).ok());
+  }
+  if (is_complete && plan_.report.verdict != Verdict::kDamage)
+    return saved || !replay_.state().producers().empty();
+  forget();
+  recent_batches_ = {};
+  sidecar_use_ = SidecarUse::kNever;
+  sidecar_adopted_ = false;
+  plan_.report.snapshot_used = saved ? start : kNoOffset;
+  if (saved) adopt(*saved, start, file_name(FileKind::kSnapshot, start));
+  return false;
+}
+
+/// Kafka's cleaner does not save the sidecar. The corrupt ranges of a read-only log can hold the
+/// batches of any transaction.
+Status ProducerRecovery::settle_rebuilt_transactions() {
+  const bool is_settled = at_checkpoint() || (sidecar_adopted_ && !plan_.sidecar.foreign_writer);
+  if (is_settled || plan_.read_only) return {};
+  const RecoverOptions& options = plan_.options;
+  const RebuiltLog log{
+      .directory = plan_.directory,
+      .options = options,
+      .first_base =
+          plan_.segments_kept == 0 ? plan_.log_start : plan_.segments.front().open.base_offset,
+      .start = plan_.log_start,
+      .stored_start = plan_.checkpointed.log_start,
+      .end = plan_.log_end,
+      .known_open = options.known_open,
+      .is_known_ended = [&options](ProducerId) { return options.are_others_ended; }};
+  return settle_transactions(files_, log, replay_);
+}
+
 Status ProducerRecovery::finish() {
   if (!plan_.splits.empty()) choose_state_snapshots();  // there are new base offsets
-  ONCELOG_TRY(choose_snapshots());
   RecoveryReport& report = plan_.report;
   report.sidecar_used = at_checkpoint();
-  if (plan_.reset_to_log_start) {
-    plan_.producers.set_map_end(plan_.log_end);
-    report.snapshot_used = kNoOffset;
-    return {};
+  bool needs_snapshot = false;
+  if (plan_.segments_kept == 0 && !plan_.read_only) {
+    ONCELOG_TRY_ASSIGN(needs_snapshot, keep_producers_at_log_start());
   }
-  if (!at_checkpoint() && report.verdict != Verdict::kDamage && !plan_.segments.empty())
-    replay_.end_compacted_transactions(
-        std::max(plan_.segments.front().open.base_offset, plan_.log_start));
+  ONCELOG_TRY(choose_snapshots());
+  ONCELOG_TRY(settle_rebuilt_transactions());
   plan_.producers = replay_.take_state();
   recent_batches_.truncate(plan_.log_end);
   plan_.producers.recent_batches() = std::move(recent_batches_);
@@ -349,8 +405,10 @@ Status ProducerRecovery::finish() {
   estimate_append_times();
   ONCELOG_TRY(repeat_expiry_before_truncation());
   expire_unless_replayed();
+  if (needs_snapshot)
+    plan_.new_snapshots[plan_.log_start] = encode_producer_snapshot(plan_.producers);
   const bool from_the_start =
-      !plan_.segments.empty() && plan_.segments.front().open.base_offset == 0;
+      plan_.segments_kept > 0 && plan_.segments.front().open.base_offset == 0;
   report.duplicate_window_full =
       at_checkpoint() || from_the_start || plan_.producers.producers().empty();
   return {};

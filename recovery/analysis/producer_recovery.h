@@ -1,5 +1,28 @@
 // Recovers producer state from the sidecar, snapshots and the scanned batches, and decides which
 // snapshot files are kept or rebuilt. Expires the producers that were already idle.
+//
+// An open, a reload and a copy rebuild the state here. A truncation and an upload use rewind.h. All
+// of them start from a saved state and replay the later batches, and two rules keep them right.
+//
+// RULE 1  One function decides whether a rebuilt transaction is open: `settle_transactions`.
+//   Compaction removes an ended transaction's records and then its marker, but does not rewrite
+//   snapshots. An old snapshot can therefore show a transaction as open for which no marker will
+//   ever come, and it would hold back the last stable offset for good. Ending a transaction that
+//   has a record is worse: readers would see an undecided record, and a prepared transaction could
+//   no longer be aborted. And once any path has ended a transaction, nobody writes its marker, so
+//   no other path may reopen it. Only a replay from the sidecar needs no decision, because each
+//   compaction, truncation and earlier decision is followed by a save of the sidecar.
+//
+// RULE 2  State is saved before its records are removed.
+//   A producer outlives its batches: its retry is a duplicate until it expires, also after those
+//   batches are deleted. The sidecar counts only while the segment of its checkpoint exists, and a
+//   snapshot can be missing and has no append times. So retention saves the sidecar before it
+//   deletes that segment (txn/log/maintenance/producer_keeper.h). A log whose batches end below its
+//   start offset restarts empty at the next open. So a deletion or truncation that leaves it that
+//   way first writes a snapshot at the start offset. Without such a saved state the log restarts
+//   without producers, because batches may be lost, or `truncate_fully` was to drop them.
+//   A full disk wins over this rule, since removing records is how space is freed.
+//
 // THREADS  one thread. Borrows the plan.
 #pragma once
 
@@ -57,6 +80,9 @@ class ProducerRecovery {
   void adopt_sidecar_up_to(Offset offset);
   void adopt(const ProducerList& saved, Offset offset, std::string file);
   Status choose_snapshots();
+  bool follows_sidecar() const;
+  Result<bool> keep_producers_at_log_start();
+  Status settle_rebuilt_transactions();
   TimestampMs written_ms(const SegmentPlan& segment) const;
   void estimate_append_times();
   Offset last_append_offset(const KnownProducer& producer) const;

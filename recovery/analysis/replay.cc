@@ -82,11 +82,25 @@ void Replay::end_at_empty_marker(const BatchHeader& header) {
                  {header.producer_epoch, entry->coordinator_epoch, entry->last_timestamp});
 }
 
-void Replay::end_compacted_transactions(Offset first_base) {
-  for (const ProducerId producer_id : std::exchange(open_without_records_, {})) {
-    const KnownProducer* const producer = state_.producers().find(producer_id);
-    if (producer != nullptr && producer->txn_first_offset() >= first_base)
-      restart_transaction(producer_id, kNoOffset);
+/// A snapshot can move the transaction's first offset to a batch between the two that are recorded.
+Offset Replay::Served::first_from(Offset txn_first_offset) const {
+  return last < txn_first_offset ? kNoOffset : std::max(first, txn_first_offset);
+}
+
+Offset Replay::first_served_batch(const OngoingTxn& txn) const {
+  const auto served = served_.find(txn.producer_id);
+  return served == served_.end() ? kNoOffset : served->second.first_from(txn.first_offset);
+}
+
+void Replay::note_served(const BatchHeader& header) {
+  if (!header.is_transactional() || header.last_offset() < options_.log_start) return;
+  const KnownProducer* const producer = state_.producers().find(header.producer_id);
+  if (producer == nullptr || !producer->has_open_txn()) {
+    served_.erase(header.producer_id);
+  } else if (!header.is_control()) {
+    Served& served = served_[header.producer_id];
+    const Offset first = served.first_from(producer->txn_first_offset());
+    served = {first == kNoOffset ? header.base_offset : first, header.base_offset};
   }
 }
 
@@ -100,6 +114,8 @@ void Replay::end_vanished_transactions(const ProducerList& saved) {
     if (had_no_records || !replayed || !replayed->has_open_txn())
       open_without_records_.insert(producer_id);
   }
+  // Kafka writes empty snapshots after it has lost its own, so the absence alone proves nothing.
+  if (options_.skips_segments) return;
   for (const ProducerId producer_id : vanished)
     restart_transaction(producer_id, kNoOffset);
 }
@@ -156,6 +172,7 @@ void Replay::add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted,
          ": control record cannot be read and has no effect: " + marker.error().message);
   }
   const ProducerState::Applied applied = state_.replay(input, append_ms);
+  note_served(batch.header);
   for (const ProducerState::Applied::Aborted& entry : applied.aborted) {
     aborted.push_back({entry.txn.producer_id, entry.txn.first_offset, entry.txn.last_offset,
                        entry.last_stable_offset});

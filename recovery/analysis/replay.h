@@ -5,17 +5,16 @@
 // broker that lost its snapshots writes empty ones. A producer is removed only if a snapshot lacks
 // it and its timestamp is old enough for it to have expired.
 //
-// Compaction removes the records of an ended transaction, later empties its marker, and at last
-// removes that too. It does not rewrite snapshots, so an old one can show a transaction as open
-// whose end no marker will ever show. Such a transaction would hold back the last stable offset for
-// good. It has ended if the replay reaches its empty marker, if a later snapshot does not show it,
-// or if the log has none of its batches, because the cleaner never passes an open transaction.
+// A snapshot can show a transaction as open whose marker compaction has removed since. If the
+// replay meets no record of it, it takes an emptied marker, or a later snapshot without the
+// transaction, for that marker. `settle_transactions` decides about those that remain open.
 // THREADS  a value; one thread.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <unordered_map>
 #include <unordered_set>
 #include <vector>
 
@@ -33,6 +32,9 @@ struct ReplayOptions {
   ProducerStateOptions producers;
   TimestampMs now_ms = 0;     ///< 0: no producer expires
   Offset high_watermark = 0;  ///< completed transactions below it are not tracked
+  Offset log_start = 0;       ///< a batch that ends below it is not served
+  /// The replay starts after the first segment, so a transaction can have records that it misses.
+  bool skips_segments = false;
 };
 
 /// The marker in a control batch; nothing if the batch has no record or another control type.
@@ -54,9 +56,8 @@ class Replay {
            TimestampMs append_ms = kNoTimestamp);
   /// Makes the producer's open transaction begin at `first_offset`, or ends it if that is -1.
   void restart_transaction(ProducerId producer_id, Offset first_offset);
-  /// Ends the transactions that begin at or after `first_base` and have no record in the log.
-  /// REQUIRES: every batch from `first_base` on was replayed.
-  void end_compacted_transactions(Offset first_base);
+  /// The first replayed batch of an open transaction that the log serves, or -1 if there is none.
+  Offset first_served_batch(const OngoingTxn& txn) const;
 
   const ProducerState& state() const { return state_; }
   ProducerState take_state() { return std::move(state_); }
@@ -64,6 +65,14 @@ class Replay {
   const std::vector<std::string>& notes() const { return notes_; }
 
  private:
+  /// Base offsets of the served batches of a producer's latest transaction.
+  struct Served {
+    Offset first = kNoOffset;
+    Offset last = kNoOffset;
+    Offset first_from(Offset txn_first_offset) const;
+  };
+
+  void note_served(const BatchHeader& header);
   void end_at_empty_marker(const BatchHeader& header);
   void merge(const ProducerList& saved);
   void end_vanished_transactions(const ProducerList& saved);
@@ -73,6 +82,7 @@ class Replay {
   ProducerState state_;
   /// Producers whose open transaction is known from a snapshot and has no records in the log.
   std::unordered_set<ProducerId> open_without_records_;
+  std::unordered_map<ProducerId, Served> served_;
   std::vector<std::string> notes_;
 };
 

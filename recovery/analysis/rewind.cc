@@ -27,13 +27,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <span>
 #include <utility>
 #include <vector>
 
 #include "index/derived_file.h"
 #include "index/producer_snapshot.h"
+#include "recovery/analysis/rebuilt_transactions.h"
+#include "recovery/analysis/removed_batches.h"
 #include "recovery/analysis/replay.h"
 #include "recovery/analysis/segment_build.h"
 #include "recovery/plan/sidecar_match.h"
@@ -46,6 +47,9 @@ namespace oncelog {
 namespace {
 
 constexpr std::size_t kHeaderScanChunkBytes = 4096;
+/// Reading more removed segments would cost more than the further save that an expired producer
+/// needs.
+constexpr std::int64_t kRemovedScanBytesMax = 1 << 20;
 
 /// Whether the snapshot at `offset` has every producer that is known to have written below it. A
 /// Kafka broker that lost its snapshots writes empty ones.
@@ -73,27 +77,6 @@ void restore_duplicate_windows(const ProducerList& current, ProducerState& repla
     const bool is_longer = longer.batch_count > entry->batch_count &&
                            longer.cached().back().last_offset == entry->cached().back().last_offset;
     if (is_longer) replayed.replace_batches(id, longer);
-  }
-}
-
-/// If the first segment has no snapshot, the replay misses producers whose remaining batches are
-/// all in deleted segments. This restores them from the state before the truncation. A producer
-/// with a `coordinator_epoch` has had a marker, which the truncation may remove. It is therefore
-/// skipped, unless its open transaction began below `end`, which shows that all its markers are
-/// earlier.
-void restore_deleted_producers(const ProducerList& current, Offset first_base, Offset end,
-                               ProducerState& replayed) {
-  for (const auto& [id, before] : current) {
-    const bool stays_open = before.has_open_txn() && before.txn_first_offset < end;
-    if (!stays_open && before.coordinator_epoch != kNoCoordinatorEpoch) continue;
-    if (replayed.producers().find(id) != nullptr) continue;
-    ProducerEntry entry = before;
-    while (entry.batch_count > 0 && entry.cached().back().last_offset >= end)
-      --entry.batch_count;
-    if (entry.batch_count == 0 || entry.cached().back().last_offset >= first_base) continue;
-    entry.last_timestamp = entry.cached().back().timestamp;
-    if (!stays_open) entry.txn_first_offset = kNoOffset;
-    replayed.restore(id, entry);
   }
 }
 
@@ -125,13 +108,12 @@ class Rewinder {
   Result<bool> is_fault_removed(VerifiedReader& reader) const;
   std::optional<LeaderEpoch> listed_epoch(const BatchHeader& header) const;
   bool has_other_epoch(const BatchHeader& header) const;
-  void note_removed(const BatchHeader& header);
-  bool read_other_removed();
+  bool read_other_removed(std::int64_t bytes_max);
   Status add(const ScannedBatch& batch);
   Result<std::optional<ProducerList>> load_snapshot(Offset offset) const;
   Status adopt_snapshots_up_to(Offset offset);
-  Result<Offset> first_surviving_offset(const OngoingTxn& txn) const;
-  Status settle_compacted_transactions(bool knows_removed);
+  Result<Offset> find_first_batch(const OngoingTxn& txn) const;
+  Result<ProducerState> finish_producers(bool knows_removed);
   Result<std::unique_ptr<TxnIndex>> stored_aborts_below(Offset end) const;
   Result<RewoundLog> finish();
   SegmentBuildOptions index_options() const {
@@ -148,11 +130,10 @@ class Rewinder {
   const RecoverOptions& options_;
   std::span<const Offset> snapshots_;  // those still to be adopted
   std::optional<Replay> replay_;
-  std::optional<SegmentBuild> build_;     // of the segment being scanned
-  std::vector<AbortedTxn> aborted_;       // likewise
-  Offset last_scanned_ = kNoOffset;       // the last segment of which all headers were read
-  bool removes_expired_ = false;          // by those headers
-  std::set<ProducerId> removed_markers_;  // likewise
+  std::optional<SegmentBuild> build_;  // of the segment being scanned
+  std::vector<AbortedTxn> aborted_;    // likewise
+  Offset last_scanned_ = kNoOffset;    // the last segment of which all headers were read
+  RemovedBatches removed_{source_.state.producers};  // by those headers
 };
 
 Result<RewoundLog> Rewinder::run() {
@@ -171,7 +152,7 @@ Result<bool> Rewinder::replay_from_checkpoint() {
   if (!stored.sidecar) return false;
   const SidecarCheckpoint& at = stored.sidecar->active;
   if (at.segment.base_offset != base || at.offset > offset_) return false;
-  replay_.emplace(ReplayOptions{options_.producers, 0, offset_});
+  replay_.emplace(ReplayOptions{options_.producers, 0, offset_, source_.state.log_start, true});
   replay_->adopt(stored.sidecar->producers, at.offset, true);
   build_.emplace(at.segment, source_.offset_index.copy_below(at.offset),
                  source_.time_index.copy_below(at.offset), index_options());
@@ -191,7 +172,8 @@ Result<bool> Rewinder::replay_from_snapshot(Scan scan) {
     if (snapshot && has_all_producers(std::move(*snapshot), base, source_.state.producers)) break;
   }
   snapshots_ = {std::ranges::lower_bound(all, segments_[first].base_offset), all.end()};
-  replay_.emplace(ReplayOptions{options_.producers, options_.now_ms, offset_});
+  replay_.emplace(ReplayOptions{options_.producers, options_.now_ms, offset_,
+                                source_.state.log_start, first > 0});
   for (std::size_t i = first; i < segments_.size(); ++i) {
     const Offset base = segments_[i].base_offset;
     // A crash brought deleted segments back, without the markers that followed them.
@@ -224,7 +206,7 @@ Result<bool> Rewinder::scan_headers(const SidecarSegment& segment) {
       return true;
     }
     if (batch->header.last_offset() >= offset_) {
-      note_removed(batch->header);
+      removed_.add(batch->header);
     } else if (batch->header.is_control()) {
       SegmentScanner whole(*file, {.begin = batch->position,
                                    .end = batch->end(),
@@ -309,20 +291,12 @@ bool Rewinder::has_other_epoch(const BatchHeader& header) const {
   return epoch != kNoLeaderEpoch && listed_epoch(header).value_or(epoch) != epoch;
 }
 
-void Rewinder::note_removed(const BatchHeader& header) {
-  if (!header.has_producer()) return;
-  if (header.is_control()) removed_markers_.insert(header.producer_id);
-  if (!find_producer(source_.state.producers, header.producer_id)) removes_expired_ = true;
-}
-
-/// Returns whether every removed batch has been noted. It gives up where the reads would cost more
-/// than the further save that an expired producer needs.
-bool Rewinder::read_other_removed() {
-  std::int64_t bytes_left = 1 << 20;
+/// Returns whether every removed batch has been read. Gives up before it exceeds `bytes_max`.
+bool Rewinder::read_other_removed(std::int64_t bytes_max) {
   for (const SidecarSegment& segment : summaries_up_to(source_.state, INT64_MAX)) {
     if (segment.base_offset <= last_scanned_ || segment.last_offset < offset_) continue;
-    bytes_left -= segment.size;
-    if (bytes_left < 0) return false;
+    bytes_max -= segment.size;
+    if (bytes_max < 0) return false;
     const auto file = files_.open(path_of(FileKind::kLog, segment.base_offset), OpenMode::kRead);
     if (!file.ok()) return false;
     VerifiedReader reader(**file, segment,
@@ -332,8 +306,9 @@ bool Rewinder::read_other_removed() {
       if (!next.ok() || reader.fault()) return false;
       const std::optional<ScannedBatch>& batch = *next;
       if (!batch) break;
-      note_removed(batch->header);
+      if (batch->header.last_offset() >= offset_) removed_.add(batch->header);
     }
+    last_scanned_ = segment.base_offset;
   }
   return true;
 }
@@ -363,59 +338,67 @@ Status Rewinder::adopt_snapshots_up_to(Offset offset) {
   return {};
 }
 
-/// Where a transaction that the replay left open begins in the kept segments, or -1 if compaction
-/// has removed all of it. Without a gap in the offsets, neither a batch nor a marker can be
-/// missing.
-Result<Offset> Rewinder::first_surviving_offset(const OngoingTxn& txn) const {
-  const bool began_in_deleted = txn.first_offset < segments_.front().base_offset;
-  if (began_in_deleted && source_.is_tiered) return txn.first_offset;  // the bucket has records
-  Offset expected = std::max(txn.first_offset, segments_.front().base_offset);
-  bool has_gap = false;
+/// The replay has skipped the batches before its checkpoint or snapshot, so they are searched here.
+/// A segment that cannot be read may hold a batch of the transaction.
+Result<Offset> Rewinder::find_first_batch(const OngoingTxn& txn) const {
+  const Offset from = std::max(txn.first_offset, source_.state.log_start);
+  if (from == txn.first_offset && from >= source_.state.active.segment.base_offset)
+    return from;  // the cleaner has not seen it
+  const Offset end = build_->next_offset();
   for (const SidecarSegment& segment : segments_) {
-    if (segment.last_offset < expected) continue;
+    if (segment.last_offset < from || segment.base_offset >= end) continue;
     const auto file = files_.open(path_of(FileKind::kLog, segment.base_offset), OpenMode::kRead);
     if (!file.ok() && file.error().code == ErrorCode::kNotFound) return txn.first_offset;
     ONCELOG_TRY(file.status());
     VerifiedReader reader(**file, segment,
                           {.headers_only = true, .chunk_bytes = kHeaderScanChunkBytes});
-    while (expected < offset_) {
+    for (Offset next_offset = segment.base_offset; next_offset < end;) {
       Result<std::optional<ScannedBatch>> next = reader.next();
       if (reader.fault()) return txn.first_offset;
       ONCELOG_TRY_ASSIGN(const auto batch, std::move(next));
       if (!batch) break;
       const BatchHeader& header = batch->header;
-      if (header.last_offset() < expected) continue;
-      has_gap = has_gap || header.base_offset > expected;
-      expected = header.next_offset();
-      if (header.producer_id == txn.producer_id && expected <= offset_ &&
+      next_offset = header.next_offset();
+      if (header.producer_id == txn.producer_id && next_offset > from && next_offset <= end &&
           header.is_transactional() && !header.is_control())
-        return has_gap ? header.base_offset : txn.first_offset;
+        return header.base_offset;
     }
   }
-  return has_gap || expected < offset_ ? kNoOffset : txn.first_offset;
+  return kNoOffset;
 }
 
-/// An old snapshot can show a transaction as open although compaction has since removed its records
-/// and marker (see replay.h). So a transaction stays open only if the state before the truncation
-/// has it open below the new end, or if its batches may still exist. The replay has skipped the
-/// segments before its own snapshot, so they are searched here.
-Status Rewinder::settle_compacted_transactions(bool knows_removed) {
-  const ProducerList& current = source_.state.producers;
-  for (const OngoingTxn& txn : replay_->state().txns().open()) {
-    if (txn.first_offset >= segments_.back().base_offset &&
-        segments_.back().base_offset == source_.state.active.segment.base_offset)
-      continue;  // the cleaner has not seen it
-    const std::optional<ProducerEntry> known = find_producer(current, txn.producer_id);
-    Offset first = known ? known->txn_first_offset : kNoOffset;
-    if (first == kNoOffset || first >= build_->next_offset()) {
-      ONCELOG_TRY_ASSIGN(first, first_surviving_offset(txn));
-      // One that began in a deleted segment and had ended can only reopen by losing a marker.
-      const bool keeps_markers = knows_removed && !removed_markers_.contains(txn.producer_id);
-      if (keeps_markers && first < segments_.front().base_offset) first = kNoOffset;
-    }
-    replay_->restart_transaction(txn.producer_id, first);
-  }
-  return {};
+/// Completes the replayed producers with what the log knew before the truncation.
+Result<ProducerState> Rewinder::finish_producers(bool knows_removed) {
+  const ProducerList& known = source_.state.producers;
+  const Offset first_base = segments_.front().base_offset;
+  const Offset end = build_->next_offset();
+  const std::vector<OngoingTxn> known_open = open_transactions_of(known);
+  const auto keeps_markers = [&](ProducerId id) {
+    return knows_removed && !removed_.has_marker_of(id);
+  };
+  const RebuiltLog log{
+      .directory = source_.directory,
+      .options = options_,
+      .first_base = first_base,
+      .start = source_.state.log_start,
+      .stored_start = source_.stored_log_start,
+      .end = end,
+      .known_open = known_open,
+      .is_known_ended = keeps_markers,
+      .find_first_batch = [this](const OngoingTxn& txn) { return find_first_batch(txn); }};
+  ONCELOG_TRY(settle_transactions(files_, log, *replay_));
+  ProducerState producers = replay_->take_state();
+  restore_duplicate_windows(known, producers);
+  restore_deleted_producers(known, first_base, end, keeps_markers, producers);
+
+  std::vector<ProducerId> reused = removed_.possibly_reused(producers);
+  if (!reused.empty() && !knows_removed) read_other_removed(INT64_MAX);
+  std::erase_if(reused,
+                [&](ProducerId id) { return !removed_.restarts_after(id, *producers.find(id)); });
+  producers.inherit_expiry([&](ProducerId id) {
+    return std::ranges::binary_search(reused, id) ? std::nullopt : find_producer(known, id);
+  });
+  return producers;
 }
 
 /// The entries of the last segment. None if its .txnindex is missing or corrupt.
@@ -440,8 +423,8 @@ Result<std::unique_ptr<TxnIndex>> Rewinder::stored_aborts_below(Offset end) cons
 Result<RewoundLog> Rewinder::finish() {
   const Offset end = build_->next_offset();
   RewoundLog out;
-  const bool knows_removed = read_other_removed();
-  out.may_remove_expired = removes_expired_ || !knows_removed;
+  const bool knows_removed = read_other_removed(kRemovedScanBytesMax);
+  out.may_remove_expired = removed_.has_expired_producer() || !knows_removed;
   out.offset_index = build_->take_offset_index();
   out.time_index = build_->take_time_index();
   out.txn_index = std::make_unique<TxnIndex>(segments_.back().base_offset);
@@ -455,12 +438,7 @@ Result<RewoundLog> Rewinder::finish() {
   set_aborted(replayed, *out.txn_index);
   if (stored->size() >= aborted_.size() && !matches_aborted(replayed, *stored))
     out.txn_index = std::move(stored);
-  ONCELOG_TRY(settle_compacted_transactions(knows_removed));
-  ProducerState producers = replay_->take_state();
-  restore_duplicate_windows(source_.state.producers, producers);
-  restore_deleted_producers(source_.state.producers, segments_.front().base_offset, end, producers);
-  producers.inherit_expiry(
-      [this](ProducerId id) { return find_producer(source_.state.producers, id); });
+  ONCELOG_TRY_ASSIGN(const ProducerState producers, finish_producers(knows_removed));
 
   Sidecar& state = out.state;
   state.log_start = source_.state.log_start;
@@ -482,6 +460,28 @@ Result<RewoundLog> Rewinder::finish() {
 }
 
 }  // namespace
+
+void restore_deleted_producers(const ProducerList& known, Offset first_base, Offset end,
+                               const std::function<bool(ProducerId)>& has_no_later_marker,
+                               ProducerState& replayed) {
+  for (const auto& [id, before] : known) {
+    if (replayed.producers().find(id) != nullptr) continue;
+    // An open transaction that began below `end` shows that all markers are earlier.
+    const bool stays_open = before.has_open_txn() && before.txn_first_offset < end;
+    if (!stays_open && before.coordinator_epoch != kNoCoordinatorEpoch && !has_no_later_marker(id))
+      continue;
+    ProducerEntry entry = before;
+    while (entry.batch_count > 0 && entry.cached().back().last_offset >= end)
+      --entry.batch_count;
+    if (entry.batch_count > 0 && entry.cached().back().last_offset >= first_base) continue;
+    if (entry.batch_count < before.batch_count) {
+      if (entry.batch_count == 0) continue;
+      entry.last_timestamp = entry.cached().back().timestamp;
+    }
+    if (!stays_open) entry.txn_first_offset = kNoOffset;
+    replayed.restore(id, entry);
+  }
+}
 
 Result<RewoundLog> rewind_to_segment(FileSystem& files, const RewindSource& source,
                                      Offset base_offset, const RecoverOptions& options) {

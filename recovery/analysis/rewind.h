@@ -6,7 +6,9 @@
 // THREADS  any; the call blocks, and the log must be idle.
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "oncelog/file_system.h"
@@ -28,7 +30,7 @@ struct RewindSource {
   const OffsetIndex& offset_index;
   const TimeIndex& time_index;
   const TxnIndex& txn_index;
-  bool is_tiered = false;  ///< a bucket may have records below the first segment
+  std::optional<Offset> stored_log_start = {};  ///< see DataDir::stored_log_start
 };
 
 struct RewoundLog {
@@ -49,5 +51,12 @@ Result<RewoundLog> rewind_log(FileSystem& files, const RewindSource& source, Off
 /// REQUIRES: a segment has this base offset.
 Result<RewoundLog> rewind_to_segment(FileSystem& files, const RewindSource& source,
                                      Offset base_offset, const RecoverOptions& options);
+
+/// If the first segment has no snapshot, a replay up to `end` misses the producers whose batches
+/// are all in deleted segments. This restores them from `known`, the state at `end` or later. It
+/// omits a producer whose epoch may be that of a marker at or after `end`.
+void restore_deleted_producers(const ProducerList& known, Offset first_base, Offset end,
+                               const std::function<bool(ProducerId)>& has_no_later_marker,
+                               ProducerState& replayed);
 
 }  // namespace oncelog

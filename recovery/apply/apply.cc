@@ -5,6 +5,7 @@
 // saved before they are removed. Segments past a truncation point are removed durably, highest
 // first, before the truncation. Derived files are replaced atomically.
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "index/derived_file.h"
@@ -60,6 +61,8 @@ class PlanExecutor {
   Status drop_segment(std::size_t i);
   Status truncate_segments(bool sync);
   Status write_derived_files();
+  Status write_snapshot(Offset offset, std::span<const std::byte> bytes);
+  Status save_producers_of_dropped_segments();
   Status write_indexes(const SegmentPlan& segment);
   Status remove_snapshots();
   Status start_empty_segment();
@@ -266,16 +269,31 @@ Status PlanExecutor::write_derived_files() {
     ONCELOG_TRY(write_text(kPartitionMetadataFile, encode_partition_metadata(*plan_.topic_id)));
   }
   for (const auto& [offset, bytes] : plan_.new_snapshots) {
-    const Status written =
-        replace_file(files_, plan_.directory, file_name(FileKind::kSnapshot, offset), bytes, false);
-    if (!written.ok() && !plan_.requires_snapshots) {
+    const Status written = write_snapshot(offset, bytes);
+    if (plan_.requires_snapshots) ONCELOG_TRY(written);
+    if (!written.ok())
       plan_.report.notes.push_back("a snapshot is not rebuilt: " + to_string(written.error()));
-      continue;
-    }
-    ONCELOG_TRY(written);
-    plan_.snapshots.insert(std::ranges::upper_bound(plan_.snapshots, offset), offset);
   }
   return {};
+}
+
+Status PlanExecutor::write_snapshot(Offset offset, std::span<const std::byte> bytes) {
+  ONCELOG_TRY(
+      replace_file(files_, plan_.directory, file_name(FileKind::kSnapshot, offset), bytes, false));
+  if (!std::ranges::binary_search(plan_.snapshots, offset))
+    plan_.snapshots.insert(std::ranges::upper_bound(plan_.snapshots, offset), offset);
+  return {};
+}
+
+/// On a full disk, the snapshot is written once the segments have made room for it.
+Status PlanExecutor::save_producers_of_dropped_segments() {
+  const auto snapshot = plan_.new_snapshots.find(plan_.log_start);
+  if (!plan_.reset_to_log_start || snapshot == plan_.new_snapshots.end()) return {};
+  Status written = write_snapshot(snapshot->first, snapshot->second);
+  if (!written.ok()) return written.error().code == ErrorCode::kDiskFull ? Status() : written;
+  std::erase(plan_.snapshot_removals, snapshot->first);
+  plan_.new_snapshots.erase(snapshot);
+  return files_.sync_directory(plan_.directory);
 }
 
 Status PlanExecutor::remove_snapshots() {
@@ -449,6 +467,7 @@ Status PlanExecutor::run(const RecoveryEffects& effects) {
     ONCELOG_TRY(secure_verdict());
     ONCELOG_TRY(effects.before_truncation(plan_.log_end));
   }
+  ONCELOG_TRY(save_producers_of_dropped_segments());
   ONCELOG_TRY(drop_segments_and_sidecar());
   ONCELOG_TRY(truncate_segments(true));
   ONCELOG_TRY(start_empty_segment());

@@ -6,30 +6,10 @@
 
 #include "oncelog/partition_directory.h"
 
-#include "index/derived_file.h"
-#include "index/text_files.h"
 #include "recovery/plan/plan.h"
 #include "storage/base/message_text.h"
 
 namespace oncelog {
-namespace {
-
-/// The offset below which compaction may have left gaps.
-Offset cleaner_checkpoint_of(FileSystem& files, const std::string& directory) {
-  constexpr Offset kAnywhere = std::numeric_limits<Offset>::max();
-  const std::size_t name_begin = directory.rfind('/') + 1;
-  const auto name = parse_partition_name(directory.substr(name_begin));
-  const auto bytes =
-      read_whole_file(files, directory.substr(0, name_begin).append(kCleanerFile), 1 << 30);
-  if (!bytes.ok()) return bytes.error().code == ErrorCode::kNotFound ? 0 : kAnywhere;
-  const auto offsets =
-      decode_offset_checkpoint({reinterpret_cast<const char*>(bytes->data()), bytes->size()});
-  if (!offsets.ok() || !name) return kAnywhere;
-  const auto entry = offsets->find(*name);
-  return entry == offsets->end() ? 0 : entry->second;
-}
-
-}  // namespace
 
 ReadableLog readable_log_of(const RecoveryPlan& plan) {
   ReadableLog log{plan.directory, plan.log_start, plan.log_end,
@@ -59,7 +39,9 @@ std::vector<DamageFinding> find_committed_losses(FileSystem& files, const Readab
   const std::string below =
       " below the checkpointed high watermark " + std::to_string(*high_watermark);
   if (!report.gaps.empty() && !log.sidecar_covers) {
-    const Offset dense_from = std::max(log.log_start, cleaner_checkpoint_of(files, log.directory));
+    const Offset dense_from = std::max(
+        log.log_start,
+        read_cleaner_checkpoint(files, log.directory).value_or(std::numeric_limits<Offset>::max()));
     for (const GapFinding& gap : report.gaps) {
       const Offset first = std::max(gap.first_offset, dense_from);
       const Offset last = std::min(gap.last_offset, *high_watermark - 1);

@@ -105,6 +105,7 @@ Result<Repair> plan_recovery(FileSystem& files, const std::string& directory,
   RecoverOptions recover;
   recover.on_damage = options.truncate ? OnDamage::kCut : OnDamage::kFail;
   recover.on_holed_tail = options.truncate ? OnHoledTail::kCut : OnHoledTail::kFail;
+  recover.is_compacted = options.is_compacted;
   CheckpointedState protective = checkpointed;
   protective.protects_high_watermark = true;
   Analysis analysis(files, directory, protective, recover, AnalysisMode::kRecover);

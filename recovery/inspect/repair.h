@@ -24,6 +24,7 @@ struct LogRepairOptions {
   /// Otherwise a corrupt log is not modified.
   bool truncate = false;
   std::optional<Uuid> topic_id = {};  ///< written to partition.metadata if that differs
+  bool is_compacted = false;          ///< see RecoverOptions
 };
 
 struct Repair {

@@ -49,6 +49,7 @@ struct ReplayedLog {
   ExtendedSegment extended = {};  ///< the last one, if any
   /// The end of the written entries. Unlike `durable_end`, it includes deleted records.
   Offset written_end = 0;
+  Offset written_base = INT64_MAX;  ///< of the first segment that was written
 };
 
 /// Adds a log's `ReplayedLog::durable_end` to its checkpoints. A clean shutdown saves the log end

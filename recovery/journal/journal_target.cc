@@ -384,6 +384,7 @@ Status JournalTarget::write(std::span<const JournalEntry> run, std::size_t on_de
     ONCELOG_TRY_ASSIGN(const FileStat stat, file->stat());
     segment.device = stat.device;
     segment.size_before = stat.size;
+    result_.written_base = std::min(result_.written_base, place->first);
     if (stat.size > 0) result_.written_ms = std::max(result_.written_ms, stat.modified_ms);
     if (files_to_hold_-- > 0) segment.file = file;
   }

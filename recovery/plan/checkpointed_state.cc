@@ -1,4 +1,6 @@
 // Reads one partition's entries in the data directory's checkpoint files.
+#include "oncelog/partition_directory.h"
+
 #include "index/derived_file.h"
 #include "recovery/plan/decoded_files.h"
 #include "recovery/plan/recover.h"
@@ -62,6 +64,20 @@ CheckpointedState read_checkpointed_state(FileSystem& files, const std::string& 
   checkpointed.high_watermark =
       read_entry(files, data_dir, kHighWatermarkFile, name, notes, read_errors);
   return checkpointed;
+}
+
+std::optional<Offset> read_cleaner_checkpoint(FileSystem& files, const std::string& directory) {
+  const std::size_t name_begin = directory.rfind('/') + 1;
+  const auto name = parse_partition_name(directory.substr(name_begin));
+  const auto bytes = read_whole_file(files, directory.substr(0, name_begin).append(kCleanerFile),
+                                     kCheckpointFileBytesMax);
+  if (!bytes.ok() && bytes.error().code == ErrorCode::kNotFound) return 0;
+  if (!bytes.ok()) return std::nullopt;
+  const auto offsets =
+      decode_offset_checkpoint({reinterpret_cast<const char*>(bytes->data()), bytes->size()});
+  if (!offsets.ok() || !name) return std::nullopt;
+  const auto entry = offsets->find(*name);
+  return entry == offsets->end() ? 0 : entry->second;
 }
 
 }  // namespace oncelog

@@ -96,6 +96,7 @@ struct RecoveryPlan {
   Offset log_start = 0;
   Offset log_end = 0;
   ProducerState producers;
+  TimestampMs retries_from_ms = 0;  ///< see LoadedLog
   LeaderEpochCache epochs;
   std::optional<LeaderEpochCache> epochs_on_disk;  ///< empty if the file is missing or corrupt
   std::vector<SmallFileFault> small_file_faults;
@@ -112,6 +113,11 @@ struct RecoveryPlan {
   RecoveryReport report;
 
   std::string path_of(const std::string& name) const { return directory + '/' + name; }
+  /// The modification time of a file before it was copied. `modified_ms` is its present one.
+  TimestampMs original_modified_ms(const std::string& name, TimestampMs modified_ms) const {
+    return options.source_modified_ms ? options.source_modified_ms(name).value_or(modified_ms)
+                                      : modified_ms;
+  }
   /// Whether the batch ends below the checkpointed log start offset. The leader epoch history does
   /// not cover such a batch, so the next one may have a lower epoch or none.
   bool is_deleted(const BatchHeader& header) const {

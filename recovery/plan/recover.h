@@ -47,6 +47,14 @@ struct RecoverOptions {
   Clock* clock = nullptr;         ///< times the phases; if null, all durations are 0
   bool sole_writer = false;       ///< see LogOptions
   bool expires_producers = true;  ///< at `now_ms`, except those whose batches are replayed
+  bool is_compacted = false;      ///< by the log's settings
+  bool is_tiered = false;         ///< likewise
+  // What a running log knows and its files may not show, for a reload or a copy.
+  std::vector<OngoingTxn> known_open = {};  ///< at the end of the files, or later
+  bool are_others_ended = false;            ///< no marker will come for another transaction
+  Offset complete_end = 0;                  ///< the files lack no batch below this offset
+  /// For a copy: the modification time that a file has in the source, if it is still there.
+  std::function<std::optional<TimestampMs>(const std::string& name)> source_modified_ms = nullptr;
 };
 
 /// A segment file that the journal's replay has made longer.
@@ -74,6 +82,7 @@ struct CheckpointedState {
   std::optional<TimestampMs> journal_ms = {};  ///< see ReplayedLog::written_ms
   ExtendedSegment journal_extended = {};       ///< see ReplayedLog::extended
   Offset journal_written_end = 0;              ///< see ReplayedLog::written_end
+  Offset journal_written_base = 0;             ///< see ReplayedLog::written_base
 };
 
 struct LoadedSegment {
@@ -104,7 +113,8 @@ struct LoadedLog {
   bool sidecar_covers = false;
   /// A truncation left it. It describes offsets that new batches may reuse, so it must be replaced.
   bool has_interim_sidecar = false;
-  std::int64_t unsaved_bytes = 0;  ///< that the next recovery would scan again with that sidecar
+  TimestampMs retries_from_ms = 0;  ///< no producer whose last append is this old was spared
+  std::int64_t unsaved_bytes = 0;   ///< that the next recovery would scan again with that sidecar
   StoredSidecar stored_sidecar;
   bool may_lack_unsynced_tail = false;  ///< see RecoveryPlan
   bool unsynced = false;                ///< see RecoveryEffects::synced_later
@@ -161,5 +171,9 @@ CheckpointedState read_checkpointed_state(FileSystem& files, const std::string& 
                                           const TopicPartition& name,
                                           std::vector<std::string>& notes,
                                           std::vector<Error>* read_errors = nullptr);
+
+/// The entry of a partition directory in its parent's cleaner checkpoint: 0 if there is none, and
+/// nothing if the file or the directory's name is invalid.
+std::optional<Offset> read_cleaner_checkpoint(FileSystem& files, const std::string& directory);
 
 }  // namespace oncelog

@@ -290,6 +290,7 @@ CheckpointedState DataDir::checkpointed_state_of(const TopicPartition& name) con
     add_journal_end(checkpointed, replayed->second.durable_end);
     if (replayed->second.written_ms > 0) checkpointed.journal_ms = replayed->second.written_ms;
     checkpointed.journal_written_end = replayed->second.written_end;
+    checkpointed.journal_written_base = replayed->second.written_base;
     checkpointed.journal_extended = replayed->second.extended;
     checkpointed.journal_note = replayed->second.note;
   }

@@ -156,8 +156,6 @@ Truncation::Request LogReloader::request_for(const TruncationTarget& target) {
       env_.data_dir->stored_log_start(metadata_.name(), segments_.local_start().offset);
   request.indexes = segments_.active()->pinned_indexes();
   request.unsaved_aborts = derived_files_.unsaved_aborts(request.state);
-  request.is_compacted = metadata_.options().cleanup_compact;
-  request.is_tiered = copy_.is_tiered();
   request.epochs = metadata_.epochs();
   request.gaps = segments_.list()->gaps;
   request.high_watermark =
@@ -246,6 +244,14 @@ Task<Status> LogReloader::recover() {
   co_return co_await recover_in_place();
 }
 
+/// The files have every batch below `end`.
+RecoverOptions LogReloader::options_to_reload(Offset end) const {
+  RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
+  options.known_open = tail_.producers().txns().open();
+  options.complete_end = end;
+  return options;
+}
+
 /// REQUIRES: the log is paused and idle.
 Task<Status> LogReloader::recover_in_place() {
   // An interrupted truncation cannot be undone, because some files may already be truncated.
@@ -264,7 +270,7 @@ Task<Status> LogReloader::recover_in_place() {
   if (const std::size_t last = segments_.list()->floor(end - 1); last < segments_.all().size())
     truncation.summary = segments_.all()[last]->summary();
   truncation.readers = segments_.readers_from(truncation.offset);
-  const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
+  const RecoverOptions options = options_to_reload(end);
   const std::vector<SidecarSegment> summaries = summaries_below(end, segments_);
   const auto load = [&]() -> Result<LoadedLog> {
     if (confirm_move_) ONCELOG_TRY(confirm_move_());
@@ -289,7 +295,7 @@ Task<Status> LogReloader::move_to(LogDestination move, std::function<FinalFiles(
       env_.data_dir->stored_log_start(metadata_.name(), segments_.local_start().offset);
   CheckpointedState at_destination = at_source;
   at_destination.recovery_point = last.end;
-  const RecoverOptions options = reload_options_of(metadata_.options(), env_.clock->wall_ms());
+  const RecoverOptions options = options_to_reload(log_end);
   derived_files_.drop_seals();  // `place` saves the derived files of those segments
   const std::shared_ptr<const SegmentList> segments = segments_.list();
   const Sidecar state = idle_state();

@@ -70,6 +70,7 @@ class LogReloader {
   Task<Status> truncate_epochs();
   Truncation::Request request_for(const TruncationTarget& target);
   Sidecar idle_state();
+  RecoverOptions options_to_reload(Offset end) const;
   Task<Status> complete_truncation();
   Task<Status> truncate_files(Truncation& truncation);
   Task<Status> recover_in_place();

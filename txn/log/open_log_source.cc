@@ -33,6 +33,7 @@ SourceFiles describe_segments(FileSystem& files, const LogCore& log, const Segme
     described.fingerprint = segment->summary().headers_hash;
     described.summary = segment->summary();
     described.object = segment;
+    described.has_journaled_bytes = segment->unwritten_tail() != nullptr;
     // Open the file separately: a reload closes the log's descriptor, and a copy should not evict
     // readers' files from the cache.
     described.open = [&files, segment]() -> Result<std::shared_ptr<File>> {
@@ -107,6 +108,7 @@ Result<SourceLog> OpenLogSource::describe_below(Offset end) const {
   if (log_.embedder_sets_high_watermark()) log.high_watermark = offsets.high_watermark;
   log.epochs = log_.epochs();
   log.producers = std::make_shared<const ProducerCopy>(log_.producers().producers());
+  log.producers_end = log_.producers().map_end();
   log.options = recover_options_of(log_.options());
   return log;
 }

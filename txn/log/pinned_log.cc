@@ -91,6 +91,7 @@ Result<SourceLog> PinnedLog::describe_pinned() const {
   ONCELOG_TRY(log_->check_writable_now());
   SourceLog log = start_;
   log.producers = std::make_shared<const ProducerCopy>(log_->producers().producers());
+  log.producers_end = log_->producers().map_end();
   log.options = recover_options_of(log_->options());
   log.files = describe_running_log(files_, *log_);
   std::vector<SourceSegment>& segments = log.files.segments;

@@ -17,6 +17,7 @@
 #include <functional>
 
 #include "index/derived_file.h"
+#include "index/producer_snapshot.h"
 #include "index/sidecar_file.h"
 #include "recovery/analysis/rewind.h"
 #include "storage/segment/file_names.h"
@@ -29,7 +30,7 @@ namespace {
 RewindSource rewind_source_of(const Truncation::Request& request) {
   const SegmentIndexes& active = *request.indexes;
   return {request.directory, request.state, *active.offset,
-          *active.time,      *active.txn,   request.is_tiered};
+          *active.time,      *active.txn,   request.stored_log_start};
 }
 
 SegmentIndexes take_rewound_indexes(RewoundLog& log) {
@@ -102,8 +103,13 @@ Status Truncation::plan(FileSystem& files) {
     if (name->kind == FileKind::kSnapshot && (restarts() || name->base_offset > end))
       removed_snapshots_.push_back(name->base_offset);
   }
+  if (ends_below_start()) std::erase(removed_snapshots_, result_->log_start);  // it is replaced
   std::ranges::sort(removed_segments_, std::greater());
   return {};
+}
+
+bool Truncation::ends_below_start() const {
+  return result_->active.offset < result_->log_start;
 }
 
 /// Raised first, so that the log may end anywhere below it after a crash. Lowered last, or a crash
@@ -139,7 +145,7 @@ void Truncation::prepare_checkpoints(DataDir& data_dir) const {
     data_dir.raise_log_start_max(name, interim_log_start());  // the sidecar will not confirm it
     data_dir.set_log_start(name, entry_for(interim_log_start()).value_or(kNoOffset));
     // Nor the gaps inside removed segments, which an interrupted compaction has not recorded.
-    if (request_.is_compacted && !restarts() && !removed_segments_.empty())
+    if (request_.options.is_compacted && !restarts() && !removed_segments_.empty())
       data_dir.raise_gaps_end(name, removed_segments_.front());
   }
   // The log may end below the requested offset, which must not look like a loss.
@@ -227,7 +233,7 @@ FileUpdate Truncation::file_update(TailReaders readers) const {
   const std::string log = file_name(FileKind::kLog, active.base_offset);
 
   // Recovery restarts a log that ends below its start offset, and saves that sidecar itself.
-  const bool saves_sidecar = result_->log_start <= result_->active.offset;
+  const bool saves_sidecar = !ends_below_start();
   stages.emplace_back().push_back({std::string(kSidecarFile), std::nullopt});
   add_removals(result_->active, update);
   if (restarts()) {
@@ -238,10 +244,15 @@ FileUpdate Truncation::file_update(TailReaders readers) const {
     const SegmentTruncation kept{.size = active.size, .readers = readers, .is_synced = true};
     stages.emplace_back().push_back({log, std::nullopt, kept});
   } else {
+    const Offset start = result_->log_start;
+    stages.emplace_back().push_back(
+        {.name = file_name(FileKind::kSnapshot, start),
+         .bytes = encode_producer_snapshot(restore_producers(result_->producers, start)),
+         .yields_to_full_disk = true});
     // Only deleted records would remain. A new, empty file needs no copy of a pinned segment.
     stages.emplace_back().push_back({log, std::vector<std::byte>()});
-    // From here on, any recovery restarts the log without producers. Emptying the renamed sidecar
-    // gives a full disk room for the remaining files.
+    // From here on, any recovery takes the producers from that snapshot. Emptying the renamed
+    // sidecar gives a full disk room for the remaining files.
     stages.emplace_back().push_back({temp_file_name(kSidecarFile), std::vector<std::byte>()});
   }
   if (!restarts())
@@ -276,6 +287,12 @@ Result<LoadedLog> Truncation::load(FileSystem& files, std::uint64_t device) {
   RecoveryEffects effects;
   if (is_covered && !is_repeated) effects.synced_later = device;
   ONCELOG_TRY_ASSIGN(LoadedLog loaded, apply(files, std::move(recovery), effects));
+  if (ends_below_start()) {  // the snapshot has no append times, and may not have fitted
+    loaded.producers =
+        restore_producers(result_->producers, loaded.log_end, request_.options.producers);
+    loaded.producers.recent_batches() = result_->recent_batches;
+    loaded.producers.expire(request_.options.now_ms);
+  }
   for (const GapFinding& gap : request_.gaps) {
     if (is_covered && !restarts() && gap.last_offset < loaded.log_end)
       loaded.report.gaps.push_back(gap);

@@ -54,8 +54,6 @@ class Truncation {
     std::optional<Offset> stored_log_start;         ///< see DataDir::stored_log_start
     std::shared_ptr<const SegmentIndexes> indexes;  ///< of the active segment
     std::vector<UnsavedAborts> unsaved_aborts;
-    bool is_compacted = false;
-    bool is_tiered = false;
     LeaderEpochCache epochs;
     std::vector<GapFinding> gaps;
     Offset high_watermark = 0;
@@ -93,6 +91,8 @@ class Truncation {
  private:
   Status plan_rewind(FileSystem& files);
   void plan_restart();
+  /// Whether only deleted records remain, so that the log restarts empty at its start offset.
+  bool ends_below_start() const;
   /// The limit of unsynced bytes while the files are changed.
   std::int64_t interim_unsynced_bytes() const;
   void add_removals(const SidecarCheckpoint& end, FileUpdate& update) const;

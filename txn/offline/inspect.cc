@@ -10,6 +10,7 @@
 #include "recovery/inspect/partition_directory.h"
 #include "recovery/inspect/stable_read.h"
 #include "recovery/plan/sidecar_match.h"
+#include "txn/log/state/recovery_options.h"
 #include "txn/log/state/settings_file.h"
 #include "txn/offline/offline_reader.h"
 #include "txn/offline/offline_state.h"
@@ -31,9 +32,9 @@ void add_committed_losses(FileSystem& files, LoadedLog& log, Offset high_waterma
 Result<OfflineLog> load_offline(const PartitionView& view, const PartitionDirectory& directory,
                                 const InspectOptions& options) {
   FileSystem& files = view.files();
-  ONCELOG_TRY_ASSIGN(
-      LoadedLog log,
-      load_read_only(files, directory.path, view.checkpointed_state(directory), RecoverOptions{}));
+  ONCELOG_TRY_ASSIGN(LoadedLog log,
+                     load_read_only(files, directory.path, view.checkpointed_state(directory),
+                                    offline_recover_options(files, directory.path)));
   PartitionOffsets offsets;
   std::optional<Offset> known = directory.checkpoints.high_watermark;
   if (known)

@@ -12,6 +12,7 @@
 #include "recovery/inspect/verify.h"
 #include "storage/base/assert.h"
 #include "txn/log/remote/uploaded_part.h"
+#include "txn/log/state/recovery_options.h"
 #include "txn/offline/repair_session.h"
 #include "txn/offline/truncation_survey.h"
 
@@ -46,6 +47,7 @@ Result<Repair> plan_partition_repair(FileSystem& files, const PartitionDirectory
                                      CheckpointedState checkpointed, LogRepairOptions options) {
   ONCELOG_ASSERT(directory.name.has_value());
   const std::string& path = directory.path;
+  options.is_compacted = offline_recover_options(files, path).is_compacted;
   ONCELOG_TRY_ASSIGN(const auto uploaded, read_uploaded_part(files, path, *directory.name));
   ONCELOG_TRY_ASSIGN(Repair whole, plan_log_repair(files, path, checkpointed, options));
   const RecoveryReport& found = whole.found.recovery;

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "recovery/analysis/replay.h"
+#include "index/producer_snapshot.h"
 #include "recovery/analysis/rewind.h"
 #include "recovery/plan/verified_reader.h"
 #include "storage/base/assert.h"
@@ -128,15 +128,14 @@ Result<std::vector<std::byte>> SegmentUploader::snapshot_after(std::size_t index
   state.active.segment.base_offset = state.active.offset = next_base;
   RecoverOptions options = recover_options_of(state_.options);
   options.now_ms = services_.io().clock().wall_ms();
+  options.is_tiered = true;
   const OffsetIndex offsets(next_base, options.segment_index_bytes);
   const TimeIndex times(next_base, options.segment_index_bytes);
   const TxnIndex txns(next_base);
   ONCELOG_TRY_ASSIGN(
       const RewoundLog rewound,
       rewind_log(files_, {log_.directory(), state, offsets, times, txns}, end, options));
-  Replay replay({options.producers, 0, end});
-  replay.adopt(rewound.state.producers, end, true);
-  return encode_producer_snapshot(replay.state());
+  return encode_producer_snapshot(restore_producers(rewound.state.producers, end));
 }
 
 Result<SegmentUploader::Contents> SegmentUploader::read(File& file, std::size_t index, Offset from,

@@ -29,9 +29,18 @@ plant(recovery/analysis/producer_recovery.cc
   [[expire_unless_replayed();]]
   [[if (!is_planted("open-expires-nothing")) expire_unless_replayed();]])
 
-plant(recovery/analysis/rewind.cc
-  [[replay_->restart_transaction(txn.producer_id, first);]]
-  [[if (!is_planted("compacted-txn-reopened")) replay_->restart_transaction(txn.producer_id, first);]])
+plant(recovery/analysis/rebuilt_transactions.cc
+  [[if (first == kNoOffset || !is_exact) replay]]
+  [[if ((first == kNoOffset || !is_exact) && !is_planted("compacted-txn-reopened")) replay]])
+
+plant(txn/log/maintenance/producer_keeper.cc
+  [[if (!loses_sidecar(start)) co_return Status();]]
+  [[if (!loses_sidecar(start) || is_planted("deleted-before-saved")) co_return Status();]])
+
+plant(txn/log/maintenance/producer_keeper.cc
+  [[bool ProducerKeeper::is_above_batches(Offset start) const {]]
+  [[bool ProducerKeeper::is_above_batches(Offset start) const {
+  if (is_planted("start-raised-before-saved")) return false;]])
 
 plant(recovery/analysis/replay.cc
   [[for (const auto& [producer_id, entry] : producers) {]]

@@ -94,7 +94,6 @@ DerivedFileWriter::DerivedFileWriter(const LogContext& log)
 void DerivedFileWriter::load(const LoadedLog& loaded) {
   ONCELOG_ASSERT(!tasks_.busy());
   seals_.clear();
-  saved_sidecar_end_ = 0;
   stored_sidecar_ = loaded.stored_sidecar;
   snapshots_ = loaded.snapshots;
   // Producers outlive their deleted records, so a roll at the log start offset needs a snapshot.
@@ -310,10 +309,8 @@ std::vector<UnsavedAborts> DerivedFileWriter::unsaved_aborts(const Sidecar& side
 }
 
 void DerivedFileWriter::save_sidecar(Checkpoint checkpoint, Done done) {
-  const Offset end = checkpoint.sidecar.active.offset;
   checkpoint_ = std::make_shared<Checkpoint>(std::move(checkpoint));
-  sidecar_.waiting.emplace_back([this, end, done = std::move(done)](const Status& saved) {
-    if (saved.ok()) saved_sidecar_end_ = end;
+  sidecar_.waiting.emplace_back([this, done = std::move(done)](const Status& saved) {
     done(saved);
     start_seal();
   });
@@ -370,8 +367,9 @@ void DerivedFileWriter::write_checkpoint(const Done& ended) {
 Status DerivedFileWriter::save_sidecar_at_open(const Sidecar& sidecar,
                                                const SegmentIndexes* indexes,
                                                const WriteChange& write) {
-  Status saved =
-      write(sidecar_change(*env_.files, metadata_.directory(), sidecar, indexes, stored_sidecar_));
+  StoredSidecar after = stored_sidecar_;
+  Status saved = write(sidecar_change(*env_.files, metadata_.directory(), sidecar, indexes, after));
+  if (saved.ok()) stored_sidecar_ = after;
   if (!saved.ok()) stored_sidecar_.bytes = 0;
   return saved;
 }

@@ -135,8 +135,6 @@ class DerivedFileWriter {
 
   /// Appends wait for the last `save_sidecar`, so it does not queue behind other logs.
   void expedite_sidecar();
-  /// The checkpoint of the last sidecar that was saved since `load`, or 0.
-  Offset saved_sidecar_end() const { return saved_sidecar_end_; }
   const StoredSidecar& stored_sidecar() const { return stored_sidecar_; }
   /// Has the next save replace the file instead of appending to it.
   void replace_sidecar_next() { stored_sidecar_.bytes = 0; }
@@ -194,7 +192,6 @@ class DerivedFileWriter {
   /// A base offset and a count. All .txnindex entries up to that one are durable.
   std::pair<Offset, std::uint32_t> saved_aborts_;
   std::shared_ptr<Checkpoint> checkpoint_;  // for the next run of `sidecar_`
-  Offset saved_sidecar_end_ = 0;
   std::optional<Error> last_error_;
   alignas(kCacheLineBytes) std::vector<Seal> seals_;  // an append reads the members from here on
   Offset durable_end_ = 0;

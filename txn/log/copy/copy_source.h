@@ -36,6 +36,8 @@ struct SourceSegment {
   /// truncation may have left zeros in it, even if the same batches have been appended again.
   std::function<Result<bool>(File& copy)> accepts_copy;
   bool may_hard_link = false;
+  /// Its last bytes may be only in the journal, so its modification time can precede their append.
+  bool has_journaled_bytes = false;
   bool has_index_files = false;                   ///< it is sealed, and they are complete
   std::shared_ptr<const SegmentIndexes> indexes;  ///< of a sealed segment that has not saved them
 };
@@ -67,6 +69,7 @@ struct SourceLog {
   RecoverOptions options;
   /// Those that the source knew at `log_end` or later. Null for a directory without a sidecar.
   std::shared_ptr<const ProducerCopy> producers;
+  Offset producers_end = 0;          ///< they cover the offsets below this one
   Status known_corruption;           ///< shown by files that are not copied, such as the sidecar
   bool has_corrupt_journal = false;  ///< so any number of its last records may be missing
   std::vector<DamageFinding> known_losses;  ///< the offsets that those files show to be missing

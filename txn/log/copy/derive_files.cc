@@ -8,6 +8,7 @@
 #include "oncelog/log_options.h"
 
 #include "index/producer_snapshot.h"
+#include "recovery/analysis/rewind.h"
 #include "recovery/inspect/committed_loss.h"
 #include "recovery/inspect/recorded_loss.h"
 #include "recovery/plan/plan.h"
@@ -98,44 +99,13 @@ Status roll_to_source_end(FileSystem& files, LoadedLog& log, const SourceLog& so
   return file->close();
 }
 
-/// The first segment's snapshot can show a transaction as open whose marker compaction has removed
-/// since. `known` may be newer than the copy, so it only ends a transaction without a batch there.
-void settle_deleted_transactions(const ProducerList& known, const SourceLog& source,
-                                 ProducerState& replayed) {
-  const Offset first_base = source.files.segments.front().base_offset;
-  ProducerList open;
-  bool has_changed = false;
-  for (const OngoingTxn& txn : replayed.txns().open()) {
-    const KnownProducer* const producer = replayed.producers().find(txn.producer_id);
-    if (producer == nullptr) continue;
-    Offset& first = open.emplace_back(producer->id, producer->entry()).second.txn_first_offset;
-    const std::optional<ProducerEntry> now = find_producer(known, producer->id);
-    if (now && now->has_open_txn() && now->txn_first_offset < source.log_end) {
-      first = std::max(first, now->txn_first_offset);
-    } else if (first < first_base && producer->last_offset() < first_base) {
-      first = kNoOffset;
-    }
-    has_changed = has_changed || first != txn.first_offset;
-  }
-  if (!has_changed) return;
-  replayed.txns().clear();
-  for (const auto& [id, entry] : open)
-    replayed.restore(id, entry);
-}
-
-/// The replay has found every producer in the copy's batches, and dated it by the new files.
-void inherit_source_state(const SourceLog& source, ProducerState& replayed) {
-  if (source.producers != nullptr) {
-    const ProducerList known = list_producers(*source.producers);
-    settle_deleted_transactions(known, source, replayed);
-    return replayed.inherit_expiry([&known](ProducerId id) { return find_producer(known, id); });
-  }
-  // Kafka has written the source, and expires producers by their timestamps alone.
-  replayed.inherit_expiry([&replayed](ProducerId id) {
-    std::optional<ProducerEntry> entry = replayed.find(id);
-    if (entry) entry->last_append_ms = 0;
-    return entry;
-  });
+/// The replay has found every producer in the copy's batches, including those that have expired,
+/// and has dated them by the new files.
+void inherit_source_state(const SourceLog& source, const ProducerList& known, LoadedLog& log) {
+  const auto has_not_grown = [&](ProducerId) { return source.producers_end <= source.log_end; };
+  restore_deleted_producers(known, log.segments.front().summary.base_offset, log.log_end,
+                            has_not_grown, log.producers);
+  log.producers.inherit_expiry([&known](ProducerId id) { return find_producer(known, id); });
 }
 
 Sidecar sidecar_of_copy(const LoadedLog& log) {
@@ -164,6 +134,9 @@ Result<FinalFiles> derive_final_files(FileSystem& files, const std::string& dire
   RecoverOptions options = source.options;
   options.on_damage = OnDamage::kFail;
   options.hashes_batches = false;  // a backup outlives every retry
+  const ProducerList known = source.producers ? list_producers(*source.producers) : ProducerList();
+  options.known_open = open_transactions_of(known);
+  options.are_others_ended = source.producers != nullptr;  // their markers will not reach the copy
   ONCELOG_TRY_ASSIGN(RecoveryPlanPtr plan,
                      analyse(files, directory, checkpoints_of_copy(source), options));
   ONCELOG_TRY(require_intact(*plan, source.files));
@@ -171,7 +144,7 @@ Result<FinalFiles> derive_final_files(FileSystem& files, const std::string& dire
   ONCELOG_TRY_ASSIGN(LoadedLog log, apply(files, std::move(plan)));
   if (source.is_end_certain && log.log_end < source.log_end)
     ONCELOG_TRY(roll_to_source_end(files, log, source));
-  inherit_source_state(source, log.producers);
+  if (source.producers != nullptr) inherit_source_state(source, known, log);
   log.log_start = std::max(log.log_start, source.log_start);
   log.epochs.truncate_from_start(source.stored_log_start.value_or(0));
 

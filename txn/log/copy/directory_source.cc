@@ -18,6 +18,7 @@
 #include "storage/segment/file_names.h"
 #include "storage/segment/segment_scanner.h"
 #include "txn/log/copy/source_checks.h"
+#include "txn/log/state/recovery_options.h"
 
 namespace oncelog {
 namespace {
@@ -134,14 +135,33 @@ class OldestFilesFirst final : public ForwardingFileSystem {
   std::map<std::string, std::shared_ptr<File>> held_;
 };
 
+RecoverOptions tool_options(FileSystem& files, const std::string& directory, TimestampMs now_ms) {
+  RecoverOptions options = offline_recover_options(files, directory);
+  options.now_ms = now_ms;
+  options.expires_producers = false;
+  return options;
+}
+
+/// Without a sidecar, the source is not loaded, because that would read all of it a second time.
+/// These options make the recovery of the copy reach the producers that such a load would.
+RecoverOptions options_in_place_of_load(FileSystem& files, const std::string& directory,
+                                        TimestampMs now_ms) {
+  RecoverOptions options = tool_options(files, directory, now_ms);
+  options.is_compacted =
+      options.is_compacted || read_cleaner_checkpoint(files, directory).value_or(0) > 0;
+  options.source_modified_ms = [&files, directory](const std::string& name) {
+    const Result<FileStat> stat = files.stat(directory + '/' + name);
+    return stat.ok() ? std::optional(stat->modified_ms) : std::nullopt;
+  };
+  return options;
+}
+
 /// Retention can delete the oldest segment during a load, which is cheaper to repeat than a pass.
 Result<LoadedLog> load_despite_retention(const PartitionView& view,
                                          const PartitionDirectory& partition, TimestampMs now_ms) {
   constexpr int kLoadsMax = 20;
   constexpr std::size_t kHeldFiles = 32;
-  RecoverOptions as_tool;
-  as_tool.now_ms = now_ms;
-  as_tool.expires_producers = false;
+  const RecoverOptions as_tool = tool_options(view.files(), partition.path, now_ms);
   for (int attempt = 1;; ++attempt) {
     OldestFilesFirst files(view.files(), attempt == 1 ? 0 : kHeldFiles);
     Result<LoadedLog> loaded =
@@ -197,6 +217,8 @@ Result<SourceLog> DirectorySource::describe() {
   log.recovery_point = std::min(recovery_point, bases.back());
   log.durable_end = log.recovery_point;
   ONCELOG_TRY(read_known_end(log));
+  if (log.producers == nullptr)
+    log.options = options_in_place_of_load(files_, directory_, clock_.wall_ms());
   log.has_corrupt_journal = !view_.journal().corruption.ok();
   if (log.known_corruption.ok()) log.known_corruption = view_.journal().corruption;
   return log;
@@ -218,6 +240,7 @@ Status DirectorySource::check_against_sidecar(const PartitionDirectory& partitio
   if (loaded->sidecar_covers) log.committed_end.reset();
   add_summaries(*loaded, log.files.segments);
   log.producers = std::make_shared<const ProducerCopy>(loaded->producers.producers());
+  log.producers_end = loaded->log_end;
   log.epochs = loaded->epochs;  // those that no batch shows, in case the epoch file is lost
   log.epochs.truncate_from_end(log.files.segments.front().base_offset);
   for (const DamageFinding& finding : loaded->report.damage) {
@@ -319,6 +342,7 @@ Status DirectorySource::add_sealed_segments(const std::vector<Offset>& bases, Of
     // without writing them.
     segment.may_hard_link = options_.hard_links && is_durable && !view_.is_patched(path);
     segment.has_index_files = is_durable;
+    segment.has_journaled_bytes = view_.is_patched(path);
   }
   return {};
 }
@@ -342,6 +366,7 @@ Status DirectorySource::add_active_segment(Offset base_offset, Offset recovery_p
   SourceSegment& segment = log.files.segments.emplace_back();
   segment.base_offset = base_offset;
   segment.bytes = scanner.position();
+  segment.has_journaled_bytes = view_.is_patched(segment_path(base_offset));
   segment.fingerprint = {truncations_, xxh3_64(last_batch_.header)};
   segment.open = [file = active_]() -> Result<std::shared_ptr<File>> { return file; };
   segment.accepts_copy = [base_offset](File& copy) {

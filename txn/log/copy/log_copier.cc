@@ -32,8 +32,9 @@ Result<std::int64_t> clone_prefix(File& from, std::int64_t bytes, File& to) {
 }
 
 /// Extends `to` from `begin` to `end` bytes and syncs it. Returns false if `from` is too short.
+/// With `keeps_time`, it gets the modification time of `from`.
 Result<bool> extend_copy(File& from, std::int64_t begin, std::int64_t end, File& to,
-                         const LogCopier::IsWanted& is_wanted) {
+                         bool keeps_time, const LogCopier::IsWanted& is_wanted) {
   ONCELOG_ASSERT(0 <= begin && begin <= end);
   ONCELOG_TRY_ASSIGN(const FileStat stat, from.stat());
   if (begin == 0 && end > 0) {
@@ -46,9 +47,9 @@ Result<bool> extend_copy(File& from, std::int64_t begin, std::int64_t end, File&
     if (begin < piece_end) return false;
     if (begin < end) ONCELOG_TRY(to.sync());
   }
-  // Retention uses the modification time for segments without timestamps. A segment that is only
-  // in the journal's memory has none yet.
-  if (stat.modified_ms > 0) ONCELOG_TRY(to.set_modified_ms(stat.modified_ms));
+  // Retention uses the modification time for segments without timestamps, and recovery dates
+  // producers by it. So it must not be earlier than the last append.
+  if (keeps_time && stat.modified_ms > 0) ONCELOG_TRY(to.set_modified_ms(stat.modified_ms));
   ONCELOG_TRY(to.sync());
   return true;
 }
@@ -70,7 +71,7 @@ Result<bool> copy_file_contents(File& from, FileSystem& files, const std::string
   ONCELOG_TRY_ASSIGN(const FileStat stat, from.stat());
   ONCELOG_TRY(remove_if_exists(files, path));
   ONCELOG_TRY_ASSIGN(const auto to, files.open(path, OpenMode::kCreateExclusive));
-  ONCELOG_TRY_ASSIGN(const bool is_whole, extend_copy(from, 0, stat.size, *to, nullptr));
+  ONCELOG_TRY_ASSIGN(const bool is_whole, extend_copy(from, 0, stat.size, *to, true, nullptr));
   ONCELOG_TRY(to->close());
   return is_whole;
 }
@@ -255,7 +256,8 @@ Result<bool> LogCopier::copy_batches(File& from, const SourceSegment& segment,
   const std::int64_t begin = segments_.at(segment.base_offset).bytes;
   ONCELOG_TRY_ASSIGN(const auto to,
                      files_.open(segment_path(segment.base_offset), OpenMode::kCreate));
-  ONCELOG_TRY_ASSIGN(const bool is_whole, extend_copy(from, begin, segment.bytes, *to, is_wanted));
+  ONCELOG_TRY_ASSIGN(const bool is_whole, extend_copy(from, begin, segment.bytes, *to,
+                                                      !segment.has_journaled_bytes, is_wanted));
   ONCELOG_TRY(to->close());
   return is_whole;
 }

@@ -34,16 +34,14 @@ class CheckpointScheduler {
   /// REQUIRES: the log is open and writable.
   void record_high_watermark();
   /// Syncs everything accepted so far, and saves a sidecar of it. If `done` is null, the sync
-  /// waits for those of other logs.
-  void save_sidecar(Done done) { save(std::move(done), kUnlimited); }
+  /// waits for those of other logs. A recovery still spares the producers that have just appended.
+  void save_sidecar(Done done);
   /// Producers have expired, so the next tick starts a save.
   void on_producers_expired() { ++expiries_; }
   /// Whether a recovery could still find a producer that has expired.
   bool has_unsaved_expiry() const { return saved_expiries_ < expiries_; }
-  /// As `save_sidecar`, but a recovery still spares the producers that have just appended.
-  void save_for_expiry(Done done);
-  /// The device has spare time, and the log's tail is being written. Makes such a save if it costs
-  /// much less than the scan that it avoids.
+  /// The device has spare time, and the log's tail is being written. Saves the sidecar if that
+  /// costs much less than the scan that it avoids.
   void save_with_tail();
   /// See `DerivedFileWriter::save_sidecar_at_open`.
   Status save_sidecar_at_open(const DerivedFileWriter::WriteChange& write);
@@ -58,8 +56,6 @@ class CheckpointScheduler {
   };
   Backlog backlog() const;
 
-  /// Whether recovery would need batches below `end` to rebuild the RecentBatches.
-  bool has_unsaved_hashes_below(Offset end) const;
   /// REQUIRES: nothing is queued or in flight.
   DerivedFileWriter::Checkpoint make_checkpoint() const;
   /// The same, with sorted producers.
@@ -71,7 +67,8 @@ class CheckpointScheduler {
  private:
   /// After a failure, BackgroundTasks decides when the next save starts.
   bool may_save() const { return !background_.is_failing(BackgroundTask::kCheckpoint); }
-  void save(Done done, TimestampMs retries_from_ms);
+  void save_idle_log();
+  void save(Done done);
   std::int64_t sync_and_save(std::int64_t now, std::int64_t last_append_ns);
   std::int64_t save_for_expiry_if_due(std::int64_t now_ns, std::int64_t last_append_ns);
   std::int64_t checkpoint_high_watermark(std::int64_t now_ns);

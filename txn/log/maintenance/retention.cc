@@ -119,7 +119,7 @@ Retention::Retention(const LogContext& log, DerivedFileWriter& derived_files,
       roller_(roller),
       reaper_(reaper),
       copy_(copy),
-      checkpoints_(checkpoints) {}
+      producers_(log, derived_files, tail, checkpoints) {}
 
 bool Retention::is_expired(const LogSegment& segment, std::int64_t age_max_ms) const {
   if (age_max_ms < 0) return false;
@@ -384,12 +384,7 @@ Task<Result<std::size_t>> Retention::catch_up(bool applies_limits) {
 /// Deletes the sealed segments below the log start. Other operations get a turn after each task.
 Task<Result<std::size_t>> Retention::drop_deleted_segments() {
   const Offset start = segments_.local_start().offset;
-  // `duplicate_search` keeps hashes of batches, which recovery cannot compute again once they are
-  // deleted. So save them first, but ignore a failure, because freeing space matters more.
-  const bool can_save =
-      lifecycle_.is_open() && !lifecycle_.read_only() && !env_.data_dir->reserve().is_full();
-  if (can_save && checkpoints_.has_unsaved_hashes_below(start))
-    std::ignore = co_await completion([&](const Done& done) { checkpoints_.save_sidecar(done); });
+  ONCELOG_CO_TRY(co_await producers_.before_deleting_segments(start));
   std::size_t dropped = 0;
   for (;;) {
     const Admission admission = co_await gate_.enter(LogOperation::kDeletion);
@@ -451,6 +446,10 @@ Task<Result<Offset>> Retention::delete_records(Offset offset, std::stop_token ca
   const Admission admission = co_await gate_.enter(LogOperation::kRetention);
   if (caller.stop_requested()) co_return cancelled_error(metadata_.directory());
   ONCELOG_CO_TRY(lifecycle_.check_writable());
+  const Offset high_watermark = segments_.high_watermark();
+  const Offset start = offset == -1 ? high_watermark : offset;
+  if (start <= high_watermark && producers_.is_above_batches(start))
+    ONCELOG_CO_TRY(co_await producers_.before_starting_above_batches(start));
   co_return co_await delete_below(offset);
 }
 

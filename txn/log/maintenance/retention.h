@@ -4,6 +4,7 @@
 //   Nothing at or above the high watermark or the recovery point is deleted, and no segment whose
 //   indexes and snapshot are still to be written.
 //   The log start is durable before the first file is renamed, so it never moves back.
+//   The producers are saved before their batches are deleted; see ProducerKeeper.
 //   A tiered log keeps every segment that its copy of the manifest does not cover.
 // THREADS  the shard's driver.
 #pragma once
@@ -25,6 +26,7 @@
 #include "txn/log/checkpoint/sidecar_builder.h"
 #include "txn/log/maintenance/checkpoint_scheduler.h"
 #include "txn/log/maintenance/file_reaper.h"
+#include "txn/log/maintenance/producer_keeper.h"
 #include "txn/log/remote/manifest_copy.h"
 #include "txn/log/segment/segment_set.h"
 #include "txn/log/state/background_tasks.h"
@@ -104,7 +106,7 @@ class Retention {
   SegmentRoller& roller_;
   FileReaper& reaper_;
   ManifestCopy& copy_;
-  CheckpointScheduler& checkpoints_;
+  ProducerKeeper producers_;
 
   std::set<Offset> unrenamed_;  // base offsets of unlisted segments whose renames have failed
   std::int64_t free_at_ns_ = kNoDeadline;

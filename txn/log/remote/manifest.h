@@ -16,10 +16,10 @@
 #include "oncelog/types.h"
 
 #include "index/leader_epoch_cache.h"
+#include "index/text_files.h"
 
 namespace oncelog {
 
-inline constexpr std::string_view kManifestCopyFile = "oncelog.manifest";
 inline constexpr std::string_view kManifestObject = "manifest";
 inline constexpr std::string_view kBatchesSuffix = ".log";
 inline constexpr std::string_view kBlockTableSuffix = ".blocks";

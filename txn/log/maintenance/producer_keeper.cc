@@ -1,0 +1,71 @@
+// The saves that precede a deletion.
+#include "txn/log/maintenance/producer_keeper.h"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "index/derived_file.h"
+#include "index/producer_snapshot.h"
+#include "storage/segment/file_names.h"
+
+namespace oncelog {
+namespace {
+
+Status unless_disk_full(const Status& saved) {
+  return saved.ok() || saved.error().code == ErrorCode::kDiskFull ? Status() : saved;
+}
+
+}  // namespace
+
+Offset ProducerKeeper::first_kept(Offset start) const {
+  const std::size_t first = log_.segments.list()->floor(start);
+  return log_.segments.all()[first < log_.segments.all().size() ? first : 0]->base_offset();
+}
+
+/// Without producers a sidecar still matters if some have expired, because a snapshot may have
+/// them.
+bool ProducerKeeper::loses_sidecar(Offset start) const {
+  const StoredSidecar& stored = derived_files_.stored_sidecar();
+  const Offset first = first_kept(start);
+  return first > log_.segments.all().front()->base_offset() && stored.base_offset < first &&
+         (!tail_.producers().producers().empty() || stored.times_bytes > 0 ||
+          checkpoints_.has_unsaved_expiry());
+}
+
+/// If the first remaining segment has a snapshot, a crash after a failed save loses only the append
+/// times and the hashes of `duplicate_search`. That is no reason to keep expired segments.
+Task<Status> ProducerKeeper::before_deleting_segments(Offset start) {
+  if (!loses_sidecar(start)) co_return Status();
+  const Status resumed = co_await log_.gate.until_resumed();
+  if (!resumed.ok() || !log_.lifecycle.is_open() || log_.lifecycle.read_only()) co_return Status();
+  const auto has_snapshot = [&] {
+    return std::ranges::binary_search(derived_files_.snapshots(), first_kept(start));
+  };
+  if (log_.env.data_dir->reserve().is_full() && has_snapshot()) co_return Status();
+  const Status saved =
+      co_await completion([&](const Done& done) { checkpoints_.save_sidecar(done); });
+  co_return has_snapshot() || !log_.lifecycle.is_open() ? Status() : unless_disk_full(saved);
+}
+
+bool ProducerKeeper::is_above_batches(Offset start) const {
+  return start > log_.segments.local_start().offset && !tail_.producers().producers().empty() &&
+         start > derived_files_.base_for(tail_.ends().durable_end());
+}
+
+/// The snapshot is not listed among the log's own, because a roll at the end of the batches must
+/// still write one there.
+Task<Status> ProducerKeeper::before_starting_above_batches(Offset start) {
+  if (derived_files_.base_for(tail_.ends().accepted_end()) >= start) {
+    const Status flushed =
+        co_await completion([&](const Done& done) { tail_.flush(done, FlushKind::kDurable); });
+    co_return unless_disk_full(flushed);
+  }
+  const ProducerCopy producers(tail_.producers().producers());
+  const Status saved = co_await log_.tasks.on_executor([&] {
+    return replace_file(*log_.env.files, log_.metadata.directory(),
+                        file_name(FileKind::kSnapshot, start), encode_producer_snapshot(producers));
+  });
+  co_return unless_disk_full(saved);
+}
+
+}  // namespace oncelog
