@@ -49,6 +49,7 @@ add_library(oncelog_torture STATIC
   sim/run.cc
   sim/scan_check.cc
   sim/security_run.cc
+  producers/kept_files.cc
   producers/producer_model.cc
   producers/producer_workload.cc
   sim/seeds.cc

@@ -30,7 +30,11 @@ struct Forgotten {
   ProducerId producer = kNoProducerId;
   Offset below = 0;
   std::vector<Offset> compacted = {};  ///< last offsets of later batches that no file shows
-  static auto fields(auto& self) { return std::tie(self.producer, self.below, self.compacted); }
+  /// Last offsets of deleted batches that a compacted log has taken out of their open transaction.
+  std::vector<Offset> settled = {};
+  static auto fields(auto& self) {
+    return std::tie(self.producer, self.below, self.compacted, self.settled);
+  }
   friend bool operator==(const Forgotten&, const Forgotten&) = default;
 };
 

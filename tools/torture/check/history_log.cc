@@ -21,7 +21,12 @@ void History::Log::replay_to(std::size_t count, const std::vector<Forgotten>& un
                   std::ranges::binary_search(entry.compacted, batch.last_offset())) &&
                  (entry.producer == batch.sent.producer_id || entry.producer == kNoProducerId);
         });
-    out.apply(batch.sent, batch.first_offset, !is_unknown);
+    Event sent = batch.sent;
+    for (const Forgotten& entry : unknown) {
+      if (std::ranges::binary_search(entry.settled, batch.last_offset()))
+        sent.transactional = false;
+    }
+    out.apply(sent, batch.first_offset, !is_unknown);
   }
 }
 

@@ -58,8 +58,9 @@ class LogCheck {
   void check_last_stable();
   void check_epochs(const LogState& state);
   bool learn(ProducerId id, const ProducerInfo* actual);
-  std::optional<Offset> known_from(ProducerId id, const ProducerInfo* actual,
-                                   const std::vector<Offset>& compacted);
+  std::optional<Forgotten> explain(Forgotten entry, const ProducerInfo* actual);
+  std::optional<Offset> known_from(Forgotten entry, const ProducerInfo* actual);
+  std::vector<Offset> deleted_of_open_transaction(ProducerId id);
   std::vector<Offset> compacted_away(std::size_t begin) const;
   bool same_producer(const ProducerInfo& actual, const ReplayedProducer& expected) const;
   void check_watermarks();

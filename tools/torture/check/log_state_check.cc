@@ -2,7 +2,8 @@
 //
 // Batches below the log start may or may not be remembered, through a snapshot or a partly deleted
 // segment. So a producer's state must equal a replay of its batches from some offset that is not
-// above the log start.
+// above the log start. In a compacted log, an open transaction may also have lost all its batches
+// below the log start, and has then ended if it has no other.
 #include <algorithm>
 
 #include "tools/torture/check/log_check.h"
@@ -92,22 +93,45 @@ void LogCheck::check_producers(const LogState& state) {
 /// Records what the log has forgotten of a producer. Returns false if that cannot explain its
 /// state.
 bool LogCheck::learn(ProducerId id, const ProducerInfo* actual) {
-  std::vector<Offset> compacted;
-  std::optional<Offset> from = known_from(id, actual, compacted);
+  std::vector<Forgotten>& forgotten = out_.logs[number_].forgotten;
+  std::optional<Forgotten> found = explain({id}, actual);
+  if (!found && log_.options().cleanup_compact) {
+    const auto earlier = std::ranges::find(forgotten, id, &Forgotten::producer);
+    if (earlier != forgotten.end()) found = explain({id, 0, {}, earlier->settled}, actual);
+    if (!found) found = explain({id, 0, {}, deleted_of_open_transaction(id)}, actual);
+  }
+  if (!found) return false;
+  std::erase_if(forgotten, [id](const Forgotten& entry) { return entry.producer == id; });
+  if (*found != Forgotten{id}) forgotten.push_back(*found);
+  return true;
+}
+
+/// Completes `entry`, which has the producer and its settled batches.
+std::optional<Forgotten> LogCheck::explain(Forgotten entry, const ProducerInfo* actual) {
+  std::optional<Offset> from = known_from(entry, actual);
   // An interrupted truncate_fully leaves a compacted prefix without snapshots, so the state is that
   // of the remaining batches. Below the log start no fetch shows whether a batch remains.
   for (std::size_t begin = 0; !from && history_.restarting != kNoOffset && begin <= first_;
        ++begin) {
-    compacted = compacted_away(begin);
-    from = known_from(id, actual, compacted);
+    entry.compacted = compacted_away(begin);
+    from = known_from(entry, actual);
   }
-  if (!from) return false;
-  std::vector<Forgotten>& forgotten = out_.logs[number_].forgotten;
-  forgotten.erase(std::remove_if(forgotten.begin(), forgotten.end(),
-                                 [id](const Forgotten& entry) { return entry.producer == id; }),
-                  forgotten.end());
-  if (*from > 0 || !compacted.empty()) forgotten.push_back({id, *from, compacted});
-  return true;
+  if (!from) return std::nullopt;
+  entry.below = *from;
+  return entry;
+}
+
+/// The last offsets of the batches of the producer's open transaction that are not served.
+std::vector<Offset> LogCheck::deleted_of_open_transaction(ProducerId id) {
+  history_.replay_to(count_, {}, shorter_);
+  std::vector<Offset> offsets;
+  for (std::size_t i = 0; i < count_; ++i) {
+    const SentBatch& batch = history_.batches[i];
+    if (batch.sent.producer_id == id && shorter_.fates()[i].fate == Fate::kOpen &&
+        batch.last_offset() < offsets_.log_start)
+      offsets.push_back(batch.last_offset());
+  }
+  return offsets;
 }
 
 /// The last offsets of the batches from `begin` on that compaction may remove and no fetch
@@ -124,10 +148,11 @@ std::vector<Offset> LogCheck::compacted_away(std::size_t begin) const {
 }
 
 /// The offset from which a replay yields the producer's actual state.
-std::optional<Offset> LogCheck::known_from(ProducerId id, const ProducerInfo* actual,
-                                           const std::vector<Offset>& compacted) {
+std::optional<Offset> LogCheck::known_from(Forgotten entry, const ProducerInfo* actual) {
+  const ProducerId id = entry.producer;
   const auto fits = [&](Offset from) {
-    history_.replay_to(count_, {{id, from, compacted}}, shorter_);
+    entry.below = from;
+    history_.replay_to(count_, {entry}, shorter_);
     const ReplayedProducer* const rest = shorter_.find(id);
     if (actual == nullptr || rest == nullptr) return actual == nullptr && rest == nullptr;
     return same_producer(*actual, *rest);

@@ -36,17 +36,24 @@ void ProducerModel::end_at(Offset end) {
   compacted_end_ = std::min(compacted_end_, end);
 }
 
-void ProducerModel::begin_truncation(Offset offset, Offset log_start, TimestampMs now_ms) {
+void ProducerModel::begin_truncation(TimestampMs now_ms) {
   lose_times(now_ms, true);
-  const auto is_kept = [&](const Batch& batch) {
-    return batch.header.base_offset >= std::max(log_start, compacted_end_) &&
-           batch.header.last_offset() < offset;
-  };
-  const bool may_restart = std::ranges::none_of(batches_, is_kept);  // and drop all producers
   for (auto& [id, producer] : producers_) {
     const Batch* const last = last_of(id);
-    if (may_restart || last == nullptr || last->header.base_offset < compacted_end_)
-      producer.may_be_lost = true;
+    if (last == nullptr || last->header.base_offset < compacted_end_) producer.may_be_lost = true;
+  }
+}
+
+void ProducerModel::clear() {
+  batches_.clear();
+  producers_.clear();
+  compacted_end_ = 0;
+}
+
+void ProducerModel::on_power_loss(const KeptFiles& files) {
+  for (Batch& batch : batches_) {
+    const std::optional<TimestampMs> kept_ms = files.time_of(batch.header.base_offset, batch.bytes);
+    if (kept_ms && *kept_ms < batch.file_ms.value_or(batch.append_ms)) batch.file_ms = kept_ms;
   }
 }
 
@@ -86,10 +93,17 @@ const ProducerModel::Batch* ProducerModel::last_of(ProducerId id) const {
   return last == batches_.rend() ? nullptr : &*last;
 }
 
-bool ProducerModel::must_be_known(ProducerId id, TimestampMs now_ms) const {
+bool ProducerModel::is_active(ProducerId id, TimestampMs now_ms) const {
   const Batch* const last = last_of(id);
   return last != nullptr && !producers_.at(id).may_be_lost &&
          now_ms - last_active_ms(*last) < expiration_ms_;
+}
+
+bool ProducerModel::must_be_known(ProducerId id, TimestampMs now_ms) const {
+  if (!is_active(id, now_ms)) return false;
+  const Batch& last = *last_of(id);
+  return !last.file_ms ||
+         now_ms - std::max(last.header.max_timestamp, *last.file_ms) < expiration_ms_;
 }
 
 const ProducerModel::Batch* ProducerModel::retriable(ProducerId id, TimestampMs now_ms) const {
@@ -145,6 +159,9 @@ std::optional<Violation> ProducerModel::check(const LogState& state, TimestampMs
         return about_producer(Invariant::kSequenceTwice, id, "is forgotten before it has expired");
       if (actual->epoch != last.producer_epoch || actual->last_timestamp != last.max_timestamp)
         return about_producer(Invariant::kSnapshotDiffers, id, "differs from its last batch");
+    } else if (actual == nullptr && is_active(id, now_ms) &&
+               !std::exchange(producer.is_aged, true)) {
+      ++aged_producers_;
     }
     // A truncation can remove a marker, and so reopen an expired producer's transaction.
     if (actual != nullptr && actual->txn_first_offset != kNoOffset) producer.is_forgotten = false;

@@ -12,6 +12,7 @@
 #include "oncelog/store.h"
 
 #include "tools/torture/harness/sim_crash.h"
+#include "tools/torture/producers/kept_files.h"
 #include "tools/torture/producers/producer_model.h"
 #include "tools/torture/store/store_swarm.h"
 
@@ -89,6 +90,7 @@ class ProducerWorkload {
     for (std::uint64_t left = 30 + random_.below(50); left > 0 && tally_.violations == 0; --left)
       run_step();
     drop_process(SimCrash());
+    tally_.aged_producers = model_.aged_producers();
     return tally_;
   }
 
@@ -101,12 +103,13 @@ class ProducerWorkload {
   };
 
   void run_step() {
-    static constexpr std::array kSteps{Step{"append", &ProducerWorkload::append, 34},
+    static constexpr std::array kSteps{Step{"append", &ProducerWorkload::append, 32},
                                        Step{"marker", &ProducerWorkload::end_transaction, 14},
                                        Step{"retry", &ProducerWorkload::retry, 5},
                                        Step{"roll", &ProducerWorkload::roll, 6},
                                        Step{"compact", &ProducerWorkload::compact, 9},
                                        Step{"delete_records", &ProducerWorkload::delete_records, 3},
+                                       Step{"delete_all", &ProducerWorkload::delete_all, 2},
                                        Step{"truncate", &ProducerWorkload::truncate, 8},
                                        Step{"pin", &ProducerWorkload::pin, 4},
                                        Step{"backup", &ProducerWorkload::back_up, 1},
@@ -254,7 +257,11 @@ class ProducerWorkload {
     for (std::uint64_t left = 1 + random_.below(4); left > 0; --left) {
       model_.allow_compaction(log_->offsets().log_end);
       if (random_.percent(50)) ONCELOG_TRY(roll());
-      ONCELOG_TRY(log_->compact().status());
+      Status compacted = log_->compact().status();
+      // Retention has deleted a segment during the pass.
+      if (!compacted.ok() && compacted.error().code == ErrorCode::kBusy)
+        compacted = log_->compact().status();
+      ONCELOG_TRY(compacted);
       machine_.clock().advance_ms(1500);
     }
     return {};
@@ -267,14 +274,29 @@ class ProducerWorkload {
     return log_->apply_retention().status();
   }
 
+  /// Leaves only saved state to show the producers, and often restarts before the next save.
+  Status delete_all() {
+    const LogOffsets offsets = log_->offsets();
+    if (offsets.log_start < offsets.log_end && random_.percent(50))
+      ONCELOG_TRY(truncate_to(offsets.log_end - 1));  // often inside a batch
+    if (random_.percent(70)) ONCELOG_TRY(roll());
+    ONCELOG_TRY(log_->delete_records(log_->offsets().high_watermark).status());
+    ONCELOG_TRY(log_->apply_retention().status());
+    const bool is_disturbed = machine_.met_fault() || machine_.has_crashed();
+    return is_disturbed || random_.percent(30) ? Status() : restart();
+  }
+
   Status truncate() {
     const LogOffsets offsets = log_->offsets();
     const Offset lowest = random_.percent(70) ? offsets.log_end - 10 : 0;
     const Offset offset =
         draw_offset(std::max(lowest, offsets.log_start), offsets.log_end, random_);
+    return random_.percent(6) ? truncate_fully() : truncate_to(offset);
+  }
+
+  Status truncate_to(Offset offset) {
     trace("  to " + std::to_string(offset));
-    if (random_.percent(6)) return truncate_fully();
-    model_.begin_truncation(offset, offsets.log_start, now_ms());
+    model_.begin_truncation(now_ms());
     ONCELOG_TRY(log_->truncate(offset));
     model_.end_at(log_->offsets().log_end);
     return {};
@@ -285,7 +307,8 @@ class ProducerWorkload {
     machine_.clear_faults();
     machine_.reboot();
     ONCELOG_TRY_ASSIGN(const LogState state, log_->state());
-    model_ = ProducerModel(kExpirationMs);
+    trace("  fully");
+    model_.clear();
     return log_->truncate_fully(state.segments[random_.below(state.segments.size())].base_offset);
   }
 
@@ -381,6 +404,9 @@ class ProducerWorkload {
     trace("  " + how.describe());
     model_.lose_times(now_ms(), how.power_loss.has_value());
     drop_process(how);
+    if (!how.power_loss) return;
+    for (const std::string& data_dir : store_options_.data_dirs)
+      model_.on_power_loss(read_kept_files(machine_, data_dir, "t-0"));
   }
 
   void drop_process(const SimCrash& how) {
