@@ -77,6 +77,52 @@ class EmptiedEpochs : public CorruptLog, public ::testing::WithParamInterface<bo
 };
 INSTANTIATE_TEST_SUITE_P(Rolled, EmptiedEpochs, ::testing::Bool());
 
+/// Compaction has emptied the first segment, and one of its indexes is missing.
+class EmptySegmentWithoutIndex : public CorruptLog, public ::testing::WithParamInterface<FileKind> {
+ protected:
+  static constexpr Offset kBase = 5;  // a scrub from offset 0 skips an empty segment there
+
+  void SetUp() override {
+    options_.segment_bytes = 1000;  // the segments are not merged
+    create();
+    ASSERT_OK(log_->truncate_fully(kBase));
+    for (int segment = 0; segment < 2; ++segment) {
+      put(*log_, "a", std::string(600, 'v'));
+      ASSERT_OK(log_->roll());
+    }
+    must_compact(*log_);
+    stop();
+    ASSERT_TRUE(bytes_of(kBase).empty());
+    remove(path(kBase, GetParam()));
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Indexes, EmptySegmentWithoutIndex,
+                         ::testing::Values(FileKind::kOffsetIndex, FileKind::kTimeIndex));
+
+TEST_P(EmptySegmentWithoutIndex, IsIntactForVerifyRepairRecoveryAndScrub) {
+  FileSystem& files = machine_.io().files();
+  const VerifyReport verified = verify_partition(files, directory_).value();
+  EXPECT_EQ(
+      std::ranges::count(verified.findings, file_name(GetParam(), kBase), &VerifyFinding::file), 0);
+  EXPECT_EQ(repair_partitions(files, directory_).value().partitions.at(0).actions.size(), 0U);
+  ASSERT_OK(start());
+
+  const ScrubReport report = log_->scrub().value();
+
+  EXPECT_EQ(report.segments, 2);
+  EXPECT_EQ(report.findings.size(), 0U);
+}
+
+TEST_P(EmptySegmentWithoutIndex, DoesNotExcuseTheMissingIndexOfAnotherSegment) {
+  ASSERT_OK(start());
+  remove(path(kBase + 1, GetParam()));
+
+  const ScrubReport report = log_->scrub().value();
+
+  ASSERT_EQ(report.findings.size(), 1U);
+  EXPECT_EQ(report.findings[0].file, file_name(GetParam(), kBase + 1));
+}
+
 TEST_P(EmptiedEpochs, AreNoError) {
   expect_no_errors();
 }

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "index/derived_file.h"
@@ -90,12 +91,15 @@ Result<std::vector<std::byte>> SegmentScrub::read_index(FileKind kind) const {
   return read_whole_file(file, kSegmentBytesMax);
 }
 
-/// A missing file fails its check.
+/// A missing file fails its check, unless the segment is empty. Recovery has the same rule.
 template <class Check>
 Status SegmentScrub::load(FileKind kind, std::optional<Check>& check) const {
   const auto bytes = read_index(kind);
   if (bytes.ok()) {
     check.emplace(*bytes, base_);
+  } else if (bytes.error().code == ErrorCode::kNotFound &&
+             scrubbed_.summary.last_batch_position < 0) {
+    check.emplace(std::span<const std::byte>(), base_);
   } else if (bytes.error().code == ErrorCode::kNotFound) {
     check.emplace(IndexFault{-1, "missing"});
   } else if (bytes.error().code == ErrorCode::kDamaged) {
