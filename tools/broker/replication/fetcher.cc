@@ -1,5 +1,10 @@
 // A partition that is truncating, pausing or slow to append leaves the session, so that it cannot
 // hold up the others.
+//
+// A session sends a partition's high watermark and log start offset only when they change. A role
+// that may lack them must therefore leave the session and join it again, or it would not learn the
+// offsets of an idle leader. That applies to a new role, to one that did not use a response, and to
+// one that was interrupted by anything but an append, even if it is ready for the next round.
 #include "tools/broker/replication/fetcher.h"
 
 #include <algorithm>
@@ -56,8 +61,6 @@ void Fetcher::on_woken() {
   if (!is_requesting_ && !timer_.is_pending()) start_round();
 }
 
-/// A session omits a partition whose offsets are unchanged. A role that replaces another must
-/// therefore join it again, or it would not learn the offsets of an idle leader.
 void Fetcher::add(std::shared_ptr<FollowerRole> role) {
   Entry& entry = entries_[{role->topic_id(), role->name().partition}];
   entry.role = std::move(role);
@@ -73,7 +76,10 @@ void Fetcher::remove(const FollowerRole& role) {
 
 void Fetcher::on_changed(const FollowerRole& role) {
   const auto found = entries_.find({role.topic_id(), role.name().partition});
-  if (found != entries_.end()) mark_changed(found->first, found->second);
+  if (found == entries_.end()) return;
+  Entry& entry = found->second;
+  if (!entry.is_appending && !role.position()) entry.must_rejoin = true;
+  mark_changed(found->first, entry);
 }
 
 void Fetcher::report_stall(const TopicPartition& name, const std::string& reason) {
@@ -214,10 +220,12 @@ void Fetcher::deliver(const Key& key, const FetchPartitionsResponse::Partition& 
   Entry& entry = found->second;
   if (!entry.role || !entry.sent) return;
   if (!entry.role->is_at(*entry.sent)) {
+    entry.must_rejoin = true;
     if (!entry.is_appending) mark_changed(key, entry);
   } else if (response.error == KafkaError::kOffsetOutOfRange) {
     range_queries_.push_back({key, entry.role->name().topic, *entry.sent});
   } else if (entry.role->on_response(response, frame)) {
+    entry.must_rejoin = false;  // the role has taken the response's offsets
     entry.is_appending = true;
     ++appending_;
   }

@@ -50,7 +50,7 @@ class Fetcher : public std::enable_shared_from_this<Fetcher> {
     std::optional<FetchPosition> sent;  // as the leader's session has it
     bool is_changed = false;            // listed in `changed_`
     bool is_appending = false;          // counted in `appending_`
-    bool must_rejoin = false;           // `sent` is that of an earlier role
+    bool must_rejoin = false;           // the role may lack offsets that the session has sent
   };
   /// A partition whose fetch offset is out of range.
   struct RangeQuery {

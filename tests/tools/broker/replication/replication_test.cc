@@ -4,12 +4,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
 
 #include "tests/tools/broker/replication/replicated_partition.h"
 #include "tests/tools/broker/requests.h"
+#include "tools/broker/replication/replica.h"
 #include "tools/torture/cluster/controller/record_encoder.h"
 #include "tools/torture/cluster/machines/sim_cluster.h"
 
@@ -168,6 +170,83 @@ TEST_F(Replication, LeavesIdlePartitionsOutOfEveryRound) {
   cluster_.run_for(1'000);
   EXPECT_GT(*largest, 0U);
   EXPECT_LT(*largest, 250U);
+}
+
+/// The fetch session of an idle partition has the leader's offsets in only one response. Without
+/// them a follower does not know its lag, and a replica under repair does not become electable.
+class UnusedResponse : public Replication {
+ protected:
+  Offset lag_of_follower() {
+    return cluster_.machine(3).broker()->topics().find(name_.topic, 0)->replica->status().lag;
+  }
+  /// Holds the packets from broker 2 to 3, from the first such request of 3 until `heal`.
+  void hold_response_to(std::int16_t api) {
+    cluster_.network().intercept([this, api](const simulation::Packet& packet) {
+      if (packet.from == 3 && packet.to == 2 && packet.api == api && !packet.is_response &&
+          !std::exchange(is_held_, true))
+        cluster_.network().block(2, 3);
+      return simulation::Fate::kDelivered;
+    });
+  }
+  void delete_on_broker_2(const std::string& topic, Offset offset) {
+    const DeleteRecordsRequest request{{{topic, {{0, offset}}}}, 100};
+    call<DeleteRecordsResponse>(2, kDeleteRecords, 2, request);
+    ASSERT_EQ(cluster_.log(2, {topic, 0})->offsets().log_start, offset);
+  }
+
+  bool is_held_ = false;
+  bool loses_fetches_ = true;
+};
+
+TEST_F(UnusedResponse, IsRepeatedIfTheLogWasEmptiedDuringTheFetch) {
+  cluster_.run_for(100);
+  cluster_.network().isolate(3);
+  ASSERT_TRUE(cluster_.controller().move_leader(name_, 2));
+  cluster_.run_for(100);
+  hold_response_to(kFetch);
+  cluster_.network().heal();
+  ASSERT_TRUE(cluster_.run_until([this] { return is_held_; }));
+  cluster_.log(3, name_)->truncate_fully(1, nullptr);  // like retention, this keeps only the end
+  cluster_.run_for(100);
+  ASSERT_EQ(cluster_.log(3, name_)->leader_epoch(), kNoLeaderEpoch);
+  ASSERT_EQ(lag_of_follower(), kNoOffset);
+
+  cluster_.network().heal();
+  cluster_.run_for(1'000);
+
+  EXPECT_EQ(lag_of_follower(), 0);
+}
+
+TEST_F(UnusedResponse, IsRepeatedIfItCausedARestartThatEndedBeforeTheNextFetch) {
+  cluster_.controller().create_topic("u", {{2, 1, 3}});
+  ASSERT_TRUE(cluster_.await_stable()) << cluster_.instability();
+  ASSERT_EQ(produce(1, {"a"}).error, KafkaError::kNone);
+  cluster_.machine(3).crash(simulation::Crash::kKill);  // before it learns that "a" is committed
+  ASSERT_TRUE(cluster_.controller().move_leader(name_, 2));
+  cluster_.run_for(3'000);
+  Buffer batch = batch_of({"b"});
+  call<ProduceResponse>(2, kProduce, 12, produce_to("u", 0, batch));
+  cluster_.run_for(100);
+  delete_on_broker_2("t", 2);
+  delete_on_broker_2("u", 1);
+  // One fetch gets both partitions. "u" is out of range, so the next one waits for ListOffsets.
+  cluster_.network().intercept([this](const simulation::Packet& packet) {
+    const bool is_lost = loses_fetches_ && packet.from == 3 && packet.to == 2;
+    return is_lost ? simulation::Fate::kLost : simulation::Fate::kDelivered;
+  });
+  cluster_.machine(3).start();
+  cluster_.run_for(2'000);
+  hold_response_to(kListOffsets);
+  loses_fetches_ = false;
+  ASSERT_TRUE(cluster_.run_until([this] { return is_held_; }));
+  cluster_.run_for(100);
+  ASSERT_EQ(offsets(3).log_start, 2);
+  ASSERT_EQ(lag_of_follower(), kNoOffset);
+
+  cluster_.network().heal();
+  cluster_.run_for(1'000);
+
+  EXPECT_EQ(lag_of_follower(), 0);
 }
 
 TEST_F(Replication, ServesAFollowerWithoutASessionPastTheHighWatermark) {
