@@ -142,6 +142,48 @@ TEST_F(CorruptLog, ATimestampLookupReturnsTheEpochInWhichTheBatchWasAppended) {
   EXPECT_EQ(log_->offset_for_timestamp(0, Isolation::kReadUncommitted).value().leader_epoch, 1);
 }
 
+/// A sealed segment has the offsets 0, 3 and 4. A flipped bit moves the second batch to offset 1,
+/// so that the gap follows it. The parameter selects file ranges.
+class BatchMovedDown : public CorruptLog, public ::testing::WithParamInterface<bool> {
+ protected:
+  void SetUp() override {
+    options_.visibility = Visibility::kEmbedder;
+    create();
+    for (const Offset offset : {0, 3, 4})
+      must_append(*log_, numbered(make_keyed({{"a", "v"}}), offset, 1), as_replica(1));
+    ASSERT_OK(log_->roll());
+    ASSERT_OK(log_->flush());
+    ASSERT_OK(log_->set_high_watermark(4));
+    stop();
+    flip(0, 3, {kLowOffsetBit.byte, 1});
+    ASSERT_OK(start());
+  }
+
+  FetchRequest request_{.file_ranges_only = GetParam(), .verify_epochs = true};
+};
+INSTANTIATE_TEST_SUITE_P(FileRanges, BatchMovedDown, ::testing::Bool());
+
+TEST_P(BatchMovedDown, IsFoundIfTheNextBatchIsNotVisible) {
+  request_.isolation = Isolation::kReadUncommitted;
+  ASSERT_EQ(log_->offsets().high_watermark, 4);
+
+  EXPECT_ERROR(ErrorCode::kDamaged, fetch(request_));
+}
+
+TEST_P(BatchMovedDown, IsFoundIfTheNextBatchDoesNotFit) {
+  request_.isolation = Isolation::kLogEnd;
+  request_.bytes_max = std::ssize(bytes_of(0)) - 1;
+
+  EXPECT_ERROR(ErrorCode::kDamaged, fetch(request_));
+}
+
+TEST_P(BatchMovedDown, IsWithheldAfterATruncationHasFailed) {
+  ASSERT_FALSE(log_->truncate(3).ok());
+  request_.isolation = Isolation::kLogEnd;
+
+  EXPECT_ERROR(ErrorCode::kBusy, fetch(request_));
+}
+
 TEST_F(CorruptLog, ATimestampLookupFailsOnceABatchIsKnownToHaveMovedWithinAGap) {
   fill_with_gaps();
   flip(0, 0, kLowOffsetBit);

@@ -209,6 +209,9 @@ Result<FetchPage> LogReader::fetch(const FetchRequest& request, FetchBuffer& buf
     if (!page.ok()) return report_failure("fetch", offsets, std::move(page).error());
     bool has_learned = false;
     for (const SegmentFault& fault : attempt.faults) {
+      // A finding during a reload is not remembered, but the page may have a batch that has moved.
+      if (offsets.reloading && fault.unconfirmed_end > fault.error.offset)
+        return report_failure("fetch", offsets, fault.error);
       if (!offsets.reloading && damage_.on_finding("fetch", fault.error, fault.unconfirmed_end))
         has_learned = true;
     }

@@ -76,14 +76,15 @@ bool SegmentReader::checks_residency(std::optional<std::int64_t> begin) const {
   return room() >= kLargeBytes && size_ - first_position(begin) >= kLargeBytes;
 }
 
-/// Whether an offset gap precedes a batch of the page, starting with that at index `first`.
+/// Whether an offset gap precedes a batch of the page, starting with that at index `first`, or the
+/// batch that ended the page. A lowered base offset can leave a gap only after its batch.
 bool SegmentReader::has_gap_from(std::size_t first) const {
   Offset next = std::max(request_.offset, segment_.base_offset());
   for (std::size_t i = first; i < page_.count(); ++i) {
     if (page_.header(i).base_offset > next) return true;
     next = page_.header(i).next_offset();
   }
-  return false;
+  return page_.count() > first && std::max(result_.withheld_from, unfitting_offset_) > next;
 }
 
 /// A corrupt base offset can move a batch within a gap, and a follower would keep it there. Only
@@ -194,6 +195,7 @@ Result<bool> SegmentReader::walk(std::int64_t begin, std::int64_t near, bool is_
         result_.stopped = true;
         return true;
       case Action::kFull:
+        unfitting_offset_ = header.base_offset;
         result_.full = true;
         if (page_.count() == 0) result_.bytes_needed = size;
         return true;
@@ -347,6 +349,7 @@ Result<SegmentRead> SegmentReader::scan(std::int64_t begin) {
     }
     const bool fits = batch->header.size_bytes() <= room();
     if (!fits && (page_.count() > 0 || !request_.at_least_one)) {
+      unfitting_offset_ = batch->header.base_offset;
       result_.full = true;
       if (page_.count() == 0) result_.bytes_needed = batch->header.size_bytes();
       return result_;

@@ -79,6 +79,7 @@ class SegmentReader {
   std::int64_t first_position_ = -1;  // of the first batch that `scan` added
   std::shared_ptr<File> range_file_;  // has the batches that end at or before the next field
   std::int64_t range_file_end_ = 0;
+  Offset unfitting_offset_ = kNoOffset;  // base offset of the batch for which the page had no room
   SegmentRead result_;
   // The state of `walk`: the current batch, and the bytes buffered from there on.
   std::int64_t position_ = 0;  // in the file
