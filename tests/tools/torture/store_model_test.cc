@@ -122,6 +122,77 @@ TEST_F(StoreModel, RequiresOnlyTheEndOfALogThatWasNotRead) {
             "acknowledged_lost");
 }
 
+/// After a flushed record at offset 0, a `Producer` sends record 2. Record 3, which has its key, is
+/// appended before the commit.
+class OvertakenSend : public ::testing::Test {
+ protected:
+  OvertakenSend() {
+    log_.acknowledge(1, 0, true);
+    log_.begin_send(2);
+    log_.settle_sends();
+  }
+
+  std::string_view judge(const std::vector<ObservedRecord>& records, Offset read_from = 0) {
+    NameModel name{{log_}, false};
+    return verdict_of(
+        reconcile(name, {.end = 3, .records = records, .read_from = read_from}, outcomes_));
+  }
+  static ObservedRecord sent_at(Offset offset) { return {2, 5, offset, BatchVerdict::kCommitted}; }
+
+  Outcomes outcomes_{Outcome::kCommitted};
+  Incarnation log_{.records = {{1, 0, 5}, {2, 1, 5, kNoOffset, 0}, {3, 1, 5}}};
+  const ObservedRecord first_{1, 5, 0};
+};
+
+TEST_F(OvertakenSend, IsPlacedByAPartialRead) {
+  log_.acknowledge(3, 1, true);
+
+  EXPECT_EQ(judge({{3, 5, 1}, sent_at(2)}, 1), "accepted");
+  EXPECT_EQ(judge({sent_at(2)}, 1), "acknowledged_lost");
+}
+
+TEST_F(OvertakenSend, KeepsItsPlaceIfAPartialReadDoesNotSeeIt) {
+  log_.acknowledge(3, 2, true);
+  NameModel name{{log_}, false};
+
+  ASSERT_EQ(
+      verdict_of(reconcile(name, {.end = 3, .records = {{3, 5, 2}}, .read_from = 2}, outcomes_)),
+      "accepted");
+
+  log_ = name.candidates.at(0);
+  EXPECT_EQ(judge({first_, sent_at(1), {3, 5, 2}}), "accepted");
+}
+
+TEST_F(OvertakenSend, ReplacesTheOtherRecordOnlyAfterACompaction) {
+  log_.acknowledge(3, 1, true);
+  EXPECT_EQ(judge({first_, sent_at(2)}), "acknowledged_lost");
+
+  log_.allow_compaction(outcomes_);
+  EXPECT_EQ(judge({first_, sent_at(2)}), "accepted");
+}
+
+TEST_F(OvertakenSend, DoesNotReplaceALaterRecord) {
+  log_.acknowledge(3, 2, true);
+  log_.allow_compaction(outcomes_);
+
+  EXPECT_EQ(judge({first_, sent_at(1)}), "acknowledged_lost");
+}
+
+TEST_F(OvertakenSend, IsNotRemovedTogetherWithTheOtherRecord) {
+  log_.acknowledge(3, 1, true);
+  log_.allow_compaction(outcomes_);
+
+  EXPECT_EQ(judge({first_}), "acknowledged_lost");
+}
+
+TEST_F(OvertakenSend, ReplacesNothingIfItsCommitInDoubtHasFailed) {
+  outcomes_ = {Outcome::kInDoubt};
+  log_.acknowledge(3, 1, true);
+  log_.allow_compaction(outcomes_);
+
+  EXPECT_EQ(judge({first_, {2, 5, 2, BatchVerdict::kAborted}}), "acknowledged_lost");
+}
+
 /// Offsets 0 to 3 of a compacted log: a value, its tombstone, a committed record and an open one.
 class CommittedReading : public ::testing::Test {
  protected:

@@ -81,7 +81,12 @@ void place_sent_records(std::vector<ModelRecord>& records, const ObservedLog& ob
   const auto place_of = [&observed](const ModelRecord& record) {
     return std::ranges::find(observed.records, record.id, &ObservedRecord::id);
   };
-  for (auto sent = records.end(); sent != records.begin();) {
+  // A partial read cannot place the sent records before the first one that it sees.
+  const auto first = std::ranges::find_if(records, [&](const ModelRecord& record) {
+    return record.may_follow &&
+           (observed.read_from <= observed.start || place_of(record) != observed.records.end());
+  });
+  for (auto sent = records.end(); sent != first;) {
     const std::optional<RecordId> limit = (--sent)->may_follow;
     if (!limit) continue;
     const auto place = place_of(*sent);  // the end, if it is still to be sent again
@@ -104,6 +109,14 @@ bool is_unread(const ModelRecord& record, const ObservedLog& observed) {
   if (record.offset == kNoOffset) return observed.read_from > observed.start;
   return record.offset >= observed.start &&
          record.offset < (record.is_marker() ? observed.end : observed.read_from);
+}
+
+bool is_removable(const ModelRecord& record, const ObservedLog& observed) {
+  if (record.removable || !record.replaceable_by) return record.removable;
+  const auto sent =
+      std::ranges::find(observed.records, *record.replaceable_by, &ObservedRecord::id);
+  return sent != observed.records.end() && sent->offset > record.offset &&
+         sent->verdict != BatchVerdict::kAborted && sent->verdict != BatchVerdict::kOpen;
 }
 
 void confirm(ModelRecord& record) {
@@ -131,8 +144,9 @@ Finding narrow(Incarnation& log, const ObservedLog& observed, Outcomes& outcomes
     return finding(Invariant::kCameBack,
                    name_of(one.id, one.offset) + " was removed or belongs to another log");
   }
-  if (observed.read_from <= observed.start) place_sent_records(log.records, observed);
+  place_sent_records(log.records, observed);
   for (ModelRecord& record : log.records) {
+    record.removable = is_removable(record, observed);
     const bool has_more = seen != observed.records.end();
     if (has_more && is_same(record, *seen)) {
       if (Finding found = check_present(record, *seen, outcomes)) return found;
@@ -168,6 +182,18 @@ std::vector<bool> find_undecided(const std::vector<ModelRecord>& records) {
     is_undecided[i] = !decided.contains(producer);
   }
   return is_undecided;
+}
+
+/// Notes the records that a sent record replaces if they have overtaken it.
+void note_replaceable(std::vector<ModelRecord>& records, const Outcomes& outcomes) {
+  for (auto sent = records.begin(); sent != records.end(); ++sent) {
+    const std::optional<RecordId> limit = sent->may_follow;
+    if (!limit || sent->outcome(outcomes) == Outcome::kNotCommitted) continue;
+    for (auto other = sent + 1; other != records.end() && other->id <= *limit; ++other) {
+      if (!other->may_follow && other->offset != kNoOffset && other->key == sent->key)
+        other->replaceable_by = sent->id;
+    }
+  }
 }
 
 }  // namespace
@@ -239,6 +265,7 @@ void Incarnation::allow_compaction(const Outcomes& outcomes) {
     if (outcome != Outcome::kNotCommitted && !is_undecided[i] && !record.is_marker())
       later_keys.insert(record.key);
   }
+  note_replaceable(records, outcomes);
 }
 
 void Incarnation::allow_retention(const LogOptions& options, TimestampMs now_ms) {
@@ -372,7 +399,7 @@ std::optional<Violation> check_complete(const Incarnation& log, const ObservedLo
     const bool is_shown = seen != reading.records.end() && is_same(record, *seen);
     if (is_shown || reading.unreadable.contains(record.offset)) {
       values[record.key] = is_shown && record.value_bytes > 0 ? &record : nullptr;
-    } else if (!record.removable) {
+    } else if (!is_removable(record, reading)) {
       return finding(Invariant::kAcknowledgedLost,
                      name_of(record.id, record.offset) + " is committed but missing");
     } else if (const ModelRecord* const value = values[record.key];

@@ -60,6 +60,9 @@ struct ModelRecord {
   std::optional<RecordId> may_follow = {};
   TimestampMs time_ms = 0;  ///< from which retention may count its age
   BatchPtr batch = nullptr;
+  /// A sent record with this key that this one may have overtaken before a compaction. This one may
+  /// be missing only if that one is seen committed at a higher offset.
+  std::optional<RecordId> replaceable_by = {};
 
   bool is_marker() const { return batch && batch->header.is_control(); }
   bool is_transactional() const {
