@@ -79,7 +79,8 @@ struct Backup {
 struct KnownFiles {
   std::vector<FileFault> faults = {};  ///< also absent ones, which a power loss can bring back
   bool was_corrupted = false;
-  bool was_repaired = false;  ///< by `oncelog repair`, since the last open
+  bool was_repaired = false;            ///< by `oncelog repair`, since the last open
+  std::set<Offset> lost_segments = {};  ///< the base offsets of those that `lose_segment` removed
 };
 
 /// Everything that the workload knows about the disk. A crash state takes a copy.

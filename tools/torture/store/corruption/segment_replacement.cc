@@ -91,6 +91,12 @@ void Replacement::run(SegmentRepair& repair) {
              !std::equal(bytes.begin(), bytes.begin() + segment.size, intact->second.begin());
     };
     const Status checked = repair.check(index);
+    // The log reads a lost segment from its bucket, and lists it until it saves the sidecar again.
+    if (node_.known.files[log_].lost_segments.contains(segment.base_offset) &&
+        !node_.machine.disk().read_file(segment.path).ok()) {
+      expect(!checked.ok(), Invariant::kCorruptionHidden, "checking lost " + segment.path, checked);
+      continue;
+    }
     if (!is_corrupt()) {
       expect(checked.ok(), Invariant::kFalseAlarm, "checking intact " + segment.path, checked);
       continue;

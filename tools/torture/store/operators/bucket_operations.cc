@@ -268,6 +268,7 @@ void lose_segment(Node& node, std::size_t log, sim::Random& random) {
   const std::string path = directory + '/' + file_name(FileKind::kLog, segment->base_offset);
   node.world.is_tampered = true;
   node.judge("losing " + path, node.machine.disk().remove_file(path));
+  node.known.files[log].lost_segments.insert(segment->base_offset);
   start_store(node, random);
   try_to_work(node, log, random);
   expect_whole(node, log, random);
