@@ -206,6 +206,11 @@ void check_replica_progress(World& world, sim::Random& random) {
     }
     replica.expect(replica.history().common_end(leader.history()) == leader.history().end(),
                    Invariant::kTieringStuck, log, "the follower does not catch up");
+    // Without a listed segment to compare, a follower takes the log start offset only from its
+    // leader. A broker sends it in every response, but `follow` often withholds it.
+    if (&replica != &leader && replica.is_usable() && leader.is_usable() &&
+        world.read_manifest(world.id).segments.empty())
+      adopt_log_start(replica, leader.replicated()->offsets().log_start);
     check_local_retention(replica, log, random);
     if (replica.is_usable())
       read_pages(world, replica, replica.replicated()->offsets().log_start, 1000, random);

@@ -329,6 +329,8 @@ void lose_disk(World& world, Node& replica, sim::Random& random);
 void raise_high_watermark(World& world, Node& replica, sim::Random& random);
 /// Truncates the replica to the leader's log, and copies the leader's batches.
 void follow(World& world, Node& replica, sim::Random& random);
+/// Deletes the follower's committed records below the leader's log start offset.
+void adopt_log_start(Node& replica, Offset leader_start);
 void truncate_follower(World& world, Node& replica, sim::Random& random);
 /// Adds the leader's records below `end` to the replica's model, as not yet stored.
 void extend_history(Node& replica, Offset end);

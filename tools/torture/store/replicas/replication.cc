@@ -124,7 +124,11 @@ void follow(World& world, Node& replica, sim::Random& random) {
   if (!replica.is_usable()) return;
   const Result<Offset> watermark = replica.replicated()->set_high_watermark(leader.high_watermark);
   if (!replica.judge("set_high_watermark", watermark.status()) || random.percent(40)) return;
-  const Offset start = std::min(leader.log_start, *watermark);
+  adopt_log_start(replica, leader.log_start);
+}
+
+void adopt_log_start(Node& replica, Offset leader_start) {
+  const Offset start = std::min(leader_start, replica.replicated()->offsets().high_watermark);
   replica.judge("delete_records " + std::to_string(start),
                 replica.replicated()->delete_records(start).status());
 }
