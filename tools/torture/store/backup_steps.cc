@@ -140,14 +140,16 @@ const std::string& pick_directory(const Node& node, sim::Random& random) {
 
 void check_copied_faults(Node& node, std::size_t log, const Operation& operation,
                          const std::string& path, const Status& copied) {
+  // A segment can also be shortened during the backup.
+  const bool is_shortened = std::ranges::any_of(operation.faults(), &FileFault::shortens) ||
+                            std::ranges::any_of(present_faults(node, log), &FileFault::shortens);
   for (const FileFault& fault : operation.lasting_faults()) {
     if (copied.ok()) {
       node.expect(
           is_present(node.machine.disk(), path + '/' + to_string(operation.log().name()), fault),
           Invariant::kCorruptionBlocks, log, "a backup lacks the bytes of " + describe(fault));
       expect_reported(node, log, "checkpoint_to");
-    } else if (copied.error().code != ErrorCode::kBusy &&
-               std::ranges::none_of(operation.faults(), &FileFault::shortens)) {
+    } else if (copied.error().code != ErrorCode::kBusy && !is_shortened) {
       node.expect_ok(copied, Invariant::kCorruptionBlocks, log, "a backup");
     }
   }
