@@ -146,6 +146,22 @@ bool is_summarized(const SimDisk& disk, const std::string& directory, const File
          std::ranges::any_of(sidecar.replaced, covers);
 }
 
+bool looks_like_torn_write(const SimDisk& disk, const std::string& directory,
+                           const TopicPartition& name, const FileFault& fault) {
+  if (!fault.shortens()) return false;
+  const std::size_t size = disk.read_file(directory + '/' + fault.file).value().size();
+  if (size == fault.position) return false;
+  const Offset recovery_point = durable_recovery_point(disk, directory, name);
+  FileFault destroyed = fault;
+  for (const StoredBatch& batch : batches_below(fault.original, INT64_MAX)) {
+    destroyed.offset = batch.base_offset;
+    if (batch.base_offset > fault.offset && batch.base_offset >= recovery_point &&
+        !is_summarized(disk, directory, destroyed))
+      return size >= batch.position;
+  }
+  return false;
+}
+
 std::optional<FileFault> draw_segment_fault(const SimDisk& disk, const std::string& directory,
                                             Offset base, Offset end, FileFault::Kind kind,
                                             sim::Random& random) {

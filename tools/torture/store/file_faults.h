@@ -68,6 +68,13 @@ Offset durable_recovery_point(const SimDisk& disk, const std::string& directory,
 /// Whether the stored sidecar has a summary that covers the fault's position.
 bool is_summarized(const SimDisk& disk, const std::string& directory, const FileFault& fault);
 
+/// Whether a shortening has destroyed a batch that neither the recovery point nor a summary covers,
+/// and a later write has extended the file up to that batch. The file's size then reveals nothing,
+/// and recovery finds zeros where a power loss could have left them. REQUIRES: the fault is
+/// present.
+bool looks_like_torn_write(const SimDisk& disk, const std::string& directory,
+                           const TopicPartition& name, const FileFault& fault);
+
 /// Chooses a fault in a batch of this segment that ends below `end`, if there is one.
 /// REQUIRES: the segment has no fault.
 std::optional<FileFault> draw_segment_fault(const SimDisk& disk, const std::string& directory,

@@ -244,7 +244,8 @@ void end_corruption(Node& node, sim::Random& random);
 
 // corruption/known_faults.cc
 /// Whether the log has a fault that only a summary reveals, and no stored summary of it. A
-/// crash leaves that for the newest batches, and during a truncation for all.
+/// crash leaves that for the newest batches, and during a truncation for all. Also true if a fault
+/// `looks_like_torn_write`.
 bool has_undetectable_fault(const Node& node, std::size_t log);
 bool review_faults(Node& node, std::size_t log);
 std::vector<FileFault> faults_in(const Node& node, std::size_t log, const std::string& directory);

@@ -42,9 +42,11 @@ bool risks_coordinator_state(const Node& node, std::size_t log) {
 bool has_undetectable_fault(const Node& node, std::size_t log) {
   const SimDisk& disk = node.machine.disk();
   for (const FileFault& fault : node.known.files[log].faults) {
-    if (!fault.needs_summary()) continue;
+    if (!fault.needs_summary() && !fault.shortens()) continue;
     for (const std::string& directory : directories_of(node, log)) {
-      if (is_present(disk, directory, fault) && !is_summarized(disk, directory, fault)) return true;
+      if (!is_present(disk, directory, fault)) continue;
+      if (fault.needs_summary() && !is_summarized(disk, directory, fault)) return true;
+      if (looks_like_torn_write(disk, directory, node.swarm.name_of(log), fault)) return true;
     }
   }
   return false;
