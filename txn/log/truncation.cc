@@ -10,6 +10,9 @@
 // segments change. With `sole_writer`, that distinguishes the gaps of compaction from a log that
 // has lost both batches and its sidecar. Recovery, `repair` and failed saves therefore keep the
 // file, until a new sidecar is renamed from it. Its contents show which producers had expired.
+//
+// A log that ends below its start offset restarts empty there. Its producers are saved in a
+// snapshot at that offset before the last segment is emptied.
 #include "txn/log/truncation.h"
 
 #include <algorithm>
@@ -269,6 +272,20 @@ bool Truncation::finish_checkpoints(DataDir& data_dir) const {
   return had_gaps || result_->log_start < interim_log_start();
 }
 
+/// The snapshot at the log start offset has no append times, and may not have fitted on the disk.
+ProducerState Truncation::kept_producers() const {
+  const TimestampMs now_ms = request_.options.now_ms;
+  ProducerState kept =
+      restore_producers(result_->producers, result_->log_start, request_.options.producers);
+  kept.recent_batches() = result_->recent_batches;
+  // A producer whose open transaction was removed has no known time.
+  kept.change_append_times([now_ms](const KnownProducer& producer) {
+    return producer.last_append_ms() == kNoTimestamp ? now_ms : producer.last_append_ms();
+  });
+  kept.expire(now_ms);
+  return kept;
+}
+
 Result<LoadedLog> Truncation::load(FileSystem& files, std::uint64_t device) {
   const bool is_repeated = std::exchange(are_files_changed_, true);
   // The segment is synced now, so the interim sidecar has served its purpose. The lower limit lets
@@ -287,12 +304,7 @@ Result<LoadedLog> Truncation::load(FileSystem& files, std::uint64_t device) {
   RecoveryEffects effects;
   if (is_covered && !is_repeated) effects.synced_later = device;
   ONCELOG_TRY_ASSIGN(LoadedLog loaded, apply(files, std::move(recovery), effects));
-  if (ends_below_start()) {  // the snapshot has no append times, and may not have fitted
-    loaded.producers =
-        restore_producers(result_->producers, loaded.log_end, request_.options.producers);
-    loaded.producers.recent_batches() = result_->recent_batches;
-    loaded.producers.expire(request_.options.now_ms);
-  }
+  if (ends_below_start()) loaded.producers = kept_producers();
   for (const GapFinding& gap : request_.gaps) {
     if (is_covered && !restarts() && gap.last_offset < loaded.log_end)
       loaded.report.gaps.push_back(gap);

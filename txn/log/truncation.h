@@ -93,6 +93,7 @@ class Truncation {
   void plan_restart();
   /// Whether only deleted records remain, so that the log restarts empty at its start offset.
   bool ends_below_start() const;
+  ProducerState kept_producers() const;
   /// The limit of unsynced bytes while the files are changed.
   std::int64_t interim_unsynced_bytes() const;
   void add_removals(const SidecarCheckpoint& end, FileUpdate& update) const;
