@@ -270,6 +270,8 @@ class Log {
   /// files whose file.delete.delay.ms has passed. A tiered log also applies its local limits to
   /// uploaded segments, and rolls an idle segment so that it can be uploaded. It first confirms
   /// their objects; if the bucket fails or takes 5 s, it keeps them and reports kRemoteFailed.
+  /// If the segments have the only copy of a producer's state, it first saves that, and fails with
+  /// any error of the save except kDiskFull.
   Result<std::size_t> apply_retention();
 
   /// Does the periodic work of a tiered log now. Every replica reads the bucket's manifest, and
