@@ -217,8 +217,9 @@ Result<TailClassifier::Resume> TailClassifier::on_damage(std::size_t i, const In
     if (!plan_.refusal) plan_.refusal = error;
   }
   // Continue after the corrupt range, to serve the remaining batches and to complete the report.
+  // Without a valid batch since the previous corruption, that range is still open, and grows.
   plan_.read_only = true;
-  hole_first_ = invalid.expected_offset;
+  hole_first_ = std::min(hole_first_.value_or(invalid.expected_offset), invalid.expected_offset);
   if (probe.resume_position > invalid.position) {
     return Resume{Next::kResume, probe.resume_position};
   }
@@ -237,7 +238,8 @@ void TailClassifier::plan_truncation(std::size_t i, const InvalidBatch& invalid,
   if (keep_bytes) plan_.report.kept_bytes += bytes;
 }
 
-/// Ends the open corrupt range, if any, at `before`, the base offset of the next valid batch.
+/// Ends the open corrupt range, if any, at `before`, the base offset of the next valid batch. Each
+/// finding in that range ends where the next one begins.
 void TailClassifier::close_hole(Offset before) {
   if (!hole_first_) return;
   const Offset first = *hole_first_;
@@ -245,8 +247,12 @@ void TailClassifier::close_hole(Offset before) {
   if (before <= first) return;
   plan_.damaged.push_back({first, before - 1});
   std::vector<DamageFinding>& damage = plan_.report.damage;
-  for (auto it = damage.rbegin(); it != damage.rend() && it->first_offset == first; ++it)
-    it->last_offset = before - 1;
+  Offset end = before;
+  Offset next_first = before;
+  for (auto it = damage.rbegin(); it != damage.rend() && it->first_offset >= first; ++it) {
+    if (it->first_offset < next_first) end = std::exchange(next_first, it->first_offset);
+    if (it->first_offset < end) it->last_offset = end - 1;
+  }
 }
 
 void TailClassifier::end_of_scan() {

@@ -209,5 +209,33 @@ TEST_F(CorruptLog, AnOfflineTimestampLookupFailsAtOrAfterARaisedBaseOffset) {
   EXPECT_ERROR(ErrorCode::kDamaged, view->offset_for_time(kNow + 3));
 }
 
+/// The scan finds no valid batch between the corruption of one segment and that of the next.
+class AdjacentCorruptSegments : public CorruptLog {
+ protected:
+  void SetUp() override {
+    fill();
+    stop();
+    flip(10, 15, kEpochBit);
+    flip(20, 20, kValueBit);
+    remove(path(10, FileKind::kOffsetIndex));
+    options_.on_damage = OnDamage::kReadOnly;
+    ASSERT_OK(start());
+  }
+};
+
+TEST_F(AdjacentCorruptSegments, AReadOnlyLogServesTheCorruptBatchOfNeither) {
+  EXPECT_ERROR(ErrorCode::kDamaged, fetch({.offset = 15, .bytes_max = 1}));
+  EXPECT_ERROR(ErrorCode::kDamaged, fetch({.offset = 20}));
+  EXPECT_EQ(fetch({.offset = 21}).value().next_offset, kEnd);
+}
+
+TEST_F(AdjacentCorruptSegments, EachIsReportedWithItsOwnOffsets) {
+  const std::vector<DamageFinding> damage = log_->recovery_report().damage;
+
+  ASSERT_EQ(damage.size(), 2U);
+  EXPECT_EQ(std::pair(damage[0].first_offset, damage[0].last_offset), std::pair(10L, 19L));
+  EXPECT_EQ(std::pair(damage[1].first_offset, damage[1].last_offset), std::pair(20L, 20L));
+}
+
 }  // namespace
 }  // namespace oncelog::testing
