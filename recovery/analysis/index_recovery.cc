@@ -20,6 +20,9 @@
 //   has a higher first offset   the rebuilt offset is removed from    replay began at a snapshot
 //     or LSO                    inside the log, and no record of the  with an open transaction,
 //                               transaction precedes the stored one   since compacted away
+//   lacks an entry, or has a    as above, with the batches below the  a truncation or recovery
+//     higher first offset       log start offset counted as removed   rebuilt the transaction
+//     or LSO                                                          without its deleted batches
 //   differs from a rebuilt      the file is confirmed                 replay began at a snapshot
 //     entry whose first offset                                        with an open transaction,
 //     or LSO is below the                                             whose first segment has
@@ -133,7 +136,7 @@ void SegmentPass::add(const ScannedBatch& batch) {
   const BatchHeader& header = batch.header;
   if (!header.has_producer() || header.record_count == 0) return;
   if (!header.is_control()) {
-    if (header.is_transactional() &&
+    if (header.is_transactional() && header.last_offset() >= log_start &&
         open_records.try_emplace(header.producer_id, header.base_offset).second) {
       txn_starts.push_back(header.base_offset);
     }
@@ -195,6 +198,7 @@ Result<SegmentPass> IndexRecovery::begin_pass(std::size_t i) {
   const Offset base = segment.open.base_offset;
   ONCELOG_TRY(start_check(segment.files.offset_index, base, pass.offset_check));
   ONCELOG_TRY(start_check(segment.files.time_index, base, pass.time_check));
+  pass.log_start = plan_.checkpointed.log_start.value_or(0);
   pass.open_records.swap(open_records_);
   // Indexes in the older Kafka form are accepted only when inspecting a log that oncelog has never
   // opened, which has no sidecar. Recovery rewrites them in the current form.
@@ -401,9 +405,11 @@ Status IndexRecovery::finish_txn_index(std::size_t i, SegmentPass& pass) {
   return {};
 }
 
-/// Whether `offset` is inside the log but in no batch. A snapshot may still name it.
-Result<bool> IndexRecovery::was_compacted_away(Offset offset) const {
+/// Whether `offset` is inside the segments, but in no batch or below the log start offset. A
+/// snapshot or a deleted batch may still name it.
+Result<bool> IndexRecovery::was_removed(Offset offset) const {
   if (skipped_batches_ || offset < plan_.segments.front().open.base_offset) return false;
+  if (offset < plan_.checkpointed.log_start.value_or(0)) return true;
   ONCELOG_TRY_ASSIGN(const bool covered, plan_.is_covered_by_a_batch(offset));
   return !covered;
 }
@@ -414,7 +420,7 @@ Result<bool> IndexRecovery::explains_entry(const AbortedTxn& entry, const Aborte
                                            const SegmentPass& pass) const {
   const auto agree = [&](Offset stored, Offset derived) -> Result<bool> {
     if (stored == derived) return true;
-    if (stored > derived) return was_compacted_away(derived);
+    if (stored > derived) return was_removed(derived);
     ONCELOG_TRY_ASSIGN(const bool covered, plan_.is_covered_by_a_batch(stored));
     return !covered;
   };
@@ -430,7 +436,7 @@ Result<bool> IndexRecovery::explains_entry(const AbortedTxn& entry, const Aborte
       entry.last_stable_offset > replayed.last_stable_offset &&
       entry.last_stable_offset <= pass.build.summary().last_offset) {
     if (std::ranges::binary_search(pass.txn_starts, entry.last_stable_offset)) return true;
-    ONCELOG_TRY_ASSIGN(const bool is_removed, was_compacted_away(entry.last_stable_offset));
+    ONCELOG_TRY_ASSIGN(const bool is_removed, was_removed(entry.last_stable_offset));
     if (is_removed) return true;
   }
   return agree(entry.last_stable_offset, replayed.last_stable_offset);

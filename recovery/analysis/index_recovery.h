@@ -34,6 +34,7 @@ struct SegmentPass {
   std::optional<TimeIndexCheck> time_check;
   std::vector<AbortedTxn> aborted;                           ///< in marker order
   std::vector<std::pair<Offset, ProducerId>> abort_markers;  ///< ascending
+  Offset log_start = 0;  ///< the batches below it are deleted, and do not count as remaining
   /// The first remaining record of each open transaction. Carried from segment to segment.
   std::unordered_map<ProducerId, Offset> open_records;
   /// The same for aborted transactions, by marker offset. No entry if no record remains.
@@ -76,7 +77,7 @@ class IndexRecovery {
   /// kDamaged if the file is oversized or does not decode.
   Result<std::unique_ptr<TxnIndex>> read_txn_index(const std::string& name, Offset base) const;
   Status finish_txn_index(std::size_t i, SegmentPass& pass);
-  Result<bool> was_compacted_away(Offset offset) const;
+  Result<bool> was_removed(Offset offset) const;
   Result<bool> explains_entry(const AbortedTxn& entry, const AbortedTxn& replayed,
                               const SegmentPass& pass) const;
   Result<bool> explains(const TxnIndex& file, const TxnIndex& rebuilt, SegmentPass& pass);

@@ -10,6 +10,7 @@
 
 #include "oncelog/repair.h"
 
+#include "index/txn_index.h"
 #include "tests/txn/corruption/corrupt_log.h"
 
 namespace oncelog::testing {
@@ -292,6 +293,70 @@ TEST_F(CompactedReplica, ARepairRestoresNoAbortedTransactionThatCompactionDroppe
   EXPECT_EQ(report.partitions.at(0).actions.size(), 0U);
   ASSERT_OK(start());
   EXPECT_TRUE(log_->scrub().value().findings.empty());
+}
+
+/// A transaction begins at offset 0, which is deleted but still on disk. A truncation removes its
+/// marker, so it is rebuilt from the records that the log serves, and then it is aborted again.
+class AbortOfDeletedRecords : public CorruptLog {
+ protected:
+  void abort_twice(bool has_served_record) {
+    create();
+    begin_transaction();
+    put(*log_, "a", "v");
+    if (has_served_record) {
+      must_append(*log_,
+                  make_keyed({{"key", "aborted"}},
+                             {.producer_id = 7, .epoch = 0, .sequence = 1, .transactional = true}));
+    }
+    const Offset marker = log_->offsets().log_end;
+    abort_transaction();
+    ASSERT_OK(log_->delete_records(1));
+    ASSERT_OK(log_->truncate(marker));
+    abort_transaction();
+    ASSERT_OK(log_->roll());
+    stop();
+  }
+  std::string errors_of_verify() {
+    const VerifyReport report = verify_partition(machine_.io().files(), directory_).value();
+    std::string errors;
+    for (const VerifyFinding& finding : report.findings) {
+      if (finding.severity == Severity::kError) errors += to_string(finding) + '\n';
+    }
+    return errors;
+  }
+  std::string index() const { return path(0, FileKind::kTxnIndex); }
+};
+
+TEST_F(AbortOfDeletedRecords, NeedsNoIndexEntryIfAllAreDeleted) {
+  abort_twice(false);
+
+  EXPECT_EQ(errors_of_verify(), "");
+}
+
+TEST_F(AbortOfDeletedRecords, MayHaveAnIndexEntryThatBeginsAfterThem) {
+  abort_twice(true);
+
+  EXPECT_EQ(errors_of_verify(), "");
+}
+
+TEST_F(AbortOfDeletedRecords, NeedsAnIndexEntryForAServedRecord) {
+  abort_twice(true);
+  remove(directory_ + "/oncelog.sidecar");
+
+  remove(index());
+
+  EXPECT_NE(errors_of_verify().find(".txnindex"), std::string::npos);
+}
+
+TEST_F(AbortOfDeletedRecords, MustNotHaveAnIndexEntryThatBeginsAfterAServedRecord) {
+  abort_twice(true);
+  remove(directory_ + "/oncelog.sidecar");
+  TxnIndex raised(0);
+  raised.append({.producer_id = 7, .first_offset = 3, .last_offset = 3, .last_stable_offset = 4});
+
+  ASSERT_OK(machine_.disk().write_file(index(), raised.encode()));
+
+  EXPECT_NE(errors_of_verify().find(".txnindex"), std::string::npos);
 }
 
 }  // namespace
