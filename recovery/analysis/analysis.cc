@@ -83,6 +83,9 @@ Result<RecoveryPlanPtr> Analysis::run() {
   tail_.end_of_scan();
   ONCELOG_TRY(producers_.adopt_snapshots_up_to(plan_->log_end));
   tail_.end_of_log();
+  // An open saves a new sidecar, which confirms the same files. A repair leaves the log without.
+  if (reads_everything_ && mode_ == AnalysisMode::kRecover && plan_->removes_sidecar)
+    indexes_.rebuild_indexes_that_need_sidecar();
   end_phase("scan", static_cast<std::int64_t>(plan_->segments_kept), plan_->report.bytes_scanned);
   ONCELOG_TRY(producers_.finish());
   epochs_.finish();

@@ -34,7 +34,8 @@
 // Recovery accepts a lacking entry only in a sealed segment, and only if the log has no sidecar or
 // the file is confirmed. Inspection accepts it if any one of those three holds. Finally, a file
 // that differs from the rebuilt index must not contradict its summary. Any other difference is
-// corruption, and the rebuilt index replaces the file.
+// corruption, and the rebuilt index replaces the file. A repair that removes the sidecar also
+// replaces each file whose entries are legal only because it is confirmed.
 //
 // For example, a transaction has batches at offsets 10 and 20, and is aborted at 30. If retention
 // has deleted the segment with offset 10, a replay without a snapshot finds the first offset 20.
@@ -395,14 +396,27 @@ Status IndexRecovery::finish_txn_index(std::size_t i, SegmentPass& pass) {
     keep = false;
     pass.txn_fault = "entries changed after they were written";
   }
-  if (keep) {
-    segment.txn_index = std::move(file);
+  if (!keep) {
+    replace_txn_index(segment, std::move(rebuilt));
     return {};
   }
+  segment.txn_index = std::move(file);
+  if (pass.needs_summary) without_sidecar_.emplace_back(i, std::move(rebuilt));
+  return {};
+}
+
+void IndexRecovery::replace_txn_index(SegmentPlan& segment, std::unique_ptr<TxnIndex> rebuilt) {
   segment.txn_index = std::move(rebuilt);
   segment.write_txn_index = true;
-  plan_.report.rebuilt.push_back(file_name(FileKind::kTxnIndex, base));
-  return {};
+  plan_.report.rebuilt.push_back(file_name(FileKind::kTxnIndex, segment.open.base_offset));
+}
+
+void IndexRecovery::rebuild_indexes_that_need_sidecar() {
+  for (auto& [i, rebuilt] : std::exchange(without_sidecar_, {})) {
+    if (i >= plan_.segments_kept) break;
+    set_aborted(plan_.segments[i].summary, *rebuilt);
+    replace_txn_index(plan_.segments[i], std::move(rebuilt));
+  }
 }
 
 /// Whether `offset` is inside the segments, but in no batch or below the log start offset. A
@@ -484,9 +498,10 @@ Result<bool> IndexRecovery::explains(const TxnIndex& file, const TxnIndex& rebui
       // A snapshot can open a transaction of a deleted segment, whose marker was compacted away.
       const bool names_deleted = std::min(same->first_offset, same->last_stable_offset) <
                                  plan_.segments.front().open.base_offset;
-      if (names_deleted && is_confirmed && recorded->aborted_hash != 0) continue;
       ONCELOG_TRY_ASSIGN(const bool explained, explains_entry(entry, *same, pass));
-      if (!explained) return false;
+      if (explained) continue;
+      if (!names_deleted || !is_confirmed || recorded->aborted_hash == 0) return false;
+      pass.needs_summary = true;
     } else {
       ONCELOG_TRY_ASSIGN(const bool covered, plan_.is_covered_by_a_batch(entry.first_offset));
       if (covered) return false;

@@ -41,7 +41,8 @@ struct SegmentPass {
   std::unordered_map<Offset, Offset> aborted_records;
   std::vector<Offset> txn_starts;  ///< the offsets that entered `open_records`, ascending
   bool from_beginning = true;
-  std::string txn_fault;  ///< why the .txnindex must be rebuilt; otherwise empty
+  bool needs_summary = false;  ///< only its summary shows that the .txnindex is legal
+  std::string txn_fault;       ///< why the .txnindex must be rebuilt; otherwise empty
   std::int64_t txn_fault_position = -1;
 };
 
@@ -63,6 +64,8 @@ class IndexRecovery {
   Status finish_pass(std::size_t i, SegmentPass& pass, bool sealed);
   /// Frees the indexes of earlier segments that are neither written nor served from memory.
   void release_indexes_below(std::size_t i);
+  /// Rebuilds the transaction indexes that would count as corrupt without the sidecar.
+  void rebuild_indexes_that_need_sidecar();
 
  private:
   Result<bool> check_aborted(const SegmentPlan& segment, const SidecarSegment& listed, Offset end);
@@ -77,6 +80,7 @@ class IndexRecovery {
   /// kDamaged if the file is oversized or does not decode.
   Result<std::unique_ptr<TxnIndex>> read_txn_index(const std::string& name, Offset base) const;
   Status finish_txn_index(std::size_t i, SegmentPass& pass);
+  void replace_txn_index(SegmentPlan& segment, std::unique_ptr<TxnIndex> rebuilt);
   Result<bool> was_removed(Offset offset) const;
   Result<bool> explains_entry(const AbortedTxn& entry, const AbortedTxn& replayed,
                               const SegmentPass& pass) const;
@@ -88,6 +92,8 @@ class IndexRecovery {
   AnalysisMode mode_;
   std::unordered_map<ProducerId, Offset> open_records_;  // between two passes
   bool skipped_batches_ = false;                         // so `open_records_` is incomplete
+  /// By position in the plan: the replacements of the files that only their summary confirms.
+  std::vector<std::pair<std::size_t, std::unique_ptr<TxnIndex>>> without_sidecar_;
 };
 
 }  // namespace oncelog

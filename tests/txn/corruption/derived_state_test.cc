@@ -131,5 +131,32 @@ TEST_F(StateFromCorruptLog, AReloadAfterAFullDiskDoesNotTruncateAtCorruption) {
   EXPECT_TRUE(is_reported(30));
 }
 
+TEST_F(StateFromCorruptLog, ARepairThatRemovesTheSidecarRewritesAnIndexThatOnlyItConfirms) {
+  create();
+  begin_transaction();
+  ASSERT_OK(log_->roll());
+  abort_transaction();
+  put(*log_, "a", "v");
+  put(*log_, "b", "v");
+  ASSERT_OK(log_->roll());
+  put(*log_, "c", "v");
+  const Offset corrupt = put(*log_, "d", "a value of some length");
+  ASSERT_OK(log_->delete_records(1));
+  ASSERT_OK(log_->apply_retention());
+  stop();
+  const std::string index = path(1, FileKind::kTxnIndex);
+  const std::vector<std::byte> intact = machine_.disk().read_file(index).value();
+  std::vector<std::byte> changed = intact;
+  changed.back() ^= std::byte{1};  // the last stable offset, which the sidecar's hash omits
+  ASSERT_OK(machine_.disk().write_file(index, changed));
+  flip(4, corrupt, kValueBit);
+
+  const RepairReport report =
+      repair_partitions(machine_.io().files(), "/a/t-0", {.truncate = true}).value();
+
+  EXPECT_FALSE(report.has_errors());
+  EXPECT_EQ(machine_.disk().read_file(index).value(), intact);
+}
+
 }  // namespace
 }  // namespace oncelog::testing
