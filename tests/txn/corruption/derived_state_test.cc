@@ -158,5 +158,56 @@ TEST_F(StateFromCorruptLog, ARepairThatRemovesTheSidecarRewritesAnIndexThatOnlyI
   EXPECT_EQ(machine_.disk().read_file(index).value(), intact);
 }
 
+/// A follower has rolled to offset 9, after a gap, and failed to write the batch.
+class CorruptLogEndingInAGap : public CorruptLog {
+ protected:
+  void SetUp() override {
+    machine_.options().commit = CommitStrategy::kPerLog;
+    options_.segment_bytes = 1000;  // one batch each
+    const auto append_at = [this](Offset offset) {
+      return log_->append(numbered(make_keyed({{"key", std::string(600, 'v')}}), offset, 1),
+                          as_replica(1));
+    };
+    create();
+    ASSERT_OK(append_at(0));
+    ASSERT_OK(append_at(1));
+    ASSERT_OK(machine_.faults().add({.on = FaultPoint::kWrite, .file = "*09.log"}));
+    ASSERT_FALSE(append_at(9).ok());
+    ASSERT_OK(start());
+    ASSERT_EQ(bases_of(*log_), (Offsets{0, 1, 9}));
+    ASSERT_EQ(log_->offsets().log_end, 9);
+    intact_ = bytes_of(0);
+  }
+  /// Replaces the corrupt segment of the backup, and opens it.
+  Result<Offset> end_of_restored_backup() {
+    log_.reset();
+    ONCELOG_TRY(machine_.disk().write_file("/backup/t-0/" + file_name(FileKind::kLog, 0), intact_));
+    ONCELOG_TRY(machine_.start({"/backup"}));
+    ONCELOG_TRY_ASSIGN(log_, machine_.store().open_log(name_, options_));
+    return log_->offsets().log_end;
+  }
+
+  std::vector<std::byte> intact_;
+};
+
+TEST_F(CorruptLogEndingInAGap, ABackupReturnsTheEndThatItsCopyHas) {
+  flip(0, 0, kValueBit);
+
+  const Offset end = log_->checkpoint_to("/backup").value();
+
+  EXPECT_EQ(end_of_restored_backup().value(), end);
+  EXPECT_EQ(offsets_of(contents_of(*log_)), (Offsets{0, 1}));
+}
+
+TEST_F(CorruptLogEndingInAGap, ABackupOfTheClosedLogReturnsTheEndThatItsCopyHas) {
+  stop();
+  flip(0, 0, kValueBit);
+
+  const PartitionCopy copy = copy_partition_directory(machine_.io(), "/a/t-0", "/backup").value();
+
+  EXPECT_EQ(end_of_restored_backup().value(), copy.log_end);
+  EXPECT_EQ(offsets_of(contents_of(*log_)), (Offsets{0, 1}));
+}
+
 }  // namespace
 }  // namespace oncelog::testing

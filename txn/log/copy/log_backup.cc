@@ -70,6 +70,13 @@ Status require_unused_name(FileSystem& files, const std::string& data_dir,
       .at(journal_path(data_dir, *journal));
 }
 
+/// A corrupt copy has no sidecar, so recovery drops its empty last segment if that follows a gap.
+Offset end_without_sidecar(const SourceLog& log) {
+  if (!log.is_end_certain) return log.log_end;
+  const Offset first_base = log.files.segments.front().base_offset;
+  return std::min(log.log_end, std::max({log.durable_end, log.log_start, first_base}));
+}
+
 class LogBackup {
  public:
   LogBackup(Io& io, CopySource& source, const TopicPartition& name, const std::string& data_dir,
@@ -221,6 +228,7 @@ class LogBackup {
     }
     if (last.error().code != ErrorCode::kDamaged) return last.error();
     copy.corruption = last.error();
+    copy.log_end = end_without_sidecar(log);
     ONCELOG_TRY_ASSIGN(const std::vector<SegmentFault> faults, copier_.verify(log.files));
     for (const SegmentFault& fault : faults)
       source_.on_corruption(fault);
