@@ -208,8 +208,10 @@ void inject(const std::shared_ptr<SimDisk>& disk, const std::string& directory,
   if (fault.kind == FileFault::Kind::kDerivedRemoved) return require(disk->remove_file(path));
   const Bytes bytes = corrupted(fault, disk->read_file(path).value());
   if (!fault.in_page_cache) return require(disk->write_file(path, bytes));
-  SimIo other(disk);
+  const auto clock = std::make_shared<SimClock>();
+  SimIo other(disk, SimOptions{.clock = clock});
   const std::shared_ptr<File> file = other.files().open(path, OpenMode::kReadWrite).value();
+  clock->set_wall_ms(file->stat().value().modified_ms);  // a flipped bit keeps the file's time
   require(file->write_at(static_cast<std::int64_t>(fault.position),
                          std::span(bytes).subspan(fault.position, 1)));
 }
