@@ -74,7 +74,8 @@ oncelog_add_tests(oncelog_corruption_tests unit
   corruption/known_corruption_test.cc
   corruption/overlap_test.cc
   corruption/overlapping_batches_test.cc
-  corruption/real_disk_test.cc)
+  corruption/real_disk_test.cc
+  corruption/snapshot_after_gap_test.cc)
 target_link_libraries(oncelog_corruption_tests PRIVATE oncelog_test_support oncelog_sim)
 
 # The bytes and syncs that each public call costs.
