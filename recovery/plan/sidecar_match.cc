@@ -74,6 +74,23 @@ bool ends_at_batch_boundary(const SegmentScanner& scanner) {
   return !scanner.invalid_batch() || scanner.invalid_batch()->kind == InvalidReason::kZeros;
 }
 
+/// Whether a segment is the one that a compaction wrote, and not the one that it replaces. Its last
+/// header may be corrupt, and only the right summary reveals that.
+Result<bool> is_compacted_version(const OpenSegment& segment, const SidecarSegment& compacted,
+                                  const SidecarSegment& old) {
+  if (segment.size != compacted.size) return false;
+  if (segment.size != old.size || segment.size == 0) return true;
+  if (old.last_batch_header == compacted.last_batch_header) {
+    ONCELOG_TRY_ASSIGN(const std::optional<SegmentFault> change, find_change(segment, old));
+    return change.has_value();
+  }
+  ONCELOG_TRY_ASSIGN(const bool matches, matches_segment(compacted, segment));
+  if (matches) return true;
+  ONCELOG_TRY_ASSIGN(const bool matches_old, matches_segment(old, segment));
+  ONCELOG_TRY_ASSIGN(const std::optional<BatchHeader> last, find_last_batch(compacted, segment));
+  return !matches_old && last.has_value();
+}
+
 class SidecarComparison {
  public:
   SidecarComparison(FileSystem& files, const std::string& directory, const SidecarQuery& query,
@@ -280,12 +297,8 @@ Status SidecarComparison::resolve_interrupted_swap() {
       sidecar.sealed.insert(entry, old);
       continue;
     }
-    ONCELOG_TRY_ASSIGN(bool is_new, matches_segment(*entry, *segment));
-    if (is_new && old.size == entry->size && old.last_batch_header == entry->last_batch_header) {
-      ONCELOG_TRY_ASSIGN(const std::optional<SegmentFault> change, find_change(*segment, old));
-      is_new = change.has_value();
-    }
-    if (!is_new || segment->size != entry->size) *entry = old;
+    ONCELOG_TRY_ASSIGN(const bool is_new, is_compacted_version(*segment, *entry, old));
+    if (!is_new) *entry = old;
   }
   return {};
 }

@@ -95,6 +95,37 @@ TEST_F(StateFromCorruptLog, AChangedLastHeaderDoesNotMakeTheSidecarLookStale) {
   }
 }
 
+TEST_F(StateFromCorruptLog, AChangedLastHeaderIsFoundAfterAnyCrashInACompaction) {
+  create();
+  for (const char* key : {"x", "x"})
+    put(*log_, key, "v");
+  ASSERT_OK(log_->roll());
+  stop();
+  ASSERT_OK(start());
+  const std::string segment = path(0);
+  const std::size_t last_batch_bytes = bytes_of(0).size() - position_of(0, 1);
+  int compacted_states = 0;
+
+  machine_.for_each_crash_state(
+      [&] { must_compact(*log_); },
+      [&](SimMachine& crashed) {
+        Result<std::vector<std::byte>> bytes = crashed.disk().read_file(segment);
+        if (!bytes.ok() || !crashed.paths_with(".log.swap").empty()) return;
+        compacted_states += bytes->size() == last_batch_bytes ? 1 : 0;
+        bytes->at(bytes->size() - last_batch_bytes + kEpochBit.byte) ^= std::byte{2};
+        ASSERT_OK(crashed.disk().write_file(segment, *bytes));
+        ASSERT_OK(crashed.start({"/a", "/b"}));
+        const auto log = crashed.store().open_log(name_, options_);
+        if (log.ok()) {
+          EXPECT_EQ((*log)->scrub().value().findings.size(), 1U);
+        } else {
+          EXPECT_ERROR(ErrorCode::kDamaged, log);
+        }
+      });
+
+  EXPECT_GT(compacted_states, 0);
+}
+
 TEST_F(StateFromCorruptLog, RecoveryReportsTheHeadersThatItCannotIndex) {
   fill();
   stop();
