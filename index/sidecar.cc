@@ -323,8 +323,11 @@ bool matches_aborted(const SidecarSegment& segment, const TxnIndex& index) {
 
 Sidecar with_producers(Sidecar sidecar, const CapturedProducers& producers) {
   sidecar.producers = list_producers(*producers.table);
-  for (auto& [id, entry] : sidecar.producers)
-    entry.may_retry = entry.last_append_ms > producers.retries_from_ms;
+  for (auto& [id, entry] : sidecar.producers) {
+    const Offset last = entry.batch_count == 0 ? 0 : entry.cached().back().last_offset;
+    entry.may_retry =
+        entry.last_append_ms > producers.retries_from_ms && last >= producers.retries_from;
+  }
   sidecar.recent_batches = producers.recent_batches;
   sidecar.active.last_stable_offset = producers.last_stable_offset;
   return sidecar;

@@ -86,6 +86,7 @@ struct CapturedProducers {
   RecentBatches recent_batches;
   Offset last_stable_offset = 0;
   TimestampMs retries_from_ms = INT64_MAX;  ///< a later append sets `ProducerEntry::may_retry`
+  Offset retries_from = 0;                  ///< unless the producer's last batch ends below this
 };
 /// Sorts the producers, which can take too long for a shard.
 Sidecar with_producers(Sidecar sidecar, const CapturedProducers& producers);

@@ -20,9 +20,13 @@
 //   has a higher first offset   the rebuilt offset is removed from    replay began at a snapshot
 //     or LSO                    inside the log, and no record of the  with an open transaction,
 //                               transaction precedes the stored one   since compacted away
-//   lacks an entry, or has a    as above, with the batches below the  a truncation or recovery
-//     higher first offset       log start offset counted as removed   rebuilt the transaction
-//     or LSO                                                          without its deleted batches
+//   lacks an entry, or has a    as above, with the batches below the  release 0.1.8 rebuilt the
+//     higher first offset       log start offset counted as removed;  transaction without its
+//     or LSO                    only for inspection                   deleted batches
+//   has a higher first offset   it is the first remaining batch of    a compacted log has rebuilt
+//     or LSO, where the         that transaction or, for the LSO, of  the transaction without its
+//     rebuilt one is below the  any; or the LSO is marker + 1         deleted segments
+//     first segment
 //   differs from a rebuilt      the file is confirmed                 replay began at a snapshot
 //     entry whose first offset                                        with an open transaction,
 //     or LSO is below the                                             whose first segment has
@@ -128,6 +132,13 @@ bool continue_index(std::vector<std::byte>& index, std::size_t position,
   return true;
 }
 
+/// Whether the entry's LSO is one that the batches in the segments can give without a snapshot.
+bool is_stable_after_remaining_batches(const AbortedTxn& entry, const SegmentPass& pass) {
+  return entry.last_stable_offset == entry.last_offset + 1 ||
+         (entry.last_stable_offset < entry.last_offset &&
+          std::ranges::binary_search(pass.txn_starts, entry.last_stable_offset));
+}
+
 }  // namespace
 
 void SegmentPass::add(const ScannedBatch& batch) {
@@ -199,8 +210,11 @@ Result<SegmentPass> IndexRecovery::begin_pass(std::size_t i) {
   const Offset base = segment.open.base_offset;
   ONCELOG_TRY(start_check(segment.files.offset_index, base, pass.offset_check));
   ONCELOG_TRY(start_check(segment.files.time_index, base, pass.time_check));
-  pass.log_start = plan_.checkpointed.log_start.value_or(0);
+  if (mode_ == AnalysisMode::kInspect) pass.log_start = plan_.checkpointed.log_start.value_or(0);
   pass.open_records.swap(open_records_);
+  for (const auto& [producer_id, first] : pass.open_records)
+    pass.txn_starts.push_back(first);
+  std::ranges::sort(pass.txn_starts);
   // Indexes in the older Kafka form are accepted only when inspecting a log that oncelog has never
   // opened, which has no sidecar. Recovery rewrites them in the current form.
   const bool foreign_log = mode_ == AnalysisMode::kInspect && !plan_.sidecar.sidecar;
@@ -423,7 +437,8 @@ void IndexRecovery::rebuild_indexes_that_need_sidecar() {
 /// snapshot or a deleted batch may still name it.
 Result<bool> IndexRecovery::was_removed(Offset offset) const {
   if (skipped_batches_ || offset < plan_.segments.front().open.base_offset) return false;
-  if (offset < plan_.checkpointed.log_start.value_or(0)) return true;
+  if (mode_ == AnalysisMode::kInspect && offset < plan_.checkpointed.log_start.value_or(0))
+    return true;
   ONCELOG_TRY_ASSIGN(const bool covered, plan_.is_covered_by_a_batch(offset));
   return !covered;
 }
@@ -439,12 +454,20 @@ Result<bool> IndexRecovery::explains_entry(const AbortedTxn& entry, const Aborte
     return !covered;
   };
   if (entry.producer_id != replayed.producer_id) return false;
-  if (entry.first_offset > replayed.first_offset) {
-    const auto first = pass.aborted_records.find(entry.last_offset);
-    if (first != pass.aborted_records.end() && entry.first_offset > first->second) return false;
+  const auto began_in_deleted_segment = [this](Offset derived) {
+    return !skipped_batches_ && derived < plan_.segments.front().open.base_offset;
+  };
+  const auto found = pass.aborted_records.find(entry.last_offset);
+  const Offset first = found == pass.aborted_records.end() ? kNoOffset : found->second;
+  if (first != kNoOffset && entry.first_offset > std::max(first, replayed.first_offset))
+    return false;
+  if (entry.first_offset != first || !began_in_deleted_segment(replayed.first_offset)) {
+    ONCELOG_TRY_ASSIGN(const bool starts_agree, agree(entry.first_offset, replayed.first_offset));
+    if (!starts_agree) return false;
   }
-  ONCELOG_TRY_ASSIGN(const bool starts_agree, agree(entry.first_offset, replayed.first_offset));
-  if (!starts_agree) return false;
+  if (began_in_deleted_segment(replayed.last_stable_offset) &&
+      is_stable_after_remaining_batches(entry, pass))
+    return true;
   // A Kafka follower opens all transactions of a fetch response before it completes any.
   if (replayed.last_stable_offset == entry.last_offset + 1 &&
       entry.last_stable_offset > replayed.last_stable_offset &&

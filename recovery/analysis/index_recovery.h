@@ -39,7 +39,7 @@ struct SegmentPass {
   std::unordered_map<ProducerId, Offset> open_records;
   /// The same for aborted transactions, by marker offset. No entry if no record remains.
   std::unordered_map<Offset, Offset> aborted_records;
-  std::vector<Offset> txn_starts;  ///< the offsets that entered `open_records`, ascending
+  std::vector<Offset> txn_starts;  ///< the offsets that `open_records` has held, ascending
   bool from_beginning = true;
   bool needs_summary = false;  ///< only its summary shows that the .txnindex is legal
   std::string txn_fault;       ///< why the .txnindex must be rebuilt; otherwise empty

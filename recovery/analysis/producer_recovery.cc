@@ -32,8 +32,7 @@ constexpr std::size_t kSnapshotsRebuilt = 2;
 constexpr std::int64_t kHashedTailBytes = 128 << 20;
 
 ReplayOptions replay_options(const CheckpointedState& checkpointed, const RecoverOptions& options) {
-  return {options.producers, options.now_ms, checkpointed.high_watermark.value_or(0),
-          checkpointed.log_start.value_or(0)};
+  return {options.producers, options.now_ms, checkpointed.high_watermark.value_or(0)};
 }
 
 /// Keeps the rebuilt snapshots that the next recovery would rebuild if the log had `segments`
@@ -59,6 +58,7 @@ void ProducerRecovery::distrust(const std::vector<Offset>& snapshots) {
 Status ProducerRecovery::begin(SidecarUse use) {
   ONCELOG_ASSERT(use == SidecarUse::kNever || plan_.sidecar.checkpoint == SidecarMatch::kEqual);
   sidecar_use_ = use;
+  if (!plan_.segments.empty()) replay_.set_live_base(plan_.segments.front().open.base_offset);
   begin_recent_batches();
   choose_state_snapshots();
   if (at_checkpoint()) {
@@ -240,13 +240,13 @@ void ProducerRecovery::expire_unless_replayed() {
   const auto is_replayed = [this](const KnownProducer& producer) {
     return last_append_offset(producer) >= saved_offset_ || may_retry_.contains(producer.id);
   };
-  plan_.retries_from_ms = now_ms - 1;
+  if (plan_.options.expires_producers) {
+    plan_.producers.expire(now_ms, std::nullopt, is_replayed);
+    return;
+  }
   plan_.producers.change_append_times([&](const KnownProducer& producer) {
-    if (!is_replayed(producer)) return producer.last_append_ms();
-    plan_.retries_from_ms = std::min(plan_.retries_from_ms, producer.last_append_ms() - 1);
-    return plan_.options.expires_producers ? producer.last_append_ms() : now_ms;
+    return is_replayed(producer) ? now_ms : producer.last_append_ms();
   });
-  if (plan_.options.expires_producers) plan_.producers.expire(now_ms, std::nullopt, is_replayed);
 }
 
 void ProducerRecovery::choose_state_snapshots() {
@@ -348,6 +348,7 @@ bool ProducerRecovery::follows_sidecar() const {
 /// a sidecar or snapshot that was saved with that start offset, shows this.
 Result<bool> ProducerRecovery::keep_producers_at_log_start() {
   const Offset start = plan_.log_start;
+  replay_.set_live_base(start);
   std::optional<ProducerList> saved;
   if (plan_.is_state_snapshot(start)) {
     ONCELOG_TRY_ASSIGN(saved, load_snapshot(start));
@@ -379,7 +380,6 @@ Status ProducerRecovery::settle_rebuilt_transactions() {
       .options = options,
       .first_base =
           plan_.segments_kept == 0 ? plan_.log_start : plan_.segments.front().open.base_offset,
-      .start = plan_.log_start,
       .stored_start = plan_.checkpointed.log_start,
       .end = plan_.log_end,
       .known_open = options.known_open,

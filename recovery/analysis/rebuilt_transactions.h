@@ -24,7 +24,6 @@ struct RebuiltLog {
   const std::string& directory;
   const RecoverOptions& options;
   Offset first_base = 0;                    ///< of its first segment
-  Offset start = 0;                         ///< its local log start offset
   std::optional<Offset> stored_start = {};  ///< its entry in the data directory's checkpoint
   Offset end = 0;
   /// The transactions that the running log had open at `end` or later.
@@ -32,9 +31,9 @@ struct RebuiltLog {
   /// Whether the running log shows that no marker will come for a transaction that is not in
   /// `known_open`. May be null.
   std::function<bool(ProducerId)> is_known_ended = nullptr;
-  /// Searches the segments for a transaction's first batch that the log serves, and returns its
-  /// offset or -1. Null if the replay has read every batch.
-  std::function<Result<Offset>(const OngoingTxn&)> find_first_batch = nullptr;
+  /// Searches the segments from the replay's `live_base` on, and sets each transaction's first
+  /// offset to that of its first batch there, or to -1. Null if the replay has read every batch.
+  std::function<Status(std::span<OngoingTxn>)> find_first_batches = nullptr;
 };
 
 /// Ends the transactions in `replay` that have ended, and corrects the first offsets of the others.

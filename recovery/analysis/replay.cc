@@ -47,6 +47,11 @@ Result<std::optional<EndTxnMarker>> marker_of(const ScannedBatch& batch) {
 
 Replay::Replay(const ReplayOptions& options) : options_(options), state_(options.producers) {}
 
+void Replay::forget() {
+  state_.clear();
+  live_.clear();
+}
+
 /// Updates only the saved producers. Without expiry the table holds every producer ever seen, so
 /// rebuilding it for each snapshot would be quadratic.
 void Replay::merge(const ProducerList& saved) {
@@ -83,24 +88,25 @@ void Replay::end_at_empty_marker(const BatchHeader& header) {
 }
 
 /// A snapshot can move the transaction's first offset to a batch between the two that are recorded.
-Offset Replay::Served::first_from(Offset txn_first_offset) const {
+Offset Replay::LiveBatches::first_from(Offset txn_first_offset) const {
   return last < txn_first_offset ? kNoOffset : std::max(first, txn_first_offset);
 }
 
-Offset Replay::first_served_batch(const OngoingTxn& txn) const {
-  const auto served = served_.find(txn.producer_id);
-  return served == served_.end() ? kNoOffset : served->second.first_from(txn.first_offset);
+Offset Replay::first_live_batch(const OngoingTxn& txn) const {
+  const auto live = live_.find(txn.producer_id);
+  if (live == live_.end()) return kNoOffset;
+  return live->second.first_from(std::max(txn.first_offset, live_base_));
 }
 
-void Replay::note_served(const BatchHeader& header) {
-  if (!header.is_transactional() || header.last_offset() < options_.log_start) return;
+void Replay::note_live(const BatchHeader& header) {
+  if (!header.is_transactional() || header.base_offset < live_base_) return;
   const KnownProducer* const producer = state_.producers().find(header.producer_id);
   if (producer == nullptr || !producer->has_open_txn()) {
-    served_.erase(header.producer_id);
+    live_.erase(header.producer_id);
   } else if (!header.is_control()) {
-    Served& served = served_[header.producer_id];
-    const Offset first = served.first_from(producer->txn_first_offset());
-    served = {first == kNoOffset ? header.base_offset : first, header.base_offset};
+    LiveBatches& live = live_[header.producer_id];
+    const Offset first = live.first_from(producer->txn_first_offset());
+    live = {first == kNoOffset ? header.base_offset : first, header.base_offset};
   }
 }
 
@@ -172,7 +178,7 @@ void Replay::add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted,
          ": control record cannot be read and has no effect: " + marker.error().message);
   }
   const ProducerState::Applied applied = state_.replay(input, append_ms);
-  note_served(batch.header);
+  note_live(batch.header);
   for (const ProducerState::Applied::Aborted& entry : applied.aborted) {
     aborted.push_back({entry.txn.producer_id, entry.txn.first_offset, entry.txn.last_offset,
                        entry.last_stable_offset});

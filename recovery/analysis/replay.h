@@ -32,7 +32,6 @@ struct ReplayOptions {
   ProducerStateOptions producers;
   TimestampMs now_ms = 0;     ///< 0: no producer expires
   Offset high_watermark = 0;  ///< completed transactions below it are not tracked
-  Offset log_start = 0;       ///< a batch that ends below it is not served
   /// The replay starts after the first segment, so a transaction can have records that it misses.
   bool skips_segments = false;
 };
@@ -50,14 +49,17 @@ class Replay {
   /// REQUIRES: check_producers(saved, offset) is ok.
   void adopt(const ProducerList& saved, Offset offset, bool complete);
   /// Discards the replayed state.
-  void forget() { state_.clear(); }
+  void forget();
+  /// The segments below this base offset are deleted, or will be once the log restarts empty.
+  void set_live_base(Offset base) { live_base_ = base; }
+  Offset live_base() const { return live_base_; }
   /// Replays the next batch, and appends the transactions that it aborts to `aborted`.
   void add(const ScannedBatch& batch, std::vector<AbortedTxn>& aborted,
            TimestampMs append_ms = kNoTimestamp);
   /// Makes the producer's open transaction begin at `first_offset`, or ends it if that is -1.
   void restart_transaction(ProducerId producer_id, Offset first_offset);
-  /// The first replayed batch of an open transaction that the log serves, or -1 if there is none.
-  Offset first_served_batch(const OngoingTxn& txn) const;
+  /// The first replayed batch of an open transaction from `live_base` on, or -1 if there is none.
+  Offset first_live_batch(const OngoingTxn& txn) const;
 
   const ProducerState& state() const { return state_; }
   ProducerState take_state() { return std::move(state_); }
@@ -65,14 +67,14 @@ class Replay {
   const std::vector<std::string>& notes() const { return notes_; }
 
  private:
-  /// Base offsets of the served batches of a producer's latest transaction.
-  struct Served {
+  /// Base offsets of the batches of a producer's latest transaction.
+  struct LiveBatches {
     Offset first = kNoOffset;
     Offset last = kNoOffset;
     Offset first_from(Offset txn_first_offset) const;
   };
 
-  void note_served(const BatchHeader& header);
+  void note_live(const BatchHeader& header);
   void end_at_empty_marker(const BatchHeader& header);
   void merge(const ProducerList& saved);
   void end_vanished_transactions(const ProducerList& saved);
@@ -80,9 +82,10 @@ class Replay {
 
   ReplayOptions options_;
   ProducerState state_;
+  Offset live_base_ = 0;
   /// Producers whose open transaction is known from a snapshot and has no records in the log.
   std::unordered_set<ProducerId> open_without_records_;
-  std::unordered_map<ProducerId, Served> served_;
+  std::unordered_map<ProducerId, LiveBatches> live_;
   std::vector<std::string> notes_;
 };
 

@@ -28,6 +28,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -101,6 +102,7 @@ class Rewinder {
   /// Continues `build_` and `replay_` through a segment. False: the result cannot be trusted.
   using Scan = Result<bool> (Rewinder::*)(const SidecarSegment&);
 
+  void begin_replay(TimestampMs now_ms, bool skips_segments);
   Result<bool> replay_from_checkpoint();
   Result<bool> replay_from_snapshot(Scan scan);
   Result<bool> scan_headers(const SidecarSegment& segment);
@@ -112,7 +114,9 @@ class Rewinder {
   Status add(const ScannedBatch& batch);
   Result<std::optional<ProducerList>> load_snapshot(Offset offset) const;
   Status adopt_snapshots_up_to(Offset offset);
-  Result<Offset> find_first_batch(const OngoingTxn& txn) const;
+  using Searched = std::unordered_map<ProducerId, OngoingTxn*>;
+  Status find_first_batches(std::span<OngoingTxn> txns) const;
+  Result<bool> search_segment(const SidecarSegment& segment, Searched& searched) const;
   Result<ProducerState> finish_producers(bool knows_removed);
   Result<std::unique_ptr<TxnIndex>> stored_aborts_below(Offset end) const;
   Result<RewoundLog> finish();
@@ -130,6 +134,7 @@ class Rewinder {
   const RecoverOptions& options_;
   std::span<const Offset> snapshots_;  // those still to be adopted
   std::optional<Replay> replay_;
+  Offset exact_from_ = INT64_MAX;  // a transaction that begins here or later has its first batch
   std::optional<SegmentBuild> build_;  // of the segment being scanned
   std::vector<AbortedTxn> aborted_;    // likewise
   Offset last_scanned_ = kNoOffset;    // the last segment of which all headers were read
@@ -144,6 +149,12 @@ Result<RewoundLog> Rewinder::run() {
   return finish();
 }
 
+void Rewinder::begin_replay(TimestampMs now_ms, bool skips_segments) {
+  replay_.emplace(ReplayOptions{options_.producers, now_ms, offset_, skips_segments});
+  replay_->set_live_base(segments_.front().base_offset);
+  exact_from_ = INT64_MAX;
+}
+
 /// Possible only in the active segment, whose index entries below the checkpoint are in memory.
 Result<bool> Rewinder::replay_from_checkpoint() {
   const Offset base = segments_.back().base_offset;
@@ -152,8 +163,9 @@ Result<bool> Rewinder::replay_from_checkpoint() {
   if (!stored.sidecar) return false;
   const SidecarCheckpoint& at = stored.sidecar->active;
   if (at.segment.base_offset != base || at.offset > offset_) return false;
-  replay_.emplace(ReplayOptions{options_.producers, 0, offset_, source_.state.log_start, true});
+  begin_replay(0, true);
   replay_->adopt(stored.sidecar->producers, at.offset, true);
+  exact_from_ = base;
   build_.emplace(at.segment, source_.offset_index.copy_below(at.offset),
                  source_.time_index.copy_below(at.offset), index_options());
   const TxnIndex& txns = source_.txn_index;
@@ -172,8 +184,7 @@ Result<bool> Rewinder::replay_from_snapshot(Scan scan) {
     if (snapshot && has_all_producers(std::move(*snapshot), base, source_.state.producers)) break;
   }
   snapshots_ = {std::ranges::lower_bound(all, segments_[first].base_offset), all.end()};
-  replay_.emplace(ReplayOptions{options_.producers, options_.now_ms, offset_,
-                                source_.state.log_start, first > 0});
+  begin_replay(options_.now_ms, first > 0);
   for (std::size_t i = first; i < segments_.size(); ++i) {
     const Offset base = segments_[i].base_offset;
     // A crash brought deleted segments back, without the markers that followed them.
@@ -339,32 +350,51 @@ Status Rewinder::adopt_snapshots_up_to(Offset offset) {
 }
 
 /// The replay has skipped the batches before its checkpoint or snapshot, so they are searched here.
-/// A segment that cannot be read may hold a batch of the transaction.
-Result<Offset> Rewinder::find_first_batch(const OngoingTxn& txn) const {
-  const Offset from = std::max(txn.first_offset, source_.state.log_start);
-  if (from == txn.first_offset && from >= source_.state.active.segment.base_offset)
-    return from;  // the cleaner has not seen it
-  const Offset end = build_->next_offset();
-  for (const SidecarSegment& segment : segments_) {
-    if (segment.last_offset < from || segment.base_offset >= end) continue;
-    const auto file = files_.open(path_of(FileKind::kLog, segment.base_offset), OpenMode::kRead);
-    if (!file.ok() && file.error().code == ErrorCode::kNotFound) return txn.first_offset;
-    ONCELOG_TRY(file.status());
-    VerifiedReader reader(**file, segment,
-                          {.headers_only = true, .chunk_bytes = kHeaderScanChunkBytes});
-    for (Offset next_offset = segment.base_offset; next_offset < end;) {
-      Result<std::optional<ScannedBatch>> next = reader.next();
-      if (reader.fault()) return txn.first_offset;
-      ONCELOG_TRY_ASSIGN(const auto batch, std::move(next));
-      if (!batch) break;
-      const BatchHeader& header = batch->header;
-      next_offset = header.next_offset();
-      if (header.producer_id == txn.producer_id && next_offset > from && next_offset <= end &&
-          header.is_transactional() && !header.is_control())
-        return header.base_offset;
-    }
+/// A segment that cannot be read may hold a batch of any transaction that is not found yet.
+Status Rewinder::find_first_batches(std::span<OngoingTxn> txns) const {
+  Searched searched;
+  for (OngoingTxn& txn : txns) {
+    if (txn.first_offset < std::max(exact_from_, replay_->live_base()))
+      searched.emplace(txn.producer_id, &txn);
   }
-  return kNoOffset;
+  for (const SidecarSegment& segment : segments_) {
+    const auto may_hold = [&](const Searched::value_type& one) {
+      return one.second->first_offset <= segment.last_offset;
+    };
+    if (segment.base_offset < replay_->live_base() || segment.base_offset >= offset_ ||
+        std::ranges::none_of(searched, may_hold))
+      continue;
+    ONCELOG_TRY_ASSIGN(const bool is_readable, search_segment(segment, searched));
+    if (!is_readable) return {};
+  }
+  for (const auto& [id, txn] : searched)
+    txn->first_offset = kNoOffset;
+  return {};
+}
+
+/// Removes the transactions that it finds from `searched`. False if the segment is missing or
+/// corrupt.
+Result<bool> Rewinder::search_segment(const SidecarSegment& segment, Searched& searched) const {
+  const auto file = files_.open(path_of(FileKind::kLog, segment.base_offset), OpenMode::kRead);
+  if (!file.ok() && file.error().code == ErrorCode::kNotFound) return false;
+  ONCELOG_TRY(file.status());
+  VerifiedReader reader(**file, segment,
+                        {.headers_only = true, .chunk_bytes = kHeaderScanChunkBytes});
+  const Offset end = build_->next_offset();
+  for (Offset next_offset = segment.base_offset; next_offset < end && !searched.empty();) {
+    Result<std::optional<ScannedBatch>> next = reader.next();
+    if (reader.fault()) return false;
+    ONCELOG_TRY_ASSIGN(const auto batch, std::move(next));
+    if (!batch) break;
+    const BatchHeader& header = batch->header;
+    next_offset = header.next_offset();
+    if (!header.is_transactional() || header.is_control() || next_offset > end) continue;
+    const auto txn = searched.find(header.producer_id);
+    if (txn == searched.end() || next_offset <= txn->second->first_offset) continue;
+    txn->second->first_offset = header.base_offset;
+    searched.erase(txn);
+  }
+  return true;
 }
 
 /// Completes the replayed producers with what the log knew before the truncation.
@@ -372,20 +402,23 @@ Result<ProducerState> Rewinder::finish_producers(bool knows_removed) {
   const ProducerList& known = source_.state.producers;
   const Offset first_base = segments_.front().base_offset;
   const Offset end = build_->next_offset();
+  // A log that ends below its start offset restarts without these segments.
+  if (const Offset start = std::min(source_.state.log_start, offset_); end < start)
+    replay_->set_live_base(start);
   const std::vector<OngoingTxn> known_open = open_transactions_of(known);
   const auto keeps_markers = [&](ProducerId id) {
     return knows_removed && !removed_.has_marker_of(id);
   };
-  const RebuiltLog log{
-      .directory = source_.directory,
-      .options = options_,
-      .first_base = first_base,
-      .start = source_.state.log_start,
-      .stored_start = source_.stored_log_start,
-      .end = end,
-      .known_open = known_open,
-      .is_known_ended = keeps_markers,
-      .find_first_batch = [this](const OngoingTxn& txn) { return find_first_batch(txn); }};
+  const RebuiltLog log{.directory = source_.directory,
+                       .options = options_,
+                       .first_base = first_base,
+                       .stored_start = source_.stored_log_start,
+                       .end = end,
+                       .known_open = known_open,
+                       .is_known_ended = keeps_markers,
+                       .find_first_batches = [this](std::span<OngoingTxn> txns) {
+                         return find_first_batches(txns);
+                       }};
   ONCELOG_TRY(settle_transactions(files_, log, *replay_));
   ProducerState producers = replay_->take_state();
   restore_duplicate_windows(known, producers);

@@ -78,7 +78,6 @@ LoadedLog to_loaded_log(RecoveryPlan&& plan) {
                        !is_active_unlisted(*plan.sidecar.sidecar, out.segments.back());
   if (out.sidecar_covers) out.unsaved_bytes = plan.report.bytes_scanned;
   out.has_interim_sidecar = plan.sidecar.before_truncation.has_value();
-  out.retries_from_ms = plan.retries_from_ms;
   out.stored_sidecar = plan.stored_sidecar;
   if (!out.sidecar_covers) out.stored_sidecar.bytes = 0;
   out.may_lack_unsynced_tail = plan.may_lack_unsynced_tail();

@@ -96,7 +96,6 @@ struct RecoveryPlan {
   Offset log_start = 0;
   Offset log_end = 0;
   ProducerState producers;
-  TimestampMs retries_from_ms = 0;  ///< see LoadedLog
   LeaderEpochCache epochs;
   std::optional<LeaderEpochCache> epochs_on_disk;  ///< empty if the file is missing or corrupt
   std::vector<SmallFileFault> small_file_faults;

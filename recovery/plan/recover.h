@@ -113,8 +113,7 @@ struct LoadedLog {
   bool sidecar_covers = false;
   /// A truncation left it. It describes offsets that new batches may reuse, so it must be replaced.
   bool has_interim_sidecar = false;
-  TimestampMs retries_from_ms = 0;  ///< no producer whose last append is this old was spared
-  std::int64_t unsaved_bytes = 0;   ///< that the next recovery would scan again with that sidecar
+  std::int64_t unsaved_bytes = 0;  ///< that the next recovery would scan again with that sidecar
   StoredSidecar stored_sidecar;
   bool may_lack_unsynced_tail = false;  ///< see RecoveryPlan
   bool unsynced = false;                ///< see RecoveryEffects::synced_later

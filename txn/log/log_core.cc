@@ -95,7 +95,6 @@ Status LogCore::install(LoadedLog loaded) {
   if (segments_.list() == nullptr) {  // the first load
     timer_.set_owner(weak_from_this());
     tasks_.set_owner(weak_from_this());
-    sidecar_.end_retries(loaded.retries_from_ms);
     metadata_.set_recovered(std::move(loaded.report), loaded.topic_id);
     lifecycle_.transition(LogPhase::kOpen);
     if (metadata_.options().effective_visibility() == Visibility::kEmbedder) {
@@ -317,7 +316,7 @@ Task<Result<std::size_t>> LogCore::expire_and_save() {
   const std::size_t count = expire(std::nullopt);
   if (!checkpoint_scheduler_.has_unsaved_expiry() || !check_writable_now().ok()) co_return count;
   std::ignore =
-      co_await completion([&](const Done& done) { checkpoint_scheduler_.save_sidecar(done); });
+      co_await completion([&](const Done& done) { checkpoint_scheduler_.save_for_expiry(done); });
   co_return count;
 }
 

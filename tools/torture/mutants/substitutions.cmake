@@ -30,8 +30,8 @@ plant(recovery/analysis/producer_recovery.cc
   [[if (!is_planted("open-expires-nothing")) expire_unless_replayed();]])
 
 plant(recovery/analysis/rebuilt_transactions.cc
-  [[if (first == kNoOffset || !is_exact) replay]]
-  [[if ((first == kNoOffset || !is_exact) && !is_planted("compacted-txn-reopened")) replay]])
+  [[if (in_doubt.empty()) return {};]]
+  [[if (in_doubt.empty() || is_planted("compacted-txn-reopened")) return {};]])
 
 plant(txn/log/maintenance/producer_keeper.cc
   [[if (!loses_sidecar(start)) co_return Status();]]

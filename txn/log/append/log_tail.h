@@ -44,6 +44,7 @@ class LogTail {
   /// The end that a reload after a failed write keeps: everything that is acknowledged, visible to
   /// readers or durable.
   Offset retained_end() const;
+  Offset acknowledged_end() const { return acknowledged_end_; }
   OffsetSnapshot current_offsets() const;
   /// Publishes the current offsets to readers, and completes the calls that waited for them.
   void publish();

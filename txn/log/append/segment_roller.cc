@@ -76,10 +76,7 @@ void SegmentRoller::start_segment(Offset base, bool may_defer) {
   rolled.indexes->txn = std::make_unique<TxnIndex>(base);
   tail_.producers().set_map_end(base);
   const bool listed = must_be_listed(base);
-  if (listed) {
-    rolled.sidecar_state = std::make_unique<CapturedProducers>(tail_.capture_producers());
-    rolled.sidecar_state->retries_from_ms = sidecar_.retries_from_ms();
-  }
+  if (listed) rolled.sidecar_state = std::make_unique<CapturedProducers>(tail_.capture_producers());
   if (derived_files_.wants_snapshot(base)) {
     rolled.snapshot = listed ? rolled.sidecar_state->table
                              : std::make_shared<const ProducerCopy>(tail_.producers().producers());

@@ -44,13 +44,6 @@ void SidecarBuilder::on_save_started(Offset end) {
   end_offset_ = end;
 }
 
-TimestampMs SidecarBuilder::retries_from_ms() const {
-  constexpr std::int64_t kRetryMs = 120'000;  // the default of a client's delivery.timeout.ms
-  const TimestampMs now_ms = env_.clock->wall_ms();
-  const bool has_clock_stepped_back = now_ms <= retries_end_ms_;
-  return std::max(now_ms - kRetryMs, has_clock_stepped_back ? 0 : retries_end_ms_);
-}
-
 void SidecarBuilder::begin_swap(std::vector<SidecarSegment> replaced,
                                 const SidecarSegment& cleaned) {
   ONCELOG_ASSERT(!replaced.empty());

@@ -55,13 +55,6 @@ class SidecarBuilder {
     bytes_since_save_ = unsaved_bytes;
   }
 
-  /// Recovery spares a producer whose batch it replays, so that a retry is a duplicate after any
-  /// downtime. A save can directly follow an append, and must keep that guarantee while the client
-  /// may still retry. This returns the time after which an append is saved as one to spare.
-  TimestampMs retries_from_ms() const;
-  /// No later save spares an append up to this time, because the log was idle or closed after it.
-  void end_retries(TimestampMs time_ms) { retries_end_ms_ = time_ms; }
-
   /// Until its swap ends, sidecars list both a compacted segment and those that it replaces.
   /// Swaps begin and end in offset order.
   void begin_swap(std::vector<SidecarSegment> replaced, const SidecarSegment& cleaned);
@@ -88,7 +81,6 @@ class SidecarBuilder {
   std::int64_t started_bytes_ = 0;
   std::int64_t saved_bytes_ = 0;
   Offset end_offset_ = 0;
-  TimestampMs retries_end_ms_ = 0;
   bool is_stale_ = false;
   std::list<Swap> swaps_;
 };

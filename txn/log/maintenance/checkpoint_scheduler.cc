@@ -40,6 +40,7 @@ constexpr std::int64_t kTrimIdleNs = 1'000 * kMs;      // then trim the zero-fil
 constexpr std::int64_t kSidecarIdleNs = 10'000 * kMs;  // then save a stale sidecar
 constexpr std::int64_t kHighWatermarkNs = 5'000 * kMs;
 constexpr std::int64_t kSidecarRetryNs = 1000 * kMs;
+constexpr std::int64_t kRetryMs = 120'000;  // the default of a client's delivery.timeout.ms
 constexpr std::int64_t kSidecarBytesMin = 64LL << 20;
 constexpr std::int64_t kCheapSaveBytes = 64 << 10;  // its syncs cost more than its bytes
 constexpr std::size_t kSidecarEntryBytes = 150;     // approximate size of a producer or a segment
@@ -117,11 +118,8 @@ std::int64_t CheckpointScheduler::sync_and_save(std::int64_t now, std::int64_t l
       may_save() && sidecar_.is_stale() && ends.synced_end() >= ends.durable_end() &&
       (save_bytes <= kCheapSaveBytes || is_save_worthwhile(sidecar_.unsaved_bytes()));
   const bool is_idle_due = wants_sidecar && idle_ns >= kSidecarIdleNs;
-  if (is_due) {
+  if (is_due || (is_idle_due && env_.checkpoints->admits_idle_save(env_.data_dir->scheduler())))
     save_sidecar({});
-  } else if (is_idle_due && env_.checkpoints->admits_idle_save(env_.data_dir->scheduler())) {
-    save_idle_log();
-  }
 
   const std::int64_t next_ns = checkpoint_high_watermark(now);
   if (idle_ns < kIdleNs && ends.file_end() < ends.staged_end())
@@ -144,23 +142,33 @@ std::int64_t CheckpointScheduler::save_for_expiry_if_due(std::int64_t now_ns,
   }
   if (may_save() && running_saves_ == 0 &&
       env_.checkpoints->admits_idle_save(env_.data_dir->scheduler()))
-    save_sidecar({});
+    save_for_expiry({});
   return now_ns + kSidecarRetryNs;
 }
 
-/// If this save may spare a producer, that of the idle log follows and ends the sparing.
+/// Even the save of an idle log can meet an append, which counts as activity only once it is
+/// written.
 void CheckpointScheduler::save_sidecar(Done done) {
-  const bool has_appends = sidecar_.is_stale() || sidecar_.unsaved_bytes() > 0;
-  save(std::move(done));
-  if (has_appends && !tail_.producers().producers().empty()) sidecar_.mark_stale();
+  const Offset acknowledged_end = tail_.acknowledged_end();
+  if (acknowledged_end < tail_.ends().accepted_end())
+    return save_sparing_from(acknowledged_end, std::move(done));
+  save(std::move(done), kUnlimited);
 }
 
-/// The time of the last append is updated only once it is written, so a log with a newer one can
-/// still look idle.
-void CheckpointScheduler::save_idle_log() {
-  if (tail_.ends().staged_end() < tail_.ends().accepted_end()) return;
-  sidecar_.end_retries(env_.clock->wall_ms() - 1);
-  save({});
+/// The save of an idle log follows, and lets these producers expire at an open.
+void CheckpointScheduler::save_sparing_from(Offset offset, Done done) {
+  save(std::move(done), 0, offset);
+  if (!tail_.producers().producers().empty()) sidecar_.mark_stale();
+}
+
+/// Recovery spares a producer whose batch it replays, so that a retry is a duplicate after any
+/// downtime. This save can directly follow an append, and must keep that guarantee while a client
+/// may still retry. The save of an idle log follows, and lets these producers expire at an open.
+void CheckpointScheduler::save_for_expiry(Done done) {
+  const bool has_appends = sidecar_.is_stale() || sidecar_.unsaved_bytes() > 0;
+  if (!has_appends) return save_sidecar(std::move(done));
+  save(std::move(done), env_.clock->wall_ms() - kRetryMs);
+  sidecar_.mark_stale();
 }
 
 /// Each save leaves an outdated checkpoint in the file, which a restart reads too. If those were
@@ -182,7 +190,7 @@ void CheckpointScheduler::save_with_tail() {
                             !derived_files_.has_unsaved_aborts(active);
   if (!only_appends && !env_.checkpoints->admits_idle_save(env_.data_dir->scheduler())) return;
   if (is_bloated) derived_files_.replace_sidecar_next();
-  save_sidecar({});
+  save_for_expiry({});
 }
 
 /// Returns the next deadline.
@@ -227,14 +235,15 @@ CheckpointScheduler::Backlog CheckpointScheduler::backlog() const {
   return {unsaved - tail, tail, may_save() && is_save_worthwhile(due) ? due : 0};
 }
 
-void CheckpointScheduler::save(Done done) {
+void CheckpointScheduler::save(Done done, TimestampMs retries_from_ms, Offset retries_from) {
   const bool is_awaited = done != nullptr;
   if (is_awaited) tail_.writer().request_sync();
   // Capture the producer state now, at the accepted end. Capture the segments at the same offset,
   // once everything accepted so far is written. Save the sidecar once that data is durable.
   auto checkpoint = std::make_shared<DerivedFileWriter::Checkpoint>();
   checkpoint->producers = tail_.capture_producers();
-  checkpoint->producers.retries_from_ms = sidecar_.retries_from_ms();
+  checkpoint->producers.retries_from_ms = retries_from_ms;
+  checkpoint->producers.retries_from = retries_from;
   unsaved_since_ns_.reset();
   const Offset end = tail_.ends().accepted_end();
   sidecar_.on_save_started(derived_files_.base_for(end));

@@ -34,12 +34,18 @@ class CheckpointScheduler {
   /// REQUIRES: the log is open and writable.
   void record_high_watermark();
   /// Syncs everything accepted so far, and saves a sidecar of it. If `done` is null, the sync
-  /// waits for those of other logs. A recovery still spares the producers that have just appended.
+  /// waits for those of other logs. A recovery still spares the producers of unacknowledged
+  /// appends.
   void save_sidecar(Done done);
+  /// As `save_sidecar`, but a recovery spares every producer whose last batch is at `offset` or
+  /// later.
+  void save_sparing_from(Offset offset, Done done);
   /// Producers have expired, so the next tick starts a save.
   void on_producers_expired() { ++expiries_; }
   /// Whether a recovery could still find a producer that has expired.
   bool has_unsaved_expiry() const { return saved_expiries_ < expiries_; }
+  /// As `save_sidecar`, but a recovery still spares the producers that have just appended.
+  void save_for_expiry(Done done);
   /// The device has spare time, and the log's tail is being written. Saves the sidecar if that
   /// costs much less than the scan that it avoids.
   void save_with_tail();
@@ -67,8 +73,7 @@ class CheckpointScheduler {
  private:
   /// After a failure, BackgroundTasks decides when the next save starts.
   bool may_save() const { return !background_.is_failing(BackgroundTask::kCheckpoint); }
-  void save_idle_log();
-  void save(Done done);
+  void save(Done done, TimestampMs retries_from_ms, Offset retries_from = 0);
   std::int64_t sync_and_save(std::int64_t now, std::int64_t last_append_ns);
   std::int64_t save_for_expiry_if_due(std::int64_t now_ns, std::int64_t last_append_ns);
   std::int64_t checkpoint_high_watermark(std::int64_t now_ns);

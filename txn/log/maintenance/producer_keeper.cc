@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 #include "index/derived_file.h"
 #include "index/producer_snapshot.h"
@@ -42,29 +43,43 @@ Task<Status> ProducerKeeper::before_deleting_segments(Offset start) {
     return std::ranges::binary_search(derived_files_.snapshots(), first_kept(start));
   };
   if (log_.env.data_dir->reserve().is_full() && has_snapshot()) co_return Status();
-  const Status saved =
-      co_await completion([&](const Done& done) { checkpoints_.save_sidecar(done); });
+  // Without this save, a recovery would replay the batches after the last snapshot, and spare
+  // their producers.
+  const std::vector<Offset>& snapshots = derived_files_.snapshots();
+  const Offset replayed_from =
+      std::max(first_kept(start), snapshots.empty() ? 0 : snapshots.back());
+  const Status saved = co_await completion(
+      [&](const Done& done) { checkpoints_.save_sparing_from(replayed_from, done); });
   co_return has_snapshot() || !log_.lifecycle.is_open() ? Status() : unless_disk_full(saved);
 }
 
 bool ProducerKeeper::is_above_batches(Offset start) const {
-  return start > log_.segments.local_start().offset && !tail_.producers().producers().empty() &&
-         start > derived_files_.base_for(tail_.ends().durable_end());
+  const Offset end = tail_.ends().durable_end();
+  const Offset batches_end = derived_files_.base_for(end);
+  return batches_end < std::min(start, end) && start > log_.segments.local_start().offset &&
+         !tail_.producers().producers().empty();
 }
 
 /// The snapshot is not listed among the log's own, because a roll at the end of the batches must
 /// still write one there.
 Task<Status> ProducerKeeper::before_starting_above_batches(Offset start) {
+  while (is_writing_)
+    co_await completion<Signal>([&](const auto& then) { waiting_.emplace_back(then); });
+  if (!log_.lifecycle.is_open() || !is_above_batches(start)) co_return Status();
   if (derived_files_.base_for(tail_.ends().accepted_end()) >= start) {
     const Status flushed =
         co_await completion([&](const Done& done) { tail_.flush(done, FlushKind::kDurable); });
     co_return unless_disk_full(flushed);
   }
   const ProducerCopy producers(tail_.producers().producers());
+  is_writing_ = true;
   const Status saved = co_await log_.tasks.on_executor([&] {
     return replace_file(*log_.env.files, log_.metadata.directory(),
                         file_name(FileKind::kSnapshot, start), encode_producer_snapshot(producers));
   });
+  is_writing_ = false;
+  for (const std::function<void()>& then : std::exchange(waiting_, {}))
+    then();
   co_return unless_disk_full(saved);
 }
 

@@ -6,6 +6,9 @@
 // THREADS  the shard's driver.
 #pragma once
 
+#include <functional>
+#include <vector>
+
 #include "oncelog/result.h"
 #include "oncelog/types.h"
 
@@ -26,8 +29,7 @@ class ProducerKeeper {
   /// Call before the segments that end at or below `start` are deleted. After an error they must be
   /// kept.
   Task<Status> before_deleting_segments(Offset start);
-  /// Whether a log start offset of `start` would be above the end of the durable batches, as after
-  /// a truncation inside a batch.
+  /// Whether a truncation inside a batch has left the durable batches ending below `start`.
   bool is_above_batches(Offset start) const;
   /// Call before such an offset is stored. After an error it must not be.
   /// REQUIRES: the log is open and writable, and the caller's admission excludes truncations.
@@ -42,6 +44,8 @@ class ProducerKeeper {
   const DerivedFileWriter& derived_files_;
   LogTail& tail_;
   CheckpointScheduler& checkpoints_;
+  bool is_writing_ = false;  // a snapshot, which a concurrent deletion may want to write too
+  std::vector<std::function<void()>> waiting_;
 };
 
 }  // namespace oncelog
