@@ -2,8 +2,8 @@
 //
 // Batches below the log start may or may not be remembered, through a snapshot or a partly deleted
 // segment. So a producer's state must equal a replay of its batches from some offset that is not
-// above the log start. In a compacted log, an open transaction may also have lost all its batches
-// below the log start, and has then ended if it has no other.
+// above the log start. In a compacted log, an open transaction may also have lost its batches
+// in deleted segments, and has then ended if it has no other.
 #include <algorithm>
 
 #include "tools/torture/check/log_check.h"
@@ -68,6 +68,7 @@ void LogCheck::check_state() {
 
 void LogCheck::check_producers(const LogState& state) {
   out_.logs[number_].forgotten = history_.forgotten;
+  if (!state.segments.empty()) first_base_ = state.segments.front().base_offset;
   bool is_known_otherwise = false;
   for (const ReplayedProducer& expected : replay_.producers()) {
     const ProducerInfo* const actual = find(state.producers, expected.id);
@@ -121,14 +122,14 @@ std::optional<Forgotten> LogCheck::explain(Forgotten entry, const ProducerInfo* 
   return entry;
 }
 
-/// The last offsets of the batches of the producer's open transaction that are not served.
+/// The last offsets of the batches of the producer's open transaction in deleted segments.
 std::vector<Offset> LogCheck::deleted_of_open_transaction(ProducerId id) {
   history_.replay_to(count_, {}, shorter_);
   std::vector<Offset> offsets;
   for (std::size_t i = 0; i < count_; ++i) {
     const SentBatch& batch = history_.batches[i];
     if (batch.sent.producer_id == id && shorter_.fates()[i].fate == Fate::kOpen &&
-        batch.last_offset() < offsets_.log_start)
+        batch.last_offset() < first_base_)
       offsets.push_back(batch.last_offset());
   }
   return offsets;

@@ -297,7 +297,12 @@ class ProducerWorkload {
   Status truncate_to(Offset offset) {
     trace("  to " + std::to_string(offset));
     model_.begin_truncation(now_ms());
-    ONCELOG_TRY(log_->truncate(offset));
+    const bool keeps_records = offset > log_->offsets().log_start;
+    const Status truncated = log_->truncate(offset);
+    // A full disk does not stop the removal of the last batches, even if nothing can be saved.
+    if (!truncated.ok() && truncated.error().code == ErrorCode::kDiskFull && !keeps_records)
+      model_.lose_snapshots();
+    ONCELOG_TRY(truncated);
     model_.end_at(log_->offsets().log_end);
     return {};
   }
