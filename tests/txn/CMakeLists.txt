@@ -8,6 +8,8 @@ oncelog_add_tests(oncelog_txn_tests unit
   append/producer_expiry_test.cc
   log/log_start_truncation_test.cc
   log/rebuilt_state_test.cc
+  log/rebuilt_transactions_test.cc
+  log/saved_producers_test.cc
   append/log_journal_test.cc
   append/log_roll_test.cc
   append/log_zero_ahead_test.cc

@@ -26,6 +26,14 @@ LogOptions other_options(const Log& log) {
   return options;
 }
 
+/// Appends the producer's first batch, which has two records.
+void append_with_producer(Log& log, ProducerId id) {
+  RecordBatchBuilder builder({.producer = {id, 0}, .base_sequence = 0});
+  for (const char* const key : {"a", "b"})
+    builder.add({.timestamp_ms = SimClock::kStartMs, .key = key, .value = "v"});
+  ASSERT_OK(log.append(std::move(builder).finish()));
+}
+
 constexpr std::array kLogReads{
     CostRow{"LogGetters",
             {0, 0, 0, 0},
@@ -151,6 +159,30 @@ constexpr std::array kLogChanges{
               w.restart_count();
               EXPECT_GT(w.log().apply_retention().value(), 0U);
             }},
+    CostRow{"ApplyRetentionToUnsavedProducers",
+            {0, 0, 0, 0},
+            {2, 2, 8, 2},
+            {4, 4, 4, 4},
+            [](CostWorld& w) {
+              append_with_producer(w.log(), 1);
+              ASSERT_OK(w.log().roll());
+              ASSERT_OK(w.log().set_high_watermark(w.end()));
+              ASSERT_OK(w.log().delete_records(-1));
+              w.restart_count();
+              EXPECT_GT(w.log().apply_retention().value(), 0U);
+            }},
+    CostRow{"DeleteRecordsAboveTheBatches",
+            {0, 0, 0, 0},
+            {1, 1, 1, 1},
+            {6, 6, 6, 6},
+            [](CostWorld& w) {
+              append_with_producer(w.log(), 1);
+              append_with_producer(w.log(), 2);
+              ASSERT_OK(w.log().truncate(w.end() - 1));
+              ASSERT_OK(w.log().set_high_watermark(w.end()));
+              w.restart_count();
+              ASSERT_OK(w.log().delete_records(-1));
+            }},
     CostRow{"Compact",
             {2000, 20000, 30000, 2000},
             {500, 5000, 7000, 500},
@@ -209,6 +241,18 @@ constexpr std::array kTruncations{
           w.restart_count();
           ASSERT_OK(w.log().truncate(w.end() - 1));
         }},
+    CostRow{"TruncateToALogStartInsideABatch",
+            {800, 8000, 10500, 800},
+            {2, 2, 2, 2},
+            {25, 25, 97, 25},
+            [](CostWorld& w) {
+              append_with_producer(w.log(), 1);
+              append_with_producer(w.log(), 2);
+              ASSERT_OK(w.log().set_high_watermark(w.end()));
+              ASSERT_OK(w.log().delete_records(w.end() - 1));
+              w.restart_count();
+              ASSERT_OK(w.log().truncate(w.end() - 1));
+            }},
     CostRow{"TruncateFullyForwards",
             {1, 1, 1, 1},
             {1, 1, 1, 3},

@@ -1,8 +1,12 @@
 // Replicas that share a bucket, and logs that start from it.
+#include <algorithm>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include <gtest/gtest.h>
 
+#include "index/producer_snapshot.h"
 #include "tests/txn/remote/tiered_node.h"
 
 namespace oncelog::testing {
@@ -323,6 +327,28 @@ TEST_F(RemoteReplica, ARestartCommitsAnUploadedTransactionWhoseFirstBatchIsDelet
   commit();
 
   EXPECT_EQ(read_values(*leader_.log, 1), (Values{"1:a", "2:b"}));
+}
+
+TEST_F(RemoteReplica, AnUploadedSnapshotKeepsATransactionThatBeganInAnUploadedSegment) {
+  leader_.append_in_transaction(7, "a");
+  leader_.roll();
+  leader_.append_in_transaction(8, "b");
+  leader_.roll();
+  leader_.end_transaction(7, ControlType::kCommit);
+  commit();
+  leader_.tier();  // producer 8 holds back the upload of the second segment
+  ASSERT_EQ(leader_.log->offsets().local_start, 1);
+  leader_.end_transaction(8, ControlType::kCommit);
+  commit();
+  leader_.tier();
+  ASSERT_EQ(leader_.log->offsets().remote_end, 2);
+
+  const std::vector<std::string> keys = bucket_->keys();
+  const auto last = std::ranges::find_if(keys.rbegin(), keys.rend(), [](const std::string& key) {
+    return key.ends_with(".snapshot");
+  });
+  const ProducerList uploaded = decode_producer_snapshot(bucket_->read(*last).value()).value();
+  EXPECT_EQ(find_producer(uploaded, 7).value().txn_first_offset, 0);
 }
 
 TEST_F(RemoteReplica, ALeadersCopyUndoesAMistakenRestore) {
