@@ -119,7 +119,10 @@ TEST_F(SavedProducers, TheSaveOfRetentionSparesOnlyThoseThatARecoveryWouldHaveRe
 }
 
 TEST_F(SavedProducers, ASaveSparesAnAppendThatIsNotAcknowledgedYet) {
+  machine_.options().commit = CommitStrategy::kPerLog;
+  restart();
   ASSERT_FALSE(send(2));
+  ASSERT_OK(machine_.faults().add({.on = FaultPoint::kWrite, .file = "*.log", .delay_ms = 1000}));
   options_.unsynced_bytes_max *= 2;  // the change saves the sidecar
   log_->append(batch({.producer = {1, 0}, .base_sequence = 0}, now()), {},
                [](const Result<AppendResult>&) {});
