@@ -10,11 +10,13 @@ namespace oncelog::torture {
 
 std::optional<TimestampMs> KeptFiles::time_of(Offset offset,
                                               std::span<const std::byte> batch) const {
-  constexpr std::size_t kAssignedBytes = 16;  // the log sets the base offset and the leader epoch
+  constexpr int kAssignedBytes = 16;  // the log sets the base offset and the leader epoch
   const auto later = segments.upper_bound(offset);
   if (later == segments.begin()) return std::nullopt;
   const Segment& segment = std::prev(later)->second;
-  const bool has_batch = !std::ranges::search(segment.bytes, batch.subspan(kAssignedBytes)).empty();
+  const std::vector<std::byte>& bytes = segment.bytes;
+  const bool has_batch = std::search(bytes.begin(), bytes.end(), batch.begin() + kAssignedBytes,
+                                     batch.end()) != bytes.end();
   return has_batch ? segment.modified_ms : std::max(segment.modified_ms, journal_ms);
 }
 
