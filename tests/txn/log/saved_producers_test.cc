@@ -95,9 +95,10 @@ TEST_F(SavedProducers, RetentionAndAKillDoNotRenewAnIdleOne) {
   ASSERT_FALSE(send(1));
   restart();
   pass_hours(20);
+  put();
   roll();
   put();
-  delete_below(1);
+  delete_below(2);
   pass_hours(10);
   start();
   EXPECT_FALSE(send(1));
@@ -228,6 +229,7 @@ TEST_F(SavedProducers, ATruncationOfALongSecondUseDoesNotReviveTheFirst) {
   put(6000);  // together more than a truncation reads unless it has a reason
   for (Sequence sequence = 0; sequence < 8; ++sequence)
     ASSERT_FALSE(send(1, sequence));
+  restart();  // moves the sidecar's checkpoint past the truncation
   ASSERT_OK(log_->truncate(1));
   EXPECT_FALSE(send(1));
 }
