@@ -1,5 +1,37 @@
 """The intended differences from the previous release. Empty the list after each release."""
 
-from rules import Rule
+from difference import Difference
+from rules import Rule, has_steps
 
-RULES: list[Rule] = []
+WRITE = r"Producer\.send|Log\.append .*batch\.producer\.id"
+REMOVALS = {"Log.delete_records", "Log.truncate"}
+CALLS_THAT_EXPIRE_NOTHING = {
+    "Backend.open",
+    "Consumer.open",
+    "Consumer.poll",
+    "Log.append",
+    "Producer.open",
+    "Producer.send",
+    "Store.open",
+}
+
+
+def keeps_producer_in_emptied_log(found: Difference) -> bool:
+    """The previous release forgot a producer in a program where nothing could have expired it.
+
+    Any other step, such as a wait or `Log.truncate_fully`, could be a reason to forget the
+    producer, so a program that needs one stays undeclared.
+    """
+    calls = {step.call for step in found.program[:-1]}
+    return calls - CALLS_THAT_EXPIRE_NOTHING == REMOVALS and has_steps(
+        found, WRITE, r"Log\.delete_records"
+    )
+
+
+RULES: list[Rule] = [
+    Rule(
+        "The log now keeps its producers when it restarts empty there",
+        r"observe log\.producer\.state: \(absent\) -> value",
+        keeps_producer_in_emptied_log,
+    ),
+]

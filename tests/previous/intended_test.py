@@ -11,7 +11,17 @@ from program import parse_program
 from rules import Rule, rule_for, uncited
 
 # `STEPS | OBSERVATION | PREVIOUS | CURRENT`, and replacements that each make it undeclared.
-EXAMPLES: dict[str, list[tuple[str, str]]] = {}
+EXAMPLES: dict[str, list[tuple[str, str]]] = {
+    "Backend.open;Producer.open producer=1;Producer.send producer=1;Log.append count=6;"
+    "Log.delete_records offset=returned;Log.truncate offset=end-1;observe"
+    " | log[a-0].producer[@0].state | (absent) | 0/-1/5/-1": [
+        ("Log.truncate ", "Log.truncate_fully "),
+        (";observe", ";wait ms=100000000;observe"),
+        ("Log.delete_records offset=returned;", ""),
+        ("Producer.send producer=1;", ""),
+        ("(absent) | 0/-1/5/-1", "0/-1/5/-1 | (absent)"),
+    ],
+}
 
 
 def difference(example: str) -> Difference:
