@@ -103,13 +103,14 @@ class ProducerWorkload {
   };
 
   void run_step() {
-    static constexpr std::array kSteps{Step{"append", &ProducerWorkload::append, 32},
+    static constexpr std::array kSteps{Step{"append", &ProducerWorkload::append, 31},
                                        Step{"marker", &ProducerWorkload::end_transaction, 14},
                                        Step{"retry", &ProducerWorkload::retry, 5},
                                        Step{"roll", &ProducerWorkload::roll, 6},
                                        Step{"compact", &ProducerWorkload::compact, 9},
                                        Step{"delete_records", &ProducerWorkload::delete_records, 3},
                                        Step{"delete_all", &ProducerWorkload::delete_all, 2},
+                                       Step{"delete_unsaved", &ProducerWorkload::delete_unsaved, 1},
                                        Step{"truncate", &ProducerWorkload::truncate, 8},
                                        Step{"pin", &ProducerWorkload::pin, 4},
                                        Step{"backup", &ProducerWorkload::back_up, 1},
@@ -199,10 +200,12 @@ class ProducerWorkload {
     return {};
   }
 
-  Status append() {
-    ONCELOG_TRY_ASSIGN(Buffer batch, draw_batch(draw_offset(-1, kProducerIds - 1, random_)));
+  Status append_from(ProducerId id) {
+    ONCELOG_TRY_ASSIGN(Buffer batch, draw_batch(id));
     return store(std::move(batch), AppendOrigin::kClient);
   }
+
+  Status append() { return append_from(draw_offset(-1, kProducerIds - 1, random_)); }
 
   /// A higher epoch stands for a timeout, or for transaction version 2.
   Status end_transaction() {
@@ -239,8 +242,7 @@ class ProducerWorkload {
     const bool expires_others = random_.percent(30);  // whose save covers the batch
     if (expires_others) machine_.clock().advance_ms(draw_hours_ms());
     if (expires_others && store_options_.producer_expiry_interval_ms > 0) idle(300);
-    ONCELOG_TRY_ASSIGN(Buffer bytes, draw_batch(0));
-    ONCELOG_TRY(store(std::move(bytes), AppendOrigin::kClient));
+    ONCELOG_TRY(append_from(0));
     const ProducerModel::Batch batch = *model_.retriable(0, now_ms());
     if (expires_others) ONCELOG_TRY(log_->expire_producers().status());
     crash();
@@ -284,6 +286,26 @@ class ProducerWorkload {
     ONCELOG_TRY(log_->apply_retention().status());
     const bool is_disturbed = machine_.met_fault() || machine_.has_crashed();
     return is_disturbed || random_.percent(30) ? Status() : restart();
+  }
+
+  /// Deletes a producer's last batch while the next segment has no snapshot, and then crashes.
+  Status delete_unsaved() {
+    machine_.clear_faults();
+    machine_.reboot();
+    machine_.inject(
+        {.on = FaultPoint::kWrite, .file = "*snapshot*", .times = -1, .sys_errno = ENOSPC},
+        FaultKind::kDiskFull);
+    ONCELOG_TRY(append_from(0));
+    const Offset end = log_->offsets().log_end;
+    ONCELOG_TRY(roll());
+    ONCELOG_TRY(append_from(kNoProducerId));
+    crash();
+    ONCELOG_TRY(open());
+    machine_.clear_faults();
+    ONCELOG_TRY(log_->delete_records(end).status());
+    ONCELOG_TRY(log_->apply_retention().status());
+    crash();
+    return open();
   }
 
   Status truncate() {
