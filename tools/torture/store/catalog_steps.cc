@@ -1,5 +1,6 @@
 // Steps that create, reopen, move and delete logs.
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -132,11 +133,15 @@ void open_or_create(Node& node, std::size_t log) {
   Store& store = node.store();
   const LogOptions& options = node.known.options[log];
   const bool replaces = log % 2 == 0 || options.sole_writer;
-  const auto opened =
-      replaces ? store.open_log(name_of_log(log), options)
-               : store.open_log_with(name_of_log(log), {.durability = options.durability,
-                                                        .visibility = options.visibility,
-                                                        .config = stored_config(options)});
+  // `stored_config` omits this setting at its default. The open would then keep the value that a
+  // failed change has stored.
+  std::map<std::string, std::string> config = stored_config(options);
+  config.emplace("local.retention.bytes", std::to_string(options.local_retention_bytes));
+  const auto opened = replaces
+                          ? store.open_log(name_of_log(log), options)
+                          : store.open_log_with(name_of_log(log), {.durability = options.durability,
+                                                                   .visibility = options.visibility,
+                                                                   .config = config});
   if (node.succeeded(replaces ? "Store::open_log" : "Store::open_log_with", opened.status()))
     adopt_log(node, log, *opened);
 }

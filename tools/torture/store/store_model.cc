@@ -331,7 +331,13 @@ std::optional<Violation> check_settings(const NameModel& name, const Result<LogO
   for (const Incarnation& log : name.candidates) {
     if (log.settings.empty() || std::ranges::any_of(log.settings, is_stored)) return std::nullopt;
   }
-  return violation("the stored settings are not those that were last set");
+  std::string found;
+  const auto last = stored_config(name.candidates.back().settings.back());
+  for (const auto& setting : stored_config(*stored)) {
+    if (std::ranges::find(last, setting) == last.end())
+      found += ' ' + setting.first + '=' + setting.second;
+  }
+  return violation("the stored settings are not those that were last set:" + found);
 }
 
 std::optional<Violation> reconcile_absent(NameModel& name) {
