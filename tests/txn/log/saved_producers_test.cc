@@ -180,6 +180,14 @@ TEST_F(SavedProducers, ADeletionAboveTheBatchesKeepsThemWithoutTheSidecar) {
   EXPECT_TRUE(send(1));
 }
 
+TEST_F(SavedProducers, TheCloseOfALogWithoutBatchesLeavesASnapshotOfThem) {
+  leave_producer_unsaved();
+  delete_below(1);
+  ASSERT_OK(log_->truncate(1));
+  restart_without("sidecar");
+  EXPECT_TRUE(send(1));
+}
+
 TEST_F(SavedProducers, ALogThatRestartsEmptyRevivesNoneThatExpiredSince) {
   append_producer_and_wide_batch();
   ASSERT_OK(log_->truncate(2));

@@ -97,8 +97,10 @@ void DerivedFileWriter::load(const LoadedLog& loaded) {
   stored_sidecar_ = loaded.stored_sidecar;
   snapshots_ = loaded.snapshots;
   // Producers outlive their deleted records, so a roll at the log start offset needs a snapshot.
-  last_snapshot_ =
-      snapshots_.empty() ? loaded.segments.front().summary.base_offset : snapshots_.back();
+  // So does the close of a log that has producers but no batch.
+  const Offset first = loaded.segments.front().summary.base_offset;
+  const Offset without_snapshots = loaded.producers.producers().empty() ? first : first - 1;
+  last_snapshot_ = snapshots_.empty() ? without_snapshots : snapshots_.back();
   recovery_point_ = loaded.recovery_point;
   sealed_end_ = 0;
   durable_end_ = loaded.log_end;
