@@ -17,6 +17,7 @@
 #include "index/derived_file.h"
 #include "index/producer_snapshot.h"
 #include "recovery/analysis/rebuilt_transactions.h"
+#include "recovery/analysis/rewind.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
 
@@ -204,18 +205,37 @@ Offset ProducerRecovery::last_append_offset(const KnownProducer& producer) const
                   marker == last_markers_.end() ? kNoOffset : marker->second);
 }
 
+/// The last state that was saved before a truncation which left the sidecar with its temporary
+/// name.
+Result<std::optional<Sidecar>> ProducerRecovery::read_renamed_sidecar() const {
+  if (!plan_.names.awaits_sidecar) return std::optional<Sidecar>();
+  ONCELOG_TRY_ASSIGN(SidecarFindings renamed,
+                     read_sidecar(files_, plan_.directory, temp_file_name(kSidecarFile)));
+  return std::move(renamed.before_truncation ? renamed.before_truncation : renamed.sidecar);
+}
+
+/// A truncation to a log start offset inside the first segment renames the sidecar before it writes
+/// its snapshot. If that segment has no snapshot either, only the renamed file has the producers of
+/// deleted segments. A full truncation leaves no segment below the log start offset, so its
+/// producers do not return.
+void ProducerRecovery::restore_from_renamed_sidecar(const Sidecar& renamed) {
+  if (plan_.segments_kept == 0 || follows_sidecar()) return;
+  const Offset first_base = plan_.segments.front().open.base_offset;
+  if (plan_.log_start <= first_base || renamed.active.offset < first_base ||
+      plan_.is_state_snapshot(first_base))
+    return;
+  restore_deleted_producers(
+      renamed.producers, first_base, plan_.log_end, [](ProducerId) { return true; },
+      replay_.state());
+}
+
 /// If a crash has interrupted a truncation, the replay has met batches of any age, and with them
 /// producers that had expired. The producers from before the truncation either follow the rewound
 /// sidecar, or are in the earlier sidecar, which has its temporary name.
-Status ProducerRecovery::repeat_expiry_before_truncation() {
+void ProducerRecovery::repeat_expiry_before_truncation(const std::optional<Sidecar>& renamed) {
   const std::optional<Sidecar>& before = plan_.sidecar.before_truncation;
   if (before && plan_.sidecar.sidecar && !plan_.sidecar.foreign_writer) inherit_expiry(*before);
-  if (!plan_.names.awaits_sidecar) return {};
-  ONCELOG_TRY_ASSIGN(const SidecarFindings renamed,
-                     read_sidecar(files_, plan_.directory, temp_file_name(kSidecarFile)));
-  const auto& latest = renamed.before_truncation ? renamed.before_truncation : renamed.sidecar;
-  if (latest) inherit_expiry(*latest);
-  return {};
+  if (renamed) inherit_expiry(*renamed);
 }
 
 /// Batches may have been appended since `before` was saved, also by an earlier release. A producer
@@ -396,6 +416,8 @@ Status ProducerRecovery::finish() {
     ONCELOG_TRY_ASSIGN(needs_snapshot, keep_producers_at_log_start());
   }
   ONCELOG_TRY(choose_snapshots());
+  ONCELOG_TRY_ASSIGN(const std::optional<Sidecar> renamed, read_renamed_sidecar());
+  if (renamed) restore_from_renamed_sidecar(*renamed);
   ONCELOG_TRY(settle_rebuilt_transactions());
   plan_.producers = replay_.take_state();
   recent_batches_.truncate(plan_.log_end);
@@ -403,7 +425,7 @@ Status ProducerRecovery::finish() {
   plan_.producers.txns().on_log_start(plan_.log_start);
   plan_.producers.set_map_end(plan_.log_end);
   estimate_append_times();
-  ONCELOG_TRY(repeat_expiry_before_truncation());
+  repeat_expiry_before_truncation(renamed);
   expire_unless_replayed();
   if (needs_snapshot)
     plan_.new_snapshots[plan_.log_start] = encode_producer_snapshot(plan_.producers);

@@ -86,7 +86,9 @@ class ProducerRecovery {
   TimestampMs written_ms(const SegmentPlan& segment) const;
   void estimate_append_times();
   Offset last_append_offset(const KnownProducer& producer) const;
-  Status repeat_expiry_before_truncation();
+  Result<std::optional<Sidecar>> read_renamed_sidecar() const;
+  void restore_from_renamed_sidecar(const Sidecar& renamed);
+  void repeat_expiry_before_truncation(const std::optional<Sidecar>& renamed);
   void inherit_expiry(const Sidecar& before);
   void expire_unless_replayed();
 

@@ -62,6 +62,7 @@ class Replay {
   Offset first_live_batch(const OngoingTxn& txn) const;
 
   const ProducerState& state() const { return state_; }
+  ProducerState& state() { return state_; }
   ProducerState take_state() { return std::move(state_); }
   /// Describes undecodable markers and violated producer rules; at most 100 entries.
   const std::vector<std::string>& notes() const { return notes_; }

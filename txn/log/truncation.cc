@@ -9,7 +9,8 @@
 // prevents rewinding the sidecar by one gap, the sidecar has only its temporary name while the
 // segments change. With `sole_writer`, that distinguishes the gaps of compaction from a log that
 // has lost both batches and its sidecar. Recovery, `repair` and failed saves therefore keep the
-// file, until a new sidecar is renamed from it. Its contents show which producers had expired.
+// file, until a new sidecar is renamed from it. Its contents show which producers had expired, and
+// those of deleted segments.
 //
 // A log that ends below its start offset restarts empty there. Its producers are saved in a
 // snapshot at that offset before the last segment is emptied.

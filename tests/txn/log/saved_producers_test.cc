@@ -206,6 +206,16 @@ TEST_F(SavedProducers, ATruncationToALogStartInsideABatchKeepsThemWhereverItCras
   EXPECT_TRUE(send(1));
 }
 
+TEST_F(SavedProducers, SuchATruncationKeepsThoseThatOnlyTheSidecarShows) {
+  leave_producer_unsaved();
+  delete_below(1);
+  put(3);
+  delete_below(3);
+  machine_.for_each_crash_state(
+      [this] { ASSERT_OK(log_->truncate(3)); },
+      [this](SimMachine& crashed) { EXPECT_TRUE(send(*open_on(crashed), 1, 0, now())); });
+}
+
 TEST_F(SavedProducers, SuchATruncationKeepsThemInMemoryOnAFullDisk) {
   append_producer_and_wide_batch();
   delete_below(2);
