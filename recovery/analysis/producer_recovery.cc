@@ -411,6 +411,7 @@ Status ProducerRecovery::finish() {
   if (!plan_.splits.empty()) choose_state_snapshots();  // there are new base offsets
   RecoveryReport& report = plan_.report;
   report.sidecar_used = at_checkpoint();
+  plan_.sidecar_spares = !may_retry_.empty();
   bool needs_snapshot = false;
   if (plan_.segments_kept == 0 && !plan_.read_only) {
     ONCELOG_TRY_ASSIGN(needs_snapshot, keep_producers_at_log_start());

@@ -83,6 +83,7 @@ struct RecoveryPlan {
   bool reset_to_log_start = false;  ///< the log ends below its start and restarts empty there
   bool lowers_floor = false;        ///< the log will end below its durable floor
   bool removes_sidecar = false;     ///< it would not describe the recovered log
+  bool sidecar_spares = false;      ///< see LoadedLog
   std::optional<Error> refusal;     ///< the configured policy forbids opening the log
   bool read_only = false;
   std::vector<DamagedRange> damaged;

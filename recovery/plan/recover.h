@@ -111,6 +111,7 @@ struct LoadedLog {
   std::int64_t unsynced_bytes_max = kUnsyncedUnlimited;  ///< the sidecar's window W, if trusted
   /// The sidecar is trusted and kept, no other writer opened the log, and appends need no new one.
   bool sidecar_covers = false;
+  bool sidecar_spares = false;  ///< some producers, from expiry at an open
   /// A truncation left it. It describes offsets that new batches may reuse, so it must be replaced.
   bool has_interim_sidecar = false;
   std::int64_t unsaved_bytes = 0;  ///< that the next recovery would scan again with that sidecar

@@ -114,6 +114,7 @@ Status LogCore::install(LoadedLog loaded) {
   appender_.load({file, active.summary.size, loaded.log_end, std::move(journal)},
                  std::move(loaded.producers));
   sidecar_.on_load(loaded.unsaved_bytes);
+  if (loaded.sidecar_spares) sidecar_.mark_sparing();
   sidecar_.set_end_offset(segments_.data_end());
   tail_.publish();
   if (const std::optional<SegmentFault>& fault = loaded.unindexed_corruption)

@@ -119,6 +119,29 @@ TEST_F(SavedProducers, TheSaveOfRetentionSparesOnlyThoseThatARecoveryWouldHaveRe
   EXPECT_TRUE(send(3));
 }
 
+TEST_F(SavedProducers, APeriodicSaveEndsTheSparingOfRetentionIfAnIdleSaveIsTooLarge) {
+  machine_.options().background = true;
+  options_.segment_bytes = 1 << 20;
+  for (const bool restarts : {false, true}) {
+    restart();
+    put();
+    const Offset kept = log_->offsets().log_end;
+    roll();
+    const ProducerId first = restarts ? 1001 : 1;
+    for (ProducerId id = first; id < first + 500; ++id)
+      ASSERT_FALSE(send(id));
+    delete_below(kept);
+    if (restarts) start();
+    for (int minute = 0; minute < 4 * 60; ++minute) {
+      machine_.io().clock().advance_ms(60'000);
+      machine_.store().poll(100'000'000);
+    }
+    pass_hours(48);
+    start();
+    EXPECT_FALSE(send(first)) << restarts;
+  }
+}
+
 TEST_F(SavedProducers, ASaveSparesAnAppendThatIsNotAcknowledgedYet) {
   machine_.options().commit = CommitStrategy::kPerLog;
   restart();

@@ -134,8 +134,8 @@ std::int64_t CheckpointScheduler::sync_and_save(std::int64_t now, std::int64_t l
 std::int64_t CheckpointScheduler::save_for_expiry_if_due(std::int64_t now_ns,
                                                          std::int64_t last_append_ns) {
   if (!has_unsaved_expiry()) {
-    if (sidecar_.bytes_since_save() == 0 || tail_.producers().producers().empty())
-      return kNoDeadline;
+    const bool has_appends = sidecar_.bytes_since_save() > 0 || sidecar_.spares_producers();
+    if (!has_appends || tail_.producers().producers().empty()) return kNoDeadline;
     if (!unsaved_since_ns_) unsaved_since_ns_ = last_append_ns;
     const std::int64_t due_ns = *unsaved_since_ns_ + unsaved_age_max_ns(metadata_);
     if (now_ns < due_ns) return due_ns;
@@ -155,10 +155,11 @@ void CheckpointScheduler::save_sidecar(Done done) {
   save(std::move(done), kUnlimited);
 }
 
-/// The save of an idle log follows, and lets these producers expire at an open.
+/// The save of an idle log follows, and lets these producers expire at an open. If that save is too
+/// large, the periodic one does so, as if their appends were still unsaved.
 void CheckpointScheduler::save_sparing_from(Offset offset, Done done) {
   save(std::move(done), 0, offset);
-  if (!tail_.producers().producers().empty()) sidecar_.mark_stale();
+  if (!tail_.producers().producers().empty()) sidecar_.mark_sparing();
 }
 
 /// Recovery spares a producer whose batch it replays, so that a retry is a duplicate after any
