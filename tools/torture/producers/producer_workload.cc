@@ -464,6 +464,7 @@ class ProducerWorkload {
   /// The log has expired producers at `due_ms` or later.
   void check(Expiry expiry, TimestampMs due_ms = 0) {
     const Result<LogState> state = log_->state();
+    if (!state.ok() && machine_.has_crashed()) return;  // the step's crash came during that call
     if (!state.ok()) return fail({Invariant::kUnexpectedError, 0, to_string(state.error())});
     if (options_.trace) trace(describe_producers(*state));
     tally_.checks.count(Invariant::kLsoWrong);
