@@ -216,8 +216,7 @@ Result<std::optional<Sidecar>> ProducerRecovery::read_renamed_sidecar() const {
 
 /// A truncation to a log start offset inside the first segment renames the sidecar before it writes
 /// its snapshot. If that segment has no snapshot either, only the renamed file has the producers of
-/// deleted segments. A full truncation leaves no segment below the log start offset, so its
-/// producers do not return.
+/// deleted segments. A full truncation has dropped them once it has removed that segment.
 void ProducerRecovery::restore_from_renamed_sidecar(const Sidecar& renamed) {
   if (plan_.segments_kept == 0 || follows_sidecar()) return;
   const Offset first_base = plan_.segments.front().open.base_offset;
@@ -227,6 +226,11 @@ void ProducerRecovery::restore_from_renamed_sidecar(const Sidecar& renamed) {
   restore_deleted_producers(
       renamed.producers, first_base, plan_.log_end, [](ProducerId) { return true; },
       replay_.state());
+  // Their batches were not replayed, so only the sidecar can spare them.
+  saved_offset_ = std::max(saved_offset_, first_base);
+  for (const auto& [id, entry] : renamed.producers) {
+    if (entry.may_retry) may_retry_.insert(id);
+  }
 }
 
 /// If a crash has interrupted a truncation, the replay has met batches of any age, and with them

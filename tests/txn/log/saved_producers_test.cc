@@ -239,6 +239,22 @@ TEST_F(SavedProducers, SuchATruncationKeepsThoseThatOnlyTheSidecarShows) {
       [this](SimMachine& crashed) { EXPECT_TRUE(send(*open_on(crashed), 1, 0, now())); });
 }
 
+TEST_F(SavedProducers, AnInterruptedTruncationDoesNotSpareThoseOfDeletedSegments) {
+  ASSERT_FALSE(send(1));
+  roll();
+  put(3);
+  restart();
+  delete_below(3);
+  restart();
+  const TimestampMs later_ms = now() + (48 * 3'600'000LL);
+  machine_.for_each_crash_state([this] { ASSERT_OK(log_->truncate_fully(4)); },
+                                [&](SimMachine& crashed) {
+                                  auto& clock = crashed.io().clock();
+                                  clock.advance_ms(later_ms - clock.wall_ms());
+                                  EXPECT_FALSE(send(*open_on(crashed), 1, 0, later_ms));
+                                });
+}
+
 TEST_F(SavedProducers, SuchATruncationKeepsThemInMemoryOnAFullDisk) {
   append_producer_and_wide_batch();
   delete_below(2);
