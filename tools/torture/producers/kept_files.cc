@@ -15,11 +15,9 @@ std::optional<TimestampMs> KeptFiles::time_of(Offset offset,
   if (later == segments.begin()) return std::nullopt;
   const Segment& segment = std::prev(later)->second;
   const std::vector<std::byte>& bytes = segment.bytes;
-  // Recovery cannot use the time of an empty file, which its own replay may have created.
-  if (bytes.empty()) return journal_ms;
   const bool has_batch = std::search(bytes.begin(), bytes.end(), batch.begin() + kAssignedBytes,
                                      batch.end()) != bytes.end();
-  return has_batch ? segment.modified_ms : std::max(segment.modified_ms, journal_ms);
+  return has_batch ? segment.modified_ms : journal_ms;
 }
 
 KeptFiles read_kept_files(const Machine& machine, const std::string& data_dir,

@@ -22,7 +22,7 @@ struct KeptFiles {
   std::map<Offset, Segment> segments;  ///< by base offset
   TimestampMs journal_ms = 0;          ///< the latest time of a journal
 
-  /// The time of the segment if that has the batch, and otherwise no earlier than the journal's.
+  /// The time of the segment if that has the batch, and otherwise that of the journal.
   /// Nothing if the batch's segment is deleted.
   std::optional<TimestampMs> time_of(Offset offset, std::span<const std::byte> batch) const;
 };
