@@ -133,7 +133,7 @@ Status AppendCheck::check_sequence(const BatchHeader& header, const Working& wor
     if (verification->second.transaction_version >= 2 && sequence != 0 && !has_batches) {
       return out_of_order("is out of order: a new producer must start at 0");
     }
-    if (sequence > verification->second.lowest_sequence) {
+    if (is_later_sequence(sequence, verification->second.lowest_sequence)) {
       return out_of_order("is above the lowest sequence awaiting verification, " +
                           std::to_string(verification->second.lowest_sequence));
     }

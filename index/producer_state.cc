@@ -155,8 +155,8 @@ Result<VerificationGuard> ProducerState::start_verification(ProducerId producer_
     verification.epoch = epoch;
     verification.lowest_sequence = sequence;
     verification.transaction_version = transaction_version;
-  } else {
-    verification.lowest_sequence = std::min(verification.lowest_sequence, sequence);
+  } else if (is_later_sequence(verification.lowest_sequence, sequence)) {
+    verification.lowest_sequence = sequence;
   }
   return verification.guard;
 }

@@ -22,4 +22,10 @@ constexpr bool in_sequence(Sequence last, Sequence next) noexcept {
   return next == increment_sequence(last, 1);
 }
 
+/// Whether `sequence` comes after `other`. Because they wrap, half of all sequences count as later.
+constexpr bool is_later_sequence(Sequence sequence, Sequence other) noexcept {
+  const Sequence distance = decrement_sequence(sequence, other);
+  return distance > 0 && distance < (1 << 30);
+}
+
 }  // namespace oncelog
