@@ -63,6 +63,8 @@ class AppendList {
     controls_->push_back(std::move(control));
   }
 
+  /// Null if the list is empty. `next_write` leads to the others.
+  QueuedWrite* oldest() const { return oldest_; }
   bool has_queued() const { return queued_ != nullptr || has_controls(); }
   bool has_controls() const { return controls_ != nullptr; }
   /// Null if nothing is queued, or a control item comes first.

@@ -116,6 +116,7 @@ oncelog_add_tests(oncelog_embedding_tests unit
   embedding/produce_request_test.cc
   embedding/produce_test.cc
   embedding/queue_lifetime_test.cc
+  embedding/refused_batch_test.cc
   embedding/response_error_test.cc
   embedding/topic_lifetime_test.cc)
 target_link_libraries(oncelog_embedding_tests PRIVATE oncelog_test_support oncelog_sim)

@@ -297,6 +297,16 @@ void oncelog_coordinator_free(oncelog_coordinator* coordinator) {
   free_handle(coordinator);
 }
 
+oncelog_error* oncelog_log_note_refusal(oncelog_log* log, const oncelog_identity* identity,
+                                        int32_t sequence) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE(log);
+    ONCELOG_TRY_ASSIGN(const auto producer, import_identity(identity));
+    log->log->note_refusal(producer.identity, sequence);
+    return {};
+  });
+}
+
 oncelog_error* oncelog_log_start_verification(oncelog_log* log, const oncelog_identity* identity,
                                               int32_t sequence, int64_t* guard) {
   return guarded([&]() -> Status {

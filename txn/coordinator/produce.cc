@@ -65,14 +65,23 @@ Result<std::optional<WriteToVerify>> admit_batch(const TopicPartition& name, Buf
     return make_error(ErrorCode::kInvalidTxnState,
                       "the batch is transactional, but the request has no transactional id");
   }
-  return std::optional(
-      WriteToVerify{name, {header.producer_id, header.producer_epoch}, header.base_sequence});
+  WriteToVerify write{name, {header.producer_id, header.producer_epoch}, header.base_sequence};
+  if (!options.verify_first) return std::optional(std::move(write));
+  // The validation rejects all of these. Kafka does not verify a request with a second batch, and
+  // the verification would take a negative value for the caller's mistake.
+  const std::span<const std::byte> rest = batch.bytes().subspan(view->bytes().size());
+  const bool has_second = !rest.empty() && RecordBatchView::parse(rest).ok();
+  if (has_second || header.producer_id < 0 || header.producer_epoch < 0)
+    return std::optional<WriteToVerify>();
+  write.first_sequence = std::max(write.first_sequence, 0);
+  return std::optional(std::move(write));
 }
 
 }  // namespace
 
 /// A request on its way from the caller, through the coordinator if it has a transactional id, to
-/// its logs. A batch is validated first, so that an invalid one does not join a transaction.
+/// its logs. The caller's thread validates each batch. With `ProduceOptions::verify_first`, an
+/// invalid one still passes the coordinator, without its bytes, and reports its error afterwards.
 ///
 /// THREADS  the caller's, then the control shard's. Each batch completes on the shard of its log.
 /// LIFETIME  a shard's driver may destroy it, so it holds no `Log`, and gives its callbacks away.
@@ -150,6 +159,7 @@ class TransactionCoordinator::Production : public std::enable_shared_from_this<P
     std::shared_ptr<LogCore> log;
     std::shared_ptr<Production> owner;              // while the log points to this part
     Result<AppendResult> outcome = AppendResult();  // a refused part has its error early
+    Status validity;                                // for after the verification
     AppendCallback on_result;
     AppendBudget* budget = nullptr;
     std::int64_t budget_bytes = 0;
@@ -170,18 +180,27 @@ class TransactionCoordinator::Production : public std::enable_shared_from_this<P
     part.options.validate_in_background = options.validate_in_background && !part.may_wait;
     ONCELOG_TRY_ASSIGN(std::optional<WriteToVerify> write,
                        admit_batch(part.log->name(), batch, options));
-    ONCELOG_TRY(part.log->validate(std::move(batch), part));
+    part.validity = part.log->validate(std::move(batch), part);
+    if (!part.validity.ok()) {
+      if (!write || !options.verify_first) return part.validity;
+      part.bytes = Buffer();
+    }
     part.timer.end(shard.metrics().validate);
     if (!part.may_wait) {
       part.budget = &shard.append_budget();
       part.budget_bytes = part.memory_bytes();
       if (!part.budget->acquire(part.budget_bytes))
-        return append_budget_error(part.budget->limit());
+        return refuse(part, append_budget_error(part.budget->limit()));
     }
     if (!write) return {};
     writes_.push_back(*std::move(write));
     verified_.push_back(&part);
     return {};
+  }
+
+  static Error refuse(const Part& part, Error error) {
+    part.log->note_refusal(part, error);
+    return error;
   }
 
   /// The batches that are not transactional wait too, which keeps the producer's order.
@@ -197,10 +216,12 @@ class TransactionCoordinator::Production : public std::enable_shared_from_this<P
     for (std::size_t i = 0; i < writes.size(); ++i) {
       Part& part = *verified_[i];
       part.timer.skip();
-      if (writes[i].guard.ok()) {
-        part.options.guard = *writes[i].guard;
+      if (!writes[i].guard.ok()) {
+        part.outcome = refuse(part, writes[i].guard.error());
+      } else if (!part.validity.ok()) {
+        part.outcome = part.validity.error();
       } else {
-        part.outcome = writes[i].guard.error();
+        part.options.guard = *writes[i].guard;
       }
     }
     queue_appends();

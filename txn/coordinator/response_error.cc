@@ -77,7 +77,13 @@ ErrorCode produce_error_of(ErrorCode code, std::int16_t api_version) noexcept {
 std::int16_t response_error_of(ErrorCode code, KafkaApi api, std::int16_t api_version,
                                bool is_replicated) noexcept {
   constexpr std::int16_t kInvalidCommitOffsetSize = 28;
+  constexpr std::int16_t kFetchStorageErrorFrom = 6;
+  constexpr KafkaApi kFetchRequest{1};
   if (api == KafkaApi::kProduce) return kafka_error_of(produce_error_of(code, api_version));
+  if (api == kFetchRequest && api_version < kFetchStorageErrorFrom &&
+      kafka_error_of(code) == kafka_error_of(ErrorCode::kIo)) {
+    return kafka_error_of(ErrorCode::kNotLeader);
+  }
   const ErrorCode restated = as_coordinator_error(code, is_replicated);
   if (api == KafkaApi::kFindCoordinator || api == KafkaApi::kListGroups ||
       api == KafkaApi::kListTransactions) {

@@ -92,7 +92,9 @@ class CallbackAppend final : public AppendOp, public Shard::Callback {
     return failure_ ? Result<AppendResult>(std::move(failure_)) : result;
   }
   [[gnu::cold]] void refuse() {
-    complete(append_budget_error(shard_.append_budget().limit()).at(log_->directory()));
+    const Error error = append_budget_error(shard_.append_budget().limit()).at(log_->directory());
+    log_->note_refusal(*this, error);
+    complete(error);
   }
 
   Shard& shard_;
@@ -163,6 +165,14 @@ Result<AppendResult> Log::append(Buffer bytes, const AppendOptions& options) {
   append.timer.end(core_->shard().metrics().validate);
   append.may_wait = true;
   return append.run(*core_);
+}
+
+void Log::note_refusal(ProducerIdentity producer, Sequence sequence) {
+  BatchHeader header;
+  header.producer_id = producer.id;
+  header.producer_epoch = producer.epoch;
+  header.base_sequence = sequence;
+  core_->note_refusal(header);
 }
 
 Result<FetchPage> Log::fetch(const FetchRequest& request, FetchBuffer& buffer) const {

@@ -123,10 +123,15 @@ class LogCore final : public std::enable_shared_from_this<LogCore> {
     prefetch_lines<1>(&appender_);
   }
   /// Moves `bytes` into `op`, and checks them under its options.
-  Status validate(Buffer&& bytes, AppendOp& op) const {
+  Status validate(Buffer&& bytes, AppendOp& op) {
     op.bytes = std::move(bytes);
-    return appender_.validate(op);
+    Status valid = appender_.validate(op);
+    if (!valid.ok()) note_refusal(op, valid.error());
+    return valid;
   }
+  /// For an append that fails before it reaches `append`. See RefusedSequences.
+  void note_refusal(const AppendOp& op, const Error& error) { appender_.note_refusal(op, error); }
+  void note_refusal(const BatchHeader& header) { appender_.refused().add(header); }
   Result<FetchPage> fetch(const FetchRequest& request, FetchBuffer& buffer,
                           DiskAccess& access) const {
     return tiers_.fetch(request, buffer, access);

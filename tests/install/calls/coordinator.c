@@ -22,6 +22,7 @@ static oncelog_identity init_producer(struct engine engine, const char* id) {
 static void commit_offsets_in_a_transaction(struct engine engine) {
   oncelog_coordinator* coordinator = engine.coordinator;
   oncelog_identity identity = init_producer(engine, "q");
+  CHECK_OK(oncelog_log_note_refusal(engine.log, &identity, 0));
   CHECK_FAILS(oncelog_coordinator_verify(coordinator, "q", &identity, &kLog, 1),
               ONCELOG_ERR_TRANSACTION_ABORTABLE);
   CHECK_OK(oncelog_coordinator_add_partitions(coordinator, "q", &identity, &kLog, 1));

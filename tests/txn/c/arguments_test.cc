@@ -195,6 +195,7 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(coordinator_end_async, coordinator_, "t", &identity, ONCELOG_COMMIT,
                      Completions::on_identity, nullptr);
   ONCELOG_BREAK_EACH(coordinator_close, coordinator_);
+  ONCELOG_BREAK_EACH(log_note_refusal, log_, &identity, 0);
   ONCELOG_BREAK_EACH(log_start_verification, log_, &identity, 0, &int64);
   ONCELOG_BREAK_EACH(log_start_verification_async, log_, &identity, 0, Completions::on_value,
                      nullptr);

@@ -130,6 +130,16 @@ TEST_F(CApi, AnExternalCoordinatorVerifiesAndWritesMarkers) {
   EXPECT_NE(batch.flags & ONCELOG_BATCH_CONTROL, 0U);
 }
 
+TEST_F(CApi, ANotedRefusalHoldsBackTheNextSequence) {
+  const auto identity = sized<oncelog_identity>({.producer_id = 7});
+  ONCELOG_EXPECT_OK(oncelog_log_note_refusal(log_, &identity, INT32_MAX));  // 0 follows it
+  std::int64_t guard = 0;
+  ONCELOG_EXPECT_OK(oncelog_log_start_verification(log_, &identity, 0, &guard));
+
+  EXPECT_EQ(append(transactional_batch(identity), {.guard = guard}),
+            ONCELOG_ERR_OUT_OF_ORDER_SEQUENCE);
+}
+
 TEST_F(CApi, AMarkerIsCheckedUnderTheVersionOfItsIdentity) {
   auto identity = sized<oncelog_identity>({.producer_id = 7});
   ONCELOG_EXPECT_OK(

@@ -56,6 +56,19 @@ TEST_P(BrokerCallCost, AProduceRequestTakesOneSyncAndBytesInProportion) {
   }
 }
 
+TEST_P(BrokerCallCost, ARefusalTakesNoIoAndNoStepOfTheStore) {
+  open(1);
+  count_steps();
+
+  const IoCost cost = world_.measure([&](CostWorld&) {
+    for (ProducerId id = 0; id < GetParam(); ++id)
+      logs_.front()->note_refusal({id, 0}, 0);
+    EXPECT_EQ(count_steps(), 0);
+  });
+
+  EXPECT_EQ(cost.read_bytes + cost.written_bytes + cost.syncs, 0);
+}
+
 TEST_P(BrokerCallCost, ALongPollTakesNoIoAndAStepForEachOfItsLogs) {
   constexpr int kLogs = 4;
   open(kLogs);

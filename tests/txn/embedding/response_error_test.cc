@@ -34,6 +34,10 @@ TEST(ResponseErrors, DependOnTheRequestAndItsVersion) {
                               {kBusy, kOffsetCommit, 7, 7, 15},
                               {kNotOpen, kProduce, 7, 6, 6},
                               {kNotOpen, KafkaApi{1}, 11, 6, 6},
+                              {kIo, KafkaApi{1}, 4, 6, 6},
+                              {kDamaged, KafkaApi{1}, 5, 6, 6},
+                              {kIo, KafkaApi{1}, 6, 56, 56},
+                              {kOffsetOutOfRange, KafkaApi{1}, 4, 1, 1},
                               {kNotOpen, kDeleteGroups, 2, 16, 16},
                               {kNotOpen, kListGroups, 4, 15, 15}};
   for (const Row& row : rows) {

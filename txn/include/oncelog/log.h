@@ -15,6 +15,7 @@
 #include "oncelog/fetch.h"
 #include "oncelog/log_options.h"
 #include "oncelog/log_state.h"
+#include "oncelog/record_batch.h"
 #include "oncelog/recovery_report.h"
 #include "oncelog/remote.h"
 #include "oncelog/result.h"
@@ -107,7 +108,8 @@ class Log {
   ~Log();
 
   /// Appends one batch, or several with AppendOrigin::kReplica. Successful appends complete in
-  /// offset order, once they have the requested durability. A rejected append changes nothing.
+  /// offset order, once they have the requested durability. A rejected append stores nothing. If
+  /// its error is one that Kafka's clients retry, the log acts as after `note_refusal`.
   ///
   /// Errors:
   /// - kCorruptBatch, kInvalidRecord: the batch or a record is malformed.
@@ -117,7 +119,8 @@ class Log {
   /// - kInvalidTimestamp: a timestamp is outside the configured range.
   /// - kMessageTooLarge: the batch exceeds max.message.bytes or a decoding limit.
   /// - kRecordListTooLarge: the append exceeds segment.bytes, and the origin is not kReplica.
-  /// - kOutOfOrderSequence: the batch is neither the producer's next one nor a duplicate.
+  /// - kOutOfOrderSequence: the batch is neither the producer's next one nor a duplicate, or it
+  ///   would overtake a refused one.
   /// - kInvalidProducerEpoch, kCoordinatorFenced: the producer or coordinator epoch is stale.
   /// - kInvalidTxnState: the guard is missing, or a non-transactional batch is inside a
   ///   transaction.
@@ -133,6 +136,13 @@ class Log {
   void append(Buffer bytes, const AppendOptions& options, AppendCallback done);
   /// The blocking form, which also waits for room in the queue.
   Result<AppendResult> append(Buffer bytes, const AppendOptions& options = {});
+  /// Call this if your broker itself refuses a batch with a retriable error, before it appends the
+  /// producer's next one. `sequence` is the batch's base sequence. Does not block.
+  ///
+  /// A producer that the log does not know may start at any sequence. After this call, its higher
+  /// sequences in that epoch fail with kOutOfOrderSequence, until it has stored a batch or two
+  /// minutes have passed. The call has no effect for a known producer, or with a negative value.
+  void note_refusal(ProducerIdentity producer, Sequence sequence);
 
   /// Reads batches on the calling thread, without blocking appends. Below
   /// `intact_start` it can wait for the bucket, and a page then ends with its block.

@@ -7,8 +7,8 @@
 
 namespace oncelog {
 
-/// The API key of a Kafka request. Any key can be cast to this type; those named here have error
-/// codes of their own.
+/// The API key of a Kafka request. Any key can be cast to this type. Those named here have error
+/// codes of their own, and so has Fetch, whose key is 1.
 enum class KafkaApi : std::int16_t {
   kProduce = 0,
   kOffsetCommit = 8,
@@ -36,6 +36,7 @@ enum class KafkaApi : std::int16_t {
 /// The Kafka error code with which to respond to a request that failed with `code`. Unlike
 /// `kafka_error_of`, it replaces the codes of producers and coordinators that a client does not
 /// expect for that request and version. A closing store is retriable in every coordinator request.
+/// Below version 6, a Fetch gets NOT_LEADER_OR_FOLLOWER for a storage error.
 ///
 /// With `is_replicated`, another broker can take over from a coordinator whose log has failed or
 /// timed out, so those errors also make the client look for its coordinator again.

@@ -90,6 +90,11 @@ struct ProduceOptions {
   /// As in AppendOptions. A batch that a worker finds invalid has already added its partition to
   /// the transaction.
   bool validate_in_background = false;
+  /// Checks in Kafka's order, so that a broker returns Kafka's error codes: a transactional batch
+  /// is verified even if it is invalid, and an error of its transaction takes precedence. The
+  /// producer's later batches then wait for its retry, and from version 12 its partition joins the
+  /// transaction. By default, an invalid batch does not reach the coordinator.
+  bool verify_first = false;
 };
 
 /// One partition of a Produce request.

@@ -12,7 +12,7 @@ namespace oncelog {
 
 void AppendPreparer::add(AppendOp& op) {
   if (const Status room = appender_.check_room(op, queued_bytes_); !room.ok())
-    return op.complete(room.error());
+    return appender_.refuse(op, room.error());
   const std::int64_t bytes = op.memory_bytes();
   queued_bytes_ += bytes;
   log_.gate.pass(LogOperation::kAppend, [this, &op, bytes] {
@@ -29,7 +29,8 @@ void AppendPreparer::advance() {
     const Step step = std::move(steps_.front());
     steps_.pop_front();
     queued_bytes_ -= step.bytes;
-    step.outcome.ok() ? appender_.append(*step.op) : step.op->complete(step.outcome.error());
+    step.outcome.ok() ? appender_.append(*step.op)
+                      : appender_.refuse(*step.op, step.outcome.error());
   }
   admission_.reset();
 }

@@ -189,7 +189,7 @@ std::int64_t Appender::queue_memory_bytes() const {
 /// Refuses, holds or accepts an append to a log that is busy or not open.
 void Appender::admit(AppendOp& op) {
   const std::int64_t queued = queue_memory_bytes();
-  if (const Status room = check_room(op, queued); !room.ok()) return op.complete(room.error());
+  if (const Status room = check_room(op, queued); !room.ok()) return refuse(op, room.error());
   ONCELOG_ASSERT(lifecycle_.is_open());
   is_queue_full(queued) ? waiting_.push_back(op) : accept(op);  // keeps blocked callers in order
 }
@@ -228,10 +228,17 @@ Status Appender::check_space(const AppendOp& op) const {
       .at(env_.data_dir->path());
 }
 
-bool Appender::refuse_on_full_disk(AppendOp& op) const {
-  const Status space = check_space(op);
-  if (!space.ok()) op.complete(space.error());
-  return !space.ok();
+void Appender::note_refusal(const AppendOp& op, const Error& error) {
+  if (op.options.origin != AppendOrigin::kClient || !is_retried_by_clients(error.code)) return;
+  if (!op.input.batches.empty()) return refused_.add(op.input.batches.front().header);
+  // The batch is invalid, or has not been validated yet.
+  const Result<RecordBatchView> batch = RecordBatchView::parse(op.bytes.bytes());
+  if (batch.ok()) refused_.add(batch->header());
+}
+
+void Appender::refuse(AppendOp& op, Error error) {
+  note_refusal(op, error);
+  op.complete(std::move(error));
 }
 
 /// Assigns offsets and leader epochs to the batches. Returns the number of bytes to store.
@@ -283,10 +290,7 @@ Result<std::int64_t> Appender::assign_offsets(AppendOp& op) const {
 
 void Appender::accept(AppendOp& op) {
   const Result<std::int64_t> bytes = assign_offsets(op);
-  if (!bytes.ok()) {
-    op.complete(bytes.error());
-    return;
-  }
+  if (!bytes.ok()) return refuse(op, bytes.error());
   if (op.input.batches
           .empty()) {  // the input was empty, or its first batch has too new a leader epoch
     AppendResult nothing;
@@ -297,6 +301,7 @@ void Appender::accept(AppendOp& op) {
   op.durable = !op.defer_sync && (metadata_.options().durability == Durability::kDurable ||
                                   op.options.durability == Durability::kDurable);
   ProducerState& producers = tail_.producers();
+  refused_.drop_known(producers.producers());
   const BatchHeader& header = op.input.batches.front().header;
   if (op.input.batches.size() > 1) return check_and_store(op, *bytes);
   KnownProducer* const producer = producers.find_continued(header);
@@ -306,20 +311,31 @@ void Appender::accept(AppendOp& op) {
                       : producers.set_map_end(op.end);
 }
 
+/// Whether a client's batch would overtake a refused one that the producer state knows nothing of.
+Status Appender::check_overtaking(const AppendOp& op) {
+  const BatchHeader& header = op.input.batches.front().header;
+  if (op.options.origin != AppendOrigin::kClient || !header.has_producer()) return {};
+  const bool is_known = tail_.producers().producers().find(header.producer_id) != nullptr;
+  return is_known ? Status() : refused_.check(header);
+}
+
 void Appender::check_and_store(AppendOp& op, std::int64_t bytes) {
   CheckContext context;
   context.origin = op.options.origin;
   context.guard = op.options.guard;
   context.transaction_version = op.options.transaction_version;
   Result<ProducerDecision> decision = tail_.producers().check(op.input.batches, context);
-  if (!decision.ok()) return op.complete(std::move(decision).error());
+  if (!decision.ok()) return refuse(op, std::move(decision).error());
   if (const auto* duplicate = std::get_if<DuplicateBatch>(&*decision)) {
     accept_duplicate(op, *duplicate);
     return;
   }
+  if (const Status order = check_overtaking(op); !order.ok()) return refuse(op, order.error());
+  auto& update = std::get<ProducerUpdate>(*decision);
+  for (const ProducerUpdate::Working& producer : update.producers)
+    refused_.on_stored(producer.producer_id);
   tail_.producers().consume_guards(op.input.batches);
   store_accepted(op, bytes);
-  auto& update = std::get<ProducerUpdate>(*decision);
   update.append_ms = env_.clock->wall_ms();
   for (OngoingTxn& started : update.started)
     started.since_ms = update.append_ms;  // a producer's timestamps may be event times
@@ -552,7 +568,8 @@ void Appender::resume() {
   while (!waiting_.empty() && lifecycle_.is_open() &&
          queue_memory_bytes() < metadata_.options().queue_bytes_max) {
     AppendOp& op = waiting_.pop_front();
-    if (!refuse_on_full_disk(op)) accept(op);
+    const Status space = check_space(op);
+    space.ok() ? accept(op) : refuse(op, space.error());
   }
 }
 
@@ -560,7 +577,7 @@ void Appender::resume() {
 void Appender::fail_waiting(const Error& why) {
   AppendQueue waiting = std::exchange(waiting_, {});
   while (!waiting.empty())
-    waiting.pop_front().complete(why);
+    refuse(waiting.pop_front(), why);
 }
 
 void Appender::on_writer_failed(const Error& error) {
@@ -589,6 +606,10 @@ void Appender::on_writer_failed(const Error& error) {
     lifecycle_.latch_failure();
     env_.notify(StoreEvent::Kind::kFailed, metadata_.name(), to_string(reason));
   }
+  // A reload discards these batches, and forgets a producer that has no other.
+  for (QueuedWrite* next = tail_.writer().appends().oldest(); next != nullptr;
+       next = next->next_write)
+    note_refusal(op_of(*next), reason);
   tail_.acks().fail(tail_.writer().appends(), reason);
   fail_waiting(reason);
   for (; !rolled.empty(); rolled.pop_front()) {

@@ -5,7 +5,7 @@
 //   I7  after a failed write or sync nothing is acknowledged until the log is reloaded.
 //   A leader epoch has one history: an offset that a follower may have fetched in it is never
 //   assigned to another batch.
-// THREADS  the shard's driver; `validate` from any thread.
+// THREADS  the shard's driver; `validate`, `note_refusal` and `refused` from any thread.
 #pragma once
 
 #include <atomic>
@@ -23,6 +23,7 @@
 #include "txn/log/append/append_op.h"
 #include "txn/log/append/leadership.h"
 #include "txn/log/append/log_tail.h"
+#include "txn/log/append/refused_sequences.h"
 #include "txn/log/append/segment_roller.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
 #include "txn/log/checkpoint/sidecar_builder.h"
@@ -49,6 +50,11 @@ class Appender final : public SegmentWriter::Owner {
   Status validate(AppendOp& op) const;
   ValidationRules rules_for(const AppendOp& op) const;
   void set_internal_partitions(std::int32_t count) { internal_partitions_ = count; }
+  /// Call before `op` fails with `error`, so that its producer's later batches cannot overtake it.
+  void note_refusal(const AppendOp& op, const Error& error);
+  /// Notes the refusal, and completes `op`.
+  void refuse(AppendOp& op, Error error);
+  RefusedSequences& refused() { return refused_; }
   Status check_space(const AppendOp& op) const;
   /// Whether `op` may join a queue that holds `queued` bytes.
   Status check_room(const AppendOp& op, std::int64_t queued) const;
@@ -100,7 +106,6 @@ class Appender final : public SegmentWriter::Owner {
  private:
   SegmentWriter::Options writer_options() const;
   Error resigned_error() const;
-  bool refuse_on_full_disk(AppendOp& op) const;
   Result<std::int64_t> assign_offsets(AppendOp& op) const;
   std::int64_t queue_memory_bytes() const;
   bool is_queue_full(std::int64_t queued) const;
@@ -109,6 +114,7 @@ class Appender final : public SegmentWriter::Owner {
   void accept_duplicate(AppendOp& op, const DuplicateBatch& duplicate);
   void add_epochs(const AppendOp& op);
   void store_accepted(AppendOp& op, std::int64_t bytes);
+  Status check_overtaking(const AppendOp& op);
   void check_and_store(AppendOp& op, std::int64_t bytes);
   void write_markers(IoRequest request, const Shard::IoDone& done, Reserve::Demand demand);
 
@@ -128,6 +134,7 @@ class Appender final : public SegmentWriter::Owner {
   AppendQueue waiting_;             // blocked callers, in order
   std::int64_t last_append_ns_ = 0;
   Leadership leadership_;
+  RefusedSequences refused_{*env_.clock};
   LogGate& gate_;
   const std::function<void()> on_early_write_;
 };
