@@ -138,6 +138,7 @@ add_library(oncelog_broker STATIC
   requests/disk_backlog.cc
   requests/frame.cc
   requests/peer.cc
+  requests/refused_batches.cc
   requests/rejection_log.cc
   sasl/authentication_log.cc
   sasl/mechanism_client.cc

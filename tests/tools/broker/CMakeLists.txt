@@ -18,6 +18,7 @@ if(ONCELOG_BUILD_TOOLS)
     pipelining_test.cc
     produce_fetch_test.cc
     producer_window_test.cc
+    refused_batches_test.cc
     recent_versions_test.cc
     rejection_log_test.cc
     server_test.cc

@@ -10,6 +10,7 @@ namespace oncelog::tools::broker {
 
 class FetchSession;
 class Loop;
+class RefusedBatches;
 
 /// The principal of a client that its listener does not authenticate.
 inline constexpr const char* kAnonymous = "User:ANONYMOUS";
@@ -44,6 +45,7 @@ struct RequestContext {
   std::string principal = kAnonymous;  ///< authenticated by SASL or by a client certificate
   Loop* loop = nullptr;  ///< runs the handler: that of the connection for Produce and Fetch
   std::shared_ptr<FetchSession>* fetch_session = nullptr;  ///< of the connection; only on its loop
+  RefusedBatches* refused_batches = nullptr;               ///< likewise
 };
 
 /// Sends the response. Call it once, on the loop. The connection may be closed by then.

@@ -103,15 +103,15 @@ void Session::dispatch(const Api& api, const RequestHeader& header, const Frame&
   broker_.request_metrics().of(api.key).request_bytes += std::ssize(frame.bytes());
   // Batches stay in the request's memory until they are written. Other fields are copied.
   const std::shared_ptr<void> memory = api.key == kProduceKey ? frame.memory : nullptr;
-  Invocation call{&api,
-                  frame,
-                  std::move(in),
-                  begin_response(api, header),
-                  {header.version, header.client_id.value_or(""), client_host_, memory,
-                   shared_from_this(), number, listener_, principal_, &loop_, &fetch_session_},
-                  guard(weak_from_this(), [this, number](Encoded response) {
-                    respond(number, std::move(response));
-                  })};
+  Invocation call{
+      &api,
+      frame,
+      std::move(in),
+      begin_response(api, header),
+      {header.version, header.client_id.value_or(""), client_host_, memory, shared_from_this(),
+       number, listener_, principal_, &loop_, &fetch_session_, &refused_batches_},
+      guard(weak_from_this(),
+            [this, number](Encoded response) { respond(number, std::move(response)); })};
   Loop& main = broker_.loop();
   if (&main == &loop_ || api.key == kProduceKey || api.key == kFetchKey) return call.run(broker_);
   const auto caller = std::make_shared<RemoteCaller>(loop_, weak_from_this());
@@ -119,6 +119,7 @@ void Session::dispatch(const Api& api, const RequestHeader& header, const Frame&
   call.context.caller = caller;
   call.context.loop = &main;
   call.context.fetch_session = nullptr;
+  call.context.refused_batches = nullptr;
   call.reply = [weak = std::weak_ptr(caller),
                 send = on_loop(loop_, std::move(call.reply))](Encoded response) {
     if (const std::shared_ptr<RemoteCaller> waiting = weak.lock()) waiting->end(false);

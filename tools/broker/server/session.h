@@ -11,6 +11,7 @@
 
 #include "tools/broker/broker.h"
 #include "tools/broker/protocol/wire.h"
+#include "tools/broker/requests/refused_batches.h"
 #include "tools/broker/requests/request.h"
 #include "tools/broker/server/apis.h"
 #include "tools/broker/server/request_memory.h"
@@ -111,6 +112,7 @@ class Session final : public Caller, public std::enable_shared_from_this<Session
   // A request that waits for earlier Produce requests. No later request begins before it.
   std::optional<Frame> held_;
   std::shared_ptr<FetchSession> fetch_session_;
+  RefusedBatches refused_batches_;
 };
 
 }  // namespace oncelog::tools::broker

@@ -22,6 +22,7 @@ namespace {
 
 /// The pause between attempts of a fetch that has some records, but waits for more.
 constexpr std::int64_t kRetryPauseMs = 5;
+constexpr std::int16_t kStorageErrorFrom = 6;
 constexpr std::int16_t kLeaderHintFrom = 16;
 
 class FetchCall : public std::enable_shared_from_this<FetchCall> {
@@ -247,6 +248,8 @@ void FetchCall::add_to_response(FetchItem& item) {
   entry.high_watermark = item.has_failed() ? kNoOffset : item.out.high_watermark;
   entry.last_stable = item.out.last_stable;
   entry.log_start = item.out.log_start;
+  if (item.out.error == KafkaError::kKafkaStorageError && context_.version < kStorageErrorFrom)
+    item.out.error = KafkaError::kNotLeaderOrFollower;
   std::vector<ByTopic<FetchedPartition>>& topics = response_.topics;
   if (topics.empty() || topics.back().id != entry.topic_id || topics.back().topic != entry.topic)
     topics.push_back({entry.topic, {}, entry.topic_id});

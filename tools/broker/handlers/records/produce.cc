@@ -29,6 +29,7 @@
 #include "tools/broker/protocol/error_names.h"
 #include "tools/broker/replication/leadership.h"
 #include "tools/broker/replication/replica.h"
+#include "tools/broker/requests/refused_batches.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools::broker {
@@ -109,6 +110,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
 
   void reject(const std::string& topic, Outcome& outcome, KafkaError error,
               const std::string& reason);
+  void postpone(const std::string& topic, const Slot& slot, KafkaError error,
+                const std::string& reason);
   bool report_failure(const Slot& slot, const Error& error);
   void list_record_errors(const std::vector<Slot*>& slots);
   void on_appended();
@@ -167,26 +170,29 @@ void ProduceCall::admit(const std::string& topic, std::span<std::byte> bytes, Ou
     reject(topic, outcome, error, reason);
   };
   Slot slot{broker_.topics().find(topic, outcome.partition), bytes, &outcome};
+  if (const Result<RecordBatchView> batch = RecordBatchView::parse(bytes); batch.ok())
+    slot.header = batch->header();
   if (!slot.partition)
-    return refuse(KafkaError::kUnknownTopicOrPartition, "the partition does not exist");
-
+    return postpone(topic, slot, KafkaError::kUnknownTopicOrPartition,
+                    "the partition does not exist");
   if (request_.acks < -1 || request_.acks > 1)
     return refuse(KafkaError::kInvalidRequiredAcks,
                   text("acks is {}, must be -1, 0 or 1", request_.acks));
   if (is_internal(topic))
     return refuse(KafkaError::kInvalidTopic, "clients cannot write to an internal topic");
   if (const KafkaError error = check_partition(*slot.partition); error != KafkaError::kNone)
-    return refuse(error, explain_refusal(error));
+    return postpone(topic, slot, error, explain_refusal(error));
   slot.leader_epoch = append_epoch(*slot.partition);
   if (broker_.backlog().of(slot.partition->log->directory()).stalled_bytes(loop_.now_ms()) > 0)
-    return refuse(KafkaError::kKafkaStorageError, "the partition's disk completes no writes");
-  if (const Result<RecordBatchView> batch = RecordBatchView::parse(bytes); batch.ok())
-    slot.header = batch->header();
+    return postpone(topic, slot, KafkaError::kKafkaStorageError,
+                    "the partition's disk completes no writes");
   if (slot.header && slot.header->codec_bits() == static_cast<int>(Codec::kZstd) &&
       context_.version < kProduceZstdFrom) {
     return refuse(KafkaError::kUnsupportedCompressionType,
                   text("zstd needs Produce version 7, not {}", context_.version));
   }
+  if (slot.header)
+    context_.refused_batches->pass_on(*slot.partition->log, *slot.header, loop_.now_ms());
   slots_.push_back(std::move(slot));
 }
 
@@ -279,7 +285,8 @@ void ProduceCall::produce_all(TransactionCoordinator& coordinator) {
       .api_version = context_.version,
       .transactional_id = is_verified ? request_.transactional_id : std::nullopt,
       .durability = durability(),
-      .validate_in_background = true};
+      .validate_in_background = true,
+      .verify_first = true};
   std::function<void(Status)> queued;
   if (is_verified)
     queued =
@@ -293,7 +300,7 @@ void ProduceCall::append_all() {
     if (slot.error) continue;
     // The leadership or the ISR can change while the coordinator verifies the batch.
     if (const KafkaError error = check_partition(*slot.partition); error != KafkaError::kNone) {
-      reject(slot.partition->name.topic, *slot.outcome, error, explain_refusal(error));
+      postpone(slot.partition->name.topic, slot, error, explain_refusal(error));
     } else {
       const AppendOptions options{.durability = durability(),
                                   .leader_epoch = slot.leader_epoch,
@@ -337,6 +344,17 @@ void ProduceCall::reject(const std::string& topic, Outcome& outcome, KafkaError 
   }
   broker_.rejections().report(broker_.loop().now_ms(), context_, {topic, outcome.partition}, error,
                               reason);
+}
+
+/// Rejects a batch that the log has not seen, with an error that the client retries.
+void ProduceCall::postpone(const std::string& topic, const Slot& slot, KafkaError error,
+                           const std::string& reason) {
+  Log* const log = slot.partition ? slot.partition->log.get() : nullptr;
+  if (slot.header && !context_.refused_batches->add({topic, slot.outcome->partition}, log,
+                                                    *slot.header, loop_.now_ms())) {
+    context_.caller->disconnect("too many batches were refused for partitions without a log");
+  }
+  reject(topic, *slot.outcome, error, reason);
 }
 
 /// Returns whether the response lists the invalid records.
