@@ -50,6 +50,7 @@ add_library(oncelog_torture STATIC
   sim/scan_check.cc
   sim/security_run.cc
   producers/kept_files.cc
+  producers/pipeline_workload.cc
   producers/producer_model.cc
   producers/producer_workload.cc
   sim/seeds.cc

@@ -84,6 +84,8 @@ constexpr std::array kFaults{
                  true, Workloads::kProducers},
     PlantedFault{"start-raised-before-saved", "the log start passes the batches without a snapshot",
                  true, Workloads::kProducers},
+    PlantedFault{"refusal-not-noted", "a new producer's batch overtakes one that was refused", true,
+                 Workloads::kProducers},
     PlantedFault{"corruption-skipped", "a corrupt batch counts as the end of its segment", true,
                  Workloads::kCorruption},
     PlantedFault{"summary-ignored", "a segment is not compared with its summary", true,

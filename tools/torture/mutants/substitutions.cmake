@@ -226,6 +226,10 @@ plant(txn/coordinator/transaction_rules.cc
   [[if (record.timeout_ms == kTwoPhaseTimeoutMs) return false;]]
   [[if (record.timeout_ms == kTwoPhaseTimeoutMs && !is_planted("prepared-times-out")) return false;]])
 
+plant(txn/log/append/refused_sequences.cc
+  [[if (!refused.has_producer() || refused.base_sequence < 0) return;]]
+  [[if (!refused.has_producer() || refused.base_sequence < 0 || is_planted("refusal-not-noted")) return;]])
+
 plant(txn/log/append/ack_queue.cc
   [[if (append.durable) return append.end <= watermarks.durable_end();
   return append.end <= (append.defer_sync ? watermarks.staged_end() : watermarks.written_end());]]

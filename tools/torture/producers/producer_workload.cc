@@ -13,6 +13,7 @@
 
 #include "tools/torture/harness/sim_crash.h"
 #include "tools/torture/producers/kept_files.h"
+#include "tools/torture/producers/pipeline_workload.h"
 #include "tools/torture/producers/producer_model.h"
 #include "tools/torture/store/store_swarm.h"
 
@@ -504,7 +505,9 @@ class ProducerWorkload {
 }  // namespace
 
 Tally run_producer_workload(const ProducerRunOptions& options) {
-  return ProducerWorkload(options).run();
+  Tally tally = ProducerWorkload(options).run();
+  if (tally.violations == 0) tally.add(run_pipeline_workload(options));
+  return tally;
 }
 
 }  // namespace oncelog::torture

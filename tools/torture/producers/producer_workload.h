@@ -20,7 +20,8 @@ struct ProducerRunOptions {
   std::function<void(const std::string&)> trace = nullptr;
 };
 
-/// Counts its restarts in `Tally::producer_states`, not in `Tally::states`.
+/// Also runs `run_pipeline_workload`. Counts its restarts in `Tally::producer_states`, not in
+/// `Tally::states`.
 Tally run_producer_workload(const ProducerRunOptions& options);
 
 }  // namespace oncelog::torture
