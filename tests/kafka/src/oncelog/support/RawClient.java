@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import javax.net.SocketFactory;
 import javax.net.ssl.SSLSession;
@@ -137,7 +139,24 @@ public final class RawClient implements AutoCloseable {
   }
 
   public ApiMessage call(ApiMessage request, int version) throws IOException {
-    RequestHeader header = send(request, version);
+    return receive(send(request, version));
+  }
+
+  /** Sends all requests before it reads the first response. */
+  public List<ApiMessage> pipeline(List<? extends ApiMessage> requests, int version)
+      throws IOException {
+    List<RequestHeader> headers = new ArrayList<>();
+    for (ApiMessage request : requests) {
+      headers.add(send(request, version));
+    }
+    List<ApiMessage> responses = new ArrayList<>();
+    for (RequestHeader header : headers) {
+      responses.add(receive(header));
+    }
+    return responses;
+  }
+
+  private ApiMessage receive(RequestHeader header) throws IOException {
     var input = new DataInputStream(socket.getInputStream());
     ByteBuffer response = ByteBuffer.wrap(input.readNBytes(input.readInt()));
     return AbstractResponse.parseResponse(response, header).data();
