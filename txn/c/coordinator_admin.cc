@@ -88,8 +88,9 @@ oncelog_error* oncelog_coordinator_describe_async(oncelog_coordinator* coordinat
     ONCELOG_REQUIRE(coordinator);
     ONCELOG_REQUIRE(visit);
     const TransactionVisitor visitor{visit, context};
-    return start_async(*coordinator, done, context, [&](const auto& callback) {
-      const auto on_result = [visitor, callback](const auto& result) { callback(visitor(result)); };
+    return start_async(coordinator->without_queue(), done, context, [&](const auto& callback) {
+      const auto on_result = route_callback(
+          *coordinator, [visitor, callback](const auto& result) { callback(visitor(result)); });
       if (transactional_id == nullptr) return coordinator->coordinator->list(on_result);
       coordinator->coordinator->describe(transactional_id, on_result);
     });

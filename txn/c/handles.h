@@ -8,6 +8,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "oncelog/buffer.h"
@@ -96,13 +97,18 @@ struct oncelog_log {
 };
 
 struct oncelog_coordinator {
+  /// For `start_async`, if the caller routes a visitor together with the callback.
+  auto without_queue() const { return std::pair(owner, coordinator); }
+
   std::shared_ptr<oncelog::c::SharedStore> owner;
   std::shared_ptr<oncelog::TransactionCoordinator> coordinator;
+  std::shared_ptr<oncelog::CompletionQueue> queue = nullptr;
 };
 
 struct oncelog_offsets {
   std::shared_ptr<oncelog::c::SharedStore> owner;
   std::shared_ptr<oncelog::OffsetStore> offsets;
+  std::shared_ptr<oncelog::CompletionQueue> queue = nullptr;
 };
 
 struct oncelog_producer {

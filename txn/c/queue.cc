@@ -65,5 +65,27 @@ oncelog_error* oncelog_store_on_queue(oncelog_store* store, oncelog_queue* queue
   });
 }
 
+oncelog_error* oncelog_coordinator_on_queue(oncelog_coordinator* coordinator, oncelog_queue* queue,
+                                            oncelog_coordinator** bound) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(bound);
+    ONCELOG_REQUIRE(coordinator);
+    ONCELOG_REQUIRE(queue);
+    *bound = new oncelog_coordinator{coordinator->owner, coordinator->coordinator, queue->queue};
+    return {};
+  });
+}
+
+oncelog_error* oncelog_offsets_on_queue(oncelog_offsets* offsets, oncelog_queue* queue,
+                                        oncelog_offsets** bound) {
+  return guarded([&]() -> Status {
+    ONCELOG_REQUIRE_OUTPUT(bound);
+    ONCELOG_REQUIRE(offsets);
+    ONCELOG_REQUIRE(queue);
+    *bound = new oncelog_offsets{offsets->owner, offsets->offsets, queue->queue};
+    return {};
+  });
+}
+
 }  // extern "C"
 }  // namespace oncelog::c

@@ -367,6 +367,8 @@ TEST_F(CApi, EveryFunctionRejectsEachNullPointerAndWrongStructSize) {
   ONCELOG_BREAK_EACH(queue_poll, queue, 0, nullptr);
   ONCELOG_BREAK_EACH(log_on_queue, log_, queue, &out.log);
   ONCELOG_BREAK_EACH(store_on_queue, store_, queue, &out.store);
+  ONCELOG_BREAK_EACH(coordinator_on_queue, coordinator_, queue, &out.coordinator);
+  ONCELOG_BREAK_EACH(offsets_on_queue, offsets_, queue, &out.offsets);
   ONCELOG_BREAK_EACH(store_open_on_queue, config(), nullptr, nullptr, queue, &out.store);
   ONCELOG_BREAK_EACH(config_add_data_dir, config(), "t");
   ONCELOG_BREAK_EACH(consumer_prefetch, consumer_, &int32);
