@@ -57,6 +57,13 @@ guide_latency_briefly() {
     s/bench (append|fetch|e2e)/& --seconds 0.05 --warm-up 0/'
 }
 
+# with_slow_flushes COMMAND...: see flushes/slow_flushes.c.
+with_slow_flushes() {
+  cc -shared -fPIC "$here/flushes/slow_flushes.c" -o "$scratch/slow_flushes.so"
+  ONCELOG_IO=posix FLUSHES_FILE=$scratch/flushes LD_PRELOAD=$scratch/slow_flushes.so \
+    timeout 1200 "$@"
+}
+
 guide_rust() {
   commands reference/c-api.md Rust | follow | diff - <(echo 'invoice for order 0')
   cd billing
@@ -64,6 +71,8 @@ guide_rust() {
   expect_self_contained target/debug/billing
   cp -r "$bindings/rust/tests" .
   timeout 1200 cargo test --test api --test asynchronous --test broker
+  cp "$here/flushes/flushes.rs" tests
+  with_slow_flushes cargo test --test flushes -- --test-threads 1
   cargo test --doc -p oncelog
   sed -nE 's/^ *(\w+) = (-?[0-9]+),$/\U\1=\2/p' "$bindings/rust/src/error.rs" | diff - <(error_codes)
   comm -23 <(documented_settings | sort -u) \
@@ -99,6 +108,8 @@ guide_go() {
   mkdir api
   cp "$bindings"/go/*_test.go api
   go test -vet=off ./api
+  cp "$here/flushes/flushes_test.go" api
+  with_slow_flushes go test -vet=off -run ShareTheirFlushes ./api
   sed -n 's/.*= C.ONCELOG_ERR_//p' "$bindings/go/error.go" | tr -d _ | diff - <(error_codes | cut -d= -f1)
   go doc oncelog.Settings | grep -oP '^ +- \K[a-z.]+' | diff - <(documented_settings)
 }

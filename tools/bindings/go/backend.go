@@ -124,7 +124,17 @@ func openBackend(path *C.char, options StoreOptions, raw C.oncelog_backend_optio
 	if err != nil {
 		return nil, err
 	}
-	return &Backend{store, store.newOffsetStore(offsets), store.newCoordinator(coordinator)}, nil
+	backend := &Backend{Store: store}
+	var offsetsErr error
+	backend.Offsets, offsetsErr = store.newOffsetStore(offsets)
+	if backend.Coordinator, err = store.newCoordinator(coordinator); err == nil {
+		err = offsetsErr
+	}
+	if err != nil {
+		_ = store.Close() // the first error is the cause
+		return nil, err
+	}
+	return backend, nil
 }
 
 // OpenProducer is [Coordinator.OpenProducer] on this backend.

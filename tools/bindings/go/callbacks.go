@@ -35,6 +35,17 @@ func oncelogGoDone(context C.uintptr_t, err *C.oncelog_error) {
 	done.Delete()
 }
 
+//export oncelogGoIdentity
+func oncelogGoIdentity(context C.uintptr_t, err *C.oncelog_error, identity *C.oncelog_identity) {
+	ended := outcome[ProducerIdentity]{err: copyError(err)}
+	if identity != nil {
+		ended.value = identityFrom(identity)
+	}
+	done := cgo.Handle(context)
+	done.Value().(chan outcome[ProducerIdentity]) <- ended
+	done.Delete()
+}
+
 //export oncelogGoProduced
 func oncelogGoProduced(context C.uintptr_t, err *C.oncelog_error, result *C.oncelog_append_result) {
 	ended := outcome[Produced]{err: copyError(err)}

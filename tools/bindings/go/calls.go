@@ -76,6 +76,9 @@ type outcome[T any] struct {
 // run calls work once it has what it needs. If ctx ends while work is running, that continues, so
 // it must not refer to the caller's arguments. A result that has a Close method is then closed.
 func run[T any](ctx context.Context, n needs, work func() (T, error)) (none T, err error) {
+	if err := ctx.Err(); err != nil {
+		return none, err
+	}
 	held := n.turns
 	if n.threads != nil && ctx != blocking {
 		held = append(held, n.threads)
@@ -112,6 +115,9 @@ func releaseAll(held []slots) {
 func readers(f *family) slots { return f.readers }
 func writers(f *family) slots { return f.writers }
 func others(f *family) slots  { return f.others }
+
+// noThread is for a call that waits for a callback. Any number of those can share a flush.
+func noThread(*family) slots { return nil }
 
 // get is run for a call that uses h and has a result.
 func get[P, T any](ctx context.Context, h *handle[P], threads func(*family) slots, call func(P) (T, error),

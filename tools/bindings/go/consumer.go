@@ -44,13 +44,19 @@ func (s *Store) OpenOffsetsContext(ctx context.Context, settings Settings) (*Off
 		if err := check(C.oncelog_offsets_open(store, config, &raw)); err != nil {
 			return nil, err
 		}
-		return s.newOffsetStore(raw), nil
+		return s.newOffsetStore(raw)
 	})
 }
 
-func (s *Store) newOffsetStore(raw *C.oncelog_offsets) *OffsetStore {
+// newOffsetStore replaces unbound with a handle whose callbacks run on the store's queue.
+func (s *Store) newOffsetStore(unbound *C.oncelog_offsets) (*OffsetStore, error) {
+	defer C.oncelog_offsets_free(unbound)
+	var raw *C.oncelog_offsets
+	if err := check(C.oncelog_offsets_on_queue(unbound, s.handle.family.queue.raw, &raw)); err != nil {
+		return nil, err
+	}
 	free := func(raw *C.oncelog_offsets) { C.oncelog_offsets_free(raw) }
-	return &OffsetStore{ownChild(s.handle, raw, free, nil)}
+	return &OffsetStore{ownChild(s.handle, raw, free, nil)}, nil
 }
 
 func (o *OffsetStore) useOptional(call func(*C.oncelog_offsets) error) error {

@@ -18,9 +18,9 @@
 // then cancelled and loses no record, and an open is undone. Any other call that has started
 // continues, so it may still take effect; the next call on its producer or consumer waits for it.
 //
-// Waiting for records, for an append or for a consumer's commit occupies no thread. The other
-// calls with a context share a few threads for each store while they do I/O. A call without a
-// context occupies a thread until it returns.
+// Waiting for records, for an append, for an offset commit or for a coordinator's request occupies
+// no thread. The other calls with a context share a few threads for each store while they do I/O.
+// A call without a context occupies a thread until it returns.
 //
 // # Linking
 //

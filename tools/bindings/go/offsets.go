@@ -3,6 +3,7 @@ package oncelog
 /*
 #include <oncelog/c.h>
 
+void oncelogGoDone(uintptr_t, oncelog_error*);
 void oncelogGoOffset(uintptr_t, oncelog_group_offset*);
 
 static void on_offset(void* context, const oncelog_group_offset* offset) {
@@ -11,11 +12,21 @@ static void on_offset(void* context, const oncelog_group_offset* offset) {
 static oncelog_error* list_offsets(oncelog_offsets* store, char* group, uintptr_t context) {
   return oncelog_offsets_list(store, group, 0, on_offset, (void*)context);
 }
+static void on_stored(void* context, const oncelog_error* error) {
+  oncelogGoDone((uintptr_t)context, (oncelog_error*)error);
+}
 static oncelog_error* commit_offsets(oncelog_offsets* store, char* group, oncelog_group_offset* offsets,
-                                     size_t count, oncelog_identity* identity, int64_t guard) {
+                                     size_t count, oncelog_identity* identity, int64_t guard, uintptr_t context) {
   const oncelog_offset_commit commit = {
       sizeof commit, group, offsets, count, identity, guard, ONCELOG_COMMIT_ALLOW_NEGATIVE};
-  return oncelog_offsets_commit_many(store, &commit);
+  return oncelog_offsets_commit_many_async(store, &commit, on_stored, (void*)context);
+}
+// Version 1 must have added the log to its transaction, and version 2 adds it now.
+static oncelog_error* verify_or_add(oncelog_coordinator* coordinator, char* id, oncelog_identity* identity,
+                                    oncelog_partition* log, uintptr_t context) {
+  if (identity->transaction_version == 1)
+    return oncelog_coordinator_verify_async(coordinator, id, identity, log, 1, on_stored, (void*)context);
+  return oncelog_coordinator_add_partitions_async(coordinator, id, identity, log, 1, on_stored, (void*)context);
 }
 */
 import "C"
@@ -68,14 +79,16 @@ func (a *arena) offsets(offsets []GroupOffset) []C.oncelog_group_offset {
 // members, and that the partitions exist, is left to the caller.
 func (o *OffsetStore) Commit(ctx context.Context, group string, offsets []GroupOffset) error {
 	offsets = append([]GroupOffset(nil), offsets...)
-	return do(ctx, o.handle, writers, func(store *C.oncelog_offsets) error {
+	return do(ctx, o.handle, noThread, func(store *C.oncelog_offsets) error {
 		var a arena
 		defer a.free()
 		name, raw := a.text(group), a.offsets(offsets)
 		if a.err != nil {
 			return a.err
 		}
-		return check(C.commit_offsets(store, name, first(raw), C.size_t(len(raw)), nil, 0))
+		return <-startAsync(func(pending C.uintptr_t) error {
+			return check(C.commit_offsets(store, name, first(raw), C.size_t(len(raw)), nil, 0, pending))
+		})
 	})
 }
 
@@ -99,7 +112,7 @@ func (o *OffsetStore) Offsets(ctx context.Context, group string) ([]GroupOffset,
 func (c *Coordinator) CommitOffsets(ctx context.Context, producer TransactionalProducer, store *OffsetStore,
 	group string, offsets []GroupOffset) error {
 	offsets = append([]GroupOffset(nil), offsets...)
-	return do(ctx, c.handle, writers, func(coordinator *C.oncelog_coordinator) error {
+	return do(ctx, c.handle, noThread, func(coordinator *C.oncelog_coordinator) error {
 		var a arena
 		defer a.free()
 		id, identity := a.producer(producer)
@@ -109,22 +122,27 @@ func (c *Coordinator) CommitOffsets(ctx context.Context, producer TransactionalP
 			return a.err
 		}
 		return store.useOptional(func(store *C.oncelog_offsets) error {
-			var guard C.int64_t
 			var partition C.int32_t
-			err := check(C.oncelog_offsets_start_verification(store, name, identity, &guard))
-			if err == nil {
-				err = check(C.oncelog_offsets_partition_of(store, name, &partition))
+			if err := check(C.oncelog_offsets_partition_of(store, name, &partition)); err != nil {
+				return err
 			}
 			log.partition = C.int64_t(partition)
-			if err == nil && producer.Version == TransactionV1 {
-				err = check(C.oncelog_coordinator_verify(coordinator, id, identity, &log, 1))
-			} else if err == nil {
-				err = check(C.oncelog_coordinator_add_partitions(coordinator, id, identity, &log, 1))
+			// This blocks, but waits for no flush.
+			guard, err := run(context.Background(), needs{threads: c.handle.family.readers}, func() (guard C.int64_t, err error) {
+				err = check(C.oncelog_offsets_start_verification(store, name, identity, &guard))
+				return guard, err
+			})
+			if err == nil {
+				err = <-startAsync(func(pending C.uintptr_t) error {
+					return check(C.verify_or_add(coordinator, id, identity, &log, pending))
+				})
 			}
 			if err != nil {
 				return err
 			}
-			return check(C.commit_offsets(store, name, first(raw), C.size_t(len(raw)), identity, guard))
+			return <-startAsync(func(pending C.uintptr_t) error {
+				return check(C.commit_offsets(store, name, first(raw), C.size_t(len(raw)), identity, guard, pending))
+			})
 		})
 	})
 }

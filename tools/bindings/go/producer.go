@@ -22,14 +22,20 @@ func (s *Store) OpenCoordinatorContext(ctx context.Context, settings Settings) (
 		if err := check(C.oncelog_coordinator_open(store, config, &raw)); err != nil {
 			return nil, err
 		}
-		return s.newCoordinator(raw), nil
+		return s.newCoordinator(raw)
 	})
 }
 
-func (s *Store) newCoordinator(raw *C.oncelog_coordinator) *Coordinator {
+// newCoordinator replaces unbound with a handle whose callbacks run on the store's queue.
+func (s *Store) newCoordinator(unbound *C.oncelog_coordinator) (*Coordinator, error) {
+	defer C.oncelog_coordinator_free(unbound)
+	var raw *C.oncelog_coordinator
+	if err := check(C.oncelog_coordinator_on_queue(unbound, s.handle.family.queue.raw, &raw)); err != nil {
+		return nil, err
+	}
 	free := func(raw *C.oncelog_coordinator) { C.oncelog_coordinator_free(raw) }
 	stop := func() error { return check(C.oncelog_coordinator_close(raw)) }
-	return &Coordinator{ownChild(s.handle, raw, free, stop)}
+	return &Coordinator{ownChild(s.handle, raw, free, stop)}, nil
 }
 
 // Close stops the coordinator. Closing the store also closes it.

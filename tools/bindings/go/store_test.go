@@ -18,7 +18,10 @@ var eventsDuringInitialization = func() (events string) {
 	listener := func(line string) { events += line }
 	store := must(oncelog.OpenWithListener(oncelog.Settings{"log.dirs": directory}, listener))
 	check((<-must(store.OpenLog("t", 0, nil)).AppendAsync(batch("a"))).Err)
-	check(must(store.OpenConsumer(must(store.OpenOffsets(nil)), assigned, group)).Commit())
+	offsets := must(store.OpenOffsets(nil))
+	check(must(store.OpenConsumer(offsets, assigned, group)).Commit())
+	check(offsets.Commit(forever, "g", groupAt(0, false)))
+	initShop(must(store.OpenCoordinator(nil)))
 	check(store.Close())
 	return events
 }()

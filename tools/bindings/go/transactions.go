@@ -3,7 +3,32 @@ package oncelog
 /*
 #include <oncelog/c.h>
 
+void oncelogGoDone(uintptr_t, oncelog_error*);
+void oncelogGoIdentity(uintptr_t, oncelog_error*, oncelog_identity*);
 void oncelogGoProduced(uintptr_t, oncelog_error*, oncelog_append_result*);
+
+static void on_added(void* context, const oncelog_error* error) {
+  oncelogGoDone((uintptr_t)context, (oncelog_error*)error);
+}
+static void on_identity(void* context, const oncelog_error* error, const oncelog_identity* identity) {
+  oncelogGoIdentity((uintptr_t)context, (oncelog_error*)error, (oncelog_identity*)identity);
+}
+static oncelog_error* init_producer(oncelog_coordinator* coordinator, char* id, int32_t timeout_ms,
+                                    oncelog_identity* current, uintptr_t context) {
+  return oncelog_coordinator_init_producer_async(coordinator, id, timeout_ms, current, on_identity, (void*)context);
+}
+static oncelog_error* add_partitions(oncelog_coordinator* coordinator, char* id, oncelog_identity* identity,
+                                     oncelog_partition* names, size_t count, uintptr_t context) {
+  return oncelog_coordinator_add_partitions_async(coordinator, id, identity, names, count, on_added, (void*)context);
+}
+static oncelog_error* add_offsets(oncelog_coordinator* coordinator, char* id, oncelog_identity* identity,
+                                  char* group, uintptr_t context) {
+  return oncelog_coordinator_add_offsets_async(coordinator, id, identity, group, on_added, (void*)context);
+}
+static oncelog_error* end_transaction(oncelog_coordinator* coordinator, char* id, oncelog_identity* identity,
+                                      int32_t outcome, uintptr_t context) {
+  return oncelog_coordinator_end_async(coordinator, id, identity, outcome, on_identity, (void*)context);
+}
 
 static void on_produced(void* context, const oncelog_error* error, const oncelog_append_result* result) {
   oncelogGoProduced((uintptr_t)context, (oncelog_error*)error, (oncelog_append_result*)result);
@@ -70,26 +95,44 @@ func (a *arena) producer(p TransactionalProducer) (*C.char, *C.oncelog_identity)
 	return a.text(p.TransactionalID), p.Identity.raw(p.Version)
 }
 
+// awaitIdentity calls an asynchronous C function, whose callback passes its context to
+// oncelogGoIdentity. With an error, it returns current.
+func awaitIdentity(current ProducerIdentity, start func(pending C.uintptr_t) error) (ProducerIdentity, error) {
+	done := make(chan outcome[ProducerIdentity], 1)
+	pending := cgo.NewHandle(done)
+	if err := start(C.uintptr_t(pending)); err != nil {
+		pending.Delete()
+		return current, err
+	}
+	ended := <-done
+	if ended.err != nil {
+		return current, ended.err
+	}
+	return ended.value, nil
+}
+
 // InitProducer handles InitProducerId: it assigns an identity, and fences the earlier producers of the
 // transactional id. If that is empty, the producer is only idempotent. current is the identity in the
 // request.
 func (c *Coordinator) InitProducer(ctx context.Context, transactionalID string, timeoutMs int32,
 	current ProducerIdentity) (ProducerIdentity, error) {
-	return get(ctx, c.handle, writers, func(raw *C.oncelog_coordinator) (ProducerIdentity, error) {
+	return get(ctx, c.handle, noThread, func(raw *C.oncelog_coordinator) (ProducerIdentity, error) {
 		var a arena
 		defer a.free()
-		id, next := a.optionalText(transactionalID), current.raw(TransactionV1)
-		if a.err == nil {
-			a.err = check(C.oncelog_coordinator_init_producer(raw, id, C.int32_t(timeoutMs), current.raw(TransactionV1), next))
+		id := a.optionalText(transactionalID)
+		if a.err != nil {
+			return current, a.err
 		}
-		return identityFrom(next), a.err
+		return awaitIdentity(current, func(pending C.uintptr_t) error {
+			return check(C.init_producer(raw, id, C.int32_t(timeoutMs), current.raw(TransactionV1), pending))
+		})
 	})
 }
 
 // AddPartitions handles AddPartitionsToTxn. If one partition does not exist, none is added.
 func (c *Coordinator) AddPartitions(ctx context.Context, producer TransactionalProducer, partitions []TopicPartition) error {
 	partitions = append([]TopicPartition(nil), partitions...)
-	return do(ctx, c.handle, writers, func(raw *C.oncelog_coordinator) error {
+	return do(ctx, c.handle, noThread, func(raw *C.oncelog_coordinator) error {
 		var a arena
 		defer a.free()
 		id, identity := a.producer(producer)
@@ -100,13 +143,15 @@ func (c *Coordinator) AddPartitions(ctx context.Context, producer TransactionalP
 		if a.err != nil {
 			return a.err
 		}
-		return check(C.oncelog_coordinator_add_partitions(raw, id, identity, first(names), C.size_t(len(names))))
+		return <-startAsync(func(pending C.uintptr_t) error {
+			return check(C.add_partitions(raw, id, identity, first(names), C.size_t(len(names)), pending))
+		})
 	})
 }
 
 // AddOffsets handles AddOffsetsToTxn.
 func (c *Coordinator) AddOffsets(ctx context.Context, producer TransactionalProducer, group string) error {
-	return do(ctx, c.handle, writers, func(raw *C.oncelog_coordinator) error {
+	return do(ctx, c.handle, noThread, func(raw *C.oncelog_coordinator) error {
 		var a arena
 		defer a.free()
 		id, identity := a.producer(producer)
@@ -114,14 +159,16 @@ func (c *Coordinator) AddOffsets(ctx context.Context, producer TransactionalProd
 		if a.err != nil {
 			return a.err
 		}
-		return check(C.oncelog_coordinator_add_offsets(raw, id, identity, name))
+		return <-startAsync(func(pending C.uintptr_t) error {
+			return check(C.add_offsets(raw, id, identity, name, pending))
+		})
 	})
 }
 
 // End handles EndTxn: it commits or aborts, and returns the identity for the next transaction. The
 // decision is then durable, and the markers follow.
 func (c *Coordinator) End(ctx context.Context, producer TransactionalProducer, commit bool) (ProducerIdentity, error) {
-	return get(ctx, c.handle, writers, func(raw *C.oncelog_coordinator) (ProducerIdentity, error) {
+	return get(ctx, c.handle, noThread, func(raw *C.oncelog_coordinator) (ProducerIdentity, error) {
 		var a arena
 		defer a.free()
 		id, identity := a.producer(producer)
@@ -129,10 +176,12 @@ func (c *Coordinator) End(ctx context.Context, producer TransactionalProducer, c
 		if commit {
 			decision = C.ONCELOG_COMMIT
 		}
-		if a.err == nil {
-			a.err = check(C.oncelog_coordinator_end(raw, id, identity, decision, identity))
+		if a.err != nil {
+			return producer.Identity, a.err
 		}
-		return identityFrom(identity), a.err
+		return awaitIdentity(producer.Identity, func(pending C.uintptr_t) error {
+			return check(C.end_transaction(raw, id, identity, decision, pending))
+		})
 	})
 }
 

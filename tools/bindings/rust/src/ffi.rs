@@ -260,6 +260,7 @@ type LogVisitor = unsafe extern "C" fn(*mut c_void, *const c_char, i32);
 type OffsetVisitor = unsafe extern "C" fn(*mut c_void, *const GroupOffset);
 type ProduceVisitor = unsafe extern "C" fn(*mut c_void, usize, *const Error, *const AppendResult);
 type AppendCallback = unsafe extern "C" fn(*mut c_void, *const Error, *const AppendResult);
+type IdentityCallback = unsafe extern "C" fn(*mut c_void, *const Error, *const Identity);
 type StatusCallback = unsafe extern "C" fn(*mut c_void, *const Error);
 type ValueCallback = unsafe extern "C" fn(*mut c_void, *const Error, i64);
 
@@ -382,12 +383,29 @@ extern "C" {
         identity: *const Identity,
         group: *const c_char,
     ) -> *mut Error;
+    pub fn oncelog_coordinator_add_offsets_async(
+        coordinator: *mut Coordinator,
+        transactional_id: *const c_char,
+        identity: *const Identity,
+        group: *const c_char,
+        done: StatusCallback,
+        context: *mut c_void,
+    ) -> *mut Error;
     pub fn oncelog_coordinator_add_partitions(
         coordinator: *mut Coordinator,
         transactional_id: *const c_char,
         identity: *const Identity,
         names: *const Partition,
         count: usize,
+    ) -> *mut Error;
+    pub fn oncelog_coordinator_add_partitions_async(
+        coordinator: *mut Coordinator,
+        transactional_id: *const c_char,
+        identity: *const Identity,
+        names: *const Partition,
+        count: usize,
+        done: StatusCallback,
+        context: *mut c_void,
     ) -> *mut Error;
     pub fn oncelog_coordinator_close(coordinator: *mut Coordinator) -> *mut Error;
     pub fn oncelog_coordinator_end(
@@ -397,6 +415,14 @@ extern "C" {
         outcome: i32,
         next: *mut Identity,
     ) -> *mut Error;
+    pub fn oncelog_coordinator_end_async(
+        coordinator: *mut Coordinator,
+        transactional_id: *const c_char,
+        identity: *const Identity,
+        outcome: i32,
+        done: IdentityCallback,
+        context: *mut c_void,
+    ) -> *mut Error;
     pub fn oncelog_coordinator_free(coordinator: *mut Coordinator);
     pub fn oncelog_coordinator_init_producer(
         coordinator: *mut Coordinator,
@@ -404,6 +430,14 @@ extern "C" {
         timeout_ms: i32,
         expected: *const Identity,
         identity: *mut Identity,
+    ) -> *mut Error;
+    pub fn oncelog_coordinator_init_producer_async(
+        coordinator: *mut Coordinator,
+        transactional_id: *const c_char,
+        timeout_ms: i32,
+        expected: *const Identity,
+        done: IdentityCallback,
+        context: *mut c_void,
     ) -> *mut Error;
     pub fn oncelog_coordinator_open(
         store: *mut Store,
@@ -448,6 +482,15 @@ extern "C" {
         identity: *const Identity,
         names: *const Partition,
         count: usize,
+    ) -> *mut Error;
+    pub fn oncelog_coordinator_verify_async(
+        coordinator: *mut Coordinator,
+        transactional_id: *const c_char,
+        identity: *const Identity,
+        names: *const Partition,
+        count: usize,
+        done: StatusCallback,
+        context: *mut c_void,
     ) -> *mut Error;
     pub fn oncelog_error_code(error: *const Error) -> i32;
     pub fn oncelog_error_errno(error: *const Error) -> i32;
@@ -519,6 +562,12 @@ extern "C" {
     pub fn oncelog_offsets_commit_many(
         offsets: *mut Offsets,
         commit: *const OffsetCommit,
+    ) -> *mut Error;
+    pub fn oncelog_offsets_commit_many_async(
+        offsets: *mut Offsets,
+        commit: *const OffsetCommit,
+        done: StatusCallback,
+        context: *mut c_void,
     ) -> *mut Error;
     pub fn oncelog_offsets_delete_consumed(
         offsets: *mut Offsets,

@@ -12,8 +12,8 @@
 //! # Asynchronous calls
 //!
 //! The functions that end in `_async` work with any executor, and do not block it. Waiting for
-//! records or for an append occupies no thread. Reads, and the calls of a producer, share a few
-//! threads of the store while they do I/O.
+//! records, for an append, for an offset commit or for a coordinator's request occupies no thread.
+//! Reads, and the calls of a producer, share a few threads of the store while they do I/O.
 //!
 //! Dropping a future cancels a wait or a poll, and loses no record. Any other call that has
 //! started continues, so it may still take effect. The next call on a producer waits for it.
@@ -25,6 +25,7 @@ mod backup;
 mod batches;
 mod callback;
 mod consumer;
+mod continuation;
 mod error;
 mod exclusive;
 mod fetch;

@@ -1,9 +1,10 @@
 //! The calls of a broker for Produce and for the requests of transactional producers.
 
 use crate::append::on_append;
-use crate::{error::check, ffi, handle::c_string, pending::Pending, workers::Work};
-use crate::{Appended, Batch, Coordinator, Log, PendingAppend, Result};
-use std::{ffi::CString, os::raw::c_char, ptr};
+use crate::continuation::{future_with, resume, resume_with_status, start, Then};
+use crate::{callback, error::check, ffi, handle::c_string, pending::Pending};
+use crate::{Appended, Batch, Coordinator, Error, Log, PendingAppend, Result};
+use std::{ffi::CString, os::raw::c_char, os::raw::c_void, ptr};
 
 /// A producer id with its epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -93,6 +94,29 @@ fn optional_ptr(text: &Option<CString>) -> *const c_char {
     text.as_ref().map_or(ptr::null(), |text| text.as_ptr())
 }
 
+fn with_names<T>(
+    partitions: &[(&str, i32)],
+    call: impl FnOnce(&[ffi::Partition]) -> T,
+) -> Result<T> {
+    let topics = partitions.iter().map(|name| c_string(name.0)).collect::<Result<Vec<_>>>()?;
+    let lend = |(topic, name): (&CString, &(&str, i32))| ffi::Partition {
+        topic: topic.as_ptr(),
+        partition: name.1.into(),
+    };
+    Ok(call(&topics.iter().zip(partitions).map(lend).collect::<Vec<_>>()))
+}
+
+unsafe extern "C" fn resume_with_identity(
+    context: *mut c_void,
+    error: *const ffi::Error,
+    identity: *const ffi::Identity,
+) {
+    callback::run(|| unsafe {
+        let identity = identity.as_ref().map(ProducerIdentity::from_raw);
+        resume(context, identity.ok_or_else(|| Error::copy_of(error)));
+    });
+}
+
 /// The requests of Kafka's clients. [`Error::response_code`](crate::Error::response_code) gives
 /// the code of a response.
 impl Coordinator {
@@ -126,8 +150,21 @@ impl Coordinator {
         timeout_ms: i32,
         current: ProducerIdentity,
     ) -> Result<ProducerIdentity> {
-        let id = transactional_id.map(str::to_owned);
-        self.on_worker(move |this| this.init_producer(id.as_deref(), timeout_ms, current)).await
+        let (pending, then) = future_with(self.clone());
+        unsafe {
+            start::<ProducerIdentity>(then, |context| {
+                let id = transactional_id.map(c_string).transpose()?;
+                Ok(ffi::oncelog_coordinator_init_producer_async(
+                    self.raw(),
+                    optional_ptr(&id),
+                    timeout_ms,
+                    &current.to_raw(TransactionVersion::V1),
+                    resume_with_identity,
+                    context,
+                ))
+            });
+        }
+        pending.await
     }
 
     /// AddPartitionsToTxn. If one partition does not exist, none is added.
@@ -137,13 +174,7 @@ impl Coordinator {
         partitions: &[(&str, i32)],
     ) -> Result<()> {
         let (id, identity) = producer.to_raw()?;
-        let topics = partitions.iter().map(|name| c_string(name.0)).collect::<Result<Vec<_>>>()?;
-        let lend = |(topic, name): (&CString, &(&str, i32))| ffi::Partition {
-            topic: topic.as_ptr(),
-            partition: name.1.into(),
-        };
-        let names: Vec<_> = topics.iter().zip(partitions).map(lend).collect();
-        unsafe {
+        with_names(partitions, |names| unsafe {
             check(ffi::oncelog_coordinator_add_partitions(
                 self.raw(),
                 id.as_ptr(),
@@ -151,7 +182,7 @@ impl Coordinator {
                 names.as_ptr(),
                 names.len(),
             ))
-        }
+        })?
     }
 
     /// The asynchronous form of [`add_partitions`](Self::add_partitions).
@@ -160,13 +191,24 @@ impl Coordinator {
         producer: &TransactionalProducer,
         partitions: &[(&str, i32)],
     ) -> Result<()> {
-        let producer = producer.clone();
-        let owned: Vec<_> = partitions.iter().map(|name| (name.0.to_owned(), name.1)).collect();
-        let add = move |this: &Self| {
-            let names: Vec<_> = owned.iter().map(|name| (name.0.as_str(), name.1)).collect();
-            this.add_partitions(&producer, &names)
-        };
-        self.on_worker(add).await
+        let (pending, then) = future_with(self.clone());
+        unsafe {
+            start::<()>(then, |context| {
+                let (id, identity) = producer.to_raw()?;
+                with_names(partitions, |names| {
+                    ffi::oncelog_coordinator_add_partitions_async(
+                        self.raw(),
+                        id.as_ptr(),
+                        &identity,
+                        names.as_ptr(),
+                        names.len(),
+                        resume_with_status,
+                        context,
+                    )
+                })
+            });
+        }
+        pending.await
     }
 
     /// AddOffsetsToTxn.
@@ -188,8 +230,30 @@ impl Coordinator {
         producer: &TransactionalProducer,
         group: &str,
     ) -> Result<()> {
-        let (producer, group) = (producer.clone(), group.to_owned());
-        self.on_worker(move |this| this.add_offsets(&producer, &group)).await
+        let (pending, then) = future_with(self.clone());
+        self.start_add_offsets(producer, group, then);
+        pending.await
+    }
+
+    pub(crate) fn start_add_offsets(
+        &self,
+        producer: &TransactionalProducer,
+        group: &str,
+        then: Then<()>,
+    ) {
+        unsafe {
+            start(then, |context| {
+                let ((id, identity), group) = (producer.to_raw()?, c_string(group)?);
+                Ok(ffi::oncelog_coordinator_add_offsets_async(
+                    self.raw(),
+                    id.as_ptr(),
+                    &identity,
+                    group.as_ptr(),
+                    resume_with_status,
+                    context,
+                ))
+            });
+        }
     }
 
     /// One partition of a Produce request: verifies a transactional batch, and appends any batch. It
@@ -255,15 +319,20 @@ impl Coordinator {
         producer: &TransactionalProducer,
         commit: bool,
     ) -> Result<ProducerIdentity> {
-        let producer = producer.clone();
-        self.on_worker(move |this| this.end(&producer, commit)).await
-    }
-
-    pub(crate) fn on_worker<T: Send + 'static>(
-        &self,
-        call: impl FnOnce(&Self) -> T + Send + 'static,
-    ) -> Pending<T> {
-        let this = self.clone();
-        self.store().workers.run(Work::Write, move || call(&this))
+        let (pending, then) = future_with(self.clone());
+        unsafe {
+            start::<ProducerIdentity>(then, |context| {
+                let (id, identity) = producer.to_raw()?;
+                Ok(ffi::oncelog_coordinator_end_async(
+                    self.raw(),
+                    id.as_ptr(),
+                    &identity,
+                    if commit { ffi::COMMIT } else { ffi::ABORT },
+                    resume_with_identity,
+                    context,
+                ))
+            });
+        }
+        pending.await
     }
 }
