@@ -7,6 +7,7 @@
 
 #include "index/text_files.h"
 #include "recovery/inspect/journal_index.h"
+#include "recovery/inspect/transaction_guard_name.h"
 #include "storage/journal/journal_file.h"
 #include "storage/segment/file_names.h"
 
@@ -102,6 +103,10 @@ std::string describe_journal_guard(const DirEntry& entry, const std::vector<DirE
 
 std::string reason_to_skip(const std::string& name) {
   if (is_broker_directory(name)) return "internal broker directory";
+  if (name == kTransactionGuard) {
+    return "prevents Kafka from starting while a Producer's transaction may be open; run `oncelog "
+           "recover` on all data directories together";
+  }
   const auto parsed = parse_directory_name(name);
   if (!parsed) return "not named <topic>-<partition>";
   if (parsed->state == DirectoryState::kDeleting) return "marked for deletion";

@@ -11,6 +11,7 @@
 #include "txn/coordinator/transaction_rules.h"
 #include "txn/records/name_partition.h"
 #include "txn/store/internal_logs.h"
+#include "txn/store/transaction_guard.h"
 
 namespace oncelog {
 namespace {
@@ -192,7 +193,8 @@ TransactionPlan TransactionSurvey::plan() const {
     return entry.first >= kFirstLocalProducerId && !entry.second.open.empty() &&
            !recorded_.contains(entry.first);
   });
-  if (records_.empty() && !has_unknown_writer) return planned;
+  planned.is_guarded = has_transaction_guard(store_);
+  if (records_.empty() && !has_unknown_writer && !planned.is_guarded) return planned;
   const std::vector<std::string> general = store_obstacles();
   planned.obstacles.insert(planned.obstacles.begin(), general.begin(), general.end());
   return planned;

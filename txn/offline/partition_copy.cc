@@ -19,6 +19,7 @@
 #include "txn/log/copy/directory_copy.h"
 #include "txn/log/copy/directory_source.h"
 #include "txn/log/copy/log_backup.h"
+#include "txn/store/transaction_guard.h"
 
 namespace oncelog {
 namespace {
@@ -173,6 +174,10 @@ Result<DataDirectoryCopy> back_up_data_directory(Io& io, const std::string& path
   CopyOptions cached = options;
   cached.source_files = &source_files;
   Status copied = copy_listed_partitions(io, listing, destination, cached, result);
+  // The copy of a crashed store has the journal's records, but not its guard.
+  if (copied.ok() && !is_data_dir_in_use(files, listing.data_dir) &&
+      needs_transaction_guard(source_files, {listing.data_dir}))
+    copied = create_transaction_guard(destination.files(), absolute);
   if (copied.ok()) copied = destination.finish(result.missing);
   if (copied.ok()) return result;
   Error error = copied.error();

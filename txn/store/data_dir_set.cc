@@ -22,6 +22,7 @@
 #include "txn/datadir/unfinished_copy.h"
 #include "txn/store/log_prefetch.h"
 #include "txn/store/parallel_for.h"
+#include "txn/store/transaction_guard.h"
 
 namespace oncelog {
 namespace {
@@ -59,6 +60,23 @@ bool is_corrupt_journal(const Status& replayed, const std::string& data_dir) {
          path.rfind('/') == data_dir.size();
 }
 
+std::vector<std::string> paths_of(const std::vector<std::unique_ptr<DataDir>>& data_dirs) {
+  std::vector<std::string> paths;
+  paths.reserve(data_dirs.size());
+  for (const std::unique_ptr<DataDir>& data_dir : data_dirs)
+    paths.push_back(data_dir->path());
+  return paths;
+}
+
+Status guard_transactions(FileSystem& files, DataDir& data_dir, std::vector<std::string>& notes) {
+  ONCELOG_TRY(data_dir.reserve().run(
+      Reserve::Use::kDirectory, [&] { return create_transaction_guard(files, data_dir.path()); }));
+  notes.push_back(data_dir.path() +
+                  ": a Producer's transaction may be open, so Kafka cannot start until `oncelog "
+                  "recover` has completed on all data directories together");
+  return {};
+}
+
 void keep_first_error(Status& first, Status next) {
   if (first.ok()) first = std::move(next);
 }
@@ -76,8 +94,15 @@ Result<std::map<TopicPartition, LogLocation>> DataDirSet::open(const ShardGroup&
   StartupScan scan(io_, notes_);
   CatalogRecovery recovery(io_, scan);
   ONCELOG_TRY_ASSIGN(const std::optional<MetaProperties> identity, lock_and_check(scan, recovery));
-  for (const std::unique_ptr<DataDir>& data_dir : data_dirs_)
-    ONCELOG_TRY(isolate_failure(*data_dir, prepare(*data_dir, identity, recovery, startup)));
+  // Other stores leave the transactions to their coordinator, and must not restart more slowly.
+  const bool guards =
+      options_.maintenance && needs_transaction_guard(io_.files(), paths_of(data_dirs_));
+  for (const std::unique_ptr<DataDir>& data_dir : data_dirs_) {
+    // `prepare` syncs the directory before the replay, which removes the journal's guard.
+    Status prepared = guards ? guard_transactions(io_.files(), *data_dir, notes_) : Status{};
+    if (prepared.ok()) prepared = prepare(*data_dir, identity, recovery, startup);
+    ONCELOG_TRY(isolate_failure(*data_dir, std::move(prepared)));
+  }
   scan.remove_leftovers();
   for (const std::unique_ptr<DataDir>& data_dir : data_dirs_) {
     if (options_.background && !data_dir->has_failed()) {

@@ -156,6 +156,36 @@ TEST_F(RecoverJob, NeedsEveryPartitionAndDataDirectory) {
   expect_ended("a --log-dirs " + at("a") + "," + at("b"));
 }
 
+TEST_F(RecoverJob, KeepsKafkaOutUntilItHasSeenEveryDataDirectory) {
+  const std::string guard = "/run_oncelog_recover_first.transactions";
+  crash({at("a"), at("b")}, CommitStrategy::kSharedJournal);
+  const std::string holder = std::filesystem::exists(at("a/__transaction_state-0")) ? "a" : "b";
+  EXPECT_EQ(recover("a").exit_code, 0);
+  EXPECT_EQ(recover("b").exit_code, 0);
+
+  const ProgramRun verified = run_program("verify " + at(holder));
+  EXPECT_EQ(verified.exit_code, 0);
+  EXPECT_THAT(verified.out, HasSubstr(guard + ": skipped: prevents Kafka from starting"));
+  const ProgramRun copied = run_program("checkpoint " + at(holder) + " " + at("copy"));
+  EXPECT_THAT(copied.errors, Not(HasSubstr("not copied")));
+  EXPECT_TRUE(std::filesystem::exists(at("copy") + guard));
+  EXPECT_EQ(recover("a --dry-run --log-dirs " + at("b")).exit_code, 0);
+  EXPECT_TRUE(std::filesystem::exists(at(holder) + guard));
+
+  expect_ended("a --log-dirs " + at("b"));
+  EXPECT_FALSE(std::filesystem::exists(at("a") + guard));
+  EXPECT_FALSE(std::filesystem::exists(at("b") + guard));
+}
+
+TEST_F(RecoverJob, DoesNotKeepKafkaOutOfAReplica) {
+  crash({at("a")}, CommitStrategy::kSharedJournal);
+  save(at("a/oncelog.member"), {});
+
+  EXPECT_EQ(recover("a").exit_code, 0);
+
+  EXPECT_FALSE(std::filesystem::exists(at("a/run_oncelog_recover_first.transactions")));
+}
+
 TEST_F(RecoverJob, WaitsForAMissingPartition) {
   crash({at("a")});
   for (const std::string log : {"t-1", "t-2", "__transaction_state-0"}) {

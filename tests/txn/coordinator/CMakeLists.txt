@@ -12,6 +12,7 @@ oncelog_add_tests(oncelog_coordinator_tests unit
   replicated_offsets_test.cc
   replicated_threads_test.cc
   sim_cluster.cc
+  transaction_guard_test.cc
   transaction_recovery_test.cc
   transaction_rules_test.cc)
 target_link_libraries(oncelog_coordinator_tests PRIVATE oncelog_test_support)

@@ -255,6 +255,7 @@ int run(const CheckpointArguments& arguments) {
   if (!listing.ok()) return fail(listing.error());
   for (const auto& [path, reason] : listing->skipped) {
     if (!path.ends_with("/__cluster_metadata-0") &&
+        !path.ends_with("/run_oncelog_recover_first.transactions") &&
         std::ranges::count(listing->journal_guards, path) == 0)
       print_error(text("{}: not copied: {}", path, reason));
   }

@@ -44,6 +44,8 @@ constexpr std::array kFaults{
                  Workloads::kStore},
     PlantedFault{"instant-per-log", "a backup of the store copies each log at another time", true,
                  Workloads::kStore},
+    PlantedFault{"transactions-unguarded", "a tool lets Kafka start with an unlisted transaction",
+                 true, Workloads::kStore},
     PlantedFault{"write-unsplit", "a write exceeds unsynced_bytes_max", true, Workloads::kStore},
     PlantedFault{"missing-logs-dropped", "the logs of a missing disk count as deleted", true,
                  Workloads::kStore},

@@ -309,6 +309,11 @@ plant(txn/log/truncation.cc
   [[if (!is_planted("floor-not-lowered"))
     data_dir.set_recovery_point(name, result_->active.recovery_point);]])
 
+plant(txn/store/transaction_guard.cc
+  [[if (any(has_entry, kTransactionGuard)) return true;]]
+  [[if (is_planted("transactions-unguarded")) return false;
+  if (any(has_entry, kTransactionGuard)) return true;]])
+
 plant(txn/log/pinned_log.cc
   [[ShardRoute& route = log_->route();]]
   [[if (is_planted("instant-per-log")) ONCELOG_TRY(pin_together(log_->shard(), {this}));

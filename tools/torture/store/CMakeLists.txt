@@ -17,6 +17,7 @@ set(sources
   job_steps.cc
   log_steps.cc
   maintenance_steps.cc
+  offline_command_step.cc
   operators/bucket_operations.cc
   operators/client_reads.cc
   operators/clone_step.cc

@@ -272,6 +272,7 @@ void stop_store(Node& node, sim::Random& random) {
 
 void start_store(Node& node, sim::Random& random, bool resolves_transactions) {
   undo_unpredictable_faults(node);
+  check_offline_commands(node);
   if (!try_start(node, random, resolves_transactions) && node.is_running()) {
     stop_store(node, random);
     accept_journal_losses(node);

@@ -189,6 +189,10 @@ bool change_table(Node& node, Client& client, sim::Random& random);
 void check_table(Node& node, const Client& client);
 void delete_consumed_input(Node& node, std::size_t log, sim::Random& random);
 
+// offline_command_step.cc
+/// Changes only a copy of the disk. REQUIRES: the store is not running.
+void check_offline_commands(Node& node);
+
 // transaction_steps.cc
 /// A transaction may fail in many ways once one of its partitions was closed or deleted.
 bool transactional_call(Node& node, std::string_view call, const Status& status);

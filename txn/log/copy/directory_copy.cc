@@ -7,6 +7,7 @@
 #include "oncelog/bucket_ownership.h"
 
 #include "index/text_files.h"
+#include "recovery/inspect/transaction_guard_name.h"
 #include "storage/journal/journal_loss.h"
 #include "txn/datadir/unfinished_copy.h"
 #include "txn/log/copy/log_copier.h"
@@ -40,6 +41,8 @@ Status copy_directory_metadata(FileSystem& files, const std::string& from, const
     const std::string& name = entry.name;
     if (name == "__cluster_metadata-0") {
       ONCELOG_TRY(copy_flat_directory(files, from + '/' + name, to + '/' + name));
+    } else if (name == kTransactionGuard && !files.stat(to + '/' + name).ok()) {
+      ONCELOG_TRY(files.make_directory(to + '/' + name));
     } else if (name == kMetaPropertiesFile || name == "bootstrap.checkpoint" ||
                name == "oncelog.topics" || name == "oncelog.producer-ids" ||
                name == "oncelog.secured" || name == kBucketIdentityFile.name ||

@@ -62,8 +62,12 @@ abstract class KilledJob {
     }
   }
 
-  /** The store has no cluster metadata, so it gets that of a node with the same topics. */
   Kafka startKafkaOn(Path store) throws Exception {
+    return moveToKafka(store).start();
+  }
+
+  /** The store has no cluster metadata, so it gets that of a stopped node with the same topics. */
+  Kafka moveToKafka(Path store) throws Exception {
     Kafka kafka = new Kafka(box, box.path("data"), "offsets.topic.num.partitions=1",
         "transaction.state.log.num.partitions=1").start();
     List<String> files =
@@ -80,7 +84,7 @@ abstract class KilledJob {
     }
     Files.move(kafka.directory(), box.path("replaced"));
     Files.move(store, kafka.directory());
-    return kafka.start();
+    return kafka;
   }
 
   /** The decoded records of an internal topic, without markers. */

@@ -1,6 +1,8 @@
 package oncelog.alternation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -8,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import oncelog.support.Clients;
+import oncelog.support.Kafka;
+import oncelog.support.Outcome;
 import oncelog.support.Wait;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -43,6 +47,23 @@ class LargeTransactionTest extends KilledJob {
         () -> clients.lastStableOffset(OUTPUT) == clients.highWatermark(OUTPUT));
     List<String> values = clients.values(OUTPUT.topic());
     assertEquals(List.of("from Kafka", "from Java"), values.stream().skip(committed).toList());
+  }
+
+  @Test
+  void kafkaRefusesToStartUntilRecoverHasSeenTheWholeStore() throws Exception {
+    Path store = storeWithUnlistedTransaction();
+    box.oncelog("recover", store.resolve(INPUT.toString())).ok();
+    assertFalse(Files.exists(store.resolve("run_oncelog_recover_first")));
+    Kafka kafka = moveToKafka(store);
+
+    Outcome refused = kafka.startAndAwaitExit();
+
+    assertNotEquals(0, refused.status());
+    assertTrue(refused.err().contains("run_oncelog_recover_first.transactions"), refused.err());
+    box.oncelog("recover", kafka.directory()).ok();
+    Clients clients = kafka.start().clients();
+    clients.produce(OUTPUT.topic(), "from Kafka");
+    assertEquals(clients.highWatermark(OUTPUT), clients.lastStableOffset(OUTPUT));
   }
 
   /** Repeats the kill until the output has an open transaction that Kafka would not end. */
