@@ -218,6 +218,31 @@ constexpr std::array kCoordinatorCalls{
                 recovery.inspect(*w.store().find_log(name).value());
               EXPECT_EQ(recovery.finish().value().ended.size(), 1U);
             }},
+    CostRow{"GuardInterruptedTransaction",
+            {800, 800, 820, 1090},
+            {19, 19, 19, 19},
+            {31, 31, 31, 31},
+            [](CostWorld& w) {
+              w.machine().options().commit = CommitStrategy::kSharedJournal;
+              w.machine().options().journal_bytes_max = 64 << 10;
+              w.start();
+              {
+                const auto producer =
+                    Producer::open(w.open_backend(), {.transactional_id = "p"}).value();
+                ASSERT_OK(producer->begin());
+                ASSERT_OK(producer->send({"t", 0}, {.key = "k", .value = "v"}));
+                ASSERT_OK(producer->flush());
+                w.machine().disk().kill(1);
+              }
+              w.machine().options().commit = CommitStrategy::kPerLog;
+              w.machine().options().maintenance = true;
+              w.restart_count();
+              ASSERT_OK(w.machine().start({"/a", "/b"}));
+              ASSERT_OK(w.store().open_log({"t", 0}));
+              EXPECT_EQ(w.machine().paths_with(".transactions/").size(), 2U);
+              ASSERT_OK(w.open_backend().coordinator->close());
+              EXPECT_TRUE(w.machine().paths_with(".transactions/").empty());
+            }},
     CostRow{"StoreAndForgetGroup",
             {1, 1, 1, 1},
             {1, 1, 1, 1},
