@@ -177,6 +177,18 @@ TEST_F(RecoverJob, KeepsKafkaOutUntilItHasSeenEveryDataDirectory) {
   EXPECT_FALSE(std::filesystem::exists(at("b") + guard));
 }
 
+TEST_F(RecoverJob, AdmitsKafkaToADataDirectoryWithoutPartitions) {
+  crash({at("a"), at("b"), at("c"), at("d"), at("e")});
+  const std::string guard = at("e/run_oncelog_recover_first.transactions");
+  std::filesystem::create_directory(guard);
+
+  const ProgramRun run =
+      recover(text("a --log-dirs {},{},{},{}", at("b"), at("c"), at("d"), at("e")));
+
+  EXPECT_THAT(run.out, HasSubstr(at("e") + ": no partitions"));
+  EXPECT_FALSE(std::filesystem::exists(guard));
+}
+
 TEST_F(RecoverJob, DoesNotKeepKafkaOutOfAReplica) {
   crash({at("a")}, CommitStrategy::kSharedJournal);
   save(at("a/oncelog.member"), {});

@@ -18,6 +18,7 @@
 #include "tools/common/metadata/member_marker.h"
 #include "tools/common/metadata/security_file.h"
 #include "tools/common/metadata/topic_catalog.h"
+#include "tools/common/partition/interrupted_transactions.h"
 #include "tools/common/partition/partition.h"
 #include "tools/common/partition/remote_part.h"
 #include "tools/common/partition/repair_advice.h"
@@ -253,9 +254,9 @@ int run(const CheckpointArguments& arguments) {
   if (!io.ok()) return fail(io.error());
   const auto listing = list_partitions((*io)->files(), arguments.directory);
   if (!listing.ok()) return fail(listing.error());
-  for (const auto& [path, reason] : listing->skipped) {
-    if (!path.ends_with("/__cluster_metadata-0") &&
-        !path.ends_with("/run_oncelog_recover_first.transactions") &&
+  for (const PartitionListing::Skipped& skipped : listing->skipped) {
+    const auto& [path, reason] = skipped;
+    if (!path.ends_with("/__cluster_metadata-0") && !is_transaction_guard(skipped) &&
         std::ranges::count(listing->journal_guards, path) == 0)
       print_error(text("{}: not copied: {}", path, reason));
   }

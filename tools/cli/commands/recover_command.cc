@@ -283,6 +283,7 @@ class RecoverRun {
     for (const PartitionListing& listing : listings) {
       // A journal of deleted logs would prevent their restoration from a backup.
       if (!listing.partitions.empty() || listing.has_journal ||
+          std::ranges::any_of(listing.skipped, is_transaction_guard) ||
           !find_missing_partitions(listing).empty())
         data_dirs.push_back(listing.data_dir);
     }

@@ -23,6 +23,10 @@ bool has_several_brokers(const ClusterMetadata& cluster) {
 
 }  // namespace
 
+bool is_transaction_guard(const PartitionListing::Skipped& skipped) {
+  return skipped.path.ends_with("/run_oncelog_recover_first.transactions");
+}
+
 std::unique_ptr<TransactionRecovery> begin_transaction_recovery(
     const std::shared_ptr<Store>& store, FileSystem& files,
     const std::vector<PartitionListing>& listings, bool accepts_losses) {

@@ -12,6 +12,9 @@
 
 namespace oncelog::tools {
 
+/// Whether it is the directory that stops Kafka until a transaction recovery has finished.
+bool is_transaction_guard(const PartitionListing::Skipped& skipped);
+
 /// Null if the directories hold a cluster's replicas, which only their leaders may change.
 std::unique_ptr<TransactionRecovery> begin_transaction_recovery(
     const std::shared_ptr<Store>& store, FileSystem& files,
