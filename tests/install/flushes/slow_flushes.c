@@ -1,11 +1,12 @@
 // A library for LD_PRELOAD. While the file named by FLUSHES_FILE exists, each flush appends a byte
 // to it and takes 200 ms, so that concurrent calls can join the next flush.
 #define _GNU_SOURCE
-#include <dlfcn.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <sys/uio.h>
 #include <unistd.h>
+
+#include <dlfcn.h>
+#include <stdlib.h>
 
 static void count_flush(void) {
   const int file = open(getenv("FLUSHES_FILE"), O_WRONLY | O_APPEND | O_CLOEXEC);
