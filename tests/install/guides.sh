@@ -109,7 +109,7 @@ guide_go() {
   cp "$bindings"/go/*_test.go api
   go test -vet=off ./api
   cp "$here/flushes/flushes_test.go" api
-  with_slow_flushes go test -vet=off -run ShareTheirFlushes ./api
+  with_slow_flushes go test -vet=off -run 'ShareTheirFlushes|InFlightAreBounded' ./api
   sed -n 's/.*= C.ONCELOG_ERR_//p' "$bindings/go/error.go" | tr -d _ | diff - <(error_codes | cut -d= -f1)
   go doc oncelog.Settings | grep -oP '^ +- \K[a-z.]+' | diff - <(documented_settings)
 }

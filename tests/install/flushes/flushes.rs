@@ -93,7 +93,9 @@ fn a_request_completes_after_its_future_and_every_handle_are_dropped() -> Result
         assert!(Box::pin(commit).as_mut().poll(&mut Context::from_waker(&waker)).is_pending());
         drop(backend);
     });
+    let deadline = std::time::Instant::now() + Duration::from_secs(300);
     let reopened = loop {
+        assert!(std::time::Instant::now() < deadline, "the dropped store was not closed");
         thread::sleep(Duration::from_millis(10));
         if Path::new(&path).join(".kafka_cleanshutdown").exists() {
             match open("dropped") {

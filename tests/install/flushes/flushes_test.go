@@ -3,9 +3,13 @@ package oncelog_test
 // Needs slow_flushes.c, and the helpers of the module's tests. flushes.rs makes the same calls in Rust.
 
 import (
+	"context"
 	"fmt"
 	"os"
+	"runtime"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"oncelog"
 )
@@ -25,6 +29,31 @@ func expectFewFlushes(t *testing.T, name string, request func(i int)) {
 	together(calls...)
 	if flushes := len(must(os.ReadFile(counter))); flushes < 1 || flushes >= 20 {
 		t.Errorf("%d concurrent %s requests took %d flushes", requests, name, flushes)
+	}
+}
+
+func TestTheRequestsInFlightAreBounded(t *testing.T) {
+	backend, _, _ := openBroker(t)
+	counter := os.Getenv("FLUSHES_FILE")
+	check(os.WriteFile(counter, nil, 0o644))
+	defer os.Remove(counter)
+	before := runtime.NumGoroutine()
+	calls := make([]func(), 5000)
+	var most atomic.Int64
+	for i := range calls {
+		calls[i] = func() {
+			ctx, cancel := context.WithTimeout(forever, time.Minute)
+			defer cancel()
+			check(backend.Offsets.Commit(ctx, "g", groupAt(1, false)))
+			// Each request in flight has a goroutine of its own, which would outlive its context.
+			if count := int64(runtime.NumGoroutine() - before); count > most.Load() {
+				most.Store(count)
+			}
+		}
+	}
+	together(calls...)
+	if extra := most.Load() - int64(len(calls)); extra > 2000 {
+		t.Errorf("%d requests were in flight", extra)
 	}
 }
 

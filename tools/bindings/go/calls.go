@@ -2,6 +2,9 @@
 
 package oncelog
 
+// #include <oncelog/c.h>
+import "C"
+
 import (
 	"context"
 	"io"
@@ -116,8 +119,16 @@ func readers(f *family) slots { return f.readers }
 func writers(f *family) slots { return f.writers }
 func others(f *family) slots  { return f.others }
 
-// noThread is for a call that waits for a callback. Any number of those can share a flush.
-func noThread(*family) slots { return nil }
+// requests is for a call that waits for a callback, and meanwhile needs no thread.
+func requests(f *family) slots { return f.requests }
+
+// start runs a call that starts an asynchronous C function. That takes locks and encodes records, and
+// Go adds a thread for each goroutine that is delayed in C.
+func (f *family) start(call func() *C.oncelog_error) error {
+	f.starters <- struct{}{}
+	defer f.starters.release()
+	return check(call())
+}
 
 // get is run for a call that uses h and has a result.
 func get[P, T any](ctx context.Context, h *handle[P], threads func(*family) slots, call func(P) (T, error),

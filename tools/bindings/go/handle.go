@@ -99,6 +99,9 @@ type family struct {
 	// Each kind of call has its own threads. On a full disk, producers can wait for minutes, while
 	// the program must still read and delete records.
 	readers, writers, others slots
+	// The requests of a broker in flight, and those that are being started. A request continues after its
+	// context has ended, so retries would otherwise pile up while the disk is stalled.
+	requests, starters slots
 
 	mutex    sync.Mutex
 	children map[*resource]struct{}
@@ -110,6 +113,8 @@ func newFamily(queue *queue) *family {
 		readers:  make(slots, 8),
 		writers:  make(slots, 32),
 		others:   make(slots, 8),
+		requests: make(slots, 1024),
+		starters: make(slots, 8),
 		children: map[*resource]struct{}{},
 	}
 }

@@ -79,7 +79,7 @@ func (a *arena) offsets(offsets []GroupOffset) []C.oncelog_group_offset {
 // members, and that the partitions exist, is left to the caller.
 func (o *OffsetStore) Commit(ctx context.Context, group string, offsets []GroupOffset) error {
 	offsets = append([]GroupOffset(nil), offsets...)
-	return do(ctx, o.handle, noThread, func(store *C.oncelog_offsets) error {
+	return do(ctx, o.handle, requests, func(store *C.oncelog_offsets) error {
 		var a arena
 		defer a.free()
 		name, raw := a.text(group), a.offsets(offsets)
@@ -87,7 +87,9 @@ func (o *OffsetStore) Commit(ctx context.Context, group string, offsets []GroupO
 			return a.err
 		}
 		return <-startAsync(func(pending C.uintptr_t) error {
-			return check(C.commit_offsets(store, name, first(raw), C.size_t(len(raw)), nil, 0, pending))
+			return o.handle.family.start(func() *C.oncelog_error {
+				return C.commit_offsets(store, name, first(raw), C.size_t(len(raw)), nil, 0, pending)
+			})
 		})
 	})
 }
@@ -112,7 +114,7 @@ func (o *OffsetStore) Offsets(ctx context.Context, group string) ([]GroupOffset,
 func (c *Coordinator) CommitOffsets(ctx context.Context, producer TransactionalProducer, store *OffsetStore,
 	group string, offsets []GroupOffset) error {
 	offsets = append([]GroupOffset(nil), offsets...)
-	return do(ctx, c.handle, noThread, func(coordinator *C.oncelog_coordinator) error {
+	return do(ctx, c.handle, requests, func(coordinator *C.oncelog_coordinator) error {
 		var a arena
 		defer a.free()
 		id, identity := a.producer(producer)
@@ -134,14 +136,18 @@ func (c *Coordinator) CommitOffsets(ctx context.Context, producer TransactionalP
 			})
 			if err == nil {
 				err = <-startAsync(func(pending C.uintptr_t) error {
-					return check(C.verify_or_add(coordinator, id, identity, &log, pending))
+					return c.handle.family.start(func() *C.oncelog_error {
+						return C.verify_or_add(coordinator, id, identity, &log, pending)
+					})
 				})
 			}
 			if err != nil {
 				return err
 			}
 			return <-startAsync(func(pending C.uintptr_t) error {
-				return check(C.commit_offsets(store, name, first(raw), C.size_t(len(raw)), identity, guard, pending))
+				return c.handle.family.start(func() *C.oncelog_error {
+					return C.commit_offsets(store, name, first(raw), C.size_t(len(raw)), identity, guard, pending)
+				})
 			})
 		})
 	})

@@ -116,7 +116,7 @@ func awaitIdentity(current ProducerIdentity, start func(pending C.uintptr_t) err
 // request.
 func (c *Coordinator) InitProducer(ctx context.Context, transactionalID string, timeoutMs int32,
 	current ProducerIdentity) (ProducerIdentity, error) {
-	return get(ctx, c.handle, noThread, func(raw *C.oncelog_coordinator) (ProducerIdentity, error) {
+	return get(ctx, c.handle, requests, func(raw *C.oncelog_coordinator) (ProducerIdentity, error) {
 		var a arena
 		defer a.free()
 		id := a.optionalText(transactionalID)
@@ -124,7 +124,9 @@ func (c *Coordinator) InitProducer(ctx context.Context, transactionalID string, 
 			return current, a.err
 		}
 		return awaitIdentity(current, func(pending C.uintptr_t) error {
-			return check(C.init_producer(raw, id, C.int32_t(timeoutMs), current.raw(TransactionV1), pending))
+			return c.handle.family.start(func() *C.oncelog_error {
+				return C.init_producer(raw, id, C.int32_t(timeoutMs), current.raw(TransactionV1), pending)
+			})
 		})
 	})
 }
@@ -132,7 +134,7 @@ func (c *Coordinator) InitProducer(ctx context.Context, transactionalID string, 
 // AddPartitions handles AddPartitionsToTxn. If one partition does not exist, none is added.
 func (c *Coordinator) AddPartitions(ctx context.Context, producer TransactionalProducer, partitions []TopicPartition) error {
 	partitions = append([]TopicPartition(nil), partitions...)
-	return do(ctx, c.handle, noThread, func(raw *C.oncelog_coordinator) error {
+	return do(ctx, c.handle, requests, func(raw *C.oncelog_coordinator) error {
 		var a arena
 		defer a.free()
 		id, identity := a.producer(producer)
@@ -144,14 +146,16 @@ func (c *Coordinator) AddPartitions(ctx context.Context, producer TransactionalP
 			return a.err
 		}
 		return <-startAsync(func(pending C.uintptr_t) error {
-			return check(C.add_partitions(raw, id, identity, first(names), C.size_t(len(names)), pending))
+			return c.handle.family.start(func() *C.oncelog_error {
+				return C.add_partitions(raw, id, identity, first(names), C.size_t(len(names)), pending)
+			})
 		})
 	})
 }
 
 // AddOffsets handles AddOffsetsToTxn.
 func (c *Coordinator) AddOffsets(ctx context.Context, producer TransactionalProducer, group string) error {
-	return do(ctx, c.handle, noThread, func(raw *C.oncelog_coordinator) error {
+	return do(ctx, c.handle, requests, func(raw *C.oncelog_coordinator) error {
 		var a arena
 		defer a.free()
 		id, identity := a.producer(producer)
@@ -160,7 +164,9 @@ func (c *Coordinator) AddOffsets(ctx context.Context, producer TransactionalProd
 			return a.err
 		}
 		return <-startAsync(func(pending C.uintptr_t) error {
-			return check(C.add_offsets(raw, id, identity, name, pending))
+			return c.handle.family.start(func() *C.oncelog_error {
+				return C.add_offsets(raw, id, identity, name, pending)
+			})
 		})
 	})
 }
@@ -168,7 +174,7 @@ func (c *Coordinator) AddOffsets(ctx context.Context, producer TransactionalProd
 // End handles EndTxn: it commits or aborts, and returns the identity for the next transaction. The
 // decision is then durable, and the markers follow.
 func (c *Coordinator) End(ctx context.Context, producer TransactionalProducer, commit bool) (ProducerIdentity, error) {
-	return get(ctx, c.handle, noThread, func(raw *C.oncelog_coordinator) (ProducerIdentity, error) {
+	return get(ctx, c.handle, requests, func(raw *C.oncelog_coordinator) (ProducerIdentity, error) {
 		var a arena
 		defer a.free()
 		id, identity := a.producer(producer)
@@ -180,7 +186,9 @@ func (c *Coordinator) End(ctx context.Context, producer TransactionalProducer, c
 			return producer.Identity, a.err
 		}
 		return awaitIdentity(producer.Identity, func(pending C.uintptr_t) error {
-			return check(C.end_transaction(raw, id, identity, decision, pending))
+			return c.handle.family.start(func() *C.oncelog_error {
+				return C.end_transaction(raw, id, identity, decision, pending)
+			})
 		})
 	})
 }
