@@ -141,6 +141,14 @@ TEST_F(RefusedBatch, ByItsChecksumOnAWorker) {
   expect_order_is_kept();
 }
 
+TEST_F(RefusedBatch, ByItsChecksumBecauseItsSequenceWasLowered) {
+  constexpr std::size_t kLastByteOfSequence = 56;
+  Buffer batch = make_batch({7, 0, 5});
+  batch.mutable_bytes()[kLastByteOfSequence] ^= std::byte{4};
+  ASSERT_EQ(append(std::move(batch)), kCorrupt);
+  expect_order_is_kept();
+}
+
 TEST_F(RefusedBatch, ByTheBroker) {
   log_->note_refusal({7, 0}, 5);
   expect_order_is_kept();

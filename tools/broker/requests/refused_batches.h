@@ -4,7 +4,8 @@
 // `Log::note_refusal` does that for a partition with an open log. But a client can learn of a new
 // replica before this broker has created its log, and a log can be offline. The connection then
 // remembers the refusal, and passes it to the log before the producer's next batch. Other
-// connections need not know of it, because a client starts each one with its oldest unsent batch.
+// connections need not know of it, because a client starts each one with its oldest unacknowledged
+// batch.
 //
 // THREADS  the connection's loop.
 #pragma once

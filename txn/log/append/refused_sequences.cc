@@ -41,7 +41,8 @@ bool is_retried_by_clients(ErrorCode code) noexcept {
 void RefusedSequences::add(const BatchHeader& refused) {
   if (!refused.has_producer() || refused.base_sequence < 0) return;
   const std::int64_t now_ns = clock_.monotonic_ns();
-  const Note wanted{now_ns + kLifetimeNs, refused.base_sequence, refused.producer_epoch};
+  const Note wanted{now_ns + kLifetimeNs, refused.crc, refused.base_sequence,
+                    refused.producer_epoch};
   const MutexLock lock(mutex_);
   drop_expired(now_ns);
   is_used_ = true;
@@ -77,7 +78,8 @@ Status RefusedSequences::check(const BatchHeader& header) {
   const auto found = notes_.find(header.producer_id);
   if (found != notes_.end() && found->second.epoch == header.producer_epoch &&
       now_ns < found->second.end_ns) {
-    if (!is_later_sequence(header.base_sequence, found->second.sequence)) return {};
+    const bool is_retry = header.crc == found->second.crc;
+    if (is_retry || !is_later_sequence(header.base_sequence, found->second.sequence)) return {};
     return refusal(ErrorCode::kOutOfOrderSequence, header,
                    "is out of order: sequence " + std::to_string(found->second.sequence) +
                        " was refused, and must be sent again first");
@@ -85,7 +87,8 @@ Status RefusedSequences::check(const BatchHeader& header) {
   if (now_ns >= lost_note_end_ns_ || header.base_sequence == 0) return {};
   return refusal(ErrorCode::kBusy, header,
                  "may follow a refused batch, because the log has refused more than " +
-                     std::to_string(kNotesMax) + " producers; retry from the oldest unsent batch");
+                     std::to_string(kNotesMax) +
+                     " producers; retry from the oldest unacknowledged batch");
 }
 
 void RefusedSequences::on_stored(ProducerId producer_id) {

@@ -64,6 +64,7 @@ class RefusedSequences {
  private:
   struct Note {
     std::int64_t end_ns = 0;
+    std::uint32_t crc = 0;  // identifies the retry, if corruption has changed the noted sequence
     Sequence sequence = 0;
     ProducerEpoch epoch = kNoProducerEpoch;
   };
