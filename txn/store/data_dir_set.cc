@@ -11,6 +11,7 @@
 #include "oncelog/bucket_ownership.h"
 #include "oncelog/recorded_loss.h"
 
+#include "recovery/inspect/transaction_guard_name.h"
 #include "storage/base/assert.h"
 #include "storage/base/message_text.h"
 #include "storage/base/unknown_version.h"
@@ -69,11 +70,13 @@ std::vector<std::string> paths_of(const std::vector<std::unique_ptr<DataDir>>& d
 }
 
 Status guard_transactions(FileSystem& files, DataDir& data_dir, std::vector<std::string>& notes) {
+  const std::string path = data_dir.path() + '/' + std::string(kTransactionGuard);
+  if (files.stat(path).ok()) return {};
   ONCELOG_TRY(data_dir.reserve().run(
       Reserve::Use::kDirectory, [&] { return create_transaction_guard(files, data_dir.path()); }));
-  notes.push_back(data_dir.path() +
-                  ": a Producer's transaction may be open, so Kafka cannot start until `oncelog "
-                  "recover` has completed on all data directories together");
+  notes.push_back(path +
+                  ": created, because a Producer's transaction may be open; it stops Kafka, and "
+                  "`oncelog recover` removes it when it has checked all data directories together");
   return {};
 }
 
