@@ -34,6 +34,9 @@ namespace {
 constexpr std::int32_t kClusterInternalPartitions = 50;
 
 void choose_defaults(BrokerOptions& options) {
+  // The memory of requests is limited as they are read, which makes clients wait. A log's limit
+  // would refuse their batches instead.
+  options.log.queue_bytes_max = kUnlimited;
   const std::int32_t internal =
       options.cluster ? kClusterInternalPartitions : options.internal_partitions;
   if (options.offsets_partitions == 0) options.offsets_partitions = internal;

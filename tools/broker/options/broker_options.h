@@ -38,10 +38,8 @@ struct BrokerOptions {
   std::int32_t logs_max = kUnlimitedLogs;   ///< partitions of all topics
   std::int32_t internal_partitions = 4;     ///< of __consumer_offsets and __transaction_state
   std::int32_t fetch_bytes_max = 55 << 20;  ///< fetch.max.bytes
-  /// The defaults of topics. The memory of requests is limited as they are read, so a log's queue
-  /// needs no limit, which would refuse batches instead of making their clients wait.
-  LogOptions log = {.queue_bytes_max = kUnlimited};
-  std::shared_ptr<Io> io = nullptr;  ///< null: the machine's
+  LogOptions log = {};                      ///< defaults of topics
+  std::shared_ptr<Io> io = nullptr;         ///< null: the machine's
   Driver driver = Driver::kOwnThread;
   TopicConfig topic_defaults = {};  ///< set by the operator; applied on top of `log`
   std::string metadata_dir = {};    ///< of Kafka's metadata log; empty: in `data_dirs`, if anywhere
