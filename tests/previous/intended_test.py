@@ -12,6 +12,12 @@ from rules import Rule, rule_for, uncited
 
 # `STEPS | OBSERVATION | PREVIOUS | CURRENT`, and replacements that each make it undeclared.
 EXAMPLES: dict[str, list[tuple[str, str]]] = {
+    "Backend.open;Log.append leader_epoch=5 batch.producer.id=7000;"
+    "Log.append batch.producer.id=7000 | result.status | ok | OUT_OF_ORDER_SEQUENCE_NUMBER": [
+        (" leader_epoch=5", ""),
+        ("=7000;", "=7001;"),
+        ("ok | OUT_OF_ORDER_SEQUENCE_NUMBER", "OUT_OF_ORDER_SEQUENCE_NUMBER | ok"),
+    ],
     "Backend.open;Producer.open producer=1;Producer.send producer=1;Log.append count=6;"
     "Log.delete_records offset=returned;Log.truncate offset=end-1;observe"
     " | log[a-0].producer[@0].state | (absent) | 0/-1/5/-1": [

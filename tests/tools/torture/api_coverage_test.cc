@@ -97,7 +97,7 @@ Names read_only_functions() {
     Store::find_log Store::stored_options Log::when Log::wait Log::cancel_wait Log::cancel_waits
     Log::when_replicated Log::pause_uploads prefetch_data_dirs
     Store::when_any Store::wait_any produce_error_of response_error_of transaction_version_of
-    Log::start_verification Consumer::wake_up read_stored_options stored_config
+    Log::start_verification Log::note_refusal Consumer::wake_up read_stored_options stored_config
     ReadOnlyStore::open ReadOnlyLog::refresh ReadOnlyLog::read ReadOnlyLog::offset_for_time
     ReadOnlyLog::state ReadOnlyLog::options ReadOnlyLog::refreshing ReadOnlyLog::adopt
     TransactionCoordinator::verify TransactionCoordinator::describe TransactionCoordinator::list
