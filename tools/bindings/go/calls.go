@@ -92,18 +92,32 @@ func run[T any](ctx context.Context, n needs, work func() (T, error)) (none T, e
 			return none, err
 		}
 	}
+	// An opened object keeps the slots until its fate is known. An abandoned table would otherwise
+	// exclude the one that the producer's next call opens.
+	var opened io.Closer
 	finish := func() outcome[T] {
-		defer releaseAll(held)
+		defer func() {
+			if opened == nil {
+				releaseAll(held)
+			}
+		}()
 		value, err := work()
+		if err == nil {
+			opened, _ = any(value).(io.Closer)
+		}
 		return outcome[T]{value, err}
 	}
-	result, err := handOver(ctx, finish, func(result outcome[T]) {
-		if opened, found := any(result.value).(io.Closer); found && result.err == nil {
+	result, err := handOver(ctx, finish, func(outcome[T]) {
+		if opened != nil {
 			_ = opened.Close() // nobody is left to report an error to
+			releaseAll(held)
 		}
 	})
 	if err != nil {
 		return none, err
+	}
+	if opened != nil {
+		releaseAll(held)
 	}
 	return result.value, result.err
 }
