@@ -55,7 +55,8 @@ Status check_batch(const RecordBatchView& batch, const ValidationRules& rules) {
   if (rules.origin != AppendOrigin::kReplica && header.size_bytes() > rules.message_bytes_max) {
     return make_error(ErrorCode::kMessageTooLarge,
                       "batch of " + std::to_string(header.size_bytes()) + " bytes, at most " +
-                          std::to_string(rules.message_bytes_max) + " are allowed");
+                          std::to_string(rules.message_bytes_max) +
+                          " are allowed by max.message.bytes");
   }
   if (!batch.crc_matches()) return corrupt("CRC does not match");
   if (!codec_from_bits(header.codec_bits())) {
@@ -173,7 +174,9 @@ Result<bool> finish_leader_batch(Buffer& bytes, const RecordBatchView& batch,
   bytes = assemble_batch(header, plain, target, rules.compression_level);
   if (static_cast<std::int64_t>(bytes.size()) > rules.message_bytes_max) {
     return make_error(ErrorCode::kMessageTooLarge,
-                      "recompressed batch has " + std::to_string(bytes.size()) + " bytes");
+                      "recompressed batch has " + std::to_string(bytes.size()) +
+                          " bytes, at most " + std::to_string(rules.message_bytes_max) +
+                          " are allowed by max.message.bytes");
   }
   return true;
 }

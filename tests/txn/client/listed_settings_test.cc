@@ -164,8 +164,9 @@ TEST_F(ListedSettings, NameTheCommandThatAppliesThem) {
   ASSERT_OK(list({{"retention.ms", "5"}}));
 
   ASSERT_EQ(warnings_.size(), 1U);
-  EXPECT_NE(warnings_[0].find("`oncelog produce '/data/t-0' --config retention.ms=5 </dev/null`"),
-            std::string::npos);
+  EXPECT_NE(
+      warnings_[0].find("`oncelog produce '/data/t-0' --config retention.ms=5 --force </dev/null`"),
+      std::string::npos);
 }
 
 TEST_F(ListedSettings, AreRememberedAcrossABrokersChange) {

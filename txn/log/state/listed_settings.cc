@@ -59,6 +59,8 @@ void keep_more_records(const CleanupSetting& setting, const LogSettings& stored,
   }
 }
 
+}  // namespace
+
 std::string shell_word(const std::string& text) {
   std::string word = "'";
   for (const char c : text)
@@ -66,13 +68,19 @@ std::string shell_word(const std::string& text) {
   return word + '\'';
 }
 
-}  // namespace
+/// Without --force, the command refuses a compacted topic, and one that a broker has served.
+std::string configuration_advice(const std::string& directory,
+                                 const std::vector<std::string>& settings) {
+  std::string command = "oncelog produce " + shell_word(directory);
+  for (const std::string& setting : settings)
+    command += " --config " + setting;
+  return "use Log::configure, or stop the program and run `" + command + " --force </dev/null`";
+}
 
 std::string ListingWarning::with_remedy(const std::string& directory) const {
   if (unapplied.empty()) return text;
-  return text + "; to apply it, use Log::configure, or stop the program and run `oncelog produce " +
-         shell_word(directory) + " --config " + unapplied +
-         " </dev/null`, and the same for each other partition";
+  return text + "; to apply it, " + configuration_advice(directory, {unapplied}) +
+         ", and the same for each other partition";
 }
 
 ListedValues first_listing() {

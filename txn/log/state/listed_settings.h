@@ -42,6 +42,12 @@ class ListedTopic {
   std::set<std::string> warnings_ ONCELOG_GUARDED_BY(mutex_);
 };
 
+/// Quotes `text` for a shell.
+std::string shell_word(const std::string& text);
+/// How to apply `settings`, each as "name=value", to the partition in `directory`.
+std::string configuration_advice(const std::string& directory,
+                                 const std::vector<std::string>& settings);
+
 struct ListingWarning {
   std::string text;
   std::string unapplied = {};  ///< "name=value", if the listed value does not take effect
