@@ -8,6 +8,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "oncelog/recorded_loss.h"
 #include "oncelog/recovery_report.h"
@@ -16,6 +17,12 @@ namespace oncelog {
 
 /// Nothing if the name is not that of a recorded loss.
 std::optional<RecordedLoss> parse_loss_file_name(std::string_view name);
+
+/// Whether a file of this name records a loss, or is a mark that can reveal one.
+bool is_loss_record(std::string_view name);
+/// As `list_recorded_losses`, for a log whose offsets the caller knows.
+Result<std::vector<RecordedLoss>> list_log_losses(FileSystem& files, const std::string& directory,
+                                                  Offset log_start, Offset log_end);
 
 /// The records are durable when it returns. REQUIRES: each finding has a last offset.
 Status record_losses(FileSystem& files, const std::string& directory,

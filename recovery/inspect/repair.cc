@@ -92,7 +92,7 @@ bool is_resolved_corruption(const VerifyFinding& finding, const RecoveryPlan& pl
 
 /// Whether the finding is resolved by checkpointing the new log end.
 bool is_resolved_log_end(const VerifyFinding& finding, const RecoveryPlan& plan) {
-  if (parse_loss_file_name(finding.file)) return false;
+  if (is_loss_record(finding.file)) return false;
   if (plan.lowers_floor && finding.offset >= plan.log_end) return true;
   return finding.position >= 0 && finding.offset == plan.log_end && plan.checkpointed.clean;
 }

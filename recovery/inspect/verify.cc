@@ -14,6 +14,7 @@
 #include "recovery/inspect/recorded_loss.h"
 #include "recovery/inspect/segment_survey.h"
 #include "recovery/inspect/snapshot_check.h"
+#include "recovery/inspect/table_marks.h"
 #include "recovery/inspect/verify_batch.h"
 #include "recovery/inspect/verify_file.h"
 #include "storage/base/message_text.h"
@@ -78,6 +79,7 @@ class Verifier {
   const ContentCheck& check_content_;
   VerifyReport out_;
   VerifyRecorder recorder_{out_, options_};
+  TableMarks table_marks_;
   std::vector<Offset> snapshots_;
   std::size_t next_snapshot_ = 0;
   SnapshotCheck snapshot_check_;
@@ -89,6 +91,7 @@ class Verifier {
 
 Status Verifier::list_files() {
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files_.list(directory_));
+  table_marks_ = TableMarks::among(entries);
   for (const DirEntry& entry : entries) {
     const std::optional<RecordedLoss> loss = parse_loss_file_name(entry.name);
     if (loss && entry.type == FileType::kRegular) report_recorded(*loss);
@@ -297,7 +300,7 @@ void Verifier::count_affected(Offset first, Offset last) {
 }
 
 void Verifier::report_recorded(const RecordedLoss& loss) {
-  count_affected(loss.first_offset, loss.last_offset);
+  if (loss.first_offset >= 0) count_affected(loss.first_offset, loss.last_offset);
   add({loss.file, -1, loss.first_offset, Severity::kError,
        to_string(loss) + "; `oncelog repair --dry-run` shows the next step"});
 }
@@ -334,6 +337,8 @@ void Verifier::report_losses(const RecoveryPlan& plan) {
 }
 
 void Verifier::finish(const RecoveryPlan& plan) {
+  for (const RecordedLoss& loss : table_marks_.losses(plan.log_start, plan.log_end))
+    report_recorded(loss);
   report_losses(plan);
   finish_names(plan);
   for (const SmallFileFault& fault : plan.small_file_faults)

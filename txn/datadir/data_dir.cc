@@ -271,6 +271,11 @@ void DataDir::forget_replay(const TopicPartition& name) {
   replayed_.erase(name);
 }
 
+bool DataDir::lists(const TopicPartition& name) const {
+  const CheckpointedState entries = checkpointed_state_of(name);
+  return entries.recovery_point || entries.high_watermark || entries.log_start;
+}
+
 CheckpointedState DataDir::checkpointed_state_of(const TopicPartition& name) const {
   const std::lock_guard lock(mutex_);
   const auto find = [&](const Checkpoint& checkpoint) -> std::optional<Offset> {

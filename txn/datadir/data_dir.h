@@ -86,6 +86,8 @@ class DataDir {
   /// The contents of meta.properties; empty if the file does not exist.
   const std::optional<MetaProperties>& meta() const { return meta_; }
   CheckpointedState checkpointed_state_of(const TopicPartition& name) const;
+  /// Whether the offset checkpoints have an entry for the log.
+  bool lists(const TopicPartition& name) const;
   /// Writes the entries of a journal left by a crash to the segments. The journal is removed once
   /// they are durable; see `replayed_journal`. Call it before `begin`. Errors: I/O errors, and
   /// kDamaged for a journal without a header. Success does not cover

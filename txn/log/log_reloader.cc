@@ -205,6 +205,11 @@ Task<Status> LogReloader::truncate_files(Truncation& truncation) {
   ONCELOG_CO_TRY(co_await tasks_.on_executor([&] { return truncation.plan(*env_.files); }));
   ONCELOG_CO_TRY(lifecycle_.check_open());
 
+  if (truncation.has_table()) {
+    ONCELOG_CO_TRY(
+        co_await tasks_.on_executor([&] { return truncation.mark_for_table(*env_.files); }));
+    ONCELOG_CO_TRY(lifecycle_.check_open());
+  }
   if (truncation.has_unsaved_aborts()) {
     const auto aborts = [&] { return truncation.aborts_update(); };
     ONCELOG_CO_TRY(co_await completion([&](const Done& done) { tasks_.save(aborts, done); }));

@@ -24,6 +24,7 @@
 #include "index/producer_snapshot.h"
 #include "index/sidecar_file.h"
 #include "recovery/analysis/rewind.h"
+#include "recovery/inspect/table_marks.h"
 #include "storage/segment/file_names.h"
 #include "txn/log/checkpoint/derived_file_writer.h"
 #include "txn/log/segment/segment_files.h"
@@ -88,6 +89,7 @@ void Truncation::plan_restart() {
 Status Truncation::plan(FileSystem& files) {
   if (result_) return {};
   ONCELOG_TRY_ASSIGN(const std::vector<DirEntry> entries, files.list(request_.directory));
+  table_start_ = TableMarks::among(entries).accepted_start;
   if (!restarts()) ONCELOG_TRY(plan_rewind(files));
   if (restarts()) plan_restart();
   const Sidecar& before = request_.state;
@@ -110,6 +112,18 @@ Status Truncation::plan(FileSystem& files) {
   if (ends_below_start()) std::erase(removed_snapshots_, result_->log_start);  // it is replaced
   std::ranges::sort(removed_segments_, std::greater());
   return {};
+}
+
+/// A follower's truncation above the high watermark removes nothing that a table has restored.
+Status Truncation::mark_for_table(FileSystem& files) const {
+  const Offset first = restarts() ? request_.state.log_start : result_->active.offset;
+  const Offset end = std::min(request_.state.active.offset, request_.high_watermark);
+  if (first >= end) return {};
+  if (first > request_.state.log_start)
+    return record_table_truncation(files, request_.directory, first, end);
+  // An emptied log is a reset, which the table notices by another start than the accepted one.
+  if (table_start_ != result_->log_start) return {};
+  return save_accepted_start(files, request_.directory, result_->log_start + 1);
 }
 
 bool Truncation::ends_below_start() const {

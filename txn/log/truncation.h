@@ -69,6 +69,9 @@ class Truncation {
 
   /// Only reads. Once it has succeeded it does nothing, because the files may have changed.
   Status plan(FileSystem& files);
+  /// Whether a table uses the log. Call `mark_for_table` then, before any record is removed.
+  bool has_table() const { return table_start_.has_value(); }
+  Status mark_for_table(FileSystem& files) const;
   /// Whether the new sidecar needs `aborts_update`.
   bool has_unsaved_aborts() const { return !restarts() && !request_.unsaved_aborts.empty(); }
   FileUpdate aborts_update() const {
@@ -106,7 +109,8 @@ class Truncation {
   std::optional<Offset> entry_for(Offset log_start) const;
 
   Request request_;
-  std::optional<Sidecar> result_;  // this and the next six are set by `plan`
+  std::optional<Offset> table_start_;  // see table_marks.h
+  std::optional<Sidecar> result_;      // this and the next six are set by `plan`
   SegmentIndexes indexes_;
   std::vector<Offset> removed_segments_;  // descending
   std::vector<Offset> removed_snapshots_;

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "recovery/inspect/table_marks.h"
 #include "recovery/plan/plan.h"
 #include "storage/base/assert.h"
 #include "storage/segment/file_names.h"
@@ -30,6 +31,7 @@ Status RepairSession::execute(const PartitionDirectory& partition, Repair repair
   // The data directory's marker and checkpoints do not cover the metadata log.
   if (is_broker_directory(to_string(name))) return apply(*files_, std::move(repair.plan)).status();
   if (!std::exchange(has_begun_, true)) ONCELOG_TRY(directory_->mark_unclean());
+  ONCELOG_TRY(record_table_truncation(*files_, *repair.plan));
   RecoveryEffects effects;
   effects.before_truncation = [&](Offset end) -> Status {
     directory_->set_recovery_point(name,

@@ -329,6 +329,13 @@ Status DataDirSet::format(DataDir& data_dir, const std::optional<MetaProperties>
   return data_dir.mark_unclean();
 }
 
+const DataDir* DataDirSet::find_listing(const TopicPartition& name) const {
+  for (const std::unique_ptr<DataDir>& data_dir : data_dirs()) {
+    if (data_dir->lists(name)) return data_dir.get();
+  }
+  return nullptr;
+}
+
 /// False if a log is offline, or has checkpoints but no directory.
 bool DataDirSet::has_all_logs(const std::map<TopicPartition, LogLocation>& logs) const {
   const auto exists = [&](const TopicPartition& name) { return logs.contains(name); };

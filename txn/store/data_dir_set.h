@@ -47,6 +47,8 @@ class DataDirSet {
 
   /// The directories that could be read, whether or not they have failed since.
   const std::vector<std::unique_ptr<DataDir>>& data_dirs() const { return data_dirs_; }
+  /// The first directory whose offset checkpoints list the log, or null.
+  const DataDir* find_listing(const TopicPartition& name) const;
   /// kInvalidArgument for an unknown path; the cause if the directory has failed.
   Result<DataDir*> find_online(const std::string& path) const;
   /// The usable directory with the fewest logs, among `allowed` unless that is empty. kIo if a

@@ -7,6 +7,7 @@
 
 #include "recovery/inspect/committed_loss.h"
 #include "recovery/inspect/recorded_loss.h"
+#include "recovery/inspect/table_marks.h"
 #include "recovery/plan/plan.h"
 
 namespace oncelog {
@@ -30,8 +31,9 @@ Result<std::int64_t> report_committed_losses(FileSystem& files, RecoveryPlan& pl
                                              const TopicPartition& name, const LogOptions& options,
                                              const EventSink& events) {
   ONCELOG_TRY(record_losses(files, plan.directory, losses_hidden_by(files, plan, options)));
+  ONCELOG_TRY(record_table_truncation(files, plan));
   ONCELOG_TRY_ASSIGN(const std::vector<RecordedLoss> losses,
-                     list_recorded_losses(files, plan.directory));
+                     list_log_losses(files, plan.directory, plan.log_start, plan.log_end));
   std::int64_t offsets = 0;
   for (const RecordedLoss& loss : losses) {
     offsets += std::min(loss.last_offset - loss.first_offset + 1,

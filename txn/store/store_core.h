@@ -62,6 +62,11 @@ class StoreCore : public std::enable_shared_from_this<StoreCore> {
   std::vector<LogSummary> logs() const { return registry_.summaries(); }
   /// Whether a listed data directory is unavailable, so that logs may exist that are not known.
   bool has_unavailable_directory() const { return !directories_.unavailable().empty(); }
+  /// The data directory whose offset checkpoints list `name`, or null. Of a log that does not
+  /// exist, it has lost the partition directory.
+  const DataDir* data_dir_listing(const TopicPartition& name) const {
+    return directories_.find_listing(name);
+  }
   std::vector<DataDirSummary> data_dirs() const { return directories_.summaries(); }
   StoreIdentity identity() const;
   std::string directory_id(const TopicPartition& name) const {

@@ -4,6 +4,10 @@
 // the checkpoint, so the loss is first recorded in the partition directory. `verify_partition` and
 // every later open report it until it is accepted.
 //
+// The changelog of a `Table` has also lost records if it starts above the offset that the table has
+// accepted, if it was truncated, or if its directory was missing and was created again. The last
+// has kNoOffset for both offsets. `Table::open` fails until the losses are accepted.
+//
 // A corrupt or missing journal can affect any log. That loss is recorded in the data directory,
 // with kNoOffset for both offsets, and `Store::open` reports it until it is accepted.
 //
@@ -22,8 +26,9 @@ namespace oncelog {
 struct RecordedLoss {
   Offset first_offset = 0;  ///< offsets at the end of a log may have been assigned again since
   Offset last_offset = 0;
-  std::string
-      file;  ///< "oncelog-lost-<first>-<last>" or "oncelog-lost-journal-*", in the directory
+  /// In the directory: "oncelog-lost-<first>-<last>", "oncelog-lost-journal-*",
+  /// "oncelog-table-start-<first>" or "oncelog-recreated".
+  std::string file;
 };
 /// Describes the loss for people; the wording may change between releases.
 std::string to_string(const RecordedLoss& loss);

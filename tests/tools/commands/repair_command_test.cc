@@ -149,6 +149,25 @@ class RecoverLoss : public ::testing::Test {
   test::TempDirectory temp_;
 };
 
+TEST_F(RecoverLoss, TheDeletedRecordsOfAChangelogAreReportedUntilTheyAreAccepted) {
+  std::ofstream(at("data/a-0/oncelog-table-start-0")).close();
+  ASSERT_EQ(produce("data/a-0").exit_code, 0);
+  EXPECT_EQ(run_program("delete-records " + at("data/b-0") + " 1").errors, "");
+  EXPECT_NE(run_program("delete-records " + at("data/a-0") + " 1").errors.find("--accept-loss"),
+            std::string::npos);
+  const ProgramRun verified = run_program("verify " + at("data"));
+  EXPECT_EQ(verified.exit_code, 1);
+  EXPECT_NE(verified.errors.find("a table's changelog has lost"), std::string::npos);
+  EXPECT_NE(recover("data").out.find("--accept-loss"), std::string::npos);
+  EXPECT_EQ(recover("data --accept-loss --dry-run").exit_code, 0);
+  EXPECT_EQ(back_up().exit_code, 1);
+
+  EXPECT_EQ(recover("data --accept-loss").exit_code, 0);
+
+  EXPECT_EQ(run_program("verify " + at("data")).exit_code, 0);
+  EXPECT_EQ(run_program("verify " + at("backup")).exit_code, 1);
+}
+
 TEST_F(RecoverLoss, ARemovedPartitionIsReportedUntilItIsForgotten) {
   std::filesystem::remove_all(at("data/a-0"));
   const std::string step = "oncelog recover " + at("data") + " --accept-loss";

@@ -4,10 +4,13 @@
 #include <string>
 #include <utility>
 
+#include "oncelog/recorded_loss.h"
+
 #include "tools/common/commands.h"
 #include "tools/common/json.h"
 #include "tools/common/partition/log_edit.h"
 #include "tools/common/partition/partition.h"
+#include "tools/common/partition/repair_advice.h"
 #include "tools/common/text.h"
 
 namespace oncelog::tools {
@@ -23,6 +26,7 @@ struct Deleted {
   Offset previous_log_start = 0;
   Offset log_start = 0;
   std::size_t segments = 0;
+  bool has_table_lost_state = false;
   bool is_uploaded = false;  ///< some of the records are in a bucket
 };
 
@@ -35,7 +39,13 @@ int run(const DeleteArguments& arguments) {
     deleted.is_uploaded =
         std::min(deleted.log_start, edited.before.remote_end) > edited.before.log_start;
     ONCELOG_TRY_ASSIGN(deleted.segments, edited.log.apply_retention());
-    return edited.remove_deleted_files();
+    ONCELOG_TRY(edited.remove_deleted_files());
+    const auto losses = list_recorded_losses(edited.io.files(), edited.log.directory());
+    const auto is_of_table = [](const RecordedLoss& loss) {
+      return loss.file.starts_with("oncelog-table-start-");
+    };
+    deleted.has_table_lost_state = losses.ok() && std::ranges::any_of(*losses, is_of_table);
+    return {};
   };
   const Status status = edit_log({.directory = arguments.directory,
                                   .dry_run = arguments.dry_run,
@@ -50,6 +60,12 @@ int run(const DeleteArguments& arguments) {
   const std::string directory = absolute_path(arguments.directory);
   if (deleted.is_uploaded)
     print_error(text("{}: the bucket keeps the records until the broker runs again", directory));
+  if (deleted.has_table_lost_state) {
+    print_error(
+        text("{}: this is a table's changelog, so the deletion removes state; the table "
+             "opens again after `oncelog recover {} --accept-loss`",
+             directory, as_shell_argument(directory)));
+  }
   if (arguments.json) {
     arguments.print_json(Json::object({{"ok", true},
                                        {"directory", directory},

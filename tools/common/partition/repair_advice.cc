@@ -60,7 +60,9 @@ std::string step_for_finding(FileSystem& files, const VerifyFinding& finding,
         "kafka-topics.sh --describe, and run `oncelog repair {} --topic-id ID`",
         path);
   }
-  if (finding.file.starts_with("oncelog-lost-")) return step_for_recorded_loss(directory);
+  for (const char* const prefix : {"oncelog-lost-", "oncelog-table-start-", "oncelog-recreated"}) {
+    if (finding.file.starts_with(prefix)) return step_for_recorded_loss(directory);
+  }
   if (repair.needs_truncation && has_only_gaps(files, repair.before)) {
     return text(
         "restore the missing segments from a replica or backup, or accept the gaps and keep all "
@@ -138,7 +140,8 @@ std::string as_shell_argument(const std::string& path) {
 std::string step_for_recorded_loss(const std::string& directory) {
   return text(
       "restore the partition from a replica or backup, or reset the consumers that had read the "
-      "lost offsets and acknowledge the loss with `oncelog recover {} --accept-loss`",
+      "lost offsets and acknowledge the loss with `oncelog recover {} --accept-loss`; a table does "
+      "not open from this log until then",
       as_shell_argument(directory));
 }
 

@@ -27,7 +27,7 @@ Result<std::vector<std::string>> list_backup_files(FileSystem& files, const std:
     const bool is_snapshot = name && name->kind == FileKind::kSnapshot &&
                              name->stage == FileStage::kLive && name->base_offset <= log_end;
     if (is_snapshot || entry.name == kPartitionMetadataFile || entry.name == kSettingsFile ||
-        entry.name == kManifestCopyFile || parse_loss_file_name(entry.name))
+        entry.name == kManifestCopyFile || is_loss_record(entry.name))
       names.push_back(entry.name);
   }
   std::ranges::reverse(names);  // the newest snapshot first, before the writer can delete it

@@ -250,7 +250,7 @@ class LogBackup {
       checkpoints.recovery_point = copy.log_end;
       ONCELOG_TRY_ASSIGN(const auto report, verify_partition(files_, staging_, checkpoints));
       const auto error = std::ranges::find_if(report.findings, [](const VerifyFinding& finding) {
-        return finding.severity == Severity::kError && !parse_loss_file_name(finding.file);
+        return finding.severity == Severity::kError && !is_loss_record(finding.file);
       });
       if (error == report.findings.end()) return {};
       copy.corruption = make_error(ErrorCode::kDamaged, error->what)
